@@ -13,18 +13,19 @@
 static void retry_later(struct dc_ds_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "datasources", "a DataSource is tried again later", err,
-               (const struct dc_field[]){{"datasource", e->uid}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+               (const struct dc_field[]){{"datasource", e->base.uid}, {NULL, NULL}});
+    dc_queue_failed(&e->control->work.queue, &e->base.item, dc_clock_ms(),
+                    (uint8_t)dc_clock_ns());
 }
 
 static void on_done(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ds_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT)
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_queue_done(&e->control->work.queue, &e->base.item, AWAIT_MS, dc_clock_ms());
     else
         retry_later(e, &reply->err);
 }
@@ -41,8 +42,9 @@ static void start_patch(struct dc_ds_entry *e, const json_t *datasource,
     struct dc_err err = {0};
 
     if (!body)
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "DataSource %s", e->uid);
-    if (!body || dc_kube_start(e->control->runtime->kube, &request, on_done, e, &e->call, &err))
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "DataSource %s", e->base.uid);
+    if (!body ||
+        dc_kube_start(e->control->runtime->kube, &request, on_done, e, &e->base.call, &err))
         retry_later(e, &err);
 }
 
@@ -76,7 +78,7 @@ bool dc_ds_apply(struct dc_ds_entry *e, const json_t *datasource,
         return false;
     /* The UID holds the patch back from another DataSource of that name. */
     dc_autojson json_t *body =
-        json_pack("{s{ss sO}}", "metadata", "uid", e->uid, "labels", labels);
+        json_pack("{s{ss sO}}", "metadata", "uid", e->base.uid, "labels", labels);
     start_patch(e, datasource, NULL, DC_KUBE_MERGE_PATCH, body);
     return true;
 }

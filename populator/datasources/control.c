@@ -17,14 +17,14 @@
 
 static void reconcile_datasource(struct dc_queue_item *item)
 {
-    struct dc_ds_entry *e = dc_container_of(item, struct dc_ds_entry, item);
+    struct dc_ds_entry *e = dc_container_of(item, struct dc_ds_entry, base.item);
     struct dc_ds_control *c = e->control;
-    const json_t *datasource = dc_kube_cache_by_uid(c->caches.datasources, e->uid);
+    const json_t *datasource = dc_kube_cache_by_uid(c->caches.datasources, e->base.uid);
     struct dc_ds_observation s;
     struct dc_ds_plan plan;
 
     if (!datasource || dc_json_is_deleting(datasource)) {
-        dc_queue_done(&c->work.queue, &e->item, 0, dc_clock_ms());
+        dc_queue_done(&c->work.queue, &e->base.item, 0, dc_clock_ms());
         return;
     }
     dc_ds_observe(&c->caches, datasource, &s);
@@ -32,37 +32,7 @@ static void reconcile_datasource(struct dc_queue_item *item)
     (void)snprintf(e->named, sizeof e->named, "%s", s.observed.named.name);
     (void)snprintf(e->origin, sizeof e->origin, "%s", plan.origin.name);
     if (!dc_ds_apply(e, datasource, &s, &plan))
-        dc_queue_done(&c->work.queue, &e->item, 0, dc_clock_ms());
-}
-
-/* --- Entries --- */
-
-static struct dc_ds_entry *entry_of(struct dc_key_item *item)
-{
-    return item ? dc_container_of(item, struct dc_ds_entry, in_list) : NULL;
-}
-
-/* NULL: out of memory, until it changes again. */
-static struct dc_ds_entry *add_entry(struct dc_ds_control *c, const char *uid)
-{
-    struct dc_ds_entry *e = calloc(1, sizeof *e);
-
-    if (!e)
-        return NULL;
-    e->control = c;
-    (void)snprintf(e->uid, sizeof e->uid, "%s", uid);
-    if (dc_key_list_add(&c->entries, &e->in_list, e->uid))
-        return e;
-    free(e);
-    return NULL;
-}
-
-static void remove_entry(struct dc_ds_control *c, struct dc_ds_entry *e)
-{
-    dc_key_list_remove(&c->entries, &e->in_list);
-    dc_queue_remove(&c->work.queue, &e->item);
-    dc_kube_cancel(e->call);
-    free(e);
+        dc_queue_done(&c->work.queue, &e->base.item, 0, dc_clock_ms());
 }
 
 /* --- Watches --- */
@@ -74,23 +44,18 @@ static void on_origin(void *arg, enum dc_kube_change change, json_t *old, json_t
     struct dc_ds_control *c = arg;
 
     (void)change;
-    for (struct dc_ds_entry *e = entry_of(c->entries.first); e; e = entry_of(e->in_list.next))
+    for (struct dc_ds_entry *e = NULL; (e = dc_work_loop_next(&c->work, e));)
         if (strcmp(e->origin, name) == 0 || strcmp(e->named, name) == 0)
-            dc_queue_add(&c->work.queue, &e->item);
+            dc_queue_add(&c->work.queue, &e->base.item);
 }
 
 static void on_datasource(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
-    const char *uid = dc_json_text_or_empty(now ? now : old, "metadata.uid");
     struct dc_ds_control *c = arg;
-    struct dc_ds_entry *e = entry_of(dc_key_list_find(&c->entries, uid));
+    struct dc_ds_entry *e = dc_work_loop_follow(&c->work, change, now ? now : old);
 
-    if (change != DC_KUBE_DELETED && !e)
-        e = add_entry(c, uid);
-    if (e && change == DC_KUBE_DELETED)
-        remove_entry(c, e);
-    else if (e)
-        dc_queue_add(&c->work.queue, &e->item);
+    if (e)
+        e->control = c;
     on_origin(arg, change, old, now); /* those that name it */
 }
 
@@ -142,6 +107,7 @@ int dc_ds_control_new(struct dc_runtime *runtime, struct dc_ds_control **ret,
         return dc_fail(err, DC_NO_MEMORY, 0, "controller");
     c->runtime = runtime;
     c->work.reconcile = reconcile_datasource;
+    c->work.entry_size = sizeof(struct dc_ds_entry);
     c->work.watches.controller = "datasources";
     c->work.watches.arg = c;
     if (start_work(c, err) != 0) {
@@ -156,8 +122,6 @@ void dc_ds_control_free(struct dc_ds_control *c)
 {
     if (!c)
         return;
-    while (c->entries.first)
-        remove_entry(c, entry_of(c->entries.first));
     dc_work_loop_stop(&c->work);
     free(c);
 }

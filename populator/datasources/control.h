@@ -10,7 +10,6 @@
 #pragma once
 #include "datasources/observe.h"
 #include "kube/client.h"
-#include "runtime/key_list.h"
 #include "runtime/names.h"
 #include "runtime/runtime.h"
 #include "runtime/work_loop.h"
@@ -19,20 +18,16 @@
 
 /* What the controller keeps in memory about one DataSource. */
 struct dc_ds_entry {
-    struct dc_queue_item item; /* first member */
+    struct dc_work_entry base; /* first member */
     struct dc_ds_control *control;
-    char uid[DC_UID_SIZE];
-    struct dc_kube_call *call; /* one at a time */
     /* Names that it led to when it was last looked at; "": none. */
     char named[DC_DS_NAME_SIZE], origin[DC_DS_NAME_SIZE];
-    struct dc_key_item in_list; /* by UID */
 };
 
 struct dc_ds_control {
     struct dc_work_loop work; /* first member */
     struct dc_runtime *runtime;
     struct dc_ds_caches caches;
-    struct dc_key_list entries;
 };
 
 /* runtime is borrowed. Work begins when the loop runs. */

@@ -24,8 +24,9 @@
 void dc_wr_retry_later(struct dc_wr_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "restores", "a WorkloadRestore is tried again later", err,
-               (const struct dc_field[]){{"restore", e->uid}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+               (const struct dc_field[]){{"restore", e->base.uid}, {NULL, NULL}});
+    dc_queue_failed(&e->control->work.queue, &e->base.item, dc_clock_ms(),
+                    (uint8_t)dc_clock_ns());
 }
 
 /* --- The status --- */
@@ -48,7 +49,7 @@ static void note_event(struct dc_wr_entry *e, const json_t *before, const json_t
 
 static void tell_event(struct dc_wr_entry *e)
 {
-    const json_t *restore = dc_kube_cache_by_uid(e->control->restores, e->uid);
+    const json_t *restore = dc_kube_cache_by_uid(e->control->restores, e->base.uid);
     struct dc_err ignored = {0};
 
     if (!restore || !e->event[0])
@@ -66,12 +67,12 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_wr_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     if (reply->answer == DC_KUBE_DONE)
         tell_event(e);
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT)
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_queue_done(&e->control->work.queue, &e->base.item, AWAIT_MS, dc_clock_ms());
     else
         dc_wr_retry_later(e, &reply->err);
 }
@@ -93,7 +94,8 @@ static void patch_restore(struct dc_wr_entry *e, const json_t *restore, const ch
                 dc_json_str(restore, "metadata.name"), subresource},
         .body = body,
     };
-    if (dc_kube_start(e->control->runtime->kube, &request, on_written, e, &e->call, &err) != 0)
+    if (dc_kube_start(e->control->runtime->kube, &request, on_written, e, &e->base.call,
+                      &err) != 0)
         dc_wr_retry_later(e, &err);
 }
 
@@ -294,7 +296,7 @@ static void on_done(void *arg, const struct dc_batch_reply *replies, size_t n)
         return;
     }
     e->updated = e->updated || (e->updating && done);
-    dc_queue_progress(&e->control->work.queue, &e->item);
+    dc_queue_progress(&e->control->work.queue, &e->base.item);
 }
 
 static void send_requests(struct dc_wr_entry *e, const struct requests *r)
@@ -302,7 +304,7 @@ static void send_requests(struct dc_wr_entry *e, const struct requests *r)
     struct dc_err err = {0};
 
     if (r->n == 0)
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_queue_done(&e->control->work.queue, &e->base.item, AWAIT_MS, dc_clock_ms());
     else if (dc_batch_start(e->control->runtime->kube, r->all, r->n, on_done, e, &e->batch,
                             &err) != 0)
         dc_wr_retry_later(e, &err);

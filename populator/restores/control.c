@@ -17,7 +17,7 @@
 
 static const json_t *find_restore(const struct dc_wr_entry *e)
 {
-    return dc_kube_cache_by_uid(e->control->restores, e->uid);
+    return dc_kube_cache_by_uid(e->control->restores, e->base.uid);
 }
 
 /* --- One restore --- */
@@ -53,7 +53,7 @@ static void begin_restore(struct dc_wr_entry *e)
     dc_clock_rfc3339(dc_clock_wall_ms(), false, now);
     json_t *status = dc_wr_begin(restore, &f, now, &refusal);
     if (!status && !refusal.reason) {
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadRestore %s", e->uid);
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadRestore %s", e->base.uid);
         dc_wr_retry_later(e, &err);
         return;
     }
@@ -75,7 +75,7 @@ static void continue_restore(struct dc_wr_entry *e)
     if (dc_wr_apply_status(e, restore, dc_wr_status_make(restore, s.noted, &plan, now)))
         return;
     if (plan.action == DC_WR_REST)
-        dc_queue_done(&e->control->work.queue, &e->item, plan.polls ? POLL_MS : 0,
+        dc_queue_done(&e->control->work.queue, &e->base.item, plan.polls ? POLL_MS : 0,
                       dc_clock_ms());
     else
         dc_wr_apply_action(e, &s, &plan);
@@ -84,7 +84,7 @@ static void continue_restore(struct dc_wr_entry *e)
 /* One that has ended has nothing to look at, unless it is still held. */
 static void reconcile_restore(struct dc_queue_item *item)
 {
-    struct dc_wr_entry *e = dc_container_of(item, struct dc_wr_entry, item);
+    struct dc_wr_entry *e = dc_container_of(item, struct dc_wr_entry, base.item);
     const json_t *restore = find_restore(e);
     enum dc_wr_phase phase = dc_wr_phase_of(dc_json_text_or_empty(restore, "status.phase"));
 
@@ -94,58 +94,26 @@ static void reconcile_restore(struct dc_queue_item *item)
              dc_json_at(restore, "metadata.finalizers")) /* ours, or it makes no difference */
         dc_wr_read_state(e, restore, continue_restore);
     else
-        dc_queue_done(&e->control->work.queue, &e->item, 0, dc_clock_ms());
+        dc_queue_done(&e->control->work.queue, &e->base.item, 0, dc_clock_ms());
 }
 
-/* --- Entries --- */
-
-static struct dc_wr_entry *entry_of(struct dc_key_item *in_list)
+static void clear_entry(void *entry)
 {
-    return in_list ? dc_container_of(in_list, struct dc_wr_entry, in_list) : NULL;
-}
+    struct dc_wr_entry *e = entry;
 
-/* NULL: out of memory, until it changes again. */
-static struct dc_wr_entry *add_entry(struct dc_wr_control *c, const char *uid)
-{
-    struct dc_wr_entry *e = calloc(1, sizeof *e);
-
-    if (!e)
-        return NULL;
-    e->control = c;
-    (void)snprintf(e->uid, sizeof e->uid, "%s", uid);
-    if (dc_key_list_add(&c->entries, &e->in_list, e->uid))
-        return e;
-    free(e);
-    return NULL;
-}
-
-static void remove_entry(struct dc_wr_control *c, struct dc_wr_entry *e)
-{
-    dc_key_list_remove(&c->entries, &e->in_list);
-    dc_queue_remove(&c->work.queue, &e->item);
-    dc_kube_cancel(e->call);
     dc_batch_free(e->batch);
     json_decref(e->found);
-    free(e);
 }
 
 /* --- The watch --- */
 
 static void on_restore(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
-    const char *uid = dc_json_text_or_empty(now ? now : old, "metadata.uid");
     struct dc_wr_control *c = arg;
-    struct dc_wr_entry *e = entry_of(dc_key_list_find(&c->entries, uid));
+    struct dc_wr_entry *e = dc_work_loop_follow(&c->work, change, now ? now : old);
 
-    if (change == DC_KUBE_DELETED) {
-        if (e)
-            remove_entry(c, e);
-        return;
-    }
-    if (!e)
-        e = add_entry(c, uid);
     if (e)
-        dc_queue_add(&c->work.queue, &e->item);
+        e->control = c;
 }
 
 static int start_work(struct dc_wr_control *c, struct dc_err *err)
@@ -174,6 +142,8 @@ int dc_wr_control_new(struct dc_runtime *runtime, struct dc_wr_control **ret,
         return dc_fail(err, DC_NO_MEMORY, 0, "controller");
     c->runtime = runtime;
     c->work.reconcile = reconcile_restore;
+    c->work.entry_size = sizeof(struct dc_wr_entry);
+    c->work.clear_entry = clear_entry;
     c->work.watches.controller = "restores";
     c->work.watches.arg = c;
     if (dc_metrics_add(runtime->metrics->all, &finished, &c->finished, err) != 0 ||
@@ -191,8 +161,6 @@ void dc_wr_control_free(struct dc_wr_control *c)
 {
     if (!c)
         return;
-    while (c->entries.first)
-        remove_entry(c, entry_of(c->entries.first));
     dc_work_loop_stop(&c->work);
     free(c);
 }

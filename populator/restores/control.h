@@ -10,7 +10,6 @@
 #pragma once
 #include "kube/cache.h"
 #include "runtime/batch.h"
-#include "runtime/key_list.h"
 #include "runtime/names.h"
 #include "runtime/runtime.h"
 #include "runtime/work_loop.h"
@@ -18,12 +17,9 @@
 
 /* What the controller keeps in memory about one WorkloadRestore. */
 struct dc_wr_entry {
-    struct dc_queue_item item;  /* first member */
-    struct dc_key_item in_list; /* by UID       */
+    struct dc_work_entry base; /* first member */
     struct dc_wr_control *control;
-    char uid[DC_UID_SIZE];
-    struct dc_kube_call *call;           /* one at a time, or ... */
-    struct dc_batch *batch;              /* ... several           */
+    struct dc_batch *batch;              /* several calls, instead of base.call */
     json_t *found;                       /* see observe.h         */
     void (*next)(struct dc_wr_entry *e); /* when that is read */
     bool updating, updated;              /* the definition of the workload */
@@ -37,7 +33,6 @@ struct dc_wr_control {
     struct dc_work_loop work; /* first member */
     struct dc_runtime *runtime;
     const struct dc_kube_cache *restores;
-    struct dc_key_list entries;
     struct dc_family *finished; /* of the runtime's metrics */
 };
 

@@ -50,7 +50,7 @@ static void on_revisions(void *arg, const struct dc_batch_reply *replies, size_t
 
 static void read_revisions(struct dc_wr_entry *e)
 {
-    const json_t *restore = dc_kube_cache_by_uid(e->control->restores, e->uid), *revision;
+    const json_t *restore = dc_kube_cache_by_uid(e->control->restores, e->base.uid), *revision;
     struct dc_kube_request requests[DC_WS_MATCHERS];
     struct dc_err err = {0};
     size_t i, n = 0;
@@ -157,7 +157,7 @@ static void read_volumes(struct dc_wr_entry *e, const json_t *restore)
 static void on_read(void *arg, const struct dc_batch_reply *replies, size_t n)
 {
     struct dc_wr_entry *e = arg;
-    const json_t *restore = dc_kube_cache_by_uid(e->control->restores, e->uid);
+    const json_t *restore = dc_kube_cache_by_uid(e->control->restores, e->base.uid);
     struct dc_err failed = {0};
 
     for (size_t i = 0; i < n; i++) {
@@ -178,7 +178,7 @@ static void on_read(void *arg, const struct dc_batch_reply *replies, size_t n)
     dc_batch_free(e->batch);
     e->batch = NULL;
     if (failed.kind == DC_OK && !e->found)
-        (void)dc_fail(&failed, DC_NO_MEMORY, 0, "WorkloadRestore %s", e->uid);
+        (void)dc_fail(&failed, DC_NO_MEMORY, 0, "WorkloadRestore %s", e->base.uid);
     if (failed.kind != DC_OK)
         dc_wr_retry_later(e, &failed);
     else

@@ -2,11 +2,80 @@
 /* runtime/work_loop.c - see work_loop.h. */
 #include "runtime/work_loop.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "base/clock.h"
+#include "base/json.h"
 #include "kube/client.h"
 
 /* Reconciled in one go before answers are read again. */
 #define BATCH 256
+
+/* --- Entries --- */
+
+static struct dc_work_entry *entry_of(struct dc_key_item *in_list)
+{
+    return in_list ? dc_container_of(in_list, struct dc_work_entry, in_list) : NULL;
+}
+
+static struct dc_work_entry *add_entry(struct dc_work_loop *w, const char *uid)
+{
+    struct dc_work_entry *e = calloc(1, w->entry_size);
+
+    if (!e)
+        return NULL;
+    (void)snprintf(e->uid, sizeof e->uid, "%s", uid);
+    if (dc_key_list_add(&w->entries, &e->in_list, e->uid))
+        return e;
+    free(e);
+    return NULL;
+}
+
+static void remove_entry(struct dc_work_loop *w, struct dc_work_entry *e)
+{
+    dc_key_list_remove(&w->entries, &e->in_list);
+    dc_queue_remove(&w->queue, &e->item);
+    dc_kube_cancel(e->call);
+    if (w->clear_entry)
+        w->clear_entry(e);
+    free(e);
+}
+
+void *dc_work_loop_follow(struct dc_work_loop *w, enum dc_kube_change change,
+                          const json_t *object)
+{
+    const char *uid = dc_json_text_or_empty(object, "metadata.uid");
+    struct dc_work_entry *e = entry_of(dc_key_list_find(&w->entries, uid));
+
+    if (change == DC_KUBE_DELETED) {
+        if (e)
+            remove_entry(w, e);
+        return NULL;
+    }
+    if (!e)
+        e = add_entry(w, uid);
+    if (e)
+        dc_queue_add(&w->queue, &e->item);
+    return e;
+}
+
+void dc_work_loop_wake(struct dc_work_loop *w, const char *uid)
+{
+    struct dc_work_entry *e = uid ? entry_of(dc_key_list_find(&w->entries, uid)) : NULL;
+
+    if (e)
+        dc_queue_add(&w->queue, &e->item);
+}
+
+void *dc_work_loop_next(const struct dc_work_loop *w, const void *entry)
+{
+    const struct dc_work_entry *e = entry;
+
+    return entry_of(e ? e->in_list.next : w->entries.first);
+}
+
+/* --- The loop --- */
 
 static bool is_busy(const struct dc_work_loop *w)
 {
@@ -57,6 +126,8 @@ void dc_work_loop_stop(struct dc_work_loop *w)
 {
     if (!w->runtime)
         return;
+    while (w->entries.first)
+        remove_entry(w, entry_of(w->entries.first));
     dc_watches_stop(&w->watches);
     dc_loop_timer_disarm(w->runtime->loop, &w->timer);
     dc_loop_hook_remove(w->runtime->loop, &w->hook);

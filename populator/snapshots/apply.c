@@ -16,18 +16,20 @@
 void dc_ws_retry_later(struct dc_ws_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "snapshots", "a WorkloadSnapshot is tried again later", err,
-               (const struct dc_field[]){{"snapshot", e->uid}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+               (const struct dc_field[]){{"snapshot", e->base.uid}, {NULL, NULL}});
+    dc_queue_failed(&e->control->work.queue, &e->base.item, dc_clock_ms(),
+                    (uint8_t)dc_clock_ns());
 }
 
 void dc_ws_await_watch(struct dc_ws_entry *e)
 {
-    dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+    dc_queue_done(&e->control->work.queue, &e->base.item, AWAIT_MS, dc_clock_ms());
 }
 
 void dc_ws_wait(struct dc_ws_entry *e, int64_t seconds)
 {
-    dc_queue_done(&e->control->work.queue, &e->item, (uint64_t)seconds * 1000, dc_clock_ms());
+    dc_queue_done(&e->control->work.queue, &e->base.item, (uint64_t)seconds * 1000,
+                  dc_clock_ms());
 }
 
 /* --- Its end --- */
@@ -36,7 +38,7 @@ static void on_deleted(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ws_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND)
         dc_ws_await_watch(e);
     else
@@ -64,7 +66,8 @@ bool dc_ws_delete_expired(struct dc_ws_entry *e, const json_t *snapshot, int64_t
     *ret_left_s = ttl_s - (dc_clock_wall_ms() - created_ms) / 1000;
     if (*ret_left_s > 0)
         return false;
-    if (dc_kube_start(e->control->runtime->kube, &request, on_deleted, e, &e->call, &err) != 0)
+    if (dc_kube_start(e->control->runtime->kube, &request, on_deleted, e, &e->base.call,
+                      &err) != 0)
         dc_ws_retry_later(e, &err);
     return true;
 }
@@ -89,7 +92,7 @@ static void note_event(struct dc_ws_entry *e, const json_t *before, const json_t
 
 static void tell_event(struct dc_ws_entry *e)
 {
-    const json_t *snapshot = dc_kube_cache_by_uid(e->control->snapshots, e->uid);
+    const json_t *snapshot = dc_kube_cache_by_uid(e->control->snapshots, e->base.uid);
     struct dc_err ignored = {0};
 
     if (!snapshot || !e->event[0])
@@ -107,7 +110,7 @@ static void on_status(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ws_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     if (reply->answer == DC_KUBE_DONE)
         tell_event(e);
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
@@ -140,7 +143,8 @@ bool dc_ws_apply_status(struct dc_ws_entry *e, const json_t *snapshot, json_t *s
                 dc_json_str(snapshot, "metadata.name"), "status"},
         .body = body,
     };
-    if (dc_kube_start(e->control->runtime->kube, &request, on_status, e, &e->call, &err) != 0)
+    if (dc_kube_start(e->control->runtime->kube, &request, on_status, e, &e->base.call, &err) !=
+        0)
         dc_ws_retry_later(e, &err);
     return true;
 }

@@ -15,7 +15,7 @@ static void on_patched(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ws_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT)
         dc_ws_await_watch(e);
@@ -43,7 +43,8 @@ static void patch_finalizer(struct dc_ws_entry *e, const json_t *snapshot, bool 
                 dc_json_str(snapshot, "metadata.name"), NULL},
         .body = body,
     };
-    if (dc_kube_start(e->control->runtime->kube, &request, on_patched, e, &e->call, &err) != 0)
+    if (dc_kube_start(e->control->runtime->kube, &request, on_patched, e, &e->base.call,
+                      &err) != 0)
         dc_ws_retry_later(e, &err);
 }
 
@@ -63,7 +64,7 @@ static void on_frozen(void *arg, enum dc_ws_ran result, const char *text)
 
     end_runs(e, result, text);
     e->memory.pre = result;
-    dc_queue_progress(&e->control->work.queue, &e->item);
+    dc_queue_progress(&e->control->work.queue, &e->base.item);
 }
 
 /* As long as it is not known, it is tried again: until the pod answers, or is gone. */
@@ -76,7 +77,7 @@ static void on_thawed(void *arg, enum dc_ws_ran result, const char *text)
     e->memory.post = result;
     e->memory.thawed_ms = dc_clock_wall_ms();
     if (result != DC_WS_RAN_LOST) {
-        dc_queue_progress(&e->control->work.queue, &e->item);
+        dc_queue_progress(&e->control->work.queue, &e->base.item);
         return;
     }
     (void)dc_fail(&err, DC_UNAVAILABLE, 0, "a hook after the snapshot: %s", e->memory.text);

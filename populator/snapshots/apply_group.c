@@ -14,7 +14,7 @@
 static void note_refusal(struct dc_ws_entry *e, const struct dc_err *err)
 {
     (void)snprintf(e->memory.refusal, sizeof e->memory.refusal, "%s", err->msg);
-    dc_queue_progress(&e->control->work.queue, &e->item);
+    dc_queue_progress(&e->control->work.queue, &e->base.item);
 }
 
 /* --- The label on the claims --- */
@@ -50,7 +50,7 @@ static void on_labelled(void *arg, const struct dc_batch_reply *replies, size_t 
         note_refusal(e, &refused);
     } else {
         e->memory.labelled = true;
-        dc_queue_progress(&e->control->work.queue, &e->item);
+        dc_queue_progress(&e->control->work.queue, &e->base.item);
     }
 }
 
@@ -66,7 +66,7 @@ static void on_cleaned(void *arg, const struct dc_batch_reply *replies, size_t n
         return;
     }
     e->memory.cleaned = true;
-    dc_queue_progress(&e->control->work.queue, &e->item);
+    dc_queue_progress(&e->control->work.queue, &e->base.item);
 }
 
 static void patch_labels(struct dc_ws_entry *e, const json_t *snapshot, bool add)
@@ -95,7 +95,7 @@ static void on_created(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ws_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_EXISTS)
         dc_ws_await_watch(e);
     else
@@ -106,7 +106,7 @@ static void on_deleted(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ws_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT)
         dc_ws_await_watch(e);
@@ -126,7 +126,7 @@ static void change_object(struct dc_ws_entry *e, const struct dc_ws_observation 
     struct dc_err err = {0};
 
     if (dc_kube_start(e->control->runtime->kube, &request, create ? on_created : on_deleted, e,
-                      &e->call, &err) != 0)
+                      &e->base.call, &err) != 0)
         dc_ws_retry_later(e, &err);
 }
 
@@ -136,7 +136,7 @@ static void list_members(struct dc_ws_entry *e, const char *page);
 
 static void end_names(struct dc_ws_entry *e)
 {
-    const json_t *snapshot = dc_kube_cache_by_uid(e->control->snapshots, e->uid);
+    const json_t *snapshot = dc_kube_cache_by_uid(e->control->snapshots, e->base.uid);
     json_t *status = json_incref(json_object_get(e->source, "status"));
 
     json_decref(e->source);
@@ -157,7 +157,7 @@ static void on_members(void *arg, const struct dc_kube_reply *reply)
     const char *page = dc_json_text_or_empty(reply->body, "metadata.continue");
     struct dc_ws_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     if (reply->answer != DC_KUBE_DONE) {
         dc_ws_retry_later(e, &reply->err);
         return;
@@ -180,7 +180,8 @@ static void list_members(struct dc_ws_entry *e, const char *page)
         .page = page};
     struct dc_err err = {0};
 
-    if (dc_kube_start(e->control->runtime->kube, &request, on_members, e, &e->call, &err) != 0)
+    if (dc_kube_start(e->control->runtime->kube, &request, on_members, e, &e->base.call,
+                      &err) != 0)
         dc_ws_retry_later(e, &err);
 }
 

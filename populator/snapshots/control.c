@@ -77,11 +77,6 @@ static void apply_plan(struct dc_ws_entry *e, const struct dc_ws_observation *s,
     }
 }
 
-static struct dc_ws_entry *entry_of(struct dc_key_item *in_list)
-{
-    return in_list ? dc_container_of(in_list, struct dc_ws_entry, in_list) : NULL;
-}
-
 /* Also when its status is written and not seen yet. */
 static bool is_holding(const struct dc_ws_entry *e, const json_t *status)
 {
@@ -101,8 +96,8 @@ static void find_holders(struct dc_ws_entry *e, const json_t *snapshot)
     e->memory.others = 0;
     if (!dc_json_text_is(status, "phase", dc_ws_phase_name(DC_WS_IN_PROGRESS)))
         return;
-    for (struct dc_ws_entry *o = entry_of(c->entries.first); o; o = entry_of(o->in_list.next)) {
-        const json_t *other = o == e ? NULL : dc_kube_cache_by_uid(c->snapshots, o->uid);
+    for (struct dc_ws_entry *o = NULL; (o = dc_work_loop_next(&c->work, o));) {
+        const json_t *other = o == e ? NULL : dc_kube_cache_by_uid(c->snapshots, o->base.uid);
         const json_t *others = json_object_get(other, "status");
 
         if (!other || !is_holding(o, others) ||
@@ -117,14 +112,14 @@ static void find_holders(struct dc_ws_entry *e, const json_t *snapshot)
 
 static void reconcile_snapshot(struct dc_queue_item *item)
 {
-    struct dc_ws_entry *e = dc_container_of(item, struct dc_ws_entry, item);
+    struct dc_ws_entry *e = dc_container_of(item, struct dc_ws_entry, base.item);
     struct dc_ws_control *c = e->control;
-    const json_t *snapshot = dc_kube_cache_by_uid(c->snapshots, e->uid);
+    const json_t *snapshot = dc_kube_cache_by_uid(c->snapshots, e->base.uid);
     struct dc_ws_observation s;
     struct dc_ws_plan plan;
 
     if (!snapshot) {
-        dc_queue_done(&c->work.queue, &e->item, 0, dc_clock_ms());
+        dc_queue_done(&c->work.queue, &e->base.item, 0, dc_clock_ms());
         return;
     }
     if (dc_json_str(snapshot, "spec.schedule") && !dc_json_is_deleting(snapshot)) {
@@ -143,32 +138,13 @@ static void reconcile_snapshot(struct dc_queue_item *item)
     apply_plan(e, &s, &plan);
 }
 
-/* --- Entries --- */
-
-/* NULL: out of memory, until it changes again. */
-static struct dc_ws_entry *add_entry(struct dc_ws_control *c, const char *uid)
+static void clear_entry(void *entry)
 {
-    struct dc_ws_entry *e = calloc(1, sizeof *e);
+    struct dc_ws_entry *e = entry;
 
-    if (!e)
-        return NULL;
-    e->control = c;
-    (void)snprintf(e->uid, sizeof e->uid, "%s", uid);
-    if (dc_key_list_add(&c->entries, &e->in_list, e->uid))
-        return e;
-    free(e);
-    return NULL;
-}
-
-static void remove_entry(struct dc_ws_control *c, struct dc_ws_entry *e)
-{
-    dc_key_list_remove(&c->entries, &e->in_list);
-    dc_queue_remove(&c->work.queue, &e->item);
-    dc_kube_cancel(e->call);
     dc_batch_free(e->batch);
     dc_ws_runs_free(e->runs);
     json_decref(e->source);
-    free(e);
 }
 
 /* --- Watches --- */
@@ -178,44 +154,33 @@ static void queue_schedules(struct dc_ws_control *c, const json_t *snapshot)
 {
     if (!dc_json_label(snapshot, DC_WS_LABEL_SCHEDULE))
         return;
-    for (struct dc_ws_entry *e = entry_of(c->entries.first); e; e = entry_of(e->in_list.next)) {
-        const json_t *other = dc_kube_cache_by_uid(c->snapshots, e->uid);
+    for (struct dc_ws_entry *e = NULL; (e = dc_work_loop_next(&c->work, e));) {
+        const json_t *other = dc_kube_cache_by_uid(c->snapshots, e->base.uid);
 
         if (dc_json_str(other, "spec.schedule") &&
             dc_json_text_is(other, "metadata.namespace",
                             dc_json_text_or_empty(snapshot, "metadata.namespace")))
-            dc_queue_add(&c->work.queue, &e->item);
+            dc_queue_add(&c->work.queue, &e->base.item);
     }
 }
 
 static void on_snapshot(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
-    const char *uid = dc_json_text_or_empty(now ? now : old, "metadata.uid");
     struct dc_ws_control *c = arg;
-    struct dc_ws_entry *e = entry_of(dc_key_list_find(&c->entries, uid));
+    struct dc_ws_entry *e = dc_work_loop_follow(&c->work, change, now ? now : old);
 
-    queue_schedules(c, now ? now : old);
-    if (change == DC_KUBE_DELETED) {
-        if (e)
-            remove_entry(c, e);
-        return;
-    }
-    if (!e)
-        e = add_entry(c, uid);
     if (e)
-        dc_queue_add(&c->work.queue, &e->item);
+        e->control = c;
+    queue_schedules(c, now ? now : old);
 }
 
 /* Also a VolumeGroupSnapshot. */
 static void on_volume_snapshot(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
-    const char *uid = dc_json_label(now ? now : old, DC_WS_LABEL_UID);
     struct dc_ws_control *c = arg;
-    struct dc_ws_entry *e = uid ? entry_of(dc_key_list_find(&c->entries, uid)) : NULL;
 
     (void)change;
-    if (e)
-        dc_queue_add(&c->work.queue, &e->item);
+    dc_work_loop_wake(&c->work, dc_json_label(now ? now : old, DC_WS_LABEL_UID));
 }
 
 static int start_work(struct dc_ws_control *c, struct dc_err *err)
@@ -251,6 +216,8 @@ int dc_ws_control_new(struct dc_runtime *runtime, struct dc_ws_control **ret,
         return dc_fail(err, DC_NO_MEMORY, 0, "controller");
     c->runtime = runtime;
     c->work.reconcile = reconcile_snapshot;
+    c->work.entry_size = sizeof(struct dc_ws_entry);
+    c->work.clear_entry = clear_entry;
     c->work.watches.controller = "snapshots";
     c->work.watches.arg = c;
     if (dc_metrics_add(runtime->metrics->all, &finished, &c->finished, err) != 0 ||
@@ -268,8 +235,6 @@ void dc_ws_control_free(struct dc_ws_control *c)
 {
     if (!c)
         return;
-    while (c->entries.first)
-        remove_entry(c, entry_of(c->entries.first));
     dc_work_loop_stop(&c->work);
     free(c);
 }

@@ -10,7 +10,6 @@
 #pragma once
 #include "kube/cache.h"
 #include "runtime/batch.h"
-#include "runtime/key_list.h"
 #include "runtime/names.h"
 #include "runtime/runtime.h"
 #include "runtime/work_loop.h"
@@ -18,14 +17,11 @@
 
 /* What the controller keeps in memory about one WorkloadSnapshot. */
 struct dc_ws_entry {
-    struct dc_queue_item item;  /* first member */
-    struct dc_key_item in_list; /* by UID       */
+    struct dc_work_entry base; /* first member */
     struct dc_ws_control *control;
-    char uid[DC_UID_SIZE];
-    struct dc_kube_call *call; /* one at a time, or ... */
-    struct dc_batch *batch;    /* ... several           */
+    struct dc_batch *batch; /* several calls, instead of base.call */
     json_t *source; /* the replies that came first; see read_source.h and apply_group.h */
-    struct dc_ws_runs *runs; /* ... or hooks          */
+    struct dc_ws_runs *runs; /* or hooks */
     struct dc_ws_memory memory;
     int64_t due_s;  /* of what a schedule has just had taken */
     char event[64]; /* the reason that goes with the status that is being written */
@@ -38,7 +34,6 @@ struct dc_ws_control {
     struct dc_runtime *runtime;
     const struct dc_kube_cache *snapshots;
     struct dc_ws_caches caches;
-    struct dc_key_list entries;
     struct dc_family *finished; /* of the runtime's metrics */
 };
 

@@ -110,7 +110,7 @@ static json_t *make_status(const json_t *schedule, const struct dc_ws_schedule_p
 /* The time is noted when the snapshot is there; until then the same one is created. */
 static void note_time(struct dc_ws_entry *e)
 {
-    const json_t *schedule = dc_kube_cache_by_uid(e->control->snapshots, e->uid);
+    const json_t *schedule = dc_kube_cache_by_uid(e->control->snapshots, e->base.uid);
     json_t *status = json_deep_copy(json_object_get(schedule, "status"));
     char last[DC_RFC3339_SIZE];
 
@@ -125,7 +125,7 @@ static void on_taken(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ws_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     e->memory.refusal[0] = '\0';
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_EXISTS) {
         note_time(e);
@@ -139,7 +139,7 @@ static void on_removed(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ws_entry *e = arg;
 
-    e->call = NULL;
+    e->base.call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND)
         dc_ws_await_watch(e);
     else
@@ -159,7 +159,7 @@ static void apply_plan(struct dc_ws_entry *e, const json_t *schedule,
 
     e->due_s = plan->due_s;
     if (dc_kube_start(e->control->runtime->kube, &request, takes ? on_taken : on_removed, e,
-                      &e->call, &err) != 0)
+                      &e->base.call, &err) != 0)
         dc_ws_retry_later(e, &err);
 }
 

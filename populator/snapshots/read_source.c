@@ -22,7 +22,7 @@ static bool may_be_missing(size_t read)
 
 static const json_t *find_snapshot(const struct dc_ws_entry *e)
 {
-    return dc_kube_cache_by_uid(e->control->snapshots, e->uid);
+    return dc_kube_cache_by_uid(e->control->snapshots, e->base.uid);
 }
 
 static const char *name_now(char ret[DC_RFC3339_SIZE])
@@ -63,7 +63,7 @@ static void write_first_status(struct dc_ws_entry *e, const json_t *volumes)
     json_decref(e->source);
     e->source = NULL;
     if (!status && !refusal.reason) {
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadSnapshot %s", e->uid);
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadSnapshot %s", e->base.uid);
         dc_ws_retry_later(e, &err);
         return;
     }
@@ -267,7 +267,7 @@ void dc_ws_read_source(struct dc_ws_entry *e, const json_t *snapshot)
 
     (void)dc_ws_kind(source, &kind);
     if (!dc_ws_selector_text(json_object_get(source, "selector"), &labels)) {
-        (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadSnapshot %s: selector", e->uid);
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadSnapshot %s: selector", e->base.uid);
         dc_ws_retry_later(e, &err);
         return;
     }
