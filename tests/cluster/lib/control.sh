@@ -106,12 +106,13 @@ start_control_plane()
     define_etcd
     define_apiserver
     define_controller_manager
-    define_scheduler
     launch etcd
     await etcd 20
     launch kube-apiserver
     await kube-apiserver 60
     launch kube-controller-manager
+    [[ -z $BASIC ]] || return 0
+    define_scheduler
     launch kube-scheduler
 }
 

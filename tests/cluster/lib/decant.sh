@@ -64,7 +64,6 @@ define_node_programs()
     define "decant-csi.$node" "$bin/decant-csi" --endpoint "unix://$(csi_socket "$node")" \
         --node-id "$node" --data-dir "$home/csi-data"
     define_provisioner "$node"
-    define_snapshotter "$node"
     define "decant-node.$node" "$bin/decant-node" --node-name "$node" \
         --listen "127.0.0.1:$(port "decant-node.$node")" --tls-dir "$DIR/tls/node" \
         --kubelet-dir "$home/kubelet" --state-dir "$home/state" \
@@ -115,6 +114,20 @@ define_gateway()
         --kubeconfig "$DIR/decant-gateway.kubeconfig"
 }
 
+# start_further_sidecars NODE...: for attachments and snapshots.
+start_further_sidecars()
+{
+    local node
+    for node in "$@"; do
+        define_snapshotter "$node"
+        launch "csi-snapshotter.$node"
+    done
+    define_attacher "$1"
+    launch csi-attacher
+    define_snapshot_controller
+    launch snapshot-controller
+}
+
 # start_decant BIN NODE...
 start_decant()
 {
@@ -140,14 +153,10 @@ start_decant()
         await "decant-csi.$node" 10
         await "decant-node.$node" 10
         launch "csi-provisioner.$node"
-        launch "csi-snapshotter.$node"
     done
-    define_attacher "$1"
-    launch csi-attacher
     define_gateway "$bin" "$@"
     launch decant-gateway
-    define_snapshot_controller
-    launch snapshot-controller
+    [[ $BASIC ]] || start_further_sidecars "$@"
     for name in $(process_names); do
         await "$name" 10
     done
