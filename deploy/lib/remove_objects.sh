@@ -19,6 +19,8 @@ manifests()
         kubectl kustomize "$DEPLOY/cdi"
         echo ---
         kubectl kustomize "$DEPLOY/cdi/virtctl"
+        echo ---
+        kubectl kustomize "$DEPLOY/vmexport"
         for file in "$DEPLOY"/monitoring/{podmonitor,rules}.yaml \
             "$DEPLOY"/optional/{gateway-ingress,gateway-tlsroute,snapshotclass,volumepopulators}.yaml; do
             echo ---
@@ -44,13 +46,13 @@ released()
             .["meta.helm.sh/release-name"] == $release and .["meta.helm.sh/release-namespace"] == $ns))'
 }
 
-# look_up: $WORK/ours has what is there of them. Kinds that CDI has installed have a label of its own.
+# look_up: $WORK/ours has what is there of them. Kinds that CDI or KubeVirt have installed have labels of their own.
 look_up()
 {
     manifests >"$WORK/manifests" && kubectl get -f "$WORK/manifests" --ignore-not-found -o json >"$WORK/found" &&
         released >>"$WORK/found" && jq -s '{items: [.[] | if .kind == "List" then .items[] else . end |
             select(.metadata.labels | .["app.kubernetes.io/part-of"] == "decant" and
-                (has("cdi.kubevirt.io") | not))] |
+                (has("cdi.kubevirt.io") or has("kubevirt.io") | not))] |
             unique_by([.kind, .metadata.namespace, .metadata.name])}' "$WORK/found" >"$WORK/ours"
 }
 

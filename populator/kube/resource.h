@@ -76,6 +76,8 @@
     /* The same, for what KubeVirt does with one that runs: freeze, unfreeze. */               \
     X(RUNNINGMACHINE, "subresources." DC_KUBEVIRT_GROUP, "v1", "virtualmachineinstances",      \
       "VirtualMachineInstance", true)                                                          \
+    X(VMEXPORT, "export." DC_KUBEVIRT_GROUP, "v1beta1", "virtualmachineexports",               \
+      "VirtualMachineExport", true)                                                            \
     X(DATAVOLUME, "cdi.kubevirt.io", "v1beta1", "datavolumes", "DataVolume", true)             \
     X(DATASOURCE, "cdi.kubevirt.io", "v1beta1", "datasources", "DataSource", true)             \
     X(IMPORTCRON, "cdi.kubevirt.io", "v1beta1", "dataimportcrons", "DataImportCron", true)     \

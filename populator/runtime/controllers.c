@@ -63,14 +63,14 @@ static void start_or_fail(struct slot *s)
 /* --- Whether its kinds are there, and ours --- */
 
 /*
- * Whoever installs a kind says so in its labels; one without them is taken for ours. CDI has a label of its own
- * (pkg/operator/resources/utils/common.go), which stays when somebody's kubectl apply adds ours.
+ * Whoever installs a kind says so in its labels; one without them is taken for ours. CDI and KubeVirt have labels
+ * of their own (pkg/operator/resources/utils/common.go, pkg/virt-operator/resource/generate/components/crds.go), which stay when somebody's kubectl apply adds ours.
  */
 static bool is_foreign(const json_t *crd)
 {
     const char *project = dc_json_label(crd, "app.kubernetes.io/part-of");
 
-    if (dc_json_label(crd, "cdi.kubevirt.io"))
+    if (dc_json_label(crd, "cdi.kubevirt.io") || dc_json_label(crd, "kubevirt.io"))
         return true;
     if (project)
         return strcmp(project, "decant") != 0;

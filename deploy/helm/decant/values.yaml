@@ -36,6 +36,9 @@ crds:
 cdi:
   enabled: false # Serve CDI's kinds, such as DataVolume. Only for clusters without CDI; see deploy/docs/datavolumes.md.
 
+vmexport:
+  enabled: false # Serve the kind that `virtctl vmexport` uses. Only for clusters without KubeVirt; see deploy/docs/exports.md.
+
 controller:
   replicas: 2 # One leads, the others are on standby.
   extraArgs: [] # More options of decant-controller.
