@@ -10,13 +10,8 @@
  * record's head, the record. Here records are read as many at once as have come. CivetWeb must then
  * not wait for the socket while something is left that has been read, so that counts as pending;
  * when it is a part of a record, it is SSL_read() that waits for the rest.
- *
- * What is written in several records goes out in full packets, not in one for each record.
  */
-#include <errno.h>
 #include <limits.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <stdbool.h>
@@ -75,26 +70,4 @@ PUBLIC int SSL_read(SSL *ssl, void *buf, int num)
         (void)poll(&pfd, 1, WAIT_MS);
     }
     return -1;
-}
-
-static void set_cork(const SSL *ssl, int on)
-{
-    int before = errno; /* of SSL_write() */
-
-    (void)setsockopt(SSL_get_wfd(ssl), IPPROTO_TCP, TCP_CORK, &on,
-                     sizeof on); /* or it is slower */
-    errno = before;
-}
-
-PUBLIC int SSL_write(SSL *ssl, const void *buf, int num)
-{
-    const bool several = num > SSL3_RT_MAX_PLAIN_LENGTH;
-    size_t n;
-
-    if (several)
-        set_cork(ssl, 1);
-    int written = SSL_write_ex(ssl, buf, (size_t)num, &n) == 1 ? (int)n : -1;
-    if (several)
-        set_cork(ssl, 0);
-    return written;
 }
