@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The least that any populator asks of a cluster: floor.py KUBECONFIG NAMESPACE PREFIX N.
 
-N claims at once that name a source, each with a hidden claim beside it whose volume it is given
+N claims at once with a source of their own, each with a hidden claim beside it whose volume it is given
 unfilled; nothing is written but what the cluster must know, and nobody else may serve them. Prints
 what many.py prints.
 """
@@ -17,6 +17,7 @@ from many import GIVE_UP_S, SENDERS, connect, objects
 
 HIDDEN = "decant-volumes"
 CLAIMS = "/api/v1/namespaces/{}/persistentvolumeclaims"
+IMPORTS = "/apis/populator.cdi.kubevirt.io/v1alpha1/namespaces/{}/imports"
 
 
 class Floor:
@@ -35,8 +36,9 @@ class Floor:
         return json.loads(text)
 
     def begin(self, conn, headers, name):
-        claim = objects(self.ns, name, "http://127.0.0.1/none")[1]
+        source, claim = objects(self.ns, name, "http://127.0.0.1/none")
         self.made[name] = time.monotonic()
+        self.ask(conn, headers, "POST", IMPORTS.format(self.ns), source)
         user = self.ask(conn, headers, "POST", CLAIMS.format(self.ns), claim)
         hidden = objects(HIDDEN, "floor-" + user["metadata"]["uid"], "")[1]
         with self.lock:

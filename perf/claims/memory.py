@@ -94,6 +94,7 @@ def main():
         t.start()
     for t in senders:
         t.join()
+    conn.close()  # the server has closed it meanwhile; the next request opens it again
     until = time.monotonic() + GIVE_UP_S
     while (n := ready(conn, headers, kind)) < last:
         if time.monotonic() > until:

@@ -36,11 +36,12 @@ struct dc_status {
     char fill_id[DC_UID_SIZE]; /* as in struct dc_entry                       */
     json_t *wanted;            /* the status as told; NULL: nothing            */
     json_t *sent;              /* the status as last written; NULL: nothing    */
-    char *kept;       /* both of these as text, while they are the same and nothing runs */
-    bool made;        /* the Population is there                      */
-    bool ending;      /* free when all is written                     */
-    bool going;       /* U is being deleted                           */
-    bool event_waits; /* the Event below, for the next write          */
+    char *kept;                /* instead of both, while nothing runs: wanted as text */
+    bool kept_unsent;          /* it is still to be written */
+    bool made;                 /* the Population is there                      */
+    bool ending;               /* free when all is written                     */
+    bool going;                /* U is being deleted                           */
+    bool event_waits;          /* the Event below, for the next write          */
     char *event_reason, *event_message, *last_error; /* texts, see claim_entry.h */
     enum dc_phase phase;
     char since[DC_RFC3339_SIZE];
@@ -121,6 +122,8 @@ void dc_statuses_free(struct dc_statuses *all)
 
 static bool is_written(const struct dc_status *st)
 {
+    if (st->kept)
+        return !st->kept_unsent;
     return !st->wanted || (st->sent && json_equal(st->wanted, st->sent));
 }
 
@@ -138,8 +141,9 @@ static uint64_t pause_ms(const struct dc_status *st)
 /* Thousands of claims wait, and what they were told is a fifth as text. */
 static void pack_status(struct dc_status *st)
 {
-    if (!st->wanted || st->call || !is_written(st))
+    if (!st->wanted || st->call)
         return;
+    st->kept_unsent = !is_written(st);
     st->kept = dc_json_text(st->wanted);
     if (!st->kept)
         return;
@@ -156,7 +160,7 @@ static bool unpack_status(struct dc_status *st)
         return true;
     if (dc_json_parse(st->kept, strlen(st->kept), &st->wanted, &ignored) != 0)
         return false;
-    st->sent = json_incref(st->wanted);
+    st->sent = st->kept_unsent ? NULL : json_incref(st->wanted);
     free(st->kept);
     st->kept = NULL;
     return true;
@@ -358,6 +362,10 @@ static void write_next(struct dc_status *st)
     st->waits = st->all->calls >= AT_ONCE && !is_last(st);
     if (st->waits || !take_turn(st))
         return;
+    if (!unpack_status(st)) {
+        dc_loop_timer_arm(st->all->spec.loop, &st->timer, RETRY_MS);
+        return;
+    }
     if (st->event_waits)
         send_waiting_event(st);
     if (st->made)

@@ -39,7 +39,7 @@ void *dc_kube_cache_first(const struct dc_kube_cache *cache);
 void *dc_kube_cache_next(const struct dc_kube_cache *cache, void *it);
 json_t *dc_kube_cache_object(void *it);
 /*
- * False: text (a name, a UID) is nowhere in the object, which need not be looked at. True also where
+ * False: text (a name, a UID) is in no value of the object, which need not be looked at. True also where
  * that is not known.
  */
 bool dc_kube_cache_mentions(void *it, const char *text);

@@ -60,6 +60,7 @@ void dc_kube_store_done(struct dc_kube_store *s)
     for (s->warm_next = 0; s->warm_next < s->warm_max; s->warm_next++)
         warm_forget(s);
     free(s->warm);
+    dc_kube_key_codes_done(&s->keys);
     json_decref(s->shown);
     json_decref(s->api_version);
     json_decref(s->kind);
@@ -211,11 +212,14 @@ static bool name_kind(const struct dc_kube_store *s, json_t *object)
            json_object_set(object, "kind", s->kind) == 0;
 }
 
-static char *text_of(json_t *object)
+static char *text_of(struct dc_kube_store *s, json_t *object)
 {
     (void)json_object_del(object, "apiVersion"); /* may be absent */
     (void)json_object_del(object, "kind");
-    return dc_json_text(object);
+    char *text = dc_json_text(object);
+    if (text)
+        dc_kube_keys_encode(&s->keys, text);
+    return text;
 }
 
 static uint32_t append_text(struct dc_kube_item *item, uint32_t *at, const char *s, size_t len)
@@ -235,7 +239,7 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
     const char *name = dc_json_str(object, "metadata.name");
     const char *uid = dc_json_text_or_empty(object, "metadata.uid");
     const char *version = dc_json_text_or_empty(object, "metadata.resourceVersion");
-    dc_autofree char *text = s->warm_max > 0 ? text_of(object) : NULL;
+    dc_autofree char *text = s->warm_max > 0 ? text_of(s, object) : NULL;
     uint32_t at = 0;
 
     if (!name || !*uid)
@@ -272,9 +276,10 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
 static json_t *unpack_item(const struct dc_kube_item *item)
 {
     struct dc_err err = {0};
+    dc_autofree char *text = dc_kube_keys_decode(&item->store->keys, item->key + item->text_at);
     json_t *tree = NULL;
 
-    if (dc_json_parse(item->key + item->text_at, item->text_len, &tree, &err) != 0 ||
+    if (!text || dc_json_parse(text, strlen(text), &tree, &err) != 0 ||
         !name_kind(item->store, tree)) {
         dc_log_err(DC_LOG_ERROR, "kube", "ending: no memory to look at an object", &err, NULL);
         abort();

@@ -2,7 +2,7 @@
 /*
  * kube/object_store.h - objects, found by namespace and name or by UID; for kube/cache.c.
  *
- * An object is a tree, or packed: its JSON text, a fifth to a tenth of the tree, which is made
+ * An object is a tree, or packed: its JSON text with codes for the keys, about a tenth of the tree, which is made
  * again when somebody asks. The last so made are kept for a while.
  */
 #pragma once
@@ -12,6 +12,7 @@
 
 #include "base/json.h"
 #include "decant/err.h"
+#include "kube/key_codes.h"
 
 struct dc_kube_store;
 
@@ -37,6 +38,7 @@ struct dc_kube_store {
     unsigned warm_max, warm_next;            /* warm_max 0: not packed                       */
     struct dc_kube_item **warm;              /* packed ones with a tree, in a ring           */
     json_t *shown;                           /* by dc_kube_item_show()                       */
+    struct dc_kube_key_codes keys;           /* of the packed ones */
 };
 
 int dc_kube_store_init(struct dc_kube_store *s, const char *api_version, const char *kind,
@@ -78,7 +80,7 @@ json_t *dc_kube_item_show(struct dc_kube_item *item);
 /* Somebody has just made its tree: keep that for a while. */
 void dc_kube_item_warm(struct dc_kube_item *item, json_t *tree);
 
-/* False: text, of names and numbers, is nowhere in it. True also for what is no text. */
+/* False: text, of names and numbers, is in none of its values. True also for what is no text. */
 bool dc_kube_item_mentions(const struct dc_kube_item *item, const char *text);
 
 const char *dc_kube_item_uid(const struct dc_kube_item *item);
