@@ -97,4 +97,3 @@ void dc_control_free(struct dc_control *c);
 
 int dc_control_watch(struct dc_control *c, struct dc_err *err); /* watches.c */
 void dc_control_unwatch(struct dc_control *c);
-enum dc_kube_kind dc_control_watched(enum dc_watched which);

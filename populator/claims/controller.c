@@ -108,18 +108,12 @@ static void measure(void *controller)
 {
     struct dc_control *c = controller;
     struct dc_control_state s = {0};
-    struct dc_kube_watch_stats watch;
 
     for (const struct dc_entry *e = dc_entry_first(&c->entries); e; e = dc_entry_next(e))
         s.claims[dc_status_phase(e)]++;
     count_queue(&c->queue, &s);
     count_agents(c->caches.pods, &s);
     dc_control_metrics_state(c->metrics, &s);
-    for (unsigned i = 0; i < DC_WATCHES; i++) {
-        dc_kube_watch_stats(c->watch[i], &watch);
-        dc_runtime_metrics_watch(c->runtime->metrics, dc_control_watched((enum dc_watched)i),
-                                 &watch);
-    }
 }
 
 static void report_unready(const void *controller, struct dc_buf *ret)

@@ -19,10 +19,6 @@
 #include "kube/patch.h"
 #include "proto/rpc.h"
 
-/* Trees of one kind that are kept: what one observation needs is held by it. */
-#define WARM 64
-/* Objects in a page of a list: their trees and the text are there at once, of each kind. */
-#define PAGE           100
 #define AGENT_SELECTOR "app.kubernetes.io/name=decant-node"
 
 static void enqueue_all(struct dc_control *c)
@@ -347,18 +343,6 @@ static void on_gone_back(void *arg, const struct dc_err *err)
     dc_runtime_fail(c->runtime, err);
 }
 
-/* Fields of a claim that nothing here reads. */
-static void trim_claim(json_t *claim)
-{
-    json_t *notes = dc_json_at(claim, "metadata.annotations");
-
-    if (dc_dropped_source(claim) == DC_DROPPED_NOTHING) {
-        (void)json_object_del(notes, DC_NOTE_MANIFEST);
-        (void)json_object_del(dc_json_at(claim, "metadata"), "managedFields");
-    }
-    (void)json_object_del(json_object_get(claim, "status"), "conditions");
-}
-
 struct watched {
     enum dc_kube_kind kind;
     enum { EVERYWHERE, SYSTEM, HIDDEN } where; /* our namespaces, or all */
@@ -370,7 +354,7 @@ struct watched {
 };
 
 static const struct watched table[DC_WATCHES] = {
-    [DC_WATCH_CLAIMS] = {DC_KUBE_PVC, .many = true, .trim = trim_claim, .changed = on_claim},
+    [DC_WATCH_CLAIMS] = {DC_KUBE_PVC, .many = true, .trim = dc_claim_trim, .changed = on_claim},
     [DC_WATCH_VOLUMES] = {DC_KUBE_PV, .many = true, .changed = on_volume},
     [DC_WATCH_CLASSES] = {DC_KUBE_STORAGECLASS, .changed = on_anything},
     [DC_WATCH_DRIVERS] = {DC_KUBE_CSIDRIVER, .changed = on_anything},
@@ -404,11 +388,6 @@ static const struct watched table[DC_WATCHES] = {
     [DC_WATCH_PROBLEMS] = {DC_KUBE_EVENT, HIDDEN, .fields = "type=Warning",
                            .trim = dc_problem_trim, .changed = dc_problem_on_event},
 };
-
-enum dc_kube_kind dc_control_watched(enum dc_watched which)
-{
-    return table[which].kind;
-}
 
 static void name_caches(struct dc_control *c)
 {
@@ -452,8 +431,7 @@ int dc_control_watch(struct dc_control *c, struct dc_err *err)
             .trim = w->trim,
             /* Who uninstalls may have deleted the kinds before. */
             .optional = w->optional || c->config->release,
-            .packed = w->many ? WARM : 0,
-            .page = PAGE,
+            .packed = w->many ? DC_WATCH_WARM : 0,
         };
         const struct dc_kube_watch_events events = {
             .changed = w->changed,
@@ -463,7 +441,7 @@ int dc_control_watch(struct dc_control *c, struct dc_err *err)
             .arg = c,
         };
 
-        if (dc_kube_watch_start(c->kube, &spec, &events, &c->watch[i], err) != 0)
+        if (dc_shared_watch_start(&c->runtime->watches, &spec, &events, &c->watch[i], err) != 0)
             return -1;
     }
     name_caches(c);
@@ -473,7 +451,7 @@ int dc_control_watch(struct dc_control *c, struct dc_err *err)
 void dc_control_unwatch(struct dc_control *c)
 {
     for (size_t i = 0; i < DC_WATCHES; i++) {
-        dc_kube_watch_stop(c->watch[i]);
+        dc_shared_watch_stop(&c->runtime->watches, c->watch[i], c);
         c->watch[i] = NULL;
     }
 }

@@ -10,9 +10,6 @@
 #include "base/num.h"
 #include "datasources/apply.h"
 
-/* Trees of one kind that are kept: what one observation needs is held by it. */
-#define WARM 8
-
 /* --- One DataSource --- */
 
 static void reconcile_datasource(struct dc_queue_item *item)
@@ -59,36 +56,17 @@ static void on_datasource(void *arg, enum dc_kube_change change, json_t *old, js
     on_origin(arg, change, old, now); /* those that name it */
 }
 
-/* A cluster has thousands of them, and little of each is needed: see struct dc_ds_caches. */
-static void trim_origin(json_t *object)
-{
-    static const char *const kept[] = {"name",   "namespace",        "uid", "resourceVersion",
-                                       "labels", "deletionTimestamp"};
-    const json_t *metadata = json_object_get(object, "metadata");
-    const json_t *status = json_object_get(object, "status");
-    json_t *less = json_object();
-
-    for (size_t i = 0; i < DC_LEN(kept); i++)
-        if (json_object_get(metadata, kept[i]))
-            (void)json_object_set(less, kept[i], json_object_get(metadata, kept[i]));
-    (void)json_object_set_new(object, "status",
-                              json_pack("{sO* sO*}", "phase", json_object_get(status, "phase"),
-                                        "readyToUse", json_object_get(status, "readyToUse")));
-    (void)json_object_set_new(object, "metadata", less);
-    (void)json_object_del(object, "spec");
-}
-
 static int start_work(struct dc_ds_control *c, struct dc_err *err)
 {
     const struct dc_watched watched[] = {
         {{.kind = DC_KUBE_DATASOURCE}, on_datasource, &c->caches.datasources},
-        {{.kind = DC_KUBE_PVC, .packed = WARM, .trim = trim_origin},
+        {{.kind = DC_KUBE_PVC, .packed = DC_WATCH_WARM, .trim = dc_claim_trim},
          on_origin,
          &c->caches.claims},
-        {{.kind = DC_KUBE_SNAPSHOT, .optional = true, .packed = WARM, .trim = trim_origin},
+        {{.kind = DC_KUBE_SNAPSHOT, .optional = true, .packed = DC_WATCH_WARM},
          on_origin,
          &c->caches.snapshots},
-        {{.kind = DC_KUBE_DATAVOLUME, .optional = true, .packed = WARM, .trim = trim_origin},
+        {{.kind = DC_KUBE_DATAVOLUME, .optional = true, .packed = DC_WATCH_WARM},
          on_origin,
          &c->caches.datavolumes},
     };

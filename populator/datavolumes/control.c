@@ -10,8 +10,6 @@
 #include "base/num.h"
 #include "datavolumes/apply.h"
 
-/* Trees of one kind that are kept: what one observation needs is held by it. */
-#define WARM 64
 /* Calls of the API server that are under way or wait: with so many nothing new is begun. */
 #define BUSY 256
 
@@ -123,17 +121,31 @@ static int start_work(struct dc_dv_control *c, struct dc_err *err)
 {
     struct dc_dv_caches *all = &c->caches;
     const struct dc_watched watched[] = {
-        {{.kind = DC_KUBE_DATAVOLUME, .packed = WARM}, on_datavolume, &all->datavolumes},
-        {{.kind = DC_KUBE_PVC, .packed = WARM}, on_object, &all->claims},
-        {{.kind = DC_KUBE_POPULATION, .packed = WARM}, on_object, &all->populations},
-        {{.kind = DC_KUBE_IMPORT, .packed = WARM}, on_object, &all->sources[DC_DV_IMPORT]},
-        {{.kind = DC_KUBE_CLONE, .packed = WARM}, on_object, &all->sources[DC_DV_CLONE]},
-        {{.kind = DC_KUBE_UPLOAD, .packed = WARM}, on_object, &all->sources[DC_DV_UPLOAD]},
-        {{.kind = DC_KUBE_STORAGECLASS, .packed = WARM}, NULL, &all->of_class.classes},
-        {{.kind = DC_KUBE_STORAGEPROFILE, .packed = WARM}, NULL, &all->of_class.profiles},
-        {{.kind = DC_KUBE_CDICONFIG, .packed = WARM}, NULL, &all->of_class.configs},
-        {{.kind = DC_KUBE_SNAPSHOT, .optional = true, .packed = WARM}, NULL, &all->snapshots},
-        {{.kind = DC_KUBE_DATASOURCE, .optional = true, .packed = WARM},
+        {{.kind = DC_KUBE_DATAVOLUME, .optional = true, .packed = DC_WATCH_WARM},
+         on_datavolume,
+         &all->datavolumes},
+        {{.kind = DC_KUBE_PVC, .packed = DC_WATCH_WARM, .trim = dc_claim_trim},
+         on_object,
+         &all->claims},
+        {{.kind = DC_KUBE_POPULATION, .packed = DC_WATCH_WARM}, on_object, &all->populations},
+        {{.kind = DC_KUBE_IMPORT, .packed = DC_WATCH_WARM},
+         on_object,
+         &all->sources[DC_DV_IMPORT]},
+        {{.kind = DC_KUBE_CLONE, .packed = DC_WATCH_WARM},
+         on_object,
+         &all->sources[DC_DV_CLONE]},
+        {{.kind = DC_KUBE_UPLOAD, .packed = DC_WATCH_WARM},
+         on_object,
+         &all->sources[DC_DV_UPLOAD]},
+        {{.kind = DC_KUBE_STORAGECLASS, .packed = DC_WATCH_WARM}, NULL, &all->of_class.classes},
+        {{.kind = DC_KUBE_STORAGEPROFILE, .packed = DC_WATCH_WARM},
+         NULL,
+         &all->of_class.profiles},
+        {{.kind = DC_KUBE_CDICONFIG, .packed = DC_WATCH_WARM}, NULL, &all->of_class.configs},
+        {{.kind = DC_KUBE_SNAPSHOT, .optional = true, .packed = DC_WATCH_WARM},
+         NULL,
+         &all->snapshots},
+        {{.kind = DC_KUBE_DATASOURCE, .optional = true, .packed = DC_WATCH_WARM},
          NULL,
          &all->datasources},
     };

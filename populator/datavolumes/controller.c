@@ -33,6 +33,5 @@ const struct dc_controller dc_datavolumes_controller = {
     .role_kind = DC_KUBE_DATASOURCE,
     .start = start,
     .report_unready = dc_work_loop_report_unready,
-    .measure = dc_work_loop_measure,
     .stop = stop,
 };

@@ -17,8 +17,6 @@
 #include "exports/serve.h"
 #include "exports/worker.h"
 
-/* Trees of one kind that are kept: what one observation needs is held by it. */
-#define WARM 8
 /* The clock may be set: nothing is waited for longer than that. */
 #define WAIT_MAX_S     600
 #define AGENT_SELECTOR "app.kubernetes.io/name=decant-node"
@@ -314,15 +312,19 @@ static int start_work(struct dc_ex_control *c, struct dc_err *err)
     struct dc_caches *all = &c->context.caches;
     const struct dc_watched watched[] = {
         {{.kind = DC_KUBE_VOLUMEEXPORT}, on_export, &c->context.exports},
-        {{.kind = DC_KUBE_PVC, .packed = WARM}, on_claim, &all->claims},
-        {{.kind = DC_KUBE_PV, .packed = WARM}, on_volume, &all->volumes},
+        {{.kind = DC_KUBE_PVC, .packed = DC_WATCH_WARM, .trim = dc_claim_trim},
+         on_claim,
+         &all->claims},
+        {{.kind = DC_KUBE_PV, .packed = DC_WATCH_WARM}, on_volume, &all->volumes},
         {{.kind = DC_KUBE_CSIDRIVER}, on_anything, &all->drivers},
         {{.kind = DC_KUBE_NODE, .trim = dc_node_trim}, NULL, &all->nodes},
         {{.kind = DC_KUBE_CSINODE}, on_anything, &all->csinodes},
         {{.kind = DC_KUBE_POD, .ns = c->runtime->config->ns, .label_selector = AGENT_SELECTOR},
          on_agent,
          &all->pods},
-        {{.kind = DC_KUBE_POD, .packed = WARM, .trim = dc_pod_trim}, on_user, &all->users},
+        {{.kind = DC_KUBE_POD, .packed = DC_WATCH_WARM, .trim = dc_pod_trim},
+         on_user,
+         &all->users},
         {{.kind = DC_KUBE_PODTEMPLATE,
           .ns = c->runtime->config->ns,
           .field_selector = "metadata.name=" DC_WORKER_TEMPLATE},
@@ -362,7 +364,6 @@ void dc_ex_control_measure(void *control)
     const struct dc_ex_control *c = control;
     uint64_t good = 0, failing = 0;
 
-    dc_work_loop_measure(control);
     for (const struct dc_ex_entry *e = dc_ex_entry_of(c->entries.first); e;
          e = dc_ex_entry_of(e->in_list.next)) {
         const json_t *export = dc_kube_cache_by_uid(c->context.exports, e->uid);

@@ -10,8 +10,6 @@
 #include "base/num.h"
 #include "importcrons/apply.h"
 
-/* Trees of one kind that are kept: what one observation needs is held by it. */
-#define WARM 8
 /* For the watch to show a poll that was begun. */
 #define POLL_SEEN_MS 2000
 /* The clock may be set: nothing is waited for longer than that. */
@@ -236,7 +234,7 @@ static int start_work(struct dc_ic_control *c, struct dc_err *err)
          on_object,
          &c->caches.images},
         {{.kind = DC_KUBE_IMPORT, .label_selector = of_crons}, on_poll, &c->caches.polls},
-        {{.kind = DC_KUBE_PVC, .packed = WARM, .trim = dc_ic_trim_claim},
+        {{.kind = DC_KUBE_PVC, .packed = DC_WATCH_WARM, .trim = dc_claim_trim},
          on_claim,
          &c->caches.claims},
         {{.kind = DC_KUBE_CLONE}, NULL, &c->caches.clones},

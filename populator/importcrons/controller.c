@@ -19,7 +19,6 @@ static void measure_crons(const struct dc_ic_control *c)
 
 static void measure(void *controller)
 {
-    dc_work_loop_measure(controller);
     measure_crons(controller);
 }
 

@@ -457,29 +457,3 @@ void dc_ic_observe(const struct dc_ic_caches *caches, const json_t *cron, int64_
         memory->refusal[0] = '\0';
     o->refusal = memory->refusal;
 }
-
-void dc_ic_trim_claim(json_t *claim)
-{
-    static const char *const kept[] = {"name",
-                                       "namespace",
-                                       "uid",
-                                       "labels",
-                                       "resourceVersion",
-                                       "ownerReferences",
-                                       "deletionTimestamp"};
-    const json_t *metadata = json_object_get(claim, "metadata");
-    json_t *less = json_object();
-
-    for (size_t i = 0; i < DC_LEN(kept); i++)
-        if (json_object_get(metadata, kept[i]))
-            (void)json_object_set(less, kept[i], json_object_get(metadata, kept[i]));
-    (void)json_object_set_new(
-        claim, "spec",
-        json_pack("{sO* sO* sO*}", "dataSourceRef", dc_json_at(claim, "spec.dataSourceRef"),
-                  "volumeMode", dc_json_at(claim, "spec.volumeMode"), "storageClassName",
-                  dc_json_at(claim, "spec.storageClassName")));
-    (void)json_object_set_new(claim, "status",
-                              json_pack("{sO* sO*}", "phase", dc_json_at(claim, "status.phase"),
-                                        "capacity", dc_json_at(claim, "status.capacity")));
-    (void)json_object_set_new(claim, "metadata", less);
-}

@@ -12,8 +12,7 @@ struct dc_ic_caches {
         *images; /* DataVolumes with the label of a cron                 */
     const struct dc_kube_cache
         *polls; /* Imports with it                                      */
-    const struct dc_kube_cache
-        *claims; /* see dc_ic_trim_claim()                               */
+    const struct dc_kube_cache *claims; /* of the whole cluster*/
     const struct dc_kube_cache *clones;
     const struct dc_kube_cache *snapshots; /* VolumeSnapshots with the label of a cron */
     const struct dc_kube_cache *labelled;  /* claims with it                           */
@@ -50,6 +49,3 @@ void dc_ic_observe(const struct dc_ic_caches *caches, const json_t *cron, int64_
  */
 const json_t *dc_ic_find_image(const struct dc_ic_caches *caches, const char *ns,
                                const char *name, enum dc_kube_kind *ret_kind);
-
-/* Of a claim only names, labels, owners, the source, class, volumeMode, phase and capacity are read. */
-void dc_ic_trim_claim(json_t *claim);

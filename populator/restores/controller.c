@@ -32,6 +32,5 @@ const struct dc_controller dc_restores_controller = {
     .role_kind = DC_KUBE_WORKLOADRESTORE,
     .start = start,
     .report_unready = dc_work_loop_report_unready,
-    .measure = dc_work_loop_measure,
     .stop = stop,
 };

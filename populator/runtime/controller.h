@@ -46,7 +46,7 @@ struct dc_controller {
                  struct dc_err *err);
     /* Append a line for each reason why it could not lead yet. On any thread. */
     void (*report_unready)(const void *controller, struct dc_buf *ret);
-    /* Set the gauges: somebody is about to read them. */
+    /* Optional. Set the gauges: somebody is about to read them. */
     void (*measure)(void *controller);
     /* The loop does not run any more. */
     void (*stop)(void *controller);

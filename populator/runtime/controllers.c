@@ -252,7 +252,7 @@ void dc_controllers_stop(struct dc_controllers *all)
 void dc_controllers_measure(struct dc_controllers *all)
 {
     for (size_t i = 0; i < all->n; i++)
-        if (all->slots[i].state == RUNNING)
+        if (all->slots[i].state == RUNNING && all->slots[i].controller->measure)
             all->slots[i].controller->measure(all->slots[i].running);
 }
 

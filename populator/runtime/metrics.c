@@ -81,24 +81,21 @@ void dc_runtime_metrics_api(void *arg, const struct dc_kube_exchange *exchange)
 
 /* --- As it is just now --- */
 
+/* The first time is the start. */
+static uint64_t count_restarts(uint64_t times)
+{
+    return times > 0 ? times - 1 : 0;
+}
+
 void dc_runtime_metrics_watch(struct dc_runtime_metrics *m, enum dc_kube_kind kind,
                               const struct dc_kube_watch_stats *stats)
 {
     struct dc_watched_kind *w = &m->watch[kind];
 
-    w->stats.lists += stats->lists;
-    w->stats.watches += stats->watches;
+    w->stats.lists += count_restarts(stats->lists);
+    w->stats.watches += count_restarts(stats->watches);
     w->stats.connected = stats->connected && (w->stats.connected || !w->counted);
     w->counted = true;
-}
-
-/* How often it was done once more: the first time is the start. */
-static uint64_t count_restarts(uint64_t before, uint64_t now)
-{
-    uint64_t restarts_before = before > 0 ? before - 1 : 0;
-    uint64_t restarts_now = now > 0 ? now - 1 : 0;
-
-    return restarts_now - restarts_before;
 }
 
 static void write_watch(const struct dc_runtime_metrics *m, enum dc_kube_kind kind)
@@ -107,10 +104,8 @@ static void write_watch(const struct dc_runtime_metrics *m, enum dc_kube_kind ki
     const struct dc_watched_kind *w = &m->watch[kind];
     struct dc_family *restarts = m->family[DC_RUNTIME_WATCH_RESTARTS];
 
-    dc_series_add(dc_series_of(restarts, plural, "watch"),
-                  count_restarts(w->watches, w->stats.watches));
-    dc_series_add(dc_series_of(restarts, plural, "list"),
-                  count_restarts(w->lists, w->stats.lists));
+    dc_series_add(dc_series_of(restarts, plural, "watch"), w->stats.watches - w->watches);
+    dc_series_add(dc_series_of(restarts, plural, "list"), w->stats.lists - w->lists);
     dc_series_set(dc_series_of(m->family[DC_RUNTIME_WATCH_CONNECTED], plural),
                   w->stats.connected);
 }

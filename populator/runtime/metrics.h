@@ -27,7 +27,7 @@ enum dc_runtime_family {
 
 /* All watches of one kind, of all controllers. */
 struct dc_watched_kind {
-    struct dc_kube_watch_stats stats; /* since the last dc_runtime_metrics_update() */
+    struct dc_kube_watch_stats stats; /* restarts, as told since the last update */
     bool counted;                     /* there is any */
     uint64_t watches, lists;          /* in the counters already */
 };

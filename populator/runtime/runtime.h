@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * runtime/runtime.h - what all controllers of a process share: the connection to the API server, the
- * Lease, certificates, events and metrics.
+ * Lease, watches, certificates, events and metrics.
  *
  * Everything is on one thread, but for what http.c reads.
  */
@@ -17,6 +17,7 @@
 #include "runtime/certs.h"
 #include "runtime/leader.h"
 #include "runtime/metrics.h"
+#include "runtime/shared_watches.h"
 
 struct dc_runtime_config {
     const char *server;            /* the API server's URL                                 */
@@ -34,6 +35,7 @@ struct dc_runtime {
     const struct dc_runtime_config *config;
     struct dc_loop *loop;
     struct dc_kube *kube;
+    struct dc_shared_watches watches;
     struct dc_kube_events *events;
     struct dc_runtime_metrics *metrics;
     struct dc_leader leader;

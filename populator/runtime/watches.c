@@ -8,7 +8,6 @@
 
 struct dc_one_watch {
     struct dc_watches *all;
-    enum dc_kube_kind kind;
     void (*changed)(void *arg, enum dc_kube_change change, json_t *old, json_t *now);
     struct dc_kube_watch *watch;
 };
@@ -58,10 +57,9 @@ static int start_one(struct dc_one_watch *one, const struct dc_watched *watched,
         .arg = one,
     };
 
-    one->kind = watched->spec.kind;
     one->changed = watched->changed;
-    if (dc_kube_watch_start(one->all->runtime->kube, &watched->spec, &events, &one->watch,
-                            err) != 0)
+    if (dc_shared_watch_start(&one->all->runtime->watches, &watched->spec, &events, &one->watch,
+                              err) != 0)
         return -1;
     if (watched->cache)
         *watched->cache = dc_kube_watch_cache(one->watch);
@@ -87,7 +85,7 @@ int dc_watches_start(struct dc_watches *w, struct dc_runtime *runtime,
 void dc_watches_stop(struct dc_watches *w)
 {
     for (size_t i = 0; i < w->n; i++)
-        dc_kube_watch_stop(w->one[i].watch);
+        dc_shared_watch_stop(&w->runtime->watches, w->one[i].watch, &w->one[i]);
     free(w->one);
     w->one = NULL;
     w->n = 0;
@@ -105,14 +103,4 @@ void dc_watches_report_unready(const struct dc_watches *w, struct dc_buf *ret)
     if (synced < w->n)
         dc_buf_addf(ret, "%s: %u of %zu watches have their first list\n", w->controller, synced,
                     w->n);
-}
-
-void dc_watches_measure(const struct dc_watches *w)
-{
-    struct dc_kube_watch_stats stats;
-
-    for (size_t i = 0; i < w->n; i++) {
-        dc_kube_watch_stats(w->one[i].watch, &stats);
-        dc_runtime_metrics_watch(w->runtime->metrics, w->one[i].kind, &stats);
-    }
 }

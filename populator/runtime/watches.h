@@ -42,5 +42,3 @@ void dc_watches_stop(struct dc_watches *w);
 bool dc_watches_synced(const struct dc_watches *w);
 /* On any thread: append a line if not all have. */
 void dc_watches_report_unready(const struct dc_watches *w, struct dc_buf *ret);
-/* Into the runtime's metrics. */
-void dc_watches_measure(const struct dc_watches *w);

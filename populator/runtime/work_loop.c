@@ -139,10 +139,3 @@ void dc_work_loop_report_unready(const void *controller, struct dc_buf *ret)
 
     dc_watches_report_unready(&w->watches, ret);
 }
-
-void dc_work_loop_measure(void *controller)
-{
-    const struct dc_work_loop *w = controller;
-
-    dc_watches_measure(&w->watches);
-}

@@ -56,4 +56,3 @@ void *dc_work_loop_next(const struct dc_work_loop *w, const void *entry);
 
 /* For the struct dc_controller of one whose first member is its work loop. */
 void dc_work_loop_report_unready(const void *controller, struct dc_buf *ret);
-void dc_work_loop_measure(void *controller);

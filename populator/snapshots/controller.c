@@ -31,6 +31,5 @@ const struct dc_controller dc_snapshots_controller = {
     .role_kind = DC_KUBE_WORKLOADSNAPSHOT,
     .start = start,
     .report_unready = dc_work_loop_report_unready,
-    .measure = dc_work_loop_measure,
     .stop = stop,
 };

@@ -93,6 +93,5 @@ const struct dc_controller dc_vmexports_controller = {
     .role_kind = DC_KUBE_VMEXPORT,
     .start = start,
     .report_unready = dc_work_loop_report_unready,
-    .measure = dc_work_loop_measure,
     .stop = stop,
 };

@@ -8,8 +8,10 @@ endforeach()
 decant_test(unit runtime_certs LINK decant_runtime PkgConfig::OPENSSL
     SOURCES ca_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
         ${PROJECT_SOURCE_DIR}/tests/unit/kube_fixture.c)
-decant_test(unit runtime_batch LINK decant_runtime
-    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/unit/kube_fixture.c)
+foreach(module runtime_batch runtime_shared_watches)
+    decant_test(unit ${module} LINK decant_runtime
+        SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/unit/kube_fixture.c)
+endforeach()
 foreach(module runtime_metrics runtime_settings)
     decant_test(unit ${module} LINK decant_runtime)
 endforeach()

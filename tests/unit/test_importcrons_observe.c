@@ -42,9 +42,7 @@ static void begin_world(struct world *w)
 
     *w = (struct world){0};
     for (size_t i = 0; i < DC_LEN(kinds); i++)
-        assert_int_equal(dc_kube_cache_new(kinds[i], i == CLAIMS ? dc_ic_trim_claim : NULL,
-                                           &nobody, &w->cache[i], &err),
-                         0);
+        assert_int_equal(dc_kube_cache_new(kinds[i], NULL, &nobody, &w->cache[i], &err), 0);
     w->caches = (struct dc_ic_caches){w->cache[CRONS],
                                       w->cache[DATASOURCES],
                                       w->cache[IMAGES],

@@ -71,7 +71,7 @@ static void watches_count_from_the_second_time(void **state)
 
     (void)state;
     look_at_watches(m, &none, NULL);
-    look_at_watches(m, &first, NULL);
+    look_at_watches(m, &first, &first);
     expect(m, "decant_controller_watch_connected{resource=\"pods\"} 1");
     expect(m, "decant_controller_watch_restarts_total{resource=\"pods\",how=\"list\"} 0");
     look_at_watches(m, &later, NULL);
@@ -98,7 +98,7 @@ static void watches_of_one_kind(void **state)
     expect(m, "decant_controller_watch_connected{resource=\"pods\"} 0");
     look_at_watches(m, &open, &open);
     expect(m, "decant_controller_watch_connected{resource=\"pods\"} 1");
-    expect(m, "decant_controller_watch_restarts_total{resource=\"pods\",how=\"list\"} 3");
+    expect(m, "decant_controller_watch_restarts_total{resource=\"pods\",how=\"list\"} 2");
     dc_runtime_metrics_free(m);
 }
 
