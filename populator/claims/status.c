@@ -22,7 +22,7 @@
 #define GOING_MS       5000u /* a Population goes with its claim: written only when that lasts */
 #define WRITE_EVERY_MS 1000u
 #define RETRY_MS       5000u
-#define AT_ONCE        32u  /* writes under way; what waits for its turn costs nothing */
+#define AT_ONCE        16u  /* writes under way; what waits for its turn costs nothing */
 #define TURN_MS        100u /* between two writes of what was written before, of all together */
 
 struct dc_status {

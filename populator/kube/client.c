@@ -24,11 +24,11 @@
 
 #define CALL_TIMEOUT_MS 30000
 /*
- * Requests under way at once, whoever started them: as many as a connection has streams. A request has
- * some 40 KiB in libcurl, and thousands may be wanted at the same time; the server does not get through
+ * Requests under way at once, whoever started them. A request has
+ * some 50 KiB in libcurl, and thousands may be wanted at the same time; the server does not get through
  * them sooner.
  */
-#define AT_ONCE   100
+#define AT_ONCE   40
 #define REPLY_MAX (64 * DC_MIB) /* 500 objects of 128 KiB; one has 1.5 MiB at most */
 
 struct dc_kube {

@@ -298,16 +298,16 @@ static void takes_turns(void **state)
     kube_begin(&fx, script, 1);
     for (size_t i = 0; i < 150; i++)
         assert_int_equal(dc_kube_start(fx.kube, &patient, done, &g, &calls[i], &err), 0);
-    assert_true(come(100));
+    assert_true(come(40));
     assert_int_equal(dc_kube_start(fx.kube, &lease, done, &g, NULL, &err), 0);
-    assert_true(come(101));
+    assert_true(come(41));
     dc_kube_cancel(calls[120]); /* it waits: nothing is free by that */
     dc_kube_cancel(calls[149]); /* the last one                     */
     dc_kube_cancel(calls[7]);
     dc_kube_cancel(calls[8]);
     dc_kube_cancel(calls[9]);
-    assert_true(come(103)); /* one of the three was beside the hundred */
-    kube_end(&fx);          /* with some still waiting */
+    assert_true(come(43)); /* one of the three was beside the forty */
+    kube_end(&fx);         /* with some still waiting */
     assert_int_equal(g.n, 0);
 }
 
