@@ -62,7 +62,7 @@ static void on_probed(void *arg, const ProtobufCMessage *msg)
     p->at_ms = dc_clock_ms();
     p->virtual_bytes = r->virtual_bytes;
     (void)snprintf(p->format, sizeof p->format, "%s", r->format);
-    (void)snprintf(p->digest, sizeof p->digest, "%s", r->digest);
+    (void)dc_text_set(&p->digest, r->digest);
 }
 
 static void on_probe_done(void *arg, const struct dc_err *err)

@@ -33,7 +33,7 @@ struct dc_probe_findings {
     char format[32]; /* "qcow2"; "": not known */
     char reason[64];
     char *validator, *message; /* texts */
-    char digest[160];          /* of the bytes as served; "": not known */
+    char *digest;              /* a text: of the bytes as served */
     json_t *labels;            /* that the source has for the claim; NULL: none */
     bool retryable;
     unsigned tries;

@@ -21,7 +21,7 @@ static json_t *bytes_or_null(uint64_t n)
 /* Of an image in a registry, or what an object store says; what tells versions of other sources apart is none. */
 static json_t *digest_or_null(const struct dc_probe_findings *probe)
 {
-    const char *digest = probe->digest[0] ? probe->digest : dc_text(probe->validator);
+    const char *digest = probe->digest ? probe->digest : dc_text(probe->validator);
 
     return probe->state == DC_PROBE_OK && dc_oci_digest_valid(digest) ? json_string(digest)
                                                                       : json_null();

@@ -4,8 +4,13 @@
 
 #include <string.h>
 
+/* A buffer that a burst has made larger is given back once it is read. */
+#define KEPT_MAX (128u * 1024)
+
 enum dc_kube_lines_add dc_kube_lines_add(struct dc_kube_lines *l, const void *data, size_t len)
 {
+    if (l->at == l->buf.len && l->buf.cap > KEPT_MAX)
+        dc_kube_lines_done(l);
     if (l->at > 0) {
         dc_buf_drop(&l->buf, l->at);
         l->at = 0;

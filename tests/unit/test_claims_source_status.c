@@ -95,7 +95,7 @@ static void digest_of_an_image(void **state)
     struct dc_probe_findings object = {
         .state = DC_PROBE_OK, .format = "raw", .validator = rows[1].validator};
     dc_autojson json_t *import = import_of(1);
-    (void)snprintf(object.digest, sizeof object.digest, "%s", rows[0].validator);
+    object.digest = (char *)(uintptr_t)rows[0].validator;
     dc_autojson json_t *patch = dc_source_status_make(import, &object, NOW);
     assert_string_equal(dc_json_text_or_empty(patch, "status.digest"), rows[0].validator);
 }

@@ -61,11 +61,27 @@ static void test_full(void **state)
     dc_kube_lines_done(&l);
 }
 
+static void test_burst_is_given_back(void **state)
+{
+    struct dc_kube_lines l = DC_KUBE_LINES(8 << 20);
+    size_t len;
+    (void)state;
+
+    for (int i = 0; i < 300000; i++)
+        assert_int_equal(dc_kube_lines_add(&l, "ab\n", 3), DC_KUBE_LINES_TAKEN);
+    while (dc_kube_lines_next(&l, &len)) {}
+    assert_int_equal(dc_kube_lines_add(&l, "cd\n", 3), DC_KUBE_LINES_TAKEN);
+    assert_true(l.buf.cap < 4096);
+    assert_memory_equal(dc_kube_lines_next(&l, &len), "cd", 2);
+    dc_kube_lines_done(&l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pieces),
         cmocka_unit_test(test_full),
+        cmocka_unit_test(test_burst_is_given_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
