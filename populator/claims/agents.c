@@ -235,9 +235,8 @@ int dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod, con
     call->agents = agents;
     call->events = *events;
 
-    /* All streams of the service are watches. */
     const struct dc_rpc_events rpc = {
-        .message = on_message, .done = on_done, .arg = call, .unary = !strstr(method, "Watch")};
+        .message = on_message, .done = on_done, .arg = call, .unary = !events->stream};
     agents->running++;
     if (dc_rpc_async_start(client->rpc, &decant__v1alpha1__fills__descriptor, method, req,
                            timeout_ms, &rpc, &call->rpc, err) != 0) {

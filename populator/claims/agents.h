@@ -29,6 +29,7 @@ struct dc_agent_events {
     /* Optional. Last and exactly once, unless cancelled: DC_OK or why it ended. */
     void (*done)(void *arg, const struct dc_err *err);
     void *arg;
+    bool stream; /* the method answers with one */
 };
 
 /*

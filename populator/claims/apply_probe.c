@@ -86,7 +86,8 @@ static void on_probe_done(void *arg, const struct dc_err *err)
 void dc_run_probe(struct dc_action_run *run, const char *node)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
-    const struct dc_agent_events events = {on_probed, on_probe_done, run};
+    const struct dc_agent_events events = {
+        .message = on_probed, .done = on_probe_done, .arg = run};
     struct dc_source_message source = {0};
     struct dc_err err = {0};
 

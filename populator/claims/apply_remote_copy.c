@@ -129,7 +129,8 @@ static void export_volume(struct dc_action_run *run)
     Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
     Decant__V1alpha1__VolumeSource volume = DECANT__V1ALPHA1__VOLUME_SOURCE__INIT;
     Decant__V1alpha1__Lend to = DECANT__V1ALPHA1__LEND__INIT;
-    const struct dc_agent_events events = {on_exported, on_export_done, run};
+    const struct dc_agent_events events = {
+        .message = on_exported, .done = on_export_done, .arg = run};
     const char *from = dc_run_source_node(run);
     struct dc_volume_message copied = {0};
     struct dc_agent_pod pod;

@@ -77,7 +77,8 @@ static void start_fill(struct dc_action_run *run, const struct dc_observation *s
                        Decant__V1alpha1__RemoteSource *remote)
 {
     Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
-    const struct dc_agent_events events = {on_started, on_start_done, run};
+    const struct dc_agent_events events = {
+        .message = on_started, .done = on_start_done, .arg = run};
     struct dc_source_message source = {0};
     struct dc_upload_message upload;
     struct dc_agent_pod pod;

@@ -180,7 +180,10 @@ static int start_call(struct dc_fill_stream *s, struct dc_err *err)
 {
     Decant__V1alpha1__WatchFillsRequest all = DECANT__V1ALPHA1__WATCH_FILLS_REQUEST__INIT;
     Decant__V1alpha1__ListFillsRequest list = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
-    const struct dc_agent_events events = {s->polls ? on_list : on_update, on_done, s};
+    const struct dc_agent_events events = {.message = s->polls ? on_list : on_update,
+                                           .done = on_done,
+                                           .arg = s,
+                                           .stream = !s->polls};
     const struct dc_agent_pod pod = pod_of(s);
 
     s->listed = false;

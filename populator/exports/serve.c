@@ -209,7 +209,7 @@ static int stop_export(struct dc_ex_entry *e, const struct dc_ex_observation *s,
 void dc_ex_call_agent(struct dc_ex_entry *e, const struct dc_ex_observation *s,
                       const struct dc_ex_plan *plan)
 {
-    const struct dc_agent_events events = {on_status, on_done, e};
+    const struct dc_agent_events events = {.message = on_status, .done = on_done, .arg = e};
     struct dc_err err = {0};
 
     e->generation = plan->generation;
