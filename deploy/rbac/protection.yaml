@@ -11,7 +11,7 @@ rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     resourceNames: [workloadsnapshots.protection.decant.dev, workloadrestores.protection.decant.dev,
-      volumeexports.protection.decant.dev]
+      volumeexports.protection.decant.dev, virtualmachineexports.export.kubevirt.io]
     verbs: [get]
   # WorkloadSnapshots, and how far they are. patch: a finalizer, while hooks hold the pods of a workload.
   - apiGroups: [protection.decant.dev]

@@ -6,11 +6,6 @@ metadata:
   name: decant-vmexports
   labels: {app.kubernetes.io/part-of: decant}
 rules:
-  # Whether the kind is installed, and by whom.
-  - apiGroups: [apiextensions.k8s.io]
-    resources: [customresourcedefinitions]
-    resourceNames: [virtualmachineexports.export.kubevirt.io]
-    verbs: [get]
   # Where each can be downloaded. They are deleted when they expire.
   - apiGroups: [export.kubevirt.io]
     resources: [virtualmachineexports]
