@@ -219,13 +219,6 @@ static struct dc_kube_ref make_ref(const struct dc_status *st, const char *subre
     return (struct dc_kube_ref){DC_KUBE_POPULATION, st->ns, st->name, subresource};
 }
 
-static const char *owner_uid(const json_t *object)
-{
-    const json_t *owners = dc_json_at(object, "metadata.ownerReferences");
-
-    return dc_json_text_or_empty(json_array_get(owners, 0), "uid");
-}
-
 static void on_deleted(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_status *st = arg;
@@ -269,7 +262,8 @@ static void on_patched(void *arg, const struct dc_kube_reply *reply)
         handle_failure(st, &reply->err);
         return;
     }
-    if (strcmp(owner_uid(reply->body), st->uid) != 0) {
+    const json_t *owners = dc_json_at(reply->body, "metadata.ownerReferences");
+    if (!dc_json_text_is(json_array_get(owners, 0), "uid", st->uid)) {
         delete_older(st, reply->body);
         return;
     }
@@ -413,19 +407,14 @@ static void delay_first_write(struct dc_status *st)
         dc_loop_timer_arm(st->all->spec.loop, &st->timer, wait_ms);
 }
 
-/* It has passed. */
-static void drop_event(struct dc_status *st)
-{
-    st->event_waits = false;
-    (void)dc_text_set(&st->event_reason, "");
-}
-
 static void add_event(struct dc_status *st, const json_t *claim, const struct dc_report *report)
 {
     bool same = strcmp(dc_text(st->event_reason), report->reason) == 0;
 
-    if (st->event_waits && !same)
-        drop_event(st);
+    if (st->event_waits && !same) { /* it has passed */
+        st->event_waits = false;
+        (void)dc_text_set(&st->event_reason, "");
+    }
     if (report->event == DC_EVENT_NONE || !claim)
         return;
     if (same && strcmp(dc_text(st->event_message), report->message) == 0)

@@ -159,7 +159,7 @@ int dc_runtime_new(const struct dc_runtime_config *config, struct dc_loop *loop,
     if (!rt)
         return dc_fail(err, DC_NO_MEMORY, 0, "controller");
     *rt = (struct dc_runtime){
-        .config = config, .loop = loop, .kube = kube, .watches = {kube, loop}};
+        .config = config, .loop = loop, .kube = kube, .watches = {.kube = kube, .loop = loop}};
     if (start_shared(rt, err) != 0) {
         dc_runtime_free(rt);
         return -1;

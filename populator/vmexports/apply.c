@@ -51,7 +51,7 @@ void dc_vx_apply(struct dc_vx_entry *e, const json_t *vmexport, const struct dc_
 {
     const char *ns = dc_json_str(vmexport, "metadata.namespace");
     struct dc_kube_request request = {
-        .ref = {DC_KUBE_VMEXPORT, ns, dc_json_str(vmexport, "metadata.name")}};
+        .ref = {DC_KUBE_VMEXPORT, ns, dc_json_str(vmexport, "metadata.name"), NULL}};
     dc_autojson json_t *patch = NULL;
     struct dc_err err = {0};
 
@@ -60,8 +60,9 @@ void dc_vx_apply(struct dc_vx_entry *e, const json_t *vmexport, const struct dc_
         dc_queue_done(&e->work->queue, &e->base.item, 0, dc_clock_ms());
         return;
     case DC_VX_CREATE:
-        request = (struct dc_kube_request){
-            .verb = DC_KUBE_CREATE, .ref = {DC_KUBE_VOLUMEEXPORT, ns}, .body = plan->body};
+        request = (struct dc_kube_request){.verb = DC_KUBE_CREATE,
+                                           .ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = ns},
+                                           .body = plan->body};
         break;
     case DC_VX_REPORT:
         request.verb = DC_KUBE_JSON_PATCH;
