@@ -7,7 +7,7 @@ decant_room(claims CONVERSION
         burst.c clone_copy_source.c clone_snapshot.c control.c controller.c credentials.c direct_mode.c docker_login.c
         datavolume_changes.c datavolume_right.c fill_status.c fill_stream.c hidden_claim.c import_findings.c import_probe.c made_from.c metrics.c new_volume.c
         observation.c observe.c observe_clone.c observe_nodes.c observe_worker.c orphan_fills.c orphan_uploads.c pod_claims.c
-        probes.c problems.c release.c source.c source_status.c status.c status_text.c upload.c
+        probes.c problems.c release.c source.c source_status.c status.c status_event.c status_text.c upload.c
         upload_status.c volume.c volume_nodes.c watches.c worker.c
         worker_image.c worker_share.c worker_state.c
     LINK decant_base decant_web decant_net decant_registry decant_bucket decant_plan decant_kube decant_runtime

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/num.h"
+#include "claims/status_event.h"
 #include "decant/log.h"
 
 #define FIRST_MS       1000u
@@ -41,8 +42,8 @@ struct dc_status {
     bool made;                 /* the Population is there                      */
     bool ending;               /* free when all is written                     */
     bool going;                /* U is being deleted                           */
-    bool event_waits;          /* the Event below, for the next write          */
-    char *event_reason, *event_message, *last_error; /* texts, see claim_entry.h */
+    struct dc_status_event event;
+    char *last_error; /* a text, see claim_findings.h */
     enum dc_phase phase;
     char since[DC_RFC3339_SIZE];
 };
@@ -99,8 +100,7 @@ static void status_free(struct dc_status *st)
     json_decref(st->wanted);
     json_decref(st->sent);
     free(st->kept);
-    free(st->event_reason);
-    free(st->event_message);
+    dc_status_event_done(&st->event);
     free(st->last_error);
     free(st->ns);
     free(st->name);
@@ -202,11 +202,31 @@ static void handle_failure(struct dc_status *st, const struct dc_err *err)
     go_on(st, RETRY_MS);
 }
 
+static void report_event(struct dc_status *st, const json_t *claim,
+                         const struct dc_report *report)
+{
+    struct dc_err err = {0};
+
+    if (dc_status_event_report(&st->event, st->all->spec.events, claim, report, &err) != 0)
+        log_warning(st, "ignoring: an Event could not be written", &err);
+}
+
+static void flush_event(struct dc_status *st)
+{
+    struct dc_err err = {0};
+
+    if (dc_status_event_flush(&st->event, st->all->spec.events, st->ns, st->name, st->uid,
+                              &err) != 0)
+        log_warning(st, "ignoring: an Event could not be written", &err);
+}
+
+/* An Event that waits goes with whichever request is next. */
 static void send_request(struct dc_status *st, const struct dc_kube_request *request,
                          dc_kube_done_fn *done)
 {
     struct dc_err err = {0};
 
+    flush_event(st);
     st->all->calls++;
     if (dc_kube_start(st->all->spec.kube, request, done, st, &st->call, &err) == 0)
         return;
@@ -310,28 +330,6 @@ static void create_population(struct dc_status *st)
     send_request(st, &request, on_made);
 }
 
-/* Of a claim, as far as an Event names it. */
-static void send_event(struct dc_status *st, enum dc_kube_event_type type, const json_t *claim,
-                       const char *reason, const char *message)
-{
-    struct dc_err err = {0};
-
-    st->event_waits = false;
-    if (dc_kube_event(st->all->spec.events, claim, type, reason, message, &err) != 0)
-        log_warning(st, "ignoring: an Event could not be written", &err);
-}
-
-static void send_waiting_event(struct dc_status *st)
-{
-    dc_autojson json_t *claim =
-        json_pack("{ss ss s{ss ss ss}}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
-                  "metadata", "namespace", st->ns, "name", st->name, "uid", st->uid);
-
-    if (claim) /* else it goes with the next write */
-        send_event(st, DC_KUBE_NORMAL, claim, dc_text(st->event_reason),
-                   dc_text(st->event_message));
-}
-
 /*
  * Whether st may write now. What goes on is written anew in turn, so that thousands of claims do not
  * take the API server's time; those that have nothing to say take no turn. False: the timer tells.
@@ -360,8 +358,6 @@ static void write_next(struct dc_status *st)
         dc_loop_timer_arm(st->all->spec.loop, &st->timer, RETRY_MS);
         return;
     }
-    if (st->event_waits)
-        send_waiting_event(st);
     if (st->made)
         patch_status(st);
     else
@@ -407,27 +403,6 @@ static void delay_first_write(struct dc_status *st)
         dc_loop_timer_arm(st->all->spec.loop, &st->timer, wait_ms);
 }
 
-static void add_event(struct dc_status *st, const json_t *claim, const struct dc_report *report)
-{
-    bool same = strcmp(dc_text(st->event_reason), report->reason) == 0;
-
-    if (st->event_waits && !same) { /* it has passed */
-        st->event_waits = false;
-        (void)dc_text_set(&st->event_reason, "");
-    }
-    if (report->event == DC_EVENT_NONE || !claim)
-        return;
-    if (same && strcmp(dc_text(st->event_message), report->message) == 0)
-        return;
-    bool kept = dc_text_set(&st->event_reason, report->reason) &&
-                dc_text_set(&st->event_message, report->message);
-    if (report->event == DC_EVENT_PASSING && kept)
-        st->event_waits = true;
-    else
-        send_event(st, report->event == DC_EVENT_WARNING ? DC_KUBE_WARNING : DC_KUBE_NORMAL,
-                   claim, report->reason, report->message);
-}
-
 void dc_status_report(struct dc_statuses *all, struct dc_entry *e, const json_t *claim,
                       const struct dc_report *report, const struct dc_status_facts *facts)
 {
@@ -452,7 +427,7 @@ void dc_status_report(struct dc_statuses *all, struct dc_entry *e, const json_t 
         !st->since[0])
         dc_clock_rfc3339(dc_clock_wall_ms(), false, st->since);
     st->phase = report->phase;
-    add_event(st, claim, report);
+    report_event(st, claim, report);
 
     json_t *wanted = dc_status_make(&(struct dc_status_fields){
         .report = report,

@@ -11,7 +11,7 @@ decant_test(unit claims_entry SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LI
 target_link_options(test_claims_entry PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 
 # Before a server that plays a script.
-foreach(module claims_fill_status claims_upload_status)
+foreach(module claims_fill_status claims_status_event claims_upload_status)
     decant_test(unit ${module} LINK decant_claims
         SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
             ${PROJECT_SOURCE_DIR}/tests/unit/kube_fixture.c)
