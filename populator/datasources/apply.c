@@ -7,15 +7,11 @@
 #include "decant/log.h"
 #include "kube/patch.h"
 
-/* For the watch to show what was written: longer than any is behind that works. */
-#define AWAIT_MS 1000
-
 static void retry_later(struct dc_ds_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "datasources", "a DataSource is tried again later", err,
                (const struct dc_field[]){{"datasource", e->base.uid}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->base.item, dc_clock_ms(),
-                    (uint8_t)dc_clock_ns());
+    dc_work_loop_retry(&e->control->work, &e->base.item);
 }
 
 static void on_done(void *arg, const struct dc_kube_reply *reply)
@@ -25,7 +21,7 @@ static void on_done(void *arg, const struct dc_kube_reply *reply)
     e->base.call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT)
-        dc_queue_done(&e->control->work.queue, &e->base.item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->base.item);
     else
         retry_later(e, &reply->err);
 }
@@ -48,19 +44,6 @@ static void start_patch(struct dc_ds_entry *e, const json_t *datasource,
         retry_later(e, &err);
 }
 
-/* As a whole: what it has no longer has to go. */
-static void write_status(struct dc_ds_entry *e, const json_t *datasource, json_t *status)
-{
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
-    struct dc_err ignored = {0};
-    dc_autojson json_t *body = NULL;
-
-    dc_kube_patch_test_identity(&p, datasource, false);
-    dc_kube_patch_add(&p, status, "status");
-    (void)dc_kube_patch_take(&p, &body, &ignored);
-    start_patch(e, datasource, "status", DC_KUBE_JSON_PATCH, body);
-}
-
 bool dc_ds_apply(struct dc_ds_entry *e, const json_t *datasource,
                  const struct dc_ds_observation *s, const struct dc_ds_plan *plan)
 {
@@ -70,7 +53,9 @@ bool dc_ds_apply(struct dc_ds_entry *e, const json_t *datasource,
     dc_clock_rfc3339(dc_clock_wall_ms(), false, now);
     dc_autojson json_t *status = dc_ds_status_make(plan, previous, now);
     if (!status || !json_equal(status, previous)) {
-        write_status(e, datasource, dc_steal(status));
+        dc_autojson json_t *patch = dc_kube_patch_whole_status(datasource, status);
+
+        start_patch(e, datasource, "status", DC_KUBE_JSON_PATCH, patch);
         return true;
     }
     dc_autojson json_t *labels = dc_ds_labels_make(datasource, s->origin);

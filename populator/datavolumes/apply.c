@@ -10,12 +10,9 @@
 #include "kube/patch.h"
 #include "profiles/profile.h"
 
-/* For a watch to show what was done: longer than any is behind that works. */
-#define AWAIT_MS 1000
-
 static void retry_later(struct dc_dv_entry *e)
 {
-    dc_queue_failed(&e->control->work.queue, &e->item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+    dc_work_loop_retry(&e->control->work, &e->item);
 }
 
 /* Start a request, which borrows body; without one, memory was short. */
@@ -54,7 +51,7 @@ static void on_status(void *arg, const struct dc_kube_reply *reply)
         e->reported = true;
         dc_queue_progress(&e->control->work.queue, &e->item);
     } else if (reply->answer == DC_KUBE_NOT_FOUND) {
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
     } else {
         log_failure(e, &reply->err);
         retry_later(e);
@@ -115,7 +112,7 @@ static void on_done(void *arg, const struct dc_kube_reply *reply)
         reply->answer == DC_KUBE_NOT_FOUND || reply->answer == DC_KUBE_CONFLICT) {
         e->refusal = DC_DV_ACCEPTED;
         e->refused[0] = '\0';
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
         return;
     }
     note_refusal(e, reply);

@@ -19,9 +19,6 @@
 #include "kube/patch.h"
 #include "runtime/cert_secrets.h"
 
-/* For a watch to show what was written: longer than any is behind that works. */
-#define AWAIT_MS 1000
-
 static void on_written(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ex_entry *e = arg;
@@ -29,29 +26,22 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
     e->call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT || reply->answer == DC_KUBE_EXISTS)
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
     else
         dc_ex_retry_later(e, &reply->err);
 }
 
 bool dc_ex_write_status(struct dc_ex_entry *e, const json_t *export, json_t *taken)
 {
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
     dc_autojson json_t *status = taken;
-    struct dc_err ignored = {0};
-    json_t *body = NULL;
 
     if (status && json_equal(status, json_object_get(export, "status")))
         return false;
-    /* As a whole: what it has no longer has to go. */
-    dc_kube_patch_test_identity(&p, export, false);
-    dc_kube_patch_add(&p, dc_steal(status), "status");
-    (void)dc_kube_patch_take(&p, &body, &ignored);
-    dc_autojson json_t *owned = body;
+    dc_autojson json_t *body = dc_kube_patch_whole_status(export, status);
     const struct dc_kube_request request = {
         .verb = DC_KUBE_JSON_PATCH,
         .ref = {DC_KUBE_VOLUMEEXPORT, e->ns, dc_json_str(export, "metadata.name"), "status"},
-        .body = owned,
+        .body = body,
     };
     dc_ex_start_request(e, &request, on_written);
     return true;

@@ -20,8 +20,6 @@
 
 /* A list of the snapshots is good for so long. */
 #define LISTED_S 25
-/* For a watch to show what was made: longer than any is behind that works. */
-#define AWAIT_MS 1000
 /* A copy that takes longer may need somebody. */
 #define COPY_S (3 * 3600)
 
@@ -163,7 +161,7 @@ static void on_created(void *arg, const struct dc_kube_reply *reply)
     e->source_gone = false;
     if (reply->answer == DC_KUBE_DONE) {
         dc_ex_forget_failure(dc_ex_memory_of(e));
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
     } else if (reply->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(reply->body)) {
         dc_ex_fail_step(
             e, "CopyFailed",
@@ -191,7 +189,7 @@ static void on_deleted(void *arg, const struct dc_kube_reply *reply)
 
     e->call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND)
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
     else
         dc_ex_retry_later(e, &reply->err);
 }

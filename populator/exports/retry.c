@@ -15,7 +15,7 @@ void dc_ex_retry_later(struct dc_ex_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "exports", "a VolumeExport is tried again later", err,
                (const struct dc_field[]){{"export", e->uid}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+    dc_work_loop_retry(&e->control->work, &e->item);
 }
 
 void dc_ex_start_request(struct dc_ex_entry *e, const struct dc_kube_request *request,

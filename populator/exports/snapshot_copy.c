@@ -4,14 +4,10 @@
 
 #include <stdio.h>
 
-#include "base/clock.h"
 #include "exports/retry.h"
 #include "exports/stored_volumes.h"
 #include "kube/resource.h"
 #include "kube/status.h"
-
-/* For a watch to show what was made: longer than any is behind that works. */
-#define AWAIT_MS 1000
 
 /* --- Objects --- */
 
@@ -91,7 +87,7 @@ static void on_claim_made(void *arg, const struct dc_kube_reply *reply)
     if (!is_made(e, reply))
         return;
     dc_ex_forget_failure(dc_ex_memory_of(e));
-    dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+    dc_work_loop_await(&e->control->work, &e->item);
 }
 
 static void on_clone_made(void *arg, const struct dc_kube_reply *reply)

@@ -11,9 +11,6 @@
 #include "exports/retry.h"
 #include "runtime/cert_secrets.h"
 
-/* For a watch to show what was written: longer than any is behind that works. */
-#define AWAIT_MS 1000
-
 /* --- Creating --- */
 
 static void create_object(struct dc_ex_entry *e, enum dc_kube_kind kind, const json_t *body,
@@ -41,7 +38,7 @@ static void on_created(void *arg, const struct dc_kube_reply *reply)
     struct dc_ex_entry *e = arg;
 
     if (is_created(e, reply))
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
 }
 
 static void on_secret(void *arg, const struct dc_kube_reply *reply)
@@ -135,7 +132,7 @@ static void on_deleted(void *arg, const struct dc_kube_reply *reply)
     e->call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT) /* another one of that name by now */
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
     else
         dc_ex_retry_later(e, &reply->err);
 }

@@ -9,8 +9,6 @@
 #include "importcrons/source_right.h"
 #include "kube/patch.h"
 
-/* For a watch to show what was written: longer than any is behind that works. */
-#define AWAIT_MS 1000
 /* A new image may not be in the cache yet; one that is never there is somebody else's. */
 #define TAKEN_TRIES 3
 
@@ -18,7 +16,7 @@ static void retry_later(struct dc_ic_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "importcrons", "a DataImportCron is tried again later", err,
                (const struct dc_field[]){{"dataimportcron", e->uid}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+    dc_work_loop_retry(&e->control->work, &e->item);
 }
 
 /* Start a request, which borrows body; without one, memory was short. */
@@ -45,7 +43,7 @@ static void on_status(void *arg, const struct dc_kube_reply *reply)
     e->call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT)
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
     else
         retry_later(e, &reply->err);
 }
@@ -53,24 +51,17 @@ static void on_status(void *arg, const struct dc_kube_reply *reply)
 bool dc_ic_apply_status(struct dc_ic_entry *e, const struct dc_ic_observation *s,
                         const struct dc_ic_plan *plan)
 {
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
-    struct dc_err ignored = {0};
     char now[DC_RFC3339_SIZE];
-    json_t *body = NULL;
 
     dc_clock_rfc3339(dc_clock_wall_ms(), false, now);
     dc_autojson json_t *status = dc_ic_status_make(&s->observed, plan, s->cron, now);
     if (status && json_equal(status, json_object_get(s->cron, "status")))
         return false;
-    /* As a whole: what it has no longer has to go. */
-    dc_kube_patch_test_identity(&p, s->cron, false);
-    dc_kube_patch_add(&p, dc_steal(status), "status");
-    (void)dc_kube_patch_take(&p, &body, &ignored);
     struct dc_kube_request request = {
         .verb = DC_KUBE_JSON_PATCH,
         .ref = {DC_KUBE_IMPORTCRON, e->ns, dc_json_str(s->cron, "metadata.name"), "status"},
     };
-    start_request(e, &request, body, on_status);
+    start_request(e, &request, dc_kube_patch_whole_status(s->cron, status), on_status);
     return true;
 }
 
@@ -132,13 +123,12 @@ static void on_done(void *arg, const struct dc_kube_reply *reply)
         send_event(e);
     if (!taken && (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_EXISTS ||
                    reply->answer == DC_KUBE_NOT_FOUND || reply->answer == DC_KUBE_CONFLICT)) {
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
         return;
     }
     note_refusal(e, reply);
     if (taken && e->item.failures < TAKEN_TRIES)
-        dc_queue_failed(&e->control->work.queue, &e->item, dc_clock_ms(),
-                        (uint8_t)dc_clock_ns());
+        dc_work_loop_retry(&e->control->work, &e->item);
     else
         retry_later(e, &reply->err);
 }

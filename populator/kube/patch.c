@@ -84,6 +84,15 @@ void dc_kube_patch_test_identity(struct dc_kube_patch *p, const json_t *object, 
                            "metadata", "resourceVersion");
 }
 
+json_t *dc_kube_patch_whole_status(const json_t *object, json_t *status)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+
+    dc_kube_patch_test_identity(&p, object, false);
+    dc_kube_patch_add(&p, json_incref(status), "status");
+    return p.failed ? NULL : json_incref(p.ops);
+}
+
 /* Where in metadata.finalizers it stands; -1: nowhere. */
 static int finalizer_index(const json_t *object, const char *finalizer)
 {

@@ -53,6 +53,12 @@ void dc_kube_patch_op(struct dc_kube_patch *p, const char *op, json_t *value, ..
 void dc_kube_patch_test_identity(struct dc_kube_patch *p, const json_t *object, bool version);
 
 /*
+ * The body of a request that writes the status of object as a whole, so that what status lacks goes. It holds
+ * for object's UID only. status is borrowed. NULL: out of memory, or status is NULL.
+ */
+json_t *dc_kube_patch_whole_status(const json_t *object, json_t *status);
+
+/*
  * Put a finalizer on object, or take off those that are named. The patch holds only while the UID and the
  * whole list of finalizers are as in object; where object has no list at all, its
  * resourceVersion must be the same instead. False when there is nothing to do (it is there

@@ -4,15 +4,11 @@
 
 #include <string.h>
 
-#include "base/clock.h"
 #include "decant/log.h"
 #include "kube/patch.h"
 #include "profiles/config.h"
 #include "profiles/profile.h"
 #include "runtime/names.h"
-
-/* For a watch to show what was done: longer than any is behind that works. */
-#define AWAIT_MS 1000
 
 /* --- What is written --- */
 
@@ -88,7 +84,7 @@ static void retry_later(struct dc_profiles_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "profiles", "a StorageProfile or CDIConfig is tried again later",
                err, (const struct dc_field[]){{"storageclass", e->class_name}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+    dc_work_loop_retry(&e->control->work, &e->item);
 }
 
 static void on_done(void *arg, const struct dc_kube_reply *reply)
@@ -98,7 +94,7 @@ static void on_done(void *arg, const struct dc_kube_reply *reply)
     e->call = NULL;
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_EXISTS ||
         reply->answer == DC_KUBE_NOT_FOUND || reply->answer == DC_KUBE_CONFLICT)
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
     else
         retry_later(e, &reply->err);
 }

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "decant/log.h"
 #include "kube/patch.h"
 #include "kube/status.h"
@@ -15,9 +14,6 @@
 #include "restores/objects.h"
 #include "restores/revisions.h"
 
-/* For the watch to show what was written: longer than it is behind when it works. */
-#define AWAIT_MS 1000
-
 /* A copy is two objects, and an old claim may have an owner. */
 #define REQUESTS (2 * DC_WS_VOLUMES)
 
@@ -25,8 +21,7 @@ void dc_wr_retry_later(struct dc_wr_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "restores", "a WorkloadRestore is tried again later", err,
                (const struct dc_field[]){{"restore", e->base.uid}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->base.item, dc_clock_ms(),
-                    (uint8_t)dc_clock_ns());
+    dc_work_loop_retry(&e->control->work, &e->base.item);
 }
 
 /* --- The status --- */
@@ -72,7 +67,7 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
         tell_event(e);
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT)
-        dc_queue_done(&e->control->work.queue, &e->base.item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->base.item);
     else
         dc_wr_retry_later(e, &reply->err);
 }
@@ -304,7 +299,7 @@ static void send_requests(struct dc_wr_entry *e, const struct requests *r)
     struct dc_err err = {0};
 
     if (r->n == 0)
-        dc_queue_done(&e->control->work.queue, &e->base.item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->base.item);
     else if (dc_batch_start(e->control->runtime->kube, r->all, r->n, on_done, e, &e->batch,
                             &err) != 0)
         dc_wr_retry_later(e, &err);

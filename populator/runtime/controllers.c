@@ -64,7 +64,8 @@ static void start_or_fail(struct slot *s)
 
 /*
  * Whoever installs a kind says so in its labels; one without them is taken for ours. CDI and KubeVirt have labels
- * of their own (pkg/operator/resources/utils/common.go, pkg/virt-operator/resource/generate/components/crds.go), which stay when somebody's kubectl apply adds ours.
+ * of their own, which stay when somebody's kubectl apply adds ours: see pkg/operator/resources/utils/common.go of
+ * the one, and pkg/virt-operator/resource/generate/components/crds.go of the other.
  */
 static bool is_foreign(const json_t *crd)
 {

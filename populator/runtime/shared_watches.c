@@ -55,7 +55,7 @@ static void on_synced(void *arg)
     const struct dc_shared_watch *s = arg;
 
     for (const struct reader *r = s->readers; r; r = r->next)
-        if (r->events.synced && !r->catch_up.armed)
+        if (r->events.synced)
             r->events.synced(r->events.arg);
 }
 

@@ -11,6 +11,8 @@
 
 /* Reconciled in one go before answers are read again. */
 #define BATCH 256
+/* Longer than any watch is behind that works. */
+#define AWAIT_MS 1000
 
 /* --- Entries --- */
 
@@ -76,6 +78,16 @@ void *dc_work_loop_next(const struct dc_work_loop *w, const void *entry)
 }
 
 /* --- The loop --- */
+
+void dc_work_loop_await(struct dc_work_loop *w, struct dc_queue_item *item)
+{
+    dc_queue_done(&w->queue, item, AWAIT_MS, dc_clock_ms());
+}
+
+void dc_work_loop_retry(struct dc_work_loop *w, struct dc_queue_item *item)
+{
+    dc_queue_failed(&w->queue, item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+}
 
 static bool is_busy(const struct dc_work_loop *w)
 {

@@ -54,5 +54,10 @@ void dc_work_loop_wake(struct dc_work_loop *w, const char *uid);
 /* The entry behind another one, or for NULL the first. NULL: there is none. */
 void *dc_work_loop_next(const struct dc_work_loop *w, const void *entry);
 
+/* After a write: look again when a watch shows it, and in a second at the latest. */
+void dc_work_loop_await(struct dc_work_loop *w, struct dc_queue_item *item);
+/* After a failure: look again after a back-off. */
+void dc_work_loop_retry(struct dc_work_loop *w, struct dc_queue_item *item);
+
 /* For the struct dc_controller of one whose first member is its work loop. */
 void dc_work_loop_report_unready(const void *controller, struct dc_buf *ret);

@@ -10,20 +10,16 @@
 #include "kube/patch.h"
 #include "snapshots/objects.h"
 
-/* For a watch to show what was written: longer than any is behind that works. */
-#define AWAIT_MS 1000
-
 void dc_ws_retry_later(struct dc_ws_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "snapshots", "a WorkloadSnapshot is tried again later", err,
                (const struct dc_field[]){{"snapshot", e->base.uid}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->base.item, dc_clock_ms(),
-                    (uint8_t)dc_clock_ns());
+    dc_work_loop_retry(&e->control->work, &e->base.item);
 }
 
 void dc_ws_await_watch(struct dc_ws_entry *e)
 {
-    dc_queue_done(&e->control->work.queue, &e->base.item, AWAIT_MS, dc_clock_ms());
+    dc_work_loop_await(&e->control->work, &e->base.item);
 }
 
 void dc_ws_wait(struct dc_ws_entry *e, int64_t seconds)
@@ -122,18 +118,16 @@ static void on_status(void *arg, const struct dc_kube_reply *reply)
 
 bool dc_ws_apply_status(struct dc_ws_entry *e, const json_t *snapshot, json_t *status)
 {
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
     const json_t *before = json_object_get(snapshot, "status");
-    dc_autojson json_t *owned = status, *body = NULL;
+    dc_autojson json_t *owned = status;
     struct dc_err err = {0};
 
     if (owned && json_equal(owned, before))
         return false;
     note_event(e, before, owned);
-    /* As a whole: what it has no longer has to go. */
-    dc_kube_patch_test_identity(&p, snapshot, false);
-    dc_kube_patch_add(&p, dc_steal(owned), "status");
-    if (dc_kube_patch_take(&p, &body, &err) != 0) {
+    dc_autojson json_t *body = dc_kube_patch_whole_status(snapshot, owned);
+    if (!body) {
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "status of WorkloadSnapshot %s", e->base.uid);
         dc_ws_retry_later(e, &err);
         return true;
     }

@@ -12,16 +12,13 @@
 #include "kube/event.h"
 #include "uploadtargets/plan.h"
 
-/* For a watch to show what was done: longer than any is behind that works. */
-#define AWAIT_MS 1000
-
 /* --- One claim --- */
 
 static void retry_later(struct dc_ut_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "uploadtargets", "a claim for an upload is tried again later", err,
                (const struct dc_field[]){{"claim_uid", e->uid}, {NULL, NULL}});
-    dc_queue_failed(&e->control->work.queue, &e->item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+    dc_work_loop_retry(&e->control->work, &e->item);
 }
 
 /* A claim has one of the labels. NULL: it is gone. */
@@ -52,7 +49,7 @@ static void on_done(void *arg, const struct dc_kube_reply *reply)
     report_refusal(e, reply);
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_EXISTS ||
         reply->answer == DC_KUBE_NOT_FOUND || reply->answer == DC_KUBE_CONFLICT)
-        dc_queue_done(&e->control->work.queue, &e->item, AWAIT_MS, dc_clock_ms());
+        dc_work_loop_await(&e->control->work, &e->item);
     else
         retry_later(e, &reply->err);
 }

@@ -9,14 +9,11 @@
 #include "kube/client.h"
 #include "kube/patch.h"
 
-/* For the watch to show what was written: longer than any is behind that works. */
-#define AWAIT_MS 1000
-
 static void retry_later(struct dc_vx_entry *e, const struct dc_err *err)
 {
     dc_log_err(DC_LOG_WARN, "vmexports", "a VirtualMachineExport is tried again later", err,
                (const struct dc_field[]){{"vmexport", e->base.uid}, {NULL, NULL}});
-    dc_queue_failed(&e->work->queue, &e->base.item, dc_clock_ms(), (uint8_t)dc_clock_ns());
+    dc_work_loop_retry(e->work, &e->base.item);
 }
 
 static void on_done(void *arg, const struct dc_kube_reply *reply)
@@ -31,20 +28,7 @@ static void on_done(void *arg, const struct dc_kube_reply *reply)
     if (refused || reply->answer == DC_KUBE_UNKNOWN)
         retry_later(e, &reply->err);
     else
-        dc_queue_done(&e->work->queue, &e->base.item, AWAIT_MS, dc_clock_ms());
-}
-
-/* As a whole: links that it has lost have to go. NULL: out of memory. */
-static json_t *make_status_patch(const json_t *vmexport, json_t *status)
-{
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
-    struct dc_err ignored = {0};
-    json_t *body = NULL;
-
-    dc_kube_patch_test_identity(&p, vmexport, false);
-    dc_kube_patch_add(&p, json_incref(status), "status");
-    (void)dc_kube_patch_take(&p, &body, &ignored);
-    return body;
+        dc_work_loop_await(e->work, &e->base.item);
 }
 
 void dc_vx_apply(struct dc_vx_entry *e, const json_t *vmexport, const struct dc_vx_plan *plan)
@@ -67,7 +51,7 @@ void dc_vx_apply(struct dc_vx_entry *e, const json_t *vmexport, const struct dc_
     case DC_VX_REPORT:
         request.verb = DC_KUBE_JSON_PATCH;
         request.ref.subresource = "status";
-        request.body = patch = make_status_patch(vmexport, plan->body);
+        request.body = patch = dc_kube_patch_whole_status(vmexport, plan->body);
         break;
     case DC_VX_DELETE:
         request.verb = DC_KUBE_DELETE;

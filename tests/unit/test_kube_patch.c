@@ -57,6 +57,19 @@ static void test_missing_value(void **state)
     assert_int_equal(json_array_size(p.ops), 0); /* never a patch that lost its test */
 }
 
+static void test_whole_status(void **state)
+{
+    dc_autojson json_t *object = object_of("{\"uid\":\"u\",\"resourceVersion\":\"7\"}");
+    dc_autojson json_t *status = json_object();
+    DC_AUTO(dc_kube_patch_done)
+    struct dc_kube_patch p = {.ops = dc_kube_patch_whole_status(object, status)};
+    (void)state;
+
+    is_patch(&p, "[{\"op\":\"test\",\"path\":\"/metadata/uid\",\"value\":\"u\"},"
+                 "{\"op\":\"add\",\"path\":\"/status\",\"value\":{}}]");
+    assert_null(dc_kube_patch_whole_status(object, NULL));
+}
+
 static void test_finalizer_add(void **state)
 {
     dc_autojson json_t *some =
@@ -108,9 +121,8 @@ static void test_finalizer_remove(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_operations),
-        cmocka_unit_test(test_missing_value),
-        cmocka_unit_test(test_finalizer_add),
+        cmocka_unit_test(test_operations),       cmocka_unit_test(test_missing_value),
+        cmocka_unit_test(test_whole_status),     cmocka_unit_test(test_finalizer_add),
         cmocka_unit_test(test_finalizer_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
