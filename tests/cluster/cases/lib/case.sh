@@ -44,11 +44,12 @@ case_failed()
     trap - ERR
     exec >&"$CASE_OUTPUT" 2>&1 # what has failed may be in a function whose output is thrown away
     echo "$CASE: failed at line $line: $(sed -n "${line}{s/^ *//;p}" "$0")"
+    # What tells most comes last: tests/run shows the end.
+    logs_of_ours || true
+    kubectl get pv 2>&1 || true
+    kubectl get pvc -n decant-volumes -o wide 2>&1 || true
     kubectl get pvc,imports,clones,populations -n "$NS" -o wide 2>&1 || true
     kubectl get events -n "$NS" --sort-by=.lastTimestamp 2>&1 | tail -n 15 || true
-    kubectl get pvc -n decant-volumes -o wide 2>&1 || true
-    kubectl get pv 2>&1 || true
-    logs_of_ours || true
     kubectl delete namespace "$NS" --wait=false >/dev/null 2>&1 || true
     exit $((status == 0 ? 1 : status))
 }
