@@ -3,6 +3,7 @@
 #include "runtime/runtime.h"
 
 #include <arpa/inet.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +11,17 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "runtime/names.h"
+
+#define TRIM_MS 5000
+
+/* By itself glibc gives back only the end of the heap, and what many claims have left lies all over it. */
+static void trim_heap(struct dc_loop_timer *t)
+{
+    struct dc_runtime *rt = dc_container_of(t, struct dc_runtime, trim);
+
+    (void)malloc_trim(0);
+    dc_loop_timer_arm(rt->loop, t, TRIM_MS);
+}
 
 static void event_failed(void *arg, const struct dc_err *err)
 {
@@ -158,8 +170,12 @@ int dc_runtime_new(const struct dc_runtime_config *config, struct dc_loop *loop,
 
     if (!rt)
         return dc_fail(err, DC_NO_MEMORY, 0, "controller");
-    *rt = (struct dc_runtime){
-        .config = config, .loop = loop, .kube = kube, .watches = {.kube = kube, .loop = loop}};
+    *rt = (struct dc_runtime){.config = config,
+                              .loop = loop,
+                              .kube = kube,
+                              .watches = {.kube = kube, .loop = loop},
+                              .trim.fire = trim_heap};
+    dc_loop_timer_arm(loop, &rt->trim, TRIM_MS);
     if (start_shared(rt, err) != 0) {
         dc_runtime_free(rt);
         return -1;
@@ -172,6 +188,7 @@ void dc_runtime_free(struct dc_runtime *rt)
 {
     if (!rt)
         return;
+    dc_loop_timer_disarm(rt->loop, &rt->trim);
     dc_leader_end(&rt->leader);
     dc_certs_free(rt->certs);
     free(rt->edge_names);

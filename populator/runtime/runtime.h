@@ -41,9 +41,10 @@ struct dc_runtime {
     struct dc_leader leader;
     struct dc_certs *certs; /* NULL: tls_dir has them */
     struct dc_rpc_identity *identity;
-    char *edge_names;    /* of decant-gateway, in its certificate */
-    _Atomic bool ending; /* asked to */
-    struct dc_err end;   /* why the loop was stopped; DC_OK: it was asked to */
+    char *edge_names;          /* of decant-gateway, in its certificate */
+    struct dc_loop_timer trim; /* of the heap */
+    _Atomic bool ending;       /* asked to */
+    struct dc_err end;         /* why the loop was stopped; DC_OK: it was asked to */
 };
 
 /* config and kube are borrowed. Work begins when the loop runs. */
