@@ -31,21 +31,22 @@ struct dc_status {
     struct dc_loop_timer timer;
     struct dc_kube_call *call; /* at most one at a time                        */
     struct dc_status *next, *prev;
-    bool waits;                /* for one of those under way to end          */
-    bool has_turn;             /* see take_turn()                            */
-    char *ns, *name, *uid;     /* of U, and of the Population                  */
-    char fill_id[DC_UID_SIZE]; /* as in struct dc_entry                       */
-    json_t *wanted;            /* the status as told; NULL: nothing            */
-    json_t *sent;              /* the status as last written; NULL: nothing    */
-    char *kept;                /* instead of both, while nothing runs: wanted as text */
-    bool kept_unsent;          /* it is still to be written */
-    bool made;                 /* the Population is there                      */
-    bool ending;               /* free when all is written                     */
-    bool going;                /* U is being deleted                           */
+    bool waits;                  /* for one of those under way to end          */
+    bool has_turn;               /* see take_turn()                            */
+    const char *ns, *name, *uid; /* of U, and of the Population: in names      */
+    char fill_id[DC_UID_SIZE];   /* as in struct dc_entry                       */
+    json_t *wanted;              /* the status as told; NULL: nothing            */
+    json_t *sent;                /* the status as last written; NULL: nothing    */
+    char *kept;                  /* instead of both, while nothing runs: wanted as text */
+    bool kept_unsent;            /* it is still to be written */
+    bool made;                   /* the Population is there                      */
+    bool ending;                 /* free when all is written                     */
+    bool going;                  /* U is being deleted                           */
     struct dc_status_event event;
     char *last_error; /* a text, see claim_findings.h */
     enum dc_phase phase;
     char since[DC_RFC3339_SIZE];
+    char names[];
 };
 
 struct dc_statuses {
@@ -102,9 +103,6 @@ static void status_free(struct dc_status *st)
     free(st->kept);
     dc_status_event_done(&st->event);
     free(st->last_error);
-    free(st->ns);
-    free(st->name);
-    free(st->uid);
     free(st);
     if (called)
         turn_over(all);
@@ -376,7 +374,8 @@ static void on_time(struct dc_loop_timer *t)
 
 static struct dc_status *status_new(struct dc_statuses *all, const struct dc_entry *e)
 {
-    struct dc_status *st = calloc(1, sizeof *st);
+    size_t ns = strlen(e->ns) + 1, name = strlen(e->name) + 1, uid = strlen(e->uid) + 1;
+    struct dc_status *st = malloc(sizeof *st + ns + name + uid);
 
     if (!st)
         return NULL;
@@ -384,13 +383,9 @@ static struct dc_status *status_new(struct dc_statuses *all, const struct dc_ent
     if (st->next)
         st->next->prev = st;
     all->first = st;
-    st->ns = strdup(e->ns);
-    st->name = strdup(e->name);
-    st->uid = strdup(e->uid);
-    if (!st->ns || !st->name || !st->uid) {
-        status_free(st);
-        return NULL;
-    }
+    st->ns = memcpy(st->names, e->ns, ns);
+    st->name = memcpy(st->names + ns, e->name, name);
+    st->uid = memcpy(st->names + ns + name, e->uid, uid);
     return st;
 }
 

@@ -5,32 +5,33 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "claims/claim_findings.h"
 
 void dc_status_event_done(struct dc_status_event *last)
 {
     free(last->reason);
     free(last->message);
-    *last = (struct dc_status_event){0};
+    last->reason = last->message = NULL;
 }
 
 int dc_status_event_report(struct dc_status_event *last, struct dc_kube_events *events,
                            const json_t *claim, const struct dc_report *report,
                            struct dc_err *err)
 {
-    bool same = strcmp(dc_text(last->reason), report->reason) == 0;
+    uint64_t hash = dc_hash_add_field(dc_hash_text(report->reason), report->message);
 
-    if (last->waits && !same) /* it has passed */
+    if (last->reason && strcmp(last->reason, report->reason) != 0) { /* it has passed */
         dc_status_event_done(last);
-    if (report->event == DC_EVENT_NONE || !claim)
+        last->hash = 0;
+    }
+    if (report->event == DC_EVENT_NONE || !claim || hash == last->hash)
         return 0;
-    if (same && strcmp(dc_text(last->message), report->message) == 0)
+    last->hash = hash;
+    if (report->event == DC_EVENT_PASSING && dc_text_set(&last->reason, report->reason) &&
+        dc_text_set(&last->message, report->message))
         return 0;
-    bool kept = dc_text_set(&last->reason, report->reason) &&
-                dc_text_set(&last->message, report->message);
-    last->waits = report->event == DC_EVENT_PASSING && kept;
-    if (last->waits)
-        return 0;
+    dc_status_event_done(last);
     return dc_kube_event(events, claim,
                          report->event == DC_EVENT_WARNING ? DC_KUBE_WARNING : DC_KUBE_NORMAL,
                          report->reason, report->message, err);
@@ -39,14 +40,15 @@ int dc_status_event_report(struct dc_status_event *last, struct dc_kube_events *
 int dc_status_event_flush(struct dc_status_event *last, struct dc_kube_events *events,
                           const char *ns, const char *name, const char *uid, struct dc_err *err)
 {
-    if (!last->waits)
+    if (!last->reason)
         return 0;
     dc_autojson json_t *claim =
         json_pack("{ss ss s{ss ss ss}}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
                   "metadata", "namespace", ns, "name", name, "uid", uid);
     if (!claim) /* it waits on */
-        return dc_fail(err, DC_NO_MEMORY, 0, "Event %s", dc_text(last->reason));
-    last->waits = false;
-    return dc_kube_event(events, claim, DC_KUBE_NORMAL, dc_text(last->reason),
-                         dc_text(last->message), err);
+        return dc_fail(err, DC_NO_MEMORY, 0, "Event %s", last->reason);
+    int rc =
+        dc_kube_event(events, claim, DC_KUBE_NORMAL, last->reason, dc_text(last->message), err);
+    dc_status_event_done(last);
+    return rc;
 }

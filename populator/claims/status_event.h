@@ -4,7 +4,7 @@
  * to be dropped if the claim has gone on before it is sent.
  */
 #pragma once
-#include <stdbool.h>
+#include <stdint.h>
 
 #include "base/json.h"
 #include "kube/event.h"
@@ -12,8 +12,8 @@
 
 /* Zero-initialise. */
 struct dc_status_event {
-    char *reason, *message; /* texts, see claim_findings.h */
-    bool waits;
+    uint64_t hash;          /* of its reason and message */
+    char *reason, *message; /* texts, see claim_findings.h: only while it waits */
 };
 
 void dc_status_event_done(struct dc_status_event *last);

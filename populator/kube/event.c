@@ -15,6 +15,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "kube/transport.h"
@@ -203,22 +204,18 @@ static void timer_fired(struct dc_loop_timer *t)
 
 /* --- What it says --- */
 
-/* FNV-1a: two Events that collide would only share a count. */
-static uint64_t hash_add(uint64_t hash, const char *s)
+/* What makes an Event the same: all but the numbers in its message. Two that collide would only share a count. */
+static uint64_t hash_event(const json_t *object, enum dc_kube_event_type type,
+                           const char *reason, const char *message)
 {
-    do {
-        hash = (hash ^ (unsigned char)*s) * 0x100000001b3ull;
-    } while (*s++);
-    return hash;
-}
+    uint64_t hash = dc_hash_text(dc_json_str(object, "metadata.uid"));
 
-/* What is between the numbers. */
-static uint64_t hash_add_words(uint64_t hash, const char *s)
-{
-    for (; *s; s++)
-        hash =
-            isdigit((unsigned char)*s) ? hash : (hash ^ (unsigned char)*s) * 0x100000001b3ull;
-    return hash;
+    hash = dc_hash_add_field(hash, reason);
+    hash = dc_hash_add_field(hash, type == DC_KUBE_WARNING ? "W" : "N");
+    for (; *message; message++)
+        if (!isdigit((unsigned char)*message))
+            hash = dc_hash_add_byte(hash, (unsigned char)*message);
+    return hash | 1; /* 0 is a free slot */
 }
 
 /* "NAME.HEX": unique, and a valid name when NAME had to be cut. */
@@ -317,15 +314,9 @@ static int make_event(struct slot *s, uint64_t hash, const json_t *object,
 int dc_kube_event(struct dc_kube_events *e, const json_t *object, enum dc_kube_event_type type,
                   const char *reason, const char *message, struct dc_err *err)
 {
-    uint64_t hash = 0xcbf29ce484222325ull;
-
     if (check_event(object, reason, err) != 0)
         return -1;
-    hash = hash_add(hash, dc_json_str(object, "metadata.uid"));
-    hash = hash_add(hash, type == DC_KUBE_WARNING ? "W" : "N");
-    hash = hash_add(hash, reason);
-    hash = hash_add_words(hash, message) | 1; /* 0 is a free slot */
-
+    uint64_t hash = hash_event(object, type, reason, message);
     struct slot *s = slot_for(e, hash);
     if (s && s->hash == hash) {
         s->count++;

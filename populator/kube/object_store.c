@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/num.h"
 #include "decant/log.h"
 
@@ -71,19 +72,6 @@ void dc_kube_store_done(struct dc_kube_store *s)
 
 /* --- By name, by UID --- */
 
-/* FNV-1a. Buckets are only found by it. */
-static uint64_t hash_add(uint64_t hash, const char *s)
-{
-    for (; *s; s++)
-        hash = (hash ^ (unsigned char)*s) * 0x100000001b3ull;
-    return hash;
-}
-
-static uint64_t hash_of(const char *s)
-{
-    return hash_add(0xcbf29ce484222325ull, s);
-}
-
 static bool key_is(const char *key, const char *ns, const char *name)
 {
     size_t len = strlen(ns);
@@ -95,7 +83,7 @@ struct dc_kube_item *dc_kube_store_find(const struct dc_kube_store *s, const cha
                                         const char *name)
 {
     ns = ns ? ns : "";
-    uint64_t hash = hash_add(hash_add(hash_of(ns), "/"), name);
+    uint64_t hash = dc_hash_add_text(dc_hash_add_text(dc_hash_text(ns), "/"), name);
     struct dc_kube_item *item = s->by_name[hash & (s->buckets - 1)];
 
     while (item && (item->name_hash != hash || !key_is(item->key, ns, name)))
@@ -115,7 +103,7 @@ struct dc_kube_item *dc_kube_store_find_same(const struct dc_kube_store *s,
 
 struct dc_kube_item *dc_kube_store_find_uid(const struct dc_kube_store *s, const char *uid)
 {
-    uint64_t hash = hash_of(uid);
+    uint64_t hash = dc_hash_text(uid);
     struct dc_kube_item *item = s->by_uid[hash & (s->buckets - 1)];
 
     while (item && (item->uid_hash != hash || strcmp(dc_kube_item_uid(item), uid) != 0))
@@ -267,8 +255,8 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
         item->text_at = append_text(item, &at, text, text_len);
     else
         item->tree = json_incref(object);
-    item->name_hash = hash_of(item->key);
-    item->uid_hash = hash_of(uid);
+    item->name_hash = dc_hash_text(item->key);
+    item->uid_hash = dc_hash_text(uid);
     *ret = item;
     return 0;
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/json.h"
 #include "kube/resource.h"
 
@@ -15,16 +16,6 @@ const char *dc_hidden_claim_name(const char *uid, char ret[DC_HIDDEN_CLAIM_NAME_
     (void)snprintf(ret, DC_HIDDEN_CLAIM_NAME_SIZE, DC_HIDDEN_CLAIM_NAME_PREFIX "%.*s",
                    DC_UID_SIZE - 1, uid);
     return ret;
-}
-
-/* FNV-1a, 64 bits: http://www.isthe.com/chongo/tech/comp/fnv/. Tells names apart, no more. */
-static uint64_t hash_text(const char *s)
-{
-    uint64_t h = 0xcbf29ce484222325u;
-
-    for (; *s; s++)
-        h = (h ^ (unsigned char)*s) * 0x100000001b3u;
-    return h;
 }
 
 const char *dc_label_value(const char *name, char ret[DC_LABEL_SIZE])
@@ -39,7 +30,7 @@ const char *dc_label_value(const char *name, char ret[DC_LABEL_SIZE])
     len = DC_LABEL_SIZE - 1 - hash_chars;
     while (len > 0 && !isalnum((unsigned char)name[len - 1]))
         len--;
-    (void)snprintf(ret, DC_LABEL_SIZE, "%.*s-%016" PRIx64, (int)len, name, hash_text(name));
+    (void)snprintf(ret, DC_LABEL_SIZE, "%.*s-%016" PRIx64, (int)len, name, dc_hash_text(name));
     return ret;
 }
 
