@@ -8,6 +8,20 @@
 #include "decant/cleanup.h"
 #include "sink/write_buffers.h"
 
+/*
+ * liburing maps and unmaps by system calls of its own, which the thread sanitizer does not see: it would take a ring
+ * for the one that another thread had at the same address before.
+ */
+#ifdef __SANITIZE_THREAD__
+#include <sanitizer/tsan_interface.h>
+static char ring_addresses;
+#define note_ring_mapped()    __tsan_acquire(&ring_addresses)
+#define note_ring_unmapping() __tsan_release(&ring_addresses)
+#else
+#define note_ring_mapped()    ((void)0)
+#define note_ring_unmapping() ((void)0)
+#endif
+
 enum { SUBMIT_TRIES = 100 };
 
 struct sink_uring {
@@ -135,6 +149,7 @@ static void uring_close(struct dc_sink *k)
                 break;
             (void)uring_reap(k, &ignored);
         }
+        note_ring_unmapping();
         io_uring_queue_exit(&u->ring);
     }
     window_done(&u->w);
@@ -183,6 +198,7 @@ static int ring_open(struct sink_uring *u, struct dc_err *err)
                        "(RLIMIT_MEMLOCK), or use the engine \"threads\"");
     if (rc < 0)
         return dc_fail(err, DC_DEVICE, -rc, "set up io_uring");
+    note_ring_mapped();
     u->ring_open = true;
     return 0;
 }
