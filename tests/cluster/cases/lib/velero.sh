@@ -11,10 +11,18 @@ serve_backups()
     mkdir -p "$work/buckets/backups"
     printf '[default]\naws_access_key_id = decant\naws_secret_access_key = let-me-in\n' >"$work/login"
     serve_buckets "$work"
+    eventually 20 curl -s -o /dev/null --cacert "$IMAGES_CA" "https://$S3_ADDRESS/"
 }
 
 # backup_is_stored NAME: the bucket has its objects.
 backup_is_stored() { [[ -s $work/buckets/backups/backups/$1/$1.tar.gz ]]; }
+
+# Velero ends at its start if the API server does not list all of its kinds, which it does after they are Established.
+velero_kinds_are_listed()
+{
+    diff <(kubectl get crd -l component=velero -o name | sed 's,.*/,,' | sort) \
+        <(kubectl api-resources --api-group velero.io -o name | sort)
+}
 
 # install_velero DIR: its kinds and what it needs, until remove_velero. Its plugins and log are in DIR.
 install_velero()
@@ -25,7 +33,7 @@ install_velero()
     install "$("$REPO/tests/cluster/build" velero_aws)/velero-plugin-for-aws" "$REPO/build/tests/velero_kubevirt" "$dir/plugins/"
     "$REPO/build/bin/decant-velero" --install "$dir/plugins"
     "$bin/velero" install --crds-only --dry-run -o yaml | kubectl apply -f - >/dev/null
-    kubectl wait --for=condition=Established crd -l component=velero --timeout=60s >/dev/null
+    eventually 20 velero_kinds_are_listed
     apply <<YAML
 apiVersion: v1
 kind: Namespace
@@ -79,7 +87,8 @@ start_velero()
         >>"$dir/velero.log" 2>&1 &
     VELERO_PID=$!
     VELERO_LOG=$dir/velero.log
-    kubectl wait -n velero bsl/default --for=jsonpath='{.status.phase}'=Available --timeout=200s >/dev/null
+    kubectl wait -n velero bsl/default --for=jsonpath='{.status.phase}'=Available --timeout=200s >/dev/null ||
+        die "$(tail -n 5 "$VELERO_LOG" | cut -c1-600)"
 }
 
 # It ends its plugins, but in the middle of a restore it does not end by itself.
