@@ -11,18 +11,10 @@ serve_backups()
     mkdir -p "$work/buckets/backups"
     printf '[default]\naws_access_key_id = decant\naws_secret_access_key = let-me-in\n' >"$work/login"
     serve_buckets "$work"
-    eventually 20 curl -s -o /dev/null --cacert "$IMAGES_CA" "https://$S3_ADDRESS/"
 }
 
 # backup_is_stored NAME: the bucket has its objects.
 backup_is_stored() { [[ -s $work/buckets/backups/backups/$1/$1.tar.gz ]]; }
-
-# Velero ends at its start if the API server does not list all of its kinds, which it does after they are Established.
-velero_kinds_are_listed()
-{
-    diff <(kubectl get crd -l component=velero -o name | sed 's,.*/,,' | sort) \
-        <(kubectl api-resources --api-group velero.io -o name | sort)
-}
 
 # install_velero DIR: its kinds and what it needs, until remove_velero. Its plugins and log are in DIR.
 install_velero()
@@ -33,7 +25,7 @@ install_velero()
     install "$("$REPO/tests/cluster/build" velero_aws)/velero-plugin-for-aws" "$REPO/build/tests/velero_kubevirt" "$dir/plugins/"
     "$REPO/build/bin/decant-velero" --install "$dir/plugins"
     "$bin/velero" install --crds-only --dry-run -o yaml | kubectl apply -f - >/dev/null
-    eventually 20 velero_kinds_are_listed
+    kubectl wait --for=condition=Established crd -l component=velero --timeout=60s >/dev/null
     apply <<YAML
 apiVersion: v1
 kind: Namespace
@@ -77,7 +69,10 @@ YAML
 # start_velero DIR [FEATURE]: that install_velero has prepared.
 start_velero()
 {
-    local dir=$1 server
+    local dir=$1 server lock
+    # One at a time on this machine: it listens on port 8080, which no option changes. It holds the lock until it ends.
+    exec {lock}>"${TMPDIR:-/tmp}/decant-velero.lock"
+    flock --timeout 900 "$lock"
     server=$(sed -nE 's,.*server: https://,,p' "$CLUSTER_DIR/kubeconfig")
     env DECANT_VELERO_ACCOUNT="$dir/account" KUBERNETES_SERVICE_HOST="${server%:*}" \
         KUBERNETES_SERVICE_PORT="${server##*:}" AWS_SHARED_CREDENTIALS_FILE="$work/login" AWS_EC2_METADATA_DISABLED=true \
@@ -86,6 +81,7 @@ start_velero()
         --profiler-address "127.0.0.1:$(free_port)" --item-operation-sync-frequency 1s --backup-sync-period 1s \
         >>"$dir/velero.log" 2>&1 &
     VELERO_PID=$!
+    exec {lock}>&-
     VELERO_LOG=$dir/velero.log
     kubectl wait -n velero bsl/default --for=jsonpath='{.status.phase}'=Available --timeout=200s >/dev/null ||
         die "$(tail -n 5 "$VELERO_LOG" | cut -c1-600)"
