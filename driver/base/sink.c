@@ -62,6 +62,12 @@ void dc_sink_end(struct dc_sink *k)
         k->ops->end(k);
 }
 
+void dc_sink_flush_ahead(struct dc_sink *k)
+{
+    if (k->ops->flush_ahead)
+        k->ops->flush_ahead(k);
+}
+
 enum dc_sync dc_sink_sync(struct dc_sink *k, struct dc_err *err)
 {
     assert(k->in_flight == 0);

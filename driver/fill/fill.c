@@ -13,7 +13,8 @@
  * the loop with it. Then it goes to failed, or starts over where the source may be read in another way.
  * Only loop callbacks run the machine, so that nothing is freed under the feet of a source or a caller.
  *
- * drain and sync also run once a second in mid-fill: only what has been flushed is "durable".
+ * drain and sync also run once a second in mid-fill: only what has been flushed is "durable". Nothing is read
+ * meanwhile, so a target that has time to spare is flushed ahead, and then has little left to do.
  */
 #include <assert.h>
 #include <inttypes.h>

@@ -17,7 +17,8 @@
 #include "format/vhd_footer.h"
 
 enum {
-    SPANS_A_TURN = 64, /* then the other fills of the loop have their turn */
+    SPANS_A_TURN = 64,      /* then the other fills of the loop have their turn */
+    BYTES_A_TURN = 1 << 20, /* the target is given these while the next ones are read */
 };
 /* A run of zeros this long is put, and no longer one at once, so that progress shows it. */
 #define ZERO_RUN_MAX (4 * DC_GIB)
@@ -338,8 +339,12 @@ static enum step connections_step(struct dc_fill *f)
 
 enum fill_state fill_write(struct dc_fill *f)
 {
+    uint64_t until = f->out.sink->submitted + BYTES_A_TURN;
+
     f->sharing.starved = false;
-    for (int i = 0; i < SPANS_A_TURN; i++) {
+    if (!connections_over(f))
+        dc_sink_flush_ahead(f->out.sink);
+    for (int i = 0; i < SPANS_A_TURN && f->out.sink->submitted < until; i++) {
         if (connections_over(f) && image_has_more(f))
             return FILL_READ_TABLES;
         if (all_put(f))

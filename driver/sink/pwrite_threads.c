@@ -172,6 +172,7 @@ static const struct dc_sink_ops threads_ops = {
     .release = window_release,
     .submit = threads_submit,
     .reap = threads_reap,
+    .flush_ahead = window_flush_ahead,
     .sync = window_sync,
     .close = threads_close,
 };

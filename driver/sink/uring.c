@@ -165,6 +165,7 @@ static const struct dc_sink_ops uring_ops = {
     .release = window_release,
     .submit = uring_submit,
     .reap = uring_reap,
+    .flush_ahead = window_flush_ahead,
     .sync = window_sync,
     .close = uring_close,
 };

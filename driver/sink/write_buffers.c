@@ -41,10 +41,18 @@ static void slot_ready(struct window *w, struct slot *s)
     w->ready_end = &s->next;
 }
 
+static void load_reset(struct window *w)
+{
+    uint64_t now = dc_clock_ns();
+
+    w->load = (struct window_load){.since_ns = now, .busy_since_ns = now};
+}
+
 static void slot_home(struct window *w, struct slot *s)
 {
     slot_free(w, s);
-    w->k.in_flight--;
+    if (--w->k.in_flight == 0)
+        w->load.busy_ns += dc_clock_ns() - w->load.busy_since_ns;
 }
 
 static struct slot *slot_at(struct window *w, const void *buf)
@@ -88,6 +96,7 @@ int window_init(struct window *w, const struct dc_sink_ops *ops, const struct dc
                          .zero_most = SLOT_ZERO_FIRST,
                          .flush = {.how = SLOT_FLUSH}};
     w->ready_end = &w->ready;
+    load_reset(w);
     if (target)
         target_take(w, target, ways->block_least);
     w->mem_bytes = w->lender ? w->slot_bytes : w->slot_bytes * w->n_slots;
@@ -202,7 +211,9 @@ int window_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
     if (s->how == SLOT_WRITE_ZEROS)
         slot_clear(w, s);
     slot_ready(w, s);
-    k->in_flight++;
+    w->load.bytes += s->how == SLOT_WRITE ? s->len : 0;
+    if (k->in_flight++ == 0)
+        w->load.busy_since_ns = s->ready_ns;
     return 0;
 }
 
@@ -237,20 +248,35 @@ static bool device_has_gone(const struct window *w)
     return w->device && (ioctl(w->target, BLKGETSIZE64, &now) != 0 || now < w->k.size);
 }
 
-static void flush_completed(struct window *w, int res)
+/* A flush that failed has lost what it was for: a second one would succeed, and mean nothing. */
+static void flush_failed(struct window *w, int res, struct dc_err *err)
+{
+    w->failed = true;
+    (void)dc_fail(err, slot_err_kind(-res), -res, "flush the target");
+}
+
+static void flush_completed(struct window *w, int res, struct dc_err *err)
 {
     if ((res == -EINTR || res == -EAGAIN) && !w->failed) {
         slot_ready(w, &w->flush);
         return;
     }
-    w->sync = res == 0 ? SYNC_OK : SYNC_BAD;
-    w->sync_res = res;
+    load_reset(w);
+    if (w->sync != SYNC_AHEAD) {
+        w->sync = res == 0 ? SYNC_OK : SYNC_BAD;
+        w->sync_res = res;
+        return;
+    }
+    w->sync = SYNC_IDLE;
+    w->k.in_flight--;
+    if (res != 0 && !w->failed)
+        flush_failed(w, res, err);
 }
 
 void window_completed(struct window *w, struct slot *s, int res, struct dc_err *err)
 {
     if (s == &w->flush) {
-        flush_completed(w, res);
+        flush_completed(w, res, err);
         return;
     }
     if (w->failed) {
@@ -281,11 +307,13 @@ void window_completed(struct window *w, struct slot *s, int res, struct dc_err *
 
 void window_stop(struct window *w)
 {
+    struct dc_err ignored = {0};
+
     w->failed = true;
     for (struct slot *next, *s = window_take_ready(w); s; s = next) {
         next = s->next;
         if (s == &w->flush)
-            flush_completed(w, -ECANCELED);
+            flush_completed(w, -ECANCELED, &ignored);
         else
             slot_home(w, s);
     }
@@ -300,13 +328,21 @@ int window_reaped(struct window *w, bool failed_before, struct dc_err *err)
     return w->ready ? w->k.ops->submit(&w->k, err) : 0;
 }
 
-/* A flush that failed has lost what it was for: a second one would succeed, and mean nothing. */
-static enum dc_sync sync_failed(struct window *w, struct dc_err *err)
+static bool has_time_to_spare(const struct window_load *load)
 {
-    w->sync = SYNC_IDLE;
-    w->failed = true;
-    (void)dc_fail(err, slot_err_kind(-w->sync_res), -w->sync_res, "flush the target");
-    return DC_SYNC_FAIL;
+    return load->busy_ns * 100 <= (dc_clock_ns() - load->since_ns) * WINDOW_AHEAD_BUSY_PERCENT;
+}
+
+void window_flush_ahead(struct dc_sink *k)
+{
+    struct window *w = window_of(k);
+
+    if (k->in_flight > 0 || w->sync != SYNC_IDLE || w->failed ||
+        w->load.bytes < WINDOW_AHEAD_BYTES || !has_time_to_spare(&w->load))
+        return;
+    w->sync = SYNC_AHEAD;
+    k->in_flight++;
+    slot_ready(w, &w->flush);
 }
 
 enum dc_sync window_sync(struct dc_sink *k, struct dc_err *err)
@@ -315,8 +351,11 @@ enum dc_sync window_sync(struct dc_sink *k, struct dc_err *err)
 
     if (w->sync == SYNC_ASKED && k->ops->reap(k, err) != 0)
         return DC_SYNC_FAIL;
-    if (w->sync == SYNC_BAD)
-        return sync_failed(w, err);
+    if (w->sync == SYNC_BAD) {
+        w->sync = SYNC_IDLE;
+        flush_failed(w, w->sync_res, err);
+        return DC_SYNC_FAIL;
+    }
     if (w->sync == SYNC_OK) {
         w->sync = SYNC_IDLE;
         return DC_SYNC_DONE;

@@ -16,6 +16,19 @@
 
 enum { WINDOW_SLOTS = 256 };
 
+/*
+ * A flush ahead is due after so many bytes, as a target may take no writes while it flushes and the buffers have to
+ * take what comes meanwhile; and only where it was busy for no more than this share of the time.
+ */
+enum { WINDOW_AHEAD_BYTES = 16 << 20, WINDOW_AHEAD_BUSY_PERCENT = 66 };
+
+/* What the target has done since the last flush ended. */
+struct window_load {
+    uint64_t bytes;             /* of data */
+    uint64_t since_ns, busy_ns; /* busy: with anything in flight */
+    uint64_t busy_since_ns;
+};
+
 /* First member of every sink that has one. */
 struct window {
     struct dc_sink k;
@@ -33,9 +46,10 @@ struct window {
     struct slot slot[WINDOW_SLOTS];
     struct slot *free;
     struct slot *ready, **ready_end; /* for the engine's submit() to take           */
-    struct slot flush;               /* has no buffer, and is not counted in flight */
-    enum { SYNC_IDLE, SYNC_ASKED, SYNC_OK, SYNC_BAD } sync;
+    struct slot flush;               /* has no buffer; counted in flight only when ahead */
+    enum { SYNC_IDLE, SYNC_AHEAD, SYNC_ASKED, SYNC_OK, SYNC_BAD } sync;
     int sync_res;
+    struct window_load load;
 };
 
 static inline struct window *window_of(struct dc_sink *k)
@@ -55,6 +69,7 @@ int window_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err);
 void window_give_back(struct dc_sink *k, struct dc_span *span);
 void window_hold(struct dc_sink *k, void *buf);
 void window_release(struct dc_sink *k, void *buf);
+void window_flush_ahead(struct dc_sink *k);
 enum dc_sync window_sync(struct dc_sink *k, struct dc_err *err);
 
 /* --- For the engine's code --- */

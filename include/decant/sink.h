@@ -45,6 +45,11 @@ struct dc_sink_ops {
     int (*reap)(struct dc_sink *k, struct dc_err *err);
     /* Optional. No put comes any more: for sinks that read a stream (archive). Before the last sync. */
     void (*end)(struct dc_sink *k);
+    /*
+     * Optional. If the target waits for the source and much is not flushed, add a flush to the new work, so that the next sync is
+     * short. It is in flight like a write and fails like one; puts go on, and nothing is durable by it.
+     */
+    void (*flush_ahead)(struct dc_sink *k);
     /* Required. Flush to stable storage without blocking. Only with nothing in flight. */
     enum dc_sync (*sync)(struct dc_sink *k, struct dc_err *err);
     /* Required. Waits for what is in flight, then frees. Buffers die here. */
@@ -71,5 +76,6 @@ void dc_sink_release(struct dc_sink *k, void *buf);
 int dc_sink_submit(struct dc_sink *k, struct dc_err *err);
 int dc_sink_reap(struct dc_sink *k, struct dc_err *err);
 void dc_sink_end(struct dc_sink *k);
+void dc_sink_flush_ahead(struct dc_sink *k);
 enum dc_sync dc_sink_sync(struct dc_sink *k, struct dc_err *err);
 void dc_sink_close(struct dc_sink *k); /* NULL is allowed */

@@ -21,3 +21,5 @@ target_link_options(test_sink_shared PRIVATE -Wl,--wrap=io_uring_submit -Wl,--wr
 decant_test(unit target_copy SOURCES sink_fixture.c ${image} LINK decant_sink)
 target_link_options(test_target_copy PRIVATE -Wl,--wrap=pread -Wl,--wrap=pwrite
     -Wl,--wrap=fallocate -Wl,--wrap=pthread_create)
+decant_test(unit sink_ahead SOURCES sink_fixture.c LINK decant_sink)
+target_link_options(test_sink_ahead PRIVATE -Wl,--wrap=dc_clock_ns)
