@@ -58,6 +58,24 @@ static struct dc_job *find_next(const struct dc_table *t, bool (*may)(const stru
     return found;
 }
 
+/* All that want a turn get one as soon as they ask. */
+static bool has_room(const struct dc_table *t)
+{
+    unsigned wanted = t->n_running;
+
+    for (const struct dc_job *job = t->jobs; job; job = job->next)
+        wanted += job->wants_turn || job->view.waiting;
+    return wanted <= t->running_max;
+}
+
+bool dc_table_lacks_turn(struct dc_table *t, const struct dc_job *job)
+{
+    pthread_mutex_lock(&t->lock);
+    bool lacks = job->view.waiting && !has_room(t);
+    pthread_mutex_unlock(&t->lock);
+    return lacks;
+}
+
 static void wait_over(struct dc_table *t, struct dc_job *job)
 {
     job->refs++;
@@ -132,7 +150,8 @@ int dc_table_resume(struct dc_table *t, struct dc_job *job, uint32_t timeout_ms,
         dc_turn_queue(t, job);
         job->wants_turn = true;
     }
-    if (!job->turn && t->n_running < t->running_max && find_next(t, may_run) == job)
+    if (!job->turn && t->n_running < t->running_max &&
+        (has_room(t) || find_next(t, may_run) == job))
         take_turn(t, job);
     for (uint64_t now; !job->turn && !job->cancel && (now = dc_clock_ns()) < until;)
         dc_table_wait_locked(t, (uint32_t)((until - now) / DC_NS_PER_MS) + 1);

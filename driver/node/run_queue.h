@@ -29,6 +29,8 @@ enum dc_turn {
 };
 /* *ret: a reference to the job whose turn it is; its req is the caller's. */
 enum dc_turn dc_table_turn(struct dc_table *t, struct dc_job **ret);
+/* It waits because others run, and not just for the moment until dc_table_turn() is asked. */
+bool dc_table_lacks_turn(struct dc_table *t, const struct dc_job *job);
 
 /*
  * A running job that only waits for somebody gives its turn away; dc_table_turn() finds whom to. Before

@@ -169,15 +169,17 @@ static int wake_fill(struct put *p, struct dc_err *err)
 }
 
 /* Under the lock. */
+static bool lacks_turn(const struct put *p)
+{
+    return p->u->job && dc_table_lacks_turn(p->agent->table, p->u->job);
+}
+
+/* Under the lock. */
 static int fail_unready(const struct put *p, struct dc_err *err)
 {
-    struct dc_job_view v = {0};
-
     if (p->u->gone)
         return dc_fail(err, DC_NOT_FOUND, 0, "the fill has ended: look at the claim's events");
-    if (p->u->job)
-        dc_job_get_status(p->agent->table, p->u->job, &v);
-    if (v.waiting)
+    if (lacks_turn(p))
         return dc_fail(err, DC_EXHAUSTED, 0,
                        "as many fills run on this node as may at once, and this one has its "
                        "place behind them; try again soon");
@@ -199,11 +201,8 @@ static bool is_crowded(const struct put *p)
 static bool is_patient(const struct put *p)
 {
     uint64_t left_ns = p->until_ns - DC_MIN(p->until_ns, dc_clock_ns());
-    struct dc_job_view v = {0};
 
-    if (p->u->job)
-        dc_job_get_status(p->agent->table, p->u->job, &v);
-    return left_ns > (v.waiting ? (WAIT_MS - TURN_MS) * DC_NS_PER_MS : 0);
+    return left_ns > (lacks_turn(p) ? (WAIT_MS - TURN_MS) * DC_NS_PER_MS : 0);
 }
 
 static int wait_a_while(struct put *p, struct dc_err *err)

@@ -231,6 +231,39 @@ static void parked(void **state)
     dc_table_free(t);
 }
 
+/* Many uploads begin at once: those that have just come are in nobody's way while turns are free. */
+static void turns_to_spare(void **state)
+{
+    struct dc_err err = {0};
+    struct dc_table *t;
+
+    (void)state;
+    assert_int_equal(dc_table_new(&t, &err), 0);
+    t->running_max = 2;
+    admit(t, "up", DC_ADMIT_NEW);
+    queue(t, "up");
+    struct dc_job *up = dc_table_find(t, "up");
+    assert_false(dc_table_lacks_turn(t, up));
+    expect_turn(t, DC_TURN_RUN, "up");
+    dc_table_rest(t, up);
+    admit(t, "a", DC_ADMIT_NEW);
+    queue(t, "a");
+    assert_int_equal(dc_table_resume(t, up, 0, &err), 0);
+    expect_turn(t, DC_TURN_RUN, "a");
+
+    admit(t, "b", DC_ADMIT_NEW);
+    queue(t, "b");
+    struct dc_job *b = dc_table_find(t, "b");
+    assert_true(dc_table_lacks_turn(t, b));
+    finish(t, "up");
+    expect_turn(t, DC_TURN_RUN, "b");
+    finish(t, "a");
+    finish(t, "b");
+    dc_job_unref(t, b);
+    dc_job_unref(t, up);
+    dc_table_free(t);
+}
+
 /* One that is cancelled before it has a request ends when it gets one. */
 static void cancelled_on_its_way(void **state)
 {
@@ -301,6 +334,7 @@ int main(void)
         cmocka_unit_test(fair_between_namespaces),
         cmocka_unit_test(cancelled_had_no_turn),
         cmocka_unit_test(parked),
+        cmocka_unit_test(turns_to_spare),
         cmocka_unit_test(cancelled_on_its_way),
         cmocka_unit_test(stopped_before_their_turn),
         cmocka_unit_test(single),
