@@ -254,8 +254,9 @@ void dc_run_create_hidden_claim(struct dc_action_run *run, const struct dc_obser
         .origin = o->uid,
         .node = o->node,
     };
-    bool at_risk =
-        dc_new_volume_at_risk(&run->control->caches, dc_text(s->observed.claim.class_name));
+    const char *class = dc_text(s->observed.claim.class_name);
+    bool at_risk = dc_new_volume_at_risk(&run->control->caches, class);
+    bool announces = at_risk || !dc_new_volume_is_retained(&run->control->caches, class);
     const struct dc_hidden_claim_spec spec = {
         .clone = o->clone ? &clone : NULL,
         .claim = s->claim,
@@ -271,7 +272,8 @@ void dc_run_create_hidden_claim(struct dc_action_run *run, const struct dc_obser
         .defers = a->defers,
         .worker = a->worker,
         .two_pods = a->two_pods,
-        .provisioner = at_risk ? s->observed.class.provisioner : NULL,
+        .provisioner = announces ? s->observed.class.provisioner : NULL,
+        .at_risk = at_risk,
     };
     struct dc_err err = {0};
     dc_autojson json_t *hidden = NULL;

@@ -12,6 +12,7 @@
 
 #include "base/json.h"
 #include "claims/attachment.h"
+#include "claims/backlog.h"
 #include "claims/claim_findings.h"
 #include "decant/log.h"
 #include "plan/plan.h"
@@ -63,6 +64,7 @@ struct dc_entry {
     uint64_t unheld_ms; /* since when no hidden claim of ours names it; 0: one does        */
     uint64_t settle_ms; /* since when success waits to be shown; 0: it does not */
     uint64_t yield_ms;  /* since when it waits for others, see burst.h; 0: it does not */
+    struct dc_backlog_claim backlog;
     struct dc_action_run *run; /* what is being done; NULL: nothing                   */
     struct dc_status *status;  /* what was told; NULL: nothing yet                    */
     char upload_uid

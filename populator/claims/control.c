@@ -34,6 +34,7 @@
 static void forget_claim(struct dc_control *c, struct dc_entry *e, bool ending)
 {
     dc_queue_remove(&c->queue, &e->item);
+    dc_backlog_forget(&c->backlog, &e->backlog);
     dc_fill_stream_leave(e);
     dc_status_end(e, ending);
     dc_upload_status_end(c->upload_statuses, e, !ending);
@@ -152,6 +153,26 @@ static bool must_yield(struct dc_control *c, struct dc_entry *e, const struct dc
            dc_burst_must_wait(&c->deletions, now_ms, REMAINS_MS, &e->yield_ms);
 }
 
+/* How long the action at most waits, as other claims are not bound yet: see backlog.h. 0: it does not. */
+static uint64_t defer_ms(struct dc_control *c, struct dc_entry *e,
+                         const struct dc_action *action)
+{
+    bool tidies = action->kind == DC_ACT_RELEASE_PRIME || action->kind == DC_ACT_DELETE_PRIME;
+
+    if (!tidies || action->report.phase != DC_PHASE_Succeeded)
+        return 0;
+    return dc_backlog_defer(&c->backlog, &e->backlog, dc_clock_ms());
+}
+
+/* How long to wait before the action; 0: not at all. */
+static uint64_t hold_ms(struct dc_control *c, struct dc_entry *e, const struct dc_observed *o,
+                        const struct dc_action *action)
+{
+    if (must_settle(e, action))
+        return SETTLE_MS;
+    return must_yield(c, e, o, action) ? MARK_MS : defer_ms(c, e, action);
+}
+
 /* What was delayed has waited since it was due. */
 static void note_wait(struct dc_control *c, struct dc_queue_item *item)
 {
@@ -189,14 +210,12 @@ static void reconcile_claim(struct dc_control *c, struct dc_entry *e)
     dc_worker_share_observe(c, e, &observation);
     dc_plan_next(&observation.observed, &action);
     dc_worker_share_adjust(c, e, &observation, &action);
+    dc_backlog_note(&c->backlog, &e->backlog, &action.report, dc_clock_ms());
     report_status(c, e, &observation, &action);
     report_upload(c, e, &observation, &action);
-    if (must_settle(e, &action)) {
-        dc_control_rest(c, e, SETTLE_MS);
-        return;
-    }
-    if (must_yield(c, e, &observation.observed, &action)) {
-        dc_control_rest(c, e, MARK_MS);
+    uint64_t wait_ms = hold_ms(c, e, &observation.observed, &action);
+    if (wait_ms > 0) {
+        dc_control_rest(c, e, wait_ms);
         return;
     }
     log_action(e, &action);
@@ -240,12 +259,15 @@ static void run_queue(struct dc_control *c)
     if (!c->works)
         dc_orphan_uploads_find(&c->caches, c->upload_statuses);
     c->works = true;
+    for (struct dc_backlog_claim *next; (next = dc_backlog_take(&c->backlog, now_ms));)
+        dc_control_enqueue(c, dc_container_of(next, struct dc_entry, backlog));
     for (int i = 0; i < BATCH && !is_busy(c) && run_next(c, now_ms);)
         i++;
     /* An answer wakes the loop. */
     wait_ms = is_busy(c) ? UINT64_MAX
                          : DC_MIN(dc_queue_wait_ms(&c->queue, now_ms),
                                   dc_queue_wait_ms(&c->import_queue, now_ms));
+    wait_ms = DC_MIN(wait_ms, dc_backlog_wait_ms(&c->backlog, now_ms));
     if (wait_ms == UINT64_MAX)
         dc_loop_timer_disarm(c->loop, &c->timer);
     else
@@ -289,6 +311,7 @@ static int start_statuses(struct dc_control *c, struct dc_err *err)
         .loop = c->loop,
         .kube = c->kube,
         .events = c->events,
+        .backlog = &c->backlog,
         .settled = on_settled,
         .arg = c,
     };

@@ -11,6 +11,7 @@
  */
 #pragma once
 #include "claims/agents.h"
+#include "claims/backlog.h"
 #include "claims/burst.h"
 #include "claims/claim_entry.h"
 #include "claims/claim_queue.h"
@@ -82,6 +83,7 @@ struct dc_control {
     uint64_t random;         /* xorshift state, for jitter         */
     bool works;              /* has begun to look at claims        */
     struct dc_burst beginnings, deletions; /* of claims */
+    struct dc_backlog backlog;
     struct dc_refusals refusals;
     struct dc_release release;
     struct dc_worker_shares shares; /* claims that may have a worker pod in common */

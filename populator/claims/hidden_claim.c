@@ -151,6 +151,13 @@ static bool clone_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
     return c->way != DC_WAY_CSI || dc_json_put(notes, DC_NOTE_GENERATION, json_string("0"));
 }
 
+static bool volume_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
+{
+    if (spec->defers || spec->at_risk)
+        return dc_new_volume_mark(notes, spec->defers ? NULL : spec->provisioner);
+    return !spec->provisioner || dc_new_volume_announce(notes, spec->provisioner);
+}
+
 static json_t *make_annotations(const struct dc_hidden_claim_spec *spec)
 {
     dc_autojson json_t *notes = json_object();
@@ -163,11 +170,8 @@ static json_t *make_annotations(const struct dc_hidden_claim_spec *spec)
         !dc_json_put(notes, DC_NOTE_SOURCE, source_note(spec)) ||
         !dc_json_put(notes, DC_NOTE_ATTEMPT, json_sprintf("%u", spec->attempt)) ||
         !node_notes(notes, spec->node, spec->from) || !clone_notes(notes, spec) ||
-        !mode_notes(notes, spec) ||
+        !mode_notes(notes, spec) || !volume_notes(notes, spec) ||
         !copy_keys(notes, spec->claim, "metadata.annotations", spec->copy_annotations))
-        return NULL;
-    const char *provisioner = spec->defers ? NULL : spec->provisioner;
-    if ((provisioner || spec->defers) && !dc_new_volume_mark(notes, provisioner))
         return NULL;
     if (retry && !dc_json_put(notes, DC_NOTE_RETRY, json_string(retry)))
         return NULL;

@@ -42,8 +42,8 @@ struct dc_hidden_claim_spec {
     bool worker;           /* a pod is to fill it                                  */
     bool two_pods;         /* ... and another one to read what is copied           */
     const struct dc_hidden_claim_clone *clone; /* NULL: S is no Clone                     */
-    const char
-        *provisioner; /* it alone gives P a volume: see new_volume.h; NULL: Kubernetes does */
+    const char *provisioner; /* who makes the volume; NULL: Kubernetes names it */
+    bool at_risk;            /* it alone may give P a volume: see new_volume.h  */
 };
 
 /*

@@ -40,14 +40,22 @@ bool dc_new_volume_at_risk(const struct dc_caches *caches, const char *class)
     return false;
 }
 
-bool dc_new_volume_mark(json_t *annotations, const char *provisioner)
+bool dc_new_volume_is_retained(const struct dc_caches *caches, const char *class)
 {
-    if (!dc_json_put(annotations, DC_NOTE_BIND_COMPLETED, json_string("not yet")))
-        return false;
-    if (!provisioner)
-        return true;
+    return !dc_json_text_is(dc_kube_cache_get(caches->classes, NULL, class), "reclaimPolicy",
+                            "Delete");
+}
+
+bool dc_new_volume_announce(json_t *annotations, const char *provisioner)
+{
     return dc_json_put(annotations, DC_NOTE_PROVISIONER, json_string(provisioner)) &&
            dc_json_put(annotations, DC_NOTE_BETA_PROVISIONER, json_string(provisioner));
+}
+
+bool dc_new_volume_mark(json_t *annotations, const char *provisioner)
+{
+    return dc_json_put(annotations, DC_NOTE_BIND_COMPLETED, json_string("not yet")) &&
+           (!provisioner || dc_new_volume_announce(annotations, provisioner));
 }
 
 bool dc_new_volume_is_awaited(const json_t *claim)

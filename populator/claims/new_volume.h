@@ -9,6 +9,10 @@
  * volume could be taken, the hidden claim is made with the marks of both, and when its own volume is
  * there, the claim names that in place of the marks.
  *
+ * Where none could be taken, it has the second mark alone: the provisioner need not wait for
+ * kube-controller-manager to write it (pv_controller_base.go, setClaimProvisioner). Not in a class that retains its
+ * volumes, as one that is made in vain would stay there.
+ *
  * With the first of these marks alone a hidden claim waits for an upload, without a volume; it gets the other one when
  * somebody sends.
  *
@@ -24,12 +28,16 @@
 
 /* Whether Kubernetes could bind a new claim of this class to a volume that is there. */
 bool dc_new_volume_at_risk(const struct dc_caches *caches, const char *class);
+/* Whether a volume of this class stays when its claim is bound to another one. */
+bool dc_new_volume_is_retained(const struct dc_caches *caches, const char *class);
 
 /*
  * Put the marks on the annotations of a claim that is to be made. provisioner NULL: it has no volume made before
  * dc_new_volume_ask(). False: out of memory.
  */
 bool dc_new_volume_mark(json_t *annotations, const char *provisioner);
+/* The second mark alone. False: out of memory. */
+bool dc_new_volume_announce(json_t *annotations, const char *provisioner);
 /* No volume is made for it yet. */
 bool dc_new_volume_is_deferred(const json_t *claim);
 /* A JSON Patch of such a claim: one is. *ret is a new reference. */

@@ -42,6 +42,8 @@ struct dc_status {
     bool made;                   /* the Population is there                      */
     bool ending;                 /* free when all is written                     */
     bool going;                  /* U is being deleted                           */
+    bool routine;                /* see dc_backlog_is_routine()                  */
+    uint64_t begun_ms;
     struct dc_status_event event;
     char *last_error; /* a text, see claim_findings.h */
     enum dc_phase phase;
@@ -345,10 +347,25 @@ static bool take_turn(struct dc_status *st)
     return false;
 }
 
+static bool waits_in_backlog(const struct dc_status *st)
+{
+    uint64_t now_ms = dc_clock_ms();
+
+    return st->routine && !st->made && now_ms - st->begun_ms < DC_BACKLOG_MOST_MS &&
+           dc_backlog_lasts(st->all->spec.backlog, now_ms);
+}
+
 static void write_next(struct dc_status *st)
 {
     if (st->call || st->timer.armed || is_written(st))
         return;
+    if (waits_in_backlog(st)) {
+        st->waits = false;
+        if (!st->event.any_sent)
+            flush_event(st);
+        dc_loop_timer_arm(st->all->spec.loop, &st->timer, WRITE_EVERY_MS);
+        return;
+    }
     st->waits = st->all->calls >= AT_ONCE && !is_last(st);
     if (st->waits || !take_turn(st))
         return;
@@ -379,7 +396,8 @@ static struct dc_status *status_new(struct dc_statuses *all, const struct dc_ent
 
     if (!st)
         return NULL;
-    *st = (struct dc_status){.all = all, .timer.fire = on_time, .next = all->first};
+    *st = (struct dc_status){
+        .all = all, .timer.fire = on_time, .next = all->first, .begun_ms = dc_clock_ms()};
     if (st->next)
         st->next->prev = st;
     all->first = st;
@@ -422,6 +440,7 @@ void dc_status_report(struct dc_statuses *all, struct dc_entry *e, const json_t 
         !st->since[0])
         dc_clock_rfc3339(dc_clock_wall_ms(), false, st->since);
     st->phase = report->phase;
+    st->routine = dc_backlog_is_routine(report) && !dc_text(st->last_error)[0];
     report_event(st, claim, report);
 
     json_t *wanted = dc_status_make(&(struct dc_status_fields){

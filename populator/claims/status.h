@@ -6,12 +6,13 @@
  * Population is written when a phase has lasted for a second, then at most once a second, and all that
  * have something new to say together at most 10 times a second; success and failure at once. What is
  * told in between is merged, and an Event that tells of progress alone goes with the write of the
- * Population that says the same.
+ * Population that says the same. A claim that only waits in a backlog gets one such Event, and no Population yet.
  */
 #pragma once
 #include <stdint.h>
 
 #include "base/json.h"
+#include "claims/backlog.h"
 #include "claims/claim_entry.h"
 #include "decant/err.h"
 #include "kube/client.h"
@@ -26,6 +27,7 @@ struct dc_statuses_spec {
     struct dc_loop *loop;
     struct dc_kube *kube;
     struct dc_kube_events *events;
+    const struct dc_backlog *backlog;
     /* All that was told about the claim with this UID has been written. */
     void (*settled)(void *arg, const char *uid);
     void *arg;

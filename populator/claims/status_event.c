@@ -32,6 +32,7 @@ int dc_status_event_report(struct dc_status_event *last, struct dc_kube_events *
         dc_text_set(&last->message, report->message))
         return 0;
     dc_status_event_done(last);
+    last->any_sent = true;
     return dc_kube_event(events, claim,
                          report->event == DC_EVENT_WARNING ? DC_KUBE_WARNING : DC_KUBE_NORMAL,
                          report->reason, report->message, err);
@@ -50,5 +51,6 @@ int dc_status_event_flush(struct dc_status_event *last, struct dc_kube_events *e
     int rc =
         dc_kube_event(events, claim, DC_KUBE_NORMAL, last->reason, dc_text(last->message), err);
     dc_status_event_done(last);
+    last->any_sent = true;
     return rc;
 }

@@ -4,6 +4,7 @@
  * to be dropped if the claim has gone on before it is sent.
  */
 #pragma once
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/json.h"
@@ -14,6 +15,7 @@
 struct dc_status_event {
     uint64_t hash;          /* of its reason and message */
     char *reason, *message; /* texts, see claim_findings.h: only while it waits */
+    bool any_sent;
 };
 
 void dc_status_event_done(struct dc_status_event *last);

@@ -316,7 +316,7 @@ static bool add_finalizer(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (o->claim.announced || !due)
         return plan_do(a, DC_ACT_ADD_FINALIZER);
-    plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "WaitForCluster",
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_PASSING, "WaitForCluster",
                 "waiting for kube-controller-manager to name the provisioner on the claim");
     return plan_do(a, DC_ACT_REST);
 }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach(module claims_metrics claims_clone claims_docker_login claims_source
         claims_source_status claims_hidden_claim
-        claims_choose_node claims_status claims_volume claims_probes claims_burst)
+        claims_choose_node claims_status claims_volume claims_probes claims_burst claims_backlog)
     decant_test(unit ${module} LINK decant_claims)
 endforeach()
 

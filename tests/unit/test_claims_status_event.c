@@ -20,6 +20,7 @@ static const struct t_reply script[] = {
 static struct kube_fixture fx;
 static struct dc_kube_events *events;
 static struct dc_statuses *statuses;
+static struct dc_backlog backlog;
 static struct dc_entry entry;
 static unsigned settled;
 
@@ -38,9 +39,13 @@ static int set_up(void **state)
     (void)state;
     kube_begin(&fx, script, DC_LEN(script));
     assert_int_equal(dc_kube_events_new(fx.kube, &who, &events, &err), 0);
-    const struct dc_statuses_spec spec = {
-        .loop = fx.loop, .kube = fx.kube, .events = events, .settled = on_settled};
+    const struct dc_statuses_spec spec = {.loop = fx.loop,
+                                          .kube = fx.kube,
+                                          .events = events,
+                                          .backlog = &backlog,
+                                          .settled = on_settled};
     entry = (struct dc_entry){.uid = "u", .ns = ns, .name = name};
+    backlog = (struct dc_backlog){0};
     settled = 0;
     return dc_statuses_new(&spec, &statuses, &err);
 }
@@ -119,12 +124,29 @@ static void test_passed_before_the_first_write(void **state)
     assert_int_equal(count_events(), 0);
 }
 
+/* The Event alone; and when the backlog is over, the Population. */
+static void test_in_a_backlog(void **state)
+{
+    const unsigned never = 0;
+
+    (void)state;
+    backlog.until_ms = UINT64_MAX;
+    report_reason("Provisioning", true);
+    run_until(is_creating);
+    assert_non_null(strstr(t_server_request(fx.server, 0), "POST /api/v1/namespaces/n/events"));
+    (void)kube_reaches(&fx, &never, 1, 100);
+    assert_int_equal(t_server_requests(fx.server), 1);
+    backlog.until_ms = 0;
+    assert_int_equal(count_events(), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_told_while_the_population_is_made, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_passed_before_the_first_write, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_in_a_backlog, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
