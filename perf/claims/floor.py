@@ -18,6 +18,8 @@ from many import GIVE_UP_S, SENDERS, connect, objects
 HIDDEN = "decant-volumes"
 CLAIMS = "/api/v1/namespaces/{}/persistentvolumeclaims"
 IMPORTS = "/apis/populator.cdi.kubevirt.io/v1alpha1/namespaces/{}/imports"
+# Spares kube-controller-manager a write, as Decant does.
+PROVISIONER = {"volume.kubernetes.io/storage-provisioner": "csi.decant.dev"}
 
 
 class Floor:
@@ -41,6 +43,7 @@ class Floor:
         self.ask(conn, headers, "POST", IMPORTS.format(self.ns), source)
         user = self.ask(conn, headers, "POST", CLAIMS.format(self.ns), claim)
         hidden = objects(HIDDEN, "floor-" + user["metadata"]["uid"], "")[1]
+        hidden["metadata"]["annotations"] = PROVISIONER
         with self.lock:
             made = self.ask(conn, headers, "POST", CLAIMS.format(HIDDEN), hidden)
             self.users[made["metadata"]["uid"]] = user["metadata"]

@@ -86,7 +86,7 @@ def markdown(groups, about):
     for (_, _, method), runs in groups.items():
         if method == "fio":
             seconds = [run["seconds"] for run in runs]
-            lines += [f"The device alone (fio writes as many bytes as the image has data): "
+            lines += [f"The device alone (fio writes the data; the rest is zeroed, and all flushed): "
                       f"{median(runs, 'seconds'):.2f} s "
                       f"({min(seconds):.2f} .. {max(seconds):.2f}).", ""]
     return "\n".join(lines)
