@@ -146,7 +146,9 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
     if (reply->answer == DC_KUBE_DONE) {
         keep_reply(run, reply);
         if (run->kind == DC_ACT_DROP_FINALIZER && run->phase == DC_PHASE_Succeeded)
-            dc_control_metrics_claim(run->control->metrics, run->claim);
+            dc_control_metrics_claim(
+                run->control->metrics, run->claim,
+                dc_backlog_deferred_ms(&run->entry->backlog, dc_clock_ms()));
         if (run->kind == DC_ACT_DELETE_PRIME)
             learn_from_hidden_claim(run);
         dc_run_end(run, true);

@@ -44,6 +44,11 @@ bool dc_backlog_lasts(const struct dc_backlog *backlog, uint64_t now_ms)
     return now_ms < backlog->until_ms;
 }
 
+uint64_t dc_backlog_deferred_ms(const struct dc_backlog_claim *claim, uint64_t now_ms)
+{
+    return claim->turn.state == DC_QUEUE_IDLE ? 0 : now_ms - claim->turn.since_ms;
+}
+
 uint64_t dc_backlog_defer(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
                           uint64_t now_ms)
 {
@@ -55,7 +60,8 @@ uint64_t dc_backlog_defer(struct dc_backlog *backlog, struct dc_backlog_claim *c
     }
     if (turn->state != DC_QUEUE_READY)
         return 0;
-    return DC_BACKLOG_MOST_MS - DC_MIN(now_ms - turn->since_ms, DC_BACKLOG_MOST_MS);
+    return DC_BACKLOG_MOST_MS -
+           DC_MIN(dc_backlog_deferred_ms(claim, now_ms), DC_BACKLOG_MOST_MS);
 }
 
 struct dc_backlog_claim *dc_backlog_take(struct dc_backlog *backlog, uint64_t now_ms)

@@ -47,6 +47,8 @@ bool dc_backlog_lasts(const struct dc_backlog *backlog, uint64_t now_ms);
 /* A bound claim is to be tidied up: how long that waits at most for dc_backlog_take(). 0: it does not. */
 uint64_t dc_backlog_defer(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
                           uint64_t now_ms);
+/* How long ago it was first told to wait; 0: it never was. */
+uint64_t dc_backlog_deferred_ms(const struct dc_backlog_claim *claim, uint64_t now_ms);
 /* The claim whose turn it is, until it is forgotten; NULL: none. */
 struct dc_backlog_claim *dc_backlog_take(struct dc_backlog *backlog, uint64_t now_ms);
 /* Milliseconds until dc_backlog_take() has one; UINT64_MAX: nothing is waiting for time. */

@@ -154,12 +154,15 @@ static bool must_yield(struct dc_control *c, struct dc_entry *e, const struct dc
 }
 
 /* How long the action at most waits, as other claims are not bound yet: see backlog.h. 0: it does not. */
-static uint64_t defer_ms(struct dc_control *c, struct dc_entry *e,
+static uint64_t defer_ms(struct dc_control *c, struct dc_entry *e, const struct dc_observed *o,
                          const struct dc_action *action)
 {
     bool tidies = action->kind == DC_ACT_RELEASE_PRIME || action->kind == DC_ACT_DELETE_PRIME;
 
     if (!tidies || action->report.phase != DC_PHASE_Succeeded)
+        return 0;
+    /* These go after P, and the owner of what was cloned may wait for that. */
+    if (o->copy_source.exists || o->shared_snapshot.exists)
         return 0;
     return dc_backlog_defer(&c->backlog, &e->backlog, dc_clock_ms());
 }
@@ -170,7 +173,7 @@ static uint64_t hold_ms(struct dc_control *c, struct dc_entry *e, const struct d
 {
     if (must_settle(e, action))
         return SETTLE_MS;
-    return must_yield(c, e, o, action) ? MARK_MS : defer_ms(c, e, action);
+    return must_yield(c, e, o, action) ? MARK_MS : defer_ms(c, e, o, action);
 }
 
 /* What was delayed has waited since it was due. */

@@ -168,14 +168,15 @@ void dc_control_metrics_reconciled(struct dc_control_metrics *m, uint64_t waited
         dc_series_observe(m->queue_seconds, waited_ms * DC_NS_PER_MS);
 }
 
-void dc_control_metrics_claim(struct dc_control_metrics *m, const json_t *claim)
+void dc_control_metrics_claim(struct dc_control_metrics *m, const json_t *claim,
+                              uint64_t bound_ms)
 {
-    int64_t made_ms, now_ms = dc_clock_wall_ms();
+    int64_t made_ms, then_ms = dc_clock_wall_ms() - (int64_t)bound_ms;
 
     if (!m ||
         !dc_clock_parse(dc_json_text_or_empty(claim, "metadata.creationTimestamp"), &made_ms))
         return;
-    uint64_t ms = now_ms > made_ms ? (uint64_t)(now_ms - made_ms) : 0;
+    uint64_t ms = then_ms > made_ms ? (uint64_t)(then_ms - made_ms) : 0;
     dc_series_observe(m->claim_seconds, ms * DC_NS_PER_MS);
 }
 

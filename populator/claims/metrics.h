@@ -27,8 +27,9 @@ void dc_control_metrics_free(struct dc_control_metrics *m); /* NULL is allowed *
 void dc_control_metrics_action(struct dc_control_metrics *m, enum dc_action_kind kind, bool ok);
 /* A claim was looked at, so long after something about it had come. */
 void dc_control_metrics_reconciled(struct dc_control_metrics *m, uint64_t waited_ms);
-/* This claim has its volume, just now. */
-void dc_control_metrics_claim(struct dc_control_metrics *m, const json_t *claim);
+/* This claim has had its volume for so long. */
+void dc_control_metrics_claim(struct dc_control_metrics *m, const json_t *claim,
+                              uint64_t bound_ms);
 
 /* Something that was tried before is tried again. */
 #define DC_CONTROL_RETRIES(X) \

@@ -71,6 +71,8 @@ static void test_in_turn(void **state)
         assert_ptr_equal(dc_backlog_take(&backlog, OVER_MS), &bound[i]);
         assert_int_equal(dc_backlog_defer(&backlog, &bound[i], OVER_MS), 0);
     }
+    assert_int_equal(dc_backlog_deferred_ms(&bound[0], OVER_MS), DC_BACKLOG_PAUSE_MS);
+    assert_int_equal(dc_backlog_deferred_ms(&claims[0], OVER_MS), 0);
     assert_null(dc_backlog_take(&backlog, OVER_MS));
     assert_true(dc_backlog_defer(&backlog, &bound[DC_BACKLOG_MANY], OVER_MS) > 0);
     dc_backlog_forget(&backlog, &bound[0]);

@@ -32,12 +32,13 @@ static const struct dc_status_facts facts = {.node = "node-1", .digest = "", .at
 static struct dc_statuses *begin(struct kube_fixture *fx, const struct t_reply *script,
                                  size_t n)
 {
+    static const struct dc_backlog none;
     struct dc_statuses *all = NULL;
     struct dc_err err = {0};
 
     kube_begin(fx, script, n);
     const struct dc_statuses_spec spec = {
-        .loop = fx->loop, .kube = fx->kube, .settled = on_settled};
+        .loop = fx->loop, .kube = fx->kube, .backlog = &none, .settled = on_settled};
     assert_int_equal(dc_statuses_new(&spec, &all, &err), 0);
     return all;
 }

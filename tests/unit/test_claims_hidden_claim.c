@@ -109,40 +109,6 @@ static void test_copied(void **state)
     }
 }
 
-/* Who makes the volume is named at once; only where another one could be taken does P look bound as well. */
-static void test_provisioner(void **state)
-{
-    static const struct {
-        const char *provisioner;
-        bool at_risk, defers, named, looks_bound;
-    } rows[] = {
-        {NULL, false, false, false, false},
-        {"csi.example", false, false, true, false},
-        {"csi.example", true, false, true, true},
-        {"csi.example", false, true, false, true},
-    };
-    dc_autojson json_t *claim = parse(claim_text), *source = parse(source_text);
-
-    (void)state;
-    for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct dc_hidden_claim_spec spec = {.claim = claim,
-                                                  .source = source,
-                                                  .volumes_ns = "hidden",
-                                                  .node = "",
-                                                  .validator = "",
-                                                  .provisioner = rows[i].provisioner,
-                                                  .at_risk = rows[i].at_risk,
-                                                  .defers = rows[i].defers};
-        dc_autojson json_t *p = NULL;
-        struct dc_err err = {0};
-
-        assert_int_equal(dc_hidden_claim_make(&spec, &p, &err), 0);
-        assert_int_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER) != NULL, rows[i].named);
-        assert_int_equal(dc_json_annotation(p, DC_NOTE_BIND_COMPLETED) != NULL,
-                         rows[i].looks_bound);
-    }
-}
-
 static json_t *with_modes(const char *one, const char *other)
 {
     json_t *claim = parse(claim_text);
@@ -517,7 +483,6 @@ int main(void)
         cmocka_unit_test(test_make),
         cmocka_unit_test(test_node),
         cmocka_unit_test(test_copied),
-        cmocka_unit_test(test_provisioner),
         cmocka_unit_test(test_modes),
         cmocka_unit_test(test_source),
         cmocka_unit_test(test_rebind),

@@ -96,12 +96,13 @@ static void claims_by_their_age(void **state)
     dc_autojson json_t *later =
         json_pack("{s{ss}}", "metadata", "creationTimestamp", "2999-01-01T00:00:00Z");
     dc_autojson json_t *without = json_object();
-    dc_control_metrics_claim(m, claim);
-    dc_control_metrics_claim(m, later); /* a clock that is wrong: at once */
-    dc_control_metrics_claim(m, without);
-    expect("decant_controller_claim_seconds_bucket{le=\"30\"} 1");
-    expect("decant_controller_claim_seconds_bucket{le=\"60\"} 2");
-    expect("decant_controller_claim_seconds_count 2");
+    dc_control_metrics_claim(m, claim, 0);
+    dc_control_metrics_claim(m, claim, 39000); /* it was tidied up late */
+    dc_control_metrics_claim(m, later, 0);     /* a clock that is wrong: at once */
+    dc_control_metrics_claim(m, without, 0);
+    expect("decant_controller_claim_seconds_bucket{le=\"30\"} 2");
+    expect("decant_controller_claim_seconds_bucket{le=\"60\"} 3");
+    expect("decant_controller_claim_seconds_count 3");
     end(m);
 }
 
@@ -136,7 +137,7 @@ static void without_memory(void **state)
     (void)state;
     dc_control_metrics_action(NULL, DC_ACT_PROBE, true);
     dc_control_metrics_reconciled(NULL, 1);
-    dc_control_metrics_claim(NULL, NULL);
+    dc_control_metrics_claim(NULL, NULL, 0);
     dc_control_metrics_retry(NULL, DC_CONTROL_RETRY_ACTION);
     dc_control_metrics_bytes(NULL, 1, 1);
     dc_control_metrics_fill(NULL, "OK");

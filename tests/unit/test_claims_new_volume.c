@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "claims/clone_copy_source.h"
+#include "claims/hidden_claim.h"
 #include "claims/new_volume.h"
 #include "observe_fixture.h"
 
@@ -49,6 +50,54 @@ static void test_at_risk(void **state)
     assert_false(dc_new_volume_at_risk(&w->caches, "fast")); /* waits for a consumer */
     put_volume(w, "e", "'storageClassName':'now'", "Available");
     assert_true(dc_new_volume_at_risk(&w->caches, "now"));
+}
+
+/* Who makes the volume is named at once; only where another one could be taken does P look bound as well. */
+static void test_provisioner(void **state)
+{
+    static const struct {
+        const char *provisioner;
+        bool at_risk, defers, named, looks_bound;
+    } rows[] = {
+        {NULL, false, false, false, false},
+        {"csi.example", false, false, true, false},
+        {"csi.example", true, false, true, true},
+        {"csi.example", false, true, false, true},
+    };
+    dc_autojson json_t *claim =
+        observe_parse("{'metadata':{'uid':'u-1'},'spec':{'accessModes':['ReadWriteOnce']}}");
+    dc_autojson json_t *source = json_object();
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct dc_hidden_claim_spec spec = {.claim = claim,
+                                                  .source = source,
+                                                  .volumes_ns = "hidden",
+                                                  .node = "",
+                                                  .validator = "",
+                                                  .provisioner = rows[i].provisioner,
+                                                  .at_risk = rows[i].at_risk,
+                                                  .defers = rows[i].defers};
+        dc_autojson json_t *p = NULL;
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_hidden_claim_make(&spec, &p, &err), 0);
+        assert_int_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER) != NULL, rows[i].named);
+        assert_int_equal(dc_json_annotation(p, DC_NOTE_BIND_COMPLETED) != NULL,
+                         rows[i].looks_bound);
+    }
+}
+
+static void test_retained(void **state)
+{
+    struct observe_world *w = *state;
+
+    observe_put(w->classes,
+                "{'metadata':{'name':'gone','uid':'c-3'},'reclaimPolicy':'Delete'}");
+    observe_put(w->classes,
+                "{'metadata':{'name':'kept','uid':'c-4'},'reclaimPolicy':'Retain'}");
+    assert_false(dc_new_volume_is_retained(&w->caches, "gone"));
+    assert_true(dc_new_volume_is_retained(&w->caches, "kept"));
 }
 
 /* P with the marks: it is Lost to Kubernetes, and to us waits for its own volume. */
@@ -241,6 +290,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_at_risk, observe_setup, observe_teardown),
         cmocka_unit_test_setup_teardown(test_awaits, observe_setup, observe_teardown),
         cmocka_unit_test_setup_teardown(test_deferred, observe_setup, observe_teardown),
+        cmocka_unit_test(test_provisioner),
+        cmocka_unit_test_setup_teardown(test_retained, observe_setup, observe_teardown),
         cmocka_unit_test(test_foreign),
         cmocka_unit_test_setup_teardown(test_copy_source_node, observe_setup, observe_teardown),
         cmocka_unit_test_setup_teardown(test_returned, observe_setup, observe_teardown),
