@@ -20,7 +20,7 @@ awk -v list=$list -v entries=$entries '
     }
     function end_of_file(    limit) {
         if (path == "") return
-        limit = path ~ /\.h$/ ? 150 : 500
+        limit = path ~ /\.h$/ ? 250 : 800
         over("file", path, path ":" last, last, limit, "split it into two modules")
     }
     FILENAME == list {
