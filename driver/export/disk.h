@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <time.h>
 
+#include "base/volume_content.h"
 #include "decant/err.h"
 
 struct dc_tar_file;
@@ -20,6 +21,7 @@ struct dc_export_disk {
     uint64_t size;
     bool regular;            /* a file: it has holes, and a time of its last change */
     struct timespec changed; /* when it was opened */
+    struct dc_volume_content content;
 };
 
 /* While something takes long. */
