@@ -2,20 +2,12 @@
 # libdecant: the agent's room and all that it stands on, as one library for other people's node
 # plugins. The targets are called libdecant and libdecant-static: decant is a program.
 decant_room(embed
-    SOURCES embed.c version.c
+    SOURCES embed.c unsized.c version.c
     LINK decant_node)
 
 # What programs may include. The other contracts are between our rooms alone.
 set(public_headers agent.h api.h decant.h err.h fill.h logging.h loop.h progress.h source.h)
 list(TRANSFORM public_headers PREPEND ${PROJECT_SOURCE_DIR}/include/decant/)
-
-# Before 1.0 a minor version may change anything; then a major one.
-set(abi ${PROJECT_VERSION_MAJOR})
-set(compatibility SameMajorVersion)
-if(abi EQUAL 0)
-    set(abi 0.${PROJECT_VERSION_MINOR})
-    set(compatibility SameMinorVersion)
-endif()
 
 # collect(TARGET): the rooms below it, and what they link from outside: names for pkg-config in
 # `requires`, anything else in `libraries`.
@@ -54,12 +46,11 @@ list(TRANSFORM objects REPLACE "(.+)" "$<TARGET_OBJECTS:\\1>")
 
 # --- The shared library ---
 
-set(map ${CMAKE_CURRENT_BINARY_DIR}/libdecant.map)
-configure_file(libdecant.map.in ${map} @ONLY)
+set(map ${CMAKE_CURRENT_SOURCE_DIR}/libdecant.map)
 add_library(libdecant SHARED ${objects})
 set_target_properties(libdecant PROPERTIES
     OUTPUT_NAME decant EXPORT_NAME decant LINKER_LANGUAGE C LINK_DEPENDS ${map}
-    VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR})
+    VERSION ${PROJECT_VERSION} SOVERSION 0)
 target_sources(libdecant PUBLIC FILE_SET public TYPE HEADERS
     BASE_DIRS ${PROJECT_SOURCE_DIR}/include FILES ${public_headers})
 # The rooms a second time, for what they link. -Bsymbolic: our calls of our own functions stay ours
@@ -95,7 +86,7 @@ install(FILES ${archive} DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT libdecant
 install(EXPORT decantTargets NAMESPACE decant:: DESTINATION ${package} COMPONENT libdecant-dev)
 configure_package_config_file(decantConfig.cmake.in decantConfig.cmake
     INSTALL_DESTINATION ${package} NO_SET_AND_CHECK_MACRO)
-write_basic_package_version_file(decantConfigVersion.cmake COMPATIBILITY ${compatibility})
+write_basic_package_version_file(decantConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/decantConfig.cmake
     ${CMAKE_CURRENT_BINARY_DIR}/decantConfigVersion.cmake DESTINATION ${package}
     COMPONENT libdecant-dev)

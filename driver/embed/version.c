@@ -4,8 +4,8 @@
 
 #include "decant/decant.h"
 
-#define MAJOR(version) ((version) / DC_VERSION_OF(1, 0, 0))
-#define MINOR(version) ((version) % DC_VERSION_OF(1, 0, 0) / DC_VERSION_OF(0, 1, 0))
+#define FIRST                  DC_VERSION_OF(0, 1, 0)
+#define WITHOUT_PATCH(version) ((version) / DC_VERSION_OF(0, 1, 0))
 
 const char *dc_version(void)
 {
@@ -19,9 +19,5 @@ unsigned dc_version_number(void)
 
 bool dc_version_fits(unsigned built_for, unsigned at_hand)
 {
-    if (MAJOR(built_for) != MAJOR(at_hand))
-        return false;
-    if (MAJOR(at_hand) == 0)
-        return MINOR(built_for) == MINOR(at_hand);
-    return MINOR(built_for) <= MINOR(at_hand);
+    return built_for >= FIRST && WITHOUT_PATCH(built_for) <= WITHOUT_PATCH(at_hand);
 }

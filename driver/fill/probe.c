@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/widen.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "fill/archive_disk.h"
@@ -79,9 +80,9 @@ static void probe_wake(void *arg)
     dc_loop_timer_arm(p->loop, &p->kick, 0);
 }
 
-int dc_probe_start(struct dc_loop *loop, const struct dc_source_spec *spec,
-                   const struct dc_probe_events *events, struct dc_probe **ret,
-                   struct dc_err *err)
+static int start_probe(struct dc_loop *loop, const struct dc_source_spec *spec,
+                       const struct dc_probe_events *events, struct dc_probe **ret,
+                       struct dc_err *err)
 {
     struct dc_probe *p = calloc(1, sizeof *p);
     struct dc_source_ways ways;
@@ -109,6 +110,19 @@ int dc_probe_start(struct dc_loop *loop, const struct dc_source_spec *spec,
     dc_loop_timer_arm(loop, &p->kick, 0);
     *ret = p;
     return 0;
+}
+
+int dc_probe_start_sized(struct dc_loop *loop, const struct dc_source_spec *spec,
+                         size_t spec_size, const struct dc_probe_events *events,
+                         size_t events_size, struct dc_probe **ret, struct dc_err *err)
+{
+    struct dc_source_spec whole;
+    struct dc_probe_events ev;
+
+    if (dc_widen_struct("dc_source_spec", spec, spec_size, sizeof whole, &whole, err) != 0 ||
+        dc_widen_struct("dc_probe_events", events, events_size, sizeof ev, &ev, err) != 0)
+        return -1;
+    return start_probe(loop, &whole, &ev, ret, err);
 }
 
 void dc_probe_cancel(struct dc_probe *probe)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/widen.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "decant/log.h"
@@ -182,8 +183,8 @@ static void agent_stop_at(struct dc_agent **agent)
     (void)dc_agent_stop(*agent); /* what hangs keeps the agent until the process ends */
 }
 
-int dc_agent_start(const struct dc_agent_config *config, struct dc_agent **ret,
-                   struct dc_err *err)
+static int start_agent(const struct dc_agent_config *config, struct dc_agent **ret,
+                       struct dc_err *err)
 {
     DC_AUTO(agent_stop_at) struct dc_agent *agent = calloc(1, sizeof *agent);
 
@@ -204,6 +205,16 @@ int dc_agent_start(const struct dc_agent_config *config, struct dc_agent **ret,
     dc_node_http_ready(agent->http);
     *ret = dc_steal(agent);
     return 0;
+}
+
+int dc_agent_start_sized(const struct dc_agent_config *config, size_t config_size,
+                         struct dc_agent **ret, struct dc_err *err)
+{
+    struct dc_agent_config whole;
+
+    if (dc_widen_struct("dc_agent_config", config, config_size, sizeof whole, &whole, err) != 0)
+        return -1;
+    return start_agent(&whole, ret, err);
 }
 
 int dc_agent_port(const struct dc_agent *agent)

@@ -10,6 +10,7 @@
  */
 #pragma once
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "decant/api.h"
@@ -55,9 +56,17 @@ struct dc_agent_config {
     const char *local_image;
 };
 
+/* dc_agent_start(), with the size of the struct as its caller was compiled: see decant/api.h. */
+DC_API int dc_agent_start_sized(const struct dc_agent_config *config, size_t config_size,
+                                struct dc_agent **ret, struct dc_err *err);
+
 /* Bring back what a crash left, then serve. DC_BUSY: another agent has state_dir. */
-DC_API int dc_agent_start(const struct dc_agent_config *config, struct dc_agent **ret,
-                          struct dc_err *err);
+static inline int dc_agent_start(const struct dc_agent_config *config, struct dc_agent **ret,
+                                 struct dc_err *err)
+{
+    return dc_agent_start_sized(config, sizeof *config, ret, err);
+}
+
 DC_API int dc_agent_port(const struct dc_agent *agent);
 DC_API int dc_agent_http_port(const struct dc_agent *agent); /* 0: none */
 /* local_volume: the fill that there was has been released; nothing is left to do. Any thread. */

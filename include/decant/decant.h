@@ -13,7 +13,7 @@ DC_API_BEGIN
 
 /* Of these headers; the build takes the project's version from here. */
 #define DC_VERSION_MAJOR 0
-#define DC_VERSION_MINOR 1
+#define DC_VERSION_MINOR 2
 #define DC_VERSION_PATCH 0
 
 #define DC_VERSION_OF(major, minor, patch) ((major)*1000000u + (minor)*1000u + (patch))
@@ -22,14 +22,14 @@ DC_API_BEGIN
 #define DC_VERSION_TEXT \
     DC_STR(DC_VERSION_MAJOR) "." DC_STR(DC_VERSION_MINOR) "." DC_STR(DC_VERSION_PATCH)
 
-/* Of the library that runs: "0.1.0", and as DC_VERSION_OF() makes it. Any thread, any time. */
+/* Of the library that runs: "1.2.3", and as DC_VERSION_OF() makes it. Any thread, any time. */
 DC_API const char *dc_version(void);
 DC_API unsigned dc_version_number(void);
 
 /*
  * Begin: once in a process, before all else of this library, in the thread that starts the others.
  * built_for is DC_VERSION_NUMBER: dc_init() below says it. DC_UNSUPPORTED: the program was built
- * for a version that the library at hand cannot stand in for; nothing has begun then.
+ * for a later version than the library at hand; nothing has begun then.
  *
  * It starts threads, and those of agents and fills come after them: signals that the program
  * takes by sigwaitinfo(2), signalfd(2) or in a certain thread must be blocked before. gRPC's own

@@ -7,6 +7,7 @@
  */
 #pragma once
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "decant/api.h"
@@ -89,14 +90,24 @@ struct dc_fill_events {
     void *arg;
 };
 
+/* dc_fill_start(), with the sizes of the structs as its caller was compiled: see decant/api.h. */
+DC_API int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *spec,
+                               size_t spec_size, size_t source_size,
+                               const struct dc_fill_events *events, size_t events_size,
+                               struct dc_fill **ret, struct dc_err *err);
+
 /*
  * Start. Wrong specs fail at once (DC_BAD_INPUT); what the world answers comes through done().
  * Strings in spec are copied. A target that is mounted or held by somebody is DC_BUSY; one that
  * is too small is DC_NO_SPACE and says the size that is needed, before the first write.
  */
-DC_API int dc_fill_start(struct dc_loop *loop, const struct dc_fill_spec *spec,
-                         const struct dc_fill_events *events, struct dc_fill **ret,
-                         struct dc_err *err);
+static inline int dc_fill_start(struct dc_loop *loop, const struct dc_fill_spec *spec,
+                                const struct dc_fill_events *events, struct dc_fill **ret,
+                                struct dc_err *err)
+{
+    return dc_fill_start_sized(loop, spec, sizeof *spec, sizeof spec->source, events,
+                               sizeof *events, ret, err);
+}
 
 /* From now on its download comes no faster than this, in bytes a second; 0: no limit. */
 DC_API void dc_fill_limit(struct dc_fill *fill, uint64_t bytes_per_s);
@@ -132,9 +143,16 @@ struct dc_probe_events {
     void *arg;
 };
 
-DC_API int dc_probe_start(struct dc_loop *loop, const struct dc_source_spec *spec,
-                          const struct dc_probe_events *events, struct dc_probe **ret,
-                          struct dc_err *err);
+DC_API int dc_probe_start_sized(struct dc_loop *loop, const struct dc_source_spec *spec,
+                                size_t spec_size, const struct dc_probe_events *events,
+                                size_t events_size, struct dc_probe **ret, struct dc_err *err);
+static inline int dc_probe_start(struct dc_loop *loop, const struct dc_source_spec *spec,
+                                 const struct dc_probe_events *events, struct dc_probe **ret,
+                                 struct dc_err *err)
+{
+    return dc_probe_start_sized(loop, spec, sizeof *spec, events, sizeof *events, ret, err);
+}
+
 DC_API void dc_probe_cancel(struct dc_probe *probe); /* no callback any more */
 
 DC_API_END

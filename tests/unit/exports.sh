@@ -14,8 +14,10 @@ for header in "$headers"/decant/*.h; do
 done >"$work/all.c"
 gcc -std=c17 -I"$headers" -aux-info "$work/list" -fsyntax-only "$work/all.c"
 grep -F "/* $headers/decant/" "$work/list" | grep -v '\*/ static ' |
-    sed -E 's/^[^(]*[ *]([a-z_0-9]+) \(.*/\1/' | sort -u >"$work/declared"
-grep -qx dc_fill_start "$work/declared" || {
+    sed -E 's/^[^(]*[ *]([a-z_0-9]+) \(.*/\1/' |
+    sed -E 's/^(dc_(fill|probe|agent)_start)_sized$/&\n\1/' | # programs of 0.1 call these without sizes
+    sort -u >"$work/declared"
+grep -qx dc_fill_start_sized "$work/declared" || {
     echo "the declarations cannot be read: $(head -n 3 "$work/list")" >&2
     exit 1
 }

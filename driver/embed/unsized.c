@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * embed/unsized.c - what programs call that were compiled with the headers of 0.1, which tell no sizes.
+ *
+ * The headers have inline functions of these names, so here the names are given to the linker alone.
+ */
+#include <stddef.h>
+
+#include "decant/agent.h"
+#include "decant/fill.h"
+
+/* The size of a struct that ended with this member. Each was a pointer, so that no padding followed. */
+#define UP_TO(type, member) (offsetof(struct type, member) + sizeof(void *))
+
+#define SOURCE_BYTES UP_TO(dc_source_spec, disk)
+#define FILL_BYTES   (UP_TO(dc_fill_spec, group) - sizeof(struct dc_source_spec) + SOURCE_BYTES)
+
+DC_API int dc_fill_start_unsized(struct dc_loop *loop, const struct dc_fill_spec *spec,
+                                 const struct dc_fill_events *events, struct dc_fill **ret,
+                                 struct dc_err *err) __asm__("dc_fill_start");
+DC_API int dc_probe_start_unsized(struct dc_loop *loop, const struct dc_source_spec *spec,
+                                  const struct dc_probe_events *events, struct dc_probe **ret,
+                                  struct dc_err *err) __asm__("dc_probe_start");
+DC_API int dc_agent_start_unsized(const struct dc_agent_config *config, struct dc_agent **ret,
+                                  struct dc_err *err) __asm__("dc_agent_start");
+
+int dc_fill_start_unsized(struct dc_loop *loop, const struct dc_fill_spec *spec,
+                          const struct dc_fill_events *events, struct dc_fill **ret,
+                          struct dc_err *err)
+{
+    return dc_fill_start_sized(loop, spec, FILL_BYTES, SOURCE_BYTES, events,
+                               UP_TO(dc_fill_events, arg), ret, err);
+}
+
+int dc_probe_start_unsized(struct dc_loop *loop, const struct dc_source_spec *spec,
+                           const struct dc_probe_events *events, struct dc_probe **ret,
+                           struct dc_err *err)
+{
+    return dc_probe_start_sized(loop, spec, SOURCE_BYTES, events, UP_TO(dc_probe_events, arg),
+                                ret, err);
+}
+
+int dc_agent_start_unsized(const struct dc_agent_config *config, struct dc_agent **ret,
+                           struct dc_err *err)
+{
+    return dc_agent_start_sized(config, UP_TO(dc_agent_config, local_image), ret, err);
+}
