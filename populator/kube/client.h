@@ -63,6 +63,7 @@ struct dc_kube_request {
     const char *uid;            /* DELETE: only the object with this UID; NULL: any           */
     const char *resource_version; /* DELETE: only when it is still this; NULL: any            */
     enum dc_kube_propagation propagation; /* DELETE                                           */
+    bool dry_run; /* writes: validated and admitted, quotas included, but nothing is stored */
     uint32_t timeout_ms; /* for all tries together; 0: 30 s                            */
 };
 

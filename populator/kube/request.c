@@ -77,22 +77,29 @@ static int build_path(struct dc_kube_wire *wire, const struct dc_kube_request *r
         add_param(&b, "fieldManager", manager);
     if (r->verb == DC_KUBE_APPLY)
         add_param(&b, "force", "true");
+    if (r->dry_run && verbs[r->verb].wants_body)
+        add_param(&b, "dryRun", "All");
     if (b.failed)
         return dc_fail(err, DC_BAD_INPUT, 0, "selectors and page of a list are too long");
     wire->path = dc_buf_steal(&b);
     return wire->path ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "request");
 }
 
-/* DeleteOptions, meta/v1. */
+/* DeleteOptions, meta/v1. The API server ignores the query of a delete that has a body. */
 static json_t *delete_options(const struct dc_kube_request *r)
 {
     static const char *const policies[] = {[DC_KUBE_BACKGROUND] = "Background",
                                            [DC_KUBE_FOREGROUND] = "Foreground",
                                            [DC_KUBE_ORPHAN] = "Orphan"};
 
-    return json_pack("{s:s, s:s, s:s, s:{s:s*, s:s*}}", "apiVersion", "v1", "kind",
-                     "DeleteOptions", "propagationPolicy", policies[r->propagation],
-                     "preconditions", "uid", r->uid, "resourceVersion", r->resource_version);
+    dc_autojson json_t *options =
+        json_pack("{s:s, s:s, s:s, s:{s:s*, s:s*}}", "apiVersion", "v1", "kind",
+                  "DeleteOptions", "propagationPolicy", policies[r->propagation],
+                  "preconditions", "uid", r->uid, "resourceVersion", r->resource_version);
+
+    if (r->dry_run && !dc_json_append(options, "dryRun", json_string("All")))
+        return NULL;
+    return dc_steal(options);
 }
 
 static int build_body(struct dc_kube_wire *wire, const struct dc_kube_request *r,
