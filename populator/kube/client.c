@@ -259,6 +259,8 @@ static void call_finish_status(struct dc_kube_call *call, int status)
     }
     reply.answer = dc_kube_status_answer(&call->asked, status, body);
     reply.body = body;
+    if (!body)
+        body = dc_kube_status_of_text(call->reply.data, call->reply.len);
     if (reply.answer != DC_KUBE_DONE)
         (void)dc_kube_status_fail(&call->asked, status, body, &reply.err);
     call_finish(call, &reply);

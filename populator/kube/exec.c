@@ -139,8 +139,8 @@ static void explain_refusal(struct dc_kube_exec *x, int http)
     dc_autojson json_t *body = NULL;
     struct dc_err ignored = {0};
 
-    if (x->in.len > 0)
-        (void)dc_json_parse(x->in.data, x->in.len, &body, &ignored); /* NULL is allowed */
+    if (x->in.len > 0 && dc_json_parse(x->in.data, x->in.len, &body, &ignored) != 0)
+        body = dc_kube_status_of_text(x->in.data, x->in.len);
     (void)dc_kube_status_fail(&asked, http, body, &x->err);
 }
 

@@ -116,12 +116,17 @@ static int build_body(struct dc_kube_wire *wire, const struct dc_kube_request *r
     return wire->body ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "body of a request");
 }
 
+static const char *choose_accept(const struct dc_kube_request *r)
+{
+    if (r->metadata_only)
+        return r->verb == DC_KUBE_LIST ? DC_KUBE_ACCEPT_META_LIST : DC_KUBE_ACCEPT_META;
+    return r->ref.kind == DC_KUBE_RUNNINGMACHINE ? DC_KUBE_ACCEPT_ANY : DC_KUBE_ACCEPT;
+}
+
 int dc_kube_wire_build(const struct dc_kube_request *request, const char *manager,
                        struct dc_kube_wire *ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_wire_done) struct dc_kube_wire wire = {0};
-    const char *meta =
-        request->verb == DC_KUBE_LIST ? DC_KUBE_ACCEPT_META_LIST : DC_KUBE_ACCEPT_META;
 
     if (check_request(request, err) != 0 || build_path(&wire, request, manager, err) != 0 ||
         build_body(&wire, request, err) != 0)
@@ -129,7 +134,7 @@ int dc_kube_wire_build(const struct dc_kube_request *request, const char *manage
     wire.send = (struct dc_kube_send){
         .method = verbs[request->verb].method,
         .path = wire.path,
-        .accept = request->metadata_only ? meta : DC_KUBE_ACCEPT,
+        .accept = choose_accept(request),
         .content_type = verbs[request->verb].content_type,
         .body = wire.body,
     };

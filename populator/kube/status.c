@@ -116,6 +116,22 @@ static void target_text(const struct dc_kube_ref *ref, char ret[TARGET_MAX])
         ret[len - 1] = '\0';
 }
 
+#define TEXT_MAX 200 /* of what a proxy or an aggregated API server says: it may be a whole page */
+
+json_t *dc_kube_status_of_text(const char *text, size_t len)
+{
+    char line[TEXT_MAX];
+    size_t n = 0;
+
+    for (size_t i = 0; i < len && n < sizeof line; i++)
+        if (text[i] > ' ' && text[i] <= '~')
+            line[n++] = text[i];
+        else if (n > 0 && line[n - 1] != ' ')
+            line[n++] = ' ';
+    n -= n > 0 && line[n - 1] == ' ';
+    return n > 0 ? json_pack("{ss%}", "message", line, n) : NULL;
+}
+
 bool dc_kube_status_wants_role(const json_t *body)
 {
     return strstr(dc_json_text_or_empty(body, "message"), " cannot ") != NULL;

@@ -22,6 +22,9 @@ const char *dc_kube_verb_name(enum dc_kube_verb verb);
 enum dc_kube_answer dc_kube_status_answer(const struct dc_kube_asked *asked, int http,
                                           const json_t *body);
 
+/* For dc_kube_status_fail(): a Status whose message is the beginning of an answer that is no JSON. NULL: it has no text. */
+json_t *dc_kube_status_of_text(const char *text, size_t len);
+
 /* Fill *err with kind and text for an answer that is not DC_KUBE_DONE; returns -1. */
 int dc_kube_status_fail(const struct dc_kube_asked *asked, int http, const json_t *body,
                         struct dc_err *err);

@@ -27,6 +27,8 @@ int dc_kube_transport_init(struct dc_kube_transport *t, struct dc_loop *loop,
 void dc_kube_transport_done(struct dc_kube_transport *t);
 
 #define DC_KUBE_ACCEPT "Accept: application/json"
+/* KubeVirt's freeze and unfreeze declare no media type, and answer 406 without the wildcard (pkg/virt-api/api.go). */
+#define DC_KUBE_ACCEPT_ANY "Accept: application/json, */*"
 /* Only the metadata: of one object, of a watch; and of a list. */
 #define DC_KUBE_ACCEPT_META \
     "Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"

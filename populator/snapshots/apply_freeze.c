@@ -52,7 +52,7 @@ static void patch_finalizer(struct dc_ws_entry *e, const json_t *snapshot, bool 
 
 static void end_runs(struct dc_ws_entry *e, enum dc_ws_ran result, const char *text)
 {
-    if (result != DC_WS_RAN)
+    if (result != DC_WS_RAN && e->memory.pre <= DC_WS_RAN) /* the first failure is the cause */
         (void)snprintf(e->memory.text, sizeof e->memory.text, "%s", text);
     dc_ws_runs_free(e->runs); /* and text with it */
     e->runs = NULL;

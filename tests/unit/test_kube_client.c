@@ -72,6 +72,35 @@ static void answers(void **state)
     kube_end(&fx);
 }
 
+static void a_freeze_accepts_any_answer(void **state)
+{
+    static const struct t_reply script[] = {{BODY("")}};
+    dc_autojson json_t *body = json_object();
+    const struct dc_kube_request freeze = {.verb = DC_KUBE_REPLACE,
+                                           .ref = {DC_KUBE_RUNNINGMACHINE, "n", "vm", "freeze"},
+                                           .body = body};
+    (void)state;
+
+    kube_begin(&fx, script, DC_LEN(script));
+    assert_int_equal(ask(&freeze).answer, DC_KUBE_DONE);
+    assert_non_null(
+        strstr(t_server_request(fx.server, 0), "Accept: application/json, */*\r\n"));
+    kube_end(&fx);
+}
+
+static void a_refusal_in_plain_text_is_quoted(void **state)
+{
+    static const struct t_reply script[] = {
+        {.status = 406, BODY("\nnot this\n\n\377type \n")}};
+    (void)state;
+
+    kube_begin(&fx, script, DC_LEN(script));
+    const struct got g = ask(&get);
+    assert_int_equal(g.answer, DC_KUBE_INVALID);
+    assert_non_null(strstr(g.err.msg, ": not this type (406)"));
+    kube_end(&fx);
+}
+
 static void tries_again_when_told_so(void **state)
 {
     static const struct t_reply script[] = {
@@ -315,6 +344,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers),
+        cmocka_unit_test(a_freeze_accepts_any_answer),
+        cmocka_unit_test(a_refusal_in_plain_text_is_quoted),
         cmocka_unit_test(tries_again_when_told_so),
         cmocka_unit_test(tells_each_exchange),
         cmocka_unit_test(gives_up_in_time),

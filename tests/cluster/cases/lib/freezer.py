@@ -3,8 +3,15 @@
 
 usage: freezer.py PORT CERTIFICATE KEY DIR
 
-DIR/calls gets a line for each request, "freeze NAME TIMEOUT" or "unfreeze NAME". While there is a file DIR/deaf, the
-guest agents do not answer.
+DIR/calls gets a line for each request that reaches a guest, "freeze NAME TIMEOUT" or "unfreeze NAME". While there is a
+file DIR/deaf, the guest agents do not answer; with DIR/stopped the instances do not run, with DIR/absent there are none.
+
+The rules, and where KubeVirt has them:
+- Both routes declare no media type for their answer (pkg/virt-api/api.go), so go-restful answers 406 in plain text unless
+  Accept is missing or has */* (route.go, matchesAccept). Any Content-Type is taken.
+- 404 without an instance, 409 unless it runs (pkg/virt-api/rest/lifecycle.go).
+- A freeze needs unfreezeTimeout, a duration of Go (pkg/virt-handler/rest/lifecycle.go).
+- Whatever virt-handler refuses becomes 500 (pkg/virt-api/rest/subresource.go).
 """
 import http.server
 import json
@@ -15,6 +22,16 @@ import sys
 
 GROUP = "subresources.kubevirt.io/v1"
 CALL = re.compile(rf"/apis/{GROUP}/namespaces/[^/]+/virtualmachineinstances/([^/]+)/(freeze|unfreeze)(\?.*)?")
+DURATION = re.compile(r"0|(\d+(\.\d+)?(ns|us|ms|s|m|h))+")
+
+
+def parse_timeout(body):
+    """None unless the body has one that KubeVirt can read."""
+    try:
+        timeout = json.loads(body)["unfreezeTimeout"]
+        return timeout if DURATION.fullmatch(timeout) else None
+    except (ValueError, KeyError, TypeError):
+        return None
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -22,10 +39,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     protocol_version = "HTTP/1.1"
 
-    def answer(self, status, body=b""):
+    def answer(self, status, body=b"", kind="application/json"):
         """KubeVirt answers a call that went well with nothing."""
         self.send_response(status)
-        self.send_header("Content-Type", "application/json")
+        if body:
+            self.send_header("Content-Type", kind)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -36,21 +54,37 @@ class Handler(http.server.BaseHTTPRequestHandler):
         resources = {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": GROUP, "resources": []}
         self.answer(200 if found else 404, json.dumps(resources if found else {}).encode())
 
+    def refuse(self, status, reason, message):
+        """An error of a handler is a Status."""
+        said = {"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": status, "reason": reason, "message": message}
+        self.answer(status, json.dumps(said).encode())
+
     def do_PUT(self):  # noqa: N802, the name is given
         """A call."""
-        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or b"{}")
+        timeout = parse_timeout(self.rfile.read(int(self.headers.get("Content-Length", 0))))
+        accepted = [kind.split(";")[0].strip() for kind in (self.headers.get("Accept") or "*/*").split(",")]
         call = CALL.fullmatch(self.path)
         if not call:
-            self.answer(404)
-            return
+            self.answer(404, b"404: Page Not Found", "text/plain")
+        elif "*/*" not in accepted:
+            self.answer(406, b"406: Not Acceptable", "text/plain")
+        elif (directory / "absent").exists():
+            self.refuse(404, "NotFound", f"no instance {call[1]}")
+        elif (directory / "stopped").exists():
+            self.refuse(409, "Conflict", f"{call[1]} is not running")
+        elif call[2] == "freeze" and not timeout:
+            self.refuse(500, "InternalError", "unfreezeTimeout is missing, or is no duration")
+        else:
+            self.call_agent(call[2], call[1], *([timeout] if call[2] == "freeze" else []))
+
+    def call_agent(self, *words):
+        """What reaches the guest."""
         with open(directory / "calls", "a", encoding="utf-8") as calls:
-            print(call[2], call[1], *([body["unfreezeTimeout"]] if call[2] == "freeze" else []), file=calls)
+            print(*words, file=calls)
         if (directory / "deaf").exists():
-            said = {"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": 500, "reason": "InternalError",
-                    "message": "Guest agent is not responding"}
-            self.answer(500, json.dumps(said).encode())
-            return
-        self.answer(200)
+            self.refuse(500, "InternalError", f"{words[0]}: Guest agent is not responding")
+        else:
+            self.answer(200)
 
     def log_message(self, *_):  # pylint: disable=arguments-differ
         """DIR/calls has all that matters."""
