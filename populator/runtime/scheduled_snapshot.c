@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/scheduled_snapshot.c - see scheduled_snapshot.h. Field names: deploy/crds/workloadsnapshots.yaml. */
+#include "runtime/scheduled_snapshot.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "runtime/names.h"
+
+#define TIME_FORMAT "%Y%m%d-%H%M%S"
+#define TIME_LEN    15
+
+const char *dc_scheduled_name(const char *schedule, int64_t due_s,
+                              char ret[DC_SCHEDULED_NAME_SIZE])
+{
+    const time_t due = (time_t)due_s;
+    char text[32] = "";
+    struct tm tm;
+
+    if (gmtime_r(&due, &tm))
+        (void)strftime(text, sizeof text, TIME_FORMAT, &tm);
+    (void)snprintf(ret, DC_SCHEDULED_NAME_SIZE, "%.200s-%s", schedule, text);
+    return ret;
+}
+
+/* In seconds since 1970; 0: there is none. */
+static int64_t get_time(const json_t *object, const char *path)
+{
+    int64_t ms = 0;
+
+    (void)dc_clock_parse(dc_json_text_or_empty(object, path), &ms);
+    return ms / 1000;
+}
+
+/* The time in a name of dc_scheduled_name(); 0: it is another name. */
+static int64_t parse_name(const char *schedule, const char *name)
+{
+    char expected[DC_SCHEDULED_NAME_SIZE];
+    const size_t len = strlen(name);
+    struct tm tm = {0};
+
+    if (len <= TIME_LEN || !strptime(name + len - TIME_LEN, TIME_FORMAT, &tm))
+        return 0;
+    const int64_t due_s = timegm(&tm);
+    return strcmp(dc_scheduled_name(schedule, due_s, expected), name) == 0 ? due_s : 0;
+}
+
+bool dc_scheduled_is_alike(const json_t *schedule, const json_t *snapshot)
+{
+    const char *of = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
+    char label[DC_LABEL_SIZE];
+
+    (void)dc_label_value(dc_json_text_or_empty(schedule, "metadata.name"), label);
+    return of && strcmp(of, label) == 0 && !dc_json_str(snapshot, "spec.schedule") &&
+           dc_json_text_is(snapshot, "metadata.namespace",
+                           dc_json_text_or_empty(schedule, "metadata.namespace")) &&
+           json_equal(dc_json_at(snapshot, "spec.source"), dc_json_at(schedule, "spec.source"));
+}
+
+/* A schedule that has no status has taken nothing; one without adoptedUntil has only had the earlier release. */
+static bool is_adopted(const json_t *schedule, const json_t *snapshot)
+{
+    const int64_t since_s = get_time(schedule, "metadata.creationTimestamp");
+    const int64_t until_s = get_time(schedule, "status.adoptedUntil");
+    const int64_t created_s = get_time(snapshot, "metadata.creationTimestamp");
+
+    return dc_json_str(schedule, "status.phase") && created_s >= since_s &&
+           (until_s == 0 || created_s <= until_s) &&
+           parse_name(dc_json_text_or_empty(schedule, "metadata.name"),
+                      dc_json_text_or_empty(snapshot, "metadata.name")) > since_s;
+}
+
+bool dc_scheduled_is_member(const json_t *schedule, const json_t *snapshot)
+{
+    const char *uid = dc_json_str(snapshot, "status.schedule.uid");
+
+    if (!dc_json_str(schedule, "spec.schedule") || !dc_scheduled_is_alike(schedule, snapshot))
+        return false;
+    return uid ? dc_json_text_is(schedule, "metadata.uid", uid)
+               : is_adopted(schedule, snapshot);
+}
+
+static int compare_numbers(int64_t a, int64_t b)
+{
+    return (a > b) - (a < b);
+}
+
+/* Numbers first, as clocks may be wrong. Adopted snapshots have none, and are the oldest. */
+int dc_scheduled_compare(const json_t *a, const json_t *b)
+{
+    int order = compare_numbers(dc_json_int(a, "status.schedule.number"),
+                                dc_json_int(b, "status.schedule.number"));
+
+    if (order == 0)
+        order = compare_numbers(get_time(a, "metadata.creationTimestamp"),
+                                get_time(b, "metadata.creationTimestamp"));
+    return order != 0 ? order
+                      : strcmp(dc_json_text_or_empty(a, "metadata.name"),
+                               dc_json_text_or_empty(b, "metadata.name"));
+}
+
+const char *dc_snapshot_missing_claim(const json_t *snapshot)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, volume)
+        if (!dc_json_text_is(volume, "reason", "NotAClaim") &&
+            !dc_json_text_is(volume, "reason", "EphemeralVolume"))
+            return dc_json_text_or_empty(volume, "name");
+    return NULL;
+}
+
+bool dc_snapshot_is_whole(const json_t *snapshot)
+{
+    return dc_json_text_is(snapshot, "status.phase", "Succeeded") &&
+           dc_json_bool(snapshot, "status.readyToUse") && !dc_json_is_deleting(snapshot) &&
+           !dc_snapshot_missing_claim(snapshot);
+}
