@@ -47,6 +47,12 @@ struct dc_source_spec {
      * REGISTRY, IMAGE_FILE: it is in the url instead.
      */
     const char *disk;
+    /*
+     * "none", "gzip" or "zstd": the source is the backup of a volume, in this compression. What is in it is
+     * the raw disk, whatever it looks like; for a directory, a tar whose attributes are trusted as those
+     * of a volume are. NULL: all is recognised by its magic.
+     */
+    const char *compression;
 };
 
 /* What the header of an image says of itself; all 0 and "" where the format has no header. */
