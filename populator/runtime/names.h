@@ -109,8 +109,9 @@ const char *dc_worker_name(const char *hidden_uid, char ret[DC_WORKER_NAME_SIZE]
 /* How agents know a VolumeExport, beside fills: this, and its UID. */
 #define DC_EXPORT_ID_PREFIX "export-"
 /* Label of a worker pod that serves one, of its claim and of its PersistentVolume: the UID. */
+#define DC_LABEL_EXPORT_UID "protection.decant.dev/export-uid"
+/* Of the claims in the manifests of a partial snapshot: the volumes that it lacks. */
 #define DC_NOTE_NOT_EXPORTED "protection.decant.dev/not-exported"
-#define DC_LABEL_EXPORT_UID  "protection.decant.dev/export-uid"
 
 /* Of a claim that never exists, for which a volume of somebody else is reserved; and U's UID. */
 #define DC_RETURNED_NAME_PREFIX "returned-"
