@@ -64,16 +64,23 @@ int dc_metrics_new(struct dc_metrics **ret, struct dc_err *err)
     return 0;
 }
 
-static void family_free(struct dc_family *f)
+/* Empty the list, and free all in it but `other`. */
+static void free_series(struct dc_family *f)
 {
     while (f->series) {
         struct dc_series *s = f->series;
 
         f->series = s->next;
-        free(s);
+        s->next = NULL;
+        if (s != f->other)
+            free(s);
     }
-    if (!f->overflowed)
-        free(f->other); /* else it was in the list */
+}
+
+static void family_free(struct dc_family *f)
+{
+    free_series(f);
+    free(f->other);
     free(f);
 }
 
@@ -268,6 +275,16 @@ struct dc_series *dc_series_get(struct dc_family *f, const char *const *values)
     struct dc_series *s = series_find(f, &wanted);
     pthread_mutex_unlock(&f->owner->lock);
     return s;
+}
+
+void dc_family_clear(struct dc_family *f)
+{
+    assert(f->n_labels > 0 && f->what->kind == DC_METRIC_GAUGE);
+    pthread_mutex_lock(&f->owner->lock);
+    free_series(f);
+    f->n_series = 0;
+    f->overflowed = false;
+    pthread_mutex_unlock(&f->owner->lock);
 }
 
 bool dc_metrics_cut(struct dc_metrics *m)

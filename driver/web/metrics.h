@@ -10,7 +10,7 @@
  * seconds on the page. Nothing is rounded on the way.
  *
  * Adding, setting and observing take no lock. All functions may be called from any thread.
- * Families and series live as long as the registry.
+ * Families and series live as long as the registry, but for dc_family_clear().
  */
 #pragma once
 #include <stdbool.h>
@@ -74,7 +74,12 @@ int dc_metrics_add_all(struct dc_metrics *m, const struct dc_metric *what, size_
 #define dc_series_of(family, ...) \
     dc_series_get((family), (const char *const[]){__VA_ARGS__ __VA_OPT__(, ) NULL})
 struct dc_series *dc_series_get(struct dc_family *family, const char *const *values);
-/* Whether any family has come to that. */
+/*
+ * Free all series of a family that has labels: for gauges of objects that come and go, which are set
+ * again for each page. Nobody may keep such a series.
+ */
+void dc_family_clear(struct dc_family *family);
+/* Whether any family has come to "other". */
 bool dc_metrics_cut(struct dc_metrics *m);
 
 void dc_series_add(struct dc_series *s, uint64_t n);     /* COUNTER   */
