@@ -12,6 +12,7 @@
 
 #define DC_CLAIM_FINALIZER        DC_PREFIX "populate-target-protection"
 #define DC_HIDDEN_CLAIM_FINALIZER DC_PREFIX "prime-protection"
+#define DC_DATAVOLUME_FINALIZER   DC_PREFIX "claim-protection"
 
 /* Labels of P. */
 #define DC_LABEL_MANAGED_BY DC_PREFIX "managed-by"
@@ -46,6 +47,8 @@
 #define DC_NOTE_IMMEDIATE     DC_PREFIX "immediate" /* fill it before anybody uses it */
 #define DC_NOTE_CDI_IMMEDIATE "cdi.kubevirt.io/storage.bind.immediate.requested" /* the same */
 #define DC_NOTE_MANIFEST      "kubectl.kubernetes.io/last-applied-configuration"
+/* The name of its volume, which nobody has filled: its owner takes it as it is. See claim_data.h. */
+#define DC_NOTE_ACCEPT_VOLUME DC_PREFIX "accept-volume"
 /* Labels of claims with the annotations of cdi_names.h, "true": so that they can be watched. */
 #define DC_LABEL_UPLOAD_TARGET DC_PREFIX "upload-target"
 #define DC_LABEL_ANNOTATED     DC_PREFIX "annotated-source"

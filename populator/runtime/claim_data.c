@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/claim_data.c - see claim_data.h. */
+#include "runtime/claim_data.h"
+
+#include <string.h>
+
+#include "runtime/names.h"
+
+/* Kubernetes notes where it has chosen the claim: then the mark is that of an older fill. */
+bool dc_volume_is_filled(const json_t *volume)
+{
+    return dc_json_annotation(volume, DC_NOTE_POPULATED_FROM) &&
+           !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER);
+}
+
+/* The claim was created with the name of its volume, which has the data of its source or of a backup. */
+static bool is_restored(const json_t *claim, const json_t *volume)
+{
+    const char *from = dc_json_annotation(volume, DC_NOTE_POPULATED_FROM);
+    const char *slash = from ? strchr(from, '/') : NULL;
+
+    if (dc_json_annotation(claim, DC_NOTE_BOUND_BY_CONTROLLER))
+        return false;
+    return dc_json_annotation(claim, DC_NOTE_CDI_POPULATED_FOR) ||
+           (slash && dc_json_text_is(claim, "spec.dataSourceRef.name", slash + 1));
+}
+
+static bool is_accepted(const json_t *claim)
+{
+    const char *accepted = dc_json_annotation(claim, DC_NOTE_ACCEPT_VOLUME);
+
+    return accepted && dc_json_text_is(claim, "spec.volumeName", accepted);
+}
+
+enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume)
+{
+    if (!dc_json_text_is(claim, "status.phase", "Bound"))
+        return DC_DATA_AWAITED;
+    if (!dc_is_our_claim(claim))
+        return DC_DATA_THERE;
+    if (!volume || !dc_json_text_is(volume, "spec.claimRef.uid",
+                                    dc_json_text_or_empty(claim, "metadata.uid")))
+        return DC_DATA_AWAITED;
+    return dc_volume_is_filled(volume) || is_restored(claim, volume) || is_accepted(claim)
+               ? DC_DATA_THERE
+               : DC_DATA_MISSING;
+}
+
+enum dc_claim_data dc_claim_data_find(const struct dc_kube_cache *volumes, const json_t *claim)
+{
+    const char *name = dc_is_our_claim(claim) ? dc_json_str(claim, "spec.volumeName") : NULL;
+
+    return dc_claim_data_of(claim, name ? dc_kube_cache_get(volumes, NULL, name) : NULL);
+}

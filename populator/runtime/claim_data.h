@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * runtime/claim_data.h - whether a claim has its data. Pure functions.
+ *
+ * Bound does not say so: Kubernetes binds a claim to any Available volume of its class, whatever source it names. The
+ * proof is on the PersistentVolume, which users cannot write. The patch that gives a filled volume to its claim also marks
+ * it, so a cache has both or neither, however far it is behind. The Population is for display, and proves nothing.
+ */
+#pragma once
+#include <stdbool.h>
+
+#include "base/json.h"
+#include "kube/cache.h"
+
+enum dc_claim_data {
+    DC_DATA_AWAITED, /* it is not Bound, or its volume is not seen as its own yet             */
+    DC_DATA_THERE,   /* filled; or it names no source of ours, and came with its data         */
+    DC_DATA_MISSING, /* it names a source of ours, and has a volume that was not filled for it */
+};
+
+/* Either may be NULL. volume: the PersistentVolume that the claim names. */
+enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume);
+/* The same, with the volume from a cache of all. */
+enum dc_claim_data dc_claim_data_find(const struct dc_kube_cache *volumes, const json_t *claim);
+
+/* Whether the PersistentVolume was filled for the claim that it names. NULL is allowed. */
+bool dc_volume_is_filled(const json_t *volume);
