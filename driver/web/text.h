@@ -16,7 +16,7 @@ bool dc_text_metric_ok(const char *name);
 /* [a-zA-Z_][a-zA-Z0-9_]*, and none of those that Prometheus keeps for itself ("le", "__x"). */
 bool dc_text_label_ok(const char *name);
 
-#define DC_TEXT_VALUE_MAX 128
+#define DC_TEXT_VALUE_MAX 253 /* the longest name of an object in Kubernetes */
 /*
  * A foreign label value made fit to be shown: valid UTF-8 without control characters but line
  * feeds, others replaced by U+FFFD, cut behind DC_TEXT_VALUE_MAX bytes and not within a character.

@@ -161,6 +161,32 @@ static void bounded(void **state)
     dc_metrics_free(m);
 }
 
+/* Series go with their objects, and their room is used again. */
+static void cleared(void **state)
+{
+    static const struct dc_metric ages = {.name = "test_age",
+                                          .help = "An age.",
+                                          .kind = DC_METRIC_GAUGE,
+                                          .labels = {"name"},
+                                          .series_max = 1};
+    struct dc_metrics *m = registry();
+    struct dc_family *f = add(m, &ages);
+
+    (void)state;
+    for (int round = 0; round < 2; round++) {
+        dc_series_set(dc_series_of(f, "gone"), 1);
+        dc_series_set(dc_series_of(f, "too many"), 2);
+        assert_true(dc_metrics_cut(m));
+        dc_family_clear(f);
+        assert_false(dc_metrics_cut(m));
+        expect_page(m, "");
+    }
+    dc_series_set(dc_series_of(f, "new"), 3);
+    expect_page(m,
+                "# HELP test_age An age.\n# TYPE test_age gauge\ntest_age{name=\"new\"} 3\n");
+    dc_metrics_free(m);
+}
+
 /* What cannot be told apart for want of memory is still counted. */
 static void no_memory(void **state)
 {
@@ -297,8 +323,9 @@ static int print_page(void)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(page),      cmocka_unit_test(refused), cmocka_unit_test(bounded),
-        cmocka_unit_test(no_memory), cmocka_unit_test(threads), cmocka_unit_test(process),
+        cmocka_unit_test(page),    cmocka_unit_test(refused),   cmocka_unit_test(bounded),
+        cmocka_unit_test(cleared), cmocka_unit_test(no_memory), cmocka_unit_test(threads),
+        cmocka_unit_test(process),
     };
 
     if (argc > 1 && strcmp(argv[1], "--page") == 0)

@@ -88,11 +88,11 @@ static void long_values(void **state)
     given[sizeof given - 1] = '\0';
     dc_text_value(given, got);
     assert_int_equal(strlen(got), DC_TEXT_VALUE_MAX);
-    /* Not within a character: 1 + 42 * 3 is 127, and the next has three bytes. */
-    for (size_t i = 1; i + 3 < sizeof given; i += 3)
+    /* Not within a character: 2 + 83 * 3 is 251, and the next has three bytes. */
+    for (size_t i = 2; i + 3 < sizeof given; i += 3)
         memcpy(given + i, "\xe2\x82\xac", 3);
     dc_text_value(given, got);
-    assert_int_equal(strlen(got), 127);
+    assert_int_equal(strlen(got), 251);
 }
 
 static void escapes(void **state)
