@@ -34,14 +34,14 @@ static uint64_t sysfs_number(const char *path)
  * is not given to another one. A partition's is its disk's.
  * Linux, Documentation/ABI/stable/sysfs-block, "discard_granularity".
  */
-static uint32_t zero_granule(int fd)
+static uint64_t discard_granularity(int fd)
 {
     static const char *const places[] = {"", "../"};
     struct stat st;
     uint64_t n = 0;
 
     if (fstat(fd, &st) != 0)
-        return DC_ZERO_GRANULE_MIN;
+        return 0;
     for (size_t i = 0; i < DC_LEN(places) && n == 0; i++) {
         char path[96];
 
@@ -49,9 +49,33 @@ static uint32_t zero_granule(int fd)
                        major(st.st_rdev), minor(st.st_rdev), places[i]);
         n = sysfs_number(path);
     }
+    return n;
+}
+
+static uint32_t zero_granule(uint64_t n)
+{
     if (n <= DC_ZERO_GRANULE_MIN || n > GRANULE_MAX || (n & (n - 1)) != 0)
         return DC_ZERO_GRANULE_MIN;
     return (uint32_t)n;
+}
+
+static bool can_be_chunk(uint64_t bytes)
+{
+    return bytes > 0 && bytes <= DC_GIB && bytes % DC_ZERO_GRANULE_MIN == 0;
+}
+
+/*
+ * A thin pool has chunks of 64 KiB to 1 GiB. Its volumes discard by them; where discards are switched off, their optimal
+ * request is still a multiple. Linux, drivers/md/dm-thin.c, thin_io_hints() and pool_io_hints().
+ */
+static uint32_t find_chunk(int fd, uint64_t discards)
+{
+    unsigned optimal = 0;
+
+    if (can_be_chunk(discards))
+        return (uint32_t)discards;
+    return ioctl(fd, BLKIOOPT, &optimal) == 0 && can_be_chunk(optimal) ? optimal
+                                                                       : DC_ZERO_GRANULE_MIN;
 }
 
 /* Alone; through the page cache where the device cannot do without. */
@@ -95,11 +119,13 @@ int dc_target_open_device(const char *path, struct dc_target *ret, struct dc_err
     if (block <= 0 || (block & (block - 1)) != 0)
         return dc_fail(err, DC_DEVICE, 0, "device %s has logical blocks of %d bytes", path,
                        block);
-    uint32_t granule = zero_granule(fd);
+    uint64_t discards = discard_granularity(fd);
+    uint32_t chunk = find_chunk(fd, discards);
     *ret = (struct dc_target){.fd = dc_steal_fd(&fd),
                               .size = size,
                               .block = (uint32_t)block,
-                              .zero_granule = granule,
+                              .zero_granule = zero_granule(discards),
+                              .chunk = chunk,
                               .device = true,
                               .direct = direct};
     return 0;

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/io_request.c - what a completion means. No I/O here: a table of results tests every branch. */
+/* sink/io_request.c - what a completion means. A table of results tests every branch. */
 #include "sink/io_request.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <linux/falloc.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/num.h"
+#include "sink/target.h"
 
 /*
  * One request may not keep the kernel busy for long: a cancel waits for it, and where the device
@@ -30,7 +33,106 @@ uint64_t slot_request(const struct slot *s, uint64_t buf_bytes)
     uint64_t most =
         s->how == SLOT_PUNCH || s->how == SLOT_ZERO_RANGE ? s->zero_most : buf_bytes;
 
+    if (s->how == SLOT_READ)
+        most = s->buf_end - s->done;
+    if (s->how == SLOT_WRITE_ZEROS && s->zeros_end > s->done)
+        most = s->zeros_end - s->done;
     return DC_MIN(s->len - s->done, most);
+}
+
+enum slot_how slot_next_way(const struct slot *s)
+{
+    return s->how == SLOT_PUNCH && s->chunk == 0 ? SLOT_ZERO_RANGE : SLOT_WRITE_ZEROS;
+}
+
+/* --- Zeros by hand --- */
+
+static void plan_write(struct slot *s, uint64_t end)
+{
+    s->how = SLOT_WRITE_ZEROS;
+    s->zeros_end = end;
+    memset(slot_from(s), 0, (size_t)(end - s->done));
+}
+
+/* Of what was read: where the run ends that begins at `at` and is zero, or is not. */
+static uint64_t find_run_end(const struct slot *s, uint64_t at, bool zero)
+{
+    while (at < s->buf_end) {
+        uint64_t granule_end = dc_align_up(s->off + at + 1, DC_ZERO_GRANULE_MIN) - s->off;
+        uint64_t end = DC_MIN(granule_end, s->buf_end);
+
+        if (dc_all_zero((const char *)s->buf + (at - s->buf_at), (size_t)(end - at)) != zero)
+            break;
+        at = end;
+    }
+    return at;
+}
+
+/* The buffer has nothing more to say: it stands for the next piece, which is on one side of a chunk's border. */
+static void plan_piece(struct slot *s, uint64_t buf_bytes)
+{
+    const uint64_t at = s->off + s->done, end = s->off + s->len;
+    uint64_t first = end,
+             last = end; /* of the whole chunks; their size need not be a power of two */
+
+    if (s->chunk > 0) {
+        first = DC_MIN(s->off + (s->chunk - s->off % s->chunk) % s->chunk, end);
+        last = end - end % s->chunk;
+    }
+    bool whole = at >= first && at < last;
+    uint64_t border = whole ? last : at < first ? first : end;
+
+    s->how = SLOT_READ;
+    s->buf_at = s->done;
+    s->buf_end = s->done + DC_MIN(border - at, buf_bytes);
+    if (!whole)
+        plan_write(s, s->buf_end);
+}
+
+void slot_plan_zeros(struct slot *s, uint64_t buf_bytes)
+{
+    if (s->done >= s->buf_end)
+        plan_piece(s, buf_bytes);
+    else if (s->how == SLOT_WRITE_ZEROS && s->done >= s->zeros_end)
+        plan_write(s, find_run_end(s, s->done, false));
+}
+
+/* What cannot be read is written: dm-integrity refuses sectors that were never written. */
+static void take_read(struct slot *s, bool complete)
+{
+    if (!complete) {
+        plan_write(s, s->buf_end);
+        return;
+    }
+    s->how = SLOT_WRITE_ZEROS;
+    s->zeros_end = s->done;
+}
+
+/* --- Requests and results --- */
+
+int slot_run(const struct slot *s, int fd, uint64_t buf_bytes)
+{
+    off_t off = (off_t)(s->off + s->done);
+    uint64_t len = slot_request(s, buf_bytes);
+    ssize_t rc = 0;
+
+    switch (s->how) {
+    case SLOT_FLUSH:
+        rc = fdatasync(fd);
+        break;
+    case SLOT_PUNCH:
+    case SLOT_ZERO_RANGE:
+        rc = fallocate(fd, slot_fallocate_mode(s), off, (off_t)len);
+        break;
+    case SLOT_WRITE:
+    case SLOT_WRITE_ZEROS:
+        rc = pwrite(fd, slot_from(s), len, off);
+        break;
+    case SLOT_READ:
+        rc = pread(fd, slot_from(s), len, off);
+        break;
+    }
+    return rc < 0 ? -errno : (int)rc;
 }
 
 int slot_fallocate_mode(const struct slot *s)
@@ -69,10 +171,13 @@ enum slot_next slot_advance(struct slot *s, int res, uint64_t requested, struct 
         return SLOT_RESUBMIT;
     if (by_range && (res == -EOPNOTSUPP || res == -EINVAL || res == -ENOSYS || res == -ENOTTY))
         return SLOT_DEGRADE;
-    if (by_range ? res != 0 : res <= 0)
+    if (s->how == SLOT_READ)
+        take_read(s, res > 0 && (uint64_t)res == requested);
+    else if (by_range ? res != 0 : res <= 0)
         return slot_fail(s, res, requested, err);
-
-    /* Short writes go on, to the end or to the reason: a full file system writes what fits. */
-    s->done += by_range ? requested : (uint64_t)res;
+    else /* Short writes go on, to the end or to the reason: a full file system writes what fits. */
+        s->done += by_range ? requested : (uint64_t)res;
+    if (s->how == SLOT_WRITE_ZEROS && s->done == s->zeros_end)
+        s->done = find_run_end(s, s->done, true);
     return s->done < s->len ? SLOT_RESUBMIT : SLOT_DONE;
 }

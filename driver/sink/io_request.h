@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/io_request.h - one request to the kernel, and what its completion means. Pure. */
+/*
+ * sink/io_request.h - one request to the kernel, and what its completion means. Pure, but for slot_run().
+ *
+ * A device that cannot zero by command is read, and only what is not zero is written: a thin volume stays thin. Only whole
+ * chunks are treated so. A thin pool that does not clear new chunks (lvcreate --zero n) shows zeros until the first
+ * write into a chunk, and old data in the rest of it from then on; so zeros that share a chunk with anything else are written.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,6 +18,7 @@ enum slot_how {
     SLOT_PUNCH,       /* zeros by giving the space back: thin volumes stay thin */
     SLOT_ZERO_RANGE,  /* zeros without a transfer                              */
     SLOT_WRITE_ZEROS, /* zeros from the slot's buffer                          */
+    SLOT_READ,        /* into the slot's buffer: where zeros have to be written */
     SLOT_FLUSH,       /* no bytes: what is written becomes durable             */
 };
 
@@ -23,10 +30,13 @@ struct slot {
     unsigned holds; /* of others, who write from buf too    */
     bool resting;   /* it would be free, but for the holds  */
     enum slot_how how;
-    int res;                 /* count or -errno, on the way home from a thread */
-    uint64_t off, len, done; /* bytes; done of len are home */
-    uint64_t zero_most;      /* bytes that one request may zero without a transfer */
-    uint64_t ready_ns;       /* since when the request waits or is at work         */
+    int res;                  /* count or -errno, on the way home from a thread */
+    uint64_t off, len, done;  /* bytes; done of len are home */
+    uint64_t zero_most;       /* bytes that one request may zero without a transfer */
+    uint32_t chunk;           /* of a device, see dc_target; 0: a file, which is not read */
+    uint64_t buf_at, buf_end; /* READ, WRITE_ZEROS: the bytes of len that buf stands for */
+    uint64_t zeros_end;       /* WRITE_ZEROS: of these, where the ones end that are written */
+    uint64_t ready_ns;        /* since when the request waits or is at work         */
 };
 
 enum slot_next {
@@ -49,11 +59,29 @@ uint64_t slot_request(const struct slot *s, uint64_t buf_bytes);
 /* What a result means, apart from asking for it. */
 enum slot_next slot_advance(struct slot *s, int res, uint64_t requested, struct dc_err *err);
 
-/* Data goes on where it stopped; zeros are zeros, the buffer's start will do. */
-static inline const void *slot_from(const struct slot *s)
+/* After DEGRADE. Devices skip ZERO_RANGE, for which Linux writes all zeros where PUNCH is refused (block/fops.c). */
+enum slot_how slot_next_way(const struct slot *s);
+
+/* Whether these zeros need the slot's buffer. */
+static inline bool slot_zeros_by_hand(const struct slot *s)
 {
-    return (const char *)s->buf + (s->how == SLOT_WRITE ? s->done : 0);
+    return s->how == SLOT_WRITE_ZEROS || s->how == SLOT_READ;
 }
+
+/*
+ * Before each request for such zeros: choose between READ and WRITE_ZEROS, and clear the buffer for the latter.
+ * buf_end and zeros_end are 0 for the first.
+ */
+void slot_plan_zeros(struct slot *s, uint64_t buf_bytes);
+
+/* Where in the buffer the next request begins. */
+static inline void *slot_from(const struct slot *s)
+{
+    return (char *)s->buf + s->done - (s->how == SLOT_WRITE ? 0 : s->buf_at);
+}
+
+/* Make the next request, and wait for it: a count, or -errno. */
+int slot_run(const struct slot *s, int fd, uint64_t buf_bytes);
 
 /* fallocate(2)'s mode for PUNCH and ZERO_RANGE. */
 int slot_fallocate_mode(const struct slot *s);

@@ -8,7 +8,6 @@
  * when the list of those that are home stops being empty; reap drains it before it takes the list.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <sys/eventfd.h>
 
@@ -37,29 +36,6 @@ static struct sink_threads *threads_of(struct dc_sink *k)
 }
 
 /* --- In the threads --- */
-
-/* One request to the kernel: a count, or -errno. */
-static int slot_do(const struct sink_threads *t, const struct slot *s)
-{
-    off_t off = (off_t)(s->off + s->done);
-    uint64_t len = slot_request(s, t->w.slot_bytes);
-    ssize_t rc = 0;
-
-    switch (s->how) {
-    case SLOT_FLUSH:
-        rc = fdatasync(t->w.target);
-        break;
-    case SLOT_PUNCH:
-    case SLOT_ZERO_RANGE:
-        rc = fallocate(t->w.target, slot_fallocate_mode(s), off, (off_t)len);
-        break;
-    case SLOT_WRITE:
-    case SLOT_WRITE_ZEROS:
-        rc = pwrite(t->w.target, slot_from(s), len, off);
-        break;
-    }
-    return rc < 0 ? -errno : (int)rc;
-}
 
 /* The next request; NULL: no more, ever. */
 static struct slot *queue_take(struct sink_threads *t)
@@ -98,7 +74,7 @@ static void *threads_run(void *arg)
     struct slot *s;
 
     while ((s = queue_take(t))) {
-        s->res = slot_do(t, s);
+        s->res = slot_run(s, t->w.target, t->w.slot_bytes);
         slot_went_home(t, s);
     }
     return NULL;

@@ -14,6 +14,8 @@ struct dc_target {
     uint64_t size;  /* bytes; FILE: as many as were allowed, rounded up to a block       */
     uint32_t block; /* bytes that offsets and lengths are multiples of                   */
     uint32_t zero_granule; /* bytes, a power of two: runs of zeros aligned to it are best    */
+    uint32_t
+        chunk; /* bytes that a thin device allocates at once, a multiple of 64 KiB; 0: a file */
     bool device;
     bool direct;     /* O_DIRECT; false: through the page cache, where that is refused    */
     bool reads_zero; /* what is not written reads as zeros: a file that was just made     */

@@ -4,7 +4,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -15,6 +14,9 @@
 #include "sink/io_request.h"
 
 enum { THREADS = 2, ALIGN = 4096 }; /* one reads while the other writes */
+enum {
+    THREAD_BYTES = 2 * DC_RELAY_BUFFER
+}; /* the second buffer is used for zeros by hand alone */
 
 struct dc_relay {
     struct dc_loop *loop;
@@ -38,8 +40,10 @@ struct dc_relay {
 
 /* --- In the threads --- */
 
+/* A chunk of `to` is one thread's, which can then tell that all of it is zero. */
 static uint64_t piece_take(struct dc_relay *r, uint64_t *ret_off)
 {
+    const uint64_t chunk = DC_MAX(r->to.chunk, 1u);
     uint64_t len = 0;
 
     pthread_mutex_lock(&r->lock);
@@ -47,7 +51,8 @@ static uint64_t piece_take(struct dc_relay *r, uint64_t *ret_off)
         const struct dc_relay_range *range = &r->range[r->at];
 
         *ret_off = range->off + r->done;
-        len = DC_MIN(range->len - r->done, DC_RELAY_BUFFER);
+        uint64_t end = *ret_off + DC_MAX(chunk, (uint64_t)DC_RELAY_BUFFER);
+        len = DC_MIN(range->len - r->done, end - end % chunk - *ret_off);
         r->done += len;
         if (r->done == range->len) {
             r->at++;
@@ -99,19 +104,28 @@ static int piece_write(const struct dc_relay *r, const char *buf, uint64_t off, 
     return 0;
 }
 
-/* In the way that leaves the volume as thin as it may be; written where it knows none. */
-static int piece_zero(struct dc_relay *r, const char *zeros, uint64_t off, uint64_t len,
-                      struct dc_err *err)
+/* The zeros that were gathered in s, in the way that leaves the volume as thin as it may be. */
+static int put_zeros(struct dc_relay *r, struct slot *s, struct dc_err *err)
 {
-    const struct slot s = {.how = r->to.keep_space ? SLOT_ZERO_RANGE : SLOT_PUNCH};
+    s->how = r->to.keep_space ? SLOT_ZERO_RANGE : SLOT_PUNCH;
+    if (atomic_load(&r->no_range))
+        s->how = SLOT_WRITE_ZEROS;
+    s->done = s->buf_end = s->zeros_end = 0;
+    while (s->done < s->len && !r->to.reads_zero && !atomic_load(&r->cancelled)) {
+        if (slot_zeros_by_hand(s))
+            slot_plan_zeros(s, DC_RELAY_BUFFER);
+        int res = slot_run(s, r->to.fd, DC_RELAY_BUFFER);
+        enum slot_next next = slot_advance(s, res, slot_request(s, DC_RELAY_BUFFER), err);
 
-    if (r->to.reads_zero)
-        return 0;
-    if (!atomic_load(&r->no_range) &&
-        fallocate(r->to.fd, slot_fallocate_mode(&s), (off_t)off, (off_t)len) == 0)
-        return 0;
-    atomic_store(&r->no_range, true); /* or it has failed, and then so does the write */
-    return piece_write(r, zeros, off, len, err);
+        if (next == SLOT_FAILED)
+            return -1;
+        if (next == SLOT_DEGRADE) {
+            atomic_store(&r->no_range, true);
+            s->how = SLOT_WRITE_ZEROS;
+        }
+    }
+    s->len = 0;
+    return 0;
 }
 
 /* How far it goes on as it begins, in steps that are worth a request. */
@@ -130,19 +144,39 @@ static uint64_t run_of(const char *buf, uint64_t len, bool *ret_zero)
     return run;
 }
 
-static int piece_put(struct dc_relay *r, const char *buf, uint64_t off, uint64_t len,
-                     uint64_t *zeros, struct dc_err *err)
+/* Zeros at the end of the buffer stay in *zeros: more may follow. */
+static int put_buffer(struct dc_relay *r, const char *buf, uint64_t off, uint64_t len,
+                      struct slot *zeros, struct dc_relay_end *end)
 {
     for (uint64_t at = 0, run; at < len; at += run) {
         bool zero = false;
 
         run = run_of(buf + at, len - at, &zero);
-        if ((zero ? piece_zero(r, buf + at, off + at, run, err)
-                  : piece_write(r, buf + at, off + at, run, err)) != 0)
+        if (zero) {
+            zeros->off = off + at - zeros->len;
+            zeros->len += run;
+            end->zeros += run;
+        } else if (put_zeros(r, zeros, &end->err) != 0 ||
+                   piece_write(r, buf + at, off + at, run, &end->err) != 0) {
             return -1;
-        *zeros += zero ? run : 0;
+        }
     }
     return 0;
+}
+
+static int piece_copy(struct dc_relay *r, char *buf, uint64_t off, uint64_t len,
+                      struct dc_relay_end *end)
+{
+    struct slot zeros = {
+        .buf = buf + DC_RELAY_BUFFER, .chunk = r->to.chunk, .zero_most = SLOT_ZERO_FIRST};
+
+    for (uint64_t at = 0, n; at < len && !atomic_load(&r->cancelled); at += n) {
+        n = DC_MIN(len - at, DC_RELAY_BUFFER);
+        end->from_failed = piece_read(r, buf, off + at, n, &end->err) != 0;
+        if (end->from_failed || put_buffer(r, buf, off + at, n, &zeros, end) != 0)
+            return -1;
+    }
+    return put_zeros(r, &zeros, &end->err);
 }
 
 /* The last one tells the loop. */
@@ -167,13 +201,10 @@ static void *thread_run(void *arg)
     uint64_t off = 0, len;
 
     pthread_mutex_lock(&r->lock);
-    char *buf = r->mem + (size_t)r->started++ * DC_RELAY_BUFFER;
+    char *buf = r->mem + (size_t)r->started++ * THREAD_BYTES;
     pthread_mutex_unlock(&r->lock);
-    while (end.err.kind == DC_OK && (len = piece_take(r, &off)) > 0) {
-        end.from_failed = piece_read(r, buf, off, len, &end.err) != 0;
-        if (!end.from_failed)
-            (void)piece_put(r, buf, off, len, &end.zeros, &end.err);
-    }
+    while (end.err.kind == DC_OK && (len = piece_take(r, &off)) > 0)
+        (void)piece_copy(r, buf, off, len, &end);
     thread_ends(r, &end);
     return NULL;
 }
@@ -242,7 +273,7 @@ int dc_relay_start(struct dc_loop *loop, const struct dc_target *from,
     r->to = *to;
     memcpy(r->range, ranges, n * sizeof *ranges);
     r->n = n;
-    r->mem = aligned_alloc(ALIGN, (size_t)THREADS * DC_RELAY_BUFFER);
+    r->mem = aligned_alloc(ALIGN, (size_t)THREADS * THREAD_BYTES);
     if (!r->mem)
         return dc_fail(err, DC_NO_MEMORY, 0, "buffers to copy");
     if (threads_start(r, err) != 0)

@@ -60,6 +60,9 @@ static void slot_prep(struct sink_uring *u, struct slot *s)
         else
             io_uring_prep_write(sqe, u->w.target, slot_from(s), (unsigned)len, off);
         break;
+    case SLOT_READ:
+        io_uring_prep_read(sqe, u->w.target, slot_from(s), (unsigned)len, off);
+        break;
     }
     io_uring_sqe_set_data(sqe, s);
 }
@@ -69,7 +72,7 @@ static int submit_failed(struct sink_uring *u, int rc, struct dc_err *err)
 {
     unsigned left = io_uring_sq_ready(&u->ring);
 
-    u->w.failed = true;
+    window_stop(&u->w);
     if (left > u->w.k.in_flight) { /* the flush is among them */
         u->w.sync = SYNC_BAD;
         u->w.sync_res = rc;

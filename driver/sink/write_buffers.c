@@ -5,7 +5,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <linux/fs.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 
@@ -32,8 +31,26 @@ static void slot_free(struct window *w, struct slot *s)
     w->free = s;
 }
 
+/* False: another slot has the only buffer, and this one waits for it. */
+static bool take_buffer(struct window *w, struct slot *s)
+{
+    if (!w->lender)
+        return true;
+    if (!w->mem_user)
+        w->mem_user = s;
+    if (w->mem_user == s)
+        return true;
+    s->next = w->waiting;
+    w->waiting = s;
+    return false;
+}
+
 static void slot_ready(struct window *w, struct slot *s)
 {
+    if (slot_zeros_by_hand(s) && !take_buffer(w, s))
+        return;
+    if (slot_zeros_by_hand(s))
+        slot_plan_zeros(s, w->slot_bytes);
     s->next = NULL;
     s->zero_most = w->zero_most;
     s->ready_ns = dc_clock_ns();
@@ -48,8 +65,21 @@ static void load_reset(struct window *w)
     w->load = (struct window_load){.since_ns = now, .busy_since_ns = now};
 }
 
+static void pass_buffer_on(struct window *w)
+{
+    struct slot *next = w->waiting;
+
+    w->mem_user = NULL;
+    if (!next)
+        return;
+    w->waiting = next->next;
+    slot_ready(w, next);
+}
+
 static void slot_home(struct window *w, struct slot *s)
 {
+    if (w->mem_user == s)
+        pass_buffer_on(w);
     slot_free(w, s);
     if (--w->k.in_flight == 0)
         w->load.busy_ns += dc_clock_ns() - w->load.busy_since_ns;
@@ -79,6 +109,7 @@ static void target_take(struct window *w, const struct dc_target *t, uint32_t bl
     w->k.size = dc_align_up(t->size, w->k.block);
     w->target = t->fd;
     w->device = t->device;
+    w->chunk = t->chunk;
     w->reads_zero = t->reads_zero;
     w->zero_how = t->keep_space ? SLOT_ZERO_RANGE : SLOT_PUNCH;
 }
@@ -100,16 +131,16 @@ int window_init(struct window *w, const struct dc_sink_ops *ops, const struct dc
     if (target)
         target_take(w, target, ways->block_least);
     w->mem_bytes = w->lender ? w->slot_bytes : w->slot_bytes * w->n_slots;
-    /* What is only read is the kernel's page of zeros: it takes no memory. */
-    void *mem = mmap(NULL, w->mem_bytes, w->lender ? PROT_READ : PROT_READ | PROT_WRITE,
-                     MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    /* It takes no memory until it is used. */
+    void *mem =
+        mmap(NULL, w->mem_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (mem == MAP_FAILED)
         return dc_fail(err, DC_NO_MEMORY, errno, "write buffers");
     w->mem = mem;
     /* Where there are large pages, a request is one piece of memory and not 64. */
     (void)madvise(mem, w->mem_bytes, MADV_HUGEPAGE);
     for (unsigned i = w->n_slots; i-- > 0;) {
-        w->slot[i] = (struct slot){.index = i};
+        w->slot[i] = (struct slot){.index = i, .chunk = w->chunk};
         if (!w->lender)
             w->slot[i].buf = w->mem + i * w->slot_bytes;
         slot_free(w, &w->slot[i]);
@@ -165,14 +196,6 @@ void window_release(struct dc_sink *k, void *buf)
         slot_free(w, s);
 }
 
-/* A slot that writes zeros writes its buffer, which data has been in, unless it is not ours. */
-static void slot_clear(const struct window *w, struct slot *s)
-{
-    if (w->lender)
-        return;
-    memset(s->buf, 0, DC_MIN(w->slot_bytes, s->len - s->done));
-}
-
 /* The slot for a span: its buffer's, or any with the lender's buffer, which is held. */
 static struct slot *slot_for(struct window *w, const struct dc_span *span)
 {
@@ -207,13 +230,11 @@ int window_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
     s->how = span->kind == DC_SPAN_DATA ? SLOT_WRITE : w->zero_how;
     s->off = span->off;
     s->len = span->len;
-    s->done = 0;
-    if (s->how == SLOT_WRITE_ZEROS)
-        slot_clear(w, s);
+    s->done = s->buf_end = s->zeros_end = 0;
     slot_ready(w, s);
     w->load.bytes += s->how == SLOT_WRITE ? s->len : 0;
     if (k->in_flight++ == 0)
-        w->load.busy_since_ns = s->ready_ns;
+        w->load.busy_since_ns = s->ready_ns; /* alone, it waits for no buffer */
     return 0;
 }
 
@@ -232,11 +253,9 @@ struct slot *window_take_ready(struct window *w)
  */
 static void slot_degrade(struct window *w, struct slot *s, int res)
 {
-    s->how++;
+    s->how = slot_next_way(s);
     if (s->how > w->zero_how && res != -EINVAL)
         w->zero_how = s->how;
-    if (s->how == SLOT_WRITE_ZEROS)
-        slot_clear(w, s);
     slot_ready(w, s);
 }
 
@@ -310,6 +329,12 @@ void window_stop(struct window *w)
     struct dc_err ignored = {0};
 
     w->failed = true;
+    while (w->waiting) {
+        struct slot *s = w->waiting;
+
+        w->waiting = s->next;
+        slot_home(w, s);
+    }
     for (struct slot *next, *s = window_take_ready(w); s; s = next) {
         next = s->next;
         if (s == &w->flush)

@@ -8,7 +8,8 @@
  * slot back on the ready list. After the first failure slots are only counted home.
  *
  * One buffer may serve many windows: the owner's slot is free again once its own request and those
- * of all others are home. A window with a lender has slots, and takes the buffer with each put.
+ * of all others are home. A window with a lender has slots, and takes the buffer with each put. For
+ * zeros by hand it has one buffer of its own, which its slots use in turn.
  */
 #pragma once
 #include "sink/io_request.h"
@@ -36,16 +37,18 @@ struct window {
     uint64_t end;           /* bytes of the target                               */
     struct dc_sink *lender; /* NULL: the buffers are ours                        */
     bool device;            /* it is a block device                              */
+    uint32_t chunk;         /* see dc_target                                     */
     bool reads_zero;        /* zeros need no request                             */
     bool failed;            /* from now on slots are only counted home           */
     enum slot_how zero_how; /* the first way that this target has not refused    */
     uint64_t zero_most;     /* bytes that one request zeroes, as fast as they go  */
-    char *mem;              /* with a lender: zeros, as many as a slot has       */
+    char *mem;              /* with a lender: one buffer, for zeros by hand      */
     size_t mem_bytes, slot_bytes;
     unsigned n_slots;
     struct slot slot[WINDOW_SLOTS];
     struct slot *free;
     struct slot *ready, **ready_end; /* for the engine's submit() to take           */
+    struct slot *mem_user, *waiting; /* with a lender: who has mem, and who comes next */
     struct slot flush;               /* has no buffer; counted in flight only when ahead */
     enum { SYNC_IDLE, SYNC_AHEAD, SYNC_ASKED, SYNC_OK, SYNC_BAD } sync;
     int sync_res;

@@ -6,10 +6,12 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <linux/loop.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -87,6 +89,52 @@ bool t_device_open(struct t_device *d, size_t bytes, unsigned block)
         die("make the device writable");
     t_device_dirty(d);
     return true;
+}
+
+static int open_ramfs_file(void)
+{
+    static int ramfs = -1;
+    char dir[] = "/var/tmp/decant-ramfs-XXXXXX";
+
+    if (ramfs < 0 && mkdtemp(dir)) {
+        if (unshare(CLONE_NEWNS) == 0 &&
+            mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) == 0 &&
+            mount("ramfs", dir, "ramfs", 0, NULL) == 0) {
+            ramfs = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+            umount2(dir, MNT_DETACH);
+        }
+        rmdir(dir);
+    }
+    return ramfs < 0 ? -1 : openat(ramfs, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+}
+
+bool t_device_open_thin(struct t_device *d, size_t bytes)
+{
+    int backing = open_ramfs_file(), off = 0;
+
+    *d = (struct t_device){.fd = -1, .bytes = bytes};
+    if (backing < 0)
+        return false;
+    if (ftruncate(backing, (off_t)bytes) == 0)
+        d->fd = loop_attach(d, backing, 512);
+    close(backing);
+    return d->fd >= 0 && ioctl(d->fd, BLKROSET, &off) == 0;
+}
+
+/* Linux, Documentation/block/stat.rst: the seventh number counts sectors that were written. */
+uint64_t t_device_written(const struct t_device *d)
+{
+    char path[64], line[512], *at = line;
+    uint64_t sectors = 0;
+
+    snprintf(path, sizeof path, "/sys/block/%s/stat", d->path + strlen("/dev/"));
+    FILE *f = fopen(path, "re");
+    if (!f || !fgets(line, sizeof line, f))
+        die(path);
+    fclose(f);
+    for (int i = 0; i < 7; i++)
+        sectors = strtoull(at, &at, 10);
+    return sectors * 512;
 }
 
 void t_device_dirty(struct t_device *d)

@@ -16,6 +16,13 @@ struct t_device {
 };
 /* false: this machine or user cannot have loop devices; the test is to be skipped. */
 bool t_device_open(struct t_device *d, size_t bytes, unsigned block);
+/*
+ * One that cannot zero by command, like a volume of a thin pool, and reads as zeros. Its file is on a ramfs, which
+ * has no fallocate(2); the process gets a mount namespace of its own for that, so it may have no other thread yet.
+ */
+bool t_device_open_thin(struct t_device *d, size_t bytes);
+/* What the kernel has written to it, since the machine began to run. */
+uint64_t t_device_written(const struct t_device *d);
 void t_device_close(struct t_device *d);
 /* Fill it with garbage again. */
 void t_device_dirty(struct t_device *d);

@@ -31,6 +31,9 @@ decant_test(pipeline fill_share_ends
 decant_test(pipeline fill_share_resume
     SOURCES ${pipeline_lib} ${PROJECT_SOURCE_DIR}/tests/pipeline/share_fixture.c
     LINK decant_fill)
+decant_test(pipeline fill_thin
+    SOURCES ${pipeline_lib} ${PROJECT_SOURCE_DIR}/tests/pipeline/share_fixture.c
+    LINK decant_fill)
 decant_test(pipeline fill_share_faults
     SOURCES ${pipeline_lib} ${PROJECT_SOURCE_DIR}/tests/pipeline/share_fixture.c
     LINK decant_fill)
