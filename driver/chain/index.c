@@ -3,13 +3,15 @@
 #include "chain/index.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
 
-#define FIRST_LINE "decant-chain 1"
+#define FIRST_WORD "decant-chain"
+#define VERSION    2
 #define TEXT_MAX   (32 * DC_MIB)
 #define HEX_DIGITS "0123456789abcdef"
 #define WORDS_MAX  4
@@ -57,33 +59,74 @@ int dc_chain_set_block(struct dc_chain_index *x, size_t i, const struct dc_chain
 
 /* --- Write --- */
 
-static void write_block(struct dc_buf *to, const struct dc_chain_block *b, unsigned object)
-{
-    char hex[DC_SHA256_HEX];
+struct writer {
+    struct dc_buf *text; /* NULL: only the checksum is wanted */
+    struct dc_digest *digest;
+    struct dc_err err;
+};
 
-    dc_sha256_to_hex(b->sha256, hex);
-    (void)dc_buf_addf(to, "%u %" PRIu64 " %" PRIu32 " %s\n", object, b->off, b->len, hex);
+__attribute__((format(printf, 2, 3))) static void write_line(struct writer *w,
+                                                             const char *format, ...)
+{
+    char line[DC_CHAIN_LINE];
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(line, sizeof line, format, args);
+    va_end(args);
+    if (w->text)
+        (void)dc_buf_adds(w->text, line);
+    if (w->err.kind == DC_OK)
+        (void)dc_digest_add(w->digest, line, strlen(line), &w->err);
 }
 
-int dc_chain_index_write(const struct dc_chain_index *x, struct dc_buf *ret, struct dc_err *err)
+/* All lines but the last, and their checksum. */
+static int write_lines(const struct dc_chain_index *x, struct dc_buf *text,
+                       char ret[DC_SHA256_HEX], struct dc_err *err)
 {
     bool used[DC_CHAIN_OBJECTS_MAX] = {0};
     unsigned number[DC_CHAIN_OBJECTS_MAX] = {0}, n = 0;
+    struct writer w = {.text = text};
+    uint8_t sha256[DC_SHA256_BYTES];
+    char hex[DC_SHA256_HEX];
 
-    *ret = DC_BUF(TEXT_MAX);
-    (void)dc_buf_adds(ret, FIRST_LINE "\n");
+    if (dc_digest_new("sha256", &w.digest, err) != 0)
+        return -1;
+    write_line(&w, FIRST_WORD " %d\n", VERSION);
     for (size_t i = 0; i < x->n_blocks; i++)
         used[x->blocks[i].object] = true;
     for (unsigned i = 0; i < x->n_objects; i++) {
         if (!used[i])
             continue;
         number[i] = n++;
-        (void)dc_buf_addf(ret, "object %" PRIu64 " %s\n", x->objects[i].size,
-                          x->objects[i].reference);
+        write_line(&w, "object %" PRIu64 " %s\n", x->objects[i].size, x->objects[i].reference);
     }
-    for (size_t i = 0; i < x->n_blocks; i++)
-        write_block(ret, &x->blocks[i], number[x->blocks[i].object]);
-    return dc_buf_adds(ret, "end\n") ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
+    for (size_t i = 0; i < x->n_blocks; i++) {
+        const struct dc_chain_block *b = &x->blocks[i];
+
+        dc_sha256_to_hex(b->sha256, hex);
+        write_line(&w, "%u %" PRIu64 " %" PRIu32 " %s\n", number[b->object], b->off, b->len,
+                   hex);
+    }
+    if (w.err.kind == DC_OK && dc_sha256_take(w.digest, sha256, &w.err) == 0)
+        dc_sha256_to_hex(sha256, ret);
+    dc_digest_free(w.digest);
+    if (w.err.kind == DC_OK)
+        return 0;
+    *err = w.err;
+    return -1;
+}
+
+int dc_chain_index_write(const struct dc_chain_index *x, struct dc_buf *ret, struct dc_err *err)
+{
+    char seal[DC_SHA256_HEX];
+
+    *ret = DC_BUF(TEXT_MAX);
+    if (write_lines(x, ret, seal, err) != 0)
+        return -1;
+    return dc_buf_addf(ret, "end %s\n", seal)
+               ? 0
+               : dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
 }
 
 /* --- Parse --- */
@@ -93,10 +136,15 @@ static int refuse_line(const struct dc_chain_parser *p, struct dc_err *err)
     if (p->lines == 0)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "a file whose name ends in " DC_CHAIN_ENDING
-                       " has to begin with \"" FIRST_LINE
-                       "\"; this is something else, or from a later version of Decant");
+                       " has to begin with \"" FIRST_WORD " 1\" or \"" FIRST_WORD
+                       " 2\"; this is something else, or from a later version of Decant");
     return dc_fail(err, DC_CORRUPT, 0, "line %zu of the chain's index is damaged",
                    p->lines + 1);
+}
+
+static bool is_sha256(const char *word)
+{
+    return strlen(word) == DC_SHA256_HEX - 1 && !word[strspn(word, HEX_DIGITS)];
 }
 
 static bool parse_block(const struct dc_chain_index *x, char *const words[WORDS_MAX],
@@ -108,7 +156,7 @@ static bool parse_block(const struct dc_chain_index *x, char *const words[WORDS_
     if (!dc_parse_u64(words[0], &object) || !dc_parse_u64(words[1], &ret->off) ||
         !dc_parse_u64(words[2], &len) || object >= x->n_objects || len == 0 ||
         len > UINT32_MAX || !dc_add(ret->off, len, &end) || end > x->objects[object].size ||
-        strlen(words[3]) != DC_SHA256_HEX - 1 || words[3][strspn(words[3], HEX_DIGITS)])
+        !is_sha256(words[3]))
         return false;
     ret->object = (uint32_t)object;
     ret->len = (uint32_t)len;
@@ -125,11 +173,17 @@ static int parse_line(struct dc_chain_parser *p, struct dc_err *err)
     size_t n = 0;
     uint64_t size;
 
-    if (p->lines == 0)
-        return strcmp(p->line, FIRST_LINE) == 0 ? 0 : refuse_line(p, err);
+    if (p->lines == 0) {
+        x->version = strcmp(p->line, FIRST_WORD " 1") == 0   ? 1
+                     : strcmp(p->line, FIRST_WORD " 2") == 0 ? 2
+                                                             : 0;
+        return x->version > 0 ? 0 : refuse_line(p, err);
+    }
     while (rest && n < WORDS_MAX)
         words[n++] = strsep(&rest, " ");
-    if (n == 1 && strcmp(words[0], "end") == 0 && x->n_blocks > 0) {
+    if (strcmp(words[0], "end") == 0 && x->n_blocks > 0 &&
+        (x->version == 1 ? n == 1 : n == 2 && is_sha256(words[1]))) {
+        (void)snprintf(p->seal, sizeof p->seal, "%s", n == 2 ? words[1] : "");
         p->ended = true;
         return 0;
     }
@@ -159,9 +213,87 @@ int dc_chain_parse(struct dc_chain_parser *p, const void *text, size_t len, stru
     return 0;
 }
 
+/* --- Check --- */
+
+#define GET_ANOTHER "use another copy or version of the index, or another backup"
+
+static int check_seal(const struct dc_chain_parser *p, struct dc_err *err)
+{
+    char seal[DC_SHA256_HEX];
+
+    if (write_lines(p->index, NULL, seal, err) != 0)
+        return -1;
+    if (strcmp(seal, p->seal) == 0)
+        return 0;
+    return dc_fail(err, DC_CORRUPT, 0,
+                   "the chain's index is damaged: its lines have another checksum than its "
+                   "last one says; " GET_ANOTHER);
+}
+
+static int refuse_order(const struct dc_chain_index *x, size_t block, struct dc_err *err)
+{
+    return dc_fail(err, DC_CORRUPT, 0,
+                   "the chain's index is damaged: near line %zu, a line is missing, doubled or "
+                   "moved; " GET_ANOTHER,
+                   2 + x->n_objects + block);
+}
+
+/*
+ * Version 1 has no checksum. But an object has its blocks in the order of the disk, without gaps; the last object was
+ * stored with the index, begins with the first block, and is needed whole.
+ */
+static int check_order(const struct dc_chain_index *x, struct dc_err *err)
+{
+    const unsigned own = x->n_objects - 1;
+    uint64_t next[DC_CHAIN_OBJECTS_MAX] = {0};
+
+    for (size_t i = 0; i < x->n_blocks; i++) {
+        const struct dc_chain_block *b = &x->blocks[i];
+        bool follows = b->object == own || (i > 0 && b[-1].object == b->object);
+
+        if (b->off < next[b->object] || (follows && b->off != next[b->object]) ||
+            (i == 0 && b->object != own))
+            return refuse_order(x, i, err);
+        next[b->object] = b->off + b->len;
+    }
+    for (unsigned i = 0; i < x->n_objects; i++) {
+        if (i == own ? next[i] != x->objects[i].size : next[i] == 0)
+            return dc_fail(err, DC_CORRUPT, 0,
+                           "the chain's index is damaged: it lacks a line for a block of "
+                           "%.200s; " GET_ANOTHER,
+                           x->objects[i].reference);
+    }
+    return 0;
+}
+
 int dc_chain_parse_end(const struct dc_chain_parser *p, struct dc_err *err)
 {
     if (p->lines == 0)
         return refuse_line(p, err);
-    return p->ended ? 0 : dc_fail(err, DC_CORRUPT, 0, "the chain's index ends too early");
+    if (!p->ended)
+        return dc_fail(err, DC_CORRUPT, 0, "the chain's index ends too early");
+    return p->index->version == 1 ? check_order(p->index, err) : check_seal(p, err);
+}
+
+int dc_chain_compare_earlier(const struct dc_chain_index *x, unsigned object,
+                             const struct dc_chain_index *earlier, struct dc_err *err)
+{
+    const struct dc_chain_object *o = &x->objects[object];
+    const unsigned own = earlier->n_objects - 1;
+    const char *name = strrchr(o->reference, '/');
+
+    if (!name || strcmp(earlier->objects[own].reference, name + 1) != 0 ||
+        earlier->objects[own].size != o->size)
+        return 0;
+    for (size_t i = 0; i < x->n_blocks; i++) {
+        if (x->blocks[i].object == object &&
+            (i >= earlier->n_blocks || earlier->blocks[i].object != own ||
+             earlier->blocks[i].off != x->blocks[i].off))
+            return dc_fail(err, DC_CORRUPT, 0,
+                           "the chain's index, up to line %zu, or the one beside %.200s is "
+                           "damaged: a line is "
+                           "missing, doubled or moved. If it is the other one, move that away",
+                           2 + x->n_objects + i, o->reference);
+    }
+    return 0;
 }

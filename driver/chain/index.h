@@ -5,10 +5,12 @@
  * The blocks, one behind the other, are a zstd or gzip file. An index names every object that it needs, so no earlier
  * index is read with it. It is text, with numbers in decimal:
  *
- *     decant-chain 1
+ *     decant-chain 2
  *     object SIZE REFERENCE          for each object; REFERENCE: see names.h
  *     OBJECT OFFSET LENGTH SHA256    for each block; objects count from 0
- *     end
+ *     end SHA256                     of all lines before this one
+ *
+ * Version 1 ends with "end" alone. It is read if its lines fit the way in which objects are written.
  */
 #pragma once
 #include <stdbool.h>
@@ -22,6 +24,7 @@
 /* 12 MiB in memory, and 25 MiB as text. */
 #define DC_CHAIN_BLOCKS_MAX  ((size_t)256 * 1024)
 #define DC_CHAIN_OBJECTS_MAX 128u
+#define DC_CHAIN_LINE        (2 * DC_CHAIN_NAME + 64) /* bytes, at most */
 
 struct dc_chain_object {
     char *reference; /* from malloc */
@@ -40,6 +43,7 @@ struct dc_chain_index {
     unsigned n_objects;
     struct dc_chain_block *blocks;
     size_t n_blocks, room;
+    unsigned version; /* of the text that it was read from */
 };
 void dc_chain_index_done(struct dc_chain_index *x);
 
@@ -59,9 +63,17 @@ struct dc_chain_parser {
     struct dc_chain_index *index;
     size_t lines, len;
     bool ended;
-    char line[2 * DC_CHAIN_NAME + 64];
+    char seal[DC_SHA256_HEX]; /* of its last line */
+    char line[DC_CHAIN_LINE];
 };
 /* DC_CORRUPT says which line is wrong; DC_UNSUPPORTED: it is no index, or of a later version. */
 int dc_chain_parse(struct dc_chain_parser *p, const void *text, size_t len, struct dc_err *err);
-/* Nothing more comes. DC_CORRUPT: something is missing. */
+/* Nothing more comes. DC_CORRUPT: lines are missing, doubled, moved or changed. */
 int dc_chain_parse_end(const struct dc_chain_parser *p, struct dc_err *err);
+
+/*
+ * A block keeps its number from one index to the next, which shows lost lines in an index of version 1. earlier: the
+ * index that was stored with this object of x; one that describes another object says nothing. DC_CORRUPT.
+ */
+int dc_chain_compare_earlier(const struct dc_chain_index *x, unsigned object,
+                             const struct dc_chain_index *earlier, struct dc_err *err);

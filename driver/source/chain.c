@@ -5,7 +5,8 @@
  *   the index is read -> runs of blocks that follow each other in one object, each by a range -> ended
  *
  * Short runs are asked for ahead, so that scattered changes do not cost a round trip each. Every block is compared with
- * its checksum. The validator is that of the index.
+ * its checksum. The validator is that of the index. An index of version 1 has no checksum of its own, and is first compared
+ * with those beside the earlier objects, as far as they can be read.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -32,11 +33,16 @@ struct source_chain {
     struct source_spec spec;
     struct dc_source_ways ways; /* of the runs */
     bool owns_http;
+    bool looks;         /* only the head is wanted */
     uint64_t head_left; /* bytes to hand out, when only the head is wanted */
 
     struct dc_source *index_source; /* NULL: the index is read */
     struct dc_chain_parser parser;
     struct dc_chain_index index;
+
+    unsigned compared; /* objects whose own index was compared with this one */
+    struct dc_chain_index earlier;
+    struct dc_source *earlier_source; /* NULL: none is being read */
 
     struct run {
         struct dc_source *source;
@@ -76,17 +82,18 @@ static enum dc_pull pull_bytes(struct source_chain *s, struct dc_source *from,
 
 static bool has_enough_for_look(const struct source_chain *s)
 {
-    return s->head_left != UINT64_MAX && s->index.n_blocks >= LOOK_BLOCKS;
+    return s->looks && s->index.n_blocks >= LOOK_BLOCKS;
 }
 
-/* END: it is read. */
-static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
+/* Into the parser. END: it is read. */
+static enum dc_pull read_text(struct source_chain *s, struct dc_source *from,
+                              struct dc_err *err)
 {
     char text[INDEX_PIECE];
     struct dc_span piece = {.buf = text, .cap = sizeof text};
 
     while (!has_enough_for_look(s)) {
-        enum dc_pull got = pull_bytes(s, s->index_source, &piece, err);
+        enum dc_pull got = pull_bytes(s, from, &piece, err);
 
         if (got == DC_PULL_END && dc_chain_parse_end(&s->parser, err) == 0)
             break;
@@ -96,12 +103,65 @@ static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
             dc_chain_parse(&s->parser, text, (size_t)piece.len, err) != 0)
             return DC_PULL_FAIL;
     }
+    return DC_PULL_END;
+}
+
+static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
+{
+    enum dc_pull got = read_text(s, s->index_source, err);
+
+    if (got != DC_PULL_END)
+        return got;
     for (size_t i = 0; s->parser.ended && i < s->index.n_blocks; i++)
         s->src.info.served_bytes += s->index.blocks[i].len;
     memcpy(s->src.info.validator, s->index_source->info.validator,
            sizeof s->src.info.validator);
     s->src.known = true;
     dc_stage_close(&dc_steal(s->index_source)->st);
+    return DC_PULL_END;
+}
+
+/* "../monday/disk.zst" was stored with "../monday/disk.decant-chain". */
+static int open_earlier_index(struct source_chain *s, struct dc_err *err)
+{
+    const char *object = s->index.objects[s->compared].reference, *dot = strrchr(object, '.');
+    dc_autofree char *reference =
+        dc_asprintf("%.*s" DC_CHAIN_ENDING, dot ? (int)(dot - object) : 0, object);
+
+    if (!reference)
+        return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
+    if (!dc_chain_is_reference(reference))
+        return dc_fail(err, DC_NOT_FOUND, 0, "%.200s has no index", object);
+    dc_autofree char *url = dc_chain_locate(s->spec.spec.url, reference, err);
+    s->parser = (struct dc_chain_parser){.index = &s->earlier};
+    return url ? open_object(s, url, &s->earlier_source, err) : -1;
+}
+
+static void close_earlier_index(struct source_chain *s)
+{
+    if (s->earlier_source)
+        dc_stage_close(&dc_steal(s->earlier_source)->st);
+    dc_chain_index_done(&s->earlier);
+}
+
+/* END: done. The disk does not need these indexes, so one that is missing or damaged is passed over. */
+static enum dc_pull compare_earlier_indexes(struct source_chain *s, struct dc_err *err)
+{
+    if (s->index.version != 1 || s->looks)
+        return DC_PULL_END;
+    for (; s->compared + 1 < s->index.n_objects; s->compared++) {
+        struct dc_err ignored = {0};
+        enum dc_pull got = s->earlier_source || open_earlier_index(s, &ignored) == 0
+                               ? read_text(s, s->earlier_source, &ignored)
+                               : DC_PULL_FAIL;
+
+        if (got == DC_PULL_WAIT)
+            return got;
+        if (got == DC_PULL_END &&
+            dc_chain_compare_earlier(&s->index, s->compared, &s->earlier, err) != 0)
+            return DC_PULL_FAIL;
+        close_earlier_index(s);
+    }
     return DC_PULL_END;
 }
 
@@ -213,6 +273,8 @@ static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct
     struct source_chain *s = (struct source_chain *)st;
     enum dc_pull got = s->index_source ? read_index(s, err) : DC_PULL_END;
 
+    if (got == DC_PULL_END)
+        got = compare_earlier_indexes(s, err);
     while (got == DC_PULL_END && s->head_left > 0) {
         while (wants_run(s))
             if (open_run(s, err) != 0)
@@ -234,6 +296,7 @@ static void chain_close(struct dc_stage *st)
         close_first_run(s);
     if (s->index_source)
         dc_stage_close(&s->index_source->st);
+    close_earlier_index(s);
     if (s->owns_http)
         dc_http_free(s->ways.http);
     dc_digest_free(s->digest);
@@ -267,6 +330,7 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
                                .waker = waker,
                                .ways = *ways,
                                .owns_http = !ways->http && spec->kind == DC_SOURCE_HTTP,
+                               .looks = ways->head_bytes > 0,
                                .head_left = ways->head_bytes ? ways->head_bytes : UINT64_MAX,
                                .parser.index = &s->index};
     if (ways->head_bytes > 0) /* who looks asks again by himself */

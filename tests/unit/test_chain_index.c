@@ -28,26 +28,115 @@ static enum dc_err_kind parse(const char *text, struct dc_chain_index *ret)
     return err.kind;
 }
 
-/* Buckets have this text: later versions have to read it. */
-static void version_1(void **state)
+/* As it is stored on the third day: of seven blocks, the third has changed on the second day, the fifth on this one. */
+static const char *const lines[] = {"object 5000000070 ../mon/d.zst\n",
+                                    "object 30 ../tue/d.changes\n",
+                                    "object 19 d.changes\n",
+                                    "2 0 9 " SUM "\n",
+                                    "0 10 10 " SUM "\n",
+                                    "1 10 20 " SUM "\n",
+                                    "0 30 10 " SUM "\n",
+                                    "2 9 10 " SUM "\n",
+                                    "0 50 10 " SUM "\n",
+                                    "0 60 10 " SUM "\n"};
+#define SEAL \
+    "end cc61284e6e7787f57c440ead43358d34bef38a4c2d0239572c4c5052e423e3f8\n" /* by sha256sum */
+
+enum damage { NONE, MISSING, DOUBLED, SWAPPED };
+
+static enum dc_err_kind parse_damaged(unsigned version, enum damage damage, size_t at,
+                                      size_t with, struct dc_chain_index *ret)
 {
-    DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0};
+    dc_autobuf struct dc_buf text = DC_BUF(4096);
+
+    dc_buf_addf(&text, "decant-chain %u\n", version);
+    for (size_t i = 0; i < DC_LEN(lines); i++) {
+        size_t line = damage != SWAPPED ? i : i == at ? with : i == with ? at : i;
+
+        if (damage != MISSING || i != at)
+            dc_buf_adds(&text, lines[line]);
+        if (damage == DOUBLED && i == at)
+            dc_buf_adds(&text, lines[line]);
+    }
+    dc_buf_adds(&text, version == 1 ? "end\n" : SEAL);
+    return parse(text.data, ret);
+}
+
+/* Buckets have these texts: later versions have to read them. */
+static void versions_1_and_2(void **state)
+{
+    (void)state;
+    for (unsigned version = 1; version <= 2; version++) {
+        DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0};
+        dc_autobuf struct dc_buf text = {0};
+        struct dc_err err = {0};
+
+        assert_int_equal(parse_damaged(version, NONE, 0, 0, &x), DC_OK);
+        assert_int_equal(x.n_blocks, 7);
+        assert_int_equal(x.objects[0].size, 5000000070);
+        assert_int_equal(x.blocks[1].sha256[31], 0xff);
+        assert_int_equal(dc_chain_index_write(&x, &text, &err), 0);
+        assert_string_equal(text.data + text.len - strlen(SEAL), SEAL);
+    }
+}
+
+static void unused_objects_are_left_out(void **state)
+{
+    DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0}, again = {0};
     dc_autobuf struct dc_buf text = {0};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(
-        parse(FIRST
-              "object 5000000007 ../mon/d.zst\nobject 3 ../tue/d.changes\nobject 9 d.changes\n"
-              "2 0 9 " SUM "\n0 5000000000 7 " SUM "\nend\n",
-              &x),
-        DC_OK);
-    assert_int_equal(x.n_blocks, 2);
-    assert_int_equal(x.blocks[1].off, 5000000000);
-    assert_int_equal(x.blocks[1].sha256[31], 0xff);
+    assert_int_equal(parse_damaged(2, NONE, 0, 0, &x), DC_OK);
+    x.blocks[2] = (struct dc_chain_block){.off = 5000000000, .len = 7};
     assert_int_equal(dc_chain_index_write(&x, &text, &err), 0);
-    assert_string_equal(text.data, FIRST "object 5000000007 ../mon/d.zst\nobject 9 d.changes\n"
-                                         "1 0 9 " SUM "\n0 5000000000 7 " SUM "\nend\n");
+    assert_int_equal(parse(text.data, &again), DC_OK);
+    assert_int_equal(again.n_objects, 2);
+    assert_int_equal(again.blocks[0].object, 1);
+    assert_int_equal(again.blocks[2].off, 5000000000);
+}
+
+static bool differs_from(const struct dc_chain_index *x, unsigned object, const char *earlier)
+{
+    DC_AUTO(dc_chain_index_done) struct dc_chain_index y = {0};
+    struct dc_err err = {0};
+
+    assert_int_equal(parse(earlier, &y), DC_OK);
+    return dc_chain_compare_earlier(x, object, &y, &err) != 0;
+}
+
+/* As a reader does it: version 1 is compared with the indexes of both days before. */
+static bool is_noticed(unsigned version, enum damage damage, size_t at, size_t with)
+{
+#define TEN(off) "0 " #off " 10 " SUM "\n"
+    static const char *const earlier[] = {
+        FIRST "object 5000000070 d.zst\n" TEN(0) TEN(10) TEN(20) TEN(30) TEN(40) TEN(50)
+            TEN(60) "0 70 2500000000 " SUM "\n0 2500000070 2500000000 " SUM "\nend\n",
+        FIRST "object 5000000070 ../mon/d.zst\nobject 30 d.changes\n1 0 10 " SUM
+              "\n" TEN(10) "1 10 20 " SUM "\nend\n"};
+    DC_AUTO(dc_chain_index_done) struct dc_chain_index x = {0};
+
+    if (parse_damaged(version, damage, at, with, &x) != DC_OK)
+        return true;
+    return version == 1 && (differs_from(&x, 0, earlier[0]) || differs_from(&x, 1, earlier[1]));
+}
+
+static void lines_missing_doubled_or_swapped(void **state)
+{
+    (void)state;
+    for (unsigned version = 1; version <= 2; version++) {
+        assert_false(is_noticed(version, NONE, 0, 0));
+        for (size_t at = 0; at < DC_LEN(lines); at++) {
+            bool shorter_disk = version == 1 && at == DC_LEN(lines) - 1; /* which it may be */
+            bool unused = version == 2 && at == 2; /* no block is in the second one */
+
+            assert_true(is_noticed(version, MISSING, at, 0) || shorter_disk);
+            assert_true(is_noticed(version, DOUBLED, at, 0) || unused);
+            for (size_t with = at + 1; with < DC_LEN(lines); with++)
+                if (!is_noticed(version, SWAPPED, at, with))
+                    fail_msg("version %u: lines %zu and %zu", version, at, with);
+        }
+    }
 }
 
 static void refused(void **state)
@@ -57,7 +146,9 @@ static void refused(void **state)
         enum dc_err_kind kind;
     } rows[] = {
         {"", DC_UNSUPPORTED},
-        {"decant-chain 2\n", DC_UNSUPPORTED},
+        {"decant-chain 3\n", DC_UNSUPPORTED},
+        {"decant-chain 2\nobject 10 d.zst\n0 0 10 " SUM "\nend\n", DC_CORRUPT},
+        {HEAD "0 0 10 " SUM "\nend " SUM "\n", DC_CORRUPT},
         {HEAD "0 0 10 " SUM "\n", DC_CORRUPT},
         {HEAD "end\n", DC_CORRUPT},
         {HEAD "0 0 10 " SUM "\nend\nend\n", DC_CORRUPT},
@@ -104,7 +195,9 @@ static void limits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(version_1),
+        cmocka_unit_test(versions_1_and_2),
+        cmocka_unit_test(unused_objects_are_left_out),
+        cmocka_unit_test(lines_missing_doubled_or_swapped),
         cmocka_unit_test(refused),
         cmocka_unit_test(limits),
     };
