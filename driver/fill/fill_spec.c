@@ -42,6 +42,10 @@ static int source_check(const struct dc_fill_spec *spec, struct dc_err *err)
     if (format && strcmp(format, "raw") != 0 && !dc_image_format_find(format))
         return dc_fail(err, DC_BAD_INPUT, 0, "format %s is not known; expected %s", format,
                        dc_image_format_names("or", names));
+    if (spec->source.compression &&
+        ((format && strcmp(format, "raw") != 0) || spec->source.disk))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "a source with a stated compression is raw; leave format and disk away");
     if (spec->journal_path && spec->source.kind == DC_SOURCE_STREAM)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a stream cannot be read again, so a journal is of no use; leave it "

@@ -85,6 +85,7 @@ static int sink_open(struct dc_fill *f)
     ways.slot_bytes = f->out.options.slot_bytes;
     ways.max_bytes = f->request.spec.max_bytes;
     ways.device_nodes = f->request.spec.device_nodes;
+    ways.of_volume = f->request.spec.source.compression != NULL;
     return dc_sink_archive_open(f->request.target_path, &ways, &f->out.sink, &f->err);
 }
 

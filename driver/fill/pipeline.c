@@ -17,6 +17,18 @@
 enum { HEAD_BYTES = DC_IMAGE_HEAD_BYTES }; /* the largest head that is looked at */
 enum { UNPACK_MAX = 2 }; /* what is packed more often is a mistake or an attack */
 
+static int take_compression(struct pipeline *p, const char *name, struct dc_err *err)
+{
+    p->stated = name != NULL;
+    if (!name || strcmp(name, "none") == 0)
+        return 0;
+    if (strcmp(name, "gzip") != 0 && strcmp(name, "zstd") != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "compression %.20s is not known; expected none, gzip or zstd", name);
+    p->codec = dc_decode_find(name);
+    return 0;
+}
+
 int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
                        const struct dc_source_ways *ways, struct dc_waker waker,
                        struct pipeline *ret, struct dc_err *err)
@@ -27,6 +39,8 @@ int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
                          .local = spec->kind == DC_SOURCE_FILE,
                          .wanted = spec->disk};
 
+    if (take_compression(&p, spec->compression, err) != 0)
+        return -1;
     if (dc_source_open(loop, spec, ways, waker, &p.source, err) != 0)
         return -1;
     p.top = &p.source->st;
@@ -144,6 +158,32 @@ static int image_check(struct pipeline *p, const struct dc_source_info *layer, c
     return dc_format_check(layer, head, len, err);
 }
 
+/* Only the magic of the stated compression is looked at: what is in it may look like anything. */
+static int stated_check(struct pipeline *p, const void *head, size_t len,
+                        const struct dc_codec **ret, struct dc_err *err)
+{
+    struct dc_source_info *info = &p->source->info;
+
+    if (len == 0)
+        return dc_fail(err, DC_CORRUPT, 0, "the source has no bytes; expected a backup");
+    if (p->unpacks > 0) {
+        (void)snprintf(info->inner, sizeof info->inner, "raw");
+        return 0;
+    }
+    if (!p->codec) {
+        (void)snprintf(info->format, sizeof info->format, "raw");
+        info->virtual_bytes = info->served_bytes;
+        return 0;
+    }
+    dc_format_recognise(head, len, info);
+    if (dc_decode_find(info->format) != p->codec)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the source is %s, and does not have the compression that was stated",
+                       info->format);
+    *ret = p->codec;
+    return 0;
+}
+
 /* What stands in the outermost layer is what the source is. */
 static int layer_check(struct pipeline *p, const void *head, size_t len,
                        const struct dc_codec **ret, struct dc_err *err)
@@ -209,7 +249,7 @@ enum dc_pull pipeline_head(struct pipeline *p, struct dc_source_info *ret_info,
         *ret_info = p->source->info;
         if (got != DC_PULL_SPAN)
             return got;
-        int rc = layer_check(p, head, len, &codec, err);
+        int rc = (p->stated ? stated_check : layer_check)(p, head, len, &codec, err);
         *ret_info = p->source->info;
         if (rc != 0)
             return DC_PULL_FAIL;

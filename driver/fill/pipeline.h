@@ -8,6 +8,8 @@
 /* Default: xz -9 needs 65 MiB, zstd --ultra -22 and --long=27 need 129 MiB. */
 #define PIPELINE_HISTORY (136ull << 20)
 
+struct dc_codec;
+
 enum pipeline_want {
     PIPELINE_IMAGE,   /* in any format that is recognised */
     PIPELINE_RAW,     /* raw, but decompressed */
@@ -28,9 +30,12 @@ struct pipeline {
     uint64_t parallel_bytes;  /* the same                                                     */
     enum pipeline_want want;  /* to be set before the first pipeline_head() as well           */
     const struct dc_image_format *named; /* NAMED: this one                                */
-    struct dc_image_head head;           /* of the innermost layer; its format is NULL: none */
-    bool forward;                        /* do not seek back, even if the source can */
-    bool local;                          /* a local file: seeking costs nothing */
+    bool
+        stated; /* the spec has a compression: raw bytes, in `codec` unless that is NULL; no `want` counts */
+    const struct dc_codec *codec;
+    struct dc_image_head head; /* of the innermost layer; its format is NULL: none */
+    bool forward;              /* do not seek back, even if the source can */
+    bool local;                /* a local file: seeking costs nothing */
     bool end_open;           /* a raw image, unless a footer comes that makes it a fixed VHD */
     struct dc_stage *footer; /* removes that footer; NULL: not needed */
     bool look; /* only inspect the source; to be set before the first pipeline_head() */

@@ -23,6 +23,7 @@ void source_spec_done(struct source_spec *s)
     free(s->user);
     free(s->ca_pem);
     free(s->disk);
+    free(s->compression);
     free(s->url);
     *s = (struct source_spec){0};
 }
@@ -60,6 +61,7 @@ int source_spec_copy(const struct dc_source_spec *from, struct source_spec *ret,
     if (!source_copy_text(from->url, &s.url) || !source_copy_text(from->user, &s.user) ||
         !source_copy_text(from->password, &s.password) ||
         !source_copy_text(from->ca_pem, &s.ca_pem) || !source_copy_text(from->disk, &s.disk) ||
+        !source_copy_text(from->compression, &s.compression) ||
         !copy_list(from->headers, &s.headers) || !copy_list(from->allow, &s.allow) ||
         !copy_list(from->deny, &s.deny)) {
         source_spec_done(&s);
@@ -72,6 +74,7 @@ int source_spec_copy(const struct dc_source_spec *from, struct source_spec *ret,
     s.spec.headers = (const char *const *)s.headers;
     s.spec.ca_pem = s.ca_pem;
     s.spec.disk = s.disk;
+    s.spec.compression = s.compression;
     s.spec.allow = (const char *const *)s.allow;
     s.spec.deny = (const char *const *)s.deny;
     *ret = s;
@@ -117,6 +120,7 @@ bool source_spec_same(const struct dc_source_spec *a, const struct dc_source_spe
            source_is_same_text(a->user, b->user) &&
            source_is_same_text(a->password, b->password) &&
            source_is_same_text(a->ca_pem, b->ca_pem) && source_is_same_text(a->disk, b->disk) &&
+           source_is_same_text(a->compression, b->compression) &&
            list_same(a->headers, b->headers) && list_same(a->allow, b->allow) &&
            list_same(a->deny, b->deny);
 }

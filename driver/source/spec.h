@@ -8,7 +8,7 @@
 
 struct source_spec {
     struct dc_source_spec spec; /* points into what stands below */
-    char *url, *user, *password, *ca_pem, *disk;
+    char *url, *user, *password, *ca_pem, *disk, *compression;
     char **headers, **allow, **deny; /* NULL-terminated, or NULL */
 };
 
