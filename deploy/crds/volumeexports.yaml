@@ -330,6 +330,24 @@ spec:
                                   Secret with the token.
                               url: {type: string, maxLength: 2048, description: URL of the document.}
                     external: *link
+                contents:
+                  type: array
+                  maxItems: 256
+                  description: What each volume is, and what of it the export lacks; once it is ready, or stored.
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name: {type: string, maxLength: 253, description: Name of the claim or VolumeSnapshot.}
+                      contentType: {type: string, enum: [kubevirt, archive], description: The contentType of an Import of it.}
+                      exact:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        description: The field exact of an Import that brings the volume back as it was.
+                      leftOut:
+                        type: string
+                        maxLength: 1024
+                        description: What could not be kept, such as sockets. Not set if the export has all of the volume.
                 sourceUID: {type: string, maxLength: 64, description: UID of the WorkloadSnapshot.}
                 definitions:
                   type: array

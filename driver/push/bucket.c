@@ -278,6 +278,7 @@ static int open_push(struct push *p, struct dc_err *err)
         return -1;
     p->result.progress.disk_size = p->file.disk.disk.size;
     p->result.tree = p->file.disk.disk.tar;
+    p->result.content = p->file.disk.disk.content;
     return 0;
 }
 

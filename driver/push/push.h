@@ -60,7 +60,8 @@ struct dc_push_spec {
 
 struct dc_push_result {
     struct dc_push_progress progress;
-    bool tree; /* it is a directory of files, and no disk */
+    bool tree;                        /* it is a directory of files, and no disk */
+    struct dc_volume_content content; /* to a bucket */
     /* Of the file, also of one whose blocks are in a chain; of an image, that of its manifest. */
     char digest[DC_DIGEST_TEXT];
     uint64_t unchanged;      /* bytes of the file that the chain had already */

@@ -3,6 +3,7 @@
 #pragma once
 #include "base/digest.h"
 #include "base/json.h"
+#include "base/volume_content.h"
 #include "claims/observe.h"
 #include "claims/worker_state.h"
 #include "exports/plan.h"
@@ -32,9 +33,10 @@ struct dc_ex_memory {
     bool refused;     /* its driver does not let agents have it   */
     int64_t silent_s; /* since when its worker pod does not answer; 0: it does */
 
-    uint64_t size;               /* READABLE */
-    bool tree;                   /* files, no disk */
-    char digest[DC_DIGEST_TEXT]; /* "": not computed yet */
+    uint64_t size;                    /* READABLE */
+    bool tree;                        /* files, no disk */
+    char digest[DC_DIGEST_TEXT];      /* "": not computed yet */
+    struct dc_volume_content content; /* READABLE, or all is at the destination */
 
     /* With a destination. */
     bool has_login; /* what that needs was read */
