@@ -7,7 +7,7 @@
 #include "base/json.h"
 
 /*
- * Let a Block claim ask for at least its disk: a driver may have made the volume that was exported
- * larger than its claim had asked for. False: out of memory.
+ * Let a claim ask for at least its disk, or the tar of its files: a driver may have made the volume that was exported
+ * larger than its claim had asked for. Other objects stay as they are. False: out of memory.
  */
 bool dc_claim_fit_disk(json_t *claim, int64_t disk);
