@@ -143,7 +143,8 @@ static json_t *make_capabilities(const struct dc_worker_spec *spec, bool root)
     if (!root || !(spec->archive || spec->copied))
         return json_pack("{s[s]}", "drop", "ALL");
     return json_pack("{s[s] s[ssssss*]}", "drop", "ALL", "add", "CHOWN", "DAC_OVERRIDE",
-                     "FOWNER", "FSETID", "SETFCAP", spec->copied ? "MKNOD" : NULL);
+                     "FOWNER", "FSETID", "SETFCAP",
+                     spec->copied || spec->device_nodes ? "MKNOD" : NULL);
 }
 
 /* Whether the journal, and parts of some qcow2 images, go to a volume of the template's. */

@@ -30,6 +30,7 @@ struct dc_worker_spec {
     const json_t *hidden;
     bool block;           /* V is a block device                                     */
     bool archive;         /* files are unpacked, with their owners                   */
+    bool device_nodes;    /* ... and device nodes among them                         */
     int64_t generation;   /* of the first fill in it                                 */
     const json_t *copied; /* the PersistentVolume that V is a copy of; NULL: of none */
     bool two_pods;        /* a lender reads that                                     */

@@ -100,7 +100,8 @@ static bool is_short(const struct dc_observation *s)
 
     return may_share(s->template) && strcmp(o->claim.source_kind, "Import") == 0 &&
            !dc_source_node_pulls(spec) && !dc_json_text_is(spec, "contentType", "archive") &&
-           o->probe.virtual_bytes > 0 && o->probe.virtual_bytes <= SHORT_BYTES;
+           !dc_json_at(spec, "exact.file") && o->probe.virtual_bytes > 0 &&
+           o->probe.virtual_bytes <= SHORT_BYTES;
 }
 
 /*
