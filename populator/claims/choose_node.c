@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/num.h"
 #include "claims/observe.h"
 
 /* The driver's entry in a CSINode; NULL: kubelet knows no such driver there. */
@@ -109,54 +110,54 @@ static uint32_t rank_node(const char *uid, const char *name)
     return hash ^ hash >> 13;
 }
 
-/* Cordoned ones last; then those behind the one that was rejected last, in a round; by name. */
-static bool is_better(const struct dc_node_needs *needs, const char *name, bool cordoned,
-                      const char *best, bool best_cordoned)
-{
-    bool round = strcmp(name, needs->after) <= 0, best_round = strcmp(best, needs->after) <= 0;
+struct candidate {
+    const char *name;
+    struct dc_node_rank rank;
+};
 
-    if (!best[0])
+/* By rank; then those behind `after`, in a round; then by the claim's own order, or by name. */
+static bool is_better(const struct dc_node_needs *needs, const struct candidate *a,
+                      const struct candidate *best)
+{
+    bool round = strcmp(a->name, needs->after) <= 0;
+    bool best_round = strcmp(best->name, needs->after) <= 0;
+
+    if (!best->name[0])
         return true;
-    if (cordoned != best_cordoned)
-        return best_cordoned;
+    for (size_t i = 0; i < DC_LEN(a->rank.by); i++)
+        if (a->rank.by[i] != best->rank.by[i])
+            return a->rank.by[i] < best->rank.by[i];
     if (round != best_round)
         return best_round;
     if (needs->spread)
-        return rank_node(needs->spread, name) > rank_node(needs->spread, best);
-    return strcmp(name, best) < 0;
-}
-
-/* The name of a node that may be chosen: of a Node where no agent is needed, else of an agent. */
-static const char *get_candidate(const json_t *object, bool agentless)
-{
-    struct dc_agent_pod pod;
-
-    if (agentless)
-        return dc_json_str(object, "metadata.name");
-    return dc_agent_pod_ready(object, &pod) ? pod.node : NULL;
+        return rank_node(needs->spread, a->name) > rank_node(needs->spread, best->name);
+    return strcmp(a->name, best->name) < 0;
 }
 
 const char *dc_choose_node(const struct dc_caches *caches, const struct dc_node_needs *needs)
 {
     const struct dc_kube_cache *all = needs->agentless ? caches->nodes : caches->pods;
-    const char *best = "";
-    bool best_cordoned = false;
+    struct candidate best = {.name = ""};
 
     for (void *it = dc_kube_cache_first(all); it; it = dc_kube_cache_next(all, it)) {
-        const char *name = get_candidate(dc_kube_cache_object(it), needs->agentless);
+        const json_t *object = dc_kube_cache_object(it);
+        struct dc_agent_pod pod;
+        bool has_agent = !needs->agentless && dc_agent_pod_ready(object, &pod);
+        struct candidate next = {
+            .name = dc_json_str(object, needs->agentless ? "metadata.name" : "spec.nodeName")};
 
-        if (!name)
+        if (!next.name || !(has_agent || needs->agentless || needs->unready))
             continue;
-        const json_t *node = dc_kube_cache_get(caches->nodes, NULL, name);
-        bool cordoned = dc_node_cordoned(node);
+        const json_t *node = dc_kube_cache_get(caches->nodes, NULL, next.name);
 
-        if (!is_better(needs, name, cordoned, best, best_cordoned) ||
-            !is_suitable_node(caches, needs, name, node))
-            continue;
-        best = name;
-        best_cordoned = cordoned;
+        if (needs->rank)
+            next.rank = needs->rank(needs->arg, node, has_agent);
+        else
+            next.rank.by[0] = dc_node_standing(node);
+        if (is_better(needs, &next, &best) && is_suitable_node(caches, needs, next.name, node))
+            best = next;
     }
-    return best;
+    return best.name;
 }
 
 bool dc_node_has_slot(const struct dc_caches *caches, const char *driver, const char *node)

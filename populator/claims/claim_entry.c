@@ -63,7 +63,7 @@ void dc_entry_free(struct dc_key_list *all, struct dc_entry *e)
     free(e->origin_ns);
     free(e->origin_name);
     free(e->basis);
-    free(e->rejected);
+    json_decref(e->rejected);
     free(e->problem);
     free(e);
 }
@@ -111,7 +111,11 @@ const struct dc_field *dc_entry_fields(const struct dc_entry *e,
 
 void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms)
 {
-    (void)set_text(&e->rejected, node);
+    json_int_t before = json_integer_value(json_object_get(e->rejected, node));
+
+    if (!e->rejected)
+        e->rejected = json_object();
+    (void)json_object_set_new(e->rejected, node, json_integer(before + 1));
     e->rejections++;
     e->rejected_ms = now_ms;
 }

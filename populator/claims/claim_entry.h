@@ -47,8 +47,8 @@ struct dc_entry {
     char *basis;              /* S and retry for which all below holds                 */
     unsigned restarts;
     uint64_t discarded_ms;
-    char *
-        rejected; /* the last node of our choice that no volume could be made for; NULL: none */
+    uint64_t placing_ms; /* since when a node is being chosen for its volume; 0: none is */
+    json_t *rejected;    /* nodes of our choice, and how often no volume could be made there */
     unsigned rejections;
     uint64_t rejected_ms;
     char *problem;                /* others' with P, or with its pod; NULL: none       */
@@ -85,7 +85,7 @@ void dc_entry_free(struct dc_key_list *all, struct dc_entry *e);
 bool dc_entry_learn(struct dc_entry *e, const char *ns, const char *name, const char *source);
 /* Forget what was found out about S when it is not the S of `basis`. False: out of memory. */
 bool dc_entry_rebase(struct dc_entry *e, const char *basis);
-/* No volume could be made for node. Out of memory: the round of nodes begins anew. */
+/* No volume could be made for node. Out of memory: it is tried again. */
 void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms);
 /* What the provisioner says of the P, or kubelet of the pod, with this UID. No memory: it stays unsaid. */
 void dc_entry_problem(struct dc_entry *e, const char *uid, const char *text);

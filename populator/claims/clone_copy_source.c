@@ -64,7 +64,8 @@ const char *dc_copy_source_node(const struct dc_caches *caches, const struct dc_
     const struct dc_node_needs needs = {.driver = o->origin.driver,
                                         .class = class,
                                         .agentless = !o->class.direct || !o->origin.direct,
-                                        .after = ""};
+                                        .after = "",
+                                        .spread = o->claim.uid};
 
     if (asked[0])
         return asked;

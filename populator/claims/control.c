@@ -38,6 +38,7 @@ static void forget_claim(struct dc_control *c, struct dc_entry *e, bool ending)
     dc_fill_stream_leave(e);
     dc_status_end(e, ending);
     dc_upload_status_end(c->upload_statuses, e, !ending);
+    dc_tally_remove(&c->placements.fills, e->uid);
     dc_worker_share_forget(&c->shares, e->uid);
     dc_entry_free(&c->entries, e);
 }
@@ -259,8 +260,10 @@ static void run_queue(struct dc_control *c)
 
     if (!dc_control_knows(c) || (c->certs && !dc_certs_settled(c->certs)))
         return;
-    if (!c->works)
+    if (!c->works) {
         dc_orphan_uploads_find(&c->caches, c->upload_statuses);
+        dc_placements_load(&c->caches, c->config->volumes_ns);
+    }
     c->works = true;
     for (struct dc_backlog_claim *next; (next = dc_backlog_take(&c->backlog, now_ms));)
         dc_control_enqueue(c, dc_container_of(next, struct dc_entry, backlog));
@@ -424,6 +427,7 @@ void dc_control_free(struct dc_control *c)
     dc_loop_timer_disarm(c->loop, &c->probes.timer);
     dc_loop_timer_disarm(c->loop, &c->import_probes.timer);
     dc_loop_hook_remove(c->loop, &c->hook);
+    dc_placements_done(&c->placements);
     dc_control_metrics_free(c->metrics);
     free(c);
 }

@@ -84,6 +84,7 @@ struct dc_control {
     bool works;              /* has begun to look at claims        */
     struct dc_burst beginnings, deletions; /* of claims */
     struct dc_backlog backlog;
+    struct dc_placements placements;
     struct dc_refusals refusals;
     struct dc_release release;
     struct dc_worker_shares shares; /* claims that may have a worker pod in common */

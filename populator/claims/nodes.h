@@ -14,8 +14,20 @@ void dc_csinode_trim(json_t *csinode); /* the same of a CSINode */
 bool dc_node_gone(const json_t *node);
 /* There is none, or its kubelet says nothing, or that it is not ready. */
 bool dc_node_down(const json_t *node);
-/* Whether it was cordoned: nothing new is begun there when there is a choice. */
-bool dc_node_cordoned(const json_t *node);
+
+/* Whether pods without tolerations are scheduled there. The earlier, the better for anything new. */
+enum dc_node_standing {
+    DC_NODE_USABLE,
+    DC_NODE_CORDONED, /* or short of something: Kubernetes' own taints, which pass */
+    DC_NODE_TAINTED,  /* reserved for other pods, as control planes are            */
+    DC_NODE_DOWN,
+};
+enum dc_node_standing dc_node_standing(const json_t *node);
+
+/* Smaller numbers are better, and each counts more than all behind it. */
+struct dc_node_rank {
+    unsigned by[13];
+};
 
 /* What a node is wanted for. */
 struct dc_node_needs {
@@ -27,10 +39,14 @@ struct dc_node_needs {
     bool agentless;       /* it needs no agent                                               */
     const char *after;    /* names behind this one come first; "": in the order of names     */
     const char *spread;   /* a UID: another order for each, so that all nodes are used; NULL */
+    bool unready;         /* an agent that is not ready will do                              */
+    /* Counts more than the order; NULL: the node's standing does. has_agent: a ready one. */
+    struct dc_node_rank (*rank)(const void *arg, const json_t *node, bool has_agent);
+    const void *arg;
 };
 /*
- * Of the ready agents' nodes that suit the first in order, so that the answer does not wander; one
- * that is cordoned only when there is no other. "": none. Borrowed from the caches.
+ * Of the ready agents' nodes that suit and have the best rank, the first in order, so that the answer does not
+ * wander. "": none. Borrowed from the caches.
  */
 const char *dc_choose_node(const struct dc_caches *caches, const struct dc_node_needs *needs);
 

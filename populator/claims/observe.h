@@ -10,6 +10,7 @@
 #include "base/opts.h"
 #include "claims/claim_entry.h"
 #include "claims/nodes.h"
+#include "claims/placement.h"
 #include "kube/cache.h"
 #include "plan/observed.h"
 
@@ -29,6 +30,8 @@ struct dc_caches {
     const struct dc_kube_cache *workers;   /* ours in the hidden namespace        */
     const struct dc_kube_cache *templates; /* that of workers, or none            */
     const struct dc_kube_cache *users;     /* all pods: what of them dc_pod_trim() leaves */
+    struct dc_placements
+        *placements; /* counted from claims; observing a claim adds its choice */
 };
 
 struct dc_observe_config {
@@ -84,7 +87,7 @@ void dc_observation_done(struct dc_observation *s);
 /* Objects of a packed cache go when others are looked at: those of an observation stay. Answers object. */
 json_t *dc_observation_hold(struct dc_observation *s, json_t *object);
 /* observe_nodes.c: the part about nodes and agents; all else is seen already. */
-void dc_observe_nodes(const struct dc_caches *caches, const struct dc_entry *e,
+void dc_observe_nodes(const struct dc_caches *caches, struct dc_entry *e,
                       struct dc_observation *s);
 
 /* The spec of S to work with: P's note of it when there is a P, else S's. NULL: none. */
@@ -117,6 +120,9 @@ const char *dc_pod_claim(const json_t *pod, size_t *at);
  */
 const json_t *dc_pod_of_claim(const struct dc_kube_cache *pods, const char *ns,
                               const char *claim, bool ended);
+
+/* Whether a pod that has no node yet names the claim. */
+bool dc_pod_awaits_node(const struct dc_kube_cache *pods, const char *ns, const char *claim);
 
 /* Whether a driver needs a VolumeAttachment before a node can use this volume of it. */
 bool dc_attach_needed(const struct dc_caches *caches, const json_t *volume);

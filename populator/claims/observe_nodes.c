@@ -10,37 +10,47 @@
  * Where a volume for U may be made when nobody is there who would choose; or where to wait for an upload, beside which
  * one is to be made.
  */
-static const char *new_node(const struct dc_caches *caches, const struct dc_entry *e,
-                            const struct dc_observed *o)
+static void observe_new_node(const struct dc_caches *caches, struct dc_entry *e,
+                             struct dc_observation *s)
 {
+    struct dc_observed *o = &s->observed;
     const char *class = o->claim.class_name;
-    bool waits = strcmp(o->claim.source_kind, "Upload") == 0 && !o->class.wait_for_consumer;
-    const struct dc_node_needs needs = {
+    struct dc_node_needs needs = {
         .driver = o->class.provisioner,
         .class = class && class[0] ? dc_kube_cache_get(caches->classes, NULL, class) : NULL,
         .agentless = !o->class.direct,
-        .after = e->rejected ? e->rejected : "",
-        .spread = waits ? e->uid : NULL,
+        .after = "",
     };
-    bool asked =
-        !o->hidden.exists && (waits || (o->claim.immediate && o->class.wait_for_consumer));
 
-    return asked && needs.driver[0] ? dc_choose_node(caches, &needs) : "";
+    if (o->hidden.exists || o->claim.deleting || o->claim.volume_name[0] || !needs.driver[0])
+        return;
+    if (o->class.wait_for_consumer && o->claim.immediate && !o->claim.selected_node[0]) {
+        dc_place_volume(caches, e, &needs, s);
+    } else if (!o->class.wait_for_consumer && strcmp(o->claim.source_kind, "Upload") == 0) {
+        needs.spread = e->uid;
+        o->agents.new_node = dc_choose_node(caches, &needs);
+    }
 }
 
 /* From where V may be filled, and what is copied be read. */
 static const char *fit_node(const struct dc_caches *caches, const struct dc_observation *s,
                             const json_t *other, bool attaches)
 {
+    const struct dc_obs_hidden_claim *p = &s->observed.hidden;
     const struct dc_node_needs needs = {
         .driver = dc_json_text_or_empty(s->volume, "spec.csi.driver"),
         .volume = s->volume,
         .other = other,
         .attaches = attaches,
         .after = "",
+        .spread = s->observed.claim.uid,
     };
+    bool is_due =
+        p->exists && !p->node[0] && !p->worker && p->way != DC_WAY_CSI && !p->failed_reason[0];
 
-    return s->volume ? dc_choose_node(caches, &needs) : "";
+    if (!s->volume)
+        return "";
+    return is_due ? dc_place_fill(caches, &needs, s) : dc_choose_node(caches, &needs);
 }
 
 static bool has_agent(const struct dc_caches *caches, const char *node)
@@ -65,7 +75,8 @@ static const char *source_node(const struct dc_caches *caches, struct dc_observa
         return "";
     if (!v && o->node[0])
         return o->node; /* a snapshot: a volume is to be made of it there */
-    const struct dc_node_needs needs = {.driver = o->driver, .volume = v, .after = ""};
+    const struct dc_node_needs needs = {
+        .driver = o->driver, .volume = v, .after = "", .spread = o->uid};
     return dc_choose_node(caches, &needs);
 }
 
@@ -99,8 +110,8 @@ static bool is_astray(const struct dc_caches *caches, const struct dc_observatio
     return node && s->volume && dc_upload_is(s) && !dc_volume_fits_node(s->volume, node);
 }
 
-static void observe_agents(const struct dc_caches *caches, const struct dc_entry *e,
-                           struct dc_observation *s, struct dc_obs_agents *ret)
+static void observe_agents(const struct dc_caches *caches, struct dc_observation *s,
+                           struct dc_obs_agents *ret)
 {
     const char *selected = s->observed.claim.selected_node, *chosen = s->observed.hidden.node;
     const struct dc_node_needs any = {.driver = "", .after = ""};
@@ -110,7 +121,7 @@ static void observe_agents(const struct dc_caches *caches, const struct dc_entry
 
     *ret = (struct dc_obs_agents){
         .any_node = dc_choose_node(caches, &any),
-        .new_node = new_node(caches, e, &s->observed),
+        .new_node = "",
         .astray = is_astray(caches, s),
         .fit_node = fit_node(caches, s, other, attaches),
         .full_node = "",
@@ -136,10 +147,12 @@ static void observe_agents(const struct dc_caches *caches, const struct dc_entry
     ret->stranded = s->volume && !agent && dc_volume_stranded(caches, s->volume);
 }
 
-void dc_observe_nodes(const struct dc_caches *caches, const struct dc_entry *e,
+void dc_observe_nodes(const struct dc_caches *caches, struct dc_entry *e,
                       struct dc_observation *s)
 {
-    observe_agents(caches, e, s, &s->observed.agents);
+    dc_placements_note_fill(caches, s);
+    observe_agents(caches, s, &s->observed.agents);
+    observe_new_node(caches, e, s);
     observe_export(caches, e, s, &s->observed.export);
     s->observed.worker.down =
         dc_node_down(dc_kube_cache_get(caches->nodes, NULL, s->observed.worker.node));

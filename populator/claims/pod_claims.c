@@ -66,17 +66,38 @@ static bool uses_claim(const json_t *pod, const char *name)
     return false;
 }
 
-const json_t *dc_pod_of_claim(const struct dc_kube_cache *pods, const char *ns,
-                              const char *claim, bool ended)
+static bool has_node(const json_t *pod)
+{
+    return dc_json_text_or_empty(pod, "spec.nodeName")[0];
+}
+
+static bool awaits_node(const json_t *pod)
+{
+    return !has_node(pod) && !dc_json_is_deleting(pod);
+}
+
+static const json_t *find_pod(const struct dc_kube_cache *pods, const char *ns,
+                              const char *claim, bool (*counts)(const json_t *pod))
 {
     for (void *it = dc_kube_cache_first(pods); it; it = dc_kube_cache_next(pods, it)) {
         if (!dc_kube_cache_mentions(it, claim))
             continue;
         const json_t *pod = dc_kube_cache_object(it);
-        bool counts = ended ? dc_json_text_or_empty(pod, "spec.nodeName")[0] : dc_pod_runs(pod);
 
-        if (counts && dc_json_text_is(pod, "metadata.namespace", ns) && uses_claim(pod, claim))
+        if (counts(pod) && dc_json_text_is(pod, "metadata.namespace", ns) &&
+            uses_claim(pod, claim))
             return pod;
     }
     return NULL;
+}
+
+const json_t *dc_pod_of_claim(const struct dc_kube_cache *pods, const char *ns,
+                              const char *claim, bool ended)
+{
+    return find_pod(pods, ns, claim, ended ? has_node : dc_pod_runs);
+}
+
+bool dc_pod_awaits_node(const struct dc_kube_cache *pods, const char *ns, const char *claim)
+{
+    return find_pod(pods, ns, claim, awaits_node);
 }

@@ -170,9 +170,23 @@ bool dc_node_down(const json_t *node)
            dc_json_find(taints, "key", UNREACHABLE);
 }
 
-bool dc_node_cordoned(const json_t *node)
+enum dc_node_standing dc_node_standing(const json_t *node)
 {
-    return dc_json_bool(node, "spec.unschedulable");
+    static const char own[] = "node.kubernetes.io/";
+    bool cordoned = dc_json_bool(node, "spec.unschedulable");
+    const json_t *taint;
+    size_t i;
+
+    if (dc_node_down(node))
+        return DC_NODE_DOWN;
+    json_array_foreach (dc_json_at(node, "spec.taints"), i, taint) {
+        if (dc_json_text_is(taint, "effect", "PreferNoSchedule"))
+            continue;
+        if (strncmp(dc_json_text_or_empty(taint, "key"), own, sizeof own - 1) != 0)
+            return DC_NODE_TAINTED;
+        cordoned = true;
+    }
+    return cordoned ? DC_NODE_CORDONED : DC_NODE_USABLE;
 }
 
 bool dc_volume_fits_node(const json_t *volume, const json_t *node)

@@ -77,6 +77,8 @@ static void on_claim(void *arg, enum dc_kube_change change, json_t *old, json_t 
     struct dc_entry *e;
     const char *uid;
 
+    if (c->works)
+        dc_placements_note(&c->caches, c->config->volumes_ns, claim, !now);
     if (dc_copy_source_is_ours(claim, c->config->volumes_ns, &uid)) {
         e = now ? dc_entry_get(&c->entries, uid) : dc_entry_find(&c->entries, uid);
         if (e)
@@ -392,6 +394,7 @@ static const struct watched table[DC_WATCHES] = {
 static void name_caches(struct dc_control *c)
 {
     c->caches = (struct dc_caches){
+        .placements = &c->placements,
         .claims = dc_kube_watch_cache(c->watch[DC_WATCH_CLAIMS]),
         .volumes = dc_kube_watch_cache(c->watch[DC_WATCH_VOLUMES]),
         .classes = dc_kube_watch_cache(c->watch[DC_WATCH_CLASSES]),

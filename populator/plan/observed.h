@@ -77,6 +77,11 @@ struct dc_obs_hidden_claim {
 struct dc_obs_agents {
     const char *any_node; /* of some ready agent                                   */
     const char *new_node; /* of one where a volume of U's class could be made      */
+    bool new_unusable;    /* ... ordinary pods are not scheduled there                    */
+    bool new_elsewhere;   /* ... what a Clone names cannot be reached from there          */
+    uint64_t
+        new_wait_ms;    /* ... it is not to be taken for so long: its agent is not ready, or */
+    bool new_scheduled; /* ... a pod has U, for which the scheduler may yet choose      */
     bool
         astray; /* V was made for an upload, where the agent that waits for it cannot reach it */
     const char *fit_node; /* of a ready agent on a node that can reach V, and what is copied */

@@ -82,8 +82,10 @@ static const char *not_csi(const struct dc_observed *o)
         return "the source has another volumeMode";
     if (!s->snapshots_known || (!s->snapshot && !plan_set(s->snapshot_class)))
         return s->classless;
-    if (o->class.wait_for_consumer && plan_set(o->claim.selected_node) && !s->on_selected)
-        return "the source cannot be reached from the pod's node";
+    if (plan_is_elsewhere(o))
+        return plan_set(o->claim.selected_node)
+                   ? "the source cannot be reached from the pod's node"
+                   : "the source cannot be reached from the node that suits the claim";
     return NULL;
 }
 
@@ -142,10 +144,14 @@ static bool no_consumer(const struct dc_observed *o, struct dc_action *a)
     if (!o->class.wait_for_consumer)
         return false;
     a->node = o->claim.selected_node;
-    if (!plan_set(a->node) && o->claim.immediate)
-        a->node = plan_set(o->origin.node) ? o->origin.node : o->agents.new_node;
     if (plan_set(a->node))
         return false;
+    if (o->claim.immediate) {
+        bool beside = plan_set(o->origin.node) && !o->agents.new_elsewhere;
+
+        a->node = beside ? o->origin.node : o->agents.new_node;
+        return plan_await_new_node(o, a);
+    }
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "WaitForFirstConsumer",
                 "waiting for a pod that uses the claim, as storage class %s asks",
                 o->claim.class_name);

@@ -47,7 +47,7 @@ static bool no_pod(const struct dc_observed *o, const char *why, struct dc_actio
                     plan_origin_kind(o), s->name, a->why, why);
         return plan_do(a, DC_ACT_REST);
     }
-    a->two_pods = has_selected_node(o) && !s->on_selected;
+    a->two_pods = plan_is_elsewhere(o);
     return false;
 }
 
@@ -56,7 +56,7 @@ static bool report_elsewhere(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
 
-    if (!has_selected_node(o) || s->on_selected)
+    if (!plan_is_elsewhere(o))
         return false;
     a->from = o->agents.source_node;
     if (plan_set(a->from))
@@ -66,8 +66,7 @@ static bool report_elsewhere(const struct dc_observed *o, struct dc_action *a)
         "%s %s cannot be reached from node %s, where the pod of the claim is to run, and no "
         "decant-node agent is ready on a node that reaches it%s%s: check the decant-node "
         "DaemonSet",
-        plan_origin_kind(o), s->name, o->claim.selected_node, plan_set(s->node) ? ", as " : "",
-        s->node);
+        plan_origin_kind(o), s->name, a->node, plan_set(s->node) ? ", as " : "", s->node);
     return plan_do(a, DC_ACT_REST);
 }
 

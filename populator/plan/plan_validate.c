@@ -128,23 +128,6 @@ static bool wrong_source(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
-/* Nobody uses U, and its owner does not want to wait for that: any node will do. */
-static bool no_free_node(const struct dc_observed *o, struct dc_action *a)
-{
-    if (!plan_set(o->agents.new_node)) {
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoNode",
-                    "the claim is not to wait for a consumer, but there is no node with driver "
-                    "%s%s that storage class %s allows: check %sthe driver's DaemonSet, and "
-                    "allowedTopologies of the class",
-                    o->class.provisioner,
-                    o->class.direct ? " and a ready decant-node agent" : "",
-                    o->claim.class_name, o->class.direct ? "the decant-node DaemonSet, " : "");
-        return plan_do(a, DC_ACT_REST);
-    }
-    a->node = o->agents.new_node;
-    return false;
-}
-
 /* The node for whose sake P is made ("": any), and from where to look at the source. */
 static bool no_node(const struct dc_observed *o, struct dc_action *a)
 {
@@ -160,8 +143,10 @@ static bool no_node(const struct dc_observed *o, struct dc_action *a)
         a->node = o->agents.any_node;
         return false;
     }
-    if (!plan_set(selected) && o->claim.immediate)
-        return no_free_node(o, a);
+    if (!plan_set(selected) && o->claim.immediate) {
+        a->node = o->agents.new_node;
+        return plan_await_new_node(o, a);
+    }
     if (!plan_set(selected)) {
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_NORMAL, "WaitForFirstConsumer",
@@ -284,6 +269,12 @@ static void defer_volume(const struct dc_observed *o, struct dc_action *a)
 static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "asking for a volume");
+    if (o->agents.new_unusable)
+        plan_report(
+            a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeTainted",
+            "the volume is made for node %s, which is tainted, cordoned or not ready: no "
+            "other node suits the claim, and its pods may need a toleration",
+            a->node);
     if (o->restarts > 0 &&
         plan_must_wait(o, o->discarded_ms, dc_plan_backoff_ms(o->restarts, o->jitter), a))
         return true;

@@ -64,6 +64,16 @@ bool plan_detach(const struct dc_observed *o, struct dc_action *a);
 /* The worker pod is there: delete it, or wait. False: it is gone. Keeps a->tell mostly. */
 bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a);
 
+/* U is not to wait for a consumer, and no node can be named for it yet. False: agents.new_node can. */
+bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a);
+/* The node that U's volume is for cannot reach what a Clone names. */
+static inline bool plan_is_elsewhere(const struct dc_observed *o)
+{
+    if (!o->class.wait_for_consumer)
+        return false;
+    return plan_set(o->claim.selected_node) ? !o->origin.on_selected : o->agents.new_elsewhere;
+}
+
 /* A Clone before there is a P: all that is in the way. False: make P, as a->way says. */
 bool plan_clone(const struct dc_observed *o, struct dc_action *a);
 /* The part of it about a copy. */

@@ -111,6 +111,7 @@ int observe_setup(void **state)
     w->caches.workers = w->workers = cache(DC_KUBE_POD);
     w->caches.templates = w->templates = cache(DC_KUBE_PODTEMPLATE);
     w->caches.users = w->users = cache(DC_KUBE_POD);
+    w->caches.placements = &w->placements;
     w->e = dc_entry_get(&w->entries, "u-1");
     *state = w;
     return 0;
@@ -134,6 +135,7 @@ int observe_teardown(void **state)
     struct observe_world *w = *state;
 
     dc_entry_free(&w->entries, w->e);
+    dc_placements_done(&w->placements);
     dc_kube_cache_free(w->claims);
     dc_kube_cache_free(w->volumes);
     dc_kube_cache_free(w->classes);

@@ -28,6 +28,7 @@ extern const char observed_pod[];
 struct observe_world {
     struct dc_kube_cache *claims, *volumes, *classes, *drivers, *imports, *clones, *attachments,
         *nodes, *csinodes, *cdi_configs, *pods, *workers, *templates, *users;
+    struct dc_placements placements;
     struct dc_caches caches;
     struct dc_key_list entries;
     struct dc_entry *e;

@@ -432,6 +432,11 @@ static void at_gone(struct dc_observed *o)
     X(pinned, clone, HAND_OVER, Provisioning, "Snapshotting", o->origin.pinned = DC_WAY_CSI) \
     X(immediate_there, clone, HAND_OVER, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->claim.immediate = true, o->origin.node = "node-2")) \
+    X(immediate_elsewhere, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+      (o->class.wait_for_consumer = o->claim.immediate = o->agents.new_elsewhere = true, \
+       o->origin.node = o->agents.source_node = "node-2")) \
+    X(immediate_no_node, clone, REST, Pending, "NoNode", \
+      (o->class.wait_for_consumer = o->claim.immediate = true, o->agents.new_node = "")) \
     X(half_going, handed, REST, Provisioning, "Snapshotting", \
       (o->shared_snapshot.complete = false, o->shared_snapshot.deleting = true)) \
     X(chosen_counts, clone, HAND_OVER, Provisioning, "Snapshotting", \

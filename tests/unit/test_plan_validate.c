@@ -51,6 +51,14 @@
     X(no_pod_wished, consumer, CREATE_PRIME, Provisioning, "Provisioning",                    \
       o->claim.selected_node = "";                                                            \
       o->claim.immediate = true; o->agents.on_selected = false)                               \
+    X(no_pod_tainted, consumer, CREATE_PRIME, Provisioning, "NodeTainted",                    \
+      o->claim.selected_node = "";                                                            \
+      o->claim.immediate = o->agents.new_unusable = true)                                     \
+    X(no_pod_agent_away, consumer, REST, Pending, "NoAgent", o->claim.selected_node = "";     \
+      o->claim.immediate = true; o->agents.new_wait_ms = 900)                                 \
+    X(pod_unscheduled, consumer, REST, Pending, "WaitForScheduler",                           \
+      o->claim.selected_node = "";                                                            \
+      o->claim.immediate = o->agents.new_scheduled = true; o->agents.new_wait_ms = 900)       \
     X(no_pod_no_node, consumer, REST, Pending, "NoNode", o->claim.selected_node = "";         \
       o->claim.immediate = true; o->agents.new_node = "")                                     \
     X(rejected, consumer, REST, Provisioning, "NodeRejected", o->claim.selected_node = "";    \
