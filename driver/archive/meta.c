@@ -11,6 +11,7 @@
 #include <sys/xattr.h>
 
 #include "archive/acl.h"
+#include "archive/attribute.h"
 #include "archive/confined_tree.h"
 #include "archive/entry_path.h"
 
@@ -87,42 +88,73 @@ static int attribute_set(int fd, const char *name, const void *value, size_t siz
     if (fsetxattr(fd, name, value, size, 0) == 0)
         return 0;
     int sys = errno;
-    bool alone = attribute_only(fd, sys);
+    bool alone = attribute_only(fd, sys) ||
+                 (sys == EPERM && attribute_kind_of(name) == ATTRIBUTE_PRIVILEGED);
     return dc_fail(err, alone ? DC_UNSUPPORTED : tree_kind(sys), sys, "set its attribute %s%s",
                    names_show(name, show),
                    alone ? ", which this file system does not take" : "");
 }
 
-/*
- * user.* is the users' own. Of what the kernel acts upon only capabilities are a file's own
- * content; labels of this node's security modules and trusted.* are not the archive's to give.
- */
-static bool attribute_wanted(const char *name, bool owners)
+static bool attribute_wanted(const char *name, const struct dc_archive_ways *ways)
 {
-    if (strncmp(name, "user.", 5) == 0)
-        return name[5] != '\0';
-    return owners && strcmp(name, "security.capability") == 0;
+    const enum attribute_kind kind = attribute_kind_of(name);
+
+    return kind == ATTRIBUTE_USER || (kind == ATTRIBUTE_CAPABILITY && ways->owners) ||
+           (kind == ATTRIBUTE_PRIVILEGED && ways->of_volume);
+}
+
+struct xattr {
+    const char *name; /* NULL: there is no more */
+    const void *value;
+    size_t size;
+};
+
+static struct xattr read_xattr(struct archive_entry *e)
+{
+    struct xattr x = {0};
+
+    return archive_entry_xattr_next(e, &x.name, &x.value, &x.size) == ARCHIVE_OK
+               ? x
+               : (struct xattr){0};
+}
+
+static bool is_copy_of(const struct xattr *copy, const struct xattr *x)
+{
+    return copy->name && x->name && attribute_is_encoded(x->name, copy->name) &&
+           copy->size == x->size &&
+           (x->size == 0 || memcmp(copy->value, x->value, x->size) == 0);
+}
+
+/*
+ * libarchive writes each attribute twice, as LIBARCHIVE.xattr and right behind as SCHILY.xattr, and reads both; but it decodes
+ * only the name of the first. *ahead is the one that was read and not taken yet.
+ */
+static struct xattr take_xattr(struct archive_entry *e, struct xattr *ahead)
+{
+    const struct xattr first = *ahead, second = read_xattr(e);
+    const bool first_is_copy = is_copy_of(&first, &second);
+
+    *ahead = first_is_copy || is_copy_of(&second, &first) ? read_xattr(e) : second;
+    return first_is_copy ? second : first;
 }
 
 /* What the file system does not take is left out and counted, as tar does: the file is of use. */
 static int set_xattrs(int fd, struct archive_entry *e, const struct dc_archive_ways *ways,
                       struct meta_left *left, struct dc_err *err)
 {
-    const char *name = NULL;
-    const void *value = NULL;
-    size_t size = 0;
-
     if (!ways->xattrs)
         return 0;
     (void)archive_entry_xattr_reset(e);
-    while (archive_entry_xattr_next(e, &name, &value, &size) == ARCHIVE_OK) {
-        if (!name || !attribute_wanted(name, ways->owners) ||
-            attribute_set(fd, name, value, size, err) == 0)
+    for (struct xattr ahead = read_xattr(e); ahead.name;) {
+        const struct xattr x = take_xattr(e, &ahead);
+
+        if (!attribute_wanted(x.name, ways) ||
+            attribute_set(fd, x.name, x.value, x.size, err) == 0)
             continue;
         if (err->kind != DC_UNSUPPORTED)
             return -1;
         dc_err_clear(err);
-        attribute_leave(left, name, archive_entry_pathname(e));
+        attribute_leave(left, x.name, archive_entry_pathname(e));
     }
     return 0;
 }
@@ -193,6 +225,23 @@ int meta_dir(int fd, const char *path, struct archive_entry *e,
     return later_add(later, path, m.mode, &m.times[1], acl.data, acl.len, err);
 }
 
+/* A fifo or device node is not opened. */
+static int access_list_by_name(int dir, const char *name, struct archive_entry *e,
+                               const struct dc_archive_ways *ways, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf acl = DC_BUF(ACL_BYTES);
+    char path[ATTRIBUTE_PATH];
+
+    if (!ways->xattrs || !ways->owners || archive_entry_filetype(e) == AE_IFLNK)
+        return 0;
+    if (acl_value(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &acl, err) != 0)
+        return -1;
+    if (acl.len > 0 &&
+        lsetxattr(attribute_path(dir, name, path), ACL_ACCESS, acl.data, acl.len, 0) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "set its access list");
+    return 0;
+}
+
 int meta_name(int dir, const char *name, struct archive_entry *e,
               const struct dc_archive_ways *ways, struct dc_err *err)
 {
@@ -204,6 +253,8 @@ int meta_name(int dir, const char *name, struct archive_entry *e,
     if (archive_entry_filetype(e) != AE_IFLNK &&
         fchmodat(dir, name, m.mode, AT_SYMLINK_NOFOLLOW) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its permissions");
+    if (access_list_by_name(dir, name, e, ways, err) != 0)
+        return -1;
     if (utimensat(dir, name, m.times, AT_SYMLINK_NOFOLLOW) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its time");
     return 0;

@@ -230,7 +230,7 @@ static int entry_write(struct dc_pack *p, int dir, const char *name, struct stat
     if (pack_open(dir, name, st, &fd, err) != 0)
         return -1;
     pack_stat(p->entry, st);
-    if (fd >= 0 && pack_attributes(p->entry, fd, st->st_mode, err) != 0)
+    if (pack_attributes(p->entry, dir, name, NULL, err) != 0)
         return -1;
     if (link_write(p, st, &linked, err) != 0 || linked)
         return linked ? 0 : -1;
@@ -246,7 +246,7 @@ static int entry_write(struct dc_pack *p, int dir, const char *name, struct stat
 static bool is_left_out(const struct dc_pack *p, const char *name)
 {
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
-           (p->depth == 1 && strcmp(name, "lost+found") == 0);
+           (p->depth == 1 && dc_is_unused_lost_found(p->root, name, NULL));
 }
 
 static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_err *err)

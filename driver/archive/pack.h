@@ -3,9 +3,9 @@
  * archive/pack.h - the tree below a directory as a tar archive, for the sink that unpacks one.
  *
  * All that the sink takes: files with their holes, directories, links of both kinds, device nodes
- * and fifos, with numeric owners, permissions, times, user.* and capability attributes and access
- * lists. Left out: sockets, which belong to who listens, and lost+found at the top, which belongs to
- * the file system. The tree is not to be changed meanwhile; a file that is, is noticed.
+ * and fifos, with numeric owners, permissions, times, access lists and the attributes that
+ * attribute.h keeps. Left out: sockets, which belong to who listens, and an empty lost+found at the top,
+ * which belongs to the file system. The tree is not to be changed meanwhile; a file that is, is noticed.
  */
 #pragma once
 #include "decant/err.h"

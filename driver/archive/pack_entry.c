@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "archive/acl.h"
+#include "archive/attribute.h"
 #include "archive/confined_tree.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
@@ -110,46 +111,60 @@ static int acl_take(struct archive_entry *e, int type, const char *value, size_t
     return 0;
 }
 
-static bool is_wanted(const char *name)
-{
-    return strncmp(name, "user.", 5) == 0 || strcmp(name, "security.capability") == 0;
-}
-
 static int attribute_take(struct archive_entry *e, const char *path, const char *name,
-                          struct dc_err *err)
+                          struct dc_left_out *left, struct dc_err *err)
 {
+    const enum attribute_kind kind = attribute_kind_of(name);
+    const mode_t type = archive_entry_filetype(e);
     char value[XATTR_SIZE_MAX];
-    bool access = strcmp(name, ACL_ACCESS) == 0, dflt = strcmp(name, ACL_DEFAULT) == 0;
 
-    if (!access && !dflt && !is_wanted(name))
+    if (kind == ATTRIBUTE_IMPLIED)
         return 0;
-    ssize_t len = getxattr(path, name, value, sizeof value);
+    if (kind == ATTRIBUTE_OTHER ||
+        (kind != ATTRIBUTE_ACL && type != AE_IFREG && type != AE_IFDIR)) {
+        dc_left_out_add(left, DC_LEFT_ATTRIBUTE, name, archive_entry_pathname(e));
+        return 0;
+    }
+    ssize_t len = lgetxattr(path, name, value, sizeof value);
     if (len < 0)
         return errno == ENODATA
                    ? 0
                    : dc_fail(err, tree_kind(errno), errno, "read its attribute %.64s", name);
-    if (access || dflt)
+    if (kind == ATTRIBUTE_ACL)
         return acl_take(e,
-                        access ? ARCHIVE_ENTRY_ACL_TYPE_ACCESS : ARCHIVE_ENTRY_ACL_TYPE_DEFAULT,
+                        strcmp(name, ACL_ACCESS) == 0 ? ARCHIVE_ENTRY_ACL_TYPE_ACCESS
+                                                      : ARCHIVE_ENTRY_ACL_TYPE_DEFAULT,
                         value, (size_t)len, err);
     archive_entry_xattr_add_entry(e, name, value, (size_t)len);
     return 0;
 }
 
-/* Through /proc: what was opened without the right to read has no attributes by its number. */
-int pack_attributes(struct archive_entry *e, int fd, mode_t mode, struct dc_err *err)
+/* Those of chattr(1) that protect a file. With them, nobody could delete what a failed import has left. */
+static void note_flags(struct archive_entry *e, int dir, const char *name,
+                       struct dc_left_out *left)
 {
-    char path[40], names[XATTR_SIZE_MAX];
+    struct statx x;
 
-    if (!S_ISREG(mode) && !S_ISDIR(mode))
-        return 0;
-    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    ssize_t len = listxattr(path, names, sizeof names);
+    if (!left || statx(dir, name, AT_SYMLINK_NOFOLLOW, 0, &x) != 0)
+        return;
+    if (x.stx_attributes & STATX_ATTR_IMMUTABLE)
+        dc_left_out_add(left, DC_LEFT_ATTRIBUTE, "immutable", archive_entry_pathname(e));
+    if (x.stx_attributes & STATX_ATTR_APPEND)
+        dc_left_out_add(left, DC_LEFT_ATTRIBUTE, "append-only", archive_entry_pathname(e));
+}
+
+int pack_attributes(struct archive_entry *e, int dir, const char *name,
+                    struct dc_left_out *left, struct dc_err *err)
+{
+    char path[ATTRIBUTE_PATH], names[XATTR_LIST_MAX];
+
+    note_flags(e, dir, name, left);
+    ssize_t len = llistxattr(attribute_path(dir, name, path), names, sizeof names);
     if (len < 0)
         return errno == EOPNOTSUPP ? 0
                                    : dc_fail(err, tree_kind(errno), errno, "its attributes");
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
-        if (attribute_take(e, path, names + at, err) != 0)
+        if (attribute_take(e, path, names + at, left, err) != 0)
             return -1;
     return 0;
 }

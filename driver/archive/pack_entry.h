@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
+#include "archive/left_out.h"
 #include "decant/err.h"
 
 /*
@@ -19,8 +20,9 @@ int pack_symlink(int dir, const char *name, char ret[PATH_MAX], struct dc_err *e
 /* Owner, permissions, time, size, device number. */
 void pack_stat(struct archive_entry *e, const struct stat *st);
 
-/* Attributes and access lists of what is open; fd may be O_PATH. */
-int pack_attributes(struct archive_entry *e, int fd, mode_t mode, struct dc_err *err);
+/* Its attributes and access lists, after pack_stat(). Those that cannot be kept are added to left, which may be NULL. */
+int pack_attributes(struct archive_entry *e, int dir, const char *name,
+                    struct dc_left_out *left, struct dc_err *err);
 
 /*
  * Where a file has data. A file in very many pieces is told with its small holes as data, so that

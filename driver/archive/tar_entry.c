@@ -100,7 +100,7 @@ static int take_file(struct tar_entry *e, const struct stat *st, struct dc_err *
 }
 
 static int describe(struct tar_entry *e, int dir, const char *name, const char *link,
-                    struct dc_err *err)
+                    struct dc_left_out *left, struct dc_err *err)
 {
     struct stat st;
     char to[PATH_MAX];
@@ -109,7 +109,7 @@ static int describe(struct tar_entry *e, int dir, const char *name, const char *
         pack_open(dir, name, &st, &e->fd, err) != 0)
         return err->kind != DC_OK ? -1 : dc_fail(err, DC_REMOTE, errno, "look at it");
     pack_stat(e->entry, &st);
-    if (e->fd >= 0 && pack_attributes(e->entry, e->fd, st.st_mode, err) != 0)
+    if (pack_attributes(e->entry, dir, name, link ? NULL : left, err) != 0)
         return -1;
     if (link) {
         archive_entry_set_hardlink(e->entry, link);
@@ -125,13 +125,13 @@ static int describe(struct tar_entry *e, int dir, const char *name, const char *
 }
 
 int tar_entry_open(int dir, const char *name, const char *path, const char *link,
-                   struct tar_entry *ret, struct dc_err *err)
+                   struct dc_left_out *left, struct tar_entry *ret, struct dc_err *err)
 {
     *ret = (struct tar_entry){.entry = archive_entry_new(), .fd = -1};
     if (!ret->entry)
         return dc_fail(err, DC_NO_MEMORY, 0, "a tar header");
     archive_entry_set_pathname(ret->entry, path);
-    if (describe(ret, dir, name, link, err) != 0 || make_head(ret, err) != 0)
+    if (describe(ret, dir, name, link, left, err) != 0 || make_head(ret, err) != 0)
         return -1;
     ret->size = ret->head_len + (ret->data + BLOCK - 1) / BLOCK * BLOCK;
     return 0;

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "archive/left_out.h"
 #include "decant/err.h"
 
 struct tar_entry {
@@ -22,11 +23,11 @@ struct tar_entry {
 };
 
 /*
- * name: in dir. path: what the archive calls it. link: another path that the same file had before; NULL: none. Close it
- * also after a failure: CHANGED, UNSUPPORTED, NO_MEMORY, REMOTE (what the disk says).
+ * name: in dir. path: what the archive calls it. link: another path that the same file had before; NULL: none. left: gets
+ * what it lacks; may be NULL. Close it also after a failure: CHANGED, UNSUPPORTED, NO_MEMORY, REMOTE (what the disk says).
  */
 int tar_entry_open(int dir, const char *name, const char *path, const char *link,
-                   struct tar_entry *ret, struct dc_err *err);
+                   struct dc_left_out *left, struct tar_entry *ret, struct dc_err *err);
 /* len bytes from off on, within its size. */
 int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, size_t len,
                    struct dc_err *err);

@@ -37,6 +37,7 @@ struct dc_tar_file {
     char *names;
     size_t names_len, names_cap;
     uint64_t size;
+    struct dc_left_out left;
 };
 
 /* --- The list of files --- */
@@ -115,7 +116,7 @@ static int open_dir(const struct dc_tar_file *t, const char *path, int *ret, str
 }
 
 static int open_file(const struct dc_tar_file *t, uint32_t i, struct place *p,
-                     struct tar_entry *ret, struct dc_err *err)
+                     struct dc_left_out *left, struct tar_entry *ret, struct dc_err *err)
 {
     const struct file *f = &t->files[i];
     char path[PATH_MAX], above[PATH_MAX];
@@ -132,7 +133,7 @@ static int open_file(const struct dc_tar_file *t, uint32_t i, struct place *p,
         p->parent = f->parent;
     }
     return tar_entry_open(p->dir, i == 0 ? "." : path + parent + 1, path,
-                          f->link ? t->names + f->link : NULL, ret, err) == 0
+                          f->link ? t->names + f->link : NULL, left, ret, err) == 0
                ? 0
                : dc_wrap(err, "%s", path);
 }
@@ -143,6 +144,7 @@ struct listing {
     struct dc_tar_file *t;
     struct pack_links links;
     struct place place;
+    size_t top_len; /* of the path of the directory, as fts has it */
 };
 
 static int add_link(struct listing *l, const struct stat *st, struct file *f,
@@ -178,16 +180,25 @@ static int add_file(struct listing *l, FTSENT *found, struct dc_err *err)
     t->n++;
     if (add_link(l, found->fts_statp, &t->files[i], err) != 0)
         return -1;
-    int rc = open_file(t, i, &l->place, &e, err);
+    int rc = open_file(t, i, &l->place, &t->left, &e, err);
     t->size += rc == 0 ? e.size : 0;
     tar_entry_close(&e);
     return rc;
 }
 
-static bool is_left_out(const FTSENT *f)
+static bool is_left_out(const struct listing *l, const FTSENT *f)
 {
-    return S_ISSOCK(f->fts_statp->st_mode) ||
-           (f->fts_level == 1 && strcmp(f->fts_name, "lost+found") == 0);
+    struct dc_tar_file *t = l->t;
+    const char *path = f->fts_path + DC_MIN(l->top_len + 1, f->fts_pathlen);
+
+    if (S_ISSOCK(f->fts_statp->st_mode)) {
+        dc_left_out_add(&t->left, DC_LEFT_SOCKET, NULL, path);
+        return true;
+    }
+    if (f->fts_info == FTS_D &&
+        f->fts_statp->st_dev != t->root.dev) /* FTS_XDEV stays out of it */
+        dc_left_out_add(&t->left, DC_LEFT_DIRECTORY, NULL, path);
+    return f->fts_level == 1 && dc_is_unused_lost_found(t->root.root, f->fts_name, &t->left);
 }
 
 static int compare_names(const FTSENT **a, const FTSENT **b)
@@ -207,7 +218,7 @@ static int list_files(struct listing *l, FTS *walk, const struct dc_tar_watch *w
             return dc_fail(err, DC_REMOTE, f->fts_errno, "read the directory %s", f->fts_path);
         if (f->fts_info == FTS_DP)
             continue;
-        if (is_left_out(f))
+        if (is_left_out(l, f))
             (void)fts_set(walk, f, FTS_SKIP);
         else if (add_file(l, f, err) != 0)
             return -1;
@@ -226,7 +237,9 @@ int dc_tar_file_open(const char *directory, const struct dc_tar_watch *watch,
 {
     DC_AUTO(close_at) struct dc_tar_file *t = calloc(1, sizeof *t);
     char *const paths[] = {(char *)(uintptr_t)directory, NULL};
-    struct listing l = {.t = t, .place = {.dir = -1}};
+    size_t len = strlen(directory);
+    struct listing l = {
+        .t = t, .place = {.dir = -1}, .top_len = len - (len > 0 && directory[len - 1] == '/')};
 
     if (!t)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
@@ -256,14 +269,19 @@ void dc_tar_file_close(struct dc_tar_file *t)
     free(t);
 }
 
-/* --- Read --- */
-
-static bool is_hidden(const char *path)
+int dc_tar_has_attributes(int dir, const char *name, struct dc_left_out *left, bool *ret,
+                          struct dc_err *err)
 {
-    static const char lost[] = "lost+found";
+    struct tar_entry e = {.fd = -1};
+    int rc = tar_entry_open(dir, name, name, NULL, left, &e, err);
 
-    return strncmp(path, lost, strlen(lost)) == 0 && strchr("/", path[strlen(lost)]);
+    if (rc == 0)
+        *ret = archive_entry_xattr_count(e.entry) > 0 || archive_entry_acl_types(e.entry) != 0;
+    tar_entry_close(&e);
+    return rc;
 }
+
+/* --- Read --- */
 
 int dc_tar_file_find(const struct dc_tar_file *t, const char *path, struct stat *ret_stat,
                      int *ret_fd, struct dc_err *err)
@@ -274,7 +292,8 @@ int dc_tar_file_find(const struct dc_tar_file *t, const char *path, struct stat 
     size_t parent = 0;
     int fd = -1;
 
-    if (names_path(path[0] ? path : ".", clean, &ignored) == 0 && !is_hidden(clean)) {
+    if (names_path(path[0] ? path : ".", clean, &ignored) == 0 &&
+        !dc_is_unused_lost_found(t->root.root, clean, NULL)) {
         const char *name = names_last(clean, &parent);
 
         memcpy(above, clean, parent);
@@ -288,6 +307,11 @@ int dc_tar_file_find(const struct dc_tar_file *t, const char *path, struct stat 
                        "the volume has no such file or directory; links are not followed");
     *ret_fd = fd;
     return 0;
+}
+
+const struct dc_left_out *dc_tar_file_left_out(const struct dc_tar_file *t)
+{
+    return &t->left;
 }
 
 uint64_t dc_tar_file_size(const struct dc_tar_file *t)
@@ -316,7 +340,7 @@ static int read_one(const struct dc_tar_file *t, uint32_t i, struct place *p, ui
 {
     uint64_t end = i + 1 < t->n ? t->files[i + 1].at : t->size - END_SIZE;
     struct tar_entry e = {.fd = -1};
-    int rc = open_file(t, i, p, &e, err);
+    int rc = open_file(t, i, p, NULL, &e, err);
 
     if (rc == 0 && e.size != end - t->files[i].at)
         rc = dc_fail(err, DC_CHANGED, 0, "a file changed while the volume was read");

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
+#include "archive/left_out.h"
 #include "decant/err.h"
 
 struct dc_tar_file;
@@ -24,6 +25,10 @@ int dc_tar_file_open(const char *directory, const struct dc_tar_watch *watch,
                      struct dc_tar_file **ret, struct dc_err *err);
 void dc_tar_file_close(struct dc_tar_file *t); /* NULL is allowed */
 
+/* Whether a tar file would have attributes or access lists of name in dir. Those that it would lack are added to left. */
+int dc_tar_has_attributes(int dir, const char *name, struct dc_left_out *left, bool *ret,
+                          struct dc_err *err);
+
 /*
  * A file or directory of the tree by its relative path, for reading; "": the top. UNSUPPORTED: there is none. Links are
  * not followed. Any thread.
@@ -31,6 +36,8 @@ void dc_tar_file_close(struct dc_tar_file *t); /* NULL is allowed */
 int dc_tar_file_find(const struct dc_tar_file *t, const char *path, struct stat *ret_stat,
                      int *ret_fd, struct dc_err *err);
 
+/* What the directory has and the tar file has not. Borrowed. */
+const struct dc_left_out *dc_tar_file_left_out(const struct dc_tar_file *t);
 uint64_t dc_tar_file_size(const struct dc_tar_file *t);
 /* All len bytes, which must not go beyond the end. Any thread. CHANGED: the tree is another one. */
 int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,

@@ -285,6 +285,10 @@ static int entry_make(struct unpack *u, struct archive_entry *e, struct dc_err *
 
     if (names_path(archive_entry_pathname(e), path, err) != 0)
         return -1;
+    /* A user's file of this name takes the place of the empty directory that mkfs has made. */
+    if (u->ways->of_volume && strcmp(path, "lost+found") == 0 &&
+        archive_entry_filetype(e) != AE_IFDIR)
+        (void)unlinkat(u->tree->root, path, AT_REMOVEDIR); /* if it stays, the entry says so */
     if (link)
         return entry_link(u, path, link, err);
     switch (archive_entry_filetype(e)) {

@@ -44,7 +44,7 @@ struct dc_archive_ways {
     bool owners;
     bool xattrs;       /* user.*, and with owners what is named there                  */
     bool device_nodes; /* and fifos                                                    */
-    bool of_volume;    /* a backup or a clone: with owners, also the privileged attributes */
+    bool of_volume;    /* a backup or a clone: also the privileged attributes of attribute.h */
 };
 /* 8 x 256 KiB, no limits, owners for root alone, xattrs, nothing else. */
 void dc_archive_ways_default(struct dc_archive_ways *ret);

@@ -4,8 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Room for a dozen names; the rest is counted. */
-#define DC_LEFT_OUT_SIZE 768
+/* Room for some dozen names; the rest is counted. */
+#define DC_LEFT_OUT_SIZE 1024
 
 struct dc_file_stat {
     uint32_t uid, gid, mode; /* mode: permissions, set-id and sticky bits */

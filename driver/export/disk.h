@@ -33,7 +33,15 @@ struct dc_export_watch {
 /* -1: it is to stop, and *err says why. */
 int dc_export_watch_check(const struct dc_export_watch *watch, struct dc_err *err);
 
-/* Of a directory the file disk.img, or all files if it has none. */
+/* The disk.img of a directory. */
+struct dc_export_image {
+    struct dc_volume_content
+        content; /* of an export of it alone; not known: there is no such disk */
+    bool is_all; /* a tar file of the directory would keep nothing more */
+};
+int dc_export_image_find(int dir, struct dc_export_image *ret, struct dc_err *err);
+
+/* Of a directory the file disk.img if that is all of it, else all files. */
 int dc_export_disk_open(const char *path, const struct dc_export_watch *watch,
                         struct dc_export_disk *ret, struct dc_err *err);
 void dc_export_disk_close(struct dc_export_disk *d);

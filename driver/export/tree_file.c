@@ -52,7 +52,7 @@ static void add_entry(struct dc_buf *page, int dir, const char *name, bool top)
     struct stat st;
 
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
-        (top && strcmp(name, "lost+found") == 0) ||
+        (top && dc_is_unused_lost_found(dir, name, NULL)) ||
         fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
         return;
     if (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode))

@@ -224,7 +224,7 @@ static void check_whole_tree(pack_fn *pack)
     assert_int_equal(readlink(at(r.dir, "link"), value, sizeof value), 11);
     assert_memory_equal(value, "/etc/passwd", 11);
     assert_false(archive_there(r.dir, "socket"));
-    assert_false(archive_there(r.dir, "lost+found"));
+    same(dir, r.dir, "lost+found/left");
     archive_run_done(&r);
     fixture_remove(dir);
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -152,8 +153,7 @@ static void formats(void **state)
         struct dc_err err = {0};
 
         make_disk(&shapes[i], disk);
-        /* By the directory that holds it. */
-        assert_int_equal(dc_exported_open(dir, &watch, &e, &err), 0);
+        assert_int_equal(dc_exported_open(disk, &watch, &e, &err), 0);
         assert_false(dc_exported_ready(&e, DC_EXPORT_QCOW2));
         /* Holes are not packed each time. */
         assert_true(e.packed[DC_EXPORT_GZIP].zeros_len > 0 &&
@@ -315,6 +315,56 @@ static void tree_files(void **state)
     dc_exported_close(&e);
 }
 
+static bool is_disk(const char *volume, struct dc_volume_content *ret)
+{
+    struct dc_exported_disk e;
+    struct dc_err err = {0};
+
+    if (dc_exported_open(volume, &watch, &e, &err) != 0)
+        fail_msg("%s", err.msg);
+    bool disk = !e.disk.tar;
+    *ret = e.disk.content;
+    dc_exported_close(&e);
+    assert_true(ret->known && ret->has_disk_file == disk);
+    return disk;
+}
+
+/* A directory is a disk only if nothing is lost by that. */
+static void disk_or_tree(void **state)
+{
+    const char *volume = path_of("volume"), *image = path_of("volume/disk.img");
+    struct dc_volume_content content;
+    struct dc_export_image found;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(mkdir(volume, 0700), 0);
+    dc_autoclose int fd = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    assert_int_equal(mkdirat(fd, "lost+found", 0700), 0);
+    t_write_file(image, "", 0);
+    assert_false(is_disk(volume, &content));
+    t_write_file(image, "disk", 4);
+    assert_int_equal(chmod(image, 0604), 0);
+    assert_true(is_disk(volume, &content));
+    assert_int_equal(content.file.mode, 0604);
+    assert_int_equal(content.directory.mode & 0777, 0700);
+    assert_string_equal(content.left_out, "");
+
+    assert_int_equal(setxattr(image, "user.a", "b", 1, 0), 0);
+    assert_false(is_disk(volume, &content));
+    assert_int_equal(removexattr(image, "user.a"), 0);
+    assert_int_equal(mkfifoat(fd, "lost+found/#12", 0600), 0);
+    assert_false(is_disk(volume, &content));
+    assert_int_equal(unlinkat(fd, "lost+found/#12", 0), 0);
+    assert_int_equal(mknodat(fd, "\xff\n", S_IFSOCK | 0600, 0), 0);
+    assert_false(is_disk(volume, &content));
+    assert_string_equal(content.left_out, "sockets (1): \\xff\\x0a");
+
+    /* For who asks for the disk all the same. */
+    assert_int_equal(dc_export_image_find(fd, &found, &err), 0);
+    assert_string_equal(found.content.left_out, "files beside disk.img (1): \\xff\\x0a");
+}
+
 static bool after_one(void *arg, struct dc_err *err)
 {
     (void)err;
@@ -331,7 +381,7 @@ static void changes(void **state)
 
     (void)state;
     make_disk(&shapes[4], path_of("disk.img"));
-    assert_int_equal(dc_exported_open(dir, &watch, &e, &err), 0);
+    assert_int_equal(dc_exported_open(path_of("disk.img"), &watch, &e, &err), 0);
     assert_int_equal(dc_exported_digest(&e, DC_EXPORT_RAW, &one, digest, &err), -1);
     assert_int_equal(err.kind, DC_CANCELLED);
     assert_false(dc_exported_ready(&e, DC_EXPORT_QCOW2));
@@ -360,8 +410,10 @@ static int end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(formats), cmocka_unit_test(ranges),     cmocka_unit_test(packed_again),
-        cmocka_unit_test(tree),    cmocka_unit_test(tree_files), cmocka_unit_test(changes),
+        cmocka_unit_test(formats),      cmocka_unit_test(ranges),
+        cmocka_unit_test(packed_again), cmocka_unit_test(tree),
+        cmocka_unit_test(tree_files),   cmocka_unit_test(changes),
+        cmocka_unit_test(disk_or_tree),
     };
 
     return cmocka_run_group_tests(tests, begin, end);
