@@ -198,7 +198,8 @@ int dc_disk_export_run(struct dc_agent *agent, struct dc_job *job, const struct 
     e.wanted[DC_EXPORT_RAW] = true;
     if (dc_exported_open(job->record.origin.paths.target, &watch, &e.exported, err) != 0)
         return -1;
-    if (make_etag(&e, err) == 0) {
+    if (make_etag(&e, err) == 0 &&
+        dc_job_set_content(agent->table, job, &e.exported.disk.content, err) == 0) {
         add_export(&agent->disk_exports, &e);
         dc_job_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
         (void)serve(&s, err);

@@ -43,3 +43,27 @@ int dc_image_finish(const char *path, struct dc_err *err)
                        DC_IMAGE_MODE, path);
     return 0;
 }
+
+static int restore_stat(const char *path, const Decant__V1alpha1__FileStat *s,
+                        struct dc_err *err)
+{
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
+                                      {.tv_sec = s->mtime, .tv_nsec = s->mtime_nanoseconds}};
+    dc_autoclose int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+
+    if (fd < 0)
+        return dc_fail(err, DC_DEVICE, errno, "open %s", path);
+    if (fchown(fd, s->uid, s->gid) != 0 || fchmod(fd, s->mode & 07777) != 0 ||
+        futimens(fd, times) != 0 || fsync(fd) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "owner %u:%u, mode %o and time of %s", s->uid,
+                       s->gid, s->mode, path);
+    return 0;
+}
+
+int dc_image_restore(const char *path, const char *dir,
+                     const Decant__V1alpha1__DiskFile *recorded, struct dc_err *err)
+{
+    return restore_stat(path, recorded->file, err) == 0
+               ? restore_stat(dir, recorded->directory, err)
+               : -1;
+}

@@ -2,13 +2,18 @@
 /* node/disk_push.c - see disk_push.h. */
 #include "node/disk_push.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/buf.h"
 #include "base/num.h"
+#include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/agent.h"
+#include "node/disk_image.h"
 #include "push/push.h"
 
 /* How often it looks whether the export has ended, while nothing comes from the server. */
@@ -25,6 +30,8 @@ struct pushing {
     struct dc_loop *loop;
     struct dc_loop_timer look;
     struct dc_fill_progress progress;
+    struct dc_volume_content content; /* not known: the push finds it out */
+    char *image;                      /* path of a disk.img that is stored alone; owned */
 };
 
 static void look_again(struct dc_loop_timer *t)
@@ -94,6 +101,25 @@ static void end_turn(struct dc_table *t)
     pthread_mutex_unlock(&t->lock);
 }
 
+/* A qcow2 file or a container image holds a disk and no files: those beside disk.img are named as left out. */
+static int choose_disk(struct pushing *p, struct dc_push_spec *spec, struct dc_err *err)
+{
+    dc_autoclose int dir = open(spec->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct dc_export_image found;
+
+    if (dir < 0) {
+        p->content.known = true;
+        return errno == ENOTDIR ? 0 : dc_fail(err, DC_DEVICE, errno, "open the volume");
+    }
+    if (dc_export_image_find(dir, &found, err) != 0)
+        return -1;
+    if (!found.content.known)
+        return 0; /* the push refuses it */
+    p->content = found.content;
+    spec->path = p->image = dc_asprintf("%s/" DC_IMAGE_NAME, spec->path);
+    return p->image ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "path of " DC_IMAGE_NAME);
+}
+
 static int run_push(struct pushing *p, const Decant__V1alpha1__Push *push, bool checked,
                     struct dc_err *err)
 {
@@ -122,6 +148,8 @@ static int run_push(struct pushing *p, const Decant__V1alpha1__Push *push, bool 
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "format %s: a container image has a raw or qcow2 disk", format);
     spec.disk_name = spec.format == DC_EXPORT_RAW ? "disk.img" : "disk.qcow2";
+    if ((image || spec.format == DC_EXPORT_QCOW2) && choose_disk(p, &spec, err) != 0)
+        return -1;
     if (dc_request_source(push->to, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &spec.to,
                           &headers, err) != 0)
         return -1;
@@ -134,11 +162,12 @@ static int run_push(struct pushing *p, const Decant__V1alpha1__Push *push, bool 
         dc_log(DC_LOG_WARN, "node", "all blocks were stored, as the chain cannot be continued",
                {"fill", p->job->record.fill_id}, {"since", push->changes_since},
                {"error", result.new_chain.msg});
-    if (checked && result.tree)
+    if (result.tree)
         p->progress.image = 0;
     memcpy(p->progress.digest, result.digest, sizeof result.digest);
     dc_job_progress(p->agent->table, p->job, &p->progress);
-    return 0;
+    return dc_job_set_content(p->agent->table, p->job,
+                              p->content.known ? &p->content : &result.content, err);
 }
 
 int dc_disk_push_run(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
@@ -158,6 +187,7 @@ int dc_disk_push_run(struct dc_agent *agent, struct dc_job *job, const struct dc
         dc_loop_timer_disarm(p.loop, &p.look);
         dc_loop_free(p.loop);
     }
+    free(p.image);
     end_turn(agent->table);
     return err->kind == DC_OK ? 0 : -1;
 }

@@ -12,6 +12,7 @@
 
 #include "decant/err.h"
 #include "node/journal.h"
+#include "node/volume_content.h"
 
 struct dc_ledger;
 
@@ -20,11 +21,13 @@ struct dc_ledger;
 
 /* How a fill has ended: what FillStatus says of it. */
 struct dc_ledger_outcome {
-    char reason[32]; /* "": well */
-    char message[512];
+    char reason[32];   /* "": well */
+    char message[512]; /* of an export that has ended well: what it has left out */
     char digest[160];
     uint64_t total, image, pulled, durable, zero, resumed;
-    uint64_t passes; /* 1: it gets better by itself, whatever the reason says */
+    uint64_t passes;  /* 1: it gets better by itself, whatever the reason says */
+    uint64_t content; /* 1: what its volume is was recorded, in message and disk_file */
+    char disk_file[DC_DISK_FILE_TEXT];
 };
 
 /* Generations; 0: none. */

@@ -42,6 +42,8 @@ static const struct {
     NUMBER("zero", outcome.zero),
     NUMBER("resumed", outcome.resumed),
     NUMBER("passes", outcome.passes),
+    NUMBER("content", outcome.content),
+    TEXT("diskFile", outcome.disk_file),
 };
 
 char *dc_ledger_line(const struct dc_ledger_entry *entry)

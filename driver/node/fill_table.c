@@ -35,8 +35,10 @@ int dc_table_new(struct dc_table **ret, struct dc_err *err)
 /* Out of line: inlined twice in one function, gcc 12 takes it for a use after free. */
 __attribute__((noinline)) static void unref(struct dc_job *job)
 {
-    if (--job->refs == 0)
-        free(job);
+    if (--job->refs > 0)
+        return;
+    free(job->content);
+    free(job);
 }
 
 void dc_table_free(struct dc_table *t)

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/volume_content.h"
 #include "decant/fill.h"
 #include "node/generations.h"
 #include "node/journal.h"
@@ -52,6 +53,7 @@ struct dc_job {
 
     /* Under the table's lock. */
     struct dc_job_view view;
+    struct dc_volume_content *content; /* of an export; owned; NULL: not known */
     uint64_t since_ns;
     bool cancel;
     bool shown;             /* recovering: the controller has not released it */
@@ -136,6 +138,12 @@ void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
 void dc_job_progress(struct dc_table *t, struct dc_job *job,
                      const struct dc_fill_progress *progress);
 void dc_job_phase(struct dc_table *t, struct dc_job *job, Decant__V1alpha1__FillPhase phase);
+/* What the volume that it exports is; copied. DC_NO_MEMORY. */
+int dc_job_set_content(struct dc_table *t, struct dc_job *job,
+                       const struct dc_volume_content *content, struct dc_err *err);
+/* Any thread. Not known: nobody has set it. */
+void dc_job_get_content(struct dc_table *t, const struct dc_job *job,
+                        struct dc_volume_content *ret);
 /* Trouble that the job goes on in spite of. */
 void dc_job_trouble(struct dc_table *t, struct dc_job *job, const struct dc_err *err);
 /*

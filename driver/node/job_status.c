@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* node/job_status.c - what a job shows of itself, and how others wait for it to change. */
+#include <stdlib.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -63,6 +64,29 @@ void dc_job_phase(struct dc_table *t, struct dc_job *job, Decant__V1alpha1__Fill
     pthread_mutex_lock(&t->lock);
     job->view.phase = phase;
     dc_job_changed(t, job, true);
+    pthread_mutex_unlock(&t->lock);
+}
+
+int dc_job_set_content(struct dc_table *t, struct dc_job *job,
+                       const struct dc_volume_content *content, struct dc_err *err)
+{
+    struct dc_volume_content *copy = malloc(sizeof *copy);
+
+    if (!copy)
+        return dc_fail(err, DC_NO_MEMORY, 0, "record of the volume");
+    *copy = *content;
+    pthread_mutex_lock(&t->lock);
+    free(job->content);
+    job->content = copy;
+    pthread_mutex_unlock(&t->lock);
+    return 0;
+}
+
+void dc_job_get_content(struct dc_table *t, const struct dc_job *job,
+                        struct dc_volume_content *ret)
+{
+    pthread_mutex_lock(&t->lock);
+    *ret = job->content ? *job->content : (struct dc_volume_content){0};
     pthread_mutex_unlock(&t->lock);
 }
 

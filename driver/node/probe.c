@@ -159,6 +159,15 @@ static void probe_as_archive(struct look *l)
     l->info.virtual_bytes = 0; /* what is in it shows as it comes */
 }
 
+/* A disk.img had room in a claim of the size that its export has recorded, also with less than the usual reserve. */
+static void probe_as_exact(struct look *l, const Decant__V1alpha1__Exact *exact, bool archive)
+{
+    if (archive || exact->disk_file)
+        l->info.virtual_bytes = 0;
+    else if (exact->size > 0)
+        l->info.virtual_bytes = exact->size;
+}
+
 static bool is_given_up(void *arg)
 {
     return dc_rpc_cancelled(arg);
@@ -199,7 +208,9 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
     probe_await(&l, call);
     if (!l.over)
         return dc_fail(err, DC_CANCELLED, 0, "the look at the source was given up");
-    if (req->content_type == DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE)
+    if (req->source->exact)
+        probe_as_exact(&l, req->source->exact, dc_request_is_archive(req->content_type));
+    else if (dc_request_is_archive(req->content_type))
         probe_as_archive(&l);
     probe_checksum(&l, call, req->checksum_file);
     return fill_response(&l, (Decant__V1alpha1__ProbeSourceResponse *)reply, err);

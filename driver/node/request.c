@@ -120,16 +120,10 @@ static int volume_source(bool archive, enum dc_source_kind kind, struct dc_sourc
     return 0;
 }
 
-int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__ContentType type,
-                      struct dc_source_spec *ret, const char ***ret_headers, struct dc_err *err)
+static int take_source(const Decant__V1alpha1__Source *msg, bool archive,
+                       struct dc_source_spec *ret, const char ***ret_headers,
+                       struct dc_err *err)
 {
-    bool archive = type == DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE;
-
-    if (!archive && type != DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT)
-        return dc_fail(
-            err, DC_UNSUPPORTED, 0,
-            "contentType %d is not known to this agent; expected kubevirt or archive",
-            (int)type);
     if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_BLANK)
         return blank_source(archive, ret, ret_headers, err);
     if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD)
@@ -166,6 +160,58 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
         .ca_pem = or_null(http->ca_bundle),
         .disk = or_null(http->disk),
     };
+    return 0;
+}
+
+bool dc_request_is_archive(Decant__V1alpha1__ContentType type)
+{
+    return type == DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE ||
+           type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE;
+}
+
+static int check_exact(const Decant__V1alpha1__Source *msg, bool archive, struct dc_err *err)
+{
+    const Decant__V1alpha1__Exact *exact = msg->exact;
+    const Decant__V1alpha1__DiskFile *file = exact->disk_file;
+    bool qcow2 = strcmp(exact->format, "qcow2") == 0;
+
+    if (msg->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP &&
+        msg->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY)
+        return dc_fail(err, DC_BAD_INPUT, 0, "source.exact: expected http or registry with it");
+    if (qcow2 ? archive || strcmp(exact->compression, "none") != 0
+              : strcmp(exact->format, "raw") != 0)
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "source.exact.format: expected raw, or qcow2 for a disk that is not compressed");
+    if (file && (archive || !file->file || !file->directory || exact->size == 0))
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "source.exact.disk_file: expected a disk with its size, file and directory");
+    return 0;
+}
+
+int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__ContentType type,
+                      struct dc_source_spec *ret, const char ***ret_headers, struct dc_err *err)
+{
+    const Decant__V1alpha1__Exact *exact = msg ? msg->exact : NULL;
+    bool archive = dc_request_is_archive(type);
+    bool is_exact = type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_DISK ||
+                    type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE;
+
+    if (!archive && !is_exact && type != DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT)
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "contentType %d is not known to this agent; expected kubevirt or archive",
+            (int)type);
+    if (is_exact != (exact != NULL))
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "source.exact: expected it with EXACT_DISK and EXACT_ARCHIVE, and only then");
+    if ((exact && check_exact(msg, archive, err) != 0) ||
+        take_source(msg, archive, ret, ret_headers, err) != 0)
+        return -1;
+    if (exact && strcmp(exact->format, "raw") == 0)
+        ret->compression = exact->compression;
     return 0;
 }
 
@@ -307,7 +353,7 @@ static int check_content(const Decant__V1alpha1__StartFillRequest *req, struct d
     char checksum[DC_DIGEST_TEXT];
     bool blank = req->source && req->source->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_BLANK;
 
-    if (req->content_type == DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE && req->volume &&
+    if (dc_request_is_archive(req->content_type) && req->volume &&
         req->volume->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK)
         return dc_fail(
             err, DC_BAD_INPUT, 0,

@@ -24,6 +24,8 @@ int dc_request_new(const Decant__V1alpha1__StartFillRequest *req, bool local,
                    struct dc_request **ret, struct dc_err *err);
 void dc_request_free(struct dc_request *r); /* NULL is allowed */
 
+bool dc_request_is_archive(Decant__V1alpha1__ContentType type);
+
 /* The name of the file that has its checksum; NULL: there is none. Borrowed. */
 const char *dc_request_checksum_file(const Decant__V1alpha1__StartFillRequest *req);
 

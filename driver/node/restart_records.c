@@ -55,6 +55,30 @@ int dc_left_released(struct dc_agent *agent, const char *fill_id, int64_t genera
     return dc_ledger_add(agent->ledger, &e, err);
 }
 
+static void record_content(struct dc_agent *agent, const struct dc_job *job,
+                           struct dc_ledger_outcome *o)
+{
+    const int room = sizeof o->message - sizeof "...";
+    struct dc_volume_content content;
+
+    dc_job_get_content(agent->table, job, &content);
+    o->content = content.known;
+    dc_disk_file_text(&content, o->disk_file);
+    (void)snprintf(o->message, sizeof o->message, "%.*s%s", room, content.left_out,
+                   strlen(content.left_out) > (size_t)room ? "..." : "");
+}
+
+static bool restore_content(struct dc_agent *agent, struct dc_job *job,
+                            const struct dc_ledger_outcome *o)
+{
+    struct dc_volume_content content = {.known = true};
+    struct dc_err ignored = {0}; /* no memory: the only way to fail */
+
+    dc_disk_file_parse(o->disk_file, &content);
+    (void)snprintf(content.left_out, sizeof content.left_out, "%s", o->message);
+    return dc_job_set_content(agent->table, job, &content, &ignored) == 0;
+}
+
 int dc_left_ended(struct dc_agent *agent, struct dc_job *job, const struct dc_err *how,
                   struct dc_err *err)
 {
@@ -69,6 +93,7 @@ int dc_left_ended(struct dc_agent *agent, struct dc_job *job, const struct dc_er
         memcpy(o->message, how->msg, sizeof o->message);
     } else {
         memcpy(o->digest, v.progress.digest, sizeof o->digest);
+        record_content(agent, job, o);
     }
     o->total = v.progress.total;
     o->image = v.progress.image;
@@ -116,7 +141,8 @@ static void restore_fill(void *arg, const struct dc_ledger_entry *e)
                {"fill", rec.fill_id}, {"claim", rec.claim});
         return;
     }
-    bool ended = e->ended == e->seen;
+    bool ended = e->ended == e->seen &&
+                 (!e->outcome.content || restore_content(agent, job, &e->outcome));
     struct dc_job_view view = view_of(&e->outcome);
     job->passes = e->outcome.passes;
     dc_table_restore(agent->table, job, ended ? &view : NULL);

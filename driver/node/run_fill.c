@@ -90,6 +90,56 @@ static bool is_blank(const struct engine_run *r)
     return r->spec.source.kind == DC_SOURCE_BLANK;
 }
 
+/* A qcow2 file has whole sectors. */
+#define SECTOR 512u
+
+/* Without a checksum, this is what tells a backup that was cut, or is another one. */
+static int check_size(const struct engine_run *r, struct dc_err *err)
+{
+    uint64_t size = r->exact ? r->exact->size : 0;
+    struct dc_job_view v;
+
+    dc_job_get_status(r->agent->table, r->job, &v);
+    if (size == 0 || v.progress.image == size ||
+        (r->spec.format && v.progress.image == dc_align_up(size, SECTOR)))
+        return 0;
+    return dc_fail(
+        err, DC_CORRUPT, 0,
+        "the disk has %llu bytes, and exact.size says %llu; check that the source is "
+        "the backup that was recorded",
+        (unsigned long long)v.progress.image, (unsigned long long)size);
+}
+
+/* A worker pod that may not run as root. */
+static void note_lost_owners(struct engine_run *r)
+{
+    struct dc_job_view v;
+
+    dc_job_get_status(r->agent->table, r->job, &v);
+    (void)snprintf(
+        v.progress.note, sizeof v.progress.note,
+        "the files belong to user %u, not to their recorded owners: the worker pod does "
+        "not run as root",
+        (unsigned)geteuid());
+    dc_job_progress(r->agent->table, r->job, &v.progress);
+}
+
+static int finish_file(struct engine_run *r, const char *dir, const char *path,
+                       struct dc_err *err)
+{
+    const Decant__V1alpha1__DiskFile *file = r->exact ? r->exact->disk_file : NULL;
+
+    if (check_size(r, err) != 0)
+        return -1;
+    if (r->exact && r->exact->size > 0 && truncate(path, (off_t)r->exact->size) != 0)
+        return dc_fail(err, dc_file_kind(errno), errno, "set the size of %s", path);
+    if (file && geteuid() == 0)
+        return dc_image_restore(path, dir, file, err);
+    if (file && file->file->uid != geteuid())
+        note_lost_owners(r);
+    return dc_image_finish(path, err);
+}
+
 static int fill_block(struct engine_run *r, struct dc_err *err)
 {
     const char *path = r->job->record.paths.target;
@@ -99,7 +149,9 @@ static int fill_block(struct engine_run *r, struct dc_err *err)
     r->spec.target = DC_TARGET_DEVICE;
     r->spec.target_path = path;
     r->spec.preallocate = false; /* a device has its space, or takes it as it likes */
-    return name_target(r, "", err) == 0 ? engine_wait(r, err) : -1;
+    if (name_target(r, "", err) != 0 || engine_wait(r, err) != 0)
+        return -1;
+    return check_size(r, err);
 }
 
 static int fill_file(struct engine_run *r, bool resume, struct dc_err *err)
@@ -120,13 +172,18 @@ static int fill_file(struct engine_run *r, bool resume, struct dc_err *err)
     r->spec.target_path = path;
     r->spec.file_bytes = space.file;
     r->spec.max_bytes = space.max;
+    if (r->exact && r->exact->size > 0)
+        r->spec.file_bytes = r->exact->size;
+    if (r->exact &&
+        r->exact->disk_file) /* it may have holes that the file system has no room for */
+        r->spec.max_bytes = DC_MAX(space.max, dc_align_up(r->exact->size, SECTOR));
     if (is_blank(r) && space.file == 0)
         return dc_fail(err, DC_NO_SPACE, 0,
                        "the file system at %s has no room for a disk; use a larger claim", dir);
     if (is_blank(r))
         r->spec.source.blank_bytes = space.file;
     if (engine_wait(r, err) == 0)
-        return dc_image_finish(path, err);
+        return finish_file(r, dir, path, err);
     explain_no_space(r, err);
     return -1;
 }
@@ -140,6 +197,8 @@ static int fill_tree(struct engine_run *r, int lock, struct dc_err *err)
     r->spec.preallocate = false;
     if (dc_volume_unpack_begin(lock, err) != 0 || engine_wait(r, err) != 0)
         return -1;
+    if (r->exact && geteuid() != 0)
+        note_lost_owners(r);
     return dc_volume_unpack_end(lock, err);
 }
 
@@ -151,8 +210,10 @@ static int copy_tree(struct engine_run *r, int lock, struct dc_err *err)
 
     if (dc_pack_start(r->tree, &pack, err) != 0)
         return -1;
-    r->spec.source = (struct dc_source_spec){
-        .kind = DC_SOURCE_STREAM, .url = "the volume", .fd = dc_pack_fd(pack)};
+    r->spec.source = (struct dc_source_spec){.kind = DC_SOURCE_STREAM,
+                                             .url = "the volume",
+                                             .fd = dc_pack_fd(pack),
+                                             .compression = "none"};
     r->spec.device_nodes = r->spec.outside_links = true;
     int rc = fill_tree(r, lock, err);
     if (dc_pack_end(pack, &own) == 0)
@@ -164,6 +225,7 @@ static int copy_tree(struct engine_run *r, int lock, struct dc_err *err)
 /* The same from another node, where it is made into an archive. */
 static int copy_remote_tree(struct engine_run *r, int lock, struct dc_err *err)
 {
+    r->spec.source.compression = "none";
     r->spec.device_nodes = r->spec.outside_links = true;
     return fill_tree(r, lock, err);
 }
@@ -367,7 +429,8 @@ int dc_engine_run(struct dc_agent *agent, struct dc_job *job, const struct dc_re
                  .fast_unpack = is_alone(agent),
                  .spill_dir = agent->spill_dir},
         .limited.own = msg->bytes_per_s,
-        .archive = msg->content_type == DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE,
+        .archive = dc_request_is_archive(msg->content_type),
+        .exact = msg->source->exact,
         .capacity = msg->volume->capacity_bytes,
         .block = req->volume.block,
     };
@@ -378,6 +441,8 @@ int dc_engine_run(struct dc_agent *agent, struct dc_job *job, const struct dc_re
 
     if (!journal)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of the fill's journal");
+    if (r.exact && !req->source.compression)
+        r.spec.format = r.exact->format;
     if (agent->local && msg->checkpoint[0] && req->source.kind != DC_SOURCE_INLET)
         dc_checkpoint_write(agent->state_dir, job->record.fill_id, false, msg->checkpoint);
     if (req->origin.driver && find_origin(&r, req, &disk, err) != 0)

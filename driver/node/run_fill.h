@@ -15,6 +15,8 @@ struct engine_run {
     struct dc_fill_spec spec;
     uint64_t capacity; /* of the claim */
     bool block, archive;
+    const Decant__V1alpha1__Exact
+        *exact;                /* what the export of the source has recorded; NULL: nothing */
     const char *tree;          /* of a volume that is copied, as it is mounted; NULL: none */
     struct dc_remote *remote;  /* the volume that is copied is elsewhere; NULL: it is not */
     bool remote_tree;          /* ... and its whole tree is                                */

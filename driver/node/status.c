@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* node/status.c - a job as the message that the controller gets. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,6 +8,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "node/agent.h"
+#include "node/volume_content.h"
 #include "node/worker_checkpoint.h"
 
 static void take_progress(const struct dc_fill_progress *p, Decant__V1alpha1__FillStatus *ret)
@@ -38,6 +40,23 @@ char *dc_checkpoint_tell(struct dc_agent *agent, const struct dc_job *job)
     if (text && strlen(text) > DC_CHECKPOINT_SMALL && !is_large_due(agent))
         return NULL;
     return dc_steal(text);
+}
+
+static bool add_content(struct dc_agent *agent, const struct dc_job *job,
+                        const struct dc_job_view *v, Decant__V1alpha1__FillStatus *ret)
+{
+    bool succeeded = v->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED;
+    struct dc_volume_content content;
+
+    if (!succeeded && !ret->export)
+        return true;
+    dc_job_get_content(agent->table, job, &content);
+    if (!content.known && !v->progress.note[0])
+        return true;
+    if (!content.known)
+        (void)snprintf(content.left_out, sizeof content.left_out, "%s", v->progress.note);
+    ret->content = dc_content_message(&content);
+    return ret->content != NULL;
 }
 
 bool dc_node_status(struct dc_agent *agent, const struct dc_job *job,
@@ -93,7 +112,7 @@ bool dc_node_status(struct dc_agent *agent, const struct dc_job *job,
         ret->starts_over =
             agent->local && job->upload && (unused || v.err.kind == DC_RESTARTED);
     }
-    return ok;
+    return ok && add_content(agent, job, &v, ret);
 }
 
 Decant__V1alpha1__FillStatus *dc_node_status_new(struct dc_agent *agent,

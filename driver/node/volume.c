@@ -172,7 +172,17 @@ int dc_volume_unpack_begin(int lock, struct dc_err *err)
 
 int dc_volume_unpack_end(int lock, struct dc_err *err)
 {
+    struct stat top, mark;
+
+    if (fstat(lock, &top) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "look at the volume");
+    /* The archive may have put a file of its own in the place of the mark, which is empty. */
+    if (fstatat(lock, MARK, &mark, AT_SYMLINK_NOFOLLOW) == 0 &&
+        (!S_ISREG(mark.st_mode) || mark.st_size > 0))
+        return dc_dir_sync(lock, err);
     if (unlinkat(lock, MARK, 0) != 0 && errno != ENOENT)
         return dc_fail(err, DC_DEVICE, errno, "remove %s from the volume", MARK);
+    /* The time that the archive gave it; only its owner may. */
+    (void)futimens(lock, (struct timespec[]){{.tv_nsec = UTIME_OMIT}, top.st_mtim});
     return dc_dir_sync(lock, err);
 }
