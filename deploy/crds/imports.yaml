@@ -78,6 +78,14 @@ spec:
                   message: >-
                     deviceNodes goes only with contentType archive; remove deviceNodes, or set contentType
                     archive
+                - rule: >-
+                    !has(self.exact) || has(self.registry) || has(self.http) && !has(self.http.disk) ||
+                    has(self.s3) && !has(self.s3.disk) || has(self.gcs) && !has(self.gcs.disk)
+                  message: exact goes with registry, or with http, s3 or gcs without disk; remove exact
+                - rule: >-
+                    !has(self.exact) || self.contentType != 'archive' ||
+                    !(has(self.exact.format) || has(self.exact.size) || has(self.exact.file))
+                  message: with contentType archive, exact has only compression; remove the other fields
               properties:
                 contentType:
                   type: string
@@ -95,6 +103,50 @@ spec:
                     With contentType archive: what to do if the archive contains device nodes or
                     FIFOs, such as the /dev of a root file system. refuse: do not fill the claim.
                     create: create them in the volume. Default: refuse.
+                exact:
+                  type: object
+                  description: >-
+                    The source is the export of a volume, and is imported as described here: nothing is
+                    concluded from its content. A VolumeExport has the values in status.contents, and
+                    writes them into its manifests.
+                  x-kubernetes-validations:
+                    - rule: "!has(self.format) || self.format == 'raw' || !has(self.compression) || self.compression == 'none'"
+                      message: a qcow2 file of an export is not compressed; remove compression
+                    - rule: has(self.file) == has(self.directory) && (!has(self.file) || has(self.size))
+                      message: file needs directory and size, and directory needs file
+                  properties:
+                    compression:
+                      type: string
+                      enum: [none, gzip, zstd]
+                      description: "How the file is compressed. Default: none."
+                    format:
+                      type: string
+                      enum: [raw, qcow2]
+                      description: >-
+                        Format of the disk. raw: its bytes, even if they look like an image or an
+                        archive. Default: raw.
+                    size:
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      description: >-
+                        Size of the disk in bytes; a source of another size is refused. In a Filesystem
+                        volume, disk.img gets this size and does not grow to that of the claim.
+                    file:
+                      type: object
+                      description: "Owner, permissions and time of disk.img. Default: 107:107 and 0660, for KubeVirt."
+                      required: [uid, gid, mode, mtime]
+                      properties: &stat
+                        uid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the user.}
+                        gid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the group.}
+                        mode: {type: integer, minimum: 0, maximum: 4095, description: "Permissions as a number: 420 is 0644."}
+                        mtime: {type: integer, format: int64, description: Time of the last change in seconds since 1970.}
+                        mtimeNanoseconds: {type: integer, minimum: 0, maximum: 999999999, description: Its fraction.}
+                    directory:
+                      type: object
+                      description: The same of the top directory of the volume.
+                      required: [uid, gid, mode, mtime]
+                      properties: *stat
                 checksum:
                   type: string
                   maxLength: 512

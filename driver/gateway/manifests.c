@@ -64,18 +64,32 @@ static int open_file(struct manifests *m, struct dc_gw_export_reader *ret, const
     return rc;
 }
 
+/* What the controller has recorded, for the file that is read here. NULL: nothing, and the file's own header says enough. */
+static json_t *make_exact(const struct manifests *m, const char *volume, bool tree)
+{
+    const json_t *content =
+        dc_json_find(dc_json_at(m->export, "status.contents"), "name", volume);
+    json_t *exact = json_deep_copy(json_object_get(content, "exact"));
+
+    if (exact &&
+        !tree) /* without it, the Import would write the qcow2 file as the disk, and fail at its size */
+        (void)dc_json_put(exact, "format", json_string("qcow2"));
+    return exact;
+}
+
 static bool add_import(const struct manifests *m, const json_t *link, const char *volume,
                        const char *url, const char *digest, bool tree)
 {
     bool has_ca = dc_json_text_or_empty(link, "cert")[0] != '\0';
 
-    return add_item(m, json_pack("{ss ss s{ss} s{s{ss s[o] so*} ss ss}}", "apiVersion",
-                                 dc_kube_resource(DC_KUBE_IMPORT)->api_version, "kind",
-                                 "Import", "metadata", "name", volume, "spec", "http", "url",
-                                 url, "secretExtraHeaders", name_object("header-secret-", m),
-                                 "certConfigMap",
-                                 has_ca ? name_object("export-ca-cm-", m) : NULL, "checksum",
-                                 digest, "contentType", tree ? "archive" : "kubevirt"));
+    return add_item(
+        m, json_pack("{ss ss s{ss} s{s{ss s[o] so*} ss ss ss* so*}}", "apiVersion",
+                     dc_kube_resource(DC_KUBE_IMPORT)->api_version, "kind", "Import",
+                     "metadata", "name", volume, "spec", "http", "url", url,
+                     "secretExtraHeaders", name_object("header-secret-", m), "certConfigMap",
+                     has_ca ? name_object("export-ca-cm-", m) : NULL, "checksum", digest,
+                     "contentType", tree ? "archive" : "kubevirt", "deviceNodes",
+                     tree ? "create" : NULL, "exact", make_exact(m, volume, tree)));
 }
 
 /* A disk without the parts that are zero; or all files. */

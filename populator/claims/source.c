@@ -148,6 +148,16 @@ static int check_nbd(const json_t *nbd, struct dc_err *err)
     return 0;
 }
 
+static int check_exact(const json_t *spec, const char *kind, struct dc_err *err)
+{
+    const json_t *exact = json_object_get(spec, "exact");
+
+    if (exact && (strcmp(kind, "blank") == 0 || strcmp(kind, "nbd") == 0))
+        return dc_fail(err, DC_BAD_INPUT, 0, "spec.exact does not go with %s; leave it out",
+                       kind);
+    return 0;
+}
+
 static int check_import(const json_t *spec, bool block, struct dc_err *err)
 {
     const char *kind = kind_of(spec);
@@ -156,7 +166,7 @@ static int check_import(const json_t *spec, bool block, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec must have exactly one of http, s3, gcs, registry, nbd, blank");
     bool registry = strcmp(kind, "registry") == 0;
-    if (check_content(spec, block, err) != 0)
+    if (check_content(spec, block, err) != 0 || check_exact(spec, kind, err) != 0)
         return -1;
     if (strcmp(kind, "http") == 0)
         return check_http(json_object_get(spec, "http"), err);
@@ -328,6 +338,40 @@ static void registry_message(const json_t *registry, const struct dc_credentials
     m->registry.ca_bundle = empty_if_null(c->ca_pem);
 }
 
+static Decant__V1alpha1__FileStat *stat_message(const json_t *from,
+                                                Decant__V1alpha1__FileStat *to)
+{
+    if (!from)
+        return NULL;
+    decant__v1alpha1__file_stat__init(to);
+    to->uid = (uint32_t)dc_json_int(from, "uid");
+    to->gid = (uint32_t)dc_json_int(from, "gid");
+    to->mode = (uint32_t)dc_json_int(from, "mode");
+    to->mtime = dc_json_int(from, "mtime");
+    to->mtime_nanoseconds = (uint32_t)dc_json_int(from, "mtimeNanoseconds");
+    return to;
+}
+
+/* With content types of its own, which an agent that would guess refuses. What does not go together, agents refuse too. */
+static void exact_message(const json_t *exact, struct dc_source_message *m)
+{
+    const char *compression = dc_json_str(exact, "compression"),
+               *format = dc_json_str(exact, "format");
+
+    m->content = m->content == DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE
+                     ? DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE
+                     : DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_DISK;
+    decant__v1alpha1__exact__init(&m->exact);
+    m->source.exact = &m->exact;
+    m->exact.compression = empty_if_null(compression ? compression : "none");
+    m->exact.format = empty_if_null(format ? format : "raw");
+    m->exact.size = (uint64_t)dc_json_int(exact, "size");
+    decant__v1alpha1__disk_file__init(&m->disk_file);
+    m->disk_file.file = stat_message(json_object_get(exact, "file"), &m->file);
+    m->disk_file.directory = stat_message(json_object_get(exact, "directory"), &m->directory);
+    m->exact.disk_file = m->disk_file.file ? &m->disk_file : NULL;
+}
+
 void dc_source_message(const json_t *spec, const struct dc_credentials *c,
                        const struct dc_plain_registries *plain, struct dc_source_message *m)
 {
@@ -344,6 +388,8 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
                      ? DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE
                      : DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
     m->device_nodes = dc_json_text_is(spec, "deviceNodes", "create");
+    if (json_object_get(spec, "exact"))
+        exact_message(json_object_get(spec, "exact"), m);
     if (registry) {
         registry_message(registry, c, plain, m);
         return;

@@ -75,6 +75,9 @@ struct dc_source_message {
     Decant__V1alpha1__Source source;
     Decant__V1alpha1__ContentType content;
     bool device_nodes;
+    Decant__V1alpha1__Exact exact;
+    Decant__V1alpha1__DiskFile disk_file;
+    Decant__V1alpha1__FileStat file, directory;
     Decant__V1alpha1__HttpSource http;
     Decant__V1alpha1__BlankSource blank;
     Decant__V1alpha1__RegistrySource registry;

@@ -2,15 +2,96 @@
 /* exports/definitions.c - see definitions.h. Fields of virtual machines: kubevirt.io/api v1.6, core/v1/types.go. */
 #include "exports/definitions.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "kube/resource.h"
 #include "runtime/names.h"
 
+/* Room for one name of the longest kind, and for dozens of usual ones. */
+#define MISSING_SIZE 1024
+
+/* --- Who uses a claim --- */
+
+static bool names_claim(const json_t *volumes, const char *claim)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        if (dc_json_text_is(volume, "persistentVolumeClaim.claimName", claim))
+            return true;
+    return false;
+}
+
+static int64_t count_replicas(const json_t *workload)
+{
+    return dc_json_at(workload, "spec.replicas") ? dc_json_int(workload, "spec.replicas") : 1;
+}
+
+/* "TEMPLATE-SET-ORDINAL". Those of a time with more replicas have no pod. */
+static bool is_of_replica(const json_t *set, const char *claim)
+{
+    const char *name = dc_json_text_or_empty(set, "metadata.name"), *dash = strrchr(claim, '-');
+    const int64_t first = dc_json_int(set, "spec.ordinals.start");
+    const json_t *template;
+    uint64_t ordinal;
+    char wanted[768];
+    size_t i;
+
+    if (!dash || !dc_parse_u64(dash + 1, &ordinal) || ordinal < (uint64_t)first ||
+        ordinal >= (uint64_t)(first + count_replicas(set)))
+        return false;
+    json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template) {
+        (void)snprintf(wanted, sizeof wanted, "%s-%s-%" PRIu64,
+                       dc_json_text_or_empty(template, "metadata.name"), name, ordinal);
+        if (strcmp(wanted, claim) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* With the strategy Manual, a new machine waits for a person. */
+static bool starts_by_itself(const json_t *machine)
+{
+    const char *strategy = dc_json_text_or_empty(machine, "spec.runStrategy");
+
+    return dc_json_bool(machine, "spec.running") || strcmp(strategy, "Always") == 0 ||
+           strcmp(strategy, "RerunOnFailure") == 0 || strcmp(strategy, "Once") == 0;
+}
+
+/* KubeVirt finds it by its label, and mounts it if a TPM or the UEFI variables are persistent. */
+static bool is_state_of(const json_t *machine, const json_t *claim)
+{
+    const json_t *domain = dc_json_at(machine, "spec.template.spec.domain");
+    const char *of = dc_json_label(claim, "persistent-state-for");
+
+    return of && dc_json_text_is(machine, "metadata.name", of) &&
+           (dc_json_bool(domain, "devices.tpm.persistent") ||
+            dc_json_bool(domain, "firmware.bootloader.efi.persistent") ||
+            dc_json_at(machine, "spec.preference")); /* which may ask for both */
+}
+
+/* Whether a pod comes for the claim when both are applied. workload: as it is defined; NULL: none. */
+static bool gets_pod(const json_t *workload, const json_t *claim)
+{
+    const char *kind = dc_json_text_or_empty(workload, "kind");
+    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+    bool in_template = names_claim(dc_json_at(workload, "spec.template.spec.volumes"), name);
+
+    if (strcmp(kind, "Pod") == 0)
+        return names_claim(dc_json_at(workload, "spec.volumes"), name);
+    if (strcmp(kind, "VirtualMachine") == 0)
+        return starts_by_itself(workload) && (in_template || is_state_of(workload, claim));
+    return count_replicas(workload) > 0 && !dc_json_bool(workload, "spec.paused") &&
+           (in_template || is_of_replica(workload, name));
+}
+
 /* --- Claims --- */
 
-/* The class is that of the other cluster. An export does not wait for somebody to use the claim. */
+/* The class is that of the other cluster. */
 json_t *dc_ex_claim_define(const char *name, const json_t *claim)
 {
     return json_pack("{ss ss s{ss s{ss}} s{sO* sO* s{s{sO}} s{ss ss ss}}}", "apiVersion", "v1",
@@ -22,11 +103,15 @@ json_t *dc_ex_claim_define(const char *name, const json_t *claim)
                      "apiGroup", DC_KUBE_GROUP, "kind", "Import", "name", name);
 }
 
-/* Labels or annotations, but those that we have put there. */
+/* Labels or annotations, but ours, and those for which a controller deletes a claim. */
 static bool copy_marks(json_t *metadata, const char *member, json_t *from)
 {
-    static const char *const ours[] = {DC_PREFIX, DC_PROTECTION_GROUP "/",
-                                       DC_NOTE_CDI_POPULATED_FOR};
+    static const char *const dropped[] = {DC_PREFIX,
+                                          DC_PROTECTION_GROUP "/",
+                                          DC_NOTE_CDI_POPULATED_FOR,
+                                          "cdi.kubevirt.io/dataImportCron",
+                                          "restore.kubevirt.io/",
+                                          "applyset.kubernetes.io/"};
     const char *key;
     json_t *value;
 
@@ -36,23 +121,58 @@ static bool copy_marks(json_t *metadata, const char *member, json_t *from)
     json_object_foreach (from, key, value) {
         bool is_kept = true;
 
-        for (size_t i = 0; i < DC_LEN(ours); i++)
-            is_kept = is_kept && strncmp(key, ours[i], strlen(ours[i])) != 0;
+        for (size_t i = 0; i < DC_LEN(dropped); i++)
+            is_kept = is_kept && strncmp(key, dropped[i], strlen(dropped[i])) != 0;
         if (is_kept && json_object_set(to, key, value) != 0)
             return false;
     }
     return json_object_size(to) > 0 || json_object_del(metadata, member) == 0;
 }
 
-/* volume: one of status.volumes of the WorkloadSnapshot. */
-static json_t *define_volume(const json_t *volume)
+/* What the snapshot lacks of the workload. A long list is cut: it stands on each claim. */
+static bool note_missing(json_t *notes, const json_t *snapshot)
+{
+    const json_t *excluded = dc_json_at(snapshot, "status.excludedVolumes"), *volume;
+    char text[MISSING_SIZE] = "";
+    size_t i, len = 0;
+
+    json_array_foreach (excluded, i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "name");
+
+        if (len + strlen(name) + sizeof ",  and 1024 more" > sizeof text) {
+            (void)snprintf(text + len, sizeof text - len, " and %zu more",
+                           json_array_size(excluded) - i);
+            break;
+        }
+        len += (size_t)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? ", " : "", name);
+    }
+    return !text[0] || dc_json_put(notes, DC_NOTE_NOT_EXPORTED, json_string(text));
+}
+
+/* The driver may have made the volume larger than was asked for, and its files may need that. */
+static bool fit_snapshot(json_t *claim, const json_t *volume)
+{
+    json_t *requests = dc_json_at(claim, "spec.resources.requests");
+
+    return dc_json_quantity(volume, "restoreSize") <= dc_json_quantity(requests, "storage") ||
+           json_object_set(requests, "storage", json_object_get(volume, "restoreSize")) == 0;
+}
+
+/* volume: one of status.volumes of the WorkloadSnapshot. The scheduler places one that gets a pod; others wait for nobody. */
+static json_t *define_volume(const json_t *snapshot, const json_t *volume,
+                             const json_t *workload)
 {
     const json_t *recorded = json_object_get(volume, "claim");
     dc_autojson json_t *claim =
         dc_ex_claim_define(dc_json_text_or_empty(volume, "claimName"), recorded);
     json_t *metadata = json_object_get(claim, "metadata");
+    json_t *notes = json_object_get(metadata, "annotations");
 
-    return copy_marks(metadata, "labels", dc_json_at(recorded, "metadata.labels")) &&
+    if (!claim || !copy_marks(metadata, "labels", dc_json_at(recorded, "metadata.labels")))
+        return NULL;
+    if (gets_pod(workload, claim))
+        (void)json_object_del(notes, DC_NOTE_IMMEDIATE);
+    return note_missing(notes, snapshot) && fit_snapshot(claim, volume) &&
                    copy_marks(metadata, "annotations",
                               dc_json_at(recorded, "metadata.annotations"))
                ? dc_steal(claim)
@@ -69,8 +189,11 @@ static bool has_claim(const json_t *snapshot, const char *name)
 /* Another volume of a pod becomes one of a claim in the export. */
 static bool use_claim(json_t *volume, const char *member, const char *claim)
 {
+    json_t *made = json_pack("{ss sO*}", "claimName", claim, "hotpluggable",
+                             json_object_get(json_object_get(volume, member), "hotpluggable"));
+
     (void)json_object_del(volume, member);
-    return dc_json_put(volume, "persistentVolumeClaim", json_pack("{ss}", "claimName", claim));
+    return dc_json_put(volume, "persistentVolumeClaim", made);
 }
 
 static void clean_set(json_t *set)
@@ -90,7 +213,12 @@ static bool clean_pod(json_t *pod, const json_t *snapshot)
     json_t *spec = json_object_get(pod, "spec"), *volume;
     size_t i;
 
-    (void)json_object_del(spec, "nodeName"); /* may be absent */
+    /* The scheduler's; what a new pod must not have; what admission refuses if it computes another value. */
+    (void)json_object_del(spec, "nodeName"); /* all may be absent */
+    (void)json_object_del(spec, "ephemeralContainers");
+    (void)json_object_del(spec, "priority");
+    /* With it, a ReplicaSet would adopt the pod, and delete it as one too many. */
+    (void)json_object_del(dc_json_at(pod, "metadata.labels"), "pod-template-hash");
     json_array_foreach (json_object_get(spec, "volumes"), i, volume) {
         dc_autojson json_t *claim =
             json_sprintf("%s-%s", dc_json_text_or_empty(pod, "metadata.name"),
@@ -114,12 +242,8 @@ static bool clean_machine(json_t *machine, const json_t *snapshot)
     json_array_foreach (dc_json_at(spec, "template.spec.volumes"), i, volume) {
         const char *name = dc_json_str(volume, "dataVolume.name");
 
-        if (name && has_claim(snapshot, name)) {
-            dc_autojson json_t *claim = json_string(name);
-
-            if (!claim || !use_claim(volume, "dataVolume", json_string_value(claim)))
-                return false;
-        }
+        if (name && has_claim(snapshot, name) && !use_claim(volume, "dataVolume", name))
+            return false;
     }
     for (i = json_array_size(templates); i > 0; i--)
         if (has_claim(snapshot,
@@ -131,6 +255,31 @@ static bool clean_machine(json_t *machine, const json_t *snapshot)
     (void)json_object_del(json_object_get(spec, "instancetype"), "revisionName");
     (void)json_object_del(json_object_get(spec, "preference"), "revisionName");
     return true;
+}
+
+/*
+ * KubeVirt runs a machine by the ControllerRevision that its spec names, and then looks for no instance type or preference of
+ * that name (pkg/instancetype/find). The revision has to be there first. Its name is the one that a WorkloadRestore gives it.
+ */
+static bool add_revision(json_t *all, json_t *machine, const json_t *snapshot,
+                         const json_t *recorded)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_REVISION);
+    const char *of = dc_json_text_or_empty(recorded, "of");
+    json_t *matcher = json_object_get(json_object_get(machine, "spec"), of);
+    char label[DC_LABEL_SIZE];
+    dc_autojson json_t *name = json_sprintf(
+        "%s-%s-%s", dc_label_value(dc_json_text_or_empty(machine, "metadata.name"), label), of,
+        dc_json_text_or_empty(snapshot, "metadata.uid"));
+
+    if (!matcher)
+        return true;
+    return json_object_set(matcher, "revisionName", name) == 0 &&
+           json_array_append_new(
+               all, json_pack("{ss ss s{sO sO*} sO si}", "apiVersion", r->api_version, "kind",
+                              r->kind, "metadata", "name", name, "labels",
+                              json_object_get(recorded, "labels"), "data",
+                              json_object_get(recorded, "data"), "revision", 0)) == 0;
 }
 
 static json_t *define_workload(const json_t *snapshot)
@@ -150,15 +299,17 @@ static json_t *define_workload(const json_t *snapshot)
 
 json_t *dc_ex_workload_define(const json_t *snapshot)
 {
-    dc_autojson json_t *all = json_array();
-    const json_t *volume;
+    dc_autojson json_t *all = json_array(), *workload = define_workload(snapshot);
+    const json_t *item;
     size_t i;
 
-    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume)
-        if (json_array_append_new(all, define_volume(volume)) != 0)
-            return NULL;
-    if (dc_json_at(snapshot, "status.workload") &&
-        json_array_append_new(all, define_workload(snapshot)) != 0)
+    if (!workload && dc_json_at(snapshot, "status.workload"))
         return NULL;
-    return dc_steal(all);
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, item)
+        if (json_array_append_new(all, define_volume(snapshot, item, workload)) != 0)
+            return NULL;
+    json_array_foreach (dc_json_at(snapshot, "status.revisions"), i, item)
+        if (!add_revision(all, workload, snapshot, item))
+            return NULL;
+    return !workload || json_array_append(all, workload) == 0 ? dc_steal(all) : NULL;
 }

@@ -6,7 +6,7 @@
 #pragma once
 #include "base/json.h"
 
-/* A claim, with a dataSourceRef to an Import of the same name. claim: its spec. NULL: out of memory. */
+/* A claim that is filled at once, by an Import of the same name. claim: its spec. NULL: out of memory. */
 json_t *dc_ex_claim_define(const char *name, const json_t *claim);
-/* All claims of a WorkloadSnapshot, and the workload behind them. NULL: out of memory. */
+/* All claims of a WorkloadSnapshot, the instance type and preference of a machine, and the workload last. NULL: out of memory. */
 json_t *dc_ex_workload_define(const json_t *snapshot);

@@ -12,22 +12,58 @@
 #include "exports/destination.h"
 #include "exports/objects.h"
 #include "exports/retry.h"
+#include "exports/status.h"
 #include "kube/resource.h"
 #include "kube/yaml_write.h"
 
 /* What an agent takes in one call: StoreObject in proto/decant.proto. */
 #define TEXT_MAX (960 * DC_KIB)
 
+/* An earlier controller may have stored the volume, and recorded only what kind it is. */
+static json_t *make_exact(const json_t *export, const json_t *volume, bool tree)
+{
+    const json_t *content = dc_json_find(dc_json_at(export, "status.contents"), "name",
+                                         dc_json_text_or_empty(volume, "name"));
+    json_t *recorded = json_object_get(content, "exact");
+
+    return recorded ? json_incref(recorded)
+                    : dc_ex_exact_make(dc_ex_destination(export), tree,
+                                       (uint64_t)dc_json_int(volume, "size"));
+}
+
 static json_t *make_import(const json_t *export, const json_t *volume)
 {
     const char *name = dc_json_text_or_empty(volume, "name");
+    const bool tree = dc_json_text_is(volume, "content", "archive");
     dc_autojson json_t *from = dc_ex_volume_destination(export, name);
 
-    return json_pack("{ss ss s{ss} s{sO sO sO}}", "apiVersion",
+    return json_pack("{ss ss s{ss} s{sO sO sO ss* so}}", "apiVersion",
                      dc_kube_resource(DC_KUBE_IMPORT)->api_version, "kind", "Import",
                      "metadata", "name", name, "spec", "s3", json_object_get(from, "s3"),
                      "checksum", json_object_get(volume, "digest"), "contentType",
-                     json_object_get(volume, "content"));
+                     json_object_get(volume, "content"), "deviceNodes", tree ? "create" : NULL,
+                     "exact", make_exact(export, volume, tree));
+}
+
+/* Whoever finds the backup may have nothing else. A text that is too long fails with the first document. */
+static void add_warnings(struct dc_buf *text, const json_t *export)
+{
+    const char *missing = dc_json_annotation(
+        json_array_get(dc_json_at(export, "status.definitions"), 0), DC_NOTE_NOT_EXPORTED);
+    const json_t *content;
+    size_t i;
+
+    if (missing)
+        (void)dc_buf_addf(text, "# This backup is partial. It lacks these volumes: %.*s\n",
+                          (int)strcspn(missing, "\r\n"), missing);
+    json_array_foreach (dc_json_at(export, "status.contents"), i, content) {
+        const char *left = dc_json_text_or_empty(content, "leftOut");
+
+        if (left[0])
+            (void)dc_buf_addf(text, "# Left out of %s: %.*s\n",
+                              dc_json_text_or_empty(content, "name"),
+                              (int)strcspn(left, "\r\n"), left);
+    }
 }
 
 static json_t *collect_objects(const json_t *export)
@@ -62,6 +98,7 @@ char *dc_ex_manifests_make(const json_t *export, struct dc_err *err)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "manifests");
         return NULL;
     }
+    add_warnings(&text, export);
     json_array_foreach (all, i, object)
         if (!dc_yaml_add_document(&text, object)) {
             (void)dc_fail(err, DC_UNSUPPORTED, 0,

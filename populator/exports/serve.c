@@ -46,6 +46,30 @@ static bool is_last_turn(struct dc_ex_entry *e)
     return e->turn == 0;
 }
 
+static struct dc_file_stat read_stat(const Decant__V1alpha1__FileStat *s)
+{
+    return (struct dc_file_stat){.uid = s->uid,
+                                 .gid = s->gid,
+                                 .mode = s->mode,
+                                 .mtime_s = s->mtime,
+                                 .mtime_ns = s->mtime_nanoseconds};
+}
+
+void dc_ex_note_content(struct dc_volume_content *to,
+                        const Decant__V1alpha1__VolumeContent *from)
+{
+    const Decant__V1alpha1__DiskFile *file = from ? from->disk_file : NULL;
+
+    *to = (struct dc_volume_content){.known = from != NULL};
+    if (from)
+        (void)snprintf(to->left_out, sizeof to->left_out, "%s", from->left_out);
+    if (!file || !file->file || !file->directory)
+        return;
+    to->has_disk_file = true;
+    to->file = read_stat(file->file);
+    to->directory = read_stat(file->directory);
+}
+
 static void on_status(void *arg, const ProtobufCMessage *msg)
 {
     const Decant__V1alpha1__FillStatus *status = (const Decant__V1alpha1__FillStatus *)msg;
@@ -54,6 +78,7 @@ static void on_status(void *arg, const ProtobufCMessage *msg)
 
     if (e->action == DC_EX_STOP)
         return;
+    dc_ex_note_content(&m->content, status->content);
     if (status->error && status->error->refused_by[0])
         m->refused = true;
     if (e->pushes) {

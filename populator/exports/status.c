@@ -113,9 +113,91 @@ static json_t *make_links(const struct linked *l)
                      "external", internal ? NULL : make_link(url, "external", l));
 }
 
+/* --- Contents --- */
+
+json_t *dc_ex_exact_make(const json_t *destination, bool is_tree, uint64_t size)
+{
+    const char *format = dc_json_str(destination, "format");
+
+    if (!format)
+        format = !destination                               ? "raw"
+                 : json_object_get(destination, "registry") ? "qcow2"
+                                                            : "zstd";
+    bool packed = strcmp(format, "gzip") == 0 || strcmp(format, "zstd") == 0;
+    return json_pack("{ss* ss* so*}", "compression", packed ? format : NULL, "format",
+                     strcmp(format, "qcow2") == 0 ? format : NULL, "size",
+                     is_tree || size == 0 ? NULL : json_integer((json_int_t)size));
+}
+
+static json_t *make_stat(const struct dc_file_stat *s)
+{
+    return json_pack("{sI sI sI sI sI}", "uid", (json_int_t)s->uid, "gid", (json_int_t)s->gid,
+                     "mode", (json_int_t)s->mode, "mtime", (json_int_t)s->mtime_s,
+                     "mtimeNanoseconds", (json_int_t)s->mtime_ns);
+}
+
+static json_t *describe_content(const struct dc_ex_state *volume)
+{
+    const struct dc_ex_memory *m = volume->memory;
+    const struct dc_volume_content *c = &m->content;
+    dc_autojson json_t *exact =
+        dc_ex_exact_make(dc_ex_destination(volume->seen.export), m->tree, m->size);
+
+    if (!c->known && !dc_json_text_is(volume->seen.claim, "spec.volumeMode", "Block"))
+        return json_pack(
+            "{ss ss}", "name", volume->seen.name, "leftOut",
+            "not known: the node agent is of an older version, which takes nothing but "
+            "disk.img if the volume has that file; export it again after the upgrade");
+    if (c->has_disk_file && (!dc_json_put(exact, "file", make_stat(&c->file)) ||
+                             !dc_json_put(exact, "directory", make_stat(&c->directory))))
+        return NULL;
+    return json_pack("{ss ss sO ss*}", "name", volume->seen.name, "contentType",
+                     m->tree ? "archive" : "kubevirt", "exact", exact, "leftOut",
+                     c->left_out[0] ? c->left_out : NULL);
+}
+
+/* Of what is at its destination, it stays as it was first written: another controller does not know it. */
+static bool add_content(json_t *contents, const struct dc_ex_state *volume)
+{
+    const struct dc_ex_observation *s = &volume->seen;
+    json_t *before = dc_json_find(dc_json_at(s->export, "status.contents"), "name", s->name);
+
+    if (s->observed.pushes && s->observed.pushed_s > 0 && before)
+        return json_array_append(contents, before) == 0;
+    bool is_known = s->observed.pushes
+                        ? s->observed.pushed_s > 0 && volume->memory->pushed_s > 0
+                        : volume->plan.phase == DC_EX_READY;
+    return !is_known || json_array_append_new(contents, describe_content(volume)) == 0;
+}
+
+static json_t *make_contents(const struct dc_ex_state *all, unsigned n)
+{
+    dc_autojson json_t *contents = json_array();
+
+    for (unsigned i = 0; i < n; i++)
+        if (!add_content(contents, &all[i]))
+            return NULL;
+    return dc_steal(contents);
+}
+
 /* --- The rest --- */
 
-static json_t *make_condition(const struct dc_ex_state *speaker, const char *now)
+/* Nobody reads on behind a message that all is there. */
+static json_t *make_message(const char *message, const json_t *contents)
+{
+    const json_t *content;
+    size_t i;
+
+    json_array_foreach (contents, i, content)
+        if (dc_json_str(content, "leftOut"))
+            return json_sprintf("%s. Left out of %s (see status.contents): %s", message,
+                                dc_json_text_or_empty(content, "name"),
+                                dc_json_str(content, "leftOut"));
+    return json_string(message);
+}
+
+static json_t *make_condition(const struct dc_ex_state *speaker, const json_t *contents,
+                              const char *now)
 {
     const struct dc_ex_plan *plan = &speaker->plan;
     bool done = plan->phase == DC_EX_READY || plan->phase == DC_EX_SUCCEEDED;
@@ -126,8 +208,9 @@ static json_t *make_condition(const struct dc_ex_state *speaker, const char *now
                             ? dc_json_text_or_empty(before, "lastTransitionTime")
                             : now;
 
-    return json_pack("{ss ss ss ss ss}", "type", "Ready", "status", is, "reason", plan->reason,
-                     "message", plan->message, "lastTransitionTime", since);
+    return json_pack("{ss ss ss so ss}", "type", "Ready", "status", is, "reason", plan->reason,
+                     "message", make_message(plan->message, done ? contents : NULL),
+                     "lastTransitionTime", since);
 }
 
 static json_t *make_server(const struct dc_ex_state *volume)
@@ -187,20 +270,24 @@ json_t *dc_ex_status_make(const struct dc_ex_state *all, unsigned n, const json_
     const struct dc_ex_observed *o = &speaker->seen.observed;
     const struct linked linked = {links, all, n};
     bool ready = speaker->plan.phase == DC_EX_READY;
+    dc_autojson json_t *contents = make_contents(all, n);
     char expires[DC_RFC3339_SIZE];
 
+    if (!contents)
+        return NULL;
     if (o->expires_s != DC_EX_NEVER)
         dc_clock_rfc3339(o->expires_s * 1000, false, expires);
     return json_pack(
-        "{ss ss* ss* s[o] so so* so* so* so*}", "phase", dc_ex_phase_name(speaker->plan.phase),
-        "tokenSecretRef", o->pushes ? NULL : o->secret, "ttlExpirationTime",
-        o->expires_s == DC_EX_NEVER ? NULL : expires, "conditions",
-        make_condition(speaker, now), "servers", make_servers(all, n), "links",
+        "{ss ss* ss* s[o] so so* so* so* so* sO*}", "phase",
+        dc_ex_phase_name(speaker->plan.phase), "tokenSecretRef", o->pushes ? NULL : o->secret,
+        "ttlExpirationTime", o->expires_s == DC_EX_NEVER ? NULL : expires, "conditions",
+        make_condition(speaker, contents, now), "servers", make_servers(all, n), "links",
         ready ? make_links(&linked) : NULL, "push",
         dc_ex_stores_workload(all->seen.export) ? dc_ex_workload_push_status(all, n)
                                                 : dc_ex_push_status(&all->seen, all->memory),
         "definitions", make_definitions(all, snapshot, ready), "sourceUID",
-        make_source_uid(all->seen.export, snapshot));
+        make_source_uid(all->seen.export, snapshot), "contents",
+        json_array_size(contents) > 0 ? contents : NULL);
 }
 
 json_t *dc_ex_secret_make(const struct dc_ex_observation *s)

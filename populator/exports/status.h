@@ -14,5 +14,10 @@ struct dc_ex_links {
  */
 json_t *dc_ex_status_make(const struct dc_ex_state *all, unsigned n, const json_t *snapshot,
                           const struct dc_ex_links *links, const char *now);
+/*
+ * The field `exact` of an Import of a volume at this destination, or of its raw download (NULL); without the owners of a disk.img.
+ * size: of the disk. NULL: out of memory.
+ */
+json_t *dc_ex_exact_make(const json_t *destination, bool is_tree, uint64_t size);
 /* The Secret with a new token, which is deleted with the export. NULL: out of memory, or no randomness. */
 json_t *dc_ex_secret_make(const struct dc_ex_observation *s);
