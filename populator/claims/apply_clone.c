@@ -13,7 +13,7 @@
 
 /* --- Hand over --- */
 
-/* U, and all the others that wait for a snapshot of the same. */
+/* U, and all the others that wait for a snapshot of the same, and ask as much of it. */
 static bool gather_waiting(const struct dc_action_run *run, const char *name,
                            struct dc_buf *ret)
 {
@@ -24,7 +24,7 @@ static bool gather_waiting(const struct dc_action_run *run, const char *name,
     (void)dc_buf_adds(ret, me->uid); /* a failure sticks */
     for (struct dc_entry *e = dc_entry_first(&run->control->entries); e; e = dc_entry_next(e)) {
         if (e == me || e->shared_snapshot[0] || !e->origin[0] ||
-            strcmp(e->origin, me->origin) != 0)
+            strcmp(e->origin, me->origin) != 0 || e->at_rest != me->at_rest)
             continue;
         if (n++ == DC_CLONE_MEMBERS_MAX)
             break;

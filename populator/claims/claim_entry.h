@@ -44,6 +44,8 @@ struct dc_entry {
     uint64_t shared_ms; /* when another claim's turn made it for U as well; 0: U's own        */
     char *origin_ns, *origin_name; /* texts: what a Clone names; NULL: S is none           */
     char origin[DC_UID_SIZE]; /* its UID while U may use it and has no snapshot and no P; "" */
+    bool at_rest;             /* S takes its origin only while nothing writes to it    */
+    bool spoilt;              /* ... and something could, since there is shared_snapshot */
     char *basis;              /* S and retry for which all below holds                 */
     unsigned restarts;
     uint64_t discarded_ms;

@@ -47,10 +47,10 @@ static bool names_origin(const struct dc_caches *caches, const json_t *u, const 
            dc_json_text_is(origin, "metadata.uid", uid);
 }
 
-/* Whether U still needs this snapshot: its volume is being made from it, or is to be. */
+/* Whether U still needs this snapshot: its volume is being made from it, or is to be, unless it is spoilt. */
 static bool needs_snapshot(const struct dc_observe_config *config,
                            const struct dc_caches *caches, const char *uid,
-                           const json_t *object)
+                           const json_t *object, bool spoilt)
 {
     char name[DC_HIDDEN_CLAIM_NAME_SIZE];
     const json_t *u = dc_kube_cache_by_uid(caches->claims, uid);
@@ -62,17 +62,17 @@ static bool needs_snapshot(const struct dc_observe_config *config,
         dc_kube_cache_get(caches->claims, config->volumes_ns, dc_hidden_claim_name(uid, name));
     if (p && !dc_json_is_deleting(p))
         return dc_json_text_is(p, "status.phase", "Pending");
-    return names_origin(caches, u, of ? of : "");
+    return !spoilt && names_origin(caches, u, of ? of : "");
 }
 
 static bool is_shared(const struct dc_observe_config *config, const struct dc_caches *caches,
-                      const char *uid, const json_t *object)
+                      const char *uid, const json_t *object, bool spoilt)
 {
     const char *at = NULL;
     char member[DC_UID_SIZE];
 
     while (dc_shared_snapshot_next_claim(object, &at, member))
-        if (strcmp(member, uid) != 0 && needs_snapshot(config, caches, member, object))
+        if (strcmp(member, uid) != 0 && needs_snapshot(config, caches, member, object, spoilt))
             return true;
     return false;
 }
@@ -132,7 +132,8 @@ static void observe_snapshot(const struct dc_observe_config *config,
     h->deleting = dc_json_is_deleting(known);
     h->ready = h->complete && json_is_true(dc_json_at(s->snapshot, "status.readyToUse"));
     h->taking = is_being_taken(s->content);
-    h->shared = known && is_shared(config, caches, e->uid, known);
+    h->spoilt = known && !s->hidden && (e->spoilt || s->observed.origin.written);
+    h->shared = known && is_shared(config, caches, e->uid, known, h->spoilt);
     h->other = known && origin[0] && !is_of(known, origin);
     h->error = dc_json_text_or_empty(s->content, "status.error.message");
 }
@@ -173,6 +174,7 @@ void dc_observe_clone_snapshot(const struct dc_observe_config *config,
         find_right(config, caches, e, o->uid);
         observe_snapshot(config, caches, e, s);
     }
+    e->spoilt = h->spoilt;
     if (o->clone && !h->exists && !o->snapshot && !e->shared_snapshot[0])
         h->busy = is_busy(config, caches, o->uid);
 }

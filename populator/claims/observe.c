@@ -17,6 +17,7 @@
 #include "claims/worker.h"
 #include "claims/worker_share.h"
 #include "kube/patch.h"
+#include "runtime/claim_data.h"
 
 static const char *get_annotation(const json_t *object, const char *key)
 {
@@ -185,9 +186,7 @@ static void observe_volume(const struct dc_caches *caches, const char *ns,
         .returned = dc_volume_is_returned(v, ns, &of),
         .attached = asked && dc_attached_to(caches->attachments,
                                             dc_json_text_or_empty(v, "metadata.name")),
-        /* A volume that was kept has the mark of an older fill. */
-        .populated = dc_json_annotation(v, DC_NOTE_POPULATED_FROM) &&
-                     !dc_json_annotation(v, DC_NOTE_BOUND_BY_CONTROLLER),
+        .populated = dc_volume_is_filled(v),
         .block = dc_json_text_is(v, "spec.volumeMode", "Block"),
         .attributes = dc_json_text_or_empty(v, "spec.volumeAttributesClassName"),
         .claim_uid = dc_json_text_or_empty(v, "spec.claimRef.uid"),

@@ -120,6 +120,9 @@ const char *dc_pod_claim(const json_t *pod, size_t *at);
  */
 const json_t *dc_pod_of_claim(const struct dc_kube_cache *pods, const char *ns,
                               const char *claim, bool ended);
+/* The same, of pods that have not ended and can write to it. */
+const json_t *dc_pod_writing_claim(const struct dc_kube_cache *pods, const char *ns,
+                                   const char *claim);
 
 /* Whether a pod that has no node yet names the claim. */
 bool dc_pod_awaits_node(const struct dc_kube_cache *pods, const char *ns, const char *claim);

@@ -10,6 +10,7 @@
 #include "claims/datavolume_right.h"
 #include "claims/direct_mode.h"
 #include "claims/new_volume.h"
+#include "runtime/claim_data.h"
 
 #define MANAGED_BY    "snapshot.storage.kubernetes.io/managed-by"
 #define DEFAULT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
@@ -126,19 +127,45 @@ static const char *user_node(struct dc_observation *s, const char *node)
     return s->user;
 }
 
-/* Who has a claim's volume: what an agent reads must not be written meanwhile. */
-static const char *find_user(const struct dc_caches *caches, struct dc_observation *s)
+/*
+ * Whether the Clone is the one of a DataVolume, or of a claim with CDI's annotations: by the name in the claim's
+ * dataSourceRef, which cannot be changed and ends in a UID.
+ */
+static bool stands_for_cdi(const char *clone)
+{
+    static const char *const prefixes[] = {DC_DATAVOLUME_SOURCE_PREFIX, DC_CLAIM_SOURCE_PREFIX};
+    const size_t uid_length = 36;
+
+    for (size_t i = 0; i < DC_LEN(prefixes); i++) {
+        size_t length = strlen(prefixes[i]);
+
+        if (strncmp(clone, prefixes[i], length) == 0 && strlen(clone + length) == uid_length)
+            return strspn(clone + length, "0123456789abcdef-") == uid_length;
+    }
+    return false;
+}
+
+/*
+ * Who has a claim's volume: what an agent reads must not be written meanwhile. A node that has it without a pod may not
+ * have flushed it yet.
+ */
+static const char *find_user(const struct dc_caches *caches, struct dc_observation *s,
+                             bool *ret_writes)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
-    const json_t *pod = dc_pod_of_claim(caches->users, o->ns, o->name, false);
+    const json_t *pod = dc_pod_writing_claim(caches->users, o->ns, o->name);
     const char *node;
 
+    *ret_writes = pod != NULL;
+    if (!pod)
+        pod = dc_pod_of_claim(caches->users, o->ns, o->name, false);
     if (pod) {
         (void)snprintf(s->user, sizeof s->user, "pod %s",
                        dc_json_text_or_empty(pod, "metadata.name"));
         return s->user;
     }
     node = o->volume[0] ? dc_attached_to(caches->attachments, o->volume) : NULL;
+    *ret_writes = node != NULL;
     return node ? user_node(s, node) : "";
 }
 
@@ -147,6 +174,7 @@ static void observe_claim(const struct dc_caches *caches, struct dc_observation 
 {
     const char *volume = dc_json_str(s->origin, "spec.volumeName");
     const json_t *v = volume ? dc_kube_cache_get(caches->volumes, NULL, volume) : NULL;
+    bool of_cdi = stands_for_cdi(s->observed.claim.source_name), writes;
 
     if (v && !dc_json_text_is(v, "spec.claimRef.uid",
                               dc_json_text_or_empty(s->origin, "metadata.uid")))
@@ -157,7 +185,9 @@ static void observe_claim(const struct dc_caches *caches, struct dc_observation 
     o->volume = dc_json_text_or_empty(v, "metadata.name");
     o->block = dc_json_text_is(v, "spec.volumeMode", "Block");
     o->bytes = dc_json_quantity(v, "spec.capacity.storage");
-    o->user = find_user(caches, s);
+    o->user = find_user(caches, s, &writes);
+    o->written = of_cdi && writes;
+    o->unfilled = dc_claim_data_of(s->origin, v) == DC_DATA_MISSING;
 }
 
 static void observe_grant(const struct dc_caches *caches, struct dc_observation *s,
@@ -327,6 +357,7 @@ static void note_origin(struct dc_entry *e, const struct dc_observation *s)
                  o->pinned != DC_WAY_COPY && o->block == s->observed.claim.block &&
                  strcmp(o->driver, s->observed.class.provisioner) == 0;
 
+    e->at_rest = !o->snapshot && stands_for_cdi(s->observed.claim.source_name);
     /* Without memory, U waits for something else to change. */
     (void)dc_text_set(&e->origin_ns, o->clone ? o->ns : "");
     (void)dc_text_set(&e->origin_name, o->clone ? o->name : "");

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/num.h"
 #include "claims/observe.h"
 
 /* "<pod>-<volume>" is the claim of an ephemeral volume. */
@@ -18,9 +19,33 @@ static json_t *claim_of(const json_t *pod, const json_t *volume)
                         dc_json_text_or_empty(volume, "name"));
 }
 
+/* By the volume, or by each mount of it. A device is never read-only by itself. */
+static bool is_read_only(const json_t *pod, const json_t *volume)
+{
+    static const char *const lists[] = {"spec.containers", "spec.initContainers",
+                                        "spec.ephemeralContainers"};
+    const char *name = dc_json_text_or_empty(volume, "name");
+    const json_t *container, *mount;
+    bool mounted = false, writes = false;
+    size_t i, k;
+
+    for (size_t list = 0; list < DC_LEN(lists); list++)
+        json_array_foreach (dc_json_at(pod, lists[list]), i, container) {
+            writes |=
+                dc_json_find(json_object_get(container, "volumeDevices"), "name", name) != NULL;
+            json_array_foreach (json_object_get(container, "volumeMounts"), k, mount) {
+                mounted |= dc_json_text_is(mount, "name", name);
+                writes |=
+                    dc_json_text_is(mount, "name", name) && !dc_json_bool(mount, "readOnly");
+            }
+        }
+    return dc_json_bool(volume, "persistentVolumeClaim.readOnly") || (mounted && !writes);
+}
+
 void dc_pod_trim(json_t *pod)
 {
     json_t *meta = json_object_get(pod, "metadata"), *claims = json_array(), *volume;
+    json_t *written = json_array();
     const char *node = dc_json_text_or_empty(pod, "spec.nodeName");
     const char *phase = dc_json_text_or_empty(pod, "status.phase");
     size_t i;
@@ -28,10 +53,13 @@ void dc_pod_trim(json_t *pod)
     json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume) {
         json_t *claim = claim_of(pod, volume);
 
+        if (claim && !is_read_only(pod, volume))
+            (void)json_array_append(written, claim);
         if (claim)
             (void)json_array_append_new(claims, claim);
     }
-    json_t *spec = json_pack("{ss so}", "nodeName", node, "claims", claims);
+    json_t *spec =
+        json_pack("{ss so so}", "nodeName", node, "claims", claims, "written", written);
     json_t *status = json_pack("{ss}", "phase", phase);
     if (spec)
         (void)json_object_set_new(pod, "spec", spec);
@@ -55,13 +83,10 @@ const char *dc_pod_claim(const json_t *pod, size_t *at)
     return json_string_value(json_array_get(dc_json_at(pod, "spec.claims"), (*at)++));
 }
 
-static bool uses_claim(const json_t *pod, const char *name)
+static bool lists_claim(const json_t *list, const char *name)
 {
-    const char *claim;
-    size_t at = 0;
-
-    while ((claim = dc_pod_claim(pod, &at)) != NULL)
-        if (strcmp(claim, name) == 0)
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(json_string_value(json_array_get(list, i)), name) == 0)
             return true;
     return false;
 }
@@ -76,8 +101,10 @@ static bool awaits_node(const json_t *pod)
     return !has_node(pod) && !dc_json_is_deleting(pod);
 }
 
+/* list: which of those that dc_pod_trim() leaves has to name it. */
 static const json_t *find_pod(const struct dc_kube_cache *pods, const char *ns,
-                              const char *claim, bool (*counts)(const json_t *pod))
+                              const char *claim, bool (*counts)(const json_t *pod),
+                              const char *list)
 {
     for (void *it = dc_kube_cache_first(pods); it; it = dc_kube_cache_next(pods, it)) {
         if (!dc_kube_cache_mentions(it, claim))
@@ -85,7 +112,7 @@ static const json_t *find_pod(const struct dc_kube_cache *pods, const char *ns,
         const json_t *pod = dc_kube_cache_object(it);
 
         if (counts(pod) && dc_json_text_is(pod, "metadata.namespace", ns) &&
-            uses_claim(pod, claim))
+            lists_claim(dc_json_at(pod, list), claim))
             return pod;
     }
     return NULL;
@@ -94,10 +121,16 @@ static const json_t *find_pod(const struct dc_kube_cache *pods, const char *ns,
 const json_t *dc_pod_of_claim(const struct dc_kube_cache *pods, const char *ns,
                               const char *claim, bool ended)
 {
-    return find_pod(pods, ns, claim, ended ? has_node : dc_pod_runs);
+    return find_pod(pods, ns, claim, ended ? has_node : dc_pod_runs, "spec.claims");
+}
+
+const json_t *dc_pod_writing_claim(const struct dc_kube_cache *pods, const char *ns,
+                                   const char *claim)
+{
+    return find_pod(pods, ns, claim, dc_pod_runs, "spec.written");
 }
 
 bool dc_pod_awaits_node(const struct dc_kube_cache *pods, const char *ns, const char *claim)
 {
-    return find_pod(pods, ns, claim, awaits_node);
+    return find_pod(pods, ns, claim, awaits_node, "spec.claims");
 }

@@ -311,7 +311,8 @@ static void on_user(void *arg, enum dc_kube_change change, json_t *old, json_t *
     const char *claim;
     size_t at = 0;
 
-    if (change == DC_KUBE_MODIFIED && dc_pod_runs(old) == dc_pod_runs(now))
+    if (change == DC_KUBE_MODIFIED && dc_pod_runs(old) == dc_pod_runs(now) &&
+        json_equal(dc_json_at(old, "spec.written"), dc_json_at(now, "spec.written")))
         return;
     while ((claim = dc_pod_claim(pod, &at)) != NULL)
         enqueue_clones(c, dc_json_text_or_empty(pod, "metadata.namespace"), claim);

@@ -60,6 +60,9 @@ struct dc_obs_origin {
     bool direct;      /* the agents may call its driver                              */
     bool attaches;    /* its driver needs a VolumeAttachment                         */
     const char *user; /* of a claim, who has it: "pod web-0", "node node-2"; "": nobody */
+    bool
+        written; /* user can write to it, and the Clone stands for CDI's, which take only a disk at rest */
+    bool unfilled; /* of a claim: its volume lacks the data of its own source */
 };
 
 /*
@@ -94,6 +97,7 @@ struct dc_obs_shared_snapshot {
     bool shared;       /* another claim than U still needs it                        */
     bool busy;         /* not complete: another claim's turn sees to it, or to one like it */
     bool other;        /* of another source than S names                             */
+    bool spoilt;       /* origin.written was seen since it was asked for, and no P   */
     const char *error; /* why it is not ready; ""                                    */
 };
 

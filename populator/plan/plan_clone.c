@@ -58,9 +58,16 @@ static bool wrong_origin(const struct dc_observed *o, struct dc_action *a)
             plan_origin_kind(o), s->name, s->ns);
         return plan_let_go(o, a);
     }
-    if (s->ready)
+    if (s->ready && !s->unfilled)
         return false;
-    if (s->snapshot)
+    if (s->ready)
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceNotBound",
+            "waiting until claim %s in namespace %s has its data: its volume %s was not "
+            "filled from its source; to clone it as it is, annotate that claim with "
+            "populator.cdi.kubevirt.io/accept-volume=%s",
+            s->name, s->ns, s->volume, s->volume);
+    else if (s->snapshot)
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "SnapshotNotReady",
                     "waiting until VolumeSnapshot %s in namespace %s is ready to use%s%.300s",
                     s->name, s->ns, plan_set(s->problem) ? ": " : "", s->problem);
@@ -170,13 +177,33 @@ static bool is_left_over(const struct dc_observed *o, struct dc_action *a)
                                 : plan_drop_snapshot(o, a) || plan_do(a, DC_ACT_REST);
 }
 
+/* Nobody can tell whether a snapshot that was under way is from before the writer: it goes. */
+static bool is_written(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_origin *s = &o->origin;
+
+    if (s->written)
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
+            "claim %s in namespace %s is used by %s: waiting until nothing can write to "
+            "it",
+            s->name, s->ns, s->user);
+    else if (o->shared_snapshot.spoilt)
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "StartingOver",
+                    "deleting a snapshot of claim %s that was taken while it was in use",
+                    s->name);
+    else
+        return false;
+    return plan_let_go(o, a);
+}
+
 bool plan_clone(const struct dc_observed *o, struct dc_action *a)
 {
     if (plan_not_granted(o, DC_PHASE_Pending, a))
         return plan_let_go(o, a);
     if (wrong_origin(o, a) || is_left_over(o, a) || no_consumer(o, a))
         return true;
-    if (choose_way(o, a) || too_small(o, a))
+    if (choose_way(o, a) || too_small(o, a) || is_written(o, a))
         return true;
     return a->way == DC_WAY_CSI ? plan_share_snapshot(o, a) : plan_copy(o, a);
 }

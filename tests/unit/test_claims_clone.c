@@ -344,6 +344,34 @@ static void pods(void **state)
     }
 }
 
+static void pods_that_write(void **state)
+{
+    static const struct {
+        const char *volume, *container;
+        bool writes;
+    } rows[] = {
+        {"", "'volumeMounts':[{'name':'d'}]", true},
+        {"", "'volumeDevices':[{'name':'d'}]", true},
+        {"", "'volumeMounts':[{'name':'other','readOnly':true}]", true},
+        {"", "'volumeMounts':[{'name':'d','readOnly':true},{'name':'d'}]", true},
+        {"", "'volumeMounts':[{'name':'d','readOnly':true},{'name':'other'}]", false},
+        {",'readOnly':true", "'volumeDevices':[{'name':'d'}]", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char text[640];
+
+        (void)snprintf(text, sizeof text,
+                       "{'spec':{'containers':[{%s}],'volumes':[{'name':'d',"
+                       "'persistentVolumeClaim':{'claimName':'disk'%s}}]}}",
+                       rows[i].container, rows[i].volume);
+        dc_autojson json_t *pod = parse(text);
+        dc_pod_trim(pod);
+        assert_int_equal(json_array_size(dc_json_at(pod, "spec.written")), rows[i].writes);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,7 +379,7 @@ int main(void)
         cmocka_unit_test(of_snapshot),   cmocka_unit_test(handover_names),
         cmocka_unit_test(members),       cmocka_unit_test(copy_source),
         cmocka_unit_test(second_volume), cmocka_unit_test(secret_templates),
-        cmocka_unit_test(pods)};
+        cmocka_unit_test(pods),          cmocka_unit_test(pods_that_write)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -154,6 +154,17 @@ static void at_gone(struct dc_observed *o)
       (o->origin.granted = false, o->origin.ungranted = "create the DataVolume again")) \
     X(no_source, clone, REST, Pending, "CloneSourceNotFound", o->origin.exists = false) \
     X(not_bound, clone, REST, Pending, "CloneSourceNotBound", o->origin.ready = false) \
+    X(unfilled, clone, REST, Pending, "CloneSourceNotBound", o->origin.unfilled = true) \
+    X(written, clone, REST, Pending, "CloneSourceInUse", \
+      (o->origin.user = "pod vm", o->origin.written = true)) \
+    X(written_copy, copy, REST, Pending, "CloneSourceInUse", \
+      (o->origin.user = "pod vm", o->origin.written = true, o->copy_source.class = "slow")) \
+    X(written_no_consumer, clone, REST, Pending, "WaitForFirstConsumer", \
+      (o->origin.user = "pod vm", o->origin.written = o->class.wait_for_consumer = true)) \
+    X(written_meanwhile, handed, DROP_HANDOVER, Pending, "CloneSourceInUse", \
+      (o->origin.user = "pod vm", o->origin.written = o->shared_snapshot.spoilt = true)) \
+    X(was_written, handed, DROP_HANDOVER, Provisioning, "StartingOver", \
+      o->shared_snapshot.spoilt = true) \
     X(not_ready, snapshot, REST, Pending, "SnapshotNotReady", o->origin.ready = false) \
     X(no_kinds, snapshot, REST, Pending, "NoSnapshots", o->origin.snapshots_known = false) \
     X(begin, clone, HAND_OVER, Provisioning, "Snapshotting", ) \
