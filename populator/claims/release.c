@@ -77,7 +77,8 @@ void dc_release_check(struct dc_control *c)
     struct dc_release *r = &c->release;
     uint64_t now_ms = dc_clock_ms();
     size_t claims = count_claims(c);
-    bool idle = dc_control_knows(c) && claims == 0 && count_volumes(c) == 0;
+    bool idle =
+        dc_control_knows(c) && claims == 0 && count_volumes(c) == 0 && !c->runtime->unreleased;
 
     if (idle && (!r->asked || r->ending))
         check_namespace(c);

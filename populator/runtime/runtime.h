@@ -43,6 +43,7 @@ struct dc_runtime {
     struct dc_rpc_identity *identity;
     char *edge_names;          /* of decant-gateway, in its certificate */
     struct dc_loop_timer trim; /* of the heap */
+    bool unreleased;           /* --release-claims: DataVolumes still have our finalizer */
     _Atomic bool ending;       /* asked to */
     struct dc_err end;         /* why the loop was stopped; DC_OK: it was asked to */
 };
