@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What users install: each script is a test. 77 is "cannot be tried on this machine".
-foreach(name IN ITEMS chart images manifests monitoring debian clone)
+foreach(name IN ITEMS abi chart images manifests monitoring debian clone)
     add_test(NAME package/${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name})
     set_tests_properties(package/${name} PROPERTIES
         LABELS package TIMEOUT 900 SKIP_RETURN_CODE 77

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "decant/agent.h"
 #include "decant/decant.h"
 
 static void versions_that_fit(void **state)
@@ -63,6 +64,21 @@ static void another_version_is_refused(void **state)
     assert_non_null(strstr(err.msg, "built for libdecant 12.34.56, but " DECANT_VERSION));
 }
 
+static void a_struct_of_a_later_version_is_refused(void **state)
+{
+    const struct {
+        struct dc_agent_config known;
+        const char *later;
+    } config = {.later = "something that must not be ignored"};
+    struct dc_agent *agent = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_agent_start_sized(&config.known, sizeof config, &agent, &err), -1);
+    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    assert_null(agent);
+}
+
 static void begin_and_end_go_in_pairs(void **state)
 {
     struct dc_err err = {0};
@@ -82,6 +98,7 @@ int main(void)
         cmocka_unit_test(versions_that_fit),
         cmocka_unit_test(the_version_says_itself),
         cmocka_unit_test(another_version_is_refused),
+        cmocka_unit_test(a_struct_of_a_later_version_is_refused),
         cmocka_unit_test(begin_and_end_go_in_pairs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
