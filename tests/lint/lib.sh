@@ -22,13 +22,16 @@ sources()
         sort
 }
 
-# The scripts among our files: by name, or by their first line.
-scripts()
+# scripts_of SUFFIX INTERPRETER: the scripts among our files: by name, or by their first line.
+scripts_of()
 {
-    find tests deploy perf .ci -type f -name '*.sh' 2>/dev/null
+    find tests deploy perf .ci -type f -name "*.$1" 2>/dev/null
+    # shellcheck disable=SC2016 # awk's
     find tests deploy perf .ci -type f ! -name '*.*' -print0 2>/dev/null |
-        xargs -0r awk 'FNR == 1 && /^#!.*[\/ ](ba)?sh( |$)/ { print FILENAME } FNR == 1 { nextfile }'
+        xargs -0r awk -v first="^#!.*[/ ]$2( |$)" '$0 ~ first { print FILENAME } { nextfile }'
 }
+scripts() { scripts_of sh '(ba)?sh'; }
+python_scripts() { scripts_of py 'python3?'; }
 
 # compile_flags: "FILE<tab>FLAGS" for each of our .c files that the build directory compiles.
 # Machine-written files of the build directory are left out.

@@ -1,0 +1,16 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Gate: ruff over our Python, and mypy over what of it is outside tests/. Not for the files of python-unchecked.txt.
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+need_tool mypy mypy
+tools=$(tests/python-tools tests/lint/requirements.txt) || exit 1
+
+mapfile -t files < <(python_scripts | grep -vxFf tests/lint/python-unchecked.txt)
+((${#files[@]} > 0)) || exit 0
+bad=0
+"$tools/bin/ruff" check --isolated --no-cache --quiet --output-format concise --target-version py311 \
+    --select E4,E7,E9,F,W,B "${files[@]}" || bad=1
+for file in "${files[@]}"; do
+    [[ $file == tests/* ]] || mypy --strict --ignore-missing-imports --no-error-summary --cache-dir "$STAMPS/mypy" "$file" || bad=1
+done
+exit $bad
