@@ -31,26 +31,33 @@ static int64_t count_replicas(const json_t *workload)
     return dc_json_at(workload, "spec.replicas") ? dc_json_int(workload, "spec.replicas") : 1;
 }
 
-/* "TEMPLATE-SET-ORDINAL". Those of a time with more replicas have no pod. */
-static bool is_of_replica(const json_t *set, const char *claim)
+/* Of a claim "TEMPLATE-SET-ORDINAL" of this StatefulSet; -1: it is none. */
+static int64_t find_ordinal(const json_t *set, const char *claim)
 {
     const char *name = dc_json_text_or_empty(set, "metadata.name"), *dash = strrchr(claim, '-');
-    const int64_t first = dc_json_int(set, "spec.ordinals.start");
     const json_t *template;
     uint64_t ordinal;
     char wanted[768];
     size_t i;
 
-    if (!dash || !dc_parse_u64(dash + 1, &ordinal) || ordinal < (uint64_t)first ||
-        ordinal >= (uint64_t)(first + count_replicas(set)))
-        return false;
+    if (!dash || !dc_parse_u64(dash + 1, &ordinal) || ordinal > INT32_MAX)
+        return -1;
     json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template) {
         (void)snprintf(wanted, sizeof wanted, "%s-%s-%" PRIu64,
                        dc_json_text_or_empty(template, "metadata.name"), name, ordinal);
         if (strcmp(wanted, claim) == 0)
-            return true;
+            return (int64_t)ordinal;
     }
-    return false;
+    return -1;
+}
+
+/* Claims of a time with more replicas have no pod. */
+static bool is_of_replica(const json_t *set, const char *claim)
+{
+    const int64_t first = dc_json_int(set, "spec.ordinals.start"),
+                  ordinal = find_ordinal(set, claim);
+
+    return ordinal >= first && ordinal < first + count_replicas(set);
 }
 
 /* With the strategy Manual, a new machine waits for a person. */
@@ -87,6 +94,22 @@ static bool gets_pod(const json_t *workload, const json_t *claim)
         return starts_by_itself(workload) && (in_template || is_state_of(workload, claim));
     return count_replicas(workload) > 0 && !dc_json_bool(workload, "spec.paused") &&
            (in_template || is_of_replica(workload, name));
+}
+
+/* The scheduler places a claim that gets a pod. Others are filled at once, and those of one later pod on one node. */
+static bool note_placement(json_t *claim, const json_t *workload)
+{
+    json_t *notes = dc_json_at(claim, "metadata.annotations");
+    const char *name = dc_json_str(workload, "metadata.name");
+    int64_t replica =
+        dc_json_text_is(workload, "kind", "StatefulSet")
+            ? find_ordinal(workload, dc_json_text_or_empty(claim, "metadata.name"))
+            : 0;
+
+    if (gets_pod(workload, claim))
+        return json_object_del(notes, DC_NOTE_IMMEDIATE) == 0;
+    return !name || replica < 0 ||
+           dc_json_put(notes, DC_NOTE_PLACEMENT, json_sprintf("%s/%" PRId64, name, replica));
 }
 
 /* --- Claims --- */
@@ -158,7 +181,7 @@ static bool fit_snapshot(json_t *claim, const json_t *volume)
            json_object_set(requests, "storage", json_object_get(volume, "restoreSize")) == 0;
 }
 
-/* volume: one of status.volumes of the WorkloadSnapshot. The scheduler places one that gets a pod; others wait for nobody. */
+/* volume: one of status.volumes of the WorkloadSnapshot. */
 static json_t *define_volume(const json_t *snapshot, const json_t *volume,
                              const json_t *workload)
 {
@@ -170,9 +193,8 @@ static json_t *define_volume(const json_t *snapshot, const json_t *volume,
 
     if (!claim || !copy_marks(metadata, "labels", dc_json_at(recorded, "metadata.labels")))
         return NULL;
-    if (gets_pod(workload, claim))
-        (void)json_object_del(notes, DC_NOTE_IMMEDIATE);
-    return note_missing(notes, snapshot) && fit_snapshot(claim, volume) &&
+    return note_placement(claim, workload) && note_missing(notes, snapshot) &&
+                   fit_snapshot(claim, volume) &&
                    copy_marks(metadata, "annotations",
                               dc_json_at(recorded, "metadata.annotations"))
                ? dc_steal(claim)

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_manifests.c - what another cluster gets of a snapshot: nothing missing, nothing guessed, and placed with its pods. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/fit_claim.h"
+#include "base/num.h"
+#include "exports/definitions.h"
+#include "exports/manifests.h"
+#include "exports/status.h"
+
+/* With ' for ". */
+static json_t *load(const char *text)
+{
+    dc_autofree char *copy = strdup(text);
+    json_error_t error;
+
+    for (char *at = copy; (at = strchr(at, '\''));)
+        *at = '"';
+    json_t *loaded = json_loads(copy, 0, &error);
+    if (!loaded)
+        fail_msg("%s at %d of %s", error.text, error.position, text);
+    return loaded;
+}
+
+static void assert_json(const json_t *got, const char *wanted)
+{
+    dc_autojson json_t *loaded = load(wanted);
+
+    if (!json_equal(got, loaded))
+        fail_msg("%s, expected %s", json_dumps(got, 0), wanted);
+}
+
+/* Of a snapshot with this status, and one claim of 1Gi. */
+static json_t *define(const char *status, const char *name, const char *labels)
+{
+    dc_autojson json_t *snapshot =
+        json_pack("{s{ss} so}", "metadata", "uid", "u-2", "status", load(status));
+
+    assert_true(
+        dc_json_put(dc_json_at(snapshot, "status"), "volumes",
+                    json_pack("[{ss ss s{s{so} so}}]", "claimName", name, "restoreSize", "1Gi",
+                              "claim", "metadata", "labels", load(labels), "spec",
+                              load("{'resources':{'requests':{'storage':'1G'}}}"))));
+    json_t *all = dc_ex_workload_define(snapshot);
+    assert_non_null(all);
+    return all;
+}
+
+#define USES "'volumes':[{'persistentVolumeClaim':{'claimName':'data'}}]"
+#define OF(kind, spec) \
+    "{'workload':{'kind':'" kind "','metadata':{'name':'db'},'spec':{" spec "}}}"
+#define WEB(spec) OF("Deployment", spec ",'template':{'spec':{" USES "}}")
+#define SET(spec) \
+    OF("StatefulSet", spec ",'volumeClaimTemplates':[{'metadata':{'name':'data'}}]")
+#define VM(spec)                                                \
+    OF("VirtualMachine",                                        \
+       spec ",'template':{'spec':{'domain':{'devices':{'tpm':{" \
+            "'persistent':true}}},'volumes':[{'dataVolume':{'name':'data'}}]}}")
+
+static void placement(void **state)
+{
+    static const struct {
+        const char *status, *claim;
+        const char *
+            placement; /* of a claim that is filled at once, "": none; NULL: it waits for its pod */
+    } rows[] = {
+        {"{}", "data", ""},
+        {WEB("'replicas':1"), "data", NULL},
+        {WEB("'replicas':0"), "data", "db/0"},
+        {WEB("'replicas':1,'paused':true"), "data", "db/0"},
+        {OF("Pod", USES), "data", NULL},
+        {OF("Pod", "'volumes':[{'name':'tmp','ephemeral':{}}]"), "db-tmp", NULL},
+        {SET("'replicas':2"), "data-db-1", NULL},
+        {SET("'replicas':2"), "data-db-2", "db/2"},
+        {SET("'replicas':0"), "data-db-0", "db/0"},
+        {SET("'replicas':2,'ordinals':{'start':5}"), "data-db-6", NULL},
+        {SET("'replicas':2,'ordinals':{'start':5}"), "data-db-1", "db/1"},
+        {SET("'replicas':2"), "data-db-01", ""},
+        {VM("'runStrategy':'Always'"), "data", NULL},
+        {VM("'running':true"), "state", NULL},
+        {VM("'runStrategy':'Halted'"), "state", "db/0"},
+        {VM("'runStrategy':'Manual'"), "data", "db/0"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *all = define(
+            rows[i].status, rows[i].claim,
+            strcmp(rows[i].claim, "state") == 0 ? "{'persistent-state-for':'db'}" : "{}");
+        const json_t *claim = json_array_get(all, 0);
+        const char *where = dc_json_annotation(claim, DC_NOTE_PLACEMENT);
+
+        if (!dc_json_annotation(claim, DC_NOTE_IMMEDIATE) != !rows[i].placement ||
+            strcmp(where ? where : "", rows[i].placement ? rows[i].placement : "") != 0)
+            fail_msg("row %zu: %s", i, json_dumps(claim, 0));
+    }
+}
+
+/* The revision comes before the machine, which names it and keeps its identity. */
+static void machine(void **state)
+{
+    dc_autojson json_t *all = define(
+        "{'revisions':[{'of':'instancetype','name':'old','labels':{'a':'b'},'data':{'spec':{'"
+        "cpu':{'guest':3}}}}],"
+        "'workload':{'kind':'VirtualMachine','metadata':{'name':'vm'},'spec':{'instancetype':{'"
+        "name':'mine'},"
+        "'preference':{'name':'p','revisionName':'not-recorded'},'template':{'spec':{'domain':{"
+        "'firmware':{'uuid':'1',"
+        "'serial':'2'}},'volumes':[{'dataVolume':{'name':'data','hotpluggable':true}}]}}}}}",
+        "data", "{}");
+
+    (void)state;
+    assert_int_equal(json_array_size(all), 3);
+    assert_json(json_array_get(all, 1),
+                "{'apiVersion':'apps/"
+                "v1','kind':'ControllerRevision','metadata':{'name':'vm-instancetype-u-2',"
+                "'labels':{'a':'b'}},'data':{'spec':{'cpu':{'guest':3}}},'revision':0}");
+    assert_json(
+        dc_json_at(json_array_get(all, 2), "spec"),
+        "{'instancetype':{'name':'mine','revisionName':'vm-instancetype-u-2'},'preference':{'"
+        "name':'p'},"
+        "'template':{'spec':{'domain':{'firmware':{'uuid':'1','serial':'2'}},"
+        "'volumes':[{'persistentVolumeClaim':{'claimName':'data','hotpluggable':true}}]}}}");
+}
+
+/* Nobody deletes or refuses what is recovered. */
+static void marks(void **state)
+{
+    dc_autojson json_t *all = define(
+        "{'workload':{'kind':'Pod','metadata':{'name':'p','labels':{'app':'a','pod-template-"
+        "hash':'1'}},"
+        "'spec':{'priority':7,'ephemeralContainers':[{}]}}}",
+        "data",
+        "{'app':'a','cdi.kubevirt.io/dataImportCron':'debian','persistent-state-for':'vm'}");
+
+    (void)state;
+    assert_json(dc_json_at(json_array_get(all, 0), "metadata.labels"),
+                "{'app':'a','persistent-state-for':'vm'}");
+    assert_json(json_array_get(all, 1),
+                "{'kind':'Pod','metadata':{'name':'p','labels':{'app':'a'}},'spec':{}}");
+}
+
+/* The volume was larger than its claim had asked for. */
+static void sizes(void **state)
+{
+    dc_autojson json_t *all = define("{}", "data", "{}");
+    dc_autojson json_t *pod = load("{'kind':'Pod','spec':{'resources':{'requests':{}}}}");
+    json_t *claim = json_array_get(all, 0);
+
+    (void)state;
+    assert_true(dc_claim_fit_disk(claim, DC_GIB));
+    assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "1Gi");
+    assert_true(dc_claim_fit_disk(claim, 3 * DC_GIB));
+    assert_true(dc_json_quantity(claim, "spec.resources.requests.storage") > 3 * DC_GIB);
+    assert_true(dc_claim_fit_disk(pod, DC_GIB));
+    assert_json(dc_json_at(pod, "spec.resources.requests"), "{}");
+}
+
+/* --- What is lacking is said --- */
+
+#define STORES \
+    "{'spec':{'source':{'kind':'WorkloadSnapshot'},'destination':{'s3':{'url':'s3://b/db'}}}}"
+
+static void write_status(json_t *export, const struct dc_ex_memory *m, const json_t *claim)
+{
+    const struct dc_ex_links links = {.url = "https://e", .ns = "s"};
+    const struct dc_ex_state volume = {.seen = {.export = export,
+                                                .claim = claim,
+                                                .name = "data",
+                                                .observed = {.pushes = true, .pushed_s = 1}},
+                                       .memory = m,
+                                       .plan = {.phase = DC_EX_SUCCEEDED,
+                                                .reason = "Pushed",
+                                                .message = "it is there",
+                                                .node = ""}};
+
+    assert_true(
+        dc_json_put(export, "status", dc_ex_status_make(&volume, 1, NULL, &links, "now")));
+}
+
+static void left_out(void **state)
+{
+    const struct dc_ex_memory m = {.tree = true,
+                                   .pushed_s = 1,
+                                   .digest = "sha256:01",
+                                   .content = {.known = true, .left_out = "sockets (1): s"}},
+                              forgotten = {0};
+    dc_autojson json_t *export = load(STORES);
+    struct dc_err err = {0};
+
+    (void)state;
+    write_status(export, &m, NULL);
+    write_status(export, &forgotten, NULL); /* by the next controller */
+    assert_json(dc_json_at(export, "status.contents"),
+                "[{'name':'data','contentType':'archive','exact':{'compression':'zstd'},'"
+                "leftOut':'sockets (1): s'}]");
+    assert_non_null(strstr(
+        dc_json_str(json_array_get(dc_json_at(export, "status.conditions"), 0), "message"),
+        "sockets (1): s"));
+    json_t *all = define("{'excludedVolumes':[{'name':'logs'},{'name':'nfs'}]}", "data", "{}");
+    assert_string_equal(dc_json_annotation(json_array_get(all, 0), DC_NOTE_NOT_EXPORTED),
+                        "logs, nfs");
+    assert_true(dc_json_put(dc_json_at(export, "status"), "definitions", all));
+    dc_autofree char *text = dc_ex_manifests_make(export, &err);
+    assert_non_null(text);
+    assert_non_null(strstr(
+        text, "It lacks these volumes: logs, nfs\n# Left out of data: sockets (1): s\n---\n"));
+}
+
+/* It may have taken disk.img for all of a file system. A device is a disk for every agent. */
+static void older_agent(void **state)
+{
+    const struct dc_ex_memory m = {.size = 4096, .pushed_s = 1, .digest = "sha256:01"};
+    dc_autojson json_t *files = load(STORES), *disk = load(STORES);
+    dc_autojson json_t *block = load("{'spec':{'volumeMode':'Block'}}");
+    struct dc_err err = {0};
+
+    (void)state;
+    write_status(disk, &m, block);
+    assert_json(dc_json_at(disk, "status.contents"),
+                "[{'name':'data','contentType':'kubevirt','exact':{'compression':'zstd','size':"
+                "4096}}]");
+    write_status(files, &m, NULL);
+    dc_autofree char *text = dc_ex_manifests_make(files, &err);
+    assert_non_null(text);
+    assert_non_null(
+        strstr(text, "# Left out of data: not known: the node agent is of an older version"));
+    assert_non_null(strstr(text, "compression: zstd\n"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(placement), cmocka_unit_test(machine),  cmocka_unit_test(marks),
+        cmocka_unit_test(sizes),     cmocka_unit_test(left_out), cmocka_unit_test(older_agent),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
