@@ -57,11 +57,13 @@ static void take_status(struct dc_kube_exec *x, const char *text, size_t len)
         dc_json_text_is(status, "status", "Success"))
         return;
     cause = dc_json_find(dc_json_at(status, "details.causes"), "reason", "ExitCode");
-    if (cause && dc_parse_u64(dc_json_text_or_empty(cause, "message"), &code))
+    if (cause && dc_parse_u64(dc_json_text_or_empty(cause, "message"), &code)) {
         x->exit_code = (int)code;
-    else
-        (void)dc_fail(&x->err, DC_UNAVAILABLE, 0, "the command cannot be run: %s",
-                      dc_json_text_or_empty(status, "message"));
+        return;
+    }
+    x->exit_code = DC_KUBE_EXEC_CANNOT_RUN;
+    (void)dc_fail(&x->err, DC_UNAVAILABLE, 0, "the command cannot be run: %s",
+                  dc_json_text_or_empty(status, "message"));
 }
 
 static void take_message(struct dc_kube_exec *x, const char *data, size_t len)
@@ -149,6 +151,8 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     struct dc_kube_exec *x = arg;
 
     x->req = NULL;
+    if (!x->ended && (x->upgraded || err->kind != DC_OK))
+        x->exit_code = DC_KUBE_EXEC_MAY_RUN;
     if (!x->ended && x->err.kind == DC_OK) {
         if (err->kind != DC_OK)
             x->err = *err;

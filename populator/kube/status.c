@@ -116,7 +116,8 @@ static void target_text(const struct dc_kube_ref *ref, char ret[TARGET_MAX])
         ret[len - 1] = '\0';
 }
 
-#define TEXT_MAX 200 /* of what a proxy or an aggregated API server says: it may be a whole page */
+#define TEXT_MAX \
+    200 /* of what a proxy or an aggregated API server says: it may be a whole page */
 
 json_t *dc_kube_status_of_text(const char *text, size_t len)
 {

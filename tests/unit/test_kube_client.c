@@ -90,8 +90,7 @@ static void a_freeze_accepts_any_answer(void **state)
 
 static void a_refusal_in_plain_text_is_quoted(void **state)
 {
-    static const struct t_reply script[] = {
-        {.status = 406, BODY("\nnot this\n\n\377type \n")}};
+    static const struct t_reply script[] = {{.status = 406, BODY("\nnot this\n\n\377type \n")}};
     (void)state;
 
     kube_begin(&fx, script, DC_LEN(script));

@@ -102,25 +102,32 @@ static void what_is_no_end_of_the_command(void **state)
         struct t_reply reply;
         enum dc_err_kind kind;
         const char *text;
+        int exit_code;
     } rows[] = {
         {{UPGRADED, BODY(FRAME("\004", "\001", "one"))},
          DC_UNAVAILABLE,
-         "before the command did"},
+         "before the command did",
+         DC_KUBE_EXEC_MAY_RUN},
         {{UPGRADED, BODY(FRAME("\004", "\001", "one") "\210\000")},
          DC_UNAVAILABLE,
-         "before the"},
+         "before the",
+         DC_KUBE_EXEC_MAY_RUN},
         {{UPGRADED, BODY("\202\177\001\001\001\001\001\001\001\001x")},
          DC_CORRUPT,
-         "message of"},
+         "message of",
+         DC_KUBE_EXEC_MAY_RUN},
         {{UPGRADED, BODY(FRAME("\037", "\003", "{\"status\":\"Failure\",\"message\":\"\"}"))},
          DC_UNAVAILABLE,
-         "cannot be run"},
+         "cannot be run",
+         DC_KUBE_EXEC_CANNOT_RUN},
         {{.status = 403, BODY("{\"kind\":\"Status\",\"message\":\"cannot get pods/exec\"}")},
          DC_DENIED,
-         "cannot get pods/exec"},
+         "cannot get pods/exec",
+         0},
         {{.status = 404, BODY("{\"kind\":\"Status\",\"message\":\"no pod\"}")},
          DC_NOT_FOUND,
-         ""},
+         "",
+         0},
     };
 
     (void)state;
@@ -128,6 +135,7 @@ static void what_is_no_end_of_the_command(void **state)
         struct got g = run(&rows[i].reply, NULL);
 
         assert_int_equal(g.err.kind, rows[i].kind);
+        assert_int_equal(g.exit_code, rows[i].exit_code);
         assert_non_null(strstr(g.err.msg, rows[i].text));
     }
 }
