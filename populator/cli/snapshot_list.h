@@ -5,9 +5,12 @@
 #include "base/json.h"
 #include "cli/status_table.h"
 
-/* snapshots: an array. Below each row stands what is wrong with it, or what to know of its data. */
-void ctl_snapshots_table(const struct ctl_text *how, const json_t *snapshots, int64_t now_ms,
-                         struct dc_buf *out);
+/*
+ * snapshots, exports: arrays; exports may be NULL. Below each row stands what is wrong with it, or what to know of its data;
+ * below a schedule also how old its backups are.
+ */
+void ctl_snapshots_table(const struct ctl_text *how, const json_t *snapshots,
+                         const json_t *exports, int64_t now_ms, struct dc_buf *out);
 
 /* {"items": [...]}, a new reference; NULL: out of memory. */
-json_t *ctl_snapshots_json(const json_t *snapshots, int64_t now_ms);
+json_t *ctl_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms);
