@@ -30,6 +30,8 @@ spec:
         - {name: Frozen, type: number, jsonPath: .status.frozenSeconds, priority: 1}
         - {name: Message, type: string, jsonPath: ".status.conditions[?(@.type=='Ready')].message", priority: 1}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Last-Success, type: date, jsonPath: .status.lastSuccessfulTime}
+        - {name: Scheduled, type: string, jsonPath: ".status.conditions[?(@.type=='Scheduled')].reason"}
       schema:
         openAPIV3Schema:
           type: object
@@ -122,13 +124,21 @@ spec:
                   default: 300
                   description: >-
                     The snapshot fails if the volumes are not taken within this time. Copying the data elsewhere, which
-                    some storage does afterwards, may take longer.
+                    some storage does afterwards, may take longer: see readyTimeoutSeconds.
+                readyTimeoutSeconds:
+                  type: integer
+                  format: int64
+                  minimum: 1
+                  description: >-
+                    The snapshot fails if its volumes are taken, and cannot be read this long after it began. Default:
+                    86400, one day.
                 ttlSeconds:
                   type: integer
                   format: int64
                   minimum: 1
                   description: >-
                     The snapshot is deleted when so much time has passed since it was created, with its VolumeSnapshots.
+                    It stays while it is being restored or exported, and if it is a schedule's last copy of a claim.
                     Default: it stays until you delete it.
                 schedule:
                   type: string
@@ -143,7 +153,8 @@ spec:
                   format: int32
                   minimum: 1
                   description: >-
-                    With schedule: how many complete snapshots to keep. The oldest are deleted first. Default: all.
+                    With schedule: how many complete snapshots to keep. The oldest are deleted first, but never the
+                    last copy of a claim. Default: all.
                 freezeTimeoutSeconds:
                   type: integer
                   format: int64
@@ -164,6 +175,42 @@ spec:
                 startTime: {type: string, format: date-time, description: When it began.}
                 creationTime: {type: string, format: date-time, description: When the last volume was taken.}
                 lastScheduleTime: {type: string, format: date-time, description: When the last snapshot was due.}
+                lastSuccessfulTime:
+                  type: string
+                  format: date-time
+                  description: Of a schedule, when its latest snapshot was taken that has all claims and can be restored.
+                overdueTime:
+                  type: string
+                  format: date-time
+                  description: Of a schedule, from when on the next complete snapshot is overdue.
+                startingSnapshot: {type: string, maxLength: 253, description: "Of a schedule, the snapshot that it is creating."}
+                adoptedUntil:
+                  type: string
+                  format: date-time
+                  description: >-
+                    Of a schedule. Snapshots without status.schedule count as its own if they were created until then, and
+                    have its source, its label and a name with a time.
+                schedule:
+                  type: object
+                  description: The schedule that has taken this snapshot.
+                  required: [uid, number]
+                  properties:
+                    uid: {type: string, maxLength: 64, description: Its UID.}
+                    number: {type: integer, format: int64, minimum: 1, description: Later snapshots have higher numbers.}
+                pendingThaws:
+                  type: array
+                  maxItems: 2000
+                  description: Pods or virtual machines that may still be frozen, and whose hook after the snapshot is repeated.
+                  items:
+                    type: object
+                    required: [name, message]
+                    properties:
+                      name: {type: string, maxLength: 253, description: The pod or the virtual machine.}
+                      preHookDeadline:
+                        type: string
+                        format: date-time
+                        description: Set while the hook before the snapshot may still be running. The end of its time-out.
+                      message: {type: string, maxLength: 1024, description: Why it is listed.}
                 frozenSince: {type: string, format: date-time, description: Since when hooks or the guest agent hold the workload.}
                 frozenSeconds: {type: number, description: For how long hooks or the guest agent held the workload.}
                 sourceUID: {type: string, maxLength: 64, description: UID of the workload.}
@@ -180,7 +227,7 @@ spec:
                         maxLength: 64
                         description: >-
                           Online: pods were using the volumes, and had no hook. Hooks: commands ran in the pods.
-                          HooksNotAllowed, PostHookFailed, QuiesceTimeout: something was wrong with them.
+                          HooksNotAllowed, PreHookFailed, PostHookFailed, QuiesceTimeout: something was wrong with them.
                           GuestAgent, NoGuestAgent, Paused, Stopped: how a virtual machine was. PartialSnapshot: volumes
                           are missing, see excludedVolumes. ReferencesNotIncluded: of Secrets, ConfigMaps and
                           ServiceAccounts there are only the names, see references. InstanceTypeNotIncluded: see revisions.
@@ -305,8 +352,8 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   description: >-
-                    Ready: whether the snapshot can be restored, and why not. Scheduled: how the latest one of a schedule
-                    went.
+                    Ready: whether the snapshot can be restored, and why not. Scheduled: whether a schedule has a recent,
+                    complete snapshot, and why not.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

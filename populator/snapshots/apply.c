@@ -9,9 +9,11 @@
 #include "decant/log.h"
 #include "kube/patch.h"
 #include "snapshots/objects.h"
+#include "snapshots/observe_schedule.h"
 
 void dc_ws_retry_later(struct dc_ws_entry *e, const struct dc_err *err)
 {
+    (void)snprintf(e->memory.trouble, sizeof e->memory.trouble, "%s", err->msg);
     dc_log_err(DC_LOG_WARN, "snapshots", "a WorkloadSnapshot is tried again later", err,
                (const struct dc_field[]){{"snapshot", e->base.uid}, {NULL, NULL}});
     dc_work_loop_retry(&e->control->work, &e->base.item);
@@ -55,12 +57,18 @@ bool dc_ws_delete_expired(struct dc_ws_entry *e, const json_t *snapshot, int64_t
     int64_t created_ms;
 
     *ret_left_s = 0;
-    if (ttl_s == 0 || (strcmp(phase, "Succeeded") != 0 && strcmp(phase, "Failed") != 0) ||
+    e->is_spared = false;
+    if (ttl_s == 0 || dc_json_is_deleting(snapshot) ||
+        (strcmp(phase, "Succeeded") != 0 && strcmp(phase, "Failed") != 0) ||
         !dc_clock_parse(dc_json_text_or_empty(snapshot, "metadata.creationTimestamp"),
                         &created_ms))
         return false;
     *ret_left_s = ttl_s - (dc_clock_wall_ms() - created_ms) / 1000;
     if (*ret_left_s > 0)
+        return false;
+    *ret_left_s = 0;
+    e->is_spared = dc_ws_is_spared(&e->control->caches, snapshot);
+    if (e->is_spared)
         return false;
     if (dc_kube_start(e->control->runtime->kube, &request, on_deleted, e, &e->base.call,
                       &err) != 0)
@@ -88,7 +96,7 @@ static void note_event(struct dc_ws_entry *e, const json_t *before, const json_t
 
 static void tell_event(struct dc_ws_entry *e)
 {
-    const json_t *snapshot = dc_kube_cache_by_uid(e->control->snapshots, e->base.uid);
+    const json_t *snapshot = dc_kube_cache_by_uid(e->control->caches.snapshots, e->base.uid);
     struct dc_err ignored = {0};
 
     if (!snapshot || !e->event[0])
@@ -107,13 +115,36 @@ static void on_status(void *arg, const struct dc_kube_reply *reply)
     struct dc_ws_entry *e = arg;
 
     e->base.call = NULL;
-    if (reply->answer == DC_KUBE_DONE)
+    if (reply->answer == DC_KUBE_DONE) {
+        (void)snprintf(e->written_version, sizeof e->written_version, "%s",
+                       dc_json_text_or_empty(reply->body, "metadata.resourceVersion"));
         tell_event(e);
+    }
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT)
         dc_ws_await_watch(e);
     else
         dc_ws_retry_later(e, &reply->err);
+}
+
+/* It holds for this version only: a status that is made from a stale cache must not undo a later one. */
+static json_t *make_status_patch(const json_t *snapshot, json_t *status)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+    struct dc_err ignored = {0};
+    json_t *body = NULL;
+
+    dc_kube_patch_test_identity(&p, snapshot, true);
+    dc_kube_patch_add(&p, json_incref(status), "status");
+    return dc_kube_patch_take(&p, &body, &ignored) == 0 ? body : NULL;
+}
+
+/* The CRD of an earlier release drops fields: writing them again would keep everything else from being done. */
+static bool is_written(const struct dc_ws_entry *e, const json_t *snapshot,
+                       const json_t *status)
+{
+    return dc_json_text_is(snapshot, "metadata.resourceVersion", e->written_version) &&
+           json_equal(status, e->written);
 }
 
 bool dc_ws_apply_status(struct dc_ws_entry *e, const json_t *snapshot, json_t *status)
@@ -122,10 +153,15 @@ bool dc_ws_apply_status(struct dc_ws_entry *e, const json_t *snapshot, json_t *s
     dc_autojson json_t *owned = status;
     struct dc_err err = {0};
 
-    if (owned && json_equal(owned, before))
+    if (owned && json_object_get(before, "schedule")) /* a first status is made without it */
+        (void)json_object_set(owned, "schedule", json_object_get(before, "schedule"));
+    if (owned && (json_equal(owned, before) || is_written(e, snapshot, owned)))
         return false;
+    json_decref(e->written);
+    e->written = json_incref(owned);
+    e->written_version[0] = '\0';
     note_event(e, before, owned);
-    dc_autojson json_t *body = dc_kube_patch_whole_status(snapshot, owned);
+    dc_autojson json_t *body = make_status_patch(snapshot, owned);
     if (!body) {
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "status of WorkloadSnapshot %s", e->base.uid);
         dc_ws_retry_later(e, &err);

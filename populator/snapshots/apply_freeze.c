@@ -2,11 +2,9 @@
 /* snapshots/apply_freeze.c - see apply_freeze.h. */
 #include "snapshots/apply_freeze.h"
 
-#include <stdio.h>
-
-#include "base/clock.h"
 #include "kube/patch.h"
 #include "snapshots/apply.h"
+#include "snapshots/freeze.h"
 #include "snapshots/objects.h"
 
 /* --- The finalizer --- */
@@ -50,58 +48,31 @@ static void patch_finalizer(struct dc_ws_entry *e, const json_t *snapshot, bool 
 
 /* --- Hooks --- */
 
-static void end_runs(struct dc_ws_entry *e, enum dc_ws_ran result, const char *text)
+int dc_ws_follow_hooks(struct dc_ws_entry *e, struct dc_ws_observation *s, struct dc_err *err)
 {
-    if (result != DC_WS_RAN && e->memory.pre <= DC_WS_RAN) /* the first failure is the cause */
-        (void)snprintf(e->memory.text, sizeof e->memory.text, "%s", text);
-    dc_ws_runs_free(e->runs); /* and text with it */
-    e->runs = NULL;
+    struct dc_ws_freeze *f = &s->observed.freeze;
+
+    if (!e->runs && (f->frozen || dc_json_at(s->snapshot, "status.pendingThaws")) &&
+        dc_ws_runs_new(&e->control->runner, s->snapshot, &e->runs, err) != 0)
+        return -1;
+    if (e->runs)
+        dc_ws_runs_follow(e->runs, s->snapshot, dc_ws_is_freeze_unknown(&s->observed));
+    dc_ws_runs_sum_up(e->runs, &f->ran);
+    if (!f->frozen && !f->held && !f->ran.pending) {
+        dc_ws_runs_abandon(dc_steal(e->runs));
+        dc_ws_runs_sum_up(NULL, &f->ran);
+    }
+    return 0;
 }
 
-static void on_frozen(void *arg, enum dc_ws_ran result, const char *text)
+void dc_ws_apply_freeze(struct dc_ws_entry *e, const json_t *snapshot,
+                        const struct dc_ws_plan *plan)
 {
-    struct dc_ws_entry *e = arg;
-
-    end_runs(e, result, text);
-    e->memory.pre = result;
-    dc_queue_progress(&e->control->work.queue, &e->base.item);
-}
-
-/* As long as it is not known, it is tried again: until the pod answers, or is gone. */
-static void on_thawed(void *arg, enum dc_ws_ran result, const char *text)
-{
-    struct dc_ws_entry *e = arg;
-    struct dc_err err = {0};
-
-    end_runs(e, result, text);
-    e->memory.post = result;
-    e->memory.thawed_ms = dc_clock_wall_ms();
-    if (result != DC_WS_RAN_LOST) {
-        dc_queue_progress(&e->control->work.queue, &e->base.item);
+    if (plan->action == DC_WS_HOLD || plan->action == DC_WS_RELEASE) {
+        patch_finalizer(e, snapshot, plan->action == DC_WS_HOLD);
         return;
     }
-    (void)dc_fail(&err, DC_UNAVAILABLE, 0, "a hook after the snapshot: %s", e->memory.text);
-    dc_ws_retry_later(e, &err);
-}
-
-static void run_hooks(struct dc_ws_entry *e, const json_t *snapshot, bool freeze)
-{
-    const json_t *hooks = dc_json_at(snapshot, freeze ? "status.preHooks" : "status.postHooks");
-    dc_ws_ran_fn *done = freeze ? on_frozen : on_thawed;
-    struct dc_err err = {0};
-
-    if (json_array_size(hooks) == 0)
-        done(e, DC_WS_RAN, "");
-    else if (dc_ws_run_hooks(e->control->runtime->kube,
-                             dc_json_text_or_empty(snapshot, "metadata.namespace"), hooks,
-                             freeze, done, e, &e->runs, &err) != 0)
-        done(e, freeze ? DC_WS_RAN_FAILED : DC_WS_RAN_LOST, err.msg);
-}
-
-void dc_ws_apply_freeze(struct dc_ws_entry *e, const json_t *snapshot, enum dc_ws_action action)
-{
-    if (action == DC_WS_HOLD || action == DC_WS_RELEASE)
-        patch_finalizer(e, snapshot, action == DC_WS_HOLD);
-    else
-        run_hooks(e, snapshot, action == DC_WS_FREEZE);
+    if (plan->action == DC_WS_FREEZE)
+        dc_ws_runs_freeze(e->runs);
+    dc_ws_wait(e, 0); /* the hooks wake it */
 }

@@ -136,7 +136,7 @@ static void list_members(struct dc_ws_entry *e, const char *page);
 
 static void end_names(struct dc_ws_entry *e)
 {
-    const json_t *snapshot = dc_kube_cache_by_uid(e->control->snapshots, e->base.uid);
+    const json_t *snapshot = dc_kube_cache_by_uid(e->control->caches.snapshots, e->base.uid);
     json_t *status = json_incref(json_object_get(e->source, "status"));
 
     json_decref(e->source);

@@ -12,8 +12,11 @@
 #include "runtime/batch.h"
 #include "runtime/names.h"
 #include "runtime/runtime.h"
+#include "runtime/scheduled_snapshot.h"
 #include "runtime/work_loop.h"
 #include "snapshots/observe.h"
+
+#define DC_WS_SCHEDULE_METRICS 3
 
 /* What the controller keeps in memory about one WorkloadSnapshot. */
 struct dc_ws_entry {
@@ -21,9 +24,14 @@ struct dc_ws_entry {
     struct dc_ws_control *control;
     struct dc_batch *batch; /* several calls, instead of base.call */
     json_t *source; /* the replies that came first; see read_source.h and apply_group.h */
-    struct dc_ws_runs *runs; /* or hooks */
+    struct dc_ws_runs *runs; /* its hooks, from the first freeze until all are thawed */
     struct dc_ws_memory memory;
-    int64_t due_s;  /* of what a schedule has just had taken */
+    json_t
+        *written; /* the status that was sent last, and the resourceVersion that came of it */
+    char written_version[32];
+    bool is_spared; /* its time to live is over */
+    int64_t due_s;  /* of a schedule: of the snapshot that it starts, and its name */
+    char starting[DC_SCHEDULED_NAME_SIZE];
     char event[64]; /* the reason that goes with the status that is being written */
     char event_text[DC_WS_TEXT_SIZE];
     bool event_warns;
@@ -32,9 +40,10 @@ struct dc_ws_entry {
 struct dc_ws_control {
     struct dc_work_loop work; /* first member */
     struct dc_runtime *runtime;
-    const struct dc_kube_cache *snapshots;
     struct dc_ws_caches caches;
+    struct dc_ws_runner runner;
     struct dc_family *finished; /* of the runtime's metrics */
+    struct dc_family *schedules[DC_WS_SCHEDULE_METRICS];
 };
 
 /* runtime is borrowed. Work begins when the loop runs. */

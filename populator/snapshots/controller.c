@@ -4,6 +4,7 @@
 
 #include "base/num.h"
 #include "snapshots/control.h"
+#include "snapshots/follow_schedule.h"
 
 static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
 {
@@ -14,6 +15,11 @@ static int start(struct dc_runtime *rt, const void *settings, void **ret, struct
         return -1;
     *ret = c;
     return 0;
+}
+
+static void measure(void *controller)
+{
+    dc_ws_measure_schedules(controller);
 }
 
 static void stop(void *controller)
@@ -31,5 +37,6 @@ const struct dc_controller dc_snapshots_controller = {
     .role_kind = DC_KUBE_WORKLOADSNAPSHOT,
     .start = start,
     .report_unready = dc_work_loop_report_unready,
+    .measure = measure,
     .stop = stop,
 };

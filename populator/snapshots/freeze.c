@@ -13,10 +13,10 @@
 /* At the same time, of one namespace: storage takes so many volumes a second, and each workload is frozen for as long. */
 #define HOLDERS_MAX 4
 
-/* The post hooks have run, or there is nothing that could make them. */
+/* The post hooks have worked, or fail and are not waited for. */
 static bool is_thawed(const struct dc_ws_freeze *f)
 {
-    return f->post == DC_WS_RAN || f->post == DC_WS_RAN_DENIED || f->post == DC_WS_RAN_FAILED;
+    return f->ran.post >= DC_WS_RAN;
 }
 
 static bool has_begun(const struct dc_ws_observed *o)
@@ -25,6 +25,11 @@ static bool has_begun(const struct dc_ws_observed *o)
         if (o->volumes[i].exists)
             return true;
     return false;
+}
+
+bool dc_ws_is_freeze_unknown(const struct dc_ws_observed *o)
+{
+    return !o->freeze.own && !has_begun(o);
 }
 
 __attribute__((format(printf, 3, 4))) static void indicate(struct dc_ws_plan *p,
@@ -72,58 +77,52 @@ static void plan_start(const struct dc_ws_observed *o, struct dc_ws_plan *p)
         p->mark = DC_WS_MARK_FROZEN;
 }
 
-/* What Windows says, which thaws by itself after 10 s. */
-#define THAWED_BY_GUEST "fsfreeze is limited"
-
-static void plan_machine_end(const struct dc_ws_freeze *f, bool late, struct dc_ws_plan *p)
+static void fail_hook(const struct dc_ws_freeze *f, struct dc_ws_plan *p)
 {
-    if (f->pre > DC_WS_RAN) {
-        p->phase = DC_WS_FAILED;
-        p->ready = false;
-        p->reason = "HookFailed";
-        (void)snprintf(p->message, sizeof p->message,
-                       "the file systems could not be frozen: %s; solve that, and create the "
-                       "snapshot again",
-                       f->text);
-    } else if (f->post > DC_WS_RAN && !strstr(f->text, THAWED_BY_GUEST)) {
-        indicate(p, "PostHookFailed",
-                 "the file systems could not be thawed: %s. KubeVirt thaws them %lld s after "
-                 "they were frozen",
-                 f->text, (long long)f->limit_s);
-    } else if (f->post > DC_WS_RAN || late || f->cut_s > f->limit_s) {
-        indicate(p, "QuiesceTimeout",
-                 "the guest was writing again before all volumes were taken%s%s",
-                 f->text[0] ? ": " : "", f->text);
-    }
+    p->phase = DC_WS_FAILED;
+    p->ready = false;
+    p->reason = "HookFailed";
+    (void)snprintf(p->message, sizeof p->message, "%s: %s; %s, and create the snapshot again",
+                   f->machine ? "the file systems could not be frozen"
+                              : "a hook before the snapshot failed",
+                   f->ran.pre_text,
+                   f->machine ? "solve that"
+                              : "correct the annotations of the pod or the command");
 }
 
-static void plan_end(const struct dc_ws_observed *o, bool late, struct dc_ws_plan *p)
+/*
+ * Were some volumes taken after the thaw? An earlier controller may have thawed at the limit, and KubeVirt does so by
+ * itself.
+ */
+static bool is_taken_thawed(const struct dc_ws_freeze *f)
+{
+    return f->ran.expired || ((f->machine || !f->own) && f->cut_s > f->limit_s);
+}
+
+static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     const struct dc_ws_freeze *f = &o->freeze;
 
     p->mark = DC_WS_MARK_THAWED;
-    if (f->machine) {
-        plan_machine_end(f, late, p);
-    } else if (f->pre == DC_WS_RAN_DENIED) {
+    if (f->ran.pre == DC_WS_RAN_DENIED) {
         p->mark = DC_WS_MARK_WITHOUT;
         indicate(
             p, "HooksNotAllowed",
             "the hooks of the pods were not run: %s. To allow it in this namespace: kubectl "
             "create rolebinding decant-hooks --clusterrole=decant-hooks "
             "--serviceaccount=decant-system:decant-controller",
-            f->text);
-    } else if (f->pre == DC_WS_RAN_FAILED || f->pre == DC_WS_RAN_LOST) {
-        p->phase = DC_WS_FAILED;
-        p->ready = false;
-        p->reason = "HookFailed";
-        (void)snprintf(
-            p->message, sizeof p->message,
-            "a hook before the snapshot failed: %s; correct the annotations of the pod "
-            "or the command, and create the snapshot again",
-            f->text);
-    } else if (f->post != DC_WS_RAN) {
-        indicate(p, "PostHookFailed", "a hook after the snapshot failed: %s", f->text);
-    } else if (late) {
+            f->ran.pre_text);
+    } else if (f->ran.pre > DC_WS_RAN) {
+        fail_hook(f, p);
+    } else if (f->ran.pre == DC_WS_RUNNING && p->phase == DC_WS_FAILED) {
+        (void)snprintf(p->message, sizeof p->message, "no volume was taken within %lld s: %s",
+                       (long long)o->deadline_s, f->ran.pre_text);
+    } else if (p->phase == DC_WS_FAILED || !is_taken_thawed(f)) {
+        return;
+    } else if (f->machine) {
+        indicate(p, "QuiesceTimeout",
+                 "the guest was writing again before all volumes were taken");
+    } else {
         indicate(
             p, "QuiesceTimeout",
             "the hooks held the pods for %lld s, which is the limit, and not all volumes were "
@@ -132,35 +131,81 @@ static void plan_end(const struct dc_ws_observed *o, bool late, struct dc_ws_pla
     }
 }
 
+/* Whatever the volumes say, the snapshot is not over yet. */
+static void wait_for_hooks(enum dc_ws_action action, const char *text, struct dc_ws_plan *p)
+{
+    p->action = action;
+    p->phase = DC_WS_IN_PROGRESS;
+    p->ready = false;
+    p->reason = "InProgress";
+    (void)snprintf(p->message, sizeof p->message, "%s", text);
+}
+
+static bool has_untold_failure(const struct dc_ws_freeze *f)
+{
+    return f->ran.post_text[0] && !f->post_indicated && f->ran.pre != DC_WS_RAN_DENIED;
+}
+
+static void indicate_failed_thaw(const struct dc_ws_freeze *f, struct dc_ws_plan *p)
+{
+    indicate(p, "PostHookFailed",
+             "%s: %s. It is repeated while status.pendingThaws lists it; check that it is "
+             "thawed",
+             f->machine ? "the file systems could not be thawed"
+                        : "a hook after the snapshot failed",
+             f->ran.post_text);
+}
+
+/* No volume is taken before the pre hooks have ended, even after the thaw: they may write what the snapshot is for. */
+static void plan_thaw(const struct dc_ws_observed *o, bool over, bool unknown,
+                      struct dc_ws_plan *p)
+{
+    static const char thawing[] = "the hooks after the snapshot run";
+    const struct dc_ws_freeze *f = &o->freeze;
+
+    if (!is_thawed(f)) {
+        wait_for_hooks(DC_WS_THAW, thawing, p);
+    } else if (unknown && !over) {
+        p->mark = DC_WS_MARK_AGAIN;
+    } else if (f->ran.pre == DC_WS_RUNNING && !over) {
+        wait_for_hooks(DC_WS_REST, f->ran.pre_text, p);
+    } else if (has_untold_failure(f)) {
+        wait_for_hooks(DC_WS_THAW, thawing, p);
+        indicate_failed_thaw(f, p);
+    } else {
+        plan_end(o, p);
+    }
+}
+
 void dc_ws_plan_freeze(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     const struct dc_ws_freeze *f = &o->freeze;
     bool over = p->phase != DC_WS_IN_PROGRESS || p->cut, begun = has_begun(o);
-    bool unknown = !f->own && !begun, late = f->frozen_s >= f->limit_s;
+    bool unknown = dc_ws_is_freeze_unknown(o);
+    bool late = f->frozen_s >= f->limit_s || f->ran.post != DC_WS_RAN_NOT;
 
     if (!f->hooked || f->thawed || (!f->frozen && over))
         return;
     if (!f->frozen) {
         plan_start(o, p);
-    } else if (over || late || unknown || f->pre > DC_WS_RAN) {
-        if (!is_thawed(f)) {
-            p->action = DC_WS_THAW;
-            p->phase = DC_WS_IN_PROGRESS;
-            p->ready = false;
-            p->reason = "InProgress";
-            (void)snprintf(p->message, sizeof p->message,
-                           "the hooks after the snapshot run%s%s",
-                           f->text[0] ? "; latest error: " : "", f->text);
-        } else if (unknown && !over) {
-            p->mark = DC_WS_MARK_AGAIN;
-        } else {
-            plan_end(o, late && !over, p);
-        }
-    } else if (f->pre == DC_WS_RAN_NOT && !begun) {
-        p->action = DC_WS_FREEZE;
+    } else if (f->ran.ignored_text[0] && !f->pre_indicated) {
+        wait_for_hooks(DC_WS_REST, f->ran.ignored_text, p);
+        indicate(p, "PreHookFailed",
+                 "a hook before the snapshot failed, and its on-error is Continue: %s",
+                 f->ran.ignored_text);
+    } else if (over || late || unknown || f->ran.pre > DC_WS_RAN) {
+        plan_thaw(o, over, unknown, p);
+    } else if (f->ran.pre == DC_WS_RUNNING || (f->ran.pre == DC_WS_RAN_NOT && !begun)) {
+        p->action = f->ran.pre == DC_WS_RUNNING ? DC_WS_REST : DC_WS_FREEZE;
     } else {
         p->wait_s = DC_MIN(p->wait_s, f->limit_s - f->frozen_s);
     }
+}
+
+void dc_ws_plan_failed_thaw(const struct dc_ws_observed *o, struct dc_ws_plan *p)
+{
+    if (o->freeze.thawed && !p->indication && has_untold_failure(&o->freeze))
+        indicate_failed_thaw(&o->freeze, p);
 }
 
 void dc_ws_plan_deleted(const struct dc_ws_observed *o, struct dc_ws_plan *p)
@@ -170,6 +215,10 @@ void dc_ws_plan_deleted(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     *p = (struct dc_ws_plan){.phase = o->phase, .reason = o->reason};
     if (f->frozen && !is_thawed(f))
         p->action = DC_WS_THAW;
-    else if (f->held)
+    else if (f->hooked && has_untold_failure(f))
+        indicate_failed_thaw(f, p);
+    else if (f->frozen && f->ran.pending)
+        p->mark = DC_WS_MARK_THAWED; /* so that other snapshots do not wait for it */
+    else if (f->held && !f->ran.pending)
         p->action = dc_ws_group_is_labelled(&o->group) ? DC_WS_GROUP_CLEAN : DC_WS_RELEASE;
 }

@@ -102,9 +102,11 @@ json_t *dc_ws_group_label_patch(const json_t *snapshot, bool add)
 
 /* --- Its VolumeSnapshots --- */
 
+/* Anybody can add the owner to an older VolumeSnapshot of the claim, but that one has a class. */
 static bool is_member(const json_t *snapshot, const json_t *group)
 {
-    return dc_json_find(dc_json_at(snapshot, "metadata.ownerReferences"), "uid",
+    return !dc_json_str(snapshot, "spec.volumeSnapshotClassName") &&
+           dc_json_find(dc_json_at(snapshot, "metadata.ownerReferences"), "uid",
                         dc_json_text_or_empty(group, "metadata.uid")) != NULL;
 }
 

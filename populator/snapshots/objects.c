@@ -108,10 +108,9 @@ static json_t *make_group_failed(const json_t *group, const struct dc_ws_plan *p
                      "reason", plan->group_reason, "message", plan->group_text);
 }
 
-bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms,
-                       int64_t thawed_ms)
+bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms)
 {
-    int64_t since_ms = thawed_ms;
+    int64_t since_ms = now_ms;
     char text[DC_RFC3339_SIZE];
 
     if (plan->indication && !dc_json_append(status, "sourceIndications",
@@ -136,7 +135,7 @@ bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t no
     }
     return plan->mark != DC_WS_MARK_THAWED ||
            dc_json_put(status, "frozenSeconds",
-                       json_real((double)DC_MAX(thawed_ms - since_ms, 0) / 1000));
+                       json_real((double)DC_MAX(now_ms - since_ms, 0) / 1000));
 }
 
 json_t *dc_ws_first_status_make(json_t *status, const struct dc_ws_refusal *refusal,

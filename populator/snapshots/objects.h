@@ -22,9 +22,8 @@ json_t *dc_ws_volume_snapshot_make(const json_t *snapshot, const json_t *volume)
  */
 json_t *dc_ws_status_make(const json_t *snapshot, const json_t *const *volumes,
                           const struct dc_ws_plan *plan, const char *now);
-/* Write down what a plan says of the group and of the freeze; thawed_ms: when the last hook had ended. False: out of memory. */
-bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms,
-                       int64_t thawed_ms);
+/* Write down what a plan says of the group and of the freeze. False: out of memory. */
+bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms);
 /* A first status with its condition; status is taken, and NULL for one that is refused. */
 json_t *dc_ws_first_status_make(json_t *status, const struct dc_ws_refusal *refusal,
                                 const char *now);

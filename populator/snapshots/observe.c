@@ -10,6 +10,9 @@
 #include "snapshots/group.h"
 #include "snapshots/objects.h"
 
+/* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */
+#define READY_TIMEOUT_S 86400
+
 static void observe_volume(const json_t *volume, const json_t *snapshot,
                            struct dc_ws_volume *ret)
 {
@@ -36,18 +39,14 @@ static int64_t find_cut_s(const struct dc_ws_observation *s, int64_t since_ms)
     return last_s;
 }
 
-static void observe_freeze(const json_t *snapshot, int64_t now_ms, struct dc_ws_memory *m,
+static void observe_freeze(const json_t *snapshot, int64_t now_ms, const struct dc_ws_memory *m,
                            struct dc_ws_freeze *ret)
 {
     const json_t *status = json_object_get(snapshot, "status");
     const char *since = dc_json_text_or_empty(status, "frozenSince");
+    const json_t *indications = json_object_get(status, "sourceIndications");
     int64_t since_ms;
 
-    if (strcmp(m->ran_for, since) != 0) {
-        (void)snprintf(m->ran_for, sizeof m->ran_for, "%s", since);
-        m->pre = m->post = DC_WS_RAN_NOT;
-        m->text[0] = '\0';
-    }
     *ret = (struct dc_ws_freeze){
         .hooked = json_array_size(json_object_get(status, "preHooks")) +
                       json_array_size(json_object_get(status, "postHooks")) >
@@ -58,12 +57,11 @@ static void observe_freeze(const json_t *snapshot, int64_t now_ms, struct dc_ws_
         .others = m->others,
         .held = dc_kube_has_finalizer(snapshot, DC_WS_FINALIZER),
         .frozen = since[0] != '\0',
-        .own = since[0] && strcmp(since, m->marked) == 0,
+        .own = since[0] && m->marked,
         .thawed = json_object_get(status, "frozenSeconds") != NULL,
         .limit_s = dc_json_int(snapshot, "spec.freezeTimeoutSeconds"),
-        .pre = m->pre,
-        .post = m->post,
-        .text = m->text,
+        .pre_indicated = dc_json_find(indications, "indication", "PreHookFailed") != NULL,
+        .post_indicated = dc_json_find(indications, "indication", "PostHookFailed") != NULL,
     };
     if (dc_clock_parse(since, &since_ms))
         ret->frozen_s = (now_ms - since_ms) / 1000;
@@ -92,6 +90,21 @@ static void observe_group(const json_t *snapshot, const json_t *group, int64_t n
         ret->error_s = (now_ms - since_ms) / 1000;
 }
 
+bool dc_ws_is_own(const json_t *snapshot, const json_t *volume, const json_t *object)
+{
+    const char *was_cut = dc_json_str(volume, "creationTime");
+    const char *claim = dc_json_str(object, "spec.source.persistentVolumeClaimName");
+    const char *owner = dc_json_label(object, DC_WS_LABEL_UID);
+
+    if (!claim && !dc_json_at(object, "spec.source.selector"))
+        return was_cut != NULL;
+    if (claim && !dc_json_text_is(volume, "claimName", claim))
+        return false;
+    if (was_cut)
+        return dc_json_text_is(object, "status.creationTime", was_cut);
+    return owner && dc_json_text_is(snapshot, "metadata.uid", owner);
+}
+
 /* Of a group, each volume is as the group. */
 static void observe_volumes(const struct dc_ws_caches *caches, const json_t *snapshot,
                             struct dc_ws_observation *ret)
@@ -104,12 +117,15 @@ static void observe_volumes(const struct dc_ws_caches *caches, const json_t *sna
     ret->observed.n_volumes = DC_MIN(json_array_size(volumes), (size_t)DC_WS_VOLUMES);
     for (size_t i = 0; i < ret->observed.n_volumes; i++) {
         const json_t *volume = json_array_get(volumes, i);
-
-        ret->volume_snapshots[i] =
+        const json_t *object =
             g->used ? ret->group
                     : dc_kube_cache_get(caches->volume_snapshots, ns,
                                         dc_json_text_or_empty(volume, "volumeSnapshotName"));
+
+        ret->volume_snapshots[i] = dc_ws_is_own(snapshot, volume, object) ? object : NULL;
         observe_volume(volume, ret->volume_snapshots[i], &ret->volumes[i]);
+        if (object && !ret->volume_snapshots[i])
+            ret->volumes[i].error = "an object of somebody else has the name of its snapshot";
         if (!g->used)
             continue;
         ret->volumes[i].name =
@@ -119,7 +135,7 @@ static void observe_volumes(const struct dc_ws_caches *caches, const json_t *sna
 }
 
 void dc_ws_observe(const struct dc_ws_caches *caches, const json_t *snapshot, int64_t now_ms,
-                   struct dc_ws_memory *memory, struct dc_ws_observation *ret)
+                   const struct dc_ws_memory *memory, struct dc_ws_observation *ret)
 {
     const json_t *condition =
         dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
@@ -136,8 +152,13 @@ void dc_ws_observe(const struct dc_ws_caches *caches, const json_t *snapshot, in
     observe_volumes(caches, snapshot, ret);
     if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.startTime"), &began_ms))
         o->age_s = (now_ms - began_ms) / 1000;
+    else if (memory->began_ms > 0)
+        o->age_s = (now_ms - memory->began_ms) / 1000;
+    o->ready_deadline_s = dc_json_int(snapshot, "spec.readyTimeoutSeconds");
+    if (o->ready_deadline_s == 0)
+        o->ready_deadline_s = READY_TIMEOUT_S;
     o->deadline_s = dc_json_int(snapshot, "spec.deadlineSeconds");
-    o->refusal = memory->refusal;
+    o->refusal = o->phase == DC_WS_NEW ? memory->trouble : memory->refusal;
     observe_freeze(snapshot, now_ms, memory, &o->freeze);
     o->reason = dc_json_text_or_empty(condition, "reason");
     o->message = dc_json_text_or_empty(condition, "message");

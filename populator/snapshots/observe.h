@@ -7,15 +7,10 @@
 
 /* What this process knows beside the status. */
 struct dc_ws_memory {
-    char refusal
-        [DC_WS_TEXT_SIZE]; /* of VolumeSnapshots, by the API server; "": none           */
-    char
-        marked[DC_RFC3339_SIZE]; /* status.frozenSince as this process has written it         */
-    char ran_for
-        [DC_RFC3339_SIZE]; /* the frozenSince that these are about:                     */
-    enum dc_ws_ran pre, post;
-    char text[DC_WS_TEXT_SIZE];
-    int64_t thawed_ms;              /* wall time */
+    char refusal[DC_WS_TEXT_SIZE]; /* of VolumeSnapshots, by the API server; "": none */
+    char trouble[DC_WS_TEXT_SIZE]; /* why it was last tried again, whatever the step */
+    int64_t began_ms;              /* wall time when it first read the source; 0: not yet */
+    bool marked; /* whatever status.frozenSince says, this process has written */
     char holder[DC_WS_SOURCE_SIZE]; /* see plan.h */
     unsigned others;                /* the same   */
     bool labelled, cleaned;         /* the claims, for a group */
@@ -31,11 +26,18 @@ struct dc_ws_observation {
     struct dc_ws_volume volumes[DC_WS_VOLUMES];
 };
 
-/* Of what belongs to WorkloadSnapshots. */
+/* WorkloadSnapshots, what belongs to them, and what reads them. */
 struct dc_ws_caches {
-    const struct dc_kube_cache *volume_snapshots, *group_snapshots;
+    const struct dc_kube_cache *snapshots, *volume_snapshots, *group_snapshots;
+    const struct dc_kube_cache *restores, *exports;
 };
 
-/* snapshot: from its cache. What memory has of an earlier freeze is forgotten. */
+/*
+ * Whether a VolumeSnapshot or VolumeGroupSnapshot that has the expected name holds this one of status.volumes. One that was
+ * deleted and created again has later data. One that names its content instead of a claim is what a backup brings back.
+ */
+bool dc_ws_is_own(const json_t *snapshot, const json_t *volume, const json_t *object);
+
+/* snapshot: from its cache. freeze.ran is left to dc_ws_runs_sum_up(). */
 void dc_ws_observe(const struct dc_ws_caches *caches, const json_t *snapshot, int64_t now_ms,
-                   struct dc_ws_memory *memory, struct dc_ws_observation *ret);
+                   const struct dc_ws_memory *memory, struct dc_ws_observation *ret);

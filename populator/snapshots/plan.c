@@ -62,7 +62,7 @@ static struct sum sum_up(const struct dc_ws_observed *o)
         s.present += there;
         if (v->was_cut && !there)
             s.lost = v->name;
-        if (there && !v->ready && v->error[0])
+        if (!v->deleting && !v->ready && v->error[0])
             s.error = v->error;
     }
     return s;
@@ -83,6 +83,16 @@ static void plan_failed(const struct dc_ws_observed *o, const struct sum *s,
         say(p, o->reason, "%s", o->message);
 }
 
+static void plan_new(const struct dc_ws_observed *o, struct dc_ws_plan *p)
+{
+    p->action = DC_WS_BEGIN;
+    if (!o->refusal[0] || o->age_s < o->deadline_s)
+        return;
+    p->action = DC_WS_REFUSE;
+    say(p, "DeadlineExceeded", "the snapshot could not begin within %lld s; latest error: %s",
+        (long long)o->deadline_s, o->refusal);
+}
+
 static void plan_progress(const struct dc_ws_observed *o, const struct sum *s,
                           struct dc_ws_plan *p)
 {
@@ -96,7 +106,14 @@ static void plan_progress(const struct dc_ws_observed *o, const struct sum *s,
         p->phase = DC_WS_SUCCEEDED;
         p->ready = true;
         say(p, "Ready", "the snapshot is complete");
+    } else if (p->cut && o->age_s >= o->ready_deadline_s) {
+        say(p, "DeadlineExceeded", "%zu of %zu volumes could be read within %lld s%s%s",
+            s->ready, o->n_volumes, (long long)o->ready_deadline_s,
+            s->error[0] ? "; latest error: " : "; look at the logs of csi-snapshotter",
+            s->error);
+        plan_failed(o, s, p);
     } else if (p->cut) {
+        p->wait_s = o->ready_deadline_s - o->age_s;
         say(p, "NotReadyYet",
             "%zu of %zu volumes can be read; the data is as of the snapshot%s%s", s->ready,
             o->n_volumes, s->error[0] ? "; latest error: " : "", s->error);
@@ -136,7 +153,7 @@ void dc_ws_plan_next(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
     *ret = (struct dc_ws_plan){.phase = o->phase, .reason = ""};
     switch (o->phase) {
     case DC_WS_NEW:
-        ret->action = DC_WS_BEGIN;
+        plan_new(o, ret);
         break;
     case DC_WS_IN_PROGRESS:
         plan_progress(o, &s, ret);
@@ -149,8 +166,9 @@ void dc_ws_plan_next(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
         plan_failed(o, &s, ret);
         break;
     }
+    dc_ws_plan_failed_thaw(o, ret);
     dc_ws_plan_group(o, ret);
     if (ret->action == DC_WS_REST && ret->mark == DC_WS_MARK_NOTHING && o->freeze.held &&
-        !o->freeze.frozen && !dc_ws_group_is_labelled(&o->group))
+        !o->freeze.frozen && !o->freeze.ran.pending && !dc_ws_group_is_labelled(&o->group))
         ret->action = DC_WS_RELEASE;
 }

@@ -4,7 +4,7 @@
  *
  *     new -> read the workload, its claims and their drivers -> refused, or the record is in the status
  *         -> create all VolumeSnapshots at once, or one VolumeGroupSnapshot -> each is cut -> each is ready: Succeeded
- *     not cut before the deadline, or one is gone -> Failed: delete the others
+ *     not read, cut or ready before its deadline, or one is gone -> Failed: delete the others
  */
 #pragma once
 #include <stdbool.h>
@@ -20,10 +20,10 @@ enum dc_ws_phase { DC_WS_NEW, DC_WS_IN_PROGRESS, DC_WS_SUCCEEDED, DC_WS_FAILED }
 struct dc_ws_volume {
     const char *name;
     bool exists, deleting;
-    bool was_cut; /* the status says so       */
-    bool cut;     /* its contents are fixed   */
-    bool ready;   /* ... and can be read      */
-    const char *error;
+    bool was_cut;      /* the status says so       */
+    bool cut;          /* its contents are fixed   */
+    bool ready;        /* ... and can be read      */
+    const char *error; /* also of one that is not there because another has its name */
 };
 
 /* One VolumeGroupSnapshot of all volumes, see group_plan.h. */
@@ -51,8 +51,8 @@ struct dc_ws_freeze {
     bool thawed;        /* the status says for how long     */
     int64_t frozen_s, limit_s;
     int64_t cut_s; /* how long it was frozen when the last volume was taken; 0: none is */
-    enum dc_ws_ran pre, post; /* in this process                         */
-    const char *text;         /* of the last one that did not go well    */
+    struct dc_ws_ran_all ran;           /* in this process */
+    bool pre_indicated, post_indicated; /* the status has PreHookFailed, PostHookFailed */
 };
 
 struct dc_ws_observed {
@@ -60,7 +60,8 @@ struct dc_ws_observed {
     const struct dc_ws_volume *volumes;
     size_t n_volumes;
     int64_t age_s, deadline_s; /* since it began                                     */
-    const char *refusal;       /* what the API server said to VolumeSnapshots        */
+    int64_t ready_deadline_s;  /* the same, until all volumes can be read            */
+    const char *refusal;       /* what the API server said to the last request       */
     struct dc_ws_group group;
     struct dc_ws_freeze freeze;
     const char *reason, *message; /* of the condition Ready so far                     */
@@ -69,6 +70,7 @@ struct dc_ws_observed {
 enum dc_ws_action {
     DC_WS_REST,
     DC_WS_BEGIN,  /* read the source */
+    DC_WS_REFUSE, /* it could not be read in time */
     DC_WS_CREATE, /* all VolumeSnapshots that are missing */
     DC_WS_DELETE, /* all that are there */
     DC_WS_HOLD,   /* put our finalizer on the snapshot */

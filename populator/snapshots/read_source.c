@@ -22,7 +22,7 @@ static bool may_be_missing(size_t read)
 
 static const json_t *find_snapshot(const struct dc_ws_entry *e)
 {
-    return dc_kube_cache_by_uid(e->control->snapshots, e->base.uid);
+    return dc_kube_cache_by_uid(e->control->caches.snapshots, e->base.uid);
 }
 
 static const char *name_now(char ret[DC_RFC3339_SIZE])
@@ -37,6 +37,14 @@ static void write_refusal(struct dc_ws_entry *e, const struct dc_ws_refusal *ref
 
     (void)dc_ws_apply_status(e, find_snapshot(e),
                              dc_ws_first_status_make(NULL, refusal, name_now(now)));
+}
+
+void dc_ws_refuse(struct dc_ws_entry *e, const char *reason, const char *message)
+{
+    struct dc_ws_refusal refusal = {.reason = reason};
+
+    (void)snprintf(refusal.message, sizeof refusal.message, "%s", message);
+    write_refusal(e, &refusal);
 }
 
 /* --- The volumes of the claims, and the status --- */
@@ -265,6 +273,8 @@ void dc_ws_read_source(struct dc_ws_entry *e, const json_t *snapshot)
     enum dc_kube_kind kind = DC_KUBE_PVC;
     struct dc_err err = {0};
 
+    if (e->memory.began_ms == 0)
+        e->memory.began_ms = dc_clock_wall_ms();
     (void)dc_ws_kind(source, &kind);
     if (!dc_ws_selector_text(json_object_get(source, "selector"), &labels)) {
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadSnapshot %s: selector", e->base.uid);

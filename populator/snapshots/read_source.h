@@ -10,3 +10,5 @@
 #include "snapshots/control.h"
 
 void dc_ws_read_source(struct dc_ws_entry *e, const json_t *snapshot);
+/* Write a first status that says why it has failed. reason: static. */
+void dc_ws_refuse(struct dc_ws_entry *e, const char *reason, const char *message);

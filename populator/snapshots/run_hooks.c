@@ -6,89 +6,142 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/num.h"
 #include "kube/exec.h"
+#include "kube/status.h"
 #include "snapshots/machine.h"
 
 #define WORDS_MAX 64 /* of a command */
-#define TEXT_SIZE 512
+#define TEXT_SIZE 400
+/* The connection of a pre hook stays open for so long after its time-out, to see it end. */
+#define OVERTIME_S 3600
+/* What Windows says, which thaws by itself after 10 s. KubeVirt passes on nothing but the text. */
+#define THAWED_BY_GUEST "fsfreeze is limited"
 
+/* One hook of one target. */
 struct run {
+    struct target *target;
+    const json_t *hook;        /* NULL: there is none        */
+    struct dc_kube_exec *exec; /* while it runs in a pod     */
+    struct dc_kube_call *call; /* ... or in a machine        */
+    char text[TEXT_SIZE];      /* why it failed; "": it has not */
+};
+
+struct target {
     struct dc_ws_runs *all;
-    struct dc_kube_exec *exec; /* NULL: it has ended, or ... */
-    struct dc_kube_call *call; /* ... it is of a machine     */
-    const json_t *hook;
+    const char *name;
+    bool is_machine;
+    struct dc_ws_target state;
+    struct run pre, post;
 };
 
 struct dc_ws_runs {
-    json_t *hooks;
-    dc_ws_ran_fn *done;
-    void *arg;
-    size_t n, waiting;
-    bool before;
-    enum dc_ws_ran result; /* the worst so far */
-    char text[TEXT_SIZE];
-    struct run runs[];
+    struct dc_ws_runner *runner;
+    struct dc_ws_runs *next;
+    json_t *snapshot; /* what names and hooks are borrowed from */
+    struct dc_loop_timer timer;
+    int64_t offset_ms; /* from the monotonic clock to wall time, which may be set meanwhile */
+    char frozen_since[DC_RFC3339_SIZE];
+    int64_t thaw_at_ms;
+    enum dc_ws_wanted wanted;
+    bool expired, abandoned;
+    size_t n;
+    struct target targets[];
 };
 
-static void end_run(struct dc_ws_runs *all)
+static int64_t get_now(const struct dc_ws_runs *all)
 {
-    if (--all->waiting == 0)
-        all->done(all->arg, all->result, all->text);
+    return (int64_t)dc_clock_ms() + all->offset_ms;
+}
+
+static const char *get_ns(const struct dc_ws_runs *all)
+{
+    return dc_json_text_or_empty(all->snapshot, "metadata.namespace");
+}
+
+static void advance_soon(struct dc_ws_runs *all)
+{
+    dc_loop_timer_arm(all->runner->loop, &all->timer, 0);
+}
+
+static bool may_fail(const json_t *hook)
+{
+    return dc_json_text_is(hook, "onError", "Continue");
+}
+
+static void note_text(struct run *run, const char *text)
+{
+    const struct target *t = run->target;
+
+    (void)snprintf(run->text, sizeof run->text, "%s %.63s: %.300s",
+                   t->is_machine ? "virtual machine" : "pod", t->name, text);
+}
+
+/* text: why it failed. may_go_on: the command may still be running. */
+static void end_run(struct run *run, enum dc_ws_ran result, const char *text, bool may_go_on)
+{
+    struct target *t = run->target;
+    const int64_t now_ms = get_now(t->all);
+
+    run->exec = NULL;
+    run->call = NULL;
+    if (result != DC_WS_RAN)
+        note_text(run, text);
+    if (run == &t->post) {
+        dc_ws_target_end_post(&t->state, result, now_ms);
+    } else {
+        dc_ws_target_end_pre(&t->state, result);
+        if (may_go_on)
+            dc_ws_target_doubt(&t->state, t->state.pre_deadline_ms, now_ms);
+    }
+    advance_soon(t->all);
 }
 
 /* --- In a pod --- */
 
-/* A command that may fail is as good as one that has not. */
-static enum dc_ws_ran judge(const json_t *hook, int exit_code, const struct dc_err *err)
+/* A pod that is gone needs no hook. */
+static enum dc_ws_ran judge_exec(int exit_code, const struct dc_err *err)
 {
-    if (err->kind == DC_NOT_FOUND)
+    if (err->kind == DC_NOT_FOUND || (err->kind == DC_OK && exit_code == 0))
         return DC_WS_RAN;
     if (err->kind == DC_DENIED)
         return DC_WS_RAN_DENIED;
-    if (dc_json_text_is(hook, "onError", "Continue") || (err->kind == DC_OK && exit_code == 0))
-        return DC_WS_RAN;
-    return err->kind == DC_OK ? DC_WS_RAN_FAILED : DC_WS_RAN_LOST;
+    return exit_code > 0 || err->kind == DC_BAD_INPUT ? DC_WS_RAN_FAILED : DC_WS_RAN_LOST;
 }
 
 static void on_exec(void *arg, int exit_code, const char *output, const struct dc_err *err)
 {
-    struct run *run = arg;
-    struct dc_ws_runs *all = run->all;
-    enum dc_ws_ran result = judge(run->hook, exit_code, err);
-    const char *pod = dc_json_text_or_empty(run->hook, "podName");
+    dc_autojson json_t *line = dc_kube_status_of_text(output, strcspn(output, "\r\n"));
+    char text[TEXT_SIZE];
 
-    run->exec = NULL;
-    if (result > all->result) {
-        all->result = result;
-        if (err->kind == DC_OK)
-            (void)snprintf(all->text, sizeof all->text, "pod %s: exit code %d: %.*s", pod,
-                           exit_code, (int)DC_MIN(strcspn(output, "\r\n"), 300u), output);
-        else
-            (void)snprintf(all->text, sizeof all->text, "pod %s: %.400s", pod, err->msg);
-    }
-    end_run(all);
+    (void)snprintf(text, sizeof text, "exit code %d: %s", exit_code,
+                   dc_json_text_or_empty(line, "message"));
+    end_run(arg, judge_exec(exit_code, err), err->kind == DC_OK ? text : err->msg,
+            exit_code == DC_KUBE_EXEC_MAY_RUN);
 }
 
-static int start_exec(struct run *run, struct dc_kube *kube, const char *ns, struct dc_err *err)
+static int start_exec(struct run *run, struct dc_err *err)
 {
+    const struct target *t = run->target;
     const json_t *words = json_object_get(run->hook, "command"), *word;
+    const int64_t timeout_s =
+        dc_json_int(run->hook, "timeoutSeconds") + (run == &t->pre ? OVERTIME_S : 0);
     const char *command[WORDS_MAX + 1] = {NULL};
     const struct dc_kube_exec_spec spec = {
-        .ns = ns,
-        .pod = dc_json_text_or_empty(run->hook, "podName"),
+        .ns = get_ns(t->all),
+        .pod = t->name,
         .container = dc_json_text_or_empty(run->hook, "containerName"),
         .command = command,
-        .timeout_ms = (uint32_t)dc_json_int(run->hook, "timeoutSeconds") * 1000,
+        .timeout_ms = (uint32_t)timeout_s * 1000,
     };
     size_t i;
 
     if (json_array_size(words) > WORDS_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0, "pod %s: a hook has more than %d words", spec.pod,
-                       WORDS_MAX);
+        return dc_fail(err, DC_BAD_INPUT, 0, "a hook has more than %d words", WORDS_MAX);
     json_array_foreach (words, i, word)
         command[i] = json_string_value(word);
-    return dc_kube_exec_start(kube, &spec, on_exec, run, &run->exec, err);
+    return dc_kube_exec_start(t->all->runner->kube, &spec, on_exec, run, &run->exec, err);
 }
 
 /* --- Of a virtual machine --- */
@@ -104,78 +157,346 @@ static enum dc_ws_ran judge_machine(const struct dc_kube_reply *reply, bool befo
                                                                     : DC_WS_RAN_FAILED;
 }
 
+/* A freeze that comes late starts KubeVirt's timer, so none is in doubt. */
 static void on_machine(void *arg, const struct dc_kube_reply *reply)
 {
     struct run *run = arg;
-    struct dc_ws_runs *all = run->all;
-    enum dc_ws_ran result = judge_machine(reply, all->before);
+    const bool before = run == &run->target->pre;
+    const bool by_guest = !before && strstr(reply->err.msg, THAWED_BY_GUEST);
 
-    run->call = NULL;
-    if (result > all->result) {
-        all->result = result;
-        (void)snprintf(all->text, sizeof all->text, "virtual machine %s: %.400s",
-                       dc_json_text_or_empty(run->hook, "virtualMachineName"), reply->err.msg);
-    }
-    end_run(all);
+    if (by_guest)
+        run->target->all->expired = true;
+    end_run(run, by_guest ? DC_WS_RAN : judge_machine(reply, before), reply->err.msg, false);
 }
 
-static int start_machine(struct run *run, struct dc_kube *kube, const char *ns,
-                         struct dc_err *err)
+static int start_machine(struct run *run, struct dc_err *err)
 {
-    const bool before = run->all->before;
+    const struct target *t = run->target;
+    const bool before = run == &t->pre;
     dc_autojson json_t *body =
         before ? dc_ws_freeze_body(dc_json_int(run->hook, "timeoutSeconds")) : json_object();
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_REPLACE,
-        .ref = {DC_KUBE_RUNNINGMACHINE, ns, dc_json_str(run->hook, "virtualMachineName"),
-                before ? "freeze" : "unfreeze"},
-        .body = body};
+    const struct dc_kube_request request = {.verb = DC_KUBE_REPLACE,
+                                            .ref = {DC_KUBE_RUNNINGMACHINE, get_ns(t->all),
+                                                    t->name, before ? "freeze" : "unfreeze"},
+                                            .body = body};
 
-    return dc_kube_start(kube, &request, on_machine, run, &run->call, err);
+    return dc_kube_start(t->all->runner->kube, &request, on_machine, run, &run->call, err);
 }
 
 /* --- All of them --- */
 
-static int start_run(struct run *run, struct dc_kube *kube, const char *ns, struct dc_err *err)
+static void start_run(struct run *run)
 {
-    return json_object_get(run->hook, "virtualMachineName") ? start_machine(run, kube, ns, err)
-                                                            : start_exec(run, kube, ns, err);
+    struct dc_err err = {0};
+
+    if ((run->target->is_machine ? start_machine(run, &err) : start_exec(run, &err)) != 0)
+        end_run(run, err.kind == DC_BAD_INPUT ? DC_WS_RAN_FAILED : DC_WS_RAN_LOST, err.msg,
+                false);
 }
 
-int dc_ws_run_hooks(struct dc_kube *kube, const char *ns, const json_t *hooks, bool before,
-                    dc_ws_ran_fn *done, void *arg, struct dc_ws_runs **ret, struct dc_err *err)
+static struct target *find_target(struct dc_ws_runs *all, const char *name)
 {
-    size_t n = json_array_size(hooks);
-    struct dc_ws_runs *all = calloc(1, sizeof *all + n * sizeof *all->runs);
+    for (size_t i = 0; i < all->n; i++)
+        if (strcmp(all->targets[i].name, name) == 0)
+            return &all->targets[i];
+    return NULL;
+}
+
+/* By a later snapshot, which will thaw it in its turn. */
+static bool is_held_by_other(const struct target *t)
+{
+    for (struct dc_ws_runs *o = t->all->runner->first; o; o = o->next) {
+        if (o == t->all || o->wanted == DC_WS_WANT_THAWED || !o->frozen_since[0] ||
+            strcmp(get_ns(o), get_ns(t->all)) != 0)
+            continue;
+        const struct target *same = find_target(o, t->name);
+        if (same && same->is_machine == t->is_machine)
+            return true;
+    }
+    return false;
+}
+
+static void set_wanted(struct dc_ws_runs *all, enum dc_ws_wanted wanted)
+{
+    all->wanted = wanted;
+    for (size_t i = 0; i < all->n; i++)
+        dc_ws_target_want(&all->targets[i].state, wanted);
+    advance_soon(all);
+}
+
+static void advance_target(struct target *t, int64_t now_ms, int64_t *wake_ms)
+{
+    const bool paused = dc_ws_target_is_pending(&t->state) && is_held_by_other(t);
+    const enum dc_ws_ran before = t->state.pre;
+    const enum dc_ws_step step = dc_ws_target_step(&t->state, now_ms, paused, wake_ms);
+
+    if (before == DC_WS_RUNNING && t->state.pre == DC_WS_RAN_LOST)
+        note_text(&t->pre, "it did not end within its time-out");
+    if (step == DC_WS_STEP_PRE)
+        note_text(&t->pre, "the hook before the snapshot has not ended");
+    if (step != DC_WS_STEP_NONE)
+        start_run(step == DC_WS_STEP_PRE ? &t->pre : &t->post);
+}
+
+static bool is_pending(const struct dc_ws_runs *all)
+{
+    for (size_t i = 0; i < all->n; i++)
+        if (dc_ws_target_is_pending(&all->targets[i].state))
+            return true;
+    return false;
+}
+
+static void free_runs(struct dc_ws_runs *all)
+{
+    struct dc_ws_runs **at = &all->runner->first;
+
+    while (*at != all)
+        at = &(*at)->next;
+    *at = all->next;
+    for (size_t i = 0; i < all->n; i++) {
+        dc_kube_exec_cancel(all->targets[i].pre.exec);
+        dc_kube_exec_cancel(all->targets[i].post.exec);
+        dc_kube_cancel(all->targets[i].pre.call);
+        dc_kube_cancel(all->targets[i].post.call);
+    }
+    dc_loop_timer_disarm(all->runner->loop, &all->timer);
+    json_decref(all->snapshot);
+    free(all);
+}
+
+static void on_time(struct dc_loop_timer *timer)
+{
+    struct dc_ws_runs *all = dc_container_of(timer, struct dc_ws_runs, timer);
+    const int64_t now_ms = get_now(all);
+    int64_t wake_ms = INT64_MAX;
+
+    if (all->frozen_since[0] && now_ms >= all->thaw_at_ms)
+        dc_ws_runs_thaw(all, true);
+    if (all->frozen_since[0] && all->wanted != DC_WS_WANT_THAWED)
+        wake_ms = all->thaw_at_ms;
+    for (size_t i = 0; i < all->n; i++)
+        advance_target(&all->targets[i], now_ms, &wake_ms);
+    if (wake_ms != INT64_MAX && !timer->armed)
+        dc_loop_timer_arm(all->runner->loop, timer, (uint64_t)(wake_ms - now_ms));
+    if (!all->abandoned)
+        all->runner->changed(all->runner->arg,
+                             dc_json_text_or_empty(all->snapshot, "metadata.uid"));
+    else if (!is_pending(all))
+        free_runs(all);
+}
+
+static void add_hooks(struct dc_ws_runs *all, const json_t *hooks, bool before)
+{
+    const json_t *hook;
+    size_t i;
+
+    json_array_foreach (hooks, i, hook) {
+        const char *machine = dc_json_str(hook, "virtualMachineName");
+        const char *name = machine ? machine : dc_json_text_or_empty(hook, "podName");
+        struct target *t = find_target(all, name);
+
+        if (!t) {
+            t = &all->targets[all->n++];
+            *t = (struct target){.all = all, .name = name, .is_machine = machine != NULL};
+            t->pre.target = t->post.target = t;
+        }
+        (before ? &t->pre : &t->post)->hook = hook;
+        t->state = (struct dc_ws_target){
+            .has_pre = t->pre.hook != NULL,
+            .has_post = t->post.hook != NULL,
+            .post_may_fail = may_fail(t->post.hook),
+            .pre_timeout_ms = dc_json_int(t->pre.hook, "timeoutSeconds") * 1000,
+            .limit_ms = dc_json_int(all->snapshot, "spec.freezeTimeoutSeconds") * 1000};
+    }
+}
+
+static void take_over_thaws(struct dc_ws_runs *all)
+{
+    const bool is_frozen = dc_json_str(all->snapshot, "status.frozenSince") != NULL;
+    const json_t *pending;
+    int64_t deadline_ms;
+    size_t i;
+
+    json_array_foreach (dc_json_at(all->snapshot, "status.pendingThaws"), i, pending) {
+        struct target *t = find_target(all, dc_json_text_or_empty(pending, "name"));
+
+        if (!t)
+            continue;
+        if (dc_clock_parse(dc_json_text_or_empty(pending, "preHookDeadline"), &deadline_ms))
+            dc_ws_target_doubt(&t->state, deadline_ms, get_now(all));
+        if (!is_frozen)
+            dc_ws_target_want(&t->state, DC_WS_WANT_THAWED);
+    }
+}
+
+int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct dc_ws_runs **ret,
+                   struct dc_err *err)
+{
+    dc_autojson json_t *own = json_deep_copy(snapshot);
+    const json_t *pre = dc_json_at(own, "status.preHooks");
+    const json_t *post = dc_json_at(own, "status.postHooks");
+    const size_t n = json_array_size(pre) + json_array_size(post);
+    struct dc_ws_runs *all = own ? calloc(1, sizeof *all + n * sizeof *all->targets) : NULL;
 
     if (!all)
         return dc_fail(err, DC_NO_MEMORY, 0, "hooks");
-    all->hooks = json_deep_copy(hooks);
-    all->done = done;
-    all->arg = arg;
-    all->n = all->waiting = n;
-    all->before = before;
-    all->result = DC_WS_RAN;
-    for (size_t i = 0; i < n; i++) {
-        all->runs[i].all = all;
-        all->runs[i].hook = json_array_get(all->hooks, i);
-        if (start_run(&all->runs[i], kube, ns, err) != 0) {
-            dc_ws_runs_free(all);
-            return -1;
-        }
-    }
+    all->runner = runner;
+    all->next = runner->first;
+    runner->first = all;
+    all->snapshot = dc_steal(own);
+    all->timer.fire = on_time;
+    all->offset_ms = dc_clock_wall_ms() - (int64_t)dc_clock_ms();
+    add_hooks(all, pre, true);
+    add_hooks(all, post, false);
+    take_over_thaws(all);
+    advance_soon(all);
     *ret = all;
     return 0;
 }
 
-void dc_ws_runs_free(struct dc_ws_runs *runs)
+void dc_ws_runs_follow(struct dc_ws_runs *all, const json_t *snapshot, bool in_doubt)
 {
-    if (!runs)
+    const char *since = dc_json_str(snapshot, "status.frozenSince");
+    const int64_t now_ms = get_now(all);
+    int64_t since_ms = now_ms;
+
+    if (!since || strcmp(since, all->frozen_since) == 0)
         return;
-    for (size_t i = 0; i < runs->n; i++) {
-        dc_kube_exec_cancel(runs->runs[i].exec);
-        dc_kube_cancel(runs->runs[i].call);
+    (void)snprintf(all->frozen_since, sizeof all->frozen_since, "%s", since);
+    (void)dc_clock_parse(since, &since_ms);
+    since_ms = DC_MIN(since_ms, now_ms);
+    all->thaw_at_ms = since_ms + dc_json_int(snapshot, "spec.freezeTimeoutSeconds") * 1000;
+    all->expired = false;
+    set_wanted(all, DC_WS_WANT_NOTHING);
+    for (struct target *t = all->targets; in_doubt && t < all->targets + all->n; t++)
+        if (t->state.has_pre && !t->is_machine)
+            dc_ws_target_doubt(&t->state, since_ms + t->state.pre_timeout_ms, now_ms);
+}
+
+void dc_ws_runs_freeze(struct dc_ws_runs *all)
+{
+    if (all->wanted == DC_WS_WANT_NOTHING)
+        set_wanted(all, DC_WS_WANT_FROZEN);
+}
+
+void dc_ws_runs_thaw(struct dc_ws_runs *all, bool early)
+{
+    if (all->wanted == DC_WS_WANT_THAWED)
+        return;
+    all->expired = early;
+    set_wanted(all, DC_WS_WANT_THAWED);
+}
+
+void dc_ws_runs_abandon(struct dc_ws_runs *all)
+{
+    if (!all)
+        return;
+    all->abandoned = true;
+    if (all->frozen_since[0])
+        dc_ws_runs_thaw(all, true);
+    advance_soon(all);
+}
+
+void dc_ws_runner_done(struct dc_ws_runner *runner)
+{
+    while (runner->first)
+        free_runs(runner->first);
+}
+
+/* --- How they stand --- */
+
+/* Of two results for all pre hooks, the one that decides. */
+static bool outweighs(enum dc_ws_ran a, enum dc_ws_ran b)
+{
+    return a > DC_WS_RAN ? a > b : a == DC_WS_RUNNING && b == DC_WS_RAN;
+}
+
+static void sum_up_pre(const struct target *t, struct dc_ws_ran_all *sum)
+{
+    enum dc_ws_ran result = t->state.pre;
+
+    if (result == DC_WS_RAN_NOT && t->state.has_pre && t->all->wanted == DC_WS_WANT_FROZEN)
+        result = DC_WS_RUNNING;
+    if (result > DC_WS_RAN_DENIED && may_fail(t->pre.hook)) {
+        sum->ignored_text = t->pre.text;
+    } else if (outweighs(result, sum->pre)) {
+        sum->pre = result;
+        sum->pre_text = t->pre.text;
     }
-    json_decref(runs->hooks);
-    free(runs);
+}
+
+/* While its pre hook runs, a pod may have nothing to thaw yet. */
+static void sum_up_post(const struct target *t, struct dc_ws_ran_all *sum)
+{
+    const struct dc_ws_target *s = &t->state;
+
+    if (s->wanted != DC_WS_WANT_THAWED)
+        return;
+    if (s->needs_thaw && !s->is_stuck)
+        sum->post = DC_WS_RUNNING;
+    if (!s->is_stuck || s->pre_runs)
+        return;
+    sum->post_text = t->post.text;
+    if (sum->post != DC_WS_RUNNING)
+        sum->post = DC_WS_RAN_FAILED;
+}
+
+void dc_ws_runs_sum_up(const struct dc_ws_runs *all, struct dc_ws_ran_all *ret)
+{
+    *ret = (struct dc_ws_ran_all){.pre_text = "", .post_text = "", .ignored_text = ""};
+    if (!all)
+        return;
+    ret->pre = all->wanted == DC_WS_WANT_NOTHING ? DC_WS_RAN_NOT : DC_WS_RAN;
+    ret->post = all->wanted == DC_WS_WANT_THAWED ? DC_WS_RAN : DC_WS_RAN_NOT;
+    ret->expired = all->expired;
+    ret->pending = is_pending(all);
+    for (size_t i = 0; i < all->n; i++) {
+        sum_up_pre(&all->targets[i], ret);
+        sum_up_post(&all->targets[i], ret);
+    }
+}
+
+bool dc_ws_runs_are_thawing(const struct dc_ws_runs *all)
+{
+    for (size_t i = 0; all && i < all->n; i++)
+        if (all->targets[i].state.post_runs)
+            return true;
+    return false;
+}
+
+/* What frozenSince does not tell the next controller. */
+static bool is_reported(const struct dc_ws_target *s, bool is_frozen)
+{
+    const bool in_time = s->pre == DC_WS_RUNNING && s->wanted == DC_WS_WANT_FROZEN;
+
+    if (s->has_post && dc_ws_target_may_freeze(s) && (!in_time || s->doubt_until_ms > 0))
+        return true;
+    return !is_frozen && dc_ws_target_is_pending(s);
+}
+
+static json_t *make_pending(const struct target *t)
+{
+    const struct dc_ws_target *s = &t->state;
+    const bool may_freeze = dc_ws_target_may_freeze(s);
+    char deadline[DC_RFC3339_SIZE];
+
+    dc_clock_rfc3339(s->pre_deadline_ms, false, deadline);
+    return json_pack("{ss ss* ss}", "name", t->name, "preHookDeadline",
+                     may_freeze ? deadline : NULL, "message",
+                     may_freeze        ? "the hook before the snapshot may still be running; "
+                                         "the one after it is repeated meanwhile"
+                     : s->failures > 0 ? "the hook after the snapshot fails, and is repeated"
+                                       : "the hook after the snapshot runs");
+}
+
+bool dc_ws_runs_report(const struct dc_ws_runs *all, json_t *status)
+{
+    const bool is_frozen = json_object_get(status, "frozenSince") != NULL;
+
+    (void)json_object_del(status, "pendingThaws"); /* may be absent */
+    for (size_t i = 0; all && i < all->n; i++)
+        if (is_reported(&all->targets[i].state, is_frozen) &&
+            !dc_json_append(status, "pendingThaws", make_pending(&all->targets[i])))
+            return false;
+    return true;
 }

@@ -1,28 +1,62 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/run_hooks.h - run the hooks of a snapshot in their pods and virtual machines, all at once. */
+/*
+ * snapshots/run_hooks.h - run the hooks of a snapshot in its pods or its virtual machine, each as hook_target.h says.
+ *
+ * They have a timer of their own: no pod waits for its thaw on the hook of another one, or on a write to the API server.
+ * All on the loop's thread.
+ */
 #pragma once
 #include "base/json.h"
 #include "decant/err.h"
 #include "kube/client.h"
-
-enum dc_ws_ran {
-    DC_WS_RAN_NOT,    /* by this process           */
-    DC_WS_RAN,        /* ... and all went well     */
-    DC_WS_RAN_DENIED, /* there is no right to do so */
-    DC_WS_RAN_FAILED, /* a command said so         */
-    DC_WS_RAN_LOST,   /* it is not known how one has ended: a node may be away */
-};
+#include "snapshots/hook_target.h"
 
 struct dc_ws_runs;
 
-/* text: which one, and why; "" with DC_WS_RAN. Once, on the loop's thread; the runs are freed by the caller, also here. */
-typedef void dc_ws_ran_fn(void *arg, enum dc_ws_ran result, const char *text);
+/* What the hooks of all snapshots share. Zeros, but for the first part. */
+struct dc_ws_runner {
+    struct dc_loop *loop;
+    struct dc_kube *kube;
+    /* Something has changed for the snapshot with this UID. */
+    void (*changed)(void *arg, const char *uid);
+    void *arg;
+
+    struct dc_ws_runs *first;
+};
+
+/* How the hooks of one snapshot stand. Texts are borrowed until the loop runs again; "": none. */
+struct dc_ws_ran_all {
+    enum dc_ws_ran pre;  /* the worst, of those that must not fail                 */
+    enum dc_ws_ran post; /* DC_WS_RAN_FAILED: some are stuck, the others are thawed */
+    bool expired;        /* the thaw began before all volumes were taken           */
+    bool pending;        /* some post hook runs, or will                           */
+    const char *pre_text, *post_text; /* which one has failed, or is waited for    */
+    const char *ignored_text;         /* of a pre hook that was allowed to fail    */
+};
 
 /*
- * hooks: see hooks.h and machine.h; at least one. before: they come before the snapshot, else after it. A pod that is gone
- * needs none, and neither does a machine that is off afterwards.
+ * For the hooks in the status of snapshot: see hooks.h and machine.h. Those of status.pendingThaws are taken over from an
+ * earlier controller. DC_NO_MEMORY.
  */
-int dc_ws_run_hooks(struct dc_kube *kube, const char *ns, const json_t *hooks, bool before,
-                    dc_ws_ran_fn *done, void *arg, struct dc_ws_runs **ret, struct dc_err *err);
-/* NULL is allowed. */
-void dc_ws_runs_free(struct dc_ws_runs *runs);
+int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct dc_ws_runs **ret,
+                   struct dc_err *err);
+/*
+ * Follow status.frozenSince: a new one begins a freeze, which ends at its limit at the latest. in_doubt: an earlier controller
+ * wrote it, and its pre hooks may still be running.
+ */
+void dc_ws_runs_follow(struct dc_ws_runs *runs, const json_t *snapshot, bool in_doubt);
+/* Both may be repeated. early: not all volumes are taken. */
+void dc_ws_runs_freeze(struct dc_ws_runs *runs);
+void dc_ws_runs_thaw(struct dc_ws_runs *runs, bool early);
+
+/* runs may be NULL in these. */
+void dc_ws_runs_sum_up(const struct dc_ws_runs *runs, struct dc_ws_ran_all *ret);
+/* Whether a post hook is running just now. */
+bool dc_ws_runs_are_thawing(const struct dc_ws_runs *runs);
+/* Write status.pendingThaws, or remove it. False: out of memory. */
+bool dc_ws_runs_report(const struct dc_ws_runs *runs, json_t *status);
+/* The snapshot is gone, perhaps because somebody removed its finalizer: thaw what is left, then free runs. */
+void dc_ws_runs_abandon(struct dc_ws_runs *runs);
+
+/* Frees all runs, and cancels their hooks. */
+void dc_ws_runner_done(struct dc_ws_runner *runner);

@@ -2,8 +2,11 @@
 /*
  * snapshots/schedule_plan.h - what happens next to a WorkloadSnapshot with a schedule, which takes others. A pure function.
  *
- *     it is time -> create a WorkloadSnapshot, named by the time -> the status has that time
- *     there are more than are to be kept -> delete the oldest, and what failed before the latest one that is good
+ *     it is time -> the status has that time, and the name of the snapshot -> create it -> its status has the UID of the
+ *         schedule and a number -> the status of the schedule has no name any more
+ *     retention.h names a snapshot -> delete it
+ *
+ * The name is written first so that the next controller can prove a snapshot to be the schedule's, whenever this one dies.
  */
 #pragma once
 #include <stdbool.h>
@@ -12,30 +15,48 @@
 
 #include "runtime/schedule.h"
 #include "snapshots/begin.h"
+#include "snapshots/retention.h"
 
-/* One that was taken on schedule. */
-struct dc_ws_taken {
-    const char *name; /* later ones are greater */
-    bool ended, good, deleting;
+/* The snapshot that status.startingSnapshot names. */
+enum dc_ws_starting {
+    DC_WS_STARTING_NONE, /* or it is a member already, or is somebody else's */
+    DC_WS_STARTING_ABSENT,
+    DC_WS_STARTING_UNMARKED,
 };
 
 /* Times are seconds since 1970. */
 struct dc_ws_scheduled {
-    int64_t now_s, last_s; /* last_s: when the last one was due, or the schedule was created */
+    int64_t now_s, created_s;
+    int64_t last_s;     /* when the last one was due, or the schedule was created */
+    int64_t deadline_s; /* spec.deadlineSeconds */
     struct dc_schedule schedule;
     const char *problem; /* with the schedule; "": none */
     bool suspended;
     const struct dc_ws_taken *taken;
     size_t n_taken;
-    size_t keep;         /* 0: all */
+    int64_t last_number;     /* the highest that any of them has    */
+    int64_t adopted_until_s; /* see runtime/scheduled_snapshot.h    */
+    size_t keep;             /* 0: all */
+    enum dc_ws_starting starting;
     const char *refusal; /* what the API server said to the last request; "": it was done */
 };
 
+enum dc_ws_schedule_action {
+    DC_WS_SCHEDULE_REST,
+    DC_WS_SCHEDULE_TAKE,   /* write time and name into the status */
+    DC_WS_SCHEDULE_CREATE, /* the snapshot of that name           */
+    DC_WS_SCHEDULE_MARK,   /* write into its status whose it is   */
+    DC_WS_SCHEDULE_REMOVE,
+};
+
 struct dc_ws_schedule_plan {
-    enum { DC_WS_SCHEDULE_REST, DC_WS_SCHEDULE_TAKE, DC_WS_SCHEDULE_REMOVE } action;
-    int64_t due_s;      /* TAKE                              */
-    const char *victim; /* REMOVE                            */
-    int64_t wake_s;     /* REST; DC_SCHEDULE_NEVER: something comes */
+    enum dc_ws_schedule_action action;
+    int64_t due_s;                    /* TAKE                              */
+    const struct dc_ws_taken *victim; /* REMOVE                            */
+    int64_t wake_s;                   /* REST; DC_SCHEDULE_NEVER: something comes */
+    bool is_starting;                 /* status.startingSnapshot stays     */
+    int64_t success_s;                /* of the latest whole snapshot; 0: there is none */
+    int64_t overdue_s;                /* from when on there should be a later one       */
     bool is_good;
     const char *reason; /* of the condition Scheduled */
     char message[DC_WS_TEXT_SIZE];

@@ -30,12 +30,16 @@ struct world {
     struct dc_ws_volume volumes[VOLUMES];
     bool taken_frozen[VOLUMES];
     bool driver_away;
-    char indication[32];
+    char indication[32]; /* the latest */
+    bool post_indicated;
     /* In the controller. */
     int marked_id, ran_for;
     enum dc_ws_ran pre, post;
+    bool expired, pending;
+    const char *ignored_text;
     /* What will happen. */
     enum dc_ws_ran pre_result, post_result;
+    bool thaws_itself; /* the guest */
     int64_t now_s;
     int next_id, pre_runs, post_runs;
 };
@@ -46,6 +50,7 @@ static struct world make_world(void)
                           .hooked = true,
                           .volumes = {{.name = "a", .error = ""}, {.name = "b", .error = ""}},
                           .text = "",
+                          .ignored_text = "",
                           .holder = "",
                           .pre_result = DC_WS_RAN,
                           .post_result = DC_WS_RAN};
@@ -56,6 +61,7 @@ static void observe(struct world *w, struct dc_ws_observed *o)
     if (w->ran_for != w->frozen_id) {
         w->ran_for = w->frozen_id;
         w->pre = w->post = DC_WS_RAN_NOT;
+        w->expired = false;
     }
     *o = (struct dc_ws_observed){
         .phase = w->phase,
@@ -63,6 +69,7 @@ static void observe(struct world *w, struct dc_ws_observed *o)
         .n_volumes = VOLUMES,
         .age_s = w->now_s,
         .deadline_s = 300,
+        .ready_deadline_s = 3600,
         .refusal = "",
         .reason = "",
         .message = "",
@@ -76,20 +83,27 @@ static void observe(struct world *w, struct dc_ws_observed *o)
                    .thawed = w->thawed,
                    .frozen_s = w->now_s - w->frozen_at_s,
                    .limit_s = 20,
-                   .pre = w->pre,
-                   .post = w->post,
-                   .text = w->text},
+                   .pre_indicated = strcmp(w->indication, "PreHookFailed") == 0,
+                   .post_indicated = w->post_indicated,
+                   .ran = {.pre = w->pre,
+                           .post = w->post,
+                           .expired = w->expired,
+                           .pending = w->pending,
+                           .pre_text = w->text,
+                           .post_text = w->post > DC_WS_RAN ? "stuck" : "",
+                           .ignored_text = w->ignored_text}},
     };
 }
 
 /* False: it says so already. */
 static bool write_status(struct world *w, const struct dc_ws_plan *p)
 {
-    if (p->mark == DC_WS_MARK_NOTHING && p->phase == w->phase)
+    if (p->mark == DC_WS_MARK_NOTHING && p->phase == w->phase && !p->indication)
         return false;
     w->phase = p->phase;
     if (p->indication)
         strncpy(w->indication, p->indication, sizeof w->indication - 1);
+    w->post_indicated = w->post_indicated || strcmp(w->indication, "PostHookFailed") == 0;
     if (p->mark == DC_WS_MARK_NOTHING)
         return true;
     if (p->mark == DC_WS_MARK_FROZEN) {
@@ -115,6 +129,7 @@ static void run_hooks(struct world *w, bool freeze)
         return;
     }
     w->post = w->post_result;
+    w->expired = w->thaws_itself || !w->volumes[VOLUMES - 1].cut;
     w->pods_frozen = false;
     w->post_runs++;
 }
@@ -140,6 +155,7 @@ static void act(struct world *w, enum dc_ws_action action)
         break;
     case DC_WS_REST:
     case DC_WS_BEGIN:
+    case DC_WS_REFUSE:
         break;
     case DC_WS_GROUP_LABEL:
     case DC_WS_GROUP_CREATE:
@@ -174,7 +190,7 @@ static void run_world(struct world *w, int dies, bool after)
             dc_ws_plan_deleted(&o, &p);
         else
             dc_ws_plan_next(&o, &p);
-        if ((step != dies || after) && (w->deleted || !write_status(w, &p)))
+        if ((step != dies || after) && !write_status(w, &p))
             act(w, p.action);
         if (step == dies) {
             w->marked_id = w->ran_for = 0;
@@ -239,8 +255,7 @@ static void when_hooks_go_wrong(void **state)
         {DC_WS_RAN, DC_WS_RAN, true, DC_WS_IN_PROGRESS, "QuiesceTimeout", NULL},
         {DC_WS_RAN_FAILED, DC_WS_RAN, false, DC_WS_FAILED, "", "no answer"},
         {DC_WS_RAN, DC_WS_RAN_FAILED, false, DC_WS_SUCCEEDED, "PostHookFailed", "no answer"},
-        {DC_WS_RAN, DC_WS_RAN_FAILED, false, DC_WS_SUCCEEDED, "QuiesceTimeout",
-         "fsfreeze is limited up to 10 seconds"},
+        {DC_WS_RAN, DC_WS_RAN, false, DC_WS_SUCCEEDED, "QuiesceTimeout", "thaws itself"},
         {DC_WS_RAN, DC_WS_RAN, true, DC_WS_IN_PROGRESS, "QuiesceTimeout", ""},
     };
 
@@ -253,6 +268,7 @@ static void when_hooks_go_wrong(void **state)
         w.driver_away = rows[i].driver_away;
         w.machine = rows[i].text != NULL;
         w.text = w.machine ? rows[i].text : "";
+        w.thaws_itself = strcmp(w.text, "thaws itself") == 0;
         run_world(&w, -1, false);
         assert_int_equal(w.phase, rows[i].phase);
         assert_string_equal(w.indication, rows[i].indication);
@@ -262,20 +278,68 @@ static void when_hooks_go_wrong(void **state)
     }
 }
 
-/* A node that is away: the hooks after the snapshot are tried until it answers. */
+/* A node that is away: the snapshot ends and says so, and stays until the pod is thawed, even if it is deleted. */
 static void thawed_in_the_end(void **state)
+{
+    (void)state;
+    for (int deleted = 0; deleted < 2; deleted++) {
+        struct world w = make_world();
+
+        w.post_result = DC_WS_RAN_FAILED;
+        w.pending = true;
+        run_world(&w, -1, false);
+        assert_int_equal(w.phase, DC_WS_SUCCEEDED);
+        assert_string_equal(w.indication, "PostHookFailed");
+        w.deleted = deleted;
+        run_world(&w, -1, false);
+        assert_true(w.held);
+        w.pending = false;
+        run_world(&w, -1, false);
+        assert_false(w.held);
+    }
+}
+
+/* The pods are thawed at the limit; the volumes wait for the hook, until the deadline. */
+static void a_pre_hook_that_takes_long(void **state)
+{
+    (void)state;
+    for (int ends = 0; ends < 2; ends++) {
+        struct world w = make_world();
+
+        w.pre_result = DC_WS_RUNNING;
+        run_world(&w, -1, false);
+        assert_int_equal(w.phase, DC_WS_IN_PROGRESS);
+        assert_false(w.pods_frozen || w.volumes[0].exists);
+        w.pre = ends ? DC_WS_RAN : DC_WS_RUNNING;
+        while (w.now_s <= 300)
+            run_world(&w, -1, false);
+        assert_int_equal(w.phase, ends ? DC_WS_SUCCEEDED : DC_WS_FAILED);
+        assert_string_equal(w.indication, ends ? "QuiesceTimeout" : "");
+    }
+}
+
+/* A deleted snapshot that waits for a hook to end does not keep others from the pods. */
+static void deleted_while_a_pre_hook_runs(void **state)
 {
     struct world w = make_world();
 
     (void)state;
-    w.post_result = DC_WS_RAN_LOST;
+    w.pre_result = DC_WS_RUNNING;
     run_world(&w, -1, false);
-    assert_int_equal(w.phase, DC_WS_IN_PROGRESS);
-    assert_true(w.held && w.post_runs > 10);
-    w.post_result = DC_WS_RAN;
+    w.deleted = w.pending = true;
+    run_world(&w, -1, false);
+    assert_true(w.held && w.frozen_id == 0);
+}
+
+static void a_failure_that_is_allowed_is_named(void **state)
+{
+    struct world w = make_world();
+
+    (void)state;
+    w.ignored_text = "exit code 1";
     run_world(&w, -1, false);
     assert_int_equal(w.phase, DC_WS_SUCCEEDED);
-    assert_false(w.held);
+    assert_string_equal(w.indication, "PreHookFailed");
 }
 
 /* Two of them at once: one waits, and is frozen itself afterwards. */
@@ -320,6 +384,9 @@ int main(void)
         cmocka_unit_test(whenever_it_is_deleted),
         cmocka_unit_test(when_hooks_go_wrong),
         cmocka_unit_test(thawed_in_the_end),
+        cmocka_unit_test(a_pre_hook_that_takes_long),
+        cmocka_unit_test(deleted_while_a_pre_hook_runs),
+        cmocka_unit_test(a_failure_that_is_allowed_is_named),
         cmocka_unit_test(one_after_the_other),
         cmocka_unit_test(few_at_once),
     };

@@ -60,6 +60,7 @@ static void observe(const struct world *w, struct dc_ws_volume volumes[VOLUMES],
         .n_volumes = VOLUMES,
         .age_s = w->now_s,
         .deadline_s = 60,
+        .ready_deadline_s = 3600,
         .refusal = w->refusal,
         .reason = "",
         .message = "",
@@ -81,9 +82,11 @@ static void observe(const struct world *w, struct dc_ws_volume volumes[VOLUMES],
                    .thawed = w->thawed,
                    .frozen_s = w->now_s - w->frozen_at_s,
                    .limit_s = 40,
-                   .pre = w->pre,
-                   .post = w->post,
-                   .text = ""},
+                   .ran = {.pre = w->pre,
+                           .post = w->post,
+                           .pre_text = "",
+                           .post_text = "",
+                           .ignored_text = ""}},
     };
 }
 
@@ -161,6 +164,7 @@ static void act(struct world *w, enum dc_ws_action action)
         break;
     case DC_WS_REST:
     case DC_WS_BEGIN:
+    case DC_WS_REFUSE:
         break;
     }
 }

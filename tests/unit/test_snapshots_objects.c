@@ -123,7 +123,7 @@ static void there_is_no_group_after_all(void **state)
     const struct dc_ws_plan plan = {.group_reason = "GroupSnapshotFailed", .group_text = "why"};
 
     (void)state;
-    assert_true(dc_ws_status_mark(status, &plan, 0, 0));
+    assert_true(dc_ws_status_mark(status, &plan, 0));
     assert_true(json_equal(status, expected));
 }
 

@@ -53,6 +53,9 @@ static void each_step(void **state)
         {"InProgress", "cw", 9, "rest", "InProgress", "InProgress", "1 of 2 volumes are taken"},
         {"InProgress", "ce", 9, "rest", "InProgress", "InProgress", "driver is away"},
         {"InProgress", "Cr", 900, "rest", "InProgress", "NotReadyYet", "1 of 2 volumes can"},
+        {"InProgress", "Cr", 3600, "delete", "Failed", "DeadlineExceeded",
+         "read within 3600 s"},
+        {"InProgress", "rR", 3600, "rest", "Succeeded", "Ready", "complete"},
         {"InProgress", "rR", 900, "rest", "Succeeded", "Ready", "complete"},
         {"InProgress", "ce", 300, "delete", "Failed", "DeadlineExceeded", "driver is away"},
         {"InProgress", "--", 300, "rest", "Failed", "DeadlineExceeded", "csi-snapshotter"},
@@ -74,6 +77,7 @@ static void each_step(void **state)
                                          .n_volumes = make_volumes(rows[i].volumes, volumes),
                                          .age_s = rows[i].age_s,
                                          .deadline_s = 300,
+                                         .ready_deadline_s = 3600,
                                          .refusal = "",
                                          .reason = "Before",
                                          .message = "as before"};
@@ -97,6 +101,7 @@ static void the_deadline_wakes(void **state)
                                .n_volumes = make_volumes("w", &volume),
                                .age_s = 60,
                                .deadline_s = 300,
+                               .ready_deadline_s = 3600,
                                .refusal = "the quota is used up"};
     struct dc_ws_plan p;
 
@@ -106,7 +111,22 @@ static void the_deadline_wakes(void **state)
     assert_non_null(strstr(p.message, "quota"));
     (void)make_volumes("c", &volume);
     dc_ws_plan_next(&o, &p);
-    assert_int_equal(p.wait_s, 0);
+    assert_int_equal(p.wait_s, 3540);
+}
+
+static void a_source_that_cannot_be_read(void **state)
+{
+    struct dc_ws_observed o = {.age_s = 299, .deadline_s = 300, .refusal = "too large"};
+    struct dc_ws_plan p;
+
+    (void)state;
+    dc_ws_plan_next(&o, &p);
+    assert_int_equal(p.action, DC_WS_BEGIN);
+    o.age_s = 300;
+    dc_ws_plan_next(&o, &p);
+    assert_int_equal(p.action, DC_WS_REFUSE);
+    assert_string_equal(p.reason, "DeadlineExceeded");
+    assert_non_null(strstr(p.message, "too large"));
 }
 
 int main(void)
@@ -114,6 +134,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_step),
         cmocka_unit_test(the_deadline_wakes),
+        cmocka_unit_test(a_source_that_cannot_be_read),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

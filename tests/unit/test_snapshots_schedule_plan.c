@@ -12,19 +12,54 @@
 #include "snapshots/follow_schedule.h"
 #include "snapshots/schedule_plan.h"
 
-#define HOUR 3600
-#define NOON (1000 * 24 * HOUR + 12 * HOUR) /* of some day */
+#define HOUR    3600
+#define NOON    (1000 * 24 * HOUR + 12 * HOUR) /* of some day */
+#define OVERDUE (NOON + 2 * HOUR + 300) /* of an hourly schedule that last succeeded then */
 
-/* "g1 f2 r3": good, failed and running ones, with their names. */
+enum { TAKEN_MAX = 6 };
+
+/* Of snapshots that have the claims a and b, or only a. */
+static json_t *both, *only_a;
+
+/*
+ * "g1 f2 r3", the oldest first, with their names: good, failed, running; cut and not ready, in time or late; partial; damaged;
+ * of a workload that has shrunk; in use.
+ */
 static size_t make_taken(const char *text, struct dc_ws_taken *ret)
 {
     static const char *const names[] = {"0", "1", "2", "3", "4", "5"};
     size_t n = 0;
 
     for (; *text; text += text[2] ? 3 : 2)
-        ret[n++] = (struct dc_ws_taken){
-            .name = names[text[1] - '0'], .ended = text[0] != 'r', .good = text[0] == 'g'};
+        ret[n++] =
+            (struct dc_ws_taken){.name = names[text[1] - '0'],
+                                 .ended = !strchr("rcl", text[0]),
+                                 .succeeded = strchr("gpdsu", text[0]),
+                                 .ready = strchr("gpsu", text[0]),
+                                 .whole = strchr("gsu", text[0]),
+                                 .in_use = text[0] == 'u',
+                                 .missing = text[0] == 'p' ? "b" : NULL,
+                                 .volumes = strchr("ps", text[0]) ? only_a : both,
+                                 .time_s = strchr("rf", text[0]) ? 0 : NOON,
+                                 .deadline_s = NOON + (text[0] == 'c' ? HOUR + 30 : 300)};
     return n;
+}
+
+static struct dc_ws_scheduled make_schedule(const char *schedule, const char *text,
+                                            struct dc_ws_taken *taken)
+{
+    struct dc_ws_scheduled o = {.now_s = NOON + 60,
+                                .created_s = NOON,
+                                .last_s = NOON,
+                                .deadline_s = 300,
+                                .problem = "",
+                                .refusal = "",
+                                .taken = taken,
+                                .n_taken = make_taken(text, taken)};
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_schedule_parse(schedule, &o.schedule, &err), 0);
+    return o;
 }
 
 static void when_and_which(void **state)
@@ -41,34 +76,52 @@ static void when_and_which(void **state)
         {"0 * * * *", "g1", NOON, NOON + HOUR, 0, "take", NOON + HOUR, "OnSchedule"},
         /* Of several that were missed, one is taken. */
         {"0 * * * *", "g1", NOON, NOON + 5 * HOUR + 7, 0, "take", NOON + 5 * HOUR + 7,
-         "OnSchedule"},
-        {"0 * * * *", "g1 r2", NOON, NOON + HOUR, 0, "rest", DC_SCHEDULE_NEVER, "OnSchedule"},
+         "Overdue"},
+        {"0 * * * *", "g1 r2", NOON, NOON + HOUR, 0, "rest", OVERDUE, "OnSchedule"},
         {"0 * * * *", "g1 f2", NOON, NOON + 60, 0, "rest", NOON + HOUR, "LastFailed"},
         {"0 * * * *", "f1", NOON, NOON + 60, 0, "rest", NOON + HOUR, "LastFailed"},
         {"0 * * * *", "f1 g2", NOON, NOON + 60, 0, "1", 0, "OnSchedule"},
         {"0 * * * *", "f1 f2", NOON, NOON + 60, 0, "1", 0, "LastFailed"},
-        {"0 * * * *", "g3 g1 g2", NOON, NOON + 60, 2, "1", 0, "OnSchedule"},
-        {"0 * * * *", "g3 g2 r4", NOON, NOON + 60, 2, "rest", NOON + HOUR, "OnSchedule"},
-        {"0 * * * *", "g3 g1 g2", NOON, NOON + 60, 0, "rest", NOON + HOUR, "OnSchedule"},
+        {"0 * * * *", "g1 g2 g3", NOON, NOON + 60, 2, "1", 0, "OnSchedule"},
+        {"0 * * * *", "g2 g3 r4", NOON, NOON + 60, 2, "rest", NOON + HOUR, "OnSchedule"},
+        {"0 * * * *", "g1 g2 g3", NOON, NOON + 60, 0, "rest", NOON + HOUR, "OnSchedule"},
+        /* A clock was wrong. */
+        {"0 * * * *", "g1", NOON + 900 * HOUR, NOON + 60, 0, "take", NOON + 60, "OnSchedule"},
+        /* Times that never come. */
+        {"0 0 30 2 *", "", NOON, NOON + 60, 0, "rest", DC_SCHEDULE_NEVER, "InvalidSchedule"},
+        {" ", "", NOON, NOON + 60, 0, "rest", DC_SCHEDULE_NEVER, "InvalidSchedule"},
+        /* Storage that does not complete a snapshot. */
+        {"0 * * * *", "g1 c2", NOON, NOON + HOUR, 0, "rest", NOON + HOUR + 30, "OnSchedule"},
+        {"0 * * * *", "g1 l2", NOON, NOON + HOUR, 0, "take", NOON + HOUR, "OnSchedule"},
+        {"0 * * * *", "l1 l2 l3", NOON, NOON + HOUR, 0, "rest", OVERDUE, "Stalled"},
+        {"0 * * * *", "l1 l2 g3 l4", NOON, NOON + HOUR, 0, "take", NOON + HOUR, "OnSchedule"},
+        {"0 * * * *", "r1", NOON, OVERDUE, 0, "rest", DC_SCHEDULE_NEVER, "Overdue"},
+        /* What is not whole pushes out nothing that is, and does not pile up. */
+        {"0 * * * *", "g1 p2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Incomplete"},
+        {"0 * * * *", "g1 d2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Incomplete"},
+        {"0 * * * *", "g1 g2 p3 p4", NOON, NOON + 60, 2, "rest", NOON + HOUR, "Incomplete"},
+        {"0 * * * *", "g1 p2 p3", NOON, NOON + 60, 1, "2", 0, "Incomplete"},
+        {"0 * * * *", "p1 d2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Incomplete"},
+        {"0 * * * *", "p1 g2", NOON, NOON + 60, 1, "1", 0, "OnSchedule"},
+        /* The last copy of a claim stays, and what is being read. */
+        {"0 * * * *", "g1 s2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "OnSchedule"},
+        {"0 * * * *", "g1 s2 s3", NOON, NOON + 60, 1, "2", 0, "OnSchedule"},
+        {"0 * * * *", "u1 g2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "OnSchedule"},
+        {"0 * * * *", "u1 g2 g3", NOON, NOON + 60, 1, "2", 0, "OnSchedule"},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_ws_taken taken[6];
-        struct dc_ws_scheduled o = {.now_s = rows[i].now_s,
-                                    .last_s = rows[i].last_s,
-                                    .problem = "",
-                                    .refusal = "",
-                                    .taken = taken,
-                                    .n_taken = make_taken(rows[i].taken, taken),
-                                    .keep = rows[i].keep};
+        struct dc_ws_taken taken[TAKEN_MAX];
+        struct dc_ws_scheduled o = make_schedule(rows[i].schedule, rows[i].taken, taken);
         struct dc_ws_schedule_plan p;
-        struct dc_err err = {0};
 
-        assert_int_equal(dc_schedule_parse(rows[i].schedule, &o.schedule, &err), 0);
+        o.now_s = rows[i].now_s;
+        o.last_s = rows[i].last_s;
+        o.keep = rows[i].keep;
         dc_ws_plan_schedule(&o, &p);
         assert_string_equal(p.action == DC_WS_SCHEDULE_TAKE ? "take"
-                            : p.victim                      ? p.victim
+                            : p.victim                      ? p.victim->name
                                                             : "rest",
                             rows[i].action);
         if (!p.victim)
@@ -103,13 +156,72 @@ static void what_keeps_it_from_working(void **state)
     assert_string_equal(p.reason, "Refused");
 }
 
+static void when_one_is_overdue(void **state)
+{
+    static const struct {
+        const char *schedule, *taken;
+        int64_t success_s, overdue_s;
+    } rows[] = {
+        {"0 * * * *", "", 0, OVERDUE},          {"0 * * * *", "p1 f2", 0, OVERDUE},
+        {"0 * * * *", "g1 f2", NOON, OVERDUE},  {"@daily", "g1", NOON, NOON + 18 * HOUR + 300},
+        {"@every 20s", "g1", NOON, NOON + 340}, {"0 0 31 4 *", "g1", NOON, NOON},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_ws_taken taken[TAKEN_MAX];
+        const struct dc_ws_scheduled o = make_schedule(rows[i].schedule, rows[i].taken, taken);
+        struct dc_ws_schedule_plan p;
+
+        dc_ws_plan_schedule(&o, &p);
+        assert_int_equal(p.success_s, rows[i].success_s);
+        assert_int_equal(p.overdue_s, rows[i].overdue_s);
+    }
+}
+
+static void the_last_copy_is_named(void **state)
+{
+    struct dc_ws_taken taken[TAKEN_MAX];
+    struct dc_ws_scheduled o = make_schedule("@hourly", "g1 s2", taken);
+    struct dc_ws_schedule_plan p;
+
+    (void)state;
+    o.keep = 1;
+    dc_ws_plan_schedule(&o, &p);
+    assert_non_null(strstr(p.message, "1 is the last copy of claim b"));
+}
+
+static void a_snapshot_that_is_starting(void **state)
+{
+    struct dc_ws_taken taken[TAKEN_MAX];
+    struct dc_ws_scheduled o = make_schedule("@hourly", "g1 g2", taken);
+    struct dc_ws_schedule_plan p;
+
+    (void)state;
+    o.keep = 1;
+    o.suspended = true;
+    o.starting = DC_WS_STARTING_UNMARKED;
+    dc_ws_plan_schedule(&o, &p);
+    assert_int_equal(p.action, DC_WS_SCHEDULE_MARK);
+    o.starting = DC_WS_STARTING_ABSENT;
+    dc_ws_plan_schedule(&o, &p);
+    assert_int_equal(p.action, DC_WS_SCHEDULE_CREATE);
+    o.suspended = false;
+    o.refusal = "quota";
+    dc_ws_plan_schedule(&o, &p);
+    assert_int_equal(p.action, DC_WS_SCHEDULE_REMOVE);
+    assert_true(p.is_starting);
+}
+
 static void what_a_schedule_creates(void **state)
 {
     dc_autojson json_t *schedule =
         json_pack("{s{ss ss} s{s{ss} ss si si sb}}", "metadata", "name", "nightly", "namespace",
                   "n", "spec", "source", "kind", "StatefulSet", "schedule", "@daily",
                   "snapshotsToKeep", 7, "ttlSeconds", 9, "suspend", 0);
-    dc_autojson json_t *made = dc_ws_scheduled_make(schedule, 1767225600);
+    char name[DC_SCHEDULED_NAME_SIZE];
+    dc_autojson json_t *made =
+        dc_ws_scheduled_make(schedule, dc_scheduled_name("nightly", 1767225600, name));
     dc_autojson json_t *spec =
         json_pack("{s{ss} si}", "source", "kind", "StatefulSet", "ttlSeconds", 9);
 
@@ -125,8 +237,15 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(when_and_which),
         cmocka_unit_test(what_keeps_it_from_working),
+        cmocka_unit_test(when_one_is_overdue),
+        cmocka_unit_test(the_last_copy_is_named),
+        cmocka_unit_test(a_snapshot_that_is_starting),
         cmocka_unit_test(what_a_schedule_creates),
     };
+    dc_autojson json_t *a_and_b = json_pack("[{ss} {ss}]", "claimName", "a", "claimName", "b");
+    dc_autojson json_t *a = json_pack("[{ss}]", "claimName", "a");
 
+    both = a_and_b;
+    only_a = a;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
