@@ -64,9 +64,8 @@ int dc_checksum_list_find(const char *text, size_t len, const char *name,
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "it is saved as UTF-16; save it as UTF-8 or ASCII");
     for (size_t at = 0, n; at < len; at += n + 1) {
-        const char *end = memchr(text + at, '\n', len - at);
-
-        n = end ? (size_t)(end - text) - at : len - at;
+        for (n = 0; at + n < len && text[at + n] != '\n' && text[at + n] != '\r';)
+            n++;
         if (take_line(&s, text + at, n, err) != 0)
             return -1;
     }

@@ -283,14 +283,14 @@ static const struct algorithm *algorithm_take(const char **text)
 static int digits_check(const struct algorithm *a, const char *hex, size_t len,
                         struct dc_err *err)
 {
-    const char *end = hex + len, *more = end + strspn(end, AROUND);
+    const char *end = hex + len, *next = end + strcspn(end, "\r\n");
 
     if (*end && !strchr(AROUND, *end))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "checksum \"%.160s\" has characters that are not hexadecimal digits; "
                        "the first is number %zu",
                        hex, len + 1);
-    if (*more && strchr(more, '\n') && strchr(more, '\n')[1])
+    if (next[strspn(next, AROUND)])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the checksum has several lines; keep that of the file");
     if (!a)

@@ -19,6 +19,7 @@ static void finds_the_line(void **state)
 {
     static const char *const lists[] = {
         OTHER "  other.img\n" OURS "  my disk.img\n" OTHER "  my disk.img.gz\n",
+        OTHER "  other.img\r" OURS "  my disk.img\r",
         OTHER " *other.img\r\n" OURS " *my disk.img\r\n",
         "\xef\xbb\xbf" OURS "  ./images/my disk.img\n" OTHER "  ./images/other.img",
         "-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA256\n\n# my disk.img: 512 bytes\n"
