@@ -21,6 +21,7 @@
 #include "archive/pack_entry.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "decant/log.h"
 
 /* A descriptor and a buffer of the C library each. */
 #define LEVELS_MAX 256
@@ -42,6 +43,7 @@ struct dc_pack {
     struct archive *writer;
     struct archive_entry *entry;
     struct pack_links links;
+    struct dc_left_out left;
     struct level level[LEVELS_MAX];
     unsigned depth;
     char path[PATH_MAX];
@@ -230,7 +232,7 @@ static int entry_write(struct dc_pack *p, int dir, const char *name, struct stat
     if (pack_open(dir, name, st, &fd, err) != 0)
         return -1;
     pack_stat(p->entry, st);
-    if (pack_attributes(p->entry, dir, name, NULL, err) != 0)
+    if (pack_attributes(p->entry, dir, name, &p->left, err) != 0)
         return -1;
     if (link_write(p, st, &linked, err) != 0 || linked)
         return linked ? 0 : -1;
@@ -243,10 +245,10 @@ static int entry_write(struct dc_pack *p, int dir, const char *name, struct stat
 
 /* --- The whole tree --- */
 
-static bool is_left_out(const struct dc_pack *p, const char *name)
+static bool is_left_out(struct dc_pack *p, const char *name)
 {
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
-           (p->depth == 1 && dc_is_unused_lost_found(p->root, name, NULL));
+           (p->depth == 1 && dc_is_unused_lost_found(p->root, name, &p->left));
 }
 
 static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_err *err)
@@ -264,8 +266,10 @@ static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_er
     memcpy(p->path + len + 1, name, add + 1);
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
         return dc_fail(err, tree_kind(errno), errno, "look at %s", names_show(p->path, show));
-    if (S_ISSOCK(st.st_mode))
+    if (S_ISSOCK(st.st_mode)) {
+        dc_left_out_add(&p->left, DC_LEFT_SOCKET, NULL, p->path);
         return 0;
+    }
     if (entry_write(p, dir, name, &st, err) == 0)
         return 0;
     return err->kind == DC_CANCELLED ? -1 : dc_wrap(err, "%s", names_show(p->path, show));
@@ -287,6 +291,15 @@ static int tree_step(struct dc_pack *p, struct dc_err *err)
     return 0;
 }
 
+static void log_left_out(const struct dc_pack *p)
+{
+    char text[DC_LEFT_OUT_SIZE];
+
+    dc_left_out_text(&p->left, text);
+    if (text[0])
+        dc_log(DC_LOG_WARN, "archive", "something of the volume is not copied", {"what", text});
+}
+
 static int tree_write(struct dc_pack *p, struct dc_err *err)
 {
     struct stat st;
@@ -299,6 +312,7 @@ static int tree_write(struct dc_pack *p, struct dc_err *err)
     while (p->depth > 0)
         if (tree_step(p, err) != 0)
             return -1;
+    log_left_out(p);
     return archive_write_close(p->writer) == ARCHIVE_OK ? 0 : writer_fail(p, err);
 }
 

@@ -27,6 +27,9 @@
 /* Below this a hole is not worth a line. */
 #define HOLE_MIN (64 * DC_KIB)
 
+/* libarchive reads a pax header of 1 MiB at most, which also has names and access lists. */
+#define ATTRIBUTE_BYTES (512 * DC_KIB)
+
 /* Names of files with several, kept in memory. */
 #define LINK_BYTES_MAX (64 * DC_MIB)
 
@@ -111,8 +114,9 @@ static int acl_take(struct archive_entry *e, int type, const char *value, size_t
     return 0;
 }
 
+/* *room: what is left of ATTRIBUTE_BYTES. */
 static int attribute_take(struct archive_entry *e, const char *path, const char *name,
-                          struct dc_left_out *left, struct dc_err *err)
+                          size_t *room, struct dc_left_out *left, struct dc_err *err)
 {
     const enum attribute_kind kind = attribute_kind_of(name);
     const mode_t type = archive_entry_filetype(e);
@@ -135,6 +139,13 @@ static int attribute_take(struct archive_entry *e, const char *path, const char 
                         strcmp(name, ACL_ACCESS) == 0 ? ARCHIVE_ENTRY_ACL_TYPE_ACCESS
                                                       : ARCHIVE_ENTRY_ACL_TYPE_DEFAULT,
                         value, (size_t)len, err);
+    /* It stands there twice, once in base64, and each byte of its name may take three. */
+    size_t bytes = (size_t)len * 7 / 3 + 6 * strlen(name) + 64;
+    if (bytes > *room) {
+        dc_left_out_add(left, DC_LEFT_ATTRIBUTE, name, archive_entry_pathname(e));
+        return 0;
+    }
+    *room -= bytes;
     archive_entry_xattr_add_entry(e, name, value, (size_t)len);
     return 0;
 }
@@ -157,6 +168,7 @@ int pack_attributes(struct archive_entry *e, int dir, const char *name,
                     struct dc_left_out *left, struct dc_err *err)
 {
     char path[ATTRIBUTE_PATH], names[XATTR_LIST_MAX];
+    size_t room = ATTRIBUTE_BYTES;
 
     note_flags(e, dir, name, left);
     ssize_t len = llistxattr(attribute_path(dir, name, path), names, sizeof names);
@@ -164,7 +176,7 @@ int pack_attributes(struct archive_entry *e, int dir, const char *name,
         return errno == EOPNOTSUPP ? 0
                                    : dc_fail(err, tree_kind(errno), errno, "its attributes");
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
-        if (attribute_take(e, path, names + at, left, err) != 0)
+        if (attribute_take(e, path, names + at, &room, left, err) != 0)
             return -1;
     return 0;
 }

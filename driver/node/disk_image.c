@@ -44,8 +44,7 @@ int dc_image_finish(const char *path, struct dc_err *err)
     return 0;
 }
 
-static int restore_stat(const char *path, const Decant__V1alpha1__FileStat *s,
-                        struct dc_err *err)
+int dc_image_restore(const char *path, const Decant__V1alpha1__FileStat *s, struct dc_err *err)
 {
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
                                       {.tv_sec = s->mtime, .tv_nsec = s->mtime_nanoseconds}};
@@ -58,12 +57,4 @@ static int restore_stat(const char *path, const Decant__V1alpha1__FileStat *s,
         return dc_fail(err, DC_DEVICE, errno, "owner %u:%u, mode %o and time of %s", s->uid,
                        s->gid, s->mode, path);
     return 0;
-}
-
-int dc_image_restore(const char *path, const char *dir,
-                     const Decant__V1alpha1__DiskFile *recorded, struct dc_err *err)
-{
-    return restore_stat(path, recorded->file, err) == 0
-               ? restore_stat(dir, recorded->directory, err)
-               : -1;
 }

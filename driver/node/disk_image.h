@@ -19,6 +19,5 @@ int dc_image_prepare(const char *path, const char *dir, uint64_t capacity, bool 
                      struct dc_space *ret, struct dc_err *err);
 /* Its owner and permissions, on stable storage. DC_DEVICE. */
 int dc_image_finish(const char *path, struct dc_err *err);
-/* Instead of that, for root: the owners, permissions and times that it and dir had when it was exported. DC_DEVICE. */
-int dc_image_restore(const char *path, const char *dir,
-                     const Decant__V1alpha1__DiskFile *recorded, struct dc_err *err);
+/* Instead of that, the owner, permissions and time that it had when it was exported; also of its directory. DC_DEVICE. */
+int dc_image_restore(const char *path, const Decant__V1alpha1__FileStat *s, struct dc_err *err);

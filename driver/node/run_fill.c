@@ -134,8 +134,12 @@ static int finish_file(struct engine_run *r, const char *dir, const char *path,
     if (r->exact && r->exact->size > 0 && truncate(path, (off_t)r->exact->size) != 0)
         return dc_fail(err, dc_file_kind(errno), errno, "set the size of %s", path);
     if (file && geteuid() == 0)
-        return dc_image_restore(path, dir, file, err);
-    if (file && file->file->uid != geteuid())
+        return dc_image_restore(path, file->file, err) == 0
+                   ? dc_image_restore(dir, file->directory, err)
+                   : -1;
+    if (file && file->file->uid == geteuid() && file->file->gid == getegid())
+        return dc_image_restore(path, file->file, err);
+    if (file)
         note_lost_owners(r);
     return dc_image_finish(path, err);
 }

@@ -55,6 +55,10 @@ static bool add_content(struct dc_agent *agent, const struct dc_job *job,
         return true;
     if (!content.known)
         (void)snprintf(content.left_out, sizeof content.left_out, "%s", v->progress.note);
+    for (char *at = content.left_out; *at;
+         at++) /* names are any bytes, and messages have UTF-8 */
+        if ((unsigned char)*at > 0x7f)
+            *at = '?';
     ret->content = dc_content_message(&content);
     return ret->content != NULL;
 }

@@ -255,6 +255,50 @@ static void tar_file_changed(void **state)
     fixture_remove(dir);
 }
 
+/* An export has no more attributes than an import reads. ext4 holds too few, tmpfs none before Linux 6.6. */
+static const char many_names[] =
+    "user.a\0user.b\0user.c\0user.d\0user.e\0user.f\0user.g\0user.h";
+
+ssize_t __real_llistxattr(const char *path, char *names, size_t size);
+ssize_t __wrap_llistxattr(const char *path, char *names, size_t size);
+ssize_t __wrap_llistxattr(const char *path, char *names, size_t size)
+{
+    if (!strstr(path, "/heavy"))
+        return __real_llistxattr(path, names, size);
+    memcpy(names, many_names, sizeof many_names);
+    return sizeof many_names;
+}
+
+ssize_t __real_lgetxattr(const char *path, const char *name, void *value, size_t size);
+ssize_t __wrap_lgetxattr(const char *path, const char *name, void *value, size_t size);
+ssize_t __wrap_lgetxattr(const char *path, const char *name, void *value, size_t size)
+{
+    if (!strstr(path, "/heavy"))
+        return __real_lgetxattr(path, name, value, size);
+    memset(value, 'x', size);
+    return (ssize_t)size;
+}
+
+static void heavy_attributes(void **state)
+{
+    char dir[FIXTURE_DIR], text[DC_LEFT_OUT_SIZE];
+    struct archive_run r = {0};
+    struct dc_tar_file *t = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    fixture_dir(dir);
+    put(dir, "heavy", "hello", 5, 0);
+    (void)copy(dir, read_tar_file, &r);
+    same(dir, r.dir, "heavy");
+    assert_int_equal(dc_tar_file_open(dir, &watch, &t, &err), 0);
+    dc_left_out_text(dc_tar_file_left_out(t), text);
+    assert_non_null(strstr(text, "attributes (5): user.d of heavy, "));
+    dc_tar_file_close(t);
+    archive_run_done(&r);
+    fixture_remove(dir);
+}
+
 struct acl {
     struct posix_acl_xattr_header head;
     struct posix_acl_xattr_entry line[5];
@@ -366,9 +410,10 @@ static void too_deep(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whole_tree),   cmocka_unit_test(tar_file_changed),
-        cmocka_unit_test(access_lists), cmocka_unit_test(changed),
-        cmocka_unit_test(many_pieces),  cmocka_unit_test(too_deep),
+        cmocka_unit_test(whole_tree),       cmocka_unit_test(tar_file_changed),
+        cmocka_unit_test(heavy_attributes), cmocka_unit_test(access_lists),
+        cmocka_unit_test(changed),          cmocka_unit_test(many_pieces),
+        cmocka_unit_test(too_deep),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
