@@ -304,6 +304,28 @@ static bool add_revision(json_t *all, json_t *machine, const json_t *snapshot,
                               json_object_get(recorded, "data"), "revision", 0)) == 0;
 }
 
+/* KubeVirt had no revision of it, so the machine gets whatever has that name. An earlier recovery's note is not true of this one. */
+static bool note_missing_revisions(json_t *machine)
+{
+    const json_t *spec = json_object_get(machine, "spec");
+    json_t *metadata = json_object_get(machine, "metadata");
+    bool type = json_object_get(spec, "instancetype") &&
+                !dc_json_str(spec, "instancetype.revisionName");
+    bool preference =
+        json_object_get(spec, "preference") && !dc_json_str(spec, "preference.revisionName");
+
+    (void)json_object_del(json_object_get(metadata, "annotations"),
+                          DC_NOTE_NOT_EXPORTED); /* may be absent */
+    if (!metadata || (!type && !preference))
+        return true;
+    return (json_object_get(metadata, "annotations") ||
+            dc_json_put(metadata, "annotations", json_object())) &&
+           dc_json_put(json_object_get(metadata, "annotations"), DC_NOTE_NOT_EXPORTED,
+                       json_string(!preference ? "instancetype"
+                                   : type      ? "instancetype, preference"
+                                               : "preference"));
+}
+
 static json_t *define_workload(const json_t *snapshot)
 {
     dc_autojson json_t *workload = json_deep_copy(dc_json_at(snapshot, "status.workload"));
@@ -333,5 +355,8 @@ json_t *dc_ex_workload_define(const json_t *snapshot)
     json_array_foreach (dc_json_at(snapshot, "status.revisions"), i, item)
         if (!add_revision(all, workload, snapshot, item))
             return NULL;
-    return !workload || json_array_append(all, workload) == 0 ? dc_steal(all) : NULL;
+    return !workload ||
+                   (note_missing_revisions(workload) && json_array_append(all, workload) == 0)
+               ? dc_steal(all)
+               : NULL;
 }

@@ -48,14 +48,19 @@ static json_t *make_import(const json_t *export, const json_t *volume)
 /* Whoever finds the backup may have nothing else. A text that is too long fails with the first document. */
 static void add_warnings(struct dc_buf *text, const json_t *export)
 {
-    const char *missing = dc_json_annotation(
-        json_array_get(dc_json_at(export, "status.definitions"), 0), DC_NOTE_NOT_EXPORTED);
+    const json_t *all = dc_json_at(export, "status.definitions");
+    const char *missing = dc_json_annotation(json_array_get(all, 0), DC_NOTE_NOT_EXPORTED);
+    const char *by_name =
+        dc_json_annotation(dc_json_find(all, "kind", "VirtualMachine"), DC_NOTE_NOT_EXPORTED);
     const json_t *content;
     size_t i;
 
     if (missing)
         (void)dc_buf_addf(text, "# This backup is partial. It lacks these volumes: %.*s\n",
                           (int)strcspn(missing, "\r\n"), missing);
+    if (by_name)
+        (void)dc_buf_addf(
+            text, "# Of the virtual machine, this backup has only the name of: %s\n", by_name);
     json_array_foreach (dc_json_at(export, "status.contents"), i, content) {
         const char *left = dc_json_text_or_empty(content, "leftOut");
 

@@ -118,6 +118,8 @@ static void machine(void **state)
 
     (void)state;
     assert_int_equal(json_array_size(all), 3);
+    assert_string_equal(dc_json_annotation(json_array_get(all, 2), DC_NOTE_NOT_EXPORTED),
+                        "preference");
     assert_json(json_array_get(all, 1),
                 "{'apiVersion':'apps/"
                 "v1','kind':'ControllerRevision','metadata':{'name':'vm-instancetype-u-2',"
