@@ -143,7 +143,11 @@ def give_attributes(rand, path):
     if rand.random() < 0.2:
         wanted[rand.choice(NOT_KEPT)] = b"x"
     for name, value in wanted.items():
-        os.setxattr(path, name, value, follow_symlinks=False)
+        try:
+            os.setxattr(path, name, value, follow_symlinks=False)
+        except OSError as e:  # a small ext4 has 1 KiB for all of them
+            if e.errno != errno.ENOSPC:
+                raise
 
 
 def make_file(rand, path):
@@ -171,7 +175,7 @@ def make_entry(rand, path, folders, others):
         os.link(rand.choice(others), path, follow_symlinks=False)
         return
     if kind == "symlink":
-        os.symlink(rand.choice([b"/etc/passwd", b"../..", b"disk.img", b"\xff", b"far/" * 300]), path)
+        os.symlink(rand.choice([b"/etc/passwd", b"../..", b"disk.img", b"\xff", b"far/" * 250]), path)
     elif kind in nodes:  # the major number 60 is for local use, and has no driver
         os.mknod(path, nodes[kind] | 0o600, os.makedev(60, rand.choice([0, 255, 70000])))
     else:
