@@ -316,6 +316,7 @@ static int start_work(struct dc_ex_control *c, struct dc_err *err)
          on_claim,
          &all->claims},
         {{.kind = DC_KUBE_PV, .packed = DC_WATCH_WARM}, on_volume, &all->volumes},
+        {{.kind = DC_KUBE_STORAGECLASS}, NULL, &all->classes},
         {{.kind = DC_KUBE_CSIDRIVER}, on_anything, &all->drivers},
         {{.kind = DC_KUBE_NODE, .trim = dc_node_trim}, NULL, &all->nodes},
         {{.kind = DC_KUBE_CSINODE}, on_anything, &all->csinodes},
