@@ -35,15 +35,26 @@ static void reconcile_datasource(struct dc_queue_item *item)
 /* --- Watches --- */
 
 /* By name alone: one that leads to its namesake elsewhere is looked at in vain. */
-static void on_origin(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+static void queue_leading_to(struct dc_ds_control *c, const char *name)
 {
-    const char *name = dc_json_text_or_empty(now ? now : old, "metadata.name");
-    struct dc_ds_control *c = arg;
-
-    (void)change;
     for (struct dc_ds_entry *e = NULL; (e = dc_work_loop_next(&c->work, e));)
         if (strcmp(e->origin, name) == 0 || strcmp(e->named, name) == 0)
             dc_queue_add(&c->work.queue, &e->base.item);
+}
+
+static void on_origin(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    (void)change;
+    queue_leading_to(arg, dc_json_text_or_empty(now ? now : old, "metadata.name"));
+}
+
+static void on_volume(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    const char *claim = dc_json_str(now ? now : old, "spec.claimRef.name");
+
+    (void)change;
+    if (claim)
+        queue_leading_to(arg, claim);
 }
 
 static void on_datasource(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
@@ -63,6 +74,7 @@ static int start_work(struct dc_ds_control *c, struct dc_err *err)
         {{.kind = DC_KUBE_PVC, .packed = DC_WATCH_WARM, .trim = dc_claim_trim},
          on_origin,
          &c->caches.claims},
+        {{.kind = DC_KUBE_PV, .packed = DC_WATCH_WARM}, on_volume, &c->caches.volumes},
         {{.kind = DC_KUBE_SNAPSHOT, .optional = true, .packed = DC_WATCH_WARM},
          on_origin,
          &c->caches.snapshots},

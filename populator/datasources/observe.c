@@ -3,6 +3,7 @@
 #include "datasources/observe.h"
 
 #include "base/num.h"
+#include "runtime/claim_data.h"
 
 struct dc_ds_ref dc_ds_read_source(const json_t *source, const char *ns)
 {
@@ -50,7 +51,9 @@ static void observe_origin(const struct dc_ds_caches *caches, struct dc_ds_obser
         const json_t *dv = find_object(caches->datavolumes, &origin);
 
         s->origin = find_object(caches->claims, &origin);
-        o->origin.ready = dc_json_text_is(s->origin, "status.phase", "Bound");
+        enum dc_claim_data data = dc_claim_data_find(caches->volumes, s->origin);
+        o->origin.ready = data == DC_DATA_THERE;
+        o->origin.unfilled = data == DC_DATA_MISSING;
         if (dv)
             o->origin.phase = dc_json_text_is(dv, "status.phase", "")
                                   ? "Pending"

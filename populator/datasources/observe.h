@@ -5,9 +5,8 @@
 #include "datasources/plan.h"
 #include "kube/cache.h"
 
-/* Of claims, snapshots and DataVolumes it reads names, deletionTimestamp, status.phase and status.readyToUse. */
 struct dc_ds_caches {
-    const struct dc_kube_cache *datasources, *claims, *snapshots, *datavolumes;
+    const struct dc_kube_cache *datasources, *claims, *snapshots, *datavolumes, *volumes;
 };
 
 /* Borrowed from the caches, until the loop runs again. */

@@ -67,7 +67,11 @@ static void plan_claim(const struct dc_ds_observed *o, struct dc_ds_plan *p)
     /* The DataVolume may be behind its claim. */
     bool follows = phase[0] && strcmp(phase, "Succeeded") != 0;
 
-    if (follows)
+    if (o->origin.unfilled)
+        set_reason(p, "Failed",
+                   "claim %s/%s is bound to a volume that was not filled from its source", ns,
+                   name);
+    else if (follows)
         set_reason(p, phase, "claim %s/%s is not filled yet: its DataVolume has the phase %s",
                    ns, name, phase);
     else if (o->origin.exists || phase[0])

@@ -27,8 +27,9 @@ struct dc_ds_observed {
     /* The claim or snapshot of dc_ds_find_origin(). */
     struct {
         bool exists;       /* and is not being deleted                           */
-        bool ready;        /* the claim is bound, the snapshot is ready to use   */
+        bool ready;        /* the claim has its data, the snapshot is ready to use */
         const char *phase; /* of the DataVolume with the claim's name; "": none  */
+        bool unfilled;     /* the claim is bound to a volume without its data    */
     } origin;
 };
 

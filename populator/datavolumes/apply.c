@@ -174,6 +174,12 @@ void dc_dv_apply_action(struct dc_dv_control *c, struct dc_dv_entry *e,
                                            .ref = {DC_KUBE_PVC, ns, NULL, NULL}};
         body = dc_dv_claim_make(s->dv, &s->defaults);
         break;
+    case DC_DV_ADD_FINALIZER:
+        request =
+            (struct dc_kube_request){.verb = DC_KUBE_MERGE_PATCH,
+                                     .ref = {DC_KUBE_DATAVOLUME, ns, s->observed.name, NULL}};
+        body = dc_dv_hold_make(s->dv);
+        break;
     case DC_DV_ADOPT_CLAIM:
         request = (struct dc_kube_request){.verb = DC_KUBE_JSON_PATCH,
                                            .ref = {DC_KUBE_PVC, ns, s->observed.name, NULL}};

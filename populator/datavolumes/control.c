@@ -117,6 +117,22 @@ static void on_object(void *arg, enum dc_kube_change change, json_t *old, json_t
         dc_queue_add(&c->work.queue, &e->item);
 }
 
+/* A PersistentVolume tells whether the claim that it names was filled. */
+static void on_volume(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    const json_t *claim = dc_json_at(now ? now : old, "spec.claimRef");
+    struct dc_dv_control *c = arg;
+    const json_t *dv =
+        dc_kube_cache_get(c->caches.datavolumes, dc_json_text_or_empty(claim, "namespace"),
+                          dc_json_text_or_empty(claim, "name"));
+    struct dc_dv_entry *e =
+        dv ? dc_dv_entry_find(&c->entries, dc_json_text_or_empty(dv, "metadata.uid")) : NULL;
+
+    (void)change;
+    if (e)
+        dc_queue_add(&c->work.queue, &e->item);
+}
+
 static int start_work(struct dc_dv_control *c, struct dc_err *err)
 {
     struct dc_dv_caches *all = &c->caches;
@@ -127,6 +143,7 @@ static int start_work(struct dc_dv_control *c, struct dc_err *err)
         {{.kind = DC_KUBE_PVC, .packed = DC_WATCH_WARM, .trim = dc_claim_trim},
          on_object,
          &all->claims},
+        {{.kind = DC_KUBE_PV, .packed = DC_WATCH_WARM}, on_volume, &all->volumes},
         {{.kind = DC_KUBE_POPULATION, .packed = DC_WATCH_WARM}, on_object, &all->populations},
         {{.kind = DC_KUBE_IMPORT, .packed = DC_WATCH_WARM},
          on_object,

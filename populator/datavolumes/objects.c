@@ -71,6 +71,55 @@ json_t *dc_dv_owner_make(const json_t *dv)
                      dc_json_text_or_empty(dv, "metadata.uid"), "controller", 1);
 }
 
+#define ORPHAN "orphan"
+
+/* The version holds the patch back from a list that has changed. note is stolen; NULL: it stays as it is. */
+static json_t *swap_finalizer(const json_t *dv, const char *from, const char *to, json_t *note)
+{
+    json_t *list = json_array(), *name;
+    size_t i;
+
+    json_array_foreach (dc_json_at(dv, "metadata.finalizers"), i, name)
+        if (strcmp(json_string_value(name), from) != 0 &&
+            strcmp(json_string_value(name), to) != 0)
+            (void)json_array_append(list, name);
+    (void)json_array_append_new(list, json_string(to));
+    return json_pack("{s{ss so so*}}", "metadata", "resourceVersion",
+                     dc_json_text_or_empty(dv, "metadata.resourceVersion"), "finalizers", list,
+                     "annotations", note ? json_pack("{so}", DC_DV_NOTE_ORPHAN, note) : NULL);
+}
+
+json_t *dc_dv_hold_make(const json_t *dv)
+{
+    bool added = dc_json_annotation(dv, DC_DV_NOTE_ORPHAN) != NULL;
+
+    return swap_finalizer(dv, added ? ORPHAN : "", DC_DATAVOLUME_FINALIZER,
+                          added ? json_null() : NULL);
+}
+
+json_t *dc_dv_leave_make(const json_t *dv)
+{
+    return swap_finalizer(dv, DC_DATAVOLUME_FINALIZER, ORPHAN,
+                          dc_kube_has_finalizer(dv, ORPHAN) ? NULL : json_string("true"));
+}
+
+bool dc_dv_release_claim(struct dc_kube_patch *patch, const json_t *claim, const char *uid)
+{
+    const json_t *owner;
+    char at[24];
+    size_t i;
+
+    json_array_foreach (dc_json_at(claim, "metadata.ownerReferences"), i, owner) {
+        if (!dc_json_text_is(owner, "uid", uid))
+            continue;
+        (void)snprintf(at, sizeof at, "%zu", i);
+        dc_kube_patch_test(patch, json_string(uid), "metadata", "ownerReferences", at, "uid");
+        dc_kube_patch_remove(patch, "metadata", "ownerReferences", at);
+        return true;
+    }
+    return false;
+}
+
 /* --- The source --- */
 
 /* A copy of the member without empty texts, which an Import refuses and Go writes for fields that are not set. */
@@ -233,6 +282,16 @@ static const char *choose_mode(const json_t *dv, const struct dc_dv_defaults *d)
     if (d->files || dc_json_text_is(dv, "spec.contentType", "archive"))
         return "Filesystem";
     return d->block ? "Block" : NULL;
+}
+
+bool dc_dv_lacks_class(const json_t *dv, const struct dc_dv_defaults *d)
+{
+    const json_t *storage = dc_json_at(dv, "spec.storage");
+    const char *class_name = dc_json_str(storage, "storageClassName");
+
+    if (!storage || d->class || (class_name && !class_name[0])) /* "": none is wanted */
+        return false;
+    return !choose_mode(dv, d) || json_array_size(json_object_get(storage, "accessModes")) == 0;
 }
 
 static json_t *make_storage_spec(const json_t *dv, const struct dc_dv_defaults *d)

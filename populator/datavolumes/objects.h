@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "datasources/plan.h"
 #include "datavolumes/plan.h"
+#include "kube/patch.h"
 #include "kube/resource.h"
 #include "runtime/names.h"
 
@@ -79,11 +80,23 @@ struct dc_dv_defaults {
 };
 /* The size that the claim asks for is in the spec. */
 bool dc_dv_has_size(const json_t *dv);
+/* The spec leaves a mode to the storage class, and there is none yet: modes of a claim cannot be changed. */
+bool dc_dv_lacks_class(const json_t *dv, const struct dc_dv_defaults *defaults);
 /* The claim, which names the source. NULL: out of memory. */
 json_t *dc_dv_claim_make(const json_t *dv, const struct dc_dv_defaults *defaults);
 
 /* As an owner: {"apiVersion", "kind", "name", "uid", "controller": true}. */
 json_t *dc_dv_owner_make(const json_t *dv);
+/* On a DataVolume: its finalizer "orphan" stands in for ours, and was not set by its owner. */
+#define DC_DV_NOTE_ORPHAN DC_PREFIX "added-orphan"
+/*
+ * Merge patches that put our finalizer on a DataVolume, and that leave Kubernetes' "orphan" in its place for the time
+ * without Decant: see kept_claims.h. NULL: out of memory.
+ */
+json_t *dc_dv_hold_make(const json_t *dv);
+json_t *dc_dv_leave_make(const json_t *dv);
+/* Take the owner with this UID off the claim. False: it has none such, and the patch is untouched. */
+bool dc_dv_release_claim(struct dc_kube_patch *patch, const json_t *claim, const char *uid);
 
 /* The status; previous, which may be NULL, has the times of conditions that stay as they are. */
 json_t *dc_dv_status_make(const struct dc_dv_observed *o, const struct dc_dv_plan *plan,

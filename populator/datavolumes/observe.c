@@ -8,6 +8,7 @@
 #include "base/num.h"
 #include "kube/patch.h"
 #include "profiles/profile.h"
+#include "runtime/claim_data.h"
 
 /* --- The claim --- */
 
@@ -84,6 +85,28 @@ static void observe_population(const json_t *population, struct dc_dv_observed *
     o->population.attempt = dc_json_int(status, "attempt");
 }
 
+/* Whatever the Population says, which may be behind or gone. */
+static void observe_data(const struct dc_dv_caches *caches, struct dc_dv_observation *s)
+{
+    enum dc_claim_data data = dc_claim_data_find(caches->volumes, s->claim);
+    const char *volume = dc_json_text_or_empty(s->claim, "spec.volumeName");
+    struct dc_dv_observed *o = &s->observed;
+
+    o->claim.unproven = o->claim.bound && data != DC_DATA_THERE;
+    o->claim.unfilled = data == DC_DATA_MISSING;
+    if (!o->claim.unfilled)
+        return;
+    (void)snprintf(s->why, sizeof s->why,
+                   "the claim is bound to volume %s, which was not filled from its source; "
+                   "expected a new volume. Use a storage class without Available volumes, or "
+                   "take this one as it is: annotate the claim with " DC_NOTE_ACCEPT_VOLUME
+                   "=%s",
+                   volume, volume);
+    o->population.phase = DC_PHASE_Failed;
+    o->population.reason = "ClaimBoundElsewhere";
+    o->population.message = o->population.last_error = s->why;
+}
+
 /* The Population has the name of its claim, and that of an older one may still be there. */
 static const json_t *find_population(const struct dc_dv_caches *caches, const json_t *claim)
 {
@@ -146,7 +169,7 @@ static enum dc_dv_reference resolve_reference(const struct dc_dv_caches *caches,
                                               struct dc_ds_ref *ret)
 {
     const struct dc_ds_caches all = {caches->datasources, caches->claims, caches->snapshots,
-                                     caches->datavolumes};
+                                     caches->datavolumes, caches->volumes};
     const char *own = dc_json_text_or_empty(s->dv, "metadata.namespace");
     const char *given = dc_json_text_or_empty(s->dv, "spec.sourceRef.namespace");
     const char *ns = given[0] ? given : own;
@@ -357,8 +380,10 @@ void dc_dv_observe(const struct dc_dv_caches *caches, struct dc_dv_entry *e,
     ret->claim = dc_kube_cache_get(caches->claims, ns, o->name);
     observe_source(caches, ret);
     o->size = observe_size(caches, ret);
+    o->lacks_class = dc_dv_lacks_class(dv, &ret->defaults);
     observe_claim(dv, ret->claim, o);
     observe_population(find_population(caches, ret->claim), o);
+    observe_data(caches, ret);
     observe_notes(find_population(caches, ret->claim), ret);
     observe_problem(ret->source, o);
     note_claim(e, dv, ret->claim);

@@ -9,6 +9,7 @@
 
 struct dc_dv_caches {
     const struct dc_kube_cache *datavolumes, *claims, *populations, *snapshots, *datasources;
+    const struct dc_kube_cache *volumes;
     struct dc_dv_class_caches of_class;
     const struct dc_kube_cache *sources[DC_DV_UPLOAD + 1]; /* by enum dc_dv_source */
 };
@@ -23,7 +24,7 @@ struct dc_dv_observation {
     struct dc_dv_defaults defaults;
     const json_t *cloned;   /* what the claim is cloned from, while the Clone is there; NULL */
     const char *clone_type; /* how the claim is cloned; "": it is not, or nobody knows yet */
-    char why[2 * DC_DS_TEXT_SIZE]; /* for observed.reference.message */
+    char why[2 * DC_DS_TEXT_SIZE]; /* for observed.reference.message, or that of population */
 };
 
 void dc_dv_observe(const struct dc_dv_caches *caches, struct dc_dv_entry *e,

@@ -64,6 +64,11 @@ static bool lacks_origin(const struct dc_dv_observed *o)
             o->reference.state == DC_DV_REFERENCE_FORBIDDEN);
 }
 
+static bool is_filled(const struct dc_dv_observed *o)
+{
+    return o->claim.bound && !o->claim.unproven;
+}
+
 static enum dc_dv_action plan_new_claim(const struct dc_dv_observed *o)
 {
     if (o->pre_populated)
@@ -75,6 +80,8 @@ static enum dc_dv_action plan_new_claim(const struct dc_dv_observed *o)
         return DC_DV_LOOK_AGAIN;
     if (o->size == DC_DV_SIZE_UNTOLD)
         return DC_DV_REST;
+    if (o->lacks_class)
+        return DC_DV_LOOK_AGAIN;
     if (!o->source_exists && !o->source_given)
         return DC_DV_CREATE_SOURCE;
     return o->size == DC_DV_SIZE_KNOWN ? DC_DV_CREATE_CLAIM : DC_DV_REST;
@@ -90,12 +97,14 @@ static enum dc_dv_action plan_action(const struct dc_dv_observed *o)
     case DC_DV_NO_CLAIM:
         return plan_new_claim(o);
     case DC_DV_ADOPTABLE:
-        return DC_DV_ADOPT_CLAIM;
+        return o->lacks_finalizer ? DC_DV_ADD_FINALIZER : DC_DV_ADOPT_CLAIM;
     case DC_DV_OWN:
-        if (o->claim.bound && o->lacks_notes)
+        if (o->claim.bound && o->lacks_finalizer)
+            return DC_DV_ADD_FINALIZER;
+        if (is_filled(o) && o->lacks_notes)
             return DC_DV_ANNOTATE;
-        return o->claim.bound && !o->claim.held && o->source_exists ? DC_DV_DELETE_SOURCE
-                                                                    : DC_DV_REST;
+        return is_filled(o) && !o->claim.held && o->source_exists ? DC_DV_DELETE_SOURCE
+                                                                  : DC_DV_REST;
     case DC_DV_FOREIGN:
         break;
     }
@@ -109,6 +118,17 @@ static bool lacks_size(const struct dc_dv_observed *o)
 {
     return o->claim.owner == DC_DV_NO_CLAIM && !o->pre_populated &&
            (o->size == DC_DV_SIZE_OF_ORIGIN || o->size == DC_DV_SIZE_UNTOLD);
+}
+
+static bool lacks_modes(const struct dc_dv_observed *o)
+{
+    return o->claim.owner == DC_DV_NO_CLAIM && !o->pre_populated && o->lacks_class;
+}
+
+/* Clients know this reason, and take it for no error. */
+static bool is_source_in_use(const struct dc_dv_observed *o)
+{
+    return strcmp(o->population.reason, "CloneSourceInUse") == 0;
 }
 
 /* The claim is there, and waits for what it is to be cloned from. */
@@ -156,7 +176,10 @@ static enum dc_dv_step mirror_population(const struct dc_dv_observed *o)
     return DC_DV_FAILED;
 }
 
-/* Clients take a phase that goes back for a new DataVolume: a fill that starts over stays in progress. */
+/*
+ * Clients take a phase that goes back for a new DataVolume: a fill that starts over stays in progress. But KubeVirt
+ * starts the pod that a claim waits for only in the phase PendingPopulation, whatever was waited for before.
+ */
 static enum dc_dv_step plan_step(const struct dc_dv_observed *o)
 {
     enum dc_dv_step step;
@@ -167,11 +190,13 @@ static enum dc_dv_step plan_step(const struct dc_dv_observed *o)
         return o->before <= DC_DV_RUNNING ? o->before : DC_DV_PENDING;
     if (!is_mirrored(o) || o->claim.deleting)
         return DC_DV_PENDING;
-    if (o->claim.lost)
+    if (o->claim.lost || o->claim.unfilled)
         return DC_DV_FAILED;
-    if (o->claim.bound)
+    if (is_filled(o) || (o->claim.bound && o->before == DC_DV_SUCCEEDED))
         return DC_DV_SUCCEEDED;
     step = mirror_population(o);
+    if (step == DC_DV_WAITING && o->population.phase == DC_PHASE_Pending)
+        return step;
     return o->before <= DC_DV_RUNNING && step < o->before ? o->before : step;
 }
 
@@ -216,8 +241,18 @@ static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c
             c, false, "CloneSourceNotBound",
             "waiting for what is cloned, because spec.storage has no size: it does not "
             "exist yet, or has no volume");
+    else if (lacks_modes(o))
+        set_condition(
+            c, false, "ErrClaimNotValid",
+            "waiting for the storage class, which does not exist, or for a default one: "
+            "its StorageProfile tells the accessModes and volumeMode that spec.storage "
+            "leaves out");
     else if (o->claim.owner == DC_DV_NO_CLAIM)
-        set_condition(c, false, "NotFound", "No PVC found");
+        set_condition(c, false, "NotFound", "No PVC found%s",
+                      o->pre_populated
+                          ? "; waiting for a restore to create it, as the annotation "
+                            "cdi.kubevirt.io/storage.prePopulated asks"
+                          : "");
     else if (!is_mirrored(o) && o->claim.owner == DC_DV_FOREIGN)
         set_condition(
             c, false, "ErrResourceExists",
@@ -247,7 +282,7 @@ static void plan_running(const struct dc_dv_observed *o, enum dc_dv_step step,
         set_condition(c, false, "Completed", "%s", dc_dv_completed(o->source));
     else if (!is_mirrored(o))
         set_condition(c, false, "", "%s", "");
-    else if (has_problem(o) && !waits_for_source(o))
+    else if (has_problem(o) && !waits_for_source(o) && !is_source_in_use(o))
         set_condition(c, false, dc_dv_failure_reason(o), "%s", failure);
     else if (step == DC_DV_RUNNING && o->population.phase >= DC_PHASE_Filling)
         set_condition(c, true, "Pod is running", "the volume is being filled");
@@ -275,8 +310,9 @@ static void plan_ready(const struct dc_dv_observed *o, struct dc_dv_plan *p)
 
 static void plan_event(const struct dc_dv_observed *o, struct dc_dv_plan *p)
 {
-    bool refused = !is_mirrored(o) && (o->refusal.kind != DC_DV_ACCEPTED || lacks_origin(o) ||
-                                       lacks_size(o) || o->claim.owner == DC_DV_FOREIGN);
+    bool refused =
+        !is_mirrored(o) && (o->refusal.kind != DC_DV_ACCEPTED || lacks_origin(o) ||
+                            lacks_size(o) || lacks_modes(o) || o->claim.owner == DC_DV_FOREIGN);
 
     p->event_message = p->running.message;
     p->warning = true;
@@ -289,7 +325,8 @@ static void plan_event(const struct dc_dv_observed *o, struct dc_dv_plan *p)
         }
     } else if (p->step != DC_DV_SUCCEEDED && is_mirrored(o) && has_problem(o)) {
         p->event = o->population.reason;
-        p->cdi_events[0] = waits_for_source(o) ? DC_DV_WITHOUT_SOURCE : p->running.reason;
+        if (!is_source_in_use(o))
+            p->cdi_events[0] = waits_for_source(o) ? DC_DV_WITHOUT_SOURCE : p->running.reason;
         if (p->step == DC_DV_FAILED)
             p->cdi_events[1] =
                 is_small_clone(o) ? "CloneValidationFailed" : events[o->source][p->step];

@@ -6,7 +6,7 @@
  *         -> create the source (Import, Clone, Upload)
  *         -> no size: wait until the Import's status has it
  *         -> create the claim that names the source
- *         -> the controller of claims fills it -> bound -> delete the source
+ *         -> the controller of claims fills it -> bound, and its volume is marked as filled -> delete the source
  *     the source cannot be used -> after a pause, have it tried again: see retry.h
  *
  * The status mirrors the claim and its Population. The phases, conditions and reasons are those of CDI, as far as
@@ -72,6 +72,8 @@ struct dc_dv_observed {
         *missing; /* name of the claim or snapshot to clone, if it does not exist; NULL */
     bool missing_snapshot; /* which of the two it is                                       */
     bool lacks_notes;      /* that clients look for on the DataVolume                      */
+    bool lacks_finalizer;  /* see kept_claims.h                                            */
+    bool lacks_class;      /* which is to tell the modes of a new claim                    */
     struct {
         enum dc_dv_reference state;
         const char *message; /* why it waits or is forbidden */
@@ -80,6 +82,8 @@ struct dc_dv_observed {
     struct {
         enum dc_dv_owner owner;
         bool deleting, bound, lost;
+        bool unproven; /* bound, and nothing shows yet that the volume has its data      */
+        bool unfilled; /* ... and it has not: population says so                         */
         bool held;     /* by our finalizer: the fill is not over                         */
         bool provided; /* it names no source of ours: its volume comes with all its data */
     } claim;
@@ -102,6 +106,7 @@ enum dc_dv_action {
     DC_DV_LOOK_AGAIN, /* in a while: what it waits for is not watched */
     DC_DV_CREATE_SOURCE,
     DC_DV_CREATE_CLAIM,
+    DC_DV_ADD_FINALIZER,
     DC_DV_ADOPT_CLAIM,
     DC_DV_DELETE_SOURCE,
     DC_DV_ANNOTATE, /* the DataVolume */

@@ -2,3 +2,4 @@
 foreach(module datasources_plan datasources_observe datasources_objects)
     decant_test(unit ${module} LINK decant_datasources)
 endforeach()
+decant_test(unit runtime_claim_data LINK decant_runtime)

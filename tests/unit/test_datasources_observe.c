@@ -72,7 +72,7 @@ static void what_is_there(void **state)
                                        make_cache(DC_KUBE_PVC, rows[i].claim),
                                        make_cache(DC_KUBE_SNAPSHOT, rows[i].snapshot),
                                        make_cache(DC_KUBE_DATAVOLUME, rows[i].dv)};
-        const struct dc_ds_caches caches = {all[0], all[1], all[2], all[3]};
+        const struct dc_ds_caches caches = {all[0], all[1], all[2], all[3], NULL};
         dc_autojson json_t *ds = json_loads(SOURCE("self", ""), 0, NULL);
         char source[128], origin[64];
         struct dc_ds_observation s;

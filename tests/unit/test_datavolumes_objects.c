@@ -380,9 +380,41 @@ static void labels_for_kubevirt(void **state)
     }
 }
 
+/* Only an "orphan" that Decant has set is taken off again. */
+static void finalizers(void **state)
+{
+#define HELD "\"" DC_DATAVOLUME_FINALIZER "\""
+    static const struct {
+        const char *metadata, *finalizers;
+        bool leaves, noted; /* noted: the patch sets or removes the annotation */
+    } rows[] = {
+        {"", "[" HELD "]", false, false},
+        {"\"finalizers\":[\"orphan\"]", "[\"orphan\"," HELD "]", false, false},
+        {"\"finalizers\":[\"a/b\",\"orphan\"],\"annotations\":{\"" DC_DV_NOTE_ORPHAN
+         "\":\"true\"}",
+         "[\"a/b\"," HELD "]", false, true},
+        {"\"finalizers\":[" HELD ",\"a/b\"]", "[\"a/b\",\"orphan\"]", true, true},
+        {"\"finalizers\":[\"orphan\"," HELD "]", "[\"orphan\"]", true, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char text[256];
+
+        (void)snprintf(text, sizeof text, "{\"metadata\":{%s}}", rows[i].metadata);
+        dc_autojson json_t *dv = json_loads(text, 0, NULL);
+        dc_autojson json_t *patch = rows[i].leaves ? dc_dv_leave_make(dv) : dc_dv_hold_make(dv);
+        dc_autofree char *list =
+            json_dumps(dc_json_at(patch, "metadata.finalizers"), JSON_COMPACT);
+        assert_string_equal(list, rows[i].finalizers);
+        assert_int_equal(dc_json_at(patch, "metadata.annotations") != NULL, rows[i].noted);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(finalizers),
         cmocka_unit_test(sources),
         cmocka_unit_test(claims),
         cmocka_unit_test(claim_for_upload),

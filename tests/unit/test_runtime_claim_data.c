@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_runtime_claim_data.c - whether a claim has its data, by what it and its volume show. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "runtime/claim_data.h"
+#include "runtime/names.h"
+
+#define NOTE(key, value) "\"" key "\":\"" value "\""
+#define CLAIM(group, phase, notes)                                                        \
+    "{\"metadata\":{\"uid\":\"c\",\"annotations\":{" notes "}},\"spec\":{\"volumeName\":" \
+    "\"v\",\"dataSourceRef\":{\"apiGroup\":\"" group "\",\"name\":\"i\"}},\"status\":{"   \
+    "\"phase\":\"" phase "\"}}"
+#define OURS(notes) CLAIM(DC_KUBE_GROUP, "Bound", notes)
+#define VOLUME(claim, notes)                                                               \
+    "{\"metadata\":{\"annotations\":{" notes "}},\"spec\":{\"claimRef\":{\"uid\":\"" claim \
+    "\"}}}"
+#define CHOSEN       NOTE(DC_NOTE_BOUND_BY_CONTROLLER, "yes")
+#define FROM(source) NOTE(DC_NOTE_POPULATED_FROM, "n/" source)
+#define RESTORED     NOTE(DC_NOTE_CDI_POPULATED_FOR, "d")
+
+static void proofs(void **state)
+{
+    static const struct {
+        const char *rule, *claim, *volume;
+        enum dc_claim_data data;
+    } rows[] = {
+        {"no claim", NULL, NULL, DC_DATA_AWAITED},
+        {"not bound yet", CLAIM(DC_KUBE_GROUP, "Pending", ""), VOLUME("c", FROM("i")),
+         DC_DATA_AWAITED},
+        {"of another populator", CLAIM("example.org", "Bound", ""), NULL, DC_DATA_THERE},
+        {"filled", OURS(CHOSEN), VOLUME("c", FROM("i")), DC_DATA_THERE},
+        {"the volume is not seen yet", OURS(CHOSEN), NULL, DC_DATA_AWAITED},
+        {"... or still as the hidden claim's", OURS(CHOSEN), VOLUME("hidden", ""),
+         DC_DATA_AWAITED},
+        {"... or as an earlier claim's", OURS(CHOSEN), VOLUME("old", FROM("i")),
+         DC_DATA_AWAITED},
+        {"an Available volume", OURS(CHOSEN), VOLUME("c", CHOSEN), DC_DATA_MISSING},
+        {"... that was filled once", OURS(CHOSEN), VOLUME("c", CHOSEN "," FROM("i")),
+         DC_DATA_MISSING},
+        {"... for a claim that a restore has created", OURS(CHOSEN "," RESTORED),
+         VOLUME("c", CHOSEN), DC_DATA_MISSING},
+        {"a reserved volume", OURS(CHOSEN), VOLUME("c", ""), DC_DATA_MISSING},
+        {"the claim names an empty volume", OURS(""), VOLUME("c", CHOSEN), DC_DATA_MISSING},
+        {"... that of another source", OURS(""), VOLUME("c", CHOSEN "," FROM("j")),
+         DC_DATA_MISSING},
+        {"... that of its source", OURS(""), VOLUME("c", CHOSEN "," FROM("i")), DC_DATA_THERE},
+        {"... one that was restored with it", OURS(RESTORED), VOLUME("c", CHOSEN),
+         DC_DATA_THERE},
+        {"accepted", OURS(CHOSEN "," NOTE(DC_NOTE_ACCEPT_VOLUME, "v")), VOLUME("c", CHOSEN),
+         DC_DATA_THERE},
+        {"... for another volume", OURS(CHOSEN "," NOTE(DC_NOTE_ACCEPT_VOLUME, "w")),
+         VOLUME("c", CHOSEN), DC_DATA_MISSING},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *claim = rows[i].claim ? json_loads(rows[i].claim, 0, NULL) : NULL;
+        dc_autojson json_t *volume =
+            rows[i].volume ? json_loads(rows[i].volume, 0, NULL) : NULL;
+
+        assert_true(!claim == !rows[i].claim && !volume == !rows[i].volume);
+        if (dc_claim_data_of(claim, volume) != rows[i].data)
+            fail_msg("%s: %d", rows[i].rule, (int)dc_claim_data_of(claim, volume));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(proofs)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
