@@ -99,7 +99,7 @@ static void reconcile_claim(struct dc_queue_item *item)
     const json_t *claim = find_claim(c, e->uid);
     struct dc_ut_plan plan;
 
-    dc_ut_plan_next(claim, find_source(c, claim), &plan);
+    dc_ut_plan_next(claim, find_source(c, claim), dc_claim_data_find(c->volumes, claim), &plan);
     if (plan.action == DC_UT_REST)
         dc_queue_done(&c->work.queue, &e->item, 0, dc_clock_ms());
     else
@@ -168,6 +168,17 @@ static void on_source(void *arg, enum dc_kube_change change, json_t *old, json_t
     }
 }
 
+static void on_volume(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    const char *uid = dc_json_text_or_empty(now ? now : old, "spec.claimRef.uid");
+    struct dc_ut_control *c = arg;
+    struct dc_ut_entry *e = find_claim(c, uid) ? *find_place(c, uid) : NULL;
+
+    (void)change;
+    if (e)
+        dc_queue_add(&c->work.queue, &e->item);
+}
+
 static int start_work(struct dc_ut_control *c, struct dc_err *err)
 {
     const struct dc_watched watched[] = {
@@ -177,6 +188,7 @@ static int start_work(struct dc_ut_control *c, struct dc_err *err)
         {{.kind = DC_KUBE_PVC, .label_selector = DC_LABEL_ANNOTATED "=true"},
          on_claim,
          &c->annotated_claims},
+        {{.kind = DC_KUBE_PV, .packed = DC_WATCH_WARM}, on_volume, &c->volumes},
         {{.kind = DC_KUBE_UPLOAD}, on_source, &c->uploads},
         {{.kind = DC_KUBE_IMPORT}, on_source, &c->imports},
         {{.kind = DC_KUBE_CLONE}, on_source, &c->clones},

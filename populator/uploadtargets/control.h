@@ -26,6 +26,7 @@ struct dc_ut_control {
     struct dc_work_loop work; /* first member */
     struct dc_runtime *runtime;
     const struct dc_kube_cache *upload_claims, *annotated_claims, *uploads, *imports, *clones;
+    const struct dc_kube_cache *volumes;
     struct dc_ut_bundles bundles;
     struct dc_ut_entry *first;
 };

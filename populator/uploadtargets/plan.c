@@ -39,13 +39,15 @@ static bool has_note(const json_t *claim, const char *key, const char *value)
 static bool is_told(const json_t *claim, const struct dc_ut_plan *plan)
 {
     if (strcmp(plan->phase, "Pending") == 0 &&
-        !dc_json_annotation(claim, DC_NOTE_CDI_POD_READY))
+        !dc_json_annotation(claim, DC_NOTE_CDI_POD_READY) &&
+        !dc_json_annotation(claim, DC_NOTE_CDI_POD_PHASE))
         return true;
     return has_note(claim, DC_NOTE_CDI_POD_READY, plan->ready) &&
            has_note(claim, DC_NOTE_CDI_POD_PHASE, plan->phase);
 }
 
-void dc_ut_plan_next(const json_t *claim, const json_t *source, struct dc_ut_plan *ret)
+void dc_ut_plan_next(const json_t *claim, const json_t *source, enum dc_claim_data data,
+                     struct dc_ut_plan *ret)
 {
     bool bound = dc_json_text_is(claim, "status.phase", "Bound");
     bool ready = !bound && dc_json_has_condition(source, "Ready"); /* only an Upload is */
@@ -54,11 +56,13 @@ void dc_ut_plan_next(const json_t *claim, const json_t *source, struct dc_ut_pla
     *ret = (struct dc_ut_plan){
         .action = DC_UT_REST,
         .ready = ready ? "true" : "false",
-        .phase = bound   ? "Succeeded"
-                 : ready ? "Running"
-                         : "Pending",
+        .phase = data == DC_DATA_THERE     ? "Succeeded"
+                 : data == DC_DATA_MISSING ? "Failed"
+                 : ready                   ? "Running"
+                                           : "Pending",
     };
-    if (!dc_ut_source_name(claim, &kind) || dc_json_is_deleting(claim))
+    if (!dc_ut_source_name(claim, &kind) || dc_json_is_deleting(claim) ||
+        (bound && data == DC_DATA_AWAITED))
         return;
     if (!bound && !source && !is_of_datavolume(claim))
         ret->action = DC_UT_CREATE_SOURCE;
@@ -95,10 +99,12 @@ json_t *dc_ut_source_make(const json_t *claim)
 /* The UID holds the patch back from another claim of that name. */
 json_t *dc_ut_annotations_make(const json_t *claim, const struct dc_ut_plan *plan)
 {
-    bool cloned = dc_json_text_is(claim, "spec.dataSourceRef.kind", "Clone");
+    bool cloned = dc_json_text_is(claim, "spec.dataSourceRef.kind", "Clone") &&
+                  strcmp(plan->phase, "Succeeded") == 0;
+    json_t *untrue = dc_json_annotation(claim, DC_NOTE_CDI_CLONE_DONE) ? json_null() : NULL;
 
-    return json_pack("{s{ss s{ss ss ss*}}}", "metadata", "uid",
+    return json_pack("{s{ss s{ss ss so*}}}", "metadata", "uid",
                      dc_json_text_or_empty(claim, "metadata.uid"), "annotations",
                      DC_NOTE_CDI_POD_READY, plan->ready, DC_NOTE_CDI_POD_PHASE, plan->phase,
-                     DC_NOTE_CDI_CLONE_DONE, cloned ? "true" : NULL);
+                     DC_NOTE_CDI_CLONE_DONE, cloned ? json_string("true") : untrue);
 }

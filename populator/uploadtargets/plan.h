@@ -4,7 +4,7 @@
  * cloned. Pure functions.
  *
  *     no source of the claim's own -> create it -> the agent waits for data -> pod.ready is true, pod.phase is Running
- *         -> the claim is bound -> pod.phase is Succeeded
+ *         -> the claim is bound -> pod.phase is Succeeded; Failed if that volume was not filled
  *
  * There is no pod: CDI has one for each claim, and its clients look for the pod's state in these annotations.
  */
@@ -13,6 +13,7 @@
 
 #include "base/json.h"
 #include "kube/resource.h"
+#include "runtime/claim_data.h"
 
 enum dc_ut_action {
     DC_UT_REST,
@@ -28,7 +29,8 @@ struct dc_ut_plan {
 /* The name of the Upload, Import or Clone that the claim names, and its kind; NULL: it is none that is created here. Borrowed. */
 const char *dc_ut_source_name(const json_t *claim, enum dc_kube_kind *kind);
 /* source: the object of that name, or NULL. */
-void dc_ut_plan_next(const json_t *claim, const json_t *source, struct dc_ut_plan *ret);
+void dc_ut_plan_next(const json_t *claim, const json_t *source, enum dc_claim_data data,
+                     struct dc_ut_plan *ret);
 
 /* What the plan asks for. NULL: out of memory. */
 json_t *dc_ut_source_make(const json_t *claim);

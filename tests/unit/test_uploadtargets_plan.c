@@ -83,7 +83,8 @@ static void plan(void **state)
         dc_autojson json_t *claim = parse(rows[i].claim), *upload = parse(rows[i].upload);
         struct dc_ut_plan p;
 
-        dc_ut_plan_next(claim, upload, &p);
+        dc_ut_plan_next(claim, upload,
+                        dc_json_at(claim, "status") ? DC_DATA_THERE : DC_DATA_AWAITED, &p);
         if (p.action != rows[i].action)
             fail_msg("row %zu: action %d", i, (int)p.action);
         if (p.action != DC_UT_ANNOTATE)
@@ -91,6 +92,23 @@ static void plan(void **state)
         assert_string_equal(p.ready, rows[i].ready);
         assert_string_equal(p.phase, rows[i].phase);
     }
+}
+
+static void bound_is_not_filled(void **state)
+{
+    dc_autojson json_t *claim = parse("{" META(
+        "," LABEL ",\"annotations\":{\"k8s.io/CloneOf\":\"true\"}") "," IMPORT "," BOUND "}");
+    struct dc_ut_plan p;
+
+    (void)state;
+    dc_ut_plan_next(claim, NULL, DC_DATA_AWAITED, &p);
+    assert_int_equal(p.action, DC_UT_REST);
+    dc_ut_plan_next(claim, NULL, DC_DATA_MISSING, &p);
+    assert_int_equal(p.action, DC_UT_ANNOTATE);
+    assert_string_equal(p.phase, "Failed");
+    dc_autojson json_t *patch = dc_ut_annotations_make(claim, &p);
+    assert_true(json_is_null(
+        json_object_get(dc_json_at(patch, "metadata.annotations"), DC_NOTE_CDI_CLONE_DONE)));
 }
 
 static void upload_of_the_claim(void **state)
@@ -223,10 +241,12 @@ static void ca_bundle(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(plan), cmocka_unit_test(upload_of_the_claim),
-        cmocka_unit_test(imports_of_annotations), cmocka_unit_test(clones_of_annotations),
-        cmocka_unit_test(ca_bundle)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(plan),
+                                       cmocka_unit_test(bound_is_not_filled),
+                                       cmocka_unit_test(upload_of_the_claim),
+                                       cmocka_unit_test(imports_of_annotations),
+                                       cmocka_unit_test(clones_of_annotations),
+                                       cmocka_unit_test(ca_bundle)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
