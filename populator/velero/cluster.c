@@ -214,10 +214,28 @@ int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *
     return 0;
 }
 
+static int list_volume(const struct dc_velero_account *account, const json_t *claim,
+                       json_t **ret, struct dc_err *err)
+{
+    return read_selected(account, "/api/v1/persistentvolumes", "",
+                         "?fieldSelector=metadata.name%3D",
+                         dc_json_text_or_empty(claim, "spec.volumeName"), ret, err);
+}
+
+int dc_velero_read_volume(const struct dc_velero_account *account, const json_t *claim,
+                          json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *list = NULL;
+
+    if (check_account(account, err) != 0 || list_volume(account, claim, &list, err) != 0)
+        return -1;
+    *ret = json_incref(json_array_get(json_object_get(list, "items"), 0));
+    return 0;
+}
+
 int dc_velero_ask_cluster(const struct dc_velero_account *account, const json_t *from_backup,
                           const json_t *restore, enum dc_velero_data *ret, struct dc_err *err)
 {
-    const char *volume = dc_json_text_or_empty(from_backup, "spec.volumeName");
     dc_autojson json_t *files = NULL, *volumes = NULL;
 
     if (check_account(account, err) != 0)
@@ -226,8 +244,7 @@ int dc_velero_ask_cluster(const struct dc_velero_account *account, const json_t 
                       dc_json_text_or_empty(restore, "metadata.namespace"),
                       "/podvolumebackups?labelSelector=velero.io%2Fpvc-uid%3D",
                       dc_json_text_or_empty(from_backup, "metadata.uid"), &files, err) != 0 ||
-        read_selected(account, "/api/v1/persistentvolumes", "",
-                      "?fieldSelector=metadata.name%3D", volume, &volumes, err) != 0)
+        list_volume(account, from_backup, &volumes, err) != 0)
         return -1;
     if (dc_velero_has_files(files, dc_json_text_or_empty(restore, "spec.backupName")))
         *ret = DC_VELERO_FILES;

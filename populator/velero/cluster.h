@@ -23,6 +23,10 @@ int dc_velero_ask_cluster(const struct dc_velero_account *account, const json_t 
 int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *claim,
                          json_t **ret, struct dc_err *err);
 
+/* The PersistentVolume that the claim names. *ret NULL: there is none. */
+int dc_velero_read_volume(const struct dc_velero_account *account, const json_t *claim,
+                          json_t **ret, struct dc_err *err);
+
 /* Whether one of Velero's PodVolumeBackups belongs to this backup. */
 bool dc_velero_has_files(const json_t *list, const char *backup);
 /* Whether there is a PersistentVolume that is not about to be deleted. */

@@ -16,6 +16,8 @@
 
 /* On a claim in a backup: its dataSourceRef, as JSON. */
 #define SOURCE_NOTE DC_PREFIX "source-in-backup"
+/* ... "true": its volume was not filled from that. */
+#define UNFILLED_NOTE DC_PREFIX "unfilled-in-backup"
 
 /* --- Claims --- */
 
@@ -51,6 +53,11 @@ bool dc_velero_note_source(json_t *claim, const json_t *live)
     return text && annotate(claim, SOURCE_NOTE, text);
 }
 
+bool dc_velero_note_unfilled(json_t *claim)
+{
+    return annotate(claim, UNFILLED_NOTE, "true");
+}
+
 void dc_velero_recall_source(json_t *claim, json_t *from_backup)
 {
     const char *text = dc_json_annotation(from_backup, SOURCE_NOTE);
@@ -61,6 +68,7 @@ void dc_velero_recall_source(json_t *claim, json_t *from_backup)
         (void)json_object_set_new(json_object_get(from_backup, "spec"), "dataSourceRef",
                                   source);
     (void)json_object_del(dc_json_at(claim, "metadata.annotations"), SOURCE_NOTE);
+    (void)json_object_del(dc_json_at(claim, "metadata.annotations"), UNFILLED_NOTE);
 }
 
 bool dc_velero_is_ours(const json_t *from_backup)
@@ -69,14 +77,14 @@ bool dc_velero_is_ours(const json_t *from_backup)
            dc_json_text_is(from_backup, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP);
 }
 
-static bool was_filled(const json_t *from_backup)
+static bool had_volume(const json_t *from_backup)
 {
     return dc_json_text_is(from_backup, "status.phase", "Bound");
 }
 
 enum dc_velero_data dc_velero_data_of(const json_t *claim, const json_t *from_backup)
 {
-    if (!was_filled(from_backup))
+    if (!had_volume(from_backup))
         return DC_VELERO_NO_DATA;
     if (json_object_get(dc_json_at(claim, "spec.selector.matchLabels"), MOVED_LABEL))
         return DC_VELERO_MOVED;
@@ -141,17 +149,19 @@ static bool put_source(json_t *claim, const json_t *from_backup)
                            dc_json_at(from_backup, "spec.dataSourceRef")) == 0;
 }
 
-/* It belonged to a fill that is over, and would keep the claim from being deleted where Decant is not installed. */
-static void drop_finalizer(json_t *claim)
+/* One of ours would keep the object from being deleted where Decant is not installed. Whether it had it. */
+static bool drop_finalizer(json_t *object, const char *finalizer)
 {
-    json_t *list = dc_json_at(claim, "metadata.finalizers");
+    json_t *list = dc_json_at(object, "metadata.finalizers");
+    size_t before = json_array_size(list);
 
     for (size_t i = json_array_size(list); i-- > 0;) {
         const char *name = json_string_value(json_array_get(list, i));
 
-        if (name && strcmp(name, DC_CLAIM_FINALIZER) == 0)
+        if (name && strcmp(name, finalizer) == 0)
             (void)json_array_remove(list, i);
     }
+    return json_array_size(list) < before;
 }
 
 bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
@@ -159,7 +169,7 @@ bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
 {
     const char *datavolume = dc_velero_datavolume_of(from_backup);
 
-    drop_finalizer(claim);
+    (void)drop_finalizer(claim, DC_CLAIM_FINALIZER);
     if (verdict == DC_VELERO_WITHOUT_SOURCE)
         drop_source(claim);
     if (verdict == DC_VELERO_FILL)
@@ -167,7 +177,8 @@ bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
     if ((verdict == DC_VELERO_FILL || verdict == DC_VELERO_KEEP) &&
         !put_source(claim, from_backup))
         return false;
-    return !datavolume || annotate(claim, POPULATED_FOR, datavolume);
+    return !datavolume || dc_json_annotation(from_backup, UNFILLED_NOTE) ||
+           annotate(claim, POPULATED_FOR, datavolume);
 }
 
 /* --- Other objects --- */
@@ -181,10 +192,14 @@ static bool is_served_by_decant(const json_t *datavolume)
 
 bool dc_velero_change_datavolume(json_t *datavolume)
 {
-    return dc_json_text_is(datavolume, "kind", "DataVolume") &&
-           is_served_by_decant(datavolume) &&
-           json_object_del(dc_json_at(datavolume, "metadata.annotations"),
-                           DC_NOTE_CDI_PRE_POPULATED) == 0;
+    if (!dc_json_text_is(datavolume, "kind", "DataVolume"))
+        return false;
+    bool released = drop_finalizer(datavolume, DC_DATAVOLUME_FINALIZER);
+    bool fills = is_served_by_decant(datavolume) &&
+                 json_object_del(dc_json_at(datavolume, "metadata.annotations"),
+                                 DC_NOTE_CDI_PRE_POPULATED) == 0;
+
+    return released || fills;
 }
 
 struct dc_velero_plan dc_velero_plan_object(const json_t *from_backup)

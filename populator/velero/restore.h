@@ -39,7 +39,9 @@ struct dc_velero_plan {
  */
 bool dc_velero_lacks_source(const json_t *claim);
 bool dc_velero_note_source(json_t *claim, const json_t *live);
-/* Put what was noted where it was, in from_backup, and remove the note from the claim. */
+/* The claim is Bound to a volume that was not filled. It is restored as it is, but not as the disk of a DataVolume. */
+bool dc_velero_note_unfilled(json_t *claim);
+/* Put what was noted where it was, in from_backup, and remove the notes from the claim. */
 void dc_velero_recall_source(json_t *claim, json_t *from_backup);
 
 /* Whether Decant has filled the claim, or was to do so. from_backup: as it was in the backup. */
@@ -54,7 +56,8 @@ struct dc_velero_plan dc_velero_plan_object(const json_t *from_backup);
 
 /*
  * A DataVolume that was restored before, or that KubeVirt's plugin has backed up, waits for its claim to be restored as
- * well. One that Decant serves fills a new claim if there is none. Whether it was changed.
+ * well. One that Decant serves fills a new claim if there is none. Our finalizer is left out, as CDI may serve the
+ * kind where it is restored. Whether it was changed.
  */
 bool dc_velero_change_datavolume(json_t *datavolume);
 

@@ -17,6 +17,7 @@
 #include "proto/msg.h"
 #include "proto/velero.pb-c.h"
 #include "proto/velero_item_block.pb-c.h"
+#include "runtime/claim_data.h"
 #include "velero/related.h"
 #include "velero/restore.h"
 
@@ -180,6 +181,19 @@ static int find_source(const struct dc_velero_plugin *p, json_t *object, json_t 
     return 0;
 }
 
+/* Bound does not tell. Where the cluster cannot be asked, the claim is backed up all the same. */
+static bool is_unfilled(const struct dc_velero_plugin *p, const json_t *claim)
+{
+    dc_autojson json_t *volume = NULL;
+    struct dc_err why = {0};
+
+    if (!dc_velero_is_ours(claim) || !dc_json_text_is(claim, "status.phase", "Bound"))
+        return false;
+    if (dc_velero_read_volume(&p->account, claim, &volume, &why) != 0)
+        dc_log_err(DC_LOG_WARN, "velero", "cannot ask whether a claim was filled", &why, NULL);
+    return dc_claim_data_of(claim, volume) == DC_DATA_MISSING;
+}
+
 static int backup_object(void *service, struct dc_rpc_call *call, const ProtobufCMessage *req,
                          ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -194,11 +208,17 @@ static int backup_object(void *service, struct dc_rpc_call *call, const Protobuf
     if (dc_velero_is_ours(object) && !dc_json_text_is(object, "status.phase", "Bound"))
         log_object(DC_LOG_WARN, "backed up without data", object,
                    "it is still being filled; after a restore it is filled from its source");
+    bool unfilled = is_unfilled(service, live ? live : object);
+    if (unfilled)
+        log_object(DC_LOG_WARN, "backed up without the data of its source", object,
+                   "it is bound to a volume that was not filled");
+    if (unfilled && !dc_velero_note_unfilled(object))
+        return dc_fail(err, DC_NO_MEMORY, 0, "claim");
     dc_autojson json_t *related = dc_velero_related(live ? live : object);
     if (put_identifiers(related, &r->n_additionalitems, &r->additionalitems, err) != 0)
         return -1;
-    return live ? put_object(object, &r->item, err)
-                : copy_bytes(q->item.data, q->item.len, &r->item, err);
+    return live || unfilled ? put_object(object, &r->item, err)
+                            : copy_bytes(q->item.data, q->item.len, &r->item, err);
 }
 
 static int block_applies_to(void *service, struct dc_rpc_call *call,

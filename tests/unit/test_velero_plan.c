@@ -261,6 +261,7 @@ static void datavolumes(void **state)
         {DATAVOLUME("Import", "decant-controller"), false},
         {"{'kind':'DataVolume','metadata':{'managedFields':[{'manager':'decant-controller'}]}}",
          false},
+        {"{'kind':'DataVolume','metadata':{'finalizers':['" OURS "/claim-protection']}}", true},
     };
 
     (void)state;
@@ -270,6 +271,19 @@ static void datavolumes(void **state)
         assert_int_equal(dc_velero_change_datavolume(object), cases[i].changed);
         assert_int_equal(dc_velero_change_datavolume(object), false);
     }
+}
+
+/* It keeps what it has, and is not passed off as the disk of its DataVolume. */
+static void claim_that_was_not_filled(void **state)
+{
+    dc_autojson json_t *stored = parse(CLAIM(OF_DV, PASSING, "Bound"));
+
+    (void)state;
+    assert_true(dc_velero_note_unfilled(stored));
+    dc_autojson json_t *claim = json_deep_copy(stored);
+    dc_velero_recall_source(claim, stored);
+    assert_true(dc_velero_change_claim(claim, stored, DC_VELERO_WITHOUT_SOURCE));
+    assert_int_equal(json_object_size(dc_json_at(claim, "metadata.annotations")), 0);
 }
 
 static void lists_of_the_cluster(void **state)
@@ -303,10 +317,15 @@ static void lists_of_the_cluster(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(related_objects),      cmocka_unit_test(source_of_bound_claims),
-        cmocka_unit_test(data_of_claims),       cmocka_unit_test(verdicts),
-        cmocka_unit_test(changes_of_claims),    cmocka_unit_test(other_objects),
-        cmocka_unit_test(lists_of_the_cluster), cmocka_unit_test(datavolumes),
+        cmocka_unit_test(related_objects),
+        cmocka_unit_test(source_of_bound_claims),
+        cmocka_unit_test(data_of_claims),
+        cmocka_unit_test(verdicts),
+        cmocka_unit_test(changes_of_claims),
+        cmocka_unit_test(other_objects),
+        cmocka_unit_test(lists_of_the_cluster),
+        cmocka_unit_test(datavolumes),
+        cmocka_unit_test(claim_that_was_not_filled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

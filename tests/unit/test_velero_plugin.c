@@ -325,6 +325,7 @@ static void notes_source(void **state)
 
     pthread_mutex_lock(&h->api.lock);
     h->api.claims = CLAIM(SOURCE, "Bound");
+    h->api.volumes = "{\"spec\":{\"claimRef\":{\"uid\":\"u-1\"}}}"; /* nobody has filled it */
     pthread_mutex_unlock(&h->api.lock);
     req.item = bytes_of(claim);
     Generated__ExecuteResponse *r = (Generated__ExecuteResponse *)call(
@@ -332,6 +333,7 @@ static void notes_source(void **state)
     assert_int_equal(r->n_additionalitems, 1);
     assert_string_equal(r->additionalitems[0]->resource, "imports");
     assert_non_null(memmem(r->item.data, r->item.len, "source-in-backup", 16));
+    assert_non_null(memmem(r->item.data, r->item.len, "unfilled-in-backup", 18));
     protobuf_c_message_free_unpacked(&r->base, NULL);
 }
 
