@@ -100,6 +100,10 @@ static void note_refusal(struct dc_ic_entry *e, const struct dc_kube_reply *repl
 
     if (refused && e->action == DC_IC_START_POLL)
         (void)snprintf(m->poll_problem, sizeof m->poll_problem, "%s", reply->err.msg);
+    if (refused && (e->action == DC_IC_CREATE_DATASOURCE || e->action == DC_IC_TOUCH_IMAGE ||
+                    e->action == DC_IC_MOVE_DATASOURCE))
+        (void)snprintf(m->datasource_refusal, sizeof m->datasource_refusal, "%s",
+                       reply->err.msg);
     if (e->action != DC_IC_CREATE_IMAGE && e->action != DC_IC_CREATE_SNAPSHOT)
         return;
     if (refused)
@@ -121,6 +125,9 @@ static void on_done(void *arg, const struct dc_kube_reply *reply)
     e->call = NULL;
     if (reply->answer == DC_KUBE_DONE)
         send_event(e);
+    if (reply->answer == DC_KUBE_DONE && e->action != DC_IC_START_POLL &&
+        e->action != DC_IC_WRITE_DIGEST && e->action != DC_IC_END_POLL)
+        e->memory.datasource_refusal[0] = '\0';
     if (!taken && (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_EXISTS ||
                    reply->answer == DC_KUBE_NOT_FOUND || reply->answer == DC_KUBE_CONFLICT)) {
         dc_work_loop_await(&e->control->work, &e->item);

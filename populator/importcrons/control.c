@@ -211,17 +211,41 @@ static void on_cron(void *arg, enum dc_kube_change change, json_t *old, json_t *
         dc_queue_add(&c->work.queue, &e->item);
 }
 
-/* Of all claims those that crons follow. */
+/* Of all claims those that crons follow, and those with the names of images. */
 static void on_claim(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
     const char *name = dc_json_text_or_empty(now ? now : old, "metadata.name");
     struct dc_ic_control *c = arg;
 
-    (void)change;
+    on_object(arg, change, old, now);
     for (struct dc_ic_entry *e = dc_ic_entry_of(c->entries.first); e;
          e = dc_ic_entry_of(e->in_list.next))
         if (strcmp(e->follows, name) == 0)
             dc_queue_add(&c->work.queue, &e->item);
+}
+
+/* A PersistentVolume tells whether the claim that it names was filled. */
+static void on_volume(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    const json_t *ref = dc_json_at(now ? now : old, "spec.claimRef");
+    const struct dc_ic_control *c = arg;
+    json_t *claim =
+        dc_kube_cache_get(c->caches.labelled, dc_json_text_or_empty(ref, "namespace"),
+                          dc_json_text_or_empty(ref, "name"));
+
+    if (claim)
+        on_object(arg, change, NULL, claim);
+}
+
+/* Classes and profiles change seldom, and may concern any cron. */
+static void on_class(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    struct dc_ic_control *c = arg;
+
+    (void)change, (void)old, (void)now;
+    for (struct dc_ic_entry *e = dc_ic_entry_of(c->entries.first); e;
+         e = dc_ic_entry_of(e->in_list.next))
+        dc_queue_add(&c->work.queue, &e->item);
 }
 
 static int start_work(struct dc_ic_control *c, struct dc_err *err)
@@ -242,10 +266,14 @@ static int start_work(struct dc_ic_control *c, struct dc_err *err)
          on_object,
          &c->caches.snapshots},
         {{.kind = DC_KUBE_PVC, .label_selector = of_crons}, on_object, &c->caches.labelled},
-        {{.kind = DC_KUBE_STORAGECLASS}, NULL, &c->caches.of_class.classes},
+        {{.kind = DC_KUBE_STORAGECLASS}, on_class, &c->caches.of_class.classes},
         {{.kind = DC_KUBE_STORAGEPROFILE, .optional = true},
-         NULL,
+         on_class,
          &c->caches.of_class.profiles},
+        {{.kind = DC_KUBE_DATAVOLUME, .optional = true, .packed = DC_WATCH_WARM},
+         NULL,
+         &c->caches.datavolumes},
+        {{.kind = DC_KUBE_PV, .packed = DC_WATCH_WARM}, on_volume, &c->caches.volumes},
         {{.kind = DC_KUBE_CDICONFIG, .optional = true}, NULL, &c->caches.of_class.configs},
     };
 

@@ -11,9 +11,6 @@
 #include "registry/reference.h"
 #include "runtime/condition.h"
 
-#define DIGITS       12 /* of a digest in a name              */
-#define CLASS_DIGITS 6  /* of the hash of a class, in the same */
-
 const char *dc_ic_source(const json_t *cron)
 {
     static const char *const members[] = {"registry", "http", "s3", "gcs", "pvc"};
@@ -159,8 +156,8 @@ const char *dc_ic_image_name(const json_t *cron, const char *digest, const char 
 
     hash_text(class, hash);
     (void)snprintf(ret, DC_IC_IMAGE_NAME_SIZE, "%.63s-%.*s%s%.*s",
-                   dc_json_text_or_empty(cron, "spec.managedDataSource"), DIGITS,
-                   digits_of(digest), class[0] ? "-" : "", CLASS_DIGITS, digits_of(hash));
+                   dc_json_text_or_empty(cron, "spec.managedDataSource"), DC_IC_DIGITS,
+                   digits_of(digest), class[0] ? "-" : "", DC_IC_CLASS_DIGITS, digits_of(hash));
     return ret;
 }
 
@@ -207,7 +204,7 @@ json_t *dc_ic_image_make(const json_t *cron, const char *name, const char *diges
          !dc_json_put(notes, DC_NOTE_CHECKSUM, json_string(digest))) ||
         !dc_json_put(labels, DC_DS_LABEL_CRON, json_string(name_of(cron))) ||
         !dc_json_put(notes, DC_NOTE_CDI_IMMEDIATE, json_string("true")) ||
-        /* Earlier versions of CDI have left claims without their DataVolumes. */
+        /* Its claim may just have lost its DataVolume. For one without the label, none is created. */
         !dc_json_put(notes, DC_DV_NOTE_ADOPTION, json_string("true")) ||
         !dc_json_put(notes, DC_IC_NOTE_DIGEST, json_string(digest)) ||
         !dc_json_put(notes, DC_IC_NOTE_USED, json_string(now)))

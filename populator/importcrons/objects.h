@@ -39,6 +39,8 @@ void dc_ic_digest_of_claim(const json_t *claim, char ret[DC_DIGEST_TEXT]);
  * another one; then 6 digits follow that stand for it.
  */
 #define DC_IC_IMAGE_NAME_SIZE 96
+#define DC_IC_DIGITS          12
+#define DC_IC_CLASS_DIGITS    6
 const char *dc_ic_image_name(const json_t *cron, const char *digest, const char *class,
                              char ret[DC_IC_IMAGE_NAME_SIZE]);
 /* The DataVolume that imports what has this digest. now: see DC_IC_NOTE_USED. */

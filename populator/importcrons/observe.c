@@ -8,7 +8,10 @@
 
 #include "base/clock.h"
 #include "base/num.h"
+#include "datasources/observe.h"
+#include "importcrons/own_images.h"
 #include "registry/reference.h"
+#include "runtime/claim_data.h"
 
 #define KEEP 3 /* images, where the cron does not say */
 
@@ -28,14 +31,6 @@ static int64_t parse_time(const char *text)
     int64_t ms;
 
     return text && dc_clock_parse(text, &ms) ? ms / 1000 : 0;
-}
-
-static bool is_of_cron(const json_t *object, const json_t *cron)
-{
-    const char *label = dc_json_label(object, DC_DS_LABEL_CRON);
-
-    return label && strcmp(label, name_of(cron)) == 0 &&
-           strcmp(ns_of(object), ns_of(cron)) == 0;
 }
 
 /* --- The cron --- */
@@ -61,6 +56,7 @@ static void observe_schedule(const json_t *cron, const struct dc_ic_memory *memo
     o->schedule_problem = s->schedule_problem;
     o->spread = find_spread(memory->source);
     o->last_poll_s = parse_time(dc_json_str(cron, "status.lastExecutionTimestamp"));
+    o->created_s = parse_time(dc_json_str(cron, "metadata.creationTimestamp"));
     o->asked_s = parse_time(dc_json_annotation(cron, DC_IC_NOTE_NEXT));
 }
 
@@ -178,8 +174,10 @@ static enum dc_ic_poll observe_poll(const struct dc_ic_caches *caches, const jso
 
 /* --- Images --- */
 
-static void observe_datavolume(const json_t *image, struct dc_ic_image *ret)
+static void observe_datavolume(const struct dc_ic_caches *caches, const json_t *image,
+                               struct dc_ic_image *ret)
 {
+    const json_t *claim = dc_kube_cache_get(caches->claims, ns_of(image), name_of(image));
     const char *phase = dc_json_text_or_empty(image, "status.phase");
     const json_t *running =
         dc_json_find(dc_json_at(image, "status.conditions"), "type", "Running");
@@ -190,10 +188,15 @@ static void observe_datavolume(const json_t *image, struct dc_ic_image *ret)
                                 .used = used ? used : "",
                                 .problem = "",
                                 .deleting = dc_json_is_deleting(image)};
-    if (strcmp(phase, "Succeeded") == 0) {
+    if (strcmp(phase, "Succeeded") == 0 &&
+        dc_claim_data_find(caches->volumes, claim) != DC_DATA_MISSING) {
         ret->step = DC_IC_COMPLETE;
-    } else if (strcmp(phase, "Failed") == 0 || strcmp(reason, "Error") == 0 ||
-               strcmp(reason, "ImagePullFailed") == 0) {
+        return;
+    }
+    ret->may_have_data = dc_json_text_is(claim, "status.phase", "Bound") ||
+                         dc_json_annotation(image, DC_DV_NOTE_PRE_POPULATED);
+    if (strcmp(phase, "Failed") == 0 || strcmp(reason, "Error") == 0 ||
+        strcmp(reason, "ImagePullFailed") == 0) {
         ret->step = DC_IC_FAILED;
         if (strcmp(phase, "Failed") == 0 && dc_json_annotation(image, DC_NOTE_CHECKSUM))
             ret->rejected_s = begun_s(image);
@@ -208,24 +211,33 @@ static void observe_snapshot(const json_t *snapshot, struct dc_ic_image *ret)
     const char *used = dc_json_annotation(snapshot, DC_IC_NOTE_USED);
     bool ready = dc_json_bool(snapshot, "status.readyToUse");
 
-    *ret = (struct dc_ic_image){.name = name_of(snapshot),
-                                .used = used ? used : "",
-                                .problem = "",
-                                .step = ready ? DC_IC_COMPLETE : DC_IC_RUNNING,
-                                .deleting = dc_json_is_deleting(snapshot),
-                                .snapshot = true};
+    *ret =
+        (struct dc_ic_image){.name = name_of(snapshot),
+                             .used = used ? used : "",
+                             .problem = "",
+                             .step = ready ? DC_IC_COMPLETE : DC_IC_RUNNING,
+                             .deleting = dc_json_is_deleting(snapshot),
+                             .may_have_data = !ready && !dc_json_at(snapshot, "status.error"),
+                             .snapshot = true};
 }
 
-static void observe_lone_claim(const json_t *claim, struct dc_ic_image *ret)
+static void observe_lone_claim(const struct dc_ic_caches *caches, const json_t *claim,
+                               struct dc_ic_image *ret)
 {
     const char *used = dc_json_annotation(claim, DC_IC_NOTE_USED);
-    bool bound = dc_json_text_is(claim, "status.phase", "Bound");
+    enum dc_claim_data data = dc_claim_data_find(caches->volumes, claim);
 
-    *ret = (struct dc_ic_image){.name = name_of(claim),
-                                .used = used ? used : "",
-                                .problem = "",
-                                .step = bound ? DC_IC_COMPLETE : DC_IC_WAITING,
-                                .deleting = dc_json_is_deleting(claim)};
+    *ret = (struct dc_ic_image){
+        .name = name_of(claim),
+        .used = used ? used : "",
+        .problem = data == DC_DATA_MISSING
+                       ? "the claim is bound to a volume that was not filled from its source"
+                       : "",
+        .step = data == DC_DATA_THERE     ? DC_IC_COMPLETE
+                : data == DC_DATA_MISSING ? DC_IC_FAILED
+                                          : DC_IC_WAITING,
+        .may_have_data = data != DC_DATA_THERE && dc_json_str(claim, "spec.volumeName"),
+        .deleting = dc_json_is_deleting(claim)};
 }
 
 /* Kubernetes deletes the others with their DataVolume. */
@@ -250,6 +262,14 @@ const json_t *dc_ic_find_image(const struct dc_ic_caches *caches, const char *ns
     return is_snapshot ? snapshot : dv ? dv : find_lone_claim(caches, ns, name);
 }
 
+/* Not of an earlier DataVolume of that name. Times are RFC 3339, UTC. */
+static bool is_taken_of(const json_t *snapshot, const json_t *dv)
+{
+    const char *of = dc_json_str(snapshot, "spec.source.persistentVolumeClaimName");
+
+    return (!of || strcmp(of, name_of(dv)) == 0) && begun_s(dv) <= begun_s(snapshot);
+}
+
 /* False: there is none. */
 static bool observe_image(const struct dc_ic_caches *caches, const char *ns, const char *name,
                           struct dc_ic_image *ret)
@@ -263,18 +283,30 @@ static bool observe_image(const struct dc_ic_caches *caches, const char *ns, con
         return false;
     if (kind == DC_KUBE_SNAPSHOT) {
         observe_snapshot(image, ret);
-        ret->has_claim = dv && !dc_json_is_deleting(dv);
+        /* Only then does the snapshot stand for its data. */
+        ret->has_claim = dv && !dc_json_is_deleting(dv) && is_taken_of(snapshot, dv);
         return true;
     }
     if (kind == DC_KUBE_PVC) {
-        observe_lone_claim(image, ret);
+        observe_lone_claim(caches, image, ret);
         return true;
     }
-    observe_datavolume(image, ret);
+    observe_datavolume(caches, image, ret);
     ret->has_snapshot = snapshot != NULL;
     if (snapshot && ret->step == DC_IC_COMPLETE) /* the driver tries again by itself */
         ret->problem = dc_json_text_or_empty(snapshot, "status.error.message");
     return true;
+}
+
+/* Of an image; "": not known. */
+static const char *class_of(const struct dc_ic_caches *caches, const char *ns, const char *name)
+{
+    const json_t *snapshot = dc_kube_cache_get(caches->snapshots, ns, name);
+    const char *noted = dc_json_annotation(snapshot, DC_IC_NOTE_CLASS);
+
+    return noted ? noted
+                 : dc_json_text_or_empty(dc_kube_cache_get(caches->claims, ns, name),
+                                         "spec.storageClassName");
 }
 
 /* Those of one kind. Each counts once, as what dc_ic_find_image() finds first. */
@@ -287,23 +319,16 @@ static void add_images(const struct dc_ic_caches *caches, const struct dc_kube_c
          it = dc_kube_cache_next(cache, it)) {
         const json_t *image = dc_kube_cache_object(it);
         const char *ns = ns_of(cron), *name = name_of(image);
+        enum dc_kube_kind kind;
 
-        if (is_of_cron(image, cron) &&
+        if (strcmp(ns_of(image), ns) != 0)
+            continue;
+        image = dc_ic_find_image(caches, ns, name, &kind);
+        if (dc_ic_is_own_image(cron, image, kind, class_of(caches, ns, name)) &&
             (cache == caches->snapshots || !dc_kube_cache_get(caches->snapshots, ns, name)) &&
             (cache != caches->labelled || !dc_kube_cache_get(caches->images, ns, name)))
             o->n_images += observe_image(caches, ns, name, &s->images[o->n_images]);
     }
-}
-
-/* Of an image; "": not known. */
-static const char *class_of(const struct dc_ic_caches *caches, const char *ns, const char *name)
-{
-    const json_t *snapshot = dc_kube_cache_get(caches->snapshots, ns, name);
-    const char *noted = dc_json_annotation(snapshot, DC_IC_NOTE_CLASS);
-
-    return noted ? noted
-                 : dc_json_text_or_empty(dc_kube_cache_get(caches->claims, ns, name),
-                                         "spec.storageClassName");
 }
 
 /* When the default class changes, the image is imported again there. The one of the other class is used until then. */
@@ -351,6 +376,34 @@ static void mark_source(struct dc_ic_observation *s, const json_t *clone)
                 dc_json_text_or_empty(clone, "spec.source.name"));
 }
 
+/* What a DataVolume or DataSource has in spec.source. */
+static void mark_named(struct dc_ic_observation *s, const json_t *object)
+{
+    const struct dc_ds_ref ref =
+        dc_ds_read_source(dc_json_at(object, "spec.source"), ns_of(object));
+
+    if (ref.kind == DC_DS_CLAIM || ref.kind == DC_DS_SNAPSHOT)
+        mark_cloned(s, ref.kind == DC_DS_CLAIM ? "PersistentVolumeClaim" : "VolumeSnapshot",
+                    ref.ns, ref.name);
+}
+
+/* By other DataSources, and by DataVolumes that may not have their Clone yet. */
+static void mark_named_images(const struct dc_ic_caches *caches, struct dc_ic_observation *s)
+{
+    for (void *it = dc_kube_cache_first(caches->datasources); it;
+         it = dc_kube_cache_next(caches->datasources, it))
+        if (dc_kube_cache_object(it) != s->datasource)
+            mark_named(s, dc_kube_cache_object(it));
+    for (void *it = dc_kube_cache_first(caches->datavolumes); it;
+         it = dc_kube_cache_next(caches->datavolumes, it)) {
+        const json_t *dv =
+            dc_kube_cache_mentions(it, ns_of(s->cron)) ? dc_kube_cache_object(it) : NULL;
+
+        if (dv && !dc_json_text_is(dv, "status.phase", "Succeeded"))
+            mark_named(s, dv);
+    }
+}
+
 /*
  * By unfinished clones: a DataVolume deletes its Clone when it is done, and a claim is bound then. A claim may also name
  * the image itself, for the CSI driver. Each claim is looked at once, as there may be thousands.
@@ -392,8 +445,28 @@ static void observe_images(const struct dc_ic_caches *caches, const json_t *cron
     add_images(caches, caches->images, cron, s);
     add_images(caches, caches->labelled, cron, s);
     /* Who reads them matters only where one might go. */
-    if (o->n_images > 1 || (o->n_images == 1 && s->images[0].has_claim))
+    if (o->n_images > 1 || (o->n_images == 1 && (s->images[0].has_claim ||
+                                                 strcmp(s->images[0].name, s->image) != 0))) {
         mark_cloned_images(caches, s);
+        mark_named_images(caches, s);
+    }
+}
+
+/* A DataVolume of that name would adopt the claim: it would be cloned as the image, and deleted as one. */
+static void observe_namesake(const struct dc_ic_caches *caches, struct dc_ic_observation *s)
+{
+    struct dc_ic_observed *o = &s->observed;
+    const json_t *claim = dc_kube_cache_get(caches->claims, ns_of(s->cron), s->image);
+
+    o->name_taken =
+        o->digest[0] && !o->has_image && claim && !dc_json_label(claim, DC_DS_LABEL_CRON);
+    if (!o->name_taken)
+        return;
+    (void)snprintf(s->taken, sizeof s->taken,
+                   "claim %s exists and has no label " DC_DS_LABEL_CRON
+                   "; delete it, or add the label with the name of this DataImportCron",
+                   s->image);
+    o->refusal = s->taken;
 }
 
 /* --- The DataSource --- */
@@ -446,8 +519,9 @@ void dc_ic_observe(const struct dc_ic_caches *caches, const json_t *cron, int64_
     o->poll.digest = ret->found;
     o->poll.problem = memory->poll_problem;
     dc_dv_choose_class(&caches->of_class, dc_json_at(cron, "spec.template"), &ret->defaults);
-    observe_images(caches, cron, ret);
     observe_datasource(caches, cron, ret);
+    o->datasource.refusal = memory->datasource_refusal[0] ? memory->datasource_refusal : NULL;
+    observe_images(caches, cron, ret);
     o->wants_snapshots =
         dc_json_text_is(ret->defaults.profile, "status.dataImportCronSourceFormat", "snapshot");
     o->lacks_class =
@@ -456,4 +530,5 @@ void dc_ic_observe(const struct dc_ic_caches *caches, const json_t *cron, int64_
                          o->image.has_snapshot || !o->wants_snapshots))
         memory->refusal[0] = '\0';
     o->refusal = memory->refusal;
+    observe_namesake(caches, ret);
 }

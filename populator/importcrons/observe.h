@@ -17,6 +17,7 @@ struct dc_ic_caches {
     const struct dc_kube_cache *snapshots; /* VolumeSnapshots with the label of a cron */
     const struct dc_kube_cache *labelled;  /* claims with it                           */
     struct dc_dv_class_caches of_class;
+    const struct dc_kube_cache *datavolumes, *volumes; /* of the whole cluster */
 };
 
 /* What is not in the cluster: of the last poll and the last attempt to create an image. "": nothing. */
@@ -24,6 +25,7 @@ struct dc_ic_memory {
     char source[DC_DIGEST_TEXT]; /* dc_ic_poll_key() of the polls */
     char poll_problem[DC_IC_TEXT_SIZE];
     char refusal[DC_IC_TEXT_SIZE];
+    char datasource_refusal[DC_IC_TEXT_SIZE];
 };
 
 #define DC_IC_IMAGES 64 /* looked at in one go: when some are removed, more of them come */
@@ -34,7 +36,7 @@ struct dc_ic_observation {
     const json_t *cron, *poll, *datasource;
     struct dc_dv_defaults defaults; /* of the claims of images */
     struct dc_ic_image images[DC_IC_IMAGES];
-    char schedule_problem[DC_IC_TEXT_SIZE];
+    char schedule_problem[DC_IC_TEXT_SIZE], taken[DC_IC_TEXT_SIZE];
     char digest[DC_DIGEST_TEXT], found[DC_DIGEST_TEXT];
     char image[DC_IC_IMAGE_NAME_SIZE]; /* that the digest leads to */
 };

@@ -16,6 +16,8 @@
 #define PATIENCE_S 600
 /* One that is shared is begun anew by its own cron, unless that has not done so by then. */
 #define SHARED_PATIENCE_S 30
+/* A poll that is due and has found nothing for so long is an alarm, whatever the schedule and the cause. */
+#define OVERDUE_S 3600
 
 /* --- Polls --- */
 
@@ -66,6 +68,15 @@ static void wake_at(struct dc_ic_plan *p, int64_t when_s)
         p->wake_s = when_s;
 }
 
+static int64_t find_deadline(const struct dc_ic_observed *o)
+{
+    int64_t due = dc_ic_poll_due(o);
+
+    if (due == 0)
+        due = o->created_s > 0 ? o->created_s : DC_SCHEDULE_NEVER;
+    return due == DC_SCHEDULE_NEVER ? due : due + OVERDUE_S;
+}
+
 static enum dc_ic_action plan_poll(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 {
     int64_t again = DC_MIN(o->poll.begun_s + PATIENCE_S, next_time(o, o->poll.begun_s));
@@ -88,6 +99,8 @@ static enum dc_ic_action plan_poll(const struct dc_ic_observed *o, struct dc_ic_
             return DC_IC_WRITE_DIGEST;
         return o->poll.shared ? DC_IC_REST : DC_IC_END_POLL;
     case DC_IC_POLL_ENDING:
+        if (find_deadline(o) > o->now_s)
+            wake_at(p, find_deadline(o));
         break;
     }
     return DC_IC_REST;
@@ -129,7 +142,7 @@ static enum dc_ic_action plan_image(const struct dc_ic_observed *o)
 {
     if (o->datasource.state == DC_IC_NO_DATASOURCE)
         return DC_IC_CREATE_DATASOURCE;
-    if (o->digest[0] && !o->has_image)
+    if (o->digest[0] && !o->has_image && !o->name_taken)
         return DC_IC_CREATE_IMAGE;
     if (!is_complete(o) || is_current(o) || o->datasource.state != DC_IC_OWN)
         return DC_IC_REST;
@@ -139,12 +152,12 @@ static enum dc_ic_action plan_image(const struct dc_ic_observed *o)
 /* It is neither what the DataSource names nor what it will, and nobody reads it. */
 static bool is_removable(const struct dc_ic_observed *o, const struct dc_ic_image *image)
 {
-    return !image->deleting && !image->cloned &&
+    return !image->deleting && !image->cloned && !image->may_have_data &&
            strcmp(image->name, o->datasource.image) != 0 &&
            !(o->has_image && strcmp(image->name, o->image.name) == 0);
 }
 
-/* An unfinished one that is outdated, or the one that has not been used for longest of too many. */
+/* An unfinished one that is outdated, or the one that has not been used for longest of too many; never the last. */
 static const char *find_victim(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 {
     const struct dc_ic_image *oldest = NULL;
@@ -163,7 +176,7 @@ static const char *find_victim(const struct dc_ic_observed *o, struct dc_ic_plan
         if (!oldest || strcmp(image->used, oldest->used) < 0)
             oldest = image;
     }
-    if (o->keeps_all || complete <= o->keep)
+    if (o->keeps_all || complete <= DC_MAX(o->keep, 1u))
         return NULL;
     if (!oldest && cloned)
         wake_at(p, o->now_s + CLONED_S);
@@ -189,8 +202,8 @@ static const char *find_claim(const struct dc_ic_observed *o, struct dc_ic_plan 
 /* A server may have the new checksum file before it has the new image: once more after each poll. */
 static bool is_worth_another_try(const struct dc_ic_observed *o)
 {
-    return o->has_image && !o->image.deleting && o->image.rejected_s > 0 &&
-           o->image.rejected_s < o->last_poll_s;
+    return o->has_image && !o->image.deleting && !o->image.may_have_data &&
+           o->image.rejected_s > 0 && o->image.rejected_s < o->last_poll_s;
 }
 
 /* What is old may be all that there is until the new image is in use. */
@@ -242,6 +255,8 @@ static bool is_overdue(const struct dc_ic_observed *o)
 {
     int64_t first = o->last_poll_s > 0 ? next_time(o, o->last_poll_s) : DC_SCHEDULE_NEVER;
 
+    if (find_deadline(o) <= o->now_s)
+        return true;
     return o->poll.problem[0] && first != DC_SCHEDULE_NEVER && next_time(o, first) <= o->now_s;
 }
 
@@ -284,7 +299,15 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
         set_condition(c, false, "ImportProgressing", "%s %s is not complete yet",
                       o->image.snapshot ? "VolumeSnapshot" : "DataVolume", o->image.name);
     else if (is_overdue(o))
-        set_condition(c, false, "PollFailed", "%s", o->poll.problem);
+        set_condition(
+            c, false, "PollFailed", "%s",
+            o->poll.problem[0]
+                ? o->poll.problem
+                : "the source was due to be read an hour ago or more, and there is no answer: "
+                  "look at the Import dataimportcron-UID and at the node agents");
+    else if (o->datasource.refusal && o->datasource.state != DC_IC_UNMANAGED && !is_current(o))
+        set_condition(c, false, "Outdated", "DataSource %s cannot be made to name %s: %s",
+                      datasource, o->image.name, o->datasource.refusal);
     else if (o->datasource.state == DC_IC_UNMANAGED)
         set_condition(c, true, "UpToDate",
                       "%s is the latest version; DataSource %s does not follow, because it has "

@@ -21,14 +21,16 @@
 
 enum dc_ic_step { DC_IC_WAITING, DC_IC_RUNNING, DC_IC_FAILED, DC_IC_COMPLETE };
 
-/* A DataVolume with the cron's label, or a VolumeSnapshot, which has the name of its DataVolume. Texts are borrowed. */
+/* A DataVolume of the cron (own_images.h), or a VolumeSnapshot, which has the name of its DataVolume. Texts are borrowed. */
 struct dc_ic_image {
     const char *name;
     const char *used; /* when it became the current one; RFC 3339, so later times are greater */
     const char *problem; /* FAILED: why */
     enum dc_ic_step step;
     bool deleting;
-    bool cloned; /* somebody is reading it */
+    bool cloned; /* somebody is reading it, waits to, or names it in another DataSource */
+    bool
+        may_have_data; /* although it is not COMPLETE: it is restored, or its status is behind */
     bool snapshot;
     bool has_claim;    /* of a snapshot: its DataVolume is there, too               */
     bool has_snapshot; /* of a DataVolume: one that is not ready; problem: why      */
@@ -58,6 +60,7 @@ struct dc_ic_observed {
     unsigned spread;     /* 0 to 999: which part of the time that polls are spread over */
     bool image_stream;   /* the source is one of OpenShift, which nobody here can read  */
     int64_t last_poll_s; /* of the last one that found something                        */
+    int64_t created_s;   /* of the cron */
     int64_t asked_s;     /* a poll is wanted at that time, whatever the schedule        */
     bool follows_claim;  /* the source is a claim: digest is its UID, and nothing is polled */
     const char *digest;  /* that the image has to have                                  */
@@ -72,12 +75,14 @@ struct dc_ic_observed {
         const char *name, *cron; /* cron: of its label */
         const char *image;       /* that it names      */
         bool snapshot;           /* ... is a snapshot  */
+        const char *refusal;     /* of the last try to make it name the image; NULL: none */
     } datasource;
     bool has_image; /* one with that digest is there: */
     struct dc_ic_image image;
     const struct dc_ic_image *images; /* all, that one too */
     size_t n_images;
-    const char *refusal;  /* what the API server said to the image that was to be created */
+    bool name_taken;     /* by somebody's claim, which the image would adopt; refusal says so */
+    const char *refusal; /* what the API server said to the image that was to be created */
     bool wants_snapshots; /* the StorageProfile would have images kept as such */
     bool lacks_class;     /* ... but there is no VolumeSnapshotClass           */
     bool keeps_all;       /* garbageCollect: Never */

@@ -51,7 +51,9 @@ static void begin_world(struct world *w)
                                       w->cache[CLONES],
                                       w->cache[SNAPSHOTS],
                                       w->cache[LABELLED],
-                                      {w->cache[CACHES], w->cache[CACHES], w->cache[CACHES]}};
+                                      {w->cache[CACHES], w->cache[CACHES], w->cache[CACHES]},
+                                      w->cache[IMAGES],
+                                      w->cache[CACHES]};
 }
 
 static void end_world(struct world *w)
@@ -187,7 +189,8 @@ static void images(void **state)
     look(&w, &s);
     assert_false(s.observed.has_image);
     put(&w, IMAGES, WANTED("", "\"phase\":\"ImportInProgress\""));
-    put(&w, IMAGES, "{" META("os-old", LABEL("cron")) ",\"status\":{\"phase\":\"Succeeded\"}}");
+    put(&w, IMAGES,
+        "{" META("os-ba9876543210", LABEL("cron")) ",\"status\":{\"phase\":\"Succeeded\"}}");
     put(&w, IMAGES, "{" META("b", LABEL("other")) "}");
     look(&w, &s);
     assert_true(s.observed.has_image);
@@ -309,7 +312,7 @@ static void who_reads_an_image(void **state)
 {
 #define CLONE(more)                                                                  \
     "{" META("c", more) ",\"spec\":{\"source\":{\"kind\":\"PersistentVolumeClaim\"," \
-                        "\"name\":\"os-old\"}}}"
+                        "\"name\":\"os-ba9876543210\"}}}"
 #define READER(kind, name, phase)                                                            \
     "{" META("r", "") ",\"spec\":{\"dataSourceRef\":{\"kind\":\"" kind "\",\"name\":\"" name \
                       "\"}},\"status\":{\"phase\":\"" phase "\"}}"
@@ -323,8 +326,8 @@ static void who_reads_an_image(void **state)
         {CLONE(""), READER("Clone", "c", "Pending"), true},
         {CLONE(""), READER("Clone", "c", "Bound"), false},
         {CLONE(""), READER("Clone", "d", "Pending"), false},
-        {NULL, READER("PersistentVolumeClaim", "os-old", "Pending"), true},
-        {NULL, READER("PersistentVolumeClaim", "os-old", "Bound"), false},
+        {NULL, READER("PersistentVolumeClaim", "os-ba9876543210", "Pending"), true},
+        {NULL, READER("PersistentVolumeClaim", "os-ba9876543210", "Bound"), false},
     };
 
     (void)state;
@@ -334,7 +337,7 @@ static void who_reads_an_image(void **state)
 
         begin_world(&w);
         put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
-        put(&w, IMAGES, "{" META("os-old", LABEL("cron") LATER) "}");
+        put(&w, IMAGES, "{" META("os-ba9876543210", LABEL("cron") LATER) "}");
         put(&w, IMAGES, "{" META("os-0123456789ab", LABEL("cron")) "}");
         if (rows[i].clone)
             put(&w, CLONES, rows[i].clone);
@@ -343,10 +346,62 @@ static void who_reads_an_image(void **state)
         look(&w, &s);
         for (size_t k = 0; k < s.observed.n_images; k++)
             if (s.images[k].cloned !=
-                (rows[i].cloned && strcmp(s.images[k].name, "os-old") == 0))
+                (rows[i].cloned && strcmp(s.images[k].name, "os-ba9876543210") == 0))
                 fail_msg("row %zu: %s", i, s.images[k].name);
         end_world(&w);
     }
+}
+
+#define OLD       "os-ba9876543210"
+#define NAMES_OLD "\"spec\":{\"source\":{\"pvc\":{\"name\":\"" OLD "\"}}}"
+
+/* An outdated DataVolume without a status, and one more object. */
+static void what_must_stay(void **state)
+{
+    static const struct {
+        const char *object;
+        int cache;
+        bool stays;
+    } rows[] = {
+        {"{" META("os", LABEL("cron")) "}", DATASOURCES, false},
+        {"{" META("pinned", "") "," NAMES_OLD "}", DATASOURCES, true},
+        {"{" META("vm", "") "," NAMES_OLD "}", IMAGES, true},
+        {"{" META("vm", "") "," NAMES_OLD ",\"status\":{\"phase\":\"Succeeded\"}}", IMAGES,
+         false},
+        {"{" META(OLD, "") ",\"status\":{\"phase\":\"Bound\"}}", CLAIMS, true},
+        {"{" META("copy", LABEL("cron") WANTS) "}", LABELLED, false}, /* which is no image */
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_ic_observation s;
+        struct world w;
+
+        begin_world(&w);
+        put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
+        put(&w, IMAGES, "{" META(OLD, LABEL("cron")) "}");
+        put(&w, rows[i].cache, rows[i].object);
+        look(&w, &s);
+        assert_int_equal(s.observed.n_images, 1);
+        if ((s.images[0].cloned || s.images[0].may_have_data) != rows[i].stays)
+            fail_msg("row %zu", i);
+        end_world(&w);
+    }
+}
+
+static void claim_with_the_name_of_an_image(void **state)
+{
+    struct dc_ic_observation s;
+    struct world w;
+
+    (void)state;
+    begin_world(&w);
+    put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
+    put(&w, CLAIMS, "{" META("os-0123456789ab", "") "}");
+    look(&w, &s);
+    assert_true(s.observed.name_taken);
+    assert_non_null(strstr(s.observed.refusal, "claim os-0123456789ab exists"));
+    end_world(&w);
 }
 
 static void whose_datasource(void **state)
@@ -430,6 +485,8 @@ int main(void)
         cmocka_unit_test(snapshots),
         cmocka_unit_test(another_default_class),
         cmocka_unit_test(who_reads_an_image),
+        cmocka_unit_test(what_must_stay),
+        cmocka_unit_test(claim_with_the_name_of_an_image),
         cmocka_unit_test(whose_datasource),
         cmocka_unit_test(a_claim_as_the_source),
         cmocka_unit_test(times),

@@ -217,7 +217,40 @@ static void one_failure_is_no_alarm(void **state)
     assert_string_equal(p.up_to_date.message, "no answer");
 }
 
+/* Nobody answers, so there is no problem to tell; or the next time of the schedule is far away. */
+static void silence_is_an_alarm(void **state)
+{
+    struct dc_ic_observed o = make_settled();
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_schedule_parse("@yearly", &o.schedule, &err), 0);
+    o.poll.state = DC_IC_POLL_RUNNING;
+    o.asked_s = NOON + 60;
+    o.now_s = o.poll.begun_s = o.asked_s + HOUR - 1;
+    expect(&o, "rest", "UpToDate");
+    o.now_s++;
+    expect(&o, "rest", "PollFailed");
+    /* Restored with the digest in its annotation, and without its status. */
+    o.last_poll_s = o.asked_s = 0;
+    o.created_s = NOON;
+    expect(&o, "rest", "PollFailed");
+}
+
 /* --- Images --- */
+
+static void what_is_in_the_way(void **state)
+{
+    struct dc_ic_observed o = make_settled();
+
+    (void)state;
+    o.datasource.image = "os-old";
+    o.datasource.refusal = "denied by a policy";
+    expect(&o, "move datasource", "Outdated");
+    o.has_image = false;
+    o.name_taken = true;
+    expect(&o, "rest", "Outdated");
+}
 
 static void from_digest_to_datasource(void **state)
 {
@@ -413,6 +446,25 @@ static void what_is_used_stays(void **state)
     assert_true(removals > 1000);
 }
 
+/* The DataSource names nothing, and the new import fails. */
+static void the_last_good_image_stays(void **state)
+{
+    struct dc_ic_image images[] = {IMAGE("os-new", "2026-09", DC_IC_FAILED, false, false),
+                                   IMAGE("os-old", "2026-01", DC_IC_COMPLETE, false, false)};
+    struct dc_ic_observed o = make_settled();
+
+    (void)state;
+    o.images = images;
+    o.n_images = DC_LEN(images);
+    o.image = images[0];
+    o.datasource.image = "";
+    o.keep = 0;
+    expect(&o, "rest", "ImportProgressing");
+    images[1].step = DC_IC_WAITING; /* restored, and without a status yet */
+    images[1].may_have_data = true;
+    expect(&o, "rest", "ImportProgressing");
+}
+
 /* The tag has moved back: the older image is used again, and not the next to go. */
 static void a_tag_moves_back(void **state)
 {
@@ -488,6 +540,9 @@ int main(void)
         cmocka_unit_test(what_goes),
         cmocka_unit_test(what_is_used_stays),
         cmocka_unit_test(a_tag_moves_back),
+        cmocka_unit_test(silence_is_an_alarm),
+        cmocka_unit_test(what_is_in_the_way),
+        cmocka_unit_test(the_last_good_image_stays),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_importcrons_own_images.c - what has the label of a cron: its image, or somebody's copy of one. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "importcrons/objects.h"
+#include "importcrons/own_images.h"
+
+#define IMAGE     "os-0123456789ab"
+#define NOTED     "\"annotations\":{\"" DC_IC_NOTE_DIGEST "\":\"sha256:0123456789abcdef\"}"
+#define OWNER(of) "\"ownerReferences\":[{\"kind\":\"" of "\"}]"
+#define CLONED    "\"dataSource\":{\"name\":\"" IMAGE "\"}"
+#define OF(claim) "\"source\":{\"persistentVolumeClaimName\":\"" claim "\"}"
+
+static json_t *make_cron(void)
+{
+    return json_pack("{s{ss ss} s{ss}}", "metadata", "name", "cron", "namespace", "n", "spec",
+                     "managedDataSource", "os");
+}
+
+static bool is_own(enum dc_kube_kind kind, const char *name, const char *metadata,
+                   const char *spec)
+{
+    dc_autojson json_t *cron = make_cron();
+    char text[1024];
+
+    (void)snprintf(
+        text, sizeof text,
+        "{\"metadata\":{\"name\":\"%s\",\"namespace\":\"n\",\"labels\":{\"" DC_DS_LABEL_CRON
+        "\":\"cron\"}%s%s},\"spec\":{%s}}",
+        name, metadata[0] ? "," : "", metadata, spec);
+    dc_autojson json_t *object = json_loads(text, 0, NULL);
+    assert_non_null(object);
+    return dc_ic_is_own_image(cron, object, kind, "fast");
+}
+
+static void images_and_copies(void **state)
+{
+    static const struct {
+        const char *name, *metadata, *spec;
+        enum dc_kube_kind kind;
+        bool own;
+    } rows[] = {
+        {IMAGE, NOTED, "", DC_KUBE_DATAVOLUME, true},
+        {IMAGE, OWNER("DataImportCron"), "", DC_KUBE_DATAVOLUME, true},
+        {"os-01234567-9ab", "", "", DC_KUBE_DATAVOLUME,
+         true}, /* of CDI, which follows a claim */
+        {IMAGE, OWNER("VirtualMachine"), "", DC_KUBE_DATAVOLUME, false},
+        {"mine", "", "", DC_KUBE_DATAVOLUME, false},
+        {"old-0123456789ab", NOTED, "", DC_KUBE_DATAVOLUME, false}, /* of another DataSource */
+        {"os-202601021200", NOTED, "", DC_KUBE_DATAVOLUME, false},
+        {IMAGE "-260102", NOTED, "", DC_KUBE_DATAVOLUME, false},
+        {IMAGE, NOTED, CLONED, DC_KUBE_PVC, true}, /* restored in place */
+        {IMAGE "-copy", NOTED, "", DC_KUBE_PVC, false},
+        {"mine", "", CLONED, DC_KUBE_PVC, false},
+        {"handed-over", "", "", DC_KUBE_PVC, true},
+        {IMAGE, "", OF(IMAGE), DC_KUBE_SNAPSHOT, true},
+        {"mine", "", OF(IMAGE), DC_KUBE_SNAPSHOT, false},
+        {"restored", "", "", DC_KUBE_SNAPSHOT, false},
+        {"handed-over", "", OF("disk"), DC_KUBE_SNAPSHOT, true},
+        {"nightly", OWNER("WorkloadSnapshot"), OF("disk"), DC_KUBE_SNAPSHOT, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++)
+        if (is_own(rows[i].kind, rows[i].name, rows[i].metadata, rows[i].spec) != rows[i].own)
+            fail_msg("row %zu: %s", i, rows[i].name);
+}
+
+static void image_in_another_class(void **state)
+{
+    dc_autojson json_t *cron = make_cron();
+    char name[DC_IC_IMAGE_NAME_SIZE];
+
+    (void)state;
+    (void)dc_ic_image_name(cron, "sha256:0123456789abcdef", "fast", name);
+    assert_true(is_own(DC_KUBE_DATAVOLUME, name, NOTED, ""));
+    assert_true(is_own(DC_KUBE_SNAPSHOT, name, "", OF(IMAGE)));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(images_and_copies),
+                                       cmocka_unit_test(image_in_another_class)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
