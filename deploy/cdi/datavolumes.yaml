@@ -380,7 +380,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.kind == 'PersistentVolumeClaim' || has(self.apiGroup) && self.apiGroup != ''
                           message: "apiGroup is missing: expected that of the kind, such as populator.cdi.kubevirt.io"
-                        - rule: "!has(self.namespace) || self.namespace == ''"
+                        - rule: "!has(self.__namespace__) || self.__namespace__ == ''"
                           message: namespace is not supported; expected a source in the namespace of the DataVolume
                       properties:
                         apiGroup: {type: string, maxLength: 253, description: "That of the kind, such as populator.cdi.kubevirt.io."}
@@ -396,7 +396,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.kind == 'PersistentVolumeClaim' || has(self.apiGroup) && self.apiGroup != ''
                           message: "apiGroup is missing: expected that of the kind, such as populator.cdi.kubevirt.io"
-                        - rule: "!has(self.namespace) || self.namespace == ''"
+                        - rule: "!has(self.__namespace__) || self.__namespace__ == ''"
                           message: namespace is not supported; expected a source in the namespace of the DataVolume
                       properties:
                         apiGroup: {type: string, maxLength: 253, description: "That of the kind, such as populator.cdi.kubevirt.io."}
@@ -452,7 +452,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.kind == 'PersistentVolumeClaim' || has(self.apiGroup) && self.apiGroup != ''
                           message: "apiGroup is missing: expected that of the kind, such as populator.cdi.kubevirt.io"
-                        - rule: "!has(self.namespace) || self.namespace == ''"
+                        - rule: "!has(self.__namespace__) || self.__namespace__ == ''"
                           message: namespace is not supported; expected a source in the namespace of the DataVolume
                       properties:
                         apiGroup: {type: string, maxLength: 253, description: "That of the kind, such as populator.cdi.kubevirt.io."}
@@ -468,7 +468,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.kind == 'PersistentVolumeClaim' || has(self.apiGroup) && self.apiGroup != ''
                           message: "apiGroup is missing: expected that of the kind, such as populator.cdi.kubevirt.io"
-                        - rule: "!has(self.namespace) || self.namespace == ''"
+                        - rule: "!has(self.__namespace__) || self.__namespace__ == ''"
                           message: namespace is not supported; expected a source in the namespace of the DataVolume
                       properties:
                         apiGroup: {type: string, maxLength: 253, description: "That of the kind, such as populator.cdi.kubevirt.io."}
