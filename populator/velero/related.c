@@ -26,14 +26,21 @@ static const char *ns_of(const json_t *object)
 
 bool dc_velero_is_passing_source(const char *name)
 {
-    return strncmp(name, DC_DATAVOLUME_SOURCE_PREFIX, strlen(DC_DATAVOLUME_SOURCE_PREFIX)) == 0;
+    const size_t prefix = strlen(DC_DATAVOLUME_SOURCE_PREFIX), uid = 36;
+
+    /* People may call an Import "datavolume-fedora". */
+    return strncmp(name, DC_DATAVOLUME_SOURCE_PREFIX, prefix) == 0 &&
+           strlen(name + prefix) == uid && strspn(name + prefix, "0123456789abcdef-") == uid;
 }
 
 const char *dc_velero_datavolume_of(const json_t *claim)
 {
-    return dc_json_str(
+    const char *name = dc_json_str(
         dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "DataVolume"),
         "name");
+
+    /* One of another name would never create this claim. */
+    return name && dc_json_text_is(claim, "metadata.name", name) ? name : NULL;
 }
 
 json_t *dc_velero_source_of(const json_t *claim)

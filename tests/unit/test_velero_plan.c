@@ -20,7 +20,7 @@
     "'dataSourceRef':{'apiGroup':'populator.cdi.kubevirt.io','kind':'" kind "'," \
     "'name':'" name "'}"
 #define IMPORT  REF("Import", "i")
-#define PASSING REF("Import", "datavolume-u-1")
+#define PASSING REF("Import", "datavolume-01234567-89ab-cdef-0123-456789abcdef")
 #define OF_DV   ",'ownerReferences':[{'kind':'DataVolume','name':'c'}]"
 #define OBJECT(group, kind, name, spec)                                               \
     "{'apiVersion':'" group "/v1','kind':'" kind "','metadata':{'name':'" name "','n" \
@@ -228,7 +228,8 @@ static void other_objects(void **state)
         enum dc_velero_verdict want;
     } cases[] = {
         {OBJECT(OURS, "Import", "i", ""), DC_VELERO_LEAVE},
-        {OBJECT(OURS, "Import", "datavolume-u-1", ""), DC_VELERO_SKIP},
+        {OBJECT(OURS, "Import", "datavolume-01234567-89ab-cdef-0123-456789abcdef", ""),
+         DC_VELERO_SKIP},
         {OBJECT(OURS, "Population", "c", ""), DC_VELERO_SKIP},
         {OBJECT(SAFETY, "VolumeExport", "e", ""), DC_VELERO_SKIP},
         {OBJECT(SAFETY, "WorkloadRestore", "r", ""), DC_VELERO_SKIP},
@@ -286,6 +287,17 @@ static void claim_that_was_not_filled(void **state)
     assert_int_equal(json_object_size(dc_json_at(claim, "metadata.annotations")), 0);
 }
 
+static void names_that_people_chose(void **state)
+{
+    dc_autojson json_t *import = parse(OBJECT(OURS, "Import", "datavolume-fedora", ""));
+    dc_autojson json_t *claim = parse(
+        CLAIM(",'ownerReferences':[{'kind':'DataVolume','name':'d'}]", IMPORT, "Pending"));
+
+    (void)state;
+    assert_int_equal(dc_velero_plan_object(import).verdict, DC_VELERO_LEAVE);
+    assert_int_equal(dc_velero_plan_claim(claim, DC_VELERO_NO_DATA).verdict, DC_VELERO_FILL);
+}
+
 static void lists_of_the_cluster(void **state)
 {
 #define VOLUME(policy, phase)                                                   \
@@ -317,15 +329,11 @@ static void lists_of_the_cluster(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(related_objects),
-        cmocka_unit_test(source_of_bound_claims),
-        cmocka_unit_test(data_of_claims),
-        cmocka_unit_test(verdicts),
-        cmocka_unit_test(changes_of_claims),
-        cmocka_unit_test(other_objects),
-        cmocka_unit_test(lists_of_the_cluster),
-        cmocka_unit_test(datavolumes),
-        cmocka_unit_test(claim_that_was_not_filled),
+        cmocka_unit_test(related_objects),         cmocka_unit_test(source_of_bound_claims),
+        cmocka_unit_test(data_of_claims),          cmocka_unit_test(verdicts),
+        cmocka_unit_test(changes_of_claims),       cmocka_unit_test(other_objects),
+        cmocka_unit_test(lists_of_the_cluster),    cmocka_unit_test(datavolumes),
+        cmocka_unit_test(names_that_people_chose), cmocka_unit_test(claim_that_was_not_filled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
