@@ -32,23 +32,36 @@ static bool is_accepted(const json_t *claim)
     return accepted && dc_json_text_is(claim, "spec.volumeName", accepted);
 }
 
+/* Of a snapshot, or the source of another populator, there is no mark. But a volume that was Available is not made from it. */
+static bool needs_volume(const json_t *claim)
+{
+    return dc_is_our_claim(claim) ||
+           (dc_json_at(claim, "spec.dataSourceRef") && !dc_json_at(claim, "spec.selector") &&
+            dc_json_annotation(claim, DC_NOTE_BOUND_BY_CONTROLLER));
+}
+
+static bool has_data(const json_t *claim, const json_t *volume)
+{
+    if (dc_is_our_claim(claim))
+        return dc_volume_is_filled(volume) || is_restored(claim, volume);
+    return !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER);
+}
+
 enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume)
 {
     if (!dc_json_text_is(claim, "status.phase", "Bound"))
         return DC_DATA_AWAITED;
-    if (!dc_is_our_claim(claim))
+    if (!needs_volume(claim))
         return DC_DATA_THERE;
     if (!volume || !dc_json_text_is(volume, "spec.claimRef.uid",
                                     dc_json_text_or_empty(claim, "metadata.uid")))
         return DC_DATA_AWAITED;
-    return dc_volume_is_filled(volume) || is_restored(claim, volume) || is_accepted(claim)
-               ? DC_DATA_THERE
-               : DC_DATA_MISSING;
+    return has_data(claim, volume) || is_accepted(claim) ? DC_DATA_THERE : DC_DATA_MISSING;
 }
 
 enum dc_claim_data dc_claim_data_find(const struct dc_kube_cache *volumes, const json_t *claim)
 {
-    const char *name = dc_is_our_claim(claim) ? dc_json_str(claim, "spec.volumeName") : NULL;
+    const char *name = needs_volume(claim) ? dc_json_str(claim, "spec.volumeName") : NULL;
 
     return dc_claim_data_of(claim, name ? dc_kube_cache_get(volumes, NULL, name) : NULL);
 }

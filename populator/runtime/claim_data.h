@@ -14,8 +14,8 @@
 
 enum dc_claim_data {
     DC_DATA_AWAITED, /* it is not Bound, or its volume is not seen as its own yet             */
-    DC_DATA_THERE,   /* filled; or it names no source of ours, and came with its data         */
-    DC_DATA_MISSING, /* it names a source of ours, and has a volume that was not filled for it */
+    DC_DATA_THERE,   /* filled; or made from another source, or it has none         */
+    DC_DATA_MISSING, /* it names a source, and has a volume that was not filled for it */
 };
 
 /* Either may be NULL. volume: the PersistentVolume that the claim names. */
