@@ -53,6 +53,9 @@ static void observe_schedule(const json_t *cron, const struct dc_ic_memory *memo
     if (dc_schedule_parse(schedule, &o->schedule, &err) != 0)
         (void)snprintf(s->schedule_problem, sizeof s->schedule_problem, "spec.schedule: %s",
                        err.msg);
+    else if (o->schedule.timed && dc_schedule_next(&o->schedule, o->now_s) == DC_SCHEDULE_NEVER)
+        (void)snprintf(s->schedule_problem, sizeof s->schedule_problem,
+                       "spec.schedule: \"%s\" names a day that never comes", schedule);
     o->schedule_problem = s->schedule_problem;
     o->spread = find_spread(memory->source);
     o->last_poll_s = parse_time(dc_json_str(cron, "status.lastExecutionTimestamp"));

@@ -458,6 +458,19 @@ static void a_claim_as_the_source(void **state)
     end_world(&w);
 }
 
+static void a_day_that_never_comes(void **state)
+{
+    struct dc_ic_observation s;
+    struct world w;
+
+    (void)state;
+    begin_world(&w);
+    put(&w, CRONS, "{" META("cron", "") ",\"spec\":{\"schedule\":\"0 0 30 2 *\"}}");
+    look(&w, &s);
+    assert_non_null(strstr(s.observed.schedule_problem, "spec.schedule"));
+    end_world(&w);
+}
+
 static void times(void **state)
 {
     struct dc_ic_observation s;
@@ -489,6 +502,7 @@ int main(void)
         cmocka_unit_test(claim_with_the_name_of_an_image),
         cmocka_unit_test(whose_datasource),
         cmocka_unit_test(a_claim_as_the_source),
+        cmocka_unit_test(a_day_that_never_comes),
         cmocka_unit_test(times),
     };
 
