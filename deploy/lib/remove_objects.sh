@@ -5,6 +5,7 @@
 
 # The reference driver, which may stay when Decant goes.
 readonly DRIVER='(.metadata.name == "decant-csi" or (.kind | IN("StorageClass", "CSIDriver", "VolumeSnapshotClass")))'
+readonly DATAVOLUMES=datavolumes.cdi.kubevirt.io
 readonly PART=app.kubernetes.io/part-of=decant
 readonly WORKLOAD='(.kind | IN("Deployment", "DaemonSet"))'
 
@@ -105,13 +106,56 @@ save_sources()
 # Another installation needs them.
 keeps_kinds() { [[ -n $KEEP_CRDS || -n $OTHERS ]]; }
 
-# remove_datavolumes: before their kind. They own their claims, which would go with them and take the data along.
+# free_datavolumes: nobody is left who would remove the controller's finalizer. On those that stay, Kubernetes' own takes its
+# place and keeps their claims if the CRD is deleted: see populator/datavolumes/kept_claims.h. Guarded, so that nobody else's is taken.
+free_datavolumes()
+{
+    local at change name=$GROUP/claim-protection
+    kubectl get crd "$DATAVOLUMES" >/dev/null 2>&1 || return 0
+    kubectl get "$DATAVOLUMES" -A -o json | jq --arg name "$name" '[.items[] | {apiVersion, kind} + (.metadata |
+        {metadata: {name, namespace}, at: (.finalizers // [] | index($name)),
+         change: (if .deletionTimestamp or any(.finalizers[]?; . == "orphan") then "remove" else "replace" end)}) | select(.at)]' >"$WORK/held"
+    while read -r at change; do
+        jq --argjson at "$at" --arg change "$change" '{apiVersion: "v1", kind: "List",
+            items: map(select(.at == $at and .change == $change) | del(.at, .change))}' "$WORK/held" >"$WORK/those"
+        [[ $change == remove ]] || kubectl annotate -f "$WORK/those" --overwrite "$GROUP/added-orphan=true" >/dev/null
+        kubectl patch -f "$WORK/those" --type=json -p "[
+            {\"op\": \"test\", \"path\": \"/metadata/finalizers/$at\", \"value\": \"$name\"},
+            {\"op\": \"$change\", \"path\": \"/metadata/finalizers/$at\", \"value\": \"orphan\"}]" ||
+            fail "DataVolumes keep the finalizer $name; run this again"
+    done < <(jq -r 'map("\(.at) \(.change)") | unique[]' "$WORK/held")
+}
+
+# claims_released: no DataVolume owns one, and the garbage collector is done with them. It may take half a minute to learn of a kind.
+claims_released()
+{
+    local try
+    for ((try = 0; try < 120; try++)); do
+        kubectl get pvc -A -o json | jq -e 'all(.items[].metadata; .deletionTimestamp or
+            all(.ownerReferences[]?; .kind != "DataVolume"))' >/dev/null &&
+            ! kubectl get "$DATAVOLUMES" -A -o json | jq -e 'any(.items[].metadata.finalizers[]?; . == "orphan")' >/dev/null && return
+        sleep 1
+    done
+    return 1
+}
+
+# remove_datavolumes: before their kind. They own their claims, which would go with them and take the data along, and
+# DataImportCrons may own images. DataVolumes that KubeVirt creates again own nothing, as no controller runs.
 remove_datavolumes()
 {
-    has_found datavolumes.cdi.kubevirt.io || return 0
-    remove datavolumes.cdi.kubevirt.io --all -A --cascade=orphan --timeout=120s ||
-        fail "DataVolumes are not deleted yet: kubectl get datavolumes -A; then run this again"
+    local later="kubectl get datavolumes,dataimportcrons -A; then run this again"
+    ! has_found dataimportcrons.cdi.kubevirt.io ||
+        remove dataimportcrons.cdi.kubevirt.io --all -A --cascade=orphan --timeout=120s ||
+        fail "DataImportCrons are not deleted yet: $later"
+    has_found "$DATAVOLUMES" || return 0
+    kubectl delete "$DATAVOLUMES" --all -A --cascade=orphan --wait=false
+    claims_released || fail "DataVolumes still own claims, so the CRDs were not deleted; stop every decant-controller: $later"
+    free_datavolumes
+    remove "$DATAVOLUMES" --all -A --cascade=orphan --timeout=120s || fail "DataVolumes are not deleted yet: $later"
 }
+
+# is_going CRD: somebody has deleted it, and only finalizers hold its objects.
+is_going() { [[ -n $(kubectl get crd "$1" --ignore-not-found -o 'jsonpath={.metadata.deletionTimestamp}') ]]; }
 
 # remove_snapshots: before their kinds. They own VolumeSnapshots, which people may need more than Decant. Nobody is left
 # who would remove a finalizer.
@@ -136,12 +180,14 @@ remove_snapshots()
 remove_kinds()
 {
     if keeps_kinds; then
+        [[ -n $OTHERS ]] || ! is_going "$DATAVOLUMES" || remove_datavolumes
         [[ -n $OTHERS ]] || ! has_kind populations || remove "populations.$GROUP" --all -A
     else
         remove_datavolumes
         remove_snapshots
         remove_those '.kind == "CustomResourceDefinition"'
     fi
+    [[ -n $OTHERS ]] || free_datavolumes
 }
 
 # What pods of others still need: a CSI driver that brings the agent with it runs under the agent's account.
