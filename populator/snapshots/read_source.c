@@ -31,12 +31,22 @@ static const char *name_now(char ret[DC_RFC3339_SIZE])
     return ret;
 }
 
+/* Takes status. The cache may have been behind when the source was read: a first status is written once. */
+static void write_once(struct dc_ws_entry *e, json_t *status)
+{
+    const json_t *snapshot = find_snapshot(e);
+    dc_autojson json_t *owned = status;
+
+    if (dc_json_str(snapshot, "status.phase") ||
+        !dc_ws_apply_status(e, snapshot, dc_steal(owned)))
+        dc_ws_await_watch(e);
+}
+
 static void write_refusal(struct dc_ws_entry *e, const struct dc_ws_refusal *refusal)
 {
     char now[DC_RFC3339_SIZE];
 
-    (void)dc_ws_apply_status(e, find_snapshot(e),
-                             dc_ws_first_status_make(NULL, refusal, name_now(now)));
+    write_once(e, dc_ws_first_status_make(NULL, refusal, name_now(now)));
 }
 
 void dc_ws_refuse(struct dc_ws_entry *e, const char *reason, const char *message)
@@ -75,7 +85,7 @@ static void write_first_status(struct dc_ws_entry *e, const json_t *volumes)
         dc_ws_retry_later(e, &err);
         return;
     }
-    (void)dc_ws_apply_status(e, snapshot, dc_ws_first_status_make(status, &refusal, now));
+    write_once(e, dc_ws_first_status_make(status, &refusal, name_now(now)));
 }
 
 /* Those that are gone meanwhile are missing in the answer, as if they had no driver. */

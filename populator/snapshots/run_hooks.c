@@ -115,7 +115,7 @@ static void on_exec(void *arg, int exit_code, const char *output, const struct d
     dc_autojson json_t *line = dc_kube_status_of_text(output, strcspn(output, "\r\n"));
     char text[TEXT_SIZE];
 
-    (void)snprintf(text, sizeof text, "exit code %d: %s", exit_code,
+    (void)snprintf(text, sizeof text, "exit code %d%s%s", exit_code, line ? ": " : "",
                    dc_json_text_or_empty(line, "message"));
     end_run(arg, judge_exec(exit_code, err), err->kind == DC_OK ? text : err->msg,
             exit_code == DC_KUBE_EXEC_MAY_RUN);

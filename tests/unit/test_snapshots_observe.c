@@ -13,6 +13,7 @@
 #include "snapshots/group.h"
 #include "snapshots/objects.h"
 #include "snapshots/observe_schedule.h"
+#include "snapshots/read_source.h"
 
 #define DAY(n) "2026-01-0" #n "T00:00:00Z"
 
@@ -221,6 +222,20 @@ static void a_member_of_a_group_is_not_known_by_its_owner(void **state)
     assert_false(dc_ws_group_is_named(volumes));
 }
 
+/* The source was read a second time, because the cache did not have the first status yet. */
+static void a_first_status_is_written_once(void **state)
+{
+    struct dc_ws_control control = {.caches = caches};
+    struct dc_ws_entry e = {.base = {.item.state = DC_QUEUE_RUNNING, .uid = "one"},
+                            .control = &control};
+
+    (void)state;
+    (void)add_snapshot("one", DAY(3), "a", NULL, 0);
+    dc_ws_refuse(&e, "SourceNotFound", "it is gone");
+    assert_null(e.written);
+    assert_int_equal(e.base.item.state, DC_QUEUE_DELAYED);
+}
+
 #define WITH_CACHES(test) cmocka_unit_test_setup_teardown(test, make_caches, free_caches)
 
 int main(void)
@@ -230,6 +245,7 @@ int main(void)
         WITH_CACHES(those_of_an_earlier_release_are_adopted_once),
         WITH_CACHES(time_to_live_spares_the_last_whole_one),
         WITH_CACHES(what_is_being_read_is_spared),
+        WITH_CACHES(a_first_status_is_written_once),
         cmocka_unit_test(a_volume_snapshot_is_not_known_by_its_name),
         cmocka_unit_test(a_member_of_a_group_is_not_known_by_its_owner),
     };
