@@ -73,5 +73,5 @@ enum cli_exit ctl_status(const struct ctl_settings *settings)
     if (err.kind == DC_OK)
         return code;
     fprintf(stderr, "decant status: %s\n", err.msg);
-    return ctl_exit_of(&err);
+    return code == CLI_WRONG ? code : ctl_exit_of(&err);
 }

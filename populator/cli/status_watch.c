@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/num.h"
+#include "cli/claim_proof.h"
 #include "cli/status_table.h"
 #include "kube/watch.h"
 
@@ -217,9 +218,15 @@ enum cli_exit ctl_follow(struct ctl_session *s, const struct ctl_place *place,
     else if (start_watches(&f, selector, &f.err) != 0 && !f.ended)
         f.code = CLI_INTERNAL;
     dc_loop_timer_disarm(s->loop, &f.timer);
+    dc_autojson json_t *done =
+        f.code == CLI_OK ? json_incref(dc_kube_cache_get(dc_kube_watch_cache(f.watch[CLAIMS]),
+                                                         place->ns, place->name))
+                         : NULL;
     for (size_t i = 0; i < WATCHES; i++)
         dc_kube_watch_stop(f.watch[i]);
     json_decref(f.told);
+    if (done && ctl_check_filled(s, done, &f.err) != 0)
+        f.code = CLI_WRONG;
     *err = f.err;
     return f.code;
 }

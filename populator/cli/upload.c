@@ -342,8 +342,11 @@ static int run_upload(struct upload *u, struct dc_err *err)
     if (rc != 0)
         return -1;
     u->moved_ns = dc_clock_ns();
-    return ctl_awaited_bound(&u->awaited, get_deadline(u), err) == 0 ? print_report(u, err)
-                                                                     : -1;
+    if (ctl_awaited_bound(&u->awaited, get_deadline(u), err) == 0)
+        return print_report(u, err);
+    if (u->awaited.failed)
+        u->code = CLI_WRONG;
+    return -1;
 }
 
 enum cli_exit ctl_upload(const struct ctl_settings *s)

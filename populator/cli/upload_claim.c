@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "base/secret_text.h"
+#include "cli/claim_proof.h"
 #include "cli/claims.h"
 #include "cli/status_table.h"
 #include "kube/base64.h"
@@ -222,6 +223,12 @@ static int take_token(struct ctl_awaited *a, const char *secret, struct dc_err *
     return 0;
 }
 
+static int check_filled(struct ctl_awaited *a, const json_t *claim, struct dc_err *err)
+{
+    a->failed = ctl_check_filled(a->session, claim, err) != 0;
+    return a->failed ? -1 : 0;
+}
+
 /* BYTES: take it; NOTHING: filled; FAILED with *err clear: not yet. */
 static enum ctl_awaits judge_state(struct ctl_awaited *a, const json_t *claim,
                                    const json_t *population, struct dc_err *err)
@@ -231,7 +238,9 @@ static enum ctl_awaits judge_state(struct ctl_awaited *a, const json_t *claim,
     const char *reason = dc_json_text_or_empty(ready, "reason");
     struct ctl_claim c;
 
-    if (dc_json_text_is(claim, "status.phase", "Bound") || strcmp(reason, "Filled") == 0)
+    if (dc_json_text_is(claim, "status.phase", "Bound"))
+        return check_filled(a, claim, err) == 0 ? CTL_AWAITS_NOTHING : CTL_AWAITS_FAILED;
+    if (strcmp(reason, "Filled") == 0)
         return CTL_AWAITS_NOTHING;
     if (dc_json_text_is(ready, "status", "True")) {
         const char *url =
@@ -347,7 +356,7 @@ int ctl_awaited_bound(struct ctl_awaited *a, uint64_t until_ns, struct dc_err *e
         enum dc_kube_answer got = get_object(a, DC_KUBE_PVC, a->claim, &claim, err);
 
         if (got == DC_KUBE_DONE && dc_json_text_is(claim, "status.phase", "Bound"))
-            return 0;
+            return check_filled(a, claim, err);
         if (err->kind == DC_CANCELLED || (got != DC_KUBE_DONE && got != DC_KUBE_UNKNOWN))
             return -1;
         dc_err_clear(err);

@@ -11,6 +11,7 @@
 
 #include "base/num.h"
 #include "cli/claim_list.h"
+#include "cli/claim_proof.h"
 #include "cli/status_table.h"
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
@@ -132,6 +133,23 @@ static void bound_without_a_population(void **state)
     assert_true(ctl_claim_done(&c));
 }
 
+static void bound_is_no_proof(void **state)
+{
+    dc_autojson json_t *claim = from(CLAIM("b", "u1", "Bound"));
+    dc_autojson json_t *done = from(POPULATION("b", "u1", DONE));
+    dc_autojson json_t *failed = from(POPULATION("b", "u1", "\"phase\":\"Failed\""));
+    dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "claimRef", "uid", "u1");
+
+    (void)state;
+    assert_false(ctl_claim_is_unfilled(claim, NULL, done));
+    assert_true(ctl_claim_is_unfilled(claim, NULL, failed));
+    assert_true(ctl_claim_is_unfilled(claim, volume, NULL));
+    assert_true(dc_json_put(volume, "metadata",
+                            json_pack("{s{ss}}", "annotations",
+                                      "populator.cdi.kubevirt.io/populated-from", "n/i")));
+    assert_false(ctl_claim_is_unfilled(claim, volume, NULL));
+}
+
 static void make(struct ctl_shown *ret, json_t *of_claims, json_t *of_populations)
 {
     struct dc_err err = {0};
@@ -243,6 +261,7 @@ int main(void)
         cmocka_unit_test(rates),
         cmocka_unit_test(one_claim),
         cmocka_unit_test(bound_without_a_population),
+        cmocka_unit_test(bound_is_no_proof),
         cmocka_unit_test(a_table),
         cmocka_unit_test(a_small_terminal),
         cmocka_unit_test(lines),
