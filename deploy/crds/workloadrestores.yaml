@@ -118,6 +118,15 @@ spec:
                 replacing:
                   type: boolean
                   description: All data is copied, and the old claims are being replaced.
+                targetUID: {type: string, maxLength: 64, description: UID of the target that existed when the restore began. No other one is changed.}
+                stopped:
+                  type: boolean
+                  description: The restore has stopped the target, and has not started it again yet.
+                whenScaled:
+                  type: string
+                  enum: [Delete]
+                  description: >-
+                    The StatefulSet had persistentVolumeClaimRetentionPolicy.whenScaled: Delete. It has Retain while it is stopped.
                 replicas: {type: integer, format: int64, minimum: 0, description: How many pods the target had.}
                 runStrategy: {type: string, maxLength: 64, description: Run strategy that a virtual machine had.}
                 volumes:
@@ -133,11 +142,19 @@ spec:
                       volumeSnapshotName: {type: string, maxLength: 253, description: Where the data comes from.}
                       volumeName: {type: string, maxLength: 253, description: The new PersistentVolume.}
                       reclaimPolicy: {type: string, maxLength: 64, description: Reclaim policy of that.}
+                      replacedUID: {type: string, maxLength: 64, description: UID of the claim that is replaced. No other one is deleted.}
+                      nearClaim: {type: string, maxLength: 253, description: The new volume is created where the volume of this claim is.}
+                      replica: {type: integer, format: int64, minimum: 0, description: Volumes with the same number are created on the same node.}
                       restoreSize: {type: string, maxLength: 64, description: The least size of the volume.}
                       claim:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                         description: Labels, annotations and spec of the claim.
+                claimsNotRestored:
+                  type: array
+                  maxItems: 256
+                  description: Claims of the workload that are not in the snapshot, and stay as they are.
+                  items: {type: string, maxLength: 1024}
                 missing:
                   type: array
                   maxItems: 256

@@ -138,6 +138,87 @@ spec:
   policyName: decant-restores
   validationActions: [Deny]
 ---
+# Administrators of namespaces may bind the role decant-restores without having its rights (decant-protection-grant in
+# protection.yaml). That is for decant-controller: any other subject would gain these rights.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-restores-grant
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [rbac.authorization.k8s.io]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [rolebindings]
+  matchConditions:
+    - name: binds-decant-restores
+      expression: object.roleRef.kind == "ClusterRole" && object.roleRef.name == "decant-restores" && has(object.subjects)
+  validations:
+    - expression: >-
+        object.subjects.all(s,
+        s.kind == "ServiceAccount" && s.name == "decant-controller" && has(s.namespace) && s.namespace == "decant-system" ||
+        oldObject != null && has(oldObject.subjects) && s in oldObject.subjects) ||
+        authorizer.group("rbac.authorization.k8s.io").resource("clusterroles").namespace(request.namespace).check("bind").allowed()
+      message: >-
+        the role decant-restores can only be bound to the ServiceAccount decant-controller in the namespace decant-system
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-restores-grant
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  policyName: decant-restores-grant
+  validationActions: [Deny]
+---
+# A restore stops a StatefulSet with whenScaled: Retain. A GitOps tool that put Delete back while the pods end would have
+# Kubernetes delete their claims. Together with the replicas, Delete may come back.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-restore-keeps-claims
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadRestore}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [statefulsets]
+  matchConditions:
+    - name: when-scaled-becomes-delete
+      expression: >-
+        object.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") == "Delete" &&
+        oldObject.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") != "Delete"
+  validations:
+    - expression: >-
+        params.?status.?targetUID.orValue("") != object.metadata.uid || params.status.phase != "InProgress" ||
+        !params.status.stopped || object.spec.replicas >= params.status.replicas
+      messageExpression: >-
+        "WorkloadRestore " + params.metadata.name + " has stopped this StatefulSet, and whenScaled: Delete would delete " +
+        "its claims; try again when the restore has ended"
+      message: a WorkloadRestore has stopped this StatefulSet; try again when it has ended
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-restore-keeps-claims
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  policyName: decant-restore-keeps-claims
+  # All WorkloadRestores in the namespace of the StatefulSet.
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
+---
 # An export makes the data of its source readable for everybody who has its token: whoever creates one has to be able to
 # read them anyway, as a pod does that uses the claim.
 apiVersion: admissionregistration.k8s.io/v1

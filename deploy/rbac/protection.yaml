@@ -91,6 +91,10 @@ rules:
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [populations]
     verbs: [list]
+  # A restore in a namespace that is being deleted ends, and leaves no volume behind.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
   # Whether there is what the workload needs besides its volumes. Of these, only the metadata is read.
   - apiGroups: [""]
     resources: [secrets, configmaps, serviceaccounts]
@@ -167,14 +171,15 @@ rules:
   - apiGroups: [kubevirt.io]
     resources: [virtualmachines]
     verbs: [create, patch]
-  # A virtual machine gets the instance type and the preference that it had.
+  # A virtual machine gets the instance type and the preference that it had. delete: where the admission plugin
+  # OwnerReferencesPermissionEnforcement is on, it takes that right to make the machine their owner.
   - apiGroups: [apps]
     resources: [controllerrevisions]
-    verbs: [create, patch]
-  # A DataVolume takes over the restored claim, and does not create one of its own.
+    verbs: [create, patch, delete]
+  # A DataVolume takes over the restored claim, and does not create one of its own. create: for each dataVolumeTemplate.
   - apiGroups: [cdi.kubevirt.io]
     resources: [datavolumes]
-    verbs: [patch]
+    verbs: [create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -202,7 +207,8 @@ rules:
     verbs: [create, update, patch, delete, deletecollection]
 ---
 # Kubernetes lets people bind only roles whose rights they have, and administrators of namespaces lack some of
-# decant-restores: those for ControllerRevisions, and for kinds of KubeVirt on a cluster without it.
+# decant-restores: those for ControllerRevisions, and for kinds of KubeVirt on a cluster without it. The policy
+# decant-restores-grant of admission-protection.yaml lets them bind it to decant-controller alone.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

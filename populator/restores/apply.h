@@ -9,5 +9,5 @@ bool dc_wr_apply_status(struct dc_wr_entry *e, const json_t *restore, json_t *st
 /* Not REST and BEGIN. */
 void dc_wr_apply_action(struct dc_wr_entry *e, const struct dc_wr_observation *s,
                         const struct dc_wr_plan *plan);
-/* Once more after a pause, and say why in the log. */
+/* Once more after a pause, and say why in the log and in an event. */
 void dc_wr_retry_later(struct dc_wr_entry *e, const struct dc_err *err);

@@ -7,7 +7,11 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "restores/labels.h"
+#include "restores/lock.h"
 #include "restores/machine.h"
+#include "restores/objects.h"
+#include "restores/observe.h"
 #include "restores/revisions.h"
 #include "runtime/names.h"
 
@@ -84,7 +88,7 @@ static bool check_snapshot(const json_t *restore, const json_t *snapshot,
                       "WorkloadSnapshot %s does not exist in this namespace; correct "
                       "spec.snapshotName, and create the restore again",
                       name);
-    if (!dc_json_bool(snapshot, "status.readyToUse"))
+    if (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot))
         return refuse(
             r, "SnapshotNotReady",
             "WorkloadSnapshot %s is not ready; create the restore again when it is, or "
@@ -125,6 +129,18 @@ static bool find_names(const json_t *restore, const json_t *snapshot, struct nam
                                name);
 }
 
+static bool check_lock(const json_t *restore, const json_t *status,
+                       const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    const json_t *rival = dc_wr_find_rival(restore, status, f->restores);
+
+    return !rival ||
+           refuse(r, "RestoreInProgress",
+                  "WorkloadRestore %s restores the same target or claims; create this one "
+                  "again when it is complete",
+                  dc_json_text_or_empty(rival, "metadata.name"));
+}
+
 /* Only what is replaced may be in the way. */
 static bool check_target(const json_t *restore, const struct names *n,
                          const struct dc_wr_findings *f, struct dc_ws_refusal *r)
@@ -132,12 +148,6 @@ static bool check_target(const json_t *restore, const struct names *n,
     const char *kind = dc_json_text_or_empty(restore, "spec.target.kind");
     bool stops = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget");
 
-    if (f->other[0])
-        return refuse(
-            r, "RestoreInProgress",
-            "WorkloadRestore %s restores the same target; create this one again when it "
-            "is complete",
-            f->other);
     if (f->workload && strcmp(n->from, n->to) != 0)
         return refuse(
             r, "TargetExists",
@@ -150,11 +160,13 @@ static bool check_target(const json_t *restore, const struct names *n,
                       "create the restore again",
                       kind, n->to);
     if (dc_json_int(f->workload, "spec.replicas") > 0 && !stops)
-        return refuse(
-            r, "TargetRuns",
-            "%s %s runs; scale it to 0, or set targetReadinessPolicy: StopTarget, and "
-            "create the restore again",
-            kind, n->to);
+        return refuse(r, "TargetRuns",
+                      "%s %s runs; %s set targetReadinessPolicy: StopTarget, and create the "
+                      "restore again",
+                      kind, n->to,
+                      dc_json_text_is(f->workload, DC_WR_WHEN_SCALED, "Delete")
+                          ? "scaling it to 0 would delete its claims (whenScaled: Delete), so"
+                          : "scale it to 0, or");
     return true;
 }
 
@@ -173,18 +185,13 @@ static const char *find_user(const json_t *pods, const char *claim)
 static bool check_claim(const struct dc_wr_findings *f, const char *old, const char *new,
                         struct dc_ws_refusal *r)
 {
-    const json_t *claim;
-    bool exists = false;
-    size_t i;
+    bool exists = dc_wr_find_named(f->claims, new) != NULL;
 
-    json_array_foreach (f->claims, i, claim)
-        exists = exists || dc_json_text_is(claim, "metadata.name", new);
-    if (exists && strcmp(old, new) != 0)
-        return refuse(
-            r, "ClaimExists",
-            "claim %s exists, and is not the one in the snapshot; delete it, or choose "
-            "another name for the target",
-            new);
+    if ((exists || dc_wr_find_named(f->data_volumes, new)) && strcmp(old, new) != 0)
+        return refuse(r, "ClaimExists",
+                      "%s %s exists, and is not the one in the snapshot; delete it, or choose "
+                      "another name for the target",
+                      exists ? "claim" : "DataVolume", new);
     /* Without a workload there is nothing that could be stopped. */
     const char *user = exists && !f->workload ? find_user(f->pods, new) : NULL;
 
@@ -193,40 +200,13 @@ static bool check_claim(const struct dc_wr_findings *f, const char *old, const c
                   "pod %s uses the claim %s; stop it, and create the restore again", user, new);
 }
 
-/* --- The status --- */
-
-/* What a claim says of the DataVolume that owns it, and of the machine whose state it has. */
-static void rename_owners(json_t *claim, const struct names *n, const char *name)
+static bool is_wanted(const struct names *n, const json_t *taken)
 {
-    json_t *notes = dc_json_at(claim, "metadata.annotations");
-    json_t *labels = dc_json_at(claim, "metadata.labels");
-
-    if (json_object_get(notes, DC_NOTE_CDI_POPULATED_FOR))
-        (void)dc_json_put(notes, DC_NOTE_CDI_POPULATED_FOR, json_string(name));
-    if (json_object_get(labels, DC_WS_LABEL_STATE_OF) && n->to[0])
-        (void)dc_json_put(labels, DC_WS_LABEL_STATE_OF, json_string(n->to));
+    return !n->only || dc_json_text_is(taken, "claimName", n->only);
 }
 
-static json_t *make_volume(const json_t *restore, const struct names *n, const json_t *taken,
-                           const char *name, size_t index)
-{
-    const char *class = dc_json_str(restore, "spec.storageClassName");
-    dc_autojson json_t *claim = json_deep_copy(json_object_get(taken, "claim"));
-
-    rename_owners(claim, n, name);
-
-    if (class)
-        (void)dc_json_put(json_object_get(claim, "spec"), "storageClassName",
-                          json_string(class));
-    return json_pack(
-        "{ss so ss sO* sO}", "claimName", name, "copyName",
-        json_sprintf("restore-%s-%zu", dc_json_text_or_empty(restore, "metadata.uid"), index),
-        "volumeSnapshotName", dc_json_text_or_empty(taken, "volumeSnapshotName"), "restoreSize",
-        json_object_get(taken, "restoreSize"), "claim", claim);
-}
-
-static bool add_volumes(json_t *status, const json_t *restore, const struct names *n,
-                        const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+static bool check_claims(const struct names *n, const struct dc_wr_findings *f,
+                         struct dc_ws_refusal *r)
 {
     const json_t *workload = dc_json_at(f->snapshot, "status.workload"), *taken;
     char name[NAME_SIZE];
@@ -235,13 +215,121 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken) {
         const char *old = dc_json_text_or_empty(taken, "claimName");
 
-        if (n->only && strcmp(n->only, old) != 0)
-            continue;
-        (void)rename_claim(workload, n, old, name);
-        if (!check_claim(f, old, name, r) ||
-            !dc_json_append(status, "volumes", make_volume(restore, n, taken, name, i)))
+        if (is_wanted(n, taken) &&
+            !check_claim(f, old, rename_claim(workload, n, old, name), r))
             return false;
     }
+    return true;
+}
+
+/* --- Where the volumes go --- */
+
+/*
+ * Which pod uses a claim: the claims of a StatefulSet's templates end in its ordinal, and so do those of most operators,
+ * which a selector finds. All others are used together.
+ */
+static int64_t find_replica(const json_t *snapshot, const char *claim)
+{
+    const char *source = dc_json_text_or_empty(snapshot, "spec.source.name");
+    const struct names same = {.from = source, .to = source};
+    const char *dash = strrchr(claim, '-');
+    char ignored[NAME_SIZE];
+    uint64_t ordinal;
+
+    if (!dc_json_at(snapshot, "spec.source.selector") &&
+        !rename_of_template(dc_json_at(snapshot, "status.workload"), &same, claim, ignored))
+        return 0;
+    return dash && dc_parse_u64(dash + 1, &ordinal) && ordinal <= INT32_MAX ? (int64_t)ordinal
+                                                                            : 0;
+}
+
+static bool is_bound(const struct dc_wr_findings *f, const char *claim)
+{
+    return dc_json_text_is(dc_wr_find_named(f->claims, claim), "status.phase", "Bound");
+}
+
+/* The claim that it was taken of, or else another one of the same pod: the pod could run there. NULL: none is left. */
+static const char *find_near_claim(const struct dc_wr_findings *f, const char *claim)
+{
+    int64_t replica = find_replica(f->snapshot, claim);
+    const json_t *taken;
+    size_t i;
+
+    if (is_bound(f, claim))
+        return claim;
+    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken) {
+        const char *other = dc_json_text_or_empty(taken, "claimName");
+
+        if (find_replica(f->snapshot, other) == replica && is_bound(f, other))
+            return other;
+    }
+    return NULL;
+}
+
+/* --- The status --- */
+
+/* value NULL: it goes. */
+static bool rename_key(json_t *map, const char *key, const char *value)
+{
+    if (!json_object_get(map, key))
+        return true;
+    return value ? dc_json_put(map, key, json_string(value)) : json_object_del(map, key) == 0;
+}
+
+/* What a copy says of the DataVolume that owns it, and of the machine whose state it has. machine NULL: it is of none. */
+static bool rename_owners(json_t *claim, const char *name, const char *machine)
+{
+    dc_wr_clean_copy(claim);
+    return rename_key(dc_json_at(claim, "metadata.annotations"), DC_NOTE_CDI_POPULATED_FOR,
+                      machine ? name : NULL) &&
+           rename_key(dc_json_at(claim, "metadata.labels"), DC_WS_LABEL_STATE_OF, machine);
+}
+
+static json_t *make_claim(const json_t *restore, const struct names *n, const json_t *taken,
+                          const char *name)
+{
+    const char *class = dc_json_str(restore, "spec.storageClassName");
+    dc_autojson json_t *claim = json_deep_copy(json_object_get(taken, "claim"));
+    bool of_machine = dc_wr_is_machine(dc_json_at(restore, "spec.target"));
+
+    dc_wr_clean_claim(claim);
+    if (!dc_json_text_is(taken, "claimName", name) &&
+        !rename_owners(claim, name, of_machine ? n->to : NULL))
+        return NULL;
+    if (class &&
+        !dc_json_put(json_object_get(claim, "spec"), "storageClassName", json_string(class)))
+        return NULL;
+    return dc_steal(claim);
+}
+
+static json_t *make_volume(const json_t *restore, const struct names *n,
+                           const struct dc_wr_findings *f, size_t index)
+{
+    const json_t *taken = json_array_get(dc_json_at(f->snapshot, "status.volumes"), index);
+    const char *old = dc_json_text_or_empty(taken, "claimName");
+    char name[NAME_SIZE];
+
+    (void)rename_claim(dc_json_at(f->snapshot, "status.workload"), n, old, name);
+    return json_pack(
+        "{ss so ss sO* so ss* sI ss*}", "claimName", name, "copyName",
+        json_sprintf("restore-%s-%zu", dc_json_text_or_empty(restore, "metadata.uid"), index),
+        "volumeSnapshotName", dc_json_text_or_empty(taken, "volumeSnapshotName"), "restoreSize",
+        json_object_get(taken, "restoreSize"), "claim", make_claim(restore, n, taken, name),
+        "replacedUID", dc_json_str(dc_wr_find_named(f->claims, name), "metadata.uid"),
+        "replica", (json_int_t)find_replica(f->snapshot, old), "nearClaim",
+        find_near_claim(f, old));
+}
+
+static bool add_volumes(json_t *status, const json_t *restore, const struct names *n,
+                        const struct dc_wr_findings *f)
+{
+    const json_t *taken;
+    size_t i;
+
+    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken)
+        if (is_wanted(n, taken) &&
+            !dc_json_append(status, "volumes", make_volume(restore, n, f, i)))
+            return false;
     return true;
 }
 
@@ -276,6 +364,8 @@ static json_t *make_workload(const json_t *taken, const struct names *n)
     bool is_machine = dc_wr_is_machine(workload);
 
     rename_claims(workload, taken, n);
+    if (strcmp(n->from, n->to) != 0)
+        dc_wr_clean_copy(workload);
     if (is_machine && strcmp(n->from, n->to) != 0)
         dc_wr_machine_renew(workload);
     if (!dc_json_put(json_object_get(workload, "metadata"), "name", json_string(n->to)) ||
@@ -286,34 +376,32 @@ static json_t *make_workload(const json_t *taken, const struct names *n)
     return dc_steal(workload);
 }
 
-/* As it runs now: so it is to run again. */
-static bool add_run_state(json_t *status, const json_t *workload)
+bool dc_wr_add_run_state(json_t *status, const json_t *workload)
 {
-    const char *strategy = dc_wr_machine_strategy(workload);
-
-    if (!dc_wr_is_machine(workload))
-        return dc_json_put(status, "replicas",
-                           json_integer(dc_json_int(workload, "spec.replicas")));
-    return dc_json_put(status, "replicas", json_integer(strcmp(strategy, DC_WR_HALTED) != 0)) &&
-           dc_json_put(status, "runStrategy", json_string(strategy));
+    return dc_json_put(status, "replicas", json_integer(dc_wr_count_replicas(workload))) &&
+           (!dc_wr_is_machine(workload) ||
+            dc_json_put(status, "runStrategy", json_string(dc_wr_machine_strategy(workload))));
 }
 
 json_t *dc_wr_begin(const json_t *restore, const struct dc_wr_findings *f, const char *now,
                     struct dc_ws_refusal *refusal)
 {
-    dc_autojson json_t *status = json_pack("{ss ss}", "phase", "InProgress", "startTime", now);
+    dc_autojson json_t *status =
+        json_pack("{ss ss sb ss*}", "phase", "InProgress", "startTime", now, "stopped", false,
+                  "targetUID", dc_json_str(f->workload, "metadata.uid"));
     enum dc_kube_kind kind;
     struct names n;
 
     refusal->reason = NULL;
     if (!status || !check_snapshot(restore, f->snapshot, refusal) ||
         !find_names(restore, f->snapshot, &n, refusal) ||
-        !check_target(restore, &n, f, refusal) || !add_volumes(status, restore, &n, f, refusal))
+        !add_volumes(status, restore, &n, f) || !check_lock(restore, status, f, refusal) ||
+        !check_target(restore, &n, f, refusal) || !check_claims(&n, f, refusal))
         return NULL;
     if (dc_wr_workload_kind(restore, &kind) &&
         (!dc_json_put(status, "workload",
                       make_workload(dc_json_at(f->snapshot, "status.workload"), &n)) ||
-         !add_run_state(status, f->workload) ||
+         !dc_wr_add_run_state(status, f->workload) ||
          !dc_wr_add_revisions(status, f->snapshot, f->workload) ||
          (f->missing &&
           json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing) != 0)))

@@ -2,50 +2,34 @@
 /* restores/control.c - see control.h. */
 #include "restores/control.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/clock.h"
+#include "base/num.h"
 #include "restores/apply.h"
 #include "restores/begin.h"
-#include "restores/objects.h"
+#include "restores/lock.h"
 #include "restores/read_state.h"
+#include "restores/status.h"
 
 /* Between two looks at what is being copied or deleted. */
 #define POLL_MS 1000
-
-static const json_t *find_restore(const struct dc_wr_entry *e)
-{
-    return dc_kube_cache_by_uid(e->control->restores, e->base.uid);
-}
+/* Between two stops of a workload that somebody keeps starting, when there is no way back. */
+#define STOP_AGAIN_MS 60000
 
 /* --- One restore --- */
 
-/* The name of another one that is at work on the same target; "": there is none. */
-static const char *find_other(const struct dc_wr_control *c, const json_t *restore)
+static void begin_restore(struct dc_wr_entry *e, const json_t *restore)
 {
-    for (void *it = dc_kube_cache_first(c->restores); it;
-         it = dc_kube_cache_next(c->restores, it)) {
-        const json_t *other = dc_kube_cache_object(it);
-
-        if (!dc_json_is_same_object(other, restore) &&
-            dc_json_text_is(other, "status.phase", "InProgress") &&
-            dc_json_text_is(other, "metadata.namespace",
-                            dc_json_text_or_empty(restore, "metadata.namespace")) &&
-            json_equal(dc_json_at(other, "spec.target"), dc_json_at(restore, "spec.target")))
-            return dc_json_text_or_empty(other, "metadata.name");
-    }
-    return "";
-}
-
-static void begin_restore(struct dc_wr_entry *e)
-{
-    const json_t *restore = find_restore(e);
     const struct dc_wr_findings f = {
-        json_object_get(e->found, "snapshot"), json_object_get(e->found, "workload"),
-        json_object_get(e->found, "claims"),   json_object_get(e->found, "pods"),
-        json_object_get(e->found, "missing"),  find_other(e->control, restore)};
+        .snapshot = json_object_get(e->found, "snapshot"),
+        .workload = json_object_get(e->found, "workload"),
+        .claims = json_object_get(e->found, "claims"),
+        .pods = json_object_get(e->found, "pods"),
+        .missing = json_object_get(e->found, "missing"),
+        .restores = json_object_get(e->found, "restores"),
+        .data_volumes = json_object_get(e->found, "dataVolumes"),
+    };
     struct dc_ws_refusal refusal = {0};
     char now[DC_RFC3339_SIZE];
     struct dc_err err = {0};
@@ -60,41 +44,62 @@ static void begin_restore(struct dc_wr_entry *e)
     (void)dc_wr_apply_status(e, restore, dc_wr_first_status_make(status, &refusal, now));
 }
 
-static void continue_restore(struct dc_wr_entry *e)
+static void continue_restore(struct dc_wr_entry *e, const json_t *restore)
 {
-    const json_t *restore = find_restore(e);
-    struct dc_wr_observation s;
+    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation s;
     struct dc_wr_plan plan;
     char now[DC_RFC3339_SIZE];
 
-    dc_wr_observe(restore, e->found, e->refusal, &s);
-    if (e->updated && s.observed.workload == DC_WR_DIFFERENT)
-        s.observed.workload = DC_WR_RESTORED; /* what the API server has made of it */
+    if (dc_json_bool(restore, "status.replacing") &&
+        dc_clock_ms() - e->stopped_ms > STOP_AGAIN_MS)
+        e->memory.stops = DC_MIN(e->memory.stops, DC_WR_STOPS - 1u);
+    dc_wr_observe(restore, e->found, &e->memory, &s);
     dc_wr_plan_next(&s.observed, &plan);
     dc_clock_rfc3339(dc_clock_wall_ms(), false, now);
-    if (dc_wr_apply_status(e, restore, dc_wr_status_make(restore, s.noted, &plan, now)))
+    if (dc_wr_apply_status(e, restore, dc_wr_status_make(&s, &plan, now)))
         return;
-    if (plan.action == DC_WR_REST)
-        dc_queue_done(&e->control->work.queue, &e->base.item, plan.polls ? POLL_MS : 0,
-                      dc_clock_ms());
-    else
+    if (plan.action != DC_WR_REST) {
         dc_wr_apply_action(e, &s, &plan);
+        return;
+    }
+    /* What the API server said is of no use after a wait. */
+    e->memory.verdict = DC_WR_UNTRIED;
+    e->memory.refusal[0] = '\0';
+    dc_queue_done(&e->control->work.queue, &e->base.item, plan.polls ? POLL_MS : 0,
+                  dc_clock_ms());
+}
+
+static bool is_new(const json_t *restore)
+{
+    return restore && !dc_json_at(restore, "status.phase") && !dc_json_is_deleting(restore);
+}
+
+static void on_state(struct dc_wr_entry *e)
+{
+    const json_t *restore = json_object_get(e->found, "restore");
+
+    if (is_new(restore))
+        begin_restore(e, restore);
+    else if (dc_json_at(restore, "status.phase"))
+        continue_restore(e, restore);
+    else
+        dc_queue_done(&e->control->work.queue, &e->base.item, 0, dc_clock_ms());
 }
 
 /* One that has ended has nothing to look at, unless it is still held. */
 static void reconcile_restore(struct dc_queue_item *item)
 {
     struct dc_wr_entry *e = dc_container_of(item, struct dc_wr_entry, base.item);
-    const json_t *restore = find_restore(e);
-    enum dc_wr_phase phase = dc_wr_phase_of(dc_json_text_or_empty(restore, "status.phase"));
+    const json_t *restore = dc_kube_cache_by_uid(e->control->restores, e->base.uid);
 
-    if (phase == DC_WR_NEW && restore && !dc_json_is_deleting(restore))
-        dc_wr_read_state(e, restore, begin_restore);
-    else if (phase == DC_WR_IN_PROGRESS ||
-             dc_json_at(restore, "metadata.finalizers")) /* ours, or it makes no difference */
-        dc_wr_read_state(e, restore, continue_restore);
-    else
-        dc_queue_done(&e->control->work.queue, &e->base.item, 0, dc_clock_ms());
+    if (is_new(restore) || dc_wr_holds_lock(restore) ||
+        dc_json_at(restore, "metadata.finalizers")) { /* ours, or it makes no difference */
+        dc_wr_read_state(e, restore, on_state);
+        return;
+    }
+    json_decref(e->found);
+    e->found = NULL;
+    dc_queue_done(&e->control->work.queue, &e->base.item, 0, dc_clock_ms());
 }
 
 static void clear_entry(void *entry)
@@ -103,6 +108,7 @@ static void clear_entry(void *entry)
 
     dc_batch_free(e->batch);
     json_decref(e->found);
+    json_decref(e->written);
 }
 
 /* --- The watch --- */

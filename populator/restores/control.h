@@ -9,11 +9,11 @@
  */
 #pragma once
 #include "kube/cache.h"
+#include "restores/plan.h"
 #include "runtime/batch.h"
 #include "runtime/names.h"
 #include "runtime/runtime.h"
 #include "runtime/work_loop.h"
-#include "snapshots/begin.h"
 
 /* What the controller keeps in memory about one WorkloadRestore. */
 struct dc_wr_entry {
@@ -22,11 +22,11 @@ struct dc_wr_entry {
     struct dc_batch *batch;              /* several calls, instead of base.call */
     json_t *found;                       /* see observe.h         */
     void (*next)(struct dc_wr_entry *e); /* when that is read */
-    bool updating, updated;              /* the definition of the workload */
-    char refusal[DC_WS_TEXT_SIZE]; /* of the last action, by the API server; "": it was done */
-    char event[64]; /* the reason that goes with the status that is being written */
-    char event_text[DC_WS_TEXT_SIZE];
-    bool event_warns;
+    struct dc_wr_memory memory;
+    enum dc_wr_action action; /* of the batch */
+    size_t n_surplus;         /* the same: see requests.h */
+    uint64_t stopped_ms;      /* when the workload was last stopped */
+    json_t *written; /* the status that is being written: its events are sent when it is */
 };
 
 struct dc_wr_control {

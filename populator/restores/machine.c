@@ -87,6 +87,17 @@ bool dc_wr_machine_is_defined(const json_t *machine, const json_t *wanted)
     return json_equal(spec, json_object_get(machine, "spec"));
 }
 
+json_t *dc_wr_machine_owner_patch(const json_t *machine, const json_t *object)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VIRTUALMACHINE);
+
+    return json_pack("{s{ss* s[{ss ss sO sO sb}]}}", "metadata", "resourceVersion",
+                     dc_json_str(object, "metadata.resourceVersion"), "ownerReferences",
+                     "apiVersion", r->api_version, "kind", r->kind, "name",
+                     dc_json_at(machine, "metadata.name"), "uid",
+                     dc_json_at(machine, "metadata.uid"), "controller", true);
+}
+
 /* --- Definitions --- */
 
 bool dc_wr_machine_halt(json_t *machine)

@@ -21,6 +21,9 @@ json_t *dc_wr_machine_run_patch(const json_t *machine, const char *strategy);
 json_t *dc_wr_machine_define_patch(const json_t *machine, const json_t *wanted);
 bool dc_wr_machine_is_defined(const json_t *machine, const json_t *wanted);
 
+/* A merge patch, after which object is deleted with the machine. It holds only for this version of object. */
+json_t *dc_wr_machine_owner_patch(const json_t *machine, const json_t *object);
+
 /* Make a definition one of a machine that is off. False: out of memory. */
 bool dc_wr_machine_halt(json_t *machine);
 /* ... and one that can run beside the machine that it was taken of. */

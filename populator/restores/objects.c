@@ -2,8 +2,10 @@
 /* restores/objects.c - see objects.h. Field names: deploy/crds/workloadrestores.yaml. */
 #include "restores/objects.h"
 
+#include <string.h>
+
 #include "kube/patch.h"
-#include "runtime/condition.h"
+#include "restores/machine.h"
 #include "runtime/names.h"
 
 static const char *ns_of(const json_t *restore)
@@ -18,7 +20,7 @@ static const char *uid_of(const json_t *restore)
 
 /* --- Copies --- */
 
-static json_t *make_owner(const json_t *restore)
+json_t *dc_wr_owners_make(const json_t *restore)
 {
     return json_pack("[{ss ss ss ss}]", "apiVersion",
                      dc_kube_resource(DC_KUBE_WORKLOADRESTORE)->api_version, "kind",
@@ -32,7 +34,7 @@ json_t *dc_wr_clone_make(const json_t *restore, const json_t *volume)
                      dc_kube_resource(DC_KUBE_CLONE)->api_version, "kind", "Clone", "metadata",
                      "name", dc_json_text_or_empty(volume, "copyName"), "namespace",
                      ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore),
-                     "ownerReferences", make_owner(restore), "spec", "source", "kind",
+                     "ownerReferences", dc_wr_owners_make(restore), "spec", "source", "kind",
                      "VolumeSnapshot", "name",
                      dc_json_text_or_empty(volume, "volumeSnapshotName"));
 }
@@ -49,20 +51,31 @@ static json_t *make_claim_spec(const json_t *volume)
     return spec;
 }
 
+/* No pod uses a copy, so the scheduler does not place it: it goes where its pod was, and beside the other claims of that. */
+static json_t *make_copy_notes(const json_t *restore, const json_t *volume)
+{
+    return json_pack(
+        "{ss ss* so}", DC_NOTE_IMMEDIATE, "true", DC_NOTE_NEAR_CLAIM,
+        dc_json_str(volume, "nearClaim"), DC_NOTE_PLACEMENT,
+        json_sprintf("%s/%lld", uid_of(restore), (long long)dc_json_int(volume, "replica")));
+}
+
 json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume)
 {
     const char *name = dc_json_text_or_empty(volume, "copyName");
     dc_autojson json_t *spec = make_claim_spec(volume);
 
+    (void)json_object_del(spec,
+                          "selector"); /* may be absent; it asks for a volume that exists */
     if (!dc_json_put(
             spec, "dataSourceRef",
             json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name", name)))
         return NULL;
-    return json_pack("{ss ss s{ss ss s{ss} s{ss} so} sO}", "apiVersion", "v1", "kind",
+    return json_pack("{ss ss s{ss ss s{ss} so so} sO}", "apiVersion", "v1", "kind",
                      "PersistentVolumeClaim", "metadata", "name", name, "namespace",
                      ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore), "annotations",
-                     DC_NOTE_IMMEDIATE, "true", "ownerReferences", make_owner(restore), "spec",
-                     spec);
+                     make_copy_notes(restore, volume), "ownerReferences",
+                     dc_wr_owners_make(restore), "spec", spec);
 }
 
 /* --- The claim in the end, and its volume --- */
@@ -85,12 +98,6 @@ json_t *dc_wr_claim_make(const json_t *restore, const json_t *volume)
                      dc_json_at(volume, "claim.metadata.annotations"), "spec", spec);
 }
 
-json_t *dc_wr_data_volume_patch(const json_t *claim)
-{
-    return json_pack("{s{s{ss}}}", "metadata", "annotations", DC_NOTE_CDI_PRE_POPULATED,
-                     dc_json_text_or_empty(claim, "metadata.name"));
-}
-
 static json_t *take_patch(struct dc_kube_patch *p)
 {
     struct dc_err ignored = {0};
@@ -109,6 +116,12 @@ json_t *dc_wr_volume_policy_patch(const json_t *pv, const char *policy)
     return take_patch(&p);
 }
 
+static json_t *make_claim_ref(const json_t *restore, const char *name, const char *uid)
+{
+    return json_pack("{ss ss ss ss ss*}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
+                     "namespace", ns_of(restore), "name", name, "uid", uid);
+}
+
 /* Without a UID: the claim does not exist yet. Nobody else gets the volume meanwhile. */
 json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
                                    const json_t *pv)
@@ -116,13 +129,25 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
     dc_kube_patch_test_identity(&p, pv, false);
-    dc_kube_patch_test(&p, json_string(dc_json_text_or_empty(pv, "spec.claimRef.uid")), "spec",
-                       "claimRef", "uid");
-    dc_kube_patch_replace(&p,
-                          json_pack("{ss ss ss ss}", "apiVersion", "v1", "kind",
-                                    "PersistentVolumeClaim", "namespace", ns_of(restore),
-                                    "name", dc_json_text_or_empty(volume, "claimName")),
-                          "spec", "claimRef");
+    dc_kube_patch_test(&p, json_deep_copy(dc_json_at(pv, "spec.claimRef")), "spec", "claimRef");
+    dc_kube_patch_replace(
+        &p, make_claim_ref(restore, dc_json_text_or_empty(volume, "claimName"), NULL), "spec",
+        "claimRef");
+    return take_patch(&p);
+}
+
+/* Kubernetes never deletes a volume that is only reserved: it has to name a claim that is gone. */
+json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, const json_t *pv)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+
+    dc_kube_patch_test_identity(&p, pv, true);
+    dc_kube_patch_replace(&p, json_string("Delete"), "spec", "persistentVolumeReclaimPolicy");
+    if (dc_json_text_is(pv, "spec.claimRef.uid", ""))
+        dc_kube_patch_replace(
+            &p,
+            make_claim_ref(restore, dc_json_text_or_empty(volume, "copyName"), uid_of(restore)),
+            "spec", "claimRef");
     return take_patch(&p);
 }
 
@@ -131,11 +156,11 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
 json_t *dc_wr_workload_make(const json_t *restore)
 {
     dc_autojson json_t *workload = json_deep_copy(dc_json_at(restore, "status.workload"));
+    dc_autojson json_t *more =
+        json_pack("{s{ss s{ss}}}", "metadata", "namespace", ns_of(restore), "annotations",
+                  DC_WR_LABEL_UID, uid_of(restore));
 
-    return dc_json_put(json_object_get(workload, "metadata"), "namespace",
-                       json_string(ns_of(restore)))
-               ? dc_steal(workload)
-               : NULL;
+    return json_object_update_recursive(workload, more) == 0 ? dc_steal(workload) : NULL;
 }
 
 json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload)
@@ -149,63 +174,20 @@ json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload)
     return take_patch(&p);
 }
 
-json_t *dc_wr_scale_patch(int64_t replicas)
+int64_t dc_wr_count_replicas(const json_t *workload)
 {
-    return json_pack("{s{sI}}", "spec", "replicas", (json_int_t)replicas);
+    if (dc_wr_is_machine(workload))
+        return strcmp(dc_wr_machine_strategy(workload), DC_WR_HALTED) != 0;
+    return dc_json_int(workload, "spec.replicas");
 }
 
-/* --- The status --- */
-
-static json_t *make_conditions(const json_t *before, bool is, const char *reason,
-                               const char *message, const char *now)
+json_t *dc_wr_scale_patch(const json_t *workload, int64_t replicas, const char *when_scaled)
 {
-    json_t *condition = dc_condition_make("Complete", is, reason, message, before, now);
+    dc_autojson json_t *spec = json_pack("{sI}", "replicas", (json_int_t)replicas);
 
-    (void)json_object_del(condition, "lastHeartbeatTime"); /* of CDI's kinds alone */
-    return json_pack("[o]", condition);
-}
-
-static void note_volume(json_t *volume, const json_t *pv)
-{
-    if (!pv || json_object_get(volume, "volumeName"))
-        return;
-    (void)json_object_set(volume, "volumeName", dc_json_at(pv, "metadata.name"));
-    (void)json_object_set(volume, "reclaimPolicy",
-                          dc_json_at(pv, "spec.persistentVolumeReclaimPolicy"));
-}
-
-json_t *dc_wr_status_make(const json_t *restore, const json_t *const *noted,
-                          const struct dc_wr_plan *plan, const char *now)
-{
-    const json_t *before = json_object_get(restore, "status");
-    dc_autojson json_t *status = json_deep_copy(before);
-    bool complete = plan->phase == DC_WR_SUCCEEDED;
-    json_t *volume;
-    size_t i;
-
-    json_array_foreach (json_object_get(status, "volumes"), i, volume)
-        note_volume(volume, noted[i]);
-    if (!dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase))) ||
-        (plan->replacing && !dc_json_put(status, "replacing", json_true())) ||
-        (complete && !json_object_get(status, "restoreTime") &&
-         !dc_json_put(status, "restoreTime", json_string(now))) ||
-        !dc_json_put(status, "conditions",
-                     make_conditions(json_object_get(before, "conditions"), complete,
-                                     plan->reason, plan->message, now)))
+    if (when_scaled && !dc_json_put(spec, "persistentVolumeClaimRetentionPolicy",
+                                    json_pack("{ss}", "whenScaled", when_scaled)))
         return NULL;
-    return dc_steal(status);
-}
-
-json_t *dc_wr_first_status_make(json_t *status, const struct dc_ws_refusal *refusal,
-                                const char *now)
-{
-    dc_autojson json_t *owned = status ? status : json_pack("{ss}", "phase", "Failed");
-
-    if (!dc_json_put(
-            owned, "conditions",
-            make_conditions(NULL, false, refusal->reason ? refusal->reason : "Copying",
-                            refusal->reason ? refusal->message : "the volumes are being copied",
-                            now)))
-        return NULL;
-    return dc_steal(owned);
+    return json_pack("{s{ss} sO}", "metadata", "resourceVersion",
+                     dc_json_text_or_empty(workload, "metadata.resourceVersion"), "spec", spec);
 }

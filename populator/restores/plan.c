@@ -8,6 +8,11 @@
 
 #include "base/num.h"
 
+#define GIVE_UP "; to give up, delete this restore"
+#define AS_BEFORE                                                                             \
+    ". The workload and its claims are as before; create the restore again when the problem " \
+    "is solved"
+
 static const char *const phases[] = {
     [DC_WR_NEW] = "",
     [DC_WR_IN_PROGRESS] = "InProgress",
@@ -30,47 +35,89 @@ enum dc_wr_phase dc_wr_phase_of(const char *name)
 
 /* --- One volume --- */
 
-static enum dc_wr_step replace_claim(const struct dc_wr_volume *v)
+static bool is_lost(const struct dc_wr_volume *v)
 {
-    if (v->claim.is == DC_WR_OLD)
-        return v->claim.deleting ? DC_WR_WAIT_FOR_OLD : DC_WR_DELETE_OLD;
-    if (v->copy.exists)
-        return v->copy.deleting ? DC_WR_WAIT_FOR_VOLUME : DC_WR_DELETE_COPY;
-    return v->volume.reserved ? DC_WR_CREATE : DC_WR_RESERVE;
+    return v->noted && !v->volume.exists;
 }
 
-enum dc_wr_step dc_wr_next_step(const struct dc_wr_volume *v, bool replacing)
+/* NULL: none. */
+static const struct dc_wr_volume *find_lost(const struct dc_wr_observed *o)
 {
-    if (v->claim.is == DC_WR_NEW_CLAIM && !v->claim.bound)
+    for (size_t i = 0; i < o->n_volumes; i++)
+        if (is_lost(&o->volumes[i]))
+            return &o->volumes[i];
+    return NULL;
+}
+
+static bool is_given_up(const struct dc_wr_observed *o)
+{
+    return o->phase == DC_WR_FAILED || (o->deleting && !o->replacing);
+}
+
+/* The reclaim policy was changed to keep it. What no claim has used goes, whatever its class says. */
+static enum dc_wr_step return_volume(const struct dc_wr_volume *v)
+{
+    if (!v->noted || !v->volume.exists)
+        return DC_WR_DONE;
+    if (v->volume.disposable)
+        return v->volume.dropped ? DC_WR_DONE : DC_WR_DROP;
+    return v->volume.settled ? DC_WR_DONE : DC_WR_SETTLE;
+}
+
+static enum dc_wr_step replace_claim(const struct dc_wr_volume *v)
+{
+    enum dc_wr_step remove = v->claim.deleting ? DC_WR_WAIT_FOR_OLD : DC_WR_DELETE_OLD;
+
+    if (v->claim.is == DC_WR_FOREIGN_CLAIM)
+        return DC_WR_WAIT_FOR_FOREIGN;
+    if (v->claim.refilled)
+        return DC_WR_MARK_DATA_VOLUME;
+    if (v->claim.is == DC_WR_OLD && !v->claim.bound)
+        return remove; /* it would take the reserved volume with it */
+    if (v->copy.exists)
+        return v->copy.deleting ? DC_WR_WAIT_FOR_VOLUME : DC_WR_DELETE_COPY;
+    if (!v->volume.reserved)
+        return DC_WR_RESERVE;
+    return v->claim.is == DC_WR_OLD ? remove : DC_WR_CREATE;
+}
+
+static enum dc_wr_step finish_claim(const struct dc_wr_volume *v)
+{
+    if (!v->volume.reserved && !v->claim.deleting)
+        return DC_WR_RESERVE;
+    if (!v->claim.bound || v->claim.deleting)
         return DC_WR_WAIT_FOR_CLAIM;
-    if (v->claim.is == DC_WR_NEW_CLAIM)
-        return v->volume.settled ? DC_WR_DONE : DC_WR_SETTLE;
-    if (!v->noted && !v->copy.exists)
-        return DC_WR_COPY;
+    return v->volume.settled ? DC_WR_DONE : DC_WR_SETTLE;
+}
+
+enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
+{
+    const struct dc_wr_volume *v = &o->volumes[i];
+    bool intact = v->claim.is == DC_WR_OLD && !v->claim.deleting;
+
+    if (is_given_up(o))
+        return return_volume(v);
+    /* The restored set cannot become whole any more: what is left of the old one stays. */
+    if (o->replacing && (is_lost(v) || (intact && find_lost(o))))
+        return DC_WR_DONE;
+    if (v->claim.is == DC_WR_NEW_CLAIM && o->replacing)
+        return finish_claim(v);
+    if (!v->noted && v->copy.bound)
+        return DC_WR_NOTE;
     if (!v->noted)
-        return v->copy.bound ? DC_WR_NOTE : DC_WR_WAIT_FOR_COPY;
+        return v->copy.exists && !v->copy.lacks_clone ? DC_WR_WAIT_FOR_COPY : DC_WR_COPY;
     if (!v->volume.kept)
         return DC_WR_KEEP;
-    return replacing ? replace_claim(v) : DC_WR_COMPLETE;
+    return o->replacing ? replace_claim(v) : DC_WR_COMPLETE;
 }
 
 /* --- All of them --- */
 
-__attribute__((format(printf, 3, 4))) static void say(struct dc_wr_plan *p, const char *reason,
-                                                      const char *fmt, ...)
-{
-    va_list args;
-
-    p->reason = reason;
-    va_start(args, fmt);
-    (void)vsnprintf(p->message, sizeof p->message, fmt, args);
-    va_end(args);
-}
-
 static bool is_waiting(enum dc_wr_step step)
 {
     return step == DC_WR_WAIT_FOR_COPY || step == DC_WR_WAIT_FOR_OLD ||
-           step == DC_WR_WAIT_FOR_VOLUME || step == DC_WR_WAIT_FOR_CLAIM || step == DC_WR_NOTE;
+           step == DC_WR_WAIT_FOR_VOLUME || step == DC_WR_WAIT_FOR_CLAIM ||
+           step == DC_WR_WAIT_FOR_FOREIGN || step == DC_WR_NOTE;
 }
 
 /* The first step that one of them has to do; where all wait, the first of these. */
@@ -79,13 +126,21 @@ static enum dc_wr_step find_step(const struct dc_wr_observed *o)
     enum dc_wr_step first = DC_WR_DONE, active = DC_WR_DONE;
 
     for (size_t i = 0; i < o->n_volumes; i++) {
-        enum dc_wr_step step = dc_wr_next_step(&o->volumes[i], o->replacing);
+        enum dc_wr_step step = dc_wr_next_step(o, i);
 
         first = DC_MIN(first, step);
         if (!is_waiting(step) && step != DC_WR_COMPLETE)
             active = DC_MIN(active, step);
     }
     return active != DC_WR_DONE ? active : first;
+}
+
+static const char *find_claim_at(const struct dc_wr_observed *o, enum dc_wr_step step)
+{
+    for (size_t i = 0; i < o->n_volumes; i++)
+        if (dc_wr_next_step(o, i) == step)
+            return o->volumes[i].name;
+    return "";
 }
 
 static size_t count_copied(const struct dc_wr_observed *o)
@@ -97,113 +152,6 @@ static size_t count_copied(const struct dc_wr_observed *o)
     return n;
 }
 
-/* What is being done, and what the API server said to it last. */
-static void say_step(const struct dc_wr_observed *o, struct dc_wr_plan *p, const char *reason,
-                     const char *text)
-{
-    say(p, reason, "%s%s%s", text, o->refusal[0] ? "; " : "", o->refusal);
-}
-
-/* What cannot become better by waiting, as long as all can stay as it was. */
-static const char *find_problem(const struct dc_wr_observed *o, const char **ret_name)
-{
-    for (size_t i = 0; i < o->n_volumes; i++) {
-        const struct dc_wr_volume *v = &o->volumes[i];
-
-        *ret_name = v->name;
-        if (v->copy.problem[0])
-            return v->copy.problem;
-        if (v->noted && !v->volume.exists)
-            return "its new volume was deleted";
-    }
-    return "";
-}
-
-static void plan_failure(const char *name, const char *problem, struct dc_wr_plan *p)
-{
-    p->phase = DC_WR_FAILED;
-    say(p, "CopyFailed",
-        "claim %s cannot be restored: %s. The workload and its claims are as before; create "
-        "the "
-        "restore again when the problem is solved",
-        name, problem);
-}
-
-/* All copies are complete. */
-static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *p)
-{
-    if (o->replicas > 0 && o->stops) {
-        p->action = DC_WR_STOP;
-        say_step(o, p, "Stopping", "all volumes are copied; the workload is being stopped");
-    } else if (o->user[0]) {
-        p->polls = true;
-        say(p, "InUse",
-            "all volumes are copied; waiting for pod %s to end, which uses the old ones",
-            o->user);
-    } else {
-        p->replacing = true;
-        say(p, "Replacing", "the old claims are being replaced");
-    }
-}
-
-static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
-{
-    say_step(o, p, "Definition",
-             "all volumes are restored; restoring the definition of the workload");
-    if (o->revisions == DC_WR_REVISIONS_MISSING) {
-        p->action = DC_WR_CREATE_REVISIONS;
-    } else if (o->workload == DC_WR_MISSING) {
-        p->action = DC_WR_CREATE_WORKLOAD;
-    } else if (o->workload == DC_WR_DIFFERENT) {
-        p->action = DC_WR_UPDATE_WORKLOAD;
-    } else if (o->revisions == DC_WR_REVISIONS_UNOWNED) {
-        p->action = DC_WR_OWN_REVISIONS;
-    } else if (o->replicas < o->wanted) {
-        p->action = DC_WR_START;
-    } else {
-        p->phase = DC_WR_SUCCEEDED;
-        say(p, "Complete", "the workload is restored%s%s%s",
-            o->missing[0] ? ". It needs what did not exist when the restore began: " : "",
-            o->missing, o->missing[0] ? "; create that" : "");
-    }
-}
-
-static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
-{
-    const char *name = "", *problem = o->replacing ? "" : find_problem(o, &name);
-    enum dc_wr_step step = find_step(o);
-
-    p->replacing = o->replacing;
-    if (problem[0]) {
-        plan_failure(name, problem, p);
-    } else if (!o->held) {
-        p->action = DC_WR_HOLD;
-        say(p, "Copying", "the volumes are being copied");
-    } else if (step == DC_WR_COMPLETE) {
-        plan_replacement(o, p);
-    } else if (step == DC_WR_DONE) {
-        plan_workload(o, p);
-    } else {
-        p->action = is_waiting(step) ? DC_WR_REST : DC_WR_STEP;
-        p->step = step;
-        p->polls = true;
-        if (step < DC_WR_COMPLETE)
-            say(p, "Copying", "%zu of %zu volumes are copied%s%s", count_copied(o),
-                o->n_volumes, o->refusal[0] ? "; " : "", o->refusal);
-        else
-            say_step(o, p, "Replacing", "the old claims are being replaced");
-    }
-}
-
-/* A copy goes with its volume, whose reclaim policy was changed to keep it. */
-static bool has_kept(const struct dc_wr_observed *o)
-{
-    for (size_t i = 0; i < o->n_volumes; i++)
-        if (o->volumes[i].noted && o->volumes[i].volume.exists && !o->volumes[i].volume.settled)
-            return true;
-    return false;
-}
-
 static bool has_copies(const struct dc_wr_observed *o)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
@@ -212,34 +160,368 @@ static bool has_copies(const struct dc_wr_observed *o)
     return false;
 }
 
-/* It has failed, or somebody has deleted it before anything was replaced: all is to be as before. */
+/* --- The condition --- */
+
+/* reason NULL: more of the message so far. */
+__attribute__((format(printf, 3, 4))) static void say(struct dc_wr_plan *p, const char *reason,
+                                                      const char *fmt, ...)
+{
+    size_t len = reason ? 0 : strlen(p->message);
+    va_list args;
+
+    if (reason)
+        p->reason = reason;
+    va_start(args, fmt);
+    (void)vsnprintf(p->message + len, sizeof p->message - len, fmt, args);
+    va_end(args);
+}
+
+static void say_not_restored(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    if (o->not_restored[0])
+        say(p, NULL,
+            ". These claims of the workload are not in the snapshot, and stay as they are: %s",
+            o->not_restored);
+}
+
+static void say_copying(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    say(p, "Copying", "%zu of %zu volumes are copied", count_copied(o), o->n_volumes);
+    for (size_t i = 0; i < o->n_volumes; i++) {
+        const struct dc_wr_volume *v = &o->volumes[i];
+
+        if (v->copy.wait[0] && !v->copy.bound && !v->noted) {
+            say(p, NULL, "; the copy of %s: %s" GIVE_UP, v->name, v->copy.wait);
+            break;
+        }
+    }
+    say_not_restored(o, p);
+}
+
+static void say_replacing(const struct dc_wr_observed *o, enum dc_wr_step step,
+                          struct dc_wr_plan *p)
+{
+    const char *name = find_claim_at(o, step);
+
+    say(p, "Replacing", "the old claims are being replaced");
+    if (step == DC_WR_WAIT_FOR_OLD || step == DC_WR_WAIT_FOR_VOLUME)
+        say(p, NULL, "; waiting until %s %s is gone. If it stays, check its finalizers",
+            step == DC_WR_WAIT_FOR_OLD ? "the old claim" : "the copy of", name);
+    else if (step == DC_WR_WAIT_FOR_CLAIM)
+        say(p, NULL, "; waiting until claim %s is bound. If it stays unbound, check its events",
+            name);
+    else if (step == DC_WR_WAIT_FOR_FOREIGN)
+        say(p, "ClaimExists",
+            "somebody else has created claim %s during the restore; waiting for you to delete "
+            "it",
+            name);
+}
+
+/* What the API server said to it last. */
+static void say_refusal(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    if (!o->memory->refusal[0])
+        return;
+    say(p, NULL, "; %s", o->memory->refusal);
+    if (o->memory->verdict != DC_WR_UNTRIED)
+        say(p, NULL, ". The restore waits until that is solved");
+}
+
+/* --- What cannot become better by waiting, as long as all can stay as it was --- */
+
+static bool say_volume_problem(const struct dc_wr_volume *v, struct dc_wr_plan *p)
+{
+    bool deleted = is_lost(v) || (v->noted && (!v->copy.exists || v->copy.deleting));
+
+    if (v->copy.problem[0] || deleted)
+        say(p, "CopyFailed", "claim %s cannot be restored: %s", v->name,
+            v->copy.problem[0] ? v->copy.problem : "its new volume was deleted");
+    else if (v->claim.is == DC_WR_FOREIGN_CLAIM)
+        say(p, "ClaimExists", "somebody else has created claim %s since the restore began",
+            v->name);
+    else
+        return false;
+    return true;
+}
+
+static bool needs_stop(const struct dc_wr_observed *o)
+{
+    return o->stops &&
+           (o->replicas > 0 || (o->deletes_claims.was && o->deletes_claims.is && o->user[0]));
+}
+
+/* False: there is none. */
+static bool say_problem(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    for (size_t i = 0; i < o->n_volumes; i++)
+        if (say_volume_problem(&o->volumes[i], p))
+            return true;
+    if (o->workload == DC_WR_FOREIGN)
+        say(p, "TargetExists", "somebody else has created the target since the restore began");
+    else if (o->revisions == DC_WR_REVISIONS_FOREIGN)
+        say(p, "Refused",
+            "a ControllerRevision named in status.revisions exists with other content; delete "
+            "it");
+    else if (o->memory->verdict == DC_WR_INVALID)
+        say(p, "Refused", "the API server does not accept what the restore has to write; %s",
+            o->memory->refusal);
+    else if (needs_stop(o) && o->memory->stops >= DC_WR_STOPS)
+        say(p, "TargetRestarted",
+            "the target was started again each time that it was stopped; pause the operator, "
+            "autoscaler or GitOps tool that does so");
+    else
+        return false;
+    return true;
+}
+
+/* --- Stopping --- */
+
+static void wait_for_pod(const struct dc_wr_observed *o, const char *pod, struct dc_wr_plan *p)
+{
+    p->polls = true;
+    say(p, "InUse",
+        "all volumes are copied; waiting for pod %s to end, which uses the old ones. %s%s", pod,
+        pod == o->stranger ? "It does not end with the target: delete it, or stop its workload"
+                           : "If it does not end, delete it",
+        o->replacing ? "" : GIVE_UP);
+}
+
+/* False: nothing uses the old claims, or is about to. */
+static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    if (needs_stop(o) && o->memory->stops < DC_WR_STOPS) {
+        p->action = DC_WR_STOP;
+        p->stopped = true;
+        say(p, "Stopping", "all volumes are copied; the workload is being stopped");
+    } else if (needs_stop(o)) {
+        p->polls = true;
+        say(p, "TargetRestarted",
+            "the target was started again each time that it was stopped; waiting for you to "
+            "pause the operator, autoscaler or GitOps tool that does so. It is stopped again "
+            "once a minute");
+    } else if (o->user[0]) {
+        wait_for_pod(o, o->stranger[0] ? o->stranger : o->user, p);
+    } else if (o->runs) {
+        p->polls = true;
+        say(p, "TargetRuns",
+            "all volumes are copied, and the target was started meanwhile; "
+            "waiting for you to stop it%s",
+            o->deletes_claims.is
+                ? ". Set its whenScaled to Retain first, or Kubernetes deletes its claims"
+                : "");
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static void wait_for_deletion(struct dc_wr_plan *p)
+{
+    p->polls = true;
+    say(p, "TargetDeleting",
+        "the target is being deleted; waiting until it is gone. If it stays, check its "
+        "finalizers");
+}
+
+/* All copies are complete. Nobody is stopped for a restore that could not go on afterwards. */
+static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    bool passed = o->memory->verdict == DC_WR_PASSED;
+
+    if (o->workload == DC_WR_DELETING) {
+        wait_for_deletion(p);
+    } else if (o->stranger[0] && !o->stopped) {
+        wait_for_pod(o, o->stranger, p);
+    } else if ((passed || o->stopped || !needs_stop(o)) && plan_stop(o, p)) {
+        return;
+    } else if (!passed) {
+        p->action = DC_WR_TRY;
+        say(p, o->stopped ? "Stopping" : "Copying",
+            "all volumes are copied; checking that the old claims can be replaced");
+    } else {
+        p->replacing = true;
+        say(p, "Replacing", "the old claims are being replaced");
+    }
+}
+
+/* --- The workload --- */
+
+static bool needs_start(const struct dc_wr_observed *o)
+{
+    return o->stopped && (o->workload == DC_WR_DIFFERENT || o->workload == DC_WR_RESTORED) &&
+           (o->replicas < o->wanted || (o->deletes_claims.was && !o->deletes_claims.is));
+}
+
+/* DataVolumes come before their machine: KubeVirt would create them from their sources. */
+static enum dc_wr_action find_definition_action(const struct dc_wr_observed *o)
+{
+    if (o->machine.other_state)
+        return DC_WR_UNLABEL_STATE;
+    if (o->revisions == DC_WR_REVISIONS_MISSING)
+        return DC_WR_CREATE_REVISIONS;
+    if (o->machine.lacks_data_volume)
+        return DC_WR_CREATE_DATA_VOLUMES;
+    if (o->workload == DC_WR_MISSING)
+        return DC_WR_CREATE_WORKLOAD;
+    if (o->workload == DC_WR_DIFFERENT)
+        return DC_WR_UPDATE_WORKLOAD;
+    if (needs_start(o))
+        return DC_WR_START;
+    if (o->revisions == DC_WR_REVISIONS_UNOWNED)
+        return DC_WR_OWN_REVISIONS;
+    return o->machine.unowned_state ? DC_WR_OWN_STATE : DC_WR_REST;
+}
+
+static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    enum dc_wr_action action = find_definition_action(o);
+    bool refused = o->memory->verdict == DC_WR_DENIED || o->memory->verdict == DC_WR_INVALID;
+
+    if (o->workload == DC_WR_DELETING) {
+        wait_for_deletion(p);
+    } else if (o->workload == DC_WR_FOREIGN) {
+        p->phase = DC_WR_FAILED;
+        say(p, "TargetExists",
+            "all volumes are restored, but somebody else has created the target meanwhile; its "
+            "definition is left as it is");
+    } else if (action != DC_WR_REST && refused && o->deleting) {
+        p->phase = DC_WR_FAILED;
+        say(p, "Refused", "all volumes are restored, but not the definition; %s",
+            o->memory->refusal);
+    } else if (action != DC_WR_REST) {
+        p->action = action;
+        p->stopped = o->stopped && action <= DC_WR_START;
+        say(p, "Definition",
+            "all volumes are restored; restoring the definition of the workload");
+    } else {
+        p->phase = DC_WR_SUCCEEDED;
+        p->stopped = false;
+        say(p, "Complete", "the workload is restored");
+        say_not_restored(o, p);
+        if (o->missing[0])
+            say(p, NULL,
+                ". It needs what did not exist when the restore began: %s; create that",
+                o->missing);
+    }
+}
+
+/* --- The whole --- */
+
+static void plan_copies(const struct dc_wr_observed *o, enum dc_wr_step step,
+                        struct dc_wr_plan *p)
+{
+    say_copying(o, p);
+    p->polls = true;
+    if (!has_copies(o) && o->memory->verdict != DC_WR_PASSED)
+        p->action = DC_WR_TRY;
+    else if (!is_waiting(step))
+        p->action = DC_WR_STEP;
+}
+
+static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
+                        struct dc_wr_plan *p)
+{
+    const struct dc_wr_volume *lost = find_lost(o);
+
+    if (step == DC_WR_DONE && lost) {
+        p->phase = DC_WR_FAILED;
+        say(p, DC_WR_VOLUME_LOST,
+            "the new volume of claim %s was deleted while the claims were being replaced. Some "
+            "may be restored and others not, so the workload stays stopped; create the restore "
+            "again, and then start the workload",
+            lost->name);
+    } else if (step == DC_WR_DONE) {
+        plan_workload(o, p);
+    } else if (step < DC_WR_DELETE_OLD || step > DC_WR_WAIT_FOR_FOREIGN || !plan_stop(o, p)) {
+        p->action = is_waiting(step) ? DC_WR_REST : DC_WR_STEP;
+        p->polls = true;
+        say_replacing(o, step, p);
+    }
+}
+
+/* False: it may go on. Of two that both are replacing, the second goes on when the first has ended. */
+static bool plan_rival(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    if (!o->rival.name[0] || (o->replacing && !o->rival.is_first))
+        return false;
+    if (o->rival.is_first && !o->replacing) {
+        p->phase = DC_WR_FAILED;
+        say(p, "RestoreInProgress",
+            "WorkloadRestore %s restores the same target or claims; create this one again when "
+            "it is complete",
+            o->rival.name);
+    } else {
+        p->polls = true;
+        say(p, o->replacing ? "Replacing" : "Copying",
+            "waiting until WorkloadRestore %s has ended, which has the same target or claims. "
+            "If it does not, check its status",
+            o->rival.name);
+    }
+    return true;
+}
+
+static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    if (plan_rival(o, p))
+        return;
+    p->step = find_step(o);
+    if (!o->replacing && say_problem(o, p)) {
+        p->phase = DC_WR_FAILED;
+        say(p, NULL, AS_BEFORE);
+    } else if (!o->held && !o->deleting) {
+        p->action = DC_WR_HOLD;
+    } else if (o->replacing) {
+        plan_claims(o, p->step, p);
+    } else if (o->revisions == DC_WR_REVISIONS_MISSING) {
+        p->action = DC_WR_CREATE_REVISIONS; /* KubeVirt refuses even a dry run without them */
+        say_copying(o, p);
+    } else if (p->step == DC_WR_COMPLETE) {
+        plan_replacement(o, p);
+    } else {
+        plan_copies(o, p->step, p);
+    }
+    if (p->action != DC_WR_REST && p->action != DC_WR_HOLD)
+        say_refusal(o, p);
+}
+
+/*
+ * It has failed, or somebody has deleted it before anything was replaced: all is to be as before. In a namespace that is
+ * being deleted only the volumes matter, and the rights for the rest are gone.
+ */
 static void plan_return(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
-    p->phase = o->phase;
-    p->reason = o->reason;
-    (void)snprintf(p->message, sizeof p->message, "%s", o->message);
-    if (has_kept(o)) {
-        p->action = DC_WR_STEP;
-        p->step = DC_WR_SETTLE;
-    } else if (has_copies(o))
-        p->action = DC_WR_DISCARD;
-    else if (o->held && o->workload != DC_WR_MISSING && o->replicas < o->wanted)
+    /* Kubernetes deletes them with the restore, or with the namespace. */
+    bool leaves_copies = o->abandoned || (o->deleting && o->memory->verdict == DC_WR_DENIED);
+
+    p->step = find_step(o);
+    if (!o->abandoned && needs_start(o)) {
         p->action = DC_WR_START;
+        return;
+    }
+    p->stopped = false;
+    if (p->step != DC_WR_DONE)
+        p->action = DC_WR_STEP;
+    else if (!leaves_copies && has_copies(o))
+        p->action = DC_WR_DISCARD;
     else if (o->held)
         p->action = DC_WR_RELEASE;
 }
 
 void dc_wr_plan_next(const struct dc_wr_observed *o, struct dc_wr_plan *ret)
 {
-    *ret = (struct dc_wr_plan){.phase = o->phase, .reason = o->reason};
-    (void)snprintf(ret->message, sizeof ret->message, "%s", o->message);
-    if (o->phase == DC_WR_NEW)
+    *ret = (struct dc_wr_plan){
+        .phase = o->phase, .replacing = o->replacing, .stopped = o->stopped};
+    say(ret, o->reason, "%s", o->message);
+    if (o->phase == DC_WR_NEW) {
         ret->action = o->deleting ? DC_WR_REST : DC_WR_BEGIN;
-    else if (o->phase == DC_WR_FAILED ||
-             (o->deleting && o->phase == DC_WR_IN_PROGRESS && !o->replacing))
+    } else if (o->phase == DC_WR_SUCCEEDED) {
+        ret->action = o->held ? DC_WR_RELEASE : DC_WR_REST;
+    } else if (is_given_up(o)) {
         plan_return(o, ret);
-    else if (o->phase == DC_WR_IN_PROGRESS)
+    } else if (o->abandoned) {
+        ret->phase = DC_WR_FAILED;
+        say(ret, "NamespaceDeleted", "the namespace is being deleted");
+    } else {
         plan_progress(o, ret);
-    else if (o->held)
-        ret->action = DC_WR_RELEASE;
+    }
 }

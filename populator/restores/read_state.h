@@ -3,6 +3,6 @@
 #pragma once
 #include "restores/control.h"
 
-/* done: e->found has it; see observe.h. A new restore has the WorkloadSnapshot beside it, as "snapshot". */
+/* done: e->found has it; see observe.h. "restore" is the restore as it is now; absent: it is gone. */
 void dc_wr_read_state(struct dc_wr_entry *e, const json_t *restore,
                       void (*done)(struct dc_wr_entry *e));

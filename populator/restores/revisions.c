@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "kube/resource.h"
+#include "restores/objects.h"
 #include "runtime/names.h"
 #include "snapshots/instance_type.h"
 
@@ -61,6 +62,8 @@ enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *
 
         if (!revision)
             return DC_WR_REVISIONS_MISSING;
+        if (!json_equal(json_object_get(revision, "data"), json_object_get(wanted, "data")))
+            return DC_WR_REVISIONS_FOREIGN;
         if (!dc_json_find(dc_json_at(revision, "metadata.ownerReferences"), "uid",
                           dc_json_text_or_empty(machine, "metadata.uid")))
             state = DC_WR_REVISIONS_UNOWNED;
@@ -68,22 +71,13 @@ enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *
     return state;
 }
 
-json_t *dc_wr_revision_make(const json_t *revision)
+json_t *dc_wr_revision_make(const json_t *restore, const json_t *revision)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_REVISION);
 
-    return json_pack("{ss ss s{sO sO*} sO si}", "apiVersion", r->api_version, "kind", r->kind,
-                     "metadata", "name", json_object_get(revision, "name"), "labels",
-                     json_object_get(revision, "labels"), "data",
-                     json_object_get(revision, "data"), "revision", 0);
-}
-
-json_t *dc_wr_revision_owner_patch(const json_t *machine)
-{
-    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VIRTUALMACHINE);
-
-    return json_pack("{s{s[{ss ss sO sO sb}]}}", "metadata", "ownerReferences", "apiVersion",
-                     r->api_version, "kind", r->kind, "name",
-                     dc_json_at(machine, "metadata.name"), "uid",
-                     dc_json_at(machine, "metadata.uid"), "controller", true);
+    return json_pack("{ss ss s{sO sO* so} sO si}", "apiVersion", r->api_version, "kind",
+                     r->kind, "metadata", "name", json_object_get(revision, "name"), "labels",
+                     json_object_get(revision, "labels"), "ownerReferences",
+                     dc_wr_owners_make(restore), "data", json_object_get(revision, "data"),
+                     "revision", 0);
 }

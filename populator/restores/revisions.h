@@ -3,7 +3,8 @@
  * restores/revisions.h - the ControllerRevisions with the instance type and the preference of a restored virtual machine.
  * Pure functions; see snapshots/instance_type.h.
  *
- * KubeVirt refuses a machine whose revision does not exist, so they are created first, and get their owner afterwards.
+ * KubeVirt refuses a machine whose revision does not exist, so they are created first. They belong to the restore until the
+ * machine has them.
  */
 #pragma once
 #include "base/json.h"
@@ -20,6 +21,4 @@ enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *
                                            const json_t *machine);
 
 /* revision: one of status.revisions. NULL: out of memory. */
-json_t *dc_wr_revision_make(const json_t *revision);
-/* A merge patch, after which it is deleted with the machine. */
-json_t *dc_wr_revision_owner_patch(const json_t *machine);
+json_t *dc_wr_revision_make(const json_t *restore, const json_t *revision);

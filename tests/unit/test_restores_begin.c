@@ -10,6 +10,8 @@
 
 #include "base/num.h"
 #include "restores/begin.h"
+#include "restores/objects.h"
+#include "runtime/names.h"
 
 #define VOLUME(claim)                                                                  \
     "{\"claimName\":\"" claim "\",\"volumeSnapshotName\":\"vs-" claim "\",\"claim\":{" \
@@ -58,8 +60,12 @@ static json_t *begin(const struct row *r, struct dc_ws_refusal *refusal)
     dc_autojson json_t *more = parse(r->more), *snapshot = parse(r->snapshot);
     dc_autojson json_t *workload = parse(r->workload), *pods = parse(r->pods ? r->pods : "[]");
     dc_autojson json_t *claims = parse(r->claims ? r->claims : "[]");
-    const struct dc_wr_findings f = {snapshot, workload, claims,
-                                     pods,     NULL,     r->other ? r->other : ""};
+    dc_autojson json_t *others = parse(r->other);
+    const struct dc_wr_findings f = {.snapshot = snapshot,
+                                     .workload = workload,
+                                     .claims = claims,
+                                     .pods = pods,
+                                     .restores = others};
 
     if (more)
         assert_int_equal(json_object_update(json_object_get(restore, "spec"), more), 0);
@@ -68,8 +74,14 @@ static json_t *begin(const struct row *r, struct dc_ws_refusal *refusal)
 
 static void names_and_refusals(void **state)
 {
-#define COPY      "{\"kind\":\"StatefulSet\",\"name\":\"copy\"}"
-#define PVC(name) "{\"kind\":\"PersistentVolumeClaim\",\"name\":\"" name "\"}"
+#define COPY       "{\"kind\":\"StatefulSet\",\"name\":\"copy\"}"
+#define PVC(name)  "{\"kind\":\"PersistentVolumeClaim\",\"name\":\"" name "\"}"
+#define ALL_CLAIMS "\"kind\":\"PersistentVolumeClaim\""
+#define AT_WORK    "\"phase\":\"InProgress\""
+#define FAILED     "\"phase\":\"Failed\""
+#define OTHER(target, status, claim)                                                        \
+    "[{\"metadata\":{\"uid\":\"o\"},\"spec\":{\"target\":{" target "}},\"status\":{" status \
+    ",\"volumes\":[{\"claimName\":\"" claim "\"}]}}]"
     static const struct row rows[] = {
         {"{" SET "}", NULL, OF_SET, STOPPED, CLAIM("data-db-0"), NULL, NULL, "data-db-0 logs "},
         {"{" SET "}", NULL, OF_SET, NULL, NULL, NULL, NULL, "data-db-0 logs "},
@@ -80,6 +92,10 @@ static void names_and_refusals(void **state)
         {"{\"kind\":\"PersistentVolumeClaim\"}", NULL, OF_CLAIMS, NULL, NULL, NULL, NULL,
          "a b "},
         {PVC("new"), NULL, SNAPSHOT(SET, VOLUME("a"), ""), NULL, NULL, NULL, NULL, "new "},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, OTHER(SET, FAILED, "logs"),
+         "data-db-0 logs "},
+        {"{" ALL_CLAIMS "}", NULL, OF_CLAIMS, NULL, NULL, NULL, OTHER(ALL_CLAIMS, AT_WORK, "c"),
+         "a b "},
         /* Refused. */
         {"{" SET "}", NULL, NULL, NULL, NULL, NULL, NULL, "SnapshotNotFound"},
         {"{" SET "}", NULL, "{\"status\":{}}", NULL, NULL, NULL, NULL, "SnapshotNotReady"},
@@ -88,7 +104,14 @@ static void names_and_refusals(void **state)
         {"{" SET "}", NULL, OF_SET, RUNS, NULL, NULL, NULL, "TargetRuns"},
         {COPY, NULL, OF_SET, STOPPED, NULL, NULL, NULL, "TargetExists"},
         {COPY, NULL, OF_SET, NULL, CLAIM("data-copy-0"), NULL, NULL, "ClaimExists"},
-        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, "other", "RestoreInProgress"},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, OTHER(SET, AT_WORK, "z"),
+         "RestoreInProgress"},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL,
+         OTHER("\"apiGroup\":\"apps\"," SET, AT_WORK, "z"), "RestoreInProgress"},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, OTHER(ALL_CLAIMS, AT_WORK, "logs"),
+         "RestoreInProgress"},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL,
+         OTHER(SET, FAILED ",\"stopped\":true", "logs"), "RestoreInProgress"},
         {PVC("c"), NULL, OF_CLAIMS, NULL, NULL, NULL, NULL, "ClaimNotInSnapshot"},
         {PVC("a"), NULL, OF_CLAIMS, NULL, CLAIM("a"), POD, NULL, "TargetRuns"},
     };
@@ -125,6 +148,64 @@ static void what_becomes_of_the_workload(void **state)
     assert_int_equal(dc_json_int(status, "workload.spec.replicas"), 0);
     assert_string_equal(dc_json_text_or_empty(pod_volume, "persistentVolumeClaim.claimName"),
                         "copy-logs");
+}
+
+/* Each beside its original, or beside another claim of its pod; the claims of one pod together. */
+static void where_the_volumes_go(void **state)
+{
+    static const struct row row = {
+        .target = COPY,
+        .snapshot = SNAPSHOT(SET,
+                             VOLUME("data-db-0") "," VOLUME("data-db-1") "," VOLUME(
+                                 "wal-db-1") "," VOLUME("shared-7"),
+                             ",\"workload\":{\"metadata\":{},\"spec\":{"
+                             "\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"}},"
+                             "{\"metadata\":{\"name\":\"wal\"}}]}}"),
+        .claims = "[{\"metadata\":{\"name\":\"wal-db-1\"},\"status\":{\"phase\":\"Bound\"}}]"};
+    static const char *const expected[][2] = {
+        {"u/0", NULL}, {"u/1", "wal-db-1"}, {"u/1", "wal-db-1"}, {"u/0", NULL}};
+    dc_autojson json_t *restore = parse("{\"metadata\":{\"uid\":\"u\"}}");
+    struct dc_ws_refusal refusal;
+    dc_autojson json_t *status = begin(&row, &refusal);
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(expected); i++) {
+        dc_autojson json_t *copy =
+            dc_wr_copy_make(restore, json_array_get(json_object_get(status, "volumes"), i));
+
+        assert_string_equal(dc_json_annotation(copy, DC_NOTE_PLACEMENT), expected[i][0]);
+        if (expected[i][1])
+            assert_string_equal(dc_json_annotation(copy, DC_NOTE_NEAR_CLAIM), expected[i][1]);
+        else
+            assert_null(dc_json_annotation(copy, DC_NOTE_NEAR_CLAIM));
+    }
+}
+
+/* Nobody is to prune it, fill it, or take it for the state of the machine that it was copied from. */
+static void a_copy_keeps_nothing_that_steers_it(void **state)
+{
+    static const struct row row = {
+        .target = PVC("mine"),
+        .snapshot = SNAPSHOT(
+            ALL_CLAIMS,
+            "{\"claimName\":\"image\",\"claim\":{\"spec\":{},\"metadata\":{\"labels\":{\"app\":"
+            "\"db\","
+            "\"cdi.kubevirt.io/dataImportCron\":\"debian\",\"populator.cdi.kubevirt.io/"
+            "upload-target\":\"true\","
+            "\"applyset.kubernetes.io/"
+            "part-of\":\"s\",\"persistent-state-for\":\"vm1\"},\"annotations\":{\"note\":\"n\","
+            "\"k8s.io/CloneRequest\":\"a/b\",\"cdi.kubevirt.io/"
+            "storage.populatedFor\":\"image\"}}}}",
+            "")};
+    dc_autojson json_t *expected =
+        parse("{\"labels\":{\"app\":\"db\"},\"annotations\":{\"note\":\"n\"}}");
+    struct dc_ws_refusal refusal;
+    dc_autojson json_t *status = begin(&row, &refusal);
+
+    (void)state;
+    assert_true(json_equal(
+        dc_json_at(json_array_get(json_object_get(status, "volumes"), 0), "claim.metadata"),
+        expected));
 }
 
 #define MACHINE "\"apiGroup\":\"kubevirt.io\",\"kind\":\"VirtualMachine\",\"name\":"
@@ -200,6 +281,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_copy_of_a_machine),
         cmocka_unit_test(whether_a_machine_runs),
+        cmocka_unit_test(where_the_volumes_go),
+        cmocka_unit_test(a_copy_keeps_nothing_that_steers_it),
         cmocka_unit_test(names_and_refusals),
         cmocka_unit_test(what_becomes_of_the_workload),
     };

@@ -19,13 +19,15 @@
     "{\"labels\":{\"app\":\"db\"}},\"spec\":{\"resources\":{\"requests\":{\"storage\":"       \
     "\"1Gi\"}}}}}]}}"
 #define NOTED ",\"volumeName\":\"pv\",\"reclaimPolicy\":\"Delete\""
-#define CLAIM(name, phase, volume)                         \
-    "{\"metadata\":{\"name\":\"" name "\",\"uid\":\"" name \
-    "\"},\"spec\":{\"volumeName\":\"" volume "\"},\"status\":{\"phase\":\"" phase "\"}}"
-#define PV(policy, claim)                                              \
-    "{\"pv\":{\"metadata\":{\"name\":\"pv\",\"uid\":\"p\"},\"spec\":{" \
-    "\"persistentVolumeReclaimPolicy\":"                               \
-    "\"" policy "\",\"claimRef\":{\"name\":\"" claim "\",\"uid\":\"c\"}}}}"
+#define CLAIM(name, phase, volume)                                                  \
+    "{\"metadata\":{\"name\":\"" name "\",\"uid\":\"" name                          \
+    "\"},\"spec\":{\"dataSourceRef\":{\"kind\":\"Clone\"},\"volumeName\":\"" volume \
+    "\"},\"status\":{\"phase\":\"" phase "\"}}"
+#define PV(policy, claim)                                                                      \
+    "{\"pv\":{\"metadata\":{\"name\":\"pv\",\"uid\":\"p\"},\"spec\":{"                         \
+    "\"persistentVolumeReclaimPolicy\":"                                                       \
+    "\"" policy "\",\"claimRef\":{\"namespace\":\"n\",\"name\":\"" claim "\",\"uid\":\"" claim \
+    "\"}}}}"
 
 static json_t *parse(const char *text)
 {
@@ -50,6 +52,10 @@ static void each_step_is_seen(void **state)
         {NOTED, "", CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"), DC_WR_COMPLETE},
 #define GOES ",\"replacing\":true"
         {NOTED, GOES, CLAIM("a", "Bound", "x") "," CLAIM("copy", "Bound", "pv"),
+         PV("Retain", "copy"), DC_WR_DELETE_COPY},
+        {NOTED, GOES, CLAIM("a", "Bound", "x"), PV("Retain", "copy"), DC_WR_RESERVE},
+        /* One without a volume would be bound to the reserved one, and then be deleted. */
+        {NOTED, GOES, CLAIM("a", "Pending", "") "," CLAIM("copy", "Bound", "pv"),
          PV("Retain", "copy"), DC_WR_DELETE_OLD},
         {NOTED, GOES, CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"), DC_WR_DELETE_COPY},
         {NOTED, GOES, CLAIM("z", "Bound", "z"), PV("Retain", "copy"), DC_WR_RESERVE},
@@ -57,22 +63,24 @@ static void each_step_is_seen(void **state)
         {NOTED, GOES, CLAIM("a", "Pending", "pv"), PV("Retain", "a"), DC_WR_WAIT_FOR_CLAIM},
         {NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Retain", "a"), DC_WR_SETTLE},
         {NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Delete", "a"), DC_WR_DONE},
-        /* A claim that somebody has created in between has the wrong volume. */
+        /* In the status of an earlier release, every claim with another volume is the old one. */
         {NOTED, GOES, CLAIM("a", "Bound", "y"), PV("Retain", "a"), DC_WR_DELETE_OLD},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        dc_autofree char *text =
-            dc_asprintf("{\"claims\":[%s],\"volumes\":%s}", rows[i].claims, rows[i].volumes);
+        dc_autofree char *text = dc_asprintf(
+            "{\"clones\":[{\"metadata\":{\"name\":\"copy\"}}],\"claims\":[%s],\"volumes\":%s}",
+            rows[i].claims, rows[i].volumes);
         dc_autofree char *restore_text =
             dc_asprintf(RESTORE("%s", "%s"), rows[i].more, rows[i].noted);
         dc_autojson json_t *found = parse(text), *restore = parse(restore_text);
-        struct dc_wr_observation s;
+        const struct dc_wr_memory memory = {0};
+        DC_AUTO(dc_wr_observation_done) struct dc_wr_observation s;
 
-        dc_wr_observe(restore, found, "", &s);
+        dc_wr_observe(restore, found, &memory, &s);
         assert_int_equal(s.observed.n_volumes, 1);
-        assert_int_equal(dc_wr_next_step(&s.volumes[0], s.observed.replacing), rows[i].step);
+        assert_int_equal(dc_wr_next_step(&s.observed, 0), rows[i].step);
     }
 }
 

@@ -31,6 +31,12 @@ struct world {
     bool template_restored;
     int64_t replicas, wanted;
     bool copy_fails;
+    bool stopped, lifted;  /* in the status */
+    bool deletes_claims;   /* whenScaled: Delete */
+    bool abandoned;        /* the namespace is being deleted */
+    bool refuses_template; /* the API server */
+    bool restarts;         /* an operator scales it up again */
+    struct dc_wr_memory memory;
 };
 
 static struct world make_world(void)
@@ -50,15 +56,20 @@ static void observe_volume(const struct world *w, const struct volume *v, size_t
         .copy = {.exists = v->copy,
                  .deleting = v->copy_deleting,
                  .bound = v->copy_bound,
-                 .problem = w->copy_fails && i == 1 && v->copy ? "broken" : ""},
+                 .problem = w->copy_fails && i == 1 && v->copy ? "broken" : "",
+                 .wait = ""},
         .claim = {.is = v->claim ? DC_WR_NEW_CLAIM
                         : v->old ? DC_WR_OLD
                                  : DC_WR_NO_CLAIM,
                   .deleting = v->old_deleting,
-                  .bound = v->claim_bound},
+                  .bound = v->claim ? v->claim_bound : v->old},
         .noted = v->noted,
-        .volume = {
-            .exists = v->pv, .kept = v->kept, .reserved = v->reserved, .settled = !v->kept}};
+        .volume = {.exists = v->pv,
+                   .kept = v->kept,
+                   .reserved = v->reserved,
+                   .settled = !v->kept,
+                   .disposable = !v->claim_bound,
+                   .dropped = !v->kept && !v->reserved}};
 }
 
 static void observe(const struct world *w, struct dc_wr_volume volumes[VOLUMES],
@@ -78,7 +89,14 @@ static void observe(const struct world *w, struct dc_wr_volume volumes[VOLUMES],
         .replicas = w->replicas,
         .wanted = w->wanted,
         .stops = true,
-        .refusal = "",
+        .runs = w->replicas > 0,
+        .stopped = w->stopped,
+        .deletes_claims = {w->deletes_claims, w->lifted},
+        .abandoned = w->abandoned,
+        .memory = &w->memory,
+        .rival = {.name = ""},
+        .stranger = "",
+        .not_restored = "",
         .missing = "",
         .reason = "",
         .message = "",
@@ -90,7 +108,13 @@ static void observe(const struct world *w, struct dc_wr_volume volumes[VOLUMES],
 /* False: it says so already. */
 static bool write_status(struct world *w, const struct dc_wr_plan *p)
 {
-    bool changed = p->phase != w->phase || (p->replacing && !w->replacing);
+    bool changed =
+        p->phase != w->phase || (p->replacing && !w->replacing) || p->stopped != w->stopped;
+
+    if (p->replacing && !w->replacing)
+        assert_int_equal(w->memory.verdict, DC_WR_PASSED);
+    w->stopped = p->stopped;
+    w->lifted = w->lifted || (p->action == DC_WR_STOP && w->deletes_claims);
 
     for (size_t i = 0; i < VOLUMES; i++) {
         struct volume *v = &w->volumes[i];
@@ -123,6 +147,29 @@ static void step_volume(struct world *w, struct volume *v, enum dc_wr_step step)
         v->claim = true;
     else if (step == DC_WR_SETTLE)
         v->kept = false;
+    else if (step == DC_WR_DROP)
+        v->kept = v->reserved = false;
+}
+
+static void act_on_workload(struct world *w, const struct dc_wr_plan *p)
+{
+    bool refused =
+        w->refuses_template && (p->action == DC_WR_TRY || p->action == DC_WR_UPDATE_WORKLOAD);
+
+    w->memory.verdict = refused                  ? DC_WR_INVALID
+                        : p->action == DC_WR_TRY ? DC_WR_PASSED
+                                                 : DC_WR_UNTRIED;
+    if (p->action == DC_WR_STOP) {
+        assert_true(w->stopped); /* or a controller that dies now would not start it again */
+        w->replicas = 0;
+        w->deletes_claims = false;
+        w->memory.stops++;
+    } else if (p->action == DC_WR_START) {
+        w->replicas = w->wanted;
+        w->deletes_claims = w->lifted;
+    } else if (p->action == DC_WR_UPDATE_WORKLOAD) {
+        w->template_restored = !refused;
+    }
 }
 
 static void act(struct world *w, const struct dc_wr_plan *p, size_t most)
@@ -131,6 +178,10 @@ static void act(struct world *w, const struct dc_wr_plan *p, size_t most)
     struct dc_wr_observed o;
     size_t done = 0;
 
+    /* Nothing can be created there, and the RoleBinding is gone. */
+    if (w->abandoned)
+        assert_true(p->action == DC_WR_REST || p->action == DC_WR_RELEASE ||
+                    (p->action == DC_WR_STEP && p->step >= DC_WR_SETTLE));
     observe(w, volumes, &o);
     for (size_t i = 0; i < VOLUMES && done < most; i++) {
         struct volume *v = &w->volumes[i];
@@ -138,22 +189,15 @@ static void act(struct world *w, const struct dc_wr_plan *p, size_t most)
         if (p->action == DC_WR_DISCARD && v->copy) {
             v->copy_deleting = true;
             done++;
-        } else if (p->action == DC_WR_STEP &&
-                   (dc_wr_next_step(&volumes[i], w->replacing) == p->step ||
-                    (p->step == DC_WR_SETTLE && !w->replacing && v->noted && v->pv &&
-                     v->kept))) {
+        } else if (p->action == DC_WR_STEP && dc_wr_next_step(&o, i) == p->step) {
             step_volume(w, v, p->step);
             done++;
         }
     }
     if (p->action == DC_WR_HOLD || p->action == DC_WR_RELEASE)
         w->held = p->action == DC_WR_HOLD;
-    else if (p->action == DC_WR_STOP)
-        w->replicas = 0;
-    else if (p->action == DC_WR_START)
-        w->replicas = w->wanted;
-    else if (p->action == DC_WR_UPDATE_WORKLOAD)
-        w->template_restored = true;
+    else
+        act_on_workload(w, p);
 }
 
 /* --- What the cluster does --- */
@@ -171,9 +215,13 @@ static void run_cluster(struct world *w)
         } else if (v->copy && !v->copy_bound && !(w->copy_fails && i == 1)) {
             v->copy_bound = v->pv = true;
         }
+        if (!v->copy && !v->claim && !v->kept && !v->reserved)
+            v->pv = false; /* released, and its policy is Delete */
         v->claim_bound = v->claim && v->reserved && v->pv;
-        assert_true(v->old || (v->pv && (v->kept || v->claim_bound)));
+        assert_true(w->abandoned || v->old || (v->pv && (v->kept || v->claim_bound)));
     }
+    if (w->restarts)
+        w->replicas = w->wanted;
     w->gone = w->deleted && !w->held;
 }
 
@@ -204,7 +252,7 @@ static void expect_end(const struct world *w, bool restored)
         assert_int_equal(v->pv, restored); /* nothing is left of a copy */
     }
     assert_int_equal(w->replicas, 3);
-    assert_false(w->held);
+    assert_false(w->held || w->stopped);
 }
 
 /* --- Tests --- */
@@ -216,7 +264,9 @@ static void interrupted_anywhere(void **state)
         for (size_t most = 0; most < VOLUMES; most++) {
             struct world w = make_world();
 
+            w.deletes_claims = true;
             run_world(&w, STEPS, cut, most);
+            assert_true(w.deletes_claims);
             assert_int_equal(w.phase, DC_WR_SUCCEEDED);
             expect_end(&w, true);
             assert_true(w.template_restored);
@@ -232,10 +282,11 @@ static void deleted_anywhere(void **state)
     for (int steps = 0; steps < 30; steps++) {
         struct world w = make_world();
 
+        w.deletes_claims = true;
         run_world(&w, steps, -1, 0);
         w.deleted = true;
         run_world(&w, STEPS, -1, 0);
-        assert_true(w.gone);
+        assert_true(w.gone && w.deletes_claims);
         if (steps > 0) /* else it had not even begun, and there was nothing to hold it */
             expect_end(&w, w.replacing);
         both[w.replacing] = true;
@@ -252,6 +303,62 @@ static void a_copy_that_fails_changes_nothing(void **state)
     run_world(&w, STEPS, -1, 0);
     assert_int_equal(w.phase, DC_WR_FAILED);
     expect_end(&w, false);
+}
+
+static void a_definition_that_is_refused_changes_nothing(void **state)
+{
+    bool both[2] = {false};
+
+    (void)state;
+    for (int steps = 0; steps < 30; steps++) { /* when the API server begins to refuse it */
+        struct world w = make_world();
+
+        run_world(&w, steps, -1, 0);
+        bool in_time = !w.replacing && w.memory.verdict != DC_WR_PASSED;
+
+        w.refuses_template = true;
+        run_world(&w, STEPS, -1, 0);
+        if (in_time)
+            assert_true(w.phase == DC_WR_FAILED && !w.replacing);
+        w.deleted =
+            true; /* later, whoever deletes it gets the workload back without the definition */
+        run_world(&w, STEPS, -1, 0);
+        assert_true(w.gone);
+        expect_end(&w, w.replacing);
+        both[w.replacing] = true;
+    }
+    assert_true(both[false] && both[true]);
+}
+
+static void an_operator_that_starts_it_again_wins(void **state)
+{
+    struct world w = make_world();
+
+    (void)state;
+    w.restarts = true;
+    run_world(&w, STEPS, -1, 0);
+    assert_int_equal(w.phase, DC_WR_FAILED);
+    assert_int_equal(w.memory.stops, DC_WR_STOPS);
+    expect_end(&w, false);
+}
+
+static void namespace_deleted_anywhere(void **state)
+{
+    (void)state;
+    for (int steps = 0; steps < 30; steps++) {
+        struct world w = make_world();
+
+        run_world(&w, steps, -1, 0);
+        w.abandoned = true;
+        run_world(&w, STEPS, -1, 0);
+        assert_false(w.held);
+        for (size_t i = 0; i < VOLUMES; i++) { /* each volume goes with a claim, or has gone */
+            const struct volume *v = &w.volumes[i];
+
+            assert_false(v->kept);
+            assert_true(!v->pv || v->copy || v->claim);
+        }
+    }
 }
 
 /* Where the policy does not allow to stop it, whoever started it again has to. */
@@ -286,6 +393,9 @@ int main(void)
         cmocka_unit_test(interrupted_anywhere),
         cmocka_unit_test(deleted_anywhere),
         cmocka_unit_test(a_copy_that_fails_changes_nothing),
+        cmocka_unit_test(a_definition_that_is_refused_changes_nothing),
+        cmocka_unit_test(an_operator_that_starts_it_again_wins),
+        cmocka_unit_test(namespace_deleted_anywhere),
         cmocka_unit_test(waits_for_pods),
     };
 

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "restores/machine.h"
 #include "restores/revisions.h"
 #include "snapshots/instance_type.h"
 
@@ -55,10 +56,10 @@ static void restores_what_is_gone(void **state)
     assert_null(dc_json_at(snapshot, "status.sourceIndications"));
     for (size_t i = 0; i < 2; i++) {
         dc_autojson json_t *restore = begin_restore(snapshot, machine, targets[i]);
-        dc_autojson json_t *made =
-            dc_wr_revision_make(json_array_get(dc_json_at(restore, "status.revisions"), 0));
+        dc_autojson json_t *made = dc_wr_revision_make(
+            restore, json_array_get(dc_json_at(restore, "status.revisions"), 0));
         dc_autojson json_t *found = json_pack("{sO}", find_wanted(restore), made);
-        dc_autojson json_t *patch = dc_wr_revision_owner_patch(machine);
+        dc_autojson json_t *patch = dc_wr_machine_owner_patch(machine, made);
 
         assert_string_equal(find_wanted(restore), "vm1-instancetype-s");
         assert_true(dc_json_text_is(made, "metadata.name", find_wanted(restore)));
@@ -69,6 +70,9 @@ static void restores_what_is_gone(void **state)
                          DC_WR_REVISIONS_UNOWNED);
         assert_int_equal(json_object_update_recursive(made, patch), 0);
         assert_int_equal(dc_wr_revisions_state(restore, found, machine), DC_WR_REVISIONS_DONE);
+        assert_true(dc_json_put(made, "data", json_pack("{si}", "cpus", 64)));
+        assert_int_equal(dc_wr_revisions_state(restore, found, machine),
+                         DC_WR_REVISIONS_FOREIGN);
     }
 }
 

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+/* restores/status.c - see status.h. */
+#include "restores/status.h"
+
+#include "restores/begin.h"
+#include "runtime/condition.h"
+
+#define POLICY "spec.persistentVolumeReclaimPolicy"
+
+static json_t *make_conditions(const json_t *before, bool is, const char *reason,
+                               const char *message, const char *now)
+{
+    json_t *condition = dc_condition_make("Complete", is, reason, message, before, now);
+
+    (void)json_object_del(condition, "lastHeartbeatTime"); /* of CDI's kinds alone */
+    return json_pack("[o]", condition);
+}
+
+/* A volume that was to outlive its claim passes that on to the one that replaces it. */
+static bool note_volume(json_t *volume, const struct dc_wr_objects *x, bool replacing)
+{
+    if (!x->pv)
+        return true;
+    if (!json_object_get(volume, "volumeName") &&
+        (json_object_set(volume, "volumeName", dc_json_at(x->pv, "metadata.name")) != 0 ||
+         json_object_set(volume, "reclaimPolicy", dc_json_at(x->pv, POLICY)) != 0))
+        return false;
+    return replacing || !dc_json_text_is(x->old_pv, POLICY, "Retain") ||
+           dc_json_put(volume, "reclaimPolicy", json_string("Retain"));
+}
+
+/* How it runs when it is stopped counts: copying may have taken hours. */
+static bool note_stop(json_t *status, const struct dc_wr_observation *s,
+                      const struct dc_wr_plan *plan)
+{
+    if (plan->action == DC_WR_STOP && s->observed.deletes_claims.is &&
+        !dc_json_put(status, "whenScaled", json_string("Delete")))
+        return false;
+    if (!dc_wr_knows_objects(s->restore))
+        return true;
+    if (plan->stopped && !s->observed.stopped && !dc_wr_add_run_state(status, s->workload))
+        return false;
+    return dc_json_put(status, "stopped", json_boolean(plan->stopped));
+}
+
+static bool note_not_restored(json_t *status, const struct dc_wr_observation *s)
+{
+    if (s->observed.phase != DC_WR_IN_PROGRESS || !dc_wr_knows_objects(s->restore))
+        return true;
+    (void)json_object_del(status, "claimsNotRestored"); /* may be absent */
+    return json_array_size(s->not_restored) == 0 ||
+           json_object_set(status, "claimsNotRestored", s->not_restored) == 0;
+}
+
+json_t *dc_wr_status_make(const struct dc_wr_observation *s, const struct dc_wr_plan *plan,
+                          const char *now)
+{
+    const json_t *before = json_object_get(s->restore, "status");
+    dc_autojson json_t *status = json_deep_copy(before);
+    bool complete = plan->phase == DC_WR_SUCCEEDED;
+
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (!note_volume(json_array_get(json_object_get(status, "volumes"), i), &s->objects[i],
+                         s->observed.replacing))
+            return NULL;
+    if (!note_stop(status, s, plan) || !note_not_restored(status, s) ||
+        !dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase))) ||
+        (plan->replacing && !dc_json_put(status, "replacing", json_true())) ||
+        (complete && !json_object_get(status, "restoreTime") &&
+         !dc_json_put(status, "restoreTime", json_string(now))) ||
+        !dc_json_put(status, "conditions",
+                     make_conditions(json_object_get(before, "conditions"), complete,
+                                     plan->reason, plan->message, now)))
+        return NULL;
+    return dc_steal(status);
+}
+
+json_t *dc_wr_first_status_make(json_t *status, const struct dc_ws_refusal *refusal,
+                                const char *now)
+{
+    dc_autojson json_t *owned = status ? status : json_pack("{ss}", "phase", "Failed");
+
+    if (!dc_json_put(
+            owned, "conditions",
+            make_conditions(NULL, false, refusal->reason ? refusal->reason : "Copying",
+                            refusal->reason ? refusal->message : "the volumes are being copied",
+                            now)))
+        return NULL;
+    return dc_steal(owned);
+}

@@ -1,0 +1,454 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * test_restores_requests.c - from the objects of a namespace to the status and the requests that follow, on bad days. Each
+ * test changes one thing in a restore whose copy is complete.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "kube/status.h"
+#include "restores/requests.h"
+#include "restores/status.h"
+
+/* With ' for ". Lists are objects by name here, so that a merge patch can change one of them. */
+static const char copied[] =
+    "{'restore':{'metadata':{'name':'r','namespace':'n','uid':'u','finalizers':['protection."
+    "decant.dev/restore']},"
+    "'spec':{'target':{'kind':'StatefulSet','name':'db'},'targetReadinessPolicy':'StopTarget'},"
+    "'status':{'phase':'InProgress','startTime':'2','stopped':false,'targetUID':'db','replicas'"
+    ":1,"
+    "'workload':{'kind':'StatefulSet','metadata':{'name':'db'},'spec':{'template':{'first':1}}}"
+    ","
+    "'volumes':[{'claimName':'data-db-0','copyName':'copy','volumeSnapshotName':'vs','"
+    "replacedUID':'data-db-0',"
+    "'volumeName':'new','reclaimPolicy':'Delete','claim':{'spec':{}}}]}},"
+    "'snapshot':{'status':{'readyToUse':true}},"
+    "'workload':{'kind':'StatefulSet','metadata':{'name':'db','namespace':'n','uid':'db'},'"
+    "spec':{'replicas':1,"
+    "'template':{},'volumeClaimTemplates':[{'metadata':{'name':'data'}}]}},"
+    "'claims':{'data-db-0':{'spec':{'volumeName':'old'},'status':{'phase':'Bound'}},"
+    "'copy':{'spec':{'volumeName':'new','dataSourceRef':{'kind':'Clone'}},'status':{'phase':'"
+    "Bound'}}},"
+    "'clones':{'copy':{'spec':{'source':{'kind':'VolumeSnapshot','name':'vs'}}}},"
+    "'volumes':{'old':{'spec':{'persistentVolumeReclaimPolicy':'Delete'}},"
+    "'new':{'metadata':{'name':'new','uid':'new','resourceVersion':'1','annotations':{"
+    "'populator.cdi.kubevirt.io/populated-from':'n/copy'}},'spec':{"
+    "'persistentVolumeReclaimPolicy':'Retain','claimRef':{'namespace':'n','name':'copy','uid':'"
+    "copy'}}}}}";
+
+#define STATUS(members) "{'restore':{'status':{" members "}}}"
+#define VOLUMES(members)                                                                      \
+    STATUS("'volumes':[{'claimName':'data-db-0','copyName':'copy','volumeSnapshotName':'vs'," \
+           "'replacedUID':'data-db-0'," members "}]")
+#define NOTED "'volumeName':'new','reclaimPolicy':'Delete'"
+#define POD(metadata, phase)                                                          \
+    "{'pods':{'p':{'metadata':{" metadata "},'status':{'phase':'" phase "'},'spec':{" \
+    "'nodeName':'node','volumes':[{'persistentVolumeClaim':{'claimName':'data-db-0'}}]}}}}"
+#define OWN_POD POD("'ownerReferences':[{'uid':'db'}]", "Running")
+
+static const char stopped[] =
+    "{'restore':{'status':{'stopped':true}},'workload':{'spec':{'replicas':0}}}";
+static const char reserved[] =
+    "{'restore':{'status':{'replacing':true}},'claims':{'copy':null},"
+    "'volumes':{'new':{'spec':{'claimRef':{'name':'data-db-0','uid':null}}}}}";
+static const char bound[] =
+    "{'claims':{'data-db-0':{'metadata':{'uid':'c'},'spec':{'volumeName':'new'}}},"
+    "'volumes':{'new':{'spec':{'persistentVolumeReclaimPolicy':'Delete','claimRef':{'uid':'c'}}"
+    "}}}";
+static const char defined[] = "{'workload':{'spec':{'template':{'first':1}}}}";
+static const char deletes_claims[] =
+    "{'workload':{'spec':{'persistentVolumeClaimRetentionPolicy':{'whenScaled':'Delete'}}}}";
+
+static json_t *parse(const char *text)
+{
+    dc_autofree char *quoted = strdup(text);
+    struct dc_err err = {0};
+    json_t *j = NULL;
+
+    for (char *c = strchr(quoted, '\''); c; c = strchr(c, '\''))
+        *c = '"';
+    if (dc_json_parse(quoted, strlen(quoted), &j, &err) != 0)
+        fail_msg("%s: %s", err.msg, text);
+    return j;
+}
+
+/* RFC 7386. */
+static void merge(json_t *object, json_t *patch) // NOLINT(misc-no-recursion)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (patch, key, value) {
+        json_t *old = json_object_get(object, key);
+
+        if (json_is_null(value))
+            (void)json_object_del(object, key);
+        else if (json_is_object(value) && json_is_object(old))
+            merge(old, value);
+        else
+            assert_int_equal(json_object_set(object, key, value), 0);
+    }
+}
+
+/* Objects get their key as name, and as UID unless they have one. */
+static void make_list(json_t *found, const char *member)
+{
+    json_t *list = json_array(), *object;
+    const char *name;
+
+    json_object_foreach (json_object_get(found, member), name, object) {
+        json_t *whole =
+            json_pack("{s{ss ss ss}}", "metadata", "name", name, "namespace", "n", "uid", name);
+
+        merge(whole, object);
+        assert_int_equal(json_array_append_new(list, whole), 0);
+    }
+    assert_true(dc_json_put(found, member, list));
+}
+
+/* What the last look has led to. */
+static struct {
+    json_t *status, *bodies;
+    char requests[1024]; /* "VERB KIND/NAME" of each, with "try " before a dry run */
+} result;
+
+static int free_result(void **state)
+{
+    (void)state;
+    json_decref(result.status);
+    json_decref(result.bodies);
+    memset(&result, 0, sizeof result);
+    return 0;
+}
+
+static void describe(const struct dc_kube_request *r)
+{
+    size_t len = strlen(result.requests);
+    const char *name =
+        r->ref.name ? r->ref.name : dc_json_text_or_empty(r->body, "metadata.name");
+
+    assert_true(r->body || r->verb == DC_KUBE_DELETE);
+    (void)snprintf(result.requests + len, sizeof result.requests - len, "%s%s%s %s/%s%s",
+                   len > 0 ? ", " : "", r->dry_run ? "try " : "", dc_kube_verb_name(r->verb),
+                   dc_kube_resource(r->ref.kind)->kind, name,
+                   r->ref.subresource ? "/scale" : "");
+}
+
+#define LOOK(verdict, ...) look((verdict), (const char *const[]){__VA_ARGS__, NULL})
+static void look(enum dc_wr_verdict verdict, const char *const *changes)
+{
+    static const char *const lists[] = {"claims",      "pods",        "clones",
+                                        "populations", "dataVolumes", "restores"};
+    static struct dc_wr_requests r;
+    const struct dc_wr_memory memory = {.verdict = verdict};
+    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation s = {0};
+    dc_autojson json_t *found = parse(copied);
+    struct dc_wr_plan plan;
+
+    for (; *changes; changes++) {
+        dc_autojson json_t *patch = parse(*changes);
+
+        merge(found, patch);
+    }
+    for (size_t i = 0; i < DC_LEN(lists); i++)
+        make_list(found, lists[i]);
+    (void)free_result(NULL);
+    dc_wr_observe(json_object_get(found, "restore"), found, &memory, &s);
+    dc_wr_plan_next(&s.observed, &plan);
+    result.status = dc_wr_status_make(&s, &plan, "now");
+    dc_wr_requests_init(&r, &s, &plan);
+    for (size_t i = 0; i < r.n; i++)
+        describe(&r.all[i]);
+    result.bodies = json_incref(r.bodies);
+    dc_wr_requests_done(&r);
+}
+
+static const json_t *get_condition(void)
+{
+    return json_array_get(json_object_get(result.status, "conditions"), 0);
+}
+
+#define EXPECT(phase, reason, wanted)                                                    \
+    do {                                                                                 \
+        assert_string_equal(dc_json_text_or_empty(get_condition(), "reason"), (reason)); \
+        assert_string_equal(dc_json_text_or_empty(result.status, "phase"), (phase));     \
+        assert_string_equal(result.requests, (wanted));                                  \
+    } while (0)
+
+static bool says(const char *text)
+{
+    return strstr(dc_json_text_or_empty(get_condition(), "message"), text) != NULL;
+}
+
+static bool has_body(const char *path, const char *text)
+{
+    dc_autojson json_t *expected = parse(text);
+
+    return json_equal(dc_json_at(json_array_get(result.bodies, 0), path), expected);
+}
+
+/* --- Before anything is replaced --- */
+
+#define UNCOPIED VOLUMES("'claim':{'spec':{}}"), "{'claims':{'copy':null}}"
+#define PENDING \
+    VOLUMES("'claim':{'spec':{}}"), "{'claims':{'copy':{'status':{'phase':'Pending'}}}}"
+
+static void every_write_is_tried_first(void **state)
+{
+    (void)state;
+    LOOK(DC_WR_UNTRIED, UNCOPIED);
+    EXPECT("InProgress", "Copying",
+           "try patch StatefulSet/db, try create Clone/copy, try create "
+           "PersistentVolumeClaim/copy, "
+           "try delete PersistentVolumeClaim/data-db-0, try patch StatefulSet/db/scale, "
+           "try create PersistentVolumeClaim/data-db-0");
+    LOOK(DC_WR_PASSED, UNCOPIED);
+    EXPECT("InProgress", "Copying", "create Clone/copy, create PersistentVolumeClaim/copy");
+    LOOK(DC_WR_UNTRIED, stopped);
+    EXPECT("InProgress", "Stopping",
+           "try patch StatefulSet/db, try delete PersistentVolumeClaim/copy, "
+           "try patch PersistentVolume/new, try delete PersistentVolumeClaim/data-db-0, "
+           "try create PersistentVolumeClaim/data-db-0");
+    assert_false(dc_json_bool(result.status, "replacing"));
+    LOOK(DC_WR_INVALID, stopped);
+    EXPECT("Failed", "Refused", "");
+    LOOK(DC_WR_PASSED, stopped);
+    assert_true(dc_json_bool(result.status, "replacing"));
+}
+
+static void stopping_deletes_no_claim(void **state)
+{
+    (void)state;
+    LOOK(DC_WR_PASSED, deletes_claims, "{'workload':{'spec':{'replicas':5}}}");
+    EXPECT("InProgress", "Stopping", "patch StatefulSet/db");
+    assert_true(has_body(
+        "spec",
+        "{'replicas':0,'persistentVolumeClaimRetentionPolicy':{'whenScaled':'Retain'}}"));
+    assert_true(dc_json_text_is(result.status, "whenScaled", "Delete"));
+    assert_int_equal(dc_json_int(result.status, "replicas"),
+                     5); /* not the 1 of its beginning */
+    LOOK(DC_WR_UNTRIED, stopped, STATUS("'whenScaled':'Delete'"),
+         "{'restore':{'metadata':{'deletionTimestamp':'t'}}}");
+    assert_true(has_body(
+        "spec",
+        "{'replicas':1,'persistentVolumeClaimRetentionPolicy':{'whenScaled':'Delete'}}"));
+}
+
+static void starts_only_what_it_has_stopped(void **state)
+{
+    (void)state;
+    LOOK(DC_WR_UNTRIED, STATUS("'phase':'Failed'"), "{'workload':{'spec':{'replicas':0}}}");
+    EXPECT("Failed", "", "patch PersistentVolume/new");
+    /* An earlier release does not say whether it has. */
+    LOOK(DC_WR_UNTRIED, STATUS("'phase':'Failed','stopped':null"),
+         "{'workload':{'spec':{'replicas':0}}}");
+    EXPECT("Failed", "", "patch StatefulSet/db/scale");
+}
+
+static void nobody_is_stopped_for_a_claim_that_others_hold(void **state)
+{
+    static const char *const deployment = "{'restore':{'spec':{'target':{'kind':'Deployment'}}}"
+                                          ",'workload':{'kind':'Deployment'}}";
+#define OF_SET(name)                                                                           \
+    "'labels':{'pod-template-hash':'h'},'ownerReferences':[{'kind':'ReplicaSet','name':'" name \
+    "'}]"
+
+    (void)state;
+    LOOK(DC_WR_PASSED, POD("", "Running"));
+    EXPECT("InProgress", "InUse", "");
+    LOOK(DC_WR_PASSED, POD("", "Succeeded"));
+    EXPECT("InProgress", "InUse", "");
+    LOOK(DC_WR_PASSED, OWN_POD);
+    EXPECT("InProgress", "Stopping", "patch StatefulSet/db/scale");
+    LOOK(DC_WR_PASSED, deployment, POD(OF_SET("db-h"), "Running"));
+    EXPECT("InProgress", "Stopping", "patch Deployment/db/scale");
+    LOOK(DC_WR_PASSED, deployment, POD(OF_SET("db-h"), "Failed"));
+    EXPECT("InProgress", "InUse", "");
+    LOOK(DC_WR_PASSED, deployment, POD(OF_SET("db-reader-h"), "Running"));
+    EXPECT("InProgress", "InUse", "");
+}
+
+static void a_wait_names_its_cause(void **state)
+{
+#define WAITS(reason)                                                                    \
+    "{'populations':{'copy':{'metadata':{'ownerReferences':[{'uid':'copy'}]},'status':{" \
+    "'phase':'Pending','conditions':[{'type':'Populated','reason':'" reason              \
+    "','message':'the cause'}]}}}}"
+
+    (void)state;
+    LOOK(DC_WR_UNTRIED, PENDING, WAITS("StorageClassNotFound"));
+    EXPECT("InProgress", "Copying", "");
+    assert_true(says("the copy of data-db-0: the cause"));
+    LOOK(DC_WR_UNTRIED, PENDING, WAITS("CloneSourceNotFound"), "{'snapshot':null}");
+    EXPECT("Failed", "CopyFailed", "");
+    assert_true(says("the snapshot was deleted"));
+    LOOK(DC_WR_UNTRIED, PENDING, "{'clones':{'copy':null}}");
+    EXPECT("InProgress", "Copying", "create Clone/copy");
+}
+
+static void a_copy_needs_proof(void **state)
+{
+    static const char *const forged[] = {
+        "{'volumes':{'new':{'metadata':{'annotations':null}}}}",
+        "{'volumes':{'new':{'spec':{'claimRef':{'namespace':'other'}}}}}",
+        "{'clones':{'copy':{'spec':{'source':{'name':'other'}}}}}",
+        "{'claims':{'copy':{'spec':{'dataSourceRef':null}}}}",
+        "{'claims':{'copy':{'metadata':{'deletionTimestamp':'t'}}}}",
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(forged); i++) {
+        LOOK(DC_WR_PASSED, stopped, forged[i]);
+        EXPECT("Failed", "CopyFailed", "");
+    }
+}
+
+static void retain_stays_retain(void **state)
+{
+    (void)state;
+    LOOK(DC_WR_UNTRIED,
+         "{'volumes':{'old':{'spec':{'persistentVolumeReclaimPolicy':'Retain'}}}}");
+    assert_true(dc_json_text_is(json_array_get(json_object_get(result.status, "volumes"), 0),
+                                "reclaimPolicy", "Retain"));
+}
+
+/* --- Others at work --- */
+
+static void one_restore_at_a_time(void **state)
+{
+#define RIVAL(status)                                                                     \
+    "{'restores':{'other':{'spec':{'target':{'kind':'PersistentVolumeClaim'}},'status':{" \
+    "'phase':'InProgress','volumes':[{'claimName':'data-db-0'}]," status "}}}}"
+
+    (void)state;
+    LOOK(DC_WR_PASSED, RIVAL("'startTime':'1'"));
+    EXPECT("Failed", "RestoreInProgress", "");
+    LOOK(DC_WR_PASSED, RIVAL("'startTime':'3','replacing':true"));
+    EXPECT("Failed", "RestoreInProgress", "");
+    /* The later one may not have seen this one. */
+    LOOK(DC_WR_PASSED, RIVAL("'startTime':'3'"));
+    EXPECT("InProgress", "Copying", "");
+    /* Two of an earlier release, both beyond the way back. */
+    LOOK(DC_WR_UNTRIED, stopped, reserved, RIVAL("'startTime':'1','replacing':true"));
+    EXPECT("InProgress", "Replacing", "");
+    LOOK(DC_WR_UNTRIED, stopped, reserved, RIVAL("'startTime':'3','replacing':true"));
+    EXPECT("InProgress", "Replacing", "delete PersistentVolumeClaim/data-db-0");
+}
+
+static void what_others_create_meanwhile_stays(void **state)
+{
+    static const char claim[] = "{'claims':{'data-db-0':{'metadata':{'uid':'theirs'}}}}";
+    static const char workload[] = "{'workload':{'metadata':{'uid':'theirs'}}}";
+
+    (void)state;
+    LOOK(DC_WR_PASSED, claim);
+    EXPECT("Failed", "ClaimExists", "");
+    LOOK(DC_WR_UNTRIED, stopped, reserved, claim);
+    EXPECT("InProgress", "ClaimExists", "");
+    LOOK(DC_WR_PASSED, workload);
+    EXPECT("Failed", "TargetExists", "");
+    LOOK(DC_WR_UNTRIED, stopped, reserved, bound, workload);
+    EXPECT("Failed", "TargetExists", "");
+    /* Started again at the last moment. */
+    LOOK(DC_WR_UNTRIED, reserved, OWN_POD);
+    EXPECT("InProgress", "Stopping", "patch StatefulSet/db/scale");
+}
+
+static void no_old_claim_goes_without_all_new_volumes(void **state)
+{
+    static const char two[] =
+        VOLUMES(NOTED "},{'claimName':'b','copyName':'copy-b','volumeName':'gone'");
+
+    (void)state;
+    LOOK(DC_WR_UNTRIED, stopped, reserved, two);
+    EXPECT("Failed", "VolumeLost", "");
+    LOOK(DC_WR_UNTRIED, stopped, reserved, two,
+         (STATUS("'phase':'Failed','conditions':[{'type':'Complete','reason':'VolumeLost'}]")));
+    EXPECT("Failed", "VolumeLost", "patch PersistentVolume/new");
+}
+
+/* --- The end --- */
+
+static void complete_needs_a_volume_that_names_the_claim(void **state)
+{
+    (void)state;
+    LOOK(DC_WR_UNTRIED, reserved, bound, defined);
+    EXPECT("Succeeded", "Complete", "");
+    assert_null(json_object_get(result.status, "claimsNotRestored"));
+    LOOK(DC_WR_UNTRIED, reserved, bound, defined,
+         "{'claims':{'data-db-0':{'metadata':{'uid':'later'}}}}");
+    EXPECT("InProgress", "Replacing", "");
+    LOOK(DC_WR_UNTRIED, reserved, bound, defined,
+         "{'claims':{'data-db-0':{'metadata':{'deletionTimestamp':'t'}}}}");
+    EXPECT("InProgress", "Replacing", "");
+    LOOK(DC_WR_UNTRIED, reserved, bound, defined, "{'claims':{'data-db-1':{}}}");
+    EXPECT("Succeeded", "Complete", "");
+    assert_true(says("not in the snapshot, and stay as they are: data-db-1"));
+}
+
+#define STATE_LABEL     "'labels':{'persistent-state-for':'db'}"
+#define STATE_OF(claim) ("{'claims':{'" claim "':{'metadata':{" STATE_LABEL "}}}}")
+
+static void a_machine_gets_what_it_needs_to_start(void **state)
+{
+    static const char machine[] =
+        "{'restore':{'spec':{'target':{'kind':'VirtualMachine'}},'status':{'replicas':0,'"
+        "targetUID':null,'workload':{"
+        "'kind':'VirtualMachine','spec':{'dataVolumeTemplates':[{'metadata':{'name':'data-db-0'"
+        "},'spec':{'sourceRef':{}}}]}}}},"
+        "'workload':null}";
+    static const char with_state[] = VOLUMES(NOTED ",'claim':{'metadata':{" STATE_LABEL "}}");
+    static const char data_volume[] = "{'dataVolumes':{'data-db-0':{'metadata':{'annotations':{"
+                                      "'cdi.kubevirt.io/storage.prePopulated':'x'}}}}}";
+    static const char created[] = "{'workload':{'kind':'VirtualMachine','metadata':{'name':'db'"
+                                  ",'uid':'made','annotations':{"
+                                  "'protection.decant.dev/"
+                                  "restore-uid':'u'}},'spec':{'template':{'spec':{'domain':{'"
+                                  "firmware':{'uuid':'new'}}}}}}}";
+
+    (void)state;
+    LOOK(DC_WR_UNTRIED, reserved, machine, "{'dataVolumes':{'data-db-0':{}}}");
+    EXPECT("InProgress", "Replacing", "patch DataVolume/data-db-0");
+    LOOK(DC_WR_UNTRIED, reserved, bound, machine, with_state, STATE_OF("later"));
+    EXPECT("InProgress", "Definition", "patch PersistentVolumeClaim/later");
+    assert_true(has_body("metadata.labels", "{'persistent-state-for':null}"));
+    /* Where the snapshot has no state, that of the machine is all there is. */
+    LOOK(DC_WR_UNTRIED, reserved, bound, machine, STATE_OF("later"));
+    EXPECT("InProgress", "Definition", "create DataVolume/data-db-0");
+    LOOK(DC_WR_UNTRIED, reserved, bound, machine, data_volume);
+    EXPECT("InProgress", "Definition", "create VirtualMachine/db");
+    LOOK(DC_WR_UNTRIED, reserved, bound, machine, data_volume, created, STATE_OF("data-db-0"));
+    EXPECT("InProgress", "Definition", "patch PersistentVolumeClaim/data-db-0");
+    LOOK(DC_WR_UNTRIED, reserved, bound, machine, data_volume, created);
+    EXPECT("Succeeded", "Complete", "");
+    /* KubeVirt refuses the dry run of a machine whose revision does not exist. */
+    LOOK(DC_WR_UNTRIED, UNCOPIED, machine, STATUS("'revisions':[{'name':'small','data':{}}]"));
+    EXPECT("InProgress", "Copying", "create ControllerRevision/small");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_write_is_tried_first),
+        cmocka_unit_test(stopping_deletes_no_claim),
+        cmocka_unit_test(starts_only_what_it_has_stopped),
+        cmocka_unit_test(nobody_is_stopped_for_a_claim_that_others_hold),
+        cmocka_unit_test(a_wait_names_its_cause),
+        cmocka_unit_test(a_copy_needs_proof),
+        cmocka_unit_test(retain_stays_retain),
+        cmocka_unit_test(one_restore_at_a_time),
+        cmocka_unit_test(what_others_create_meanwhile_stays),
+        cmocka_unit_test(no_old_claim_goes_without_all_new_volumes),
+        cmocka_unit_test(complete_needs_a_volume_that_names_the_claim),
+        cmocka_unit_test(a_machine_gets_what_it_needs_to_start),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, free_result);
+}
