@@ -1,0 +1,32 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
+# Snapshots and restores of the StatefulSet db, and what its volumes hold.
+
+write() { printf %s "$2" | dd of="$(backing_file "$1")" conv=notrunc status=none; } # CLAIM TEXT
+holds() { [[ $(head -c ${#2} "$(backing_file "$1")") == "$2" ]]; }                 # CLAIM TEXT
+
+says() # KIND/NAME PHASE REASON [TEXT]
+{
+    kubectl get "$1" -n "$NS" -o json | jq -e --arg phase "$2" --arg reason "$3" --arg text "${4:-}" '.status |
+        .phase == $phase and (.conditions[0] | .reason == $reason and (.message | contains($text)))' >/dev/null
+}
+
+take_snapshot() # of db, as monday
+{
+    printf '{apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot, metadata: {name: monday, namespace: %s}, spec: {source: {kind: StatefulSet, name: db}}}' "$NS" | apply
+    kubectl wait -n "$NS" wsnap/monday --for=condition=Ready --timeout=100s >/dev/null
+}
+
+restore() # NAME TARGET [SPEC]: from monday
+{
+    printf '{apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadRestore, metadata: {name: %s, namespace: %s}, spec: {snapshotName: monday, target: {%s}%s}}' \
+        "$1" "$NS" "$2" "${3:+, $3}" | apply
+}
+
+complete() { kubectl wait -n "$NS" "wrest/$1" --for=condition=Complete --timeout=200s >/dev/null; }
+
+allow_restores() # as the user AS, if that is set
+{
+    kubectl create rolebinding decant-restores -n "$NS" --clusterrole=decant-restores \
+        --serviceaccount=decant-system:decant-controller ${AS:+"--as=$AS"} >/dev/null
+}
