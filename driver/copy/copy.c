@@ -67,11 +67,16 @@ static struct dc_fill_spec copy_spec(const struct copy *c)
     static const enum dc_engine engines[] = {[CLI_ENGINE_AUTO] = DC_ENGINE_AUTO,
                                              [CLI_ENGINE_URING] = DC_ENGINE_URING,
                                              [CLI_ENGINE_THREADS] = DC_ENGINE_THREADS};
+    static const char *const compressions[] = {[CLI_COMPRESSION_NONE] = "none",
+                                               [CLI_COMPRESSION_GZIP] = "gzip",
+                                               [CLI_COMPRESSION_ZSTD] = "zstd"};
     const struct cli_settings *s = c->s;
+    struct dc_source_spec source = c->source.spec;
     const char *tmp = getenv("TMPDIR");
 
+    source.compression = compressions[s->compression];
     return (struct dc_fill_spec){.id = "copy",
-                                 .source = c->source.spec,
+                                 .source = source,
                                  .target = c->target.kind,
                                  .target_path = c->target.path,
                                  .file_bytes = s->size,

@@ -66,6 +66,7 @@ static const struct {
     {"plain-http", NOT_REGISTRY, FOR_REGISTRY},
     {"checksum", BLANK, "is of the bytes that a source serves"},
     {"format", BLANK | ARCHIVE, FOR_IMAGES},
+    {"compression", BLANK, "is of the bytes that a source serves"},
     {"size", DEVICE | ARCHIVE, FOR_REGULAR},
     {"preallocate", DEVICE | ARCHIVE, FOR_REGULAR},
     {"tail", REGULAR | ARCHIVE, "is for a block device"},

@@ -165,6 +165,14 @@ static struct dc_opt *opts_image(struct dc_opt *o, struct cli_settings *s)
                                    "raw copies the bytes unchanged. With any other, images of "
                                    "another format are refused. Default: auto."};
     *o++ = (struct dc_opt){
+        .name = "compression",
+        .kind = DC_OPT_CHOICE,
+        .value = &s->compression,
+        .arg = "auto|none|gzip|zstd",
+        .help =
+            "Compression of a backup. With any but auto, what is in it is copied unchanged, "
+            "even if it looks like an image, an archive or compressed data. Default: auto."};
+    *o++ = (struct dc_opt){
         .name = "content",
         .kind = DC_OPT_CHOICE,
         .value = &s->content,

@@ -15,6 +15,12 @@ enum cli_format {
     CLI_FORMAT_VHD,
     CLI_FORMAT_VHDX,
 };
+enum cli_compression {
+    CLI_COMPRESSION_AUTO,
+    CLI_COMPRESSION_NONE,
+    CLI_COMPRESSION_GZIP,
+    CLI_COMPRESSION_ZSTD
+};
 enum cli_content { CLI_CONTENT_IMAGE, CLI_CONTENT_ARCHIVE };
 enum cli_engine { CLI_ENGINE_AUTO, CLI_ENGINE_URING, CLI_ENGINE_THREADS };
 enum cli_tail { CLI_TAIL_ZERO, CLI_TAIL_KEEP };
@@ -42,6 +48,8 @@ struct cli_settings {
     const char *changes_since;
     bool verify, preallocate, insecure, plain_http;
     bool device_nodes, outside_links;
+    unsigned compression;      /* enum cli_compression */
+    bool raw_disk;             /* push: DISK is one, whatever it looks like */
     unsigned file_format;      /* push: enum cli_file_format */
     const struct dc_opt *opts; /* of the command that was given */
     uint64_t seen;             /* which of them, one bit each   */

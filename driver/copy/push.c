@@ -3,25 +3,22 @@
 #include "push/push.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/files.h"
 #include "base/num.h"
 #include "chain/names.h"
 #include "copy/commands.h"
 #include "copy/display.h"
 #include "copy/line.h"
 #include "copy/object_source.h"
+#include "copy/push_format.h"
 #include "copy/report.h"
 #include "copy/signals.h"
 #include "copy/source.h"
-#include "decant/cleanup.h"
-#include "registry/reference.h"
 
 #define MAX_TRIES  10
 #define LAST_WORDS "decant push: interrupted; the same command sends only what is missing\n"
@@ -33,107 +30,27 @@ struct command {
     struct cli_display display;
     struct dc_fill_progress shown;
     bool interrupted;
+    bool lookalike; /* see cli_push_choose_format() */
 };
 
 /* --- What is wanted --- */
-
-static const struct {
-    const char *name; /* of exports */
-    const char *end;  /* of the object's name */
-} formats[] = {
-    [CLI_FILE_RAW] = {"raw", ""},
-    [CLI_FILE_QCOW2] = {"qcow2", ".qcow2"},
-    [CLI_FILE_GZIP] = {"gzip", ".gz"},
-    [CLI_FILE_ZSTD] = {"zstd", ".zst"},
-    [CLI_FILE_TAR] = {"tar", ".tar"},
-    [CLI_FILE_TAR_GZ] = {"tar.gz", ".tar.gz"},
-    [CLI_FILE_TAR_ZST] = {"tar.zst", ".tar.zst"},
-};
-
-static bool has_end(const char *text, const char *end)
-{
-    size_t len = strlen(text), n = strlen(end);
-
-    return len >= n && strcmp(text + len - n, end) == 0;
-}
-
-static bool is_qcow2(const char *path)
-{
-    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    char magic[4] = "";
-
-    return fd >= 0 && dc_file_read_at(fd, magic, sizeof magic, 0) == sizeof magic &&
-           memcmp(magic, "QFI\xfb", sizeof magic) == 0;
-}
-
-static bool is_registry(const struct cli_settings *s)
-{
-    return strncmp(s->target, DC_REGISTRY_SCHEME, strlen(DC_REGISTRY_SCHEME)) == 0;
-}
-
-static bool is_chain(const struct cli_settings *s)
-{
-    return !is_registry(s) && dc_chain_is_index(s->target);
-}
-
-/* What KubeVirt boots. */
-static int check_image_format(const struct cli_settings *s, struct dc_push_spec *spec,
-                              unsigned format, struct dc_err *err)
-{
-    if (format != CLI_FILE_RAW && format != CLI_FILE_QCOW2)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "--format %s is for s3://; a container image has a raw or qcow2 disk",
-                       formats[format].name);
-    spec->disk_name =
-        format == CLI_FILE_QCOW2 || is_qcow2(s->source) ? "disk.qcow2" : "disk.img";
-    return 0;
-}
-
-static int choose_format(const struct cli_settings *s, struct dc_push_spec *spec,
-                         struct dc_err *err)
-{
-    unsigned format = s->file_format;
-    bool tree = false;
-
-    if (is_registry(s) && format == CLI_FILE_AUTO)
-        format = is_qcow2(s->source) ? CLI_FILE_RAW : CLI_FILE_QCOW2;
-    if (is_chain(s) && format == CLI_FILE_AUTO) {
-        spec->format = DC_EXPORT_ZSTD;
-        spec->content = DC_PUSH_ANY;
-        return 0;
-    }
-    bool by_name = format == CLI_FILE_AUTO;
-
-    /* The longest end that fits: "tar.gz" stands behind "gz", and "" in front of all. */
-    for (unsigned i = CLI_FILE_RAW; by_name && i < DC_LEN(formats); i++)
-        format = has_end(s->target, formats[i].end) ? i : format;
-    if (format == CLI_FILE_QCOW2 && is_qcow2(s->source)) {
-        if (s->file_format != CLI_FILE_AUTO)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "%s is a qcow2 image already; use --format raw, which stores it as "
-                           "it is",
-                           s->source);
-        format = CLI_FILE_RAW;
-    }
-    spec->format = dc_export_format_of(formats[format].name, &tree);
-    spec->content = tree ? DC_PUSH_TREE : DC_PUSH_DISK;
-    return is_registry(s) ? check_image_format(s, spec, format, err) : 0;
-}
 
 static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_err *err)
 {
     struct cli_settings as_source = *c->s;
 
-    if (!is_registry(c->s) && strncmp(c->s->target, CLI_S3_SCHEME, strlen(CLI_S3_SCHEME)) != 0)
+    if (!cli_push_is_to_registry(c->s) &&
+        strncmp(c->s->target, CLI_S3_SCHEME, strlen(CLI_S3_SCHEME)) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "URL \"%.200s\": expected s3://BUCKET/KEY or docker://HOST/NAME:TAG",
                        c->s->target);
     as_source.source = c->s->target;
-    if (cli_source_take(&as_source, &c->to, err) != 0 || choose_format(c->s, spec, err) != 0)
+    if (cli_source_take(&as_source, &c->to, err) != 0 ||
+        cli_push_choose_format(c->s, spec, &c->lookalike, err) != 0)
         return -1;
-    if (c->s->verify && is_registry(c->s))
+    if (c->s->verify && cli_push_is_to_registry(c->s))
         return dc_fail(err, DC_BAD_INPUT, 0, "--verify is for s3://");
-    if (c->s->changes_since && !is_chain(c->s))
+    if (c->s->changes_since && !cli_push_is_to_chain(c->s))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "--changes-since is for a URL like s3://BUCKET/FOLDER/NAME" DC_CHAIN_ENDING);
@@ -185,7 +102,8 @@ static int run_push(struct command *c, struct dc_push_spec *spec, struct dc_push
         cli_stop_start(c->loop, on_stop, c, LAST_WORDS, &stop, err) == 0) {
         spec->loop = c->loop;
         cli_display_open(&c->display, c->loop, (enum cli_progress)c->s->progress);
-        rc = (is_registry(c->s) ? dc_push_to_registry : dc_push_to_bucket)(spec, ret, err);
+        rc = (cli_push_is_to_registry(c->s) ? dc_push_to_registry
+                                            : dc_push_to_bucket)(spec, ret, err);
         cli_display_close(&c->display, rc == 0);
     }
     cli_stop_end(stop);
@@ -222,7 +140,8 @@ static void print_text(const struct cli_settings *s, const struct dc_push_spec *
     if (r->unchanged > 0)
         cli_line(stdout, "  unchanged %s more are in earlier objects of the chain",
                  dc_size_text(r->unchanged, size));
-    cli_line(stdout, "  %s  %s", is_registry(s) ? "image   " : "checksum", r->digest);
+    cli_line(stdout, "  %s  %s", cli_push_is_to_registry(s) ? "image   " : "checksum",
+             r->digest);
 }
 
 static json_t *result_json(const struct cli_settings *s, const struct dc_push_spec *spec,
@@ -270,6 +189,11 @@ enum cli_exit cli_push(const struct cli_settings *s)
             stderr,
             "decant push: all blocks are stored, as the chain in %s cannot be continued: %s",
             s->changes_since, result.new_chain.msg);
+    if (c.lookalike && code == CLI_OK)
+        cli_line(stderr,
+                 "decant push: the disk looks like something else; read it back with: decant "
+                 "copy --compression %s",
+                 spec.format == DC_EXPORT_RAW ? "none" : dc_export_format_name(spec.format));
     if (err.kind != DC_OK)
         cli_line(stderr, "decant push: %s", err.msg);
     if (s->output == CLI_OUTPUT_JSON && code != CLI_USAGE) {

@@ -22,6 +22,12 @@ static struct dc_opt *opts_file(struct dc_opt *o, struct cli_settings *s)
                 "raw disk; auto is qcow2. "
                 "Default: auto."};
     *o++ = (struct dc_opt){
+        .name = "raw-disk",
+        .kind = DC_OPT_FLAG,
+        .value = &s->raw_disk,
+        .help = "DISK is a raw disk, even if it begins like an image, an archive or text. "
+                "Without this, what would not come back as it is meant is refused."};
+    *o++ = (struct dc_opt){
         .name = "changes-since",
         .kind = DC_OPT_STRING,
         .value = &s->changes_since,

@@ -91,7 +91,7 @@ static int file_take(const char *word, struct cli_source *src, struct dc_err *er
                        "path",
                        word);
     if (strncmp(path, "//", 2) == 0 && path != word) {
-        path += 2;
+        path += has_prefix(path, "//localhost/") ? strlen("//localhost") : 2; /* RFC 8089, 2 */
         if (path[0] != '/')
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "SOURCE \"%s\" names a host; expected file:///PATH or file:PATH",

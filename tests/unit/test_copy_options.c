@@ -220,6 +220,7 @@ static void sources_by_their_words(void **state)
         {"./-", DC_SOURCE_FILE, "./-"},
         {"file:a b", DC_SOURCE_FILE, "a b"},
         {"file:///x", DC_SOURCE_FILE, "/x"},
+        {"file://localhost/x", DC_SOURCE_FILE, "/x"},
         {"FILE:/x", DC_SOURCE_FILE, "/x"},
         {"HTTP://h/x", DC_SOURCE_HTTP, "HTTP://h/x"},
         {"blank:10Mi", DC_SOURCE_BLANK, "blank:10Mi"},
