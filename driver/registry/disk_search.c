@@ -156,6 +156,12 @@ int dc_disk_search_end(const struct dc_disk_search *s, const char *image, struct
 {
     if (s->found[0])
         return 0;
+    if (s->wanted && s->wanted[0] == '/' && !dc_path_in(s->wanted + 1, FOLDER, strlen(FOLDER)))
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "%s is not looked for in the image %s: only files below /" FOLDER
+                       "/ are read, as in a containerDisk; "
+                       "build the image with the disk there",
+                       s->wanted, image);
     if (s->wanted && s->wanted[0])
         return dc_fail(err, DC_NOT_FOUND, 0, "the image %s has no file %s%s", image,
                        s->wanted[0] == '/' ? "" : "/" FOLDER "/", s->wanted);

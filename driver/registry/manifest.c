@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "registry/disk_name.h"
 
 int dc_oci_recognise(const json_t *document, enum dc_oci_kind *ret, struct dc_err *err)
 {
@@ -71,49 +72,150 @@ static void platform_of(const json_t *of, char ret[DC_PLATFORM])
                        architecture, variant[0] ? "/" : "", variant);
 }
 
-int dc_oci_choose(const json_t *index, const char *platform, struct dc_oci_blob *ret,
+static const char *find_annotation(const json_t *descriptor, const char *key)
+{
+    const char *value =
+        json_string_value(json_object_get(json_object_get(descriptor, "annotations"), key));
+
+    return value ? value : "";
+}
+
+/* podman and buildah add the same image again, with layers in zstd: containers/image, internal/manifest. */
+static bool is_recompressed(const json_t *item)
+{
+    return strcmp(find_annotation(item, "io.github.containers.compression.zstd"), "true") == 0;
+}
+
+static bool is_other_choice(const json_t *item, const json_t *first)
+{
+    return is_recompressed(item) == is_recompressed(first) &&
+           strcmp(dc_json_text_or_empty(json_object_get(item, "platform"), "variant"),
+                  dc_json_text_or_empty(json_object_get(first, "platform"), "variant")) == 0;
+}
+
+static int add_choice(struct dc_oci_choices *choices, const json_t *item, struct dc_err *err)
+{
+    struct dc_oci_blob blob;
+
+    if (take_blob(item, &blob, err) != 0)
+        return -1;
+    for (size_t i = 0; i < choices->n; i++) {
+        if (strcmp(choices->item[i].digest, blob.digest) == 0)
+            return 0;
+    }
+    if (choices->n == DC_OCI_CHOICES)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the index has more than %d images for one platform; name one by its "
+                       "digest, as NAME@sha256:...",
+                       DC_OCI_CHOICES);
+    choices->item[choices->n] = (struct dc_oci_choice){0};
+    memcpy(choices->item[choices->n++].digest, blob.digest, sizeof blob.digest);
+    return 0;
+}
+
+int dc_oci_choose(const json_t *index, const char *platform, struct dc_oci_choices *ret,
                   struct dc_err *err)
 {
     dc_autobuf struct dc_buf there = DC_BUF(256);
-    const json_t *item, *only = NULL;
-    size_t i, n = 0;
+    const json_t *manifests = json_object_get(index, "manifests"), *item, *first = NULL;
+    char has[DC_PLATFORM];
+    bool named = false;
+    size_t i;
 
-    json_array_foreach (json_object_get(index, "manifests"), i, item) {
-        char has[DC_PLATFORM];
-
+    json_array_foreach (manifests, i, item) {
         platform_of(json_object_get(item, "platform"), has);
-        if (has[0] && dc_platform_matches(has, platform))
-            return take_blob(item, ret, err);
         if (strncmp(has, "unknown/", strlen("unknown/")) == 0)
             continue;
-        only = has[0] ? only : item;
-        n++;
+        named |= has[0] != '\0';
         (void)dc_buf_addf(&there, "%s%s", there.len > 0 ? ", " : "", has[0] ? has : "unnamed");
     }
-    if (n == 1 && only)
-        return take_blob(only, ret, err);
+    ret->n = 0;
+    json_array_foreach (manifests, i, item) {
+        platform_of(json_object_get(item, "platform"), has);
+        if (has[0] ? !dc_platform_matches(has, platform) : named)
+            continue;
+        first = first ? first : item;
+        if (is_other_choice(item, first) && add_choice(ret, item, err) != 0)
+            return -1;
+    }
+    if (ret->n > 0)
+        return 0;
     return dc_fail(err, DC_NOT_FOUND, 0,
                    "the image is not there for the platform %s, but for: %s; choose one of "
                    "these, or push it for %s",
                    platform, there.len > 0 ? there.data : "none", platform);
 }
 
+void dc_oci_choice_describe(struct dc_oci_choice *choice, const struct dc_oci_manifest *m,
+                            const char *name)
+{
+    for (size_t i = 0; i < m->n; i++) {
+        const char *has = m->layers[i].name;
+
+        if ((name[0] && strcmp(has, name) == 0) || (!choice->disk[0] && !dc_name_is_note(has)))
+            memcpy(choice->disk, has, sizeof choice->disk);
+    }
+}
+
+static size_t count_choices(const struct dc_oci_choices *choices, const char *name,
+                            size_t *ret_last)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; name[0] && i < choices->n; i++) {
+        if (strcmp(choices->item[i].disk, name) == 0) {
+            *ret_last = i;
+            n++;
+        }
+    }
+    return n;
+}
+
+int dc_oci_choose_among(const struct dc_oci_choices *choices, const char *name, size_t *ret,
+                        struct dc_err *err)
+{
+    dc_autobuf struct dc_buf there = DC_BUF(340);
+    size_t at = 0, found = count_choices(choices, name, &at);
+
+    if (found == 1) {
+        *ret = at;
+        return 0;
+    }
+    for (size_t i = 0; i < choices->n; i++) {
+        const struct dc_oci_choice *c = &choices->item[i];
+        bool by_name = count_choices(choices, c->disk, &at) == 1;
+
+        (void)dc_buf_addf(&there, "%s%s%s", i > 0 ? ", " : "", by_name ? "" : "@",
+                          by_name ? c->disk : c->digest);
+    }
+    return dc_fail(err, name[0] && found == 0 ? DC_NOT_FOUND : DC_UNSUPPORTED, 0,
+                   "the image has %zu disks for this platform; name one with --disk (decant "
+                   "copy) or disk (Import), "
+                   "or put its @digest in place of the tag: %s",
+                   choices->n, there.len > 0 ? there.data : "");
+}
+
 int dc_oci_choose_tag(const json_t *index, const char *tag, struct dc_oci_blob *ret,
                       struct dc_err *err)
 {
-    const json_t *manifests = json_object_get(index, "manifests"), *item;
+    const json_t *manifests = json_object_get(index, "manifests"), *item, *found = NULL;
     dc_autobuf struct dc_buf there = DC_BUF(256);
     size_t i;
 
     json_array_foreach (manifests, i, item) {
-        const char *name = json_string_value(json_object_get(
-            json_object_get(item, "annotations"), "org.opencontainers.image.ref.name"));
-        const char *has = name ? name : "";
+        const char *has = find_annotation(item, "org.opencontainers.image.ref.name");
+        bool is = tag[0] ? strcmp(has, tag) == 0 : json_array_size(manifests) == 1;
 
-        if (tag[0] ? strcmp(has, tag) == 0 : json_array_size(manifests) == 1)
-            return take_blob(item, ret, err);
+        if (is && found &&
+            !json_equal(json_object_get(found, "digest"), json_object_get(item, "digest")))
+            return dc_fail(
+                err, DC_UNSUPPORTED, 0,
+                "the archive has several images \"%s\"; save the one that you want alone", tag);
+        found = is ? item : found;
         (void)dc_buf_addf(&there, "%s%s", i > 0 ? ", " : "", has[0] ? has : "unnamed");
     }
+    if (found)
+        return take_blob(found, ret, err);
     return dc_fail(err, DC_NOT_FOUND, 0, "the archive has no image \"%s\", but: %s", tag,
                    there.len > 0 ? there.data : "none");
 }
@@ -124,12 +226,23 @@ void dc_oci_manifest_done(struct dc_oci_manifest *m)
     *m = (struct dc_oci_manifest){0};
 }
 
+/* Tools that push files may add the config of an image. oras calls a file a tar unless it is told otherwise, and names it. */
+static bool is_plain_file(const json_t *layer)
+{
+    const char *type = dc_json_text_or_empty(layer, "mediaType");
+
+    if (strcmp(type, "application/vnd.oci.image.layer.v1.tar") == 0)
+        return dc_name_is_disk(name_of(layer)) || dc_name_is_note(name_of(layer));
+    return name_of(layer)[0] && !strstr(type, "tar");
+}
+
 int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
                           struct dc_err *err)
 {
     const json_t *layers = json_object_get(document, "layers"), *layer;
     const json_t *config = json_object_get(document, "config");
     DC_AUTO(dc_oci_manifest_done) struct dc_oci_manifest m = {0};
+    bool files = true;
     size_t i;
 
     if (json_array_size(layers) == 0 || json_array_size(layers) > DC_OCI_LAYERS)
@@ -142,8 +255,9 @@ int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
     json_array_foreach (layers, i, layer) {
         if (take_blob(layer, &m.layers[i], err) != 0)
             return -1;
+        files = files && is_plain_file(layer);
     }
-    if (strstr(dc_json_text_or_empty(config, "mediaType"), "image") &&
+    if (!files && strstr(dc_json_text_or_empty(config, "mediaType"), "image") &&
         take_blob(config, &m.config, err) != 0)
         return -1;
     *ret = m;
@@ -151,25 +265,52 @@ int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
     return 0;
 }
 
+/* The layer that was chosen is all of a disk, unless its name or that of another one says otherwise. */
+static int check_whole(const struct dc_oci_manifest *m, const char *name, struct dc_err *err)
+{
+    struct dc_piece piece;
+
+    for (size_t i = 0; i < m->n; i++) {
+        const char *has = m->layers[i].name;
+
+        if (dc_name_is_sibling(has, name) && dc_name_is_piece(has, &piece) &&
+            !piece.may_be_whole)
+            return dc_fail(
+                err, DC_UNSUPPORTED, 0,
+                "the image holds a disk in pieces, such as %s; fetch them with oras pull, %s",
+                has, piece.advice);
+    }
+    return 0;
+}
+
 int dc_oci_choose_disk(const struct dc_oci_manifest *m, const char *name, size_t *ret,
                        struct dc_err *err)
 {
     dc_autobuf struct dc_buf there = DC_BUF(300);
+    size_t found = 0, at = 0;
 
     for (size_t i = 0; i < m->n; i++) {
-        if (name[0] ? strcmp(m->layers[i].name, name) == 0 : m->n == 1) {
-            *ret = i;
-            return 0;
+        const char *has = m->layers[i].name;
+
+        if (name[0] ? strcmp(has, name) == 0 : m->n == 1 || !dc_name_is_note(has)) {
+            if (check_whole(m, has, err) != 0)
+                return -1;
+            at = i;
+            found++;
         }
-        (void)dc_buf_addf(&there, "%s%s", i > 0 ? ", " : "",
-                          m->layers[i].name[0] ? m->layers[i].name : "unnamed");
+        (void)dc_buf_addf(&there, "%s%s", i > 0 ? ", " : "", has[0] ? has : "unnamed");
     }
-    if (name[0])
+    if (found == 1) {
+        *ret = at;
+        return 0;
+    }
+    if (name[0] && found == 0)
         return dc_fail(err, DC_NOT_FOUND, 0, "the image has no disk %s, but: %s", name,
                        there.len > 0 ? there.data : "many");
-    return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the image has several disks: %s; name one of them as disk",
-                   there.len > 0 ? there.data : "many");
+    return dc_fail(err, DC_UNSUPPORTED, 0, "the image has several disks: %s; %s",
+                   there.len > 0 ? there.data : "many",
+                   name[0] ? "push it again with a name of its own for each"
+                           : "name one of them as disk");
 }
 
 /* Operating systems in the form of an image: their layers are files, and none of them is a disk. */

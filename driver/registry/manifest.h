@@ -37,12 +37,30 @@ enum dc_oci_kind { DC_OCI_INDEX, DC_OCI_MANIFEST };
 
 /* What document this is. DC_UNSUPPORTED: schema 1, or no image. */
 int dc_oci_recognise(const json_t *document, enum dc_oci_kind *ret, struct dc_err *err);
+
+/* The manifests of an index that are for one platform. Usually there is one; podman's machine-os has one for each hypervisor. */
+#define DC_OCI_CHOICES 16
+struct dc_oci_choices {
+    struct dc_oci_choice {
+        char digest[DC_OCI_DIGEST];
+        char disk
+            [DC_DISK_NAME]; /* after dc_oci_choice_describe(): its disk; "": it names none */
+    } item[DC_OCI_CHOICES];
+    size_t n;
+};
+
 /*
- * The manifest for that platform. DC_NOT_FOUND lists those that there are. An index of one image that names
- * no platform has no choice.
+ * At least one, without those for another variant or with the same layers in zstd. DC_NOT_FOUND lists the platforms that
+ * there are. Where no image names a platform, all count.
  */
-int dc_oci_choose(const json_t *index, const char *platform, struct dc_oci_blob *ret,
+int dc_oci_choose(const json_t *index, const char *platform, struct dc_oci_choices *ret,
                   struct dc_err *err);
+/* From its manifest: the layer with that name, or else the first one that may be a disk. */
+void dc_oci_choice_describe(struct dc_oci_choice *choice, const struct dc_oci_manifest *m,
+                            const char *name);
+/* Of several, the only one that has the disk with this name. DC_UNSUPPORTED and DC_NOT_FOUND list them. */
+int dc_oci_choose_among(const struct dc_oci_choices *choices, const char *name, size_t *ret,
+                        struct dc_err *err);
 /*
  * Of an image layout's index.json, the image with that tag; "": it has one. DC_NOT_FOUND lists the tags.
  */
@@ -52,7 +70,7 @@ int dc_oci_choose_tag(const json_t *index, const char *tag, struct dc_oci_blob *
 int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
                           struct dc_err *err);
 /*
- * Of an artifact, the layer that is the disk; name "": it has one. DC_NOT_FOUND, or DC_UNSUPPORTED when there
+ * Of an artifact, the layer that is the disk; name "": it has one, beside checksums and the like. DC_NOT_FOUND, or DC_UNSUPPORTED when there
  * are several, lists their names.
  */
 int dc_oci_choose_disk(const struct dc_oci_manifest *m, const char *name, size_t *ret,

@@ -31,7 +31,7 @@
 #define TURN_PIECES 32
 
 enum registry_state { REGISTRY_RESOLVING, REGISTRY_READING, REGISTRY_ENDED, REGISTRY_FAILED };
-enum registry_step { STEP_VERSION, STEP_PLATFORM, STEP_CONFIG };
+enum registry_step { STEP_VERSION, STEP_CHOICES, STEP_PLATFORM, STEP_CONFIG };
 
 struct source_registry {
     struct dc_source src;
@@ -51,6 +51,9 @@ struct source_registry {
     enum registry_state state;
     enum registry_step step;
     struct dc_err err; /* FAILED: why */
+    struct dc_oci_choices
+        choices; /* CHOICES: the manifests for the platform, each read for its disk's name */
+    size_t described;
     struct dc_oci_manifest manifest;
 
     size_t below; /* layers under the one that is open */
@@ -304,17 +307,30 @@ static int take_list(struct source_registry *s, const json_t *index, struct dc_e
 static int take_index(struct source_registry *s, const json_t *index, struct dc_err *err)
 {
     char platform[DC_PLATFORM];
-    struct dc_oci_blob manifest;
 
-    if (s->step == STEP_PLATFORM)
+    if (s->step != STEP_VERSION)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the image has an index inside an index");
     (void)snprintf(platform, sizeof platform, "%s", s->image.platform);
     if (!platform[0])
         dc_platform_own(platform);
-    if (dc_oci_choose(index, platform, &manifest, err) != 0)
+    if (dc_oci_choose(index, platform, &s->choices, err) != 0)
         return -1;
-    s->step = STEP_PLATFORM;
-    return get_document(s, true, manifest.digest, err);
+    s->step = s->choices.n > 1 ? STEP_CHOICES : STEP_PLATFORM;
+    return get_document(s, true, s->choices.item[0].digest, err);
+}
+
+static int take_choice(struct source_registry *s, struct dc_err *err)
+{
+    size_t next = s->described + 1;
+
+    dc_oci_choice_describe(&s->choices.item[s->described++], &s->manifest, s->image.disk);
+    dc_oci_manifest_done(&s->manifest);
+    if (next == s->choices.n) {
+        if (dc_oci_choose_among(&s->choices, s->image.disk, &next, err) != 0)
+            return -1;
+        s->step = STEP_PLATFORM;
+    }
+    return get_document(s, true, s->choices.item[next].digest, err);
 }
 
 static int begin_artifact(struct source_registry *s, struct dc_err *err)
@@ -359,6 +375,8 @@ static int take_document(struct source_registry *s, const json_t *document, cons
         return take_index(s, document, err);
     if (dc_oci_manifest_parse(document, &s->manifest, err) != 0)
         return -1;
+    if (s->step == STEP_CHOICES)
+        return take_choice(s, err);
     s->step = STEP_CONFIG;
     return s->manifest.config.digest[0] ? get_document(s, false, s->manifest.config.digest, err)
                                         : begin_artifact(s, err);

@@ -20,7 +20,12 @@
 #define ARM              FOR("2", "\"os\":\"linux\",\"architecture\":\"arm\",\"variant\":\"v7\"")
 #define ARM64            FOR("3", "\"architecture\":\"arm64\"")
 #define SIGNATURE        FOR("4", "\"os\":\"unknown\",\"architecture\":\"unknown\"")
-#define UNNAMED          "{\"digest\":\"sha256:5" HEX "\"}"
+#define X86              FOR("6", "\"os\":\"linux\",\"architecture\":\"x86_64\"")
+#define AMD_V3           FOR("7", "\"architecture\":\"amd64\",\"variant\":\"v3\"")
+#define AMD_ZSTD                                                                    \
+    FOR("8", "\"architecture\":\"amd64\"},\"annotations\":{\"io.github.containers." \
+             "compression.zstd\":\"true\"")
+#define UNNAMED "{\"digest\":\"sha256:5" HEX "\"}"
 
 static json_t *parse(const char *text)
 {
@@ -47,7 +52,12 @@ static void platforms(void **state)
         {ARM, "linux/arm/v6", 0, "linux/arm/v7"},
         {UNNAMED, "linux/amd64", '5', NULL},
         {UNNAMED "," SIGNATURE, "linux/amd64", '5', NULL},
-        {UNNAMED "," UNNAMED, "linux/amd64", 0, "unnamed, unnamed"},
+        {UNNAMED "," ARM, "linux/amd64", 0, "unnamed, linux/arm/v7"},
+        {X86, "linux/amd64", '6', NULL},
+        {AMD "," ARM64, "linux/aarch64", '3', NULL},
+        {AMD "," AMD "," AMD_V3 "," AMD_ZSTD, "linux/amd64", '1', NULL},
+        {AMD "," ARM "," X86, "linux/amd64", '1', "several"},
+        {UNNAMED "," FOR("6", ""), "linux/amd64", '5', "several"},
         {"", "linux/amd64", 0, "for: none"},
         {"{\"digest\":\"md5:1\",\"platform\":{\"architecture\":\"amd64\"}}", "linux/amd64", 0,
          "md5:1"},
@@ -55,8 +65,8 @@ static void platforms(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        char text[1024];
-        struct dc_oci_blob got = {0};
+        char text[2048];
+        struct dc_oci_choices got = {0};
         struct dc_err err = {0};
 
         (void)snprintf(text, sizeof text, "{\"manifests\":[%s]}", rows[i].manifests);
@@ -65,9 +75,60 @@ static void platforms(void **state)
         json_decref(index);
         if (rc != (rows[i].want ? 0 : -1))
             fail_msg("row %zu: %s", i, err.msg);
+        assert_int_equal(got.n, !rows[i].want ? 0 : rows[i].text ? 2 : 1);
         if (rows[i].want)
-            assert_int_equal(got.digest[strlen("sha256:")], rows[i].want);
+            assert_int_equal(got.item[0].digest[strlen("sha256:")], rows[i].want);
         else if (!strstr(err.msg, rows[i].text))
+            fail_msg("row %zu: %s", i, err.msg);
+    }
+}
+
+static void one_of_several_images(void **state)
+{
+    const struct dc_oci_choices choices = {.item = {{"sha256:1", "a.raw"},
+                                                    {"sha256:2", "b.raw"},
+                                                    {"sha256:3", ""},
+                                                    {"sha256:4", "a.raw"}},
+                                           .n = 4};
+    static const char *const refused[] = {"", "a.raw", "c.raw"};
+    struct dc_err err = {0};
+    size_t at = 9;
+
+    (void)state;
+    assert_int_equal(dc_oci_choose_among(&choices, "b.raw", &at, &err), 0);
+    assert_int_equal(at, 1);
+    for (size_t i = 0; i < DC_LEN(refused); i++) {
+        dc_err_clear(&err);
+        assert_int_equal(dc_oci_choose_among(&choices, refused[i], &at, &err), -1);
+        assert_non_null(strstr(err.msg, "@sha256:1, b.raw, @sha256:3, @sha256:4"));
+    }
+}
+
+static void disks_of_artifacts(void **state)
+{
+    static const struct {
+        const char *first, *second, *wanted, *refused; /* NULL: the second is chosen */
+    } rows[] = {
+        {"d.raw.sha256", "d.raw", "", NULL},
+        {"README.md", "rootdisk", "", NULL},
+        {"a.raw", "b.raw", "b.raw", NULL},
+        {"rootdisk", "b.raw", "", "several disks"},
+        {"a.raw", "a.raw", "a.raw", "several disks"},
+        {"d.raw.001", "d.raw.002", "", "in pieces"},
+        {"d-f001.vmdk", "d-f002.vmdk", "d-f001.vmdk", "in pieces"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_oci_blob layers[2] = {0};
+        const struct dc_oci_manifest m = {.layers = layers, .n = 2};
+        struct dc_err err = {0};
+        size_t at = 9;
+
+        (void)snprintf(layers[0].name, sizeof layers[0].name, "%s", rows[i].first);
+        (void)snprintf(layers[1].name, sizeof layers[1].name, "%s", rows[i].second);
+        (void)dc_oci_choose_disk(&m, rows[i].wanted, &at, &err);
+        if (rows[i].refused ? !strstr(err.msg, rows[i].refused) : at != 1)
             fail_msg("row %zu: %s", i, err.msg);
     }
 }
@@ -179,8 +240,13 @@ static void labels(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(platforms), cmocka_unit_test(documents), cmocka_unit_test(manifests),
-        cmocka_unit_test(configs),   cmocka_unit_test(labels),
+        cmocka_unit_test(platforms),
+        cmocka_unit_test(documents),
+        cmocka_unit_test(manifests),
+        cmocka_unit_test(configs),
+        cmocka_unit_test(labels),
+        cmocka_unit_test(one_of_several_images),
+        cmocka_unit_test(disks_of_artifacts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * registry/disk_name.c - see disk_name.h.
+ *
+ * Pieces are named by: VMware, "Virtual Disk Format 5.0" (extents); DMTF DSP0243, ovf:chunkSize (nine digits); XenServer's
+ * XVA (a folder for each disk); split(1), 7-Zip and zip (a counter behind the name).
+ */
+#include "registry/disk_name.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define DIGITS "0123456789"
+#define JOIN   "join all pieces in their order with cat, and give the result"
+
+static const char *const packed[] = {".gz", ".xz", ".zst", ".bz2", NULL};
+static const char *const disks[] = {".img", ".raw",  ".qcow2", ".qcow", ".vmdk",
+                                    ".vhd", ".vhdx", ".vdi",   NULL};
+
+/* Bytes of the one of these endings that the name has; 0: none. */
+static size_t find_ending(const char *name, size_t len, const char *const *endings)
+{
+    for (; *endings; endings++) {
+        size_t n = strlen(*endings);
+
+        if (len > n && strncasecmp(name + len - n, *endings, n) == 0)
+            return n;
+    }
+    return 0;
+}
+
+static const char *base_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash ? slash + 1 : path;
+}
+
+static bool has_disk_ending(const char *name, size_t len)
+{
+    return find_ending(name, len - find_ending(name, len, packed), disks) > 0;
+}
+
+/* Attributes that macOS keeps in files of their own. */
+static bool is_attributes(const char *name)
+{
+    return strncmp(name, "._", 2) == 0;
+}
+
+bool dc_name_is_disk(const char *path)
+{
+    const char *name = base_name(path);
+
+    return !is_attributes(name) && has_disk_ending(name, strlen(name));
+}
+
+bool dc_name_is_note(const char *path)
+{
+    static const char *const endings[] = {".md5", ".sha1", ".sha256", ".sha512", "sum",
+                                          "sums", ".sig",  ".asc",    ".pem",    ".md",
+                                          ".txt", ".json", ".yaml",   ".yml",    NULL};
+    const char *name = base_name(path);
+
+    return find_ending(name, strlen(name), endings) > 0 || strcasecmp(name, "README") == 0 ||
+           strcasecmp(name, "LICENSE") == 0;
+}
+
+/* --- Pieces --- */
+
+/* "d-s001.vmdk", "d-f002.vmdk.gz" */
+static bool is_extent(const char *name, struct dc_piece *ret)
+{
+    static const char *const vmdk[] = {".vmdk", NULL};
+    const size_t mark = strlen("-f001.vmdk");
+    size_t len = strlen(name);
+
+    len -= find_ending(name, len, packed);
+    if (len <= mark || find_ending(name, len, vmdk) == 0)
+        return false;
+    const char *at = name + len - mark;
+    *ret = (struct dc_piece){.stem = len - mark + 2,
+                             .of_disk = true,
+                             .may_be_whole = strncmp(at + 2, "001", 3) == 0,
+                             .advice = "put all files of the disk into one folder, and give "
+                                       "its descriptor, the small .vmdk, "
+                                       "to: qemu-img convert -O qcow2"};
+    return at[0] == '-' && (at[1] == 's' || at[1] == 'f') && strspn(at + 2, DIGITS) == 3;
+}
+
+/* "001", "07", "part3", "ab"; not a year or a date. */
+static bool is_counter(const char *text)
+{
+    bool part = strncasecmp(text, "part", 4) == 0;
+
+    if (part)
+        text += 4 + (text[4] == '-' || text[4] == '_');
+    size_t digits = strspn(text, DIGITS);
+    if (digits > 0)
+        return !text[digits] && (part || digits == 3 || (digits > 1 && text[0] == '0'));
+    return text[0] == 'a' && text[1] >= 'a' && text[1] <= 'z' && !text[2];
+}
+
+static bool has_counter(const char *name, struct dc_piece *ret)
+{
+    static const char *const archives[] = {".zip", ".7z", ".tar", ".tgz", ".ova", ".iso",
+                                           ".gz",  ".xz", ".zst", ".bz2", NULL};
+    const char *dot = strrchr(name, '.');
+
+    if (!dot)
+        return false;
+    size_t len = (size_t)(dot - name);
+    *ret = (struct dc_piece){.stem = len + 1,
+                             .of_disk = has_disk_ending(name, len),
+                             .may_be_whole = strcmp(dot, ".000000000") == 0,
+                             .advice = JOIN};
+    if (dot[1] == 'z' && strspn(dot + 2, DIGITS) == 2 && !dot[4]) {
+        ret->advice = "join them first with: zip -s 0 PARTS.zip --out WHOLE.zip";
+        return true;
+    }
+    return (ret->of_disk || find_ending(name, len, archives) > 0) && is_counter(dot + 1);
+}
+
+/* Files that are named by their number, in the folder of their disk. */
+static bool is_block(const char *path, const char *name, struct dc_piece *ret)
+{
+    const char *folder = strstr(path, "Ref:"), *bands = strstr(path, ".sparsebundle/bands/");
+
+    *ret = (struct dc_piece){.of_disk = true};
+    if (folder && folder < name && strspn(name, DIGITS) == 8 && !name[8])
+        ret->advice = "this is an export of XenServer or XCP-ng (XVA); export the disk alone "
+                      "with: xe vdi-export format=vhd";
+    else if (bands)
+        ret->advice =
+            "this is a sparse bundle of macOS; convert it with: hdiutil convert -format UDTO";
+    return ret->advice;
+}
+
+bool dc_name_is_piece(const char *path, struct dc_piece *ret)
+{
+    const char *name = base_name(path);
+    struct dc_piece piece;
+
+    if (is_attributes(name) ||
+        !(is_extent(name, &piece) || has_counter(name, &piece) || is_block(path, name, &piece)))
+        return false;
+    piece.stem += (size_t)(name - path);
+    *ret = piece;
+    return true;
+}
+
+bool dc_name_is_sibling(const char *path, const char *other)
+{
+    struct dc_piece a, b;
+
+    return dc_name_is_piece(path, &a) && dc_name_is_piece(other, &b) && a.stem == b.stem &&
+           strncmp(path, other, a.stem) == 0;
+}
