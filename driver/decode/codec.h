@@ -22,6 +22,9 @@ enum dc_codec_at {
     DC_CODEC_FAIL,
 };
 
+#define DC_CODEC_MORE_DATA \
+    "more compressed data follows behind damage; get the file again, or ask who made it"
+
 struct dc_codec_room {
     uint64_t memory;   /* bytes that it may use from now on                        */
     uint64_t most;     /* the same where its input cannot be unpacked with fewer   */
@@ -43,7 +46,8 @@ struct dc_codec {
     void (*close)(void *codec);
 };
 
-extern const struct dc_codec dc_codec_bzip2, dc_codec_gzip_zlib, dc_codec_xz, dc_codec_zstd;
+extern const struct dc_codec dc_codec_bzip2, dc_codec_deflate64, dc_codec_gzip_zlib,
+    dc_codec_xz, dc_codec_zstd;
 #ifdef DECANT_ISAL
 extern const struct dc_codec dc_codec_gzip_isal;
 #endif

@@ -30,6 +30,19 @@ enum {
  */
 #define BEHIND_BYTES DC_MIB
 
+/* What tells that it is more than a signature: data follows the damage, or all of it is a DMG. */
+static const struct mark {
+    const char *bytes;
+    size_t len;
+    enum dc_err_kind kind;
+} marks[] = {
+    {DC_DMG_TRAILER, sizeof DC_DMG_TRAILER - 1, DC_UNSUPPORTED},
+    {"1AY&SY", 6, DC_CORRUPT},         /* the first block of a bzip2 stream                  */
+    {"\x1f\x8b\x08\0", 4, DC_CORRUPT}, /* a gzip member */
+    {"\x1f\x8b\x08\x08", 4, DC_CORRUPT}, /* one with a name */
+    {"\x1f\x8b\x08\x04", 4, DC_CORRUPT}, /* one of bgzip */
+};
+
 struct out {
     struct dc_span span;
     size_t have;
@@ -47,8 +60,9 @@ struct decode {
     void *state;         /* the codec's */
     uint64_t used, made; /* bytes of both sides, for messages */
     enum dc_codec_at where;
-    uint64_t behind; /* bytes behind the data, from the first that is not zero */
-    bool full;       /* there was no more room: the codec may still hold something */
+    uint64_t behind;    /* bytes behind the data, from the first that is not zero */
+    uint8_t recent[16]; /* the last of those bytes */
+    bool full;          /* there was no more room: the codec may still hold something */
 
     struct feed feed; /* its lock is for all below */
     struct out outs[KEEPS];
@@ -66,6 +80,20 @@ static int said_where(const struct decode *d, const struct dc_codec_io *io, size
                    d->used + (in_before - io->in_left), d->codec->stage.name, d->made);
 }
 
+static const struct mark *find_mark(struct decode *d, const uint8_t *in, size_t len)
+{
+    for (size_t at = 0; at < len; at++) {
+        memmove(d->recent, d->recent + 1, sizeof d->recent - 1);
+        d->recent[sizeof d->recent - 1] = in[at];
+        for (size_t i = 0; i < DC_LEN(marks); i++) {
+            if (memcmp(d->recent + sizeof d->recent - marks[i].len, marks[i].bytes,
+                       marks[i].len) == 0)
+                return &marks[i];
+        }
+    }
+    return NULL;
+}
+
 /* Take what is left of the input, and do nothing with it. */
 static enum dc_codec_at skip_behind(struct decode *d, struct dc_codec_io *io,
                                     struct dc_err *err)
@@ -74,8 +102,14 @@ static enum dc_codec_at skip_behind(struct decode *d, struct dc_codec_io *io,
 
     if (d->behind > 0 || !dc_all_zero(io->in, in_left))
         d->behind += in_left;
+    const struct mark *mark = d->behind > 0 ? find_mark(d, io->in, in_left) : NULL;
     io->in += in_left;
     io->in_left = 0;
+    if (mark) {
+        (void)dc_fail(err, mark->kind, 0, "%s",
+                      mark->kind == DC_CORRUPT ? DC_CODEC_MORE_DATA : DC_DMG_REFUSAL);
+        return DC_CODEC_FAIL;
+    }
     if (d->behind <= BEHIND_BYTES)
         return DC_CODEC_BEHIND;
     (void)dc_fail(err, DC_CORRUPT, 0,
@@ -307,9 +341,8 @@ static const struct {
 #else
     {"gzip", &dc_codec_gzip_zlib},
 #endif
-    {"zstd", &dc_codec_zstd},
-    {"xz", &dc_codec_xz},
-    {"bzip2", &dc_codec_bzip2},
+    {"zstd", &dc_codec_zstd},           {"xz", &dc_codec_xz}, {"bzip2", &dc_codec_bzip2},
+    {"deflate64", &dc_codec_deflate64}, /* has no magic: a zip names it */
 };
 
 const struct dc_codec *dc_decode_find(const char *format)

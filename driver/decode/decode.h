@@ -35,3 +35,14 @@ const struct dc_codec *dc_decode_find(const char *format);
 int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
                    const struct dc_decode_ways *ways, struct dc_stage **ret,
                    struct dc_err *err);
+
+/* The checksum of gzip and zip; it begins with 0. */
+uint32_t dc_crc32_add(uint32_t crc, const void *data, size_t len);
+/* Whether a file with this head is zlib data, whose magic of two bytes alone says little: it has to unpack. */
+bool dc_decode_is_zlib(const void *head, size_t len);
+
+/* The last 512 bytes of a DMG begin so; what stands before may be compressed data, or anything else. */
+#define DC_DMG_TRAILER "koly\0\0\0\4\0\0\2\0"
+#define DC_DMG_REFUSAL                                                                        \
+    "the source is a disk image of macOS (DMG); convert it with: qemu-img convert -f dmg -O " \
+    "qcow2"

@@ -7,10 +7,16 @@
 enum { GZIP_MAGIC_BYTES = 2 };
 
 enum gzip_next {
-    GZIP_NEXT_NONE, /* what follows is no gzip                          */
-    GZIP_NEXT_MORE, /* that needs another byte, which may never come    */
-    GZIP_NEXT_IS,   /* *seen is 0 again; the magic is taken from the io */
+    GZIP_NEXT_NONE,    /* what follows is no gzip                          */
+    GZIP_NEXT_MORE,    /* that needs another byte, which may never come    */
+    GZIP_NEXT_IS,      /* *seen is 0 again; the magic is taken from the io */
+    GZIP_NEXT_DAMAGED, /* a member, but for one byte of its magic */
 };
 
-/* After a whole member, with input. *seen: bytes of the magic so far, 0 at first. */
-enum gzip_next gzip_next(unsigned *seen, struct dc_codec_io *io);
+/* Of the magic; zeroed at first. */
+struct gzip_seen {
+    unsigned bytes, wrong;
+};
+
+/* After a whole member, with input. */
+enum gzip_next gzip_next(struct gzip_seen *seen, struct dc_codec_io *io);

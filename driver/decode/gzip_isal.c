@@ -20,8 +20,8 @@ struct gzip {
     struct inflate_state s;
     struct isal_gzip_header header;
     enum { GZIP_BETWEEN, GZIP_HEADER, GZIP_BODY } at;
-    uint64_t members; /* that have ended                                */
-    unsigned seen;    /* bytes of the next one's magic, while BETWEEN */
+    uint64_t members;      /* that have ended                                */
+    struct gzip_seen seen; /* of the next one's magic, while BETWEEN */
 };
 
 static int gzip_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
@@ -47,11 +47,15 @@ static void member_begin(struct gzip *g)
 }
 
 /* The first has to be one; the magic of those that follow was looked at, and has to be told. */
-static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io)
+static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, struct dc_err *err)
 {
     static uint8_t magic[] = GZIP_MAGIC;
     enum gzip_next next = g->members > 0 ? gzip_next(&g->seen, io) : GZIP_NEXT_IS;
 
+    if (next == GZIP_NEXT_DAMAGED) {
+        (void)dc_fail(err, DC_CORRUPT, 0, DC_CODEC_MORE_DATA);
+        return DC_CODEC_FAIL;
+    }
     if (next != GZIP_NEXT_IS)
         return next == GZIP_NEXT_NONE ? DC_CODEC_BEHIND : DC_CODEC_BETWEEN;
     member_begin(g);
@@ -80,7 +84,7 @@ static enum dc_codec_at gzip_step(void *codec, struct dc_codec_io *io, struct dc
     if (g->at == GZIP_BETWEEN && io->in_left == 0)
         return g->members > 0 ? DC_CODEC_BETWEEN : DC_CODEC_INSIDE;
     if (g->at == GZIP_BETWEEN) {
-        enum dc_codec_at at = member_next(g, io);
+        enum dc_codec_at at = member_next(g, io, err);
 
         if (at != DC_CODEC_INSIDE || io->in_left == 0)
             return at;

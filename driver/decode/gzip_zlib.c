@@ -20,9 +20,9 @@
 
 struct gzip {
     z_stream z;
-    uint64_t members; /* that have ended */
-    bool begun;       /* the next one    */
-    unsigned seen;    /* bytes of its magic, until then */
+    uint64_t members;      /* that have ended */
+    bool begun;            /* the next one    */
+    struct gzip_seen seen; /* of its magic, until then */
 };
 
 static int gzip_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
@@ -57,6 +57,10 @@ static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, stru
     enum gzip_next next = g->members > 0 ? gzip_next(&g->seen, io) : GZIP_NEXT_IS;
     int rc = Z_OK;
 
+    if (next == GZIP_NEXT_DAMAGED) {
+        (void)dc_fail(err, DC_CORRUPT, 0, DC_CODEC_MORE_DATA);
+        return DC_CODEC_FAIL;
+    }
     if (next != GZIP_NEXT_IS)
         return next == GZIP_NEXT_NONE ? DC_CODEC_BEHIND : DC_CODEC_BETWEEN;
     rc = inflateReset(&g->z);
@@ -112,6 +116,33 @@ static void gzip_close(void *codec)
     if (g)
         (void)inflateEnd(&g->z); /* fails for a state that is none */
     free(g);
+}
+
+uint32_t dc_crc32_add(uint32_t crc, const void *data, size_t len)
+{
+    return (uint32_t)crc32_z(crc, data, len);
+}
+
+bool dc_decode_is_zlib(const void *head, size_t len)
+{
+    enum { LEAST = 8, ROUNDS = 64, RAN_ON = 256 };
+    const uint8_t *in = head;
+    uint8_t out[4096];
+    z_stream z = {.next_in = (Bytef *)(uintptr_t)head,
+                  .avail_in = (uInt)DC_MIN(len, sizeof out)};
+    int rc = Z_OK;
+
+    if (len < LEAST || (in[0] & 0x8f) != Z_DEFLATED || dc_be16(in) % 31 != 0 ||
+        inflateInit(&z) != Z_OK)
+        return false;
+    for (int i = 0; i < ROUNDS && rc == Z_OK && z.avail_in > 0; i++) {
+        z.next_out = out;
+        z.avail_out = sizeof out;
+        rc = inflate(&z, Z_NO_FLUSH);
+    }
+    bool is = rc == Z_STREAM_END || (rc == Z_OK && z.total_out >= RAN_ON);
+    (void)inflateEnd(&z);
+    return is;
 }
 
 const struct dc_codec dc_codec_gzip_zlib = {

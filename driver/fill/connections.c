@@ -85,6 +85,7 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
     p->history_bytes = f->request.spec.memory_bytes > 0 ? 0 : PIPELINE_HISTORY;
     p->parallel_bytes = f->request.spec.fast_unpack ? p->history_bytes : 0;
     p->forward |= f->source.in_order;
+    p->sum_first = f->source.sum_first;
     if (f->request.spec.target == DC_TARGET_DIRECTORY)
         p->want = PIPELINE_ARCHIVE;
     else if (f->request.source.spec.kind == DC_SOURCE_VOLUME ||
@@ -132,6 +133,8 @@ int connection_open(struct dc_fill *f, struct connection *c, struct dc_err *err)
     if (pipeline_open_part(f->loop, &f->request.source.spec, &ways, fill_waker(f), &c->pipe,
                            err) != 0)
         return -1;
+    c->pipe.raw_by_guess = f->source.raw_by_guess;
+    c->pipe.served = f->source.info.served_bytes;
     return archive_enter_disk(&c->pipe, f->source.disk, f->source.info.served_bytes, err);
 }
 

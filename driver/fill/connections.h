@@ -47,6 +47,8 @@ struct fill_source {
     struct dc_wrapped *disk; /* taken out of an archive; NULL: the source is none        */
     struct connection connections[CONNECTIONS_MOST];
     unsigned n_connections;  /* that have ever been opened                             */
+    bool raw_by_guess;       /* see struct pipeline */
+    bool sum_first;          /* see struct pipeline */
     bool in_order;           /* it is to be read from its start to its end             */
     uint64_t unpack_bytes;   /* memory for decoders and tables                         */
     uint64_t pulled_closed;  /* by connections that are closed                         */

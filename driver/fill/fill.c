@@ -168,17 +168,26 @@ static bool needs_order(const struct dc_fill *f)
                                      : p->moved && p->source && p->source->whole_only;
 }
 
+/* The image was read in order only for its archive's checksum, and cannot be read so. */
+static bool needs_ranges(const struct dc_fill *f)
+{
+    const struct pipeline *p = &f->source.connections[0].pipe;
+
+    return f->err.kind == DC_UNSUPPORTED && p->sum_state == SUM_IN_PASSING && p->head.format;
+}
+
 static bool can_start_over(struct dc_fill *f)
 {
     struct dc_err ignored = {0};
 
-    if (f->source.in_order || f->cancelled || !needs_order(f) ||
+    if (f->source.in_order || f->cancelled || !(needs_order(f) || needs_ranges(f)) ||
         f->request.spec.target == DC_TARGET_DIRECTORY ||
         (f->checkpoint.saved && journal_remove(f->request.journal_path, &ignored) != 0))
         return false;
-    dc_debug("fill", "%s: starts over, in order: %s", f->request.id, f->err.msg);
+    dc_debug("fill", "%s: starts over: %s", f->request.id, f->err.msg);
     f->checkpoint.saved = false;
-    f->source.in_order = true;
+    f->source.sum_first = needs_ranges(f);
+    f->source.in_order = !f->source.sum_first;
     f->source.retries_closed++;
     dc_err_clear(&f->err);
     return true;

@@ -12,7 +12,7 @@
 #include "filter/filter.h"
 #include "format/format.h"
 #include "format/image_stream.h"
-#include "format/vhd_footer.h"
+#include "format/raw_end.h"
 
 enum { HEAD_BYTES = DC_IMAGE_HEAD_BYTES }; /* the largest head that is looked at */
 enum { UNPACK_MAX = 2 }; /* what is packed more often is a mistake or an attack */
@@ -29,6 +29,16 @@ static int take_compression(struct pipeline *p, const char *name, struct dc_err 
     return 0;
 }
 
+static void take_name(struct pipeline *p, const struct dc_source_spec *spec)
+{
+    if (spec->kind != DC_SOURCE_FILE && spec->kind != DC_SOURCE_HTTP)
+        return;
+    size_t len = spec->url ? strcspn(spec->url, p->local ? "" : "?#") : 0,
+           n = DC_MIN(len, sizeof p->name - 1);
+    if (n > 0)
+        memcpy(p->name, spec->url + len - n, n);
+}
+
 int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
                        const struct dc_source_ways *ways, struct dc_waker waker,
                        struct pipeline *ret, struct dc_err *err)
@@ -39,6 +49,7 @@ int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
                          .local = spec->kind == DC_SOURCE_FILE,
                          .wanted = spec->disk};
 
+    take_name(&p, spec);
     if (take_compression(&p, spec->compression, err) != 0)
         return -1;
     if (dc_source_open(loop, spec, ways, waker, &p.source, err) != 0)
@@ -91,10 +102,11 @@ static int add_decoder(struct pipeline *p, const struct dc_codec *codec, struct 
     if (dc_decode_open(p->top, codec, &ways, &made, err) != 0)
         return -1;
     p->top = made;
-    if (dc_filter_peek_open(p->top, HEAD_BYTES, &made, err) != 0)
+    p->unpacks++;
+    if (archive_add_sum(p, err) != 0 ||
+        dc_filter_peek_open(p->top, HEAD_BYTES, &made, err) != 0)
         return -1;
     p->top = p->peek = made;
-    p->unpacks++;
     return 0;
 }
 
@@ -123,6 +135,7 @@ static void look_at_end(struct pipeline *p)
 {
     uint64_t bytes = image_file_bytes(p);
 
+    p->raw_by_guess = true;
     p->end_open = bytes == UINT64_MAX || !image_head_can_go_back(p);
     /* A volume as large as the disk is enough; raw images have no such length. */
     if (p->end_open && bytes % DC_MIB == DC_IMAGE_TAIL_BYTES && bytes > DC_MIB)
@@ -193,6 +206,8 @@ static int layer_check(struct pipeline *p, const void *head, size_t len,
 
     layer.served_bytes = pipeline_file_bytes(p);
     dc_format_recognise(head, len, &layer);
+    if (archive_find_codec(p))
+        (void)snprintf(layer.format, sizeof layer.format, "%s", archive_find_codec(p));
     bool is_archive = archive_has_disk(p, layer.format);
     *ret = p->want == PIPELINE_AS_IS ? NULL : dc_decode_find(layer.format);
     if (!*ret && !is_archive && (p->want == PIPELINE_RAW || p->want == PIPELINE_AS_IS)) {
@@ -235,8 +250,8 @@ static enum dc_pull head_complete(struct pipeline *p, struct dc_err *err)
     return got;
 }
 
-enum dc_pull pipeline_head(struct pipeline *p, struct dc_source_info *ret_info,
-                           struct dc_err *err)
+static enum dc_pull read_head(struct pipeline *p, struct dc_source_info *ret_info,
+                              struct dc_err *err)
 {
     while (p->head.more.len == 0) {
         const struct dc_codec *codec = NULL;
@@ -263,6 +278,21 @@ enum dc_pull pipeline_head(struct pipeline *p, struct dc_source_info *ret_info,
     return got;
 }
 
+enum dc_pull pipeline_head(struct pipeline *p, struct dc_source_info *ret_info,
+                           struct dc_err *err)
+{
+    enum dc_pull got =
+        p->sum_state == SUM_UNDECIDED ? read_head(p, ret_info, err) : DC_PULL_SPAN;
+
+    if (got != DC_PULL_SPAN)
+        return got;
+    /* Pieces of other formats lack a header or an end. */
+    if (p->raw_by_guess && !p->head.format && !p->disk &&
+        dc_wrapper_check_name(p->name, pipeline_file_bytes(p), err) != 0)
+        return DC_PULL_FAIL;
+    return archive_compare_sum(p, err);
+}
+
 static int zero_detect(struct pipeline *p, size_t block_bytes, size_t granule,
                        struct dc_err *err)
 {
@@ -281,10 +311,12 @@ int pipeline_build(struct pipeline *p, size_t block_bytes, size_t granule, struc
     if (dc_format_raw_open(p->top, block_bytes, &made, err) != 0)
         return -1;
     p->top = made;
-    if (p->end_open) {
-        uint64_t total = pipeline_file_bytes(p);
+    if (p->raw_by_guess) {
+        enum dc_raw_footer footer = !p->end_open                ? DC_FOOTER_NONE
+                                    : p->want == PIPELINE_NAMED ? DC_FOOTER_REQUIRED
+                                                                : DC_FOOTER_POSSIBLE;
 
-        if (dc_vhd_footer_open(p->top, total, p->want == PIPELINE_NAMED, &made, err) != 0)
+        if (dc_raw_end_open(p->top, pipeline_file_bytes(p), footer, &made, err) != 0)
             return -1;
         p->top = p->footer = made;
     }

@@ -36,8 +36,11 @@ struct pipeline {
     struct dc_image_head head; /* of the innermost layer; its format is NULL: none */
     bool forward;              /* do not seek back, even if the source can */
     bool local;                /* a local file: seeking costs nothing */
+    bool raw_by_guess;       /* taken for raw for want of a magic: its end may tell otherwise */
     bool end_open;           /* a raw image, unless a footer comes that makes it a fixed VHD */
-    struct dc_stage *footer; /* removes that footer; NULL: not needed */
+    struct dc_stage *footer; /* looks at the end; NULL: not needed */
+    uint64_t
+        served; /* of a further connection: bytes of the source, which it has not been told yet */
     bool look; /* only inspect the source; to be set before the first pipeline_head() */
     /* For what the head needs besides the first bytes: fill/image_head.c. */
     uint64_t peeked; /* bytes that peek keeps; 0: the usual number */
@@ -50,6 +53,11 @@ struct pipeline {
     bool wrapper_seeks;       /* it reads the archive by range, up to its end */
     struct dc_wrapped *disk;  /* the disk in the archive, once it is found */
     unsigned disk_unpacks;    /* decoders between the source and the archive */
+    struct dc_stage *sum; /* compares the archive's checksum of the disk; NULL: there is none */
+    enum { SUM_UNDECIDED, SUM_READING, SUM_IN_PASSING, SUM_SETTLED } sum_state;
+    bool sum_first; /* never in passing; to be set before the first pipeline_head() */
+    char name
+        [256]; /* the end of the source's path, for what it says of pieces; "": it has none */
     struct dc_loop *loop;
     struct dc_waker waker;
 };

@@ -36,11 +36,12 @@ static void describe_image(struct dc_fill *f)
     /* An upload goes on from a byte, and never back: it has no tables that could be read first. */
     bool goes_back = f->request.source.spec.kind != DC_SOURCE_INLET || !p->head.format;
     bool seeks = dc_stage_can_seek(p->top) && f->source.info.seekable && goes_back &&
-                 !f->source.in_order;
+                 !f->source.in_order && p->sum_state != SUM_IN_PASSING;
     bool sized =
         f->source.info.virtual_bytes > 0 && (p->unpacks == p->disk_unpacks || p->head.format);
 
     f->tables.head = p->head;
+    f->source.raw_by_guess = p->raw_by_guess;
     f->source.unpack_bytes = p->unpack_bytes;
     if (!f->source.disk) /* this may come again, while the target is busy */
         f->source.disk = dc_wrapped_ref(p->disk);

@@ -14,7 +14,7 @@
 #include "fill/read_ranges.h"
 #include "fill/shared_leader.h"
 #include "fill/steps.h"
-#include "format/vhd_footer.h"
+#include "format/raw_end.h"
 
 enum {
     SPANS_A_TURN = 64,      /* then the other fills of the loop have their turn */
@@ -208,7 +208,7 @@ static void swap_kept_buffer(struct connection *c, const void *back, void *borro
 
 static enum step connection_ended(struct dc_fill *f, struct connection *c)
 {
-    if (c->pipe.footer && dc_vhd_footer_found(c->pipe.footer))
+    if (c->pipe.footer && dc_raw_end_has_footer(c->pipe.footer))
         f->image.bytes = c->end = c->pos; /* what was expected behind it is the footer */
     if (f->ranges.order == READ_RANGES && c->pos < c->end && c->end != OPEN_END) {
         (void)dc_fail(&f->err, DC_CORRUPT, 0,

@@ -5,6 +5,6 @@ decant_room(format CONVERSION
         image_read_direct.c image_read_order.c image_run.c image_stream.c image_unpack_threads.c
         magic.c qcow2.c qcow2_expected_clusters.c qcow2_header.c qcow2_packed_piece.c
         qcow2_spill.c qcow2_stream.c qcow2_table_entry.c qcow2_tables.c qcow2_written_ranges.c
-        raw.c vdi.c vhd.c vhd_footer.c vhdx.c vhdx_header.c vmdk.c vmdk_descriptor.c
-        vmdk_header.c vmdk_stream.c zip_part.c
+        raw.c raw_end.c trailer.c vdi.c vhd.c vhdx.c vhdx_header.c vmdk.c vmdk_descriptor.c
+        vmdk_header.c vmdk_stream.c
     LINK decant_base decant_net decant_decode)

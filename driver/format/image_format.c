@@ -7,11 +7,11 @@
 
 #include "base/num.h"
 #include "format/qcow2.h"
+#include "format/trailer.h"
 #include "format/vdi.h"
 #include "format/vhd.h"
 #include "format/vhdx.h"
 #include "format/vmdk.h"
-#include "format/zip_part.h"
 
 static const struct dc_image_format *const formats[] = {
     &dc_image_qcow2, &dc_image_vmdk, &dc_image_vdi, &dc_image_vhd, &dc_image_vhdx,
@@ -32,7 +32,7 @@ const struct dc_image_format *dc_image_format_by_end(uint64_t file_bytes, bool s
         if (formats[i]->may_end && formats[i]->may_end(file_bytes, sure))
             return formats[i];
     }
-    return dc_image_zip_part.may_end(file_bytes, sure) ? &dc_image_zip_part : NULL;
+    return dc_image_trailer.may_end(file_bytes, sure) ? &dc_image_trailer : NULL;
 }
 
 const char *dc_image_format_names(const char *conjunction, char ret[DC_IMAGE_NAMES])

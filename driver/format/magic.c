@@ -4,7 +4,7 @@
  *
  * Sources of the numbers: qcow2 "docs/interop/qcow2.txt" of QEMU; VDI, VHD, VHDX, VMDK and QED
  * as QEMU's block drivers probe them; gzip RFC 1952; zstd and its skippable frames RFC 8878;
- * xz-file-format 1.2.0; lz4 frame format 1.6; zip APPNOTE 6.3; tar POSIX.1-1988.
+ * xz-file-format 1.2.0; lz4 frame format 1.6; zip APPNOTE 6.3; tar POSIX.1-1988; zlib RFC 1950.
  */
 #include <stdint.h>
 #include <stdio.h>
@@ -14,6 +14,7 @@
 
 #include "base/advice.h"
 #include "base/num.h"
+#include "decode/decode.h"
 #include "format/format.h"
 #include "format/image_format.h"
 
@@ -45,6 +46,48 @@ static const struct magic {
     {"ewf", 0, 8, "EVF\x09\x0d\x0a\xff\0", "an EnCase image", "export it with: ewfexport"},
     {"wim", 0, 8, "MSWIM\0\0\0", "a Windows image (WIM), which is an archive",
      "a disk image is expected"},
+    {"wim", 0, 8, "WLPWM\0\0\0", "a Windows image (WIM), which is an archive",
+     "a disk image is expected"},
+    {"ewf", 0, 8, "EVF2\x0d\x0a\x81\0", "an EnCase image", "export it with: ewfexport"},
+    {"ewf", 0, 8, "LVF\x09\x0d\x0a\xff\0", "an EnCase image", "export it with: ewfexport"},
+    {"aff", 0, 8, "AFF10\r\n\0", "an AFF image", "convert it with: affconvert -r"},
+    {"cloop", 0, 22, "#!/bin/sh\n#V2.0 Format", "a cloop image", CONVERT},
+    {"chd", 0, 8, "MComprHD", "a CHD image", "unpack it with: chdman extractraw"},
+    {"dmg", 0, 8, "encrcdsa", "an encrypted disk image of macOS",
+     "convert it with: hdiutil convert -format UDTO"},
+    {"asif", 0, 8, "shdw\0\0\0\1", "a sparse image of macOS (ASIF)",
+     "convert it to a raw image with diskutil"},
+    {"ffu", 4, 12, "SignedImage ", "a Windows flash image (FFU)",
+     "apply it to a VHDX image with dism"},
+/* Backups, and streams that are played into a storage system. */
+#define RESTORE(with) "restore it to a raw image first, with " with
+    {"vma", 0, 8, "VMA\0\0\0\0\1", "a backup of Proxmox (VMA)",
+     "take its disks out with: vma extract"},
+    {"tib", 0, 6, "\xce\x24\xb9\xa2\x20\0", "a backup of Acronis", RESTORE("Acronis")},
+    {"tib", 0, 4, "\xb4\x6e\x68\x44", "a backup of Acronis", RESTORE("Acronis")},
+    {"tib", 8, 4, "ARCH", "a backup of Acronis", RESTORE("Acronis")},
+    {"vbk", 4, 12, "\1\0\0\0\3\0\0\0md5\0", "a backup of Veeam",
+     "export its disks with Veeam first"},
+    {"partclone", 0, 15, "partclone-image", "an image of Partclone or Clonezilla",
+     RESTORE("partclone.restore --restore_raw_file")},
+    {"ntfsclone", 0, 16, "\0ntfsclone-image", "an image of ntfsclone",
+     RESTORE("ntfsclone --restore-image")},
+    {"partimage", 0, 16, "PaRtImAgE-VoLuMe", "an image of Partimage",
+     RESTORE("partimage restore")},
+    {"fsarchiver", 0, 4, "FsA0", "an archive of FSArchiver", RESTORE("fsarchiver restfs")},
+    {"xfsdump", 0, 8, "xFSdump0", "a dump of XFS", RESTORE("xfsrestore")},
+    {"btrfs-send", 0, 13, "btrfs-stream\0", "a stream of btrfs send",
+     "give it to: btrfs receive"},
+    {"zfs-send", 8, 8, "\xac\xcb\xba\xf5\2\0\0\0", "a stream of zfs send",
+     "give it to: zfs receive"},
+    {"rbd", 0, 10, "rbd diff v", "the changes of a Ceph image",
+     "apply them with: rbd import-diff"},
+    {"rbd", 0, 13, "rbd image v2\n", "an export of Ceph with snapshots",
+     "export it again with --export-format 1"},
+    {"vmstate", 0, 8, "QEVM\0\0\0\3", "the memory of a virtual machine",
+     "a disk image is expected"},
+    {"vmstate", 0, 11, "LibvirtQemu", "the memory of a virtual machine",
+     "a disk image is expected"},
     {"gzip", 0, 2, "\x1f\x8b", NULL, NULL},
     {"zstd", 0, 4, "\x28\xb5\x2f\xfd", NULL, NULL},
     {"xz", 0, 6,
@@ -60,6 +103,9 @@ static const struct magic {
     {"rzip", 0, 4, "RZIP", "compressed with rzip", UNPACK("rzip -d")},
     {"bzip3", 0, 5, "BZ3v1", "compressed with bzip3", UNPACK("bzip3 -d")},
     {"snappy", 0, 10, "\xff\x06\0\0sNaPpY", "compressed with snappy", UNPACK("snzip -d")},
+    {"zchunk", 0, 5, "\0ZCK1", "compressed with zchunk", UNPACK("unzck")},
+    {"lzfse", 0, 4, "bvx2", "compressed with LZFSE, as disk images of macOS (DMG) are",
+     CONVERT},
     {"7z", 0, 6, "7z\xbc\xaf\x27\x1c", "a 7z archive", "unpack it first"},
     {"zip", 0, 4, "PK\3\4", "a zip archive", "unpack it first with: unzip"},
     {"zip", 0, 4, "PK\5\6", "a zip archive", "unpack it first with: unzip"},
@@ -101,6 +147,11 @@ static const struct magic lzma = {
 
 static const struct magic compress = {
     .name = "compress", .what = "compressed with compress", .hint = UNPACK("gzip -d")};
+
+static const struct magic zlib = {
+    .name = "zlib",
+    .what = "zlib data, or a disk image of macOS (DMG)",
+    .hint = UNPACK("pigz -dz, or a DMG with: qemu-img convert -f dmg")};
 
 /*
  * An .lzma file has no magic: its header is taken for one when all of it is as the programs write it.
@@ -147,6 +198,8 @@ static const struct magic *magic_named(const char *name)
     }
     if (strcmp(name, compress.name) == 0)
         return &compress;
+    if (strcmp(name, zlib.name) == 0)
+        return &zlib;
     return strcmp(name, lzma.name) == 0 ? &lzma : &bzip2;
 }
 
@@ -159,6 +212,8 @@ static const struct magic *magic_ranged(const uint8_t *head, size_t len)
         return &compress;
     if (is_lzma(head, len))
         return &lzma;
+    if (dc_decode_is_zlib(head, len))
+        return &zlib;
     if (len >= 4 && (head[0] & 0xf0) == 0x50 && memcmp(head + 1, "\x2a\x4d\x18", 3) == 0)
         return magic_named("zstd");
     return is_old_tar(head, len) ? magic_named("tar") : NULL;

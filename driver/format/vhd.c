@@ -8,6 +8,7 @@
 
 #include "base/num.h"
 #include "format/image_load.h"
+#include "format/trailer.h"
 
 enum { SECTOR = 512, FOOTER_BYTES = 512, HEADER_BYTES = 1024 };
 
@@ -220,10 +221,11 @@ static int vhd_parse_more(const void *tail, size_t len, uint64_t file_bytes,
     const struct dc_image_format *format = h->format;
     struct vhd v = {.type = TYPE_FIXED};
 
-    (void)err; /* never fails: without a footer, it is a raw image */
     *h = (struct dc_image_head){0};
-    if (len < FOOTER_BYTES || !dc_vhd_is_footer(tail, file_bytes - FOOTER_BYTES))
+    if (len < FOOTER_BYTES)
         return 0;
+    if (!dc_vhd_is_footer(tail, file_bytes - FOOTER_BYTES))
+        return dc_trailer_check(tail, file_bytes, err);
     v.virtual_bytes = volume_size(tail);
     describe_image(&v, info);
     head_make(&v, h);

@@ -91,6 +91,7 @@ enum dc_vmdk_marker_kind {
     DC_VMDK_MARK_TABLE,
     DC_VMDK_MARK_DIR,
     DC_VMDK_MARK_FOOTER,
+    DC_VMDK_MARK_PROGRESS, /* VMware writes it where a disk is empty for long; nothing follows it */
     DC_VMDK_MARK_GRAIN,
 };
 struct dc_vmdk_marker {

@@ -40,6 +40,9 @@ static void copy_value(struct text from, char ret[DC_VMDK_NAME])
 
     for (; n < from.len && n < DC_VMDK_NAME - 1 && !strchr("\"\r", from.at[n]); n++)
         ret[n] = (char)(from.at[n] >= ' ' && from.at[n] < 0x7f ? from.at[n] : '?');
+    while (n > 0 &&
+           (from.at[n - 1] == ' ' || from.at[n - 1] == '\t')) /* as VMware writes them */
+        n--;
     ret[n] = '\0';
 }
 
@@ -137,7 +140,7 @@ int vmdk_descriptor_check(const struct dc_vmdk_header *h, struct dc_err *err)
                        h->parent[0] ? ", " : "", h->parent);
     if (h->kind == DC_VMDK_DESCRIPTOR)
         return files_check(h, err);
-    if (!h->described && !dc_vmdk_is_packed(h))
+    if (h->extents > 1 || (!h->described && !dc_vmdk_is_packed(h)))
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "the file is one of several that make a VMDK image; put all into one file "

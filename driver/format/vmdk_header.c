@@ -301,19 +301,34 @@ int dc_vmdk_grain(const struct dc_vmdk_header *h, uint64_t file_bytes, const uin
 
 /* --- Markers --- */
 
+/* Behind a marker that does not tell: Xen Orchestra leaves the size out. */
+static uint64_t usual_bytes(const struct dc_vmdk_header *h, uint32_t type)
+{
+    if (type == DC_VMDK_MARK_TABLE)
+        return dc_align_up(4ull * h->table_entries, DC_VMDK_SECTOR);
+    if (type == DC_VMDK_MARK_DIR)
+        return dc_align_up(4 * dc_vmdk_tables(h), DC_VMDK_SECTOR);
+    return type == DC_VMDK_MARK_FOOTER ? DC_VMDK_SECTOR : 0;
+}
+
 int dc_vmdk_marker(const struct dc_vmdk_header *h, const uint8_t bytes[DC_VMDK_MARKER_BYTES],
                    uint64_t at, struct dc_vmdk_marker *ret, struct dc_err *err)
 {
     uint64_t value = load_sectors(bytes);
     uint32_t size = dc_le32(bytes + 8), type = dc_le32(bytes + 12);
 
+    if (size == 0 && type == DC_VMDK_MARK_PROGRESS) {
+        *ret = (struct dc_vmdk_marker){.kind = type};
+        return 0;
+    }
     if (size == 0) {
         if (type > DC_VMDK_MARK_FOOTER || value > TABLES_MAX * 4 + DC_VMDK_SECTOR)
             return dc_fail(err, DC_CORRUPT, 0,
                            "the VMDK image has an unknown marker at %" PRIu64 " (type %" PRIu32
                            ")",
                            at, type);
-        *ret = (struct dc_vmdk_marker){.kind = type, .bytes = value};
+        *ret = (struct dc_vmdk_marker){.kind = type,
+                                       .bytes = value > 0 ? value : usual_bytes(h, type)};
         return 0;
     }
     if (value >= h->virtual_bytes || value % h->grain_bytes != 0)

@@ -35,7 +35,8 @@ struct vmdk_stream {
     uint64_t tables;  /* FRONT: offset of the grain tables */
     uint64_t missing; /* place_sum() of the offsets in the tables, minus those of the grains */
 
-    uint64_t skip;               /* GRAINS: bytes to skip: a table, or the rest of a sector */
+    bool closed;   /* GRAINS: no grain has come since a grain directory or a footer */
+    uint64_t skip; /* GRAINS: bytes to skip: a table, or the rest of a sector */
     struct dc_vmdk_marker grain; /* current marker; bytes 0: not read yet */
     uint64_t next;               /* bytes of the disk delivered so far */
     uint8_t *out;  /* for a grain larger than the caller's buffer; NULL: not needed so far */
@@ -173,6 +174,25 @@ static enum dc_pull end_unmarked(struct vmdk_stream *s, struct dc_err *err)
     return DC_PULL_END;
 }
 
+/* The end marker is a sector of zeros, as damage or an unfinished download leaves them too. */
+static enum dc_pull end_marked(struct vmdk_stream *s, struct dc_err *err)
+{
+    bool tables_known = s->h.dir_off != DC_VMDK_DIR_IN_END;
+    bool complete =
+        s->h.dir_off < front_end(s) ? s->missing == 0 : tables_known && s->pos > s->h.dir_off;
+
+    if (s->closed || complete || s->h.virtual_bytes == 0) {
+        s->phase = STREAM_REST;
+        return DC_PULL_END;
+    }
+    (void)dc_fail(err, DC_CORRUPT, 0,
+                  "the VMDK image has zeros at byte %" PRIu64
+                  ", where a grain or its tables should follow; "
+                  "fetch the image again",
+                  s->pos);
+    return DC_PULL_FAIL;
+}
+
 /* The marker of the next grain. END: there is none. */
 static enum dc_pull grain_next(struct vmdk_stream *s, struct dc_err *err)
 {
@@ -188,10 +208,10 @@ static enum dc_pull grain_next(struct vmdk_stream *s, struct dc_err *err)
             return got;
         if (dc_vmdk_marker(&s->h, bytes_at(s), s->pos, &m, err) != 0)
             return DC_PULL_FAIL;
-        if (m.kind == DC_VMDK_MARK_END) {
-            s->phase = STREAM_REST;
-            return DC_PULL_END;
-        }
+        if (m.kind == DC_VMDK_MARK_END)
+            return end_marked(s, err);
+        s->closed = m.kind == DC_VMDK_MARK_DIR || m.kind == DC_VMDK_MARK_FOOTER ||
+                    (s->closed && m.kind != DC_VMDK_MARK_GRAIN);
         if (m.kind == DC_VMDK_MARK_GRAIN) {
             s->grain = m;
             return order_check(s, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;

@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "base/advice.h"
-#include "base/num.h"
+#include "registry/disk_name.h"
 
 /* Archives with a disk hold a few files beside it; a root file system holds thousands. */
 enum { FILES_MOST = 256 };
@@ -15,35 +15,11 @@ enum { FILES_MOST = 256 };
 #define NAME_ONE "name the one to take with --disk (decant copy) or disk (Import)"
 #define UNPACK   DC_OPTION_OR_FIELD("--content archive", "contentType: archive")
 
-static bool ends_in(const char *name, size_t len, const char *end)
+bool choice_is_manifest(const char *path)
 {
-    size_t n = strlen(end);
+    const char *dot = strrchr(path, '.');
 
-    return len > n && strncasecmp(name + len - n, end, n) == 0;
-}
-
-/* "disk.qcow2", also packed: "disk.raw.xz". */
-static bool is_disk_name(const char *path)
-{
-    static const char *const packed[] = {".gz", ".xz", ".zst", ".bz2"};
-    static const char *const disks[] = {".img",  ".raw", ".qcow2", ".qcow",
-                                        ".vmdk", ".vhd", ".vhdx",  ".vdi"};
-    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
-    size_t len = strlen(name);
-
-    if (strncmp(name, "._", 2) == 0) /* attributes that macOS keeps in files of their own */
-        return false;
-    for (size_t i = 0; i < DC_LEN(packed); i++) {
-        if (ends_in(name, len, packed[i])) {
-            len -= strlen(packed[i]);
-            break;
-        }
-    }
-    for (size_t i = 0; i < DC_LEN(disks); i++) {
-        if (ends_in(name, len, disks[i]))
-            return true;
-    }
-    return false;
+    return dot && strcasecmp(dot, ".mf") == 0;
 }
 
 static void add_name(struct wrapper_choice *c, const char *path)
@@ -72,14 +48,30 @@ static const char *without_dots(const char *path)
     return path;
 }
 
+/* A first piece that may be all there is passes; the second one then fails. */
+static int check_piece(const struct wrapper_choice *c, const char *path, bool named,
+                       struct dc_err *err)
+{
+    struct dc_piece piece;
+
+    if (c->any_file || !dc_name_is_piece(path, &piece) || piece.may_be_whole ||
+        !(named ? dc_name_is_sibling(path, without_dots(c->wanted)) : piece.of_disk))
+        return 0;
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "the archive holds a disk in pieces, such as %.150s; %s", path,
+                   piece.advice);
+}
+
 int choice_add(struct wrapper_choice *c, const char *path, bool *ret, struct dc_err *err)
 {
     bool named = c->wanted && c->wanted[0];
 
     path = without_dots(path);
-    *ret = named ? strcmp(path, without_dots(c->wanted)) == 0 : is_disk_name(path);
+    if (check_piece(c, path, named, err) != 0)
+        return -1;
+    *ret = named ? strcmp(path, without_dots(c->wanted)) == 0 : dc_name_is_disk(path);
     c->image |= strcmp(path, "oci-layout") == 0;
-    c->manifest |= ends_in(path, strlen(path), ".mf");
+    c->manifest |= choice_is_manifest(path);
     c->files++;
     if (*ret && c->disks++ == 0) {
         c->n_names = c->omitted = 0;
@@ -103,6 +95,11 @@ int choice_check(const struct wrapper_choice *c, const char *what, struct dc_err
         return 0;
     if (c->omitted > 0)
         (void)snprintf(more, sizeof more, " and %zu more", c->omitted);
+    if (c->disks > 1 && c->wanted && c->wanted[0])
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the %s holds %.200s more than once; unpack it, and give the version that you want",
+            what, c->wanted);
     if (c->disks > 1)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the %s holds several disks: %s%s; " NAME_ONE,
                        what, c->names, more);

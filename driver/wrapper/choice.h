@@ -11,6 +11,7 @@
 
 struct wrapper_choice {
     const char *wanted; /* borrowed; NULL, "": the only disk */
+    bool any_file;      /* it is taken even if it is named like a piece of a disk */
     size_t files, disks;
     bool image;      /* it holds a container image, in the layout of OCI   */
     bool manifest;   /* there are checksums of the files: an OVA's .mf     */
@@ -18,7 +19,8 @@ struct wrapper_choice {
     size_t n_names, omitted; /* bytes; names that had no room                       */
 };
 
-/* *ret: this file is the disk, unless another one follows. DC_UNSUPPORTED: many files, and no disk among them. */
+bool choice_is_manifest(const char *path);
+/* *ret: this file is the disk, unless another one follows. DC_UNSUPPORTED: many files and no disk among them, or a disk in pieces. */
 int choice_add(struct wrapper_choice *c, const char *path, bool *ret, struct dc_err *err);
 /* Fails unless there is exactly one disk. Call it after the last file, or after the second disk. what: "tar", "zip". */
 int choice_check(const struct wrapper_choice *c, const char *what, struct dc_err *err);

@@ -138,12 +138,40 @@ static enum dc_pull pull_sparse(struct wrapper_content *c, struct dc_span *span,
     return DC_PULL_SPAN;
 }
 
+/* END: the sizes are known, and what is left is delivered as of any other file. */
+static enum dc_pull pull_unsized(struct wrapper_content *c, struct dc_span *span,
+                                 struct dc_err *err)
+{
+    struct dc_wrapped *disk = c->disk;
+    size_t len = 0;
+    enum dc_pull got = zip_unsized_read(c->unsized, c->reader, span->buf, span->cap, &len, err);
+
+    if (got == DC_PULL_SPAN) {
+        span->kind = DC_SPAN_DATA;
+        span->off = c->pos;
+        span->len = len;
+        c->pos += len;
+    } else if (got == DC_PULL_END) {
+        disk->unsized = false;
+        disk->stored = c->unsized->stored;
+        disk->unpacked = c->unsized->unpacked;
+        disk->crc = c->unsized->crc;
+        c->end = disk->bytes += disk->stored;
+    }
+    return got;
+}
+
 enum dc_pull content_pull(struct wrapper_content *c, struct dc_span *span, struct dc_err *err)
 {
     enum dc_pull got;
 
     if (c->empty)
         return DC_PULL_END;
+    if (c->disk->unsized && c->pos >= (c->disk->deflated ? GZIP_HEAD : 0)) {
+        got = pull_unsized(c, span, err);
+        if (got != DC_PULL_END)
+            return got;
+    }
     if (content_passes(c)) {
         got = dc_stage_pull(c->up, span, err);
         if (got == DC_PULL_END && c->pos < c->end)

@@ -3,9 +3,11 @@
 #pragma once
 #include "wrapper/reader.h"
 #include "wrapper/wrapper.h"
+#include "wrapper/zip_unsized.h"
 
 struct wrapper_content {
-    const struct dc_wrapped *disk;
+    struct dc_wrapped *disk;
+    struct zip_unsized *unsized;   /* finds its end, while disk->unsized */
     struct dc_stage *up;           /* read by range, if reader is NULL */
     struct wrapper_reader *reader; /* of a stream, at or before the file's content */
     uint64_t pos, end; /* offsets in the unpacked file: next byte, end of what was asked for */

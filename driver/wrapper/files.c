@@ -11,6 +11,13 @@
 
 #define GZIP_FRAME 18u /* RFC 1952: 10 bytes in front of deflated data, 8 behind */
 
+/* What is left of the last file, as far as its header has told. */
+static void skip_known(const struct wrapper_files *f, struct wrapper_reader *r)
+{
+    if (f->next > r->at + r->skip)
+        reader_skip(r, f->next - r->at - r->skip);
+}
+
 /* --- tar --- */
 
 static void take_entry(struct dc_tar *t, uint64_t off, struct dc_wrapped *ret)
@@ -29,6 +36,7 @@ static void take_entry(struct dc_tar *t, uint64_t off, struct dc_wrapped *ret)
 static enum dc_pull next_of_tar(struct wrapper_files *f, struct wrapper_reader *r,
                                 struct dc_wrapped *ret, struct dc_err *err)
 {
+    skip_known(f, r);
     f->tar.takes_sparse = true;
     while (!f->tar.ended) {
         const uint8_t *data = NULL;
@@ -107,6 +115,10 @@ static enum dc_pull read_header(struct wrapper_files *f, struct wrapper_reader *
     if (got != DC_PULL_SPAN)
         return got;
     bool local = f->at == ZIP_FILES;
+    if (local && r->at == 4 && memcmp(f->bytes, "PK\7\10", 4) == 0) { /* APPNOTE 8.5.3 */
+        (void)dc_fail(err, DC_UNSUPPORTED, 0, ZIP_IN_PARTS);
+        return DC_PULL_FAIL;
+    }
     if (zip_record_of(f->bytes) != (local ? ZIP_LOCAL : ZIP_CENTRAL))
         return DC_PULL_END;
     got =
@@ -116,27 +128,35 @@ static enum dc_pull read_header(struct wrapper_files *f, struct wrapper_reader *
     return got == DC_PULL_END ? cut_zip(err) : got;
 }
 
+static const char *find_codec(unsigned method)
+{
+    return method == ZIP_DEFLATE64 ? "deflate64"
+           : method == ZIP_BZIP2   ? "bzip2"
+           : method == ZIP_ZSTD    ? "zstd"
+           : method == ZIP_XZ      ? "xz"
+                                   : NULL;
+}
+
 static void take_record(const struct zip_file *z, uint64_t off, struct dc_wrapped *ret)
 {
+    *ret = (struct dc_wrapped){.off = off,
+                               .zipped = true,
+                               .deflated = z->method == ZIP_DEFLATED,
+                               .codec = find_codec(z->method),
+                               .unsized = z->unsized};
     memcpy(ret->name, z->name, sizeof ret->name);
-    ret->off = off;
-    ret->stored = ret->bytes = z->stored;
-    ret->deflated = z->method == ZIP_DEFLATED;
-    ret->unpacked = z->bytes;
-    ret->crc = z->crc;
+    if (!z->unsized) {
+        ret->stored = ret->bytes = z->stored;
+        ret->unpacked = z->bytes;
+        ret->crc = z->crc;
+    }
     if (ret->deflated)
         ret->bytes += GZIP_FRAME;
     if (z->encrypted)
         ret->refused = "encrypted; unpack it first with: 7z x";
-    else if (z->method != ZIP_STORED && z->method != ZIP_DEFLATED && z->method != ZIP_BZIP2 &&
-             z->method != ZIP_ZSTD && z->method != ZIP_XZ)
+    else if (z->method != ZIP_STORED && !ret->deflated && !ret->codec)
         ret->refused = "compressed with an unsupported method; unpack it first with: 7z x";
 }
-
-/* In a stream, the end of such a file cannot be found. */
-#define UNSIZED                                                                             \
-    "stored with its size behind the data, which cannot be read as a stream; use a server " \
-    "that supports ranges, or pack the zip again"
 
 static int take_header(struct wrapper_files *f, const struct wrapper_reader *r, bool *ret_file,
                        struct dc_wrapped *ret, struct dc_err *err)
@@ -149,10 +169,29 @@ static int take_header(struct wrapper_files *f, const struct wrapper_reader *r, 
     take_record(&z, f->at == ZIP_FILES ? r->at : z.header, ret);
     f->next = f->at == ZIP_FILES ? ret->off + ret->stored : 0;
     *ret_file = !z.name[0] || z.name[strlen(z.name) - 1] != '/';
-    f->lost = *ret_file && z.unsized;
-    if (f->lost)
-        ret->refused = UNSIZED;
+    f->is_unsized = z.unsized;
+    f->unsized = (struct zip_unsized){0};
     return 0;
+}
+
+/* Go to the next header: a folder may have content too. */
+static enum dc_pull skip_content(struct wrapper_files *f, struct wrapper_reader *r,
+                                 struct dc_err *err)
+{
+    enum dc_pull got = DC_PULL_SPAN;
+    size_t len = 0;
+
+    skip_known(f, r);
+    if (!f->is_unsized)
+        return got;
+    while (got == DC_PULL_SPAN)
+        got = zip_unsized_read(&f->unsized, r, NULL, SIZE_MAX, &len, err);
+    if (got != DC_PULL_END)
+        return got;
+    f->is_unsized = false;
+    f->have = f->unsized.n_held;
+    memcpy(f->bytes, f->unsized.held, f->have);
+    return DC_PULL_SPAN;
 }
 
 static enum dc_pull next_of_zip(struct wrapper_files *f, struct wrapper_reader *r,
@@ -161,10 +200,6 @@ static enum dc_pull next_of_zip(struct wrapper_files *f, struct wrapper_reader *
     enum dc_pull got = DC_PULL_SPAN;
     bool file = false;
 
-    if (f->lost) {
-        (void)dc_fail(err, DC_UNSUPPORTED, 0, "the zip has a file " UNSIZED);
-        return DC_PULL_FAIL;
-    }
     if (!f->bytes)
         f->bytes = malloc(ZIP_HEADER_MOST);
     if (!f->bytes) {
@@ -176,7 +211,9 @@ static enum dc_pull next_of_zip(struct wrapper_files *f, struct wrapper_reader *
     if (f->at < ZIP_DIRECTORY)
         got = find_directory(f, r, err);
     while (got == DC_PULL_SPAN && !file) {
-        got = read_header(f, r, err);
+        got = skip_content(f, r, err);
+        if (got == DC_PULL_SPAN)
+            got = read_header(f, r, err);
         if (got == DC_PULL_SPAN && take_header(f, r, &file, ret, err) != 0)
             got = DC_PULL_FAIL;
     }
@@ -210,8 +247,6 @@ enum dc_pull files_locate(struct wrapper_files *f, struct wrapper_reader *r,
 enum dc_pull files_next(struct wrapper_files *f, struct wrapper_reader *r,
                         struct dc_wrapped *ret, struct dc_err *err)
 {
-    if (f->next > r->at + r->skip)
-        reader_skip(r, f->next - r->at - r->skip);
     return (f->zip ? next_of_zip : next_of_tar)(f, r, ret, err);
 }
 

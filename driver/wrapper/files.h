@@ -5,6 +5,7 @@
 #include "wrapper/reader.h"
 #include "wrapper/wrapper.h"
 #include "wrapper/zip_headers.h"
+#include "wrapper/zip_unsized.h"
 
 struct wrapper_files {
     bool zip;
@@ -23,7 +24,8 @@ struct wrapper_files {
     struct zip_directory directory;
     uint8_t *bytes; /* the header that is being read; room for ZIP_HEADER_MOST */
     size_t have;
-    bool lost; /* in a stream: the start of the next file is not known */
+    bool is_unsized; /* in a stream: the last file has its sizes behind it */
+    struct zip_unsized unsized;
 };
 
 /*

@@ -17,9 +17,11 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "registry/disk_name.h"
 #include "wrapper/choice.h"
 #include "wrapper/content.h"
 #include "wrapper/files.h"
+#include "wrapper/ova_manifest.h"
 
 enum wrapper_state {
     WRAPPER_SEARCHING,
@@ -42,6 +44,8 @@ struct wrapper {
     struct wrapper_choice choice;
     struct dc_wrapped *disk;
     struct wrapper_content content;
+    char *manifest; /* text of an OVA's, with a NUL; NULL: none has come */
+    size_t manifest_bytes, manifest_have;
 };
 
 struct dc_wrapped *dc_wrapped_ref(struct dc_wrapped *disk)
@@ -75,7 +79,35 @@ bool dc_wrapper_knows(const char *format)
     return known_format(format) != NULL;
 }
 
+int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err)
+{
+    const uint64_t extent =
+        2047 *
+        DC_MIB; /* the first one of a split VMDK has this at least, if there is a second */
+    const char *slash = strrchr(path, '/');
+    struct dc_piece piece;
+
+    if (!dc_name_is_piece(path, &piece) ||
+        (piece.may_be_whole && dc_name_is_disk(path) && bytes > 0 && bytes < extent))
+        return 0;
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "%.150s is named like one of several pieces; %s. If it is a whole disk, "
+                   "rename it, or use --format raw (decant copy)",
+                   slash ? slash + 1 : path, piece.advice);
+}
+
 /* --- Finding it --- */
+
+/* The reader stands at its content. Of several, the first counts. */
+static int begin_manifest(struct wrapper *w, const struct dc_wrapped *file, struct dc_err *err)
+{
+    if (w->manifest || file->zipped || file->sparse.kind != DC_TAR_DENSE ||
+        file->stored > OVA_MANIFEST_MOST)
+        return 0;
+    w->manifest = calloc(1, (size_t)file->stored + 1);
+    w->manifest_bytes = w->manifest ? (size_t)file->stored : 0;
+    return w->manifest ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifest of an archive");
+}
 
 static int take_file(struct wrapper *w, struct dc_wrapped *file, struct dc_err *err)
 {
@@ -83,6 +115,8 @@ static int take_file(struct wrapper *w, struct dc_wrapped *file, struct dc_err *
 
     if (choice_add(&w->choice, file->name, &is_disk, err) != 0)
         return -1;
+    if (!is_disk && choice_is_manifest(file->name))
+        return begin_manifest(w, file, err);
     if (!is_disk || w->disk)
         return 0;
     if (file->refused)
@@ -105,8 +139,17 @@ static int take_file(struct wrapper *w, struct dc_wrapped *file, struct dc_err *
 static enum dc_pull look_at_next(struct wrapper *w, struct dc_err *err)
 {
     struct dc_wrapped file = {0};
-    enum dc_pull got = files_next(&w->files, &w->reader, &file, err);
+    enum dc_pull got =
+        reader_collect(&w->reader, w->manifest, w->manifest_bytes, &w->manifest_have, err);
 
+    if (got == DC_PULL_SPAN || got == DC_PULL_END) /* that tells where the archive is cut */
+        got = files_next(&w->files, &w->reader, &file, err);
+    /* A disk that was asked for by name, and is whole, can be taken out of an archive that is damaged behind it. */
+    if (got == DC_PULL_FAIL && w->disk && w->wanted && err->kind == DC_CORRUPT &&
+        w->reader.err.kind == DC_OK) {
+        dc_err_clear(err);
+        return DC_PULL_END;
+    }
     if (got == DC_PULL_SPAN && take_file(w, &file, err) != 0)
         got = DC_PULL_FAIL;
     if (w->disk)
@@ -120,13 +163,15 @@ static enum dc_pull search(struct wrapper *w, struct dc_err *err)
 {
     enum dc_pull got = DC_PULL_SPAN;
 
-    while (got == DC_PULL_SPAN && !(w->disk && (!w->by_range || w->wanted)))
+    while (got == DC_PULL_SPAN && (!w->disk || w->by_range))
         got = look_at_next(w, err);
     if (got == DC_PULL_WAIT || got == DC_PULL_FAIL)
         return got;
     if (choice_check(&w->choice, w->format, err) != 0)
         return DC_PULL_FAIL;
-    w->alone = w->by_range || w->wanted;
+    w->alone = w->by_range;
+    if (w->manifest && !ova_manifest_find(w->manifest, w->disk->name, w->disk->digest))
+        w->disk->digest[0] = '\0';
     w->state = WRAPPER_LOCATING;
     return DC_PULL_SPAN;
 }
@@ -151,6 +196,7 @@ static void wrapper_close(struct dc_stage *st)
     files_done(&w->files);
     dc_wrapped_unref(w->disk);
     free(w->wanted);
+    free(w->manifest);
     free(w);
 }
 
@@ -173,8 +219,10 @@ static int begin_disk(struct wrapper *w, struct dc_err *err)
     bool ranges = w->by_range && !w->whole;
 
     w->state = WRAPPER_HANDING_OUT;
-    w->content = (struct wrapper_content){
-        .disk = w->disk, .up = w->st.up, .reader = ranges ? NULL : &w->reader};
+    w->content = (struct wrapper_content){.disk = w->disk,
+                                          .unsized = &w->files.unsized,
+                                          .up = w->st.up,
+                                          .reader = ranges ? NULL : &w->reader};
     if (ranges) {
         w->st.ops = w->disk->deflated ? &stream_ops : &range_ops;
         w->st.keeps = content_passes(&w->content) ? w->st.up->keeps : 0;
@@ -211,14 +259,14 @@ static enum dc_pull check_others(struct wrapper *w, struct dc_err *err)
 {
     enum dc_pull got = DC_PULL_SPAN;
 
-    while (got == DC_PULL_SPAN && !w->files.lost) {
+    while (got == DC_PULL_SPAN) {
         got = look_at_next(w, err);
         if (got == DC_PULL_SPAN && choice_check(&w->choice, w->format, err) != 0)
             return DC_PULL_FAIL;
     }
     if (got == DC_PULL_WAIT || got == DC_PULL_FAIL)
         return got;
-    w->state = w->files.lost && !w->whole ? WRAPPER_ENDED : WRAPPER_PASSING;
+    w->state = WRAPPER_PASSING;
     return DC_PULL_END;
 }
 
@@ -288,6 +336,7 @@ static int wrapper_new(struct dc_stage *up, const struct dc_wrapper_ways *ways,
             return dc_fail(err, DC_NO_MEMORY, 0, "archive");
     }
     w->choice.wanted = w->wanted;
+    w->choice.any_file = ways->any_file;
     *ret = dc_steal(w);
     return 0;
 }

@@ -6,6 +6,7 @@
  * begins. With the offset, the disk in an uncompressed archive can be read by range.
  */
 #pragma once
+#include "base/digest.h"
 #include "decant/stage.h"
 #include "registry/tar_reader.h"
 
@@ -16,12 +17,15 @@ struct dc_wrapped {
     char name[DC_TAR_PATH]; /* path in the archive, cut if longer */
     uint64_t off, stored;   /* offset and size of its content in the archive */
     uint64_t bytes;         /* size as delivered, with its holes */
-    uint64_t unpacked;      /* if deflated: size after decompression */
-    bool deflated;
-    uint32_t crc;        /* of the decompressed content */
+    uint64_t unpacked;      /* in a zip: size after decompression */
+    bool zipped, deflated;
+    const char *codec; /* of another method of zip, for dc_decode_find(); static; NULL: none */
+    bool unsized;      /* in a stream: its sizes and CRC are 0 until all of it has come */
+    uint32_t crc;      /* of the decompressed content */
     const char *refused; /* why it cannot be read: "encrypted"; static; NULL: it can */
     struct dc_tar_sparse sparse;
-    bool manifest; /* the archive has a manifest with checksums, which are not compared */
+    bool manifest;               /* the archive has a manifest with checksums */
+    char digest[DC_DIGEST_TEXT]; /* from it; "": it has none for this file, or comes too late */
     unsigned users;
 };
 
@@ -32,6 +36,9 @@ void dc_wrapped_unref(struct dc_wrapped *disk);
 /* Can a disk be taken out of this format, as dc_format_recognise() names it? */
 bool dc_wrapper_knows(const char *format);
 
+/* For a raw image outside of an archive, of so many bytes (0: not known). DC_UNSUPPORTED: it is named like a piece. */
+int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err);
+
 struct dc_wrapper_ways {
     const char *format; /* "tar" or "zip"                                              */
     const char *disk;   /* which file, where there are several; NULL, "": there is one */
@@ -40,6 +47,7 @@ struct dc_wrapper_ways {
      * found after the first one was delivered.
      */
     uint64_t by_range;
+    bool any_file;         /* `disk` may be named like a piece of a disk */
     bool whole;            /* read every byte once, in order, for a checksum of the archive */
     uint64_t memory_bytes; /* for buffers                                            */
     struct dc_loop *loop;  /* on which waker runs; NULL in tests */

@@ -92,6 +92,9 @@ int zip_tail_parse(const uint8_t *tail, size_t len, struct zip_directory *ret,
         /* Behind the comment may be more, such as the end of a line that a script has added. */
         if (dc_le32(tail + i) != END || dc_le16(tail + i + 20) > len - i - END_BYTES)
             continue;
+        if (dc_le16(tail + i + 4) != 0 &&
+            dc_le16(tail + i + 4) != UINT16_MAX) /* the number of this part */
+            return dc_fail(err, DC_UNSUPPORTED, 0, ZIP_IN_PARTS);
         struct zip_directory d = {.off = dc_le32(tail + i + 16), .len = dc_le32(tail + i + 12)};
         const uint8_t *locator = i >= LOCATOR_BYTES ? tail + i - LOCATOR_BYTES : NULL;
 
@@ -102,7 +105,8 @@ int zip_tail_parse(const uint8_t *tail, size_t len, struct zip_directory *ret,
     }
     return dc_fail(
         err, DC_CORRUPT, 0,
-        "the zip has no directory at its end: it is cut, or a part of several files");
+        "the zip has no directory at its end: it is cut, or one of several parts; fetch it "
+        "again, or join the parts with: zip -s 0 PARTS.zip --out WHOLE.zip");
 }
 
 int zip_end64_parse(const uint8_t *at, struct zip_directory *ret, struct dc_err *err)

@@ -11,8 +11,15 @@
 #include "decant/err.h"
 #include "registry/tar_reader.h"
 
-/* Methods, APPNOTE 4.4.5. Above 8, the data is a complete file of the tool: .bz2, .zst, .xz. */
-enum { ZIP_STORED = 0, ZIP_DEFLATED = 8, ZIP_BZIP2 = 12, ZIP_ZSTD = 93, ZIP_XZ = 95 };
+/* Methods, APPNOTE 4.4.5. Above 9, the data is a complete file of the tool: .bz2, .zst, .xz. */
+enum {
+    ZIP_STORED = 0,
+    ZIP_DEFLATED = 8,
+    ZIP_DEFLATE64 = 9,
+    ZIP_BZIP2 = 12,
+    ZIP_ZSTD = 93,
+    ZIP_XZ = 95
+};
 
 /* Sizes of headers without their names and extra fields, and the largest size with them. */
 enum { ZIP_LOCAL_BYTES = 30, ZIP_CENTRAL_BYTES = 46, ZIP_HEADER_MOST = 46 + 3 * 65535 };
@@ -26,6 +33,10 @@ struct zip_file {
     uint64_t stored, bytes; /* size in the zip, and unpacked */
     uint64_t header;        /* header in the directory: offset of the local one */
 };
+
+#define ZIP_IN_PARTS                                                                       \
+    "the source is one of several parts of a zip archive; join them first with: zip -s 0 " \
+    "PARTS.zip --out WHOLE.zip"
 
 enum zip_record { ZIP_LOCAL, ZIP_CENTRAL, ZIP_OTHER };
 
@@ -43,7 +54,7 @@ struct zip_directory {
     uint64_t off, len;
     uint64_t end64; /* offset of the Zip64 end record, which replaces this one; 0: none */
 };
-/* DC_CORRUPT: there is no end record. */
+/* DC_CORRUPT: there is no end record. DC_UNSUPPORTED: the zip has several parts. */
 int zip_tail_parse(const uint8_t *tail, size_t len, struct zip_directory *ret,
                    struct dc_err *err);
 int zip_end64_parse(const uint8_t *at, struct zip_directory *ret, struct dc_err *err);

@@ -133,8 +133,7 @@ static void lines_missing_doubled_or_swapped(void **state)
             assert_true(is_noticed(version, MISSING, at, 0) || shorter_disk);
             assert_true(is_noticed(version, DOUBLED, at, 0) || unused);
             for (size_t with = at + 1; with < DC_LEN(lines); with++)
-                if (!is_noticed(version, SWAPPED, at, with))
-                    fail_msg("version %u: lines %zu and %zu", version, at, with);
+                assert_true(is_noticed(version, SWAPPED, at, with));
         }
     }
 }

@@ -242,7 +242,7 @@ static void last_part_of_a_zip(void **state)
         {2, 0, 22, DC_UNSUPPORTED},
         {2, 5, 27, DC_UNSUPPORTED},
         {2, 5, 22, DC_OK}, /* the comment is longer than the file */
-        {0, 0, 22, DC_OK}, /* data that ends with a zip */
+        {0, 0, 22, DC_OK}, /* a disk that ends with a zip */
     };
     const struct dc_image_format *format = dc_image_format_by_end(100001, true);
 
@@ -256,7 +256,8 @@ static void last_part_of_a_zip(void **state)
         memcpy(end, "PK\5\6", 4);
         end[4] = cases[i].part;
         end[20] = cases[i].comment;
-        (void)format->parse_more(tail, sizeof tail, 100001, &head, &info, &err);
+        (void)format->parse_more(tail, sizeof tail, cases[i].part ? 100001 : 102400, &head,
+                                 &info, &err);
         assert_int_equal(err.kind, cases[i].kind);
         assert_null(head.format);
     }

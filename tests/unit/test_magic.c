@@ -54,6 +54,13 @@ static const struct row {
     {"parallels", 0, 16, "WithoutFreeSpace", DC_UNSUPPORTED, "Parallels"},
     {"simg", 0, 4, "\x3a\xff\x26\xed", DC_UNSUPPORTED, "simg2img"},
     {"rar", 0, 6, "Rar!\x1a\7", DC_UNSUPPORTED, "RAR"},
+    {"vma", 0, 8, "VMA\0\0\0\0\1", DC_UNSUPPORTED, "Proxmox"},
+    {"tib", 0, 8, "\xce\x24\xb9\xa2\x20\0\0\0", DC_UNSUPPORTED, "Acronis"},
+    {"vbk", 0, 16, "\x0d\0\0\0\1\0\0\0\3\0\0\0md5", DC_UNSUPPORTED, "Veeam"},
+    {"ewf", 0, 8, "EVF2\r\n\x81", DC_UNSUPPORTED, "EnCase"},
+    {"partclone", 0, 15, "partclone-image", DC_UNSUPPORTED, "Clonezilla"},
+    {"zlib", 0, 9, "\x78\x9c\x4b\x04\0\0\x62\0\x62", DC_UNSUPPORTED, "zlib"},
+    {"raw", 0, 2, "\x78\x9c", DC_OK, ""},
     {"pdf", 0, 5, "%PDF-", DC_UNSUPPORTED, "PDF"},
     {"elf", 0, 4,
      "\x7f"
@@ -94,6 +101,23 @@ static void known_formats(void **state)
         memcpy(exact, head, rows[i].off + rows[i].len - 1);
         dc_format_recognise(exact, rows[i].off + rows[i].len - 1, &info);
         free(exact);
+    }
+}
+
+/* One in 2000 encrypted disks begins with a header of zlib. */
+static void noise_is_no_zlib(void **state)
+{
+    uint8_t head[4096] = {0x78, 0x9c};
+    uint32_t n = 1;
+
+    (void)state;
+    for (int i = 0; i < 20000; i++) {
+        struct dc_source_info info = {0};
+
+        for (size_t at = 2; at < sizeof head; at++)
+            head[at] = (uint8_t)((n = n * 1664525 + 1013904223) >> 24);
+        dc_format_recognise(head, sizeof head, &info);
+        assert_string_equal(info.format, "raw");
     }
 }
 
@@ -172,7 +196,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(known_formats),   cmocka_unit_test(old_tars_are_no_disk),
         cmocka_unit_test(text_is_no_disk), cmocka_unit_test(qcow2_tells_its_size),
-        cmocka_unit_test(nothing_at_all),
+        cmocka_unit_test(nothing_at_all),  cmocka_unit_test(noise_is_no_zlib),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -240,7 +240,8 @@ static void entries(void **state)
 
 static void markers(void **state)
 {
-    const struct dc_vmdk_header h = {.virtual_bytes = 1 << 20, .grain_bytes = 65536};
+    const struct dc_vmdk_header h = {
+        .virtual_bytes = 1 << 20, .grain_bytes = 65536, .table_entries = 512};
     static const struct {
         uint8_t bytes[DC_VMDK_MARKER_BYTES];
         int want;
@@ -251,7 +252,10 @@ static void markers(void **state)
         {{4, [12] = 1}, 0, DC_VMDK_MARK_TABLE, 0, 2048},
         {{1, [12] = 2}, 0, DC_VMDK_MARK_DIR, 0, 512},
         {{1, [12] = 3}, 0, DC_VMDK_MARK_FOOTER, 0, 512},
-        {{1, [12] = 4}, -1, 0, 0, 0},
+        {{1, [12] = 4}, 0, DC_VMDK_MARK_PROGRESS, 0, 0},
+        {{1, [12] = 5}, -1, 0, 0, 0},
+        {{[12] = 1}, 0, DC_VMDK_MARK_TABLE, 0, 2048},
+        {{[12] = 2}, 0, DC_VMDK_MARK_DIR, 0, 512},
         {{[6] = 1, [12] = 1}, -1, 0, 0, 0},
         {{128, [8] = 9, [12] = 0x78}, 0, DC_VMDK_MARK_GRAIN, 65536, 9},
         {{127, [8] = 9}, -1, 0, 0, 0},

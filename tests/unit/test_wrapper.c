@@ -34,6 +34,9 @@ static int disk_make(void **state)
     (void)state;
     for (size_t i = 0; i < BYTES - HOLE; i++)
         disk[i] = i / HOLE == 1 ? 0 : (char)((n = n * 1664525 + 1013904223) >> 24);
+    for (size_t i = 3 * HOLE; i < 4 * HOLE;
+         i += 4 + i % 23) /* like the end of a file in a streamed zip */
+        memcpy(disk + i, "PK\7\10", 4);
     return 0;
 }
 
@@ -92,7 +95,7 @@ static void zip_fields(struct t_tar *t, const struct zipped *z, bool sized)
     put(t, sized ? 0 : 8, 2);
     put(t, z->method, 2);
     put(t, 0, 4);
-    put(t, 0, 4); /* the crc of stored files is not looked at */
+    put(t, 0, 4); /* the CRC is compared by another stage */
     put(t, sized ? z->data.len : 0, 4);
     put(t, sized ? (z->method ? BYTES : z->data.len) : 0, 4);
     put(t, strlen(z->name), 2);
@@ -110,6 +113,11 @@ static struct t_tar zip_make(struct zipped *z, size_t n, bool sized)
         zip_fields(&t, &z[i], sized);
         t_tar_bytes(&t, z[i].name, strlen(z[i].name));
         t_tar_bytes(&t, z[i].data.data, z[i].data.len);
+        if (!sized) { /* both widths of a descriptor */
+            put(&t, 0x08074b50, 8);
+            put(&t, z[i].data.len, i == 0 ? 4 : 8);
+            put(&t, z[i].data.len, i == 0 ? 4 : 8);
+        }
     }
     uint64_t at = t.len;
     for (size_t i = 0; i < n; i++) {
@@ -242,7 +250,7 @@ static void zips(void **state)
     (void)state;
     in_every_way(zip_of(0, true), "zip", true);
     in_every_way(zip_of(93, true), "zip", true);
-    in_every_way(zip_of(0, false), "zip", false);
+    in_every_way(zip_of(0, false), "zip", true);
 }
 
 /* Any range of it, as the connections of a fill want them. */
@@ -330,8 +338,9 @@ static void refused(void **state)
         const struct t_tar cut = {.data = zip.data, .len = zip.len / 2};
         assert_int_equal(fails(&cut, "zip", ranges).kind, DC_CORRUPT);
     }
+    unsized.len /= 2;
     err = fails(&unsized, "zip", false);
-    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    assert_int_equal(err.kind, DC_CORRUPT);
     assert_non_null(strstr(err.msg, "ranges"));
     zip.data[6] = 1; /* of the first file, which nobody wants */
     assert_int_equal(fails(&zip, "zip", false).kind, DC_OK);

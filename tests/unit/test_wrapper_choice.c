@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "registry/disk_name.h"
 #include "wrapper/choice.h"
 
 #define LONG "nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn/"
@@ -71,6 +72,32 @@ static void chooses(void **state)
     }
 }
 
+static void pieces_by_name(void **state)
+{
+    static const char *const pieces[] = {"a-s002.vmdk",     "a/b-f001.VMDK.gz",
+                                         "a.img.001",       "a.qcow2.xz.07",
+                                         "a.ova.part2",     "a.tar.gz.ab",
+                                         "a.z01",           "a.vmdk.000000003",
+                                         "Ref:12/00000099", "a.sparsebundle/bands/1f"};
+    static const char *const wholes[] = {"a-flat.vmdk",    "a-disk001.vmdk", "a-000001.vmdk",
+                                         "image.001",      "a.img.1",        "a.img.2024",
+                                         "a.img.20240101", "a.img.gz",       "a.img.part",
+                                         "00000001",       ".001",           ""};
+    struct dc_piece piece;
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(pieces); i++) {
+        if (!dc_name_is_piece(pieces[i], &piece))
+            fail_msg("%s", pieces[i]);
+    }
+    for (size_t i = 0; i < DC_LEN(wholes); i++) {
+        if (dc_name_is_piece(wholes[i], &piece))
+            fail_msg("%s", wholes[i]);
+    }
+    assert_true(dc_name_is_sibling("x/a.img.001", "x/a.img.002"));
+    assert_false(dc_name_is_sibling("x/a.img.001", "y/a.img.002"));
+}
+
 /* A root file system is refused before all of it has come, and its names do not fill the message. */
 static void many_files_are_no_disk(void **state)
 {
@@ -93,6 +120,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(chooses),
+        cmocka_unit_test(pieces_by_name),
         cmocka_unit_test(many_files_are_no_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,42 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/vhd_footer.c - see vhd_footer.h.
+ * format/raw_end.c - see raw_end.h.
  *
  * If the size of the source is known, the last span is checked for a footer, otherwise every span. It counts as a footer
  * if the size in it matches the bytes before it. If more data follows, the removed bytes were part of a raw image and
  * cannot be restored, so the image is refused.
  */
-#include "format/vhd_footer.h"
+#include "format/raw_end.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/advice.h"
 #include "base/num.h"
+#include "format/trailer.h"
 
 enum { FOOTER_BYTES = DC_IMAGE_TAIL_BYTES };
 
-struct vhd_footer {
+struct raw_end {
     struct dc_stage st;
     uint64_t total;
-    bool required, found;
+    enum dc_raw_footer footer;
+    bool found;
+    uint8_t tail[FOOTER_BYTES]; /* the last bytes that have passed */
+    uint64_t passed, end;       /* how many have since the last seek; up to where */
     /* The buffer of a span that had only the footer, for the next pull, which ends the source. */
     void *idle;
     size_t idle_cap;
 };
 
-static bool is_footer(const struct vhd_footer *f, const struct dc_span *span)
+static bool is_footer(const struct raw_end *f, const struct dc_span *span)
 {
     uint64_t end = span->off + span->len;
 
-    return span->kind == DC_SPAN_DATA && span->len >= FOOTER_BYTES &&
-           (f->total == 0 || end == f->total) &&
+    return f->footer != DC_FOOTER_NONE && span->kind == DC_SPAN_DATA &&
+           span->len >= FOOTER_BYTES && (f->total == 0 || end == f->total) &&
            dc_vhd_is_footer((const char *)span->buf + span->len - FOOTER_BYTES,
                             end - FOOTER_BYTES);
 }
 
 /* Nothing may follow the footer. */
-static enum dc_pull pull_end(struct vhd_footer *f, struct dc_span *span, struct dc_err *err)
+static enum dc_pull pull_end(struct raw_end *f, struct dc_span *span, struct dc_err *err)
 {
     struct dc_span lent = *span;
 
@@ -61,26 +66,55 @@ static enum dc_pull pull_end(struct vhd_footer *f, struct dc_span *span, struct 
     return got;
 }
 
+static void keep_tail(struct raw_end *f, const struct dc_span *span)
+{
+    size_t n = (size_t)DC_MIN(span->len, (uint64_t)FOOTER_BYTES), old = FOOTER_BYTES - n;
+
+    memmove(f->tail, f->tail + n, old);
+    if (span->kind == DC_SPAN_DATA)
+        memcpy(f->tail + old, (const char *)span->buf + span->len - n, n);
+    else
+        memset(f->tail + old, 0, n);
+    f->passed += span->len;
+    f->end = span->off + span->len;
+}
+
+/* Who knows the size does not pull again behind the last span. */
+static int check_tail(struct raw_end *f, enum dc_pull got, const struct dc_span *span,
+                      struct dc_err *err)
+{
+    if (got == DC_PULL_SPAN)
+        keep_tail(f, span);
+    bool last = f->total > 0 ? got == DC_PULL_SPAN && f->end == f->total : got == DC_PULL_END;
+
+    return last && f->passed >= FOOTER_BYTES ? dc_trailer_check(f->tail, f->end, err) : 0;
+}
+
 static enum dc_pull footer_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
-    struct vhd_footer *f = (struct vhd_footer *)st;
-    const void *borrowed = span->buf;
+    struct raw_end *f = (struct raw_end *)st;
+    const struct dc_span lent = *span;
 
     if (f->found)
         return pull_end(f, span, err);
     enum dc_pull got = dc_stage_pull(st->up, span, err);
-    if (got == DC_PULL_END && f->required) {
+    bool footer = got == DC_PULL_SPAN && is_footer(f, span);
+    if (!footer && check_tail(f, got, span, err) != 0) {
+        *span = lent; /* nothing comes any more for the buffers that are kept */
+        return DC_PULL_FAIL;
+    }
+    if (got == DC_PULL_END && f->footer == DC_FOOTER_REQUIRED) {
         (void)dc_fail(err, DC_BAD_INPUT, 0,
                       "the source is raw, expected vhd as was asked for: it has no VHD footer");
         return DC_PULL_FAIL;
     }
-    if (got != DC_PULL_SPAN || !is_footer(f, span))
+    if (!footer)
         return got;
     f->found = true;
     span->len -= FOOTER_BYTES;
     if (span->len > 0)
         return got;
-    if (span->buf == borrowed)
+    if (span->buf == lent.buf)
         return pull_end(f, span, err);
     f->idle = span->buf; /* another buffer has come back, and the one that was lent is kept */
     f->idle_cap = span->cap;
@@ -92,10 +126,11 @@ static enum dc_pull footer_pull(struct dc_stage *st, struct dc_span *span, struc
 
 static int footer_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
 {
-    struct vhd_footer *f = (struct vhd_footer *)st;
+    struct raw_end *f = (struct raw_end *)st;
 
     f->found = false;
     f->idle = NULL;
+    f->passed = 0;
     return dc_stage_seek(st->up, off, len, err);
 }
 
@@ -105,27 +140,27 @@ static void footer_close(struct dc_stage *st)
 }
 
 static const struct dc_stage_ops footer_ops = {
-    .name = "vhd footer",
+    .name = "raw end",
     .pull = footer_pull,
     .seek = footer_seek,
     .close = footer_close,
 };
 
-int dc_vhd_footer_open(struct dc_stage *up, uint64_t total, bool required,
-                       struct dc_stage **ret, struct dc_err *err)
+int dc_raw_end_open(struct dc_stage *up, uint64_t total, enum dc_raw_footer footer,
+                    struct dc_stage **ret, struct dc_err *err)
 {
-    struct vhd_footer *f = calloc(1, sizeof *f);
+    struct raw_end *f = calloc(1, sizeof *f);
 
     if (!f)
-        return dc_fail(err, DC_NO_MEMORY, 0, "VHD footer");
+        return dc_fail(err, DC_NO_MEMORY, 0, "end of a raw image");
     f->st = (struct dc_stage){.ops = &footer_ops, .up = up, .keeps = up->keeps};
     f->total = total;
-    f->required = required;
+    f->footer = footer;
     *ret = &f->st;
     return 0;
 }
 
-bool dc_vhd_footer_found(const struct dc_stage *st)
+bool dc_raw_end_has_footer(const struct dc_stage *st)
 {
-    return ((const struct vhd_footer *)st)->found;
+    return ((const struct raw_end *)st)->found;
 }
