@@ -137,6 +137,8 @@ static void print_text(const struct cli_settings *s, const struct dc_push_spec *
     if (r->progress.resumed > 0)
         cli_line(stdout, "  resumed   %s were there from an earlier run",
                  dc_size_text(r->progress.resumed, size));
+    if (r->content.left_out[0])
+        cli_line(stdout, "  left out  %s", r->content.left_out);
     if (r->unchanged > 0)
         cli_line(stdout, "  unchanged %s more are in earlier objects of the chain",
                  dc_size_text(r->unchanged, size));
@@ -150,14 +152,14 @@ static json_t *result_json(const struct cli_settings *s, const struct dc_push_sp
 {
     const struct dc_push_progress *p = &r->progress;
 
-    return json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:I, s:i, s:f, s:o, s:b, s:o}",
+    return json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:I, s:i, s:f, s:o, s:b, s:o, s:o}",
                      "result", cli_exit_name(code), "source", s->source, "target", s->target,
                      "format", dc_export_format_name(spec->format), "disk",
                      (json_int_t)p->disk_size, "sent", (json_int_t)p->sent, "resumed",
                      (json_int_t)p->resumed, "unchanged", (json_int_t)r->unchanged, "retries",
                      (int)p->retries, "seconds", seconds, "digest", cli_text_json(r->digest),
-                     "verified", s->verify && code == CLI_OK, "error",
-                     cli_error_json(err, code));
+                     "verified", s->verify && code == CLI_OK, "left_out",
+                     cli_text_json(r->content.left_out), "error", cli_error_json(err, code));
 }
 
 enum cli_exit cli_push(const struct cli_settings *s)
