@@ -62,6 +62,18 @@ const char *dc_xml_element(const char *from, const char *name, const char **ret_
     return *ret_end ? at : NULL;
 }
 
+bool dc_xml_is_whole(const char *text, const char *root)
+{
+    const char *last = strrchr(text, '<');
+    char tag[64];
+
+    (void)snprintf(tag, sizeof tag, "</%s>", root);
+    if (!last || strncmp(last, tag, strlen(tag)) != 0)
+        return false;
+    last += strlen(tag);
+    return !last[strspn(last, " \t\r\n")];
+}
+
 bool dc_xml_add_text(struct dc_buf *b, const char *text)
 {
     for (; *text; text++) {

@@ -135,6 +135,10 @@ int dc_node_store_object(void *service, struct dc_rpc_call *call, const Protobuf
                          ProtobufCMessage *reply, struct dc_err *err);
 int dc_node_remove_objects(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                            ProtobufCMessage *reply, struct dc_err *err);
+int dc_node_reserve_folder(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                           ProtobufCMessage *reply, struct dc_err *err);
+int dc_node_remove_backup(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                          ProtobufCMessage *reply, struct dc_err *err);
 
 /* status.c: false when out of memory. The message's strings are from malloc. */
 bool dc_node_status(struct dc_agent *agent, const struct dc_job *job,

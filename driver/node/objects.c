@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/objects.c - StoreObject and RemoveObjects: what belongs to exported volumes in a bucket. */
+/* node/objects.c - StoreObject, RemoveObjects, ReserveFolder and RemoveBackup: what belongs to exported volumes in a bucket. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,7 +71,8 @@ int dc_node_store_object(void *service, struct dc_rpc_call *call, const Protobuf
     if (req->data.len == 0)
         return dc_fail(err, DC_BAD_INPUT, 0, "data: expected what the object is to hold");
     int rc = begin(&a, req->to, err) == 0
-                 ? dc_push_text(&a.object, req->data.data, req->data.len, digest, err)
+                 ? (req->create_only ? dc_push_new_text : dc_push_text)(
+                       &a.object, req->data.data, req->data.len, digest, err)
                  : -1;
     end(&a);
     if (rc != 0)
@@ -96,4 +97,74 @@ int dc_node_remove_objects(void *service, struct dc_rpc_call *call, const Protob
     end(&a);
     ((Decant__V1alpha1__RemoveObjectsResponse *)reply)->removed = removed;
     return rc;
+}
+
+/* UNIMPLEMENTED tells the caller that an agent does not know the method. */
+static int fail_known_method(struct dc_err *err)
+{
+    if (err->kind == DC_UNSUPPORTED)
+        err->kind = DC_BAD_INPUT;
+    return -1;
+}
+
+/* A field that stays empty keeps its default, which is not freed. */
+static int set_text(char **field, const char *text, struct dc_err *err)
+{
+    char *copy = text[0] ? strdup(text) : *field;
+
+    if (!copy)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    *field = copy;
+    return 0;
+}
+
+int dc_node_reserve_folder(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                           ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__ReserveFolderRequest *req =
+        (const Decant__V1alpha1__ReserveFolderRequest *)msg;
+    Decant__V1alpha1__ReserveFolderResponse *to =
+        (Decant__V1alpha1__ReserveFolderResponse *)reply;
+    const struct dc_reservation wanted = {.owner = req->owner,
+                                          .owner_name = req->owner_name,
+                                          .objects = (const char *const *)req->objects,
+                                          .n_objects = req->n_objects,
+                                          .absent = (const char *const *)req->absent,
+                                          .n_absent = req->n_absent,
+                                          .replaces = req->replaces};
+    struct asked a = {.agent = service, .call = call};
+    struct dc_folder_owner found;
+    int rc = begin(&a, req->mark, err) == 0
+                 ? dc_push_reserve_folder(&a.object, &wanted, &found, err)
+                 : -1;
+
+    end(&a);
+    if (rc != 0)
+        return fail_known_method(err);
+    if (set_text(&to->owner, found.owner, err) != 0 ||
+        set_text(&to->owner_name, found.owner_name, err) != 0)
+        return -1;
+    return set_text(&to->obstacle, found.obstacle, err);
+}
+
+int dc_node_remove_backup(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                          ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__RemoveBackupRequest *req =
+        (const Decant__V1alpha1__RemoveBackupRequest *)msg;
+    Decant__V1alpha1__RemoveBackupResponse *to =
+        (Decant__V1alpha1__RemoveBackupResponse *)reply;
+    const struct dc_removal wanted = {
+        .owner = req->owner, .unmarked = req->unmarked, .unmarked_bytes = req->unmarked_bytes};
+    struct asked a = {.agent = service, .call = call};
+    struct dc_removed removed;
+    int rc = begin(&a, req->mark, err) == 0
+                 ? dc_push_remove_backup(&a.object, &wanted, &removed, err)
+                 : -1;
+
+    end(&a);
+    if (rc != 0)
+        return fail_known_method(err);
+    to->removed = removed.count;
+    return set_text(&to->kept, removed.kept, err);
 }

@@ -11,10 +11,12 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "chain/backup_names.h"
 #include "decant/cleanup.h"
 #include "push/changed_blocks.h"
 #include "push/disk_file.h"
 #include "push/earlier_index.h"
+#include "push/folder.h"
 #include "push/part_reader.h"
 #include "push/push.h"
 #include "push/put_text.h"
@@ -37,6 +39,8 @@ struct push {
     struct dc_bucket bucket;
     struct dc_disk_file file;
     struct dc_chain_index index;
+    struct dc_base_versions versions; /* of the objects of the index */
+    char etag[DC_ETAG_SIZE];          /* of the object, once it is there */
     struct dc_changed_blocks changes; /* is sent instead of the file; zeroed: it is no chain */
     struct dc_unfinished upload;
     struct dc_part_reader *reader;
@@ -185,8 +189,9 @@ static int begin_chain(struct push *p, struct dc_err *err)
 
     if (!p->file.piece)
         return dc_fail(err, DC_PRECONDITION, 0, "a chain is compressed with zstd or gzip");
-    if (s->changes_since && dc_earlier_index_read(&p->bucket, s->to.url, s->changes_since,
-                                                  &p->index, &p->result.new_chain, err) != 0)
+    if (s->changes_since &&
+        dc_earlier_index_read(&p->bucket, s->to.url, s->changes_since, &p->index, &p->versions,
+                              &p->result.new_chain, err) != 0)
         return -1;
     dc_autofree char *name =
         dc_chain_name_beside(s->to.url, p->index.n_blocks > 0 ? DC_CHAIN_CHANGES : ending, err);
@@ -204,6 +209,8 @@ static int end_chain(struct push *p, struct dc_err *err)
 
     dc_part_reader_free(dc_steal(p->reader)); /* its memory is for the text */
     if (dc_chain_index_write(&p->index, &text, err) != 0 ||
+        dc_base_record(&p->bucket, p->spec->to.url, &p->index, &p->versions, p->etag, err) !=
+            0 ||
         dc_bucket_turn_to(&p->bucket, p->spec->to.url, err) != 0 ||
         dc_put_text(&p->bucket, text.data, text.len, p->spec->read_back, digest, err) != 0)
         return -1;
@@ -211,6 +218,44 @@ static int end_chain(struct push *p, struct dc_err *err)
     p->result.unchanged = p->changes.unchanged;
     report(p);
     return dc_changed_blocks_digest(&p->changes, p->result.digest, err);
+}
+
+/* --- Complete backups --- */
+
+/* The length of the volume's name, if a backup could have this object; else 0. */
+static int volume_length(const char *name)
+{
+    static const char *const endings[] = {".zst", ".gz", DC_CHAIN_CHANGES};
+    const char *dot = strrchr(name, '.');
+
+    for (size_t i = 0; dot && i < DC_LEN(endings); i++)
+        if (strcmp(dot, endings[i]) == 0 && dc_chain_is_name(name))
+            return (int)(dot - name);
+    return 0;
+}
+
+/* Whoever pushes: a person, another export, or the agent of one that was given up. */
+static int refuse_backup(struct dc_bucket *b, struct dc_err *err)
+{
+    dc_autofree char *name = strdup(strrchr(b->url.path, '/') + 1);
+    const int len = name ? volume_length(name) : 0;
+    dc_autofree char *index = name ? dc_asprintf("%.*s" DC_CHAIN_ENDING, len, name) : NULL;
+    bool is_complete = false;
+
+    if (!index)
+        return dc_fail(err, DC_NO_MEMORY, 0, "url");
+    if (len == 0)
+        return 0;
+    if (dc_folder_has(b, DC_BACKUP_MANIFESTS, &is_complete, err) != 0 ||
+        (is_complete && dc_folder_has(b, index, &is_complete, err) != 0) ||
+        dc_bucket_turn_beside(b, name, err) != 0)
+        return -1;
+    if (!is_complete)
+        return 0;
+    return dc_fail(err, DC_EXISTS, 0,
+                   "%s: its folder has a complete backup of this volume, which is never "
+                   "written again; use another url",
+                   b->name);
 }
 
 /* --- The whole --- */
@@ -251,10 +296,12 @@ static int start_reader(struct push *p, struct dc_err *err)
 static int push_parts(struct push *p, struct dc_err *err)
 {
     if (dc_unfinished_find(&p->bucket, &p->upload, err) != 0 ||
+        refuse_backup(&p->bucket, err) != 0 ||
         (!p->upload.id && dc_unfinished_begin(&p->bucket, &p->upload, err) != 0) ||
         start_reader(p, err) != 0 || send_parts(p, err) != 0 ||
+        refuse_backup(&p->bucket, err) != 0 ||
         (p->spec->check && p->spec->check(p->spec->arg, err) != 0) ||
-        dc_unfinished_complete(&p->bucket, &p->upload, p->parts, err) != 0)
+        dc_unfinished_complete(&p->bucket, &p->upload, p->parts, p->etag, err) != 0)
         return -1;
     memcpy(p->result.digest, dc_part_reader_digest(p->reader), sizeof p->result.digest);
     return p->spec->read_back ? check_object(p, err) : 0;

@@ -8,12 +8,13 @@
 
 #include "base/num.h"
 #include "bucket/refusal.h"
+#include "bucket/xml_text.h"
 #include "decant/cleanup.h"
 #include "net/url.h"
 
 #define USUAL_REGION \
     "us-east-1" /* what stores without regions expect, and Amazon to begin with */
-enum { MAX_MOVES = 3 };
+enum { MAX_MOVES = 3, STATUS_NOT_IMPLEMENTED = 501 };
 
 static struct dc_bucket *bucket_of(const struct dc_call *c)
 {
@@ -32,13 +33,19 @@ static const char *signed_region(const struct dc_bucket *b)
 
 /* --- What is asked --- */
 
+/* At a named server the bucket is the first part of the path, unless it is in the name. */
+static bool is_bucket_in_path(const struct dc_bucket *b)
+{
+    return b->url.origin && !b->in_host && strchr(b->url.path + 1, '/');
+}
+
 static char *make_url(const struct dc_bucket *b, const struct dc_bucket_call *c)
 {
     struct dc_object_url url = b->url;
     dc_autofree char *bucket = NULL;
 
-    if (c->about_bucket) { /* at a named server it is the first part of the path */
-        bucket = strndup(url.path, url.origin ? 1 + strcspn(url.path + 1, "/") : 1);
+    if (c->about_bucket) {
+        bucket = strndup(url.path, is_bucket_in_path(b) ? 1 + strcspn(url.path + 1, "/") : 1);
         if (!bucket)
             return NULL;
         url.path = bucket;
@@ -136,38 +143,78 @@ static bool is_damage(const char *code)
     return false;
 }
 
+static const char *name_permission(const struct dc_bucket_call *c)
+{
+    if (strcmp(c->call.method, "DELETE") == 0)
+        return "allow s3:DeleteObject to these credentials";
+    if (strcmp(c->call.method, "GET") != 0)
+        return "allow s3:PutObject to these credentials";
+    return c->about_bucket ? "allow s3:ListBucket to these credentials"
+                           : "allow s3:GetObject to these credentials";
+}
+
 static bool refused(struct dc_call *call, struct dc_err *err)
 {
     struct dc_bucket_call *c = bucket_call_of(call);
     struct dc_bucket *b = bucket_of(call);
     struct dc_refusal why;
 
-    dc_refusal_parse(call->text.data ? call->text.data : "", &why);
+    dc_refusal_parse(dc_bucket_call_text(c), &why);
     memcpy(c->code, why.code, sizeof c->code);
     if (is_elsewhere(b, call, &why))
         return true;
     if (is_damage(why.code)) {
         (void)dc_fail(err, DC_REMOTE, 0, "%s: what the store has got is damaged (%s)", b->name,
                       why.code);
+    } else if (strcmp(why.code, "ConditionalRequestConflict") == 0) {
+        (void)dc_fail(err, DC_REMOTE, 0, "%s: somebody else writes it, too (%s)", b->name,
+                      why.code);
     } else if (strcmp(why.code, "AccessDenied") == 0) {
-        (void)dc_fail(
-            err, DC_DENIED, 0, "%s: the store denies access; %s (AccessDenied: %s)", b->name,
-            b->login->user ? "allow s3:PutObject to these credentials" : "give credentials",
-            why.message);
+        (void)dc_fail(err, DC_DENIED, 0, "%s: the store denies access; %s (AccessDenied: %s)",
+                      b->name, b->login->user ? name_permission(c) : "give credentials",
+                      why.message);
     } else {
         explain_status(b, call->status, err);
         dc_refusal_explain(&why, b->name, b->login->user, err);
     }
+    if (call->status == STATUS_NOT_IMPLEMENTED)
+        err->sys = DC_HTTP_LASTING;
     return false;
 }
 
+/* "200 OK" may come before the store has tried; an error follows then, or nothing: "CompleteMultipartUpload" in the reference. */
+static int check_answer(struct dc_call *call, struct dc_err *err)
+{
+    const struct dc_bucket_call *c = bucket_call_of(call);
+    const char *name = bucket_of(call)->name, *text = dc_bucket_call_text(c);
+    struct dc_refusal why;
+
+    if (c->document ? dc_xml_is_whole(text, c->document) : !c->checked || call->etag[0])
+        return 0;
+    dc_refusal_parse(text, &why);
+    if (why.code[0])
+        return dc_fail(err, DC_REMOTE, 0, "%s: the store has failed (%s: %s); try again", name,
+                       why.code, why.message);
+    if (strcasestr(text, "<html"))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s: the answer is a web page; is this an S3 store?", name);
+    return dc_fail(err, DC_REMOTE, 0,
+                   "%s: the store's answer is empty or cut; expected %s. Try again", name,
+                   c->document ? c->document : "an ETag");
+}
+
 /* --- For users --- */
+
+const char *dc_bucket_call_text(const struct dc_bucket_call *c)
+{
+    return c->call.text.data ? c->call.text.data : "";
+}
 
 char *dc_bucket_key(const struct dc_bucket *b)
 {
     const char *path = b->url.path + 1;
 
-    if (b->url.origin)
+    if (is_bucket_in_path(b))
         path += strcspn(path, "/") + 1;
     return dc_url_unescape(path);
 }
@@ -191,6 +238,19 @@ int dc_bucket_turn_to(struct dc_bucket *b, const char *url, struct dc_err *err)
     return 0;
 }
 
+int dc_bucket_turn_beside(struct dc_bucket *b, const char *name, struct dc_err *err)
+{
+    int folder = (int)(strrchr(b->url.path, '/') + 1 - b->url.path);
+    char *path = dc_asprintf("%.*s%s", folder, b->url.path, name);
+
+    if (!path)
+        return dc_fail(err, DC_NO_MEMORY, 0, "url");
+    free(b->url.path);
+    b->url.path = path;
+    name_object(b);
+    return 0;
+}
+
 int dc_bucket_open(const struct dc_source_spec *to, const struct dc_call_server *server,
                    struct dc_bucket *ret, struct dc_err *err)
 {
@@ -198,6 +258,7 @@ int dc_bucket_open(const struct dc_source_spec *to, const struct dc_call_server 
 
     b.server.address = address;
     b.server.refused = refused;
+    b.server.check = check_answer;
     if (dc_object_url_parse(to->url, &b.url, err) != 0)
         return -1;
     if (b.url.store != DC_STORE_S3 || b.url.query) {

@@ -16,6 +16,7 @@ struct dc_bucket {
     const struct dc_source_spec *login; /* borrowed */
     char name[128];                     /* for people */
     unsigned moves;                     /* to another region */
+    bool in_host; /* the url has turned out to be https://BUCKET.ENDPOINT/KEY */
 };
 
 /* server: all but its functions is set. */
@@ -24,6 +25,8 @@ int dc_bucket_open(const struct dc_source_spec *to, const struct dc_call_server 
 void dc_bucket_close(struct dc_bucket *b); /* a zeroed one is allowed */
 /* Further calls are about this object of the same store. */
 int dc_bucket_turn_to(struct dc_bucket *b, const char *url, struct dc_err *err);
+/* ... or about this one of the same folder, whose name needs no escaping. */
+int dc_bucket_turn_beside(struct dc_bucket *b, const char *name, struct dc_err *err);
 /* The object's key as it is, for comparing and for asking; from malloc. NULL: out of memory. */
 char *dc_bucket_key(const struct dc_bucket *b);
 
@@ -36,6 +39,8 @@ struct dc_bucket_call {
     char digest[DC_DIGEST_TEXT]; /* of the body; "": it has none   */
     const char *header;          /* one more; NULL: none           */
     bool checked; /* the store is told to check, and to keep, the body's checksum */
+    /* The root element that a good answer has; NULL: any will do. With another, or a cut one, it is asked again. */
+    const char *document;
 
     /* --- Its own --- */
     const char *headers[DC_BUCKET_HEADERS];
@@ -49,4 +54,6 @@ struct dc_bucket_call {
 void dc_bucket_call_start(struct dc_bucket_call *c);
 /* And run the loop until it is over: -1 is its failure. */
 int dc_bucket_call_run(struct dc_bucket_call *c, struct dc_err *err);
+/* The body of the answer; never NULL. */
+const char *dc_bucket_call_text(const struct dc_bucket_call *c);
 void dc_bucket_call_end(struct dc_bucket_call *c); /* a zeroed one is allowed */

@@ -31,18 +31,25 @@ static void again_fire(struct dc_loop_timer *t)
     ask(dc_container_of(t, struct dc_call, again));
 }
 
+static uint64_t pause_ms(const struct dc_call *c, unsigned tries)
+{
+    uint32_t random = UINT32_MAX / 2;
+
+    (void)!getrandom(&random, sizeof random, GRND_NONBLOCK);
+    return DC_MAX(dc_backoff_ms(&backoff, tries, random),
+                  DC_MIN(c->retry_after_s, (uint32_t)MAX_RETRY_AFTER_S) * 1000ull);
+}
+
 static void fail_or_retry(struct dc_call *c, const struct dc_err *err)
 {
     bool passes = (err->kind == DC_REMOTE || err->kind == DC_TIMEOUT) &&
                   err->sys != DC_HTTP_LASTING && c->retry_after_s <= MAX_RETRY_AFTER_S;
-    uint32_t random = UINT32_MAX / 2;
 
     if (!passes || c->once || c->tries >= c->server->max_tries) {
         finish(c, err);
         return;
     }
-    (void)!getrandom(&random, sizeof random, GRND_NONBLOCK);
-    uint64_t ms = DC_MAX(dc_backoff_ms(&backoff, c->tries, random), c->retry_after_s * 1000ull);
+    uint64_t ms = pause_ms(c, c->tries);
     if (ms >= 1000)
         (void)snprintf(c->server->waits, sizeof c->server->waits, "%.199s", err->msg);
     c->tries++;
@@ -66,6 +73,9 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     copy_field(c->authenticate, sizeof c->authenticate, head->authenticate);
     copy_field(c->range, sizeof c->range, head->range);
     copy_field(c->sha256, sizeof c->sha256, head->sha256);
+    copy_field(c->modified, sizeof c->modified, head->last_modified);
+    copy_field(c->image_digest, sizeof c->image_digest, head->image_digest);
+    c->length = head->content_length;
     return true;
 }
 
@@ -105,6 +115,8 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     }
     if (why.kind == DC_OK && c->text.failed)
         (void)dc_fail(&why, DC_UNSUPPORTED, 0, "the server's answer is longer than 1 MiB");
+    if (why.kind == DC_OK && c->server->check)
+        (void)c->server->check(c, &why);
     if (why.kind == DC_OK)
         finish(c, &why);
     else
@@ -149,6 +161,23 @@ int dc_call_server_step(struct dc_call_server *s, struct dc_err *err)
     if (dc_loop_step(s->loop, -1, err) != 0)
         return -1;
     return s->stopped(s->arg) ? dc_fail(err, DC_CANCELLED, 0, "interrupted") : 0;
+}
+
+static void end_pause(struct dc_loop_timer *t)
+{
+    dc_container_of(t, struct dc_call, again)->over = true;
+}
+
+int dc_call_pause(struct dc_call *c, unsigned tries, struct dc_err *err)
+{
+    c->over = false;
+    c->again.fire = end_pause;
+    dc_loop_timer_arm(c->server->loop, &c->again, pause_ms(c, tries));
+    while (!c->over) {
+        if (dc_call_server_step(c->server, err) != 0)
+            return -1;
+    }
+    return 0;
 }
 
 int dc_call_run(struct dc_call *c, struct dc_err *err)

@@ -16,6 +16,8 @@
 #include "net/http.h"
 #include "net/loop.h"
 
+#define DC_ETAG_SIZE 256
+
 struct dc_call;
 
 /* Set by its owner; the strings are borrowed. */
@@ -29,6 +31,8 @@ struct dc_call_server {
     int (*address)(struct dc_call *c, struct dc_http_spec *ask, struct dc_err *err);
     /* The answer is c->status, 300 or above: set *err to the reason. True: ask again at once. */
     bool (*refused)(struct dc_call *c, struct dc_err *err);
+    /* NULL, or looks at an answer below 300: -1 if it does not prove what was asked for. */
+    int (*check)(struct dc_call *c, struct dc_err *err);
     /* True: whoever wants the disk there has changed his mind. In the loop's thread. */
     bool (*stopped)(void *arg);
     void *arg;
@@ -48,7 +52,10 @@ struct dc_call {
     bool over;
     struct dc_err err;
     int status;
-    char etag[256], location[4096], region[64], authenticate[2048], sha256[64], range[64];
+    char etag[DC_ETAG_SIZE], location[4096], region[64], authenticate[2048], sha256[64],
+        range[64];
+    char modified[40], image_digest[80];
+    int64_t length; /* -1: not told */
     struct dc_buf text;
     unsigned tries; /* that failed */
 
@@ -64,6 +71,9 @@ void dc_call_start(struct dc_call *c);
 /* Start it and run the loop until it is over: -1 is its failure, or DC_CANCELLED. */
 int dc_call_run(struct dc_call *c, struct dc_err *err);
 void dc_call_end(struct dc_call *c); /* over or not; a zeroed one is allowed */
+
+/* Run the loop for as long as a call would wait after this failure, the one of so many tries. DC_CANCELLED: it was stopped. */
+int dc_call_pause(struct dc_call *c, unsigned tries, struct dc_err *err);
 
 /* Run the loop until something has happened. DC_CANCELLED: it was stopped. */
 int dc_call_server_step(struct dc_call_server *s, struct dc_err *err);

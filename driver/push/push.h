@@ -15,6 +15,7 @@
 #include "decant/source.h"
 #include "export/exported_file.h"
 #include "net/loop.h"
+#include "push/owner.h"
 
 struct dc_push_progress {
     uint64_t sent;            /* bytes of the file that the server has                      */
@@ -72,7 +73,7 @@ struct dc_push_result {
  * To an object of an S3 store, which checks each part against its checksum. The object appears once
  * all of it is there. What another push has left unfinished is used where it is the same. To the index
  * of a chain, which needs a packed format: its object comes first, and the index last.
- * DC_CANCELLED: stopped() was true.
+ * DC_CANCELLED: stopped() was true. DC_EXISTS: the object is part of a complete backup.
  */
 int dc_push_to_bucket(const struct dc_push_spec *spec, struct dc_push_result *ret,
                       struct dc_err *err);
@@ -94,8 +95,17 @@ struct dc_push_object {
 /* Store a short text there, which is read back. ret_digest: its checksum. */
 int dc_push_text(const struct dc_push_object *o, const void *data, size_t len,
                  char ret_digest[DC_DIGEST_TEXT], struct dc_err *err);
+/* The same, of less than 1 MiB without a NUL. DC_EXISTS: the object is there with another text, and stays. */
+int dc_push_new_text(const struct dc_push_object *o, const void *data, size_t len,
+                     char ret_digest[DC_DIGEST_TEXT], struct dc_err *err);
 /*
- * Delete this object, which need not exist, and then what else stands in its folder: all whose names are of letters,
- * digits, '.', '-' and '_', and none in folders below it. *ret: how many of these there were.
+ * For controllers that know no owners. Delete this object, which need not exist, and then what else stands in its folder:
+ * all whose names are of letters, digits, '.', '-' and '_', and none in folders below it. *ret: how many of these there were.
  */
 int dc_push_remove_folder(const struct dc_push_object *o, unsigned *ret, struct dc_err *err);
+
+/* o is the mark that names the owner of its folder: push/owner.h. */
+int dc_push_reserve_folder(const struct dc_push_object *o, const struct dc_reservation *wanted,
+                           struct dc_folder_owner *ret, struct dc_err *err);
+int dc_push_remove_backup(const struct dc_push_object *o, const struct dc_removal *wanted,
+                          struct dc_removed *ret, struct dc_err *err);

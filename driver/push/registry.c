@@ -25,6 +25,7 @@
 #define TYPE(x) "application/vnd.oci.image." x
 #define BYTES   "application/octet-stream"
 enum { BUFFERS = 2, MAX_LAYERS = 5 }; /* MAX_LAYERS: beginnings of it */
+enum { STATUS_CREATED = 201, STATUS_NOT_FOUND = 404 };
 
 struct push {
     const struct dc_push_spec *spec;
@@ -72,13 +73,48 @@ static int begin_upload(struct push *p, struct dc_err *err)
     return dc_registry_call_run(&p->to, &c, err) == 0 ? move_on(p, &c, err) : -1;
 }
 
+/*
+ * Only "201 Created" says that it is there ("Pushing blobs" and "Pushing Manifests"). After another good status the registry is
+ * asked for it. what: its path in the repository.
+ */
+static int check_stored(struct push *p, const struct dc_call *put, const char *what,
+                        const char *digest, struct dc_err *err)
+{
+    DC_AUTO(dc_registry_call_end)
+    struct dc_registry_call head = new_call(p, "HEAD", dc_registry_url(&p->to, what));
+    const char *has = put->image_digest;
+
+    if (put->status != STATUS_CREATED) {
+        head.accept = "Accept: " TYPE("manifest.v1+json") ", */*";
+        /* Blobs that exist are often served by another host. */
+        if (dc_registry_call_run(&p->to, &head, err) != 0 && head.call.status / 100 != 3 &&
+            head.call.status != STATUS_NOT_FOUND)
+            return -1;
+        dc_err_clear(err);
+        has = head.call.image_digest;
+        if (head.call.status == STATUS_NOT_FOUND || (!has[0] && !strstr(what, digest)))
+            return dc_fail(err, DC_REMOTE, 0,
+                           "%s: the registry answers %d, and does not show %s; expected 201. "
+                           "Push it again",
+                           p->to.name, put->status, what);
+    }
+    if (strncmp(has, "sha256:", strlen("sha256:")) != 0 || strcmp(has, digest) == 0)
+        return 0;
+    return dc_fail(err, DC_REMOTE, 0, "%s: the registry has %s; expected %s. Push it again",
+                   p->to.name, has, digest);
+}
+
 static int end_upload(struct push *p, const char *digest, struct dc_err *err)
 {
     DC_AUTO(dc_registry_call_end)
     struct dc_registry_call c = new_call(
         p, "PUT", dc_asprintf("%s%cdigest=%s", p->at, strchr(p->at, '?') ? '&' : '?', digest));
+    char what[sizeof "blobs/" + DC_DIGEST_TEXT];
 
-    return dc_registry_call_run(&p->to, &c, err);
+    (void)snprintf(what, sizeof what, "blobs/%s", digest);
+    if (dc_registry_call_run(&p->to, &c, err) != 0)
+        return -1;
+    return check_stored(p, &c.call, what, digest, err);
 }
 
 /* "0-LAST" */
@@ -110,6 +146,8 @@ static int ask_progress(struct push *p, size_t len, size_t *done, struct dc_err 
 
 static int send_part(struct push *p, const char *data, size_t len, struct dc_err *err)
 {
+    unsigned tries = 0; /* in a row that have brought nothing */
+
     for (size_t done = 0; done < len;) {
         DC_AUTO(dc_registry_call_end)
         struct dc_registry_call c = new_call(p, "PATCH", strdup(p->at));
@@ -125,11 +163,16 @@ static int send_part(struct push *p, const char *data, size_t len, struct dc_err
             done = len;
             if (move_on(p, &c, err) != 0)
                 return -1;
-        } else if (err->kind == DC_REMOTE || err->kind == DC_TIMEOUT) {
+        } else if ((err->kind == DC_REMOTE || err->kind == DC_TIMEOUT) &&
+                   tries < p->spec->max_tries) {
+            const size_t before = done;
+
             dc_err_clear(err);
             p->result.progress.retries++;
-            if (ask_progress(p, len, &done, err) != 0)
+            if (dc_call_pause(&c.call, tries, err) != 0 ||
+                ask_progress(p, len, &done, err) != 0)
                 return -1;
+            tries = done > before ? 0 : tries + 1;
         } else {
             return -1;
         }
@@ -273,7 +316,9 @@ static int send_documents(struct push *p, struct dc_err *err)
     c.call.body = manifest;
     c.call.len = strlen(manifest);
     c.type = TYPE("manifest.v1+json");
-    return dc_registry_call_run(&p->to, &c, err);
+    if (dc_registry_call_run(&p->to, &c, err) != 0)
+        return -1;
+    return check_stored(p, &c.call, what, p->result.digest, err);
 }
 
 int dc_push_to_registry(const struct dc_push_spec *spec, struct dc_push_result *ret,

@@ -56,6 +56,8 @@ static int address(struct dc_call *call, struct dc_http_spec *ask, struct dc_err
         (void)snprintf(c->content_type, sizeof c->content_type, "Content-Type: %s", c->type);
         c->plain[n++] = c->content_type;
     }
+    if (c->accept)
+        c->plain[n++] = c->accept;
     if (c->part[0])
         c->plain[n++] = c->part;
     if (call->len == 0 && strcmp(call->method, "GET") != 0 && strcmp(call->method, "HEAD") != 0)

@@ -33,10 +33,11 @@ void dc_registry_target_close(struct dc_registry_target *r); /* a zeroed one is 
 
 struct dc_registry_call {
     struct dc_call call;
-    char *url;        /* from malloc                        */
-    const char *type; /* of the body; NULL: it has none     */
-    char part[64];    /* "Content-Range: ..."; "": all of it */
-    bool for_token;   /* it is the login itself             */
+    char *url;          /* from malloc                        */
+    const char *type;   /* of the body; NULL: it has none     */
+    char part[64];      /* "Content-Range: ..."; "": all of it */
+    const char *accept; /* "Accept: ..."; NULL: anything */
+    bool for_token;     /* it is the login itself             */
     const char *secret[2], *plain[5];
     char content_type[128];
 };

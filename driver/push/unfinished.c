@@ -37,11 +37,6 @@ static struct dc_bucket_call new_call(struct dc_bucket *b, const char *method, c
                                    .query = query};
 }
 
-static const char *text_of(const struct dc_bucket_call *c)
-{
-    return c->call.text.data ? c->call.text.data : "";
-}
-
 int dc_unfinished_set_part(struct dc_unfinished *u, unsigned number, uint64_t bytes,
                            const char *etag, const char *digest, struct dc_err *err)
 {
@@ -129,7 +124,7 @@ static int list_parts(struct dc_bucket *b, struct dc_unfinished *u, uint64_t *mo
     struct dc_bucket_call c = new_call(b, "GET", dc_unfinished_query(u, also));
     if (dc_bucket_call_run(&c, err) != 0)
         return -1;
-    const char *list = text_of(&c), *f1 = list, *f2 = list, *f3 = list;
+    const char *list = dc_bucket_call_text(&c), *f1 = list, *f2 = list, *f3 = list;
     uint64_t next = 0;
 
     if (!dc_xml_text(&f1, NULL, "ChecksumAlgorithm", algorithm, sizeof algorithm) ||
@@ -169,7 +164,7 @@ int dc_unfinished_find(struct dc_bucket *b, struct dc_unfinished *ret, struct dc
     c.about_bucket = true;
     if (dc_bucket_call_run(&c, err) != 0)
         return forgive(err);
-    u.id = last_upload(text_of(&c), key);
+    u.id = last_upload(dc_bucket_call_text(&c), key);
     if (!u.id)
         return 0;
     do {
@@ -190,9 +185,10 @@ int dc_unfinished_begin(struct dc_bucket *b, struct dc_unfinished *ret, struct d
     char id[ID_MAX];
 
     c.header = "x-amz-checksum-algorithm: SHA256";
+    c.document = "InitiateMultipartUploadResult";
     if (dc_bucket_call_run(&c, err) != 0)
         return -1;
-    const char *at = text_of(&c);
+    const char *at = dc_bucket_call_text(&c);
     if (!dc_xml_text(&at, NULL, "UploadId", id, sizeof id) || !id[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s: the answer has no UploadId; is this an S3 store?", b->name);
@@ -243,7 +239,7 @@ static int make_checksum(const struct dc_unfinished *u, unsigned n, char ret[64]
 
 /* The answer to an earlier try was lost, and the upload is gone: has it become the object? */
 static int check_object(struct dc_bucket *b, const struct dc_unfinished *u, unsigned n,
-                        struct dc_err *err)
+                        char ret_etag[DC_ETAG_SIZE], struct dc_err *err)
 {
     DC_AUTO(dc_bucket_call_end) struct dc_bucket_call c = new_call(b, "HEAD", strdup(""));
     char want[64];
@@ -251,6 +247,7 @@ static int check_object(struct dc_bucket *b, const struct dc_unfinished *u, unsi
     c.header = "x-amz-checksum-mode: ENABLED";
     if (make_checksum(u, n, want, err) != 0 || dc_bucket_call_run(&c, err) != 0)
         return -1;
+    memcpy(ret_etag, c.call.etag, DC_ETAG_SIZE);
     if (strcmp(c.call.sha256, want) == 0)
         return 0;
     return dc_fail(err, DC_CHANGED, 0, "%s: somebody else has ended the upload; push it again",
@@ -258,18 +255,18 @@ static int check_object(struct dc_bucket *b, const struct dc_unfinished *u, unsi
 }
 
 int dc_unfinished_complete(struct dc_bucket *b, const struct dc_unfinished *u, unsigned n,
-                           struct dc_err *err)
+                           char ret_etag[DC_ETAG_SIZE], struct dc_err *err)
 {
     dc_autofree char *body = complete_body(u, n);
     DC_AUTO(dc_bucket_call_end)
     struct dc_bucket_call c = new_call(b, "POST", dc_unfinished_query(u, ""));
-    char code[64];
 
     if (!body)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of parts");
     c.call.body = body;
     c.call.len = strlen(body);
     c.header = "Content-Type: application/xml";
+    c.document = "CompleteMultipartUploadResult";
     memcpy(c.digest, "sha256:", sizeof "sha256:");
     if (dc_sha256_hex(body, c.call.len, c.digest + strlen("sha256:"), err) != 0)
         return -1;
@@ -277,14 +274,10 @@ int dc_unfinished_complete(struct dc_bucket *b, const struct dc_unfinished *u, u
         if (c.call.tries == 0 || strcmp(c.code, "NoSuchUpload") != 0)
             return -1;
         dc_err_clear(err);
-        return check_object(b, u, n, err);
+        return check_object(b, u, n, ret_etag, err);
     }
-    /* "200 OK" may come before the store has tried. */
-    const char *at = text_of(&c);
-    if (!dc_xml_text(&at, NULL, "Code", code, sizeof code))
+    const char *at = dc_bucket_call_text(&c);
+    if (dc_xml_text(&at, NULL, "ETag", ret_etag, DC_ETAG_SIZE) && ret_etag[0])
         return 0;
-    return dc_fail(err, DC_REMOTE, 0,
-                   "%s: the store could not put the parts together (%s); push it again, which "
-                   "sends only what is missing",
-                   b->name, code);
+    return check_object(b, u, n, ret_etag, err);
 }

@@ -30,9 +30,9 @@ int dc_unfinished_begin(struct dc_bucket *b, struct dc_unfinished *ret, struct d
 /* From 1 on. Without that checksum, digest is "". */
 int dc_unfinished_set_part(struct dc_unfinished *u, unsigned number, uint64_t bytes,
                            const char *etag, const char *digest, struct dc_err *err);
-/* All parts are there: make the object of the first n. */
+/* All parts are there: make the object of the first n. Succeeds only if the store says that it has. */
 int dc_unfinished_complete(struct dc_bucket *b, const struct dc_unfinished *u, unsigned n,
-                           struct dc_err *err);
+                           char ret_etag[DC_ETAG_SIZE], struct dc_err *err);
 /* "[also&]uploadId=ID", from malloc. NULL: out of memory. */
 char *dc_unfinished_query(const struct dc_unfinished *u, const char *also);
 void dc_unfinished_done(struct dc_unfinished *u); /* a zeroed one is allowed */

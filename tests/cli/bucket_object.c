@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* bucket_object put URL TEXT, or remove URL: what an agent does with the objects beside exported volumes. */
+/*
+ * What an agent does in a bucket, with one try of each request:
+ *
+ *     bucket_object put|create URL TEXT             prints its digest
+ *     bucket_object push URL DISK
+ *     bucket_object remove URL                      prints how many objects there were
+ *     bucket_object reserve URL OWNER OBJECT...     prints OWNER/OBSTACLE
+ *     bucket_object replace URL OWNER FORMER        the same
+ *     bucket_object remove-backup URL OWNER [BYTES] prints COUNT/WHY NOT; with BYTES, also of a folder without a mark
+ */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
@@ -12,27 +22,95 @@ static bool never(void *arg)
     return false;
 }
 
+static int store_text(const struct dc_push_object *o, bool creates, const char *text,
+                      struct dc_err *err)
+{
+    char digest[DC_DIGEST_TEXT];
+
+    if ((creates ? dc_push_new_text : dc_push_text)(o, text, strlen(text), digest, err) != 0)
+        return -1;
+    printf("%s\n", digest);
+    return 0;
+}
+
+static int push_disk(const struct dc_push_object *o, const char *path, struct dc_err *err)
+{
+    const struct dc_push_spec spec = {.loop = o->loop,
+                                      .path = path,
+                                      .format = DC_EXPORT_RAW,
+                                      .disk_name = "disk.img",
+                                      .to = o->to,
+                                      .stopped = never};
+    const bool image = strncmp(o->to.url, "docker:", strlen("docker:")) == 0;
+    struct dc_push_result result;
+
+    return (image ? dc_push_to_registry : dc_push_to_bucket)(&spec, &result, err);
+}
+
+static int reserve_folder(const struct dc_push_object *o, bool replaces, char **words, size_t n,
+                          struct dc_err *err)
+{
+    const struct dc_reservation wanted = {.owner = words[0],
+                                          .owner_name = "a test",
+                                          .objects = (const char *const *)words + 1,
+                                          .n_objects = replaces ? 0 : n - 1,
+                                          .absent = (const char *const *)words + 1,
+                                          .n_absent = replaces ? 0 : n - 1,
+                                          .replaces = replaces ? words[1] : ""};
+    struct dc_folder_owner found;
+
+    if (dc_push_reserve_folder(o, &wanted, &found, err) != 0)
+        return -1;
+    printf("%s/%s\n", found.owner, found.obstacle);
+    return 0;
+}
+
+static int remove_backup(const struct dc_push_object *o, const char *owner, const char *bytes,
+                         struct dc_err *err)
+{
+    const struct dc_removal wanted = {owner, bytes != NULL,
+                                      bytes ? strtoull(bytes, NULL, 10) : 0};
+    struct dc_removed removed;
+
+    if (dc_push_remove_backup(o, &wanted, &removed, err) != 0)
+        return -1;
+    printf("%u/%s\n", removed.count, removed.kept);
+    return 0;
+}
+
+/* words: n of them, and NULL. */
+static int run_command(const struct dc_push_object *o, const char *verb, char **words, size_t n,
+                       struct dc_err *err)
+{
+    unsigned removed;
+
+    if (n == 1 && (strcmp(verb, "put") == 0 || strcmp(verb, "create") == 0))
+        return store_text(o, strcmp(verb, "create") == 0, words[0], err);
+    if (n == 1 && strcmp(verb, "push") == 0)
+        return push_disk(o, words[0], err);
+    if (n >= 2 && (strcmp(verb, "reserve") == 0 || strcmp(verb, "replace") == 0))
+        return reserve_folder(o, strcmp(verb, "replace") == 0, words, n, err);
+    if (n >= 1 && strcmp(verb, "remove-backup") == 0)
+        return remove_backup(o, words[0], words[1], err);
+    if (strcmp(verb, "remove") != 0 || dc_push_remove_folder(o, &removed, err) != 0)
+        return -1;
+    printf("%u\n", removed);
+    return 0;
+}
+
 int main(int argc, char **argv)
 {
     struct dc_push_object o = {
         .to = {.kind = DC_SOURCE_HTTP, .user = "reader", .password = "let/me+in"},
         .stopped = never};
-    char digest[DC_DIGEST_TEXT] = "";
     struct dc_err err = {0};
-    unsigned removed = 0;
-    int rc = -1;
 
     if (argc < 3 || dc_loop_new(&o.loop, &err) != 0)
         return 2;
     o.to.url = argv[2];
-    if (strcmp(argv[1], "put") == 0 && argc == 4)
-        rc = dc_push_text(&o, argv[3], strlen(argv[3]), digest, &err);
-    else if (strcmp(argv[1], "remove") == 0)
-        rc = dc_push_remove_folder(&o, &removed, &err);
+    int rc = run_command(&o, argv[1], argv + 3, (size_t)argc - 3, &err);
     dc_loop_free(o.loop);
-    if (rc == 0)
-        printf("%s%u\n", digest, removed);
-    else
+    if (rc != 0)
         fprintf(stderr, "%s\n", err.msg);
     return rc == 0 ? 0 : 1;
 }

@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+/* push/base_objects.c - see base_objects.h. */
+#include "push/base_objects.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "base/num.h"
+#include "chain/backup_names.h"
+#include "decant/cleanup.h"
+#include "push/folder.h"
+#include "push/put_text.h"
+
+#define FIRST_LINE "decant-etags 1\n"
+#define TEXT_MAX   (128 * DC_KIB)
+/* Of all objects of a chain together: little beside reading the volume, and all of a small one. */
+#define SAMPLE_BYTES (64 * DC_MIB)
+/* Each has its own tries, so that a large object may meet many broken connections. */
+#define PIECE_BYTES (256 * DC_MIB)
+
+/* --- Versions --- */
+
+static int look_at(struct dc_bucket *b, const char *url, const char *reference,
+                   struct dc_object_head *ret_head, char ret_version[DC_SHA256_HEX],
+                   struct dc_err *err)
+{
+    dc_autofree char *there = dc_chain_locate(url, reference, err);
+    char text[sizeof ret_head->etag + sizeof ret_head->modified];
+
+    if (!there || dc_bucket_turn_to(b, there, err) != 0 ||
+        dc_folder_head(b, ret_head, err) != 0)
+        return -1;
+    ret_version[0] = '\0';
+    (void)snprintf(text, sizeof text, "%s %s", ret_head->etag, ret_head->modified);
+    return ret_head->etag[0] ? dc_sha256_hex(text, strlen(text), ret_version, err) : 0;
+}
+
+static bool is_recorded(const struct dc_base_object *o, const char *version)
+{
+    char line[2 * DC_CHAIN_NAME + DC_SHA256_HEX + 16];
+
+    (void)snprintf(line, sizeof line, "\n%s %s\n", o->as, version);
+    return version[0] && strncmp(o->recorded, FIRST_LINE, strlen(FIRST_LINE)) == 0 &&
+           strstr(o->recorded, line);
+}
+
+/* --- Blocks --- */
+
+/* The blocks of one object, which are in the same order there as in the index. */
+struct reading {
+    struct dc_bucket_call call;
+    const struct dc_base_object *object;
+    struct dc_digest *digest;
+    size_t block;     /* that is next; n_blocks: none */
+    uint64_t at, end; /* of what is asked for         */
+    char range[64];
+    struct dc_err err;
+};
+
+/* The first from there on that is in the object, at this offset or behind it. */
+static size_t find_block(const struct dc_base_object *o, size_t from, uint64_t off)
+{
+    const struct dc_chain_block *all = o->index->blocks;
+
+    while (from < o->index->n_blocks && (all[from].object != o->i || all[from].off < off))
+        from++;
+    return from;
+}
+
+static void set_range(struct reading *r)
+{
+    (void)snprintf(r->range, sizeof r->range, "Range: bytes=%" PRIu64 "-%" PRIu64, r->at,
+                   r->end - 1);
+}
+
+static void end_block(struct reading *r, const struct dc_chain_block *block)
+{
+    const struct dc_base_object *o = r->object;
+    uint8_t sha256[DC_SHA256_BYTES];
+
+    if (dc_sha256_take(r->digest, sha256, &r->err) == 0 &&
+        memcmp(sha256, block->sha256, sizeof sha256) != 0)
+        (void)dc_fail(&r->err, DC_CHANGED, 0,
+                      "%.200s was replaced or is damaged: the block at byte %" PRIu64
+                      " has another checksum",
+                      o->index->objects[o->i].reference, block->off);
+    r->block = find_block(o, r->block + 1, r->at);
+}
+
+static bool take_blocks(struct dc_call *call, const void *data, size_t len)
+{
+    struct reading *r = dc_container_of(dc_container_of(call, struct dc_bucket_call, call),
+                                        struct reading, call);
+    const char *bytes = data;
+
+    while (len > 0 && r->at < r->end && r->err.kind == DC_OK) {
+        const struct dc_chain_block *block = &r->object->index->blocks[r->block];
+        const bool is_inside = r->at >= block->off;
+        const uint64_t until = is_inside ? block->off + block->len : block->off;
+        const size_t n = (size_t)DC_MIN(until - r->at, (uint64_t)len);
+
+        if (is_inside && dc_digest_add(r->digest, bytes, n, &r->err) != 0)
+            break;
+        r->at += n;
+        bytes += n;
+        len -= n;
+        if (is_inside && r->at == until)
+            end_block(r, block);
+    }
+    set_range(r); /* for another try */
+    return r->err.kind == DC_OK && r->at < r->end;
+}
+
+/* From the next block to the end of the last one that begins within so many bytes. */
+static int read_piece(struct dc_bucket *b, struct reading *r, uint64_t bytes,
+                      struct dc_err *err)
+{
+    const struct dc_chain_index *x = r->object->index;
+
+    r->at = r->end = x->blocks[r->block].off;
+    for (size_t i = r->block; i < x->n_blocks && x->blocks[i].off - r->at < bytes;
+         i = find_block(r->object, i + 1, r->end))
+        r->end = x->blocks[i].off + x->blocks[i].len;
+    set_range(r);
+    r->call = (struct dc_bucket_call){
+        .call = {.server = &b->server, .method = "GET", .take = take_blocks},
+        .query = strdup(""),
+        .header = r->range};
+    int rc = dc_bucket_call_run(&r->call, err);
+    dc_bucket_call_end(&r->call);
+    if (r->err.kind != DC_OK)
+        *err = r->err;
+    else if (rc == 0 && r->at < r->end)
+        (void)dc_fail(err, DC_CHANGED, 0, "%s ends after %" PRIu64 " bytes", b->name, r->at);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+/* Another place each time, so that damage is found in the end. */
+static int read_sample(struct dc_bucket *b, struct reading *r, struct dc_err *err)
+{
+    const struct dc_base_object *o = r->object;
+    const uint64_t size = o->index->objects[o->i].size;
+    const uint64_t bytes = SAMPLE_BYTES / o->index->n_objects;
+    uint64_t random = 0;
+
+    (void)!getrandom(&random, sizeof random, GRND_NONBLOCK);
+    r->block = find_block(o, 0, size > bytes ? random % (size - bytes) : 0);
+    return r->block < o->index->n_blocks ? read_piece(b, r, bytes, err) : 0;
+}
+
+static int read_all(struct dc_bucket *b, struct reading *r, struct dc_err *err)
+{
+    r->block = find_block(r->object, 0, 0);
+    while (r->block < r->object->index->n_blocks) {
+        if (read_piece(b, r, PIECE_BYTES, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+int dc_base_check(struct dc_bucket *b, const struct dc_base_object *object,
+                  struct dc_base_versions *versions, struct dc_err *err)
+{
+    const struct dc_chain_object *wanted = &object->index->objects[object->i];
+    char *version = versions->of[object->i];
+    struct reading r = {.object = object};
+    struct dc_object_head head;
+
+    if (look_at(b, object->url, wanted->reference, &head, version, err) != 0)
+        return -1;
+    if (head.size < 0 || (uint64_t)head.size != wanted->size)
+        return dc_fail(err, DC_CHANGED, 0, "%.200s does not have %" PRIu64 " bytes",
+                       wanted->reference, wanted->size);
+    if (dc_digest_new("sha256", &r.digest, err) != 0)
+        return -1;
+    int rc = is_recorded(object, version) ? read_sample(b, &r, err) : read_all(b, &r, err);
+    dc_digest_free(r.digest);
+    return rc;
+}
+
+/* --- The record --- */
+
+static int check_again(struct dc_bucket *b, const char *url, const char *reference,
+                       const char *version, struct dc_err *err)
+{
+    struct dc_object_head head;
+    char now[DC_SHA256_HEX];
+
+    int rc = look_at(b, url, reference, &head, now, err);
+    if (rc != 0 && err->kind != DC_NOT_FOUND)
+        return -1;
+    if (rc == 0 && strcmp(now, version) == 0)
+        return 0;
+    dc_err_clear(err);
+    return dc_fail(err, DC_CHANGED, 0,
+                   "%.200s, which the chain needs, was replaced or deleted during the push; "
+                   "push it again",
+                   reference);
+}
+
+/* Some stores quote it in one answer, and not in another. */
+static bool is_same_etag(const char *a, const char *b)
+{
+    a += *a == '"';
+    b += *b == '"';
+    const size_t len = strcspn(a, "\"");
+    return len == strcspn(b, "\"") && strncmp(a, b, len) == 0;
+}
+
+int dc_base_record(struct dc_bucket *b, const char *url, const struct dc_chain_index *index,
+                   const struct dc_base_versions *versions, const char *etag,
+                   struct dc_err *err)
+{
+    dc_autofree char *name = dc_chain_name_beside(url, DC_BACKUP_ETAGS, err);
+    const char *own = index->objects[index->n_objects - 1].reference;
+    dc_autobuf struct dc_buf text = DC_BUF(TEXT_MAX);
+    char version[DC_SHA256_HEX], digest[DC_DIGEST_TEXT];
+    struct dc_object_head head;
+
+    if (!name)
+        return -1;
+    (void)dc_buf_adds(&text, FIRST_LINE);
+    for (unsigned i = 0; i + 1 < index->n_objects; i++) {
+        if (check_again(b, url, index->objects[i].reference, versions->of[i], err) != 0)
+            return -1;
+        (void)dc_buf_addf(&text, "%s %s\n", index->objects[i].reference, versions->of[i]);
+    }
+    int rc = look_at(b, url, own, &head, version, err);
+    if (rc != 0 && err->kind != DC_DENIED) /* credentials that may only write */
+        return -1;
+    dc_err_clear(err);
+    if (rc == 0 && is_same_etag(head.etag, etag))
+        (void)dc_buf_addf(&text, "%s %s\n", own, version);
+    if (text.failed)
+        return dc_fail(err, DC_NO_MEMORY, 0, "versions of a chain");
+    if (dc_bucket_turn_beside(b, name, err) != 0)
+        return -1;
+    return dc_put_text(b, text.data, text.len, false, digest, err);
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+/* push/folder.c - see folder.h. */
+#include "push/folder.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "bucket/xml_text.h"
+#include "decant/cleanup.h"
+
+#define QUERY_MAX (16 * DC_KIB)
+#define KEY_MAX   1025 /* bytes, and the NUL */
+#define TOKEN_MAX 4096
+
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
+enum { STATUS_BEHIND_THE_END = 416 };
+
+bool dc_folder_is_plain_name(const char *name)
+{
+    return name[strspn(name, ".")] && !name[strspn(name, NAME_CHARACTERS)];
+}
+
+static struct dc_bucket_call new_call(struct dc_bucket *b, const char *method)
+{
+    return (struct dc_bucket_call){.call = {.server = &b->server, .method = method},
+                                   .query = strdup("")};
+}
+
+/* --- One object --- */
+
+int dc_folder_head(struct dc_bucket *b, struct dc_object_head *ret, struct dc_err *err)
+{
+    DC_AUTO(dc_bucket_call_end) struct dc_bucket_call c = new_call(b, "HEAD");
+
+    if (dc_bucket_call_run(&c, err) != 0) {
+        if (err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
+            return -1;
+        /* The answer has no body that could explain it. */
+        const enum dc_err_kind kind = err->kind;
+        dc_err_clear(err);
+        return dc_fail(err, kind, 0, "%s: %s", b->name,
+                       kind == DC_DENIED ? "the store denies access; allow s3:GetObject"
+                                         : "the bucket has no such object");
+    }
+    ret->size = c.call.length;
+    memcpy(ret->etag, c.call.etag, sizeof ret->etag);
+    memcpy(ret->modified, c.call.modified, sizeof ret->modified);
+    return 0;
+}
+
+int dc_folder_has(struct dc_bucket *b, const char *name, bool *ret, struct dc_err *err)
+{
+    struct dc_object_head head;
+
+    if (dc_bucket_turn_beside(b, name, err) != 0)
+        return -1;
+    bool has = dc_folder_head(b, &head, err) == 0;
+    if (!has && err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
+        return -1;
+    dc_err_clear(err);
+    *ret = has;
+    return 0;
+}
+
+int dc_folder_read(struct dc_bucket *b, const char *name, char **ret, struct dc_err *err)
+{
+    DC_AUTO(dc_bucket_call_end) struct dc_bucket_call c = new_call(b, "GET");
+
+    c.header = "Range: bytes=0-1048575";
+    if (dc_bucket_turn_beside(b, name, err) != 0)
+        return -1;
+    int rc = dc_bucket_call_run(&c, err);
+    if (rc != 0 && c.call.status != STATUS_BEHIND_THE_END) /* which is of an empty one */
+        return -1;
+    dc_err_clear(err);
+    char *text = strdup(rc == 0 ? dc_bucket_call_text(&c) : "");
+    if (!text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "%s", b->name);
+    *ret = text;
+    return 0;
+}
+
+int dc_folder_remove(struct dc_bucket *b, const char *name, struct dc_err *err)
+{
+    DC_AUTO(dc_bucket_call_end) struct dc_bucket_call c = new_call(b, "DELETE");
+
+    if (dc_bucket_turn_beside(b, name, err) != 0)
+        return -1;
+    if (dc_bucket_call_run(&c, err) != 0 && strcmp(c.code, "NoSuchKey") != 0)
+        return -1;
+    dc_err_clear(err);
+    return 0;
+}
+
+/* --- Lists --- */
+
+struct listing {
+    struct dc_bucket *bucket;
+    const char *folder, *prefix;
+    dc_folder_each_fn *each;
+    void *arg;
+    char token[TOKEN_MAX]; /* of the next page; "": it is the first, or there is none */
+};
+
+/* Parameters are signed in their order. */
+static char *list_query(const struct listing *l)
+{
+    dc_autobuf struct dc_buf q = DC_BUF(QUERY_MAX);
+
+    if (l->token[0]) {
+        (void)dc_buf_adds(&q, "continuation-token=");
+        (void)dc_buf_add_escaped(&q, l->token, "");
+        (void)dc_buf_adds(&q, "&");
+    }
+    (void)dc_buf_adds(&q, "delimiter=%2F&list-type=2&max-keys=200&prefix=");
+    (void)dc_buf_add_escaped(&q, l->folder, "");
+    (void)dc_buf_add_escaped(&q, l->prefix, "");
+    return dc_buf_steal(&q);
+}
+
+static int take_objects(const struct listing *l, const char *page, struct dc_err *err)
+{
+    const char *at = page, *end = NULL;
+    const size_t len = strlen(l->folder);
+    char key[KEY_MAX], bytes[24];
+
+    while ((at = dc_xml_element(at, "Contents", &end))) {
+        const char *f1 = at, *f2 = at;
+        uint64_t size;
+
+        at = end;
+        if (!dc_xml_text(&f1, end, "Key", key, sizeof key) ||
+            strncmp(key, l->folder, len) != 0 ||
+            !dc_xml_text(&f2, end, "Size", bytes, sizeof bytes) || !dc_parse_u64(bytes, &size))
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "%s: the store lists other objects than asked; expected a url like "
+                           "https://ENDPOINT/BUCKET/FOLDER",
+                           l->bucket->name);
+        if (l->each(l->arg, key + len, size, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int take_token(struct listing *l, const char *page, struct dc_err *err)
+{
+    const char *f1 = page, *f2 = page;
+    char more[8], token[TOKEN_MAX] = "";
+
+    (void)dc_xml_text(&f1, NULL, "IsTruncated", more, sizeof more);
+    if (strcmp(more, "false") != 0 &&
+        (!dc_xml_text(&f2, NULL, "NextContinuationToken", token, sizeof token) || !token[0] ||
+         strcmp(token, l->token) == 0))
+        return dc_fail(err, DC_REMOTE, 0,
+                       "%s: the store's list of the folder neither ends nor goes on",
+                       l->bucket->name);
+    memcpy(l->token, token, sizeof token);
+    return 0;
+}
+
+/* *ret_no_key: the store has taken the bucket for a key. */
+static int list_pages(struct listing *l, bool *ret_no_key, struct dc_err *err)
+{
+    dc_autofree char *folder = dc_bucket_key(l->bucket);
+
+    if (!folder)
+        return dc_fail(err, DC_NO_MEMORY, 0, "key of the object");
+    char *slash = strrchr(folder, '/');
+    *(slash ? slash + 1 : folder) = '\0';
+    l->folder = folder;
+    do {
+        DC_AUTO(dc_bucket_call_end)
+        struct dc_bucket_call c = {.call = {.server = &l->bucket->server, .method = "GET"},
+                                   .query = list_query(l),
+                                   .about_bucket = true,
+                                   .document = "ListBucketResult"};
+
+        int rc = dc_bucket_call_run(&c, err);
+        *ret_no_key = strcmp(c.code, "NoSuchKey") == 0;
+        if (rc != 0 || take_token(l, dc_bucket_call_text(&c), err) != 0 ||
+            take_objects(l, dc_bucket_call_text(&c), err) != 0)
+            return -1;
+    } while (l->token[0]);
+    return 0;
+}
+
+int dc_folder_list(struct dc_bucket *b, const char *prefix, dc_folder_each_fn *each, void *arg,
+                   struct dc_err *err)
+{
+    struct listing l = {.bucket = b, .prefix = prefix, .each = each, .arg = arg};
+    bool no_key = false;
+
+    if (list_pages(&l, &no_key, err) == 0)
+        return 0;
+    if (!no_key || b->in_host)
+        return -1;
+    dc_err_clear(err);
+    b->in_host = true;
+    return list_pages(&l, &no_key, err);
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * push/folder.h - look at, read, list and delete the objects of one folder. Sources: "HeadObject", "ListObjectsV2" and "DeleteObject"
+ * in Amazon's S3 API reference.
+ *
+ * The folder is that of the object which b is about. A name needs no escaping, and b is about that object afterwards.
+ */
+#pragma once
+#include "push/bucket_call.h"
+
+/* Letters, digits, '.', '-' and '_', as in all names that Decant gives. */
+bool dc_folder_is_plain_name(const char *name);
+
+struct dc_object_head {
+    int64_t size; /* -1: not told */
+    char etag[DC_ETAG_SIZE], modified[40];
+};
+/* Of the object that b is about. DC_NOT_FOUND: there is none. */
+int dc_folder_head(struct dc_bucket *b, struct dc_object_head *ret, struct dc_err *err);
+/* Whether the store shows it. To whom it denies a list, it denies missing objects too, so these are false. */
+int dc_folder_has(struct dc_bucket *b, const char *name, bool *ret, struct dc_err *err);
+/* Its first MiB at most, as a text from malloc. */
+int dc_folder_read(struct dc_bucket *b, const char *name, char **ret, struct dc_err *err);
+/* One that is gone is as good. */
+int dc_folder_remove(struct dc_bucket *b, const char *name, struct dc_err *err);
+
+/* May make other calls in the folder. */
+typedef int dc_folder_each_fn(void *arg, const char *name, uint64_t size, struct dc_err *err);
+/* Each object whose name begins so, but none in folders below. A list that is not whole is a failure. */
+int dc_folder_list(struct dc_bucket *b, const char *prefix, dc_folder_each_fn *each, void *arg,
+                   struct dc_err *err);

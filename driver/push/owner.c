@@ -1,0 +1,445 @@
+// SPDX-License-Identifier: Apache-2.0
+/* push/owner.c - see owner.h. */
+#include "push/owner.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "chain/backup_names.h"
+#include "chain/names.h"
+#include "decant/cleanup.h"
+#include "push/folder.h"
+#include "push/put_text.h"
+
+#define FIRST_LINE "decant-owner 1\n"
+#define OBJECT     "\nobject "
+#define LAST_LINE  "\nend\n"
+#define MARK_MAX   (960 * DC_KIB)
+#define NAME_SIZE  (DC_OWNER_TEXT + DC_OWNER_SIZE + 1)
+
+/* --- The mark --- */
+
+static void copy_line(const char *mark, const char *key, char *ret, size_t size)
+{
+    const char *at = strstr(mark, key);
+
+    at = at ? at + strlen(key) : "";
+    (void)snprintf(ret, size, "%.*s", (int)strcspn(at, "\n"), at);
+    for (; *ret; ret++)
+        if (*ret < ' ' || *ret > '~')
+            *ret = '?';
+}
+
+/* One that is cut, or of a later version, names nobody, and is in everybody's way. */
+static void parse_mark(const char *mark, const char *name, struct dc_folder_owner *ret)
+{
+    *ret = (struct dc_folder_owner){0};
+    if (strncmp(mark, FIRST_LINE, strlen(FIRST_LINE)) == 0 && strstr(mark, LAST_LINE)) {
+        copy_line(mark, "\nowner ", ret->owner, sizeof ret->owner);
+        copy_line(mark, "\nname ", ret->owner_name, sizeof ret->owner_name);
+    }
+    if (!ret->owner[0])
+        (void)snprintf(ret->obstacle, sizeof ret->obstacle, "%s", name);
+}
+
+static void begin_mark(struct dc_buf *mark, const char *owner, const char *owner_name)
+{
+    (void)dc_buf_addf(mark, FIRST_LINE "owner %s\nname %.*s", owner,
+                      (int)strcspn(owner_name, "\n"), owner_name);
+}
+
+static int end_mark(struct dc_buf *mark, struct dc_err *err)
+{
+    return dc_buf_adds(mark, LAST_LINE) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
+}
+
+static bool has_object(const char *mark, const char *name)
+{
+    char line[NAME_SIZE + sizeof OBJECT + 1];
+
+    (void)snprintf(line, sizeof line, OBJECT "%s\n", name);
+    return dc_folder_is_plain_name(name) && strstr(mark, line);
+}
+
+static int write_text(struct dc_bucket *b, const char *name, const struct dc_buf *text,
+                      struct dc_err *err)
+{
+    char digest[DC_DIGEST_TEXT];
+
+    if (dc_bucket_turn_beside(b, name, err) != 0)
+        return -1;
+    return dc_put_text(b, text->data, text->len, false, digest, err);
+}
+
+static int take_names(const struct dc_bucket *b, const char *owner,
+                      char ret_mark[DC_OWNER_TEXT], char ret_intent[NAME_SIZE],
+                      struct dc_err *err)
+{
+    const char *name = strrchr(b->url.path, '/') + 1;
+
+    if (!dc_folder_is_plain_name(name) || strlen(name) >= DC_OWNER_TEXT ||
+        !dc_folder_is_plain_name(owner) || strlen(owner) >= DC_OWNER_SIZE)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "expected an owner and a mark with letters, digits, '.', '-' and '_'");
+    memcpy(ret_mark, name, strlen(name) + 1);
+    (void)snprintf(ret_intent, NAME_SIZE, "%s_%s", name, owner);
+    return 0;
+}
+
+/* --- Reserve --- */
+
+struct reserving {
+    struct dc_bucket *bucket;
+    const struct dc_reservation *wanted;
+    char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
+    struct dc_buf text; /* of the mark */
+    struct survey {
+        bool listed; /* else objects were asked for by name, and no intent is seen */
+        bool has_mark, is_complete;
+        char object[DC_OWNER_TEXT], intent[DC_OWNER_TEXT]; /* of somebody else; "": none */
+    } seen;
+};
+
+static int note_object(void *arg, const char *name, uint64_t size, struct dc_err *err)
+{
+    struct reserving *r = arg;
+    const size_t len = strlen(r->mark);
+
+    (void)size, (void)err;
+    if (strcmp(name, r->mark) == 0)
+        r->seen.has_mark = true;
+    else if (strncmp(name, r->intent, len + 1) == 0 && strcmp(name, r->intent) != 0)
+        (void)snprintf(r->seen.intent, sizeof r->seen.intent, "%s", name);
+    for (size_t i = 0; i < r->wanted->n_absent && !r->seen.is_complete; i++) {
+        if (strcmp(name, r->wanted->absent[i]) != 0)
+            continue;
+        (void)snprintf(r->seen.object, sizeof r->seen.object, "%s", name);
+        r->seen.is_complete = strcmp(name, DC_BACKUP_MANIFESTS) == 0;
+    }
+    return 0;
+}
+
+static int note_if_there(struct reserving *r, const char *name, struct dc_err *err)
+{
+    bool has;
+
+    if (dc_folder_has(r->bucket, name, &has, err) != 0)
+        return -1;
+    return has ? note_object(r, name, 0, err) : 0;
+}
+
+static int survey_folder(struct reserving *r, struct dc_err *err)
+{
+    const struct dc_reservation *w = r->wanted;
+
+    r->seen = (struct survey){.listed = true};
+    if (dc_folder_list(r->bucket, w->n_absent > 0 ? "" : r->mark, note_object, r, err) == 0)
+        return 0;
+    if (err->kind != DC_DENIED)
+        return -1;
+    dc_err_clear(err);
+    r->seen = (struct survey){0};
+    if (note_if_there(r, r->mark, err) != 0)
+        return -1;
+    for (size_t i = 0; i < w->n_absent; i++) {
+        bool counts = !r->seen.has_mark || strcmp(w->absent[i], DC_BACKUP_MANIFESTS) == 0;
+
+        if (counts && note_if_there(r, w->absent[i], err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static bool is_free(const struct survey *s)
+{
+    return !s->has_mark && !s->object[0] && !s->intent[0];
+}
+
+static int create_mark(struct reserving *r, struct dc_err *err)
+{
+    enum dc_put_created created;
+
+    r->seen.has_mark = true;
+    if (dc_bucket_turn_beside(r->bucket, r->mark, err) != 0 ||
+        dc_put_text_if_absent(r->bucket, r->text.data, r->text.len, &created, err) != 0)
+        return -1;
+    return created == DC_PUT_UNKNOWN ? write_text(r->bucket, r->mark, &r->text, err) : 0;
+}
+
+/* The intent is there: a store that keeps conditions refuses to create it. */
+static int check_conditions(struct reserving *r, struct dc_err *err)
+{
+    enum dc_put_created created;
+
+    if (dc_bucket_turn_beside(r->bucket, r->intent, err) != 0 ||
+        dc_put_text_if_absent(r->bucket, r->text.data, r->text.len, &created, err) != 0)
+        return -1;
+    if (created == DC_PUT_EXISTS)
+        return 0;
+    return dc_fail(err, DC_DENIED, 0,
+                   "%s: the store has no conditional writes, and these credentials may not "
+                   "list the folder, so another writer would not be seen; allow s3:ListBucket",
+                   r->bucket->name);
+}
+
+static int compete(struct reserving *r, struct dc_err *err)
+{
+    struct dc_err ignored = {0}; /* credentials need not allow deleting */
+    int rc = write_text(r->bucket, r->intent, &r->text, err);
+
+    if (rc == 0)
+        rc = survey_folder(r, err);
+    if (rc == 0 && !r->seen.listed)
+        rc = check_conditions(r, err);
+    bool creates = rc == 0 && is_free(&r->seen);
+    /* A mark that was not confirmed may still arrive; the intent stays for it. */
+    if (creates && create_mark(r, err) != 0)
+        return -1;
+    (void)dc_folder_remove(r->bucket, r->intent, &ignored);
+    return rc;
+}
+
+static int read_owner(struct reserving *r, struct dc_folder_owner *ret, struct dc_err *err)
+{
+    dc_autofree char *mark = NULL;
+
+    if (dc_folder_read(r->bucket, r->mark, &mark, err) != 0)
+        return -1;
+    parse_mark(mark, r->mark, ret);
+    if (!ret->owner[0] || strcmp(ret->owner, r->wanted->replaces) != 0 || strstr(mark, OBJECT))
+        return 0;
+    free(dc_steal(mark));
+    if (write_text(r->bucket, r->mark, &r->text, err) != 0 ||
+        dc_folder_read(r->bucket, r->mark, &mark, err) != 0)
+        return -1;
+    parse_mark(mark, r->mark, ret);
+    return 0;
+}
+
+static int reserve(struct reserving *r, struct dc_folder_owner *ret, struct dc_err *err)
+{
+    const struct dc_reservation *w = r->wanted;
+    struct dc_folder_owner found = {0};
+
+    begin_mark(&r->text, w->owner, w->owner_name);
+    for (size_t i = 0; i < w->n_objects; i++)
+        (void)dc_buf_addf(&r->text, OBJECT "%s", w->objects[i]);
+    if (end_mark(&r->text, err) != 0 || survey_folder(r, err) != 0)
+        return -1;
+    if (!r->seen.has_mark && !r->seen.object[0] &&
+        (w->n_objects > 0 ? compete(r, err) : create_mark(r, err)) != 0)
+        return -1;
+    if (r->seen.has_mark && read_owner(r, &found, err) != 0)
+        return -1;
+    if (!r->seen.has_mark || r->seen.is_complete)
+        memcpy(found.obstacle, r->seen.object[0] ? r->seen.object : r->seen.intent,
+               sizeof found.obstacle);
+    *ret = found;
+    return 0;
+}
+
+static bool are_plain_names(const char *const *names, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (!dc_folder_is_plain_name(names[i]) || strlen(names[i]) >= DC_OWNER_TEXT)
+            return false;
+    return true;
+}
+
+int dc_owner_reserve(struct dc_bucket *b, const struct dc_reservation *wanted,
+                     struct dc_folder_owner *ret, struct dc_err *err)
+{
+    struct reserving r = {.bucket = b, .wanted = wanted, .text = DC_BUF(MARK_MAX)};
+
+    if (take_names(b, wanted->owner, r.mark, r.intent, err) != 0)
+        return -1;
+    if (!are_plain_names(wanted->objects, wanted->n_objects) ||
+        !are_plain_names(wanted->absent, wanted->n_absent))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "expected names of objects with letters, digits, '.', '-' and '_'");
+    int rc = reserve(&r, ret, err);
+    dc_buf_free(&r.text);
+    return rc;
+}
+
+/* --- Remove --- */
+
+struct removing {
+    struct dc_bucket *bucket;
+    char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
+    char *text;      /* of the mark; NULL: it has none        */
+    char *manifests; /* of a folder without one, while it is looked at */
+    struct dc_buf made;
+    /* What the last list had. */
+    struct found {
+        bool has_mark, has_manifests, has_index;
+        unsigned count; /* of the objects of the mark */
+        uint64_t bytes; /* of those that hold volumes */
+    } found;
+};
+
+static bool ends_in(const char *name, const char *ending)
+{
+    const size_t len = strlen(name), n = strlen(ending);
+
+    return len > n && strcmp(name + len - n, ending) == 0;
+}
+
+static int count_object(void *arg, const char *name, uint64_t size, struct dc_err *err)
+{
+    struct removing *r = arg;
+    const bool is_manifests = strcmp(name, DC_BACKUP_MANIFESTS) == 0;
+
+    (void)err;
+    r->found.has_mark |= strcmp(name, r->mark) == 0;
+    r->found.has_manifests |= is_manifests;
+    r->found.has_index |= ends_in(name, DC_CHAIN_ENDING);
+    if (!r->text || !has_object(r->text, name))
+        return 0;
+    r->found.count++;
+    if (!is_manifests && !ends_in(name, DC_BACKUP_ETAGS))
+        r->found.bytes += size;
+    return 0;
+}
+
+static int count_objects(struct removing *r, struct dc_err *err)
+{
+    r->found = (struct found){0};
+    return dc_folder_list(r->bucket, "", count_object, r, err);
+}
+
+static bool mentions(const char *text, char before, int len, const char *stem,
+                     const char *ending)
+{
+    char word[NAME_SIZE];
+
+    (void)snprintf(word, sizeof word, "%c%.*s%s", before, len, stem, ending);
+    return strstr(text, word) != NULL;
+}
+
+/* An index of which the manifests speak, and the object that it names in its own folder. */
+static int add_volume(void *arg, const char *name, uint64_t size, struct dc_err *err)
+{
+    static const char *const endings[] = {".zst", ".gz", DC_CHAIN_CHANGES};
+    struct removing *r = arg;
+    dc_autofree char *index = NULL;
+
+    (void)size;
+    if (!ends_in(name, DC_CHAIN_ENDING) || !dc_chain_is_name(name))
+        return 0;
+    const int len = (int)(strlen(name) - strlen(DC_CHAIN_ENDING));
+    bool is_named = mentions(r->manifests, '/', len, name, DC_CHAIN_ENDING);
+    for (size_t i = 0; i < DC_LEN(endings); i++)
+        is_named = is_named || mentions(r->manifests, '/', len, name, endings[i]);
+    if (!is_named)
+        return 0;
+    if (dc_folder_read(r->bucket, name, &index, err) != 0)
+        return -1;
+    (void)dc_buf_addf(&r->made, OBJECT "%s" OBJECT "%.*s" DC_BACKUP_ETAGS, name, len, name);
+    for (size_t i = 0; i < DC_LEN(endings); i++)
+        if (mentions(index, ' ', len, name, endings[i]))
+            (void)dc_buf_addf(&r->made, OBJECT "%.*s%s", len, name, endings[i]);
+    return 0;
+}
+
+/* The manifests go first, so a mark has to remember what they name. */
+static int adopt_folder(struct removing *r, const struct dc_removal *w, const char **ret_kept,
+                        struct dc_err *err)
+{
+    if (!r->found.has_manifests) {
+        if (r->found.has_index)
+            *ret_kept = "it has neither an owner's mark nor " DC_BACKUP_MANIFESTS;
+        return 0;
+    }
+    begin_mark(&r->made, w->owner, "a schedule that deletes it");
+    (void)dc_buf_adds(&r->made, OBJECT DC_BACKUP_MANIFESTS);
+    if (dc_folder_read(r->bucket, DC_BACKUP_MANIFESTS, &r->manifests, err) != 0 ||
+        dc_folder_list(r->bucket, "", add_volume, r, err) != 0 || end_mark(&r->made, err) != 0)
+        return -1;
+    r->text = strdup(r->made.data);
+    if (!r->text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
+    if (count_objects(r, err) != 0)
+        return -1;
+    if (w->unmarked_bytes == 0 || w->unmarked_bytes == r->found.bytes)
+        return write_text(r->bucket, r->mark, &r->made, err);
+    *ret_kept = "its objects have another size than those that were stored";
+    return 0;
+}
+
+static int fail_to_remove(const struct removing *r, struct dc_err *err)
+{
+    return dc_fail(
+        err, DC_REMOTE, 0,
+        "%s: the store still lists objects of this folder that it was told to delete",
+        r->bucket->name);
+}
+
+/* While the manifests are there, the backup counts as complete, and has to be. */
+static int remove_objects(struct removing *r, struct dc_err *err)
+{
+    char name[DC_OWNER_TEXT];
+
+    for (const char *at = r->text; (at = strstr(at, OBJECT)); at++) {
+        copy_line(at, OBJECT, name, sizeof name);
+        if (!dc_folder_is_plain_name(name))
+            continue;
+        const bool is_manifests = strcmp(name, DC_BACKUP_MANIFESTS) == 0;
+        if (dc_folder_remove(r->bucket, name, err) != 0 ||
+            (is_manifests && count_objects(r, err) != 0))
+            return -1;
+        if (is_manifests && r->found.has_manifests)
+            return fail_to_remove(r, err);
+    }
+    if (count_objects(r, err) != 0)
+        return -1;
+    if (r->found.count > 0)
+        return fail_to_remove(r, err);
+    if (dc_folder_remove(r->bucket, r->intent, err) != 0 ||
+        dc_folder_remove(r->bucket, r->mark, err) != 0 || count_objects(r, err) != 0)
+        return -1;
+    return r->found.has_mark ? fail_to_remove(r, err) : 0;
+}
+
+static int remove_backup(struct removing *r, const struct dc_removal *w, struct dc_removed *ret,
+                         struct dc_err *err)
+{
+    struct dc_removed result = {.kept = ""};
+    struct dc_folder_owner found;
+
+    if (count_objects(r, err) != 0)
+        return -1;
+    if (r->found.has_mark) {
+        if (dc_folder_read(r->bucket, r->mark, &r->text, err) != 0 ||
+            count_objects(r, err) != 0)
+            return -1;
+        parse_mark(r->text, r->mark, &found);
+        if (strcmp(found.owner, w->owner) != 0)
+            result.kept = "it has another owner";
+    } else if (w->unmarked && adopt_folder(r, w, &result.kept, err) != 0) {
+        return -1;
+    }
+    if (r->text && !result.kept[0]) {
+        result.count = r->found.count;
+        if (remove_objects(r, err) != 0)
+            return -1;
+    }
+    *ret = result;
+    return 0;
+}
+
+int dc_owner_remove(struct dc_bucket *b, const struct dc_removal *wanted,
+                    struct dc_removed *ret, struct dc_err *err)
+{
+    struct removing r = {.bucket = b, .made = DC_BUF(MARK_MAX)};
+    int rc = take_names(b, wanted->owner, r.mark, r.intent, err) == 0
+                 ? remove_backup(&r, wanted, ret, err)
+                 : -1;
+
+    free(r.text);
+    free(r.manifests);
+    dc_buf_free(&r.made);
+    return rc;
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * push/owner.h - a folder of a bucket has one owner, who alone writes and deletes there. A mark in it says who that is:
+ *
+ *     decant-owner 1
+ *     owner ID
+ *     name TEXT        for people
+ *     object NAME      for each that the owner may write
+ *     end
+ *
+ *     MARK_ID is written -> the folder is listed: no other MARK_ID, no mark -> the mark is created -> MARK_ID is deleted
+ *
+ * Of two writers at the same moment at least one sees the other's MARK_ID and gives way, also where the store ignores or refuses
+ * conditional writes. Credentials that may not list need a store that keeps the condition.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "decant/err.h"
+
+#define DC_OWNER_SIZE 64
+#define DC_OWNER_TEXT 320
+
+/* Strings are borrowed, and not NULL. */
+struct dc_reservation {
+    const char *owner, *owner_name;
+    /* Without any, the mark protects nothing, and two writers at the same moment may both get it. */
+    const char *const *objects;
+    size_t n_objects;
+    /* That must not be there yet. In a folder that the owner has already, only manifests.yaml counts. */
+    const char *const *absent;
+    size_t n_absent;
+    const char *replaces; /* an owner without objects who loses it; "": none */
+};
+
+/* It is reserved if owner is the one who asked, and there is no obstacle. */
+struct dc_folder_owner {
+    char owner[DC_OWNER_SIZE], owner_name[DC_OWNER_TEXT]; /* "": it has none */
+    char obstacle[DC_OWNER_TEXT];                         /* an object in the way; "": none */
+};
+
+struct dc_removal {
+    const char *owner;
+    /* A folder without a mark is the owner's too, if what its manifests name has so many bytes; 0: any number. */
+    bool unmarked;
+    uint64_t unmarked_bytes;
+};
+
+struct dc_removed {
+    unsigned count;
+    const char *kept; /* why the folder is not the owner's; static. "": it was */
+};
+
+struct dc_bucket;
+/* b is about the mark, and about another object afterwards. Both may be repeated after any failure. */
+int dc_owner_reserve(struct dc_bucket *b, const struct dc_reservation *wanted,
+                     struct dc_folder_owner *ret, struct dc_err *err);
+/* The objects of the mark in their order, and then the mark. Succeeds only if the store does not list them any more. */
+int dc_owner_remove(struct dc_bucket *b, const struct dc_removal *wanted,
+                    struct dc_removed *ret, struct dc_err *err);
