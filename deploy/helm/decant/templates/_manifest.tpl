@@ -69,6 +69,14 @@ decant.objects: the objects of a file, with their names and what the values say 
   {{- $policy := dict "kind" "ValidatingAdmissionPolicy" "metadata" (dict "name" $object.spec.policyName) -}}
   {{- $_ := set $object.spec "policyName" (include "decant.name" (dict "root" $root "object" $policy)) -}}
 {{- end -}}
+{{- /* The role that administrators of namespaces may bind is named by that permission, and by the policy that limits it. */ -}}
+{{- $restores := include "decant.renamed" (dict "root" $root "name" "decant-restores") -}}
+{{- range $object.rules }}{{ if has "clusterroles" (.resources | default list) -}}
+  {{- if has "decant-restores" (.resourceNames | default list) }}{{ $_ := set . "resourceNames" (append (without .resourceNames "decant-restores") $restores) }}{{ end -}}
+{{- end }}{{ end -}}
+{{- if eq $object.kind "ValidatingAdmissionPolicy" -}}
+  {{- range $object.spec.matchConditions }}{{ $_ := set . "expression" (replace "\"decant-restores\"" (quote $restores) .expression) }}{{ end -}}
+{{- end -}}
 {{- if eq $object.kind "ServiceAccount" -}}
   {{- $values := get $root.Values (trimPrefix "decant-" $object.metadata.name) | default dict -}}
   {{- with $values.serviceAccount }}{{ include "decant.describe" (dict "meta" $object.metadata "labels" .labels "annotations" .annotations) }}{{ end -}}
