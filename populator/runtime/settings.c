@@ -92,6 +92,8 @@ static struct dc_opt *add_certificates(struct dc_opt *o, struct dc_settings *s)
     return o;
 }
 
+#define NAMES_SIZE 256 /* of all controllers, with commas */
+
 /* "claims, volumes" */
 static void list_names(const struct dc_controller_entry *entries, char *ret, size_t size)
 {
@@ -106,7 +108,7 @@ static void list_names(const struct dc_controller_entry *entries, char *ret, siz
 static struct dc_opt *add_work(struct dc_opt *o, struct dc_settings *s,
                                const struct dc_controller_entry *entries)
 {
-    char names[128];
+    char names[NAMES_SIZE];
 
     list_names(entries, names, sizeof names);
     (void)snprintf(s->disable_help, sizeof s->disable_help,
@@ -155,7 +157,7 @@ static enum dc_opts_answer parse_options(struct dc_settings *s, const char *summ
 static int check_disabled(const struct dc_opt_list *disabled,
                           const struct dc_controller_entry *entries, struct dc_err *err)
 {
-    char names[128];
+    char names[NAMES_SIZE];
 
     for (size_t i = 0; i < disabled->n; i++) {
         const struct dc_controller_entry *e = entries;
