@@ -24,6 +24,7 @@ struct dc_csi_driver {
 
     bool attach_required;           /* PUBLISH_UNPUBLISH_VOLUME is claimed           */
     bool no_stage;                  /* STAGE_UNSTAGE_VOLUME is not                   */
+    bool no_recovery;               /* read-only targets skip the journal */
     bool no_block;                  /* volumes can only be mounted                   */
     const char *default_fs;         /* "ext4" or "xfs", where a caller does not say  */
     uint64_t max_volumes;           /* attached to one node; 0: any number           */

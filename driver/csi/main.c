@@ -25,7 +25,7 @@ struct settings {
     const char *endpoint, *node_id, *data_dir, *driver_name, *registration, *log_level;
     struct dc_opt_list other_nodes;
     uint64_t max_volumes, delay_ms;
-    bool attach_required, no_stage, no_block;
+    bool attach_required, no_stage, no_block, no_recovery;
     unsigned default_fs; /* index into file_systems */
 };
 
@@ -118,7 +118,8 @@ static int run_driver(const struct settings *s, const sigset_t *stop, struct dc_
         return dc_fail(err, DC_BAD_INPUT, 0, "--endpoint '%s': expected unix:///PATH.sock",
                        s->endpoint);
     d.attach_required = s->attach_required;
-    d.no_stage = s->no_stage;
+    d.no_stage = s->no_stage || s->no_recovery;
+    d.no_recovery = s->no_recovery;
     d.no_block = s->no_block;
     d.default_fs = file_systems[s->default_fs];
     d.max_volumes = s->max_volumes;
@@ -227,6 +228,11 @@ int main(int argc, char **argv)
          .max = 65536,
          .help = "Maximum number of volumes on a node, reported by NodeGetInfo and enforced "
                  "with --attach-required. 0 means no limit. Default: 0."},
+        {.name = "no-recovery",
+         .kind = DC_OPT_FLAG,
+         .value = &s.no_recovery,
+         .help = "For testing. As --no-stage, and read-only file systems are mounted with "
+                 "norecovery, as LINSTOR does. Default: off."},
         {.name = "no-stage",
          .kind = DC_OPT_FLAG,
          .value = &s.no_stage,

@@ -6,6 +6,7 @@
 #include "csi/expand.h"
 #include "csi/stage.h"
 #include "csi/volume_health.h"
+#include "decant/log.h"
 #include "proto/msg.h"
 
 #define autobusy DC_AUTO(dc_busy_leave)
@@ -44,7 +45,10 @@ static int stage_volume(void *service, struct dc_rpc_call *call, const ProtobufC
                               &want.readonly, err) != 0)
         return -1;
     want.cap = &cap;
-    return dc_stage_volume(d->store, req->volume_id, &want, err);
+    if (dc_stage_volume(d->store, req->volume_id, &want, err) != 0)
+        return -1;
+    dc_log(DC_LOG_INFO, "csi", "staged", {"volume", req->volume_id}, {"path", want.path});
+    return 0;
 }
 
 static int unstage_volume(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
@@ -61,7 +65,11 @@ static int unstage_volume(void *service, struct dc_rpc_call *call, const Protobu
         dc_field_path("staging_target_path", req->staging_target_path, err) != 0 ||
         dc_busy_enter(&d->busy, req->volume_id, &busy, err) != 0)
         return -1;
-    return dc_unstage_volume(d->store, req->volume_id, req->staging_target_path, err);
+    if (dc_unstage_volume(d->store, req->volume_id, req->staging_target_path, err) != 0)
+        return -1;
+    dc_log(DC_LOG_INFO, "csi", "unstaged", {"volume", req->volume_id},
+           {"path", req->staging_target_path});
+    return 0;
 }
 
 static int publish_volume(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
@@ -84,6 +92,7 @@ static int publish_volume(void *service, struct dc_rpc_call *call, const Protobu
                               &want.readonly, err) != 0)
         return -1;
     want.cap = &cap;
+    want.no_recovery = d->no_recovery && req->readonly && !cap.block;
     if (d->no_stage) /* kubelet may send a staging path, which nobody has staged at */
         return dc_publish_unstaged(d->store, d->private, req->volume_id, req->target_path,
                                    &want, req->readonly != 0, err);

@@ -22,6 +22,7 @@ static int own_path(const char *private, const char *id, char **ret, struct dc_e
 /* What there is of a volume, seen from its staging path of our own. */
 struct look {
     bool staged;             /* there              */
+    bool readonly;           /* so */
     char cap[DC_SHA256_HEX]; /* with this          */
     size_t n;                /* targets, anywhere  */
 };
@@ -35,6 +36,7 @@ static int read_staging(struct dc_store *store, const char *id, const char *path
         return -1;
     ret->staged = j.places.staged.path && strcmp(j.places.staged.path, path) == 0;
     memcpy(ret->cap, j.places.staged.cap, sizeof ret->cap);
+    ret->readonly = j.places.staged.readonly;
     ret->n = j.places.n;
     return 0;
 }
@@ -70,6 +72,9 @@ int dc_publish_unstaged(struct dc_store *store, const char *private, const char 
     if (now.n == 0 && now.staged && strcmp(now.cap, want->cap->digest) != 0 &&
         unstage_unused(store, id, path, err) != 0)
         return -1;
+    /* One device cannot be mounted in both ways. */
+    if (now.n > 0 && want->no_recovery && !now.readonly)
+        return dc_fail(err, DC_PRECONDITION, 0, "volume %s is mounted for writing", id);
     if (mkdir(path, 0700) != 0 && errno != EEXIST)
         return dc_fail(err, DC_DEVICE, errno, "make %s", path);
     own.path = path;

@@ -54,15 +54,14 @@ static int check_filled(const struct dc_session *j, struct dc_err *err)
     return 0;
 }
 
-/* A clone has its source's UUID, and the kernel mounts an xfs of the same one only if told so. */
-static int add_nouuid(struct dc_mount_opts *opts, struct dc_err *err)
+static int add_option(struct dc_mount_opts *opts, const char *option, struct dc_err *err)
 {
     size_t used = strlen(opts->data), left = sizeof opts->data - used;
 
-    if ((size_t)snprintf(opts->data + used, left, "%snouuid", used > 0 ? "," : "") < left)
+    if ((size_t)snprintf(opts->data + used, left, "%s%s", used > 0 ? "," : "", option) < left)
         return 0;
     return dc_fail(err, DC_BAD_INPUT, 0, "mount flags are longer than %zu bytes",
-                   sizeof opts->data - sizeof ",nouuid");
+                   sizeof opts->data - strlen(option) - 2);
 }
 
 static int stage_mount(struct dc_session *j, const struct dc_stage_want *want,
@@ -80,8 +79,10 @@ static int stage_mount(struct dc_session *j, const struct dc_stage_want *want,
         return dc_fail(err, DC_PRECONDITION, 0, "%s is a mount point of something else",
                        want->path);
     if (!look.mounted) {
+        /* A clone has its source's UUID, and the kernel mounts an xfs of the same one only if told so. */
         if ((writable && dc_fit_device(j->store, &j->v, j->image, lo->path, err) != 0) ||
-            (strcmp(j->v.fs, "xfs") == 0 && add_nouuid(opts, err) != 0) ||
+            (strcmp(j->v.fs, "xfs") == 0 && add_option(opts, "nouuid", err) != 0) ||
+            (want->no_recovery && add_option(opts, "norecovery", err) != 0) ||
             dc_mount_fs(lo->path, want->path, j->v.fs, opts, err) != 0)
             return -1;
     }
@@ -134,7 +135,7 @@ int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stag
 
     if (dc_mount_opts_parse(cap->flags, cap->n_flags, &opts, err) != 0)
         return -1;
-    if (want->readonly)
+    if (want->readonly || want->no_recovery)
         opts.flags |= MS_RDONLY;
     place.readonly = want->readonly || (opts.flags & MS_RDONLY) != 0;
     memcpy(place.cap, cap->digest, sizeof place.cap);

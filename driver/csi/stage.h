@@ -25,6 +25,7 @@ struct dc_stage_want {
     const char *path; /* staging_target_path */
     const struct dc_cap *cap;
     bool readonly;          /* attached for reading only: nothing is ever written  */
+    bool no_recovery;       /* mounted read-only, and the journal is not replayed */
     const char *default_fs; /* made on an empty volume when cap does not say which */
 };
 int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stage_want *want,
