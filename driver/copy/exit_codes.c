@@ -33,6 +33,7 @@ enum cli_exit cli_exit_of(const struct dc_err *err, const char *format)
     case DC_FENCED:
     case DC_INTERNAL:
     case DC_RESTARTED:
+    case DC_NOT_REPLAYED:
         break;
     }
     return CLI_INTERNAL;

@@ -34,7 +34,8 @@ DC_API_BEGIN
     X(CHANGED, 10, true, "SourceChanged")      \
     X(CANCELLED, 1, false, "Cancelled")        \
     X(TIMEOUT, 4, true, "Timeout")             \
-    X(RESTARTED, 14, true, "AgentRestarted")
+    X(RESTARTED, 14, true, "AgentRestarted")   \
+    X(NOT_REPLAYED, 9, true, "JournalNotReplayed")
 
 enum dc_err_kind {
     DC_OK,

@@ -147,6 +147,7 @@ int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_
     v->fs_type = borrow_text(dc_json_str(csi, "fsType"));
     v->access_mode = borrow_text(json_string_value(json_array_get(modes, 0)));
     v->capacity_bytes = capacity;
+    v->temporary = objects->temporary;
     if (take_maps(objects, v, err) == 0 && take_mount_options(volume, ret, err) == 0)
         return 0;
     dc_volume_message_done(ret);

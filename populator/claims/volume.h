@@ -14,6 +14,7 @@ struct dc_volume_objects {
     const json_t *driver;     /* its CSIDriver                                               */
     const json_t *pod;        /* the agent's, for drivers that ask for one (podInfoOnMount)  */
     const json_t *stage, *publish; /* secrets: objects of texts */
+    bool temporary;                /* made from a snapshot, only to be read by us */
 };
 
 /* Borrows from the parts; the arrays in it are owned: dc_volume_message_done(). */

@@ -52,7 +52,7 @@ static void long_texts_are_cut_between_characters(void **state)
 static void one_row_per_kind(void **state)
 {
     (void)state;
-    for (int k = DC_OK + 1; k <= DC_RESTARTED; k++) {
+    for (int k = DC_OK + 1; k <= DC_NOT_REPLAYED; k++) {
         const char *reason = dc_err_reason((enum dc_err_kind)k);
 
         assert_true(reason[0] >= 'A' && reason[0] <= 'Z');

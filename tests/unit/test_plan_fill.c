@@ -302,6 +302,7 @@ static const struct {
     {DC_CANCELLED, NULL},
     {DC_TIMEOUT, NULL},
     {DC_RESTARTED, NULL},
+    {DC_NOT_REPLAYED, NULL},
 };
 
 static void check_decision(const struct dc_observed *o, const char *correct)
