@@ -102,6 +102,7 @@ void dc_apply_action(struct dc_control *c, struct dc_entry *e,
     case DC_ACT_DROP_HANDOVER:
     case DC_ACT_CREATE_STAND:
     case DC_ACT_CREATE_TWIN:
+    case DC_ACT_CLONE_DEVICE:
     case DC_ACT_DROP_STAND:
     case DC_ACT_BIND_HIDDEN:
     case DC_ACT_RETURN_VOLUME:
@@ -115,7 +116,7 @@ void dc_apply_action(struct dc_control *c, struct dc_entry *e,
         dc_run_detach(run, observation->attachment);
         break;
     case DC_ACT_CREATE_WORKER:
-        dc_run_create_worker(run);
+        dc_run_create_worker(run, observation);
         break;
     case DC_ACT_DELETE_WORKER:
         dc_run_delete_worker(run, observation);

@@ -30,7 +30,8 @@ struct dc_action_run {
     struct dc_kube_call *call[6];
     struct dc_agent_call *agent_call;
     struct dc_action_run *next_probe; /* PROBE: see probes.h */
-    char node[256];                   /* START_FILL; HAND_OVER: our snapshot */
+    char node
+        [256]; /* START_FILL; HAND_OVER: our snapshot; CREATE_WORKER: the claim that it reads, "": the usual one */
     json_t *body; /* the second object that is made, or deleted; CREATE_WORKER: for which
                      other hidden claims the pod is; owned */
     enum dc_kube_kind second; /* HAND_OVER: its kind                          */
@@ -40,6 +41,7 @@ struct dc_action_run {
     bool attaches;            /* REBIND: V's driver needs a VolumeAttachment */
     bool by_pod;   /* DELETE_PRIME: agents cannot fill it, and the next one is for a pod */
     bool worker;   /* a pod of ours fills                          */
+    bool replays;  /* CREATE_WORKER: what is copied is to be writable */
     bool two_pods; /* ... and another one lends it what is copied  */
     struct dc_credentials found;
 };
@@ -130,12 +132,12 @@ void dc_run_read_secrets(struct dc_action_run *run);
 void dc_run_attach(struct dc_action_run *run, const char *node);
 void dc_run_detach(struct dc_action_run *run, const json_t *attachment);
 
-void dc_run_create_worker(struct dc_action_run *run);
+void dc_run_create_worker(struct dc_action_run *run, const struct dc_observation *s);
 void dc_run_delete_worker(struct dc_action_run *run, const struct dc_observation *s);
 
 void dc_run_share_snapshot(struct dc_action_run *run, const struct dc_observation *s);
 void dc_run_delete_snapshot(struct dc_action_run *run, const struct dc_observation *s);
-/* CREATE_STAND (for node), CREATE_TWIN, DROP_STAND */
+/* CREATE_STAND (for node), CREATE_TWIN, CLONE_DEVICE, DROP_STAND */
 void dc_run_copy_source(struct dc_action_run *run, const struct dc_observation *s,
                         const char *node);
 /* BIND_HIDDEN, RETURN_VOLUME, FREE_VOLUME */

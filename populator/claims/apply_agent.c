@@ -2,6 +2,7 @@
 /* claims/apply_agent.c - calls to the agent, or to the worker pod, that an action concerns. */
 #include "base/json.h"
 #include "claims/apply.h"
+#include "claims/clone_copy_source.h"
 #include "claims/volume.h"
 
 bool dc_run_worker_pod(const struct dc_action_run *run, const char *name,
@@ -65,6 +66,8 @@ int dc_run_describe(const struct dc_action_run *run, const json_t *volume, const
     const struct dc_volume_objects objects = {
         .volume = volume,
         .claim = run->claim,
+        .temporary =
+            copied && dc_copy_source_is_temporary(volume, run->control->config->volumes_ns),
         .attachment = copied ? NULL : run->attachment,
         .driver = driver ? dc_kube_cache_get(caches->drivers, NULL, driver) : NULL,
         .pod = agent.pod,

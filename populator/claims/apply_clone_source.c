@@ -7,6 +7,7 @@
  */
 #include "claims/apply.h"
 #include "claims/clone_copy_source.h"
+#include "claims/device_clone.h"
 #include "claims/new_volume.h"
 
 static void create_claim(struct dc_action_run *run, const json_t *claim)
@@ -83,6 +84,19 @@ static void create_second_volume(struct dc_action_run *run, const struct dc_obse
     dc_run_send(run, 0, &request, on_volume);
 }
 
+static void clone_device(struct dc_action_run *run, const struct dc_observation *s)
+{
+    const struct dc_device_clone_spec spec = dc_device_clone_of_copy(&run->control->caches, s);
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+    struct dc_kube_request request;
+    struct dc_err err = {0};
+
+    if (dc_device_clone_request(&spec, name, &run->body, &request, &err) == 0)
+        dc_run_send(run, 0, &request, dc_run_on_made);
+    else
+        dc_run_fail(run, &err);
+}
+
 /* --- Its end --- */
 
 static void delete_object(struct dc_action_run *run, enum dc_kube_kind kind,
@@ -127,6 +141,8 @@ void dc_run_copy_source(struct dc_action_run *run, const struct dc_observation *
         restore_snapshot(run, s, node);
     else if (run->kind == DC_ACT_CREATE_TWIN)
         create_second_volume(run, s);
+    else if (run->kind == DC_ACT_CLONE_DEVICE)
+        clone_device(run, s);
     else
         delete_copy_source(run, s);
 }

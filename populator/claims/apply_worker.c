@@ -7,11 +7,14 @@
  * The authority's key is in memory for as long as one signature takes. All names are of P and its
  * generation: who comes after a crash finds what is there and goes on.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/json.h"
 #include "claims/apply.h"
+#include "claims/clone_copy_source.h"
+#include "claims/device_clone.h"
 #include "claims/hidden_claim.h"
 #include "claims/worker_image.h"
 #include "runtime/cert_secrets.h"
@@ -50,6 +53,8 @@ static struct dc_worker_spec spec_of(const struct dc_action_run *run)
         .device_nodes = dc_json_text_is(run->spec, "deviceNodes", "create"),
         .generation = run->generation,
         .copied = run->copied,
+        .source_claim = run->node[0] ? run->node : NULL,
+        .replays = run->replays,
         .two_pods = run->two_pods,
         .exports = run->step > 0,
         .others = run->body,
@@ -191,13 +196,19 @@ static void on_authority(void *arg, const struct dc_kube_reply *reply)
     create_secret(run, &ca);
 }
 
-void dc_run_create_worker(struct dc_action_run *run)
+void dc_run_create_worker(struct dc_action_run *run, const struct dc_observation *s)
 {
+    const struct dc_device_clone_spec device =
+        dc_device_clone_of_copy(&run->control->caches, s);
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
     const struct dc_kube_request request = {
         .verb = DC_KUBE_GET,
         .ref = {DC_KUBE_SECRET, run->control->config->ns, DC_CA_SECRET, NULL},
     };
 
+    (void)snprintf(run->node, sizeof run->node, "%s", dc_device_clone_choose(&device, name));
+    run->replays = s->observed.hidden.replays ||
+                   dc_copy_source_is_temporary(s->copied, run->control->config->volumes_ns);
     run->body = dc_worker_share_take(run->control, run->entry);
     dc_run_send(run, 0, &request, on_authority);
 }

@@ -249,6 +249,7 @@ void dc_run_create_hidden_claim(struct dc_action_run *run, const struct dc_obser
     const struct dc_hidden_claim_clone clone = {
         .way = a->way,
         .why = a->why,
+        .replays = a->worker && o->skips_journal,
         .snapshot = run->entry->shared_snapshot,
         .volume = s->observed.copy_source.ready && !s->observed.copy_source.deleting
                       ? s->observed.copy_source.volume

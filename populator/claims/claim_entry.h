@@ -60,6 +60,7 @@ struct dc_entry {
     struct dc_secrets_findings secrets;
     struct dc_fill_findings fill;
     struct dc_worker_findings worker;
+    bool skips_journal; /* a pod has found what is copied mounted without its journal */
     bool by_pod;        /* agents could not fill a volume for it                           */
     bool crowded;       /* it waits until some volume is detached from a node              */
     bool returned;      /* a volume that was given back may still be reserved              */

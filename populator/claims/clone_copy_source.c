@@ -29,6 +29,34 @@ bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const c
     return true;
 }
 
+bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns)
+{
+    return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns) &&
+           !dc_second_volume_of(volume)[0];
+}
+
+const char *dc_copy_source_class(const struct dc_caches *caches, const char *driver,
+                                 const char *own)
+{
+    const char *best = "";
+    char ignored[256];
+
+    for (void *it = dc_kube_cache_first(caches->classes); it;
+         it = dc_kube_cache_next(caches->classes, it)) {
+        const json_t *class = dc_kube_cache_object(it);
+        const char *name = dc_json_text_or_empty(class, "metadata.name");
+
+        if (!dc_json_text_is(class, "provisioner", driver) ||
+            dc_json_text_is(class, "reclaimPolicy", "Retain") ||
+            dc_class_names_claim(class, ignored, sizeof ignored))
+            continue;
+        if (!best[0] || strcmp(name, own) == 0 ||
+            (strcmp(best, own) != 0 && strcmp(name, best) < 0))
+            best = name;
+    }
+    return best;
+}
+
 int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
                         struct dc_err *err)
 {

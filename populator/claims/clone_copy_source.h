@@ -19,6 +19,13 @@ const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAM
 /* Whether a claim is one; then *ret is the UID of U. */
 bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const char **ret);
 
+/* Whether a PersistentVolume that is copied was restored for that, and is nobody else's. */
+bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns);
+
+/* A class of the driver whose volumes go with their claims: own, or else the first by name. "": none. Borrowed. */
+const char *dc_copy_source_class(const struct dc_caches *caches, const char *driver,
+                                 const char *own);
+
 struct dc_copy_source_spec {
     const char *volumes_ns, *uid;
     const char *snapshot; /* ours                                    */

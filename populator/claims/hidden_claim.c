@@ -47,8 +47,9 @@ static json_t *source_note(const struct dc_hidden_claim_spec *spec)
         return NULL;
     const struct dc_hidden_claim_clone *c = spec->clone;
     if (c && !dc_json_put(note, "clone",
-                          json_pack("{ss ss ss ss}", "way", dc_clone_way_name(c->way), "why",
-                                    c->why, "volume", c->volume, "origin", c->origin)))
+                          json_pack("{ss ss ss ss so*}", "way", dc_clone_way_name(c->way),
+                                    "why", c->why, "volume", c->volume, "origin", c->origin,
+                                    "replays", c->replays ? json_true() : NULL)))
         return NULL;
     return text_of(dc_steal(note));
 }

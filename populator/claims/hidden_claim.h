@@ -7,7 +7,7 @@
  *
  * P's annotation "source" says what S was when P was made, so that S is not needed any more:
  *     {"kind":"Import","name":N,"uid":U,"generation":G,"validator":V,"spec":{...}}
- * and of a Clone also "clone":{"way":"csi" or "copy","why":W,"volume":V,"origin":UID}.
+ * and of a Clone also "clone":{"way":"csi" or "copy","why":W,"volume":V,"origin":UID}, with "replays":true if so.
  * "labels" are those that a container image has for U. It holds names of Secrets, never their content.
  */
 #pragma once
@@ -22,6 +22,7 @@
 struct dc_hidden_claim_clone {
     enum dc_way way;
     const char *why;
+    bool replays;         /* COPY: a pod has that volume writable, for its journal */
     const char *snapshot; /* CSI: of the hidden namespace                           */
     const char *volume;   /* COPY: the PersistentVolume that is read                */
     const char *origin;   /* UID of the claim or snapshot that S names              */

@@ -25,6 +25,7 @@ struct dc_caches {
     /* Who writes a DataVolume is asked for the right to its source: see datavolume_right.h. */
     const struct dc_kube_cache *datavolumes, *policies, *policy_bindings;
     const struct dc_kube_cache *cdi_configs;
+    const struct dc_kube_cache *problems;  /* warnings in the hidden namespace */
     const struct dc_kube_cache *nodes;     /* metadata, spec and the versions on them */
     const struct dc_kube_cache *pods;      /* the agents'                            */
     const struct dc_kube_cache *workers;   /* ours in the hidden namespace        */

@@ -8,8 +8,10 @@
 #include "claims/clone.h"
 #include "claims/clone_copy_source.h"
 #include "claims/datavolume_right.h"
+#include "claims/device_clone.h"
 #include "claims/direct_mode.h"
 #include "claims/new_volume.h"
+#include "plan/known_drivers.h"
 #include "runtime/claim_data.h"
 
 #define MANAGED_BY    "snapshot.storage.kubernetes.io/managed-by"
@@ -243,32 +245,6 @@ static void observe_origin(const struct dc_observe_config *config,
 }
 
 /*
- * In which class a volume of the source's driver can be made that goes with its claim: the source's
- * own, or the first by name.
- */
-static const char *choose_copy_class(const struct dc_caches *caches,
-                                     const struct dc_observation *s)
-{
-    const char *own = dc_json_text_or_empty(s->origin, "spec.storageClassName"), *best = "";
-    char ignored[256];
-
-    for (void *it = dc_kube_cache_first(caches->classes); it;
-         it = dc_kube_cache_next(caches->classes, it)) {
-        const json_t *class = dc_kube_cache_object(it);
-        const char *name = dc_json_text_or_empty(class, "metadata.name");
-
-        if (!dc_json_text_is(class, "provisioner", s->observed.origin.driver) ||
-            dc_json_text_is(class, "reclaimPolicy", "Retain") ||
-            dc_class_names_claim(class, ignored, sizeof ignored))
-            continue;
-        if (!best[0] || strcmp(name, own) == 0 ||
-            (strcmp(best, own) != 0 && strcmp(name, best) < 0))
-            best = name;
-    }
-    return best;
-}
-
-/*
  * The source's volume under a second name. One whose claim is gone may be held by a node still, where
  * a pod of the source's owner has taken the volume over: then that one uses it.
  */
@@ -346,7 +322,24 @@ static void observe_copy_source(const struct dc_observe_config *config,
     t->other = s->copy_source && !t->second_volume_of[0] && s->observed.origin.uid[0] &&
                strcmp(of, s->observed.origin.uid) != 0;
     if (s->observed.origin.driver[0])
-        t->class = choose_copy_class(caches, s);
+        t->class =
+            dc_copy_source_class(caches, s->observed.origin.driver,
+                                 dc_json_text_or_empty(s->origin, "spec.storageClassName"));
+}
+
+/* What a pod needs to read the source safely. */
+static void observe_reading(const struct dc_caches *caches, struct dc_entry *e,
+                            struct dc_observation *s)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+    struct dc_obs_copy_source *t = &s->observed.copy_source;
+    const struct dc_device_clone_spec device = dc_device_clone_of_copy(caches, s);
+
+    if (strcmp(e->fill.reason, dc_err_reason(DC_NOT_REPLAYED)) == 0)
+        e->skips_journal = true;
+    o->skips_journal = !o->block && (e->skips_journal || dc_driver_skips_journal(o->driver));
+    if (t->ready && !s->hidden)
+        t->device = dc_device_clone_next(&device);
 }
 
 /* So that a change of what it names finds U, and one snapshot finds all who wait for one. */
@@ -390,6 +383,7 @@ void dc_observe_clone(const struct dc_observe_config *config, const struct dc_ca
         observe_origin(config, caches, s, spec);
     dc_observe_clone_snapshot(config, caches, e, s);
     observe_copy_source(config, caches, e, s);
+    observe_reading(caches, e, s);
     if (s->observed.hidden.way == DC_WAY_COPY && s->observed.hidden.copied[0])
         s->copied = dc_observation_hold(
             s, dc_kube_cache_get(caches->volumes, NULL, s->observed.hidden.copied));

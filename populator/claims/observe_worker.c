@@ -126,6 +126,7 @@ static void observe_half_deleted(struct dc_observation *s)
 void dc_observe_worker(struct dc_observation *s, struct dc_entry *e)
 {
     s->observed.worker = (struct dc_obs_worker){.possible = s->template != NULL,
+                                                .regroups = dc_worker_regroups(s->template),
                                                 .name = "",
                                                 .node = "",
                                                 .reason = "",

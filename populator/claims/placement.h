@@ -12,10 +12,6 @@
 #include "base/json.h"
 #include "claims/node_tally.h"
 
-/* Annotations of U: a claim of its namespace; "WORKLOAD/REPLICA". */
-#define DC_NOTE_NEAR_CLAIM DC_PREFIX "near-claim"
-#define DC_NOTE_PLACEMENT  DC_PREFIX "placement"
-
 struct dc_caches;
 struct dc_entry;
 struct dc_node_needs;

@@ -396,6 +396,7 @@ static void name_caches(struct dc_control *c)
 {
     c->caches = (struct dc_caches){
         .placements = &c->placements,
+        .problems = dc_kube_watch_cache(c->watch[DC_WATCH_PROBLEMS]),
         .claims = dc_kube_watch_cache(c->watch[DC_WATCH_CLAIMS]),
         .volumes = dc_kube_watch_cache(c->watch[DC_WATCH_VOLUMES]),
         .classes = dc_kube_watch_cache(c->watch[DC_WATCH_CLASSES]),

@@ -108,14 +108,47 @@ static bool upload_host(const json_t *hidden, char ret[DC_UPLOAD_HOST_SIZE])
 
 /* --- Who it runs as --- */
 
+/* An administrator who says so knows that the runtime gives devices away. */
+static bool forbids_root(const json_t *context)
+{
+    return dc_json_bool(context, "runAsNonRoot") || dc_json_int(context, "runAsUser") > 0;
+}
+
 static bool is_root(const struct dc_worker_spec *spec, const json_t *pod)
 {
-    const json_t *context = json_object_get(pod, "securityContext");
+    return !forbids_root(json_object_get(pod, "securityContext")) &&
+           (spec->block || spec->archive || spec->copied);
+}
 
-    /* An administrator who says so knows that the runtime gives devices away. */
-    if (dc_json_bool(context, "runAsNonRoot") || dc_json_int(context, "runAsUser") > 0)
+bool dc_worker_regroups(const json_t *template)
+{
+    const json_t *context = dc_json_at(template, "template.spec.securityContext");
+
+    return forbids_root(context) || json_object_get(context, "fsGroup");
+}
+
+static bool is_block(const json_t *volume)
+{
+    return dc_json_text_is(volume, "spec.volumeMode", "Block");
+}
+
+/* A pod that only reads can do without its fsGroup. */
+static bool has_writable_source(const struct dc_worker_spec *spec)
+{
+    return spec->replays && !is_block(spec->copied) &&
+           (spec->exports || !dc_worker_regroups(spec->template));
+}
+
+/* It stays in the group, and kubelet changes no owners for it. */
+static bool drop_fs_group(json_t *pod)
+{
+    json_t *context = json_object_get(pod, "securityContext");
+    json_t *group = json_object_get(context, "fsGroup");
+
+    if (group && !dc_json_append(context, "supplementalGroups", json_incref(group)))
         return false;
-    return spec->block || spec->archive || spec->copied;
+    (void)json_object_del(context, "fsGroup");
+    return true;
 }
 
 static bool secure_pod(json_t *pod, bool root)
@@ -188,25 +221,19 @@ static bool secure_container(json_t *container, const struct dc_worker_spec *spe
 
 /* --- The pod --- */
 
-/* device NULL: it is a file system, mounted at path. */
+/* device NULL: it is a file system, mounted at path. read_only: for the driver and kubelet. */
 static bool add_claim(json_t *pod, json_t *container, const char *volume, const char *claim,
-                      const char *device, const char *path)
+                      const char *device, const char *path, bool read_only)
 {
-    /* So that kubelet changes no owners in what is copied. */
-    bool read_only = !device && strcmp(path, SOURCE_PATH) == 0;
-
-    json_t *use = device ? json_pack("{ss ss}", "name", volume, "devicePath", device)
-                         : json_pack("{ss ss}", "name", volume, "mountPath", path);
+    json_t *use = device
+                      ? json_pack("{ss ss}", "name", volume, "devicePath", device)
+                      : json_pack("{ss ss so*}", "name", volume, "mountPath", path, "readOnly",
+                                  strcmp(path, SOURCE_PATH) == 0 ? json_true() : NULL);
 
     return dc_json_append(container, device ? "volumeDevices" : "volumeMounts", use) &&
            dc_json_append(pod, "volumes",
                           json_pack("{ss s{ss sb}}", "name", volume, "persistentVolumeClaim",
                                     "claimName", claim, "readOnly", read_only));
-}
-
-static bool is_block(const json_t *volume)
-{
-    return dc_json_text_is(volume, "spec.volumeMode", "Block");
 }
 
 static const char *claim_uid(const struct dc_worker_spec *spec)
@@ -231,7 +258,7 @@ static bool add_shared_volume(json_t *pod, json_t *container, const struct dc_wo
     (void)snprintf(name, sizeof name, "decant-volume-%zu", i);
     (void)snprintf(path, sizeof path, "%s/%s", spec->block ? BLOCKS_PATH : VOLUMES_PATH, uid);
     return add_claim(pod, container, name, dc_json_text_or_empty(hidden, "metadata.name"),
-                     spec->block ? path : NULL, path);
+                     spec->block ? path : NULL, path, false);
 }
 
 static bool add_shared_volumes(json_t *pod, json_t *container,
@@ -254,27 +281,32 @@ static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_s
     bool reads = spec->copied && (spec->exports || !spec->two_pods);
     const char *device = reads && is_block(spec->copied) ? SOURCE_BLOCK : NULL;
     char source[DC_SHARED_SNAPSHOT_NAME_SIZE];
+    const char *claim = spec->source_claim;
 
+    if (!claim)
+        claim =
+            spec->for_people ? hidden_name(spec) : dc_copy_source_name(claim_uid(spec), source);
     if (spec->others)
         return add_shared_volumes(pod, container, spec);
     if (!spec->exports && !add_claim(pod, container, "decant-volume", hidden_name(spec),
-                                     spec->block ? BLOCK_PATH : NULL, VOLUME_PATH))
+                                     spec->block ? BLOCK_PATH : NULL, VOLUME_PATH, false))
         return false;
     if (!reads)
         return true;
     return dc_json_append(container, "args",
                           json_sprintf("--%s=%s", spec->exports ? "volume" : "source-volume",
                                        device ? device : SOURCE_PATH)) &&
-           add_claim(pod, container, "decant-source",
-                     spec->for_people ? hidden_name(spec)
-                                      : dc_copy_source_name(claim_uid(spec), source),
-                     device, SOURCE_PATH);
+           add_claim(pod, container, "decant-source", claim, device, SOURCE_PATH,
+                     !device && !has_writable_source(spec));
 }
 
 static bool add_tls(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
 {
     const char *uid = dc_json_text_or_empty(spec->hidden, "metadata.uid");
     char name[DC_WORKER_SECRET_SIZE];
+    /* Its files belong to root and the fsGroup. */
+    bool is_readable = dc_json_at(pod, "securityContext.fsGroup") ||
+                       dc_json_int(pod, "securityContext.runAsUser") == 0;
 
     dc_worker_secret_name(uid, spec->generation, name);
     return dc_json_append(container, "volumeMounts",
@@ -282,7 +314,8 @@ static bool add_tls(json_t *pod, json_t *container, const struct dc_worker_spec 
                                     "readOnly", 1)) &&
            dc_json_append(pod, "volumes",
                           json_pack("{ss s{ss si}}", "name", "decant-tls", "secret",
-                                    "secretName", name, "defaultMode", 0400));
+                                    "secretName", name, "defaultMode",
+                                    is_readable ? 0400 : 0444));
 }
 
 static bool add_args(json_t *container, const struct dc_worker_spec *spec)
@@ -419,6 +452,7 @@ static bool add_spec(json_t *pod, json_t *container, const struct dc_worker_spec
     return dc_json_put(pod, "restartPolicy", json_string("OnFailure")) &&
            dc_json_put(pod, "automountServiceAccountToken", json_false()) &&
            set_default(pod, "enableServiceLinks", json_false()) && secure_pod(pod, root) &&
+           (!spec->exports || !has_writable_source(spec) || drop_fs_group(pod)) &&
            secure_container(container, spec, root) && add_args(container, spec) &&
            add_host(pod, spec) && add_volumes(pod, container, spec) &&
            (!spec->image[0] || dc_worker_add_image(pod, container, spec)) &&

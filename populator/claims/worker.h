@@ -25,17 +25,22 @@ const char *dc_export_pod_name(const char *uid, char ret[DC_EXPORT_POD_NAME_SIZE
 /* The PodTemplate; NULL: there is none. */
 json_t *dc_worker_template(const struct dc_kube_cache *templates);
 
+/* Whether pods that copy have an fsGroup, to which kubelet gives the files of all writable volumes. */
+bool dc_worker_regroups(const json_t *template);
+
 struct dc_worker_spec {
     const json_t *template; /* the PodTemplate                                     */
     const json_t *hidden;
-    bool block;           /* V is a block device                                     */
-    bool archive;         /* files are unpacked, with their owners                   */
-    bool device_nodes;    /* ... and device nodes among them                         */
-    int64_t generation;   /* of the first fill in it                                 */
-    const json_t *copied; /* the PersistentVolume that V is a copy of; NULL: of none */
-    bool two_pods;        /* a lender reads that                                     */
-    bool exports;         /* this is the lender                                      */
-    bool for_people;      /* ... and serves a VolumeExport: hidden is the claim that it reads */
+    bool block;               /* V is a block device                                     */
+    bool archive;             /* files are unpacked, with their owners                   */
+    bool device_nodes;        /* ... and device nodes among them                         */
+    int64_t generation;       /* of the first fill in it                                 */
+    const json_t *copied;     /* the PersistentVolume that V is a copy of; NULL: of none */
+    const char *source_claim; /* by which the pod has that; NULL: the usual one */
+    bool replays;  /* it is writable, for its journal, unless kubelet would change its owners */
+    bool two_pods; /* a lender reads that                                     */
+    bool exports;  /* this is the lender                                      */
+    bool for_people; /* ... and serves a VolumeExport: hidden is the claim that it reads */
     /* What the node's container runtime pulls for it, "HOST/NAME@DIGEST"; "": nothing. */
     char image[DC_REFERENCE_TEXT];
     const char *architecture; /* of that image's machines; NULL: of any              */

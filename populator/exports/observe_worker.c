@@ -34,6 +34,32 @@ static bool is_old(const struct dc_ex_context *c, const json_t *claim, int64_t n
            now_s - created_ms / 1000 > (int64_t)(c->certificate_s * 3 / 4);
 }
 
+struct dc_device_clone_spec dc_ex_device_clone(const struct dc_ex_context *c,
+                                               const struct dc_ex_observation *s)
+{
+    const struct dc_ex_observed *o = &s->observed;
+
+    /* No pod of the user comes for the claim that was made from a snapshot. */
+    return (struct dc_device_clone_spec){.caches = &c->caches,
+                                         .problems = c->problems,
+                                         .claim = s->worker.claim,
+                                         .volume = o->snapshot[0] ? NULL : s->volume,
+                                         .now_ms = o->now_s * 1000,
+                                         .generation =
+                                             o->node[0] ? o->generation : o->generation + 1};
+}
+
+/* A clone that has been served, of a claim that was written since; or nobody has watched who used it. */
+static bool is_clone_outdated(const struct dc_ex_context *c, const struct dc_ex_observation *s)
+{
+    const struct dc_ex_observed *o = &s->observed;
+    const json_t *clone = dc_device_clone_find(&c->caches, s->worker.claim);
+    bool unwatched =
+        o->served == DC_EX_UNKNOWN && dc_worker_state_of(s->worker.pod) != DC_WORKER_RUNS;
+
+    return clone && dc_worker_generation(clone) <= o->generation && (o->outdated || unwatched);
+}
+
 static bool is_stale(const struct dc_ex_context *c, const struct dc_ex_observation *s)
 {
     const json_t *claim = s->worker.claim, *volume = s->worker.volume;
@@ -46,7 +72,7 @@ static bool is_stale(const struct dc_ex_context *c, const struct dc_ex_observati
     if (!claim)
         return s->worker.pod || s->observed.node[0];
     return dc_json_is_deleting(claim) || dc_json_text_is(claim, "status.phase", "Lost") ||
-           is_old(c, claim, s->observed.now_s);
+           is_old(c, claim, s->observed.now_s) || is_clone_outdated(c, s);
 }
 
 static void observe_pod(const struct dc_ex_context *c, struct dc_ex_observation *s)

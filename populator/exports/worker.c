@@ -2,13 +2,17 @@
 /* exports/worker.c - see worker.h. */
 #include "exports/worker.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/num.h"
 #include "claims/clone_copy_source.h"
 #include "claims/worker.h"
+#include "exports/observe_worker.h"
 #include "exports/retry.h"
+#include "plan/known_drivers.h"
+#include "plan/plan.h"
 #include "runtime/cert_secrets.h"
 
 /* --- Creating --- */
@@ -73,8 +77,16 @@ static void on_authority(void *arg, const struct dc_kube_reply *reply)
     dc_secret_wipe(secret); /* it was sent as text */
 }
 
+/* A temporary volume may be written; a user's is, where its journal is not replayed otherwise. */
+static bool needs_writable(const struct dc_ex_observation *s)
+{
+    return s->observed.snapshot[0] ||
+           dc_driver_skips_journal(dc_json_text_or_empty(s->volume, "spec.csi.driver")) ||
+           strcmp(s->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
+}
+
 static int create_pod(struct dc_ex_entry *e, const struct dc_ex_observation *s,
-                      struct dc_err *err)
+                      const char *claim, struct dc_err *err)
 {
     const struct dc_ex_observed *o = &s->observed;
     const struct dc_kube_request request = {
@@ -85,6 +97,8 @@ static int create_pod(struct dc_ex_entry *e, const struct dc_ex_observation *s,
         .hidden = s->worker.claim,
         .generation = o->node[0] ? o->generation : o->generation + 1,
         .copied = s->volume,
+        .source_claim = claim,
+        .replays = needs_writable(s),
         .exports = true,
         .for_people = true};
     json_t *pod = NULL;
@@ -101,6 +115,41 @@ static int create_pod(struct dc_ex_entry *e, const struct dc_ex_observation *s,
     return 0;
 }
 
+static void warn_of_shared_device(const struct dc_ex_entry *e,
+                                  const struct dc_ex_observation *s)
+{
+    char text[DC_EX_TEXT_SIZE];
+    struct dc_err ignored = {0};
+
+    (void)snprintf(text, sizeof text, DC_PLAN_DEVICE_SHARED, s->observed.claim);
+    (void)dc_kube_event(e->control->runtime->events, s->export, DC_KUBE_WARNING, "DeviceShared",
+                        text, &ignored);
+}
+
+/* The pod; before it the clone that it reads, if there is to be one. */
+static int create_reader(struct dc_ex_entry *e, const struct dc_ex_observation *s,
+                         struct dc_err *err)
+{
+    const struct dc_device_clone_spec spec = dc_ex_device_clone(&e->control->context, s);
+    enum dc_device_clone_step step = dc_device_clone_next(&spec);
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+    dc_autojson json_t *body = NULL;
+    struct dc_kube_request request;
+
+    if (step == DC_DEVICE_CLONE_WAIT) {
+        dc_work_loop_await(&e->control->work, &e->item);
+        return 0;
+    }
+    if (step == DC_DEVICE_CLONE_REFUSED)
+        warn_of_shared_device(e, s);
+    if (step != DC_DEVICE_CLONE_CREATE && step != DC_DEVICE_CLONE_BIND)
+        return create_pod(e, s, dc_device_clone_choose(&spec, name), err);
+    if (dc_device_clone_request(&spec, name, &body, &request, err) != 0)
+        return -1;
+    dc_ex_start_request(e, &request, on_created);
+    return 0;
+}
+
 static int create_next(struct dc_ex_entry *e, const struct dc_ex_observation *s,
                        struct dc_err *err)
 {
@@ -109,7 +158,7 @@ static int create_next(struct dc_ex_entry *e, const struct dc_ex_observation *s,
     dc_autojson json_t *body = NULL;
 
     if (s->worker.claim)
-        return create_pod(e, s, err);
+        return create_reader(e, s, err);
     if ((s->worker.volume ? dc_second_volume_make_claim(&spec, &body, err)
                           : dc_second_volume_make(&spec, &body, err)) != 0)
         return -1;

@@ -26,47 +26,48 @@
 
 #include "base/num.h"
 
-static const struct {
+static const struct driver {
     const char *name;
     bool prefixed; /* installed under "NAMESPACE.name", too */
+    bool pathless; /* the staging path is nothing to its Block volumes */
 } drivers[] = {
     /*
      * Ceph. Stages into a directory below the staging path and keeps there what it needs to unmap the
      * image; both need the Secret of the class. Rook puts its namespace before the names.
      * internal/rbd/nodeserver.go, internal/cephfs/nodeserver.go; deploy/{rbd,cephfs}/kubernetes
      */
-    {"rbd.csi.ceph.com", true},
-    {"cephfs.csi.ceph.com", true},
+    {.name = "rbd.csi.ceph.com", .prefixed = true},
+    {.name = "cephfs.csi.ceph.com", .prefixed = true},
     /* Devices are found by the publish context's devicePath. pkg/driver/node.go; deploy/kubernetes/base/node.yaml */
-    {"ebs.csi.aws.com", false},
+    {.name = "ebs.csi.aws.com", .pathless = true},
     /*
      * Devices are found by the volume's id. Some releases tried to switch the device off in
      * NodeUnstageVolume, which never took effect. pkg/gce-pd-csi-driver/node.go; deploy/kubernetes/base/node_linux
      */
-    {"pd.csi.storage.gke.io", false},
+    {.name = "pd.csi.storage.gke.io", .pathless = true},
     /* By the publish context's LUN. pkg/azuredisk/nodeserver.go; deploy/csi-azuredisk-node.yaml */
-    {"disk.csi.azure.com", false},
+    {.name = "disk.csi.azure.com", .pathless = true},
     /* By the publish context's diskUUID. pkg/csi/service/node.go, osutils; manifests/vanilla */
-    {"csi.vsphere.vmware.com", false},
+    {.name = "csi.vsphere.vmware.com", .pathless = true},
     /*
      * Does not stage or attach. Makes the device node at the target path itself, and removes it with
      * NodeUnpublishVolume. The second is its older name. internal/driver/node.go; charts/topolvm
      */
-    {"topolvm.io", false},
-    {"topolvm.cybozu.com", false},
+    {.name = "topolvm.io", .pathless = true},
+    {.name = "topolvm.cybozu.com", .pathless = true},
     /* Does not stage; the publish context has the device, or the NFS export. pkg/driver/driver.go */
-    {"linstor.csi.linbit.com", false},
+    {.name = "linstor.csi.linbit.com", .pathless = true},
     /*
      * OpenEBS: LVM, ZFS and Mayastor. The first two do not stage, and allow one mount at a time, which is
      * gone with NodeUnpublishVolume. Mayastor connects in NodeStageVolume to the publish context's URI, and
      * disconnects in NodeUnstageVolume. pkg/driver/agent.go, pkg/{lvm,zfs}/mount.go;
      * control-plane/csi-driver/src/bin/node
      */
-    {"local.csi.openebs.io", false},
-    {"zfs.csi.openebs.io", false},
-    {"io.openebs.csi-mayastor", false},
+    {.name = "local.csi.openebs.io", .pathless = true},
+    {.name = "zfs.csi.openebs.io", .pathless = true},
+    {.name = "io.openebs.csi-mayastor"},
     /* Staging does nothing; publishing binds a directory or a loop device. pkg/hostpath/nodeserver.go */
-    {"hostpath.csi.k8s.io", false},
+    {.name = "hostpath.csi.k8s.io"},
 };
 
 static bool is_prefixed(const char *driver, const char *name)
@@ -77,11 +78,29 @@ static bool is_prefixed(const char *driver, const char *name)
            strcmp(driver + len - tail, name) == 0;
 }
 
-bool dc_driver_is_known(const char *driver)
+static const struct driver *find_driver(const char *driver)
 {
     for (size_t i = 0; i < DC_LEN(drivers); i++)
         if (strcmp(driver, drivers[i].name) == 0 ||
             (drivers[i].prefixed && is_prefixed(driver, drivers[i].name)))
-            return true;
-    return false;
+            return &drivers[i];
+    return NULL;
+}
+
+bool dc_driver_is_known(const char *driver)
+{
+    return find_driver(driver);
+}
+
+bool dc_driver_stages_devices(const char *driver)
+{
+    const struct driver *known = find_driver(driver);
+
+    return !known || !known->pathless;
+}
+
+/* pkg/client/linstor.go, Mount. */
+bool dc_driver_skips_journal(const char *driver)
+{
+    return strcmp(driver, "linstor.csi.linbit.com") == 0;
 }

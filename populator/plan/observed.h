@@ -54,6 +54,7 @@ struct dc_obs_hidden_claim {
     bool used;     /* deleting: a pod has it                                          */
     bool worker;   /* a pod fills it, no agent                                        */
     bool two_pods; /* ... and another one reads what is copied, where that is         */
+    bool replays;  /* ... and has what is copied writable, for its journal */
     bool awaits;   /* Pending until we have named the volume that is made for it         */
     bool deferred; /* ... and none is made before somebody sends an upload            */
     enum dc_hidden_claim_phase phase;

@@ -62,7 +62,19 @@ struct dc_obs_origin {
     const char *user; /* of a claim, who has it: "pod web-0", "node node-2"; "": nobody */
     bool
         written; /* user can write to it, and the Clone stands for CDI's, which take only a disk at rest */
+    bool
+        skips_journal; /* its driver ignores the journal of a file system that a pod has read-only */
     bool unfilled; /* of a claim: its volume lacks the data of its own source */
+};
+
+/* What is next for the driver's clone of a twin that is a device: see claims/device_clone.h. */
+enum dc_device_clone_step {
+    DC_DEVICE_CLONE_NONE, /* none is needed */
+    DC_DEVICE_CLONE_CREATE,
+    DC_DEVICE_CLONE_WAIT,
+    DC_DEVICE_CLONE_BIND,
+    DC_DEVICE_CLONE_READY,
+    DC_DEVICE_CLONE_REFUSED, /* the pod has the twin itself */
 };
 
 /*
@@ -82,6 +94,7 @@ struct dc_obs_copy_source {
     bool other;            /* made from another snapshot's source than S names         */
     const char *class;     /* in which one can be made; "": there is none              */
     const char *problem;   /* the provisioner's; ""                                    */
+    enum dc_device_clone_step device; /* while there is no P */
 };
 
 /*

@@ -14,6 +14,7 @@ enum dc_worker_state {
 /* There is at most one for U, by its name. All but possible and ended_ms is void when NONE. */
 struct dc_obs_worker {
     bool possible; /* there is a PodTemplate from which one can be made       */
+    bool regroups; /* ... which has kubelet give the files of writable volumes to its group */
     enum dc_worker_state state;
     bool current;           /* made for this P                                         */
     bool deleting, started; /* started: its container has run                          */

@@ -21,6 +21,7 @@
     X(HAND_OVER, "make the snapshot in the hidden namespace, or what of it is missing")      \
     X(CREATE_STAND, "a volume from that snapshot, to be copied; for node when not empty")    \
     X(CREATE_TWIN, "the source's volume under a second name, to be copied by a pod")         \
+    X(CLONE_DEVICE, "have the driver clone that twin, or name the volume that it has made")  \
     X(CREATE_PRIME, "make P, whole; for node when that is not empty")                        \
     X(ASK_VOLUME, "have a volume made for P, which has waited for somebody who sends")       \
     X(BIND_HIDDEN, "name the volume that was made for a hidden claim in that claim")         \
@@ -101,6 +102,12 @@ struct dc_action {
 /* In a report of a failure, between what was wrong and what a person can do about it. */
 #define DC_PLAN_REMEDY      "; correct "
 #define DC_PLAN_REMEDY_SIZE "; delete the claim and make it again with a larger size"
+
+/* Of copies and exports alike; takes the name of the claim that is read. */
+#define DC_PLAN_DEVICE_SHARED                                                                 \
+    "the CSI driver has not cloned claim %s, so a worker pod reads its own device: if a pod " \
+    "of that claim starts on the same node meanwhile and stays in ContainerCreating, delete " \
+    "that pod once"
 
 /* *ret borrows from o. Any thread. */
 void dc_plan_next(const struct dc_observed *o, struct dc_action *ret);

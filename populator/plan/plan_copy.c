@@ -13,6 +13,9 @@
  */
 #include "plan/steps.h"
 
+/* Nothing wakes U when the driver's clone of a twin changes. */
+#define CLONE_POLL_MS 1000u
+
 /* --- By whom --- */
 
 /* Why no agent can; NULL: one can. */
@@ -47,7 +50,8 @@ static bool no_pod(const struct dc_observed *o, const char *why, struct dc_actio
                     plan_origin_kind(o), s->name, a->why, why);
         return plan_do(a, DC_ACT_REST);
     }
-    a->two_pods = plan_is_elsewhere(o);
+    /* A pod that only reads needs no group, so the source keeps its owners though it is writable. */
+    a->two_pods = plan_is_elsewhere(o) || (s->skips_journal && o->worker.regroups);
     return false;
 }
 
@@ -156,6 +160,22 @@ static void await_second_volume(const struct dc_observed *o, struct dc_action *a
     (void)plan_do(a, t->exists && !t->half ? DC_ACT_REST : DC_ACT_CREATE_TWIN);
 }
 
+/* False: a pod can begin. */
+static bool await_device_clone(const struct dc_observed *o, struct dc_action *a)
+{
+    enum dc_device_clone_step step = o->copy_source.device;
+
+    if (step == DC_DEVICE_CLONE_NONE || step == DC_DEVICE_CLONE_READY ||
+        step == DC_DEVICE_CLONE_REFUSED)
+        return false;
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "CloningDevice",
+                "waiting for %s to clone volume %s, so that the pod that copies it is not in "
+                "the way of pods of claim %s",
+                o->origin.driver, o->origin.volume, o->origin.name);
+    a->wait_ms = CLONE_POLL_MS;
+    return plan_do(a, step == DC_DEVICE_CLONE_WAIT ? DC_ACT_REST : DC_ACT_CLONE_DEVICE);
+}
+
 /* It was made for a pod, and the source is another volume by now, or in use. */
 static bool is_second_volume_over(const struct dc_observed *o)
 {
@@ -188,7 +208,7 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     if (o->copy_source.foreign || o->copy_source.returned)
         return not_restored(o, a);
     if (o->copy_source.ready && !o->copy_source.deleting)
-        return false;
+        return await_device_clone(o, a);
     if (needs_snapshot(o)) {
         if (!plan_share_snapshot(o, a))
             await_restore(o, a);
@@ -210,6 +230,13 @@ bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
 
     if (o->hidden.way != DC_WAY_COPY || o->fill.state == DC_FILL_SUCCEEDED)
         return false;
+    if (o->hidden.worker && s->skips_journal && !o->hidden.replays) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "JournalNotReplayed",
+                    "%s ignores the journal of a read-only volume, so files could be missing: "
+                    "starting over with a pod that mounts it writable",
+                    s->driver);
+        return plan_start_over(o, a);
+    }
     if (o->copy_source.ready && plan_same(o->copy_source.volume, read)) {
         if (!plan_set(o->copy_source.second_volume_of))
             return false; /* nobody else knows of it */

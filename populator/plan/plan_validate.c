@@ -269,6 +269,9 @@ static void defer_volume(const struct dc_observed *o, struct dc_action *a)
 static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "asking for a volume");
+    if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED)
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "DeviceShared",
+                    DC_PLAN_DEVICE_SHARED, o->origin.name);
     if (o->agents.new_unusable)
         plan_report(
             a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeTainted",

@@ -18,7 +18,7 @@ foreach(module claims_fill_status claims_status_event claims_upload_status)
     set_tests_properties(unit/${module} PROPERTIES
         ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 endforeach()
-foreach(module claims_made_from claims_new_volume claims_observe claims_observe_nodes claims_placement claims_worker
+foreach(module claims_made_from claims_new_volume claims_observe claims_observe_nodes claims_placement claims_device_clone claims_worker
         claims_observe_worker claims_import_probe claims_direct_mode)
     decant_test(unit ${module} SOURCES ${CMAKE_CURRENT_LIST_DIR}/observe_fixture.c LINK decant_claims)
 endforeach()

@@ -410,6 +410,7 @@ static bool act(struct world *w, struct mind *m)
         works_delete(w, m);
         return true;
     case DC_ACT_CREATE_TWIN:
+    case DC_ACT_CLONE_DEVICE:
         copies_create(w, m);
         return true;
     case DC_ACT_DROP_STAND:

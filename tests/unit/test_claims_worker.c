@@ -153,6 +153,46 @@ static void test_security(void **state)
     }
 }
 
+/* kubelet gives all files of a writable volume to the pod's fsGroup: a source is never both. */
+static void test_writable_source(void **state)
+{
+    static const struct {
+        bool replays, non_root, exports, writable;
+    } rows[] = {
+        {false, false, false, false}, {true, false, false, true}, {true, true, false, false},
+        {true, true, true, true},     {false, true, true, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
+        dc_autojson json_t *files = observe_parse("{'spec':{'volumeMode':'Filesystem'}}");
+        const struct dc_worker_spec spec = {.template = t,
+                                            .hidden = p,
+                                            .copied = files,
+                                            .replays = rows[i].replays,
+                                            .exports = rows[i].exports};
+        dc_autojson json_t *pod = NULL;
+        struct dc_err err = {0};
+
+        if (rows[i].non_root)
+            json_object_set_new(dc_json_at(t, "template.spec"), "securityContext",
+                                observe_parse("{'runAsNonRoot':true}"));
+        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        const json_t *volumes = dc_json_at(pod, "spec.volumes");
+        assert_int_equal(
+            dc_json_bool(named(volumes, "decant-source"), "persistentVolumeClaim.readOnly"),
+            !rows[i].writable);
+        assert_true(dc_json_bool(
+            named(json_object_get(container(pod), "volumeMounts"), "decant-source"),
+            "readOnly"));
+        assert_int_equal(dc_json_at(pod, "spec.securityContext.fsGroup") != NULL,
+                         rows[i].non_root && !rows[i].writable);
+        assert_int_equal(dc_json_int(named(volumes, "decant-tls"), "secret.defaultMode"),
+                         rows[i].non_root && rows[i].writable ? 0444 : 0400);
+    }
+}
+
 /* Without a volume of the template's for its state it writes into the container: no emptyDir is in a drain's way. */
 static const struct {
     const char *args, *mounts;
@@ -488,11 +528,17 @@ static void test_upload(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pod),           cmocka_unit_test(test_copy),
-        cmocka_unit_test(test_apart),         cmocka_unit_test(test_security),
-        cmocka_unit_test(test_state),         cmocka_unit_test(test_secret),
-        cmocka_unit_test(test_upload),        cmocka_unit_test(test_no_container),
-        cmocka_unit_test(test_shared),        cmocka_unit_test(test_image),
+        cmocka_unit_test(test_pod),
+        cmocka_unit_test(test_copy),
+        cmocka_unit_test(test_apart),
+        cmocka_unit_test(test_security),
+        cmocka_unit_test(test_writable_source),
+        cmocka_unit_test(test_state),
+        cmocka_unit_test(test_secret),
+        cmocka_unit_test(test_upload),
+        cmocka_unit_test(test_no_container),
+        cmocka_unit_test(test_shared),
+        cmocka_unit_test(test_image),
         cmocka_unit_test(test_mounts_images),
     };
 

@@ -448,6 +448,20 @@ static void at_gone(struct dc_observed *o)
        o->origin.node = o->agents.source_node = "node-2")) \
     X(immediate_no_node, clone, REST, Pending, "NoNode", \
       (o->class.wait_for_consumer = o->claim.immediate = true, o->agents.new_node = "")) \
+    X(device_clone, second_volume, CLONE_DEVICE, Provisioning, "CloningDevice", \
+      o->copy_source.device = DC_DEVICE_CLONE_CREATE) \
+    X(device_awaited, second_volume, REST, Provisioning, "CloningDevice", \
+      o->copy_source.device = DC_DEVICE_CLONE_WAIT) \
+    X(device_cloned, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->copy_source.device = DC_DEVICE_CLONE_READY) \
+    X(device_shared, second_volume, CREATE_PRIME, Provisioning, "DeviceShared", \
+      o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
+    X(journal_skipped, twinned, DELETE_WORKER, Pending, "JournalNotReplayed", \
+      (o->origin.skips_journal = true, o->origin.driver = "csi.other")) \
+    X(journal_replayed, twinned, REST, Filling, "Filling", \
+      o->origin.skips_journal = o->hidden.replays = true) \
+    X(journal_with_group, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->origin.skips_journal = o->worker.regroups = true) \
     X(half_going, handed, REST, Provisioning, "Snapshotting", \
       (o->shared_snapshot.complete = false, o->shared_snapshot.deleting = true)) \
     X(chosen_counts, clone, HAND_OVER, Provisioning, "Snapshotting", \
