@@ -16,6 +16,7 @@
 #include "claims/claim_findings.h"
 #include "decant/log.h"
 #include "plan/plan.h"
+#include "plan/stall.h"
 #include "runtime/key_list.h"
 #include "runtime/names.h"
 #include "runtime/queue.h"
@@ -60,13 +61,15 @@ struct dc_entry {
     struct dc_secrets_findings secrets;
     struct dc_fill_findings fill;
     struct dc_worker_findings worker;
-    bool skips_journal; /* a pod has found what is copied mounted without its journal */
-    bool by_pod;        /* agents could not fill a volume for it                           */
-    bool crowded;       /* it waits until some volume is detached from a node              */
-    bool returned;      /* a volume that was given back may still be reserved              */
-    uint64_t unheld_ms; /* since when no hidden claim of ours names it; 0: one does        */
-    uint64_t settle_ms; /* since when success waits to be shown; 0: it does not */
-    uint64_t yield_ms;  /* since when it waits for others, see burst.h; 0: it does not */
+    bool skips_journal;   /* a pod has found what is copied mounted without its journal */
+    bool by_pod;          /* agents could not fill a volume for it                           */
+    bool crowded;         /* it waits until some volume is detached from a node              */
+    bool returned;        /* a volume that was given back may still be reserved              */
+    uint64_t unheld_ms;   /* since when no hidden claim of ours names it; 0: one does        */
+    uint64_t settle_ms;   /* since when success waits to be shown; 0: it does not */
+    uint64_t yield_ms;    /* since when it waits for others, see burst.h; 0: it does not */
+    uint64_t deleting_ms; /* since when U is seen to be deleting; 0: it is not */
+    struct dc_stall stall;
     struct dc_backlog_claim backlog;
     struct dc_action_run *run; /* what is being done; NULL: nothing                   */
     struct dc_status *status;  /* what was told; NULL: nothing yet                    */

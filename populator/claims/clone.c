@@ -62,7 +62,9 @@ bool dc_shared_snapshot_is_ours(const json_t *object, const char *volumes_ns, co
     const char *ns = dc_json_str(object, "metadata.namespace");
     const char *path = ns ? "metadata.name" : "spec.volumeSnapshotRef.name";
 
-    if (!by || strcmp(by, DC_CONTROLLER) != 0 || (ns && strcmp(ns, volumes_ns) != 0))
+    if (!by || strcmp(by, DC_CONTROLLER) != 0 ||
+        !dc_json_text_is(object, ns ? "metadata.namespace" : "spec.volumeSnapshotRef.namespace",
+                         volumes_ns))
         return false;
     *ret = dc_json_text_or_empty(object, path);
     return (*ret)[0] && strlen(*ret) < DC_SHARED_SNAPSHOT_NAME_SIZE;

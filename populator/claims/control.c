@@ -214,6 +214,7 @@ static void reconcile_claim(struct dc_control *c, struct dc_entry *e)
     dc_worker_share_observe(c, e, &observation);
     dc_plan_next(&observation.observed, &action);
     dc_worker_share_adjust(c, e, &observation, &action);
+    dc_stall_check(&e->stall, &observation.observed, e->fill.pulled_bytes, &action);
     dc_backlog_note(&c->backlog, &e->backlog, &action.report, dc_clock_ms());
     report_status(c, e, &observation, &action);
     report_upload(c, e, &observation, &action);

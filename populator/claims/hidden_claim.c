@@ -373,6 +373,19 @@ static void test_claim_uid(struct dc_kube_patch *patch, const json_t *hidden)
                        "spec", "claimRef", "uid");
 }
 
+/* The claim by which an export reads a snapshot. Whoever forges one loses no volume but that of this new claim. */
+static bool is_of_export(const json_t *claim)
+{
+    const json_t *owner =
+        dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "VolumeExport");
+    const char *name = dc_json_text_or_empty(claim, "metadata.name"),
+               *uid = dc_json_str(owner, "uid");
+    const size_t prefix = strlen(DC_EXPORT_ID_PREFIX);
+
+    return uid && strncmp(name, DC_EXPORT_ID_PREFIX, prefix) == 0 &&
+           strncmp(name + prefix, uid, strlen(uid)) == 0;
+}
+
 int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
                      json_t **ret, struct dc_err *err)
 {
@@ -384,6 +397,10 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
     /* Once Released, it is deleted whomever it names: P may go as soon as V is filled. */
     dc_kube_patch_test(&patch, json_string("Bound"), "status", "phase");
     dc_kube_patch_replace(&patch, claim_ref(claim), "spec", "claimRef");
+    /* In a class that retains volumes, each backup would leave a copy of its data behind. */
+    if (is_of_export(claim))
+        dc_kube_patch_replace(&patch, json_string("Delete"), "spec",
+                              "persistentVolumeReclaimPolicy");
     if (is_read_only(claim))
         dc_kube_patch_replace(&patch, json_deep_copy(dc_json_at(claim, "spec.accessModes")),
                               "spec", "accessModes");

@@ -54,6 +54,7 @@ static void observe_claim(const struct dc_entry *e, const json_t *u, struct dc_o
     *ret = (struct dc_obs_claim){
         .exists = u != NULL,
         .deleting = dc_json_is_deleting(u),
+        .deleting_ms = e->deleting_ms,
         .finalizer = u && dc_kube_has_finalizer(u, DC_CLAIM_FINALIZER),
         .lost = dc_json_text_is(u, "status.phase", "Lost"),
         .bind_completed = dc_json_annotation(u, DC_NOTE_BIND_COMPLETED) != NULL,
@@ -170,6 +171,16 @@ static void observe_hidden_claim(struct dc_observation *s,
     };
 }
 
+/* A volume that was kept, and is reserved for a claim of that name, may have the data of another source. */
+static bool is_filled_for(const json_t *volume, const json_t *claim)
+{
+    const char *source = strchr(get_annotation(volume, DC_NOTE_POPULATED_FROM), '/');
+
+    return dc_volume_is_filled(volume) &&
+           (!claim ||
+            (source && dc_json_text_is(claim, "spec.dataSourceRef.name", source + 1)));
+}
+
 /* Whether somebody else has attached it is asked when it is about to change hands. */
 static void observe_volume(const struct dc_caches *caches, const char *ns,
                            const struct dc_observation *s, struct dc_obs_volume *ret)
@@ -187,7 +198,7 @@ static void observe_volume(const struct dc_caches *caches, const char *ns,
         .returned = dc_volume_is_returned(v, ns, &of),
         .attached = asked && dc_attached_to(caches->attachments,
                                             dc_json_text_or_empty(v, "metadata.name")),
-        .populated = dc_volume_is_filled(v),
+        .populated = is_filled_for(v, s->claim),
         .block = dc_json_text_is(v, "spec.volumeMode", "Block"),
         .attributes = dc_json_text_or_empty(v, "spec.volumeAttributesClassName"),
         .claim_uid = dc_json_text_or_empty(v, "spec.claimRef.uid"),
@@ -448,6 +459,8 @@ int dc_observe_claim(const struct dc_observe_config *config, const struct dc_cac
     o->discarded_ms = e->discarded_ms;
     o->rejections = e->rejections;
     o->rejected_ms = e->rejected_ms;
+    if (e->deleting_ms == 0 && dc_json_is_deleting(ret->claim))
+        e->deleting_ms = now_ms;
     observe_claim(e, ret->claim, &o->claim);
     observe_class(config, caches, e, ret, &o->class);
     observe_source(config, caches, e, ret);

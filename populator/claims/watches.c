@@ -107,7 +107,9 @@ static struct dc_entry *entry_of(struct dc_control *c, const json_t *volume)
 {
     const char *uid = dc_json_str(volume, "spec.claimRef.uid");
     const json_t *claim = uid ? dc_kube_cache_by_uid(c->caches.claims, uid) : NULL;
-    const char *of = dc_json_label(claim, DC_LABEL_CLAIM_UID);
+    const char *of = dc_is_hidden_claim(claim, c->config->volumes_ns)
+                         ? dc_json_label(claim, DC_LABEL_CLAIM_UID)
+                         : NULL;
 
     if (dc_second_volume_of(volume)[0] && dc_is_ours(volume, &of))
         return dc_entry_get(&c->entries, of);

@@ -30,6 +30,7 @@ struct dc_obs_claim {
     const char *attributes;            /* volumeAttributesClassName                           */
     const char *selected_node, *retry; /* the scheduler's choice; a person's wish   */
     uint64_t request_bytes;
+    uint64_t deleting_ms; /* since when it is seen to be deleting; 0: it is not */
 };
 
 /* U's storage class and its CSI driver. */

@@ -54,6 +54,11 @@ bool plan_must_wait(const struct dc_observed *o, uint64_t since_ms, uint64_t wai
     return true;
 }
 
+void plan_wake_within(struct dc_action *a, uint64_t ms)
+{
+    a->wait_ms = a->wait_ms > 0 ? DC_MIN(a->wait_ms, ms) : ms;
+}
+
 const char *plan_agent_advice(bool node_down)
 {
     return node_down ? "its node is down: bring it back, or delete the Node object if that "

@@ -3,12 +3,15 @@
  * plan/plan_cleanup.c - taking down: a claim that is deleted or gone, a P that is discarded.
  *
  * Order: the fill first (no volume is pulled from under a writer), then V's reclaim policy, then
- * P, then our finalizer on P, and U's finalizer only when P is really gone, or U waited for an upload.
+ * P, then our finalizer on P, and U's finalizer only when P is really gone, or U waited for an upload,
+ * or that takes too long: what is hidden names U by its UID, and is taken down without it just as well.
  */
 #include "plan/steps.h"
 
 /* How long after its grace a pod may still be there before people are told. */
 #define STUCK_MS 30000u
+/* How long a claim that is deleted, and so its namespace, waits for a node or a driver. */
+#define HOLD_MS 120000u
 
 bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a)
 {
@@ -129,6 +132,25 @@ static bool release_claim(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_DROP_FINALIZER);
 }
 
+/* a is the next step of taking down, while U is held. True always. */
+static bool limit_hold(const struct dc_observed *o, struct dc_action *a)
+{
+    uint64_t passed_ms = o->now_ms - o->claim.deleting_ms;
+
+    if (o->claim.deleting_ms == 0)
+        return true;
+    if (passed_ms < HOLD_MS) {
+        plan_wake_within(a, HOLD_MS - passed_ms);
+        return true;
+    }
+    const struct dc_report was = a->report;
+    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CleanupDelayed",
+                "the claim does not wait any longer for what was made for it in the hidden "
+                "namespace, which is removed as soon as it can be: %.400s",
+                was.message);
+    return release_claim(o, a);
+}
+
 bool plan_ending(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_claim *u = &o->claim;
@@ -140,11 +162,9 @@ bool plan_ending(const struct dc_observed *o, struct dc_action *a)
     bool held = u->exists && u->finalizer;
     bool awaits = o->hidden.ours && !plan_set(o->hidden.populated);
     /* Thousands may wait for uploads, and be deleted together: P goes after U, as a volume does. */
-    if (held && awaits && plan_same(u->source_kind, "Upload")) {
-        if (stop_using_volume(o, a))
-            return true;
-    } else if (plan_discard(o, a)) {
-        return true;
-    }
+    bool goes_first = held && awaits && plan_same(u->source_kind, "Upload");
+
+    if (goes_first ? stop_using_volume(o, a) : plan_discard(o, a))
+        return !held || limit_hold(o, a);
     return held ? release_claim(o, a) : plan_do(a, DC_ACT_FORGET);
 }

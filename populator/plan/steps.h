@@ -124,6 +124,8 @@ bool plan_do(struct dc_action *a, enum dc_action_kind kind);
 bool plan_must_wait(const struct dc_observed *o, uint64_t since_ms, uint64_t wait_ms,
                     struct dc_action *a);
 
+/* Plan again after so long at the latest. */
+void plan_wake_within(struct dc_action *a, uint64_t ms);
 void plan_report(struct dc_action *a, enum dc_phase phase, enum dc_event_type event,
                  const char *reason, const char *fmt, ...)
     __attribute__((format(printf, 5, 6)));

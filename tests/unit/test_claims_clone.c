@@ -184,6 +184,7 @@ static void members(void **state)
     assert_string_equal(name, "clone-u-1");
     assert_false(
         dc_shared_snapshot_is_ours(snapshot, "other", &name)); /* a user's with our label */
+    assert_false(dc_shared_snapshot_is_ours(content, "other", &name));
     assert_true(dc_shared_snapshot_is_ours(content, "hidden", &name));
     assert_string_equal(name, "clone-u-1");
     assert_true(dc_shared_snapshot_next_claim(content, &at, uid));

@@ -224,6 +224,16 @@ static void test_rebind(void **state)
     assert_int_equal(dc_volume_rebind(bare, hidden, claim, &other, &err), 0);
     assert_non_null(op(other, "add", "/metadata/annotations"));
 
+    assert_null(op(patch, "replace", "/spec/persistentVolumeReclaimPolicy"));
+    dc_autojson json_t *temporary =
+        parse("{\"metadata\":{\"name\":\"export-e-1.0\",\"ownerReferences\":[{\"kind\":"
+              "\"VolumeExport\",\"uid\":\"e-1\"}]}}");
+    dc_autojson json_t *fourth = NULL;
+    assert_int_equal(dc_volume_rebind(volume, hidden, temporary, &fourth, &err), 0);
+    assert_string_equal(
+        dc_json_str(op(fourth, "replace", "/spec/persistentVolumeReclaimPolicy"), "value"),
+        "Delete");
+
     /* V is given with the modes that U asked for, not with the one it was filled by. */
     dc_autojson json_t *reader = with_modes("ReadOnlyMany", NULL);
     dc_autojson json_t *third = NULL;

@@ -405,11 +405,31 @@ static void test_agent_pod(void **state)
     }
 }
 
+/* A volume that was kept proves only the source that it was filled from. */
+static void test_kept_volume(void **state)
+{
+    static const char *const sources[] = {"ns/image", "ns/another"};
+    struct observe_world *w = *state;
+
+    observed_fill(w);
+    for (size_t i = 0; i < DC_LEN(sources); i++) {
+        DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+        dc_autojson json_t *volume = observe_parse(observed_volume);
+
+        json_object_set_new(dc_json_at(volume, "metadata.annotations"), DC_NOTE_POPULATED_FROM,
+                            json_string(sources[i]));
+        dc_entry_keep(w->e, DC_OWN_VOLUME, volume);
+        observe_entry(w, &s);
+        assert_int_equal(s.observed.volume.populated, i == 0);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(test_##name, observe_setup, observe_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(kept_volume),
         TEST(all),
         TEST(nothing),
         TEST(orphan),

@@ -23,6 +23,14 @@
       o->hidden.deleting = o->hidden.used = true)                                              \
     X(worker_ended, worker, RELEASE_PRIME, Failed, "ClaimDeleted", GOING;                      \
       o->worker.state = DC_WORKER_NONE; o->hidden.deleting = true)                             \
+    X(held_a_while, running, REST, Failed, "AgentLost", GOING; o->agents.on_fill_node = false; \
+      o->claim.deleting_ms = AT_MS - 119000)                                                   \
+    X(held_too_long, running, DROP_FINALIZER, Failed, "CleanupDelayed", GOING;                 \
+      o->agents.on_fill_node = false; o->claim.deleting_ms = AT_MS - 120000)                   \
+    X(held_by_snapshot, resolve, DROP_FINALIZER, Failed, "CleanupDelayed", GOING;              \
+      o->shared_snapshot.exists = o->shared_snapshot.taking = true; o->claim.deleting_ms = 1)  \
+    X(let_go_early, running, CANCEL_FILL, Failed, "ClaimDeleted", GOING;                       \
+      o->claim.finalizer = false; o->claim.deleting_ms = 1)                                    \
     X(pending_released, pending, REST, Failed, "ClaimDeleted", GOING;                          \
       o->hidden.deleting = true; o->hidden.finalizer = false)                                  \
     X(foreign_prime, pending, DROP_FINALIZER, Failed, "ClaimDeleted", GOING;                   \
