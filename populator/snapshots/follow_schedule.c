@@ -130,17 +130,17 @@ static void on_started(void *arg, const struct dc_kube_reply *reply)
     dc_ws_retry_later(e, &reply->err);
 }
 
-/* However it went, the snapshot that was refused is tried next. */
 static void on_removed(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_ws_entry *e = arg;
 
     e->base.call = NULL;
-    e->memory.refusal[0] = '\0';
-    if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND)
+    if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND) {
         dc_ws_await_watch(e);
-    else
-        dc_ws_retry_later(e, &reply->err);
+        return;
+    }
+    e->memory.refusal[0] = '\0'; /* so that a snapshot that was refused is tried next */
+    dc_ws_retry_later(e, &reply->err);
 }
 
 /* CREATE, MARK, REMOVE. */

@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "runtime/names.h"
+#include "snapshots/follow_schedule.h"
 #include "snapshots/group.h"
 #include "snapshots/objects.h"
 #include "snapshots/observe_schedule.h"
@@ -236,6 +237,36 @@ static void a_first_status_is_written_once(void **state)
     assert_int_equal(e.base.item.state, DC_QUEUE_DELAYED);
 }
 
+static void each_schedule_has_gauges_while_it_exists(void **state)
+{
+    struct dc_ws_control control = {.caches = caches};
+    json_t *schedule =
+        put_object(snapshots, json_pack("{s{ss ss ss} s{ss} s{ss}}", "metadata", "name", "db",
+                                        "uid", "this", "namespace", "n", "spec", "schedule",
+                                        "@daily", "status", "overdueTime", DAY(1)));
+    dc_autobuf struct dc_buf page = DC_BUF(1 << 16), later = DC_BUF(1 << 16);
+    struct dc_metrics *metrics = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_metrics_new(&metrics, &err), 0);
+    assert_int_equal(dc_metrics_add_all(metrics, dc_ws_schedule_metrics, DC_WS_SCHEDULE_METRICS,
+                                        control.schedules, &err),
+                     0);
+    dc_ws_measure_schedules(&control);
+    dc_metrics_write(metrics, &page);
+    assert_non_null(strstr(page.data, "\ndecant_snapshot_schedule_last_success_timestamp_"
+                                      "seconds{namespace=\"n\",name=\"db\"} 0\n"));
+    assert_non_null(strstr(
+        page.data, "_deadline_timestamp_seconds{namespace=\"n\",name=\"db\"} 1767225600\n"));
+    dc_autojson json_t *deleted = json_deep_copy(schedule);
+    assert_int_equal(dc_kube_cache_drop(snapshots, deleted, &err), 0);
+    dc_ws_measure_schedules(&control);
+    dc_metrics_write(metrics, &later);
+    assert_int_equal(later.len, 0);
+    dc_metrics_free(metrics);
+}
+
 #define WITH_CACHES(test) cmocka_unit_test_setup_teardown(test, make_caches, free_caches)
 
 int main(void)
@@ -245,6 +276,7 @@ int main(void)
         WITH_CACHES(those_of_an_earlier_release_are_adopted_once),
         WITH_CACHES(time_to_live_spares_the_last_whole_one),
         WITH_CACHES(what_is_being_read_is_spared),
+        WITH_CACHES(each_schedule_has_gauges_while_it_exists),
         WITH_CACHES(a_first_status_is_written_once),
         cmocka_unit_test(a_volume_snapshot_is_not_known_by_its_name),
         cmocka_unit_test(a_member_of_a_group_is_not_known_by_its_owner),
