@@ -134,7 +134,10 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
     return !x->upgraded || take_frames(x) ? DC_HTTP_TAKEN : DC_HTTP_STOP;
 }
 
-/* The server has answered as it does to any other request. */
+/*
+ * The server has answered as it does to any other request. A 404 that is no Status is from a kubelet that does not know the
+ * pod, as after its restart (pkg/kubelet/server/server.go, getExec): the pod may well be running.
+ */
 static void explain_refusal(struct dc_kube_exec *x, int http)
 {
     const struct dc_kube_asked asked = {.verb = "get", .ref = {DC_KUBE_POD, NULL, NULL, NULL}};
@@ -143,6 +146,12 @@ static void explain_refusal(struct dc_kube_exec *x, int http)
 
     if (x->in.len > 0 && dc_json_parse(x->in.data, x->in.len, &body, &ignored) != 0)
         body = dc_kube_status_of_text(x->in.data, x->in.len);
+    if (http == 404 && !dc_json_text_is(body, "kind", "Status")) {
+        x->exit_code = DC_KUBE_EXEC_CANNOT_RUN;
+        (void)dc_fail(&x->err, DC_UNAVAILABLE, 0, "the command cannot be run: %s (404)",
+                      dc_json_text_or_empty(body, "message"));
+        return;
+    }
     (void)dc_kube_status_fail(&asked, http, body, &x->err);
 }
 

@@ -23,7 +23,7 @@ struct dc_kube_exec_spec {
 
 /* Instead of an exit code, with an error. 0 with an error: the request was refused. */
 #define DC_KUBE_EXEC_MAY_RUN    (-1) /* the command may have been started, and may go on */
-#define DC_KUBE_EXEC_CANNOT_RUN 126  /* the container runtime says so; as in a shell      */
+#define DC_KUBE_EXEC_CANNOT_RUN 126  /* the node says so; as in a shell                   */
 
 /*
  * Called exactly once, on the loop's thread, unless cancelled. err DC_OK: the command has ended with that exit code. output:

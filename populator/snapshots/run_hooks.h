@@ -44,19 +44,19 @@ int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct d
  * Follow status.frozenSince: a new one begins a freeze, which ends at its limit at the latest. in_doubt: an earlier controller
  * wrote it, and its pre hooks may still be running.
  */
-void dc_ws_runs_follow(struct dc_ws_runs *runs, const json_t *snapshot, bool in_doubt);
+void dc_ws_runs_follow(struct dc_ws_runs *all, const json_t *snapshot, bool in_doubt);
 /* Both may be repeated. early: not all volumes are taken. */
-void dc_ws_runs_freeze(struct dc_ws_runs *runs);
-void dc_ws_runs_thaw(struct dc_ws_runs *runs, bool early);
+void dc_ws_runs_freeze(struct dc_ws_runs *all);
+void dc_ws_runs_thaw(struct dc_ws_runs *all, bool early);
 
-/* runs may be NULL in these. */
-void dc_ws_runs_sum_up(const struct dc_ws_runs *runs, struct dc_ws_ran_all *ret);
+/* all may be NULL in these. */
+void dc_ws_runs_sum_up(const struct dc_ws_runs *all, struct dc_ws_ran_all *ret);
 /* Whether a post hook is running just now. */
-bool dc_ws_runs_are_thawing(const struct dc_ws_runs *runs);
+bool dc_ws_runs_are_thawing(const struct dc_ws_runs *all);
 /* Write status.pendingThaws, or remove it. False: out of memory. */
-bool dc_ws_runs_report(const struct dc_ws_runs *runs, json_t *status);
-/* The snapshot is gone, perhaps because somebody removed its finalizer: thaw what is left, then free runs. */
-void dc_ws_runs_abandon(struct dc_ws_runs *runs);
+bool dc_ws_runs_report(const struct dc_ws_runs *all, json_t *status);
+/* The snapshot is gone, perhaps because somebody removed its finalizer: thaw what is left, then free all. */
+void dc_ws_runs_abandon(struct dc_ws_runs *all);
 
 /* Frees all runs, and cancels their hooks. */
 void dc_ws_runner_done(struct dc_ws_runner *runner);

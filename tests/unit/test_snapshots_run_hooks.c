@@ -48,7 +48,6 @@ static struct {
 
 /* --- What the hooks run on --- */
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
 __typeof__(dc_clock_ms) __wrap_dc_clock_ms;
 __typeof__(dc_clock_wall_ms) __wrap_dc_clock_wall_ms;
 __typeof__(dc_loop_timer_arm) __wrap_dc_loop_timer_arm;
@@ -128,7 +127,6 @@ int __wrap_dc_kube_start(struct dc_kube *kube, const struct dc_kube_request *req
     w.answer_arg = arg;
     return 0;
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 static void answer_command(struct dc_kube_exec *x, int exit_code)
 {
