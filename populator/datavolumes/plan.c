@@ -213,6 +213,22 @@ __attribute__((format(printf, 4, 5))) static void set_condition(struct dc_dv_con
     va_end(args);
 }
 
+static void report_no_claim(const struct dc_dv_observed *o, struct dc_dv_condition *c)
+{
+    if (lacks_modes(o))
+        set_condition(
+            c, false, "ErrClaimNotValid",
+            "waiting for the storage class, which does not exist, or for a default one: "
+            "its StorageProfile tells the accessModes and volumeMode that spec.storage "
+            "leaves out");
+    else
+        set_condition(c, false, "NotFound", "No PVC found%s",
+                      o->pre_populated
+                          ? "; waiting for a restore to create it, as the annotation "
+                            "cdi.kubevirt.io/storage.prePopulated asks"
+                          : "");
+}
+
 /* virt-controller looks for ErrExceededQuota here. */
 static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c)
 {
@@ -241,18 +257,8 @@ static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c
             c, false, "CloneSourceNotBound",
             "waiting for what is cloned, because spec.storage has no size: it does not "
             "exist yet, or has no volume");
-    else if (lacks_modes(o))
-        set_condition(
-            c, false, "ErrClaimNotValid",
-            "waiting for the storage class, which does not exist, or for a default one: "
-            "its StorageProfile tells the accessModes and volumeMode that spec.storage "
-            "leaves out");
     else if (o->claim.owner == DC_DV_NO_CLAIM)
-        set_condition(c, false, "NotFound", "No PVC found%s",
-                      o->pre_populated
-                          ? "; waiting for a restore to create it, as the annotation "
-                            "cdi.kubevirt.io/storage.prePopulated asks"
-                          : "");
+        report_no_claim(o, c);
     else if (!is_mirrored(o) && o->claim.owner == DC_DV_FOREIGN)
         set_condition(
             c, false, "ErrResourceExists",
