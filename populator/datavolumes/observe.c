@@ -369,6 +369,7 @@ void dc_dv_observe(const struct dc_dv_caches *caches, struct dc_dv_entry *e,
     o->member = dc_dv_member(dv);
     o->deleting = dc_json_is_deleting(dv);
     o->pre_populated = dc_json_annotation(dv, DC_DV_NOTE_PRE_POPULATED) != NULL;
+    o->lacks_finalizer = !dc_kube_has_finalizer(dv, DC_DATAVOLUME_FINALIZER);
     o->source_given = dc_dv_given_source(dv) != NULL;
     if (!o->source_given)
         ret->source =
