@@ -12,6 +12,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "attach/fs_journal.h"
 #include "base/buf.h"
 #include "base/files.h"
 #include "base/num.h"
@@ -25,6 +26,7 @@ struct dc_origin_use {
     char driver[DC_NODE_STR_MAX], volume_id[DC_NODE_STR_MAX];
     unsigned jobs; /* that name it */
     unsigned up;   /* of these may have it staged */
+    bool replayed; /* its journal, for one of these */
     bool busy;     /* a call is being made for it */
     struct dc_origin_use *next;
 };
@@ -198,7 +200,9 @@ int dc_origin_attach(struct dc_origin *o, const struct dc_csi_volume *volume,
         return dc_wrap(err, "reach the CSI driver %s of the volume that is copied",
                        rec->driver);
     use_lock(o);
-    int rc = dc_csi_attach(o->node, volume, &rec->paths, &o->trail, &o->device, err);
+    o->use->replayed = o->use->replayed && o->trail.shared;
+    int rc = dc_csi_attach_source(o->node, volume, &rec->paths, &o->trail, &o->use->replayed,
+                                  &o->device, err);
     use_unlock(o, dc_csi_needs_driver(&o->trail.reach));
     if (rc != 0)
         return dc_wrap(err, "attach volume %s, which is to be copied", rec->volume_id);
@@ -206,14 +210,15 @@ int dc_origin_attach(struct dc_origin *o, const struct dc_csi_volume *volume,
     return 0;
 }
 
-int dc_origin_here(struct dc_origin *o, struct dc_job *job, bool block, struct dc_err *err)
+int dc_origin_here(struct dc_origin *o, struct dc_job *job, const struct dc_csi_volume *volume,
+                   struct dc_err *err)
 {
     const char *path = job->record.origin.paths.target;
 
     o->job = job;
     o->written = UINT64_MAX;
-    if (!block)
-        return 0;
+    if (!volume->block)
+        return dc_csi_check_journal(volume, path, err);
     o->device = open(path, O_RDONLY | O_CLOEXEC);
     if (o->device < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s, which is to be copied", path);

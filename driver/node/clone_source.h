@@ -43,7 +43,8 @@ int dc_origin_begin(struct dc_origin *o, struct dc_agent *agent, struct dc_job *
 int dc_origin_attach(struct dc_origin *o, const struct dc_csi_volume *volume,
                      struct dc_err *err);
 /* In place of both, of a worker: it is attached already, and nobody has to detach it. */
-int dc_origin_here(struct dc_origin *o, struct dc_job *job, bool block, struct dc_err *err);
+int dc_origin_here(struct dc_origin *o, struct dc_job *job, const struct dc_csi_volume *volume,
+                   struct dc_err *err);
 /* DC_CHANGED when somebody has written the device since it was attached. */
 int dc_origin_check(const struct dc_origin *o, struct dc_err *err);
 /* May be repeated, also when nothing was attached, or begun. */

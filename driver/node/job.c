@@ -164,8 +164,7 @@ static int job_export(struct job_run *r, struct dc_err *err)
 /* All is attached already. */
 static int job_fill_here(struct job_run *r, struct dc_err *err)
 {
-    if (r->req->origin.driver &&
-        dc_origin_here(&r->origin, r->job, r->req->origin.block, err) != 0)
+    if (r->req->origin.driver && dc_origin_here(&r->origin, r->job, &r->req->origin, err) != 0)
         return -1;
     if (r->req->msg->lend)
         return dc_export_run(r->agent, r->job, r->req, &r->origin, err);

@@ -466,7 +466,7 @@ static int take_volumes(struct dc_request *r, struct dc_err *err)
         return 0;
     if (take_volume(from->volume, &r->origin, &r->origin_pairs, err) != 0)
         return -1;
-    r->origin.read_only = true;
+    r->origin.read_only = r->origin.block || !from->volume->temporary;
     return 0;
 }
 

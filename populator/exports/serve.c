@@ -185,6 +185,7 @@ static int start_export(struct dc_ex_entry *e, const struct dc_ex_observation *s
     const struct dc_volume_objects objects = {
         .volume = s->volume,
         .claim = s->claim,
+        .temporary = s->observed.snapshot[0],
         .driver = dc_kube_cache_get(e->control->context.caches.drivers, NULL, driver),
         .pod = s->agent.pod};
     struct dc_volume_message message = {0};
