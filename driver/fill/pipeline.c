@@ -168,6 +168,11 @@ static int image_check(struct pipeline *p, const struct dc_source_info *layer, c
         return head_parse(p, format, head, len, err);
     if (p->want == PIPELINE_ARCHIVE && strcmp(layer->format, "tar") == 0)
         return 0;
+    if (p->disk && dc_wrapper_knows(layer->format))
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "%.200s is a %s archive itself; unpack the outer archive, and give that file",
+            p->disk->name, layer->format);
     return dc_format_check(layer, head, len, err);
 }
 

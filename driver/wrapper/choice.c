@@ -79,7 +79,7 @@ int choice_add(struct wrapper_choice *c, const char *path, bool *ret, struct dc_
     }
     if (*ret || c->disks == 0)
         add_name(c, path);
-    if (c->disks > 0 || c->files < FILES_MOST)
+    if (named || c->disks > 0 || c->files < FILES_MOST)
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the archive has %zu files or more, and no disk image among them: %s, ...; "

@@ -8,3 +8,4 @@ decant_test(unit decode_block SOURCES ${decode_pack} LINK decant_decode)
 decant_test(unit decode_kept
     SOURCES ${decode_pack} ${PROJECT_SOURCE_DIR}/tests/lib/puller.c
     LINK decant_decode decant_format decant_source decant_filter)
+decant_test(unit deflate64 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/pack.c LINK decant_decode)
