@@ -84,7 +84,7 @@ static void zeros_go_as_fast_as_they_can(void **state)
 }
 
 /* A thin pool that does not clear its chunks: the first write into one shows what was there before. */
-enum { GRANULE = 64 * 1024, CHUNK = 3 * GRANULE, CHUNKS = 8, OLD = 0xa5 };
+enum { GRANULE = 64 * 1024, CHUNK = 3 * GRANULE, CHUNKS = 8, OLD = 0x5a };
 static struct {
     char bytes[CHUNKS * CHUNK];
     bool allocated[CHUNKS], unreadable;
