@@ -31,7 +31,7 @@ static void probe_end(struct look *l, const struct dc_source_info *info,
 
     pthread_mutex_lock(&t->lock);
     l->has_info = info && (err->kind == DC_OK || err->kind == DC_UNSUPPORTED);
-    if (l->has_info)
+    if (info)
         l->info = *info;
     l->err = *err;
     l->over = true;
@@ -141,21 +141,33 @@ static int answer_blank(Decant__V1alpha1__ProbeSourceResponse *r, struct dc_err 
     return r->format && r->validator ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "probe");
 }
 
+/* The look went into a tar in search of a disk. What it has found there, or missed, does not count for an archive of files. */
+static bool is_tar(const struct look *l)
+{
+    const enum dc_err_kind kind = l->err.kind;
+
+    if (kind != DC_OK && kind != DC_UNSUPPORTED && kind != DC_CORRUPT && kind != DC_BAD_INPUT)
+        return false;
+    if (l->info.disk[0])
+        return strcmp(l->info.format, "zip") != 0;
+    return strcmp(l->info.inner[0] ? l->info.inner : l->info.format, "tar") == 0;
+}
+
 /* A tar is refused as a disk image, and a disk image as an archive. */
 static void probe_as_archive(struct look *l)
 {
     const char *what = l->info.inner[0] ? l->info.inner : l->info.format;
     bool image = strcmp(what, "raw") == 0 || l->info.image.version > 0;
 
-    if (!l->has_info)
-        return;
-    if (strcmp(what, "tar") == 0)
+    if (is_tar(l)) {
+        l->has_info = true;
         dc_err_clear(&l->err);
-    else if (l->err.kind == DC_OK && image)
+    } else if (l->err.kind == DC_OK && image) {
         dc_fail(&l->err, DC_UNSUPPORTED, 0,
                 "the source is %s, and contentType archive expects a tar archive, compressed "
                 "or not; use contentType kubevirt for disk images",
                 what);
+    }
     l->info.virtual_bytes = 0; /* what is in it shows as it comes */
 }
 

@@ -108,6 +108,17 @@ def other_source(edit):
     assert words in said, said
 
 
+def images_among_files(looks):
+    """Without `exact`, as in the manifests of version 0.1.0: a tar with disks in it is still an archive of files."""
+    make_empty(FROM_DIR, lost_found=False)
+    for look in looks:
+        (FROM_DIR / f"{look}.img").write_bytes(random_volume.LOOKS[look](bytes(range(256)) * 256)[:200000])
+    store(FROM_DIR, "images" + "-".join(map(str, looks)))
+    MANIFESTS.write_text(MANIFESTS.read_text().replace("  exact:\n    compression: zstd\n", ""))
+    assert "exact" not in MANIFESTS.read_text()
+    comes_back(FROM_DIR)
+
+
 def released_backup(day):
     """Unchanged but for the address, and with the lines that the manual adds for a look-alike and a named pipe."""
     data = HERE / "backups-0.1.0"
@@ -131,6 +142,7 @@ def main():
         (random_disk, seeds or range(len(random_volume.LOOKS))),
         (random_files, seeds or range(60)),
         (other_source, edits),
+        (images_among_files, [[-1], [0], [1], [5], [16], [0, 5]]),
         (released_backup, ["monday", "tuesday"]),
     ]:
         for case in cases:
