@@ -115,6 +115,16 @@ static int create_pod(struct dc_ex_entry *e, const struct dc_ex_observation *s,
     return 0;
 }
 
+/* The cache may be behind our last patch. */
+static void on_clone_written(void *arg, const struct dc_kube_reply *reply)
+{
+    struct dc_ex_entry *e = arg;
+
+    e->call = NULL;
+    if (reply->answer == DC_KUBE_CONFLICT || is_created(e, reply))
+        dc_work_loop_await(&e->control->work, &e->item);
+}
+
 static void warn_of_shared_device(const struct dc_ex_entry *e,
                                   const struct dc_ex_observation *s)
 {
@@ -146,7 +156,7 @@ static int create_reader(struct dc_ex_entry *e, const struct dc_ex_observation *
         return create_pod(e, s, dc_device_clone_choose(&spec, name), err);
     if (dc_device_clone_request(&spec, name, &body, &request, err) != 0)
         return -1;
-    dc_ex_start_request(e, &request, on_created);
+    dc_ex_start_request(e, &request, on_clone_written);
     return 0;
 }
 
