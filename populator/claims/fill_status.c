@@ -89,30 +89,20 @@ static void take_upload(struct dc_fill_findings *f, const Decant__V1alpha1__Uplo
     (void)dc_text_set(&f->upload_problem, u && u->problem ? u->problem->message : "");
 }
 
-static void report_left_out(struct dc_control *c, const struct dc_entry *e,
-                            const Decant__V1alpha1__VolumeContent *content)
-{
-    struct dc_err ignored = {0};
-
-    if (content && content->left_out[0])
-        (void)dc_kube_event(c->events, dc_kube_cache_by_uid(c->caches.claims, e->uid),
-                            DC_KUBE_WARNING, "ContentLeftOut", content->left_out, &ignored);
-}
-
 static void take_success(struct dc_control *c, struct dc_entry *e,
                          const Decant__V1alpha1__FillStatus *status)
 {
     static const struct dc_err again = {.kind = DC_UNAVAILABLE, .msg = "out of memory"};
     struct dc_fill_findings *f = &e->fill;
 
-    if (!dc_text_set(&f->digest, status->digest)) {
+    if (!dc_text_set(&f->digest, status->digest) ||
+        !dc_text_set(&f->message, status->content ? status->content->left_out : "")) {
         dc_fill_trouble(e, &again); /* the agent is asked once more */
         return;
     }
     if (f->state != DC_FILL_SUCCEEDED) {
         dc_control_metrics_fill(c->metrics, "OK");
         dc_import_findings_filled(c, e, status);
-        report_left_out(c, e, status->content);
     }
     f->state = DC_FILL_SUCCEEDED;
 }

@@ -117,7 +117,7 @@ struct dc_obs_fill {
     enum dc_obs_fill_state state;
     uint64_t total_bytes, durable_bytes;
     const char *digest;           /* SUCCEEDED */
-    const char *reason, *message; /* FAILED                                        */
+    const char *reason, *message; /* FAILED; SUCCEEDED: message is what was left out */
     const char
         *refused_by; /* FAILED: the CSI driver that did not let the agent have a volume; "" */
     bool retryable, waits;  /* waits: RUNNING, for an upload of which nothing has come    */

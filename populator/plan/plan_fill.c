@@ -309,6 +309,10 @@ bool plan_fill(const struct dc_observed *o, struct dc_action *a)
     case DC_FILL_SUCCEEDED:
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Filled",
                     "filled and flushed (digest: %s)", o->fill.digest);
+        if (plan_set(o->fill.message))
+            plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "ContentLeftOut",
+                        "filled and flushed, but not with all of the source: %s",
+                        o->fill.message);
         if (plan_end_export(o, a))
             return true;
         return record_done(o, a);

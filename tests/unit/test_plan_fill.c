@@ -162,6 +162,8 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(running_checkpoint, running, REST, Filling, "Filling", o->worker.unsaved = true)         \
     X(running_agent_away, running, REST, Filling, "Filling", o->agents.on_fill_node = false)   \
     X(succeeded, succeeded, RECORD_DONE, Rebinding, "Filled", )                                \
+    X(succeeded_lacks, succeeded, RECORD_DONE, Rebinding, "ContentLeftOut",                    \
+      o->fill.message = "user.a of b")                                                         \
     X(succeeded_attached, succeeded, RECORD_DONE, Rebinding, "Filled",                         \
       o->attachment.exists = true)                                                             \
     X(succeeded_attaches, succeeded, RECORD_DONE, Rebinding, "Filled",                         \
