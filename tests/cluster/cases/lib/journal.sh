@@ -1,0 +1,33 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
+# File systems as a node's crash leaves them.
+
+# crash_in IMAGE: its ext4 gets the file "synced", with the text "durable", of which only the journal knows.
+crash_in() { eventually 5 try_crash_in "$1"; }
+
+# A copy of the mounted image. Fails if the kernel has just written the directory to its place.
+try_crash_in()
+{
+    local work status=1
+    work=$(mktemp -d)
+    mkdir "$work/mnt"
+    cp "$1" "$work/running"
+    if mount -o loop "$work/running" "$work/mnt"; then
+        echo durable >"$work/mnt/synced"
+        sync "$work/mnt/synced" "$work/mnt"
+        cp "$work/running" "$work/crashed"
+        umount "$work/mnt"
+        [[ $(debugfs -c -R ls "$work/crashed") != *synced* ]] && cp "$work/crashed" "$1" && status=0
+    fi
+    rm -rf "$work"
+    return $status
+}
+
+# exports_synced CLAIM: an export has that file.
+exports_synced()
+{
+    local said tar=$CLUSTER_DIR/log/$1.tar
+    rm -f "$tar"
+    said=$("$REPO/build/bin/decant" download "$1" --format tar --to "$tar" -n "$NS" 2>&1) || die "$said"
+    [[ $(tar -xOf "$tar" --wildcards '*synced') == durable ]]
+}
