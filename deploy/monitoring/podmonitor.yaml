@@ -16,6 +16,7 @@ spec:
     - port: http
       path: /metrics
       interval: 30s
+      honorLabels: true # namespace is that of a backup, not of the pod
       relabelings:
         - sourceLabels: [__meta_kubernetes_pod_node_name]
           targetLabel: node

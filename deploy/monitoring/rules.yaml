@@ -39,6 +39,27 @@ spec:
             description: >-
               kubectl get volumeexports -A shows which, and the events on them say why. See "Check it" in
               deploy/docs/disaster-recovery.md.
+        # The controller computes each deadline from the cron expression and the last success, or the creation.
+        - alert: DecantBackupOverdue
+          expr: time() - max by (namespace, name) (decant_backup_deadline_timestamp_seconds) > 0
+          for: 10m
+          labels: {severity: critical}
+          annotations:
+            summary: 'The backup of {{ $labels.namespace }}/{{ $labels.name }} is overdue by {{ $value | humanizeDuration }}'
+            description: >-
+              No complete backup has reached the bucket in time. kubectl describe volumeexport {{ $labels.name }} -n
+              {{ $labels.namespace }} says why. See "Check it" in deploy/docs/disaster-recovery.md.
+        - alert: DecantSnapshotOverdue
+          expr: >-
+            time() - max by (namespace, name) (decant_snapshot_schedule_deadline_timestamp_seconds) > 0
+            unless max by (namespace, name) (decant_snapshot_schedule_suspended) == 1
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            summary: 'The snapshot of {{ $labels.namespace }}/{{ $labels.name }} is overdue by {{ $value | humanizeDuration }}'
+            description: >-
+              The schedule has taken no complete snapshot in time. kubectl describe workloadsnapshot {{ $labels.name }} -n
+              {{ $labels.namespace }} says why.
         - alert: DecantControllerBehind
           expr: max(decant_controller_queue_oldest_seconds) > 5
           for: 5m

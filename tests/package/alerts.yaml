@@ -78,3 +78,30 @@ tests:
       - expr: count by (alertname, ns, cron_name) (ALERTS{alertstate="firing"})
         eval_time: 70m
         exp_samples: [{labels: '{alertname="DecantImageOutdated", ns="os", cron_name="debian"}', value: 1}]
+  # Deadlines are seconds from the start. A follower may see a new one later than the leader.
+  - name: backups and snapshots are overdue
+    interval: 1m
+    input_series:
+      - {series: 'decant_controller_leading{pod="a"}', values: '1x90'}
+      - {series: 'decant_backup_deadline_timestamp_seconds{pod="a",namespace="shop",name="often"}', values: '180+60x90'}
+      - {series: 'decant_backup_deadline_timestamp_seconds{pod="b",namespace="shop",name="often"}', values: '180x90'}
+      - {series: 'decant_backup_deadline_timestamp_seconds{pod="a",namespace="shop",name="monthly"}', values: '2700000x90'}
+      - {series: 'decant_backup_deadline_timestamp_seconds{pod="a",namespace="shop",name="stopped"}', values: '600+60x20 1800x69'}
+      - {series: 'decant_backup_deadline_timestamp_seconds{pod="a",namespace="lab",name="never"}', values: '3600x90'}
+      - {series: 'decant_backup_last_success_timestamp_seconds{pod="a",namespace="lab",name="never"}', values: '0x90'}
+      - {series: 'decant_backup_deadline_timestamp_seconds{pod="a",namespace="lab",name="deleted"}', values: '60x20 stale'}
+      - {series: 'decant_snapshot_schedule_deadline_timestamp_seconds{pod="a",namespace="shop",name="often"}', values: '180+60x90'}
+      - {series: 'decant_snapshot_schedule_deadline_timestamp_seconds{pod="a",namespace="shop",name="stopped"}', values: '1800x90'}
+      - {series: 'decant_snapshot_schedule_suspended{pod="a",namespace="shop",name="stopped"}', values: '0x90'}
+      - {series: 'decant_snapshot_schedule_deadline_timestamp_seconds{pod="a",namespace="lab",name="paused"}', values: '60x90'}
+      - {series: 'decant_snapshot_schedule_suspended{pod="a",namespace="lab",name="paused"}', values: '1x90'}
+    alert_rule_test:
+      - {eval_time: 35m, alertname: DecantBackupOverdue, exp_alerts: []}
+      - {eval_time: 35m, alertname: DecantSnapshotOverdue, exp_alerts: []}
+    promql_expr_test:
+      - expr: count by (alertname, namespace, name) (ALERTS{alertstate="firing"})
+        eval_time: 80m
+        exp_samples:
+          - {labels: '{alertname="DecantBackupOverdue", namespace="shop", name="stopped"}', value: 1}
+          - {labels: '{alertname="DecantBackupOverdue", namespace="lab", name="never"}', value: 1}
+          - {labels: '{alertname="DecantSnapshotOverdue", namespace="shop", name="stopped"}', value: 1}
