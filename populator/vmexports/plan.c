@@ -4,8 +4,13 @@
 
 #include <stdio.h>
 
+#include "base/num.h"
 #include "kube/resource.h"
 #include "runtime/condition.h"
+
+#define FOREIGN                                                                       \
+    "somebody else has created a VolumeExport with the name that this export needs, " \
+    "vmexport- and its UID; delete that one"
 
 const char *dc_vx_export_name(const char *uid, char ret[DC_VX_NAME_SIZE])
 {
@@ -43,10 +48,24 @@ static json_t *repeat_status(const json_t *export)
                      json_object_get(status, "conditions"));
 }
 
-static json_t *make_refused_status(const struct dc_vx_observed *o, const char *now)
+/* Anybody can give a VolumeExport that name and label. Its spec cannot be edited. */
+static bool is_foreign(const struct dc_vx_observed *o)
+{
+    static const char *const fields[] = {"spec.source.kind", "spec.source.name",
+                                         "spec.tokenSecretRef"};
+
+    for (size_t i = 0; i < DC_LEN(fields); i++)
+        if (!dc_json_text_is(o->export, fields[i],
+                             dc_json_text_or_empty(o->vmexport, fields[i])))
+            return true;
+    return dc_json_at(o->export, "spec.destination") != NULL;
+}
+
+static json_t *make_refused_status(const struct dc_vx_observed *o, const char *why,
+                                   const char *now)
 {
     return json_pack("{ss s[o]}", "phase", "Pending", "conditions",
-                     dc_condition_make("Ready", false, "Refused", o->refusal,
+                     dc_condition_make("Ready", false, "Refused", why,
                                        dc_json_at(o->vmexport, "status.conditions"), now));
 }
 
@@ -73,12 +92,14 @@ struct dc_vx_plan dc_vx_plan_next(const struct dc_vx_observed *o, const char *no
 
     if (dc_json_is_deleting(o->vmexport))
         return plan; /* Kubernetes deletes what it owns */
+    if (o->export && is_foreign(o))
+        return report_if_new(o->vmexport, make_refused_status(o, FOREIGN, now));
     if (is_over(o))
         return (struct dc_vx_plan){DC_VX_DELETE, NULL};
     if (o->export)
         return report_if_new(o->vmexport, repeat_status(o->export));
     if (o->refusal[0])
-        plan = report_if_new(o->vmexport, make_refused_status(o, now));
+        plan = report_if_new(o->vmexport, make_refused_status(o, o->refusal, now));
     return plan.action == DC_VX_REST
                ? (struct dc_vx_plan){DC_VX_CREATE, make_export(o->vmexport)}
                : plan;

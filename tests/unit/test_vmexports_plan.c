@@ -18,9 +18,12 @@ static json_t *make_vmexport(void)
 
 static json_t *make_export(const char *phase)
 {
-    return json_pack("{s{ss ss ss s{s{ss}} s[]}}", "status", "phase", phase, "tokenSecretRef",
-                     "secret-out", "ttlExpirationTime", "later", "links", "external", "cert",
-                     "pem", "servers");
+    dc_autojson json_t *vmexport = make_vmexport();
+
+    return json_pack("{sO s{ss ss ss s{s{ss}} s[]}}", "spec", json_object_get(vmexport, "spec"),
+                     "status", "phase", phase, "tokenSecretRef", "secret-out",
+                     "ttlExpirationTime", "later", "links", "external", "cert", "pem",
+                     "servers");
 }
 
 /* A status that is to be written is written. */
@@ -80,6 +83,19 @@ static void a_refusal_is_told_and_it_is_tried_again(void **state)
     assert_int_equal(step(vmexport, NULL, "exceeded quota"), DC_VX_CREATE);
 }
 
+static void another_ones_volume_export_is_not_followed(void **state)
+{
+    dc_autojson json_t *vmexport = make_vmexport(), *other = make_export("Terminated");
+
+    (void)state;
+    assert_true(dc_json_put(dc_json_at(other, "spec.source"), "name", json_string("other")));
+    assert_int_equal(step(vmexport, other, ""), DC_VX_REPORT);
+    assert_null(dc_json_at(vmexport, "status.links"));
+    assert_non_null(
+        dc_json_find(dc_json_at(vmexport, "status.conditions"), "reason", "Refused"));
+    assert_int_equal(step(vmexport, other, ""), DC_VX_REST);
+}
+
 static void it_ends_with_its_volume_export(void **state)
 {
     dc_autojson json_t *vmexport = make_vmexport(), *ready = make_export("Ready");
@@ -107,6 +123,7 @@ int main(void)
         cmocka_unit_test(a_new_one_gets_a_volume_export),
         cmocka_unit_test(the_status_is_repeated_once),
         cmocka_unit_test(a_refusal_is_told_and_it_is_tried_again),
+        cmocka_unit_test(another_ones_volume_export_is_not_followed),
         cmocka_unit_test(it_ends_with_its_volume_export),
         cmocka_unit_test(nothing_is_made_for_one_that_is_being_deleted),
     };
