@@ -28,6 +28,7 @@ spec:
         - {name: Progress, type: string, jsonPath: .status.push.progress}
         - {name: Token, type: string, jsonPath: .status.tokenSecretRef}
         - {name: Expires, type: string, jsonPath: .status.ttlExpirationTime}
+        - {name: Last Backup, type: date, jsonPath: .status.lastBackupTime}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
@@ -47,7 +48,7 @@ spec:
                     has(self.tokenSecretRef) == has(oldSelf.tokenSecretRef) &&
                     (!has(self.tokenSecretRef) || self.tokenSecretRef == oldSelf.tokenSecretRef) &&
                     self.ttlDuration == oldSelf.ttlDuration
-                  message: spec cannot be changed, except snapshotsToKeep and fullEvery; create another VolumeExport
+                  message: spec cannot be changed, except snapshotsToKeep, fullEvery and volumesToForget; create another VolumeExport
                 - rule: "!has(self.destination) || self.source.kind != 'WorkloadSnapshot' || has(self.destination.s3)"
                   message: a WorkloadSnapshot has several volumes, which are stored in a bucket; use destination.s3
                 - rule: >-
@@ -170,8 +171,15 @@ spec:
                   maximum: 1000
                   description: >-
                     Of a WorkloadSnapshot with a schedule: how many snapshots stay in the bucket. When another one is
-                    stored and verified, older ones are deleted there, unless one that stays needs their blocks.
-                    Default: all.
+                    stored and verified, older ones are deleted there, unless one that stays needs their blocks,
+                    or they have the last copy of a volume. Partial backups do not count. Default: all.
+                volumesToForget:
+                  type: array
+                  maxItems: 1024
+                  items: {type: string, maxLength: 253}
+                  description: >-
+                    With snapshotsToKeep: names of claims that the workload does not have any more, and whose last copy
+                    may be deleted in the bucket like any other backup.
                 tokenSecretRef:
                   type: string
                   minLength: 1
@@ -228,6 +236,11 @@ spec:
                       maxLength: 4096
                       description: >-
                         Of a WorkloadSnapshot: the object with everything that kubectl apply needs on another cluster.
+                    missingVolumes: &missing
+                      type: array
+                      maxItems: 1024
+                      items: {type: string, maxLength: 253}
+                      description: Claims that the WorkloadSnapshot has left out. If there are any, the backup is partial.
                     volumes:
                       type: array
                       maxItems: 256
@@ -255,6 +268,36 @@ spec:
                             type: string
                             format: date-time
                             description: When all of it was there, and had been read back.
+                lastBackupTime:
+                  type: string
+                  format: date-time
+                  description: Of a schedule, when the last complete backup was stored. Not set if there never was one.
+                backupDeadline:
+                  type: string
+                  format: date-time
+                  description: Of a schedule, when the next complete backup is overdue.
+                storing:
+                  type: object
+                  required: [name]
+                  description: Of a schedule, the snapshot that is being stored.
+                  properties:
+                    name: {type: string, maxLength: 253, description: Name of the WorkloadSnapshot.}
+                    schedule: &taken
+                      type: object
+                      description: Which schedule has taken the snapshot, used by Decant itself.
+                      properties:
+                        uid: {type: string, maxLength: 64, description: UID of the schedule.}
+                        number: {type: integer, format: int64, description: Later snapshots have higher numbers.}
+                unfinished:
+                  type: array
+                  maxItems: 100
+                  items: {type: string, maxLength: 253}
+                  description: >-
+                    Of a schedule, snapshots that were given up. With snapshotsToKeep, what was stored of them is deleted.
+                replacedOwner:
+                  type: string
+                  maxLength: 64
+                  description: Of a schedule, the UID of the VolumeExport from which it has taken over the url.
                 snapshots:
                   type: array
                   maxItems: 1100
@@ -270,6 +313,18 @@ spec:
                         description: The snapshot whose unchanged blocks it uses. Not set if it is stored as a whole.
                       manifests: {type: string, maxLength: 4096, description: What kubectl apply needs on another cluster.}
                       storedBytes: {type: integer, format: int64, minimum: 0, description: Size of its volumes in the bucket.}
+                      missingVolumes: *missing
+                      leftOut:
+                        type: string
+                        maxLength: 1300
+                        description: What could not be kept, such as sockets, of the first volume that has such files.
+                      lastCopyOf:
+                        type: array
+                        maxItems: 256
+                        items: {type: string, maxLength: 253}
+                        description: Its volumes that no later backup has. It is not deleted while there are any.
+                      schedule: *taken
+                      startTime: {type: string, format: date-time, description: When storing it began.}
                       completionTime: {type: string, format: date-time, description: When all of it was there.}
                 links:
                   type: object

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/pasted.h"
 #include "base/secret_text.h"
+#include "exports/folder.h"
 #include "exports/login.h"
 #include "exports/manifests.h"
 #include "exports/retry.h"
@@ -31,6 +32,19 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
         dc_ex_retry_later(e, &reply->err);
 }
 
+/* The API server drops the fields that its CRD does not have, and without them a schedule cannot go on. */
+static void on_status_written(void *arg, const struct dc_kube_reply *reply)
+{
+    if (reply->answer == DC_KUBE_DONE &&
+        dc_json_text_is(reply->body, "status.phase", "Scheduled") &&
+        !dc_json_str(reply->body, "status.backupDeadline"))
+        dc_ex_note_failure(
+            dc_ex_memory_of(arg), "Unsupported",
+            "the CRD of VolumeExports is older than the controller, and nothing is "
+            "stored: an administrator has to apply deploy/crds");
+    on_written(arg, reply);
+}
+
 bool dc_ex_write_status(struct dc_ex_entry *e, const json_t *export, json_t *taken)
 {
     dc_autojson json_t *status = taken;
@@ -43,7 +57,7 @@ bool dc_ex_write_status(struct dc_ex_entry *e, const json_t *export, json_t *tak
         .ref = {DC_KUBE_VOLUMEEXPORT, e->ns, dc_json_str(export, "metadata.name"), "status"},
         .body = body,
     };
-    dc_ex_start_request(e, &request, on_written);
+    dc_ex_start_request(e, &request, on_status_written);
     return true;
 }
 
@@ -129,6 +143,8 @@ void dc_ex_apply_action(struct dc_ex_entry *e, const struct dc_ex_observation *s
         dc_ex_read_workload(e, s);
     } else if (plan->action == DC_EX_READ_LOGIN) {
         dc_ex_read_login(e, s->export);
+    } else if (plan->action == DC_EX_RESERVE_FOLDER) {
+        dc_ex_reserve_folder(e, s->export);
     } else if (plan->action == DC_EX_STORE_MANIFESTS) {
         dc_ex_store_manifests(e, s->export);
     } else if (plan->action == DC_EX_COPY) {

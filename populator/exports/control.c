@@ -15,6 +15,8 @@
 #include "exports/orphan_exports.h"
 #include "exports/retry.h"
 #include "exports/serve.h"
+#include "exports/stored_snapshots.h"
+#include "exports/stored_volumes.h"
 #include "exports/worker.h"
 
 /* The clock may be set: nothing is waited for longer than that. */
@@ -56,6 +58,8 @@ static void remove_entry(struct dc_ex_control *c, struct dc_ex_entry *e)
         (void)dc_agent_cancel(e->agent_call);
     json_decref(e->snapshot);
     json_decref(e->copy);
+    dc_ex_listed_done(&e->schedule.listed);
+    dc_ex_listed_done(&e->schedule.listing);
     free(e->volumes.all);
     dc_credentials_done(&e->login);
     free(e);
@@ -86,11 +90,24 @@ static uint64_t wait_ms(int64_t wake_s, int64_t now_s)
     return (uint64_t)DC_MIN(DC_MAX(wake_s - now_s, 1), WAIT_MAX_S) * 1000;
 }
 
+/* An export that cannot copy all its volumes leaves nothing in the bucket. */
+static void defer_folder(struct dc_ex_state *all, unsigned n)
+{
+    bool copies = false;
+
+    for (unsigned i = 0; i < n; i++)
+        copies = copies || (!all[i].seen.observed.bound && all[i].seen.observed.pushed_s == 0);
+    for (unsigned i = 0; copies && i < n; i++)
+        if (all[i].plan.action == DC_EX_RESERVE_FOLDER)
+            all[i].plan.action = DC_EX_REST;
+}
+
 /* The status first, then the next action. */
-static void act_on(struct dc_ex_entry *e, const struct dc_ex_state *all, int64_t now_s)
+static void act_on(struct dc_ex_entry *e, struct dc_ex_state *all, int64_t now_s)
 {
     const unsigned n = e->volumes.n;
 
+    defer_folder(all, n);
     if (!dc_ex_is_unknown(all, n)) {
         send_event(e, all->seen.export, &dc_ex_speaker(all, n)->plan);
         if (dc_ex_apply_status(e, all))
@@ -164,7 +181,7 @@ static void drop_servers(struct dc_ex_control *c, const json_t *export)
                        dc_json_int(server, "generation"));
 }
 
-/* One of a schedule stores a snapshot for another export. */
+/* One of a schedule stores a snapshot for another export. The reference only says whom to wake, and proves nothing. */
 static void enqueue_owner(struct dc_ex_control *c, const json_t *export)
 {
     const json_t *owner = json_array_get(dc_json_at(export, "metadata.ownerReferences"), 0);
@@ -360,20 +377,53 @@ static const struct dc_metric schedules = {
     .labels = {"state"},
 };
 
+/* As many as there can be exports of schedules in a large cluster. */
+#define SCHEDULES_MAX 10000
+
+static const struct dc_metric last_backups = {
+    .name = "decant_backup_last_success_timestamp_seconds",
+    .help = "When a VolumeExport of a schedule last stored a complete backup; 0: never.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+
+static const struct dc_metric deadlines = {
+    .name = "decant_backup_deadline_timestamp_seconds",
+    .help = "When the next complete backup of a VolumeExport of a schedule is overdue.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+
+static void measure_backups(const struct dc_ex_control *c, const json_t *export)
+{
+    const char *ns = dc_json_text_or_empty(export, "metadata.namespace");
+    const char *name = dc_json_text_or_empty(export, "metadata.name");
+
+    dc_series_set(dc_series_of(c->last_backups, ns, name),
+                  (uint64_t)dc_ex_last_backup(export, dc_json_at(export, "status.snapshots")));
+    dc_series_set(dc_series_of(c->deadlines, ns, name), (uint64_t)dc_ex_known_deadline(export));
+}
+
 void dc_ex_control_measure(void *control)
 {
     const struct dc_ex_control *c = control;
     uint64_t good = 0, failing = 0;
 
+    dc_family_clear(c->last_backups);
+    dc_family_clear(c->deadlines);
     for (const struct dc_ex_entry *e = dc_ex_entry_of(c->entries.first); e;
          e = dc_ex_entry_of(e->in_list.next)) {
         const json_t *export = dc_kube_cache_by_uid(c->context.exports, e->uid);
         const json_t *ready =
             dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
 
+        if (dc_ex_expects_schedule(export))
+            measure_backups(c, export);
         if (!dc_ex_is_scheduled(export, NULL))
             continue;
-        if (dc_json_text_is(ready, "status", "True"))
+        if (dc_json_text_is(ready, "reason", DC_EX_ON_SCHEDULE))
             good++;
         else
             failing++;
@@ -405,6 +455,8 @@ int dc_ex_control_new(struct dc_runtime *runtime, const struct dc_claims_setting
     c->work.watches.arg = c;
     c->work.watches.synced = find_all_orphans;
     if (dc_metrics_add(runtime->metrics->all, &schedules, &c->schedules, err) != 0 ||
+        dc_metrics_add(runtime->metrics->all, &last_backups, &c->last_backups, err) != 0 ||
+        dc_metrics_add(runtime->metrics->all, &deadlines, &c->deadlines, err) != 0 ||
         dc_agents_new(runtime->loop, &tls, &c->agents, err) != 0 || start_work(c, err) != 0) {
         dc_ex_control_free(c);
         return -1;

@@ -11,11 +11,31 @@
 #include "claims/agents.h"
 #include "claims/controller.h"
 #include "claims/source.h"
+#include "exports/schedule_plan.h"
 #include "exports/volumes.h"
 #include "kube/client.h"
 #include "runtime/key_list.h"
 #include "runtime/runtime.h"
 #include "runtime/work_loop.h"
+
+/* What the controller keeps in memory about an export that follows a schedule. */
+struct dc_ex_schedule_memory {
+    /* What the last look at the WorkloadSnapshots has found; and the one that is under way. */
+    struct dc_ex_listed {
+        json_t *schedule; /* NULL: it could not be read, for this reason */
+        char problem[256];
+        json_t *newest;   /* of its snapshots that are complete; NULL: none */
+        bool source_gone; /* that which is being stored does not exist any more */
+    } listed, listing;
+    int64_t listed_s; /* 0: never */
+
+    enum dc_ex_url url;
+    char rival[DC_UID_SIZE], replaced[DC_UID_SIZE]; /* whose mark is to be taken over, or was */
+    char removing[254], removed[254];               /* in the bucket */
+
+    /* How far the snapshot that is being stored has come, and since when. */
+    int64_t progress, progress_s;
+};
 
 /* What the controller keeps in memory about one export. */
 struct dc_ex_entry {
@@ -34,14 +54,17 @@ struct dc_ex_entry {
     json_t *snapshot; /* the WorkloadSnapshot, once it was read */
     json_t *copy;     /* what the next request is to create */
     char event[64];   /* reason of the last Event */
-    /* Of a schedule, the latest snapshot that is complete, when that was looked at, and what was deleted in the bucket. */
-    char newest[254], removed[254];
-    int64_t listed_s;
-    bool source_gone;            /* that which is being stored does not exist any more */
+    struct dc_ex_schedule_memory schedule;
     struct dc_credentials login; /* of its destination */
     size_t login_step;           /* objects that were read for it */
     bool pushes;                 /* the agent stores the volume elsewhere */
-    void (*object_done)(struct dc_ex_entry *e); /* of the call: objects.c */
+    struct {
+        const struct dc_ex_object_call *call;
+        void (*done)(struct dc_ex_entry *e); /* of a text that is stored */
+        unsigned agent;                      /* which of the ready ones is asked */
+        unsigned outdated;                   /* in a row that did not know the method */
+        unsigned probed;                     /* objects that are not in the folder */
+    } objects;                               /* objects.c */
 };
 /* Of the volume whose turn it is. */
 static inline struct dc_ex_memory *dc_ex_memory_of(const struct dc_ex_entry *e)
@@ -61,7 +84,7 @@ struct dc_ex_control {
     struct dc_opt_list plain_registries;
     struct dc_key_list entries;
     struct dc_ex_orphan_search *searches;
-    struct dc_family *schedules; /* of the runtime's metrics */
+    struct dc_family *schedules, *last_backups, *deadlines; /* of the runtime's metrics */
 };
 
 /* runtime and settings are borrowed. Work begins when the loop runs. */

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/num.h"
+#include "runtime/scheduled_snapshot.h"
 
 /* --- The agent --- */
 
@@ -28,7 +29,8 @@ const char *dc_ex_push_reason(const char *reason)
 {
     static const char *const words[][2] = {{"InvalidSource", "InvalidDestination"},
                                            {"SourceNotFound", "DestinationNotFound"},
-                                           {"SourceUnreachable", "DestinationUnreachable"}};
+                                           {"SourceUnreachable", "DestinationUnreachable"},
+                                           {"AlreadyExists", DC_EX_FOLDER_TAKEN}};
 
     for (size_t i = 0; i < DC_LEN(words); i++)
         if (strcmp(reason, words[i][0]) == 0)
@@ -47,9 +49,10 @@ void dc_ex_note_push(struct dc_ex_memory *m, const Decant__V1alpha1__FillStatus 
     m->resumed_bytes = status->resumed_bytes;
     if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED && status->error) {
         m->served = DC_EX_STOPPED;
-        m->has_login = false; /* it may be why */
+        m->has_login = m->has_folder = false; /* it may be why */
     } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED) {
         m->served = DC_EX_STOPPED;
+        m->has_folder = false; /* hours may have passed: it is looked at before the manifests */
         m->pushed_s = dc_clock_wall_ms() / 1000;
         m->tree = status->image_bytes == 0;
         dc_ex_forget_failure(m);
@@ -135,6 +138,24 @@ static unsigned average_progress(const json_t *volumes)
     return (unsigned)(sum / DC_MAX(json_array_size(volumes), 1u));
 }
 
+/* Once, as the snapshot may be deleted before the export is. NULL: it lacks none. */
+static json_t *list_missing(const json_t *before, const json_t *snapshot)
+{
+    json_t *names = json_object_get(before, "missingVolumes"), *volume;
+    size_t i;
+
+    if (names)
+        return json_incref(names);
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, volume) {
+        if (!dc_snapshot_excludes_claim(volume))
+            continue;
+        if (!names)
+            names = json_array();
+        (void)json_array_append(names, json_object_get(volume, "name"));
+    }
+    return names;
+}
+
 json_t *dc_ex_workload_push_status(const struct dc_ex_state *all, unsigned n)
 {
     const json_t *export = all->seen.export, *before = dc_json_at(export, "status.push");
@@ -155,9 +176,10 @@ json_t *dc_ex_workload_push_status(const struct dc_ex_state *all, unsigned n)
         (void)snprintf(percent, sizeof percent, "%u%%", DC_MIN(average_progress(volumes), 99u));
     dc_autojson json_t *to =
         dc_ex_object_destination(dc_ex_destination(export), DC_EX_MANIFESTS);
-    return json_pack("{ss sI sI sO sO* ss*}", "progress", percent, "storedBytes",
+    return json_pack("{ss sI sI sO so* sO* ss*}", "progress", percent, "storedBytes",
                      sum_up(volumes, "storedBytes"), "resumedBytes",
-                     sum_up(volumes, "resumedBytes"), "volumes", volumes, "manifests",
+                     sum_up(volumes, "resumedBytes"), "volumes", volumes, "missingVolumes",
+                     list_missing(before, all->seen.workload_snapshot), "manifests",
                      done[0] ? dc_json_at(to, "s3.url") : NULL, "completionTime",
                      done[0] ? done : NULL);
 }

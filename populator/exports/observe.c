@@ -13,9 +13,12 @@
 #include "exports/observe_worker.h"
 #include "exports/stored_volumes.h"
 #include "plan/known_drivers.h"
+#include "runtime/claim_data.h"
 
 /* How often the token is looked at, which may have been changed. */
 #define TOKEN_S 30
+/* A copy that takes longer may need somebody. */
+#define COPY_S (3 * 3600)
 
 const char *dc_ex_id(const json_t *export, char ret[DC_EX_ID_SIZE])
 {
@@ -95,6 +98,14 @@ static void observe_driver(const struct dc_ex_context *c, const struct dc_ex_mem
                        driver, obstacle);
 }
 
+/* Anybody can give a claim that name, and Kubernetes may bind ours to any volume that is Available. */
+static bool is_filled_copy(const struct dc_ex_observation *s)
+{
+    return dc_json_text_is(s->claim, "spec.dataSourceRef.kind", "Clone") &&
+           dc_json_text_is(s->claim, "spec.dataSourceRef.name", s->observed.claim) &&
+           dc_claim_data_of(s->claim, s->volume) == DC_DATA_THERE;
+}
+
 static void observe_claim(const struct dc_ex_context *c, const struct dc_ex_volume *volume_of,
                           struct dc_ex_observation *s)
 {
@@ -115,9 +126,15 @@ static void observe_claim(const struct dc_ex_context *c, const struct dc_ex_volu
     o->bound = o->exists && dc_json_text_is(s->claim, "status.phase", "Bound") &&
                dc_json_text_is(s->volume, "spec.claimRef.uid",
                                dc_json_text_or_empty(s->claim, "metadata.uid"));
+    o->copy_is_late = o->exists && o->snapshot[0] &&
+                      o->now_s - dc_ex_time(s->claim, "metadata.creationTimestamp") > COPY_S;
     if (!o->bound)
         return;
     observe_driver(c, &volume_of->memory, s);
+    if (o->snapshot[0] && !is_filled_copy(s))
+        (void)snprintf(s->unsupported, sizeof s->unsupported,
+                       "it has a volume that was not filled from the snapshot; delete the "
+                       "claim, and Decant makes it again");
     const json_t *pod = dc_pod_of_claim(c->caches.users, ns, o->claim, false);
     (void)snprintf(s->user, sizeof s->user, "%s", dc_json_text_or_empty(pod, "metadata.name"));
 }
@@ -149,7 +166,8 @@ static void observe_server(const struct dc_ex_context *c, const struct dc_ex_mem
     const struct dc_node_needs needs = {.driver =
                                             dc_json_text_or_empty(s->volume, "spec.csi.driver"),
                                         .volume = s->volume,
-                                        .after = ""};
+                                        .after = "",
+                                        .spread = s->id};
     o->choice = dc_choose_node(&c->caches, &needs);
     /* As for fills: only listed drivers wait for an agent. */
     o->worker.wanted = !o->choice[0] && !dc_is_listed(&c->config, needs.driver) &&
@@ -176,6 +194,9 @@ static void observe_push(const struct dc_ex_subject *subject, unsigned index, co
         o->pushed_s = m->pushed_s;
     o->of_several = dc_ex_stores_workload(export);
     if (o->of_several) {
+        o->needs_folder = !m->has_folder;
+        o->missing = json_string_value(
+            json_array_get(dc_json_at(export, "status.push.missingVolumes"), 0));
         o->complete_s = dc_ex_time(export, "status.push.completionTime");
         if (o->complete_s == 0)
             o->complete_s = subject->volumes->memory.complete_s;
@@ -196,7 +217,8 @@ void dc_ex_observe(const struct dc_ex_context *context, const struct dc_ex_subje
     const char *secret = dc_json_str(export, "spec.tokenSecretRef");
     int64_t created_ms = 0;
 
-    *ret = (struct dc_ex_observation){.export = export, .name = volume->name};
+    *ret = (struct dc_ex_observation){
+        .export = export, .workload_snapshot = subject->snapshot, .name = volume->name};
     (void)dc_ex_volume_id(export, index, ret->id);
     (void)dc_clock_parse(dc_json_text_or_empty(export, "metadata.creationTimestamp"),
                          &created_ms);

@@ -39,8 +39,9 @@ struct dc_ex_memory {
     struct dc_volume_content content; /* READABLE, or all is at the destination */
 
     /* With a destination. */
-    bool has_login; /* what that needs was read */
-    bool checks;    /* it is there, and is read back */
+    bool has_login;  /* what that needs was read */
+    bool has_folder; /* it was found to be the export's own, and nothing has ended since */
+    bool checks;     /* it is there, and is read back */
     uint64_t pushed_disk, pushed_bytes, resumed_bytes;
     int64_t pushed_s;   /* when all was there; 0: not yet */
     int64_t complete_s; /* of the first of several: when the manifests were there; 0: not yet */
@@ -79,7 +80,8 @@ struct dc_ex_volume {
 struct dc_ex_observation {
     struct dc_ex_observed observed;
     const json_t *export, *claim, *volume;
-    const char *name;          /* of the volume */
+    const json_t *workload_snapshot; /* NULL: it was not read, or the export is of none */
+    const char *name;                /* of the volume */
     struct dc_agent_pod agent; /* that of observed.node, or the worker pod, if it is ready */
     struct {
         const json_t *pod, *claim, *volume;

@@ -13,7 +13,8 @@
 /* How often an agent is asked: while it attaches the volume, and afterwards. */
 #define SOON_S  1
 #define LATER_S 10
-#define PUSH_S  3 /* while it stores the volume elsewhere */
+#define PUSH_S  3   /* while it stores the volume elsewhere */
+#define COPY_S  600 /* whether a copy is late */
 
 const char *dc_ex_phase_name(enum dc_ex_phase phase)
 {
@@ -89,9 +90,16 @@ static void copy_snapshot(const struct dc_ex_observed *o, struct dc_ex_plan *p)
         p->action = DC_EX_READ_SNAPSHOT;
         return;
     }
-    report(p, DC_EX_PENDING, "Copying",
-           "claim %s gets the data of %s; it is deleted with the export", o->claim,
-           o->snapshot);
+    if (o->copy_is_late)
+        report(p, DC_EX_PENDING, "CopyStalled",
+               "claim %s has not got the data of %s for hours, and may need you: kubectl "
+               "describe pvc %s says why",
+               o->claim, o->snapshot, o->claim);
+    else
+        report(p, DC_EX_PENDING, "Copying",
+               "claim %s gets the data of %s; it is deleted with the export", o->claim,
+               o->snapshot);
+    p->wake_s = o->now_s + COPY_S;
     if (!o->exists)
         p->action = DC_EX_COPY;
 }
@@ -159,6 +167,22 @@ static bool waits_for_login(const struct dc_ex_observed *o, struct dc_ex_plan *p
     return true;
 }
 
+static bool waits_for_destination(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    if (!o->needs_folder)
+        return waits_for_login(o, p);
+    if (strcmp(o->failure, DC_EX_FOLDER_TAKEN) == 0)
+        release(o, p);
+    if (waits_for_retry(o, p) || waits_for_login(o, p))
+        return true;
+    if (o->failure[0])
+        report(p, DC_EX_PENDING, o->failure, "%s", o->failure_text);
+    else
+        report(p, DC_EX_RUNNING, "Pushing", "the folder is being reserved in the bucket");
+    p->action = DC_EX_RESERVE_FOLDER;
+    return true;
+}
+
 /* This volume is there; the export ends with the manifests. */
 static void store_manifests(const struct dc_ex_observed *o, struct dc_ex_plan *p)
 {
@@ -167,7 +191,7 @@ static void store_manifests(const struct dc_ex_observed *o, struct dc_ex_plan *p
                             : "the volumes are being stored at their destination");
     release(o, p);
     if (p->action != DC_EX_REST || !o->manifests_due || waits_for_retry(o, p) ||
-        waits_for_login(o, p))
+        waits_for_destination(o, p))
         return;
     p->action = DC_EX_STORE_MANIFESTS;
 }
@@ -181,9 +205,15 @@ static bool is_pushed(const struct dc_ex_observed *o, struct dc_ex_plan *p)
         store_manifests(o, p);
         return true;
     }
-    report(p, DC_EX_SUCCEEDED, "Pushed",
-           o->of_several ? "all volumes and their manifests are stored at their destination"
-                         : "the volume is stored at its destination");
+    if (o->missing)
+        report(p, DC_EX_SUCCEEDED, "Pushed",
+               "the backup is partial: the WorkloadSnapshot lacks claim %s, and all in "
+               "status.push.missingVolumes. The other volumes and their manifests are stored",
+               o->missing);
+    else
+        report(p, DC_EX_SUCCEEDED, "Pushed",
+               o->of_several ? "all volumes and their manifests are stored at their destination"
+                             : "the volume is stored at its destination");
     release(o, p);
     p->wake_s = o->expires_s;
     if (o->now_s >= o->expires_s && p->action == DC_EX_REST)
@@ -293,7 +323,7 @@ void dc_ex_plan_next(const struct dc_ex_observed *o, struct dc_ex_plan *ret)
     if (is_pushed(o, ret) || is_over(o, ret))
         return;
     if (!waits_for_claim(o, ret) &&
-        !(o->pushes ? waits_for_login(o, ret) : waits_for_token(o, ret))) {
+        !(o->pushes ? waits_for_destination(o, ret) : waits_for_token(o, ret))) {
         if (o->worker.wanted)
             run_worker(o, ret);
         else if (o->node[0])

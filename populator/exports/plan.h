@@ -7,7 +7,8 @@
  *         -> an hour later the export is deleted
  *
  * With a destination there is no token, and the agent stores the volume there; then the time begins after which the export is
- * deleted. Of a WorkloadSnapshot, the manifests are stored when all volumes are there, and this is the end.
+ * deleted. Of a WorkloadSnapshot, the folder is reserved first; the manifests are stored when all volumes are there, and this is
+ * the end.
  *
  * Where no agent can read the volume, a worker pod takes its place: see worker.h. The scheduler chooses the node then.
  *
@@ -21,6 +22,8 @@
 #include "plan/observed_worker.h"
 
 #define DC_EX_TEXT_SIZE 640
+/* The reason of an export that may not write where its url says. */
+#define DC_EX_FOLDER_TAKEN "FolderTaken"
 
 enum dc_ex_token {
     DC_EX_TOKEN_UNREAD,
@@ -58,6 +61,7 @@ struct dc_ex_observed {
     const char *snapshot; /* of which the claim is made, with its kind; "": of none  */
     bool unread;          /* ... and it has to be read first, to know its volumes     */
     bool exists, bound;
+    bool copy_is_late;       /* the claim that is made of a snapshot is not bound after hours */
     const char *unsupported; /* why nobody can read the volume; "": somebody can */
     const char *user;        /* a pod that uses the claim; "": none           */
 
@@ -85,8 +89,10 @@ struct dc_ex_observed {
     int64_t pushed_s; /* when all of it was there; 0: not yet */
     /* One of several, which are complete with the manifests. */
     bool of_several;
-    bool manifests_due; /* all volumes are there, and it is for this one to go on */
-    int64_t complete_s; /* when the manifests were there; 0: not yet */
+    bool needs_folder;   /* it is not known to be the export's own */
+    const char *missing; /* a claim that the snapshot lacks; NULL: none */
+    bool manifests_due;  /* all volumes are there, and it is for this one to go on */
+    int64_t complete_s;  /* when the manifests were there; 0: not yet */
 
     /* The last try has failed. */
     const char *failure, *failure_text; /* "": none has */
@@ -100,6 +106,7 @@ enum dc_ex_action {
     DC_EX_READ_TOKEN,
     DC_EX_MAKE_TOKEN,
     DC_EX_READ_LOGIN,
+    DC_EX_RESERVE_FOLDER,
     DC_EX_SERVE, /* or ask how it goes */
     DC_EX_STOP,
     DC_EX_CREATE_WORKER,   /* the next of its objects that is missing */

@@ -2,39 +2,62 @@
 /*
  * exports/schedule_plan.h - what is next for a VolumeExport of a WorkloadSnapshot with a schedule. A pure function.
  *
- *     a snapshot is complete, and later than all that are stored -> another VolumeExport stores it -> the status lists it
- *         -> that VolumeExport is deleted -> the oldest chain is deleted in the bucket, if enough stay
+ *     a snapshot is complete, and later than all that are stored -> the url is still ours -> the status names the snapshot
+ *         -> another VolumeExport stores it -> the status lists it -> that VolumeExport is deleted
+ *         -> a chain that nobody needs is deleted in the bucket
  *
- * If storing takes longer than the next snapshot, the latest is next, and those between are left out.
+ * If storing takes longer than the next snapshot, the latest is next, and those between are left out. One that gets nowhere is
+ * given up for a later one.
  */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define DC_EX_SCHEDULE_TEXT 800
+#define DC_EX_SCHEDULE_TEXT 1000
+/* The reason while nothing is wrong; also before the first backup, when the export is not Ready yet. */
+#define DC_EX_ON_SCHEDULE "OnSchedule"
 
-/* Names of WorkloadSnapshots: later ones are greater. Texts are borrowed, and never NULL. */
+/* Whether the mark of the url is the export's: folder.h. */
+enum dc_ex_url {
+    DC_EX_URL_UNKNOWN, /* or it is not */
+    DC_EX_URL_FRESH,
+    DC_EX_URL_STALE, /* it was, before the last snapshot was stored */
+};
+
+/* The VolumeExport that stores a snapshot. */
+enum dc_ex_child {
+    DC_EX_CHILD_NONE, /* or it is being deleted */
+    DC_EX_CHILD_WORKS,
+    DC_EX_CHILD_FAILS,    /* for a reason that may need somebody */
+    DC_EX_CHILD_REFUSED,  /* its folder is taken */
+    DC_EX_CHILD_ORPHANED, /* it has no copies of the volumes yet, and their snapshot is gone */
+    DC_EX_CHILD_DONE,
+};
+
+/* Texts are borrowed, and never NULL. */
 struct dc_ex_scheduled {
     int64_t now_s;
-    bool listed;        /* the snapshots of the schedule were looked at lately */
-    const char *newest; /* of them that is complete; "": none                  */
+    bool listed; /* the snapshots of the schedule were looked at lately */
+    /* Why the schedule takes no good snapshots: reason and message; "": it does. */
+    const char *problem, *problem_text;
+    const char
+        *next; /* its latest complete snapshot, if that is later than all stored; else "" */
 
     /* What the status lists. */
-    const char *last;  /* "": nothing */
-    const char *first; /* to be deleted: the last of the oldest chain */
-    size_t n_later;    /* in later chains */
-    size_t keep;       /* 0: all */
+    const char *last;    /* "": nothing */
+    const char *missing; /* a claim that the last lacks; "": none */
+    const char *victim;  /* to be deleted in the bucket; "": none */
+    bool has_backup;     /* a complete one was stored at some time */
+    int64_t deadline_s;  /* for the next one */
 
-    /* The VolumeExport that stores one. */
-    const char *storing; /* its snapshot; "": there is none */
-    bool deleting, stored;
-    bool waits; /* for a reason that may need somebody */
-    bool
-        source_gone; /* it has no copies of the volumes yet, and their snapshot does not exist any more */
-    const char *message;
+    const char *storing; /* the snapshot that the status names; "": none */
+    enum dc_ex_child child;
+    int64_t progress_s;  /* when the child last came further */
+    const char *message; /* of the child */
 
     bool has_login; /* what the bucket needs was read */
+    enum dc_ex_url url;
 
     /* The last try has failed. */
     const char *failure, *failure_text; /* "": none has */
@@ -43,18 +66,20 @@ struct dc_ex_scheduled {
 
 enum dc_ex_schedule_action {
     DC_EX_SCHEDULE_REST,
-    DC_EX_SCHEDULE_LIST,   /* the snapshots of the schedule */
-    DC_EX_SCHEDULE_STORE,  /* create the VolumeExport of the newest */
-    DC_EX_SCHEDULE_END,    /* delete it */
-    DC_EX_SCHEDULE_LOGIN,  /* read what the bucket needs */
-    DC_EX_SCHEDULE_REMOVE, /* delete the first in the bucket */
+    DC_EX_SCHEDULE_LIST,    /* the schedule, and its snapshots */
+    DC_EX_SCHEDULE_LOGIN,   /* read what the bucket needs */
+    DC_EX_SCHEDULE_RESERVE, /* the url */
+    DC_EX_SCHEDULE_STORE,   /* create the child */
+    DC_EX_SCHEDULE_END,     /* delete it */
+    DC_EX_SCHEDULE_REMOVE,  /* delete the victim in the bucket */
 };
 
 struct dc_ex_schedule_plan {
     enum dc_ex_schedule_action action; /* after the status is as below */
     int64_t wake_s;                    /* REST */
+    const char *storing;               /* of the observation; "": none */
     bool is_good;
-    const char *reason; /* static, or failure of the observation */
+    const char *reason; /* static, or of the observation */
     char message[DC_EX_SCHEDULE_TEXT];
 };
 

@@ -2,17 +2,47 @@
 /* exports/stored_snapshots.c - see stored_snapshots.h. Field names: deploy/crds/volumeexports.yaml. */
 #include "exports/stored_snapshots.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "exports/stored_volumes.h"
 #include "kube/resource.h"
+#include "runtime/schedule.h"
 
 #define CHAIN_USUAL 30
 #define CHAIN_MAX   100
 /* So many are listed: of those to keep all, and the chain before them. */
 #define LISTED_MAX      CHAIN_MAX
 #define LISTED_KEPT_MAX (1000 + CHAIN_MAX)
+#define UNFINISHED_MAX  100
+
+/* A backup may be late by one period of its schedule within these limits, and by twice the time that storing one takes. */
+#define GRACE_MIN_S   120
+#define GRACE_MAX_S   (6 * 3600)
+#define STORING_MAX_S (12 * 3600)
+#define NO_SCHEDULE_S 3600
+
+static bool has_text(const json_t *array, const char *text)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (array, i, item)
+        if (json_is_string(item) && strcmp(json_string_value(item), text) == 0)
+            return true;
+    return false;
+}
+
+static const json_t *last_of(const json_t *list)
+{
+    return json_array_get(list, json_array_size(list) - 1);
+}
+
+static bool is_complete(const json_t *entry)
+{
+    return json_array_size(json_object_get(entry, "missingVolumes")) == 0;
+}
 
 /* --- Chains --- */
 
@@ -45,18 +75,49 @@ static json_t *choose_base(const json_t *export)
                : NULL;
 }
 
-const char *dc_ex_first_to_remove(const json_t *list, size_t *ret_later)
+static bool is_last_copy(const json_t *export, const json_t *entry)
 {
-    const size_t n = json_array_size(list);
-    size_t last = 0;
+    const json_t *forgotten = dc_json_at(export, "spec.volumesToForget"), *volume;
+    size_t i;
 
-    while (continues_chain(list, last + 1))
-        last++;
-    *ret_later = n > 0 ? n - last - 1 : 0;
-    return dc_json_text_or_empty(json_array_get(list, last), "name");
+    json_array_foreach (json_object_get(entry, "lastCopyOf"), i, volume)
+        if (json_is_string(volume) && !has_text(forgotten, json_string_value(volume)))
+            return true;
+    return false;
 }
 
-/* --- Objects --- */
+/* The chain from first to last. */
+static bool is_outdated(const json_t *export, const json_t *list, size_t first, size_t last)
+{
+    const int64_t keep = dc_json_int(export, "spec.snapshotsToKeep");
+    bool has_complete = false;
+    int64_t later = 0;
+
+    for (size_t i = first; i <= last; i++) {
+        if (is_last_copy(export, json_array_get(list, i)))
+            return false;
+        has_complete = has_complete || is_complete(json_array_get(list, i));
+    }
+    for (size_t i = last + 1; i < json_array_size(list) && later < keep; i++)
+        later += !has_complete || is_complete(json_array_get(list, i));
+    return keep > 0 && later == keep;
+}
+
+const char *dc_ex_first_to_remove(const json_t *export, const json_t *list)
+{
+    size_t first = 0;
+
+    for (size_t last = 0; last < json_array_size(list); last++) {
+        if (continues_chain(list, last + 1))
+            continue;
+        if (is_outdated(export, list, first, last))
+            return dc_json_text_or_empty(json_array_get(list, last), "name");
+        first = last + 1;
+    }
+    return "";
+}
+
+/* --- The child --- */
 
 static json_t *make_destination(const json_t *export, const char *snapshot)
 {
@@ -69,31 +130,62 @@ static json_t *make_destination(const json_t *export, const char *snapshot)
 }
 
 /* It is named by the time that ends the name of the snapshot, so that several exports may have one schedule. */
+const char *dc_ex_child_name(const json_t *export, const char *snapshot,
+                             char ret[DC_EX_NAME_SIZE])
+{
+    const size_t len = strlen(snapshot), time = sizeof "20260131-020000" - 1;
+
+    (void)snprintf(ret, DC_EX_NAME_SIZE, "%.200s-%.15s",
+                   dc_json_text_or_empty(export, "metadata.name"),
+                   snapshot + (len > time ? len - time : 0));
+    return ret;
+}
+
 json_t *dc_ex_scheduled_make(const json_t *export, const char *snapshot)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VOLUMEEXPORT);
-    const char *name = dc_json_text_or_empty(export, "metadata.name");
-    const size_t len = strlen(snapshot), time = sizeof "20260131-020000" - 1;
+    char name[DC_EX_NAME_SIZE];
 
-    return json_pack("{ss ss s{so ss s[{ss ss ss ss}]} s{s{ss ss} so ss}}", "apiVersion",
+    return json_pack("{ss ss s{ss ss s[{ss ss ss ss}]} s{s{ss ss} so ss}}", "apiVersion",
                      r->api_version, "kind", r->kind, "metadata", "name",
-                     json_sprintf("%.200s-%s", name, snapshot + (len > time ? len - time : 0)),
-                     "namespace", dc_json_text_or_empty(export, "metadata.namespace"),
-                     "ownerReferences", "apiVersion", r->api_version, "kind", r->kind, "name",
-                     name, "uid", dc_json_text_or_empty(export, "metadata.uid"), "spec",
-                     "source", "kind", "WorkloadSnapshot", "name", snapshot, "destination",
+                     dc_ex_child_name(export, snapshot, name), "namespace",
+                     dc_json_text_or_empty(export, "metadata.namespace"), "ownerReferences",
+                     "apiVersion", r->api_version, "kind", r->kind, "name",
+                     dc_json_text_or_empty(export, "metadata.name"), "uid",
+                     dc_json_text_or_empty(export, "metadata.uid"), "spec", "source", "kind",
+                     "WorkloadSnapshot", "name", snapshot, "destination",
                      make_destination(export, snapshot), "ttlDuration", "168h");
 }
 
-static json_t *describe_stored(const json_t *child)
+/* A status without a deadline is of a release that had no status.storing, and whose child may be at work. */
+static bool is_wanted(const json_t *export, const json_t *other, const char *snapshot)
 {
-    const json_t *push = dc_json_at(child, "status.push");
+    if (dc_json_str(export, "status.backupDeadline"))
+        return dc_json_text_is(export, "status.storing.name", snapshot);
+    return dc_json_find(dc_json_at(other, "metadata.ownerReferences"), "uid",
+                        dc_json_text_or_empty(export, "metadata.uid")) != NULL;
+}
 
-    return json_pack("{sO sO* sO* sO* sO*}", "name", dc_json_at(child, "spec.source.name"),
-                     "changesSince", dc_json_at(child, "spec.destination.changesSince"),
-                     "manifests", json_object_get(push, "manifests"), "storedBytes",
-                     json_object_get(push, "storedBytes"), "completionTime",
-                     json_object_get(push, "completionTime"));
+bool dc_ex_is_child(const json_t *export, const json_t *other)
+{
+    const char *snapshot = dc_json_text_or_empty(other, "spec.source.name");
+    const char *base = dc_json_str(other, "spec.destination.changesSince");
+    const json_t *list = dc_json_at(export, "status.snapshots");
+    char name[DC_EX_NAME_SIZE];
+
+    if (!dc_json_text_is(export, "status.phase", "Scheduled") ||
+        !dc_ex_stores_workload(other) ||
+        !dc_json_text_is(other, "metadata.namespace",
+                         dc_json_text_or_empty(export, "metadata.namespace")) ||
+        !dc_json_text_is(other, "metadata.name", dc_ex_child_name(export, snapshot, name)) ||
+        !is_wanted(export, other, snapshot))
+        return false;
+    dc_autojson json_t *to = dc_ex_object_destination(dc_ex_destination(export), snapshot);
+    return json_equal(dc_json_at(to, "s3"), dc_json_at(other, "spec.destination.s3")) &&
+           dc_json_text_is(other, "spec.destination.format",
+                           dc_json_text_or_empty(to, "format")) &&
+           (!base || dc_json_text_is(last_of(list), "name", base) ||
+            dc_json_text_is(last_of(list), "name", snapshot));
 }
 
 bool dc_ex_has_stored(const json_t *child)
@@ -101,22 +193,186 @@ bool dc_ex_has_stored(const json_t *child)
     return dc_json_text_is(child, "status.phase", "Succeeded");
 }
 
+/* --- The list --- */
+
+/* Names and times may be of a wrong clock, so they count only where there are no numbers. */
+bool dc_ex_is_later(const json_t *list, const json_t *snapshot)
+{
+    const char *name = dc_json_str(snapshot, "metadata.name");
+    const char *schedule = dc_json_str(snapshot, "status.schedule.uid");
+    const json_t *last = last_of(list);
+
+    if (!name || dc_json_find(list, "name", name))
+        return false;
+    if (schedule)
+        return !dc_json_text_is(last, "schedule.uid", schedule) ||
+               dc_json_int(snapshot, "status.schedule.number") >
+                   dc_json_int(last, "schedule.number");
+    return strcmp(name, dc_json_text_or_empty(last, "name")) > 0 ||
+           dc_ex_time(snapshot, "metadata.creationTimestamp") >
+               dc_ex_time(last, "completionTime");
+}
+
+static json_t *list_volumes(const json_t *child)
+{
+    dc_autojson json_t *names = json_array();
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(child, "status.push.volumes"), i, volume)
+        if (json_array_append(names, json_object_get(volume, "name")) != 0)
+            return NULL;
+    return dc_steal(names);
+}
+
+/* Of the first volume of which something is; NULL: of none. */
+static json_t *describe_left_out(const json_t *child)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(child, "status.contents"), i, volume)
+        if (dc_json_str(volume, "leftOut"))
+            return json_sprintf("%s: %s", dc_json_text_or_empty(volume, "name"),
+                                dc_json_str(volume, "leftOut"));
+    return NULL;
+}
+
+static json_t *describe_stored(const json_t *export, const json_t *child)
+{
+    const json_t *push = dc_json_at(child, "status.push");
+
+    return json_pack("{sO sO* sO* sO* sO* sO* sO* sO* so* so}", "name",
+                     dc_json_at(child, "spec.source.name"), "changesSince",
+                     dc_json_at(child, "spec.destination.changesSince"), "manifests",
+                     json_object_get(push, "manifests"), "storedBytes",
+                     json_object_get(push, "storedBytes"), "startTime",
+                     dc_json_at(child, "metadata.creationTimestamp"), "completionTime",
+                     json_object_get(push, "completionTime"), "schedule",
+                     dc_json_at(export, "status.storing.schedule"), "missingVolumes",
+                     json_object_get(push, "missingVolumes"), "leftOut",
+                     describe_left_out(child), "lastCopyOf", list_volumes(child));
+}
+
+/* An entry, now that these volumes have a later copy. */
+static json_t *without_volumes(const json_t *entry, const json_t *volumes)
+{
+    json_t *made = json_deep_copy(entry), *names = json_object_get(made, "lastCopyOf");
+
+    for (size_t i = json_array_size(names); i-- > 0;) {
+        const char *name = json_string_value(json_array_get(names, i));
+
+        if (!name || has_text(volumes, name))
+            (void)json_array_remove(names, i);
+    }
+    if (json_array_size(names) == 0)
+        (void)json_object_del(made, "lastCopyOf");
+    return made;
+}
+
 json_t *dc_ex_scheduled_list(const json_t *export, const json_t *child, const char *removed)
 {
     const char *name = dc_json_text_or_empty(child, "spec.source.name");
-    const json_t *before = dc_json_at(export, "status.snapshots");
+    const json_t *before = dc_json_at(export, "status.snapshots"), *item;
+    const bool adds = dc_ex_has_stored(child) && !dc_json_find(before, "name", name);
+    dc_autojson json_t *added = adds ? describe_stored(export, child) : NULL;
     dc_autojson json_t *list = json_array();
-    json_t *item;
     size_t i;
 
     json_array_foreach (before, i, item)
-        if (!dc_json_text_is(item, "name", removed) && json_array_append(list, item) != 0)
+        if (!dc_json_text_is(item, "name", removed) &&
+            json_array_append_new(list,
+                                  without_volumes(item, dc_json_at(added, "lastCopyOf"))) != 0)
             return NULL;
-    if (dc_ex_has_stored(child) && !dc_json_find(before, "name", name) &&
-        json_array_append_new(list, describe_stored(child)) != 0)
+    if (adds && json_array_append_new(list, without_volumes(added, NULL)) != 0)
         return NULL;
+    /* What is not listed is never deleted. */
     size_t max = dc_json_at(export, "spec.snapshotsToKeep") ? LISTED_KEPT_MAX : LISTED_MAX;
     while (json_array_size(list) > max)
         (void)json_array_remove(list, 0);
     return dc_steal(list);
+}
+
+static bool is_unfinished(const char *name, const json_t *list, const char *storing)
+{
+    return name && strcmp(name, storing) != 0 && !dc_json_find(list, "name", name);
+}
+
+json_t *dc_ex_unfinished_list(const json_t *export, const json_t *list, const char *storing,
+                              const char *removed)
+{
+    const char *was = dc_json_str(export, "status.storing.name");
+    dc_autojson json_t *names = json_array();
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.unfinished"), i, item)
+        if (is_unfinished(json_string_value(item), list, storing) &&
+            strcmp(json_string_value(item), removed) != 0 &&
+            json_array_append(names, item) != 0)
+            return NULL;
+    if (is_unfinished(was, list, storing) &&
+        json_array_append_new(names, json_string(was)) != 0)
+        return NULL;
+    while (json_array_size(names) > UNFINISHED_MAX)
+        (void)json_array_remove(names, 0);
+    return dc_steal(names);
+}
+
+/* --- Health --- */
+
+int64_t dc_ex_last_backup(const json_t *export, const json_t *list)
+{
+    for (size_t i = json_array_size(list); i-- > 0;)
+        if (is_complete(json_array_get(list, i)))
+            return dc_ex_time(json_array_get(list, i), "completionTime");
+    return dc_ex_time(export, "status.lastBackupTime");
+}
+
+static int64_t waiting_since(const json_t *export, const json_t *list)
+{
+    const int64_t last_s = dc_ex_last_backup(export, list);
+
+    return last_s > 0 ? last_s : dc_ex_time(export, "metadata.creationTimestamp");
+}
+
+int64_t dc_ex_known_deadline(const json_t *export)
+{
+    const int64_t deadline_s = dc_ex_time(export, "status.backupDeadline");
+
+    return deadline_s > 0
+               ? deadline_s
+               : waiting_since(export, dc_json_at(export, "status.snapshots")) + NO_SCHEDULE_S;
+}
+
+/* Of the last backups, among which one is stored as a whole. */
+static int64_t longest_storing(const json_t *export, const json_t *list)
+{
+    const size_t n = json_array_size(list);
+    int64_t longest_s = 0;
+
+    for (size_t i = n - DC_MIN(n, chain_limit(export)); i < n; i++) {
+        const json_t *entry = json_array_get(list, i);
+        const int64_t start_s = dc_ex_time(entry, "startTime");
+
+        if (start_s > 0)
+            longest_s = DC_MAX(longest_s, dc_ex_time(entry, "completionTime") - start_s);
+    }
+    return longest_s;
+}
+
+int64_t dc_ex_deadline(const json_t *export, const json_t *list, const json_t *schedule)
+{
+    struct dc_err ignored = {0}; /* the schedule reports it */
+    struct dc_schedule cron;
+
+    if (dc_schedule_parse(dc_json_text_or_empty(schedule, "spec.schedule"), &cron, &ignored) !=
+        0)
+        return dc_ex_known_deadline(export);
+    const int64_t due_s = dc_schedule_next(&cron, waiting_since(export, list));
+    if (due_s == DC_SCHEDULE_NEVER)
+        return dc_ex_known_deadline(export);
+    const int64_t period_s = dc_schedule_next(&cron, due_s) - due_s;
+    return due_s + DC_MIN(DC_MAX(period_s, GRACE_MIN_S), GRACE_MAX_S) +
+           DC_MIN(2 * longest_storing(export, list), STORING_MAX_S);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/num.h"
 #include "chain/names.h"
 
 const json_t *dc_ex_destination(const json_t *export)
@@ -53,14 +54,40 @@ json_t *dc_ex_index_destination(const json_t *export, const char *volume)
     return name_destination(export, volume, DC_CHAIN_ENDING);
 }
 
+static const char *whole_ending(const json_t *export)
+{
+    return dc_json_text_is(export, "spec.destination.format", "gzip") ? ".gz" : ".zst";
+}
+
 json_t *dc_ex_volume_destination(const json_t *export, const char *volume)
 {
     const json_t *destination = dc_ex_destination(export);
 
     if (dc_json_str(destination, "changesSince"))
         return dc_ex_index_destination(export, volume);
-    return name_destination(export, volume,
-                            dc_json_text_is(destination, "format", "gzip") ? ".gz" : ".zst");
+    return name_destination(export, volume, whole_ending(export));
+}
+
+json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which)
+{
+    const char *const endings[] = {DC_CHAIN_ENDING, whole_ending(export), DC_CHAIN_CHANGES,
+                                   DC_BACKUP_ETAGS};
+    const bool all = which == DC_EX_ALL_OBJECTS;
+    dc_autojson json_t *names =
+        all || !dc_ex_is_all_stored(export) ? json_pack("[s]", DC_EX_MANIFESTS) : json_array();
+    const json_t *server;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.servers"), i, server) {
+        const char *volume = dc_json_text_or_empty(server, "volume");
+
+        if (!all && dc_json_int(server, "generation") > 0)
+            continue;
+        for (size_t k = 0; k < DC_LEN(endings); k++)
+            if (json_array_append_new(names, json_sprintf("%s%s", volume, endings[k])) != 0)
+                return NULL;
+    }
+    return dc_steal(names);
 }
 
 /* --- How far --- */

@@ -2,6 +2,7 @@
 /*
  * exports/stored_volumes.h - where a WorkloadSnapshot is in a bucket, and what the status has of it. Pure.
  *
+ *     URL/.decant-owner         first: who writes here; chain/backup_names.h
  *     URL/VOLUME.zst            each volume, a disk or a tar of its files; with changesSince VOLUME.changes instead
  *     URL/VOLUME.decant-chain   where its blocks are: driver/chain/names.h
  *     URL/manifests.yaml        last: with it, another cluster imports all of them
@@ -11,8 +12,9 @@
 #include <stdint.h>
 
 #include "base/json.h"
+#include "chain/backup_names.h"
 
-#define DC_EX_MANIFESTS "manifests.yaml"
+#define DC_EX_MANIFESTS DC_BACKUP_MANIFESTS
 
 /* NULL: the volumes are offered for download. */
 const json_t *dc_ex_destination(const json_t *export);
@@ -25,6 +27,12 @@ json_t *dc_ex_object_destination(const json_t *destination, const char *name);
 json_t *dc_ex_index_destination(const json_t *export, const char *volume);
 /* And of what an Import reads: the compressed file if one object has all of it, else the index. */
 json_t *dc_ex_volume_destination(const json_t *export, const char *volume);
+/*
+ * The names of all objects that the export may write, the manifests first; or of those which it has not begun to write, by its
+ * status.
+ */
+enum dc_ex_objects { DC_EX_ALL_OBJECTS, DC_EX_UNWRITTEN_OBJECTS };
+json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which);
 
 /* What the status has of the volume's transfer; NULL: nothing yet. */
 const json_t *dc_ex_transfer(const json_t *export, unsigned index);

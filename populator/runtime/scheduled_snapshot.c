@@ -101,14 +101,19 @@ int dc_scheduled_compare(const json_t *a, const json_t *b)
                                dc_json_text_or_empty(b, "metadata.name"));
 }
 
+bool dc_snapshot_excludes_claim(const json_t *excluded)
+{
+    return !dc_json_text_is(excluded, "reason", "NotAClaim") &&
+           !dc_json_text_is(excluded, "reason", "EphemeralVolume");
+}
+
 const char *dc_snapshot_missing_claim(const json_t *snapshot)
 {
     const json_t *volume;
     size_t i;
 
     json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, volume)
-        if (!dc_json_text_is(volume, "reason", "NotAClaim") &&
-            !dc_json_text_is(volume, "reason", "EphemeralVolume"))
+        if (dc_snapshot_excludes_claim(volume))
             return dc_json_text_or_empty(volume, "name");
     return NULL;
 }

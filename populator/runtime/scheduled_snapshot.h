@@ -30,5 +30,7 @@ int dc_scheduled_compare(const json_t *a, const json_t *b);
  * hostPath, do not count. Borrowed.
  */
 const char *dc_snapshot_missing_claim(const json_t *snapshot);
+/* Whether this item of status.excludedVolumes is such a claim. */
+bool dc_snapshot_excludes_claim(const json_t *excluded);
 /* Whether it can be restored now, and has all claims of its workload. */
 bool dc_snapshot_is_whole(const json_t *snapshot);

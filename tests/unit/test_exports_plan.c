@@ -203,6 +203,34 @@ static void pushes_several(void **state)
     CHECK(o, DC_EX_DELETE, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
 }
 
+/* Nothing is written before the folder is the export's own. */
+static void reserves_folder(void **state)
+{
+    struct dc_ex_observed o = served();
+
+    (void)state;
+    o.pushes = o.has_login = o.of_several = o.needs_folder = true;
+    o.expires_s = DC_EX_NEVER;
+    CHECK(o, DC_EX_RESERVE_FOLDER, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
+    o.failure = "FolderTaken";
+    o.failure_text = "it has a complete backup";
+    o.retry_s = o.now_s + 5;
+    CHECK(o, DC_EX_STOP, DC_EX_PENDING, "FolderTaken", "node-1", 3, false);
+    o.node = "";
+    CHECK(o, DC_EX_REST, DC_EX_PENDING, "FolderTaken", "", 3, false);
+    o.now_s = o.retry_s;
+    CHECK(o, DC_EX_RESERVE_FOLDER, DC_EX_PENDING, "FolderTaken", "", 3, false);
+    o.failure = "";
+    o.pushed_s = o.now_s;
+    o.manifests_due = true;
+    CHECK(o, DC_EX_RESERVE_FOLDER, DC_EX_RUNNING, "Pushing", "", 3, false);
+    o.pushed_s = 0;
+    o.snapshot = "WorkloadSnapshot db";
+    o.bound = false;
+    o.copy_is_late = true;
+    CHECK(o, DC_EX_REST, DC_EX_PENDING, "CopyStalled", "", 3, false);
+}
+
 static void goes_on(void **state)
 {
     struct dc_ex_observed o = served();
@@ -332,11 +360,17 @@ static void expires(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(begins),           cmocka_unit_test(waits),
-        cmocka_unit_test(copies_snapshot),  cmocka_unit_test(pushes),
-        cmocka_unit_test(pushes_several),   cmocka_unit_test(goes_on),
-        cmocka_unit_test(lets_go),          cmocka_unit_test(expires),
-        cmocka_unit_test(starts_a_worker),  cmocka_unit_test(replaces_a_worker),
+        cmocka_unit_test(begins),
+        cmocka_unit_test(waits),
+        cmocka_unit_test(copies_snapshot),
+        cmocka_unit_test(pushes),
+        cmocka_unit_test(pushes_several),
+        cmocka_unit_test(reserves_folder),
+        cmocka_unit_test(goes_on),
+        cmocka_unit_test(lets_go),
+        cmocka_unit_test(expires),
+        cmocka_unit_test(starts_a_worker),
+        cmocka_unit_test(replaces_a_worker),
         cmocka_unit_test(removes_a_worker),
     };
 

@@ -13,14 +13,20 @@
 /* The latest snapshot is stored, and there is nothing to do. */
 static struct dc_ex_scheduled calm(void)
 {
-    return (struct dc_ex_scheduled){.now_s = 1000,
+    return (struct dc_ex_scheduled){.now_s = 100000,
                                     .listed = true,
-                                    .newest = "db-3",
-                                    .first = "db-1",
+                                    .problem = "",
+                                    .problem_text = "",
+                                    .next = "",
                                     .last = "db-3",
-                                    .n_later = 2,
+                                    .missing = "",
+                                    .victim = "",
+                                    .has_backup = true,
+                                    .deadline_s = 200000,
                                     .storing = "",
+                                    .progress_s = 100000,
                                     .message = "",
+                                    .url = DC_EX_URL_FRESH,
                                     .failure = "",
                                     .failure_text = ""};
 }
@@ -39,6 +45,14 @@ static void check(const char *what, const struct dc_ex_scheduled *o,
 
 #define CHECK(o, ...) check(#o ": " #__VA_ARGS__, &(o), __VA_ARGS__)
 
+static const char *storing(const struct dc_ex_scheduled *o)
+{
+    struct dc_ex_schedule_plan p;
+
+    dc_ex_plan_schedule(o, &p);
+    return p.storing;
+}
+
 static void stores(void **state)
 {
     struct dc_ex_scheduled o = calm();
@@ -48,15 +62,35 @@ static void stores(void **state)
     o.listed = false;
     CHECK(o, DC_EX_SCHEDULE_LIST, true, "OnSchedule");
     o.listed = true;
-    o.newest = "db-5"; /* db-4 was complete while db-3 was being stored */
+    o.next = "db-5"; /* db-4 was complete while db-3 was being stored */
     CHECK(o, DC_EX_SCHEDULE_STORE, true, "OnSchedule");
-    o.newest = ""; /* all are deleted here, and stay there */
+    assert_string_equal(storing(&o), "db-5");
+    o.storing = "db-4"; /* whose child is gone */
+    assert_string_equal(storing(&o), "db-5");
+    o.next = "";
+    assert_string_equal(storing(&o), "");
+}
+
+/* At the start, and before each snapshot. */
+static void reserves(void **state)
+{
+    struct dc_ex_scheduled o = calm();
+
+    (void)state;
+    o.url = DC_EX_URL_UNKNOWN;
+    CHECK(o, DC_EX_SCHEDULE_LOGIN, true, "OnSchedule");
+    o.has_login = true;
+    CHECK(o, DC_EX_SCHEDULE_RESERVE, true, "OnSchedule");
+    o.url = DC_EX_URL_STALE;
     CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
-    o.first = o.last = "";
-    o.n_later = 0;
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
-    o.newest = "db-1";
-    CHECK(o, DC_EX_SCHEDULE_STORE, true, "OnSchedule");
+    o.next = "db-4";
+    CHECK(o, DC_EX_SCHEDULE_RESERVE, true, "OnSchedule");
+    o.url = DC_EX_URL_UNKNOWN;
+    o.victim = "db-1";
+    o.failure = "FolderTaken";
+    o.failure_text = "another one stores there";
+    CHECK(o, DC_EX_SCHEDULE_RESERVE, false, "FolderTaken");
+    assert_string_equal(storing(&o), "");
 }
 
 /* The VolumeExport of one snapshot. */
@@ -65,41 +99,90 @@ static void follows(void **state)
     struct dc_ex_scheduled o = calm();
 
     (void)state;
-    o.newest = o.storing = "db-4";
+    o.next = o.storing = "db-4";
+    o.child = DC_EX_CHILD_WORKS;
     CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
-    o.waits = true;
+    o.child = DC_EX_CHILD_FAILS;
     o.message = "the store denies access";
     CHECK(o, DC_EX_SCHEDULE_REST, false, "Waiting");
-    o.source_gone = true; /* with nothing in its place */
+    o.child = DC_EX_CHILD_ORPHANED; /* with nothing in its place */
     CHECK(o, DC_EX_SCHEDULE_REST, false, "Waiting");
-    o.newest = "db-5";
+    o.child = DC_EX_CHILD_REFUSED;
+    CHECK(o, DC_EX_SCHEDULE_REST, false, "FolderTaken");
+    o.next = "db-5";
+    CHECK(o, DC_EX_SCHEDULE_END, false, "FolderTaken");
+    o.child = DC_EX_CHILD_ORPHANED;
     CHECK(o, DC_EX_SCHEDULE_END, false, "Waiting");
-    o.source_gone = o.waits = false;
-    o.stored = true;
+    assert_string_equal(storing(&o), "db-4");
+    o.child = DC_EX_CHILD_DONE;
     CHECK(o, DC_EX_SCHEDULE_END, true, "OnSchedule");
-    o.deleting = true;
+}
+
+/* One that gets nowhere makes way for a later one. */
+static void gives_up(void **state)
+{
+    struct dc_ex_scheduled o = calm();
+
+    (void)state;
+    o.storing = "db-4";
+    o.next = "db-5";
+    o.child = DC_EX_CHILD_FAILS;
+    CHECK(o, DC_EX_SCHEDULE_REST, false, "Waiting");
+    o.now_s += 3601;
+    CHECK(o, DC_EX_SCHEDULE_END, false, "Waiting");
+    o.child = DC_EX_CHILD_WORKS;
+    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
+    o.now_s += 23 * 3600;
+    CHECK(o, DC_EX_SCHEDULE_END, true, "OnSchedule");
+    o.next = "db-4";
     CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
 }
 
-/* Only when another one is stored, and never the last. */
+static void is_ready_after_a_recent_backup(void **state)
+{
+    struct dc_ex_scheduled o = calm();
+
+    (void)state;
+    o.now_s = o.deadline_s + 1;
+    CHECK(o, DC_EX_SCHEDULE_REST, false, "Overdue");
+    o.next = o.storing = "db-4";
+    o.child = DC_EX_CHILD_WORKS;
+    o.progress_s = o.now_s;
+    CHECK(o, DC_EX_SCHEDULE_REST, false, "Overdue");
+    o = calm();
+    o.missing = "data";
+    CHECK(o, DC_EX_SCHEDULE_REST, false, "Incomplete");
+    o.problem = "SourceNotReady";
+    o.problem_text = "the latest snapshot failed";
+    o.next = "db-4"; /* which is stored all the same */
+    CHECK(o, DC_EX_SCHEDULE_STORE, false, "SourceNotReady");
+    o = calm();
+    o.last = "";
+    o.has_backup = false;
+    CHECK(o, DC_EX_SCHEDULE_REST, false, "OnSchedule");
+    o.next = o.storing = "db-1";
+    o.child = DC_EX_CHILD_WORKS;
+    CHECK(o, DC_EX_SCHEDULE_REST, false, "OnSchedule");
+}
+
 static void removes(void **state)
 {
     struct dc_ex_scheduled o = calm();
 
     (void)state;
-    o.keep = 3;
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
-    o.keep = 2;
+    o.victim = "db-1";
     CHECK(o, DC_EX_SCHEDULE_LOGIN, true, "OnSchedule");
     o.has_login = true;
     CHECK(o, DC_EX_SCHEDULE_REMOVE, true, "OnSchedule");
     o.storing = "db-4";
+    o.child = DC_EX_CHILD_WORKS;
     CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
     o.storing = "";
+    o.child = DC_EX_CHILD_NONE;
     o.failure = "AccessDenied";
     o.failure_text = "it may not delete";
     CHECK(o, DC_EX_SCHEDULE_REMOVE, false, "AccessDenied");
-    o.newest = "db-4";
+    o.next = "db-4";
     CHECK(o, DC_EX_SCHEDULE_STORE, false, "AccessDenied");
 }
 
@@ -108,14 +191,14 @@ static void fails(void **state)
     struct dc_ex_scheduled o = calm();
 
     (void)state;
-    o.newest = "db-4";
+    o.next = "db-4";
     o.failure = "CopyFailed";
     o.failure_text = "there is a quota";
     o.retry_s = o.now_s + 5;
     CHECK(o, DC_EX_SCHEDULE_REST, false, "CopyFailed");
     o.now_s = o.retry_s;
     CHECK(o, DC_EX_SCHEDULE_STORE, false, "CopyFailed");
-    o.newest = "db-3"; /* what has failed is not wanted any more */
+    o.next = ""; /* what has failed is not wanted any more */
     CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
 }
 
@@ -123,7 +206,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stores),
+        cmocka_unit_test(reserves),
         cmocka_unit_test(follows),
+        cmocka_unit_test(gives_up),
+        cmocka_unit_test(is_ready_after_a_recent_backup),
         cmocka_unit_test(removes),
         cmocka_unit_test(fails),
     };

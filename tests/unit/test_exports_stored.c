@@ -196,16 +196,19 @@ static void chains(void **state)
             with_chains(rows[i].stored, rows[i].keep, rows[i].full_every);
         dc_autojson json_t *child = dc_ex_scheduled_make(export, "next");
         dc_autojson json_t *from = dc_ex_volume_destination(child, "disk");
-        size_t later;
 
         assert_string_equal(dc_json_text_or_empty(child, "spec.destination.changesSince"),
                             rows[i].base);
         assert_string_equal(strrchr(dc_json_str(from, "s3.url"), '/'),
                             rows[i].base[0] ? "/disk.decant-chain" : "/disk.zst");
-        assert_string_equal(
-            dc_ex_first_to_remove(dc_json_at(export, "status.snapshots"), &later),
-            rows[i].first_to_remove);
-        assert_int_equal(later, rows[i].later);
+        /* It goes once as many as are to be kept come after it, and no sooner. */
+        const json_t *list = dc_json_at(export, "status.snapshots");
+        for (size_t keep = 1; keep <= rows[i].later + 1; keep++) {
+            assert_true(dc_json_put(dc_json_at(export, "spec"), "snapshotsToKeep",
+                                    json_integer((json_int_t)keep)));
+            assert_string_equal(dc_ex_first_to_remove(export, list),
+                                keep <= rows[i].later ? rows[i].first_to_remove : "");
+        }
     }
 }
 

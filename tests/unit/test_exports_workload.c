@@ -120,6 +120,48 @@ static void many(void **state)
     json_decref(export);
 }
 
+/* Bound is not enough: Kubernetes may have chosen the volume, or somebody else made the claim. */
+static void copies(void **state)
+{
+    static const char *const rows[][2] = {
+        {"c0", "'" DC_NOTE_POPULATED_FROM "':'Clone/c0'"},
+        {"c1", "'" DC_NOTE_BOUND_BY_CONTROLLER "':'yes'"},
+        {"other", "'" DC_NOTE_POPULATED_FROM "':'Clone/other'"}};
+    struct observe_world *w = *state;
+    const struct dc_opt_list none = {0};
+    const struct dc_ex_context context = {
+        .caches = w->caches,
+        .config = {.volumes_ns = "hidden", .direct_drivers = &none},
+        .worker_claims = w->claims,
+        .worker_volumes = w->volumes};
+    const struct dc_ex_secret secret = {0};
+    dc_autojson json_t *export = load_export();
+    struct dc_ex_observation seen;
+    char text[512];
+
+    for (unsigned i = 0; i < DC_LEN(rows); i++) {
+        struct dc_ex_volume volume = {0};
+        const struct dc_ex_subject subject = {export, NULL, &secret, &volume};
+
+        (void)snprintf(volume.claim, sizeof volume.claim, "c%u", i);
+        (void)snprintf(text, sizeof text,
+                       "{'metadata':{'namespace':'ns1','name':'c%u','uid':'c-%u',"
+                       "'resourceVersion':'1'},'spec':{'volumeName':'v%u','dataSourceRef':{"
+                       "'apiGroup':'" DC_KUBE_GROUP "','kind':'Clone','name':'%s'}},"
+                       "'status':{'phase':'Bound'}}",
+                       i, i, i, rows[i][0]);
+        observe_put(w->claims, text);
+        (void)snprintf(text, sizeof text,
+                       "{'metadata':{'name':'v%u','uid':'v-%u','resourceVersion':'1',"
+                       "'annotations':{%s}},'spec':{'claimRef':{'uid':'c-%u'}}}",
+                       i, i, rows[i][1], i);
+        observe_put(w->volumes, text);
+        dc_ex_observe(&context, &subject, 0, 1, &seen);
+        assert_true(seen.observed.bound);
+        assert_int_equal(strstr(seen.unsupported, "not filled") != NULL, i > 0);
+    }
+}
+
 static void turns(void **state)
 {
     struct dc_ex_state all[3] = {{.plan = {.phase = DC_EX_READY, .wake_s = 9}},
@@ -251,6 +293,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(many, observe_setup, observe_teardown),
+        cmocka_unit_test_setup_teardown(copies, observe_setup, observe_teardown),
         cmocka_unit_test(volumes),
         cmocka_unit_test(turns),
         cmocka_unit_test(status),
