@@ -231,8 +231,7 @@ int main(int argc, char **argv)
         {.name = "no-recovery",
          .kind = DC_OPT_FLAG,
          .value = &s.no_recovery,
-         .help = "For testing. As --no-stage, and read-only file systems are mounted with "
-                 "norecovery, as LINSTOR does. Default: off."},
+         .help = "For testing. As --no-stage; read-only mounts get norecovery. Default: off."},
         {.name = "no-stage",
          .kind = DC_OPT_FLAG,
          .value = &s.no_stage,
@@ -247,9 +246,8 @@ int main(int argc, char **argv)
          .value = &s.delay_ms,
          .arg = "MS",
          .max = 60000,
-         .help = "For testing. Minimum duration of each call that changes a volume, in "
-                 "milliseconds; other calls for that volume meanwhile fail with ABORTED. "
-                 "Default: 0."},
+         .help = "For testing. Minimum milliseconds of each call that changes a volume; other "
+                 "calls for that volume meanwhile fail with ABORTED. Default: 0."},
         {.name = "log-level",
          .kind = DC_OPT_STRING,
          .value = &s.log_level,
