@@ -130,7 +130,7 @@ json_t *dc_ex_claim_define(const char *name, const json_t *claim)
 static bool copy_marks(json_t *metadata, const char *member, json_t *from)
 {
     static const char *const dropped[] = {DC_PREFIX,
-                                          DC_PROTECTION_GROUP "/",
+                                          (DC_PROTECTION_GROUP "/"),
                                           DC_NOTE_CDI_POPULATED_FOR,
                                           "cdi.kubevirt.io/dataImportCron",
                                           "restore.kubevirt.io/",
