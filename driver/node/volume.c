@@ -15,7 +15,8 @@
 #include "decant/cleanup.h"
 
 /* The volume's root while an archive is being unpacked into it. */
-#define MARK ".decant-unpacking"
+#define MARK       ".decant-unpacking"
+#define MARK_BYTES 0xdeca /* a hole, whose size tells the mark from a file of the archive */
 
 int dc_volume_inspect(const char *path, bool *ret_block, struct dc_err *err)
 {
@@ -165,7 +166,7 @@ int dc_volume_unpack_begin(int lock, struct dc_err *err)
     }
     dc_autoclose int mark =
         openat(lock, MARK, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (mark < 0)
+    if (mark < 0 || ftruncate(mark, MARK_BYTES) != 0)
         return dc_fail(err, dc_file_kind(errno), errno, "make %s in the volume", MARK);
     return dc_dir_sync(lock, err);
 }
@@ -176,9 +177,9 @@ int dc_volume_unpack_end(int lock, struct dc_err *err)
 
     if (fstat(lock, &top) != 0)
         return dc_fail(err, DC_DEVICE, errno, "look at the volume");
-    /* The archive may have put a file of its own in the place of the mark, which is empty. */
+    /* The archive may have put a file of its own in the place of the mark. */
     if (fstatat(lock, MARK, &mark, AT_SYMLINK_NOFOLLOW) == 0 &&
-        (!S_ISREG(mark.st_mode) || mark.st_size > 0))
+        (!S_ISREG(mark.st_mode) || mark.st_size != MARK_BYTES))
         return dc_dir_sync(lock, err);
     if (unlinkat(lock, MARK, 0) != 0 && errno != ENOENT)
         return dc_fail(err, DC_DEVICE, errno, "remove %s from the volume", MARK);

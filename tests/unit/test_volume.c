@@ -89,6 +89,11 @@ static void cleared(void **state)
     begin(lock); /* and again, with nothing to do */
     assert_int_equal(dc_volume_unpack_end(lock, &err), 0);
     assert_int_equal(dc_volume_unpack_end(lock, &err), 0); /* twice does no harm */
+    begin(lock);
+    assert_int_equal(unlinkat(root, ".decant-unpacking", 0), 0);
+    touch(".decant-unpacking"); /* an empty file of the archive */
+    assert_int_equal(dc_volume_unpack_end(lock, &err), 0);
+    assert_int_equal(unlinkat(root, ".decant-unpacking", 0), 0);
     assert_int_equal(unlinkat(root, "lost+found/kept", 0), 0);
     assert_int_equal(unlinkat(root, "lost+found", AT_REMOVEDIR), 0);
 }
