@@ -9,6 +9,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "base/num.h"
 #include "base/secret_text.h"
 #include "cli/status_table.h"
 #include "cli/upload_claim.h"
@@ -124,6 +125,24 @@ static void print_waiting(struct ctl_export *e, const char *what)
     fprintf(stderr, "decant download: waiting: %s\n", clean.data ? clean.data : "");
 }
 
+/* Once, though the export is awaited again after each interruption. */
+static void print_left_out(const struct ctl_export *e, const json_t *export)
+{
+    const json_t *content;
+    size_t i;
+
+    if (e->url)
+        return;
+    json_array_foreach (dc_json_at(export, "status.contents"), i, content) {
+        dc_autobuf struct dc_buf clean = DC_BUF(4 * DC_KIB);
+
+        ctl_text_clean(&clean, dc_json_text_or_empty(content, "leftOut"));
+        if (clean.len > 0)
+            fprintf(stderr, "decant download: left out of %s: %s\n",
+                    dc_json_text_or_empty(content, "name"), clean.data);
+    }
+}
+
 int ctl_export_await(struct ctl_export *e, uint64_t until_ns, struct dc_err *err)
 {
     for (;;) {
@@ -137,8 +156,10 @@ int ctl_export_await(struct ctl_export *e, uint64_t until_ns, struct dc_err *err
             return -1;
         const json_t *ready =
             dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
-        if (dc_json_text_is(ready, "status", "True"))
+        if (dc_json_text_is(ready, "status", "True")) {
+            print_left_out(e, export);
             return take_access(e, export, err);
+        }
         const char *message = dc_json_text_or_empty(ready, "message");
         if (dc_json_text_is(export, "status.phase", "Terminated"))
             return dc_fail(err, DC_PRECONDITION, 0,
