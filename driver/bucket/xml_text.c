@@ -67,8 +67,10 @@ bool dc_xml_is_whole(const char *text, const char *root)
     const char *last = strrchr(text, '<');
     char tag[64];
 
-    (void)snprintf(tag, sizeof tag, "</%s>", root);
-    if (!last || strncmp(last, tag, strlen(tag)) != 0)
+    if (!last)
+        return false;
+    (void)snprintf(tag, sizeof tag, last[1] == '/' ? "</%s>" : "<%s/>", root);
+    if (strncmp(last, tag, strlen(tag)) != 0)
         return false;
     last += strlen(tag);
     return !last[strspn(last, " \t\r\n")];

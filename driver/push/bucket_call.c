@@ -187,8 +187,11 @@ static int check_answer(struct dc_call *call, struct dc_err *err)
 {
     const struct dc_bucket_call *c = bucket_call_of(call);
     const char *name = bucket_of(call)->name, *text = dc_bucket_call_text(c);
+    const char *end;
     struct dc_refusal why;
 
+    if (c->enough && dc_xml_element(text, c->enough, &end))
+        return 0;
     if (c->document ? dc_xml_is_whole(text, c->document) : !c->checked || call->etag[0])
         return 0;
     dc_refusal_parse(text, &why);

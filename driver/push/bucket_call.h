@@ -41,6 +41,8 @@ struct dc_bucket_call {
     bool checked; /* the store is told to check, and to keep, the body's checksum */
     /* The root element that a good answer has; NULL: any will do. With another, or a cut one, it is asked again. */
     const char *document;
+    const char
+        *enough; /* an element that, if it is whole, is all that is needed of it; NULL: none */
 
     /* --- Its own --- */
     const char *headers[DC_BUCKET_HEADERS];

@@ -186,6 +186,7 @@ int dc_unfinished_begin(struct dc_bucket *b, struct dc_unfinished *ret, struct d
 
     c.header = "x-amz-checksum-algorithm: SHA256";
     c.document = "InitiateMultipartUploadResult";
+    c.enough = "UploadId";
     if (dc_bucket_call_run(&c, err) != 0)
         return -1;
     const char *at = dc_bucket_call_text(&c);
@@ -277,7 +278,6 @@ int dc_unfinished_complete(struct dc_bucket *b, const struct dc_unfinished *u, u
         return check_object(b, u, n, ret_etag, err);
     }
     const char *at = dc_bucket_call_text(&c);
-    if (dc_xml_text(&at, NULL, "ETag", ret_etag, DC_ETAG_SIZE) && ret_etag[0])
-        return 0;
-    return check_object(b, u, n, ret_etag, err);
+    (void)dc_xml_text(&at, NULL, "ETag", ret_etag, DC_ETAG_SIZE);
+    return 0;
 }
