@@ -119,7 +119,8 @@ static void on_probed(struct dc_ex_entry *e, const ProtobufCMessage *msg)
     const unsigned step = e->objects.probed;
 
     e->objects.probed = 0;
-    if (kind == DC_OK || kind == DC_UNSUPPORTED || kind == DC_CORRUPT)
+    /* A text is refused as no disk image. */
+    if (kind == DC_OK || kind == DC_BAD_INPUT || kind == DC_UNSUPPORTED || kind == DC_CORRUPT)
         refuse_folder(e, "", probed[step]);
     else if (kind != DC_NOT_FOUND && kind != DC_DENIED)
         dc_ex_note_failure(dc_ex_memory_of(e), dc_ex_push_reason(refusal->reason),
