@@ -132,12 +132,12 @@ static bool release_claim(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_DROP_FINALIZER);
 }
 
-/* a is the next step of taking down, while U is held. True always. */
+/* a is the next step of taking down, for which the claim is held only so long. True always. */
 static bool limit_hold(const struct dc_observed *o, struct dc_action *a)
 {
     uint64_t passed_ms = o->now_ms - o->claim.deleting_ms;
 
-    if (o->claim.deleting_ms == 0)
+    if (!o->claim.finalizer || o->claim.deleting_ms == 0)
         return true;
     if (passed_ms < HOLD_MS) {
         plan_wake_within(a, HOLD_MS - passed_ms);
@@ -165,6 +165,6 @@ bool plan_ending(const struct dc_observed *o, struct dc_action *a)
     bool goes_first = held && awaits && plan_same(u->source_kind, "Upload");
 
     if (goes_first ? stop_using_volume(o, a) : plan_discard(o, a))
-        return !held || limit_hold(o, a);
+        return limit_hold(o, a);
     return held ? release_claim(o, a) : plan_do(a, DC_ACT_FORGET);
 }

@@ -462,6 +462,8 @@ static void at_gone(struct dc_observed *o)
       o->origin.skips_journal = o->hidden.replays = true) \
     X(journal_with_group, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
       o->origin.skips_journal = o->worker.regroups = true) \
+    X(journal_without_group, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->origin.skips_journal = true) \
     X(half_going, handed, REST, Provisioning, "Snapshotting", \
       (o->shared_snapshot.complete = false, o->shared_snapshot.deleting = true)) \
     X(chosen_counts, clone, HAND_OVER, Provisioning, "Snapshotting", \

@@ -52,10 +52,53 @@ static void test_progress_and_people(void **state)
         assert_int_equal(plan_after(&stall, &o, STALL_MS, 0).report.event, DC_EVENT_NORMAL);
 }
 
+static void test_what_is_no_stall(void **state)
+{
+    static const struct dc_action actions[] = {
+        {.kind = DC_ACT_DROP_FINALIZER, .report = {.phase = DC_PHASE_Filling}},
+        {.kind = DC_ACT_REST, .report = {.phase = DC_PHASE_Filling, .event = DC_EVENT_WARNING}},
+        {.kind = DC_ACT_REST, .report = {.phase = DC_PHASE_NONE}},
+        {.kind = DC_ACT_REST, .report = {.phase = DC_PHASE_Succeeded}},
+        {.kind = DC_ACT_REST, .report = {.phase = DC_PHASE_Failed}},
+        {.kind = DC_ACT_REST,
+         .report = {.phase = DC_PHASE_Filling, .reason = "WaitingForUpload"}},
+    };
+    struct dc_observed o;
+
+    (void)state;
+    at_running(&o);
+    for (size_t i = 0; i < DC_LEN(actions); i++) {
+        struct dc_stall stall = {0};
+        struct dc_action a = actions[i];
+
+        dc_stall_check(&stall, &o, 0, &a);
+        o.now_ms += STALL_MS;
+        dc_stall_check(&stall, &o, 0, &a);
+        assert_int_equal(a.wait_ms, 0);
+        assert_int_equal(a.report.event, actions[i].report.event);
+        assert_string_equal(a.report.message, "");
+    }
+}
+
+static void test_an_earlier_wake_stays(void **state)
+{
+    struct dc_action a = {.kind = DC_ACT_REST,
+                          .report = {.phase = DC_PHASE_Filling, .reason = "Filling"},
+                          .wait_ms = 5};
+    struct dc_stall stall = {0};
+    struct dc_observed o;
+
+    (void)state;
+    at_running(&o);
+    dc_stall_check(&stall, &o, 0, &a);
+    assert_int_equal(a.wait_ms, 5);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_silent_cluster),
-                                       cmocka_unit_test(test_progress_and_people)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_silent_cluster), cmocka_unit_test(test_progress_and_people),
+        cmocka_unit_test(test_what_is_no_stall), cmocka_unit_test(test_an_earlier_wake_stays)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -190,6 +190,10 @@ static void test_known_drivers(void **state)
     for (size_t i = 0; i < DC_LEN(no); i++)
         if (dc_driver_is_known(no[i]))
             fail_msg("'%s' is known", no[i]);
+    /* Of a driver that nobody has read, the worse is assumed. */
+    assert_true(dc_driver_stages_devices("csi.unknown.example"));
+    assert_true(dc_driver_stages_devices("rbd.csi.ceph.com"));
+    assert_false(dc_driver_stages_devices("ebs.csi.aws.com"));
 }
 
 static void test_backoff(void **state)
