@@ -20,6 +20,8 @@ decant_room(cli
         upload_file.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
     LINK decant_base decant_net decant_copy decant_kube decant_plan decant_runtime)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
+# Of the room runtime it needs no gRPC, which would open descriptors before main() has looked at the standard ones.
+target_link_options(decant PRIVATE LINKER:--as-needed)
 
 # kubectl takes what is called kubectl-NAME for its command NAME.
 add_custom_command(TARGET decant POST_BUILD
