@@ -66,16 +66,16 @@ static void write_text(const char *text)
 
 static void all_of_it_comes_back(void **state)
 {
-    const struct dc_ledger_entry e = {
-        .fill_id = "a",
-        .seen = 3,
-        .cancelled = 1,
-        .closed = 2,
-        .ended = 3,
-        .claim = "ns/c",
-        .driver = "d",
-        .volume_id = "v \"quoted\" \\ \xc3\xa9",
-        .outcome = {"SourceCorrupt", "two\nlines", "sha256:00", 1, 2, 3, 4, 5, INT64_MAX, 1}};
+    const struct dc_ledger_entry e = {.fill_id = "a",
+                                      .seen = 3,
+                                      .cancelled = 1,
+                                      .closed = 2,
+                                      .ended = 3,
+                                      .claim = "ns/c",
+                                      .driver = "d",
+                                      .volume_id = "v \"quoted\" \\ \xc3\xa9",
+                                      .outcome = {"SourceCorrupt", "two\nlines", "sha256:00", 1,
+                                                  2, 3, 4, 5, INT64_MAX, 1, 0, ""}};
     struct seen s;
     struct dc_ledger *l = reopen(NULL, &s);
 
