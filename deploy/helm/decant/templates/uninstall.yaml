@@ -11,8 +11,10 @@ an installation where an earlier one has left that namespace Terminating.
 {{- $events := "pre-delete" }}
 {{- if $terminating }}{{ $events = "pre-delete,pre-install" }}{{ end }}
 {{- $rules := list (dict "apiGroups" (list "") "resources" (list "namespaces") "verbs" (list "get")) }}
-{{- range splitList "\n---\n" (include "decant.file" (dict "root" . "file" "rbac/controller.yaml")) }}
+{{- range $file := list "rbac/controller.yaml" "rbac/kept-claims.yaml" }}
+{{- range splitList "\n---\n" (include "decant.file" (dict "root" $ "file" $file)) }}
 {{- $rules = concat $rules (get (fromYaml .) "rules" | default list) }}
+{{- end }}
 {{- end }}
 {{- $hook := dict "helm.sh/hook" (printf "%s%s" $events ($moves | ternary ",pre-upgrade" "")) "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 apiVersion: v1
