@@ -27,12 +27,17 @@ while True:
 print(port)'
 }
 
-# ext4_image FILE MIB [FOLDER]: a disk image with a real file system and real files in it.
+# ext4_image FILE MIB [FOLDER]: a disk image with a real file system that holds the folder. Without one, a quarter of it
+# (4 MiB at most) is text that no other image has: the folders of a machine may have any size.
 ext4_image()
 {
     local staged
     staged=$(mktemp -d)
-    cp -a "${3:-/usr/share/perl5}" "$staged/" 2>/dev/null || cp -a /etc "$staged/"
+    if (($# > 2)); then
+        cp -a "$3" "$staged/"
+    else
+        head -c $((($2 < 16 ? $2 : 16) * 192 * 1024)) /dev/urandom | base64 | split -b 48K - "$staged/part-"
+    fi
     rm -f "$1"
     truncate -s "$2M" "$1"
     mkfs.ext4 -q -F -d "$staged" "$1"
