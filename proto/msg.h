@@ -18,7 +18,7 @@ int dc_msg_text(char **field, const char *value, struct dc_err *err);
 
 /*
  * Every map<string, string> entry of protobuf-c 1.4 has this layout: members in the order of
- * their numbers behind the base. tests/unit/test_msg.c compares it with the generated types.
+ * their numbers behind the base. tests/unit/proto/test_msg.c compares it with the generated types.
  */
 struct dc_msg_entry {
     ProtobufCMessage base;

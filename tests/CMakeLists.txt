@@ -5,7 +5,7 @@
 function(tests_share ret)
     set(objects)
     foreach(source IN LISTS ARGN)
-        cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE)
+        cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${CMAKE_CURRENT_LIST_DIR} NORMALIZE)
         cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/tests OUTPUT_VARIABLE target)
         string(REGEX REPLACE "[/.]" "_" target shared_${target})
         if(NOT TARGET ${target})
@@ -16,7 +16,7 @@ function(tests_share ret)
                 target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O1> ${DECANT_CHECKS_INLINE})
             endif()
             target_compile_definitions(${target} PRIVATE DECANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-                PLAN_GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/unit/golden"
+                PLAN_GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/unit/plan/golden"
                 DECANT_NODE="$<TARGET_FILE:decant-node>" DECANT_GATEWAY="$<TARGET_FILE:decant-gateway>")
         endif()
         list(APPEND objects $<TARGET_OBJECTS:${target}>)
@@ -29,7 +29,7 @@ endfunction()
 function(decant_test layer name)
     cmake_parse_arguments(TEST "" "" "SOURCES;LINK" ${ARGN})
     tests_share(objects ${TEST_SOURCES})
-    add_executable(test_${name} ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.c ${objects})
+    add_executable(test_${name} ${CMAKE_CURRENT_LIST_DIR}/test_${name}.c ${objects})
     target_include_directories(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
     target_link_libraries(test_${name} PRIVATE ${TEST_LINK} PkgConfig::CMOCKA)
     set_target_properties(test_${name} PROPERTIES

@@ -107,7 +107,7 @@ save_sources()
 keeps_kinds() { [[ -n $KEEP_CRDS || -n $OTHERS ]]; }
 
 # free_datavolumes: nobody is left who would remove the controller's finalizer. On those that stay, Kubernetes' own takes its
-# place and keeps their claims if the CRD is deleted: see populator/datavolumes/kept_claims.h. Guarded, so that nobody else's is taken.
+# place and keeps their claims if the CRD is deleted: see populator/cdi/datavolumes/kept_claims.h. Guarded, so that nobody else's is taken.
 free_datavolumes()
 {
     local at change name=$GROUP/claim-protection

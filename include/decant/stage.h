@@ -5,7 +5,7 @@
  * The sink's side pulls: it lends an aligned buffer, each stage asks the one above it, and
  * the bytes land in the lent buffer. No free buffer, no pull: back-pressure costs no code.
  *
- *     source -> [decode] -> [format] -> [filter ...] -> (driver/fill) -> sink
+ *     source -> [decode] -> [format] -> [filter ...] -> (driver/engine/fill) -> sink
  *
  * A pipeline and its stages belong to one thread at a time; what threads a stage has of its own
  * nobody sees.

@@ -19,9 +19,9 @@ foreach(script bucket-objects folder-owners push-answers)
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900)
 endforeach()
 
-# A whole agent, as in tests/unit/node.cmake.
-set(unit ${PROJECT_SOURCE_DIR}/tests/unit)
-tests_share(objects ${unit}/agent_fixture.c ${unit}/agent_plugin.c ${unit}/resume_fixture.c ${unit}/rpc_certs.c
+# A whole agent, as in tests/unit/node/tests.cmake.
+set(unit ${PROJECT_SOURCE_DIR}/tests/unit/node)
+tests_share(objects ${unit}/agent_fixture.c ${unit}/agent_plugin.c ${unit}/resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
     ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c)
 add_executable(agent_store agent_store.c ${objects})
 target_include_directories(agent_store PRIVATE ${PROJECT_SOURCE_DIR}/tests ${unit})

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "decant/cleanup.h"
-#include "unit/agent_fixture.h"
+#include "unit/node/agent_fixture.h"
 
 enum { DATA = 900000, SIZE = 8 << 20 };
 #define TEXT "kind: Import\n"

@@ -22,7 +22,7 @@
 #include "exports/serve.h"
 #include "exports/status.h"
 #include "kube/yaml_tree.h"
-#include "unit/agent_fixture.h"
+#include "unit/node/agent_fixture.h"
 
 #define ID    "fill-1"
 #define TOKEN "secret"

@@ -19,7 +19,7 @@ never_first()
     compile_flags | cut -f1 | xargs -rd '\n' awk '
         /^#include/ { if ($2 ~ /^"/) print substr($2, 2, length($2) - 2); nextfile }' |
         awk 'NR == FNR { first[$0]; next }
-            { name = $0; sub(/^(driver|populator|include|tests)\//, "", name) }
+            { name = $0; if (!sub(/^tests\//, "", name) && match(name, /[^\/]+\/[^\/]+$/)) name = substr(name, RSTART) }
             !(name in first) && !($0 in first)' - <(sources '*.h')
 }
 

@@ -16,11 +16,12 @@ mapfile -t files < <(sources '*.[ch]' CMakeLists.txt | grep -vE '^(deploy|tests|
 awk -v system_re="^($system)\$" -v table=$table '
     function complain(text) { print text; bad = 1 }
     function room_name(path) { sub(/.*\//, "", path); return path }
-    # The room of a file: its folder, without what lies deeper.
-    function room_of(path,    part) {
-        split(path, part, "/")
-        if (part[1] == "proto") return "proto"
-        return part[1] "/" part[2]
+    # The room of a file: the nearest folder around it that the table has, or else its own.
+    function room_of(path,    folder) {
+        sub(/\/[^\/]*$/, "", path)
+        for (folder = path; !(folder in rooms); )
+            if (!sub(/\/[^\/]*$/, "", folder)) return path
+        return folder
     }
     FILENAME == table {
         if (/^#/ || NF == 0 || $1 == "one-way") next

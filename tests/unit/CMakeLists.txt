@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-# One file of tests per room: tests/unit/<room>.cmake lists the modules of that room. All of them
+# One folder of tests per room: tests/unit/<room>/tests.cmake lists the modules of that room. All of them
 # are read: a list of rooms here would be one that a room can be missing from.
 
 # has_threads(ROOM RET): whether its code starts threads, or is called by those of the RPC runtime.
 function(has_threads room ret)
-    file(GLOB sources ${PROJECT_SOURCE_DIR}/driver/${room}/*.c ${PROJECT_SOURCE_DIR}/populator/${room}/*.c
-        ${PROJECT_SOURCE_DIR}/${room}/*.c)
+    set(sources)
+    foreach(parent . driver driver/* populator populator/*)
+        file(GLOB found ${PROJECT_SOURCE_DIR}/${parent}/${room}/*.c ${PROJECT_SOURCE_DIR}/${parent}/${room}/*/*.c)
+        list(APPEND sources ${found})
+    endforeach()
     set(${ret} OFF PARENT_SCOPE)
     foreach(source IN LISTS sources)
         file(STRINGS ${source} found REGEX "pthread_create\\(|dc_rpc_[a-z_]+\\(" LIMIT_COUNT 1)
@@ -17,12 +20,13 @@ function(has_threads room ret)
 endfunction()
 
 add_custom_target(threads) # the programs of the tests that are labelled so
-file(GLOB rooms CONFIGURE_DEPENDS *.cmake)
+file(GLOB rooms CONFIGURE_DEPENDS */tests.cmake)
 foreach(room IN LISTS rooms)
     get_property(tests_before DIRECTORY PROPERTY TESTS)
     get_property(targets_before DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
     include(${room})
-    get_filename_component(name ${room} NAME_WE)
+    cmake_path(GET room PARENT_PATH folder)
+    cmake_path(GET folder FILENAME name)
     has_threads(${name} threaded)
     if(threaded)
         get_property(tests DIRECTORY PROPERTY TESTS)

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/stored_volumes.h - where a WorkloadSnapshot is in a bucket, and what the status has of it. Pure.
+ *
+ *     URL/.decant-owner         first: who writes here; chain/backup_names.h
+ *     URL/VOLUME.zst            each volume, a disk or a tar of its files; with changesSince VOLUME.changes instead
+ *     URL/VOLUME.decant-chain   where its blocks are: driver/export/chain/names.h
+ *     URL/manifests.yaml        last: with it, another cluster imports all of them
+ *     URL/SNAPSHOT/...          the same of each snapshot of a schedule
+ */
+#pragma once
+#include <stdint.h>
+
+#include "base/json.h"
+#include "chain/backup_names.h"
+
+#define DC_EX_MANIFESTS DC_BACKUP_MANIFESTS
+
+/* NULL: the volumes are offered for download. */
+const json_t *dc_ex_destination(const json_t *export);
+/* Several volumes are stored, and manifests with them. */
+bool dc_ex_stores_workload(const json_t *export);
+
+/* The destination of one object, as of an export of it alone: URL/NAME. NULL: out of memory. */
+json_t *dc_ex_object_destination(const json_t *destination, const char *name);
+/* The same of the index of a volume, which its agent is told. */
+json_t *dc_ex_index_destination(const json_t *export, const char *volume);
+/* And of what an Import reads: the compressed file if one object has all of it, else the index. */
+json_t *dc_ex_volume_destination(const json_t *export, const char *volume);
+/*
+ * The names of all objects that the export may write, the manifests first; or of those which it has not begun to write, by its
+ * status.
+ */
+enum dc_ex_objects { DC_EX_ALL_OBJECTS, DC_EX_UNWRITTEN_OBJECTS };
+json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which);
+
+/* What the status has of the volume's transfer; NULL: nothing yet. */
+const json_t *dc_ex_transfer(const json_t *export, unsigned index);
+/* Whether all volumes are there, by the status. */
+bool dc_ex_is_all_stored(const json_t *export);
+/* RFC 3339, in seconds since 1970; 0: there is none. */
+int64_t dc_ex_time(const json_t *object, const char *path);

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/archive/test_archive_entry_path.c - which names an archive may use. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "archive/entry_path.h"
+#include "base/num.h"
+
+static void paths(void **state)
+{
+    static const struct {
+        const char *path, *want; /* NULL: refused */
+    } rows[] = {
+        {"a", "a"},
+        {"a/b", "a/b"},
+        {"./a", "a"},
+        {"a/", "a"},
+        {"a//b///c//", "a/b/c"},
+        {"./././a/./b/.", "a/b"},
+        {".", ""},
+        {"./", ""},
+        {"...", "..."},
+        {"..a/b..", "..a/b.."},
+        {".a", ".a"},
+        {"a\nb", "a\nb"},
+        {"", NULL},
+        {NULL, NULL},
+        {"/", NULL},
+        {"/etc/passwd", NULL},
+        {"//a", NULL},
+        {"..", NULL},
+        {"../a", NULL},
+        {"a/..", NULL},
+        {"a/../b", NULL},
+        {"a/../../b", NULL},
+        {"./../b", NULL},
+    };
+    (void)state;
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char made[PATH_MAX] = "untouched";
+        struct dc_err err = {0};
+        int rc = names_path(rows[i].path, made, &err);
+
+        if (rc != (rows[i].want ? 0 : -1))
+            print_message("row %zu: %s\n", i, err.msg);
+        assert_int_equal(rc, rows[i].want ? 0 : -1);
+        assert_string_equal(made, rows[i].want ? rows[i].want : "untouched");
+        assert_int_equal(err.kind, rows[i].want ? DC_OK : DC_BAD_INPUT);
+    }
+}
+
+/* A component of 255 bytes fits, one of 256 does not; the same for paths of 4095 and 4096. */
+static void lengths(void **state)
+{
+    char path[PATH_MAX + 8], made[PATH_MAX];
+    struct dc_err err = {0};
+    (void)state;
+
+    memset(path, 'a', sizeof path);
+    path[NAME_MAX] = '\0';
+    assert_int_equal(names_path(path, made, &err), 0);
+    assert_int_equal(strlen(made), NAME_MAX);
+    path[NAME_MAX] = 'a';
+    path[NAME_MAX + 1] = '\0';
+    assert_int_equal(names_path(path, made, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+
+    memset(path, 'a', sizeof path);
+    for (size_t i = 99; i < sizeof path; i += 100)
+        path[i] = '/';
+    path[PATH_MAX - 1] = '\0';
+    dc_err_clear(&err);
+    assert_int_equal(names_path(path, made, &err), 0);
+    assert_string_equal(made, path);
+    path[PATH_MAX - 1] = 'a';
+    path[PATH_MAX] = '\0';
+    assert_int_equal(names_path(path, made, &err), -1);
+}
+
+static void texts(void **state)
+{
+    char show[NAMES_SHOW], name[2 * NAMES_SHOW];
+    (void)state;
+
+    assert_string_equal(names_show("plain \xc3\xa4", show), "plain \xc3\xa4");
+    assert_string_equal(names_show("a\n\x1b[1m\x7f\\", show), "a\\x0a\\x1b[1m\\x7f\\x5c");
+    assert_string_equal(names_show("", show), ".");
+
+    memset(name, 'a', sizeof name);
+    name[sizeof name - 1] = '\0';
+    names_show(name, show);
+    assert_true(strlen(show) < NAMES_SHOW);
+    assert_string_equal(show + strlen(show) - 4, "a...");
+    memset(name, '\n', sizeof name - 1);
+    names_show(name, show);
+    assert_true(strlen(show) < NAMES_SHOW);
+    assert_string_equal(show + strlen(show) - 4, "a...");
+}
+
+static void last_parts(void **state)
+{
+    size_t parent = 99;
+    (void)state;
+
+    assert_string_equal(names_last("a", &parent), "a");
+    assert_int_equal(parent, 0);
+    assert_string_equal(names_last("a/b/c", &parent), "c");
+    assert_int_equal(parent, 3);
+    assert_string_equal(names_last("", &parent), "");
+    assert_int_equal(parent, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(paths),
+        cmocka_unit_test(lengths),
+        cmocka_unit_test(texts),
+        cmocka_unit_test(last_parts),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

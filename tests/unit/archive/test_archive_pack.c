@@ -1,0 +1,420 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/archive/test_archive_pack.c - a tree that is packed and unpacked again is the same tree. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "archive/pack.h"
+#include "archive/tar_file.h"
+#include "archive_fixture.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+
+int __wrap_syncfs(int fd);
+int __wrap_syncfs(int fd)
+{
+    (void)fd;
+    return 0;
+}
+
+/* --- A tree --- */
+
+static const char *at(const char *dir, const char *name)
+{
+    static char path[2][4096];
+    static int turn;
+
+    turn = !turn;
+    (void)snprintf(path[turn], sizeof path[0], "%s/%s", dir, name);
+    return path[turn];
+}
+
+static void put(const char *dir, const char *name, const void *bytes, size_t len, off_t off)
+{
+    dc_autoclose int fd = open(at(dir, name), O_WRONLY | O_CREAT | O_CLOEXEC, 0640);
+
+    assert_true(fd >= 0);
+    assert_int_equal(pwrite(fd, bytes, len, off), len);
+}
+
+static void size(const char *dir, const char *name, off_t bytes)
+{
+    assert_int_equal(truncate(at(dir, name), bytes), 0);
+}
+
+static void make_files(const char *dir)
+{
+    char deep[200];
+
+    put(dir, "plain", "hello", 5, 0);
+    put(dir, "empty", "", 0, 0);
+    put(dir, "holes", "x", 1, 4 * DC_MIB);
+    put(dir, "holes", "y", 1, 0);
+    size(dir, "holes", 16 * DC_MIB + 7);
+    put(dir, "hole", "", 0, 0);
+    size(dir, "hole", 3 * DC_MIB);
+    put(dir, "\xff\xfe not text", "z", 1, 0);
+    memset(deep, 'n', sizeof deep - 1);
+    deep[sizeof deep - 1] = '\0';
+    put(dir, deep, "long", 4, 0);
+    assert_int_equal(mkdir(at(dir, "sub"), 0750), 0);
+    put(dir, "sub/inner", "inner", 5, 0);
+    assert_int_equal(mkdir(at(dir, "lost+found"), 0700), 0);
+    put(dir, "lost+found/left", "out", 3, 0);
+    assert_int_equal(mkdir(at(dir, "sub/lost+found"), 0700), 0); /* a user's own */
+}
+
+static void make_others(const char *dir)
+{
+    const struct timespec times[2] = {{.tv_sec = 5},
+                                      {.tv_sec = 1234567890, .tv_nsec = 987654321}};
+    struct sockaddr_un name = {.sun_family = AF_UNIX};
+    dc_autoclose int s = socket(AF_UNIX, SOCK_STREAM, 0);
+
+    assert_int_equal(symlink("/etc/passwd", at(dir, "link")), 0);
+    assert_int_equal(link(at(dir, "plain"), at(dir, "sub/other")), 0);
+    assert_int_equal(mkfifo(at(dir, "fifo"), 0604), 0);
+    (void)snprintf(name.sun_path, sizeof name.sun_path, "%s/socket", dir);
+    assert_int_equal(bind(s, (struct sockaddr *)&name, sizeof name), 0);
+    assert_int_equal(chmod(at(dir, "plain"), 04751), 0);
+    assert_int_equal(chmod(dir, 01777), 0);
+    assert_int_equal(utimensat(AT_FDCWD, at(dir, "plain"), times, 0), 0);
+    assert_int_equal(utimensat(AT_FDCWD, at(dir, "sub"), times, 0), 0);
+    assert_int_equal(utimensat(AT_FDCWD, at(dir, "link"), times, AT_SYMLINK_NOFOLLOW), 0);
+    assert_int_equal(setxattr(at(dir, "plain"), "user.colour", "green", 5, 0), 0);
+}
+
+/* --- Packed and unpacked --- */
+
+static char *read_all(int fd, size_t *ret_len)
+{
+    size_t len = 0, cap = DC_MIB;
+    char *bytes = malloc(cap);
+    ssize_t n;
+
+    while ((n = read(fd, bytes + len, cap - len)) > 0) {
+        len += (size_t)n;
+        if (len == cap)
+            bytes = realloc(bytes, cap *= 2);
+        assert_non_null(bytes);
+    }
+    assert_int_equal(n, 0);
+    *ret_len = len;
+    return bytes;
+}
+
+static char *pack_stream(const char *dir, size_t *ret_len)
+{
+    struct dc_pack *p = NULL;
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_pack_start(dir, &p, &err), 0);
+    char *bytes = read_all(dc_pack_fd(p), ret_len);
+    if (dc_pack_end(p, &err) != 0)
+        fail_msg("%s", err.msg);
+    return bytes;
+}
+
+static bool never(void *arg, struct dc_err *err)
+{
+    (void)arg, (void)err;
+    return false;
+}
+
+static const struct dc_tar_watch watch = {never, NULL};
+
+/* From its end to its beginning: each part is made on its own. */
+static char *read_tar_file(const char *dir, size_t *ret_len)
+{
+    struct dc_tar_file *t = NULL;
+    struct dc_err err = {0};
+
+    if (dc_tar_file_open(dir, &watch, &t, &err) != 0)
+        fail_msg("%s", err.msg);
+    size_t len = dc_tar_file_size(t);
+    char *bytes = malloc(len);
+    for (size_t at = len, n; at > 0; at -= n) {
+        n = DC_MIN(at, 777);
+        if (dc_tar_file_read(t, at - n, bytes + at - n, n, &err) != 0)
+            fail_msg("%s", err.msg);
+    }
+    dc_tar_file_close(t);
+    *ret_len = len;
+    return bytes;
+}
+
+typedef char *pack_fn(const char *dir, size_t *ret_len);
+
+/* What is below dir, in r->dir afterwards; how long the archive is. */
+static size_t copy(const char *dir, pack_fn *pack, struct archive_run *r)
+{
+    size_t len = 0;
+
+    archive_run_init(r);
+    r->ways.device_nodes = true;
+    dc_autofree char *bytes = pack(dir, &len);
+    archive_run(r, bytes, len);
+    archive_went_well(r);
+    return len;
+}
+
+static struct stat look(const char *dir, const char *name)
+{
+    struct stat st;
+
+    assert_int_equal(lstat(at(dir, name), &st), 0);
+    return st;
+}
+
+static void same(const char *a, const char *b, const char *name)
+{
+    struct stat x = look(a, name), y = look(b, name);
+
+    assert_int_equal(x.st_mode, y.st_mode);
+    assert_int_equal(x.st_uid, y.st_uid);
+    assert_int_equal(x.st_gid, y.st_gid);
+    if (!S_ISDIR(x.st_mode))
+        assert_int_equal(x.st_nlink, y.st_nlink);
+    assert_int_equal(x.st_mtim.tv_sec, y.st_mtim.tv_sec);
+    assert_int_equal(x.st_mtim.tv_nsec, y.st_mtim.tv_nsec);
+    if (!S_ISREG(x.st_mode))
+        return;
+    assert_int_equal(x.st_size, y.st_size);
+    dc_autofree char *old = archive_text(a, name);
+    dc_autofree char *new = archive_text(b, name);
+    assert_memory_equal(old, new, (size_t)x.st_size);
+}
+
+static void check_whole_tree(pack_fn *pack)
+{
+    static const char *const names[] = {
+        "plain", "empty",     "holes",     "hole",           "\xff\xfe not text",
+        "sub",   "sub/inner", "sub/other", "sub/lost+found", "link",
+        "fifo",  "."};
+    char dir[FIXTURE_DIR], value[16];
+    struct archive_run r = {0};
+
+    fixture_dir(dir);
+    make_files(dir);
+    make_others(dir);
+    /* Holes are not in it, whatever they are of. */
+    assert_in_range(copy(dir, pack, &r), 1, DC_MIB);
+    for (size_t i = 0; i < DC_LEN(names); i++)
+        same(dir, r.dir, names[i]);
+    assert_true(look(r.dir, "holes").st_blocks <= 64);
+    assert_int_equal(look(r.dir, "hole").st_blocks, 0);
+    assert_int_equal(look(r.dir, "plain").st_ino, look(r.dir, "sub/other").st_ino);
+    assert_int_equal(getxattr(at(r.dir, "plain"), "user.colour", value, sizeof value), 5);
+    assert_memory_equal(value, "green", 5);
+    assert_int_equal(readlink(at(r.dir, "link"), value, sizeof value), 11);
+    assert_memory_equal(value, "/etc/passwd", 11);
+    assert_false(archive_there(r.dir, "socket"));
+    same(dir, r.dir, "lost+found/left");
+    archive_run_done(&r);
+    fixture_remove(dir);
+}
+
+static void whole_tree(void **state)
+{
+    (void)state;
+    check_whole_tree(pack_stream);
+    check_whole_tree(read_tar_file);
+}
+
+/* Another tree is not served as the one that was listed. */
+static void tar_file_changed(void **state)
+{
+    char dir[FIXTURE_DIR], bytes[4096];
+    struct dc_tar_file *t = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    fixture_dir(dir);
+    put(dir, "file", "hello", 5, 0);
+    assert_int_equal(dc_tar_file_open(dir, &watch, &t, &err), 0);
+    assert_int_equal(dc_tar_file_read(t, 0, bytes, sizeof bytes, &err), 0);
+    size(dir, "file", 5000);
+    assert_int_equal(dc_tar_file_read(t, 0, bytes, sizeof bytes, &err), -1);
+    assert_int_equal(err.kind, DC_CHANGED);
+    dc_tar_file_close(t);
+    fixture_remove(dir);
+}
+
+/* An export has no more attributes than an import reads. ext4 holds too few, tmpfs none before Linux 6.6. */
+static const char many_names[] =
+    "user.a\0user.b\0user.c\0user.d\0user.e\0user.f\0user.g\0user.h";
+
+ssize_t __real_llistxattr(const char *path, char *names, size_t size);
+ssize_t __wrap_llistxattr(const char *path, char *names, size_t size);
+ssize_t __wrap_llistxattr(const char *path, char *names, size_t size)
+{
+    if (!strstr(path, "/heavy"))
+        return __real_llistxattr(path, names, size);
+    memcpy(names, many_names, sizeof many_names);
+    return sizeof many_names;
+}
+
+ssize_t __real_lgetxattr(const char *path, const char *name, void *value, size_t size);
+ssize_t __wrap_lgetxattr(const char *path, const char *name, void *value, size_t size);
+ssize_t __wrap_lgetxattr(const char *path, const char *name, void *value, size_t size)
+{
+    if (!strstr(path, "/heavy"))
+        return __real_lgetxattr(path, name, value, size);
+    memset(value, 'x', size);
+    return (ssize_t)size;
+}
+
+static void heavy_attributes(void **state)
+{
+    char dir[FIXTURE_DIR], text[DC_LEFT_OUT_SIZE];
+    struct archive_run r = {0};
+    struct dc_tar_file *t = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    fixture_dir(dir);
+    put(dir, "heavy", "hello", 5, 0);
+    (void)copy(dir, read_tar_file, &r);
+    same(dir, r.dir, "heavy");
+    assert_int_equal(dc_tar_file_open(dir, &watch, &t, &err), 0);
+    dc_left_out_text(dc_tar_file_left_out(t), text);
+    assert_non_null(strstr(text, "attributes (5): user.d of heavy, "));
+    dc_tar_file_close(t);
+    archive_run_done(&r);
+    fixture_remove(dir);
+}
+
+struct acl {
+    struct posix_acl_xattr_header head;
+    struct posix_acl_xattr_entry line[5];
+};
+
+static void access_lists(void **state)
+{
+    /* owner rwx, user 1234 r-x, group r--, mask rwx, others nothing */
+    const struct acl acl = {.head.a_version = POSIX_ACL_XATTR_VERSION,
+                            .line = {{ACL_USER_OBJ, 7, (uint32_t)ACL_UNDEFINED_ID},
+                                     {ACL_USER, 5, 1234},
+                                     {ACL_GROUP_OBJ, 4, (uint32_t)ACL_UNDEFINED_ID},
+                                     {ACL_MASK, 7, (uint32_t)ACL_UNDEFINED_ID},
+                                     {ACL_OTHER, 0, (uint32_t)ACL_UNDEFINED_ID}}};
+    static const char *const keys[] = {"system.posix_acl_access", "system.posix_acl_default"};
+    char dir[FIXTURE_DIR];
+    struct archive_run r = {0};
+    struct acl got;
+
+    (void)state;
+    if (geteuid() != 0)
+        skip();
+    fixture_dir(dir);
+    assert_int_equal(mkdir(at(dir, "d"), 0700), 0);
+    for (size_t i = 0; i < DC_LEN(keys); i++)
+        assert_int_equal(setxattr(at(dir, "d"), keys[i], &acl, sizeof acl, 0), 0);
+    (void)copy(dir, pack_stream, &r);
+    for (size_t i = 0; i < DC_LEN(keys); i++) {
+        assert_int_equal(getxattr(at(r.dir, "d"), keys[i], &got, sizeof got), sizeof got);
+        assert_memory_equal(&got, &acl, sizeof acl);
+    }
+    archive_run_done(&r);
+    fixture_remove(dir);
+}
+
+/* More than a socket holds, so that it is still read when it changes. */
+static void changed(void **state)
+{
+    dc_autofree char *bytes = calloc(1, 8 * DC_MIB);
+    char dir[FIXTURE_DIR], head[4096];
+    struct dc_pack *p = NULL;
+    struct dc_err err = {0};
+    size_t len = 0;
+
+    (void)state;
+    fixture_dir(dir);
+    memset(bytes, 'x', 8 * DC_MIB);
+    put(dir, "large", bytes, 8 * DC_MIB, 0);
+    assert_int_equal(dc_pack_start(dir, &p, &err), 0);
+    assert_int_equal(read(dc_pack_fd(p), head, sizeof head), sizeof head);
+    put(dir, "large", "y", 1, 0);
+    free(read_all(dc_pack_fd(p), &len));
+    assert_int_equal(dc_pack_end(p, &err), -1);
+    assert_int_equal(err.kind, DC_CHANGED);
+    assert_non_null(strstr(err.msg, "large"));
+
+    /* Whoever does not want the rest is told of no failure. */
+    err = (struct dc_err){0};
+    assert_int_equal(dc_pack_start(dir, &p, &err), 0);
+    assert_int_equal(read(dc_pack_fd(p), head, sizeof head), sizeof head);
+    assert_int_equal(dc_pack_end(p, &err), 0);
+    assert_int_equal(dc_pack_end(NULL, &err), 0);
+    fixture_remove(dir);
+    assert_int_equal(dc_pack_start(dir, &p, &err), -1);
+    assert_int_equal(err.kind, DC_NOT_FOUND);
+}
+
+/* Files in more pieces than a header may list keep their content. */
+static void many_pieces(void **state)
+{
+    const uint64_t step = 64 * DC_KIB + 4096;
+    char dir[FIXTURE_DIR];
+    struct archive_run r = {0};
+
+    (void)state;
+    fixture_dir(dir);
+    put(dir, "f", "", 0, 0);
+    dc_autoclose int fd = open(at(dir, "f"), O_WRONLY | O_CLOEXEC);
+    for (uint64_t i = 0; i < 200; i++)
+        assert_int_equal(pwrite(fd, "p", 1, (off_t)(i * step)), 1);
+    (void)copy(dir, pack_stream, &r);
+    same(dir, r.dir, "f");
+    archive_run_done(&r);
+    fixture_remove(dir);
+}
+
+static void too_deep(void **state)
+{
+    char dir[FIXTURE_DIR];
+    struct dc_pack *p = NULL;
+    struct dc_err err = {0};
+    size_t len = 0;
+
+    (void)state;
+    fixture_dir(dir);
+    dc_autofree char *path = calloc(1, 4096);
+    (void)snprintf(path, 4096, "%s", dir);
+    for (int i = 0; i < 300; i++) {
+        strncat(path, "/d", 4095 - strlen(path));
+        assert_int_equal(mkdir(path, 0700), 0);
+    }
+    assert_int_equal(dc_pack_start(dir, &p, &err), 0);
+    free(read_all(dc_pack_fd(p), &len));
+    assert_int_equal(dc_pack_end(p, &err), -1);
+    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    fixture_remove(dir);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(whole_tree),       cmocka_unit_test(tar_file_changed),
+        cmocka_unit_test(heavy_attributes), cmocka_unit_test(access_lists),
+        cmocka_unit_test(changed),          cmocka_unit_test(many_pieces),
+        cmocka_unit_test(too_deep),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/archive/test_archive_sink.c - the sink between its owner and its thread: stops, failures, full disks. */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+
+#include <cmocka.h>
+
+#include "archive_fixture.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+
+/* The flush: counted, and refused with this errno. */
+static int no_syncfs;
+static unsigned syncfs_calls;
+
+int __wrap_syncfs(int fd);
+
+int __wrap_syncfs(int fd)
+{
+    assert_true(fcntl(fd, F_GETFD) >= 0);
+    syncfs_calls++;
+    errno = no_syncfs;
+    return no_syncfs ? -1 : 0;
+}
+
+/* --- Not to the end --- */
+
+static void dropped(void **state)
+{
+    struct t_tar t = {0};
+    (void)state;
+
+    archive_sample(&t);
+    for (size_t len = 0; len < t.len; len += 1501) {
+        struct archive_run r;
+        struct dc_sink *k = NULL;
+        struct dc_err err = {0};
+
+        archive_run_init(&r);
+        assert_int_equal(dc_sink_archive_open(r.dir, &r.ways, &k, &err), 0);
+        assert_int_equal(archive_feed(k, t.data, len, 700, &err), 0);
+        dc_sink_close(k);
+        assert_false(archive_there(r.dir, "large") && len < 2000);
+        archive_run_done(&r);
+    }
+    free(t.data);
+}
+
+/* A failure is told once by reap(), again by sync(), and all buffers come home. */
+static void told_once(void **state)
+{
+    struct archive_run r;
+    struct t_tar t = {0};
+    struct dc_sink *k = NULL;
+    struct dc_err err = {0}, again = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "/absolute", .text = "x"});
+    assert_int_equal(dc_sink_archive_open(r.dir, &r.ways, &k, &err), 0);
+    assert_int_equal(archive_feed(k, t.data, t.len, 0, &err), 0);
+    while (dc_sink_reap(k, &err) == 0) {
+        struct pollfd p = {.fd = k->fd, .events = POLLIN};
+        assert_int_equal(poll(&p, 1, 20000), 1);
+    }
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+    assert_non_null(strstr(err.msg, "/absolute"));
+    dc_err_clear(&err);
+    for (unsigned i = 0; i < 10; i++) /* more than there are buffers */
+        assert_int_equal(archive_feed(k, t.data, t.len, 0, &err), 0);
+    dc_sink_end(k);
+    assert_int_equal(archive_settle(k, &again), -1);
+    assert_int_equal(again.kind, DC_BAD_INPUT);
+    assert_int_equal(k->in_flight, 0);
+    assert_int_equal(k->written, 11 * t.len);
+    assert_int_equal(k->durable, 0);
+    dc_sink_close(k);
+    free(t.data);
+    archive_run_done(&r);
+}
+
+static void buffers(void **state)
+{
+    struct archive_run r;
+    struct dc_sink *k = NULL;
+    struct dc_span span[4] = {0};
+    struct dc_err err = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    assert_int_equal(dc_sink_archive_open(r.dir, &r.ways, &k, &err), 0);
+    assert_true(k->stream);
+    for (unsigned i = 0; i < 3; i++)
+        assert_true(dc_sink_lend(k, &span[i]));
+    assert_false(dc_sink_lend(k, &span[3]));
+    dc_sink_give_back(k, &span[1]);
+    assert_true(dc_sink_lend(k, &span[3]));
+    assert_ptr_equal(span[3].buf, span[1].buf);
+    dc_sink_close(k);
+    archive_run_done(&r);
+}
+
+static void no_directory(void **state)
+{
+    struct archive_run r;
+    struct t_tar t = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    archive_sample(&t);
+    archive_run(&r, t.data, t.len);
+    const char dir[] = "/large";
+    strncat(r.dir, dir, sizeof r.dir - strlen(r.dir) - 1);
+    archive_run(&r, t.data, t.len);
+    assert_int_equal(r.err.kind, DC_BAD_INPUT);
+    r.dir[strlen(r.dir) - 1] = 'f';
+    archive_run(&r, t.data, t.len);
+    assert_int_equal(r.err.kind, DC_NOT_FOUND);
+    r.dir[strlen(r.dir) - strlen(dir)] = '\0';
+    free(t.data);
+    archive_run_done(&r);
+}
+
+/* Flushed once, after all is made, and not for what failed. */
+static void flushed(void **state)
+{
+    struct archive_run r;
+    struct t_tar t = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    archive_sample(&t);
+    syncfs_calls = 0;
+    archive_run(&r, t.data, t.len - (size_t)2 * T_TAR_BLOCK);
+    assert_int_equal(r.err.kind, DC_CORRUPT);
+    assert_int_equal(syncfs_calls, 0);
+    archive_run(&r, t.data, t.len);
+    archive_went_well(&r);
+    assert_int_equal(syncfs_calls, 1);
+    no_syncfs = EIO;
+    archive_run(&r, t.data, t.len);
+    assert_int_equal(r.err.kind, DC_DEVICE);
+    no_syncfs = ENOSPC; /* delayed allocation tells it here */
+    archive_run(&r, t.data, t.len);
+    assert_int_equal(r.err.kind, DC_NO_SPACE);
+    no_syncfs = 0;
+    free(t.data);
+    archive_run_done(&r);
+}
+
+/* --- A disk of 1 MiB --- */
+
+static void full_disk(void **state)
+{
+    struct archive_run r;
+    struct t_tar t = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    if (mount("none", r.dir, "tmpfs", 0, "size=1m,nr_inodes=10") != 0) {
+        archive_run_done(&r);
+        skip(); /* needs the right to mount */
+    }
+    t_tar_add(&t, &(struct t_tar_entry){.name = "fits", .size = 1000});
+    size_t one = t.len;
+    t_tar_add(&t, &(struct t_tar_entry){.name = "does not", .size = 2 << 20});
+    t_tar_end(&t);
+    archive_run(&r, t.data, t.len);
+    assert_int_equal(r.err.kind, DC_NO_SPACE);
+    assert_non_null(strstr(r.err.msg, "entry does not: "));
+
+    t.len = one;
+    for (unsigned i = 0; i < 20; i++) {
+        char name[16];
+
+        (void)snprintf(name, sizeof name, "file-%u", i);
+        t_tar_add(&t, &(struct t_tar_entry){.name = name, .text = ""});
+    }
+    archive_run(&r, t.data, t.len);
+    assert_int_equal(r.err.kind, DC_NO_SPACE);
+    assert_int_equal(umount2(r.dir, MNT_DETACH), 0);
+    free(t.data);
+    archive_run_done(&r);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(dropped), cmocka_unit_test(told_once),    cmocka_unit_test(buffers),
+        cmocka_unit_test(flushed), cmocka_unit_test(no_directory), cmocka_unit_test(full_disk),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

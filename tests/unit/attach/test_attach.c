@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/attach/test_attach.c - the vendor client against a plugin that does as it is told. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include <cmocka.h>
+
+#include "attach/attach.h"
+#include "attach_bench.h"
+#include "base/num.h"
+#include "dir_fixture.h"
+#include "proto/csi.pb-c.h"
+
+static const struct dc_kv pod[] = {{"csi.storage.k8s.io/pod.name", "agent-1"}, {"pool", "own"}};
+
+static void test_attach_and_detach(void **state)
+{
+    struct bench b = {.plugin.stages = true};
+
+    (void)state;
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), 0);
+    assert_string_equal(b.plugin.calls, "sp");
+    assert_string_equal(b.plugin.staging, b.paths.staging);
+    assert_string_equal(b.plugin.publish_staging, b.paths.staging);
+    assert_string_equal(b.plugin.target, b.paths.target);
+    assert_string_equal(b.plugin.secret, "hush");
+    assert_string_equal(b.plugin.context, "/dev/x");
+    assert_string_equal(b.plugin.volume_context, "fast");
+    assert_string_equal(b.plugin.publish_secret, "psst");
+    assert_string_equal(b.plugin.publish_context, "/dev/x");
+    assert_string_equal(b.plugin.publish_volume_context, "fast");
+    assert_string_equal(b.plugin.fs, "xfs");
+    assert_int_equal(b.plugin.n_flags, 1); /* who fills it has to write */
+    assert_string_equal(b.plugin.flag, "noatime");
+    assert_int_equal(b.plugin.n_context, 1);
+    assert_string_equal(b.plugin.pod, "");
+    assert_int_equal(b.fd, -1);
+    assert_string_equal(b.steps, "opened staging publishing published ");
+    assert_int_equal(b.plugin.mode,
+                     CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__SINGLE_NODE_WRITER);
+
+    assert_int_equal(bench_detach(&b), 0);
+    assert_string_equal(b.plugin.calls, "sput");
+    assert_string_equal(b.steps, "opened staging publishing published unpublishing unstaging ");
+    bench_assert_clean(&b);
+    assert_int_equal(bench_detach(&b), 0); /* nothing is left to do */
+    assert_string_equal(b.plugin.calls, "sput");
+    bench_close(&b);
+}
+
+/* A driver that wants to know the pod is told in the publish, where kubelet tells it. */
+static void test_pod_info(void **state)
+{
+    struct bench b = {.plugin.stages = true};
+    struct dc_csi_volume v = bench_volume;
+
+    (void)state;
+    bench_open(&b);
+    v.pod_info = (struct dc_kvs){pod, DC_LEN(pod)};
+    assert_int_equal(bench_attach(&b, &v), 0);
+    assert_string_equal(b.plugin.pod, "agent-1");
+    assert_string_equal(b.plugin.volume_context, "fast");        /* of the stage */
+    assert_string_equal(b.plugin.publish_volume_context, "own"); /* overrides    */
+    assert_int_equal(bench_detach(&b), 0);
+    bench_close(&b);
+}
+
+static void test_node_info(void **state)
+{
+    char longest[DC_CSI_NODE_ID_MAX + 2];
+    const struct {
+        const char *id;
+        int64_t max;
+        bool ok;
+        const char *want;
+        int64_t want_max;
+    } cases[] = {
+        {"node-a", 16, true, "node-a", 16},
+        {"node-a", 0, true, "node-a", 0},
+        {"node-a", -1, true, "node-a", 0},
+        {NULL, 16, true, "", 0}, /* it may not have the call */
+        {"", 16, false, NULL, 0},
+        {longest, 16, false, NULL, 0},
+    };
+
+    (void)state;
+    memset(longest, 'n', sizeof longest);
+    longest[sizeof longest - 1] = '\0';
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        struct bench b = {.plugin = {.node_id = cases[i].id, .volumes_max = cases[i].max}};
+        struct dc_csi_info info;
+
+        bench_open(&b);
+        assert_int_equal(dc_csi_node_info(b.node, &info, &b.err) == 0, cases[i].ok);
+        if (cases[i].ok) {
+            assert_string_equal(info.node_id, cases[i].want);
+            assert_int_equal(info.volumes_max, cases[i].want_max);
+        } else {
+            assert_int_equal(b.err.kind, DC_UNAVAILABLE);
+        }
+        bench_close(&b);
+    }
+}
+
+/* A driver that knows more access modes is asked for the exact one. */
+static void test_driver_with_more_modes(void **state)
+{
+    struct bench b = {.plugin = {.stages = true, .multi = true}};
+
+    (void)state;
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), 0);
+    assert_int_equal(b.plugin.mode,
+                     CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__SINGLE_NODE_SINGLE_WRITER);
+    assert_int_equal(bench_detach(&b), 0);
+    bench_close(&b);
+}
+
+/* Where a registrar says that the driver is, it is looked for, and only there. */
+static void test_registrar_is_asked(void **state)
+{
+    static const struct {
+        const char *type, *name, *path; /* path: behind the kubelet's directory */
+        bool scheme, found;
+    } cases[] = {
+        {"CSIPlugin", "fake.test", "/plugins/fake.test/csi.sock", false, true},
+        {"CSIPlugin", "fake.test", "/plugins/fake.test/csi.sock", true, true},
+        {"CSIPlugin", "fake.test", "/nowhere.sock", true, false},
+        {"CSIPlugin", "other.test", "/nowhere.sock", true, true}, /* not about this driver */
+        {"DRAPlugin", "fake.test", "/nowhere.sock", true, true},
+    };
+    struct fake_plugin plugin = {.name = "fake.test"};
+    char dir[FIXTURE_DIR];
+
+    (void)state;
+    fixture_dir(dir);
+    fake_start(&plugin, dir);
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        char endpoint[256];
+        struct fake_registrar r = {cases[i].type, cases[i].name, endpoint, {0}, NULL};
+        struct dc_csi_node *node = NULL;
+        struct dc_err err = {0};
+
+        (void)snprintf(endpoint, sizeof endpoint, "%s%s%s", cases[i].scheme ? "unix://" : "",
+                       dir, cases[i].path);
+        fake_register(&r, dir);
+        int rc = dc_csi_node_open(dir, "fake.test", &node, &err);
+        assert_int_equal(rc == 0, cases[i].found);
+        if (rc != 0)
+            assert_non_null(strstr(err.msg, cases[i].path));
+        dc_csi_node_free(node);
+        fake_unregister(&r);
+    }
+    fake_stop(&plugin);
+    fixture_remove(dir);
+}
+
+static void test_driver_without_stage(void **state)
+{
+    struct bench b = {.plugin.stages = false};
+
+    (void)state;
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), 0);
+    assert_string_equal(b.plugin.calls, "p");
+    assert_string_equal(b.plugin.publish_staging, "");
+    assert_int_equal(bench_detach(&b), 0);
+    assert_string_equal(b.plugin.calls, "pu");
+    bench_assert_clean(&b);
+    bench_close(&b);
+}
+
+/* A driver that leaves its target behind: we remove it, as kubelet does. */
+static void test_forgetful_driver(void **state)
+{
+    struct bench b = {.plugin = {.stages = true, .forgetful = true}};
+
+    (void)state;
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), 0);
+    assert_int_equal(bench_detach(&b), 0);
+    bench_assert_clean(&b);
+    bench_close(&b);
+}
+
+/*
+ * The fake publishes a directory, which is no block device. As kubelet does, a block volume's
+ * staging path is sent to a driver that does not stage, too.
+ */
+static void test_target_is_checked(void **state)
+{
+    struct bench b = {.plugin.stages = false};
+    struct dc_csi_volume block = bench_volume;
+
+    (void)state;
+    bench_open(&b);
+    block.block = true;
+    assert_int_equal(dc_csi_paths(b.dir, &block, "fill-1", &b.paths, &b.err), 0);
+    assert_int_equal(bench_attach(&b, &block), -1);
+    assert_int_equal(b.err.kind, DC_DEVICE);
+    assert_non_null(strstr(b.err.msg, "no block device"));
+    assert_true(b.plugin.block);
+    assert_string_equal(b.plugin.publish_staging, b.paths.staging);
+    assert_string_equal(b.plugin.calls, "pu");
+    bench_assert_clean(&b);
+    bench_close(&b);
+}
+
+/* A directory in which nothing is mounted would be filled, and the volume stay empty. */
+static void test_directory_without_a_volume(void **state)
+{
+    struct bench b = {.plugin = {.stages = true, .unmounted = true}};
+
+    (void)state;
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), -1);
+    assert_int_equal(b.err.kind, DC_DEVICE);
+    assert_non_null(strstr(b.err.msg, "no mount point"));
+    assert_string_equal(b.plugin.calls, "sput");
+    bench_assert_clean(&b);
+    bench_close(&b);
+}
+
+static void test_open_refuses(void **state)
+{
+    struct fake_plugin wrong = {.name = "other.test"},
+                       starting = {.name = "fake.test", .starting = true};
+    struct dc_csi_node *node = NULL;
+    struct dc_err err = {0};
+    char dir[FIXTURE_DIR];
+
+    (void)state;
+    fixture_dir(dir);
+    assert_int_equal(dc_csi_node_open(dir, "../x", &node, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+
+    dc_err_clear(&err);
+    assert_int_equal(dc_csi_node_open(dir, "fake.test", &node, &err), -1);
+    assert_int_equal(err.kind, DC_UNAVAILABLE);
+    assert_non_null(strstr(err.msg, "plugins/fake.test/csi.sock"));
+
+    dc_err_clear(&err);
+    fake_start(&wrong, dir);
+    assert_int_equal(dc_csi_node_open(dir, "fake.test", &node, &err), -1);
+    assert_non_null(strstr(err.msg, "other.test"));
+    fake_stop(&wrong);
+
+    dc_err_clear(&err);
+    fake_start(&starting, dir);
+    assert_int_equal(dc_csi_node_open(dir, "fake.test", &node, &err), -1);
+    assert_non_null(strstr(err.msg, "starting"));
+    fake_stop(&starting);
+    assert_null(node);
+    fixture_remove(dir);
+}
+
+/* Who comes back to a driver sees that it was restarted, and may be another by now. */
+static void test_same(void **state)
+{
+    struct bench b = {.plugin.stages = true};
+
+    (void)state;
+    bench_open(&b);
+    assert_true(dc_csi_node_same(b.node));
+    fake_stop(&b.plugin);
+    assert_false(dc_csi_node_same(b.node));
+    fake_start(&b.plugin, b.dir);
+    assert_false(dc_csi_node_same(b.node));
+    bench_close(&b);
+}
+
+static int group_begin(void **state)
+{
+    (void)state;
+    dc_rpc_init();
+    return 0;
+}
+
+static int group_end(void **state)
+{
+    (void)state;
+    dc_rpc_exit();
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_attach_and_detach),
+        cmocka_unit_test(test_pod_info),
+        cmocka_unit_test(test_node_info),
+        cmocka_unit_test(test_directory_without_a_volume),
+        cmocka_unit_test(test_driver_with_more_modes),
+        cmocka_unit_test(test_registrar_is_asked),
+        cmocka_unit_test(test_driver_without_stage),
+        cmocka_unit_test(test_forgetful_driver),
+        cmocka_unit_test(test_target_is_checked),
+        cmocka_unit_test(test_open_refuses),
+        cmocka_unit_test(test_same),
+    };
+    return cmocka_run_group_tests(tests, group_begin, group_end);
+}

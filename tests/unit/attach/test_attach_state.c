@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/attach/test_attach_state.c - the vendor client: what is written down, and what is undone. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include <cmocka.h>
+
+#include "attach/node_plugin.h"
+#include "attach/paths.h"
+#include "attach_bench.h"
+#include "base/num.h"
+
+/* What cannot be written down is not called, and what is already there is taken down. */
+static void test_no_call_that_is_not_written_down(void **state)
+{
+    static const struct {
+        enum dc_csi_step refused;
+        const char *calls;
+    } cases[] = {
+        {DC_CSI_STAGING, ""},
+        {DC_CSI_PUBLISHING, "st"},
+        {DC_CSI_PUBLISHED, "sput"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        struct bench b = {.plugin.stages = true, .refuse_at = cases[i].refused};
+
+        bench_open(&b);
+        assert_int_equal(bench_attach(&b, &bench_volume), -1);
+        assert_int_equal(b.err.kind, DC_EXHAUSTED);
+        assert_string_equal(b.plugin.calls, cases[i].calls);
+        bench_assert_clean(&b);
+        bench_close(&b);
+    }
+}
+
+/* After a crash: what may have happened, the last first, and no more. */
+static void test_detach_from_each_step(void **state)
+{
+    static const struct {
+        enum dc_csi_step step;
+        enum dc_csi_staging staging;
+        bool stages; /* what the driver says now */
+        const char *calls, *steps;
+    } cases[] = {
+        {DC_CSI_OPENED, DC_CSI_STAGING_YES, true, "", ""},
+        {DC_CSI_STAGING, DC_CSI_STAGING_YES, true, "t", "unstaging "},
+        {DC_CSI_STAGED, DC_CSI_STAGING_YES, true, "t", "unstaging "},
+        {DC_CSI_PUBLISHING, DC_CSI_STAGING_YES, true, "ut", "unpublishing unstaging "},
+        {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES, true, "ut", "unpublishing unstaging "},
+        {DC_CSI_UNPUBLISHING, DC_CSI_STAGING_YES, true, "ut", "unstaging "},
+        {DC_CSI_UNPUBLISHED, DC_CSI_STAGING_YES, true, "t", "unstaging "},
+        {DC_CSI_UNSTAGING, DC_CSI_STAGING_YES, true, "t", ""},
+        {DC_CSI_UNSTAGED, DC_CSI_STAGING_YES, true, "", ""},
+        {DC_CSI_PUBLISHING, DC_CSI_STAGING_NO, false, "u", "unpublishing "},
+        {DC_CSI_UNPUBLISHED, DC_CSI_STAGING_NO, false, "", ""},
+        /* Of a driver that was replaced since: as it was, not as it is. */
+        {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES, false, "ut", "unpublishing unstaging "},
+        {DC_CSI_PUBLISHED, DC_CSI_STAGING_NO, true, "u", "unpublishing "},
+        /* Of an older agent, which did not write it down. */
+        {DC_CSI_PUBLISHED, DC_CSI_STAGING_UNKNOWN, true, "ut", "unpublishing unstaging "},
+        {DC_CSI_PUBLISHED, DC_CSI_STAGING_UNKNOWN, false, "u", "unpublishing "},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        struct bench b = {.plugin.stages = cases[i].stages};
+
+        bench_open(&b);
+        b.trail.reach = (struct dc_csi_reach){cases[i].step, cases[i].staging};
+        assert_int_equal(dc_paths_make(b.paths.staging, &b.err), 0);
+        assert_int_equal(bench_detach(&b), 0);
+        assert_string_equal(b.plugin.calls, cases[i].calls);
+        assert_string_equal(b.steps, cases[i].steps);
+        assert_int_equal(b.trail.reach.step, DC_CSI_UNSTAGED);
+        bench_assert_clean(&b);
+        bench_close(&b);
+    }
+}
+
+/* Which calls follow a failure, by what the failure leaves. */
+static void test_failures_are_undone(void **state)
+{
+    static const struct {
+        bool in_stage;
+        enum dc_err_kind answer, told;
+        const char *calls;
+    } cases[] = {
+        {true, DC_TIMEOUT, DC_TIMEOUT, "st"}, /* uncertain: it may be staged  */
+        {true, DC_INTERNAL, DC_DEVICE, "s"},  /* final: nothing is            */
+        {true, DC_BAD_INPUT, DC_UNSUPPORTED, "s"},     {true, DC_NOT_FOUND, DC_DEVICE, "s"},
+        {true, DC_PRECONDITION, DC_PRECONDITION, "s"}, {false, DC_TIMEOUT, DC_TIMEOUT, "sput"},
+        {false, DC_INTERNAL, DC_DEVICE, "spt"},        {false, DC_EXISTS, DC_DEVICE, "spt"},
+        {false, DC_DENIED, DC_DENIED, "spt"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        struct bench b = {.plugin.stages = true};
+
+        bench_open(&b);
+        if (cases[i].in_stage) {
+            b.plugin.stage.kind = cases[i].answer;
+            b.plugin.stage.fails = -1;
+        } else {
+            b.plugin.publish.kind = cases[i].answer;
+            b.plugin.publish.fails = -1;
+        }
+        assert_int_equal(bench_attach(&b, &bench_volume), -1);
+        assert_int_equal(b.err.kind, cases[i].told);
+        assert_non_null(strstr(b.err.msg, "as told"));
+        assert_string_equal(b.plugin.calls, cases[i].calls);
+        bench_assert_clean(&b);
+        bench_close(&b);
+    }
+}
+
+static void test_aborted_is_repeated(void **state)
+{
+    struct bench b = {.plugin = {.stages = true,
+                                 .stage = {DC_BUSY, 1, DC_OK},
+                                 .unpublish = {DC_BUSY, 1, DC_OK}}};
+
+    (void)state;
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), 0);
+    assert_string_equal(b.plugin.calls, "ssp");
+    assert_int_equal(bench_detach(&b), 0);
+    assert_string_equal(b.plugin.calls, "sspuut");
+    bench_close(&b);
+}
+
+/* First uncertain, then final: the first may have happened all the same. */
+static void test_doubt_outlives_a_final_answer(void **state)
+{
+    struct bench b = {.plugin = {.stages = true, .stage = {DC_BUSY, 1, DC_INTERNAL}}};
+
+    (void)state;
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), -1);
+    assert_int_equal(b.err.kind, DC_DEVICE);
+    assert_string_equal(b.plugin.calls, "sst");
+    bench_assert_clean(&b);
+    bench_close(&b);
+}
+
+static void test_undo_that_fails_is_told(void **state)
+{
+    struct bench b = {.plugin = {.stages = true,
+                                 .publish = {DC_INTERNAL, -1, DC_OK},
+                                 .unstage = {DC_INTERNAL, -1, DC_OK}}};
+
+    (void)state;
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), -1);
+    assert_string_equal(b.plugin.calls, "spt");
+    assert_non_null(strstr(b.err.msg, "still staged at"));
+    assert_non_null(strstr(b.err.msg, "NodePublishVolume"));
+
+    /* Whoever comes again finishes it. */
+    b.plugin.unstage.fails = 0;
+    dc_err_clear(&b.err);
+    assert_int_equal(bench_detach(&b), 0);
+    bench_assert_clean(&b);
+    bench_close(&b);
+}
+
+static void test_detach_of_a_deleted_volume(void **state)
+{
+    struct bench b = {.plugin = {.stages = true,
+                                 .unpublish = {DC_NOT_FOUND, -1, DC_OK},
+                                 .unstage = {DC_NOT_FOUND, -1, DC_OK}}};
+
+    (void)state;
+    bench_open(&b);
+    b.trail.reach = (struct dc_csi_reach){DC_CSI_PUBLISHED, DC_CSI_STAGING_YES};
+    assert_int_equal(bench_detach(&b), 0);
+    assert_string_equal(b.plugin.calls, "ut");
+    bench_close(&b);
+}
+
+/* After the plugin was down, the next call finds it again at once. */
+static void test_driver_that_comes_back(void **state)
+{
+    struct bench b = {.plugin.stages = true};
+
+    (void)state;
+    bench_open(&b);
+    assert_int_equal(bench_attach(&b, &bench_volume), 0);
+    fake_stop(&b.plugin);
+    b.node->detach_patience_ms = 0;
+    assert_int_equal(dc_csi_detach(b.node, bench_volume.volume_id, &b.paths, &b.trail, &b.err),
+                     -1);
+    assert_int_equal(b.err.kind, DC_UNAVAILABLE);
+    dc_err_clear(&b.err);
+    fake_start(&b.plugin, b.dir);
+    b.node->detach_patience_ms = 300; /* a connection that failed waits a second */
+    assert_int_equal(bench_detach(&b), 0);
+    assert_string_equal(b.plugin.calls, "sput");
+    bench_assert_clean(&b);
+    bench_close(&b);
+}
+
+static int group_begin(void **state)
+{
+    (void)state;
+    dc_rpc_init();
+    return 0;
+}
+
+static int group_end(void **state)
+{
+    (void)state;
+    dc_rpc_exit();
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_no_call_that_is_not_written_down),
+        cmocka_unit_test(test_detach_from_each_step),
+        cmocka_unit_test(test_failures_are_undone),
+        cmocka_unit_test(test_aborted_is_repeated),
+        cmocka_unit_test(test_doubt_outlives_a_final_answer),
+        cmocka_unit_test(test_undo_that_fails_is_told),
+        cmocka_unit_test(test_detach_of_a_deleted_volume),
+        cmocka_unit_test(test_driver_that_comes_back),
+    };
+    return cmocka_run_group_tests(tests, group_begin, group_end);
+}

@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach(module attach attach_state)
+    decant_test(unit ${module} SOURCES attach_bench.c attach_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c
+        LINK decant_attach)
+    # Mounting takes rights that a unit test does not have.
+    target_link_options(test_${module} PRIVATE LINKER:--wrap=dc_paths_is_mount)
+    # The library hides from the thread sanitizer how it hands things over.
+    set_tests_properties(unit/${module} PROPERTIES
+        ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
+endforeach()
+decant_test(unit attach_paths SOURCES attach_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_attach)
+decant_test(unit attach_csi_errors LINK decant_attach)
+decant_test(unit attach_fs_journal LINK decant_attach)

@@ -1,0 +1,386 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_clone.c - grants, and the objects by which a snapshot is handed over. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "claims/clone.h"
+#include "claims/clone_copy_source.h"
+
+/* JSON with ' for " */
+static json_t *parse(const char *text)
+{
+    char *copy = strdup(text);
+    json_t *j;
+
+    for (char *c = copy; *c; c++)
+        if (*c == '\'')
+            *c = '"';
+    j = json_loads(copy, 0, NULL);
+    if (!j)
+        fail_msg("not JSON: %s", copy);
+    free(copy);
+    return j;
+}
+
+#define CLAIMS(ns) "{'group':'','kind':'PersistentVolumeClaim','namespace':'" ns "'}"
+#define TO_CLAIM   "'group':'','kind':'PersistentVolumeClaim'"
+#define TO_SNAP    "'group':'snapshot.storage.k8s.io','kind':'VolumeSnapshot'"
+
+/* Namespace `mine` wants golden of `theirs`. */
+static void grants(void **state)
+{
+    static const struct {
+        const char *from, *to, *ns;
+        bool snapshot, granted;
+    } rows[] = {
+        {CLAIMS("mine"), "{" TO_CLAIM "}", "theirs", false, true},
+        {CLAIMS("mine"), "{" TO_CLAIM ",'name':'golden'}", "theirs", false, true},
+        {CLAIMS("mine"), "{" TO_CLAIM ",'name':'gold'}", "theirs", false, false},
+        {CLAIMS("mine"), "{" TO_CLAIM "}", "third", false, false},
+        {CLAIMS("yours"), "{" TO_CLAIM "}", "theirs", false, false},
+        {CLAIMS("yours") "," CLAIMS("mine"), "{" TO_SNAP "},{" TO_CLAIM "}", "theirs", false,
+         true},
+        {CLAIMS("mine"), "{" TO_SNAP "}", "theirs", false, false},
+        {CLAIMS("mine"), "{" TO_SNAP "}", "theirs", true, true},
+        {CLAIMS("mine"), "{" TO_CLAIM "}", "theirs", true, false},
+        {"{'group':'populator.cdi.kubevirt.io','kind':'Clone','namespace':'mine'}",
+         "{" TO_CLAIM "}", "theirs", false, true},
+        {"{'group':'','kind':'Pod','namespace':'mine'}", "{" TO_CLAIM "}", "theirs", false,
+         false},
+        {"{'group':'apps','kind':'PersistentVolumeClaim','namespace':'mine'}", "{" TO_CLAIM "}",
+         "theirs", false, false},
+        {"", "{" TO_CLAIM "}", "theirs", false, false},
+        {CLAIMS("mine"), "", "theirs", false, false},
+    };
+    const struct dc_kube_cache_events nobody = {0};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_kube_cache *all = NULL;
+        struct dc_err err = {0};
+        char text[1024];
+
+        (void)snprintf(text, sizeof text,
+                       "{'metadata':{'namespace':'%s','name':'g','uid':'1','resourceVersion':"
+                       "'1'},'spec':{'from':[%s],'to':[%s]}}",
+                       rows[i].ns, rows[i].from, rows[i].to);
+        dc_autojson json_t *grant = parse(text);
+        assert_int_equal(dc_kube_cache_new(DC_KUBE_REFERENCEGRANT, NULL, &nobody, &all, &err),
+                         0);
+        assert_int_equal(dc_kube_cache_put(all, grant, &err), 0);
+        if ((dc_clone_grant(all, "mine", "theirs", rows[i].snapshot, "golden") != NULL) !=
+            rows[i].granted)
+            fail_msg("row %zu", i);
+        dc_kube_cache_free(all);
+    }
+}
+
+static const char pv_text[] =
+    "{'metadata':{'name':'pv','uid':'v-1'},'spec':{'volumeMode':'Block','csi':{'driver':"
+    "'csi.example','volumeHandle':'h-1'}}}";
+static const char content_text[] =
+    "{'metadata':{'name':'snapcontent-x','uid':'c-1'},'spec':{'driver':'csi.example',"
+    "'sourceVolumeMode':'Block','deletionPolicy':'Delete'},'status':{'snapshotHandle':'s-1'}}";
+static const char class_text[] =
+    "{'metadata':{'name':'fast'},'parameters':{'csi.storage.k8s.io/snapshotter-secret-name':"
+    "'keys','csi.storage.k8s.io/snapshotter-secret-namespace':'ceph',"
+    "'csi.storage.k8s.io/snapshotter-list-secret-name':'keys',"
+    "'csi.storage.k8s.io/snapshotter-list-secret-namespace':'ceph'}}";
+#define DELETION_SECRET "snapshot.storage.kubernetes.io/deletion-secret-"
+static const char origin_text[] = "{'metadata':{'namespace':'ns','name':'o','uid':'o-1'}}";
+
+static void make(bool snapshot, json_t **ret_snapshot, json_t **ret_content)
+{
+    dc_autojson json_t *origin = parse(origin_text);
+    dc_autojson json_t *volume = parse(snapshot ? content_text : pv_text);
+    dc_autojson json_t *class = parse(class_text);
+    const struct dc_shared_snapshot_spec spec = {"hidden", "clone-u-1", "u-1 u-2", origin,
+                                                 volume,   class,       "node-1",  snapshot};
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_shared_snapshot_make(&spec, ret_snapshot, &err), 0);
+    assert_int_equal(
+        dc_shared_snapshot_make_content(&spec, snapshot ? NULL : "s-uid", ret_content, &err),
+        0);
+}
+
+/* Ours is made by the driver for us, and goes with the snapshot. */
+static void of_claim(void **state)
+{
+    json_t *snapshot = NULL, *content = NULL;
+
+    (void)state;
+    make(false, &snapshot, &content);
+    assert_string_equal(dc_json_str(snapshot, "metadata.namespace"), "hidden");
+    assert_string_equal(dc_json_str(snapshot, "spec.volumeSnapshotClassName"), "fast");
+    assert_string_equal(dc_json_str(snapshot, "spec.source.persistentVolumeClaimName"),
+                        "clone-u-1");
+    assert_string_equal(dc_json_str(content, "metadata.name"), "snapcontent-s-uid");
+    assert_null(dc_json_str(content, "metadata.namespace"));
+    assert_string_equal(dc_json_str(content, "spec.source.volumeHandle"), "h-1");
+    assert_string_equal(dc_json_str(content, "spec.volumeSnapshotRef.uid"), "s-uid");
+    assert_string_equal(dc_json_str(content, "spec.deletionPolicy"), "Delete");
+    assert_string_equal(dc_json_str(content, "spec.sourceVolumeMode"), "Block");
+    assert_string_equal(dc_json_label(content, "snapshot.storage.kubernetes.io/managed-by"),
+                        "node-1");
+    assert_string_equal(dc_json_annotation(content, DELETION_SECRET "name"), "keys");
+    assert_string_equal(dc_json_annotation(content, DELETION_SECRET "namespace"), "ceph");
+    assert_null(dc_json_annotation(snapshot, DELETION_SECRET "name"));
+    json_decref(snapshot);
+    json_decref(content);
+}
+
+/* The user's snapshot stays whatever happens to our objects. */
+static void of_snapshot(void **state)
+{
+    json_t *snapshot = NULL, *content = NULL;
+
+    (void)state;
+    make(true, &snapshot, &content);
+    assert_string_equal(dc_json_str(snapshot, "spec.source.volumeSnapshotContentName"),
+                        "decant-clone-u-1");
+    assert_string_equal(dc_json_str(content, "metadata.name"), "decant-clone-u-1");
+    assert_string_equal(dc_json_str(content, "spec.source.snapshotHandle"), "s-1");
+    assert_string_equal(dc_json_str(content, "spec.deletionPolicy"), "Retain");
+    assert_null(dc_json_str(content, "spec.volumeSnapshotRef.uid"));
+    assert_null(dc_json_annotation(content, DELETION_SECRET "name"));
+    assert_string_equal(dc_json_str(content, "spec.volumeSnapshotClassName"), "fast");
+    json_decref(snapshot);
+    json_decref(content);
+}
+
+/* One for another source of the same Clone has another name. */
+static void handover_names(void **state)
+{
+    const char *uid = "3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b";
+    char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
+
+    (void)state;
+    assert_string_equal(dc_shared_snapshot_name(uid, "77aa0000-1111", name),
+                        "clone-3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b-77aa");
+    assert_true(dc_shared_snapshot_is_named(name, "77aa0000-1111"));
+    assert_false(dc_shared_snapshot_is_named(name, "77ab0000-1111"));
+    assert_false(
+        dc_shared_snapshot_is_named("clone-3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b", "0f4d7e"));
+    assert_false(dc_shared_snapshot_is_named("", "77aa0000-1111"));
+}
+
+static void members(void **state)
+{
+    json_t *snapshot = NULL, *content = NULL;
+    const char *at = NULL, *name;
+    char uid[DC_UID_SIZE];
+
+    (void)state;
+    make(false, &snapshot, &content);
+    assert_true(dc_shared_snapshot_is_ours(snapshot, "hidden", &name));
+    assert_string_equal(name, "clone-u-1");
+    assert_false(
+        dc_shared_snapshot_is_ours(snapshot, "other", &name)); /* a user's with our label */
+    assert_false(dc_shared_snapshot_is_ours(content, "other", &name));
+    assert_true(dc_shared_snapshot_is_ours(content, "hidden", &name));
+    assert_string_equal(name, "clone-u-1");
+    assert_true(dc_shared_snapshot_next_claim(content, &at, uid));
+    assert_string_equal(uid, "u-1");
+    assert_true(dc_shared_snapshot_next_claim(content, &at, uid));
+    assert_string_equal(uid, "u-2");
+    assert_false(dc_shared_snapshot_next_claim(content, &at, uid));
+    json_decref(snapshot);
+    json_decref(content);
+}
+
+/* What is copied from is a claim like any other, but for its label and its source. */
+static void copy_source(void **state)
+{
+    struct dc_copy_source_spec spec = {"hidden", "u-1",    "clone-u-1", "o-1", "slow",
+                                       NULL,     "node-1", true,        7};
+    struct dc_err err = {0};
+    json_t *claim = NULL;
+    const char *uid;
+
+    (void)state;
+    assert_int_equal(dc_copy_source_make(&spec, &claim, &err), 0);
+    assert_true(dc_copy_source_is_ours(claim, "hidden", &uid));
+    assert_string_equal(uid, "u-1");
+    assert_false(dc_copy_source_is_ours(claim, "other", &uid));
+    assert_false(dc_is_hidden_claim(claim, "hidden"));
+    assert_string_equal(dc_json_str(claim, "metadata.namespace"), "hidden");
+    assert_string_equal(dc_json_str(claim, "spec.dataSource.kind"), "VolumeSnapshot");
+    assert_string_equal(dc_json_str(claim, "spec.dataSource.name"), "clone-u-1");
+    assert_string_equal(dc_json_str(claim, "spec.storageClassName"), "slow");
+    assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Block");
+    assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "7");
+    assert_string_equal(dc_json_annotation(claim, DC_NOTE_SELECTED_NODE), "node-1");
+    assert_string_equal(dc_json_annotation(claim, DC_NOTE_ORIGIN), "o-1");
+    json_decref(claim);
+
+    spec.node = "";
+    spec.block = false;
+    assert_int_equal(dc_copy_source_make(&spec, &claim, &err), 0);
+    assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Filesystem");
+    assert_null(dc_json_annotation(claim, DC_NOTE_SELECTED_NODE));
+    (void)json_object_del(dc_json_at(claim, "metadata.labels"), DC_LABEL_MANAGED_BY);
+    assert_false(dc_copy_source_is_ours(claim, "hidden", &uid)); /* a user's name for it */
+    assert_false(dc_copy_source_is_ours(NULL, "hidden", &uid));
+    json_decref(claim);
+}
+
+/* A second PersistentVolume of the same volume, by which nobody can delete that. */
+static void second_volume(void **state)
+{
+    dc_autojson json_t *origin =
+        parse("{'metadata':{'name':'v','annotations':{'pv.kubernetes.io/"
+              "provisioned-by':'d'}},'spec':{"
+              "'accessModes':['ReadWriteOncePod','ReadOnlyMany'],'capacity':{'storage':'7Gi'},"
+              "'persistentVolumeReclaimPolicy':'Delete','storageClassName':'fast','volumeMode':"
+              "'Block',"
+              "'claimRef':{'uid':'theirs'},'csi':{'driver':'d','volumeHandle':'h'},"
+              "'nodeAffinity':{'required':{}}}}");
+    dc_autojson json_t *volume = NULL, *claim = NULL;
+    struct dc_err err = {0};
+    const struct dc_second_volume_spec spec = {origin, "hidden", "source-u-1",
+                                               DC_LABEL_CLAIM_UID, "u-1"};
+    const char *uid;
+
+    (void)state;
+    assert_int_equal(dc_second_volume_make(&spec, &volume, &err), 0);
+    assert_string_equal(dc_json_str(volume, "metadata.name"), "decant-source-u-1");
+    assert_true(dc_is_ours(volume, &uid));
+    assert_string_equal(uid, "u-1");
+    assert_string_equal(dc_second_volume_of(volume), "v");
+    assert_string_equal(dc_second_volume_of(origin), "");
+    assert_null(dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY));
+    assert_string_equal(dc_json_str(volume, "spec.persistentVolumeReclaimPolicy"), "Retain");
+    assert_string_equal(dc_json_str(volume, "spec.csi.volumeHandle"), "h");
+    assert_non_null(dc_json_at(volume, "spec.nodeAffinity.required"));
+    assert_null(dc_json_at(volume, "spec.storageClassName"));
+    assert_null(dc_json_at(volume, "spec.claimRef.uid"));
+    assert_string_equal(dc_json_str(volume, "spec.claimRef.name"), "source-u-1");
+
+    assert_int_equal(dc_second_volume_make_claim(&spec, &claim, &err), 0);
+    assert_true(dc_copy_source_is_ours(claim, "hidden", &uid));
+    assert_string_equal(uid, "u-1");
+    assert_false(dc_is_hidden_claim(claim, "hidden"));
+    assert_string_equal(dc_json_str(claim, "spec.volumeName"), "decant-source-u-1");
+    assert_string_equal(dc_json_str(claim, "spec.storageClassName"), "");
+    assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "7Gi");
+    const json_t *modes = dc_json_at(claim, "spec.accessModes");
+    assert_true(json_equal(modes, dc_json_at(volume, "spec.accessModes")));
+    assert_string_equal(json_string_value(json_array_get(modes, 0)), "ReadWriteOnce");
+    assert_string_equal(json_string_value(json_array_get(modes, 1)), "ReadOnlyMany");
+}
+
+/* Names of Secrets that depend on the claim or snapshot, which are hidden ones here. */
+static void secret_templates(void **state)
+{
+    static const struct {
+        const char *parameters, *claim;
+        bool snapshot;
+    } rows[] = {
+        {"", "", false},
+        {"'type':'ssd'", "", false},
+        {"'subDir':'${pvc.metadata.namespace}/${pvc.metadata.name}'", "", false},
+        {"'csi.storage.k8s.io/node-stage-secret-name':'keys'", "", false},
+        {"'csi.storage.k8s.io/node-stage-secret-name':'${pv.name}'", "", false},
+        {"'csi.storage.k8s.io/node-stage-secret-namespace':'${pvc.namespace}'",
+         "csi.storage.k8s.io/node-stage-secret-namespace: ${pvc.namespace}", false},
+        {"'csiProvisionerSecretName':'of-${pvc.name}'",
+         "csiProvisionerSecretName: of-${pvc.name}", false},
+        {"'csi.storage.k8s.io/secret-name':'${pvc.annotations[x]}'",
+         "csi.storage.k8s.io/secret-name: ${pvc.annotations[x]}", false},
+        {"'csi.storage.k8s.io/snapshotter-secret-name':'${volumesnapshot.name}'", "", true},
+        {"'csi.storage.k8s.io/snapshotter-secret-namespace':'${volumesnapshot.namespace}'", "",
+         true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char text[320], found[128];
+
+        (void)snprintf(text, sizeof text, "{'parameters':{%s}}", rows[i].parameters);
+        dc_autojson json_t *class = parse(text);
+        assert_int_equal(dc_class_names_claim(class, found, sizeof found),
+                         rows[i].claim[0] != '\0');
+        assert_string_equal(found, rows[i].claim);
+        assert_int_equal(dc_class_names_snapshot(class), rows[i].snapshot);
+    }
+}
+
+/* Of a pod only what it uses is kept, and only one that is on a node and has not ended counts. */
+static void pods(void **state)
+{
+    static const struct {
+        const char *node, *phase;
+        bool runs;
+    } rows[] = {{"n", "Running", true},    {"n", "Pending", true}, {"", "Pending", false},
+                {"n", "Succeeded", false}, {"n", "Failed", false}, {"n", "Unknown", true}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char text[640];
+        size_t at = 0;
+
+        (void)snprintf(
+            text, sizeof text,
+            "{'metadata':{'name':'web','namespace':'ns','labels':{'a':'b'}},'spec':{'nodeName':"
+            "'%s','containers':[{'image':'large'}],'volumes':[{'name':'x','emptyDir':{}},"
+            "{'name':'d','persistentVolumeClaim':{'claimName':'disk'}},{'name':'tmp',"
+            "'ephemeral':{}}]},'status':{'phase':'%s','podIP':'1'}}",
+            rows[i].node, rows[i].phase);
+        dc_autojson json_t *pod = parse(text);
+        dc_pod_trim(pod);
+        assert_null(dc_json_at(pod, "spec.containers"));
+        assert_null(dc_json_at(pod, "metadata.labels"));
+        assert_int_equal(dc_pod_runs(pod), rows[i].runs);
+        assert_string_equal(dc_pod_claim(pod, &at), "disk");
+        assert_string_equal(dc_pod_claim(pod, &at), "web-tmp");
+        assert_null(dc_pod_claim(pod, &at));
+    }
+}
+
+static void pods_that_write(void **state)
+{
+    static const struct {
+        const char *volume, *container;
+        bool writes;
+    } rows[] = {
+        {"", "'volumeMounts':[{'name':'d'}]", true},
+        {"", "'volumeDevices':[{'name':'d'}]", true},
+        {"", "'volumeMounts':[{'name':'other','readOnly':true}]", true},
+        {"", "'volumeMounts':[{'name':'d','readOnly':true},{'name':'d'}]", true},
+        {"", "'volumeMounts':[{'name':'d','readOnly':true},{'name':'other'}]", false},
+        {",'readOnly':true", "'volumeDevices':[{'name':'d'}]", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char text[640];
+
+        (void)snprintf(text, sizeof text,
+                       "{'spec':{'containers':[{%s}],'volumes':[{'name':'d',"
+                       "'persistentVolumeClaim':{'claimName':'disk'%s}}]}}",
+                       rows[i].container, rows[i].volume);
+        dc_autojson json_t *pod = parse(text);
+        dc_pod_trim(pod);
+        assert_int_equal(json_array_size(dc_json_at(pod, "spec.written")), rows[i].writes);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(grants),        cmocka_unit_test(of_claim),
+        cmocka_unit_test(of_snapshot),   cmocka_unit_test(handover_names),
+        cmocka_unit_test(members),       cmocka_unit_test(copy_source),
+        cmocka_unit_test(second_volume), cmocka_unit_test(secret_templates),
+        cmocka_unit_test(pods),          cmocka_unit_test(pods_that_write)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_device_clone.c - the clone that a worker pod reads in place of a user's device. */
+#include "claims/device_clone.h"
+
+#include "base/clock.h"
+#include "claims/new_volume.h"
+#include "observe_fixture.h"
+
+#define CREATED "2026-01-01T00:00:00Z"
+
+static const char second_claim[] =
+    "{'metadata':{'namespace':'hidden','name':'source-u-1','uid':'t-1','creationTimestamp':"
+    "'" CREATED
+    "'},'spec':{'resources':{'requests':{'storage':'2Gi'}}},'status':{'phase':'Bound'}}";
+static const char awaited[] =
+    "{'metadata':{'namespace':'hidden','name':'device-t-1','uid':'d-1','resourceVersion':'1',"
+    "'annotations':{'pv.kubernetes.io/bind-completed':'not yet'}}}";
+
+struct fixture {
+    struct observe_world *w;
+    json_t *claim, *volume;
+    struct dc_device_clone_spec spec;
+};
+
+static int setup(void **state)
+{
+    static struct fixture f;
+
+    observe_setup(state);
+    f = (struct fixture){.w = *state,
+                         .claim = observe_parse(second_claim),
+                         .volume = observe_parse(observed_volume)};
+    f.spec = (struct dc_device_clone_spec){.caches = &f.w->caches,
+                                           .problems = f.w->cdi_configs, /* any empty cache */
+                                           .claim = f.claim,
+                                           .volume = f.volume};
+    observed_fill(f.w);
+    *state = &f;
+    return dc_clock_parse(CREATED, &f.spec.now_ms) ? 0 : -1;
+}
+
+static int teardown(void **state)
+{
+    struct fixture *f = *state;
+
+    json_decref(f->claim);
+    json_decref(f->volume);
+    *state = f->w;
+    return observe_teardown(state);
+}
+
+static void test_way(void **state)
+{
+    struct fixture *f = *state;
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+    dc_autojson json_t *clone = NULL, *patch = NULL;
+    struct dc_kube_request request;
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_CREATE);
+    assert_int_equal(dc_device_clone_request(&f->spec, name, &clone, &request, &err), 0);
+    assert_string_equal(dc_json_str(clone, "spec.dataSource.name"), "source-u-1");
+    assert_string_equal(dc_json_annotation(clone, DC_NOTE_SELECTED_NODE), "node-1");
+    assert_non_null(dc_json_find(dc_json_at(clone, "metadata.ownerReferences"), "uid", "t-1"));
+    assert_true(dc_new_volume_is_awaited(clone));
+
+    observe_put(f->w->claims, awaited);
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_WAIT);
+    observe_put(
+        f->w->volumes,
+        "{'metadata':{'name':'c','uid':'c','resourceVersion':'1','annotations':{"
+        "'pv.kubernetes.io/provisioned-by':'csi.example'}},'spec':{'claimRef':{'uid':'d-1'}}}");
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_BIND);
+    assert_int_equal(dc_device_clone_request(&f->spec, name, &patch, &request, &err), 0);
+    assert_int_equal(request.verb, DC_KUBE_JSON_PATCH);
+    assert_string_equal(request.ref.name, "device-t-1");
+
+    observe_put(
+        f->w->claims,
+        "{'metadata':{'namespace':'hidden','name':'device-t-1','uid':'d-1','resourceVersion':"
+        "'2'},'spec':{'volumeName':'c'},'status':{'phase':'Bound'}}");
+    assert_string_equal(dc_device_clone_choose(&f->spec, name), "device-t-1");
+
+    /* A volume that no provisioner has made for it has other data. */
+    observe_put(f->w->volumes, "{'metadata':{'name':'c','uid':'c','resourceVersion':'2'},'spec'"
+                               ":{'claimRef':{'uid':'d-1'}}}");
+    assert_string_equal(dc_device_clone_choose(&f->spec, name), "source-u-1");
+}
+
+static void test_not_needed(void **state)
+{
+    struct fixture *f = *state;
+    json_t *csi = dc_json_at(f->volume, "spec.csi");
+
+    json_object_set_new(csi, "driver", json_string("ebs.csi.aws.com"));
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_NONE);
+    json_object_set_new(csi, "driver", json_string("rook-ceph.rbd.csi.ceph.com"));
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_REFUSED); /* no class */
+    json_object_set_new(json_object_get(f->volume, "spec"), "volumeMode",
+                        json_string("Filesystem"));
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_NONE);
+}
+
+static void test_refused(void **state)
+{
+    struct fixture *f = *state;
+
+    observe_put(f->w->claims, awaited);
+    observe_put(f->w->cdi_configs,
+                "{'metadata':{'name':'e','uid':'e','resourceVersion':'1'},'count':4,"
+                "'reason':'ProvisioningFailed','involvedObject':{'uid':'d-1'}}");
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_WAIT);
+    f->spec.now_ms += 3600000;
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_REFUSED);
+    f->spec.now_ms -= 3600000;
+    observe_put(f->w->cdi_configs,
+                "{'metadata':{'name':'f','uid':'f','resourceVersion':'1'},"
+                "'reason':'ProvisioningFailed','involvedObject':{'uid':'d-1'}}");
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_REFUSED);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {TEST(way), TEST(not_needed), TEST(refused)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

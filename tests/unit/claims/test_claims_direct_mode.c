@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_direct_mode.c - which drivers agents call, and for how long they do not. */
+#include "claims/direct_mode.h"
+
+#include "observe_fixture.h"
+
+#define KNOWN   "hostpath.csi.k8s.io"
+#define LATER   1000u
+#define TEN_MIN 600000u
+
+static const struct dc_opt_list listed = {.item = {"csi.example"}, .n = 1};
+
+/* A listed driver needs nothing; a known one an agent, where the volume is to be. */
+static void test_agents(void **state)
+{
+    struct observe_world *w = *state;
+    struct dc_observe_config config = {.direct_drivers = &listed};
+
+    assert_true(dc_is_direct(&config, &w->caches, "csi.example", "", LATER));
+    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "", LATER));
+    observe_put(w->pods, observed_pod);
+    assert_true(dc_is_direct(&config, &w->caches, KNOWN, "", LATER));
+    assert_true(dc_is_direct(&config, &w->caches, KNOWN, "node-1", LATER));
+    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "node-2", LATER));
+    assert_false(dc_is_direct(&config, &w->caches, "csi.unknown", "node-1", LATER));
+    config.listed_only = true;
+    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "node-1", LATER));
+    assert_true(dc_is_direct(&config, &w->caches, "csi.example", "node-1", LATER));
+}
+
+static void test_refusals(void **state)
+{
+    struct observe_world *w = *state;
+    struct dc_refusals refusals = {0};
+    const struct dc_observe_config config = {.direct_drivers = &listed, .refusals = &refusals};
+
+    observe_put(w->pods, observed_pod);
+    dc_refusals_add(&refusals, KNOWN, LATER);
+    dc_refusals_add(&refusals, "csi.example", LATER);
+    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "", LATER));
+    assert_true(dc_is_direct(&config, &w->caches, "csi.example", "", LATER)); /* it is listed */
+    assert_true(dc_is_direct(&config, &w->caches, "ebs.csi.aws.com", "", LATER));
+    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "", LATER + TEN_MIN - 1));
+    assert_true(dc_is_direct(&config, &w->caches, KNOWN, "", LATER + TEN_MIN));
+}
+
+/* The same driver has one place; when all are taken, the oldest one's is. */
+static void test_many_refusals(void **state)
+{
+    struct dc_refusals r = {0};
+    char name[16];
+
+    (void)state;
+    for (unsigned i = 0; i <= DC_REFUSALS_MAX; i++) {
+        (void)snprintf(name, sizeof name, "driver-%u", i);
+        dc_refusals_add(&r, name, LATER + i);
+        dc_refusals_add(&r, name, LATER + i);
+    }
+    assert_false(dc_refusals_has(&r, "driver-0", LATER));
+    for (unsigned i = 1; i <= DC_REFUSALS_MAX; i++) {
+        (void)snprintf(name, sizeof name, "driver-%u", i);
+        assert_true(dc_refusals_has(&r, name, LATER));
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, observe_setup, observe_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_agents),
+        TEST(test_refusals),
+        TEST(test_many_refusals),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_docker_login.c - which login of imagePullSecrets an image gets. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "base/secret_text.h"
+#include "claims/docker_login.h"
+
+#define LOGIN(user) "{'username':'" user "','password':'pw'}"
+
+static void logins(void **state)
+{
+    static const struct {
+        const char *auths, *image;
+        const char *user; /* NULL: refused */
+        const char *says;
+    } rows[] = {
+        {"'r.example':" LOGIN("a"), "r.example/x", "a", NULL},
+        {"'https://r.example':" LOGIN("a"), "r.example/x", "a", NULL},
+        {"'r.example/v2/':" LOGIN("a"), "r.example/x", "a", NULL},
+        {"'r.example:5000':" LOGIN("a"), "r.example:5000/x", "a", NULL},
+        {"'[::1]:5000':" LOGIN("a"), "[::1]:5000/x", "a", NULL},
+        {"'r.example':" LOGIN("a") ",'r.example/team':" LOGIN("b"), "r.example/team/x", "b",
+         NULL},
+        {"'r.example/team':" LOGIN("b") ",'r.example':" LOGIN("a"), "r.example/teams/x", "a",
+         NULL},
+        {"'*.example':" LOGIN("a"), "r.example/x", "a", NULL},
+        {"'https://index.docker.io/v1/':" LOGIN("hub"), "kubevirt/demo", "hub", NULL},
+        {"'r.example':{'auth':'bWU6c2VjcmV0'}", "r.example/x", "me", NULL},
+        {"'*.example':" LOGIN("a"), "a.r.example/x", NULL, "no login for a.r.example, but for"},
+        {"'r.example':" LOGIN("a"), "r.example:5000/x", NULL, "but for: r.example"},
+        {"'r.example':" LOGIN("a"), "evil.r.example/x", NULL, "but for: r.example"},
+        {"", "r.example/x", NULL, "but for: none"},
+        {"'r.example':{'identitytoken':'t'}", "r.example/x", NULL, "r.example: it has no user"},
+        {"'r.example':{'auth':'!'}", "r.example/x", NULL, "base64"},
+        {"'r.example':", "r.example/x", NULL, ".dockerconfigjson is no JSON"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char config[512], url[128], *user = NULL, *password = NULL;
+        struct dc_err err = {0};
+
+        (void)snprintf(config, sizeof config, "{'auths':{%s}}", rows[i].auths);
+        for (char *c = config; *c; c++)
+            *c = *c == '\'' ? '"' : *c;
+        (void)snprintf(url, sizeof url, "docker://%s", rows[i].image);
+        int rc = dc_docker_login(config, url, &user, &password, &err);
+        if (rc != (rows[i].user ? 0 : -1) || (rc != 0 && !strstr(err.msg, rows[i].says)))
+            fail_msg("row %zu: %s", i, err.msg);
+        if (rc == 0)
+            assert_string_equal(user, rows[i].user);
+        dc_secret_free(&user);
+        dc_secret_free(&password);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(logins)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_new_volume.c - hidden claims and the volumes that Kubernetes could bind to them. */
+#include <stdlib.h>
+
+#include "base/json.h"
+#include "claims/clone_copy_source.h"
+#include "claims/hidden_claim.h"
+#include "claims/new_volume.h"
+#include "observe_fixture.h"
+
+#define FAST "{'metadata':{'name':'now','uid':'c-2'},'volumeBindingMode':'Immediate'}"
+
+/* %s: of spec; %s: phase */
+static void put_volume(struct observe_world *w, const char *name, const char *spec,
+                       const char *phase)
+{
+    char text[512];
+
+    (void)snprintf(text, sizeof text,
+                   "{'metadata':{'name':'%s','uid':'u-%s','resourceVersion':'1'},'spec':{%s},"
+                   "'status':{'phase':'%s'}}",
+                   name, name, spec, phase);
+    observe_put(w->volumes, text);
+}
+
+/* As a watch brings it after a change. */
+static void put_newer(struct dc_kube_cache *cache, json_t *object)
+{
+    dc_autojson json_t *copy = NULL;
+    struct dc_err err = {0};
+    json_t *meta = json_object_get(object, "metadata");
+    long long version = strtoll(dc_json_text_or_empty(meta, "resourceVersion"), NULL, 10);
+
+    json_object_set_new(meta, "resourceVersion", json_sprintf("%lld", version + 1));
+    copy = json_deep_copy(object);
+    assert_int_equal(dc_kube_cache_put(cache, copy, &err), 0);
+}
+
+static void test_at_risk(void **state)
+{
+    struct observe_world *w = *state;
+
+    observed_fill(w);
+    observe_put(w->classes, FAST);
+    put_volume(w, "a", "'storageClassName':'other'", "Available");
+    put_volume(w, "b", "'storageClassName':'now','claimRef':{'name':'x'}", "Available");
+    put_volume(w, "c", "'storageClassName':'now','claimRef':{'name':'x','uid':'y'}", "Bound");
+    assert_false(dc_new_volume_at_risk(&w->caches, "now"));
+    put_volume(w, "d", "'storageClassName':'fast'", "Available");
+    assert_false(dc_new_volume_at_risk(&w->caches, "fast")); /* waits for a consumer */
+    put_volume(w, "e", "'storageClassName':'now'", "Available");
+    assert_true(dc_new_volume_at_risk(&w->caches, "now"));
+}
+
+/* Who makes the volume is named at once; only where another one could be taken does P look bound as well. */
+static void test_provisioner(void **state)
+{
+    static const struct {
+        const char *provisioner;
+        bool at_risk, defers, named, looks_bound;
+    } rows[] = {
+        {NULL, false, false, false, false},
+        {"csi.example", false, false, true, false},
+        {"csi.example", true, false, true, true},
+        {"csi.example", false, true, false, true},
+    };
+    dc_autojson json_t *claim =
+        observe_parse("{'metadata':{'uid':'u-1'},'spec':{'accessModes':['ReadWriteOnce']}}");
+    dc_autojson json_t *source = json_object();
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct dc_hidden_claim_spec spec = {.claim = claim,
+                                                  .source = source,
+                                                  .volumes_ns = "hidden",
+                                                  .node = "",
+                                                  .validator = "",
+                                                  .provisioner = rows[i].provisioner,
+                                                  .at_risk = rows[i].at_risk,
+                                                  .defers = rows[i].defers};
+        dc_autojson json_t *p = NULL;
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_hidden_claim_make(&spec, &p, &err), 0);
+        assert_int_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER) != NULL, rows[i].named);
+        assert_int_equal(dc_json_annotation(p, DC_NOTE_BIND_COMPLETED) != NULL,
+                         rows[i].looks_bound);
+    }
+}
+
+static void test_retained(void **state)
+{
+    struct observe_world *w = *state;
+
+    observe_put(w->classes,
+                "{'metadata':{'name':'gone','uid':'c-3'},'reclaimPolicy':'Delete'}");
+    observe_put(w->classes,
+                "{'metadata':{'name':'kept','uid':'c-4'},'reclaimPolicy':'Retain'}");
+    assert_false(dc_new_volume_is_retained(&w->caches, "gone"));
+    assert_true(dc_new_volume_is_retained(&w->caches, "kept"));
+}
+
+/* P with the marks: it is Lost to Kubernetes, and to us waits for its own volume. */
+static void test_awaits(void **state)
+{
+    DC_AUTO(dc_observation_done) struct dc_observation before = {0}, after = {0}, bound = {0};
+    struct observe_world *w = *state;
+    dc_autojson json_t *p = observe_parse(observed_hidden), *v = observe_parse(observed_volume);
+    dc_autojson json_t *ops = NULL;
+    json_t *notes = dc_json_at(p, "metadata.annotations");
+    struct dc_err err = {0};
+
+    observed_fill(w);
+    json_object_del(json_object_get(p, "spec"), "volumeName");
+    json_object_set_new(json_object_get(p, "status"), "phase", json_string("Lost"));
+    assert_true(dc_new_volume_mark(notes, "csi.example"));
+    assert_string_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER), "csi.example");
+    put_newer(w->claims, p);
+    json_object_set_new(dc_json_at(v, "spec.claimRef"), "uid", json_string("another"));
+    put_newer(w->volumes, v);
+    observe_entry(w, &before);
+    assert_true(before.observed.hidden.awaits);
+    assert_int_equal(before.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
+    assert_false(before.observed.volume.exists);
+
+    json_object_set_new(dc_json_at(v, "spec.claimRef"), "uid",
+                        json_string(OBSERVED_HIDDEN_UID));
+    put_newer(w->volumes, v);
+    observe_entry(w, &after);
+    assert_true(after.observed.volume.exists && !after.observed.volume.foreign);
+    assert_int_equal(dc_new_volume_bind(after.hidden, after.volume, &ops, &err), 0);
+    assert_string_equal(dc_json_text_or_empty(json_array_get(ops, 3), "path"),
+                        "/spec/volumeName");
+    assert_string_equal(dc_json_text_or_empty(json_array_get(ops, 3), "value"), "v");
+
+    /* Kubernetes has yet to find that it is not Lost. */
+    json_object_set_new(json_object_get(p, "spec"), "volumeName", json_string("v"));
+    json_object_del(dc_json_at(p, "metadata.annotations"), DC_NOTE_BIND_COMPLETED);
+    put_newer(w->claims, p);
+    observe_entry(w, &bound);
+    assert_false(bound.observed.hidden.awaits);
+    assert_int_equal(bound.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
+
+    /* It writes the binding, and then the phase. */
+    dc_observation_done(&bound);
+    json_object_set_new(notes, DC_NOTE_BIND_COMPLETED, json_string("yes"));
+    put_newer(w->claims, p);
+    observe_entry(w, &bound);
+    assert_int_equal(bound.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
+    dc_observation_done(&bound);
+    assert_int_equal(dc_kube_cache_drop(w->volumes, v, &err), 0);
+    observe_entry(w, &bound);
+    assert_int_equal(bound.observed.hidden.phase, DC_HIDDEN_CLAIM_LOST);
+}
+
+/* For who sends an upload a volume is made, and for nobody before. */
+static void test_deferred(void **state)
+{
+    DC_AUTO(dc_observation_done) struct dc_observation before = {0}, after = {0};
+    struct observe_world *w = *state;
+    dc_autojson json_t *p = observe_parse(observed_hidden);
+    dc_autojson json_t *ops = NULL;
+    json_t *notes = dc_json_at(p, "metadata.annotations"), *op;
+    struct dc_err err = {0};
+    size_t i;
+
+    observed_fill(w);
+    json_object_del(json_object_get(p, "spec"), "volumeName");
+    json_object_set_new(json_object_get(p, "status"), "phase", json_string("Lost"));
+    assert_true(dc_new_volume_mark(notes, NULL));
+    assert_null(dc_json_annotation(p, DC_NOTE_PROVISIONER));
+    put_newer(w->claims, p);
+    observe_entry(w, &before);
+    assert_true(before.observed.hidden.awaits && before.observed.hidden.deferred);
+    assert_int_equal(before.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
+
+    assert_int_equal(dc_new_volume_ask(before.hidden, "csi.example", &ops, &err), 0);
+    json_array_foreach (ops, i, op) {
+        const char *path = dc_json_text_or_empty(op, "path");
+
+        if (dc_json_text_is(op, "op", "add") && strstr(path, "storage-provisioner"))
+            json_object_set(
+                notes, strstr(path, "beta") ? DC_NOTE_BETA_PROVISIONER : DC_NOTE_PROVISIONER,
+                json_object_get(op, "value"));
+    }
+    assert_string_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER), "csi.example");
+    assert_string_equal(dc_json_annotation(p, DC_NOTE_BETA_PROVISIONER), "csi.example");
+    put_newer(w->claims, p);
+    observe_entry(w, &after);
+    assert_true(after.observed.hidden.awaits && !after.observed.hidden.deferred);
+}
+
+static void test_foreign(void **state)
+{
+    /* Of V, as provisioners make it, and with one thing changed. */
+    static const struct {
+        const char *notes, *made, *uid;
+        bool foreign;
+    } rows[] = {
+        {"'pv.kubernetes.io/provisioned-by':'x'", "2026-01-01T00:00:05Z", "p-1", false},
+        {"'pv.kubernetes.io/provisioned-by':'x'", "2025-12-31T23:59:58Z", "p-1", false},
+        {"'pv.kubernetes.io/provisioned-by':'x'", "2025-12-31T23:58:00Z", "p-1", true},
+        {"'pv.kubernetes.io/provisioned-by':'x','pv.kubernetes.io/bound-by-controller':'yes'",
+         "2026-01-01T00:00:05Z", "p-1", true},
+        {"'a':'b'", "2026-01-01T00:00:05Z", "p-1", true},
+        {"'a':'b'", "2026-01-01T00:00:05Z", "u-1", false}, /* not the claim's: no question */
+    };
+    dc_autojson json_t *claim =
+        observe_parse("{'metadata':{'uid':'p-1','creationTimestamp':'2026-01-01T00:00:00Z'}}");
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char text[512];
+
+        (void)snprintf(text, sizeof text,
+                       "{'metadata':{'name':'any-name','creationTimestamp':'%s','annotations':"
+                       "{%s}},'spec':{'claimRef':{'uid':'%s'}}}",
+                       rows[i].made, rows[i].notes, rows[i].uid);
+        dc_autojson json_t *volume = observe_parse(text);
+
+        if (dc_volume_is_foreign(volume, claim) != rows[i].foreign)
+            fail_msg("row %zu", i);
+    }
+    assert_false(dc_volume_is_foreign(NULL, claim) || dc_volume_is_foreign(NULL, NULL));
+}
+
+/* Given back, and free only when the hidden claim is gone. */
+static void test_returned(void **state)
+{
+    DC_AUTO(dc_observation_done)
+    struct dc_observation s = {0}, held = {0}, unheld = {0}, over = {0};
+    struct observe_world *w = *state;
+    dc_autojson json_t *ops = NULL, *more = NULL, *v = observe_parse(observed_volume);
+    struct dc_err err = {0};
+
+    observed_fill(w);
+    json_object_set_new(dc_json_at(v, "metadata.annotations"), DC_NOTE_BOUND_BY_CONTROLLER,
+                        json_string("yes"));
+    put_newer(w->volumes, v);
+    observe_entry(w, &s);
+    assert_true(s.observed.volume.foreign);
+    assert_int_equal(dc_volume_return(s.volume, s.hidden, "u-1", &ops, &err), 0);
+    json_t *ref = json_object_get(json_array_get(ops, 2), "value");
+    assert_string_equal(dc_json_text_or_empty(ref, "name"), "returned-u-1");
+    assert_null(json_object_get(ref, "uid")); /* nothing is reclaimed for a claim to come */
+
+    json_object_set(json_object_get(v, "spec"), "claimRef", ref);
+    put_newer(w->volumes, v);
+    assert_ptr_equal(dc_returned_note(&w->entries, "hidden", v), w->e);
+    assert_null(dc_returned_note(&w->entries, "elsewhere", v));
+    observe_entry(w, &held);
+    assert_true(held.observed.volume.returned && !held.observed.volume.foreign);
+    assert_int_equal(held.observed.returned.unheld_ms, 0);
+
+    dc_autojson json_t *p = observe_parse(observed_hidden);
+    assert_int_equal(dc_kube_cache_drop(w->claims, p, &err), 0);
+    observe_entry(w, &unheld);
+    assert_string_equal(unheld.observed.returned.volume, "v");
+    assert_int_equal(unheld.observed.returned.unheld_ms, 1000);
+    assert_int_equal(dc_volume_free(unheld.returned, &more, &err), 0);
+    assert_int_equal(json_array_size(more), 4);
+
+    json_object_del(json_object_get(v, "spec"), "claimRef");
+    put_newer(w->volumes, v);
+    observe_entry(w, &over);
+    assert_string_equal(over.observed.returned.volume, "");
+    assert_false(w->e->returned);
+}
+
+/* Nobody uses the volume that a copy is read from before it is there. */
+static void test_copy_source_node(void **state)
+{
+    struct observe_world *w = *state;
+    struct dc_observed o = {.origin = {.driver = "csi.example", .node = ""},
+                            .copy_source = {.class = "fast"}};
+
+    observed_fill(w);
+    observe_put(w->classes, FAST);
+    assert_string_equal(dc_copy_source_node(&w->caches, &o, ""), "node-1");
+    assert_string_equal(dc_copy_source_node(&w->caches, &o, "node-2"), "node-2");
+    o.copy_source.class = "now";
+    assert_string_equal(dc_copy_source_node(&w->caches, &o, ""), "");
+    o.origin.node = "node-3";
+    assert_string_equal(dc_copy_source_node(&w->caches, &o, ""), "node-3");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_at_risk, observe_setup, observe_teardown),
+        cmocka_unit_test_setup_teardown(test_awaits, observe_setup, observe_teardown),
+        cmocka_unit_test_setup_teardown(test_deferred, observe_setup, observe_teardown),
+        cmocka_unit_test(test_provisioner),
+        cmocka_unit_test_setup_teardown(test_retained, observe_setup, observe_teardown),
+        cmocka_unit_test(test_foreign),
+        cmocka_unit_test_setup_teardown(test_copy_source_node, observe_setup, observe_teardown),
+        cmocka_unit_test_setup_teardown(test_returned, observe_setup, observe_teardown),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,370 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_placement.c - where volumes and fills go that no scheduler places. */
+#include <stdlib.h>
+
+#include "observe_fixture.h"
+
+#define AFFINITY                                                                         \
+    "'nodeAffinity':{'required':{'nodeSelectorTerms':[{'matchExpressions':[{'key':'%s'," \
+    "'operator':'In','values':['%s']}]}]}}"
+#define TAINT(key, effect) "'taints':[{'key':'" key "','effect':'" effect "'}]"
+#define CONTROL_PLANE      TAINT("node-role.kubernetes.io/control-plane", "NoSchedule")
+#define ZONE               "topology.kubernetes.io/zone"
+
+static void put(struct dc_kube_cache *cache, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+static void put(struct dc_kube_cache *cache, const char *fmt, ...)
+{
+    static unsigned version;
+    struct dc_err err = {0};
+    char text[1024];
+    va_list ap;
+
+    va_start(ap, fmt);
+    assert_in_range(vsnprintf(text, sizeof text, fmt, ap), 1, sizeof text - 1);
+    va_end(ap);
+    dc_autojson json_t *object = observe_parse(text);
+    json_object_set_new(json_object_get(object, "metadata"), "resourceVersion",
+                        json_sprintf("%u", ++version));
+    assert_int_equal(dc_kube_cache_put(cache, object, &err), 0);
+}
+
+static void put_agent(struct observe_world *w, const char *node, bool ready)
+{
+    put(w->pods,
+        "{'metadata':{'namespace':'sys','name':'%s','uid':'%s'},'spec':{'nodeName':'%s',"
+        "'containers':[{'ports':[{'name':'fills','containerPort':7000}]}]},'status':{"
+        "'podIP':'10.0.0.1','conditions':[{'type':'Ready','status':'%s'}]}}",
+        node, node, node, ready ? "True" : "False");
+}
+
+/* Its zone is the first letter of its name. */
+static void put_node(struct observe_world *w, const char *name, const char *spec)
+{
+    put(w->nodes,
+        "{'metadata':{'name':'%s','uid':'%s','labels':{'host':'%s','" ZONE
+        "':'%.1s'}},'spec':{%s}}",
+        name, name, name, name, spec);
+    put(w->csinodes,
+        "{'metadata':{'name':'%s','uid':'%s'},'spec':{'drivers':[{'name':'csi.example'}]}}",
+        name, name);
+    put_agent(w, name, true);
+}
+
+/* Zone a with three nodes, and zone b with one. */
+static int setup(void **state)
+{
+    static const char *const names[] = {"a1", "a2", "a3", "b1"};
+
+    observe_setup(state);
+    struct observe_world *w = *state;
+    observe_put(w->classes, observed_class);
+    observe_put(w->drivers, observed_driver);
+    for (size_t i = 0; i < DC_LEN(names); i++)
+        put_node(w, names[i], "");
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    struct observe_world *w = *state;
+
+    while (w->entries.count > 1) {
+        w->e = dc_entry_first(&w->entries);
+        dc_entry_free(&w->entries, w->e);
+    }
+    w->e = dc_entry_first(&w->entries);
+    return observe_teardown(state);
+}
+
+/* The UID of a claim is its name. */
+static void put_claim(struct observe_world *w, const char *name, const char *kind,
+                      const char *metadata, const char *spec)
+{
+    put(w->claims,
+        "{'metadata':{'namespace':'ns','name':'%s','uid':'%s','annotations':{"
+        "'" DC_NOTE_IMMEDIATE
+        "':'true'}%s},'spec':{'storageClassName':'fast','dataSourceRef':{'apiGroup':"
+        "'populator.cdi.kubevirt.io','kind':'%s','name':'it'}%s},'status':{'phase':'Bound'}}",
+        name, name, metadata, kind, spec);
+}
+
+static void put_bound(struct observe_world *w, const char *name, const char *key,
+                      const char *value)
+{
+    char spec[64];
+
+    (void)snprintf(spec, sizeof spec, ",'volumeName':'%s'", name);
+    put_claim(w, name, "Import", "", spec);
+    put(w->volumes,
+        "{'metadata':{'name':'%s','uid':'%s'},'spec':{'csi':{'driver':'csi.example'},"
+        "'claimRef':{'uid':'%s'}," AFFINITY "}}",
+        name, name, name, key, value);
+}
+
+/* Its nodes are borrowed from the cache of agents. */
+static struct dc_obs_agents observe(struct observe_world *w, const char *name)
+{
+    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+
+    w->e = dc_entry_get(&w->entries, name);
+    observe_entry(w, &s);
+    return s.observed.agents;
+}
+
+static const char *place(struct observe_world *w, const char *name)
+{
+    put_claim(w, name, "Import", "", "");
+    return observe(w, name).new_node;
+}
+
+static void test_taints(void **state)
+{
+    static const struct {
+        const char *spec, *node;
+    } rows[] = {
+        {CONTROL_PLANE, "a2"},
+        {TAINT("gpu", "NoExecute"), "a2"},
+        {TAINT("node.kubernetes.io/disk-pressure", "NoSchedule"), "a2"},
+        {TAINT("node.kubernetes.io/not-ready", "NoSchedule"), "a2"},
+        {"'unschedulable':true", "a2"},
+        {TAINT("spot", "PreferNoSchedule"), "a1"},
+    };
+    struct observe_world *w = *state;
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_placements_done(&w->placements);
+        put_node(w, "a1", rows[i].spec);
+        assert_string_equal(place(w, "disk"), rows[i].node);
+        assert_false(observe(w, "disk").new_unusable);
+    }
+}
+
+/* A cordon passes, so it is the smaller evil. */
+static void test_only_tainted(void **state)
+{
+    struct observe_world *w = *state;
+
+    put_node(w, "a1", CONTROL_PLANE);
+    put_node(w, "a2", CONTROL_PLANE);
+    put_node(w, "a3", "'unschedulable':true");
+    assert_string_equal(place(w, "data-db-0"), "b1");
+    assert_string_equal(place(w, "data-db-1"), "b1");
+    put_node(w, "b1", CONTROL_PLANE);
+    assert_string_equal(place(w, "data-db-2"), "a3");
+    assert_true(observe(w, "data-db-2").new_unusable);
+}
+
+/* Nothing of one is in the cluster when the next one is placed. */
+static void test_at_once(void **state)
+{
+    struct observe_world *w = *state;
+
+    assert_string_equal(place(w, "data-db-2"), "a1");
+    assert_string_equal(place(w, "other"), "b1");
+    assert_string_equal(place(w, "data-db-0"), "b1"); /* the other zone */
+    assert_string_equal(place(w, "data-db-3"), "a2");
+    assert_string_equal(place(w, "data-db-1"), "a3");
+    assert_string_equal(place(w, "data-db-2"), "a1"); /* it stays */
+}
+
+static void test_any_names(void **state)
+{
+    struct observe_world *w = *state;
+
+    assert_string_equal(place(w, "red"), "a1");
+    assert_string_equal(place(w, "green"), "b1");
+    assert_string_equal(place(w, "blue"), "a2");
+    assert_string_equal(place(w, "black"), "a3");
+}
+
+static void test_claims_of_one_pod(void **state)
+{
+    static const char machine[] = ",'labels':{'kubevirt.io/created-by':'m-1'}";
+    struct observe_world *w = *state;
+
+    assert_string_equal(place(w, "data-db-0"), "a1");
+    assert_string_equal(place(w, "write-log-db-1"), "b1");
+    assert_string_equal(place(w, "data-db-1"), "b1");
+    assert_string_equal(place(w, "write-log-db-0"), "a1");
+    put_claim(w, "vm-disk-0", "Import", machine, "");
+    put_claim(w, "vm-disk-1", "Import", machine, "");
+    assert_string_equal(observe(w, "vm-disk-0").new_node, "a2");
+    assert_string_equal(observe(w, "vm-disk-1").new_node, "a2");
+}
+
+static const char *place_noted(struct observe_world *w, const char *name, const char *key,
+                               const char *value)
+{
+    put(w->claims,
+        "{'metadata':{'namespace':'ns','name':'%s','uid':'%s','annotations':{"
+        "'" DC_NOTE_IMMEDIATE "':'true','%s':'%s'}},'spec':{'storageClassName':'fast'}}",
+        name, name, key, value);
+    return observe(w, name).new_node;
+}
+
+static void test_annotations(void **state)
+{
+    struct observe_world *w = *state;
+
+    assert_string_equal(place_noted(w, "w", DC_NOTE_PLACEMENT, "db/0"), "a1");
+    assert_string_equal(place_noted(w, "x", DC_NOTE_PLACEMENT, "db/0"), "a1");
+    assert_string_equal(place_noted(w, "y", DC_NOTE_PLACEMENT, "db/1"), "b1");
+    put_node(w, "a3", CONTROL_PLANE);
+    put_bound(w, "old", "host", "a3");
+    assert_string_equal(place_noted(w, "z", DC_NOTE_NEAR_CLAIM, "old"), "a3");
+    assert_false(observe(w, "z").new_unusable);
+    assert_string_equal(place_noted(w, "lone", DC_NOTE_NEAR_CLAIM, "missing"), "a2");
+}
+
+/* One is bound, one is being filled, and the scheduler has placed one. */
+static void test_restart(void **state)
+{
+    struct observe_world *w = *state;
+
+    put_bound(w, "data-db-0", "host", "a1");
+    put_claim(w, "data-db-1", "Import", "", "");
+    put(w->claims, "{'metadata':{'namespace':'hidden','name':'prime-data-db-1','uid':'p','"
+                   "labels':{'" DC_LABEL_CLAIM_UID
+                   "':'data-db-1'},'annotations':{'" DC_NOTE_SELECTED_NODE "':'b1'}}}");
+    put(w->claims, "{'metadata':{'namespace':'ns','name':'data-db-2','uid':'u','annotations':{"
+                   "'" DC_NOTE_SELECTED_NODE "':'a2'}}}");
+    dc_placements_load(&w->caches, "hidden");
+    assert_string_equal(place(w, "data-db-3"), "a3");
+    dc_placements_note(&w->caches, "hidden", dc_kube_cache_by_uid(w->claims, "u"), true);
+    assert_string_equal(place(w, "data-db-4"), "a2");
+}
+
+static void test_zonal_volume(void **state)
+{
+    struct observe_world *w = *state;
+
+    put_bound(w, "data-db-0", ZONE, "a");
+    dc_placements_load(&w->caches, "hidden");
+    assert_string_equal(place(w, "data-db-1"), "b1");
+}
+
+/* Also the node of a sibling has its turn. */
+static void test_rejections(void **state)
+{
+    static const char *const nodes[] = {"b1", "a2", "a3", "a1", "b1"};
+    struct observe_world *w = *state;
+
+    assert_string_equal(place(w, "data-db-0"), "a1");
+    for (size_t i = 0; i < DC_LEN(nodes); i++) {
+        assert_string_equal(place(w, "data-db-1"), nodes[i]);
+        dc_entry_reject(w->e, nodes[i], 1);
+    }
+}
+
+static void test_waits(void **state)
+{
+    struct observe_world *w = *state;
+
+    put_agent(w, "b1", false);
+    assert_string_equal(place(w, "data-db-0"), "a1");
+    assert_int_equal(observe(w, "data-db-0").new_wait_ms, 0);
+    assert_string_equal(place(w, "data-db-1"), "b1");
+    assert_true(observe(w, "data-db-1").new_wait_ms > 0);
+    w->e->placing_ms -= 60000; /* the clock of the fixture stands still */
+    assert_string_equal(observe(w, "data-db-1").new_node, "a2");
+    assert_int_equal(observe(w, "data-db-1").new_wait_ms, 0);
+
+    put(w->users, "{'metadata':{'namespace':'ns','name':'db','uid':'db'},'spec':{'nodeName':'',"
+                  "'claims':['data-db-0','data-db-1']}}");
+    assert_true(observe(w, "data-db-0").new_scheduled);
+    assert_true(observe(w, "data-db-0").new_wait_ms > 0);
+    assert_int_equal(observe(w, "data-db-1").new_wait_ms, 0);
+}
+
+static struct dc_obs_agents place_clone(struct observe_world *w, const char *name,
+                                        const char *strategy)
+{
+    put(w->clones,
+        "{'metadata':{'namespace':'ns','name':'it','uid':'it'},'spec':{'source':{'kind':"
+        "'PersistentVolumeClaim','name':'golden'}%s}}",
+        strategy);
+    put_claim(w, name, "Clone", "", "");
+    return observe(w, name);
+}
+
+static void test_clones(void **state)
+{
+    struct observe_world *w = *state;
+
+    w->caches.snapshots = w->caches.snapshot_classes = w->cdi_configs; /* none */
+    put_bound(w, "golden", "host", "a2");
+    assert_string_equal(place_clone(w, "one", "").new_node, "a2");
+    assert_string_equal(place_clone(w, "two", "").new_node, "a2");
+    assert_false(place_clone(w, "data-db-0", "").new_elsewhere);
+    assert_true(place_clone(w, "data-db-1", "").new_elsewhere);
+    assert_string_equal(place_clone(w, "data-db-2", ",'strategy':'csi'").new_node, "a2");
+    put_node(w, "a2", CONTROL_PLANE);
+    assert_true(place_clone(w, "three", "").new_elsewhere);
+    put_agent(w, "a2", false); /* nobody could read it for a copy */
+    assert_false(place_clone(w, "four", "").new_elsewhere);
+}
+
+/* A hidden claim that is bound to a volume which every node reaches. */
+static const char *place_fill(struct observe_world *w, unsigned n, const char *url,
+                              const char *notes)
+{
+    char name[16];
+
+    (void)snprintf(name, sizeof name, "c%u", n);
+    put(w->claims,
+        "{'metadata':{'namespace':'hidden','name':'prime-%s','uid':'p%s','annotations':{%"
+        "s'" DC_NOTE_SOURCE
+        "':'{\\'spec\\':{\\'http\\':{\\'url\\':\\'%s\\'}}}'}},'spec':{'volumeName':'v'}}",
+        name, name, notes, url);
+    put(w->volumes,
+        "{'metadata':{'name':'v','uid':'v'},'spec':{'csi':{'driver':'csi.example'}}}");
+    return observe(w, name).fit_node;
+}
+
+static void test_fills_take_turns(void **state)
+{
+    static const char *const nodes[] = {"a2", "a3", "b1", "a2"};
+    struct observe_world *w = *state;
+
+    put_node(w, "a1", CONTROL_PLANE);
+    for (unsigned i = 0; i < DC_LEN(nodes); i++) {
+        assert_string_equal(place_fill(w, i, "x", ""), nodes[i]);
+        assert_string_equal(place_fill(w, i, "x", ""), nodes[i]);
+        (void)place_fill(w, i, "x", "'" DC_NOTE_NODE "':'a2','" DC_NOTE_POPULATED "':'yes',");
+    }
+    (void)place_fill(w, 8, "x", "'" DC_NOTE_NODE "':'a3',");
+    assert_string_equal(place_fill(w, 9, "x", ""), "b1"); /* a3 is busy */
+}
+
+static void test_fills_share_downloads(void **state)
+{
+    struct observe_world *w = *state;
+
+    put_node(w, "c1", "");
+    for (unsigned i = 0; i < 4 * 32; i++)
+        assert_string_not_equal(place_fill(w, i, "x", ""), "c1");
+    assert_string_equal(place_fill(w, 200, "y", ""), "c1");
+    assert_string_equal(place_fill(w, 201, "x", ""), "c1");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {TEST(taints),
+                                       TEST(only_tainted),
+                                       TEST(at_once),
+                                       TEST(any_names),
+                                       TEST(claims_of_one_pod),
+                                       TEST(restart),
+                                       TEST(zonal_volume),
+                                       TEST(rejections),
+                                       TEST(waits),
+                                       TEST(annotations),
+                                       TEST(clones),
+                                       TEST(fills_take_turns),
+                                       TEST(fills_share_downloads)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,474 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_source.c - Import specs: what is refused, what is read, what is handed on. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/buf.h"
+#include "base/num.h"
+#include "claims/source.h"
+
+static json_t *parse(const char *text)
+{
+    json_t *j = json_loads(text, 0, NULL);
+
+    assert_non_null(j);
+    return j;
+}
+
+static void test_check(void **state)
+{
+    static const struct {
+        const char *spec;
+        enum dc_err_kind kind;
+        const char *says;
+    } rows[] = {
+        {"{'http':{'url':'http://h/a'}}", DC_OK, ""},
+        {"{'contentType':'kubevirt','http':{'url':'https://h/a?x=@'}}", DC_OK, ""},
+        {"{}", DC_BAD_INPUT, "exactly one"},
+        {"{'http':{'url':'http://h/a'},'blank':{}}", DC_BAD_INPUT, "exactly one"},
+        {"{'s3':{'url':'s3://b/k'}}", DC_OK, ""},
+        {"{'contentType':'archive','s3':{'url':'https://h:9000/b/k.tar'}}", DC_OK, ""},
+        {"{'s3':{'url':'s3://b'}}", DC_BAD_INPUT, "spec.s3: the url names no object"},
+        {"{'s3':{'url':'https://me:pw@h/b/k'}}", DC_BAD_INPUT, "spec.s3.secretRef"},
+        {"{'s3':{}}", DC_BAD_INPUT, "spec.s3: the url begins with"},
+        {"{'gcs':{'url':'gs://b/o'}}", DC_OK, ""},
+        {"{'gcs':{'url':'https://storage.googleapis.com/b/o'}}", DC_OK, ""},
+        {"{'gcs':{'url':'s3://b/o'}}", DC_BAD_INPUT, "spec.gcs: the url begins with"},
+        {"{'gcs':{}}", DC_BAD_INPUT, "spec.gcs"},
+        {"{'registry':{}}", DC_BAD_INPUT, "spec.registry"},
+        {"{'registry':{'url':'docker://r/a:1','platform':{'architecture':'arm64'}}}", DC_OK,
+         ""},
+        {"{'registry':{'url':'docker://r.x/a?platform=&tls=off'}}", DC_BAD_INPUT,
+         "spec.registry"},
+        {"{'registry':{'url':'oci-archive:x'}}", DC_UNSUPPORTED, "oci-archive"},
+        {"{'contentType':'archive','registry':{'url':'docker://r/a'}}", DC_BAD_INPUT,
+         "no archive"},
+        {"{'nbd':{}}", DC_BAD_INPUT, "spec.nbd.url"},
+        {"{'nbd':{'url':' nbd://h/a\\n'}}", DC_OK, ""},
+        {"{'registry':{'url':'docker://r/a:1\\n'}}", DC_OK, ""},
+        {"{'nbd':{'url':'nbd+unix:///a?socket=/s'}}", DC_BAD_INPUT, "nbds://HOST/EXPORT"},
+        {"{'blank':{}}", DC_OK, ""},
+        {"{'contentType':'archive','blank':{}}", DC_BAD_INPUT, "no archive"},
+        {"{'contentType':'archive','http':{'url':'http://h/a'}}", DC_OK, ""},
+        {"{'contentType':'archive','deviceNodes':'create','http':{'url':'http://h/a'}}", DC_OK,
+         ""},
+        {"{'contentType':'archive','deviceNodes':'skip','http':{'url':'http://h/a'}}",
+         DC_BAD_INPUT, "spec.deviceNodes is \"skip\": expected refuse or create"},
+        {"{'contentType':'iso','http':{'url':'http://h/a'}}", DC_BAD_INPUT, "iso"},
+        {"{'http':{}}", DC_BAD_INPUT, "spec.http.url"},
+        {"{'http':{'url':'ftp://h/a'}}", DC_BAD_INPUT, "begins with \"ftp\": expected"},
+        {"{'http':{'url':'u:secret@h/a'}}", DC_BAD_INPUT, "begins with \"u\": expected"},
+        {"{'http':{'url':'http://user:pw@h/a'}}", DC_BAD_INPUT, "Secret"},
+        {"{'http':{'url':'http://h/a','extraHeaders':['1','2','3','4','5','6','7','8','9','10',"
+         "'11','12','13','14','15','16','17']}}",
+         DC_BAD_INPUT, "more than 16"},
+        {"{'http':{'url':'http://h/a','extraHeaders':['X-A: 1','host: b']}}", DC_BAD_INPUT,
+         "the header Host cannot be set: the server is the one that the url names"},
+        {"{'http':{'url':'http://h/a','extraHeaders':['X-A: 1','hosts: b']}}", DC_OK, ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        char text[512];
+        struct dc_err err = {0};
+
+        (void)snprintf(text, sizeof text, "%s", rows[i].spec);
+        for (char *c = text; *c; c++)
+            if (*c == '\'')
+                *c = '"';
+        dc_autojson json_t *spec = parse(text);
+        int rc = dc_source_check("Import", spec, false, &err);
+        if (err.kind != rows[i].kind || !strstr(err.msg, rows[i].says) ||
+            (rc == 0) != (err.kind == DC_OK))
+            fail_msg("%s: %s %s", text, dc_err_name(err.kind), err.msg);
+        assert_null(strstr(err.msg, "pw")); /* a password is not repeated */
+    }
+}
+
+static void test_clone(void **state)
+{
+    static const struct {
+        const char *spec, *wrong;
+    } rows[] = {
+        {"{\"source\":{\"kind\":\"PersistentVolumeClaim\",\"name\":\"a\"}}", NULL},
+        {"{\"source\":{\"kind\":\"VolumeSnapshot\",\"name\":\"a\"},\"strategy\":\"csi\"}",
+         NULL},
+        {"{\"source\":{\"kind\":\"VolumeSnapshot\",\"name\":\"a\"},\"strategy\":\"dd\"}",
+         "spec.strategy"},
+        {"{\"source\":{\"kind\":\"Pod\",\"name\":\"a\"}}", "spec.source.kind"},
+        {"{\"source\":{\"kind\":\"VolumeSnapshot\"}}", "spec.source.name"},
+        {"{}", "spec.source.kind"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        dc_autojson json_t *spec = parse(rows[i].spec);
+        struct dc_err err = {0};
+        int rc = dc_source_check("Clone", spec, true, &err);
+
+        assert_int_equal(rc, rows[i].wrong ? -1 : 0);
+        if (rows[i].wrong)
+            assert_non_null(strstr(err.msg, rows[i].wrong));
+    }
+}
+
+static void test_other_kinds(void **state)
+{
+    dc_autojson json_t *spec = parse("{}");
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_source_check("Other", spec, true, &err), -1);
+    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    assert_non_null(strstr(err.msg, "Other"));
+
+    dc_autojson json_t *archive =
+        parse("{\"contentType\":\"archive\",\"http\":{\"url\":\"http://h/a\"}}");
+    dc_err_clear(&err);
+    assert_int_equal(dc_source_check("Import", archive, true, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+    assert_non_null(strstr(err.msg, "Filesystem"));
+    dc_err_clear(&err);
+    assert_int_equal(dc_source_check("Upload", archive, true, &err), -1);
+    assert_non_null(strstr(err.msg, "Filesystem"));
+    dc_err_clear(&err);
+    assert_int_equal(dc_source_check("Upload", archive, false, &err), 0);
+}
+
+static void test_contents(void **state)
+{
+    dc_autojson json_t *blank = parse("{\"blank\":{}}");
+    dc_autojson json_t *archive =
+        parse("{\"contentType\":\"archive\",\"http\":{\"url\":\"http://h/a\"}}");
+    const struct dc_credentials none = {0};
+    struct dc_source_message m = {0};
+
+    (void)state;
+    dc_source_message(blank, &none, NULL, &m);
+    assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND_BLANK);
+    assert_int_equal(m.content, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT);
+    m = (struct dc_source_message){0};
+    dc_source_message(archive, &none, NULL, &m);
+    assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND_HTTP);
+    assert_int_equal(m.content, DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE);
+    assert_false(m.device_nodes);
+    json_object_set_new(archive, "deviceNodes", json_string("refuse"));
+    dc_source_message(archive, &none, NULL, &m);
+    assert_false(m.device_nodes);
+    json_object_set_new(archive, "deviceNodes", json_string("create"));
+    dc_source_message(archive, &none, NULL, &m);
+    assert_true(m.device_nodes);
+}
+
+#define INSECURE(hosts) "{\"spec\":{\"insecureRegistries\":[" hosts "]}}"
+
+/* Only who runs the cluster lets a registry be read without TLS. */
+static void test_registry(void **state)
+{
+    static const struct {
+        const char *given, *config, *tls;
+    } rows[] = {
+        {"r.example:5000", NULL, "tls=off"},
+        {"r.example", INSECURE(""), "tls=on"},
+        {"r.example", INSECURE("1,\"s.example\",\"r.example:5000\""), "tls=off"},
+        {"r.example", INSECURE("\"r.example:500\""), "tls=on"},
+    };
+    dc_autojson json_t *spec =
+        parse("{\"registry\":{\"url\":\"docker://r.example:5000/a:1\",\"secretRef\":\"s\","
+              "\"certConfigMap\":\"c\",\"platform\":{\"architecture\":\"arm64\"}}}");
+    const struct dc_credentials login = {.user = (char[]){"me"}, .password = (char[]){"pw"}};
+    struct dc_source_message m = {0};
+    struct dc_need needs[DC_MAX_NEEDS];
+
+    (void)state;
+    assert_int_equal(dc_source_needs(spec, needs), 2);
+    assert_string_equal(needs[0].name, "s");
+    assert_string_equal(needs[0].image, "docker://r.example:5000/a:1");
+    assert_int_equal(needs[1].kind, DC_NEEDS_CA);
+    dc_source_message(spec, &login, NULL, &m);
+    assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY);
+    assert_non_null(
+        strstr(m.registry.image, "docker://r.example:5000/a:1?platform=linux/arm64"));
+    assert_non_null(strstr(m.registry.image, "tls=on"));
+    assert_string_equal(m.registry.user, "me");
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct dc_opt_list given = {.item = {rows[i].given}, .n = 1};
+        dc_autojson json_t *config = rows[i].config ? parse(rows[i].config) : NULL;
+        const struct dc_plain_registries plain = {&given, config};
+
+        m = (struct dc_source_message){0};
+        dc_source_message(spec, &login, &plain, &m);
+        assert_non_null(strstr(m.registry.image, rows[i].tls));
+    }
+}
+
+/* A file of a web server, with another url. */
+static void test_s3(void **state)
+{
+    dc_autojson json_t *spec =
+        parse("{\"s3\":{\"url\":\"http://h:9000/b/k\",\"secretRef\":\"s\","
+              "\"certConfigMap\":\"c\"}}");
+    dc_autojson json_t *secret =
+        parse("{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cHc=\","
+              "\"sessionToken\":\"VA==\"}}");
+    struct dc_credentials c = {0};
+    struct dc_source_message m = {0};
+    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_source_needs(spec, needs), 2);
+    assert_int_equal(needs[1].kind, DC_NEEDS_CA);
+    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), 0);
+    dc_source_message(spec, &c, NULL, &m);
+    assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND_HTTP);
+    assert_string_equal(m.http.url, "s3+http://h:9000/b/k");
+    assert_string_equal(m.http.user, "me");
+    assert_string_equal(m.http.password, "pw");
+    assert_int_equal(m.http.n_headers, 1);
+    assert_string_equal(m.http.headers[0], "x-amz-security-token: T");
+    dc_credentials_done(&c);
+    json_object_del(json_object_get(secret, "data"), "secretKey");
+    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), -1);
+    assert_non_null(strstr(err.msg, "spec.s3.secretRef"));
+}
+
+static void test_gcs(void **state)
+{
+    dc_autojson json_t *spec = parse("{\"gcs\":{\"url\":\"gs://b/o\",\"secretRef\":\"s\"}}");
+    dc_autojson json_t *secret = parse("{\"data\":{\"credentials.json\":\"e30=\"}}");
+    dc_autojson json_t *login = parse("{\"data\":{\"secretKey\":\"e30=\"}}");
+    struct dc_credentials c = {0};
+    struct dc_source_message m = {0};
+    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_source_needs(spec, needs), 1);
+    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), 0);
+    dc_source_message(spec, &c, NULL, &m);
+    assert_string_equal(m.http.url, "gs://b/o");
+    assert_string_equal(m.http.user, "");
+    assert_string_equal(m.http.password, "{}");
+    dc_credentials_done(&c);
+    assert_int_equal(dc_credentials_take(&c, &needs[0], login, &err), -1);
+    assert_non_null(strstr(err.msg, "credentials.json"));
+}
+
+static const char full_spec[] =
+    "{\"http\":{\"url\":\"https://h/"
+    "a\",\"disk\":\"b.img\",\"secretRef\":\"login\",\"certConfigMap\":\"ca\","
+    "\"extraHeaders\":[\"A: 1\"],\"secretExtraHeaders\":[\"h1\",\"h2\"]}}";
+
+static void test_needs(void **state)
+{
+    dc_autojson json_t *spec = parse(full_spec);
+    dc_autojson json_t *plain = parse("{\"http\":{\"url\":\"http://h/a\"}}");
+    struct dc_need needs[DC_MAX_NEEDS];
+
+    (void)state;
+    assert_int_equal(dc_source_needs(plain, needs), 0);
+    assert_int_equal(dc_source_needs(spec, needs), 4);
+    assert_int_equal(needs[0].kind, DC_NEEDS_LOGIN);
+    assert_string_equal(needs[0].name, "login");
+    assert_int_equal(needs[1].kind, DC_NEEDS_CA);
+    assert_string_equal(needs[3].name, "h2");
+
+    dc_autojson json_t *volume =
+        parse("{\"spec\":{\"csi\":{\"nodeStageSecretRef\":{\"name\":\"s\",\"namespace\":\"n\"},"
+              "\"nodePublishSecretRef\":{\"name\":\"p\"}}}}");
+    assert_int_equal(dc_volume_needs(NULL, false, needs, 4), 4);
+    assert_int_equal(dc_volume_needs(volume, false, needs, 4),
+                     5); /* the second has no namespace */
+    assert_int_equal(needs[4].kind, DC_NEEDS_STAGE);
+    assert_string_equal(needs[4].ns, "n");
+}
+
+#define PEM "-----BEGIN CERTIFICATE-----\\nAA==\\n-----END CERTIFICATE-----\\n"
+
+static void test_take(void **state)
+{
+    static const struct {
+        enum dc_needs_kind need;
+        const char *object;
+        enum dc_err_kind kind;
+        const char *says;
+    } rows[] = {
+        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cHc=\"}}", DC_OK,
+         ""},
+        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"bWU=\"}}", DC_NOT_FOUND, "secretKey"},
+        {DC_NEEDS_LOGIN, "{}", DC_NOT_FOUND, "accessKeyId"},
+        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"!\",\"secretKey\":\"cHc=\"}}",
+         DC_BAD_INPUT, "key accessKeyId: not base64"},
+        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cAB3\"}}",
+         DC_BAD_INPUT, "key secretKey: it is not text: byte 2 is NUL"},
+        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cAp3\"}}",
+         DC_BAD_INPUT, "key secretKey: character 2 is a line break"},
+        {DC_NEEDS_LOGIN, "{\"data\":{\".dockerconfigjson\":\"e30=\"}}", DC_NOT_FOUND,
+         "spec.http.secretRef"},
+        {DC_NEEDS_CA, "{\"data\":{\"x.crt\":\"" PEM "\",\"readme\":\"hello\"}}", DC_OK, ""},
+        {DC_NEEDS_CA, "{\"data\":{\"readme\":\"hello\"}}", DC_NOT_FOUND, "no PEM"},
+        {DC_NEEDS_HEADERS, "{\"data\":{\"k\":\"WC1BOiAx\"}}", DC_OK, ""},
+        {DC_NEEDS_HEADERS, "{\"data\":{\"k\":\"bWU=\"}}", DC_BAD_INPUT,
+         "key k: not a header line"},
+        {DC_NEEDS_HEADERS, "{\"data\":{\"k\":7}}", DC_BAD_INPUT, "key k"},
+        {DC_NEEDS_HEADERS, "{\"data\":{\"k\":\"UmFuZ2U6IDE=\"}}", DC_BAD_INPUT,
+         "the header Range cannot be set"},
+        {DC_NEEDS_STAGE, "{\"data\":{\"k\":\"cHc=\",\"l\":\"bWU=\"}}", DC_OK, ""},
+        {DC_NEEDS_PUBLISH, "{}", DC_OK, ""},
+        {DC_NEEDS_PUBLISH, "{\"data\":{\"k\":\"gICA\"}}", DC_BAD_INPUT, "ns/obj"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct dc_need need = {.kind = rows[i].need, .name = "obj", .ns = "ns"};
+        dc_autojson json_t *object = parse(rows[i].object);
+        struct dc_credentials c = {0};
+        struct dc_err err = {0};
+        int rc = dc_credentials_take(&c, &need, object, &err);
+
+        if (err.kind != rows[i].kind || !strstr(err.msg, rows[i].says) ||
+            (rc == 0) != (err.kind == DC_OK))
+            fail_msg("row %zu: %s %s", i, dc_err_name(err.kind), err.msg);
+        assert_true(rc == 0 || strstr(err.msg, "obj"));
+        dc_credentials_done(&c);
+    }
+}
+
+/* A Secret holds 1 MiB at most, and kubelet would pass on all of it. */
+static void test_large(void **state)
+{
+    static const struct {
+        enum dc_needs_kind need;
+        size_t bytes;
+        const char *says; /* NULL: taken */
+    } rows[] = {
+        {DC_NEEDS_STAGE, 512 << 10, NULL},
+        {DC_NEEDS_STAGE, 1 << 20, "key secretKey: it has 1.00 MiB; limit: 512.0 KiB"},
+        {DC_NEEDS_LOGIN, 64 << 10, NULL},
+        {DC_NEEDS_LOGIN, 1 << 20, "key secretKey: it has 1.00 MiB; limit: 64.0 KiB"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct dc_need need = {.kind = rows[i].need, .name = "obj", .ns = "ns"};
+        size_t digits = (rows[i].bytes + 2) / 3 * 4, pad = (3 - rows[i].bytes % 3) % 3;
+        struct dc_credentials c = {0};
+        struct dc_err err = {0};
+        char *coded = malloc(digits + 1);
+
+        assert_non_null(coded);
+        for (size_t k = 0; k < digits; k++)
+            coded[k] = "YWFh"[k % 4]; /* aaa */
+        memcpy(coded + digits - 4, &"YWFhYWE=YQ=="[4 * pad], 4);
+        coded[digits] = '\0';
+        dc_autojson json_t *object =
+            json_pack("{s{ss ss}}", "data", "accessKeyId", "bWU=", "secretKey", coded);
+        int rc = dc_credentials_take(&c, &need, object, &err);
+        if (rc != (rows[i].says ? -1 : 0) || (rows[i].says && !strstr(err.msg, rows[i].says)))
+            fail_msg("row %zu: %s", i, err.msg);
+        dc_credentials_done(&c);
+        free(coded);
+    }
+}
+
+static void test_message(void **state)
+{
+    dc_autojson json_t *spec = parse(full_spec);
+    dc_autojson json_t *login =
+        parse("{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cHc=\"}}");
+    dc_autojson json_t *headers = parse("{\"data\":{\"k\":\"WC1BOiAxDQo=\"}}"); /* with CR LF */
+    struct dc_source_message m = {0};
+    struct dc_credentials c = {0};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_credentials_take(&c,
+                                         &(struct dc_need){.kind = DC_NEEDS_LOGIN, .name = "l"},
+                                         login, &err),
+                     0);
+    assert_int_equal(
+        dc_credentials_take(&c, &(struct dc_need){.kind = DC_NEEDS_HEADERS, .name = "h"},
+                            headers, &err),
+        0);
+    dc_source_message(spec, &c, NULL, &m);
+    assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND_HTTP);
+    assert_string_equal(m.http.url, "https://h/a");
+    assert_string_equal(m.http.disk, "b.img");
+    assert_string_equal(m.http.user, "me");
+    assert_string_equal(m.http.password, "pw");
+    assert_string_equal(m.http.ca_bundle, "");
+    assert_int_equal(m.http.n_headers, 2);
+    assert_string_equal(m.http.headers[0], "A: 1");
+    assert_string_equal(m.http.headers[1], "X-A: 1");
+    dc_credentials_done(&c);
+    assert_null(c.user);
+    assert_int_equal(c.n_headers, 0);
+}
+
+static void test_nbd(void **state)
+{
+    dc_autojson json_t *spec =
+        parse("{\"nbd\":{\"url\":\" nbds://h/a\",\"certConfigMap\":\"ca\"}}");
+    struct dc_credentials c = {.ca_pem = (char *)(uintptr_t) "PEM"};
+    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_source_message m = {0};
+
+    (void)state;
+    assert_int_equal(dc_source_needs(spec, needs), 1);
+    assert_int_equal(needs[0].kind, DC_NEEDS_CA);
+    assert_string_equal(needs[0].field, "spec.nbd");
+    dc_source_message(spec, &c, NULL, &m);
+    assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND_HTTP);
+    assert_string_equal(m.http.url, "nbds://h/a");
+    assert_string_equal(m.http.ca_bundle, "PEM");
+}
+
+/* A system's own bundle has 220 KiB, and a company adds some of its own. */
+static void test_large_ca(void **state)
+{
+    static const struct {
+        size_t kib;
+        int rc;
+    } rows[] = {{300, 0}, {500, 0}, {600, -1}};
+    static const char pem[] = "-----BEGIN CERTIFICATE-----\nAA==\n-----END CERTIFICATE-----\n";
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autobuf struct dc_buf all = DC_BUF(1 << 20);
+        struct dc_credentials c = {0};
+        struct dc_err err = {0};
+
+        while (all.len < rows[i].kib << 10)
+            (void)dc_buf_adds(&all, pem);
+        dc_autojson json_t *object = json_pack("{s{ss}}", "data", "ca.crt", all.data);
+        assert_int_equal(
+            dc_credentials_take(&c, &(struct dc_need){.kind = DC_NEEDS_CA, .name = "ca"},
+                                object, &err),
+            rows[i].rc);
+        assert_true(rows[i].rc == 0 || strstr(err.msg, "limit: 512 KiB"));
+        dc_credentials_done(&c);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_large_ca), cmocka_unit_test(test_check),
+        cmocka_unit_test(test_clone),    cmocka_unit_test(test_other_kinds),
+        cmocka_unit_test(test_contents), cmocka_unit_test(test_registry),
+        cmocka_unit_test(test_s3),       cmocka_unit_test(test_gcs),
+        cmocka_unit_test(test_needs),    cmocka_unit_test(test_take),
+        cmocka_unit_test(test_nbd),      cmocka_unit_test(test_message),
+        cmocka_unit_test(test_large),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

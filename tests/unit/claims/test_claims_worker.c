@@ -1,0 +1,546 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_worker.c - the pod that fills a volume, as it is made. */
+#include "claims/worker_image.h"
+#include "claims/worker_share.h"
+
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+#include <stdlib.h>
+
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/num.h"
+#include "base/signed_token.h"
+#include "observe_fixture.h"
+#include "runtime/cert_secrets.h"
+
+static const char template[] =
+    "{'metadata':{'namespace':'sys','name':'decant-worker','uid':'t-1','resourceVersion':'1'},"
+    "'template':{'metadata':{'labels':{'team':'storage'},'annotations':{'a':'b'}},'spec':{"
+    "'priorityClassName':'decant','containers':[{'name':'decant-node','image':'r/"
+    "decant-node:1',"
+    "'args':['--listen=0.0.0.0:9443'],'ports':[{'name':'fills','containerPort':9443}],"
+    "'volumeMounts':[{'name':'state','mountPath':'/var/lib/decant'}]}],"
+    "'volumes':[{'name':'state','emptyDir':{}}]}}}";
+
+static const char *const hidden =
+    "{'metadata':{'namespace':'hidden','name':'prime-u-1','uid':'p-1','labels':{"
+    "'populator.cdi.kubevirt.io/claim-uid':'u-1'},'annotations':{"
+    "'populator.cdi.kubevirt.io/claim':'ns/disk'}}}";
+
+static json_t *make(const char *from, bool block, bool archive)
+{
+    dc_autojson json_t *t = observe_parse(from), *p = observe_parse(hidden);
+    const struct dc_worker_spec spec = {
+        .template = t, .hidden = p, .block = block, .archive = archive, .generation = 2};
+    struct dc_err err = {0};
+    json_t *pod = NULL;
+
+    assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+    return pod;
+}
+
+static const json_t *container(const json_t *pod)
+{
+    return json_array_get(dc_json_at(pod, "spec.containers"), 0);
+}
+
+static bool has(const json_t *array, const char *text)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (array, i, item)
+        if (json_is_string(item) && strcmp(json_string_value(item), text) == 0)
+            return true;
+    return false;
+}
+
+static const json_t *named(const json_t *array, const char *name)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (array, i, item)
+        if (strcmp(dc_json_text_or_empty(item, "name"), name) == 0)
+            return item;
+    return NULL;
+}
+
+static void test_pod(void **state)
+{
+    dc_autojson json_t *pod = make(template, false, false);
+    const json_t *args = json_object_get(container(pod), "args");
+    const json_t *volumes = dc_json_at(pod, "spec.volumes");
+    const char *of;
+
+    (void)state;
+    assert_string_equal(dc_json_str(pod, "metadata.name"), "prime-u-1");
+    assert_string_equal(dc_json_str(pod, "metadata.namespace"), "hidden");
+    assert_true(dc_is_ours(pod, &of));
+    assert_string_equal(of, "u-1");
+    assert_string_equal(dc_json_label(pod, "team"), "storage");
+    assert_string_equal(dc_json_label(pod, DC_LABEL_HIDDEN_CLAIM_UID), "p-1");
+    assert_string_equal(dc_json_label(pod, DC_LABEL_GENERATION), "2");
+    assert_string_equal(dc_json_label(pod, "app.kubernetes.io/name"), "decant-worker");
+    assert_string_equal(dc_json_annotation(pod, "a"), "b");
+    assert_string_equal(dc_json_annotation(pod, DC_NOTE_CLAIM), "ns/disk");
+    assert_string_equal(
+        dc_json_str(json_array_get(dc_json_at(pod, "metadata.ownerReferences"), 0), "uid"),
+        "p-1");
+    assert_true(dc_json_bool(/* else no drain evicts it */
+                             json_array_get(dc_json_at(pod, "metadata.ownerReferences"), 0),
+                             "controller"));
+    assert_string_equal(dc_json_str(pod, "spec.priorityClassName"), "decant");
+    assert_string_equal(dc_json_str(pod, "spec.restartPolicy"), "OnFailure");
+    assert_true(json_is_false(dc_json_at(pod, "spec.automountServiceAccountToken")));
+    assert_true(has(args, "--listen=0.0.0.0:9443"));
+    assert_true(has(args, "--worker"));
+    assert_true(has(args, "--volume=/volume"));
+    assert_true(has(args, "--fill=p-1"));
+    assert_string_equal(
+        dc_json_str(named(volumes, "decant-volume"), "persistentVolumeClaim.claimName"),
+        "prime-u-1");
+    assert_string_equal(dc_json_str(named(volumes, "decant-tls"), "secret.secretName"),
+                        "worker-p-1-2");
+    assert_non_null(named(volumes, "state"));
+    assert_int_equal(json_array_size(dc_json_at(container(pod), "volumeMounts")), 3);
+    assert_null(dc_json_at(container(pod), "volumeDevices"));
+}
+
+/* Who it runs as: "restricted" but where the volume cannot be written so. */
+static const struct {
+    const char *name, *context; /* context: of the template's pod */
+    bool block, archive, root, caps;
+} runs[] = {
+    {"files", NULL, false, false, false, false},
+    {"archive", NULL, false, true, true, true},
+    {"block", NULL, true, false, true, false},
+    {"block by wish", "{'runAsNonRoot':true}", true, false, false, false},
+    {"archive by wish", "{'runAsUser':1000}", false, true, false, false},
+};
+
+static void test_security(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(runs); i++) {
+        dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
+        const struct dc_worker_spec spec = {.template = t,
+                                            .hidden = p,
+                                            .block = runs[i].block,
+                                            .archive = runs[i].archive,
+                                            .generation = 1};
+        struct dc_err err = {0};
+        dc_autojson json_t *pod = NULL;
+
+        if (runs[i].context)
+            json_object_set_new(dc_json_at(t, "template.spec"), "securityContext",
+                                observe_parse(runs[i].context));
+        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        const json_t *whole = dc_json_at(pod, "spec.securityContext");
+        const json_t *own = json_object_get(container(pod), "securityContext");
+        print_message("%s\n", runs[i].name);
+        assert_string_equal(dc_json_str(whole, "seccompProfile.type"), "RuntimeDefault");
+        assert_int_equal(dc_json_bool(whole, "runAsNonRoot"), !runs[i].root);
+        assert_int_equal(dc_json_int(whole, "runAsUser") == 0, runs[i].root);
+        assert_int_equal(dc_json_at(whole, "fsGroup") == NULL, runs[i].root);
+        assert_true(json_is_false(json_object_get(own, "allowPrivilegeEscalation")));
+        assert_true(dc_json_bool(own, "readOnlyRootFilesystem"));
+        assert_true(has(dc_json_at(own, "capabilities.drop"), "ALL"));
+        assert_int_equal(dc_json_at(own, "capabilities.add") != NULL, runs[i].caps);
+        assert_int_equal(json_array_size(json_object_get(container(pod), "volumeDevices")),
+                         runs[i].block);
+    }
+}
+
+/* kubelet gives all files of a writable volume to the pod's fsGroup: a source is never both. */
+static void test_writable_source(void **state)
+{
+    static const struct {
+        bool replays, non_root, exports, writable;
+    } rows[] = {
+        {false, false, false, false}, {true, false, false, true}, {true, true, false, false},
+        {true, true, true, true},     {false, true, true, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
+        dc_autojson json_t *files = observe_parse("{'spec':{'volumeMode':'Filesystem'}}");
+        const struct dc_worker_spec spec = {.template = t,
+                                            .hidden = p,
+                                            .copied = files,
+                                            .replays = rows[i].replays,
+                                            .exports = rows[i].exports};
+        dc_autojson json_t *pod = NULL;
+        struct dc_err err = {0};
+
+        if (rows[i].non_root)
+            json_object_set_new(dc_json_at(t, "template.spec"), "securityContext",
+                                observe_parse("{'runAsNonRoot':true}"));
+        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        const json_t *volumes = dc_json_at(pod, "spec.volumes");
+        assert_int_equal(
+            dc_json_bool(named(volumes, "decant-source"), "persistentVolumeClaim.readOnly"),
+            !rows[i].writable);
+        assert_true(dc_json_bool(
+            named(json_object_get(container(pod), "volumeMounts"), "decant-source"),
+            "readOnly"));
+        assert_int_equal(dc_json_at(pod, "spec.securityContext.fsGroup") != NULL,
+                         rows[i].non_root && !rows[i].writable);
+        assert_int_equal(dc_json_int(named(volumes, "decant-tls"), "secret.defaultMode"),
+                         rows[i].non_root && rows[i].writable ? 0444 : 0400);
+    }
+}
+
+/* Without a volume of the template's for its state it writes into the container: no emptyDir is in a drain's way. */
+static const struct {
+    const char *args, *mounts;
+    bool read_only;
+} states[] = {
+    {"", "", false},
+    {"", "{'name':'v','mountPath':'/var/lib/decant/'}", true},
+    {"'--state-dir=/tmp/decant'", "", false},
+    {"'--state-dir=/tmp/decant'", "{'name':'v','mountPath':'/tmp'}", true},
+    {"'--state-dir','/tmp/decant'", "{'name':'v','mountPath':'/tmp/decant'}", true},
+    {"'--state-dir=/tmp/decant'", "{'name':'v','mountPath':'/etc/ssl'}", false},
+    {"'--state-dir=/tmp/decant'", "{'name':'v','mountPath':'/tmp/dec'}", false},
+};
+
+static void test_state(void **state)
+{
+    (void)state;
+    for (size_t c = 0; c < DC_LEN(states); c++) {
+        dc_autofree char *text =
+            dc_asprintf("{'metadata':{'name':'decant-worker'},'template':{'spec':{'containers':"
+                        "[{'name':'decant-node','args':[%s],'volumeMounts':[%s]}]}}}",
+                        states[c].args, states[c].mounts);
+        dc_autojson json_t *pod = make(text, false, false);
+        const json_t *root =
+            dc_json_at(container(pod), "securityContext.readOnlyRootFilesystem");
+        const json_t *volume;
+        size_t i;
+
+        print_message("%s %s\n", states[c].args, states[c].mounts);
+        assert_true(json_is_boolean(root));
+        assert_int_equal(json_is_true(root), states[c].read_only);
+        json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume)
+            assert_null(json_object_get(volume, "emptyDir"));
+    }
+}
+
+/* A copy: both volumes, and the rights to read whatever files there are. */
+static void test_copy(void **state)
+{
+    dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
+    struct dc_err err = {0};
+
+    (void)state;
+    for (int block = 0; block < 2; block++) {
+        dc_autojson json_t *from = observe_parse(
+            block ? "{'spec':{'volumeMode':'Block'}}" : "{'spec':{'volumeMode':'Filesystem'}}");
+        const struct dc_worker_spec spec = {
+            .template = t, .hidden = p, .block = true, .generation = 1, .copied = from};
+        dc_autojson json_t *pod = NULL;
+
+        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        const json_t *args = json_object_get(container(pod), "args");
+        const json_t *volume = named(dc_json_at(pod, "spec.volumes"), "decant-source");
+        assert_true(has(args, "--volume=/dev/decant-volume"));
+        assert_true(has(args, block ? "--source-volume=/dev/decant-source"
+                                    : "--source-volume=/source"));
+        assert_string_equal(dc_json_str(volume, "persistentVolumeClaim.claimName"),
+                            "source-u-1");
+        assert_int_equal(dc_json_bool(volume, "persistentVolumeClaim.readOnly"), !block);
+        assert_int_equal(json_array_size(json_object_get(container(pod), "volumeDevices")),
+                         1 + block);
+        assert_true(has(dc_json_at(container(pod), "securityContext.capabilities.add"),
+                        "DAC_OVERRIDE"));
+        assert_null(dc_json_at(pod, "spec.securityContext.fsGroup"));
+    }
+}
+
+/* What is copied is elsewhere: two pods, of which each has one volume. */
+static void test_apart(void **state)
+{
+    dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
+    dc_autojson json_t *from = observe_parse("{'spec':{'volumeMode':'Block'}}");
+    struct dc_err err = {0};
+
+    (void)state;
+    for (int exports = 0; exports < 2; exports++) {
+        const struct dc_worker_spec spec = {.template = t,
+                                            .hidden = p,
+                                            .generation = 1,
+                                            .copied = from,
+                                            .two_pods = true,
+                                            .exports = exports};
+        dc_autojson json_t *pod = NULL;
+
+        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        const json_t *args = json_object_get(container(pod), "args");
+        const json_t *volumes = dc_json_at(pod, "spec.volumes");
+        assert_string_equal(dc_json_str(pod, "metadata.name"),
+                            exports ? "lend-u-1" : "prime-u-1");
+        assert_string_equal(dc_json_label(pod, DC_LABEL_HIDDEN_CLAIM_UID), "p-1");
+        assert_int_equal(has(args, "--lend"), exports);
+        assert_true(has(args, exports ? "--volume=/dev/decant-source" : "--volume=/volume"));
+        assert_int_equal(named(volumes, "decant-source") != NULL, exports);
+        assert_int_equal(named(volumes, "decant-volume") != NULL, !exports);
+        assert_non_null(named(volumes, "decant-tls"));
+    }
+}
+
+/* One pod for several claims: a volume for each, by its hidden claim, and whom it is for. */
+static void test_shared(void **state)
+{
+    dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
+    dc_autojson json_t *others =
+        observe_parse("[{'metadata':{'name':'prime-u-2','uid':'p-2','labels':{"
+                      "'populator.cdi.kubevirt.io/claim-uid':'u-2'}}}]");
+    struct dc_err err = {0};
+
+    (void)state;
+    for (int block = 0; block < 2; block++) {
+        const struct dc_worker_spec spec = {
+            .template = t, .hidden = p, .block = block, .generation = 1, .others = others};
+        dc_autojson json_t *pod = NULL;
+
+        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        const json_t *args = json_object_get(container(pod), "args");
+        const json_t *second = named(dc_json_at(pod, "spec.volumes"), "decant-volume-1");
+        const json_t *owners = dc_json_at(pod, "metadata.ownerReferences");
+        assert_string_equal(dc_json_str(pod, "metadata.name"), "prime-u-1");
+        assert_string_equal(dc_json_annotation(pod, DC_NOTE_FOR), "u-1 u-2");
+        assert_true(has(args, block ? "--volumes=/dev/decant-volumes" : "--volumes=/volumes"));
+        assert_false(has(args, "--fill=p-1"));
+        assert_string_equal(dc_json_str(second, "persistentVolumeClaim.claimName"),
+                            "prime-u-2");
+        assert_true(dc_worker_has_volume(pod, "p-1") && dc_worker_has_volume(pod, "p-2"));
+        assert_false(dc_worker_has_volume(pod, "p-3"));
+        assert_int_equal(json_array_size(owners), 2);
+        assert_true(dc_json_bool(json_array_get(owners, 0), "controller"));
+        assert_null(json_object_get(json_array_get(owners, 1), "controller"));
+    }
+}
+
+#define PULLED \
+    "r.example/disk@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+
+/* What the node's container runtime pulls: mounted by kubelet, or a container beside the worker. */
+static json_t *make_with_image(bool mounts)
+{
+    dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
+    const struct dc_worker_spec spec = {.template = t,
+                                        .hidden = p,
+                                        .block = true,
+                                        .generation = 1,
+                                        .image = PULLED,
+                                        .architecture = "linux/arm64/v8",
+                                        .mounts_image = mounts};
+    struct dc_err err = {0};
+    json_t *pod = NULL;
+
+    assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+    assert_string_equal(json_string_value(json_object_get(dc_json_at(pod, "spec.nodeSelector"),
+                                                          "kubernetes.io/arch")),
+                        "arm64");
+    assert_true(
+        has(dc_json_at(container(pod), "securityContext.capabilities.add"), "DAC_OVERRIDE"));
+    assert_true(dc_json_bool(
+        named(json_object_get(container(pod), "volumeMounts"), "decant-image"), "readOnly"));
+    return pod;
+}
+
+static void test_image(void **state)
+{
+    dc_autojson json_t *mounted = make_with_image(true), *beside = make_with_image(false);
+    const json_t *volume = named(dc_json_at(mounted, "spec.volumes"), "decant-image");
+    const json_t *first = dc_json_at(beside, "spec.initContainers");
+    const json_t *install = json_array_get(first, 0), *image = json_array_get(first, 1);
+
+    (void)state;
+    assert_null(dc_json_at(mounted, "spec.initContainers"));
+    assert_string_equal(dc_json_str(volume, "image.reference"), PULLED);
+    assert_true(
+        has(json_object_get(container(mounted), "args"), "--source-image=/run/decant-image"));
+
+    volume = named(dc_json_at(beside, "spec.volumes"), "decant-image");
+    assert_non_null(dc_json_at(volume, "emptyDir"));
+    assert_true(has(json_object_get(container(beside), "args"),
+                    "--source-image=/run/decant-image/socket"));
+    assert_string_equal(dc_json_str(install, "image"), "r/decant-node:1");
+    assert_string_equal(dc_json_str(image, "image"), PULLED);
+    assert_string_equal(dc_json_str(image, "restartPolicy"), "Always");
+    /* Neither the key nor the claim. */
+    assert_int_equal(json_array_size(json_object_get(image, "volumeMounts")), 1);
+}
+
+static void put_node(struct dc_kube_cache *nodes, const char *name, const char *kubelet,
+                     const char *runtime)
+{
+    dc_autojson json_t *node = json_pack(
+        "{s{ssssss} s{s{ssss}}}", "metadata", "name", name, "uid", name, "resourceVersion", "1",
+        "status", "nodeInfo", "kubeletVersion", kubelet, "containerRuntimeVersion", runtime);
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_kube_cache_put(nodes, node, &err), 0);
+}
+
+/* Every node must be able to, and the template must not forbid it. */
+static void test_mounts_images(void **state)
+{
+    static const struct {
+        const char *kubelet, *runtime, *wish;
+        bool mounts;
+    } rows[] = {
+        {"v1.36.0", "containerd://2.1.0", NULL, true},
+        {"v1.37.1-gke.5", "containerd://2.4.2-k3s1", "true", true},
+        {"v1.36.3", "cri-o://1.36.1", NULL, true},
+        {"v2.0.0", "containerd://3.0.0", NULL, true},
+        {"v1.36.3", "containerd://2.4.2", "false", false},
+        {"v1.35.9", "containerd://2.1.0", NULL, false},
+        {"v1.36.3", "containerd://1.7.28", NULL, false},
+        {"v1.36.3", "docker://29.0.0", NULL, false},
+        {"", "", NULL, false},
+    };
+    const struct dc_kube_cache_events no_events = {0};
+    struct dc_err err = {0};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *t = observe_parse(template);
+        struct dc_kube_cache *nodes = NULL;
+
+        if (rows[i].wish)
+            json_object_set_new(dc_json_at(t, "template.metadata.annotations"),
+                                DC_NOTE_IMAGE_VOLUMES, json_string(rows[i].wish));
+        assert_int_equal(dc_kube_cache_new(DC_KUBE_NODE, NULL, &no_events, &nodes, &err), 0);
+        put_node(nodes, "a", "v1.36.0", "containerd://2.1.0");
+        put_node(nodes, "b", rows[i].kubelet, rows[i].runtime);
+        if (dc_worker_mounts_images(nodes, t) != rows[i].mounts)
+            fail_msg("%s with %s", rows[i].kubelet, rows[i].runtime);
+        dc_kube_cache_free(nodes);
+    }
+}
+
+static void test_no_container(void **state)
+{
+    dc_autojson json_t *t = observe_parse("{'template':{'spec':{'containers':[]}}}");
+    dc_autojson json_t *p = observe_parse(hidden);
+    const struct dc_worker_spec spec = {
+        .template = t, .hidden = p, .block = true, .generation = 1};
+    struct dc_err err = {0};
+    json_t *pod = NULL;
+
+    (void)state;
+    assert_int_equal(dc_worker_make(&spec, &pod, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+    assert_null(pod);
+}
+
+/* For this P alone, trusted by who trusts the authority. */
+static void test_secret(void **state)
+{
+    dc_autojson json_t *p = observe_parse(hidden);
+    const struct dc_worker_spec spec = {.hidden = p, .block = true, .generation = 2};
+    struct dc_rotation ca = {0};
+    struct dc_cert_facts facts;
+    struct dc_err err = {0};
+    dc_autojson json_t *secret = NULL;
+    int64_t now = dc_clock_wall_ms() / 1000;
+
+    (void)state;
+    assert_int_equal(dc_worker_secret(&spec, &ca, 3600, now, &secret, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+    assert_non_null(strstr(err.msg, "decant-ca"));
+    err = (struct dc_err){0};
+    assert_int_equal(dc_ca_make(now, 7200, &ca.ca.now, &err), 0);
+    assert_int_equal(dc_worker_secret(&spec, &ca, 3600, now, &secret, &err), 0);
+    const json_t *data = json_object_get(secret, "stringData");
+    const char *crt = json_string_value(json_object_get(data, "tls.crt"));
+    assert_true(
+        dc_cert_inspect(crt, json_string_value(json_object_get(data, "tls.key")), &facts));
+    assert_true(facts.server && !facts.client && !facts.authority);
+    assert_string_equal(facts.name, "decant-worker-p-1");
+    assert_true(dc_ca_signed(ca.ca.now.crt, crt));
+    assert_string_equal(json_string_value(json_object_get(data, "ca.crt")), ca.ca.now.crt);
+    assert_string_equal(dc_json_str(secret, "metadata.name"), "worker-p-1-2");
+    assert_true(dc_json_bool(secret, "immutable")); /* else kubelet watches it */
+    assert_string_equal(
+        dc_json_str(json_array_get(dc_json_at(secret, "metadata.ownerReferences"), 0), "uid"),
+        "p-1");
+    dc_secret_wipe(secret);
+    dc_rotation_done(&ca);
+}
+
+static bool is_for(const char *crt, const char *host)
+{
+    BIO *text = BIO_new_mem_buf(crt, -1);
+    X509 *x = PEM_read_bio_X509(text, NULL, NULL, NULL);
+    bool yes = X509_check_host(x, host, 0, 0, NULL) == 1;
+
+    X509_free(x);
+    BIO_free(text);
+    return yes;
+}
+
+/* Its host, as the gateway makes it of the Upload's name: in DNS, and in its certificate. */
+static void test_upload(void **state)
+{
+    static const char host[] = "decant-upload-";
+    dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden), *pod = NULL;
+    dc_autojson json_t *secret = NULL;
+    const struct dc_worker_spec spec = {
+        .template = t, .hidden = p, .block = true, .generation = 2};
+    char expected[DC_UPLOAD_HOST_SIZE];
+    struct dc_rotation ca = {0};
+    struct dc_err err = {0};
+    int64_t now = dc_clock_wall_ms() / 1000;
+
+    (void)state;
+    json_object_set_new(dc_json_at(p, "metadata.labels"), DC_LABEL_CLAIM_NS, json_string("ns"));
+    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_NOTE_SOURCE,
+                        json_string("{\"kind\":\"Import\",\"name\":\"disk\",\"spec\":{}}"));
+    assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+    assert_null(dc_json_at(pod, "spec.hostname"));
+    json_decref(pod);
+    pod = NULL;
+    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_NOTE_SOURCE,
+                        json_string("{\"kind\":\"Upload\",\"name\":\"disk\",\"spec\":{}}"));
+    assert_int_equal(dc_upload_host("ns/disk", expected, &err), 0);
+    assert_int_equal(strncmp(expected, host, strlen(host)), 0);
+    assert_int_equal(strlen(expected), DC_UPLOAD_HOST_SIZE - 2);
+    assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+    assert_string_equal(dc_json_str(pod, "spec.hostname"), expected);
+    assert_string_equal(dc_json_str(pod, "spec.subdomain"), "decant-workers");
+    assert_int_equal(dc_ca_make(now, 7200, &ca.ca.now, &err), 0);
+    assert_int_equal(dc_worker_secret(&spec, &ca, 3600, now, &secret, &err), 0);
+    const char *crt =
+        json_string_value(json_object_get(json_object_get(secret, "stringData"), "tls.crt"));
+    assert_true(is_for(crt, expected));
+    assert_true(is_for(crt, "decant-worker-p-1"));
+    assert_false(is_for(crt, "decant-node"));
+    dc_secret_wipe(secret);
+    dc_rotation_done(&ca);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_pod),
+        cmocka_unit_test(test_copy),
+        cmocka_unit_test(test_apart),
+        cmocka_unit_test(test_security),
+        cmocka_unit_test(test_writable_source),
+        cmocka_unit_test(test_state),
+        cmocka_unit_test(test_secret),
+        cmocka_unit_test(test_upload),
+        cmocka_unit_test(test_no_container),
+        cmocka_unit_test(test_shared),
+        cmocka_unit_test(test_image),
+        cmocka_unit_test(test_mounts_images),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

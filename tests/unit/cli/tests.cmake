@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: Apache-2.0
+decant_test(unit cli_claims LINK decant_cli)
+decant_test(unit cli_download LINK decant_cli SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)
+decant_test(unit cli_drivers LINK decant_cli)
+decant_test(unit cli_finding LINK decant_cli)
+decant_test(unit cli_images LINK decant_cli)
+decant_test(unit cli_snapshots LINK decant_cli)
+decant_test(unit cli_protect_object LINK decant_cli)
+decant_test(unit cli_check SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c LINK decant_cli PkgConfig::OPENSSL)
+decant_test(unit cli_rights LINK decant_cli)
+decant_test(unit cli_session LINK decant_cli
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c)
+decant_test(unit cli_upload LINK decant_cli
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c)

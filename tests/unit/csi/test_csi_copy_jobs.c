@@ -1,0 +1,419 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/csi/test_csi_copy_jobs.c - copies that outlive their calls, and those that must not. */
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <sched.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "snap_fixture.h"
+
+/* A gate that copies wait at, and what they then meet. */
+static struct {
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    bool shut;
+    int waiting, sys;
+} gate = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+
+ssize_t __real_copy_file_range(int in, off_t *at_in, int out, off_t *at_out, size_t len,
+                               unsigned flags);
+ssize_t __wrap_copy_file_range(int in, off_t *at_in, int out, off_t *at_out, size_t len,
+                               unsigned flags);
+
+ssize_t __wrap_copy_file_range(int in, off_t *at_in, int out, off_t *at_out, size_t len,
+                               unsigned flags)
+{
+    pthread_mutex_lock(&gate.lock);
+    gate.waiting++;
+    (void)pthread_cond_broadcast(&gate.changed);
+    while (gate.shut)
+        (void)pthread_cond_wait(&gate.changed, &gate.lock);
+    gate.waiting--;
+    int sys = gate.sys;
+    pthread_mutex_unlock(&gate.lock);
+    if (sys != 0) {
+        errno = sys;
+        return -1;
+    }
+    /* In small bites, so that there are looks at the watch between them. */
+    return __real_copy_file_range(in, at_in, out, at_out, DC_MIN(len, 4096), flags);
+}
+
+static void gate_set(bool shut, int sys)
+{
+    pthread_mutex_lock(&gate.lock);
+    gate.shut = shut;
+    gate.sys = sys;
+    (void)pthread_cond_broadcast(&gate.changed);
+    pthread_mutex_unlock(&gate.lock);
+}
+
+static void gate_await(int n)
+{
+    pthread_mutex_lock(&gate.lock);
+    while (gate.waiting < n)
+        (void)pthread_cond_wait(&gate.changed, &gate.lock);
+    pthread_mutex_unlock(&gate.lock);
+}
+
+struct bench {
+    struct snap_bench b;
+    char volume[DC_VOLUME_ID];
+};
+
+static int bench_open(void **state)
+{
+    static struct bench t;
+    char text[16384];
+
+    t = (struct bench){0};
+    fixture_dir(t.b.dir);
+    snap_open(&t.b);
+    memset(text, 'x', sizeof text);
+    text[sizeof text - 1] = '\0';
+    memcpy(text, "content", 8);
+    snap_volume(&t.b, "v", text, t.volume);
+
+    int fd;
+    assert_int_equal(dc_store_image(t.b.store, t.volume, &fd, &t.b.err), 0);
+    assert_int_equal(pwrite(fd, text, sizeof text, 0), sizeof text);
+    assert_int_equal(close(fd), 0);
+    *state = &t;
+    return 0;
+}
+
+static int bench_close(void **state)
+{
+    struct bench *t = *state;
+
+    gate_set(false, 0);
+    snap_close(&t->b);
+    fixture_remove(t->b.dir);
+    return 0;
+}
+
+/* A call in a thread of its own, for one volume or snapshot from t->volume. */
+struct call {
+    struct bench *t;
+    struct snap_bench b; /* the caller's own error and presence, everything else is shared */
+    char name[16], id[DC_VOLUME_ID];
+    int rc;
+    pthread_t thread;
+};
+
+static bool call_gone(const void *arg)
+{
+    return __atomic_load_n(&((const struct call *)arg)->b.gone, __ATOMIC_ACQUIRE);
+}
+
+static void *call_thread(void *arg)
+{
+    struct call *c = arg;
+    const struct dc_copy_caller caller = {call_gone, c};
+    struct dc_copy_item item = {.objects = dc_store_snapshots(c->t->b.store),
+                                .size = SNAP_SIZE};
+    struct dc_copied was;
+    int64_t taken_ns;
+
+    memcpy(item.id, c->id, sizeof item.id);
+    memcpy(item.source, c->t->volume, sizeof item.source);
+    const struct dc_copy_plan plan = {.store = c->t->b.store,
+                                      .busy = &c->t->b.busy,
+                                      .id = c->id,
+                                      .args = c->t->volume,
+                                      .items = &item,
+                                      .n = 1};
+    c->rc = dc_copies_run(&c->t->b.copies, &plan, &caller, &was, &taken_ns, &c->b.err);
+    return NULL;
+}
+
+static void call_begin(struct call *c, struct bench *t, const char *name)
+{
+    struct dc_err err = {0};
+
+    *c = (struct call){.t = t};
+    (void)snprintf(c->name, sizeof c->name, "%s", name);
+    assert_int_equal(dc_snapshot_id(name, c->id, &err), 0);
+    assert_int_equal(pthread_create(&c->thread, NULL, call_thread, c), 0);
+}
+
+static int call_end(struct call *c)
+{
+    assert_int_equal(pthread_join(c->thread, NULL), 0);
+    return c->rc;
+}
+
+static void call_leave(struct call *c)
+{
+    __atomic_store_n(&c->b.gone, true, __ATOMIC_RELEASE);
+    assert_int_equal(call_end(c), -1);
+    assert_int_equal(c->b.err.kind, DC_CANCELLED);
+}
+
+/* Until the copy of that id has undone itself; false after ten seconds. */
+static bool undone(struct bench *t, const char *id)
+{
+    const struct timespec nap = {.tv_nsec = 2 * 1000 * 1000};
+    uint64_t since = dc_clock_ns();
+    bool there = true;
+
+    while (there && dc_clock_ns() - since < 10 * DC_NS_PER_S) {
+        pthread_mutex_lock(&t->b.copies.lock);
+        there = t->b.copies.first != NULL;
+        pthread_mutex_unlock(&t->b.copies.lock);
+        (void)nanosleep(&nap, NULL);
+    }
+    return !there && !snap_there(&t->b, "snapshots", id, ".new") &&
+           !snap_there(&t->b, "snapshots", id, "");
+}
+
+static void test_source_in_use(void **state)
+{
+    struct bench *t = *state;
+    struct dc_busy_entry held = {0}, shared = {0};
+    char snap[DC_VOLUME_ID];
+
+    assert_int_equal(dc_busy_enter(&t->b.busy, t->volume, &held, &t->b.err), 0);
+    assert_int_equal(snap_take(&t->b, "s", t->volume, snap), -1);
+    assert_int_equal(t->b.err.kind, DC_BUSY);
+    dc_busy_leave(&held);
+    assert_int_equal(dc_busy_share(&t->b.busy, t->volume, &shared, &t->b.err), 0);
+    assert_int_equal(snap_take(&t->b, "s", t->volume, snap), 0);
+    dc_busy_leave(&shared);
+}
+
+static void test_source_missing(void **state)
+{
+    struct bench *t = *state;
+    char id[DC_VOLUME_ID], snap[DC_VOLUME_ID];
+
+    assert_int_equal(dc_volume_id("none", id, &t->b.err), 0);
+    assert_int_equal(snap_take(&t->b, "s", id, snap), -1);
+    assert_int_equal(t->b.err.kind, DC_NOT_FOUND);
+    assert_int_equal(dc_snapshot_id("none", id, &t->b.err), 0);
+    assert_int_equal(snap_clone(&t->b, "c", id, SNAP_SIZE, snap), -1);
+    assert_int_equal(t->b.err.kind, DC_NOT_FOUND);
+    assert_int_equal(snap_entries(&t->b, "snapshots"), 0);
+    assert_int_equal(snap_entries(&t->b, "volumes"), 1);
+}
+
+/* What a copy is of must not change while it runs, and others may copy it too. */
+static void test_held_while_it_runs(void **state)
+{
+    struct bench *t = *state;
+    struct dc_busy_entry held = {0};
+    struct call one, two;
+
+    gate_set(true, 0);
+    call_begin(&one, t, "one");
+    call_begin(&two, t, "two");
+    gate_await(2);
+    assert_int_equal(dc_busy_enter(&t->b.busy, t->volume, &held, &t->b.err), -1);
+    assert_int_equal(t->b.err.kind, DC_BUSY);
+    gate_set(false, 0);
+    assert_int_equal(call_end(&one), 0);
+    assert_int_equal(call_end(&two), 0);
+    dc_err_clear(&t->b.err);
+    assert_int_equal(dc_busy_enter(&t->b.busy, t->volume, &held, &t->b.err), 0);
+    dc_busy_leave(&held);
+}
+
+/* A caller with too short a deadline comes again, and has what was begun for it. */
+static void test_next_call_finds_it(void **state)
+{
+    struct bench *t = *state;
+    struct call first, second;
+
+    gate_set(true, 0);
+    call_begin(&first, t, "s");
+    gate_await(1);
+    call_leave(&first);
+
+    call_begin(&second, t, "s");
+    gate_set(false, 0);
+    assert_int_equal(call_end(&second), 0);
+    assert_true(snap_there(&t->b, "snapshots", first.id, ".new"));
+}
+
+static void test_other_arguments(void **state)
+{
+    struct bench *t = *state;
+    struct call first;
+    char other[DC_VOLUME_ID], snap[DC_VOLUME_ID];
+
+    snap_volume(&t->b, "other", "other", other);
+    gate_set(true, 0);
+    call_begin(&first, t, "s");
+    gate_await(1);
+    call_leave(&first);
+    assert_int_equal(snap_take(&t->b, "s", other, snap), -1);
+    assert_int_equal(t->b.err.kind, DC_EXISTS);
+}
+
+/* Ready or not: what nobody comes back for is undone, and the source is free. */
+static void test_nobody_comes_back(void **state)
+{
+    struct bench *t = *state;
+    struct dc_busy_entry held = {0};
+    struct call c;
+
+    t->b.copies.linger_ns = 20 * DC_NS_PER_MS;
+    for (int ready = 0; ready < 2; ready++) {
+        gate_set(true, 0);
+        call_begin(&c, t, "s");
+        gate_await(1);
+        call_leave(&c);
+        if (!ready)
+            (void)nanosleep(&(struct timespec){.tv_nsec = 30 * 1000 * 1000}, NULL);
+        gate_set(false, 0);
+        assert_true(undone(t, c.id));
+        assert_int_equal(dc_busy_enter(&t->b.busy, t->volume, &held, &t->b.err), 0);
+        dc_busy_leave(&held);
+    }
+}
+
+static void test_dropped(void **state)
+{
+    struct bench *t = *state;
+    struct call c;
+
+    gate_set(true, 0);
+    call_begin(&c, t, "s");
+    gate_await(1);
+    dc_copies_drop(&t->b.copies, c.id); /* not while a call waits for it */
+    call_leave(&c);
+    dc_copies_drop(&t->b.copies, c.id);
+    gate_set(false, 0);
+    assert_true(undone(t, c.id));
+}
+
+/* The end of the driver waits for no copy, and leaves none. */
+static void test_stop(void **state)
+{
+    struct bench *t = *state;
+    struct call c;
+
+    gate_set(true, 0);
+    call_begin(&c, t, "s");
+    gate_await(1);
+    call_leave(&c);
+    gate_set(false, 0);
+    snap_close(&t->b);
+    assert_false(snap_there(&t->b, "snapshots", c.id, ".new"));
+    snap_open(&t->b);
+}
+
+static void await_queued(struct bench *t, unsigned n)
+{
+    pthread_mutex_lock(&t->b.copies.lock);
+    while (t->b.copies.queued != n) {
+        pthread_mutex_unlock(&t->b.copies.lock);
+        (void)sched_yield();
+        pthread_mutex_lock(&t->b.copies.lock);
+    }
+    pthread_mutex_unlock(&t->b.copies.lock);
+}
+
+/* So many run, more wait for their turn, and only then some are refused. */
+static void test_many(void **state)
+{
+    enum { ALL = DC_COPIES_MAX + DC_COPIES_QUEUE };
+    static struct call calls[ALL], more;
+    struct bench *t = *state;
+    char name[16];
+
+    gate_set(true, 0);
+    for (int i = 0; i < ALL; i++) {
+        (void)snprintf(name, sizeof name, "s%d", i);
+        call_begin(&calls[i], t, name);
+        if (i == DC_COPIES_MAX - 1)
+            gate_await(DC_COPIES_MAX);
+    }
+    await_queued(t, DC_COPIES_QUEUE);
+    call_begin(&more, t, "more");
+    assert_int_equal(call_end(&more), -1);
+    assert_int_equal(more.b.err.kind, DC_BUSY);
+    call_leave(&calls[ALL - 1]);
+    assert_false(snap_there(&t->b, "snapshots", calls[ALL - 1].id, ".new"));
+    gate_set(false, 0);
+    for (int i = 0; i < ALL - 1; i++)
+        assert_int_equal(call_end(&calls[i]), 0);
+}
+
+static void test_failures(void **state)
+{
+    static const struct {
+        int sys;
+        enum dc_err_kind kind;
+        const char *text;
+    } cases[] = {
+        {ENOSPC, DC_EXHAUSTED, "bytes are free"},
+        {EIO, DC_DEVICE, "copy an image"},
+    };
+    struct bench *t = *state;
+
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        struct call c;
+
+        gate_set(false, cases[i].sys);
+        call_begin(&c, t, "s");
+        assert_int_equal(call_end(&c), -1);
+        assert_int_equal(c.b.err.kind, cases[i].kind);
+        assert_non_null(strstr(c.b.err.msg, cases[i].text));
+        assert_true(undone(t, c.id));
+    }
+    gate_set(false, 0);
+    char snap[DC_VOLUME_ID];
+    assert_int_equal(snap_take(&t->b, "s", t->volume, snap), 0);
+}
+
+/* A disk that goes away in mid-copy is told as such. */
+static void test_lost_directory(void **state)
+{
+    struct bench *t = *state;
+    char here[128], away[128];
+    struct call c;
+
+    (void)snprintf(here, sizeof here, "%s/volumes", t->b.dir);
+    (void)snprintf(away, sizeof away, "%s/away", t->b.dir);
+    gate_set(true, 0);
+    call_begin(&c, t, "s");
+    gate_await(1);
+    assert_int_equal(rename(here, away), 0);
+    gate_set(false, EIO);
+    assert_int_equal(call_end(&c), -1);
+    assert_int_equal(c.b.err.kind, DC_UNAVAILABLE);
+    assert_int_equal(rename(away, here), 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, bench_open, bench_close)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_source_in_use),
+        TEST(test_source_missing),
+        TEST(test_held_while_it_runs),
+        TEST(test_next_call_finds_it),
+        TEST(test_other_arguments),
+        TEST(test_nobody_comes_back),
+        TEST(test_dropped),
+        TEST(test_stop),
+        TEST(test_many),
+        TEST(test_failures),
+        TEST(test_lost_directory),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/csi/test_csi_mount.c - mount options, and what is at a path. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "csi/mount.h"
+
+static void test_options(void **state)
+{
+    static const struct {
+        const char *words[4];
+        unsigned long flags;
+        const char *data;
+    } cases[] = {
+        {{NULL}, 0, ""},
+        {{"ro"}, MS_RDONLY, ""},
+        {{"ro", "rw"}, 0, ""},
+        {{"noatime,nosuid", "nodev"}, MS_NOATIME | MS_NOSUID | MS_NODEV, ""},
+        {{"discard", "ro", "errors=remount-ro"}, MS_RDONLY, "discard,errors=remount-ro"},
+        {{"a,,b", ""}, 0, "a,b"},
+        {{"rox", "r"}, 0, "rox,r"}, /* whole words only */
+        {{"defaults"}, 0, ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        struct dc_mount_opts got;
+        struct dc_err err = {0};
+        size_t n = 0;
+
+        while (n < 4 && cases[i].words[n])
+            n++;
+        assert_int_equal(
+            dc_mount_opts_parse((char *const *)(uintptr_t)cases[i].words, n, &got, &err), 0);
+        assert_int_equal(got.flags, cases[i].flags);
+        assert_string_equal(got.data, cases[i].data);
+    }
+}
+
+/* proc_pid_mountinfo(5) */
+static void test_lines_of_mountinfo(void **state)
+{
+    static const char line[] = "36 35 7:5 /mnt1 /a\\040b/c rw,noatime shared:2 master:1 - ext4 "
+                               "/dev/loop5 rw,emergency_ro,errors=remount-ro\n";
+    static const char plain[] = "37 35 0:50 / /srv rw - tmpfs tmpfs ro\n";
+    char got[64];
+    dev_t dev = 0;
+
+    (void)state;
+    assert_true(dc_super_options_of(line, makedev(7, 5), got, sizeof got));
+    assert_string_equal(got, "rw,emergency_ro,errors=remount-ro");
+    assert_false(dc_super_options_of(line, makedev(7, 6), got, sizeof got));
+    assert_true(dc_super_options_of(plain, makedev(0, 50), got, sizeof got));
+    assert_string_equal(got, "ro");
+    assert_false(dc_super_options_of("36 35 7:5 / /x rw", makedev(7, 5), got, sizeof got));
+    assert_false(
+        dc_super_options_of("36 35 7:5 / /x rw - ext4", makedev(7, 5), got, sizeof got));
+
+    assert_true(dc_mount_point_of(line, "/a b/c", &dev));
+    assert_true(dev == makedev(7, 5));
+    assert_false(dc_mount_point_of(line, "/a b", &dev));
+    assert_false(dc_mount_point_of(line, "/a b/c/d", &dev));
+    assert_false(dc_mount_point_of(line, "/a\\040b/c", &dev));
+    assert_true(dc_mount_point_of(plain, "/srv", &dev));
+    assert_true(dev == makedev(0, 50));
+    assert_false(dc_mount_point_of("nonsense", "/srv", &dev));
+    assert_false(dc_mount_point_of("37 35 0:50 /", "/", &dev));
+
+    assert_true(dc_option_in("rw,emergency_ro,errors=remount-ro", "emergency_ro"));
+    assert_true(dc_option_in("ro", "ro"));
+    assert_false(dc_option_in("rw,emergency_ro,errors=remount-ro", "ro"));
+    assert_false(dc_option_in("", "ro"));
+}
+
+static void test_options_are_bounded(void **state)
+{
+    char word[DC_MOUNT_DATA_MAX + 1], *words[] = {word};
+    struct dc_mount_opts got;
+    struct dc_err err = {0};
+
+    (void)state;
+    memset(word, 'o', sizeof word);
+    word[DC_MOUNT_DATA_MAX - 1] = '\0';
+    assert_int_equal(dc_mount_opts_parse(words, 1, &got, &err), 0);
+    word[DC_MOUNT_DATA_MAX - 1] = 'o';
+    word[DC_MOUNT_DATA_MAX] = '\0';
+    assert_int_equal(dc_mount_opts_parse(words, 1, &got, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+}
+
+static void test_look(void **state)
+{
+    struct dc_path_look look;
+    struct dc_err err = {0};
+    struct stat st;
+
+    (void)state;
+    assert_int_equal(dc_path_inspect("/proc", &look, &err), 0);
+    assert_true(look.exists && look.mounted && look.is_dir && !look.is_block);
+    assert_int_equal(dc_path_inspect("/proc/sys", &look, &err), 0);
+    assert_true(look.exists && look.is_dir);
+    assert_int_equal(dc_path_inspect("/dev/null", &look, &err), 0);
+    assert_int_equal(stat("/dev/null", &st), 0);
+    assert_int_equal(look.rdev, st.st_rdev);
+    assert_false(look.is_block);
+    assert_int_equal(dc_path_inspect("/nowhere/at/all", &look, &err), 0);
+    assert_false(look.exists);
+    assert_int_equal(dc_path_inspect("/dev/null/x", &look, &err), 0);
+    assert_false(look.exists);
+}
+
+static void test_unmount_of_no_mount(void **state)
+{
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_unmount_path("/nowhere/at/all", &err), 0);
+    assert_int_equal(dc_unmount_path("/proc/self", &err), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_options),
+        cmocka_unit_test(test_lines_of_mountinfo),
+        cmocka_unit_test(test_options_are_bounded),
+        cmocka_unit_test(test_look),
+        cmocka_unit_test(test_unmount_of_no_mount),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

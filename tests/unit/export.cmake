@@ -1,3 +1,0 @@
-# SPDX-License-Identifier: Apache-2.0
-decant_test(unit exported_file LINK decant_export
-    SOURCES dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)

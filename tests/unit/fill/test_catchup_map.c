@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/fill/test_catchup_map.c - what passed a fill by, and when it may be copied. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "fill/catchup_map.h"
+
+#define G (64 * DC_KIB)
+
+struct scene {
+    struct written_map c, own; /* the leader's; of the one that joins */
+    struct catchup_map m;
+};
+
+static void scene_open(struct scene *s, uint64_t bytes)
+{
+    struct dc_err err = {0};
+
+    *s = (struct scene){0};
+    assert_int_equal(written_open(bytes, false, &s->c, &err), 0);
+    assert_int_equal(written_open(bytes, false, &s->own, &err), 0);
+    assert_int_equal(s->c.granule, G);
+}
+
+static void joins(struct scene *s)
+{
+    struct dc_err err = {0};
+
+    assert_int_equal(catchup_open(&s->c, &s->own, &s->m, &err), 0);
+}
+
+static void scene_close(struct scene *s)
+{
+    catchup_close(&s->m);
+    written_close(&s->c);
+    written_close(&s->own);
+}
+
+static void takes(struct scene *s, uint64_t from, uint64_t off, uint64_t len)
+{
+    uint64_t got_off = 0, got_len = 0;
+
+    assert_true(catchup_take(&s->m, from, &got_off, &got_len));
+    assert_int_equal(got_off, off);
+    assert_int_equal(got_len, len);
+}
+
+static void takes_none(struct scene *s, uint64_t from)
+{
+    uint64_t off = 0, len = 0;
+
+    assert_false(catchup_take(&s->m, from, &off, &len));
+}
+
+static void test_first(void **state)
+{
+    struct scene s;
+
+    (void)state;
+    scene_open(&s, 10 * G);
+    joins(&s);
+    assert_int_equal(s.m.left, 0);
+    catchup_settle(&s.m, &s.c, true);
+    takes_none(&s, 0);
+    scene_close(&s);
+}
+
+/* A granule of which a part was there is not copied before all of it is. */
+static void test_late(void **state)
+{
+    struct scene s;
+
+    (void)state;
+    scene_open(&s, 10 * G + 512);
+    written_add(&s.c, 0, 2 * G);
+    written_add(&s.c, 4 * G, G / 2);
+    written_add(&s.c, 7 * G, G);
+    joins(&s);
+    assert_int_equal(s.m.left, 4);
+    takes_none(&s, 0); /* it may still be in flight */
+    catchup_settle(&s.m, &s.c, false);
+    assert_int_equal(s.m.ready, 3);
+    takes(&s, 0, 0, 2 * G);
+    takes(&s, 2 * G, 7 * G, G);
+    takes_none(&s, 8 * G);
+    assert_int_equal(s.m.left, 4);
+    catchup_copied(&s.m);
+    assert_int_equal(s.m.left, 1);
+
+    written_add(&s.c, 4 * G + G / 2, G / 2);
+    takes_none(&s, 0);
+    catchup_settle(&s.m, &s.c, false);
+    takes(&s, 0, 4 * G, G);
+    catchup_copied(&s.m);
+    assert_int_equal(s.m.left, 0);
+    scene_close(&s);
+}
+
+static void test_passed_over(void **state)
+{
+    struct scene s;
+
+    (void)state;
+    scene_open(&s, 10 * G + 512);
+    joins(&s);
+    catchup_add(&s.m, 3 * G + 4096, G); /* parts of two granules */
+    catchup_add(&s.m, 3 * G + 4096, 4096);
+    written_add(&s.c, 3 * G + 4096, G);
+    assert_int_equal(s.m.left, 2);
+    catchup_settle(&s.m, &s.c, false);
+    takes_none(&s, 0);
+    catchup_add(&s.m, 10 * G, 512); /* the last one is short */
+    written_add(&s.c, 10 * G, 512);
+    catchup_settle(&s.m, &s.c, false);
+    takes(&s, 0, 10 * G, G);
+    catchup_settle(&s.m, &s.c, true); /* the end: what is missing is behind the image */
+    takes(&s, 0, 3 * G, 2 * G);
+    catchup_copied(&s.m);
+    assert_int_equal(s.m.left, 0);
+    assert_int_equal(s.m.ready, 0);
+    scene_close(&s);
+}
+
+/* What an earlier run has left is had, whatever the leader does there; the rest is learnt. */
+static void test_own(void **state)
+{
+    struct scene s;
+
+    (void)state;
+    scene_open(&s, 10 * G);
+    written_add(&s.own, 0, 3 * G);
+    written_add(&s.c, 0, G);
+    written_add(&s.c, 5 * G, G);
+    joins(&s);
+    assert_int_equal(s.m.left, 1);
+    assert_true(catchup_has(&s.m, 4096, 3 * G - 4096));
+    assert_false(catchup_has(&s.m, 0, 3 * G + 1));
+    assert_false(catchup_has(&s.m, 9 * G, 2 * G));
+    catchup_add(&s.m, 2 * G, 2 * G); /* one it has, and one that passed by */
+    assert_int_equal(s.m.left, 2);
+
+    written_add(&s.c, 2 * G, 2 * G);
+    written_add(&s.c, 6 * G, 4 * G);
+    catchup_keep(&s.m, &s.c, 9 * G + 4096, &s.own); /* the image ends within a granule */
+    char *text = written_text(&s.own, 10);
+    assert_string_equal(text, "0+30000 60000+30000");
+    free(text);
+    catchup_settle(&s.m, &s.c, false);
+    takes(&s, 0, 3 * G, G);
+    takes(&s, 4 * G, 5 * G, G);
+    catchup_keep(&s.m, &s.c, 10 * G, &s.own); /* not while it is being copied */
+    assert_int_equal(s.own.there, 7 * G);
+    catchup_copied(&s.m);
+    catchup_keep(&s.m, &s.c, 10 * G, &s.own);
+    assert_int_equal(s.own.there, 9 * G);
+    scene_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_first),
+        cmocka_unit_test(test_late),
+        cmocka_unit_test(test_passed_over),
+        cmocka_unit_test(test_own),
+    };
+
+    return cmocka_run_group_tests_name("missed", tests, NULL, NULL);
+}

@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/filter/test_digest_thread.c - pieces in order, gaps and repeats, and every way to leave early. */
+#include "filter/digest_thread.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <pthread.h>
+#include <sched.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+
+enum { BYTES = 300007, SLOTS = 3 };
+
+/* What pthread_create answers instead of doing it; 0: it does it. */
+static int refuse;
+
+int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*f)(void *), void *arg);
+
+int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*f)(void *), void *arg)
+{
+    /* Not __real_pthread_create: a sanitizer's own one has to be found. */
+    __typeof__(&pthread_create) real = NULL;
+
+    *(void **)&real = dlsym(RTLD_DEFAULT, "pthread_create");
+    return refuse ? refuse : real(t, a, f, arg);
+}
+
+static char bytes[BYTES];
+static struct dc_bell deaf;
+
+static int setup(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < BYTES; i++)
+        bytes[i] = (char)(i * 7 + i / 251);
+    return 0;
+}
+
+static struct hasher *hasher_open(const char *algorithm)
+{
+    struct hasher *h = NULL;
+    struct dc_err err = {0};
+
+    assert_int_equal(hasher_new(algorithm, SLOTS, &deaf, &h, &err), 0);
+    return h;
+}
+
+static void digest_of(const char *algorithm, size_t len, char *ret)
+{
+    struct dc_digest *d = NULL;
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_digest_new(algorithm, &d, &err), 0);
+    assert_int_equal(dc_digest_add(d, bytes, len, &err), 0);
+    assert_int_equal(dc_digest_finish(d, ret, &err), 0);
+    dc_digest_free(d);
+}
+
+/* What was taken is of the first len bytes. */
+static void is_of(const struct hasher *h, const char *algorithm, size_t len)
+{
+    char want[DC_DIGEST_TEXT], got[DC_DIGEST_TEXT];
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_digest_bytes(hasher_state(h)), len);
+    digest_of(algorithm, len, want);
+    assert_int_equal(dc_digest_finish(hasher_state(h), got, &err), 0);
+    assert_string_equal(got, want);
+}
+
+static struct dc_span span_of(uint64_t off, uint64_t len)
+{
+    return (struct dc_span){.off = off, .len = len, .buf = bytes + off, .cap = (size_t)len};
+}
+
+static struct dc_span take(struct hasher *h)
+{
+    struct dc_span got;
+    struct dc_err err = {0};
+
+    while (!hasher_ready(h))
+        sched_yield();
+    assert_int_equal(hasher_take(h, &got, &err), 0);
+    return got;
+}
+
+static void pieces_of_any_size(void **state)
+{
+    static const size_t piece[] = {1, 7, 4096, 100003, BYTES};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(piece); i++) {
+        size_t len = piece[i] < 100 ? 2003 : BYTES, taken = 0;
+        struct hasher *h = hasher_open("sha256");
+
+        for (size_t at = 0; at < len; at += piece[i]) {
+            const struct dc_span span = span_of(at, DC_MIN(piece[i], len - at));
+
+            if (hasher_room(h) == 0)
+                taken += (size_t)take(h).len;
+            hasher_add(h, &span);
+        }
+        while (!hasher_empty(h)) {
+            const struct dc_span got = take(h);
+            assert_int_equal(got.off, taken);
+            taken += (size_t)got.len;
+            is_of(h, "sha256", taken); /* of this one, not of those behind it */
+        }
+        assert_int_equal(taken, len);
+        assert_int_equal(hasher_room(h), SLOTS);
+        hasher_free(h);
+    }
+}
+
+static void only_what_continues(void **state)
+{
+    static const struct {
+        uint64_t off, len, then;
+    } rows[] = {
+        {100, 50, 0},                                /* behind a gap */
+        {0, 10, 10},  {11, 5, 10},      {0, 10, 10}, /* once more */
+        {5, 10, 15},                                 /* half of it new */
+        {3, 12, 15},  {15, 5000, 5015}, {0, BYTES, BYTES},
+    };
+    struct hasher *h = hasher_open("md5"), *now = hasher_open("md5");
+    struct dc_err err = {0};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct dc_span span = span_of(rows[i].off, rows[i].len);
+
+        hasher_add(h, &span);
+        assert_int_equal(take(h).off, rows[i].off);
+        is_of(h, "md5", (size_t)rows[i].then);
+        assert_int_equal(hasher_pass(now, &span, &err), 0);
+        is_of(now, "md5", (size_t)rows[i].then);
+    }
+    hasher_free(h);
+    hasher_free(now);
+}
+
+static void holes_are_zeros(void **state)
+{
+    enum { HOLE = 1000000 };
+    char *zeros = calloc(1, HOLE), want[DC_DIGEST_TEXT], got[DC_DIGEST_TEXT];
+    const struct dc_span hole = {.kind = DC_SPAN_ZERO, .off = 5, .len = HOLE};
+    const struct dc_span head = span_of(0, 5);
+    struct hasher *h = hasher_open("sha1");
+    struct dc_digest *d = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    hasher_add(h, &head);
+    hasher_add(h, &hole);
+    (void)take(h);
+    assert_int_equal(take(h).kind, DC_SPAN_ZERO);
+    assert_int_equal(dc_digest_new("sha1", &d, &err), 0);
+    assert_int_equal(dc_digest_add(d, bytes, 5, &err), 0);
+    assert_int_equal(dc_digest_add(d, zeros, HOLE, &err), 0);
+    assert_int_equal(dc_digest_finish(d, want, &err), 0);
+    assert_int_equal(dc_digest_finish(hasher_state(h), got, &err), 0);
+    assert_string_equal(got, want);
+    dc_digest_free(d);
+    hasher_free(h);
+    free(zeros);
+}
+
+/* However far the thread has come, it is as if what was not taken had never been added. */
+static void drops_what_was_not_taken(void **state)
+{
+    struct hasher *h = hasher_open("md5");
+    size_t taken = 0;
+
+    (void)state;
+    for (unsigned turn = 0; turn < 60; turn++) {
+        for (size_t i = 0; i < SLOTS; i++) {
+            const struct dc_span span = span_of(taken + i * 1000, 1000);
+
+            hasher_add(h, &span);
+        }
+        for (unsigned i = 0; i < turn % 4 && i < SLOTS; i++)
+            taken += (size_t)take(h).len;
+        hasher_drop(h);
+        assert_true(hasher_empty(h));
+        assert_null(hasher_ready(h));
+        is_of(h, "md5", taken);
+    }
+    hasher_free(h);
+}
+
+/* A hole that would take a minute: neither a seek nor a close waits for it. */
+static void leaves_a_long_piece_at_once(void **state)
+{
+    const struct dc_span hole = {.kind = DC_SPAN_ZERO, .len = 100 * DC_GIB};
+    struct hasher *h = hasher_open("md5");
+
+    (void)state;
+    hasher_free(NULL);
+    hasher_add(h, &hole);
+    hasher_drop(h);
+    is_of(h, "md5", 0);
+    hasher_add(h, &hole);
+    hasher_add(h, &hole);
+    hasher_free(h);
+    for (int i = 0; i < 50; i++) {
+        const struct dc_span span = span_of(0, (uint64_t)i * 5000 + 1);
+
+        h = hasher_open("md5");
+        hasher_add(h, &span);
+        hasher_free(h);
+    }
+}
+
+static void goes_on_from_a_state(void **state)
+{
+    struct hasher *h = hasher_open("sha512"), *other = hasher_open("sha512");
+    const struct dc_span first = span_of(0, 1001), second = span_of(1000, 5000);
+    uint8_t saved[DC_DIGEST_STATE];
+    struct dc_err err = {0};
+
+    (void)state;
+    hasher_add(h, &first);
+    (void)take(h);
+    size_t len = dc_digest_save(hasher_state(h), saved);
+    assert_int_equal(hasher_load(other, saved, len - 1, &err), -1);
+    assert_int_equal(err.kind, DC_CORRUPT);
+    dc_err_clear(&err);
+    assert_int_equal(hasher_load(other, saved, len, &err), 0);
+    hasher_add(other, &second);
+    (void)take(other);
+    is_of(other, "sha512", 6000);
+    hasher_free(h);
+    hasher_free(other);
+}
+
+static void what_cannot_start_says_so(void **state)
+{
+    struct hasher *h = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(hasher_new("crc", SLOTS, &deaf, &h, &err), -1);
+    assert_int_equal(err.kind, DC_BAD_INPUT);
+    dc_err_clear(&err);
+    refuse = EAGAIN;
+    assert_int_equal(hasher_new("md5", SLOTS, &deaf, &h, &err), -1);
+    refuse = 0;
+    assert_int_equal(err.kind, DC_NO_MEMORY);
+    assert_int_equal(err.sys, EAGAIN);
+    assert_null(h);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(pieces_of_any_size),
+        cmocka_unit_test(only_what_continues),
+        cmocka_unit_test(holes_are_zeros),
+        cmocka_unit_test(drops_what_was_not_taken),
+        cmocka_unit_test(leaves_a_long_piece_at_once),
+        cmocka_unit_test(goes_on_from_a_state),
+        cmocka_unit_test(what_cannot_start_says_so),
+    };
+    return cmocka_run_group_tests(tests, setup, NULL);
+}

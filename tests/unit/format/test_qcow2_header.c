@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/format/test_qcow2_header.c - what a head says, and all that is refused of it. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "format/qcow2.h"
+#include "lib/qcow2_make.h"
+
+static int check(const struct t_qcow2 *q, struct dc_qcow2_header *h, struct dc_err *err)
+{
+    *err = (struct dc_err){0};
+    if (dc_qcow2_parse(q->file, DC_MIN(q->len, (size_t)DC_IMAGE_HEAD_BYTES), h, err) != 0)
+        return -1;
+    return dc_qcow2_check(h, q->len, err);
+}
+
+static void good_heads(void **state)
+{
+    (void)state;
+    for (unsigned version = 2; version <= 3; version++) {
+        for (unsigned bits = 9; bits <= 21; bits++) {
+            struct dc_qcow2_header h;
+            struct t_qcow2 q;
+            struct dc_err err;
+
+            t_qcow2_new(&q, version, bits, version == 3 && bits >= 14, 12345678);
+            assert_int_equal(check(&q, &h, &err), 0);
+            assert_int_equal(h.version, version);
+            assert_int_equal(h.cluster_bits, bits);
+            assert_int_equal(h.virtual_bytes, 12345678);
+            t_qcow2_free(&q);
+        }
+    }
+}
+
+/* A field that is changed in a good head of 64 KiB clusters and 1 GiB, and what is said of it. */
+static const struct refusal {
+    const char *text;
+    unsigned version, at, bytes; /* bytes 1, 4 or 8 */
+    uint64_t value;
+    enum dc_err_kind kind;
+} refusals[] = {
+    {"version 1", 3, 4, 4, 1, DC_UNSUPPORTED},
+    {"version 4", 2, 4, 4, 4, DC_UNSUPPORTED},
+    {"backing file", 2, 8, 8, 0x200, DC_UNSUPPORTED},
+    {"backing file", 3, 8, 8, UINT64_MAX, DC_UNSUPPORTED},
+    {"2^8 bytes", 3, 20, 4, 8, DC_CORRUPT},
+    {"2^22 bytes", 3, 20, 4, 22, DC_CORRUPT},
+    {"2^4294967295 bytes", 2, 20, 4, UINT32_MAX, DC_CORRUPT},
+    {"has 18446744073709551615 bytes", 3, 24, 8, UINT64_MAX, DC_CORRUPT},
+    {"need 3", 3, 24, 8, (1 << 30) + 1, DC_CORRUPT},
+    {"encrypted (method 1)", 2, 32, 4, 1, DC_UNSUPPORTED},
+    {"encrypted (method 2)", 3, 32, 4, 2, DC_UNSUPPORTED},
+    {"L1 table of 1 entries", 3, 36, 4, 1, DC_CORRUPT},
+    {"34359738360 bytes", 3, 36, 4, UINT32_MAX, DC_UNSUPPORTED},
+    {"multiple of the cluster size", 3, 40, 8, 0x10008, DC_CORRUPT},
+    {"multiple of the cluster size", 3, 40, 8, 0, DC_CORRUPT},
+    {"the file ends at", 3, 40, 8, 0x7fff0000, DC_CORRUPT},
+    {"the file ends at", 3, 40, 8, 0xffffffffffff0000, DC_CORRUPT},
+    {"marked corrupt", 3, 72, 8, 1 << 1, DC_CORRUPT},
+    {"another file", 3, 72, 8, 1 << 2, DC_UNSUPPORTED},
+    {"compression type 0", 3, 72, 8, 1 << 3, DC_CORRUPT},
+    {"(bit 5)", 3, 72, 8, 1 << 5, DC_UNSUPPORTED},
+    {"(bit 63)", 3, 72, 8, 1ull << 63, DC_UNSUPPORTED},
+    {"external data file is raw", 3, 88, 8, 1 << 1, DC_CORRUPT},
+    {"96 bytes long", 3, 100, 4, 96, DC_CORRUPT},
+    {"108 bytes long", 3, 100, 4, 108, DC_CORRUPT},
+    {"65544 bytes long", 3, 100, 4, 65544, DC_CORRUPT},
+};
+
+static void each_is_refused(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(refusals); i++) {
+        const struct refusal *r = &refusals[i];
+        struct dc_qcow2_header h;
+        struct t_qcow2 q;
+        struct dc_err err;
+
+        t_qcow2_new(&q, r->version, 16, false, 1 << 30);
+        assert_int_equal(check(&q, &h, &err), 0);
+        if (r->bytes == 8)
+            t_qcow2_put64(&q, r->at, r->value);
+        else
+            t_qcow2_put32(&q, r->at, (uint32_t)r->value);
+        if (check(&q, &h, &err) == 0 || err.kind != r->kind || !strstr(err.msg, r->text))
+            fail_msg("refusal %zu (%s): %s", i, r->text, err.msg);
+        t_qcow2_free(&q);
+    }
+}
+
+/* What a reader need not know is not looked at. */
+static void harmless(void **state)
+{
+    static const struct {
+        unsigned at;
+        uint64_t value;
+    } set[] = {
+        {48, UINT64_MAX},        /* refcount table                              */
+        {56, UINT64_MAX},        /* its clusters, and the number of snapshots    */
+        {64, 1},                 /* snapshots                                    */
+        {72, 1},                 /* dirty                                        */
+        {80, UINT64_MAX},        /* compatible features                          */
+        {88, UINT64_MAX & ~2ull} /* all autoclear features but raw external data */
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(set); i++) {
+        struct dc_qcow2_header h;
+        struct t_qcow2 q;
+        struct dc_err err;
+
+        t_qcow2_new(&q, 3, 16, false, 1 << 30);
+        t_qcow2_put64(&q, set[i].at, set[i].value);
+        assert_int_equal(check(&q, &h, &err), 0);
+        t_qcow2_free(&q);
+    }
+}
+
+static void names_are_quoted(void **state)
+{
+    struct dc_qcow2_header h;
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    t_qcow2_new(&q, 3, 16, false, 1 << 20);
+    t_qcow2_put32(&q, 104, 0x6803f857); /* feature name table */
+    t_qcow2_put32(&q, 108, 96);
+    q.file[112] = 1; /* compatible: another bit 7 */
+    q.file[113] = 7;
+    memcpy(q.file + 114, "wrong", 5);
+    q.file[160] = 0;
+    q.file[161] = 7;
+    memcpy(q.file + 162, "time travel\033[2J", 15);
+    t_qcow2_put32(&q, 208, 0x44415441); /* data file */
+    t_qcow2_put32(&q, 212, 5);
+    memcpy(q.file + 216, "x.raw", 5);
+    t_qcow2_put64(&q, 72, 1 << 7);
+    assert_int_equal(check(&q, &h, &err), -1);
+    assert_non_null(strstr(err.msg, "(bit 7, time travel?[2J)"));
+    t_qcow2_put64(&q, 72, 1 << 2);
+    assert_int_equal(check(&q, &h, &err), -1);
+    assert_non_null(strstr(err.msg, "another file, x.raw;"));
+    t_qcow2_put64(&q, 8, 0x300);
+    t_qcow2_put32(&q, 16, 8);
+    memcpy(q.file + 0x300, "base.imgXX", 10);
+    t_qcow2_put64(&q, 72, 0);
+    assert_int_equal(check(&q, &h, &err), -1);
+    assert_non_null(strstr(err.msg, "backing file, base.img;"));
+    assert_string_equal(h.backing, "base.img");
+    t_qcow2_put32(&q, 16, UINT32_MAX); /* a name that is not at hand */
+    assert_int_equal(check(&q, &h, &err), -1);
+    assert_string_equal(h.backing, "");
+    t_qcow2_put32(&q, 212, UINT32_MAX); /* an extension without an end */
+    t_qcow2_put32(&q, 108, UINT32_MAX);
+    assert_int_equal(check(&q, &h, &err), -1);
+    t_qcow2_free(&q);
+}
+
+static void compression_types(void **state)
+{
+    struct dc_qcow2_header h;
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    t_qcow2_new(&q, 3, 16, false, 1 << 20);
+    t_qcow2_put32(&q, 100, 112);
+    q.file[104] = 1;
+    assert_int_equal(check(&q, &h, &err), -1); /* not without its bit */
+    assert_int_equal(err.kind, DC_CORRUPT);
+    t_qcow2_put64(&q, 72, 1 << 3);
+    assert_int_equal(check(&q, &h, &err), 0);
+    assert_int_equal(h.compression, DC_QCOW2_ZSTD);
+    q.file[104] = 2;
+    assert_int_equal(check(&q, &h, &err), -1);
+    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    assert_non_null(strstr(err.msg, "method 2"));
+    t_qcow2_put32(&q, 100, 104); /* the field is not there: 0, and the bit says otherwise */
+    assert_int_equal(check(&q, &h, &err), -1);
+    assert_int_equal(err.kind, DC_CORRUPT);
+    t_qcow2_free(&q);
+
+    t_qcow2_new(&q, 3, 13, false, 1 << 20);
+    t_qcow2_put64(&q, 72, 1 << 4);
+    assert_int_equal(check(&q, &h, &err), -1);
+    assert_non_null(strstr(err.msg, "2^14"));
+    t_qcow2_free(&q);
+}
+
+/* Every cut of a head ends in an answer, and in memory that is ours. */
+static void cut_heads(void **state)
+{
+    struct t_qcow2 q;
+
+    (void)state;
+    t_qcow2_new(&q, 3, 9, false, 1 << 20);
+    for (size_t len = 0; len < 512; len++) {
+        uint8_t head[512];
+        struct dc_qcow2_header h;
+        struct dc_err err = {0};
+
+        memcpy(head + (512 - len), q.file, len);
+        assert_int_equal(dc_qcow2_parse(head + (512 - len), len, &h, &err), len < 104 ? -1 : 0);
+    }
+    t_qcow2_free(&q);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(good_heads),        cmocka_unit_test(each_is_refused),
+        cmocka_unit_test(harmless),          cmocka_unit_test(names_are_quoted),
+        cmocka_unit_test(compression_types), cmocka_unit_test(cut_heads),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/format/test_qcow2_stream.c - images that come once: what passes, what waits, what is refused. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "lib/image_read.h"
+#include "lib/qcow2_make.h"
+
+enum { BITS = 12, CLUSTER = 1 << BITS, CLUSTERS = 1200, TABLE = CLUSTER / 8 };
+
+/* Tables in front of their data, as qemu-img convert puts them. */
+static void in_order(struct t_qcow2 *q)
+{
+    t_qcow2_new(q, 3, BITS, false, (uint64_t)CLUSTERS << BITS);
+    for (unsigned i = 0; i < CLUSTERS; i++) {
+        (void)t_qcow2_entry(q, i);
+        if (i % 10 != 3)
+            t_qcow2_data(q, i, t_qcow2_alloc(q, 1), i + 1);
+    }
+}
+
+static int reads(const struct t_qcow2 *q, uint64_t spill, size_t memory, struct dc_err *err)
+{
+    const struct t_image_ways ways = {
+        .stream = true, .spill = spill, .memory = memory, .fragment = 10000, .block = 4096};
+    struct t_image_result got;
+
+    *err = (struct dc_err){0};
+    if (t_image_read(q->file, q->len, &ways, &got, err) != 0)
+        return -1;
+    assert_int_equal(got.came, q->size);
+    assert_memory_equal(got.bytes, q->volume, q->size);
+    assert_int_equal(got.pulled, q->len); /* each byte once */
+    free(got.bytes);
+    return 0;
+}
+
+/* Header, L1 and three L2 tables wait, and not one cluster of data. */
+static void passes_in_order(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    in_order(&q);
+    assert_int_equal(reads(&q, 5 * CLUSTER, 0, &err), 0);
+    assert_int_equal(reads(&q, 4 * CLUSTER, 0, &err), -1);
+    assert_int_equal(err.kind, DC_EXHAUSTED);
+    assert_non_null(strstr(err.msg, "more than 16384 bytes of spill file in /"));
+    t_qcow2_free(&q);
+}
+
+/* Clusters in any order behind their tables, and little memory: nothing but the tables waits. */
+static void scattered(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    t_qcow2_new(&q, 3, BITS, false, (uint64_t)CLUSTERS << BITS);
+    for (unsigned i = 0; i < CLUSTERS; i += TABLE)
+        (void)t_qcow2_entry(&q, i);
+    for (unsigned i = 0; i < CLUSTERS; i++) {
+        unsigned at = i * 7919 % CLUSTERS;
+
+        t_qcow2_data(&q, at, t_qcow2_alloc(&q, 1), at + 1);
+    }
+    assert_int_equal(reads(&q, 5 * CLUSTER, 4096, &err), 0);
+    t_qcow2_free(&q);
+}
+
+/* Compressed clusters, each right behind the other, as qemu-img convert -c puts them. */
+static void packed_in_order(struct t_qcow2 *q)
+{
+    uint64_t at = 0;
+
+    t_qcow2_new(q, 3, 16, false, 200 << 16);
+    for (unsigned i = 0; i < 200; i++) {
+        (void)t_qcow2_entry(q, i);
+        if (i % 10 == 3)
+            continue;
+        if (i % 50 == 0)
+            at = t_qcow2_alloc(q, 50);
+        at = t_qcow2_packed(q, i, at, i + 1);
+    }
+}
+
+/* The tables wait, and the last sector of each cluster. */
+static void packed_passes(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    packed_in_order(&q);
+    assert_true(q.len > 16 << 16);
+    assert_int_equal(reads(&q, 5 << 16, 0, &err), 0);
+    assert_int_equal(reads(&q, 0, 64, &err), 0);
+    assert_int_equal(reads(&q, 0, 2048, &err), 0);
+    t_qcow2_free(&q);
+}
+
+/* One compressed cluster for two places is read twice, and for one damaged there is a reason. */
+static void packed_twice_or_damaged(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    packed_in_order(&q);
+    uint64_t entry = t_qcow2_get64(&q, t_qcow2_entry(&q, 7));
+    t_qcow2_put64(&q, t_qcow2_entry(&q, 120), entry);
+    memcpy(q.volume + (120 << 16), q.volume + (7 << 16), 1 << 16);
+    assert_int_equal(reads(&q, 0, 0, &err), 0);
+    memset(q.file + (entry & 0xffffffffffff) + 5, 0xff, 300);
+    assert_int_equal(reads(&q, 0, 0, &err), -1);
+    assert_int_equal(err.kind, DC_CORRUPT);
+    t_qcow2_free(&q);
+}
+
+/* With no memory for what the tables say, the same bytes come by way of the spill. */
+static void forgets(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    in_order(&q);
+    assert_int_equal(reads(&q, 0, 64, &err), 0);
+    assert_int_equal(reads(&q, 0, 4096, &err), 0);
+    t_qcow2_free(&q);
+}
+
+/* Tables behind all data: everything waits. */
+static void tables_last(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    in_order(&q);
+    for (unsigned i = 0; i < CLUSTERS; i += TABLE) {
+        uint64_t to = t_qcow2_alloc(&q, 1), from = t_qcow2_entry(&q, i);
+
+        memcpy(q.file + to, q.file + from, CLUSTER);
+        t_qcow2_put64(&q, q.l1 + i / TABLE * 8, to | T_QCOW2_COPIED);
+    }
+    assert_int_equal(reads(&q, 0, 0, &err), 0);
+    assert_int_equal(reads(&q, DC_MIB, 0, &err), -1);
+    assert_int_equal(err.kind, DC_EXHAUSTED);
+    t_qcow2_free(&q);
+}
+
+/* The L1 table last: only then is any of it known. */
+static void l1_last(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    in_order(&q);
+    uint64_t l1 = t_qcow2_alloc(&q, 1);
+    memcpy(q.file + l1, q.file + q.l1, CLUSTER);
+    t_qcow2_put64(&q, 40, l1);
+    assert_int_equal(reads(&q, 0, 0, &err), 0);
+    t_qcow2_free(&q);
+}
+
+/* What went to the sink is not there for a second look: said, and never read as zeros. */
+static void needed_twice(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    in_order(&q);
+    uint64_t host = t_qcow2_get64(&q, t_qcow2_entry(&q, 4));
+    t_qcow2_put64(&q, t_qcow2_entry(&q, 1100), host); /* one cluster of data for two places */
+    assert_int_equal(reads(&q, 0, 0, &err), -1);
+    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    t_qcow2_free(&q);
+
+    in_order(&q);
+    host = t_qcow2_get64(&q, t_qcow2_entry(&q, 4)) & ~T_QCOW2_COPIED;
+    t_qcow2_put64(&q, q.l1 + 16, host); /* a table in a cluster of data that has passed */
+    assert_int_equal(reads(&q, 0, 0, &err), -1);
+    assert_true(err.kind == DC_UNSUPPORTED || err.kind == DC_CORRUPT);
+    t_qcow2_free(&q);
+
+    in_order(&q);
+    host = t_qcow2_get64(&q, t_qcow2_entry(&q, 4)) & ~T_QCOW2_COPIED;
+    t_qcow2_put64(&q, t_qcow2_entry(&q, 1100), T_QCOW2_PACKED | (host + 5)); /* or packed */
+    assert_int_equal(reads(&q, 0, 0, &err), -1);
+    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    t_qcow2_free(&q);
+}
+
+/* A stream that ends early is refused wherever it ends. */
+static void cut_off(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+
+    (void)state;
+    in_order(&q);
+    for (size_t len = q.len - 1; len > 2 * CLUSTER; len -= len / 7) {
+        q.len = len;
+        assert_int_equal(reads(&q, 0, 0, &err), -1);
+        assert_int_equal(err.kind, DC_CORRUPT);
+    }
+    t_qcow2_free(&q);
+}
+
+static void no_place(void **state)
+{
+    struct t_qcow2 q;
+    struct dc_err err;
+    const char *tmp = getenv("TMPDIR");
+    char *old = tmp ? strdup(tmp) : NULL;
+
+    (void)state;
+    in_order(&q);
+    setenv("TMPDIR", "/nowhere/at/all", 1);
+    assert_int_equal(reads(&q, 0, 0, &err), -1);
+    assert_non_null(strstr(err.msg, "spill file in /nowhere/at/all"));
+    if (old)
+        setenv("TMPDIR", old, 1);
+    else
+        unsetenv("TMPDIR");
+    free(old);
+    t_qcow2_free(&q);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(passes_in_order), cmocka_unit_test(forgets),
+        cmocka_unit_test(scattered),       cmocka_unit_test(tables_last),
+        cmocka_unit_test(l1_last),         cmocka_unit_test(needed_twice),
+        cmocka_unit_test(cut_off),         cmocka_unit_test(no_place),
+        cmocka_unit_test(packed_passes),   cmocka_unit_test(packed_twice_or_damaged),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

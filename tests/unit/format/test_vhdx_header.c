@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/format/test_vhdx_header.c - what the head of a VHDX image says, and all that is refused of it. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "format/vhdx.h"
+#include "lib/vhdx_make.h"
+
+static int check(const struct t_vhdx *v, struct dc_vhdx *x, struct dc_err *err)
+{
+    *err = (struct dc_err){0};
+    if (dc_vhdx_parse_front(v->file, DC_VHDX_FRONT_BYTES, x, err) != 0 ||
+        x->metadata.off + DC_VHDX_METADATA_BYTES > v->len ||
+        dc_vhdx_parse_metadata(v->file + x->metadata.off, DC_VHDX_METADATA_BYTES, x, err) != 0)
+        return -1;
+    return dc_vhdx_check(x, v->len, err);
+}
+
+static void good_heads(void **state)
+{
+    (void)state;
+    for (uint32_t block = 1 << 20; block <= 256 << 20; block *= 4) {
+        for (uint32_t sector = 512; sector <= 4096; sector *= 8) {
+            const struct t_vhdx_ways ways = {.blocks = "0.u",
+                                             .block_bytes = block,
+                                             .sector_bytes = sector,
+                                             .less = 4096,
+                                             .bat_first = sector == 512};
+            struct t_vhdx v;
+            struct dc_vhdx x;
+            struct dc_err err;
+
+            t_vhdx_new(&v, &ways);
+            assert_int_equal(check(&v, &x, &err), 0);
+            assert_int_equal(x.virtual_bytes, 3ull * block - 4096);
+            assert_int_equal(x.block_bytes, block);
+            assert_int_equal(x.sector_bytes, sector);
+            assert_int_equal(x.bat.off, v.bat);
+            assert_int_equal(dc_vhdx_blocks(&x), 3);
+            t_vhdx_free(&v);
+        }
+    }
+}
+
+enum { META = 2 << 20, ITEMS = META + 0x10000 };
+
+/* Fields that are changed in a good image of 3 MiB, and what is said of it. */
+static const struct refusal {
+    const char *text;
+    uint64_t at;
+    unsigned bytes;
+    uint64_t value;
+    enum dc_err_kind kind;
+} refusals[] = {
+    {"magic", 0, 1, 0, DC_CORRUPT},
+    {"version 2", T_VHDX_HEADER_2 + 66, 2, 2, DC_UNSUPPORTED},
+    {"qemu-img check -r all", T_VHDX_HEADER_2 + 63, 1, 1, DC_UNSUPPORTED},
+    {"region that this version does not know", T_VHDX_REGIONS + 16, 1, 0, DC_UNSUPPORTED},
+    {"names a region twice", T_VHDX_REGIONS + 8, 4, 2, DC_CORRUPT}, /* with what is below */
+    {"no metadata", META, 1, 0, DC_CORRUPT},
+    {"no metadata", META + 10, 2, 2048, DC_CORRUPT},
+    {"metadata that this version does not know", META + 32, 1, 0, DC_UNSUPPORTED},
+    {"how large its blocks are", META + 10, 2, 0, DC_CORRUPT},
+    {"how large its disk is", META + 10, 2, 1, DC_CORRUPT},
+    {"how large its sectors are", META + 10, 2, 3, DC_CORRUPT},
+    {"at a wrong place", META + 48, 4, 0, DC_CORRUPT},
+    {"at a wrong place", META + 48, 4, UINT32_MAX, DC_CORRUPT},
+    {"at a wrong place", META + 52, 4, 7, DC_CORRUPT},
+    {"blocks of 524288 bytes", ITEMS, 4, 1 << 19, DC_CORRUPT},
+    {"blocks of 536870912 bytes", ITEMS, 4, 1 << 29, DC_CORRUPT},
+    {"blocks of 3145728 bytes", ITEMS, 4, 3 << 20, DC_CORRUPT},
+    {"difference to its parent", ITEMS + 4, 4, 2, DC_UNSUPPORTED},
+    {"disk has 100 bytes", ITEMS + 8, 8, 100, DC_CORRUPT},
+    {"64 TiB at most", ITEMS + 8, 8, (1ull << 46) + 512, DC_CORRUPT},
+    {"too small for", ITEMS + 8, 8, 1ull << 46, DC_CORRUPT},
+    {"sectors of 1024 bytes", ITEMS + 32, 4, 1024, DC_CORRUPT},
+    {"expected whole MiB", T_VHDX_REGIONS + 32, 8, 1, DC_CORRUPT},
+    {"expected whole MiB", T_VHDX_REGIONS + 32, 8, 0, DC_CORRUPT},
+    {"expected whole MiB", T_VHDX_REGIONS + 40, 4, 0, DC_CORRUPT},
+    {"the file ends at", T_VHDX_REGIONS + 32, 8, 1ull << 40, DC_CORRUPT},
+    {"overlap each other", T_VHDX_REGIONS + 32, 8, META, DC_CORRUPT},
+};
+
+static void each_is_refused(void **state)
+{
+    const struct t_vhdx_ways ways = {.blocks = "a.b"};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(refusals); i++) {
+        const struct refusal *r = &refusals[i];
+        struct t_vhdx v;
+        struct dc_vhdx x;
+        struct dc_err err;
+
+        t_vhdx_new(&v, &ways);
+        assert_int_equal(check(&v, &x, &err), 0);
+        t_vhdx_put(&v, r->at, r->value, r->bytes);
+        if (strstr(r->text, "twice"))
+            memcpy(v.file + T_VHDX_REGIONS + 48, v.file + T_VHDX_REGIONS + 16, 32);
+        t_vhdx_sign(&v);
+        if (check(&v, &x, &err) == 0 || err.kind != r->kind || !strstr(err.msg, r->text))
+            fail_msg("refusal %zu (%s): %s", i, r->text, err.msg);
+        t_vhdx_free(&v);
+    }
+}
+
+/* One of each pair may be damaged, and both not. */
+static void checksums(void **state)
+{
+    static const struct {
+        uint64_t damage[2];
+        int want;
+    } rows[] = {
+        {{T_VHDX_HEADER_1 + 4000, 0}, 0},
+        {{T_VHDX_HEADER_2 + 4000, 0}, 0},
+        {{T_VHDX_HEADER_1 + 4000, T_VHDX_HEADER_2 + 4000}, -1},
+        {{T_VHDX_REGIONS + 60000, 0}, 0},
+        {{T_VHDX_REGIONS + 0x10000 + 60000, 0}, 0},
+        {{T_VHDX_REGIONS + 60000, T_VHDX_REGIONS + 0x10000 + 60000}, -1},
+    };
+    const struct t_vhdx_ways ways = {.blocks = "a"};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct t_vhdx v;
+        struct dc_vhdx x;
+        struct dc_err err;
+
+        t_vhdx_new(&v, &ways);
+        for (int k = 0; k < 2; k++)
+            v.file[rows[i].damage[k] ? rows[i].damage[k] : 5000] ^= 1;
+        assert_int_equal(check(&v, &x, &err), rows[i].want);
+        if (rows[i].want != 0)
+            assert_non_null(strstr(err.msg, "checksum"));
+        t_vhdx_free(&v);
+    }
+}
+
+/* The header with the larger number counts, whichever it is. */
+static void newest_header(void **state)
+{
+    const struct t_vhdx_ways ways = {.blocks = "a"};
+
+    (void)state;
+    for (unsigned newest = 0; newest < 2; newest++) {
+        struct t_vhdx v;
+        struct dc_vhdx x;
+        struct dc_err err;
+
+        t_vhdx_new(&v, &ways);
+        t_vhdx_put(&v, T_VHDX_HEADER_1 + 8, newest == 0 ? 9 : 7, 8);
+        t_vhdx_put(&v, T_VHDX_HEADER_1 + 48, 1, 1); /* it has a log */
+        t_vhdx_sign(&v);
+        assert_int_equal(check(&v, &x, &err), newest == 0 ? -1 : 0);
+        t_vhdx_free(&v);
+    }
+}
+
+static void blocks(void **state)
+{
+    static const struct {
+        uint64_t entry;
+        int want;
+        uint64_t off;
+    } rows[] = {
+        {0, 0, 0},
+        {1, 0, 0},
+        {2 | 7 << 20, 0, 0},
+        {3 | 7 << 20, 0, 0},
+        {4, -1, 0},
+        {5, 0, 0},
+        {7 | 4 << 20, -1, 0},
+        {6 | 4 << 20, 0, 4 << 20},
+        {6 | 0x8000 | 4 << 20, 0, 4 << 20}, /* what is between is reserved */
+        {6 | 3 << 20, -1, 0},               /* the block table */
+        {6 | 2 << 20, -1, 0},
+        {6 | 1 << 20, -1, 0},
+        {6, -1, 0},
+        {6 | 6 << 20, -1, 0}, /* behind the file */
+        {6 | 0xfffffffffff00000, -1, 0},
+    };
+    const struct t_vhdx_ways ways = {.blocks = "ab"};
+    struct t_vhdx v;
+    struct dc_vhdx x;
+    struct dc_err err;
+
+    (void)state;
+    t_vhdx_new(&v, &ways);
+    assert_int_equal(check(&v, &x, &err), 0);
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        uint64_t off = 7;
+
+        err = (struct dc_err){0};
+        t_vhdx_put(&v, v.bat, rows[i].entry, 8);
+        if (dc_vhdx_block(&x, v.len, v.file + v.bat, 0, &off, &err) != rows[i].want)
+            fail_msg("entry %zu: %s", i, err.msg);
+        if (rows[i].want == 0)
+            assert_int_equal(off, rows[i].off);
+    }
+    t_vhdx_free(&v);
+}
+
+/* "VHDX, BAT Structure": behind the entries of 2^23 sectors' blocks stands that of a bitmap. */
+static void bitmap_entries(void **state)
+{
+    const struct dc_vhdx small = {.block_bytes = 1 << 20, .sector_bytes = 512};
+    const struct dc_vhdx large = {.block_bytes = 256 << 20, .sector_bytes = 512};
+    const struct dc_vhdx wide = {.block_bytes = 256 << 20, .sector_bytes = 4096};
+
+    (void)state;
+    assert_int_equal(dc_vhdx_entry_off(&small, 4095), 8 * 4095);
+    assert_int_equal(dc_vhdx_entry_off(&small, 4096), 8 * 4097);
+    assert_int_equal(dc_vhdx_entry_off(&large, 15), 8 * 15);
+    assert_int_equal(dc_vhdx_entry_off(&large, 16), 8 * 17);
+    assert_int_equal(dc_vhdx_entry_off(&large, 32), 8 * 34);
+    assert_int_equal(dc_vhdx_entry_off(&wide, 127), 8 * 127);
+    assert_int_equal(dc_vhdx_entry_off(&wide, 128), 8 * 129);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(good_heads), cmocka_unit_test(each_is_refused),
+        cmocka_unit_test(checksums),  cmocka_unit_test(newest_header),
+        cmocka_unit_test(blocks),     cmocka_unit_test(bitmap_entries),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

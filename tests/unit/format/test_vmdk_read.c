@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/format/test_vmdk_read.c - VMDK images through their tables, whoever has written them. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "lib/image_read.h"
+#include "lib/vmdk_make.h"
+
+static void all_layouts(void **state)
+{
+    static const char *const disks[] = {"a",   "",      "....",      "a.b",       ".ab..cd",
+                                        "0a0", "abcde", "a........", "........a", "a0b......c"};
+    static const struct t_image_ways reads[] = {
+        {.threads = 1},
+        {.threads = 2, .keep = true, .keeps = 2, .lanes = 3, .gap = 1 << 16},
+        {.threads = 1, .whole = true, .fragment = 4096},
+        {.threads = 1, .whole = true, .keep = true, .keeps = 2},
+        {.threads = 1, .block = 16384, .memory = 65536, .fragment = 511, .wait_every = 3},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(disks) * 4 * 4 * DC_LEN(reads); i++) {
+        size_t k = i / DC_LEN(disks);
+        const char *disk = disks[i % DC_LEN(disks)];
+        const struct t_vmdk_ways ways = {
+            .layout = k % 4,
+            .grains = disk,
+            .grain_bytes = 4096,
+            .table_entries = 4,
+            .less = disk[0] && k / 4 % 2 ? 1024 : 0,
+            .backwards = k / 8 % 2,
+        };
+        struct t_image_ways read = reads[k / 16];
+        struct t_image_result got;
+        struct t_vmdk v;
+        struct dc_err err = {0};
+
+        t_vmdk_new(&v, &ways);
+        if (t_image_read(v.file, v.len, &read, &got, &err) != 0)
+            fail_msg("\"%s\", layout %d, read %zu: %s", disk, ways.layout, k / 16, err.msg);
+        assert_int_equal(got.len, v.size);
+        if (memcmp(got.bytes, v.volume, v.size) != 0)
+            fail_msg("\"%s\", layout %d, read %zu differs", disk, ways.layout, k / 16);
+        free(got.bytes);
+        t_vmdk_free(&v);
+    }
+}
+
+/* What the tables must not say, and what a grain must not be. */
+static void corrupt_images(void **state)
+{
+    static const struct {
+        const char *text;
+        enum t_vmdk_layout layout;
+        bool data; /* it is in the first grain, not in the first table */
+        unsigned at, bytes;
+        uint64_t value;
+    } rows[] = {
+        {"two blocks", T_VMDK_SPARSE, false, 4, 4, 0}, /* with what is below */
+        {"two blocks", T_VMDK_FRONT, false, 4, 4, 0},
+        {"the file ends at", T_VMDK_SPARSE, false, 0, 4, 0x1000000},
+        {"compressed", T_VMDK_FOOTER, true, 14, 4, 0xffffffff},
+        {"compressed", T_VMDK_FRONT, true, 30, 8, 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct t_vmdk_ways ways = {
+            .layout = rows[i].layout, .grains = "abc", .grain_bytes = 4096};
+        const struct t_image_ways read = {.threads = 1};
+        struct t_image_result got;
+        struct dc_err err = {0};
+        struct t_vmdk v;
+
+        t_vmdk_new(&v, &ways);
+        if (strcmp(rows[i].text, "two blocks") == 0)
+            memcpy(v.file + v.tables + 4, v.file + v.tables, 4);
+        else
+            t_vmdk_put(&v, (rows[i].data ? v.data : v.tables) + rows[i].at, rows[i].value,
+                       rows[i].bytes);
+        assert_int_equal(t_image_read(v.file, v.len, &read, &got, &err), -1);
+        if (err.kind != DC_CORRUPT || !strstr(err.msg, rows[i].text))
+            fail_msg("row %zu (%s): %s", i, rows[i].text, err.msg);
+        t_vmdk_free(&v);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_layouts),
+        cmocka_unit_test(corrupt_images),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,400 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/gateway/test_gateway_export.c - a disk is downloaded from the agent that has it, whole and in parts, by who has the token. */
+#include <fcntl.h>
+#include <poll.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/digest.h"
+#include "decant/cleanup.h"
+#include "gateway_fixture.h"
+#include "lib/http_server.h"
+#include "lib/tool.h"
+#include "proto/rpc.h"
+#include "server_fixture.h"
+
+#define TOKEN     "5kvJ2j4KP1"
+#define FILES     "/v1/export/ns/ex/volumes/disk/"
+#define MANIFESTS "/v1/export/ns/ex/internal/manifests/"
+/* Only these of an answer: its body is no text. */
+#define HEADERS "--no-include -D - -o /dev/null "
+#define SIZE    (IMAGE + (8u << 20)) /* the rest is a hole */
+
+struct exported {
+    struct stack *s;
+    struct t_server *api;
+    struct t_reply reply;
+    char body[1024];
+};
+
+/* --- The agent, and what the controller tells it --- */
+
+static void spawn_agent(struct stack *s, int port)
+{
+    const struct dc_rpc_tls tls = {.dir = stack_path("controller"), .peer_name = "decant-node"};
+    char listen[32], target[32];
+    char *argv[] = {stack_text(DECANT_NODE),
+                    stack_text("--worker"),
+                    stack_text("--lend"),
+                    stack_text("--volume"),
+                    stack_text(stack_path("volume")),
+                    stack_text("--listen"),
+                    listen,
+                    stack_text("--tls-dir"),
+                    stack_text(stack_path("node")),
+                    stack_text("--state-dir"),
+                    stack_text(stack_path("state")),
+                    stack_text("--node-name"),
+                    stack_text("n"),
+                    NULL};
+    struct dc_err err = {0};
+
+    (void)snprintf(listen, sizeof listen, "127.0.0.1:%d", port);
+    s->node_port = spawn_server(argv, &s->node);
+    assert_int_not_equal(s->node_port, 0);
+    (void)snprintf(target, sizeof target, "127.0.0.1:%d", s->node_port);
+    assert_int_equal(dc_rpc_client_new(target, &tls, &s->client, &err), 0);
+}
+
+static Decant__V1alpha1__FillStatus *start_export(struct stack *s)
+{
+    Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
+    Decant__V1alpha1__VolumeSource from = DECANT__V1ALPHA1__VOLUME_SOURCE__INIT;
+    Decant__V1alpha1__Volume volume = DECANT__V1ALPHA1__VOLUME__INIT;
+    Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
+    Decant__V1alpha1__Export export = DECANT__V1ALPHA1__EXPORT__INIT;
+    Decant__V1alpha1__Lend lend = DECANT__V1ALPHA1__LEND__INIT;
+    char token[DC_DIGEST_TEXT] = "sha256:";
+    ProtobufCMessage *reply = NULL;
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_sha256_hex(TOKEN, strlen(TOKEN), token + strlen(token), &err), 0);
+    volume.mode = DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
+    from.volume = &volume;
+    source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
+    source.volume = &from;
+    export.version = stack_text("1");
+    export.token_digest = token;
+    lend.export = &export;
+    req.fill_id = stack_text("export-1");
+    req.generation = 1;
+    req.claim = stack_text("ns/disk");
+    req.source = &source;
+    req.lend = &lend;
+    if (dc_rpc_call(s->client, &decant__v1alpha1__fills__descriptor, "StartFill", &req.base,
+                    10000, &reply, NULL, &err) != 0)
+        fail_msg("StartFill: %s", err.msg);
+    return (Decant__V1alpha1__FillStatus *)(void *)reply;
+}
+
+/* Until the disk was read once, which tells its digest and where its data are. */
+static void await_digest(struct stack *s)
+{
+    for (int i = 0; i < 1000; i++) {
+        Decant__V1alpha1__FillStatus *status = start_export(s);
+        bool known = status->export && status->export->digest[0];
+
+        assert_int_not_equal(status->phase, DECANT__V1ALPHA1__FILL_PHASE__FAILED);
+        decant__v1alpha1__fill_status__free_unpacked(status, NULL);
+        if (known)
+            return;
+        (void)poll(NULL, 0, 10);
+    }
+    fail_msg("no digest");
+}
+
+/* --- The API server and the gateway --- */
+
+static void serve_status(struct exported *e)
+{
+    char kubeconfig[128], text[512];
+
+    (void)snprintf(kubeconfig, sizeof kubeconfig, "%s/kubeconfig", stack_dir);
+    (void)snprintf(
+        e->body, sizeof e->body,
+        "{\"metadata\":{\"namespace\":\"ns\",\"name\":\"ex\"},\"status\":{\"phase\":"
+        "\"Ready\",\"servers\":[{\"volume\":\"disk\",\"id\":\"export-1\",\"agent\":"
+        "\"127.0.0.1:%d\"}],\"links\":{\"internal\":{\"cert\":\"PEM\",\"volumes\":[{\"name\":"
+        "\"disk\",\"formats\":[{\"format\":\"raw\",\"url\":\"https://a.b/"
+        "disk.img\",\"size\":%u},"
+        "{\"format\":\"qcow2\",\"url\":\"https://a.b/disk.qcow2\"}]}]}},\"definitions\":[{"
+        "\"kind\":\"PersistentVolumeClaim\",\"metadata\":{\"name\":\"disk\"},\"spec\":{"
+        "\"volumeMode\":\"Block\",\"resources\":{\"requests\":{\"storage\":\"1Mi\"}}}}]}}",
+        e->s->node_port, SIZE);
+    e->reply = (struct t_reply){.headers = "Content-Type: application/json\r\n",
+                                .body = e->body,
+                                .len = strlen(e->body)};
+    e->api = t_server_start(&e->reply, 1);
+    (void)snprintf(
+        text, sizeof text,
+        "{\"clusters\":[{\"name\":\"c\",\"cluster\":{\"server\":\"%s\"}}],"
+        "\"users\":[{\"name\":\"u\",\"user\":{}}],\"current-context\":\"c\","
+        "\"contexts\":[{\"name\":\"c\",\"context\":{\"cluster\":\"c\",\"user\":\"u\"}}]}",
+        t_server_url(e->api, ""));
+    t_write_file(kubeconfig, text, strlen(text));
+    stack_end_gateway(e->s);
+    stack_gateway_to(e->s, "127.0.0.1:1", kubeconfig);
+}
+
+static int begin(void **state)
+{
+    static struct exported e;
+    struct stack *s;
+    size_t len;
+
+    (void)stack_begin(state);
+    s = *state;
+    e = (struct exported){.s = s};
+    dc_rpc_client_free(s->client);
+    stack_kill(s->node, SIGTERM);
+    dc_autofree char *image = t_read_file(stack_path("image"), &len);
+    t_write_file(stack_path("volume/disk.img"), image, len);
+    assert_int_equal(truncate(stack_path("volume/disk.img"), SIZE), 0);
+    spawn_agent(s, 0);
+    await_digest(s);
+    serve_status(&e);
+    (void)snprintf(s->token, sizeof s->token, TOKEN);
+    *state = &e;
+    return 0;
+}
+
+static int end(void **state)
+{
+    struct exported *e = *state;
+
+    t_server_stop(e->api);
+    *state = e->s;
+    return stack_end(state);
+}
+
+/* --- Tests --- */
+
+static void copy_path(char ret[96])
+{
+    (void)snprintf(ret, 96, "%s/copy", stack_dir);
+}
+
+static void same(const char *copy)
+{
+    char command[256];
+
+    (void)snprintf(command, sizeof command, "cmp %s/volume/disk.img %s", stack_dir, copy);
+    assert_int_equal(t_run(command), 0);
+}
+
+static void whole(void **state)
+{
+    struct stack *s = ((struct exported *)*state)->s;
+    char arguments[256], command[512], copy[96];
+
+    copy_path(copy);
+    stack_expect(s, "-I", FILES "disk.img", 200, "Content-Length: 11534848");
+    assert_non_null(strstr(s->said, "Accept-Ranges: bytes"));
+    assert_non_null(strstr(s->said, "Repr-Digest: sha-256=:"));
+    /* -i writes the header, too. */
+    (void)snprintf(arguments, sizeof arguments, "--no-include -o %s", copy);
+    assert_int_equal(stack_curl(s, arguments, FILES "disk.img"), 200);
+    same(copy);
+    assert_int_equal(stack_curl(s, arguments, FILES "disk.qcow2"), 200);
+    (void)snprintf(command, sizeof command,
+                   "qemu-img compare -q -f raw -F qcow2 %s/volume/disk.img %s", stack_dir,
+                   copy);
+    assert_int_equal(t_run(command), 0);
+}
+
+/* As clients do that were cut: with the entity tag of what they have. */
+static void parts(void **state)
+{
+    struct stack *s = ((struct exported *)*state)->s;
+    char arguments[512], etag[128], copy[96];
+
+    copy_path(copy);
+    stack_expect(s, HEADERS "-r 0-99", FILES "disk.img", 206,
+                 "Content-Range: bytes 0-99/11534848");
+    const char *at = strstr(s->said, "ETag: ");
+    assert_non_null(at);
+    (void)snprintf(etag, sizeof etag, "%.*s", (int)strcspn(at + 6, "\r"), at + 6);
+    (void)snprintf(arguments, sizeof arguments, "--no-include -r 0-4999999 -o %s", copy);
+    assert_int_equal(stack_curl(s, arguments, FILES "disk.img"), 206);
+    (void)snprintf(arguments, sizeof arguments, "--no-include -C - -H 'If-Range: %s' -o %s",
+                   etag, copy);
+    assert_int_equal(stack_curl(s, arguments, FILES "disk.img"), 206);
+    same(copy);
+    stack_expect(s, HEADERS "-r 5- -H 'If-Range: \"other\"'", FILES "disk.img", 200, "ETag");
+    stack_expect(s, "-r 11534848-", FILES "disk.img", 416, "Content-Range: bytes */11534848");
+    (void)snprintf(arguments, sizeof arguments, "-H 'If-None-Match: %s'", etag);
+    stack_expect(s, arguments, FILES "disk.img", 304, "");
+    stack_expect(s, "-H 'If-Match: \"other\"'", FILES "disk.img", 412, "start it again");
+}
+
+/* Until the agent has packed all of it once. */
+static void await_length(struct stack *s, const char *file)
+{
+    for (int i = 0; i < 1000; i++) {
+        if (stack_curl(s, "-I", file) == 200 && strstr(s->said, "Content-Length: "))
+            return;
+        (void)poll(NULL, 0, 10);
+    }
+    fail_msg("%s has no length", file);
+}
+
+static void check_unpacked(const char *tool, const char *copy)
+{
+    char command[512];
+
+    (void)snprintf(command, sizeof command, "%s -dc <%s | cmp - %s/volume/disk.img", tool, copy,
+                   stack_dir);
+    FILE *out = popen(command, "re"); /* NOLINT(cert-env33-c): the test's own words */
+    assert_int_equal(pclose(out), 0);
+}
+
+/* While nobody knows how long the file is, it is a stream; afterwards it has ranges, and is the same. */
+static void packed(void **state)
+{
+    struct stack *s = ((struct exported *)*state)->s;
+    char arguments[256], copy[96];
+
+    copy_path(copy);
+    (void)snprintf(arguments, sizeof arguments, "--no-include -r 0-99 -D - -o %s", copy);
+    stack_expect(s, arguments, FILES "disk.img.zst", 200, "Transfer-Encoding: chunked");
+    check_unpacked("zstd", copy);
+
+    stack_expect(s, "-r 5-", FILES "disk.img.gz", 503, "Retry-After: 5");
+    await_length(s, FILES "disk.img.gz");
+    (void)snprintf(arguments, sizeof arguments, "--no-include -r 0-7000 -o %s", copy);
+    assert_int_equal(stack_curl(s, arguments, FILES "disk.img.gz"), 206);
+    (void)snprintf(arguments, sizeof arguments, "--no-include -C - -o %s", copy);
+    assert_int_equal(stack_curl(s, arguments, FILES "disk.img.gz"), 206);
+    check_unpacked("gzip", copy);
+}
+
+/* What another cluster imports, once the agent has the digest of the file that it will read. */
+static void manifests(void **state)
+{
+    struct stack *s = ((struct exported *)*state)->s;
+    char digest[96] = "checksum: sha256:";
+
+    for (int i = 0; i < 1000 && stack_curl(s, "", MANIFESTS "all") == 503; i++)
+        (void)poll(NULL, 0, 10);
+    stack_expect(s, "", MANIFESTS "all", 200, "\"kind\": \"List\"");
+    assert_int_equal(stack_curl(s, "--no-include", FILES "disk.qcow2.sha256"), 200);
+    memcpy(digest + strlen("checksum: sha256:"), s->said, 64);
+    stack_expect(s, "-H 'Accept: application/yaml'", MANIFESTS "all", 200, digest);
+    assert_non_null(strstr(s->said, "url: https://a.b/disk.qcow2\n"));
+    assert_non_null(strstr(s->said, "storage: \"11534848\"\n"));
+    assert_non_null(strstr(s->said, "token: \"x-kubevirt-export-token: " TOKEN "\"\n"));
+    assert_non_null(strstr(s->said, "ca.pem: PEM\n"));
+    stack_expect(s, "", MANIFESTS "secret", 200, "header-secret-ex");
+    assert_null(strstr(s->said, "Import"));
+    stack_expect(s, "", "/v1/export/ns/ex/external/manifests/all", 404,
+                 "status.links.internal");
+    stack_expect(s, "-X PUT", MANIFESTS "all", 405, "Allow: GET, HEAD");
+    (void)snprintf(s->token, sizeof s->token, "other");
+    stack_expect(s, "", MANIFESTS "all", 401, "another token");
+    stack_expect(s, "", MANIFESTS "secret", 401, "another token");
+    (void)snprintf(s->token, sizeof s->token, TOKEN);
+}
+
+static void refused(void **state)
+{
+    struct exported *e = *state;
+    struct stack *s = e->s;
+
+    stack_expect(s, "-X PUT", FILES "disk.img", 405, "Allow: GET, HEAD");
+    stack_expect(s, "", "/v1/export/ns/ex/volumes/other/disk.img", 404, "has no volume other");
+    (void)snprintf(s->token, sizeof s->token, "5kvJ2j4KP2");
+    stack_expect(s, "", FILES "disk.img", 401, "another token");
+    size_t before = t_server_requests(e->api);
+    s->token[0] = '\0';
+    stack_expect(s, "", FILES "disk.img", 401, "no token");
+    stack_expect(s, "-H 'x-kubevirt-export-token;'", FILES "disk.img", 401, "no token");
+    assert_int_equal(t_server_requests(e->api), before);
+    stack_expect(s, "-H 'x-kubevirt-export-token: " TOKEN "' -r 0-0 " HEADERS, FILES "disk.img",
+                 206, "");
+    stack_expect(s, HEADERS "-r 0-0", FILES "disk.img?x-kubevirt-export-token=" TOKEN, 206, "");
+}
+
+/* The download goes on with the next agent, as the disk is the same. */
+static void agent_killed(void **state)
+{
+    struct exported *e = *state;
+    struct stack *s = e->s;
+    char command[1024], copy[96];
+    struct stat st = {0};
+
+    copy_path(copy);
+    (void)snprintf(command, sizeof command,
+                   "curl -sS --max-time 60 --limit-rate 4M --cacert %s/people/tls.crt -H "
+                   "'x-kubevirt-export-token: " TOKEN "' -o %s https://localhost:%d" FILES
+                   "disk.img",
+                   stack_dir, copy, s->gateway_port);
+    FILE *out = popen(command, "re"); /* NOLINT(cert-env33-c): the test's own words */
+    for (int i = 0; i < 1000 && st.st_size == 0; i++) {
+        (void)poll(NULL, 0, 10);
+        (void)stat(copy, &st);
+    }
+    assert_true(st.st_size > 0 && st.st_size < SIZE);
+    dc_rpc_client_free(s->client);
+    stack_kill(s->node, SIGKILL);
+    spawn_agent(s, s->node_port);
+    await_digest(s);
+    assert_int_equal(pclose(out), 0);
+    same(copy);
+}
+
+/* Pages that the kernel has had to map for a process. proc(5): minflt is the eighth field behind the name. */
+static unsigned long count_faults(pid_t pid)
+{
+    char path[64], text[1024];
+
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", pid);
+    FILE *f = fopen(path, "re");
+    assert_non_null(f);
+    assert_non_null(fgets(text, sizeof text, f));
+    (void)fclose(f);
+    const char *at = strrchr(text, ')');
+    for (int i = 0; at && i < 8; i++)
+        at = strchr(at + 1, ' ');
+    assert_non_null(at);
+    return strtoul(at, NULL, 10);
+}
+
+/* Buffers are used again: a download costs no new page for each of the disk. */
+static void memory_kept(void **state)
+{
+    struct stack *s = ((struct exported *)*state)->s;
+    unsigned long agent = 0, gateway = 0;
+
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    skip(); /* they keep what is freed from being used again */
+#endif
+    for (int i = 0; i < 3; i++) { /* the first ones have to get their buffers */
+        agent = count_faults(s->node);
+        gateway = count_faults(s->gateway);
+        stack_expect(s, HEADERS, FILES "disk.img", 200, "");
+    }
+    assert_true(count_faults(s->node) - agent < IMAGE / 4096);
+    assert_true(count_faults(s->gateway) - gateway < IMAGE / 4096);
+}
+
+int main(void)
+{
+#define T(name) cmocka_unit_test_setup_teardown(name, begin, end)
+    const struct CMUnitTest tests[] = {
+        T(whole),   T(parts),        T(packed),      T(manifests),
+        T(refused), T(agent_killed), T(memory_kept), cmocka_unit_test(stack_gateways_end)};
+
+    (void)signal(SIGPIPE, SIG_IGN);
+    dc_rpc_init();
+    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    dc_rpc_exit();
+    return rc;
+}

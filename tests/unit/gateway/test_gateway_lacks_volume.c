@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/gateway/test_gateway_lacks_volume.c - who sends waits for a volume, but not for ever. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/clock.h"
+#include "gateway/agent_upload.h"
+
+#define NOW_NS (1000 * DC_NS_PER_S)
+
+static void test_lacks_volume(void **state)
+{
+    Decant__V1alpha1__UploadState s = DECANT__V1ALPHA1__UPLOAD_STATE__INIT;
+    uint64_t since = 0;
+
+    (void)state;
+    s.volume = DECANT__V1ALPHA1__VOLUME_USE__IN_USE;
+    assert_false(dc_gw_lacks_volume(&s, NOW_NS, &since));
+    s.volume = DECANT__V1ALPHA1__VOLUME_USE__WANTED;
+    assert_false(dc_gw_lacks_volume(&s, NOW_NS, &since));
+    assert_false(dc_gw_lacks_volume(&s, NOW_NS + 299 * DC_NS_PER_S, &since));
+    assert_true(dc_gw_lacks_volume(&s, NOW_NS + 300 * DC_NS_PER_S, &since));
+
+    /* It has come, and is away again later: another wait. */
+    s.volume = DECANT__V1ALPHA1__VOLUME_USE__IN_USE;
+    assert_false(dc_gw_lacks_volume(&s, NOW_NS + 301 * DC_NS_PER_S, &since));
+    s.volume = DECANT__V1ALPHA1__VOLUME_USE__WANTED;
+    assert_false(dc_gw_lacks_volume(&s, NOW_NS + 700 * DC_NS_PER_S, &since));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_lacks_volume)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+# The programs themselves, and curl.
+foreach(part gateway gateway_api gateway_export gateway_node)
+    decant_test(pipeline ${part} LINK decant_proto PkgConfig::OPENSSL
+        SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c ${PROJECT_SOURCE_DIR}/tests/lib/server_fixture.c
+            ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c)
+    target_compile_definitions(test_${part} PRIVATE DECANT_NODE="$<TARGET_FILE:decant-node>"
+        DECANT_GATEWAY="$<TARGET_FILE:decant-gateway>")
+    add_dependencies(test_${part} decant-node decant-gateway)
+    # The library's copies of what is sent make a false report for every eight bytes: see proto.cmake.
+    set_tests_properties(pipeline/${part} PROPERTIES
+        ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
+endforeach()
+
+target_sources(test_gateway_export PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
+
+decant_test(unit gateway_resolve LINK decant_gateway)
+target_link_options(test_gateway_resolve PRIVATE -Wl,--wrap=getaddrinfo)
+
+# It runs a gateway itself, which finds its libraries from here as the program does.
+target_link_libraries(test_gateway_api PRIVATE decant_gateway)
+set_target_properties(test_gateway_api PROPERTIES BUILD_RPATH "$ORIGIN/../lib/decant")
+decant_test(unit gateway_front_proxy LINK decant_gateway PkgConfig::OPENSSL
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c)
+decant_test(unit gateway_admit_claim LINK decant_gateway)
+decant_test(unit gateway_download_request LINK decant_gateway)
+decant_test(unit gateway_lacks_volume LINK decant_gateway)

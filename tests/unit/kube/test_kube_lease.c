@@ -1,0 +1,380 @@
+// SPDX-License-Identifier: Apache-2.0
+/* One leader: taken, renewed, waited for, lost in time, given back. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "kube/lease.h"
+#include "unit/kube/kube_fixture.h"
+
+#define LEASE(version, holder, seconds, transitions)                                          \
+    BODY("{\"metadata\":{\"name\":\"l\",\"resourceVersion\":\"" version "\"},"                \
+         "\"spec\":{\"holderIdentity\":\"" holder "\",\"leaseDurationSeconds\":" seconds      \
+         ",\"acquireTime\":\"2026-01-01T00:00:00.000000Z\",\"leaseTransitions\":" transitions \
+         "}}")
+
+static struct kube_fixture fx;
+static unsigned acquired, lost, follows, released, troubles;
+static int64_t transitions;
+static char told[64];
+
+static void on_acquired(void *arg, int64_t n)
+{
+    (void)arg;
+    transitions = n;
+    acquired++;
+}
+
+static void on_lost(void *arg, const struct dc_err *err)
+{
+    (void)arg;
+    assert_int_equal(err->kind, DC_UNAVAILABLE);
+    assert_non_null(strstr(err->msg, "n/l is lost"));
+    lost++;
+}
+
+static void on_follows(void *arg, const char *holder)
+{
+    (void)arg;
+    (void)snprintf(told, sizeof told, "%s", holder);
+    follows++;
+}
+
+static void on_trouble(void *arg, const struct dc_err *err)
+{
+    (void)arg;
+    assert_int_not_equal(err->kind, DC_OK);
+    troubles++;
+}
+
+static void on_released(void *arg)
+{
+    (void)arg;
+    released++;
+}
+
+static void on_next(void *arg, const struct dc_kube_reply *reply)
+{
+    unsigned *answered = arg;
+
+    (void)reply;
+    (*answered)++;
+}
+
+/* Requests have a third of it. A busy machine holds this process up for a while. */
+#define DURATION_MS 3000
+
+static struct dc_kube_lease *begin_as(const struct t_reply *script, size_t n, bool takes_over)
+{
+    const struct dc_kube_lease_spec spec = {.ns = "n",
+                                            .name = "l",
+                                            .holder = "me",
+                                            .duration_ms = DURATION_MS,
+                                            .retry_ms = 20,
+                                            .takes_over = takes_over,
+                                            .acquired = on_acquired,
+                                            .lost = on_lost,
+                                            .follows = on_follows,
+                                            .trouble = on_trouble};
+    struct dc_kube_lease *lease = NULL;
+    struct dc_err err = {0};
+
+    acquired = lost = follows = released = troubles = 0;
+    kube_begin(&fx, script, n);
+    assert_int_equal(dc_kube_lease_new(fx.kube, &spec, &lease, &err), 0);
+    assert_false(dc_kube_lease_held(lease));
+    return lease;
+}
+
+static struct dc_kube_lease *begin(const struct t_reply *script, size_t n)
+{
+    return begin_as(script, n, false);
+}
+
+static void end(struct dc_kube_lease *lease)
+{
+    dc_kube_lease_free(lease);
+    kube_end(&fx);
+}
+
+static bool asked(size_t i, const char *what)
+{
+    const char *head = t_server_request(fx.server, i);
+    return head && strstr(head, what);
+}
+
+/* The server's reader leaves a body before the next head of its connection. */
+static bool sent(size_t i, const char *what)
+{
+    return asked(i + 1, what);
+}
+
+static void run_for(uint64_t ms)
+{
+    const unsigned never = 0;
+    (void)kube_reaches(&fx, &never, 1, ms);
+}
+
+static void made_and_renewed(void **state)
+{
+    static const struct t_reply script[] = {{.status = 404, BODY("{}")},
+                                            {.status = 201, LEASE("1", "me", "1", "0")},
+                                            {LEASE("2", "me", "1", "0")}};
+    struct dc_kube_lease *lease = begin(script, DC_LEN(script));
+
+    (void)state;
+    assert_true(kube_reaches(&fx, &acquired, 1, 60000));
+    assert_true(dc_kube_lease_held(lease));
+    assert_int_equal(transitions, 0);
+    run_for(DURATION_MS + 500); /* longer than it lasts without renewals */
+    assert_true(dc_kube_lease_held(lease));
+    assert_int_equal(acquired, 1);
+    assert_int_equal(lost, 0);
+    assert_true(asked(0, "GET /apis/coordination.k8s.io/v1/namespaces/n/leases/l "));
+    assert_true(asked(1, "POST /apis/coordination.k8s.io/v1/namespaces/n/leases?"));
+    assert_true(asked(2, "PUT "));
+    assert_true(sent(2, "\"resourceVersion\":\"1\""));
+    assert_true(sent(2, "\"acquireTime\":\"2026-01-01T00:00:00.000000Z\"")); /* since then */
+    end(lease);
+}
+
+static void ours_from_before(void **state)
+{
+    static const struct t_reply script[] = {{LEASE("7", "me", "100", "3")},
+                                            {LEASE("8", "me", "1", "3")}};
+    struct dc_kube_lease *lease = begin(script, DC_LEN(script));
+
+    (void)state;
+    assert_true(kube_reaches(&fx, &acquired, 1, 60000));
+    assert_int_equal(transitions, 3);
+    end(lease);
+}
+
+/* Its holder is gone: not before the time of the lease has passed here. */
+static void taken_over(void **state)
+{
+    static const struct t_reply other = {LEASE("7", "other", "1", "3")};
+    struct t_reply script[256];
+    struct dc_kube_lease *lease;
+    uint64_t began = dc_clock_ns();
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(script); i++)
+        script[i] = other;
+    lease = begin(script, DC_LEN(script));
+    assert_true(kube_reaches(&fx, &acquired, 1, 60000));
+    assert_true(dc_clock_ns() - began >= DC_NS_PER_S);
+    assert_int_equal(follows, 1);
+    assert_string_equal(told, "other");
+    assert_int_equal(transitions, 4);
+    size_t put = t_server_requests(fx.server) - 1;
+    assert_true(asked(put, "PUT "));
+    for (int i = 0; i < 6000 && t_server_requests(fx.server) < put + 2; i++)
+        run_for(10); /* until the next request */
+    assert_true(sent(put, "\"leaseTransitions\":4"));
+    assert_true(sent(put, "\"holderIdentity\":\"me\""));
+    end(lease);
+}
+
+static void not_taken_from_who_renews(void **state)
+{
+    static const struct t_reply two[] = {{LEASE("1", "other", "1", "0")},
+                                         {LEASE("2", "other", "1", "0")}};
+    struct t_reply script[256];
+    struct dc_kube_lease *lease;
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(script); i++)
+        script[i] = two[i % 2];
+    lease = begin(script, DC_LEN(script));
+    run_for(1500);
+    assert_int_equal(acquired, 0);
+    for (size_t i = 0; i < t_server_requests(fx.server); i++)
+        assert_false(asked(i, "PUT "));
+    end(lease);
+}
+
+/* At once; but it works only when the other one must have stopped. */
+static void taken_from_who_renews(void **state)
+{
+    static const struct t_reply script[] = {{LEASE("1", "other", "1", "0")},
+                                            {LEASE("2", "me", "1", "1")}};
+    struct dc_kube_lease *lease = begin_as(script, DC_LEN(script), true);
+
+    (void)state;
+    assert_true(kube_reaches(&fx, &acquired, 1, 60000));
+    assert_true(asked(1, "PUT "));
+    assert_false(dc_kube_lease_held(lease));
+    run_for(1200); /* the other one has a second */
+    assert_true(dc_kube_lease_held(lease));
+    assert_int_equal(lost, 0);
+    end(lease);
+}
+
+static void given_back_is_free(void **state)
+{
+    static const struct t_reply script[] = {{LEASE("7", "", "1", "3")},
+                                            {.status = 409, BODY("{\"reason\":\"Conflict\"}")},
+                                            {LEASE("8", "other", "100", "4")}};
+    struct dc_kube_lease *lease = begin(script, DC_LEN(script));
+
+    (void)state;
+    assert_true(kube_reaches(&fx, &follows, 1, 60000)); /* somebody else was faster */
+    assert_int_equal(acquired, 0);
+    end(lease);
+}
+
+/* It may not be read, then not written: told once each time, whatever can be done in between. */
+static void no_right(void **state)
+{
+    static const struct t_reply denied = {.status = 403, BODY("{}")};
+    const struct t_reply reads[] = {denied, denied, {LEASE("1", "other", "100", "0")},
+                                    denied, denied, {LEASE("1", "other", "100", "0")}};
+    const struct t_reply writes[] = {
+        {.status = 404, BODY("{}")}, denied,
+        {.status = 404, BODY("{}")}, denied,
+        {.status = 404, BODY("{}")}, {.status = 201, LEASE("1", "me", "1", "0")}};
+    struct dc_kube_lease *lease = begin(reads, DC_LEN(reads));
+
+    (void)state;
+    assert_true(kube_reaches(&fx, &troubles, 2, 60000));
+    run_for(60);
+    assert_int_equal(troubles, 2);
+    end(lease);
+    lease = begin(writes, DC_LEN(writes));
+    assert_true(kube_reaches(&fx, &acquired, 1, 60000));
+    assert_int_equal(troubles, 1);
+    end(lease);
+}
+
+/* A server that cannot be asked for a moment is no news; one that cannot for long is, once. */
+static void silent_for_long(void **state)
+{
+    static const struct t_reply script[] = {{.status = 500, BODY("{}")}};
+    struct dc_kube_lease *lease = begin(script, DC_LEN(script));
+    uint64_t begun = dc_clock_ns();
+
+    (void)state;
+    assert_true(kube_reaches(&fx, &troubles, 1, 60000));
+    assert_true(dc_clock_ns() - begun >= DURATION_MS * DC_NS_PER_MS);
+    run_for(60);
+    assert_int_equal(troubles, 1);
+    end(lease);
+}
+
+static void lost_in_time(void **state)
+{
+    static const struct t_reply script[] = {{.status = 404, BODY("{}")},
+                                            {.status = 201, LEASE("1", "me", "1", "0")},
+                                            {.status = 500, BODY("{}")}};
+    uint64_t took = UINT64_MAX;
+
+    (void)state;
+    /* Before anybody else may take it. A busy machine may hold this process up, but not each time. */
+    for (int i = 0; i < 10 && took >= DURATION_MS * DC_NS_PER_MS; i++) {
+        struct dc_kube_lease *lease = begin(script, DC_LEN(script));
+        uint64_t began = dc_clock_ns();
+
+        assert_true(kube_reaches(&fx, &lost, 1, 60000));
+        took = dc_clock_ns() - began;
+        assert_false(dc_kube_lease_held(lease));
+        run_for(100);
+        assert_int_equal(lost, 1);
+        end(lease);
+    }
+    assert_true(took < DURATION_MS * DC_NS_PER_MS);
+}
+
+static void lost_to_another(void **state)
+{
+    static const struct t_reply script[] = {{.status = 404, BODY("{}")},
+                                            {.status = 201, LEASE("1", "me", "1", "0")},
+                                            {.status = 409, BODY("{\"reason\":\"Conflict\"}")},
+                                            {LEASE("2", "other", "1", "1")}};
+    struct dc_kube_lease *lease = begin(script, DC_LEN(script));
+
+    (void)state;
+    assert_true(kube_reaches(&fx, &lost, 1, 60000));
+    assert_false(dc_kube_lease_held(lease));
+    end(lease);
+}
+
+/* A renewal whose answer was lost: the object is another one, and still ours. */
+static void conflict_with_ourselves(void **state)
+{
+    static const struct t_reply script[] = {{.status = 404, BODY("{}")},
+                                            {.status = 201, LEASE("1", "me", "1", "0")},
+                                            {.status = 409, BODY("{\"reason\":\"Conflict\"}")},
+                                            {LEASE("2", "me", "1", "0")},
+                                            {LEASE("3", "me", "1", "0")}};
+    struct dc_kube_lease *lease = begin(script, DC_LEN(script));
+
+    (void)state;
+    run_for(DURATION_MS + 500);
+    assert_true(dc_kube_lease_held(lease));
+    assert_true(sent(4, "\"resourceVersion\":\"2\""));
+    assert_int_equal(acquired, 1);
+    end(lease);
+}
+
+static void given_back(void **state)
+{
+    static const struct t_reply script[] = {{.status = 404, BODY("{}")},
+                                            {.status = 201, LEASE("1", "me", "1", "0")}};
+    struct dc_kube_lease *lease = begin(script, DC_LEN(script));
+
+    (void)state;
+    assert_true(kube_reaches(&fx, &acquired, 1, 60000));
+    dc_kube_lease_release(lease, 60000, on_released, NULL);
+    assert_false(dc_kube_lease_held(lease));
+    assert_int_equal(released, 0);
+    assert_true(kube_reaches(&fx, &released, 1, 60000));
+    assert_int_equal(lost, 0);
+    size_t put = t_server_requests(fx.server) - 1;
+    struct dc_kube_request next = {.verb = DC_KUBE_LIST, .ref = {.kind = DC_KUBE_LEASE}};
+    struct dc_err err = {0};
+    unsigned answered = 0;
+    assert_int_equal(dc_kube_start(fx.kube, &next, on_next, &answered, NULL, &err), 0);
+    assert_true(kube_reaches(&fx, &answered, 1, 60000));
+    assert_true(sent(put, "\"holderIdentity\":\"\""));
+    end(lease);
+}
+
+static void given_back_without_having_it(void **state)
+{
+    static const struct t_reply script[] = {{.stall = true, BODY("{}")}};
+    struct dc_kube_lease *lease = begin(script, DC_LEN(script));
+
+    (void)state;
+    dc_kube_lease_release(lease, 5000, on_released, NULL);
+    assert_true(kube_reaches(&fx, &released, 1, 60000));
+    end(lease);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(made_and_renewed),
+        cmocka_unit_test(ours_from_before),
+        cmocka_unit_test(taken_over),
+        cmocka_unit_test(not_taken_from_who_renews),
+        cmocka_unit_test(taken_from_who_renews),
+        cmocka_unit_test(given_back_is_free),
+        cmocka_unit_test(no_right),
+        cmocka_unit_test(silent_for_long),
+        cmocka_unit_test(lost_in_time),
+        cmocka_unit_test(lost_to_another),
+        cmocka_unit_test(conflict_with_ourselves),
+        cmocka_unit_test(given_back),
+        cmocka_unit_test(given_back_without_having_it),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/net/test_http_err.c - each way in which a certificate can be wrong has its own advice. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "net/http.h"
+#include "net/http_err.h"
+
+static void certificates(void **state)
+{
+    /* The words of curl 7.88 with OpenSSL 3. */
+    static const struct {
+        const char *detail, *advice;
+    } rows[] = {
+        {"SSL: no alternative certificate subject name matches target host name 'a.example'",
+         "is for another name"},
+        {"SSL: certificate subject name 'b.example' does not match target host name "
+         "'a.example'",
+         "is for another name"},
+        {"SSL certificate problem: certificate has expired", "has expired"},
+        {"SSL certificate problem: certificate is not yet valid", "not valid yet"},
+        {"SSL certificate problem: self-signed certificate", "give the CA that signed it"},
+        {"SSL certificate problem: unable to get local issuer certificate",
+         "give the CA that signed it"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_err err = {0};
+
+        http_err_set(&err, CURLE_PEER_FAILED_VERIFICATION, "a.example/x", rows[i].detail, true);
+        assert_int_equal(err.kind, DC_DENIED);
+        if (!strstr(err.msg, rows[i].advice))
+            fail_msg("%s", err.msg);
+    }
+}
+
+/* A name that nobody knows will not be known in ten seconds; a server that is down may be up. */
+static void what_lasts(void **state)
+{
+    struct dc_err unknown = {0}, down = {0};
+
+    (void)state;
+    http_err_set(&unknown, CURLE_COULDNT_RESOLVE_HOST, "a.example/x", "", false);
+    http_err_set(&down, CURLE_COULDNT_CONNECT, "a.example/x", "", false);
+    assert_int_equal(unknown.kind, DC_REMOTE);
+    assert_int_equal(unknown.sys, DC_HTTP_LASTING);
+    assert_int_equal(down.sys, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(certificates),
+                                       cmocka_unit_test(what_lasts)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

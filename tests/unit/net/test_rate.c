@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/net/test_rate.c - bytes a second, over simulated time. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "net/rate.h"
+
+static void no_limit(void **state)
+{
+    struct dc_rate r;
+
+    (void)state;
+    dc_rate_init(&r, 0, 5);
+    for (int i = 0; i < 5; i++) {
+        assert_int_equal(dc_rate_wait_ns(&r, 5), 0);
+        dc_rate_spend(&r, UINT32_MAX);
+    }
+}
+
+/* Whatever the size of the pieces, and late timers: the limit is kept and is used. */
+static void keeps_the_rate(void **state)
+{
+    static const struct {
+        uint64_t per_s, piece, late_ns;
+    } rows[] = {
+        {100000, 16384, 0},
+        {100000, 16384, 3000000},
+        {100000, 1, 0},
+        {1, 1, 0},
+        {3, 100, 7},
+        {1000000000, 16384, 2000000},
+        {7777777, 131072, 9999},
+        {10000000000, 16384, 1000000},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const uint64_t start = 77 * DC_NS_PER_S;
+        uint64_t now = start, spent = 0;
+        struct dc_rate r;
+
+        dc_rate_init(&r, rows[i].per_s, now);
+        for (int n = 0; n < 20000; n++) {
+            uint64_t wait = dc_rate_wait_ns(&r, now);
+
+            if (wait > 0)
+                now += wait + rows[i].late_ns;
+            assert_int_equal(dc_rate_wait_ns(&r, now), 0); /* it waits long enough at once */
+            dc_rate_spend(&r, rows[i].piece);
+            spent += rows[i].piece;
+        }
+        double want = (double)rows[i].per_s * (double)(now - start) / DC_NS_PER_S;
+        double slack = (double)rows[i].piece + (double)rows[i].per_s / 10 + 16384;
+        assert_true((double)spent <= want + (double)rows[i].piece + 1);
+        assert_true((double)spent >= want - slack);
+    }
+}
+
+/* Nothing comes for an hour: a tenth of a second is saved, no more. */
+static void silence_is_not_saved_up(void **state)
+{
+    const uint64_t hour = 3600 * DC_NS_PER_S;
+    struct dc_rate r;
+
+    (void)state;
+    dc_rate_init(&r, 1000000, 0);
+    assert_int_equal(dc_rate_wait_ns(&r, hour), 0);
+    dc_rate_spend(&r, 100000);
+    assert_true(dc_rate_wait_ns(&r, hour) > 0);
+    assert_int_equal(dc_rate_wait_ns(&r, hour), 1000);
+    dc_rate_spend(&r, 1000000);
+    assert_int_equal(dc_rate_wait_ns(&r, hour), DC_NS_PER_S + 1000);
+    assert_int_equal(dc_rate_wait_ns(&r, hour - 5), DC_NS_PER_S + 1000); /* no way back */
+}
+
+static void extremes(void **state)
+{
+    struct dc_rate r;
+
+    (void)state;
+    dc_rate_init(&r, UINT64_MAX, 1);
+    assert_int_equal(dc_rate_wait_ns(&r, UINT64_MAX), 0);
+    for (int i = 0; i < 1000; i++)
+        dc_rate_spend(&r, UINT64_MAX);
+    dc_rate_init(&r, 1, 0);
+    for (int i = 0; i < 100; i++)
+        dc_rate_spend(&r, UINT64_MAX);
+    assert_true(dc_rate_wait_ns(&r, 1) > 100ull * UINT32_MAX);
+    assert_true(dc_rate_wait_ns(&r, UINT64_MAX) > 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_limit),
+        cmocka_unit_test(keeps_the_rate),
+        cmocka_unit_test(silence_is_not_saved_up),
+        cmocka_unit_test(extremes),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

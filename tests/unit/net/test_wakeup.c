@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/net/test_wakeup.c - rings from another thread, and bells closed while they ring. */
+#include "net/wakeup.h"
+
+#include <pthread.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+struct ears {
+    struct dc_bell bell;
+    unsigned heard;
+    bool close;
+};
+
+static void hear(void *arg)
+{
+    struct ears *e = arg;
+
+    e->heard++;
+    if (e->close)
+        dc_bell_close(&e->bell);
+}
+
+static void turn(struct dc_loop *loop, int max_wait_ms)
+{
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_loop_step(loop, max_wait_ms, &err), 0);
+}
+
+static void *ring(void *arg)
+{
+    for (int i = 0; i < 100; i++)
+        dc_bell_ring(arg);
+    return NULL;
+}
+
+static void rings_wake_the_loop(void **state)
+{
+    struct dc_loop *loop = NULL;
+    struct ears e = {0};
+    struct dc_err err = {0};
+    pthread_t t;
+
+    (void)state;
+    assert_int_equal(dc_loop_new(&loop, &err), 0);
+    assert_int_equal(dc_bell_open(&e.bell, loop, (struct dc_waker){hear, &e}, &err), 0);
+    turn(loop, 0);
+    assert_int_equal(e.heard, 0);
+    assert_int_equal(pthread_create(&t, NULL, ring, &e.bell), 0);
+    turn(loop, 5000);
+    pthread_join(t, NULL);
+    assert_in_range(e.heard, 1, 100);
+    turn(loop, 0);
+    unsigned before = e.heard;
+    turn(loop, 0);
+    assert_int_equal(e.heard, before); /* silent again */
+
+    e.close = true;
+    dc_bell_ring(&e.bell);
+    turn(loop, 5000);
+    assert_int_equal(e.heard, before + 1);
+    dc_bell_close(&e.bell); /* twice */
+
+    e.close = false;
+    assert_int_equal(dc_bell_open(&e.bell, loop, (struct dc_waker){hear, &e}, &err), 0);
+    dc_bell_ring(&e.bell);
+    dc_bell_close(&e.bell);
+    turn(loop, 0);
+    assert_int_equal(e.heard, before + 1); /* rung, but closed */
+    dc_loop_free(loop);
+}
+
+static void without_a_loop(void **state)
+{
+    struct ears e = {0};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_bell_open(&e.bell, NULL, (struct dc_waker){0}, &err), 0);
+    dc_bell_ring(&e.bell);
+    dc_bell_close(&e.bell);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(rings_wake_the_loop),
+        cmocka_unit_test(without_a_loop),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/node/test_clone_source.c - the volume that is copied: a disk in a file system, and who wrote it. */
+#include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "dir_fixture.h"
+#include "node/agent.h"
+
+static void put(const char *dir, const char *name)
+{
+    char path[256];
+
+    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
+    dc_autoclose int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_true(fd >= 0);
+}
+
+static void make_dir(const char *dir, const char *name)
+{
+    char path[256];
+
+    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
+    assert_int_equal(mkdir(path, 0700), 0);
+}
+
+static void no_disk(const char *dir, const char *why)
+{
+    struct dc_err err = {0};
+    char *path = NULL;
+
+    assert_int_equal(dc_origin_disk(dir, &path, &err), -1);
+    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    assert_non_null(strstr(err.msg, why));
+    assert_null(path);
+}
+
+static void one_disk(void **state)
+{
+    char dir[FIXTURE_DIR], want[FIXTURE_DIR + 16];
+    struct dc_err err = {0};
+    char *path = NULL;
+
+    (void)state;
+    fixture_dir(dir);
+    no_disk(dir, "has no disk.img");
+    make_dir(dir, "lost+found");
+    put(dir, "disk.img");
+    assert_int_equal(dc_origin_disk(dir, &path, &err), 0);
+    (void)snprintf(want, sizeof want, "%s/disk.img", dir);
+    assert_string_equal(path, want);
+    free(path);
+    put(dir, "readme");
+    no_disk(dir, "also has readme");
+    fixture_remove(dir);
+    assert_int_equal(dc_origin_disk(dir, &path, &err), -1);
+
+    err = (struct dc_err){0};
+    fixture_dir(dir);
+    make_dir(dir, "disk.img");
+    no_disk(dir, "no regular file disk.img");
+    fixture_remove(dir);
+}
+
+/* Jobs of one volume share what is kept of it, and the last one takes it away. */
+static void users(void **state)
+{
+    static struct dc_agent agent;
+    struct dc_journal_record record = {.fill_id = "f-1",
+                                       .origin = {.driver = "d", .volume_id = "v"}};
+    struct dc_job a = {.record = record}, b = {.record = record}, none = {0};
+    struct dc_origin x = {.device = -1}, y = {.device = -1}, z = {.device = -1};
+    struct dc_err err = {0};
+
+    (void)state;
+    dc_origins_init(&agent.origins);
+    b.record.origin.reach.step = DC_CSI_PUBLISHED; /* of before a crash */
+    assert_int_equal(dc_origin_begin(&x, &agent, &a, &err), 0);
+    assert_int_equal(dc_origin_begin(&y, &agent, &b, &err), 0);
+    assert_int_equal(dc_origin_begin(&z, &agent, &none, &err), 0);
+    assert_ptr_equal(x.use, y.use);
+    assert_false(x.up);
+    assert_true(y.up);
+    assert_null(z.use);
+    assert_int_equal(dc_origin_detach(&z, &err), 0); /* it has none */
+    dc_origin_end(&x);
+    assert_non_null(agent.origins.first);
+    dc_origin_end(&y);
+    assert_null(agent.origins.first);
+    dc_origin_end(&z);
+    dc_origins_done(&agent.origins);
+}
+
+/* Nothing is said of a device that tells nothing; a count that is another one was a write. */
+static void written(void **state)
+{
+    struct dc_job job = {.record.origin = {.driver = "d", .volume_id = "v"}};
+    struct dc_origin o = {.job = &job, .device = -1, .written = UINT64_MAX};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_origin_check(&o, &err), 0);
+    o.use = (struct dc_origin_use *)&o; /* any: it is not looked into */
+    assert_int_equal(dc_origin_check(&o, &err), 0);
+    o.written = 7;
+    assert_int_equal(dc_origin_check(&o, &err), -1);
+    assert_int_equal(err.kind, DC_CHANGED);
+    assert_non_null(strstr(err.msg, "somebody wrote volume v"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(one_disk), cmocka_unit_test(users),
+                                       cmocka_unit_test(written)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach(module journal fill_log bandwidth node_metrics node_request shared_downloads disk_image_size fill_table run_queue)
+    decant_test(unit ${module} LINK decant_node)
+endforeach()
+decant_test(unit address_policy LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
+decant_test(unit clone_source LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)
+decant_test(unit volume LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image.c)
+
+# The whole agent with a CSI plugin and a web server of the test's own.
+foreach(module agent agent_export agent_faults agent_http agent_left agent_lend agent_local agent_log agent_restart
+        agent_next_worker agent_rates agent_registry agent_resume agent_share agent_turns agent_upload agent_volumes agent_watch)
+    decant_test(pipeline ${module} LINK decant_node PkgConfig::OPENSSL
+        SOURCES agent_fixture.c agent_plugin.c resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
+            ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
+            ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c)
+    # The plugin's directory is none: mounting takes rights that these tests do without.
+    target_link_options(test_${module} PRIVATE LINKER:--wrap=dc_paths_is_mount)
+    set_tests_properties(pipeline/${module} PROPERTIES
+        ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
+endforeach()
+
+target_sources(test_agent_registry PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/oci_image.c
+    ${PROJECT_SOURCE_DIR}/tests/lib/pack.c)
+target_compile_definitions(test_agent_registry PRIVATE HAND_OVER_ROOT="$<TARGET_FILE:hand_over_root>")
+add_dependencies(test_agent_registry hand_over_root)
+
+# The program itself, as a pod runs it.
+decant_test(pipeline worker LINK decant_node PkgConfig::OPENSSL
+    SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c ${PROJECT_SOURCE_DIR}/tests/lib/server_fixture.c)
+target_compile_definitions(test_worker PRIVATE DECANT_NODE="$<TARGET_FILE:decant-node>")
+add_dependencies(test_worker decant-node)
+set_tests_properties(pipeline/worker PROPERTIES
+    ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * unit/plan/plan_copies.c - a Clone that is copied, in the world of plan_world.h: the source's owner uses it
+ * now and then, and what is read meanwhile is of no use.
+ *
+ * A pod reads the source by a hidden claim of a second PersistentVolume. Kubernetes keeps that volume
+ * while the claim is there, and the claim while the pod is.
+ */
+#include "plan_copies.h"
+
+void copies_see(const struct world *w, const struct objects *s, struct dc_observed *o)
+{
+    const struct stand_state *t = &s->t;
+
+    o->claim.source_kind = "Clone";
+    o->origin = (struct dc_obs_origin){.clone = true,
+                                       .granted = true,
+                                       .covered = true,
+                                       .exists = true,
+                                       .ready = true,
+                                       .block = true,
+                                       .direct = !w->works,
+                                       .pinned = DC_WAY_COPY,
+                                       .ns = "ns",
+                                       .name = "golden",
+                                       .uid = "g-1",
+                                       .problem = "",
+                                       .driver = "csi.example",
+                                       .volume = "v-0",
+                                       .snapshot_class = "",
+                                       .classless = "",
+                                       .node = "",
+                                       .user = s->used ? "pod web-0" : ""};
+    o->hidden.way = s->p.exists ? DC_WAY_COPY : DC_WAY_NONE;
+    o->hidden.origin = "g-1";
+    o->hidden.copied = w->works ? "twin" : "v-0";
+    o->copy_source =
+        (struct dc_obs_copy_source){.exists = t->claim || t->volume == 1,
+                                    .deleting = t->claim == 2 || t->volume == 2,
+                                    .half = !t->claim,
+                                    .ready = t->bound,
+                                    .volume = t->bound ? "twin" : "",
+                                    .second_volume_of = t->claim || t->volume == 1 ? "v-0" : "",
+                                    .class = "",
+                                    .problem = ""};
+}
+
+/* The volume first; one that is still going is in the way. */
+void copies_create(struct world *w, struct mind *m)
+{
+    struct stand_state *t = &w->api.t;
+
+    w->late = w->late || m != &w->mind[0];
+    if (t->volume == 0)
+        t->volume = 1;
+    if (t->volume == 1 && t->claim == 0)
+        t->claim = 1;
+    m->observed.t = *t;
+}
+
+void copies_drop(struct world *w, struct mind *m)
+{
+    struct stand_state *t = &w->api.t;
+
+    t->volume = t->volume ? 2 : 0;
+    t->claim = t->claim ? 2 : 0;
+    m->observed.t = *t;
+}
+
+/* --- What happens by itself --- */
+
+bool copies_bind(struct world *w)
+{
+    struct stand_state *t = &w->api.t;
+
+    if (t->claim != 1 || t->volume != 1 || t->bound)
+        return false;
+    t->bound = 1;
+    return true;
+}
+
+bool copies_go(struct world *w)
+{
+    struct stand_state *t = &w->api.t;
+
+    if (t->claim == 2 && !w->api.w.exists)
+        t->claim = t->bound = 0;
+    else if (t->volume == 2 && t->claim == 0)
+        t->volume = 0;
+    else
+        return false;
+    return true;
+}
+
+bool copies_is_left(struct world *w)
+{
+    if (!w->api.used)
+        return false;
+    w->api.used = 0;
+    return true;
+}
+
+/* --- What people do --- */
+
+/* Whoever copies it finds out at the end, if nobody has told before. */
+bool copies_is_used(struct world *w)
+{
+    if (w->left.uses == 0 || w->api.used)
+        return false;
+    w->left.uses--;
+    w->api.used = 1;
+    for (size_t i = 0; i < 2; i++)
+        w->agent[i].torn = w->agent[i].state == DC_FILL_RUNNING;
+    return true;
+}

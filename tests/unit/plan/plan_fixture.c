@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/plan/plan_fixture.c - see plan_fixture.h. */
+#include "plan_fixture.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* U with everything that it needs, and no P. */
+void at_resolve(struct dc_observed *o)
+{
+    *o = (struct dc_observed){
+        .now_ms = AT_MS,
+        .jitter = 128,
+        .any_direct = "csi.example",
+        .claim = {.exists = true,
+                  .finalizer = true,
+                  .announced = true,
+                  .block = true,
+                  .ns = "ns",
+                  .name = "disk",
+                  .uid = "u-1",
+                  .volume_name = "",
+                  .source_kind = "Import",
+                  .source_name = "image",
+                  .source_ns = "",
+                  .class_name = "fast",
+                  .attributes = "",
+                  .selected_node = "",
+                  .retry = "",
+                  .request_bytes = 64 * DC_MIB},
+        .class = {.exists = true,
+                  .csi = true,
+                  .direct = true,
+                  .provisioner = "csi.example",
+                  .secret = ""},
+        .source = {.exists = true, .uid = "s-1", .generation = 1, .refusal = ""},
+        .secrets = {.state = DC_SECRETS_READY, .problem = ""},
+        .probe = {.state = DC_PROBE_OK,
+                  .virtual_bytes = 64 * DC_MIB,
+                  .reason = "",
+                  .message = ""},
+        .hidden = {.uid = "",
+                   .volume_name = "",
+                   .selected_node = "",
+                   .node = "",
+                   .source_uid = "",
+                   .why = "",
+                   .copied = "",
+                   .origin = "",
+                   .retry = "",
+                   .populated = "",
+                   .failed_reason = "",
+                   .problem = "",
+                   .failed_message = "no such file"},
+        .volume = {.attributes = "", .claim_uid = ""},
+        .origin = {.ns = "",
+                   .name = "",
+                   .uid = "",
+                   .problem = "",
+                   .driver = "",
+                   .volume = "",
+                   .snapshot_class = "",
+                   .classless = "there is no VolumeSnapshotClass of the source's driver",
+                   .node = "",
+                   .user = ""},
+        .shared_snapshot = {.error = ""},
+        .copy_source = {.volume = "", .second_volume_of = "", .class = "", .problem = ""},
+        .returned = {.volume = ""},
+        .attachment = {.node = "", .error = ""},
+        .worker = {.name = "", .node = "", .reason = "", .message = ""},
+        .agents = {.any_node = "node-1",
+                   .new_node = "node-1",
+                   .fit_node = "",
+                   .full_node = "",
+                   .volume_only_node = "",
+                   .source_node = ""},
+        .fill = {.digest = "", .reason = "", .message = "", .refused_by = ""},
+        .export = {.node = "", .message = ""},
+    };
+}
+
+/* The same with a class that waits for a pod, which has been given node-1. */
+void at_consumer(struct dc_observed *o)
+{
+    at_resolve(o);
+    o->class.wait_for_consumer = true;
+    o->claim.selected_node = "node-1";
+    o->agents.on_selected = true;
+}
+
+void at_pending(struct dc_observed *o)
+{
+    at_resolve(o);
+    o->hidden.exists = o->hidden.ours = o->hidden.finalizer = true;
+    o->hidden.uid = "p-1";
+    o->hidden.attempt = 1;
+    o->hidden.source_uid = "s-1";
+    o->hidden.source_generation = 1;
+}
+
+/* P of a class that waits: made for node-1. */
+void at_pending_node(struct dc_observed *o)
+{
+    at_consumer(o);
+    o->hidden.exists = o->hidden.ours = o->hidden.finalizer = true;
+    o->hidden.uid = "p-1";
+    o->hidden.attempt = 1;
+    o->hidden.source_uid = "s-1";
+    o->hidden.source_generation = 1;
+    o->hidden.selected_node = o->hidden.node = "node-1";
+    o->hidden.generation = 1;
+    o->agents.on_fill_node = true;
+}
+
+/* P of an upload that nobody sends: an agent waits, and there is no V. */
+void at_deferred(struct dc_observed *o)
+{
+    at_pending(o);
+    o->claim.source_kind = "Upload";
+    o->hidden.awaits = o->hidden.deferred = true;
+    o->hidden.selected_node = o->hidden.node = "node-1";
+    o->hidden.generation = 1;
+    o->agents.on_fill_node = true;
+}
+
+void at_bound(struct dc_observed *o)
+{
+    at_pending(o);
+    o->hidden.phase = DC_HIDDEN_CLAIM_BOUND;
+    o->hidden.volume_name = "v-1";
+    o->volume = (struct dc_obs_volume){.exists = true,
+                                       .provisioned = true,
+                                       .block = true,
+                                       .attributes = "",
+                                       .claim_uid = "p-1",
+                                       .capacity_bytes = 64 * DC_MIB};
+    o->agents.fit_node = "node-1";
+}
+
+/* The node is chosen and recorded. */
+void at_fill(struct dc_observed *o)
+{
+    at_bound(o);
+    o->hidden.node = "node-1";
+    o->hidden.generation = 1;
+    o->agents.on_fill_node = true;
+}
+
+/* The same where a pod fills, which runs. */
+void at_worker(struct dc_observed *o)
+{
+    at_bound(o);
+    o->class.direct = false;
+    o->hidden.worker = true;
+    o->hidden.generation = 1;
+    o->agents.fit_node = "";
+    o->worker = (struct dc_obs_worker){.possible = true,
+                                       .state = DC_WORKER_RUNS,
+                                       .current = true,
+                                       .started = true,
+                                       .generation = 1,
+                                       .name = "prime-u-1",
+                                       .node = "node-1",
+                                       .reason = "",
+                                       .message = ""};
+}
+
+void at_working(struct dc_observed *o)
+{
+    at_worker(o);
+    o->fill.state = DC_FILL_RUNNING;
+    o->fill.total_bytes = 64 * DC_MIB;
+    o->fill.durable_bytes = 16 * DC_MIB;
+}
+
+/* P carries the completion marker, and the pod is still there. */
+void at_worked(struct dc_observed *o)
+{
+    at_worker(o);
+    o->hidden.populated = "sha256:ab";
+}
+
+/* U's class is of a driver that nobody listed. */
+void at_unlisted(struct dc_observed *o)
+{
+    at_resolve(o);
+    o->class.direct = false;
+    o->worker.possible = true;
+}
+
+/* The same with a driver that attaches, and V is. */
+void at_attached(struct dc_observed *o)
+{
+    at_fill(o);
+    o->attachment = (struct dc_obs_attachment){
+        .needed = true, .exists = true, .attached = true, .node = "node-1", .error = ""};
+}
+
+void at_running(struct dc_observed *o)
+{
+    at_fill(o);
+    o->fill.state = DC_FILL_RUNNING;
+    o->fill.total_bytes = 64 * DC_MIB;
+    o->fill.durable_bytes = 16 * DC_MIB;
+}
+
+void at_failed(struct dc_observed *o)
+{
+    at_fill(o);
+    o->fill.state = DC_FILL_FAILED;
+    o->fill.reason = "SourceUnreachable";
+    o->fill.message = "connection refused";
+    o->fill.retryable = true;
+    o->fill.at_ms = AT_MS;
+}
+
+void at_succeeded(struct dc_observed *o)
+{
+    at_running(o);
+    o->fill.state = DC_FILL_SUCCEEDED;
+    o->fill.digest = "sha256:ab";
+}
+
+/* P carries the completion marker. */
+void at_populated(struct dc_observed *o)
+{
+    at_fill(o);
+    o->hidden.populated = "sha256:ab";
+}
+
+void at_rebound(struct dc_observed *o)
+{
+    at_populated(o);
+    o->volume.claim_uid = "u-1";
+    o->volume.populated = true;
+}
+
+/* U is bound to V; P is still there. */
+void at_done(struct dc_observed *o)
+{
+    at_rebound(o);
+    o->claim.volume_name = "v-1";
+    o->claim.bind_completed = true;
+}
+
+static void check_row(const struct plan_case *c, const struct dc_action *a)
+{
+    if (a->kind != c->action || a->report.phase != c->phase ||
+        strcmp(a->report.reason, c->reason) != 0)
+        fail_msg("%s: %s, %s, %s (%s); expected %s, %s, %s", c->name, dc_action_name(a->kind),
+                 dc_phase_name(a->report.phase), a->report.reason, a->report.message,
+                 dc_action_name(c->action), dc_phase_name(c->phase), c->reason);
+    /* Whoever is told a phase is told a reason and, but for the obvious, in words. */
+    assert_true((a->report.phase == DC_PHASE_NONE) == (a->report.reason[0] == '\0'));
+    assert_true(a->report.event == DC_EVENT_NONE || a->report.message[0] != '\0');
+}
+
+static void write_row(FILE *out, const struct plan_case *c, const struct dc_action *a)
+{
+    static const char *const events[] = {"-", "Normal", "Warning", "Passing"};
+
+    fprintf(out, "%s: %s", c->name, dc_action_name(a->kind));
+    if (a->node[0])
+        fprintf(out, " node=%s", a->node);
+    if (a->from[0])
+        fprintf(out, " from=%s", a->from);
+    if (a->generation)
+        fprintf(out, " generation=%" PRId64, a->generation);
+    if (a->wait_ms)
+        fprintf(out, " wait=%" PRIu64, a->wait_ms);
+    if (a->kind == DC_ACT_CREATE_PRIME && a->worker)
+        fprintf(out, a->two_pods ? " by two pods" : " by a pod");
+    if (a->by_pod)
+        fprintf(out, " next by a pod");
+    if (a->defers)
+        fprintf(out, " defers");
+    fprintf(out, "%s%s%s%s%s%s\n", a->discards ? " discards" : "", a->rejects ? " rejects" : "",
+            a->releases ? " releases" : "", a->unused ? " unused" : "",
+            a->later ? " later" : "", a->sends ? " sends" : "");
+    if (a->report.phase != DC_PHASE_NONE)
+        fprintf(out, "    %s %s %s: %s\n", dc_phase_name(a->report.phase),
+                events[a->report.event], a->report.reason, a->report.message);
+}
+
+static void compare(const char *path, const char *got)
+{
+    FILE *f = fopen(path, "r");
+    char line[1024], row[1024];
+
+    if (!f)
+        fail_msg("%s is missing: make it with PLAN_GOLDEN=accept", path);
+    while (fgets(line, sizeof line, f)) {
+        size_t len = strcspn(got, "\n");
+
+        (void)snprintf(row, sizeof row, "%.*s\n", (int)len, got);
+        if (strcmp(row, line) != 0)
+            fail_msg("%s\nexpected: %sanswered: %s(PLAN_GOLDEN=accept accepts it)", path, line,
+                     row);
+        got += len + (got[len] != '\0');
+    }
+    fclose(f);
+    if (got[0])
+        fail_msg("%s\nexpected: no more\nanswered: %s", path, got);
+}
+
+void plan_table(const char *name, const struct plan_case *cases, size_t n)
+{
+    const char *needs = getenv("PLAN_GOLDEN");
+    char path[512], *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+
+    assert_non_null(out);
+    for (size_t i = 0; i < n; i++) {
+        struct dc_observed o;
+        struct dc_action a;
+
+        cases[i].station(&o);
+        cases[i].change(&o);
+        dc_plan_next(&o, &a);
+        check_row(&cases[i], &a);
+        write_row(out, &cases[i], &a);
+    }
+    fclose(out);
+    (void)snprintf(path, sizeof path, PLAN_GOLDEN_DIR "/plan_%s.txt", name);
+    if (needs && strcmp(needs, "accept") == 0) {
+        FILE *f = fopen(path, "w");
+
+        assert_non_null(f);
+        fputs(text, f);
+        fclose(f);
+    }
+    compare(path, text);
+    free(text);
+}

@@ -1,0 +1,532 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/plan/test_plan_clone.c - Clones: permission, the way, the snapshot, and what they wait for. */
+#include "plan_fixture.h"
+
+/* U names a Clone of a claim of 64 MiB of the same driver, which takes snapshots. */
+static void at_clone(struct dc_observed *o)
+{
+    at_resolve(o);
+    o->claim.source_kind = "Clone";
+    o->claim.source_name = "copy";
+    o->probe.state = DC_PROBE_NONE;
+    o->origin.clone = o->origin.granted = o->origin.exists = o->origin.ready = true;
+    o->origin.snapshots_known = o->origin.grants_known = true;
+    o->origin.block = true;
+    o->origin.ns = "theirs";
+    o->origin.name = "golden";
+    o->origin.uid = "g-1";
+    o->origin.driver = "csi.example";
+    o->origin.volume = "v-0";
+    o->origin.snapshot_class = "snap";
+    o->origin.bytes = 64 * DC_MIB;
+    o->origin.direct = true;
+}
+
+static void at_snapshot(struct dc_observed *o)
+{
+    at_clone(o);
+    o->origin.snapshot = true;
+    o->origin.snapshot_class = "";
+}
+
+static void at_handed(struct dc_observed *o)
+{
+    at_clone(o);
+    o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
+}
+
+static void at_cloned(struct dc_observed *o)
+{
+    at_bound(o);
+    o->claim.source_kind = "Clone";
+    o->origin.clone = o->origin.granted = o->origin.covered = o->origin.exists = true;
+    o->origin.uid = o->hidden.origin = "g-1";
+    o->origin.ns = "theirs";
+    o->origin.name = "golden";
+    o->hidden.way = DC_WAY_CSI;
+    o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
+}
+
+/* Another volumeMode: the driver cannot. The claim is large enough for a file system's own. */
+static void at_copy(struct dc_observed *o)
+{
+    at_clone(o);
+    o->claim.block = false;
+    o->claim.request_bytes = 96 * DC_MIB;
+}
+
+static void at_copied(struct dc_observed *o)
+{
+    at_bound(o);
+    o->claim.source_kind = "Clone";
+    o->origin.clone = o->origin.granted = o->origin.exists = o->origin.ready = true;
+    o->origin.volume = o->hidden.copied = "v-0";
+    o->origin.ns = "theirs";
+    o->origin.name = "golden";
+    o->origin.uid = o->hidden.origin = "g-1";
+    o->origin.covered = o->origin.grants_known = true;
+    o->hidden.way = DC_WAY_COPY;
+    o->hidden.why = "because";
+}
+
+static void at_copying(struct dc_observed *o)
+{
+    at_copied(o);
+    o->hidden.node = "node-1";
+    o->hidden.generation = 1;
+    o->agents.on_fill_node = true;
+    o->fill.state = DC_FILL_RUNNING;
+}
+
+/* What is copied is on another node. */
+static void at_lent(struct dc_observed *o)
+{
+    at_copying(o);
+    o->agents.source_node = o->export.node = "node-2";
+    o->export.agent = true;
+}
+
+/* By a pod, as the claim's driver is not listed; nobody uses the source. */
+static void at_pod_copy(struct dc_observed *o)
+{
+    at_copy(o);
+    o->class.direct = false;
+    o->worker.possible = true;
+}
+
+/* The source has a second name for the pod. */
+static void at_second_volume(struct dc_observed *o)
+{
+    at_pod_copy(o);
+    o->copy_source.exists = o->copy_source.ready = true;
+    o->copy_source.volume = "twin";
+    o->copy_source.second_volume_of = "v-0";
+}
+
+/* ... and the pod copies. */
+static void at_twinned(struct dc_observed *o)
+{
+    at_working(o);
+    o->claim.source_kind = "Clone";
+    o->origin.clone = o->origin.granted = o->origin.exists = o->origin.ready = true;
+    o->origin.volume = "v-0";
+    o->origin.ns = "theirs";
+    o->origin.name = "golden";
+    o->origin.uid = o->hidden.origin = "g-1";
+    o->origin.covered = o->origin.grants_known = true;
+    o->hidden.way = DC_WAY_COPY;
+    o->hidden.why = "because";
+    o->hidden.copied = o->copy_source.volume = "twin";
+    o->copy_source.exists = o->copy_source.ready = true;
+    o->copy_source.second_volume_of = "v-0";
+}
+
+/* A snapshot of another driver, from which a volume can be made there. */
+static void at_copy_source(struct dc_observed *o)
+{
+    at_snapshot(o);
+    o->origin.driver = "csi.other";
+    o->copy_source.class = "slow";
+    o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
+}
+
+/* U is bound and let go, and a request of a former leader comes through. */
+static void at_over(struct dc_observed *o)
+{
+    at_done(o);
+    o->claim.finalizer = false;
+    o->hidden.exists = o->hidden.ours = false;
+}
+
+static void at_gone(struct dc_observed *o)
+{
+    at_handed(o);
+    o->claim.deleting = true;
+}
+
+/* clang-format off */
+#define CASES(X) \
+    X(not_granted, clone, REST, Pending, "CloneNotGranted", \
+      (o->origin.granted = o->origin.exists = false)) \
+    X(no_grants, clone, REST, Pending, "CloneNotGranted", \
+      (o->origin.granted = o->origin.grants_known = false)) \
+    X(not_asked, clone, REST, Pending, "CloneNotGranted", \
+      (o->origin.granted = false, o->origin.ungranted = "create the DataVolume again")) \
+    X(no_source, clone, REST, Pending, "CloneSourceNotFound", o->origin.exists = false) \
+    X(not_bound, clone, REST, Pending, "CloneSourceNotBound", o->origin.ready = false) \
+    X(unfilled, clone, REST, Pending, "CloneSourceNotBound", o->origin.unfilled = true) \
+    X(written, clone, REST, Pending, "CloneSourceInUse", \
+      (o->origin.user = "pod vm", o->origin.written = true)) \
+    X(written_copy, copy, REST, Pending, "CloneSourceInUse", \
+      (o->origin.user = "pod vm", o->origin.written = true, o->copy_source.class = "slow")) \
+    X(written_no_consumer, clone, REST, Pending, "WaitForFirstConsumer", \
+      (o->origin.user = "pod vm", o->origin.written = o->class.wait_for_consumer = true)) \
+    X(written_meanwhile, handed, DROP_HANDOVER, Pending, "CloneSourceInUse", \
+      (o->origin.user = "pod vm", o->origin.written = o->shared_snapshot.spoilt = true)) \
+    X(was_written, handed, DROP_HANDOVER, Provisioning, "StartingOver", \
+      o->shared_snapshot.spoilt = true) \
+    X(not_ready, snapshot, REST, Pending, "SnapshotNotReady", o->origin.ready = false) \
+    X(no_kinds, snapshot, REST, Pending, "NoSnapshots", o->origin.snapshots_known = false) \
+    X(begin, clone, HAND_OVER, Provisioning, "Snapshotting", ) \
+    X(restore, snapshot, HAND_OVER, Provisioning, "Snapshotting", ) \
+    X(not_direct, clone, HAND_OVER, Provisioning, "Snapshotting", o->class.direct = false) \
+    X(no_agent, clone, HAND_OVER, Provisioning, "Snapshotting", o->agents.any_node = "") \
+    X(busy, clone, REST, Provisioning, "Snapshotting", o->shared_snapshot.busy = true) \
+    X(half, handed, HAND_OVER, Provisioning, "Snapshotting", o->shared_snapshot.complete = false) \
+    X(half_busy, handed, REST, Provisioning, "Snapshotting", \
+      (o->shared_snapshot.complete = false, o->shared_snapshot.busy = true)) \
+    X(going, handed, REST, Provisioning, "Snapshotting", o->shared_snapshot.deleting = true) \
+    X(taking, handed, REST, Provisioning, "Snapshotting", o->shared_snapshot.ready = false) \
+    X(snap_error, handed, REST, Provisioning, "SnapshotFailed", \
+      (o->shared_snapshot.ready = false, o->shared_snapshot.error = "full")) \
+    X(ready, handed, CREATE_PRIME, Provisioning, "Provisioning", ) \
+    X(exact, handed, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->origin.bytes = o->claim.request_bytes) \
+    X(larger, handed, REST, Failed, "ClaimTooSmall", \
+      o->origin.bytes = o->claim.request_bytes + 1) \
+    X(no_size, handed, CREATE_PRIME, Provisioning, "Provisioning", o->origin.bytes = 0) \
+    X(consumer, clone, REST, Pending, "WaitForFirstConsumer", o->class.wait_for_consumer = true) \
+    X(elsewhere, clone, REST, Pending, "CloneSourceElsewhere", \
+      (o->class.wait_for_consumer = true, o->claim.selected_node = "node-2")) \
+    X(elsewhere_on, clone, REST, Pending, "CloneSourceElsewhere", \
+      (o->class.wait_for_consumer = true, o->claim.selected_node = "node-2", \
+       o->origin.node = "node-1")) \
+    X(immediate, clone, HAND_OVER, Provisioning, "Snapshotting", \
+      (o->class.wait_for_consumer = o->claim.immediate = true)) \
+    X(no_class, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->origin.snapshot_class = "") \
+    X(other_mode, copy, CREATE_PRIME, Provisioning, "Provisioning", ) \
+    X(other_driver, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->origin.driver = "csi.other") \
+    X(pin_csi, clone, REST, Failed, "CloneRefused", \
+      (o->origin.snapshot_class = "", o->origin.pinned = DC_WAY_CSI)) \
+    X(pin_copy, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->origin.pinned = DC_WAY_COPY) \
+    X(pin_copy_snap, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_WAY_COPY) \
+    X(snap_other, snapshot, REST, Failed, "CloneRefused", o->origin.driver = "csi.other") \
+    X(stand_snapshot, copy_source, HAND_OVER, Provisioning, "Snapshotting", \
+      o->shared_snapshot.exists = false) \
+    X(stand_snapshot_taken, copy_source, REST, Provisioning, "Snapshotting", \
+      o->shared_snapshot.ready = false) \
+    X(stand_begin, copy_source, CREATE_STAND, Provisioning, "Restoring", ) \
+    X(stand_made, copy_source, REST, Provisioning, "Restoring", o->copy_source.exists = true) \
+    X(stand_awaits, copy_source, BIND_HIDDEN, Provisioning, "Restoring", \
+      o->copy_source.exists = o->copy_source.made = true) \
+    X(stand_not_new, copy_source, RETURN_VOLUME, Provisioning, "VolumeNotNew", \
+      o->copy_source.exists = o->copy_source.foreign = true) \
+    X(stand_given_back, copy_source, DROP_STAND, Provisioning, "VolumeNotNew", \
+      o->copy_source.exists = o->copy_source.returned = true) \
+    X(stand_problem, copy_source, REST, Provisioning, "ProvisioningFailed", \
+      (o->copy_source.exists = true, o->copy_source.problem = "full")) \
+    X(stand_ready, copy_source, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->copy_source.exists = o->copy_source.ready = true) \
+    X(stand_ready_alone, copy_source, CREATE_PRIME, Provisioning, "Provisioning", \
+      (o->copy_source.exists = o->copy_source.ready = true, o->shared_snapshot.exists = false)) \
+    X(stand_going, copy_source, REST, Provisioning, "Restoring", \
+      o->copy_source.exists = o->copy_source.ready = o->copy_source.deleting = true) \
+    X(stand_no_class, copy_source, REST, Failed, "CloneRefused", o->copy_source.class = "") \
+    X(stand_in_use, copy, HAND_OVER, Provisioning, "Snapshotting", \
+      (o->origin.user = "pod web-0", o->copy_source.class = "slow")) \
+    X(stand_in_use_no_kinds, copy, REST, Pending, "CloneSourceInUse", \
+      (o->origin.user = "pod web-0", o->copy_source.class = "slow", \
+       o->origin.snapshots_known = false)) \
+    X(stand_in_use_no_class, copy, REST, Pending, "CloneSourceInUse", \
+      (o->origin.user = "pod web-0", o->copy_source.class = "slow", \
+       o->origin.snapshot_class = "")) \
+    X(stand_copies, copying, REST, Filling, "Filling", \
+      (o->origin.user = "pod web-0", o->origin.volume = "v-9", o->copy_source.ready = true, \
+       o->copy_source.volume = "v-0")) \
+    X(stand_lost, copying, CANCEL_FILL, Pending, "CloneSourceGone", \
+      (o->origin.volume = "v-9", o->copy_source.volume = "v-0")) \
+    X(stand_other, copying, CANCEL_FILL, Pending, "CloneSourceGone", \
+      (o->origin.volume = "v-9", o->copy_source.ready = true, o->copy_source.volume = "v-8")) \
+    X(stand_drop, gone, DROP_STAND, Failed, "ClaimDeleted", o->copy_source.exists = true) \
+    X(stand_drop_wait, gone, REST, Failed, "ClaimDeleted", \
+      o->copy_source.exists = o->copy_source.deleting = true) \
+    X(copy_attaches, copy, REST, Pending, "DriverNotDirect", o->origin.attaches = true) \
+    X(pod_attaches, copy, CREATE_TWIN, Provisioning, "Provisioning", \
+      o->origin.attaches = o->worker.possible = true) \
+    X(pod_of_closed, pod_copy, CREATE_TWIN, Provisioning, "Provisioning", \
+      (o->class.direct = true, o->origin.direct = false, o->agents.any_node = "")) \
+    X(pod_begin, pod_copy, CREATE_TWIN, Provisioning, "Provisioning", ) \
+    X(pod_half, second_volume, CREATE_TWIN, Provisioning, "Provisioning", \
+      (o->copy_source.ready = false, o->copy_source.half = true)) \
+    X(pod_waits, second_volume, REST, Provisioning, "Provisioning", o->copy_source.ready = false) \
+    X(pod_twin_going, second_volume, REST, Provisioning, "Provisioning", o->copy_source.deleting = true) \
+    X(pod_ready, second_volume, CREATE_PRIME, Provisioning, "Provisioning", ) \
+    X(pod_there, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+      (o->class.wait_for_consumer = o->origin.on_selected = true, \
+       o->claim.selected_node = "node-1")) \
+    X(pod_elsewhere, pod_copy, CREATE_TWIN, Provisioning, "Provisioning", \
+      (o->class.wait_for_consumer = true, o->claim.selected_node = "node-1")) \
+    X(pods_apart, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+      (o->class.wait_for_consumer = true, o->claim.selected_node = "node-1")) \
+    X(pods_apart_snapshot, copy_source, CREATE_STAND, Provisioning, "Restoring", \
+      (o->class.direct = false, o->worker.possible = o->class.wait_for_consumer = true, \
+       o->claim.selected_node = "node-2")) \
+    X(pods_start, twinned, START_FILL, Filling, "Filling", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->hidden.two_pods = true)) \
+    X(pod_in_use, pod_copy, REST, Pending, "CloneSourceInUse", o->origin.user = "pod web-0") \
+    X(pod_in_use_snap, pod_copy, HAND_OVER, Provisioning, "Snapshotting", \
+      (o->origin.user = "pod web-0", o->copy_source.class = "slow")) \
+    X(pod_taken, second_volume, DROP_STAND, NONE, "", o->origin.user = "pod web-0") \
+    X(pod_other_volume, second_volume, DROP_STAND, NONE, "", o->origin.volume = "v-9") \
+    X(pod_starts, twinned, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
+    X(pod_copies, twinned, REST, Filling, "Filling", ) \
+    X(pod_used, twinned, DELETE_WORKER, Pending, "CloneSourceInUse", \
+      o->origin.user = "pod web-0") \
+    X(pod_gone, twinned, DELETE_WORKER, Pending, "CloneSourceGone", o->origin.volume = "v-9") \
+    X(pod_twin_lost, twinned, DELETE_WORKER, Pending, "CloneSourceGone", \
+      o->copy_source.ready = false) \
+    X(copy_to_closed, copy, REST, Pending, "DriverNotDirect", o->class.direct = false) \
+    X(copy_of_closed, copy, REST, Pending, "DriverNotDirect", \
+      (o->origin.direct = false, o->origin.driver = "csi.other")) \
+    X(copy_in_use, copy, REST, Pending, "CloneSourceInUse", o->origin.user = "pod web-0") \
+    X(copy_no_agent, copy, REST, Pending, "NoAgent", o->agents.any_node = "") \
+    X(copy_no_agent_there, copy, REST, Pending, "NoAgent", \
+      (o->class.wait_for_consumer = o->origin.on_selected = true, \
+       o->claim.selected_node = "node-1")) \
+    X(copy_there, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+      (o->class.wait_for_consumer = o->origin.on_selected = o->agents.on_selected = true, \
+       o->claim.selected_node = "node-1")) \
+    X(copy_immediate, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+      (o->class.wait_for_consumer = o->claim.immediate = true, o->origin.node = "node-2")) \
+    X(copy_elsewhere, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+      (o->class.wait_for_consumer = o->agents.on_selected = true, \
+       o->claim.selected_node = "node-2", o->agents.source_node = "node-1")) \
+    X(stand_elsewhere, copy_source, CREATE_STAND, Provisioning, "Restoring", \
+      (o->class.wait_for_consumer = o->agents.on_selected = true, \
+       o->claim.selected_node = "node-2", o->agents.source_node = "node-1")) \
+    X(copy_selected_for_nothing, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->claim.selected_node = "node-2") \
+    X(copy_small, copy, REST, Failed, "ClaimTooSmall", o->claim.request_bytes = 68 * DC_MIB) \
+    X(copy_exact, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->claim.request_bytes = 69 * DC_MIB) \
+    X(copy_to_block, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+      (o->origin.block = false, o->claim.request_bytes = DC_MIB)) \
+    X(copy_same_small, clone, REST, Failed, "ClaimTooSmall", \
+      (o->origin.pinned = DC_WAY_COPY, o->claim.request_bytes = 63 * DC_MIB)) \
+    X(copied, copied, RECORD_FILL, NONE, "", ) \
+    X(copy_apart, copied, REST, Filling, "CloneSourceElsewhere", \
+      (o->agents.fit_node = "", o->agents.volume_only_node = "node-1")) \
+    X(copy_apart_lent, copied, RECORD_FILL, NONE, "", \
+      (o->agents.fit_node = "", o->agents.volume_only_node = "node-1", \
+       o->agents.source_node = "node-2")) \
+    X(lend_starts, lent, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
+    X(lend_runs, lent, REST, Filling, "Filling", ) \
+    X(lend_done, lent, END_LENDING, Rebinding, "Filled", o->fill.state = DC_FILL_SUCCEEDED) \
+    X(lend_ended, lent, RECORD_DONE, Rebinding, "Filled", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->export.over = true)) \
+    X(lend_failed, lent, END_LENDING, NONE, "", o->fill.state = DC_FILL_FAILED) \
+    X(lend_again, lent, RECORD_FILL, Filling, "Unavailable", \
+      (o->fill.state = DC_FILL_FAILED, o->fill.retryable = o->export.over = true, \
+       o->fill.reason = "Unavailable", o->fill.message = "no route")) \
+    X(lend_cancelled, lent, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED) \
+    X(lend_no_agent, lent, REST, Filling, "AgentLost", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->export.agent = false)) \
+    X(lend_gone, lent, REST, Filling, "AgentLost", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->export.agent = false, o->export.gone = true, \
+       o->agents.source_node = "")) \
+    X(lend_moves, lent, RECORD_FILL, NONE, "", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->export.agent = false, o->export.gone = true)) \
+    X(lend_end_no_agent, lent, REST, Rebinding, "AgentLost", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->export.agent = false)) \
+    X(lend_end_gone, lent, RECORD_DONE, Rebinding, "Filled", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->export.agent = false, o->export.gone = true)) \
+    X(lend_end_lost, lent, REST, Rebinding, "AgentUnreachable", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->export.lost = 1, o->export.at_ms = AT_MS, \
+       o->export.message = "no route")) \
+    X(lend_end_tried, lent, END_LENDING, Rebinding, "AgentUnreachable", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->export.lost = 1, o->export.message = "no route")) \
+    X(lend_deleted, lent, CANCEL_FILL, Failed, "ClaimDeleted", o->claim.deleting = true) \
+    X(lend_deleted_next, lent, END_LENDING, Failed, "ClaimDeleted", \
+      (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED)) \
+    X(lend_deleted_last, lent, DELETE_PRIME, Failed, "ClaimDeleted", \
+      (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED, o->export.over = true)) \
+    X(lend_deleted_done, lent, DELETE_PRIME, Failed, "ClaimDeleted", \
+      (o->claim.deleting = true, o->fill.state = DC_FILL_SUCCEEDED, \
+       o->hidden.populated = "none asked")) \
+    X(lend_rebind, lent, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
+    X(lend_node_gone, lent, END_LENDING, Filling, "NodeGone", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, \
+       o->agents.fill_node_gone = true)) \
+    X(lend_node_moves, lent, RECORD_FILL, Filling, "NodeGone", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, o->export.over = true, \
+       o->agents.fill_node_gone = true, o->agents.fit_node = "", \
+       o->agents.volume_only_node = "node-3")) \
+    X(copy_starts, copying, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
+    X(copy_runs, copying, REST, Filling, "Filling", ) \
+    X(copy_gone, copying, CANCEL_FILL, Pending, "CloneSourceGone", o->origin.exists = false) \
+    X(copy_unbound, copying, CANCEL_FILL, Pending, "CloneSourceGone", o->origin.ready = false) \
+    X(copy_other, copying, CANCEL_FILL, Pending, "CloneSourceGone", o->origin.volume = "v-9") \
+    X(copy_used, copying, CANCEL_FILL, Pending, "CloneSourceInUse", \
+      o->origin.user = "pod web-0") \
+    X(copy_used_before, copied, DELETE_PRIME, Pending, "CloneSourceInUse", \
+      o->origin.user = "pod web-0") \
+    X(copy_used_too_late, copying, RECORD_DONE, Rebinding, "Filled", \
+      (o->origin.user = "pod web-0", o->fill.state = DC_FILL_SUCCEEDED)) \
+    X(copy_revoked, copying, REST, Rebinding, "CloneNotGranted", \
+      (o->hidden.populated = "none asked", o->origin.granted = false)) \
+    X(copy_done, copying, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
+    X(cloned, cloned, RECORD_DONE, Rebinding, "Cloned", ) \
+    X(revoked, cloned, DROP_HANDOVER, Rebinding, "CloneNotGranted", \
+      (o->hidden.populated = "none asked", o->origin.granted = false)) \
+    X(revoked_let_go, cloned, REST, Rebinding, "CloneNotGranted", \
+      (o->hidden.populated = "none asked", o->origin.granted = o->shared_snapshot.exists = false)) \
+    X(revoked_shared, cloned, REST, Rebinding, "CloneNotGranted", \
+      (o->hidden.populated = "none asked", o->origin.granted = false, o->shared_snapshot.shared = true)) \
+    X(revoked_pod, twinned, DELETE_WORKER, Rebinding, "WaitingForWorker", \
+      (o->hidden.populated = "none asked", o->origin.granted = false)) \
+    X(revoked_no_pod, twinned, DROP_STAND, Rebinding, "CloneNotGranted", \
+      (o->hidden.populated = "none asked", o->origin.granted = false, \
+       o->worker.state = DC_WORKER_NONE)) \
+    X(revoked_midway, copying, CANCEL_FILL, Pending, "CloneNotGranted", \
+      o->origin.granted = false) \
+    X(revoked_midway_pod, twinned, DELETE_WORKER, Pending, "CloneNotGranted", \
+      o->origin.granted = false) \
+    X(revoked_pending, copied, DELETE_PRIME, Pending, "CloneNotGranted", \
+      (o->hidden.phase = DC_HIDDEN_CLAIM_PENDING, o->volume.exists = o->origin.granted = false)) \
+    X(revoked_copied, copying, RECORD_DONE, Rebinding, "Filled", \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->origin.granted = false)) \
+    X(revoked_midway_kind, copying, REST, Filling, "Filling", \
+      o->origin.granted = o->origin.grants_known = false) \
+    X(revoked_before, handed, DROP_HANDOVER, Pending, "CloneNotGranted", \
+      o->origin.granted = false) \
+    X(revoked_before_stand, copy_source, DROP_STAND, Pending, "CloneNotGranted", \
+      (o->origin.granted = false, o->copy_source.exists = true)) \
+    X(gone_before, handed, DROP_HANDOVER, Pending, "CloneSourceNotFound", \
+      o->origin.exists = false) \
+    X(again, cloned, DELETE_PRIME, Pending, "CloneSourceGone", \
+      (o->hidden.populated = "none asked", o->origin.uid = "g-2")) \
+    X(again_revoked, cloned, DELETE_PRIME, Pending, "CloneNotGranted", \
+      (o->hidden.populated = "none asked", o->origin.uid = "g-2", o->origin.granted = false)) \
+    X(again_copied, copying, DELETE_PRIME, Pending, "CloneSourceGone", \
+      (o->hidden.populated = "none asked", o->origin.uid = "g-2")) \
+    X(again_copying, copying, CANCEL_FILL, Pending, "CloneSourceGone", o->origin.uid = "g-2") \
+    X(again_pod, twinned, DELETE_WORKER, Pending, "CloneSourceGone", o->origin.uid = "g-2") \
+    X(again_given, cloned, REST, Rebinding, "Rebinding", \
+      (o->hidden.populated = "none asked", o->origin.uid = "g-2", o->volume.claim_uid = "u-1")) \
+    X(of_unknown, cloned, DELETE_PRIME, Pending, "CloneSourceGone", o->hidden.origin = "") \
+    X(gone_covered, cloned, REBIND, Rebinding, "Rebinding", \
+      (o->hidden.populated = "none asked", o->origin.uid = "", o->origin.exists = false)) \
+    X(gone_uncovered, cloned, DELETE_PRIME, Pending, "CloneSourceGone", \
+      (o->hidden.populated = "none asked", o->origin.uid = "", \
+       o->origin.exists = o->origin.covered = false)) \
+    X(gone_revoked, cloned, DELETE_PRIME, Pending, "CloneNotGranted", \
+      (o->hidden.populated = "none asked", o->origin.uid = "", \
+       o->origin.granted = o->origin.exists = o->origin.covered = false)) \
+    X(edited, cloned, DELETE_PRIME, Pending, "StartingOver", \
+      (o->hidden.populated = "none asked", o->source.generation = 2)) \
+    X(edited_handed, handed, DROP_HANDOVER, Provisioning, "StartingOver", \
+      o->shared_snapshot.other = true) \
+    X(edited_handed_shared, handed, REST, Provisioning, "StartingOver", \
+      o->shared_snapshot.other = o->shared_snapshot.shared = true) \
+    X(edited_stand, copy_source, DROP_STAND, Provisioning, "StartingOver", \
+      o->copy_source.exists = o->copy_source.ready = o->copy_source.other = true) \
+    X(rebind, cloned, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
+    X(discarded, cloned, DELETE_PRIME, Failed, "ClaimDeleted", \
+      (o->claim.deleting = true, o->hidden.node = "node-1")) \
+    X(over, over, FORGET, NONE, "", ) \
+    X(late_stand, over, DROP_STAND, NONE, "", o->copy_source.exists = true) \
+    X(late_handover, over, DROP_HANDOVER, NONE, "", o->shared_snapshot.exists = true) \
+    X(drop, gone, DROP_HANDOVER, Failed, "ClaimDeleted", ) \
+    X(drop_shared, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.shared = true) \
+    X(drop_taken, gone, REST, Failed, "ClaimDeleted", o->shared_snapshot.taking = true) \
+    X(drop_wait, gone, REST, Failed, "ClaimDeleted", o->shared_snapshot.deleting = true) \
+    X(not_ready_why, snapshot, REST, Pending, "SnapshotNotReady", \
+      (o->origin.ready = false, o->origin.problem = "full")) \
+    X(no_kinds_for_claim, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->origin.snapshots_known = false) \
+    X(consumer_there, clone, HAND_OVER, Provisioning, "Snapshotting", \
+      (o->class.wait_for_consumer = o->origin.on_selected = true, \
+       o->claim.selected_node = "node-1")) \
+    X(pinned, clone, HAND_OVER, Provisioning, "Snapshotting", o->origin.pinned = DC_WAY_CSI) \
+    X(immediate_there, clone, HAND_OVER, Provisioning, "Snapshotting", \
+      (o->class.wait_for_consumer = o->claim.immediate = true, o->origin.node = "node-2")) \
+    X(immediate_elsewhere, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+      (o->class.wait_for_consumer = o->claim.immediate = o->agents.new_elsewhere = true, \
+       o->origin.node = o->agents.source_node = "node-2")) \
+    X(immediate_no_node, clone, REST, Pending, "NoNode", \
+      (o->class.wait_for_consumer = o->claim.immediate = true, o->agents.new_node = "")) \
+    X(device_clone, second_volume, CLONE_DEVICE, Provisioning, "CloningDevice", \
+      o->copy_source.device = DC_DEVICE_CLONE_CREATE) \
+    X(device_awaited, second_volume, REST, Provisioning, "CloningDevice", \
+      o->copy_source.device = DC_DEVICE_CLONE_WAIT) \
+    X(device_cloned, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->copy_source.device = DC_DEVICE_CLONE_READY) \
+    X(device_shared, second_volume, CREATE_PRIME, Provisioning, "DeviceShared", \
+      o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
+    X(journal_skipped, twinned, DELETE_WORKER, Pending, "JournalNotReplayed", \
+      (o->origin.skips_journal = true, o->origin.driver = "csi.other")) \
+    X(journal_replayed, twinned, REST, Filling, "Filling", \
+      o->origin.skips_journal = o->hidden.replays = true) \
+    X(journal_with_group, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->origin.skips_journal = o->worker.regroups = true) \
+    X(journal_without_group, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->origin.skips_journal = true) \
+    X(half_going, handed, REST, Provisioning, "Snapshotting", \
+      (o->shared_snapshot.complete = false, o->shared_snapshot.deleting = true)) \
+    X(chosen_counts, clone, HAND_OVER, Provisioning, "Snapshotting", \
+      (o->class.wait_for_consumer = o->claim.immediate = o->origin.on_selected = true, \
+       o->claim.selected_node = "node-1", o->origin.node = "node-2")) \
+    X(chosen_for_nothing, clone, HAND_OVER, Provisioning, "Snapshotting", \
+      o->claim.selected_node = "node-2") \
+    X(ready_and_busy, handed, CREATE_PRIME, Provisioning, "Provisioning", \
+      o->shared_snapshot.busy = true) \
+    X(dropped, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.exists = false)
+/* clang-format on */
+
+CASES(PLAN_CHANGE)
+static const struct plan_case cases[] = {CASES(PLAN_ROW)};
+
+static void table(void **state)
+{
+    (void)state;
+    plan_table("clone", cases, DC_LEN(cases));
+}
+
+static void says_which_way(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_handed(&o);
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.way, DC_WAY_CSI);
+    assert_string_equal(a.why, "the driver of both volumes can");
+    at_copy(&o);
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.way, DC_WAY_COPY);
+    assert_string_equal(a.why, "the source has another volumeMode");
+    at_clone(&o);
+    o.origin.pinned = DC_WAY_COPY;
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.way, DC_WAY_COPY);
+    assert_string_equal(a.why, "spec.strategy asks for it");
+}
+
+/* Who may not know gets the same answer whether the source is there or not. */
+static void denied_is_denied(void **state)
+{
+    struct dc_observed o;
+    struct dc_action there, absent;
+
+    (void)state;
+    at_clone(&o);
+    o.origin.granted = false;
+    dc_plan_next(&o, &there);
+    o.origin.exists = o.origin.ready = false;
+    dc_plan_next(&o, &absent);
+    assert_string_equal(there.report.message, absent.report.message);
+    assert_int_equal(there.kind, absent.kind);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(table),
+                                       cmocka_unit_test(says_which_way),
+                                       cmocka_unit_test(denied_is_denied)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,362 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/plan/test_plan_fill.c - which agent fills, how often, and what ends a fill for good. */
+#include "decant/err.h"
+#include "plan_fixture.h"
+
+static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
+{
+    o->worker.possible = true;
+    o->secrets = (struct dc_obs_secrets){.state = DC_SECRETS_MISSING,
+                                         .problem = "no such Secret",
+                                         .of_volume = of_volume,
+                                         .tries = tries,
+                                         .at_ms = AT_MS};
+}
+
+#define CASES(X)                                                                               \
+    X(choose, bound, RECORD_FILL, NONE, "", )                                                  \
+    X(no_generation, fill, RECORD_FILL, NONE, "", o->hidden.generation = 0)                    \
+    X(no_node, fill, RECORD_FILL, NONE, "", o->hidden.node = "")                               \
+    X(node_gone_but_answers, fill, START_FILL, Filling, "Filling",                             \
+      o->agents.fill_node_gone = true)                                                         \
+    X(detached_agent_away, attached, REST, Filling, "Filling",                                 \
+      o->fill.state = DC_FILL_RUNNING;                                                         \
+      o->attachment.exists = o->agents.on_fill_node = false)                                   \
+    X(running_one_byte, running, REST, Filling, "Filling",                                     \
+      o->fill.total_bytes = o->fill.durable_bytes = 1)                                         \
+    X(changed_for_long, failed, DELETE_PRIME, Pending, "SourceChanged",                        \
+      o->fill.changed = true;                                                                  \
+      o->restarts = 1000)                                                                      \
+    X(stranded, bound, DELETE_PRIME, Pending, "NodeGone", o->agents.fit_node = "";             \
+      o->agents.stranded = true)                                                               \
+    X(no_node_fits, bound, REST, Filling, "NoAgent", o->agents.fit_node = "")                  \
+    X(no_node_fits_listed, bound, REST, Filling, "NoAgent", o->agents.fit_node = "";           \
+      o->class.listed = o->worker.possible = true)                                             \
+    X(no_node_fits_a_pod_does, bound, DELETE_PRIME, Pending, "DirectModeFailed",               \
+      o->agents.fit_node = "";                                                                 \
+      o->worker.possible = true)                                                               \
+    X(refused_once, failed, REST, Filling, "SourceUnreachable", o->worker.possible = true;     \
+      o->fill.refused_by = "csi.example"; o->idle = 1)                                         \
+    X(refused_often, failed, DELETE_PRIME, Pending, "DirectModeFailed",                        \
+      o->worker.possible = true;                                                               \
+      o->fill.refused_by = "csi.example"; o->idle = 2)                                         \
+    X(refused_others_too, failed, DELETE_PRIME, Pending, "DirectModeFailed",                   \
+      o->worker.possible = true;                                                               \
+      o->fill.refused_by = "csi.example"; o->class.direct = false)                             \
+    X(refused_attached, attached, DETACH, Pending, "DirectModeFailed",                         \
+      o->fill.state = DC_FILL_FAILED;                                                          \
+      o->fill.refused_by = "csi.example"; o->worker.possible = true; o->idle = 2)              \
+    X(refused_listed, failed, REST, Filling, "SourceUnreachable", o->worker.possible = true;   \
+      o->fill.refused_by = "csi.example"; o->class.listed = true; o->idle = 2)                 \
+    X(refused_no_pods, failed, REST, Filling, "SourceUnreachable",                             \
+      o->fill.refused_by = "csi.example";                                                      \
+      o->idle = 2)                                                                             \
+    X(volume_secret_once, fill, REST, Filling, "SecretNotFound", miss_secret(o, true, 2))      \
+    X(failed_unrefused, failed, REST, Filling, "SourceUnreachable", o->worker.possible = true) \
+    X(volume_secret_others_too, fill, CANCEL_FILL, Pending, "DirectModeFailed",                \
+      miss_secret(o, true, 1);                                                                 \
+      o->class.direct = false)                                                                 \
+    X(volume_secret_often, fill, CANCEL_FILL, Pending, "DirectModeFailed",                     \
+      miss_secret(o, true, 3))                                                                 \
+    X(volume_secret_cancelled, fill, DELETE_PRIME, Pending, "DirectModeFailed",                \
+      miss_secret(o, true, 3);                                                                 \
+      o->fill.state = DC_FILL_CANCELLED)                                                       \
+    X(source_secret_often, fill, REST, Filling, "SecretNotFound", miss_secret(o, false, 3))    \
+    X(no_place_for_one_more, bound, REST, Filling, "VolumeLimitReached",                       \
+      o->agents.fit_node = "";                                                                 \
+      o->agents.full_node = "node-1")                                                          \
+    X(start, fill, START_FILL, Filling, "Filling", )                                           \
+    X(upload_without_volume, fill, START_FILL, Filling, "Filling",                             \
+      o->attachment.needed = o->attachment.later = true)                                       \
+    X(upload_unsent, running, REST, Filling, "WaitingForUpload",                               \
+      o->attachment.needed = o->attachment.later = true;                                       \
+      o->fill.use = DC_USE_NOT_YET)                                                            \
+    X(upload_unsent_attached, attached, DETACH, Filling, "WaitingForUpload",                   \
+      o->fill.state = DC_FILL_RUNNING;                                                         \
+      o->fill.use = DC_USE_NOT_YET)                                                            \
+    X(upload_begins, running, RECORD_FILL, NONE, "",                                           \
+      o->attachment.needed = o->attachment.later = true;                                       \
+      o->fill.use = DC_USE_WANTS)                                                              \
+    X(upload_begun, fill, ATTACH, Filling, "Attaching",                                        \
+      o->attachment.needed = o->hidden.sends = true)                                           \
+    X(upload_begun_no_place, fill, REST, Filling, "VolumeLimitReached",                        \
+      o->attachment.needed = o->hidden.sends = true;                                           \
+      o->agents.full_node = "node-1")                                                          \
+    X(upload_fails, failed, RECORD_FILL, Filling, "SourceUnreachable", o->hidden.sends = true; \
+      o->fill.at_ms = 0)                                                                       \
+    X(upload_pauses, attached, RECORD_FILL, Filling, "WaitingForUpload",                       \
+      o->fill.state = DC_FILL_FAILED;                                                          \
+      o->hidden.sends = true; o->fill.use = DC_USE_IDLE)                                       \
+    X(upload_unattached, running, REST, Filling, "WaitingForUpload", o->fill.waits = true)     \
+    X(upload_sender_pauses, running, REST, Filling, "Filling", o->hidden.sends = true;         \
+      o->fill.waits = true)                                                                    \
+    X(upload_agent_away, running, REST, Filling, "WaitingForUpload",                           \
+      o->agents.on_fill_node = false;                                                          \
+      o->fill.use = DC_USE_WANTS; o->fill.waits = true)                                        \
+    X(upload_older_agent, failed, RECORD_FILL, NONE, "", o->fill.use = DC_USE_WANTS;           \
+      o->fill.retryable = false)                                                               \
+    X(deferred, deferred, START_FILL, Filling, "Filling", )                                    \
+    X(deferred_agent_away, deferred, REST, Filling, "AgentLost",                               \
+      o->agents.on_fill_node = false)                                                          \
+    X(deferred_node_gone, deferred, DELETE_PRIME, Pending, "NodeGone",                         \
+      o->agents.on_fill_node = false;                                                          \
+      o->agents.fill_node_gone = true)                                                         \
+    X(deferred_unsent, deferred, REST, Filling, "WaitingForUpload",                            \
+      o->fill.state = DC_FILL_RUNNING;                                                         \
+      o->fill.use = DC_USE_NOT_YET)                                                            \
+    X(deferred_sent, deferred, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_RUNNING;         \
+      o->fill.use = DC_USE_WANTS)                                                              \
+    X(astray, fill, CANCEL_FILL, Filling, "NodeChanged", o->agents.astray = true)              \
+    X(astray_node_gone, fill, RECORD_FILL, Filling, "NodeChanged", o->agents.astray = true;    \
+      o->agents.on_fill_node = false; o->agents.fill_node_gone = true;                         \
+      o->agents.fit_node = "node-2")                                                           \
+    X(astray_cancelled, fill, RECORD_FILL, Filling, "NodeChanged", o->agents.astray = true;    \
+      o->fill.state = DC_FILL_CANCELLED; o->agents.fit_node = "node-2")                        \
+    X(astray_running, running, REST, Filling, "Filling", o->agents.astray = true)              \
+    X(start_without_source, fill, START_FILL, Filling, "Filling", o->source.exists = false)    \
+    X(agent_away, fill, REST, Filling, "AgentLost", o->agents.on_fill_node = false)            \
+    X(agent_away_with_node, fill, REST, Filling, "AgentLost", o->agents.on_fill_node = false;  \
+      o->agents.fill_node_down = true)                                                         \
+    X(agent_silent, fill, REST, Filling, "AgentUnreachable", o->fill.lost = 1;                 \
+      o->fill.at_ms = AT_MS)                                                                   \
+    X(agent_again, fill, START_FILL, Filling, "AgentUnreachable", o->fill.lost = 1;            \
+      o->fill.at_ms = AT_MS - 1000)                                                            \
+    X(node_gone, fill, RECORD_FILL, Filling, "NodeGone", o->agents.on_fill_node = false;       \
+      o->agents.fill_node_gone = true; o->agents.fit_node = "node-2")                          \
+    X(node_gone_attached, attached, DETACH, Filling, "NodeGone",                               \
+      o->agents.on_fill_node = false;                                                          \
+      o->agents.fill_node_gone = true; o->agents.fit_node = "node-2")                          \
+    X(node_gone_with_volume, fill, DELETE_PRIME, Pending, "NodeGone",                          \
+      o->agents.on_fill_node = false;                                                          \
+      o->agents.fill_node_gone = true; o->agents.fit_node = "")                                \
+    X(node_gone_others_full, fill, REST, Filling, "VolumeLimitReached",                        \
+      o->agents.on_fill_node = false;                                                          \
+      o->agents.fill_node_gone = true; o->agents.fit_node = "";                                \
+      o->agents.full_node = "node-2")                                                          \
+    X(attach, attached, ATTACH, Filling, "Attaching", o->attachment.exists = false)            \
+    X(attaching, attached, REST, Filling, "Attaching", o->attachment.attached = false)         \
+    X(attach_failed, attached, REST, Filling, "AttachFailed", o->attachment.attached = false;  \
+      o->attachment.error = "no slot")                                                         \
+    X(attached, attached, START_FILL, Filling, "Filling", )                                    \
+    X(attached_elsewhere, attached, DETACH, Filling, "WaitingForDetach",                       \
+      o->attachment.node = "node-2")                                                           \
+    X(attachment_going, attached, REST, Filling, "WaitingForDetach",                           \
+      o->attachment.deleting = true)                                                           \
+    X(attachment_stuck, attached, REST, Filling, "DetachFailed",                               \
+      o->attachment.deleting = true;                                                           \
+      o->attachment.error = "busy")                                                            \
+    X(detached_under_it, attached, CANCEL_FILL, Filling, "Detached",                           \
+      o->fill.state = DC_FILL_RUNNING;                                                         \
+      o->attachment.exists = false)                                                            \
+    X(detaching_under_it, attached, CANCEL_FILL, Filling, "Detached",                          \
+      o->fill.state = DC_FILL_RUNNING;                                                         \
+      o->attachment.deleting = true)                                                           \
+    X(running_attached, attached, REST, Filling, "Filling", o->fill.state = DC_FILL_RUNNING)   \
+    X(failed_detaches, attached, DETACH, Failed, "SourceNotFound",                             \
+      o->hidden.failed_reason = "SourceNotFound")                                              \
+    X(secrets, fill, READ_SECRETS, NONE, "", o->secrets.state = DC_SECRETS_UNREAD)             \
+    X(secret_gone, fill, REST, Filling, "SecretNotFound",                                      \
+      o->secrets.state = DC_SECRETS_MISSING;                                                   \
+      o->secrets.tries = 1; o->secrets.at_ms = AT_MS)                                          \
+    X(running, running, REST, Filling, "Filling", )                                            \
+    X(running_checkpoint, running, REST, Filling, "Filling", o->worker.unsaved = true)         \
+    X(running_agent_away, running, REST, Filling, "Filling", o->agents.on_fill_node = false)   \
+    X(succeeded, succeeded, RECORD_DONE, Rebinding, "Filled", )                                \
+    X(succeeded_lacks, succeeded, RECORD_DONE, Rebinding, "ContentLeftOut",                    \
+      o->fill.message = "user.a of b")                                                         \
+    X(succeeded_attached, succeeded, RECORD_DONE, Rebinding, "Filled",                         \
+      o->attachment.exists = true)                                                             \
+    X(succeeded_attaches, succeeded, RECORD_DONE, Rebinding, "Filled",                         \
+      o->attachment.needed = true)                                                             \
+    X(failed_waits, failed, REST, Filling, "SourceUnreachable", )                              \
+    X(failed_again, failed, RECORD_FILL, Filling, "SourceUnreachable",                         \
+      o->fill.at_ms = AT_MS - 1000)                                                            \
+    X(failed_for_good, failed, RECORD_FAILED, Failed, "SourceNotFound",                        \
+      o->fill.reason = "SourceNotFound";                                                       \
+      o->fill.retryable = false)                                                               \
+    X(copy_failed_for_good, failed, RECORD_FAILED, Failed, "Unsupported",                      \
+      o->claim.source_kind = "Clone";                                                          \
+      o->fill.reason = "Unsupported"; o->fill.retryable = false)                               \
+    X(failed_unheard_of, failed, REST, Filling, "Cancelled", o->fill.reason = "Cancelled";     \
+      o->fill.retryable = false)                                                               \
+    X(failed_by_the_driver, failed, REST, Filling, "AccessDenied",                             \
+      o->fill.reason = "AccessDenied")                                                         \
+    X(failed_for_long, failed, REST, Filling, "SourceUnreachable",                             \
+      o->hidden.generation = 1000;                                                             \
+      o->idle = 999)                                                                           \
+    X(failed_after_progress, failed, RECORD_FILL, Filling, "SourceUnreachable",                \
+      o->hidden.generation = 1000;                                                             \
+      o->fill.at_ms = AT_MS - 1000)                                                            \
+    X(upload_awaited, running, REST, Filling, "WaitingForUpload", o->fill.waits = true)        \
+    X(source_silent, running, REST, Filling, "WaitingForSource",                               \
+      o->fill.download_waits = "the server has sent nothing for 2 s")                          \
+    X(upload_rejected, running, REST, Filling, "UploadRejected", o->fill.waits = true;         \
+      o->fill.rejected = "damaged")                                                            \
+    X(upload_failed, failed, RECORD_FAILED, Failed, "VolumeTooSmall",                          \
+      o->claim.source_kind = "Upload";                                                         \
+      o->fill.reason = "VolumeTooSmall"; o->fill.retryable = false)                            \
+    X(upload_interrupted, failed, REST, Filling, "SourceUnreachable",                          \
+      o->claim.source_kind = "Upload")                                                         \
+    X(restarted_often, failed, RECORD_FILL, Filling, "AgentRestarted",                         \
+      o->fill.restarted = true;                                                                \
+      o->fill.reason = "AgentRestarted"; o->hidden.generation = 1000;                          \
+      o->fill.at_ms = AT_MS - 1000)                                                            \
+    X(upload_cut, failed, RECORD_FILL, Filling, "SourceUnreachable",                           \
+      o->claim.source_kind = "Upload";                                                         \
+      o->fill.restarted = true; o->hidden.generation = 16; o->fill.at_ms = AT_MS - 100000)     \
+    X(changed, failed, DELETE_PRIME, Pending, "SourceChanged", o->fill.changed = true)         \
+    X(cancelled_in_vain, fill, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED)
+
+CASES(PLAN_CHANGE)
+
+static void test_table(void **state)
+{
+    static const struct plan_case cases[] = {CASES(PLAN_ROW)};
+
+    (void)state;
+    plan_table("fill", cases, DC_LEN(cases));
+}
+
+/* I2: another try keeps its node and has a higher number. */
+static void test_generation(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_bound(&o);
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.generation, 1);
+    assert_string_equal(a.node, "node-1");
+
+    at_failed(&o);
+    o.fill.at_ms = 0;
+    o.hidden.generation = 3;
+    o.agents.fit_node = "node-0";
+    o.agents.any_node = "node-0";
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.kind, DC_ACT_RECORD_FILL);
+    assert_int_equal(a.generation, 4);
+    assert_string_equal(a.node, "node-1");
+}
+
+static void test_waits(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_failed(&o);
+    o.fill.at_ms = AT_MS - 100;
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.kind, DC_ACT_REST);
+    assert_int_equal(a.wait_ms, dc_plan_backoff_ms(1, 128) - 100);
+    o.fill.at_ms = AT_MS - dc_plan_backoff_ms(1, 128); /* to the millisecond */
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.kind, DC_ACT_RECORD_FILL);
+    o.fill.at_ms = AT_MS + 5; /* a clock of another moment */
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.wait_ms, dc_plan_backoff_ms(1, 128));
+}
+
+/* Pauses grow with tries that bring nothing new, and no longer than to a minute or so. */
+static void test_pauses(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_failed(&o);
+    o.jitter = 255;
+    for (unsigned idle = 0; idle < 100000; idle = idle * 3 + 1) {
+        o.idle = idle;
+        o.hidden.generation = idle + 7;
+        dc_plan_next(&o, &a);
+        assert_int_equal(a.kind, DC_ACT_REST);
+        assert_int_equal(a.report.phase, DC_PHASE_Filling);
+        assert_int_equal(a.wait_ms, dc_plan_backoff_ms(idle + 1, 255));
+        assert_in_range(a.wait_ms, 500, 75000);
+    }
+}
+
+/* What ends a fill or a look at a source, and what is tried for ever. */
+static const struct {
+    enum dc_err_kind kind;
+    const char *correct; /* a person has to, and the message names it; NULL: it passes */
+} decisions[] = {
+    {DC_BAD_INPUT, "correct the file, or its url of Import image"},
+    {DC_NOT_FOUND, "correct the file, or its url of Import image"},
+    {DC_EXISTS, NULL},
+    {DC_DENIED, "or the Secret in secretRef"},
+    {DC_NO_MEMORY, NULL},
+    {DC_EXHAUSTED, NULL},
+    {DC_FENCED, NULL},
+    {DC_PRECONDITION, NULL},
+    {DC_BUSY, NULL},
+    {DC_NO_SPACE, "make it again with a larger size"},
+    {DC_UNSUPPORTED, "correct the file, or the spec of Import image"},
+    {DC_INTERNAL, NULL},
+    {DC_DEVICE, NULL},
+    {DC_REMOTE, NULL},
+    {DC_UNAVAILABLE, NULL},
+    {DC_CORRUPT, "correct the file, or spec.checksum of Import image"},
+    {DC_CHANGED, NULL},
+    {DC_CANCELLED, NULL},
+    {DC_TIMEOUT, NULL},
+    {DC_RESTARTED, NULL},
+    {DC_NOT_REPLAYED, NULL},
+};
+
+static void check_decision(const struct dc_observed *o, const char *correct)
+{
+    struct dc_action a;
+
+    dc_plan_next(o, &a);
+    bool ends = a.report.phase == DC_PHASE_Failed;
+    if (ends != (correct != NULL) || (ends && !strstr(a.report.message, correct)))
+        fail_msg("%s: %s, %s", a.report.reason, dc_phase_name(a.report.phase),
+                 a.report.message);
+    assert_true(ends || a.wait_ms > 0 || a.kind == DC_ACT_DELETE_PRIME);
+    assert_null(strstr(a.report.message, "given up"));
+}
+
+static void test_decisions(void **state)
+{
+    struct dc_observed o;
+
+    (void)state;
+#define X(name, grpc, retry, reason) +1
+    assert_int_equal(DC_LEN(decisions), 0 DC_ERR_KINDS(X)); /* each has its row */
+#undef X
+    for (size_t i = 0; i < DC_LEN(decisions); i++) {
+        enum dc_err_kind kind = decisions[i].kind;
+
+        assert_int_equal(kind, i + 1);
+        at_failed(&o);
+        o.idle = 1000;
+        o.fill.reason = dc_err_reason(kind);
+        o.fill.retryable = dc_err_retryable(kind);
+        o.fill.changed = kind == DC_CHANGED;
+        check_decision(&o, decisions[i].correct);
+
+        at_resolve(&o);
+        o.probe = (struct dc_obs_probe){.state = DC_PROBE_FAILED,
+                                        .reason = dc_err_reason(kind),
+                                        .message = "so it is",
+                                        .retryable = dc_err_retryable(kind),
+                                        .tries = 1000,
+                                        .at_ms = AT_MS};
+        check_decision(&o, decisions[i].correct);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_pauses), cmocka_unit_test(test_decisions),
+        cmocka_unit_test(test_table),  cmocka_unit_test(test_generation),
+        cmocka_unit_test(test_waits),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/plan/test_plan_provision.c - a hidden claim that is not filled: waiting, lost, taken, failed. */
+#include "plan_fixture.h"
+
+#define CASES(X)                                                                               \
+    X(pending, pending, REST, Provisioning, "Provisioning", )                                  \
+    X(source_gone, pending, REST, Provisioning, "Provisioning", o->source.exists = false)      \
+    X(source_edited, pending, DELETE_PRIME, Pending, "StartingOver", o->source.generation = 2) \
+    X(class_gone, pending, REST, Provisioning, "Provisioning", o->class.exists = false;        \
+      o->class.provisioner = "")                                                               \
+    X(pending_node, pending_node, REST, Provisioning, "Provisioning", )                        \
+    X(pending_node_gone, pending_node, DELETE_PRIME, Pending, "NodeGone",                      \
+      o->agents.on_fill_node = false;                                                          \
+      o->agents.fill_node_gone = true)                                                         \
+    X(foreign, pending, REST, Failed, "HiddenClaimForeign", o->hidden.ours = false)            \
+    X(stripped, pending_node, STRIP_NODE, Provisioning, "NodeRejected",                        \
+      o->hidden.selected_node = "")                                                            \
+    X(stripped_both, pending_node, REST, Provisioning, "WaitForScheduler",                     \
+      o->hidden.selected_node = "";                                                            \
+      o->claim.selected_node = "")                                                             \
+    X(stripped_ours, pending_node, DELETE_PRIME, Provisioning, "NodeRejected",                 \
+      o->hidden.selected_node = "";                                                            \
+      o->claim.selected_node = ""; o->claim.immediate = true)                                  \
+    X(stripped_ours_going, pending_node, RELEASE_PRIME, Pending, "StartingOver",               \
+      o->hidden.selected_node = "";                                                            \
+      o->claim.selected_node = ""; o->claim.immediate = o->hidden.deleting = true)             \
+    X(pending_ours, pending_node, REST, Provisioning, "Provisioning",                          \
+      o->claim.selected_node = "";                                                             \
+      o->claim.immediate = true)                                                               \
+    X(stripped_ours_chosen, pending_node, DELETE_PRIME, Provisioning, "NodeChanged",           \
+      o->hidden.selected_node = "";                                                            \
+      o->claim.selected_node = "node-2"; o->claim.immediate = true)                            \
+    X(problem, pending, REST, Provisioning, "ProvisioningFailed",                              \
+      o->hidden.problem = "no room")                                                           \
+    X(problem_over, bound, RECORD_FILL, NONE, "", o->hidden.problem = "no room")               \
+    X(stripped_and_chosen, pending_node, DELETE_PRIME, Provisioning, "NodeChanged",            \
+      o->hidden.selected_node = "";                                                            \
+      o->claim.selected_node = "node-2")                                                       \
+    X(chosen_again, pending_node, DELETE_PRIME, Provisioning, "NodeChanged",                   \
+      o->claim.selected_node = "node-2")                                                       \
+    X(unchosen, pending_node, REST, Provisioning, "Provisioning", o->claim.selected_node = "") \
+    X(being_deleted, pending, RELEASE_PRIME, Pending, "StartingOver",                          \
+      o->hidden.deleting = true)                                                               \
+    X(being_deleted_bound, fill, CANCEL_FILL, Pending, "StartingOver",                         \
+      o->hidden.deleting = true)                                                               \
+    X(lost, fill, CANCEL_FILL, Pending, "VolumeLost", o->hidden.phase = DC_HIDDEN_CLAIM_LOST;  \
+      o->volume.exists = false)                                                                \
+    X(lost_cancelled, fill, DELETE_PRIME, Pending, "VolumeLost",                               \
+      o->hidden.phase = DC_HIDDEN_CLAIM_LOST;                                                  \
+      o->volume.exists = false; o->fill.state = DC_FILL_CANCELLED)                             \
+    X(awaits, pending, REST, Provisioning, "Provisioning", o->hidden.awaits = true)            \
+    X(made, pending, BIND_HIDDEN, Provisioning, "Provisioning",                                \
+      o->hidden.awaits = o->volume.exists = true)                                              \
+    X(sends, deferred, ASK_VOLUME, Provisioning, "Provisioning", o->hidden.sends = true)       \
+    X(sends_without_class, deferred, REST, Provisioning, "StorageClassNotFound",               \
+      o->hidden.sends = true;                                                                  \
+      o->class.exists = false)                                                                 \
+    X(asked, deferred, REST, Provisioning, "Provisioning", o->hidden.sends = true;             \
+      o->hidden.deferred = false)                                                              \
+    X(asked_elsewhere, deferred, REST, Provisioning, "Provisioning", o->hidden.sends = true;   \
+      o->hidden.deferred = false; o->hidden.selected_node = ""; o->claim.selected_node = "x")  \
+    X(not_new, bound, RETURN_VOLUME, Provisioning, "VolumeNotNew", o->volume.foreign = true)   \
+    X(not_new_retained, bound, RETURN_VOLUME, Provisioning, "VolumeNotNew",                    \
+      o->volume.foreign = o->volume.retain = true)                                             \
+    X(not_new_filling, running, CANCEL_FILL, Provisioning, "VolumeNotNew",                     \
+      o->volume.foreign = true)                                                                \
+    X(not_new_filled, populated, RETURN_VOLUME, Provisioning, "VolumeNotNew",                  \
+      o->volume.foreign = true)                                                                \
+    X(given_back, bound, DELETE_PRIME, Provisioning, "VolumeNotNew",                           \
+      o->volume.returned = true;                                                               \
+      o->volume.claim_uid = "")                                                                \
+    X(given_back_going, bound, RELEASE_PRIME, Provisioning, "VolumeNotNew",                    \
+      o->volume.returned = o->hidden.deleting = true;                                          \
+      o->volume.claim_uid = "")                                                                \
+    X(reserved, resolve, REST, NONE, "", o->returned.volume = "v-0";                           \
+      o->returned.unheld_ms = AT_MS - 4999)                                                    \
+    X(free_again, resolve, FREE_VOLUME, NONE, "", o->returned.volume = "v-0";                  \
+      o->returned.unheld_ms = AT_MS - 5000)                                                    \
+    X(still_held, bound, RECORD_FILL, NONE, "", o->returned.volume = "v-0")                    \
+    X(volume_late, bound, REST, Provisioning, "Provisioning", o->volume.exists = false)        \
+    X(volume_deleted, running, CANCEL_FILL, Pending, "VolumeDeleted",                          \
+      o->volume.deleting = true)                                                               \
+    X(volume_taken, running, REST, Failed, "VolumeTaken", o->volume.claim_uid = "x")           \
+    X(volume_nobodys, running, REST, Failed, "VolumeTaken", o->volume.claim_uid = "")          \
+    X(volume_small, bound, RECORD_FAILED, Failed, "VolumeTooSmall",                            \
+      o->volume.capacity_bytes--)                                                              \
+    X(volume_mode, bound, RECORD_FAILED, Failed, "VolumeModeMismatch",                         \
+      o->volume.block = false)                                                                 \
+    X(attributes, bound, RECORD_FAILED, Failed, "AttributesClassMismatch",                     \
+      o->claim.attributes = "gold")                                                            \
+    X(attributes_same, bound, RECORD_FILL, NONE, "",                                           \
+      o->claim.attributes = o->volume.attributes = "gold")                                     \
+    X(failed, fill, REST, Failed, "SourceNotFound",                                            \
+      o->hidden.failed_reason = "SourceNotFound")                                              \
+    X(failed_changed, fill, CANCEL_FILL, Pending, "StartingOver",                              \
+      o->hidden.failed_reason = "SourceNotFound";                                              \
+      o->source.generation = 2)                                                                \
+    X(failed_made_again, failed, DELETE_PRIME, Pending, "StartingOver",                        \
+      o->hidden.failed_reason = "SourceNotFound";                                              \
+      o->source.uid = "s-2")                                                                   \
+    X(failed_too_often, failed, DELETE_PRIME, Pending, "StartingOver",                         \
+      o->hidden.failed_reason = "Unavailable";                                                 \
+      o->hidden.failed_message = "given up after 8 tries: the driver does not answer")         \
+    X(failed_retry, failed, DELETE_PRIME, Pending, "StartingOver",                             \
+      o->hidden.failed_reason = "SourceNotFound";                                              \
+      o->claim.retry = "please")                                                               \
+    X(failed_source_gone, failed, REST, Failed, "SourceNotFound",                              \
+      o->hidden.failed_reason = "SourceNotFound";                                              \
+      o->source.exists = false; o->source.uid = ""; o->source.generation = 0)
+
+CASES(PLAN_CHANGE)
+
+static void test_table(void **state)
+{
+    static const struct plan_case cases[] = {CASES(PLAN_ROW)};
+
+    (void)state;
+    plan_table("provision", cases, DC_LEN(cases));
+}
+
+/* Only what went wrong counts towards giving up. */
+static void test_discards(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_failed(&o);
+    o.hidden.phase = DC_HIDDEN_CLAIM_LOST;
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.kind, DC_ACT_DELETE_PRIME);
+    assert_true(a.discards);
+
+    at_pending(&o);
+    o.source.generation = 2;
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.kind, DC_ACT_DELETE_PRIME);
+    assert_false(a.discards);
+
+    at_pending_node(&o);
+    o.claim.selected_node = "node-2";
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.kind, DC_ACT_DELETE_PRIME);
+    assert_false(a.discards || a.rejects);
+
+    at_pending_node(&o);
+    o.hidden.selected_node = o.claim.selected_node = "";
+    o.claim.immediate = true;
+    dc_plan_next(&o, &a);
+    assert_int_equal(a.kind, DC_ACT_DELETE_PRIME);
+    assert_true(a.rejects && !a.discards);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_table),
+        cmocka_unit_test(test_discards),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

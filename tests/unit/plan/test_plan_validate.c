@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/plan/test_plan_validate.c - what is refused, waited for and done before there is a P. */
+#include "plan/known_drivers.h"
+#include "plan_fixture.h"
+
+#define CASES(X)                                                                              \
+    X(all_there, resolve, CREATE_PRIME, Provisioning, "Provisioning", )                       \
+    X(finalizer_first, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false)          \
+    X(finalizer_before_source, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false;  \
+      o->source.exists = false)                                                               \
+    X(not_announced, resolve, REST, Pending, "WaitForCluster",                                \
+      o->claim.finalizer = o->claim.announced = false)                                        \
+    X(not_announced_node, consumer, REST, Pending, "WaitForCluster",                          \
+      o->claim.finalizer = o->claim.announced = false)                                        \
+    X(not_announced_no_node, consumer, ADD_FINALIZER, NONE, "",                               \
+      o->claim.finalizer = o->claim.announced = false;                                        \
+      o->claim.selected_node = "")                                                            \
+    X(announcement_gone, resolve, CREATE_PRIME, Provisioning, "Provisioning",                 \
+      o->claim.announced = false)                                                             \
+    X(clone, resolve, REST, Failed, "Unsupported", o->claim.source_kind = "Copy")             \
+    X(clone_of_ours, resolve, CREATE_PRIME, Provisioning, "Provisioning",                     \
+      o->claim.source_kind = "Clone")                                                         \
+    X(upload, resolve, CREATE_PRIME, Provisioning, "Provisioning",                            \
+      o->claim.source_kind = "Upload")                                                        \
+    X(upload_no_node, resolve, CREATE_PRIME, Provisioning, "Provisioning",                    \
+      o->claim.source_kind = "Upload";                                                        \
+      o->agents.new_node = "")                                                                \
+    X(upload_consumer, consumer, CREATE_PRIME, Provisioning, "Provisioning",                  \
+      o->claim.source_kind = "Upload")                                                        \
+    X(other_namespace, resolve, REST, Failed, "CrossNamespaceSource",                         \
+      o->claim.source_ns = "elsewhere")                                                       \
+    X(own_namespace, resolve, CREATE_PRIME, Provisioning, "Provisioning",                     \
+      o->claim.source_ns = "ns")                                                              \
+    X(selector, resolve, REST, Failed, "SelectorUnsupported", o->claim.selector = true)       \
+    X(empty_class, resolve, REST, Failed, "NoDynamicProvisioning", o->claim.class_name = "")  \
+    X(no_class, resolve, REST, Pending, "NoStorageClass", o->claim.class_name = NULL)         \
+    X(missing_class, resolve, REST, Pending, "StorageClassNotFound", o->class.exists = false) \
+    X(secret_of_claim, resolve, REST, Failed, "SecretOfClaim",                                \
+      o->class.secret = "csi.storage.k8s.io/node-stage-secret-name: ${pvc.name}")             \
+    X(not_csi, resolve, REST, Pending, "NotCSI", o->class.csi = false;                        \
+      o->claim.finalizer = false)                                                             \
+    X(not_direct, resolve, REST, Pending, "DriverNotDirect", o->class.direct = false)         \
+    X(node_gone, consumer, STRIP_NODE, Pending, "NodeGone", o->agents.on_selected = false;    \
+      o->agents.selected_node_gone = true)                                                    \
+    X(missing_source, resolve, REST, Pending, "SourceObjectNotFound",                         \
+      o->source.exists = false)                                                               \
+    X(bad_source, resolve, REST, Failed, "InvalidSource", o->source.refusal = "no url")       \
+    X(no_agent, resolve, REST, Pending, "NoAgent", o->agents.any_node = "")                   \
+    X(no_pod_yet, consumer, REST, Pending, "WaitForFirstConsumer",                            \
+      o->claim.selected_node = "")                                                            \
+    X(no_pod_wished, consumer, CREATE_PRIME, Provisioning, "Provisioning",                    \
+      o->claim.selected_node = "";                                                            \
+      o->claim.immediate = true; o->agents.on_selected = false)                               \
+    X(no_pod_tainted, consumer, CREATE_PRIME, Provisioning, "NodeTainted",                    \
+      o->claim.selected_node = "";                                                            \
+      o->claim.immediate = o->agents.new_unusable = true)                                     \
+    X(no_pod_agent_away, consumer, REST, Pending, "NoAgent", o->claim.selected_node = "";     \
+      o->claim.immediate = true; o->agents.new_wait_ms = 900)                                 \
+    X(pod_unscheduled, consumer, REST, Pending, "WaitForScheduler",                           \
+      o->claim.selected_node = "";                                                            \
+      o->claim.immediate = o->agents.new_scheduled = true; o->agents.new_wait_ms = 900)       \
+    X(no_pod_no_node, consumer, REST, Pending, "NoNode", o->claim.selected_node = "";         \
+      o->claim.immediate = true; o->agents.new_node = "")                                     \
+    X(rejected, consumer, REST, Provisioning, "NodeRejected", o->claim.selected_node = "";    \
+      o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS)                   \
+    X(rejected_before, consumer, CREATE_PRIME, Provisioning, "NodeRejected",                  \
+      o->claim.selected_node = "";                                                            \
+      o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS - 1000)            \
+    X(rejected_then_chosen, consumer, CREATE_PRIME, Provisioning, "Provisioning",             \
+      o->claim.immediate = true;                                                              \
+      o->rejections = 1; o->rejected_ms = AT_MS)                                              \
+    X(chosen_counts, consumer, REST, Pending, "NoAgent", o->claim.immediate = true;           \
+      o->agents.on_selected = false)                                                          \
+    X(misnamed, resolve, REST, Failed, "DataSourceIgnored", o->claim.misnamed = true;         \
+      o->claim.finalizer = false; o->claim.source_kind = "")                                  \
+    X(cross_namespace, resolve, REST, Failed, "DataSourceIgnored",                            \
+      o->claim.misnamed = o->claim.cross_namespace = true;                                    \
+      o->claim.finalizer = false)                                                             \
+    X(misnamed_bound, resolve, FORGET, Failed, "DataSourceIgnored", o->claim.misnamed = true; \
+      o->claim.finalizer = false; o->claim.volume_name = "v")                                 \
+    X(no_agent_there, consumer, REST, Pending, "NoAgent", o->agents.on_selected = false)      \
+    X(consumer, consumer, CREATE_PRIME, Provisioning, "Provisioning", )                       \
+    X(secrets, resolve, READ_SECRETS, NONE, "", o->secrets.state = DC_SECRETS_UNREAD)         \
+    X(missing_secret, resolve, REST, Resolving, "SecretNotFound",                             \
+      o->secrets.state = DC_SECRETS_MISSING;                                                  \
+      o->secrets.tries = 1; o->secrets.at_ms = AT_MS)                                         \
+    X(secret_again, resolve, READ_SECRETS, Resolving, "SecretNotFound",                       \
+      o->secrets.state = DC_SECRETS_MISSING;                                                  \
+      o->secrets.tries = 1; o->secrets.at_ms = AT_MS - 1000)                                  \
+    X(not_probed, resolve, PROBE, Resolving, "Probing", o->probe.state = DC_PROBE_NONE)       \
+    X(probe_wrong, resolve, REST, Failed, "SourceNotFound", o->probe.state = DC_PROBE_FAILED; \
+      o->probe.reason = "SourceNotFound"; o->probe.tries = 1)                                 \
+    X(probe_waits, resolve, REST, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;     \
+      o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1;             \
+      o->probe.at_ms = AT_MS)                                                                 \
+    X(probe_again, resolve, PROBE, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;    \
+      o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1;             \
+      o->probe.at_ms = AT_MS - 1000)                                                          \
+    X(probe_for_long, resolve, PROBE, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED; \
+      o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1000;          \
+      o->probe.at_ms = 0)                                                                     \
+    X(too_small, resolve, REST, Failed, "ClaimTooSmall", o->probe.virtual_bytes++)            \
+    X(too_small_for_files, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false)    \
+    X(fits_with_overhead, resolve, CREATE_PRIME, Provisioning, "Provisioning",                \
+      o->claim.block = false;                                                                 \
+      o->claim.request_bytes = 69 * DC_MIB)                                                   \
+    X(size_unknown, resolve, CREATE_PRIME, Provisioning, "Provisioning",                      \
+      o->probe.virtual_bytes = 0)                                                             \
+    X(lost_one, resolve, REST, Provisioning, "Provisioning", o->restarts = 1;                 \
+      o->discarded_ms = AT_MS)                                                                \
+    X(lost_one_before, resolve, CREATE_PRIME, Provisioning, "Provisioning", o->restarts = 1;  \
+      o->discarded_ms = AT_MS - 1000)                                                         \
+    X(forgiven, resolve, CREATE_PRIME, Provisioning, "Provisioning", o->discarded_ms = AT_MS) \
+    X(lost_many, resolve, REST, Provisioning, "Provisioning", o->restarts = 1000;             \
+      o->discarded_ms = AT_MS)
+
+CASES(PLAN_CHANGE)
+
+static void test_table(void **state)
+{
+    static const struct plan_case cases[] = {CASES(PLAN_ROW)};
+
+    (void)state;
+    plan_table("validate", cases, DC_LEN(cases));
+}
+
+/* P is made for a node only where the class waits for one; the look is from there too. */
+static void test_node(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_consumer(&o);
+    o.agents.any_node = "node-0";
+    dc_plan_next(&o, &a);
+    assert_string_equal(a.node, "node-1");
+    at_resolve(&o);
+    dc_plan_next(&o, &a);
+    assert_string_equal(a.node, "");
+    o.probe.state = DC_PROBE_NONE;
+    dc_plan_next(&o, &a);
+    assert_string_equal(a.node, "node-1");
+
+    at_consumer(&o);
+    o.agents.new_node = "node-2";
+    o.claim.immediate = true;
+    dc_plan_next(&o, &a);
+    assert_string_equal(a.node, "node-1"); /* somebody has chosen */
+    o.claim.selected_node = "";
+    dc_plan_next(&o, &a);
+    assert_string_equal(a.node, "node-2");
+}
+
+static void test_size_told(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_resolve(&o);
+    o.claim.request_bytes = 32 * DC_MIB;
+    dc_plan_next(&o, &a);
+    assert_non_null(strstr(a.report.message, "at least 64Mi"));
+    o.claim.block = false;
+    dc_plan_next(&o, &a);
+    assert_non_null(strstr(a.report.message, "at least 78Mi"));
+}
+
+/* Rook puts a namespace before the names of Ceph. */
+static void test_known_drivers(void **state)
+{
+    static const char *const yes[] = {"rbd.csi.ceph.com", "rook-ceph.rbd.csi.ceph.com",
+                                      "openshift-storage.cephfs.csi.ceph.com",
+                                      "ebs.csi.aws.com", "topolvm.io"};
+    static const char *const no[] = {"",
+                                     "csi.ceph.com",
+                                     ".rbd.csi.ceph.com",
+                                     "xrbd.csi.ceph.com",
+                                     "rook.ebs.csi.aws.com",
+                                     "nfs.csi.k8s.io",
+                                     "rook-ceph.nbd.csi.ceph.com",
+                                     "smb.csi.k8s.io",
+                                     "driver.longhorn.io"};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(yes); i++)
+        if (!dc_driver_is_known(yes[i]))
+            fail_msg("%s is not known", yes[i]);
+    for (size_t i = 0; i < DC_LEN(no); i++)
+        if (dc_driver_is_known(no[i]))
+            fail_msg("'%s' is known", no[i]);
+    /* Of a driver that nobody has read, the worse is assumed. */
+    assert_true(dc_driver_stages_devices("csi.unknown.example"));
+    assert_true(dc_driver_stages_devices("rbd.csi.ceph.com"));
+    assert_false(dc_driver_stages_devices("ebs.csi.aws.com"));
+}
+
+static void test_backoff(void **state)
+{
+    (void)state;
+    assert_int_equal(dc_plan_backoff_ms(0, 0), 375);
+    assert_int_equal(dc_plan_backoff_ms(1, 0), 375);
+    assert_int_equal(dc_plan_backoff_ms(1, 255), 625);
+    assert_int_equal(dc_plan_backoff_ms(2, 0), 750);
+    assert_int_equal(dc_plan_backoff_ms(1000, 0), 45000);
+    assert_int_equal(dc_plan_backoff_ms(1000, 255), 75000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_table),     cmocka_unit_test(test_node),
+        cmocka_unit_test(test_size_told), cmocka_unit_test(test_known_drivers),
+        cmocka_unit_test(test_backoff),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_runtime_controllers.c - which controllers run: by name, and by whose their kinds are. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "runtime/controllers.h"
+#include "unit/kube/kube_fixture.h"
+
+#define OURS                                                                      \
+    {                                                                             \
+        .status = 200,                                                            \
+        BODY("{\"metadata\":{\"labels\":{\"app.kubernetes.io/"                    \
+             "part-of\":\"decant\",\"app.kubernetes.io/managed-by\":\"Helm\"}}}") \
+    }
+#define PLAIN                                    \
+    {                                            \
+        .status = 200, BODY("{\"metadata\":{}}") \
+    }
+#define FOREIGN                                                                                \
+    {                                                                                          \
+        .status = 200,                                                                         \
+        BODY(                                                                                  \
+            "{\"metadata\":{\"labels\":{\"app.kubernetes.io/managed-by\":\"cdi-operator\"}}}") \
+    }
+#define TAKEN_OVER                                                                  \
+    {                                                                               \
+        .status = 200,                                                              \
+        BODY("{\"metadata\":{\"labels\":{\"app.kubernetes.io/part-of\":\"decant\"," \
+             "\"cdi.kubevirt.io\":\"\"}}}")                                         \
+    }
+#define MISSING                   \
+    {                             \
+        .status = 404, BODY("{}") \
+    }
+#define LISTED                                \
+    {                                         \
+        .status = 200, BODY("{\"items\":[]}") \
+    }
+#define DENIED                                      \
+    {                                               \
+        .status = 403, BODY("{\"message\":\"no\"}") \
+    }
+
+/* A look at kinds that are not there waits for seconds: held until the test has seen why. */
+static struct dc_loop_timer *held;
+
+void __wrap_dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t delay_ms);
+void __real_dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t delay_ms);
+
+void __wrap_dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t delay_ms)
+{
+    if (delay_ms == DC_CONTROLLERS_LOOK_MS)
+        held = t;
+    else
+        __real_dc_loop_timer_arm(loop, t, delay_ms);
+}
+
+/* A controller that counts how often it was started and stopped. */
+struct counts {
+    unsigned started, stopped;
+};
+
+static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+{
+    struct counts *c = *(struct counts *const *)settings;
+
+    (void)rt, (void)err;
+    c->started++;
+    *ret = c;
+    return 0;
+}
+
+static void stop(void *controller)
+{
+    ((struct counts *)controller)->stopped++;
+}
+
+static void report_unready(const void *controller, struct dc_buf *ret)
+{
+    (void)controller;
+    dc_buf_adds(ret, "not yet\n");
+}
+
+static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_UPLOAD};
+
+static const struct dc_controller first = {.name = "first",
+                                           .kinds = kinds,
+                                           .n_kinds = DC_LEN(kinds),
+                                           .releases = true,
+                                           .start = start,
+                                           .report_unready = report_unready,
+                                           .stop = stop};
+static const struct dc_controller second = {
+    .name = "second", .start = start, .report_unready = report_unready, .stop = stop};
+
+struct running {
+    struct kube_fixture fx;
+    struct dc_runtime_config config;
+    struct dc_runtime runtime;
+    struct counts counts[2], *at[2];
+    struct dc_controller_entry entries[3];
+    struct dc_controllers *controllers;
+};
+
+static void begin_with(struct running *r, const struct dc_controller *one,
+                       const struct t_reply *script, size_t n, bool release,
+                       const struct dc_opt_list *disabled)
+{
+    struct dc_err err = {0};
+
+    *r = (struct running){.config.release = release};
+    kube_begin(&r->fx, script, n);
+    r->runtime =
+        (struct dc_runtime){.config = &r->config, .loop = r->fx.loop, .kube = r->fx.kube};
+    for (size_t i = 0; i < 2; i++)
+        r->at[i] = &r->counts[i];
+    r->entries[0] = (struct dc_controller_entry){one, &r->at[0]};
+    r->entries[1] = (struct dc_controller_entry){&second, &r->at[1]};
+    assert_int_equal(
+        dc_controllers_start(&r->runtime, r->entries, disabled, &r->controllers, &err), 0);
+}
+
+static void begin(struct running *r, const struct t_reply *script, size_t n, bool release,
+                  const struct dc_opt_list *disabled)
+{
+    begin_with(r, &first, script, n, release, disabled);
+}
+
+static void end(struct running *r)
+{
+    dc_controllers_stop(r->controllers);
+    for (size_t i = 0; i < 2; i++)
+        assert_int_equal(r->counts[i].started, r->counts[i].stopped);
+    kube_end(&r->fx);
+}
+
+static void expect_unready(struct running *r, const char *text)
+{
+    dc_autobuf struct dc_buf page = DC_BUF(4096);
+
+    dc_controllers_report_unready(r->controllers, &page);
+    assert_string_equal(page.data ? page.data : "", text);
+}
+
+static const struct dc_opt_list none, no_second = {.item = {"second"}, .n = 1},
+                                      nobody = {.item = {"second", "first"}, .n = 2};
+
+static void kinds_that_are_ours(void **state)
+{
+    static const struct t_reply rows[][2] = {{OURS, OURS}, {PLAIN, OURS}, {DENIED, DENIED}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct running r;
+
+        begin(&r, rows[i], 2, false, &no_second);
+        expect_unready(&r, "first: starting\n");
+        assert_true(kube_reaches(&r.fx, &r.counts[0].started, 1, 20000));
+        assert_int_equal(t_server_requests(r.fx.server), 2);
+        assert_non_null(strstr(t_server_request(r.fx.server, 1),
+                               "/customresourcedefinitions/uploads.populator.cdi.kubevirt.io"));
+        assert_int_equal(r.counts[1].started, 0);
+        expect_unready(&r, "not yet\n");
+        end(&r);
+    }
+}
+
+/* It starts once they have come; the other one runs meanwhile. */
+static void kinds_that_come_later(void **state)
+{
+    static const struct {
+        struct t_reply script[5];
+        const char *why;
+    } rows[] = {
+        {{OURS, MISSING, OURS, OURS},
+         "first: uploads.populator.cdi.kubevirt.io is not installed\n"},
+        {{OURS, FOREIGN, OURS, OURS},
+         "first: uploads.populator.cdi.kubevirt.io belongs to somebody else\n"},
+        {{OURS, TAKEN_OVER, OURS, OURS},
+         "first: uploads.populator.cdi.kubevirt.io belongs to somebody else\n"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_err err = {0};
+        struct running r;
+
+        held = NULL;
+        begin(&r, rows[i].script, 4, false, &no_second);
+        for (unsigned turns = 0; !held && turns < 4000; turns++)
+            assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
+        expect_unready(&r, rows[i].why);
+        assert_int_equal(r.counts[0].started, 0);
+        __real_dc_loop_timer_arm(r.fx.loop, held, 0);
+        assert_true(kube_reaches(&r.fx, &r.counts[0].started, 1, 20000));
+        end(&r);
+    }
+}
+
+/* Its rights come with its kinds: without them it is off, and the others are ready without it. */
+static void one_that_is_optional(void **state)
+{
+    static const struct t_reply script[] = {DENIED, OURS, OURS, LISTED};
+    struct dc_controller optional = first;
+    struct dc_err err = {0};
+    struct running r;
+
+    (void)state;
+    held = NULL;
+    optional.optional = true;
+    optional.role_kind = DC_KUBE_DATASOURCE;
+    begin_with(&r, &optional, script, DC_LEN(script), false, &no_second);
+    for (unsigned turns = 0; !held && turns < 4000; turns++)
+        assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
+    expect_unready(&r, "first: imports.populator.cdi.kubevirt.io is not installed\n");
+    __real_dc_loop_timer_arm(r.fx.loop, held, 0);
+    assert_true(kube_reaches(&r.fx, &r.counts[0].started, 1, 20000));
+    end(&r);
+}
+
+/* What an earlier installation has left. */
+static void kinds_without_roles(void **state)
+{
+    static const struct t_reply script[] = {OURS, OURS, DENIED, OURS, OURS, LISTED};
+    struct dc_controller optional = first;
+    struct dc_err err = {0};
+    struct running r;
+
+    (void)state;
+    held = NULL;
+    optional.optional = true;
+    optional.role_kind = DC_KUBE_DATASOURCE;
+    begin_with(&r, &optional, script, DC_LEN(script), false, &no_second);
+    for (unsigned turns = 0; !held && turns < 4000; turns++)
+        assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
+    expect_unready(&r,
+                   "first: imports.populator.cdi.kubevirt.io is installed without its roles\n");
+    assert_int_equal(r.counts[0].started, 0);
+    __real_dc_loop_timer_arm(r.fx.loop, held, 0);
+    assert_true(kube_reaches(&r.fx, &r.counts[0].started, 1, 20000));
+    end(&r);
+}
+
+static void one_that_runs_is_enough(void **state)
+{
+    static const struct t_reply script[] = {MISSING};
+    struct running r;
+
+    (void)state;
+    begin(&r, script, 1, false, &none);
+    assert_int_equal(r.counts[1].started, 1); /* it needs no kinds */
+    expect_unready(&r, "not yet\n");
+    end(&r);
+}
+
+static void switched_off_by_name(void **state)
+{
+    static const struct t_reply script[] = {OURS};
+    struct running r;
+
+    (void)state;
+    begin(&r, script, 1, false, &nobody);
+    expect_unready(&r, "");
+    end(&r);
+    assert_int_equal(r.counts[0].started + r.counts[1].started, 0);
+}
+
+/* Only who has something to release, and the kinds may be deleted already. */
+static void released(void **state)
+{
+    static const struct t_reply script[] = {MISSING};
+    struct running r;
+
+    (void)state;
+    begin(&r, script, 1, true, &none);
+    assert_int_equal(r.counts[0].started, 1);
+    assert_int_equal(r.counts[1].started, 0);
+    end(&r);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(kinds_that_are_ours),
+        cmocka_unit_test(kinds_that_come_later),
+        cmocka_unit_test(one_that_is_optional),
+        cmocka_unit_test(kinds_without_roles),
+        cmocka_unit_test(one_that_runs_is_enough),
+        cmocka_unit_test(switched_off_by_name),
+        cmocka_unit_test(released),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_runtime_http.c - what the controller tells of itself: while it starts, follows, hangs, ends. */
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <pthread.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdatomic.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "claims/control.h"
+#include "runtime/http.h"
+#include "unit/kube/kube_fixture.h"
+
+#define PAGE_BYTES (256u << 10)
+
+/* A server that has nothing: the watches try again for ever. */
+static const struct t_reply nothing[] = {{.status = 404, BODY("{}")}};
+
+struct running {
+    struct kube_fixture fx;
+    struct dc_runtime_config config;
+    struct dc_runtime *runtime;
+    struct dc_controller claims; /* asks for no kinds, as the server has none */
+    struct dc_controller_entry entries[2];
+    struct dc_controllers *controllers;
+    struct dc_control *control, **seen;
+    struct dc_runtime_http *http;
+};
+
+static const struct dc_opt_list none;
+
+/* settings: where to leave what was started. */
+static int start_claims(struct dc_runtime *rt, const void *settings, void **ret,
+                        struct dc_err *err)
+{
+    static const struct dc_claims_settings defaults = {.token_s = 3600};
+    struct dc_control **seen = *(struct dc_control * *const *)settings;
+
+    assert_int_equal(dc_control_new(rt, &defaults, seen, err), 0);
+    *ret = *seen;
+    return 0;
+}
+
+static void begin_with(struct running *r, const struct t_reply *script, size_t n)
+{
+    struct dc_err err = {0};
+
+    *r = (struct running){.config = {.ns = "s",
+                                     .volumes_ns = "v",
+                                     .tls_dir = "/nowhere",
+                                     .lease_s = 15,
+                                     .instance = "test-control-http"}};
+    r->claims = dc_claims_controller;
+    r->claims.n_kinds = 0;
+    r->claims.start = start_claims;
+    r->seen = &r->control;
+    r->entries[0] = (struct dc_controller_entry){&r->claims, &r->seen};
+    kube_begin(&r->fx, script, n);
+    assert_int_equal(dc_runtime_new(&r->config, r->fx.loop, r->fx.kube, &r->runtime, &err), 0);
+    assert_int_equal(dc_controllers_start(r->runtime, r->entries, &none, &r->controllers, &err),
+                     0);
+    assert_int_equal(
+        dc_runtime_http_start("127.0.0.1:0", r->runtime, r->controllers, &r->http, &err), 0);
+}
+
+static void begin(struct running *r)
+{
+    begin_with(r, nothing, DC_LEN(nothing));
+}
+
+static void end(struct running *r)
+{
+    dc_runtime_http_stop(r->http);
+    dc_controllers_stop(r->controllers);
+    dc_runtime_free(r->runtime);
+    kube_end(&r->fx);
+}
+
+#define EMPTY(version)                                                              \
+    {                                                                               \
+        BODY("{\"metadata\":{\"resourceVersion\":\"" version "\"},\"items\":[]}\n") \
+    }
+
+/* etcd is restored from a backup: the controller ends, and begins again without what it knew. */
+static void a_cluster_that_goes_back(void **state)
+{
+    struct t_reply script[3 * DC_WATCHES];
+    uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
+    struct dc_err err = {0};
+    struct running r;
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(script); i++)
+        script[i] =
+            i < DC_LEN(script) - 1 ? (struct t_reply)EMPTY("20") : (struct t_reply)EMPTY("10");
+    begin_with(&r, script, DC_LEN(script));
+    while (dc_runtime_why(r.runtime, &err) == 0 && dc_clock_ns() < until)
+        assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
+    assert_int_equal(err.kind, DC_CHANGED);
+    assert_non_null(strstr(err.msg, "restored from a backup"));
+    assert_false(dc_control_knows(r.control));
+    end(&r);
+}
+
+/* A visitor in a thread of its own. */
+struct visit {
+    int port, status;
+    const char *path;
+    char text[PAGE_BYTES];
+    pthread_t thread;
+    _Atomic unsigned done;
+};
+
+static struct visit visit; /* too large for a stack */
+
+static void *visit_run(void *arg)
+{
+    struct visit *v = arg;
+    struct sockaddr_in to = {.sin_family = AF_INET,
+                             .sin_port = htons((uint16_t)v->port),
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    char request[128];
+    size_t len = 0;
+    ssize_t n = 0;
+
+    if (connect(fd, (struct sockaddr *)&to, sizeof to) == 0) {
+        int want =
+            snprintf(request, sizeof request, "GET %s HTTP/1.1\r\nHost: x\r\n\r\n", v->path);
+        (void)send(fd, request, (size_t)want, 0);
+        while ((n = recv(fd, v->text + len, sizeof v->text - 1 - len, 0)) > 0)
+            len += (size_t)n;
+    }
+    (void)close(fd);
+    v->text[len] = '\0';
+    v->status = len > 9 ? (int)strtol(v->text + strlen("HTTP/1.1 "), NULL, 10) : 0;
+    v->done = 1;
+    return NULL;
+}
+
+static void set_out(struct running *r, const char *path)
+{
+    visit = (struct visit){.port = dc_runtime_http_port(r->http), .path = path};
+    assert_int_equal(pthread_create(&visit.thread, NULL, visit_run, &visit), 0);
+}
+
+/* The answer, with the loop running meanwhile or not. */
+static int get(struct running *r, const char *path, bool turning)
+{
+    uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
+    struct dc_err err = {0};
+
+    set_out(r, path);
+    while (turning && !visit.done && dc_clock_ns() < until)
+        assert_int_equal(dc_loop_step(r->fx.loop, 5, &err), 0);
+    assert_int_equal(pthread_join(visit.thread, NULL), 0);
+    return visit.status;
+}
+
+/* Each watch has had its first answer, and the lease too. */
+static void all_have_asked(struct running *r)
+{
+    uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
+    struct dc_kube_stats stats = {0};
+    struct dc_err err = {0};
+
+    for (; stats.calls < DC_WATCHES + 1 && dc_clock_ns() < until;
+         dc_kube_stats(r->fx.kube, &stats))
+        assert_int_equal(dc_loop_step(r->fx.loop, 5, &err), 0);
+}
+
+static void turn(struct running *r)
+{
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_loop_step(r->fx.loop, 0, &err), 0);
+}
+
+static void page_says(const char *text)
+{
+    if (!strstr(visit.text, text))
+        fail_msg("no %s in\n%s", text, visit.text);
+}
+
+static void ready_when_all_lists_are_in(void **state)
+{
+    struct running r;
+
+    (void)state;
+    begin(&r);
+    assert_int_equal(get(&r, "/healthz", true), 200);
+    assert_int_equal(get(&r, "/readyz", true), 503);
+    page_says("watches have their first list");
+    r.control->synced = DC_WATCHES; /* it follows: nobody has given it the lease */
+    assert_int_equal(get(&r, "/readyz", true), 200);
+    dc_runtime_resign(r.runtime);
+    assert_int_equal(get(&r, "/readyz", true), 503);
+    page_says("the controller is ending");
+    assert_int_equal(get(&r, "/healthz", true), 200);
+    end(&r);
+}
+
+static void numbers_of_now(void **state)
+{
+    struct running r;
+
+    (void)state;
+    begin(&r);
+    struct dc_entry *e = dc_entry_get(&r.control->entries, "u-1");
+    dc_control_enqueue(r.control, e); /* nobody leads: it stays */
+    all_have_asked(&r);
+    assert_int_equal(get(&r, "/metrics", true), 200);
+    page_says("\ndecant_controller_leading 0\n");
+    page_says("\ndecant_controller_claims{phase=\"New\"} 1\n");
+    page_says("\ndecant_controller_queue_claims{state=\"ready\"} 1\n");
+    page_says("\ndecant_controller_watch_connected{resource=\"imports\"} 0\n");
+    page_says("resource=\"imports\",code=\"404\"} ");
+    end(&r);
+}
+
+/* A loop that hangs: nobody waits for it, and after a second it is said. */
+static void a_loop_that_hangs(void **state)
+{
+    struct running r;
+    int status;
+
+    (void)state;
+    begin(&r);
+    assert_int_equal(get(&r, "/healthz", true), 200);
+    for (uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
+         (status = get(&r, "/healthz", false)) == 200 && dc_clock_ns() < until;)
+        nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
+    assert_int_equal(status, 503);
+    page_says("has not answered");
+    assert_true(dc_loop_busy_ms(r.fx.loop) >= 1000);
+    assert_int_equal(get(&r, "/readyz", false), 503);
+    page_says("has not answered");
+    assert_int_equal(get(&r, "/metrics", false), 500);
+    turn(&r);
+    assert_int_equal(get(&r, "/healthz", true), 200); /* it has come back */
+    end(&r);
+}
+
+/* The end does not wait for a visitor whose question nobody will answer. */
+static void the_end_is_not_held_up(void **state)
+{
+    uint64_t took = UINT64_MAX;
+
+    (void)state;
+    /* A visitor is answered after a second at the latest: a busy machine may take as long, but not each time. */
+    for (int i = 0; i < 10 && took >= 800 * DC_NS_PER_MS; i++) {
+        struct running r;
+
+        begin(&r);
+        set_out(&r, "/metrics");
+        nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
+        uint64_t begun = dc_clock_ns();
+        end(&r);
+        took = dc_clock_ns() - begun;
+        assert_int_equal(pthread_join(visit.thread, NULL), 0);
+    }
+    assert_true(took < 800 * DC_NS_PER_MS);
+}
+
+static void a_taken_address(void **state)
+{
+    struct dc_runtime_http *second_volume = NULL;
+    struct dc_err err = {0};
+    struct running r;
+    char at[32];
+
+    (void)state;
+    begin(&r);
+    (void)snprintf(at, sizeof at, "127.0.0.1:%d", dc_runtime_http_port(r.http));
+    assert_int_equal(dc_runtime_http_start(at, r.runtime, r.controllers, &second_volume, &err),
+                     -1);
+    assert_non_null(strstr(err.msg, at));
+    dc_runtime_http_stop(NULL);
+    end(&r);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(ready_when_all_lists_are_in),
+        cmocka_unit_test(numbers_of_now),
+        cmocka_unit_test(a_loop_that_hangs),
+        cmocka_unit_test(the_end_is_not_held_up),
+        cmocka_unit_test(a_taken_address),
+        cmocka_unit_test(a_cluster_that_goes_back),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

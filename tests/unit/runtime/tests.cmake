@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach(module runtime_queue runtime_key_list runtime_schedule)
+    decant_test(unit ${module} LINK decant_runtime)
+endforeach()
+foreach(module runtime_ca runtime_cert_rotation)
+    decant_test(unit ${module} SOURCES ca_fixture.c LINK decant_runtime PkgConfig::OPENSSL)
+endforeach()
+decant_test(unit runtime_certs LINK decant_runtime PkgConfig::OPENSSL
+    SOURCES ca_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
+        ${PROJECT_SOURCE_DIR}/tests/unit/kube/kube_fixture.c)
+foreach(module runtime_batch runtime_shared_watches)
+    decant_test(unit ${module} LINK decant_runtime
+        SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/unit/kube/kube_fixture.c)
+endforeach()
+foreach(module runtime_metrics runtime_settings)
+    decant_test(unit ${module} LINK decant_runtime)
+endforeach()
+
+# Before a server that plays a script; the pages are those of the controller of claims.
+foreach(module runtime_controllers runtime_http)
+    decant_test(unit ${module} LINK decant_claims
+        SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
+            ${PROJECT_SOURCE_DIR}/tests/unit/kube/kube_fixture.c)
+    set_tests_properties(unit/${module} PROPERTIES
+        ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
+endforeach()
+target_link_options(test_runtime_controllers PRIVATE -Wl,--wrap=dc_loop_timer_arm)

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/sink/test_io_request.c - every result that a completion can carry. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "sink/io_request.h"
+
+static void results(void **state)
+{
+    static const struct {
+        enum slot_how how;
+        int res;
+        enum slot_next want;
+        uint64_t done;
+        enum dc_err_kind kind;
+    } rows[] = {
+        {SLOT_WRITE, 4096, SLOT_DONE, 4096, DC_OK},
+        {SLOT_WRITE, 512, SLOT_RESUBMIT, 512, DC_OK}, /* short: go on */
+        {SLOT_WRITE, 100, SLOT_RESUBMIT, 100, DC_OK}, /* as much as fitted; why, comes next */
+        {SLOT_WRITE, 0, SLOT_FAILED, 0, DC_DEVICE},
+        {SLOT_WRITE, -EIO, SLOT_FAILED, 0, DC_DEVICE},
+        {SLOT_WRITE, -EOPNOTSUPP, SLOT_FAILED, 0, DC_DEVICE},
+        {SLOT_WRITE, -ENOSPC, SLOT_FAILED, 0, DC_NO_SPACE},
+        {SLOT_WRITE, -EDQUOT, SLOT_FAILED, 0, DC_NO_SPACE},
+        {SLOT_PUNCH, -ENOSPC, SLOT_FAILED, 0, DC_NO_SPACE},
+        {SLOT_WRITE, -EAGAIN, SLOT_RESUBMIT, 0, DC_OK},
+        {SLOT_WRITE, -EINTR, SLOT_RESUBMIT, 0, DC_OK},
+        {SLOT_PUNCH, 0, SLOT_DONE, 4096, DC_OK},
+        {SLOT_PUNCH, -EOPNOTSUPP, SLOT_DEGRADE, 0, DC_OK},
+        {SLOT_PUNCH, -EINVAL, SLOT_DEGRADE, 0, DC_OK},
+        {SLOT_PUNCH, -EIO, SLOT_FAILED, 0, DC_DEVICE},
+        {SLOT_ZERO_RANGE, 0, SLOT_DONE, 4096, DC_OK},
+        {SLOT_ZERO_RANGE, -EOPNOTSUPP, SLOT_DEGRADE, 0, DC_OK},
+        {SLOT_ZERO_RANGE, -EINTR, SLOT_RESUBMIT, 0, DC_OK},
+        {SLOT_WRITE_ZEROS, 4096, SLOT_DONE, 4096, DC_OK},
+        {SLOT_WRITE_ZEROS, -EOPNOTSUPP, SLOT_FAILED, 0, DC_DEVICE},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct slot s = {.how = rows[i].how, .off = 8192, .len = 4096};
+        struct dc_err err = {0};
+
+        assert_int_equal(slot_advance(&s, rows[i].res, 4096, &err), rows[i].want);
+        assert_int_equal(s.done, rows[i].done);
+        assert_int_equal(err.kind, rows[i].kind);
+    }
+}
+
+static void requests_are_bounded(void **state)
+{
+    struct slot s = {.how = SLOT_PUNCH, .len = 1 * DC_GIB, .zero_most = SLOT_ZERO_FIRST};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(slot_request(&s, DC_MIB), 64 * DC_MIB);
+    assert_int_equal(slot_advance(&s, 0, 64 * DC_MIB, &err), SLOT_RESUBMIT);
+    s.done = s.len - 512;
+    assert_int_equal(slot_request(&s, DC_MIB), 512);
+    s = (struct slot){.how = SLOT_WRITE_ZEROS, .len = 1 * DC_GIB};
+    assert_int_equal(slot_request(&s, DC_MIB), DC_MIB);
+}
+
+/* Where a request is over at once the next one is larger: terabytes of holes are few requests. */
+static void zeros_go_as_fast_as_they_can(void **state)
+{
+    uint64_t most = SLOT_ZERO_FIRST, requests = 0;
+
+    (void)state;
+    for (uint64_t done = 0; done < 10240 * DC_GIB; done += most, requests++)
+        most = slot_zero_pace(most, 1000000);
+    assert_true(most == SLOT_ZERO_MOST && requests < 3000);
+    assert_int_equal(slot_zero_pace(most, DC_NS_PER_S), most / 2);
+    assert_int_equal(slot_zero_pace(SLOT_ZERO_FIRST, DC_NS_PER_S), SLOT_ZERO_FIRST);
+    assert_int_equal(slot_zero_pace(most, DC_NS_PER_S / 20), most);
+}
+
+/* A thin pool that does not clear its chunks: the first write into one shows what was there before. */
+enum { GRANULE = 64 * 1024, CHUNK = 3 * GRANULE, CHUNKS = 8, OLD = 0x5a };
+static struct {
+    char bytes[CHUNKS * CHUNK];
+    bool allocated[CHUNKS], unreadable;
+    uint64_t written;
+} pool;
+
+static void pool_write(uint64_t off, const void *data, uint64_t len)
+{
+    for (uint64_t i = off / CHUNK; i <= (off + len - 1) / CHUNK; i++) {
+        if (!pool.allocated[i])
+            memset(pool.bytes + i * CHUNK, OLD, CHUNK);
+        pool.allocated[i] = true;
+    }
+    memcpy(pool.bytes + off, data, len);
+    pool.written += len;
+}
+
+static void pool_zero(uint64_t off, uint64_t len, uint64_t buf_bytes)
+{
+    static char buf[4 * GRANULE];
+    struct slot s = {.how = SLOT_PUNCH, .buf = buf, .chunk = CHUNK, .off = off, .len = len};
+    enum slot_next next = SLOT_RESUBMIT;
+    struct dc_err err = {0};
+
+    memset(buf, 'd', sizeof buf);
+    s.how = slot_next_way(&s);
+    for (int i = 0; i < 10000 && next == SLOT_RESUBMIT; i++) {
+        slot_plan_zeros(&s, buf_bytes);
+        uint64_t n = slot_request(&s, buf_bytes);
+        int res = (int)n;
+
+        assert_true(n > 0 && (char *)slot_from(&s) + n <= buf + buf_bytes);
+        if (i % 5 == 4)
+            res = -EINTR;
+        else if (s.how == SLOT_READ && pool.unreadable)
+            res = -EILSEQ;
+        else if (s.how == SLOT_READ)
+            memcpy(slot_from(&s), pool.bytes + off + s.done, n);
+        else
+            pool_write(off + s.done, slot_from(&s), (uint64_t)(res = DC_MIN(res, 20480)));
+        next = slot_advance(&s, res, n, &err);
+    }
+    assert_int_equal(next, SLOT_DONE);
+}
+
+static void only_what_is_not_zero_is_written(void **state)
+{
+    static const uint64_t buffers[] = {4096, 5 * 4096, GRANULE, 4 * GRANULE};
+    const uint64_t from = CHUNK + 512, to = 6 * CHUNK + 4096;
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(buffers); i++) {
+        memset(&pool, 0, sizeof pool);
+        pool.allocated[3] = true;
+        pool.bytes[3 * CHUNK] = pool.bytes[4 * CHUNK - 1] = OLD;
+        pool_zero(from, to - from, buffers[i]);
+        assert_true(pool.written <= CHUNK - 512 + 2 * GRANULE + 4096);
+        pool_write(from - 1, "d", 1); /* data comes to both sides afterwards */
+        pool_write(to, "d", 1);
+        assert_true(dc_all_zero(pool.bytes + from, to - from));
+        assert_false(pool.allocated[2] || pool.allocated[4] || pool.allocated[5]);
+        assert_false(pool.allocated[0] || pool.allocated[7]);
+    }
+}
+
+static void what_cannot_be_read_is_written(void **state)
+{
+    (void)state;
+    memset(&pool, 0, sizeof pool);
+    pool.unreadable = true;
+    pool_zero(0, sizeof pool.bytes, GRANULE);
+    assert_int_equal(pool.written, sizeof pool.bytes);
+    assert_true(dc_all_zero(pool.bytes, sizeof pool.bytes));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(results),
+        cmocka_unit_test(only_what_is_not_zero_is_written),
+        cmocka_unit_test(what_cannot_be_read_is_written),
+        cmocka_unit_test(requests_are_bounded),
+        cmocka_unit_test(zeros_go_as_fast_as_they_can),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,338 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/sink/test_readback.c - what was written comes back, or it is told. */
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "lib/image.h"
+#include "sink/readback.h"
+#include "sink_fixture.h"
+
+enum { LEN = PLACE_SLOTS * SLOT };
+
+/* What the kernel is made to answer; set before the threads begin. */
+static struct {
+    int nth;                     /* of the reads fails, from 1; 0: none       */
+    int read;                    /* with this errno                           */
+    bool half;                   /* reads are done by half, down to a block   */
+    bool ends;                   /* the nth read finds nothing                */
+    int flush;                   /* fdatasync fails with it                   */
+    int no_map;                  /* lseek fails with it                       */
+    int no_threads;              /* 1: no more can be made; 2: but one */
+    int reads, flushes, dropped; /* how often */
+} kernel;
+
+ssize_t __real_pread(int fd, void *buf, size_t len, off_t off);
+ssize_t __wrap_pread(int fd, void *buf, size_t len, off_t off);
+off_t __real_lseek(int fd, off_t off, int whence);
+off_t __wrap_lseek(int fd, off_t off, int whence);
+int __real_fdatasync(int fd);
+int __wrap_fdatasync(int fd);
+int __real_posix_fadvise(int fd, off_t off, off_t len, int advice);
+int __wrap_posix_fadvise(int fd, off_t off, off_t len, int advice);
+int __real_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*run)(void *), void *x);
+int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*run)(void *), void *x);
+
+static int count(int *n)
+{
+    return __atomic_add_fetch(n, 1, __ATOMIC_RELAXED);
+}
+
+ssize_t __wrap_pread(int fd, void *buf, size_t len, off_t off)
+{
+    if (count(&kernel.reads) == kernel.nth) {
+        errno = kernel.read;
+        return kernel.ends ? 0 : -1;
+    }
+    return __real_pread(fd, buf, kernel.half && len > BLOCK ? len / 2 / BLOCK * BLOCK : len,
+                        off);
+}
+
+off_t __wrap_lseek(int fd, off_t off, int whence)
+{
+    if (kernel.no_map == 0)
+        return __real_lseek(fd, off, whence);
+    errno = kernel.no_map;
+    return -1;
+}
+
+int __wrap_fdatasync(int fd)
+{
+    (void)count(&kernel.flushes);
+    if (kernel.flush == 0)
+        return __real_fdatasync(fd);
+    errno = kernel.flush;
+    return -1;
+}
+
+int __wrap_posix_fadvise(int fd, off_t off, off_t len, int advice)
+{
+    (void)count(&kernel.dropped);
+    return __real_posix_fadvise(fd, off, len, advice);
+}
+
+int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*run)(void *), void *x)
+{
+    if (kernel.no_threads == 1)
+        return EAGAIN;
+    kernel.no_threads -= kernel.no_threads > 1;
+    return __real_pthread_create(t, a, run, x);
+}
+
+struct bench {
+    struct dc_loop *loop;
+    struct place p;
+    char *image; /* what has been written to p */
+    struct dc_sum sum;
+    struct dc_err err;
+    bool done;
+};
+
+static int bench_open(void **state)
+{
+    struct bench *b = calloc(1, sizeof *b);
+    struct dc_err err = {0};
+
+    memset(&kernel, 0, sizeof kernel);
+    assert_int_equal(dc_loop_new(&b->loop, &err), 0);
+    place_file(&b->p, true);
+    b->image = t_image_new(LEN, true);
+    for (size_t at = 0; at < LEN; at += SLOT) { /* with holes */
+        char *slot = aligned_alloc(BLOCK, SLOT);
+
+        memcpy(slot, b->image + at, SLOT);
+        if (!dc_all_zero(slot, SLOT))
+            assert_int_equal(pwrite(b->p.target.fd, slot, SLOT, (off_t)at), SLOT);
+        free(slot);
+    }
+    dc_sum_add(&b->sum, 0, b->image, LEN, BLOCK);
+    *state = b;
+    return 0;
+}
+
+static int bench_close(void **state)
+{
+    struct bench *b = *state;
+
+    memset(&kernel, 0, sizeof kernel);
+    place_close(&b->p);
+    dc_loop_free(b->loop);
+    free(b->image);
+    free(b);
+    return 0;
+}
+
+static void ended(void *arg, const struct dc_err *err)
+{
+    struct bench *b = arg;
+
+    assert_false(b->done);
+    b->done = true;
+    b->err = *err;
+}
+
+static int start(struct bench *b, uint64_t bytes, struct dc_readback **ret)
+{
+    const struct dc_readback_events ev = {.done = ended, .arg = b};
+
+    b->done = false;
+    b->err = (struct dc_err){0};
+    return dc_readback_start(b->loop, &b->p.target, bytes, DC_MIB, &b->sum, &ev, ret, &b->err);
+}
+
+static enum dc_err_kind run(struct bench *b, uint64_t bytes)
+{
+    struct dc_readback *rb = NULL;
+    struct dc_err err = {0};
+
+    if (start(b, bytes, &rb) != 0)
+        return b->err.kind;
+    while (!b->done)
+        assert_int_equal(dc_loop_step(b->loop, 5000, &err), 0);
+    return b->err.kind;
+}
+
+static void comes_back(void **state)
+{
+    struct bench *b = *state;
+
+    assert_int_equal(run(b, LEN), DC_OK);
+    assert_int_equal(kernel.dropped, b->p.target.direct ? 0 : 1);
+    kernel.half = true;
+    assert_int_equal(run(b, LEN), DC_OK);
+    kernel.half = false;
+    assert_int_equal(run(b, 0), DC_DEVICE); /* not all of it was looked at */
+    b->sum = (struct dc_sum){0};
+    assert_int_equal(run(b, 0), DC_OK);
+}
+
+static void holes_are_not_read(void **state)
+{
+    struct bench *b = *state;
+    int mapped;
+
+    assert_int_equal(ftruncate(b->p.target.fd, (off_t)4 << 30), 0);
+    b->p.target.size = (uint64_t)4 << 30;
+    assert_int_equal(run(b, (uint64_t)4 << 30), DC_OK);
+    mapped = kernel.reads;
+    assert_int_equal(ftruncate(b->p.target.fd, LEN), 0);
+    kernel.reads = 0;
+    kernel.no_map = EINVAL; /* a file system that does not know where its holes are */
+    assert_int_equal(run(b, LEN), DC_OK);
+    assert_true(mapped <= PLACE_SLOTS); /* and not a few thousand */
+    assert_true(kernel.reads > 0);
+}
+
+static void a_byte_that_differs(void **state)
+{
+    struct bench *b = *state;
+    char *block = aligned_alloc(BLOCK, BLOCK);
+
+    assert_int_equal(pread(b->p.target.fd, block, BLOCK, 5 * SLOT), BLOCK);
+    block[77] ^= 1;
+    assert_int_equal(pwrite(b->p.target.fd, block, BLOCK, 5 * SLOT), BLOCK);
+    free(block);
+    assert_int_equal(run(b, LEN), DC_DEVICE);
+    assert_non_null(strstr(b->err.msg, "differs"));
+}
+
+/* Not written to its end yet, written behind its end, and one that has lost its end. */
+static void files_of_other_sizes(void **state)
+{
+    struct bench *b = *state;
+    const size_t odd = 3 * SLOT + BLOCK + 5;
+
+    assert_int_equal(ftruncate(b->p.target.fd, 5 * SLOT), 0);
+    b->sum = (struct dc_sum){0};
+    dc_sum_add(&b->sum, 0, b->image, 5 * SLOT, BLOCK);
+    assert_int_equal(run(b, LEN), DC_OK);
+    b->sum = (struct dc_sum){0};
+    dc_sum_add(&b->sum, 0, b->image, odd, BLOCK);
+    assert_int_equal(run(b, odd), DC_OK); /* the rest of the block is not asked about */
+    assert_int_equal(ftruncate(b->p.target.fd, odd), 0);
+    assert_int_equal(run(b, odd), DC_OK);
+    assert_int_equal(run(b, LEN), DC_OK);
+    assert_int_equal(ftruncate(b->p.target.fd, odd - 1), 0);
+    assert_int_equal(run(b, odd), DC_DEVICE);
+}
+
+static void through_the_page_cache(void **state)
+{
+    struct bench *b = *state;
+
+    b->p.target.direct = false;
+    assert_int_equal(fcntl(b->p.target.fd, F_SETFL, 0), 0);
+    assert_int_equal(run(b, LEN), DC_OK);
+    assert_int_equal(kernel.flushes, 1);
+    assert_int_equal(kernel.dropped, 1);
+    kernel.flush = EIO;
+    assert_int_equal(run(b, LEN), DC_DEVICE);
+    assert_int_equal(b->err.sys, EIO);
+}
+
+/* Each of the reads in turn; interrupted ones are done again. */
+static void reads_that_fail(void **state)
+{
+    struct bench *b = *state;
+    int n = 0;
+
+    assert_int_equal(run(b, LEN), DC_OK);
+    n = kernel.reads;
+    assert_true(n > 2);
+    for (int nth = 1; nth <= n; nth++) {
+        kernel.reads = 0;
+        kernel.nth = nth;
+        kernel.read = EIO;
+        assert_int_equal(run(b, LEN), DC_DEVICE);
+        assert_int_equal(b->err.sys, EIO);
+        kernel.reads = 0;
+        kernel.read = EINTR;
+        assert_int_equal(run(b, LEN), DC_OK);
+    }
+}
+
+static void threads_that_cannot_be_had(void **state)
+{
+    struct bench *b = *state;
+
+    kernel.no_threads = 1;
+    assert_int_equal(run(b, LEN), DC_EXHAUSTED);
+    kernel.no_threads = 2;
+    assert_int_equal(run(b, LEN), DC_OK); /* one will do */
+}
+
+static void cancelled(void **state)
+{
+    struct bench *b = *state;
+    struct dc_readback *rb = NULL;
+    struct dc_err err = {0};
+
+    assert_int_equal(start(b, LEN, &rb), 0);
+    assert_true(dc_readback_bytes(rb) <= LEN);
+    dc_readback_cancel(rb);
+    assert_false(b->done); /* from the loop, not from inside */
+    while (!b->done)
+        assert_int_equal(dc_loop_step(b->loop, 5000, &err), 0);
+    assert_int_equal(b->err.kind, DC_CANCELLED);
+}
+
+static void devices(void **state)
+{
+    static const unsigned blocks[] = {512, 4096};
+    struct bench *b = *state;
+
+    dc_target_close(&b->p.target);
+    for (size_t i = 0; i < DC_LEN(blocks); i++) {
+        struct t_device d;
+        struct dc_err err = {0};
+
+        if (!t_device_open(&d, LEN, blocks[i]))
+            skip();
+        assert_int_equal(pwrite(d.fd, b->image, LEN, 0), LEN);
+        assert_int_equal(fsync(d.fd), 0);
+        b->sum = (struct dc_sum){0};
+        dc_sum_add(&b->sum, 0, b->image, LEN, blocks[i]);
+        assert_int_equal(dc_target_open_device(d.path, &b->p.target, &err), 0);
+        assert_int_equal(run(b, LEN), DC_OK);
+        kernel.reads = 0; /* the device has become smaller */
+        kernel.nth = 2;
+        kernel.ends = true;
+        assert_int_equal(run(b, LEN), DC_DEVICE);
+        assert_non_null(strstr(b->err.msg, "ends"));
+        kernel.ends = false;
+        kernel.nth = 0;
+        t_device_dirty(&d);
+        assert_int_equal(run(b, LEN), DC_DEVICE);
+        dc_target_close(&b->p.target);
+        t_device_close(&d);
+    }
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, bench_open, bench_close)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(comes_back),
+        TEST(holes_are_not_read),
+        TEST(a_byte_that_differs),
+        TEST(files_of_other_sizes),
+        TEST(through_the_page_cache),
+        TEST(reads_that_fail),
+        TEST(threads_that_cannot_be_had),
+        TEST(cancelled),
+        TEST(devices),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

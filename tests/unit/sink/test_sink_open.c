@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/sink/test_sink_open.c - which engine is opened, and what a kernel without io_uring changes. */
+#include <errno.h>
+#include <liburing.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "sink_fixture.h"
+
+/* What the kernel answers instead of doing it; 0: it does it. */
+static struct refusals {
+    int init, init_flags, buffers, submit;
+    int threads_from; /* 1: no thread can be made any more; 2: but one; 0: all */
+    int eventfd;
+} refuse;
+
+int __real_io_uring_queue_init(unsigned entries, struct io_uring *ring, unsigned flags);
+int __wrap_io_uring_queue_init(unsigned entries, struct io_uring *ring, unsigned flags);
+int __real_io_uring_register_buffers(struct io_uring *ring, const struct iovec *v, unsigned n);
+int __wrap_io_uring_register_buffers(struct io_uring *ring, const struct iovec *v, unsigned n);
+int __real_io_uring_submit(struct io_uring *ring);
+int __wrap_io_uring_submit(struct io_uring *ring);
+int __real_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*run)(void *), void *x);
+int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*run)(void *), void *x);
+int __real_eventfd(unsigned count, int flags);
+int __wrap_eventfd(unsigned count, int flags);
+
+int __wrap_io_uring_queue_init(unsigned entries, struct io_uring *ring, unsigned flags)
+{
+    if (flags != 0 && refuse.init_flags)
+        return refuse.init_flags;
+    return refuse.init ? refuse.init : __real_io_uring_queue_init(entries, ring, flags);
+}
+
+int __wrap_io_uring_register_buffers(struct io_uring *ring, const struct iovec *v, unsigned n)
+{
+    return refuse.buffers ? refuse.buffers : __real_io_uring_register_buffers(ring, v, n);
+}
+
+int __wrap_io_uring_submit(struct io_uring *ring)
+{
+    return refuse.submit ? refuse.submit : __real_io_uring_submit(ring);
+}
+
+int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*run)(void *), void *x)
+{
+    if (refuse.threads_from == 1)
+        return EAGAIN;
+    refuse.threads_from -= refuse.threads_from > 1;
+    return __real_pthread_create(t, a, run, x);
+}
+
+int __wrap_eventfd(unsigned count, int flags)
+{
+    if (refuse.eventfd) {
+        errno = refuse.eventfd;
+        return -1;
+    }
+    return __real_eventfd(count, flags);
+}
+
+static void a_kernel_that_refuses(void **state)
+{
+    static const struct {
+        enum dc_engine engine;
+        struct refusals refuse;
+        enum dc_err_kind open, use;
+        const char *got;
+    } rows[] = {
+        {DC_ENGINE_URING, {0}, DC_OK, DC_OK, "uring"},
+        {DC_ENGINE_THREADS, {0}, DC_OK, DC_OK, "threads"},
+        {DC_ENGINE_AUTO, {0}, DC_OK, DC_OK, "uring"},
+        {DC_ENGINE_URING, {.init = -EPERM}, DC_DEVICE, DC_OK, NULL},
+        {DC_ENGINE_URING, {.init = -ENOSYS}, DC_DEVICE, DC_OK, NULL},
+        {DC_ENGINE_URING, {.init = -ENOMEM}, DC_NO_MEMORY, DC_OK, NULL},
+        {DC_ENGINE_URING, {.init = -EMFILE}, DC_DEVICE, DC_OK, NULL},
+        {DC_ENGINE_AUTO, {.init = -EPERM}, DC_OK, DC_OK, "threads"},
+        {DC_ENGINE_AUTO, {.init = -ENOSYS}, DC_OK, DC_OK, "threads"},
+        {DC_ENGINE_AUTO, {.init = -ENOMEM}, DC_OK, DC_OK, "threads"},
+        {DC_ENGINE_AUTO, {.init = -EMFILE}, DC_DEVICE, DC_OK, NULL},
+        /* An older kernel: a plain ring. */
+        {DC_ENGINE_AUTO, {.init_flags = -EINVAL}, DC_OK, DC_OK, "uring"},
+        /* Little memory may be locked. */
+        {DC_ENGINE_AUTO, {.buffers = -ENOMEM}, DC_OK, DC_OK, "uring"},
+        {DC_ENGINE_URING, {.submit = -EBADF}, DC_OK, DC_DEVICE, "uring"},
+        {DC_ENGINE_URING, {.submit = -EAGAIN}, DC_OK, DC_DEVICE, "uring"}, /* for ever */
+        {DC_ENGINE_THREADS, {.threads_from = 1}, DC_EXHAUSTED, DC_OK, NULL},
+        {DC_ENGINE_THREADS, {.threads_from = 2}, DC_OK, DC_OK, "threads"}, /* one will do */
+        {DC_ENGINE_THREADS, {.eventfd = EMFILE}, DC_EXHAUSTED, DC_OK, NULL},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_sink_ways ways = {.engine = rows[i].engine, .slots = 4, .slot_bytes = SLOT};
+        struct place p;
+        struct dc_err err = {0};
+
+        place_file(&p, true);
+        refuse = rows[i].refuse;
+        (void)dc_sink_open(&p.target, &ways, &p.sink, &err);
+        assert_int_equal(err.kind, rows[i].open);
+        assert_int_equal(!p.sink, !rows[i].got);
+        if (p.sink) {
+            assert_string_equal(p.sink->ops->name, rows[i].got);
+            put(p.sink, DC_SPAN_DATA, 0, SLOT);
+            err = settle(p.sink);
+            assert_int_equal(err.kind, rows[i].use);
+            assert_int_equal(p.sink->in_flight, 0);
+            if (rows[i].use == DC_OK)
+                check(&p, 0, SLOT, 'd');
+        }
+        refuse = (struct refusals){0};
+        place_close(&p);
+    }
+}
+
+/* What could not be submitted stays unwritten: closing does not hand it over after all. */
+static void a_failed_submit_stays_failed(void **state)
+{
+    const struct dc_sink_ways ways = {
+        .engine = DC_ENGINE_URING, .slots = 4, .slot_bytes = SLOT};
+    struct place p;
+    struct dc_err err = {0};
+
+    (void)state;
+    place_file(&p, false);
+    assert_int_equal(dc_sink_open(&p.target, &ways, &p.sink, &err), 0);
+    put(p.sink, DC_SPAN_DATA, 0, SLOT);
+    assert_int_equal(dc_sink_submit(p.sink, &err), 0);
+    put(p.sink, DC_SPAN_DATA, SLOT, SLOT);
+    refuse.submit = -EBADF;
+    assert_int_equal(dc_sink_submit(p.sink, &err), -1);
+    refuse = (struct refusals){0};
+    assert_int_equal(p.sink->in_flight, 1);
+    dc_sink_close(p.sink);
+    p.sink = NULL;
+    check(&p, SLOT, SLOT, (char)0xa5);
+    place_close(&p);
+}
+
+static void a_flush_that_cannot_be_asked_for(void **state)
+{
+    struct place p;
+    struct dc_err err = {0};
+
+    (void)state;
+    place_open(&p, DC_ENGINE_URING, true);
+    refuse.submit = -EBADF;
+    assert_int_equal(sync_wait(p.sink, &err), DC_SYNC_FAIL);
+    assert_int_equal(err.kind, DC_DEVICE);
+    refuse = (struct refusals){0};
+    place_close(&p); /* and does not wait for it */
+}
+
+/* As the default profiles of container runtimes do. */
+static bool io_uring_forbid(void)
+{
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_io_uring_setup, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    const struct sock_fprog filter = {.len = DC_LEN(code), .filter = code};
+
+    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+           prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0;
+}
+
+enum { AS_WANTED, NO_FILTER, NO_SINK, RING_THERE, WRONG_TEXT, NOT_WRITTEN };
+
+/* In the child: asserts of the test would end up in the parent's loop. */
+static int without_io_uring(struct place *p)
+{
+    struct dc_sink_ways ways = {.engine = DC_ENGINE_AUTO, .slots = 4, .slot_bytes = SLOT};
+    struct dc_err err = {0};
+    struct dc_sink *ring = NULL;
+
+    if (!io_uring_forbid())
+        return NO_FILTER;
+    if (dc_sink_open(&p->target, &ways, &p->sink, &err) != 0 ||
+        strcmp(p->sink->ops->name, "threads") != 0)
+        return NO_SINK;
+    ways.engine = DC_ENGINE_URING;
+    if (dc_sink_open(&p->target, &ways, &ring, &err) == 0)
+        return RING_THERE;
+    if (err.kind != DC_DEVICE || !strstr(err.msg, "seccomp"))
+        return WRONG_TEXT;
+    put(p->sink, DC_SPAN_DATA, 0, SLOT);
+    err = settle(p->sink);
+    dc_sink_close(p->sink);
+    return err.kind == DC_OK ? AS_WANTED : NOT_WRITTEN;
+}
+
+static void seccomp_that_forbids(void **state)
+{
+    struct place p;
+    int status = 0;
+
+    (void)state;
+    place_file(&p, false);
+    fflush(NULL);
+    pid_t child = fork();
+    assert_true(child >= 0);
+    if (child == 0)
+        _exit(without_io_uring(&p));
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_true(WIFEXITED(status));
+    if (WEXITSTATUS(status) == NO_FILTER) {
+        place_close(&p);
+        skip();
+    }
+    assert_int_equal(WEXITSTATUS(status), AS_WANTED);
+    check(&p, 0, SLOT, 'd');
+    place_close(&p);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_kernel_that_refuses),
+        cmocka_unit_test(a_failed_submit_stays_failed),
+        cmocka_unit_test(a_flush_that_cannot_be_asked_for),
+        cmocka_unit_test(seccomp_that_forbids),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * unit/sink/test_sink_shared.c - sinks that write from another one's buffers: who is home when, and
+ * what becomes of the buffer. The state of a test is the engine.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <liburing.h>
+#include <poll.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "sink_fixture.h"
+
+enum { GUESTS = 2, ALL = GUESTS + 1 };
+
+static struct {
+    bool submit_fails; /* the ring takes nothing any more     */
+    bool no_ranges;    /* zeros have to be written            */
+} kernel;
+
+int __real_io_uring_submit(struct io_uring *ring);
+int __wrap_io_uring_submit(struct io_uring *ring);
+int __real_fallocate(int fd, int mode, off_t off, off_t len);
+int __wrap_fallocate(int fd, int mode, off_t off, off_t len);
+
+int __wrap_io_uring_submit(struct io_uring *ring)
+{
+    if (kernel.submit_fails)
+        return -ENXIO;
+    for (unsigned i = ring->sq.sqe_head; kernel.no_ranges && i != ring->sq.sqe_tail; i++) {
+        struct io_uring_sqe *sqe = &ring->sq.sqes[i & ring->sq.ring_mask];
+
+        if (sqe->opcode == IORING_OP_FALLOCATE)
+            sqe->len = 1u << 30; /* a mode that no kernel knows */
+    }
+    return __real_io_uring_submit(ring);
+}
+
+int __wrap_fallocate(int fd, int mode, off_t off, off_t len)
+{
+    if (!kernel.no_ranges)
+        return __real_fallocate(fd, mode, off, len);
+    errno = EOPNOTSUPP;
+    return -1;
+}
+
+/* The first is the owner; it has one buffer. */
+struct scene {
+    struct place p[ALL];
+};
+
+static enum dc_engine engine_of(void **state)
+{
+    return *(const enum dc_engine *)*state;
+}
+
+static void guest_open(struct scene *s, unsigned i, enum dc_engine engine)
+{
+    const struct dc_sink_ways ways = {.engine = engine,
+                                      .slots = 4,
+                                      .slot_bytes = SLOT,
+                                      .block_least = BLOCK,
+                                      .lender = s->p[0].sink};
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_sink_open(&s->p[i].target, &ways, &s->p[i].sink, &err), 0);
+}
+
+static void scene_open(struct scene *s, enum dc_engine engine)
+{
+    const struct dc_sink_ways ways = {.engine = engine, .slots = 1, .slot_bytes = SLOT};
+    struct dc_err err = {0};
+
+    kernel.submit_fails = kernel.no_ranges = false;
+    for (unsigned i = 0; i < ALL; i++)
+        place_file(&s->p[i], false);
+    assert_int_equal(dc_sink_open(&s->p[0].target, &ways, &s->p[0].sink, &err), 0);
+    for (unsigned i = 1; i < ALL; i++)
+        guest_open(s, i, engine);
+}
+
+static void scene_close(struct scene *s)
+{
+    for (unsigned i = ALL; i-- > 0;)
+        place_close(&s->p[i]);
+}
+
+/* The same to all; nobody submits. */
+static void put_all(struct scene *s, char fill, uint64_t off)
+{
+    struct dc_span span = {.kind = DC_SPAN_DATA};
+    struct dc_err err = {0};
+
+    assert_true(dc_sink_lend(s->p[0].sink, &span));
+    memset(span.buf, fill, span.cap);
+    span.off = off;
+    span.len = SLOT;
+    for (unsigned i = 0; i < ALL; i++) {
+        struct dc_span copy = span;
+        assert_int_equal(dc_sink_put(s->p[i].sink, &copy, &err), 0);
+    }
+}
+
+static bool is_free(const struct scene *s)
+{
+    struct dc_span span = {0};
+    bool lent = dc_sink_lend(s->p[0].sink, &span);
+
+    if (lent)
+        dc_sink_give_back(s->p[0].sink, &span);
+    return lent;
+}
+
+static void test_every_order(void **state)
+{
+    static const unsigned orders[][ALL] = {{0, 1, 2}, {0, 2, 1}, {1, 0, 2},
+                                           {1, 2, 0}, {2, 0, 1}, {2, 1, 0}};
+    struct scene s;
+
+    scene_open(&s, engine_of(state));
+    for (unsigned o = 0; o < DC_LEN(orders); o++) {
+        put_all(&s, (char)('a' + o), o * SLOT);
+        for (unsigned i = 0; i < ALL; i++) {
+            assert_false(is_free(&s));
+            assert_int_equal(settle(s.p[orders[o][i]].sink).kind, DC_OK);
+        }
+        assert_true(is_free(&s));
+    }
+    for (unsigned i = 0; i < ALL; i++) {
+        assert_int_equal(s.p[i].sink->written, DC_LEN(orders) * SLOT);
+        flush(s.p[i].sink);
+        for (unsigned o = 0; o < DC_LEN(orders); o++)
+            check(&s.p[i], o * SLOT, SLOT, (char)('a' + o));
+    }
+    scene_close(&s);
+}
+
+/* Whichever fails, the others have what they were to get, and the buffer comes back. */
+static void one_fails(enum dc_engine engine, unsigned which)
+{
+    struct scene s;
+
+    scene_open(&s, engine);
+    int null = open("/dev/null", O_RDONLY | O_CLOEXEC); /* cannot be written */
+    assert_int_equal(dup2(null, s.p[which].target.fd), s.p[which].target.fd);
+    close(null);
+    put_all(&s, 'x', 0);
+    for (unsigned i = 0; i < ALL; i++)
+        assert_int_equal(settle(s.p[i].sink).kind, i == which ? DC_DEVICE : DC_OK);
+    assert_true(is_free(&s));
+    for (unsigned i = 0; i < ALL; i++) {
+        if (i != which)
+            check(&s.p[i], 0, SLOT, 'x');
+    }
+    scene_close(&s);
+}
+
+static void test_one_fails(void **state)
+{
+    for (unsigned i = 0; i < ALL; i++)
+        one_fails(engine_of(state), i);
+}
+
+/* Closed with something that was never submitted, or that the kernel would not take. */
+static void test_guest_closed(void **state)
+{
+    struct scene s;
+
+    scene_open(&s, engine_of(state));
+    put_all(&s, 'x', 0);
+    assert_int_equal(settle(s.p[0].sink).kind, DC_OK);
+    assert_int_equal(settle(s.p[1].sink).kind, DC_OK);
+    assert_false(is_free(&s));
+    dc_sink_close(dc_steal(s.p[2].sink));
+    assert_true(is_free(&s));
+    check(&s.p[1], 0, SLOT, 'x');
+    scene_close(&s);
+}
+
+static void test_ring_takes_nothing(void **state)
+{
+    struct dc_err err = {0};
+    struct scene s;
+
+    (void)state;
+    scene_open(&s, DC_ENGINE_URING);
+    put_all(&s, 'x', 0);
+    assert_int_equal(settle(s.p[0].sink).kind, DC_OK);
+    assert_int_equal(settle(s.p[1].sink).kind, DC_OK);
+    kernel.submit_fails = true;
+    assert_int_equal(dc_sink_submit(s.p[2].sink, &err), -1);
+    kernel.submit_fails = false;
+    assert_int_equal(s.p[2].sink->in_flight, 0);
+    assert_false(is_free(&s));
+    dc_sink_close(dc_steal(s.p[2].sink));
+    assert_true(is_free(&s));
+    scene_close(&s);
+}
+
+/* Zeros need no buffer of the owner's, in whatever way they are made. */
+static void zeros(enum dc_engine engine, bool written)
+{
+    struct dc_span span = {.kind = DC_SPAN_ZERO, .off = SLOT, .len = 3 * SLOT};
+    struct dc_err err = {0};
+    struct scene s;
+
+    scene_open(&s, engine);
+    kernel.no_ranges = written;
+    put_all(&s, 'x', 0);
+    assert_int_equal(dc_sink_put(s.p[1].sink, &span, &err), 0);
+    for (unsigned i = 0; i < ALL; i++)
+        assert_int_equal(settle(s.p[i].sink).kind, DC_OK);
+    assert_true(is_free(&s));
+    check(&s.p[1], 0, SLOT, 'x');
+    check(&s.p[1], SLOT, 3 * SLOT, 0);
+    check(&s.p[1], 4 * SLOT, SLOT, (char)0xa5);
+    check(&s.p[2], SLOT, SLOT, (char)0xa5);
+    scene_close(&s);
+}
+
+static void test_zeros(void **state)
+{
+    zeros(engine_of(state), false);
+    zeros(engine_of(state), true);
+}
+
+/* A target that ends inside a block of the others': what is behind its end is not written. */
+static void test_odd_end(void **state)
+{
+    const struct dc_sink_ways ways = {
+        .engine = engine_of(state), .slots = 1, .slot_bytes = SLOT, .block_least = BLOCK};
+    struct dc_span span = {0};
+    struct dc_err err = {0};
+    struct place p;
+
+    place_file(&p, false);
+    p.target.block = 512;
+    p.target.size = SLOT + 512;
+    assert_int_equal(dc_sink_open(&p.target, &ways, &p.sink, &err), 0);
+    assert_int_equal(p.sink->block, BLOCK);
+    assert_int_equal(p.sink->size, SLOT + BLOCK);
+    assert_true(dc_sink_lend(p.sink, &span));
+    memset(span.buf, 'e', span.cap);
+    span.off = SLOT;
+    span.len = BLOCK;
+    assert_int_equal(dc_sink_put(p.sink, &span, &err), 0);
+    assert_int_equal(settle(p.sink).kind, DC_OK);
+    assert_int_equal(p.sink->submitted, 512);
+    assert_int_equal(p.sink->written, 512);
+    check(&p, SLOT, 512, 'e');
+    check(&p, SLOT + 512, BLOCK - 512, (char)0xa5);
+    place_close(&p);
+}
+
+int main(void)
+{
+    static enum dc_engine uring = DC_ENGINE_URING, threads = DC_ENGINE_THREADS;
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_prestate(test_every_order, &uring),
+        cmocka_unit_test_prestate(test_every_order, &threads),
+        cmocka_unit_test_prestate(test_one_fails, &uring),
+        cmocka_unit_test_prestate(test_one_fails, &threads),
+        cmocka_unit_test_prestate(test_guest_closed, &uring),
+        cmocka_unit_test_prestate(test_guest_closed, &threads),
+        cmocka_unit_test(test_ring_takes_nothing),
+        cmocka_unit_test_prestate(test_zeros, &uring),
+        cmocka_unit_test_prestate(test_zeros, &threads),
+        cmocka_unit_test_prestate(test_odd_end, &uring),
+        cmocka_unit_test_prestate(test_odd_end, &threads),
+    };
+
+    return cmocka_run_group_tests_name("sink_shared", tests, NULL, NULL);
+}

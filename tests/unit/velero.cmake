@@ -1,7 +1,0 @@
-# SPDX-License-Identifier: Apache-2.0
-decant_test(unit velero_plan LINK decant_velero)
-decant_test(unit velero_plugin SOURCES rpc_certs.c LINK decant_velero)
-target_compile_definitions(test_velero_plugin PRIVATE DECANT_VELERO="$<TARGET_FILE:decant-velero>")
-add_dependencies(test_velero_plugin decant-velero)
-# The gRPC library hides from the thread sanitizer how it hands things over.
-set_tests_properties(unit/velero_plugin PROPERTIES ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+foreach(module metrics web web_text)
+    decant_test(unit ${module} LINK decant_web)
+endforeach()
+# ${PROJECT_SOURCE_DIR}/tests/unit/node/tests.cmake and control.cmake have made the other two; all make allocations fail.
+foreach(module metrics node_metrics claims_metrics)
+    target_sources(test_${module} PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/fault.c)
+    target_link_options(test_${module} PRIVATE
+        -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
+endforeach()
+set_tests_properties(unit/web PROPERTIES
+    ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
+target_link_options(test_web PRIVATE -Wl,--wrap=dc_clock_ns)
+
+# The pages as others read them; the programs' own, as the manual describes them.
+add_test(NAME unit/metrics_page
+    COMMAND ${CMAKE_CURRENT_LIST_DIR}/metrics_page.py $<TARGET_FILE:test_metrics> --page)
+add_test(NAME unit/node_metrics_page
+    COMMAND ${CMAKE_CURRENT_LIST_DIR}/metrics_page.py
+        --table ${PROJECT_SOURCE_DIR}/deploy/docs/operations.md
+        $<TARGET_FILE:test_node_metrics> --page)
+add_test(NAME unit/claims_metrics_page
+    COMMAND ${CMAKE_CURRENT_LIST_DIR}/metrics_page.py
+        --part-of-table ${PROJECT_SOURCE_DIR}/deploy/docs/operations.md
+        $<TARGET_FILE:test_claims_metrics> --page)
+set_tests_properties(unit/metrics_page unit/node_metrics_page unit/claims_metrics_page PROPERTIES
+    LABELS unit TIMEOUT 900 SKIP_RETURN_CODE 77)
