@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/schedule.c - see schedule.h. */
+/* runtime/schedule.c - parse cron expressions, and find the times that they name. */
 #include "runtime/schedule.h"
 
 #include <stdio.h>
@@ -16,6 +16,8 @@
 #define DAY_S    (24 * HOUR_S)
 /* From one 29 February to the next there are eight years where a century has none. */
 #define DAYS_AHEAD (8 * 366 + 1)
+/* A monthly run should not take a month to be missed. */
+#define GRACE_MAX_S (6 * HOUR_S)
 
 /* --- Reading --- */
 
@@ -255,4 +257,40 @@ int64_t dc_schedule_next(const struct dc_schedule *s, int64_t after_s)
             return day + minute * MINUTE_S;
     }
     return DC_SCHEDULE_NEVER;
+}
+
+/* --- Following one --- */
+
+int dc_schedule_read(const json_t *object, int64_t now_s, struct dc_schedule *ret,
+                     struct dc_err *err)
+{
+    const char *text = dc_json_text_or_empty(object, "spec.schedule");
+    struct dc_schedule s;
+
+    *ret = (struct dc_schedule){0};
+    if (dc_schedule_parse(text, &s, err) != 0)
+        return dc_wrap(err, "spec.schedule");
+    if (s.timed && dc_schedule_next(&s, now_s) == DC_SCHEDULE_NEVER)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.schedule: \"%s\" names a day that never comes", text);
+    *ret = s;
+    return 0;
+}
+
+int64_t dc_schedule_due(const struct dc_schedule *s, int64_t last_s, int64_t now_s)
+{
+    if (s->timed && last_s > now_s + DC_SCHEDULE_SKEW_S)
+        return now_s;
+    const int64_t next_s = dc_schedule_next(s, last_s);
+    return next_s > now_s || dc_schedule_next(s, next_s) > now_s ? next_s : now_s;
+}
+
+int64_t dc_schedule_overdue(const struct dc_schedule *s, int64_t last_s, int64_t grace_min_s)
+{
+    const int64_t due_s = dc_schedule_next(s, last_s);
+
+    if (due_s == DC_SCHEDULE_NEVER)
+        return due_s;
+    const int64_t period_s = dc_schedule_next(s, due_s) - due_s;
+    return due_s + DC_MIN(DC_MAX(period_s, grace_min_s), GRACE_MAX_S);
 }

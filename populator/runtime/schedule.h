@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/schedule.h - cron expressions as Kubernetes' CronJobs have them (robfig/cron, ParseStandard). Pure.
+ * runtime/schedule.h - follow a spec.schedule: when the next run is due, and from when on it is overdue. Pure.
+ *
+ * Schedules are cron expressions as Kubernetes' CronJobs have them (robfig/cron, ParseStandard):
  *
  *     minute hour day-of-month month day-of-week     "0 12 * * MON-FRI", "15 2,14 1-7/2 JAN *"
  *     @yearly @annually @monthly @weekly @daily @midnight @hourly
@@ -13,6 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/json.h"
 #include "decant/err.h"
 
 #define DC_SCHEDULE_NEVER INT64_MAX
@@ -29,3 +32,23 @@ struct dc_schedule {
 int dc_schedule_parse(const char *text, struct dc_schedule *ret, struct dc_err *err);
 /* The first time after that one, in seconds since 1970; or DC_SCHEDULE_NEVER. */
 int64_t dc_schedule_next(const struct dc_schedule *s, int64_t after_s);
+
+/*
+ * spec.schedule of object. DC_BAD_INPUT, with a text for its status, if that cannot be read or names a day that never comes.
+ * *ret is written in any case: after a failure, and without a schedule, it is never time.
+ */
+int dc_schedule_read(const json_t *object, int64_t now_s, struct dc_schedule *ret,
+                     struct dc_err *err);
+
+/* A time that is further ahead than this was written by a clock that was wrong. */
+#define DC_SCHEDULE_SKEW_S 60
+/*
+ * When the run after that of last_s is due; or DC_SCHEDULE_NEVER. If several were missed, one is due at now_s, and so it is
+ * if last_s is in the future.
+ */
+int64_t dc_schedule_due(const struct dc_schedule *s, int64_t last_s, int64_t now_s);
+/*
+ * From when on the run after that of last_s is overdue; or DC_SCHEDULE_NEVER. It has one period of grace: at least
+ * grace_min_s, and at most six hours. The caller adds the time that a run may take.
+ */
+int64_t dc_schedule_overdue(const struct dc_schedule *s, int64_t last_s, int64_t grace_min_s);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/scheduled_snapshot.c - see scheduled_snapshot.h. Field names: deploy/crds/workloadsnapshots.yaml. */
+/* runtime/scheduled_snapshot.c - the snapshots of a schedule: names, membership, order. Field names: deploy/crds/workloadsnapshots.yaml. */
 #include "runtime/scheduled_snapshot.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -99,6 +100,32 @@ int dc_scheduled_compare(const json_t *a, const json_t *b)
     return order != 0 ? order
                       : strcmp(dc_json_text_or_empty(a, "metadata.name"),
                                dc_json_text_or_empty(b, "metadata.name"));
+}
+
+static int compare_members(const void *a, const void *b)
+{
+    return dc_scheduled_compare(*(json_t *const *)a, *(json_t *const *)b);
+}
+
+json_t *dc_scheduled_select(const json_t *snapshots,
+                            bool (*belongs)(const json_t *to, const json_t *snapshot),
+                            const json_t *to)
+{
+    dc_autofree json_t **found = calloc(json_array_size(snapshots) + 1, sizeof(json_t *));
+    dc_autojson json_t *sorted = json_array();
+    json_t *snapshot;
+    size_t i, n = 0;
+
+    if (!found)
+        return NULL;
+    json_array_foreach (snapshots, i, snapshot)
+        if (belongs(to, snapshot) && !dc_json_is_deleting(snapshot))
+            found[n++] = snapshot;
+    qsort(found, n, sizeof(json_t *), compare_members);
+    for (i = 0; i < n; i++)
+        if (json_array_append(sorted, found[i]) != 0)
+            return NULL;
+    return dc_steal(sorted);
 }
 
 bool dc_snapshot_excludes_claim(const json_t *excluded)

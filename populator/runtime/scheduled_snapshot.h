@@ -22,6 +22,13 @@ const char *dc_scheduled_name(const char *schedule, int64_t due_s,
 bool dc_scheduled_is_alike(const json_t *schedule, const json_t *snapshot);
 /* Whether this schedule, and not an earlier one of its name, has taken snapshot. False if schedule is NULL. */
 bool dc_scheduled_is_member(const json_t *schedule, const json_t *snapshot);
+/*
+ * Those of snapshots, an array, that belong to `to` and are not being deleted, the oldest first. belongs is
+ * dc_scheduled_is_member() for a schedule. A new array; NULL: out of memory.
+ */
+json_t *dc_scheduled_select(const json_t *snapshots,
+                            bool (*belongs)(const json_t *to, const json_t *snapshot),
+                            const json_t *to);
 /* Of two members of one schedule: below 0 if a was taken before b, 0 if they are the same, else above 0. */
 int dc_scheduled_compare(const json_t *a, const json_t *b);
 

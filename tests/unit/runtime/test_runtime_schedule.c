@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_importcrons_schedule.c - cron expressions: when it is time next, and what is refused. */
+/* test_runtime_schedule.c - cron expressions: when it is time next, and what is refused. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -120,9 +120,53 @@ static void refused(void **state)
     }
 }
 
+static void what_cannot_be_followed_is_never_due(void **state)
+{
+    static const struct {
+        const char *schedule, *why; /* "": it is no error */
+    } rows[] = {
+        {"0 0 30 2 *", "spec.schedule: \"0 0 30 2 *\" names a day that never comes"},
+        {"* * *", "spec.schedule: "},
+        {"", ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *object = json_pack("{s{ss}}", "spec", "schedule", rows[i].schedule);
+        struct dc_schedule s = {.timed = true, .every_s = 1};
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_schedule_read(object, 1000, &s, &err), rows[i].why[0] ? -1 : 0);
+        assert_memory_equal(err.msg, rows[i].why, strlen(rows[i].why));
+        assert_int_equal(dc_schedule_due(&s, 9000, 1000), DC_SCHEDULE_NEVER);
+        assert_int_equal(dc_schedule_overdue(&s, 0, 0), DC_SCHEDULE_NEVER);
+    }
+}
+
+static void due_and_overdue(void **state)
+{
+    const int64_t hour = 3600, noon = seconds_of("2026-01-31T12:00:00Z");
+    struct dc_schedule hourly, monthly;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_schedule_parse("@hourly", &hourly, &err), 0);
+    assert_int_equal(dc_schedule_parse("@monthly", &monthly, &err), 0);
+    assert_int_equal(dc_schedule_due(&hourly, noon, noon + 5), noon + hour);
+    assert_int_equal(dc_schedule_due(&hourly, noon, noon + hour + 5), noon + hour);
+    assert_int_equal(dc_schedule_due(&hourly, noon, noon + 2 * hour + 5), noon + 2 * hour + 5);
+    assert_int_equal(dc_schedule_due(&hourly, noon + 30, noon), noon + hour);
+    assert_int_equal(dc_schedule_due(&hourly, noon + 900 * hour, noon), noon);
+    assert_int_equal(dc_schedule_overdue(&hourly, noon, 0), noon + 2 * hour);
+    assert_int_equal(dc_schedule_overdue(&hourly, noon, 2 * hour), noon + 3 * hour);
+    assert_int_equal(dc_schedule_overdue(&monthly, noon, 0), noon + 18 * hour);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(next_times), cmocka_unit_test(refused)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(next_times), cmocka_unit_test(refused),
+                                       cmocka_unit_test(what_cannot_be_followed_is_never_due),
+                                       cmocka_unit_test(due_and_overdue)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
