@@ -139,7 +139,8 @@ static json_t *make_adoption(const json_t *dv, const json_t *claim)
 /* The other ways of a StorageProfile are what a Clone does in any case, if the driver can. */
 static void set_strategy(json_t *source, const struct dc_dv_observation *s)
 {
-    const char *strategy = dc_profile_strategy(s->defaults.class, s->defaults.profile);
+    const char *strategy =
+        dc_profile_strategy(s->defaults.storage.class, s->defaults.storage.profile);
 
     if (s->observed.source == DC_DV_CLONE && strategy && strcmp(strategy, "copy") == 0)
         (void)dc_json_put(json_object_get(source, "spec"), "strategy", json_string("copy"));

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/objects.c - see objects.h. Field names: deploy/cdi/datavolumes.yaml, deploy/crds. */
+/*
+ * datavolumes/objects.c - the source, the claim, the patches and the status that a DataVolume leads to.
+ * Field names: deploy/cdi/datavolumes.yaml, deploy/crds.
+ */
 #include "datavolumes/objects.h"
 
 #include <stdio.h>
@@ -122,57 +125,6 @@ bool dc_dv_release_claim(struct dc_kube_patch *patch, const json_t *claim, const
 
 /* --- The source --- */
 
-/* A copy of the member without empty texts, which an Import refuses and Go writes for fields that are not set. */
-static json_t *copy_member(const json_t *source, const char *name)
-{
-    json_t *copy = json_deep_copy(json_object_get(source, name)), *value;
-    const char *key;
-    void *next;
-
-    json_object_foreach_safe (copy, next, key, value)
-        if (json_is_string(value) && json_string_length(value) == 0)
-            (void)json_object_del(copy, key);
-    return copy;
-}
-
-static const char *const members[] = {"http", "s3", "gcs", "registry", "blank"};
-
-const char *dc_dv_member(const json_t *dv)
-{
-    const json_t *source = dc_json_at(dv, "spec.source");
-
-    for (size_t i = 0; i < DC_LEN(members); i++)
-        if (json_object_get(source, members[i]))
-            return members[i];
-    return "";
-}
-
-static json_t *make_import_spec(const json_t *dv)
-{
-    const json_t *source = dc_json_at(dv, "spec.source");
-    json_t *spec = json_object();
-
-    for (size_t i = 0; i < DC_LEN(members); i++) {
-        json_t *member = copy_member(source, members[i]);
-
-        if (!member)
-            continue;
-        (void)json_object_del(member, "checksum");
-        (void)json_object_del(member, "insecureSkipVerify");
-        if (!dc_json_str(member, "platform.architecture"))
-            (void)json_object_del(member, "platform");
-        (void)json_object_set_new(spec, members[i], member);
-    }
-    const char *checksum = dc_json_str(source, "http.checksum");
-    if (!checksum)
-        checksum = dc_json_annotation(dv, DC_NOTE_CHECKSUM);
-    if (checksum)
-        (void)json_object_set_new(spec, "checksum", json_string(checksum));
-    if (dc_json_bool(dv, "spec.preallocation"))
-        (void)json_object_set_new(spec, "preallocation", json_true());
-    return spec;
-}
-
 static json_t *make_clone_spec(const json_t *dv, const struct dc_ds_ref *origin)
 {
     bool own = dc_json_text_is(dv, "metadata.namespace", origin->ns);
@@ -185,15 +137,11 @@ static json_t *make_clone_spec(const json_t *dv, const struct dc_ds_ref *origin)
 
 static json_t *make_source_spec(const json_t *dv, const struct dc_ds_ref *origin)
 {
-    const char *content = dc_json_str(dv, "spec.contentType");
-    json_t *spec;
-
     if (dc_dv_source(dv) == DC_DV_CLONE)
         return make_clone_spec(dv, origin);
-    spec = dc_dv_source(dv) == DC_DV_IMPORT ? make_import_spec(dv) : json_object();
-    if (content)
-        (void)json_object_set_new(spec, "contentType", json_string(content));
-    return spec;
+    if (dc_dv_source(dv) == DC_DV_IMPORT)
+        return dc_dv_import_spec_make(dv);
+    return json_pack("{ss*}", "contentType", dc_json_str(dv, "spec.contentType"));
 }
 
 json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin)
@@ -242,12 +190,13 @@ static bool is_xfs(const json_t *class)
 /* In a file system Decant itself leaves as much free as dc_claim_needed_bytes() says, or refuses the claim. */
 static uint64_t add_overhead(const struct dc_dv_defaults *d, uint64_t bytes, bool block)
 {
-    uint64_t least = !block && is_xfs(d->class) ? dc_claim_needed_in_xfs(bytes)
-                                                : dc_claim_needed_bytes(bytes, block);
+    uint64_t least = !block && is_xfs(d->storage.class) ? dc_claim_needed_in_xfs(bytes)
+                                                        : dc_claim_needed_bytes(bytes, block);
     uint64_t wanted;
 
     /* CDI and KubeVirt add the share to the disk (pkg/storage/types, GetSizeIncludingFSOverhead). */
-    if (block || !dc_mul(dc_claim_needed_bytes(bytes, true), 1000 + d->overhead, &wanted))
+    if (block ||
+        !dc_mul(dc_claim_needed_bytes(bytes, true), 1000 + d->storage.overhead, &wanted))
         return least;
     wanted = dc_claim_needed_bytes(wanted / 1000, true);
     return wanted > least ? wanted : least;
@@ -256,7 +205,7 @@ static uint64_t add_overhead(const struct dc_dv_defaults *d, uint64_t bytes, boo
 /* Of spec.storage it is the size of the disk: a file system needs more. */
 static json_t *make_size(const json_t *dv, const struct dc_dv_defaults *d, bool block)
 {
-    uint64_t least = dc_profile_least_bytes(d->class, d->profile), given, bytes;
+    uint64_t least = dc_profile_least_bytes(d->storage.class, d->storage.profile), given, bytes;
     bool is_given = parse_size(given_size(dv), &given);
 
     if (is_given)
@@ -289,7 +238,7 @@ bool dc_dv_lacks_class(const json_t *dv, const struct dc_dv_defaults *d)
     const json_t *storage = dc_json_at(dv, "spec.storage");
     const char *class_name = dc_json_str(storage, "storageClassName");
 
-    if (!storage || d->class || (class_name && !class_name[0])) /* "": none is wanted */
+    if (!storage || d->storage.class || (class_name && !class_name[0])) /* "": none is wanted */
         return false;
     return !choose_mode(dv, d) || json_array_size(json_object_get(storage, "accessModes")) == 0;
 }
@@ -300,13 +249,13 @@ static json_t *make_storage_spec(const json_t *dv, const struct dc_dv_defaults *
     const char *class_name = dc_json_str(storage, "storageClassName");
     const char *mode = choose_mode(dv, d);
     json_t *access = json_object_get(storage, "accessModes");
-    dc_autojson json_t *sets = dc_profile_sets(d->class, d->profile);
+    dc_autojson json_t *sets = dc_profile_sets(d->storage.class, d->storage.profile);
     const json_t *set = dc_profile_choose(sets, mode, json_array_get(access, 0));
 
     if (!set)
         set = dc_profile_choose(sets, mode, NULL);
-    if (!class_name && d->class_name[0])
-        class_name = d->class_name;
+    if (!class_name && d->storage.class_name[0])
+        class_name = d->storage.class_name;
     if (!mode)
         mode = set ? dc_json_text_or_empty(set, "volumeMode") : "Filesystem";
     if (json_array_size(access) == 0)
@@ -327,15 +276,15 @@ static json_t *make_annotations(const json_t *dv)
     const char *content = dc_json_str(dv, "spec.contentType");
 
     (void)json_object_del(notes, DC_NOTE_MANIFEST);
-    (void)json_object_del(notes, DC_DV_NOTE_POPULATED_FOR);
-    (void)json_object_set_new(notes, DC_DV_NOTE_CONTENT,
+    (void)json_object_del(notes, DC_NOTE_CDI_POPULATED_FOR);
+    (void)json_object_set_new(notes, DC_NOTE_CDI_CONTENT,
                               json_string(content ? content : "kubevirt"));
     (void)json_object_set_new(notes, DC_DV_NOTE_CREATED_FOR,
                               json_string(dc_json_text_or_empty(dv, "metadata.uid")));
     (void)json_object_set_new(notes, DC_DV_NOTE_POPULATOR, json_string("true"));
     (void)json_object_set_new(notes, DC_DV_NOTE_RESTARTS, json_string("0"));
     if (dc_json_bool(dv, "spec.preallocation"))
-        (void)json_object_set_new(notes, DC_DV_NOTE_PREALLOCATION, json_string("true"));
+        (void)json_object_set_new(notes, DC_NOTE_CDI_PREALLOCATION, json_string("true"));
     if (dc_dv_source(dv) == DC_DV_UPLOAD)
         (void)json_object_set_new(notes, DC_NOTE_CDI_TARGET, json_string(""));
     return notes;
@@ -436,12 +385,12 @@ static bool clones_from_elsewhere(const json_t *dv)
 json_t *dc_dv_notes_make(const json_t *dv, const json_t *claim, const char *clone_type)
 {
     const char *name = dc_json_text_or_empty(dv, "metadata.name");
-    const char *restored = dc_json_annotation(claim, DC_DV_NOTE_POPULATED_FOR);
+    const char *restored = dc_json_annotation(claim, DC_NOTE_CDI_POPULATED_FOR);
     dc_autojson json_t *notes = json_object();
 
     if (restored && strcmp(restored, name) == 0 &&
-        !dc_json_annotation(dv, DC_DV_NOTE_PRE_POPULATED))
-        (void)json_object_set_new(notes, DC_DV_NOTE_PRE_POPULATED, json_string(name));
+        !dc_json_annotation(dv, DC_NOTE_CDI_PRE_POPULATED))
+        (void)json_object_set_new(notes, DC_NOTE_CDI_PRE_POPULATED, json_string(name));
     if (clone_type[0] && !dc_json_annotation(dv, DC_DV_NOTE_CLONE_TYPE))
         (void)json_object_set_new(notes, DC_DV_NOTE_CLONE_TYPE, json_string(clone_type));
     if (clone_type[0] && clones_from_elsewhere(dv) &&

@@ -9,21 +9,8 @@
 #include "datavolumes/plan.h"
 #include "kube/patch.h"
 #include "kube/resource.h"
-#include "runtime/names.h"
+#include "spec/spec.h"
 
-#define DC_DV_PREFIX "cdi.kubevirt.io/"
-
-/* Annotations of CDI. KubeVirt's restore and backups set PRE_POPULATED and POPULATED_FOR. */
-#define DC_DV_NOTE_PRE_POPULATED DC_NOTE_CDI_PRE_POPULATED           /* on a DataVolume */
-#define DC_DV_NOTE_POPULATED_FOR DC_DV_PREFIX "storage.populatedFor" /* on a claim      */
-#define DC_DV_NOTE_ADOPTION      DC_DV_PREFIX "allowClaimAdoption"   /* on a DataVolume */
-#define DC_DV_NOTE_CREATED_FOR   DC_DV_PREFIX "createdForDataVolume" /* on a claim: UID */
-#define DC_DV_NOTE_CONTENT       DC_NOTE_CDI_CONTENT                 /* on a claim      */
-#define DC_DV_NOTE_SOURCE_MODE \
-    DC_DV_PREFIX "storage.import.sourceVolumeMode" /* on a VolumeSnapshot */
-/* On a VolumeSnapshot, for drivers that do not tell status.restoreSize: the size of its claim. */
-#define DC_DV_NOTE_SOURCE_SIZE   DC_PREFIX "source-size"
-#define DC_DV_NOTE_PREALLOCATION DC_NOTE_CDI_PREALLOCATION
 /* On a claim: a populator fills it, so that it is bound at the end and not at the start. */
 #define DC_DV_NOTE_POPULATOR DC_DV_PREFIX "storage.usePopulator"
 #define DC_DV_NOTE_RESTARTS  DC_DV_PREFIX "storage.pod.restarts" /* on a claim              */
@@ -37,8 +24,6 @@ json_t *dc_dv_given_source(const json_t *dv);
 /* Of a given source of another group: IMPORT. */
 enum dc_dv_source dc_dv_source(const json_t *dv);
 enum dc_kube_kind dc_dv_source_kind(enum dc_dv_source source); /* DC_KUBE_IMPORT */
-/* What of spec.source is imported: "http". "": nothing. */
-const char *dc_dv_member(const json_t *dv);
 
 /*
  * Annotations that the DataVolume lacks and clients of CDI look for, when its claim is filled: how it was cloned
@@ -68,15 +53,12 @@ json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin);
 
 /* What the spec leaves open. */
 struct dc_dv_defaults {
-    const char *class_name; /* "": the cluster's default                                  */
-    uint64_t bytes;         /* of what is cloned, or of the disk in the image             */
-    bool untold;            /* what is cloned is ready, and its size is not known         */
-    bool block;             /* what is cloned is Block                                    */
-    bool files;             /* ... or Filesystem                                          */
-    bool image;             /* they are of an image                                       */
-    const json_t *class;    /* of the claim; NULL: it is not there                        */
-    const json_t *profile;  /* the same                                                   */
-    unsigned overhead;      /* of its file systems, in thousandths                        */
+    struct dc_dv_storage storage;
+    uint64_t bytes; /* of what is cloned, or of the disk in the image             */
+    bool untold;    /* what is cloned is ready, and its size is not known         */
+    bool block;     /* what is cloned is Block                                    */
+    bool files;     /* ... or Filesystem                                          */
+    bool image;     /* they are of an image                                       */
 };
 /* The size that the claim asks for is in the spec. */
 bool dc_dv_has_size(const json_t *dv);

@@ -39,7 +39,7 @@ static bool is_adoptable(const json_t *dv, const json_t *claim)
     const char *uid = dc_json_text_or_empty(dv, "metadata.uid");
     const char *name = dc_json_text_or_empty(dv, "metadata.name");
 
-    if (has_note(claim, DC_DV_NOTE_POPULATED_FOR, name))
+    if (has_note(claim, DC_NOTE_CDI_POPULATED_FOR, name))
         return true;
     return has_note(dv, DC_DV_NOTE_ADOPTION, "true") &&
            !has_note(claim, DC_DV_NOTE_CREATED_FOR, uid);
@@ -125,7 +125,8 @@ static const json_t *find_population(const struct dc_dv_caches *caches, const js
 /* In the words of a StorageProfile: the driver has cloned as that says, if it could. */
 static const char *name_clone_type(const struct dc_dv_defaults *defaults, const char *strategy)
 {
-    const char *wanted = dc_profile_strategy(defaults->class, defaults->profile);
+    const char *wanted =
+        dc_profile_strategy(defaults->storage.class, defaults->storage.profile);
 
     if (strcmp(strategy, "csi") != 0)
         return strategy;
@@ -366,9 +367,9 @@ void dc_dv_observe(const struct dc_dv_caches *caches, struct dc_dv_entry *e,
     struct dc_dv_observed *o = &ret->observed;
     o->name = dc_json_text_or_empty(dv, "metadata.name");
     o->source = dc_dv_source(dv);
-    o->member = dc_dv_member(dv);
+    o->member = dc_dv_import_member(dv);
     o->deleting = dc_json_is_deleting(dv);
-    o->pre_populated = dc_json_annotation(dv, DC_DV_NOTE_PRE_POPULATED) != NULL;
+    o->pre_populated = dc_json_annotation(dv, DC_NOTE_CDI_PRE_POPULATED) != NULL;
     o->lacks_finalizer = !dc_kube_has_finalizer(dv, DC_DATAVOLUME_FINALIZER);
     o->source_given = dc_dv_given_source(dv) != NULL;
     if (!o->source_given)
@@ -377,7 +378,7 @@ void dc_dv_observe(const struct dc_dv_caches *caches, struct dc_dv_entry *e,
     o->source_exists = ret->source != NULL;
     /* A given one is not watched for this DataVolume: it takes data when its claim is being filled. */
     o->upload_ready = o->source_given || dc_json_has_condition(ret->source, "Ready");
-    dc_dv_choose_class(&caches->of_class, dv, &ret->defaults);
+    ret->defaults.storage = dc_dv_choose_storage(&caches->of_class, dv);
     ret->claim = dc_kube_cache_get(caches->claims, ns, o->name);
     observe_source(caches, ret);
     o->size = observe_size(caches, ret);

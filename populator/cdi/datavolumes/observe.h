@@ -2,10 +2,10 @@
 /* datavolumes/observe.h - what is there of a DataVolume, its claim and its source. Only reads. */
 #pragma once
 #include "datasources/observe.h"
-#include "datavolumes/choose_class.h"
 #include "datavolumes/entry.h"
 #include "datavolumes/objects.h"
 #include "kube/cache.h"
+#include "spec/spec.h"
 
 struct dc_dv_caches {
     const struct dc_kube_cache *datavolumes, *claims, *populations, *snapshots, *datasources;

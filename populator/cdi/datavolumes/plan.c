@@ -6,8 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "datavolumes/describe.h"
-#include "datavolumes/retry.h"
+#include "datavolumes/failure.h"
 
 /* What is cloned may get its size at any time. */
 #define LOOK_AGAIN_MS 2000

@@ -7,7 +7,7 @@
  *         -> no size: wait until the Import's status has it
  *         -> create the claim that names the source
  *         -> the controller of claims fills it -> bound, and its volume is marked as filled -> delete the source
- *     the source cannot be used -> after a pause, have it tried again: see retry.h
+ *     the source cannot be used -> after a pause, have it tried again: see failure.h
  *
  * The status mirrors the claim and its Population. The phases, conditions and reasons are those of CDI, as far as
  * KubeVirt, virtctl and others read them (kubevirt.io/containerized-data-importer-api, types.go).
@@ -113,7 +113,7 @@ enum dc_dv_action {
     DC_DV_RETRY,    /* the source may have been mended */
 };
 
-#define DC_DV_TEXT_SIZE 768 /* of a Population's message, and what describe.h puts around it */
+#define DC_DV_TEXT_SIZE 768 /* of a Population's message, and what failure.h puts around it */
 
 #define DC_DV_WITHOUT_SOURCE "CloneWithoutSource" /* reason of conditions and Events */
 

@@ -6,7 +6,6 @@
 
 #include "base/clock.h"
 #include "decant/log.h"
-#include "importcrons/source_right.h"
 #include "kube/patch.h"
 
 /* A new image may not be in the cache yet; one that is never there is somebody else's. */
@@ -201,7 +200,7 @@ static json_t *make_request(const struct dc_ic_entry *e, const struct dc_ic_obse
         *request = create(DC_KUBE_SNAPSHOT, e->ns);
         return dc_ic_snapshot_make(
             s->cron, *image, dc_kube_cache_get(caches->claims, e->ns, *image),
-            dc_json_text_or_empty(s->defaults.profile, "status.snapshotClass"), now);
+            dc_json_text_or_empty(s->storage.profile, "status.snapshotClass"), now);
     case DC_IC_REMOVE_IMAGE:
         *image = plan->victim;
         object = dc_ic_find_image(caches, e->ns, *image, &kind);

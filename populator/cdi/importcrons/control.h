@@ -9,7 +9,6 @@
  */
 #pragma once
 #include "importcrons/observe.h"
-#include "importcrons/source_right.h"
 #include "kube/client.h"
 #include "runtime/key_list.h"
 #include "runtime/names.h"

@@ -1,26 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* importcrons/objects.c - see objects.h. Field names: deploy/cdi/dataimportcrons.yaml. */
+/*
+ * importcrons/objects.c - the polls, images, DataSource and status that a DataImportCron leads to, and their names.
+ * Field names: deploy/cdi/dataimportcrons.yaml.
+ */
 #include "importcrons/objects.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/num.h"
 #include "registry/reference.h"
 #include "runtime/condition.h"
-
-const char *dc_ic_source(const json_t *cron)
-{
-    static const char *const members[] = {"registry", "http", "s3", "gcs", "pvc"};
-    const json_t *source = dc_json_at(cron, "spec.template.spec.source");
-
-    for (size_t i = 0; i < DC_LEN(members); i++)
-        if (json_object_get(source, members[i]))
-            return members[i];
-    return "";
-}
 
 static const char *name_of(const json_t *object)
 {
@@ -55,35 +45,23 @@ const char *dc_ic_poll_name(const json_t *cron, char ret[DC_IC_POLL_NAME_SIZE])
     return ret;
 }
 
-/* The DataVolume of the template, as if it had the name of the poll. */
-static json_t *make_model(const json_t *cron)
-{
-    json_t *spec = json_deep_copy(dc_json_at(cron, "spec.template.spec"));
-    char name[DC_IC_POLL_NAME_SIZE];
-
-    /* A node that pulls an image by itself does so for a volume; a poll has none. */
-    (void)json_object_del(dc_json_at(spec, "source.registry"), "pullMethod");
-    return json_pack("{s{ss ss ss} so}", "metadata", "name", dc_ic_poll_name(cron, name),
-                     "namespace", dc_json_text_or_empty(cron, "metadata.namespace"), "uid",
-                     dc_json_text_or_empty(cron, "metadata.uid"), "spec", spec);
-}
-
 json_t *dc_ic_poll_make(const json_t *cron)
 {
-    static const struct dc_ds_ref nothing = {DC_DS_NOTHING, "", ""};
-    dc_autojson json_t *model = make_model(cron);
-    dc_autojson json_t *import = dc_dv_source_make(model, &nothing);
-    json_t *metadata = json_object_get(import, "metadata");
+    dc_autojson json_t *model =
+        json_pack("{sO}", "spec", dc_json_at(cron, "spec.template.spec"));
+    dc_autojson json_t *spec = dc_dv_import_spec_make(model);
     const char *file = dc_json_annotation(cron, DC_NOTE_CHECKSUM_FILE);
+    char name[DC_IC_POLL_NAME_SIZE];
 
-    if (file &&
-        !dc_json_put(json_object_get(import, "spec"), "checksumFile", json_string(file)))
+    if (!model || (file && !dc_json_put(spec, "checksumFile", json_string(file))))
         return NULL;
-    if (!dc_json_put(metadata, "name", json_string(name_of(model))) ||
-        !dc_json_put(metadata, "labels", make_labels(cron)) ||
-        !dc_json_put(metadata, "ownerReferences", make_owner(cron)))
-        return NULL;
-    return dc_steal(import);
+    /* A node that pulls an image by itself does so for a volume; a poll has none. */
+    (void)json_object_del(json_object_get(spec, "registry"), "pullMethod");
+    return json_pack("{ss ss s{ss ss so so} sO}", "apiVersion",
+                     dc_kube_resource(DC_KUBE_IMPORT)->api_version, "kind", "Import",
+                     "metadata", "name", dc_ic_poll_name(cron, name), "namespace",
+                     dc_json_text_or_empty(cron, "metadata.namespace"), "labels",
+                     make_labels(cron), "ownerReferences", make_owner(cron), "spec", spec);
 }
 
 /* --- Digests --- */
@@ -269,6 +247,54 @@ json_t *dc_ic_datasource_patch(const json_t *cron, const json_t *datasource,
                      make_labels(cron), "spec", "source", member_of(image),
                      make_reference(cron, image), image->snapshot ? "pvc" : "snapshot",
                      "dataSource");
+}
+
+/* --- The right to a claim of another namespace --- */
+
+#define SOURCE "spec.template.spec.source.pvc"
+
+static const char *account_of(const json_t *cron)
+{
+    const char *account = dc_json_text_or_empty(cron, "spec.serviceAccountName");
+
+    return account[0] ? account : "default";
+}
+
+const char *dc_ic_foreign_namespace(const json_t *cron)
+{
+    const char *ns = dc_json_text_or_empty(cron, SOURCE ".namespace");
+
+    return ns[0] && !dc_json_text_is(cron, "metadata.namespace", ns) ? ns : NULL;
+}
+
+json_t *dc_ic_right_make(const json_t *cron, enum dc_ic_right right)
+{
+    static const struct {
+        const char *group, *resource, *subresource;
+    } rights[] = {[DC_IC_MAY_CLONE] = {"cdi.kubevirt.io", "datavolumes", "source"},
+                  [DC_IC_MAY_RUN_PODS] = {"", "pods", NULL}};
+    const char *ns = dc_json_text_or_empty(cron, "metadata.namespace");
+    json_t *user = json_sprintf("system:serviceaccount:%s:%s", ns, account_of(cron));
+    json_t *group = json_sprintf("system:serviceaccounts:%s", ns);
+
+    return json_pack("{ss ss s{so s[s,o,s] s{ss ss ss ss* ss ss}}}", "apiVersion",
+                     dc_kube_resource(DC_KUBE_SUBJECTACCESSREVIEW)->api_version, "kind",
+                     "SubjectAccessReview", "spec", "user", user, "groups",
+                     "system:serviceaccounts", group, "system:authenticated",
+                     "resourceAttributes", "verb", "create", "group", rights[right].group,
+                     "resource", rights[right].resource, "subresource",
+                     rights[right].subresource, "namespace",
+                     dc_json_text_or_empty(cron, SOURCE ".namespace"), "name",
+                     dc_json_text_or_empty(cron, SOURCE ".name"));
+}
+
+void dc_ic_right_describe(const json_t *cron, char *ret, size_t size)
+{
+    (void)snprintf(
+        ret, size,
+        "insufficient permissions in clone source namespace %s: ServiceAccount %s needs "
+        "the right to create datavolumes/source of cdi.kubevirt.io there",
+        dc_json_text_or_empty(cron, SOURCE ".namespace"), account_of(cron));
 }
 
 /* --- The cron --- */

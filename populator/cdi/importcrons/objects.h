@@ -4,9 +4,8 @@
 #include "base/digest.h"
 #include "base/json.h"
 #include "datasources/objects.h"
-#include "datavolumes/objects.h"
 #include "importcrons/plan.h"
-#include "runtime/names.h"
+#include "spec/spec.h"
 
 /* Annotations of CDI. On a cron: what the image is to be, and when the source is to be read next. */
 #define DC_IC_NOTE_DIGEST "cdi.kubevirt.io/storage.import.sourceDesiredDigest"
@@ -15,9 +14,6 @@
 #define DC_IC_NOTE_USED "cdi.kubevirt.io/storage.import.lastUseTime"
 /* On a snapshot: the storage class of its claim. */
 #define DC_IC_NOTE_CLASS "cdi.kubevirt.io/storage.import.storageClass"
-
-/* The member of spec.template.spec.source: "registry", "http", "s3", "gcs" or "pvc"; "": another one. Static. */
-const char *dc_ic_source(const json_t *cron);
 
 /* "dataimportcron-UID": the Import of a poll. */
 #define DC_IC_POLL_PREFIX    "dataimportcron-"
@@ -56,6 +52,20 @@ json_t *dc_ic_datasource_make(const json_t *cron, const struct dc_ic_image *imag
 /* A merge patch that makes it the cron's, and name that image. */
 json_t *dc_ic_datasource_patch(const json_t *cron, const json_t *datasource,
                                const struct dc_ic_image *image);
+
+/*
+ * The controller writes the DataVolume of an image, and may clone everything. So before each image from a claim of another
+ * namespace it asks the API server about the cron's ServiceAccount, as CDI does: deploy/cdi/admission.yaml asks only when
+ * the cron is created. Any of these rights is enough, for the claim in its namespace.
+ */
+enum dc_ic_right { DC_IC_MAY_CLONE, DC_IC_MAY_RUN_PODS, DC_IC_RIGHTS };
+
+/* The namespace of the source, if nobody has to be asked for it: NULL. Borrowed. */
+const char *dc_ic_foreign_namespace(const json_t *cron);
+/* The SubjectAccessReview. NULL: out of memory. */
+json_t *dc_ic_right_make(const json_t *cron, enum dc_ic_right right);
+/* For people: who lacks which right. */
+void dc_ic_right_describe(const json_t *cron, char *ret, size_t size);
 
 /* A merge patch of the cron after a poll. */
 json_t *dc_ic_note_patch(const json_t *cron, const char *digest, int64_t next_s);

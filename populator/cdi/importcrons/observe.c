@@ -79,7 +79,7 @@ static void observe_digest(const struct dc_ic_caches *caches, const json_t *cron
     const char *wanted = dc_json_annotation(cron, DC_IC_NOTE_DIGEST);
     struct dc_ic_observed *o = &s->observed;
 
-    o->follows_claim = strcmp(dc_ic_source(cron), "pvc") == 0;
+    o->follows_claim = dc_json_at(cron, "spec.template.spec.source.pvc") != NULL;
     o->image_stream =
         dc_json_at(cron, "spec.template.spec.source.registry.imageStream") != NULL;
     if (o->image_stream)
@@ -197,7 +197,7 @@ static void observe_datavolume(const struct dc_ic_caches *caches, const json_t *
         return;
     }
     ret->may_have_data = dc_json_text_is(claim, "status.phase", "Bound") ||
-                         dc_json_annotation(image, DC_DV_NOTE_PRE_POPULATED);
+                         dc_json_annotation(image, DC_NOTE_CDI_PRE_POPULATED);
     if (strcmp(phase, "Failed") == 0 || strcmp(reason, "Error") == 0 ||
         strcmp(reason, "ImagePullFailed") == 0) {
         ret->step = DC_IC_FAILED;
@@ -338,7 +338,7 @@ static void add_images(const struct dc_ic_caches *caches, const struct dc_kube_c
 static void choose_image_name(const struct dc_ic_caches *caches, const json_t *cron,
                               struct dc_ic_observation *s)
 {
-    const char *wanted = dc_json_text_or_empty(s->defaults.class, "metadata.name");
+    const char *wanted = dc_json_text_or_empty(s->storage.class, "metadata.name");
     char other[DC_IC_IMAGE_NAME_SIZE];
     enum dc_kube_kind kind;
 
@@ -521,14 +521,14 @@ void dc_ic_observe(const struct dc_ic_caches *caches, const json_t *cron, int64_
     o->poll.state = observe_poll(caches, cron, ret, memory);
     o->poll.digest = ret->found;
     o->poll.problem = memory->poll_problem;
-    dc_dv_choose_class(&caches->of_class, dc_json_at(cron, "spec.template"), &ret->defaults);
+    ret->storage = dc_dv_choose_storage(&caches->of_class, dc_json_at(cron, "spec.template"));
     observe_datasource(caches, cron, ret);
     o->datasource.refusal = memory->datasource_refusal[0] ? memory->datasource_refusal : NULL;
     observe_images(caches, cron, ret);
     o->wants_snapshots =
-        dc_json_text_is(ret->defaults.profile, "status.dataImportCronSourceFormat", "snapshot");
+        dc_json_text_is(ret->storage.profile, "status.dataImportCronSourceFormat", "snapshot");
     o->lacks_class =
-        o->wants_snapshots && !dc_json_str(ret->defaults.profile, "status.snapshotClass");
+        o->wants_snapshots && !dc_json_str(ret->storage.profile, "status.snapshotClass");
     if (o->has_image && (o->image.step != DC_IC_COMPLETE || o->image.snapshot ||
                          o->image.has_snapshot || !o->wants_snapshots))
         memory->refusal[0] = '\0';

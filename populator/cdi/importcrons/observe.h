@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* importcrons/observe.h - a DataImportCron, its poll, its images and its DataSource. Only reads. */
 #pragma once
-#include "datavolumes/choose_class.h"
 #include "importcrons/objects.h"
 #include "importcrons/plan.h"
 #include "kube/cache.h"
+#include "spec/spec.h"
 
 struct dc_ic_caches {
     const struct dc_kube_cache *crons, *datasources;
@@ -34,7 +34,7 @@ struct dc_ic_memory {
 struct dc_ic_observation {
     struct dc_ic_observed observed;
     const json_t *cron, *poll, *datasource;
-    struct dc_dv_defaults defaults; /* of the claims of images */
+    struct dc_dv_storage storage; /* of the claims of images */
     struct dc_ic_image images[DC_IC_IMAGES];
     char schedule_problem[DC_IC_TEXT_SIZE], taken[DC_IC_TEXT_SIZE];
     char digest[DC_DIGEST_TEXT], found[DC_DIGEST_TEXT];

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "datavolumes/choose_class.h"
+#include "datavolumes/objects.h"
 
 #define VIRT    "\"storageclass.kubevirt.io/is-default-virt-class\":\"true\""
 #define DEFAULT "\"storageclass.kubernetes.io/is-default-class\":\"true\""
@@ -83,9 +83,10 @@ static void classes(void **state)
         dc_autojson json_t *dv = json_pack("{so}", "spec", parse(rows[i].spec));
         struct dc_dv_defaults d = {0};
 
-        dc_dv_choose_class(&w.caches, dv, &d);
-        assert_string_equal(d.class_name, rows[i].class_name);
-        assert_string_equal(dc_json_text_or_empty(d.class, "metadata.name"), rows[i].class);
+        d.storage = dc_dv_choose_storage(&w.caches, dv);
+        assert_string_equal(d.storage.class_name, rows[i].class_name);
+        assert_string_equal(dc_json_text_or_empty(d.storage.class, "metadata.name"),
+                            rows[i].class);
     }
     end_world(&w);
 }
@@ -98,22 +99,32 @@ static void claims(void **state)
         struct dc_dv_defaults of; /* what is cloned */
         const char *mode, *access, *size;
     } rows[] = {
-        {"", "", {0}, "Block", "ReadWriteMany", "\"90Mi\""},
+        {"", "", {.bytes = 0}, "Block", "ReadWriteMany", "\"90Mi\""},
         {"\"volumeMode\":\"FromStorageProfile\",",
          "",
-         {0},
+         {.bytes = 0},
          "Block",
          "ReadWriteMany",
          "\"90Mi\""},
-        {"\"volumeMode\":\"Filesystem\",", "", {0}, "Filesystem", "ReadWriteOnce", "\"113Mi\""},
-        {"\"accessModes\":[\"ReadWriteOnce\"],", "", {0}, "Block", "ReadWriteOnce", "\"90Mi\""},
+        {"\"volumeMode\":\"Filesystem\",",
+         "",
+         {.bytes = 0},
+         "Filesystem",
+         "ReadWriteOnce",
+         "\"113Mi\""},
+        {"\"accessModes\":[\"ReadWriteOnce\"],",
+         "",
+         {.bytes = 0},
+         "Block",
+         "ReadWriteOnce",
+         "\"90Mi\""},
         {"\"accessModes\":[\"ReadWriteOncePod\"],",
          "",
-         {0},
+         {.bytes = 0},
          "Block",
          "ReadWriteOncePod",
          "\"90Mi\""},
-        {"", "archive", {0}, "Filesystem", "ReadWriteOnce", "\"113Mi\""},
+        {"", "archive", {.bytes = 0}, "Filesystem", "ReadWriteOnce", "\"113Mi\""},
         {"", "", {.files = true}, "Filesystem", "ReadWriteOnce", "\"113Mi\""},
     };
     struct world w;
@@ -134,7 +145,7 @@ static void claims(void **state)
                        rows[i].content, rows[i].storage);
         dc_autojson json_t *dv = parse(text);
         dc_autojson json_t *size = json_loads(rows[i].size, JSON_DECODE_ANY, NULL);
-        dc_dv_choose_class(&w.caches, dv, &d);
+        d.storage = dc_dv_choose_storage(&w.caches, dv);
         dc_autojson json_t *made = dc_dv_claim_make(dv, &d);
         const json_t *spec = json_object_get(made, "spec");
         const json_t *access = json_array_get(json_object_get(spec, "accessModes"), 0);
@@ -158,7 +169,7 @@ static void smallest_volume(void **state)
     begin_world(&w);
     put_object(w.cache[0], CLASS("a", "2026", DEFAULT, "hspc.csi.hitachi.com"));
     struct dc_dv_defaults d = {0};
-    dc_dv_choose_class(&w.caches, dv, &d);
+    d.storage = dc_dv_choose_storage(&w.caches, dv);
     dc_autojson json_t *made = dc_dv_claim_make(dv, &d);
     assert_string_equal(dc_json_text_or_empty(made, "spec.resources.requests.storage"),
                         "1024Mi");

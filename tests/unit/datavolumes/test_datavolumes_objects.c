@@ -100,38 +100,38 @@ static void claims(void **state)
         const char *class_name, *mode, *size;
     } rows[] = {
         {"{\"resources\":{\"requests\":{\"storage\":\"94Mi\"}}}",
-         {.class_name = ""},
+         {.storage.class_name = ""},
          "",
          "Filesystem",
          "\"112Mi\""},
         {"{\"resources\":{\"requests\":{\"storage\":98566144}}}",
-         {.class_name = "virt"},
+         {.storage.class_name = "virt"},
          "virt",
          "Filesystem",
          "\"112Mi\""},
         {"{\"resources\":{\"requests\":{\"storage\":\"100Mi\"}}}",
-         {.class_name = "", .overhead = 500},
+         {.storage.class_name = "", .storage.overhead = 500},
          "",
          "Filesystem",
          "\"150Mi\""},
         {"{\"volumeMode\":\"Block\",\"storageClassName\":\"c\",\"resources\":{\"requests\":{"
          "\"storage\":\"94Mi\"}}}",
-         {.class_name = "virt"},
+         {.storage.class_name = "virt"},
          "c",
          "Block",
          "\"94Mi\""},
         {"{}",
-         {.class_name = "", .bytes = 94 * DC_MIB, .block = true},
+         {.storage.class_name = "", .bytes = 94 * DC_MIB, .block = true},
          "",
          "Block",
          "98566144"},
         {"{\"volumeMode\":\"Filesystem\"}",
-         {.class_name = "", .bytes = 94 * DC_MIB, .block = true},
+         {.storage.class_name = "", .bytes = 94 * DC_MIB, .block = true},
          "",
          "Filesystem",
          "117440512"},
         {"{\"volumeMode\":\"FromStorageProfile\"}",
-         {.class_name = "", .bytes = DC_MIB},
+         {.storage.class_name = "", .bytes = DC_MIB},
          "",
          "Filesystem",
          "1048576"},
@@ -161,7 +161,7 @@ static void claims(void **state)
 /* What virtctl and the controller of its uploads look for. */
 static void claim_for_upload(void **state)
 {
-    const struct dc_dv_defaults defaults = {.class_name = ""};
+    const struct dc_dv_defaults defaults = {.storage.class_name = ""};
     dc_autojson json_t *dv = make_dv("{\"source\":{\"upload\":{}},\"storage\":{}}");
     dc_autojson json_t *made = dc_dv_claim_make(dv, &defaults);
 
@@ -174,7 +174,7 @@ static void claim_for_upload(void **state)
 static void claim_with_xfs(void **state)
 {
     dc_autojson json_t *xfs = parse("{\"parameters\":{\"csi.storage.k8s.io/fstype\":\"xfs\"}}");
-    const struct dc_dv_defaults defaults = {.class_name = "", .class = xfs};
+    const struct dc_dv_defaults defaults = {.storage.class_name = "", .storage.class = xfs};
     dc_autojson json_t *dv =
         parse("{\"spec\":{\"source\":{\"blank\":{}},\"storage\":{\"resources\":{\"requests\":{"
               "\"storage\":\"500Mi\"}}}}}");
@@ -188,7 +188,7 @@ static void claim_with_xfs(void **state)
 /* spec.pvc is taken as it is; labels and annotations go with it, but for those that are not for a claim. */
 static void claim_as_given(void **state)
 {
-    const struct dc_dv_defaults defaults = {.class_name = "virt"};
+    const struct dc_dv_defaults defaults = {.storage.class_name = "virt"};
     dc_autojson json_t *dv = parse(
         "{\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"u-1\",\"labels\":{\"a\":"
         "\"b\"},"
@@ -232,7 +232,7 @@ static void claim_with_given_source(void **state)
         {"{\"storage\":{\"dataSourceRef\":" GIVEN("example.org", "Upload") "}}",
          GIVEN("example.org", "Upload"), DC_DV_IMPORT},
     };
-    const struct dc_dv_defaults defaults = {.class_name = "", .bytes = DC_MIB};
+    const struct dc_dv_defaults defaults = {.storage.class_name = "", .bytes = DC_MIB};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -257,7 +257,7 @@ static void full_file_systems_are_marked(void **state)
         {"{\"metadata\":{\"labels\":{\"" DC_DV_LABEL_FULL "\":\"x\"}},\"spec\":{\"pvc\":{}}}",
          "{\"" DC_DV_LABEL_FULL "\":\"x\"}"},
     };
-    const struct dc_dv_defaults defaults = {.class_name = ""};
+    const struct dc_dv_defaults defaults = {.storage.class_name = ""};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module datavolumes_plan datavolumes_choose_class datavolumes_describe datavolumes_objects
-        datavolumes_observe datavolumes_retry)
+foreach(module datavolumes_plan datavolumes_choose_class datavolumes_failure datavolumes_objects
+        datavolumes_observe)
     decant_test(unit ${module} LINK decant_datavolumes)
 endforeach()
