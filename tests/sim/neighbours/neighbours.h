@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/neighbours/neighbours.h - the controllers of Kubernetes, CSI and KubeVirt that many scenarios need. */
+#pragma once
+#include "sim/sim.h"
+
+#define SIM_DRIVER "csi.example.org"
+
+/* Binds claims and volumes; also claim and volume protection. */
+extern const struct sim_neighbour sim_binder;
+/*
+ * Makes, clones, restores and deletes the volumes of every class, and leaves claims with a foreign dataSourceRef
+ * alone. It brings the CSIDriver SIM_DRIVER, and its StorageClasses "fast" (Immediate, the default) and "late"
+ * (WaitForFirstConsumer).
+ */
+extern const struct sim_neighbour sim_provisioner;
+/* Binds, protects and deletes VolumeSnapshots, VolumeGroupSnapshots and their contents. */
+extern const struct sim_neighbour sim_snapshot_controller;
+/* Cuts snapshots, and makes them ready a step later. It brings the default classes "snapshots" and "groups". */
+extern const struct sim_neighbour sim_snapshotter;
+/* Pods of Deployments (through ReplicaSets), and pods and claims of StatefulSets. */
+extern const struct sim_neighbour sim_workloads;
+/* Chooses nodes for pods and their late claims. It brings the nodes "node-1" and "node-2" with their CSINodes. */
+extern const struct sim_neighbour sim_scheduler;
+/* Runs the pods that have a node and bound claims, and ends those that are deleted. */
+extern const struct sim_neighbour sim_kubelet;
+/* Makes a VirtualMachine's DataVolumes, again when they are deleted, and its instance and pod while it is to run. */
+extern const struct sim_neighbour sim_virt_controller;
+
+#define SIM_STORAGE   &sim_binder, &sim_provisioner
+#define SIM_SNAPSHOTS &sim_snapshot_controller, &sim_snapshotter
+#define SIM_PODS      &sim_workloads, &sim_scheduler, &sim_kubelet
+
+/*
+ * What is on a volume or in a snapshot is one word, which clones, snapshots and restores copy. It is "" for a new
+ * volume, and NULL where the storage has none (yet, or any more). Of a claim, a volume, a VolumeSnapshot or its content.
+ */
+const char *sim_content(const json_t *object);
+void sim_set_content(const json_t *object, const char *content);
+/* The same by the driver's handle. Setting NULL deletes. */
+const char *sim_content_at(const char *handle);
+void sim_set_content_at(const char *handle, const char *content);
+/* How many volumes and snapshots hold it. */
+size_t sim_copies(const char *content);
+
+/* A claim of 1Gi in the class "fast" that is bound and holds this; time passes until it is so. */
+const json_t *sim_create_filled_claim(const char *ns, const char *name, const char *content);
