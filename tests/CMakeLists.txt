@@ -11,7 +11,7 @@ function(tests_share ret)
         if(NOT TARGET ${target})
             add_library(${target} OBJECT ${source})
             target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-            target_link_libraries(${target} PRIVATE decant_claims decant_gateway PkgConfig::CMOCKA)
+            target_link_libraries(${target} PRIVATE decant_claims decant_gateway decant_fill PkgConfig::CMOCKA)
             if(DECANT_SANITIZE AND target MATCHES "^shared_lib_") # they make and compare disks byte by byte
                 target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O1> ${DECANT_CHECKS_INLINE})
             endif()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* lib/dir_fixture.c - a directory for one test. */
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 #include <ftw.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* rpc_certs.c - certificates of any age and name, for the tests of proto/. */
-#include "rpc_certs.h"
+#include "lib/rpc_certs.h"
 
 #include <assert.h>
 #include <openssl/evp.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* lib/server_fixture.c - see server_fixture.h. */
-#include "server_fixture.h"
+#include "lib/server_fixture.h"
 
 #include <fcntl.h>
 #include <poll.h>

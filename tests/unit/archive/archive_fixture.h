@@ -2,7 +2,7 @@
 /* unit/archive/archive_fixture.h - unpack an archive from memory as a fill does it. */
 #pragma once
 #include "archive/untar_sink.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 #include "lib/tar.h"
 
 struct archive_run {

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "archive/deferred_dir_meta.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 enum { DIRS = 300, DEEP = 3 };
 

@@ -3,7 +3,7 @@
 #pragma once
 #include "attach/attach.h"
 #include "attach_fixture.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 /* A mounted volume of "fake.test", with all that a driver can be told, and "ro" in its flags. */
 extern const struct dc_csi_volume bench_volume;

@@ -13,7 +13,7 @@
 #include "attach/attach.h"
 #include "attach_bench.h"
 #include "base/num.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 #include "proto/csi.pb-c.h"
 
 static const struct dc_kv pod[] = {{"csi.storage.k8s.io/pod.name", "agent-1"}, {"pool", "own"}};

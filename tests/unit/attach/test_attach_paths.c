@@ -14,7 +14,7 @@
 #include "attach/paths.h"
 #include "attach_fixture.h"
 #include "base/num.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 #define CSI "/var/lib/kubelet/plugins/kubernetes.io/csi"
 

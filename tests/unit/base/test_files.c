@@ -17,7 +17,7 @@
 
 #include "base/files.h"
 #include "decant/cleanup.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 static int count(void *arg, const char *name, struct dc_err *err)
 {

@@ -13,7 +13,7 @@
 
 #include "base/num.h"
 #include "base/signed_token.h"
-#include "rpc_certs.h"
+#include "lib/rpc_certs.h"
 
 #define NAME "decant-controller"
 

@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
-#include "rpc_certs.h"
+#include "lib/rpc_certs.h"
 
 static char dir[] = "/tmp/dc-cert-XXXXXX";
 

@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "cli/check.h"
-#include "rpc_certs.h"
+#include "lib/rpc_certs.h"
 
 static char dir[] = "/tmp/dc-check-XXXXXX";
 static struct authority *ours, *other;

@@ -14,7 +14,7 @@
 
 #include "cli/download_export.h"
 #include "cli/download_target.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 /* --- The URL --- */
 

@@ -6,7 +6,7 @@
 
 #include "csi/copy_jobs.h"
 #include "csi/snapshot.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 #define SNAP_SIZE (2u << 20) /* of the volumes */
 

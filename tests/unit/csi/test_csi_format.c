@@ -15,7 +15,7 @@
 #include "base/num.h"
 #include "csi/format.h"
 #include "csi/mkfs.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 /* A volume whose image file stands for its device: mkfs writes into files as well. */
 struct bench {

@@ -15,7 +15,7 @@
 
 #include "base/num.h"
 #include "csi/reflink.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 /* What the calls below answer instead of working; 0: they work. */
 static struct {

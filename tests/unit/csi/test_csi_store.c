@@ -14,7 +14,7 @@
 
 #include "base/num.h"
 #include "csi/store.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 
 struct bench {
     char dir[FIXTURE_DIR];

@@ -16,9 +16,9 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "dir_fixture.h"
 #include "export/digest_file.h"
 #include "export/tree_file.h"
+#include "lib/dir_fixture.h"
 #include "lib/tool.h"
 
 static char dir[FIXTURE_DIR];

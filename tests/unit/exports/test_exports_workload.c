@@ -13,7 +13,7 @@
 #include "base/num.h"
 #include "exports/definitions.h"
 #include "exports/status.h"
-#include "observe_fixture.h"
+#include "unit/claims/observe_fixture.h"
 
 #define NOW "2026-01-31T12:00:00Z"
 

@@ -17,9 +17,9 @@
 
 #include "base/clock.h"
 #include "base/num.h"
+#include "lib/rpc_certs.h"
+#include "lib/server_fixture.h"
 #include "proto/rpc.h"
-#include "rpc_certs.h"
-#include "server_fixture.h"
 
 char stack_dir[FIXTURE_DIR];
 

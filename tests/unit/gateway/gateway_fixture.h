@@ -10,7 +10,7 @@
 #include <sys/types.h>
 
 #include "base/signed_token.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 #include "proto/decant.pb-c.h"
 #include "proto/rpc_client.h"
 

@@ -16,8 +16,8 @@
 #include "gateway/gateway.h"
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
+#include "lib/rpc_certs.h"
 #include "proto/rpc.h"
-#include "rpc_certs.h"
 
 #define GROUP_PATH "/apis/upload.cdi.kubevirt.io/v1beta1"
 #define TOKENS     GROUP_PATH "/namespaces/ns/uploadtokenrequests"

@@ -17,9 +17,9 @@
 #include "decant/cleanup.h"
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
+#include "lib/server_fixture.h"
 #include "lib/tool.h"
 #include "proto/rpc.h"
-#include "server_fixture.h"
 
 #define TOKEN     "5kvJ2j4KP1"
 #define FILES     "/v1/export/ns/ex/volumes/disk/"

@@ -11,9 +11,9 @@
 
 #include "base/num.h"
 #include "base/pem.h"
-#include "dir_fixture.h"
 #include "gateway/front_proxy.h"
-#include "rpc_certs.h"
+#include "lib/dir_fixture.h"
+#include "lib/rpc_certs.h"
 
 static char dir[FIXTURE_DIR];
 

@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/image.h"
-#include "rpc_certs.h"
+#include "lib/rpc_certs.h"
 
 enum { DATA = 900000, HOLE_END = 8 << 20, SIZE = HOLE_END + 300000 };
 

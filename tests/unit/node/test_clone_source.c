@@ -15,7 +15,7 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
 #include "node/agent.h"
 
 static void put(const char *dir, const char *name)

@@ -15,11 +15,11 @@
 
 #include <cmocka.h>
 
-#include "dir_fixture.h"
+#include "lib/dir_fixture.h"
+#include "lib/rpc_certs.h"
+#include "lib/server_fixture.h"
 #include "proto/decant.pb-c.h"
 #include "proto/rpc.h"
-#include "rpc_certs.h"
-#include "server_fixture.h"
 
 static char dir[FIXTURE_DIR], ours[96], theirs[96], volume[96], state[96];
 

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "rpc_certs.h"
+#include "lib/rpc_certs.h"
 #include "rpc_fixture.h"
 
 static const struct cert node = {"decant-node", "decant-node", -100, 3600, "serverAuth"};

@@ -22,12 +22,12 @@
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/num.h"
+#include "lib/rpc_certs.h"
 #include "proto/go_plugin.pb-c.h"
 #include "proto/health.pb-c.h"
 #include "proto/rpc.h"
 #include "proto/velero.pb-c.h"
 #include "proto/velero_item_block.pb-c.h"
-#include "rpc_certs.h"
 
 #define TIMEOUT_MS 20000
 #define SOURCE                                                             \
