@@ -13,11 +13,8 @@ file(CONFIGURE OUTPUT rbac.c @ONLY
     CONTENT "#include \"cli/check.h\"\n\nconst char ctl_rbac[] = {@rbac@0};\n")
 
 decant_room(cli
-    SOURCES check_install.c check_plugins.c check_rights.c check_run.c check_storage.c check_tls.c
-        claim_list.c claim_proof.c claims.c cluster_session.c doctor.c
-        download.c download_export.c download_target.c finding.c forward.c gateway_client.c
-        image_list.c images.c locate.c options.c protect.c protect_object.c snapshot_list.c snapshots.c status.c status_table.c status_watch.c text_rows.c upload.c upload_claim.c
-        upload_file.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
+    SOURCES check_install.c check_run.c check_storage.c claims.c cluster_session.c doctor.c download.c download_export.c download_target.c finding.c forward.c
+        gateway_client.c images.c locate.c options.c protect.c snapshots.c status.c status_table.c text.c upload.c upload_claim.c upload_file.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
     LINK decant_base decant_net decant_copy decant_kube decant_plan decant_runtime)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
 # Of the room runtime it needs no gRPC, which would open descriptors before main() has looked at the standard ones.

@@ -1,16 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/check.h - from what was seen of a cluster to what is wrong with the installation. Pure.
+ * cli/check.h - decant doctor: from an observation of a cluster to what is wrong with the installation. Pure.
  *
- * Each check tells at least one finding of its topic.
+ * Each check reports at least one finding of its topic.
  */
 #pragma once
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
+#include "base/buf.h"
 #include "base/json.h"
 #include "cli/cluster_session.h"
-#include "cli/finding.h"
 #include "kube/client.h"
+
+/* --- Findings --- */
+
+/* Level, its word, and what it means. */
+#define CTL_LEVELS(X)                                              \
+    X(OK, "ok", "as it should be")                                 \
+    X(NOTE, "note", "works, but somebody should know")             \
+    X(SKIPPED, "skip", "could not be looked at with these rights") \
+    X(WRONG, "wrong", "does not work")
+enum ctl_level {
+#define X(id, word, text) CTL_##id,
+    CTL_LEVELS(X)
+#undef X
+};
+
+struct ctl_finding {
+    enum ctl_level level;
+    const char *topic; /* one word, static                     */
+    char *text;        /* one sentence                         */
+    char *advice;      /* what to do about it; NULL: nothing   */
+};
+
+#define CTL_FINDINGS_MAX 256
+struct ctl_findings {
+    struct ctl_finding item[CTL_FINDINGS_MAX];
+    size_t n;
+    size_t lost; /* more than fit in, or out of memory */
+};
+
+/* One more. advice NULL: none; else it follows the text's arguments' own formatting: plain text. */
+void ctl_add_finding(struct ctl_findings *f, enum ctl_level level, const char *topic,
+                     const char *advice, const char *fmt, ...)
+    __attribute__((format(printf, 5, 6)));
+void ctl_findings_done(struct ctl_findings *f);
+
+size_t ctl_findings_count(const struct ctl_findings *f, enum ctl_level level);
+/* For a terminal of so many columns (0: lines have no end). */
+void ctl_findings_text(const struct ctl_findings *f, unsigned columns, struct dc_buf *out);
+/* A new reference; NULL: out of memory. */
+json_t *ctl_findings_json(const struct ctl_findings *f);
+
+/* --- The observation, and the checks --- */
 
 enum ctl_object {
     CTL_CRD_IMPORTS,
@@ -68,7 +112,7 @@ extern const char ctl_rbac[];
 /* The body of a SubjectAccessReview; a new reference, NULL: out of memory. */
 json_t *ctl_right_review(const struct ctl_right *right, const char *ns);
 
-struct ctl_seen {
+struct ctl_observation {
     const char *ns, *volumes_ns;
     int64_t now_ms;
     uint64_t patience_s;
@@ -78,33 +122,30 @@ struct ctl_seen {
     struct ctl_question *right; /* one for each of them                       */
 };
 
-void ctl_check_crds(const struct ctl_seen *s, struct ctl_findings *f);
-void ctl_check_namespaces(const struct ctl_seen *s, struct ctl_findings *f);
-void ctl_check_rights(const struct ctl_seen *s, struct ctl_findings *f);
-void ctl_check_controller(const struct ctl_seen *s, struct ctl_findings *f);
-void ctl_check_agents(const struct ctl_seen *s, struct ctl_findings *f);
-void ctl_check_tls(const struct ctl_seen *s, struct ctl_findings *f);
-void ctl_check_drivers(const struct ctl_seen *s, struct ctl_findings *f);
-void ctl_check_plugins(const struct ctl_seen *s, struct ctl_findings *f);
-void ctl_check_claims(const struct ctl_seen *s, struct ctl_findings *f);
+void ctl_check_crds(const struct ctl_observation *s, struct ctl_findings *f);
+void ctl_check_namespaces(const struct ctl_observation *s, struct ctl_findings *f);
+void ctl_check_rights(const struct ctl_observation *s, struct ctl_findings *f);
+void ctl_check_controller(const struct ctl_observation *s, struct ctl_findings *f);
+void ctl_check_agents(const struct ctl_observation *s, struct ctl_findings *f);
+void ctl_check_tls(const struct ctl_observation *s, struct ctl_findings *f);
+void ctl_check_drivers(const struct ctl_observation *s, struct ctl_findings *f);
+void ctl_check_plugins(const struct ctl_observation *s, struct ctl_findings *f);
+void ctl_check_claims(const struct ctl_observation *s, struct ctl_findings *f);
 
 /* --- For the checks --- */
 
 /*
- * Whether there is an answer to look at. Else it is told: SKIPPED where the person may not look,
- * WRONG with advice where it is not there (advice NULL: that is told by nobody).
+ * Whether there is an answer to look at. Else it is reported: SKIPPED where the person may not look,
+ * WRONG with advice where it is not there (advice NULL: that is reported by nobody).
  */
 bool ctl_usable(const struct ctl_question *q, const char *topic, const char *what,
                 const char *advice, struct ctl_findings *f);
 /* How to install what is missing or old, by what has installed the rest. */
-const char *ctl_install_advice(const struct ctl_seen *s);
-/* "3 min", "2 h", "5 days" */
-#define CTL_AGE_TEXT 24
-const char *ctl_age_text(int64_t seconds, char ret[CTL_AGE_TEXT]);
+const char *ctl_install_advice(const struct ctl_observation *s);
 /* Since when a Lease was not renewed beyond its time; below 0: somebody leads. */
 int64_t ctl_lease_stale_ms(const json_t *lease, int64_t now_ms);
 /* Whether the leader's Lease is fresh. */
-bool ctl_leads(const struct ctl_seen *s);
+bool ctl_leads(const struct ctl_observation *s);
 /* Why a pod is not ready, as its containers or the scheduler say it. */
 void ctl_pod_why(const json_t *pod, char *ret, size_t size);
 /* Whether a DaemonSet runs the node plugin of a CSI driver. */

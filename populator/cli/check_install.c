@@ -1,10 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_install.c - what was applied to the cluster: CRDs, namespaces. */
+/* cli/check_install.c - checks of what was applied to the cluster: CRDs, namespaces, RBAC and certificates. */
+#include "cli/check.h"
+
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/num.h"
-#include "cli/check.h"
+#include "base/x509.h"
+#include "cli/text.h"
+#include "kube/base64.h"
+#include "kube/yaml_tree.h"
 
 #define APPLY "kubectl apply -k deploy/default (of this version of Decant)"
 
@@ -15,39 +23,26 @@ bool ctl_usable(const struct ctl_question *q, const char *topic, const char *wha
         return true;
     if (q->answer == DC_KUBE_NOT_FOUND) {
         if (advice)
-            ctl_find(f, CTL_WRONG, topic, advice, "%s is not there", what);
+            ctl_add_finding(f, CTL_WRONG, topic, advice, "%s is not there", what);
     } else if (q->answer == DC_KUBE_DENIED) {
-        ctl_find(f, CTL_SKIPPED, topic, NULL, "%s: you may not look: %s", what, q->err.msg);
+        ctl_add_finding(f, CTL_SKIPPED, topic, NULL, "%s: you may not look: %s", what,
+                        q->err.msg);
     } else {
-        ctl_find(f, CTL_WRONG, topic, NULL, "%s cannot be looked at: %s", what, q->err.msg);
+        ctl_add_finding(f, CTL_WRONG, topic, NULL, "%s cannot be looked at: %s", what,
+                        q->err.msg);
     }
     return false;
 }
 
 /* Helm says so on what it has made; it leaves CRDs alone once they are there. */
-static bool is_by_helm(const struct ctl_seen *s)
+static bool is_by_helm(const struct ctl_observation *s)
 {
     return dc_json_annotation(s->object[CTL_DEPLOYMENT].body, "meta.helm.sh/release-name");
 }
 
-const char *ctl_install_advice(const struct ctl_seen *s)
+const char *ctl_install_advice(const struct ctl_observation *s)
 {
     return is_by_helm(s) ? "helm upgrade, with the chart of this version of Decant" : APPLY;
-}
-
-const char *ctl_age_text(int64_t s, char ret[CTL_AGE_TEXT])
-{
-    if (s < 0)
-        (void)snprintf(ret, CTL_AGE_TEXT, "?");
-    else if (s < 120)
-        (void)snprintf(ret, CTL_AGE_TEXT, "%lld s", (long long)s);
-    else if (s < 7200)
-        (void)snprintf(ret, CTL_AGE_TEXT, "%lld min", (long long)s / 60);
-    else if (s < 172800)
-        (void)snprintf(ret, CTL_AGE_TEXT, "%lld h", (long long)s / 3600);
-    else
-        (void)snprintf(ret, CTL_AGE_TEXT, "%lld days", (long long)s / 86400);
-    return ret;
 }
 
 /* --- CRDs --- */
@@ -82,7 +77,7 @@ static const char *fault_of(const json_t *crd, const char *path)
     return NULL;
 }
 
-void ctl_check_crds(const struct ctl_seen *s, struct ctl_findings *f)
+void ctl_check_crds(const struct ctl_observation *s, struct ctl_findings *f)
 {
     size_t good = 0;
 
@@ -98,18 +93,18 @@ void ctl_check_crds(const struct ctl_seen *s, struct ctl_findings *f)
             continue;
         const char *fault = fault_of(s->object[crds[i].crd].body, crds[i].path);
         if (fault)
-            ctl_find(f, CTL_WRONG, "crds", advice, "%s %s", what, fault);
+            ctl_add_finding(f, CTL_WRONG, "crds", advice, "%s %s", what, fault);
         good += !fault;
     }
     if (good == DC_LEN(crds))
-        ctl_find(f, CTL_OK, "crds", NULL,
-                 "imports, clones, uploads and populations serve v1alpha1");
+        ctl_add_finding(f, CTL_OK, "crds", NULL,
+                        "imports, clones, uploads and populations serve v1alpha1");
 }
 
 /* --- Namespaces --- */
 
-static bool namespace_is_well(const struct ctl_seen *s, enum ctl_object which, const char *name,
-                              struct ctl_findings *f)
+static bool namespace_is_well(const struct ctl_observation *s, enum ctl_object which,
+                              const char *name, struct ctl_findings *f)
 {
     const struct ctl_question *q = &s->object[which];
     dc_autofree char *wait =
@@ -120,17 +115,294 @@ static bool namespace_is_well(const struct ctl_seen *s, enum ctl_object which, c
     if (!ctl_usable(q, "namespaces", what, ctl_install_advice(s), f))
         return false;
     if (dc_json_is_deleting(q->body)) {
-        ctl_find(f, CTL_WRONG, "namespaces", wait, "namespace %s is being deleted", name);
+        ctl_add_finding(f, CTL_WRONG, "namespaces", wait, "namespace %s is being deleted",
+                        name);
         return false;
     }
     return true;
 }
 
-void ctl_check_namespaces(const struct ctl_seen *s, struct ctl_findings *f)
+void ctl_check_namespaces(const struct ctl_observation *s, struct ctl_findings *f)
 {
     bool system = namespace_is_well(s, CTL_NS_SYSTEM, s->ns, f);
     bool volumes = namespace_is_well(s, CTL_NS_VOLUMES, s->volumes_ns, f);
 
     if (system && volumes)
-        ctl_find(f, CTL_OK, "namespaces", NULL, "%s and %s are there", s->ns, s->volumes_ns);
+        ctl_add_finding(f, CTL_OK, "namespaces", NULL, "%s and %s are there", s->ns,
+                        s->volumes_ns);
+}
+
+/* --- What the accounts may do, as the API server says --- */
+
+#define AGENT "decant-node"
+
+/* The agents have no business with the API: the worst that somebody may have given them. */
+static const struct {
+    const char *resource, *verb;
+} agent[] = {{"secrets", "get"}, {"persistentvolumeclaims", "patch"}, {"pods", "list"}};
+
+/* --- The manifests --- */
+
+static void add_right(struct ctl_rights *r, const struct ctl_right *right)
+{
+    if (r->n < CTL_RIGHTS_MAX)
+        r->right[r->n++] = *right;
+}
+
+/* Each verb of a rule, for one group, resource and name. */
+static void add_verbs(struct ctl_rights *r, const json_t *rule, struct ctl_right right)
+{
+    const json_t *verb;
+    size_t i;
+
+    json_array_foreach (json_object_get(rule, "verbs"), i, verb) {
+        right.verb = json_string_value(verb);
+        add_right(r, &right);
+    }
+}
+
+static void add_names(struct ctl_rights *r, const json_t *rule, struct ctl_right right)
+{
+    const json_t *name, *names = json_object_get(rule, "resourceNames");
+    size_t i;
+
+    if (!names)
+        add_verbs(r, rule, right);
+    json_array_foreach (names, i, name) {
+        right.name = json_string_value(name);
+        add_verbs(r, rule, right);
+    }
+}
+
+static void add_rule(struct ctl_rights *r, const json_t *rule, struct ctl_right right)
+{
+    const json_t *group, *resource;
+    size_t i, k;
+
+    json_array_foreach (json_object_get(rule, "apiGroups"), i, group)
+        json_array_foreach (json_object_get(rule, "resources"), k, resource) {
+            right.group = json_string_value(group);
+            right.resource = json_string_value(resource);
+            add_names(r, rule, right);
+        }
+}
+
+/* A role is called as the account that has it. */
+static void add_role(struct ctl_rights *r, const json_t *role, const char *ns,
+                     const char *volumes_ns)
+{
+    const char *in = dc_json_str(role, "metadata.namespace");
+    struct ctl_right right = {.account = dc_json_text_or_empty(role, "metadata.name"),
+                              .needed = true};
+    const json_t *rule;
+    size_t i;
+
+    if (in)
+        right.ns = strcmp(in, "decant-volumes") == 0 ? volumes_ns : ns;
+    json_array_foreach (json_object_get(role, "rules"), i, rule)
+        add_rule(r, rule, right);
+}
+
+int ctl_rights_read(const char *ns, const char *volumes_ns, struct ctl_rights *ret,
+                    struct dc_err *err)
+{
+    static const char end[] = "\n---\n";
+    const char *at = ctl_rbac;
+
+    *ret = (struct ctl_rights){.manifests = json_array()};
+    for (const char *next = at; next; at = next + strlen(end)) {
+        json_t *manifest = NULL;
+
+        next = strstr(at, end);
+        if (dc_yaml_parse(at, next ? (size_t)(next - at) : strlen(at), &manifest, err) != 0)
+            return dc_wrap(err, "the manifests of deploy/rbac");
+        if (json_array_append_new(ret->manifests, manifest) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "rights");
+        add_role(ret, manifest, ns, volumes_ns);
+        if (!next)
+            break;
+    }
+    for (size_t i = 0; i < DC_LEN(agent); i++)
+        add_right(ret, &(struct ctl_right){.account = AGENT,
+                                           .group = "",
+                                           .resource = agent[i].resource,
+                                           .verb = agent[i].verb});
+    return 0;
+}
+
+void ctl_rights_done(struct ctl_rights *r)
+{
+    json_decref(r->manifests);
+    r->manifests = NULL;
+    r->n = 0;
+}
+
+/* --- Questions and answers --- */
+
+json_t *ctl_right_review(const struct ctl_right *r, const char *ns)
+{
+    size_t plural = strcspn(r->resource, "/");
+    const char *below = r->resource[plural] ? r->resource + plural + 1 : NULL;
+
+    return json_pack("{ss ss s{so s[so s] s{ss* ss ss% ss* ss* ss}}}", "apiVersion",
+                     "authorization.k8s.io/v1", "kind", "SubjectAccessReview", "spec", "user",
+                     json_sprintf("system:serviceaccount:%s:%s", ns, r->account), "groups",
+                     "system:serviceaccounts", json_sprintf("system:serviceaccounts:%s", ns),
+                     "system:authenticated", "resourceAttributes", "namespace", r->ns, "group",
+                     r->group, "resource", r->resource, plural, "subresource", below, "name",
+                     r->name, "verb", r->verb);
+}
+
+/* "patch imports/status", "update secrets decant-ca in decant-system" */
+static void name_right(const struct ctl_right *r, char *ret, size_t size)
+{
+    (void)snprintf(ret, size, "%s %s%s%s%s%s", r->verb, r->resource, r->name ? " " : "",
+                   r->name ? r->name : "", r->ns ? " in " : "", r->ns ? r->ns : "");
+}
+
+static void check_one(const struct ctl_observation *s, size_t i, size_t *good,
+                      struct ctl_findings *f)
+{
+    const struct ctl_right *r = &s->rights.right[i];
+    const struct ctl_question *q = &s->right[i];
+    const char *ns = s->ns;
+    bool allowed = dc_json_bool(q->body, "status.allowed");
+    char name[256];
+
+    name_right(r, name, sizeof name);
+    if (allowed == r->needed)
+        (*good)++;
+    else if (r->needed)
+        ctl_add_finding(f, CTL_WRONG, "rights", ctl_install_advice(s),
+                        "account %s/%s may not %s", ns, r->account, name);
+    else
+        ctl_add_finding(
+            f, CTL_NOTE, "rights",
+            "take it away: whoever gets hold of a node would have it, and agents need none",
+            "account %s/%s may %s", ns, r->account, name);
+}
+
+void ctl_check_rights(const struct ctl_observation *s, struct ctl_findings *f)
+{
+    size_t good = 0;
+
+    for (size_t i = 0; i < s->rights.n; i++) {
+        if (!ctl_usable(&s->right[i], "rights", "what the accounts may do", NULL, f))
+            return; /* one of all is reported: the others have the same reason */
+        check_one(s, i, &good, f);
+    }
+    if (good == s->rights.n)
+        ctl_add_finding(
+            f, CTL_OK, "rights", NULL,
+            "the accounts have what they need, and %s has none that it must not have", AGENT);
+}
+
+/* --- The certificates by which controller and agents know each other --- */
+
+/* What the controller makes it renews after two thirds of its life. */
+#define LATE(life_s) ((life_s) / 6)
+#define MANAGED_BY   DC_KUBE_GROUP "/managed-by"
+
+#define OURS "the controller that leads makes and renews it: its log says what it lacks"
+#define THEIRS                                                                            \
+    "somebody has brought it: deploy/certs makes new ones, or delete the Secret and the " \
+    "controller makes one"
+
+#define CONTROLLER "decant-controller-tls"
+#define NODE       "decant-node-tls"
+#define GATEWAY    "decant-gateway-tls"
+
+static const char *const keys[] = {"ca.crt", "tls.crt", "tls.key"};
+
+/* A key of a Secret as text; NULL: it is not there or is none. */
+static char *secret_text(const json_t *secret, const char *key)
+{
+    const char *coded =
+        json_string_value(json_object_get(json_object_get(secret, "data"), key));
+    struct dc_err ignored = {0};
+    char *text = NULL;
+
+    if (!coded || dc_kube_base64(coded, &text, NULL, &ignored) != 0)
+        return NULL;
+    return text;
+}
+
+static const char *advice_for(const json_t *secret)
+{
+    return dc_json_label(secret, MANAGED_BY) ? OURS : THEIRS;
+}
+
+static void check_dates(const struct dc_x509 *cert, const char *name, const char *advice,
+                        int64_t now_ms, struct ctl_findings *f)
+{
+    char at[DC_RFC3339_SIZE], age[CTL_AGE_TEXT];
+    int64_t left_s = (cert->not_after_ms - now_ms) / 1000;
+    bool late = left_s < LATE((cert->not_after_ms - cert->not_before_ms) / 1000);
+
+    dc_clock_rfc3339(cert->not_after_ms, false, at);
+    if (left_s <= 0) {
+        ctl_add_finding(f, CTL_WRONG, "tls", advice,
+                        "the certificate in Secret %s has expired at %s", name, at);
+    } else if (cert->not_before_ms > now_ms) {
+        dc_clock_rfc3339(cert->not_before_ms, false, at);
+        ctl_add_finding(f, CTL_WRONG, "tls", advice,
+                        "the certificate in Secret %s is not valid before %s", name, at);
+    } else {
+        ctl_add_finding(f, late ? CTL_NOTE : CTL_OK, "tls", late ? advice : NULL,
+                        "the certificate of %s in Secret %s is good for %s, until %s",
+                        cert->name, name, ctl_age_text(left_s, age), at);
+    }
+}
+
+/* *ret_cert: tls.crt as text, for the other side's look at it. */
+static void check_secret(const struct ctl_observation *s, enum ctl_object which,
+                         const char *name, char **ret_ca, char **ret_cert,
+                         struct ctl_findings *f)
+{
+    struct dc_err err = {0};
+    struct dc_x509 cert;
+    char what[300];
+
+    (void)snprintf(what, sizeof what, "Secret %s/%s", s->ns, name);
+    if (!ctl_usable(&s->object[which], "tls", what, OURS, f))
+        return;
+    const char *advice = advice_for(s->object[which].body);
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (json_object_get(json_object_get(s->object[which].body, "data"), keys[i]))
+            continue;
+        ctl_add_finding(f, CTL_WRONG, "tls", advice, "%s has no key %s", what, keys[i]);
+        return;
+    }
+    dc_autofree char *pem = secret_text(s->object[which].body, "tls.crt");
+    if (!pem || dc_x509_parse(pem, &cert, &err) != 0) {
+        ctl_add_finding(f, CTL_WRONG, "tls", advice, "tls.crt of %s is no certificate", what);
+        return;
+    }
+    check_dates(&cert, name, advice, s->now_ms, f);
+    *ret_ca = secret_text(s->object[which].body, "ca.crt");
+    *ret_cert = dc_steal(pem);
+}
+
+/* The one side's authorities must have signed the other's certificate; NULL: reported already. */
+static void check_trust(const char *who, const char *ca, const char *whom, const char *cert,
+                        const char *secrets, struct ctl_findings *f)
+{
+    if (ca && cert && !dc_x509_signed_by(cert, ca))
+        ctl_add_finding(f, CTL_WRONG, "tls", THEIRS,
+                        "%s trust nothing that %s has: ca.crt has not signed tls.crt in %s",
+                        who, whom, secrets);
+}
+
+void ctl_check_tls(const struct ctl_observation *s, struct ctl_findings *f)
+{
+    dc_autofree char *controller_ca = NULL, *controller = NULL, *node_ca = NULL, *node = NULL;
+    dc_autofree char *gateway_ca = NULL, *gateway = NULL;
+
+    check_secret(s, CTL_SECRET_CONTROLLER, CONTROLLER, &controller_ca, &controller, f);
+    check_secret(s, CTL_SECRET_NODE, NODE, &node_ca, &node, f);
+    check_secret(s, CTL_SECRET_GATEWAY, GATEWAY, &gateway_ca, &gateway, f);
+    check_trust("controllers", controller_ca, "an agent", node, CONTROLLER " and " NODE, f);
+    check_trust("agents", node_ca, "a controller", controller, NODE " and " CONTROLLER, f);
+    check_trust("gateways", gateway_ca, "an agent", node, GATEWAY " and " NODE, f);
+    check_trust("agents", node_ca, "a gateway", gateway, NODE " and " GATEWAY, f);
 }

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /* cli/check_storage.c - which classes can be filled, and which claims wait for long. */
+#include "cli/check.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
-#include "cli/check.h"
-#include "cli/claim_list.h"
+#include "cli/claims.h"
+#include "cli/text.h"
 #include "plan/known_drivers.h"
 
 #define OPTION      "--direct-driver"
 #define LISTED_ONLY "--listed-drivers-only"
-/* Within that a controller that leads has told of each claim: two seconds are promised. */
-#define TOLD_S 30
+/* Within that a controller that leads has reported on each claim: two seconds are promised. */
+#define REPORTED_S 30
 /* More are no help to a person. */
 #define CLAIMS_MAX 20
 
@@ -78,43 +80,46 @@ static bool has_driver(const json_t *drivers, const char *name)
 }
 
 /* Agents may not call the driver: worker pods fill its volumes, where there is a template for them. */
-static bool check_worker(const struct ctl_seen *s, const char *class, const char *driver,
+static bool check_worker(const struct ctl_observation *s, const char *class, const char *driver,
                          struct ctl_findings *f)
 {
     const struct ctl_question *template = &s->object[CTL_WORKER_TEMPLATE];
 
     if (template->body && template->answer == DC_KUBE_DONE) {
-        ctl_find(f, CTL_OK, "drivers", NULL, "class %s: driver %s, by worker pods", class,
-                 driver);
+        ctl_add_finding(f, CTL_OK, "drivers", NULL, "class %s: driver %s, by worker pods",
+                        class, driver);
         return true;
     }
     if (template->answer == DC_KUBE_DENIED || template->answer == DC_KUBE_UNKNOWN) {
-        ctl_find(f, CTL_SKIPPED, "drivers", NULL,
-                 "class %s: agents may not call driver %s, and whether worker pods fill its "
-                 "claims cannot be seen: %s",
-                 class, driver, template->err.msg);
+        ctl_add_finding(
+            f, CTL_SKIPPED, "drivers", NULL,
+            "class %s: agents may not call driver %s, and whether worker pods fill its "
+            "claims cannot be seen: %s",
+            class, driver, template->err.msg);
         return true;
     }
     dc_autofree char *advice =
         dc_asprintf("apply deploy/worker, so that worker pods fill them; or add %s=%s to the "
                     "controller's args, if its node plugin is on the nodes",
                     OPTION, driver);
-    ctl_find(f, CTL_NOTE, "drivers", advice,
-             "class %s: agents may not call driver %s and there are no worker pods, so its "
-             "claims cannot be filled",
-             class, driver);
+    ctl_add_finding(
+        f, CTL_NOTE, "drivers", advice,
+        "class %s: agents may not call driver %s and there are no worker pods, so its "
+        "claims cannot be filled",
+        class, driver);
     return false;
 }
 
 /* Whether claims of the class can be filled, as far as can be seen. */
-static bool check_class(const struct ctl_seen *s, const json_t *class, struct ctl_findings *f)
+static bool check_class(const struct ctl_observation *s, const json_t *class,
+                        struct ctl_findings *f)
 {
     const char *name = dc_json_text_or_empty(class, "metadata.name"),
                *driver = dc_json_text_or_empty(class, "provisioner");
     const struct ctl_question *deployment = &s->object[CTL_DEPLOYMENT];
 
     if (!has_driver(s->list[CTL_DRIVERS].body, driver)) {
-        ctl_find(
+        ctl_add_finding(
             f, CTL_NOTE, "drivers", "claims that name a source need a class of a CSI driver",
             "class %s: there is no CSIDriver %s, so it is no CSI driver or is not installed",
             name, driver);
@@ -122,11 +127,11 @@ static bool check_class(const struct ctl_seen *s, const json_t *class, struct ct
     }
     if (deployment->answer == DC_KUBE_DONE && !is_direct(deployment->body, driver))
         return check_worker(s, name, driver, f);
-    ctl_find(f, CTL_OK, "drivers", NULL, "class %s: driver %s", name, driver);
+    ctl_add_finding(f, CTL_OK, "drivers", NULL, "class %s: driver %s", name, driver);
     return true;
 }
 
-void ctl_check_drivers(const struct ctl_seen *s, struct ctl_findings *f)
+void ctl_check_drivers(const struct ctl_observation *s, struct ctl_findings *f)
 {
     const json_t *class;
     size_t good = 0, i;
@@ -137,12 +142,13 @@ void ctl_check_drivers(const struct ctl_seen *s, struct ctl_findings *f)
     json_array_foreach (s->list[CTL_CLASSES].body, i, class)
         good += check_class(s, class, f);
     if (good == 0)
-        ctl_find(f, CTL_WRONG, "drivers",
-                 "install a CSI driver with a StorageClass, as deploy/csi, and let worker pods "
-                 "fill its volumes, by deploy/worker, or agents, by " OPTION,
-                 "there is no storage class whose claims can be filled");
+        ctl_add_finding(
+            f, CTL_WRONG, "drivers",
+            "install a CSI driver with a StorageClass, as deploy/csi, and let worker pods "
+            "fill its volumes, by deploy/worker, or agents, by " OPTION,
+            "there is no storage class whose claims can be filled");
     if (s->object[CTL_DEPLOYMENT].answer != DC_KUBE_DONE)
-        ctl_find(
+        ctl_add_finding(
             f, CTL_SKIPPED, "drivers", NULL,
             "which drivers agents may call: there is no Deployment %s/decant-controller to be "
             "seen",
@@ -151,52 +157,52 @@ void ctl_check_drivers(const struct ctl_seen *s, struct ctl_findings *f)
 
 /* --- Claims --- */
 
-static bool report_claim(const struct ctl_seen *s, const struct ctl_claim *c,
+static bool report_claim(const struct ctl_observation *s, const struct ctl_claim *c,
                          struct ctl_findings *f)
 {
     bool unseen = strcmp(c->reason, "NotSeen") == 0;
     char age[CTL_AGE_TEXT];
 
-    if (unseen && ctl_leads(s) && c->waiting_s > TOLD_S) {
-        ctl_find(f, CTL_WRONG, "claims",
-                 "kubectl logs of the controller that leads says what it cannot do",
-                 "claim %s/%s: the controller has not told of it for %s", c->ns, c->name,
-                 ctl_age_text(c->waiting_s, age));
+    if (unseen && ctl_leads(s) && c->waiting_s > REPORTED_S) {
+        ctl_add_finding(f, CTL_WRONG, "claims",
+                        "kubectl logs of the controller that leads says what it cannot do",
+                        "claim %s/%s: the controller has not told of it for %s", c->ns, c->name,
+                        ctl_age_text(c->waiting_s, age));
         return true;
     }
     if (!ctl_claim_failed(c) &&
         !(ctl_claim_waits(c) && c->waiting_s > (int64_t)DC_MIN(s->patience_s, INT64_MAX)))
         return false;
-    ctl_find(f, CTL_NOTE, "claims", NULL, "claim %s/%s (%s, made %s ago): %s%s%s", c->ns,
-             c->name, c->phase, ctl_age_text(c->waiting_s, age), c->reason,
-             c->message[0] ? ": " : "", c->message);
+    ctl_add_finding(f, CTL_NOTE, "claims", NULL, "claim %s/%s (%s, made %s ago): %s%s%s", c->ns,
+                    c->name, c->phase, ctl_age_text(c->waiting_s, age), c->reason,
+                    c->message[0] ? ": " : "", c->message);
     return true;
 }
 
-void ctl_check_claims(const struct ctl_seen *s, struct ctl_findings *f)
+void ctl_check_claims(const struct ctl_observation *s, struct ctl_findings *f)
 {
-    DC_AUTO(ctl_shown_done) struct ctl_shown shown = {0};
+    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
     struct dc_err err = {0};
-    size_t told = 0;
+    size_t reported = 0;
 
     if (!ctl_usable(&s->list[CTL_CLAIMS], "claims", "claims of all namespaces", "", f) ||
         !ctl_usable(&s->list[CTL_POPULATIONS], "claims", "Populations of all namespaces", "",
                     f))
         return;
-    if (ctl_shown_make(s->list[CTL_CLAIMS].body, s->list[CTL_POPULATIONS].body, s->now_ms,
-                       &shown, &err) != 0) {
-        ctl_find(f, CTL_SKIPPED, "claims", NULL, "%s", err.msg);
+    if (ctl_claim_list_make(s->list[CTL_CLAIMS].body, s->list[CTL_POPULATIONS].body, s->now_ms,
+                            &shown, &err) != 0) {
+        ctl_add_finding(f, CTL_SKIPPED, "claims", NULL, "%s", err.msg);
         return;
     }
     for (size_t i = 0; i < shown.n; i++) {
-        if (told == CLAIMS_MAX) {
-            ctl_find(f, CTL_NOTE, "claims", "decant status -A shows all",
-                     "there are more; %d are told", CLAIMS_MAX);
+        if (reported == CLAIMS_MAX) {
+            ctl_add_finding(f, CTL_NOTE, "claims", "decant status -A shows all",
+                            "there are more; %d are told", CLAIMS_MAX);
             break;
         }
-        told += report_claim(s, &shown.claims[i], f);
+        reported += report_claim(s, &shown.claims[i], f);
     }
-    if (told == 0)
-        ctl_find(f, CTL_OK, "claims", NULL, "none of %zu has failed or waits for long",
-                 shown.n);
+    if (reported == 0)
+        ctl_add_finding(f, CTL_OK, "claims", NULL, "none of %zu has failed or waits for long",
+                        shown.n);
 }

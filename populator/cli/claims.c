@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/claims.c - see claims.h. */
+/* cli/claims.c - what a claim and its Population say of a fill, and whether a claim that is Bound was filled. */
 #include "cli/claims.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
+#include "base/buf.h"
 #include "base/clock.h"
 #include "base/num.h"
 #include "kube/resource.h"
+#include "runtime/claim_data.h"
 
 /* A time that is longer tells nothing. */
 #define ETA_MAX_S 360000
@@ -181,4 +187,100 @@ json_t *ctl_claim_json(const struct ctl_claim *c)
                      "rate", number_or_null(c->rate > 0 && ctl_claim_moves(c), c->rate),
                      "eta_seconds", number_or_null(has_eta, eta_s), "node", c->node, "reason",
                      c->reason, "message", c->message, "last_error", c->last_error);
+}
+
+/* --- Lists --- */
+
+/* "namespace/name" -> object, borrowed. */
+static json_t *by_name(const json_t *objects)
+{
+    dc_autojson json_t *map = json_object();
+    json_t *object;
+    size_t i;
+
+    json_array_foreach (objects, i, object) {
+        dc_autofree char *key =
+            dc_asprintf("%s/%s", dc_json_text_or_empty(object, "metadata.namespace"),
+                        dc_json_text_or_empty(object, "metadata.name"));
+
+        if (!map || !key || json_object_set(map, key, object) != 0)
+            return NULL;
+    }
+    return dc_steal(map);
+}
+
+static void add_claim(struct ctl_claim_list *s, const json_t *claim, const json_t *population,
+                      int64_t now_ms)
+{
+    s->n += ctl_claim_read(claim, population, now_ms, &s->claims[s->n]);
+}
+
+int ctl_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
+                        struct ctl_claim_list *ret, struct dc_err *err)
+{
+    dc_autojson json_t *of_claims = by_name(claims), *of_populations = by_name(populations);
+    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list s = {0};
+    const char *key;
+    json_t *object;
+
+    s.claims =
+        calloc(json_array_size(claims) + json_array_size(populations) + 1, sizeof *s.claims);
+    if (!of_claims || !of_populations || !s.claims)
+        return dc_fail(err, DC_NO_MEMORY, 0, "claims");
+    json_object_foreach (of_claims, key, object)
+        add_claim(&s, object, json_object_get(of_populations, key), now_ms);
+    json_object_foreach (of_populations, key, object)
+        if (!json_object_get(of_claims, key))
+            add_claim(&s, NULL, object, now_ms);
+    qsort(s.claims, s.n, sizeof *s.claims, ctl_claim_order);
+    *ret = s;
+    s = (struct ctl_claim_list){0};
+    return 0;
+}
+
+void ctl_claim_list_done(struct ctl_claim_list *s)
+{
+    free(s->claims);
+    s->claims = NULL;
+}
+
+/* --- Proof of a fill --- */
+
+bool ctl_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population)
+{
+    struct ctl_claim shown;
+
+    if (volume)
+        return dc_claim_data_of(claim, volume) == DC_DATA_MISSING;
+    return ctl_claim_read(claim, population, 0, &shown) && ctl_claim_failed(&shown);
+}
+
+/* NULL: it cannot be read. */
+static json_t *get_object(struct ctl_session *s, struct dc_kube_ref ref)
+{
+    const struct dc_kube_request request = {.verb = DC_KUBE_GET, .ref = ref};
+    struct dc_err ignored = {0};
+    json_t *object = NULL;
+
+    (void)ctl_ask_one(s, &request, &object, &ignored);
+    return object;
+}
+
+int ctl_check_filled(struct ctl_session *s, const json_t *claim, struct dc_err *err)
+{
+    const char *ns = dc_json_text_or_empty(claim, "metadata.namespace");
+    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+    const char *volume_name = dc_json_str(claim, "spec.volumeName");
+    dc_autojson json_t *volume =
+        volume_name ? get_object(s, (struct dc_kube_ref){DC_KUBE_PV, NULL, volume_name, NULL})
+                    : NULL;
+    dc_autojson json_t *population =
+        volume ? NULL : get_object(s, (struct dc_kube_ref){DC_KUBE_POPULATION, ns, name, NULL});
+
+    if (!ctl_claim_is_unfilled(claim, volume, population))
+        return 0;
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "claim %s/%s is Bound to a volume that was not filled for it; kubectl "
+                   "describe pvc %s says what to do",
+                   ns, name, name);
 }

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/claims.h - what is to be shown of a claim, from it and its Population. Pure. */
+/* cli/claims.h - claims that name a source: how far they are filled, as data and as text. Pure, unless it takes a session or prints. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buf.h"
 #include "base/json.h"
+#include "cli/cluster_session.h"
+#include "cli/options.h"
+#include "cli/text.h"
+#include "decant/err.h"
 
 /* Strings are borrowed from the objects; "" where there is nothing to say. */
 struct ctl_claim {
@@ -40,3 +45,47 @@ uint64_t ctl_rate_of(const char *s);
 
 /* A new reference; NULL: out of memory. */
 json_t *ctl_claim_json(const struct ctl_claim *c);
+
+/* --- Lists --- */
+
+/* What is asked for. Borrowed. */
+struct ctl_scope {
+    const char *ns;   /* NULL: all namespaces */
+    const char *name; /* of a claim; NULL: all */
+};
+
+struct ctl_claim_list {
+    struct ctl_claim *claims; /* which borrow from the objects */
+    size_t n;
+};
+
+/*
+ * From arrays of PersistentVolumeClaims and of Populations, which stay as long as *ret. What is
+ * none of ours is left out. DC_NO_MEMORY.
+ */
+int ctl_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
+                        struct ctl_claim_list *ret, struct dc_err *err);
+void ctl_claim_list_done(struct ctl_claim_list *s);
+
+/* On standard output, as wide as it is. DC_INTERNAL: it cannot be written. */
+int ctl_claim_list_print(const struct ctl_claim_list *s, const struct ctl_scope *place,
+                         enum ctl_output output, struct dc_err *err);
+
+/* --- As text: status_table.c --- */
+
+/* A table with bars, below each row what its claim waits for, and a summary. */
+void ctl_text_table(const struct ctl_text *how, const struct ctl_claim *claims, size_t n,
+                    struct dc_buf *out);
+/* One line about one claim. */
+void ctl_text_line(const struct ctl_text *how, const struct ctl_claim *c, struct dc_buf *out);
+
+/* --- Whether a Bound claim was filled: Kubernetes also binds it to a volume that was lying about --- */
+
+/*
+ * Pure. By the PersistentVolume, which most users may not read; without it by the Population. Both may be NULL. False: the
+ * claim was filled, or nothing shows that it was not.
+ */
+bool ctl_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population);
+
+/* The same, asked of the cluster. DC_PRECONDITION: it was not filled. */
+int ctl_check_filled(struct ctl_session *s, const json_t *claim, struct dc_err *err);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/cluster_session.c - see cluster_session.h. */
+/* cli/cluster_session.c - requests to the API server that block, and end at Ctrl-C. */
 #include "cli/cluster_session.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -166,4 +167,44 @@ enum dc_kube_answer ctl_list(struct ctl_session *s, const struct dc_kube_request
     (void)dc_fail(err, DC_UNAVAILABLE, 0, "list %s: it has no end",
                   dc_kube_resource(list->ref.kind)->plural);
     return DC_KUBE_UNKNOWN;
+}
+
+static void wake_loop(struct dc_loop_timer *t)
+{
+    (void)t; /* the loop has turned */
+}
+
+int ctl_pause(struct ctl_session *s, uint64_t ms, struct dc_err *err)
+{
+    struct dc_loop_timer t = {.fire = wake_loop};
+
+    dc_loop_timer_arm(s->loop, &t, ms);
+    while (t.armed && !s->interrupted && err->kind == DC_OK)
+        (void)dc_loop_step(s->loop, -1, err);
+    dc_loop_timer_disarm(s->loop, &t);
+    if (err->kind == DC_OK && s->interrupted)
+        (void)dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+enum cli_exit ctl_run_listing(const struct ctl_settings *settings, const char *command,
+                              ctl_listing_fn *print)
+{
+    struct ctl_session s = {0};
+    struct dc_err err = {0};
+
+    if (settings->everywhere && settings->ns) {
+        fprintf(stderr, "decant %s: --all-namespaces does not go with --namespace\n", command);
+        return CLI_USAGE;
+    }
+    if (ctl_session_open(&s, settings, &err) == 0) {
+        const char *ns = settings->ns ? settings->ns : s.config.ns;
+
+        (void)print(&s, settings->everywhere ? NULL : ns, settings->output, &err);
+    }
+    ctl_session_close(&s);
+    if (err.kind == DC_OK)
+        return CLI_OK;
+    fprintf(stderr, "decant %s: %s\n", command, err.msg);
+    return ctl_exit_of(&err);
 }

@@ -48,3 +48,13 @@ enum dc_kube_answer ctl_ask_one(struct ctl_session *s, const struct dc_kube_requ
 /* A whole collection; *ret is a new array, written only with DC_KUBE_DONE. */
 enum dc_kube_answer ctl_list(struct ctl_session *s, const struct dc_kube_request *list,
                              json_t **ret, struct dc_err *err);
+
+/* Sleep with the loop turning; DC_CANCELLED: Ctrl-C. */
+int ctl_pause(struct ctl_session *s, uint64_t ms, struct dc_err *err);
+
+/* ns NULL: all namespaces. output: enum ctl_output. */
+typedef int ctl_listing_fn(struct ctl_session *s, const char *ns, unsigned output,
+                           struct dc_err *err);
+/* A whole command that prints objects: its session, its namespace, and the message of a failure. */
+enum cli_exit ctl_run_listing(const struct ctl_settings *settings, const char *command,
+                              ctl_listing_fn *print);

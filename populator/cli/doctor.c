@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* cli/doctor.c - decant doctor: ask everything, then say what is wrong with it. */
+#include "cli/commands.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,17 +9,15 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "cli/check.h"
-#include "cli/claim_list.h"
-#include "cli/commands.h"
 #include "cli/locate.h"
+#include "cli/text.h"
 
-#define PAGE_MAX   (1 * DC_MIB)
 #define PODS       "app.kubernetes.io/name in (decant-node,decant-controller)"
 #define CONTROLLER "app.kubernetes.io/name=decant-controller"
 #define VOLUMES_NS "--volumes-namespace="
 
 /* Labels stay the same whatever an installer calls the Deployment. */
-static void ask_deployment(struct ctl_session *session, struct ctl_seen *s)
+static void ask_deployment(struct ctl_session *session, struct ctl_observation *s)
 {
     struct ctl_question *q = &s->object[CTL_DEPLOYMENT];
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_DEPLOYMENT, .ns = s->ns},
@@ -31,7 +31,7 @@ static void ask_deployment(struct ctl_session *session, struct ctl_seen *s)
         q->body = json_incref(json_array_get(found, 0));
 }
 
-static void ask_objects(struct ctl_session *session, struct ctl_seen *s)
+static void ask_objects(struct ctl_session *session, struct ctl_observation *s)
 {
     const struct dc_kube_ref refs[CTL_DEPLOYMENT] = {
         [CTL_CRD_IMPORTS] = {DC_KUBE_CRD, NULL, "imports." DC_KUBE_GROUP, NULL},
@@ -52,7 +52,7 @@ static void ask_objects(struct ctl_session *session, struct ctl_seen *s)
     ctl_ask(session, s->object, CTL_DEPLOYMENT);
 }
 
-static void ask_lists(struct ctl_session *session, struct ctl_seen *s)
+static void ask_lists(struct ctl_session *session, struct ctl_observation *s)
 {
     const struct dc_kube_request lists[CTL_PLUGIN_PODS] = {
         [CTL_PODS] = {.ref = {.kind = DC_KUBE_POD, .ns = s->ns}, .label_selector = PODS},
@@ -82,7 +82,7 @@ static char *selector_of(const json_t *daemonset)
 }
 
 /* Of node plugins alone: a cluster may have very many pods. */
-static void ask_plugin_pods(struct ctl_session *session, struct ctl_seen *s)
+static void ask_plugin_pods(struct ctl_session *session, struct ctl_observation *s)
 {
     json_t *all = json_array();
     const json_t *daemonset;
@@ -104,7 +104,8 @@ static void ask_plugin_pods(struct ctl_session *session, struct ctl_seen *s)
     s->list[CTL_PLUGIN_PODS] = (struct ctl_question){.answer = DC_KUBE_DONE, .body = all};
 }
 
-static int ask_rights(struct ctl_session *session, struct ctl_seen *s, struct dc_err *err)
+static int ask_rights(struct ctl_session *session, struct ctl_observation *s,
+                      struct dc_err *err)
 {
     dc_autojson json_t *bodies = json_array(); /* keeps them until all are asked */
 
@@ -125,7 +126,7 @@ static int ask_rights(struct ctl_session *session, struct ctl_seen *s, struct dc
     return 0;
 }
 
-static void observed_done(struct ctl_seen *s)
+static void observed_done(struct ctl_observation *s)
 {
     for (size_t i = 0; i < CTL_OBJECTS; i++)
         ctl_question_done(&s->object[i]);
@@ -138,7 +139,8 @@ static void observed_done(struct ctl_seen *s)
 }
 
 /* No answer at all is no finding about Decant. */
-static int observe_cluster(struct ctl_session *session, struct ctl_seen *s, struct dc_err *err)
+static int observe_cluster(struct ctl_session *session, struct ctl_observation *s,
+                           struct dc_err *err)
 {
     ask_objects(session, s);
     if (s->object[CTL_NS_SYSTEM].answer == DC_KUBE_UNKNOWN) {
@@ -155,7 +157,7 @@ static int observe_cluster(struct ctl_session *session, struct ctl_seen *s, stru
 /* --- Where --- */
 
 /* As the controller was told it. */
-static const char *volumes_ns(const struct ctl_seen *s)
+static const char *volumes_ns(const struct ctl_observation *s)
 {
     const json_t *container, *arg;
     size_t i, k;
@@ -187,14 +189,15 @@ static void find_none(struct ctl_session *session, const struct ctl_settings *se
     dc_autofree char *elsewhere = ctl_installs_text(all);
 
     if (all->n > 0)
-        ctl_find(f, CTL_WRONG, "install", NULL, "namespace %s %s; Decant is installed in %s",
-                 settings->ns,
-                 is_missing(session, settings->ns) ? "is not there" : "has no Decant",
-                 elsewhere ? elsewhere : "another one");
+        ctl_add_finding(f, CTL_WRONG, "install", NULL,
+                        "namespace %s %s; Decant is installed in %s", settings->ns,
+                        is_missing(session, settings->ns) ? "is not there" : "has no Decant",
+                        elsewhere ? elsewhere : "another one");
     else
-        ctl_find(f, CTL_WRONG, "install", NULL,
-                 "Decant is not installed on this cluster: kubectl apply -k deploy/default "
-                 "installs it, and so does the Helm chart");
+        ctl_add_finding(
+            f, CTL_WRONG, "install", NULL,
+            "Decant is not installed on this cluster: kubectl apply -k deploy/default "
+            "installs it, and so does the Helm chart");
 }
 
 /*
@@ -216,17 +219,18 @@ static int find_ns(struct ctl_session *session, const struct ctl_settings *setti
     else if (!settings->ns && (all.n == 1 || all.unsure))
         *ret = strdup(all.n == 1 ? all.ns[0] : "decant-system");
     else if (!settings->ns && all.n > 1)
-        ctl_find(f, CTL_WRONG, "install",
-                 "keep one, for each takes all claims; --namespace NAME looks at one of them",
-                 "Decant is installed in several namespaces: %s", names ? names : "");
+        ctl_add_finding(
+            f, CTL_WRONG, "install",
+            "keep one, for each takes all claims; --namespace NAME looks at one of them",
+            "Decant is installed in several namespaces: %s", names ? names : "");
     else
         find_none(session, settings, &all, f);
     return *ret || f->n > 0 ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "namespace");
 }
 
-static void run_checks(const struct ctl_seen *s, struct ctl_findings *f)
+static void run_checks(const struct ctl_observation *s, struct ctl_findings *f)
 {
-    static void (*const checks[])(const struct ctl_seen *s, struct ctl_findings *f) = {
+    static void (*const checks[])(const struct ctl_observation *s, struct ctl_findings *f) = {
         ctl_check_crds,       ctl_check_namespaces, ctl_check_rights,
         ctl_check_controller, ctl_check_agents,     ctl_check_tls,
         ctl_check_drivers,    ctl_check_plugins,    ctl_check_claims,
@@ -239,7 +243,7 @@ static void run_checks(const struct ctl_seen *s, struct ctl_findings *f)
 static int print_findings(const struct ctl_findings *f, enum ctl_output output,
                           struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
     unsigned columns, lines;
 
     ctl_terminal(&columns, &lines);
@@ -258,7 +262,8 @@ static int print_findings(const struct ctl_findings *f, enum ctl_output output,
 static int examine_cluster(struct ctl_session *session, const struct ctl_settings *settings,
                            struct ctl_findings *f, struct dc_err *err)
 {
-    struct ctl_seen s = {.now_ms = dc_clock_wall_ms(), .patience_s = settings->patience_s};
+    struct ctl_observation s = {.now_ms = dc_clock_wall_ms(),
+                                .patience_s = settings->patience_s};
     dc_autofree char *ns = NULL;
 
     if (find_ns(session, settings, &ns, f, err) != 0)

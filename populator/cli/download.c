@@ -2,11 +2,13 @@
 /*
  * cli/download.c - decant download: a claim's disk into a file.
  *
- *     export, found or made -> ready -> way to the gateway -> the bytes that are missing -> checksum -> FILE
+ *     export, found or made -> ready -> route to the gateway -> the bytes that are missing -> checksum -> FILE
  *
  * A cut goes back to "ready", until nothing has moved for --patience. Another run goes on with what there is: the checksum
  * tells whether it was of the same disk.
  */
+#include "cli/commands.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,13 +18,9 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "cli/claim_list.h"
-#include "cli/commands.h"
-#include "cli/download_export.h"
-#include "cli/download_target.h"
-#include "cli/forward.h"
+#include "cli/download.h"
 #include "cli/locate.h"
-#include "cli/upload_claim.h"
+#include "cli/text.h"
 #include "copy/display.h"
 #include "net/http.h"
 
@@ -46,14 +44,14 @@ struct download {
 };
 
 /* One request and its answer. */
-struct visit {
+struct exchange {
     struct download *d;
     bool file; /* the body goes to the target, else to text */
     int status;
     char text[TEXT_MAX];
     size_t len;
     bool over;
-    struct dc_err end, own; /* of the way; of this side */
+    struct dc_err end, own; /* of the connection; of this side */
 };
 
 static void show_progress(struct download *d, enum dc_fill_state state, uint64_t done)
@@ -70,7 +68,7 @@ static void show_progress(struct download *d, enum dc_fill_state state, uint64_t
 
 static bool on_head(void *arg, const struct dc_http_head *head)
 {
-    struct visit *v = arg;
+    struct exchange *v = arg;
     struct download *d = v->d;
 
     v->status = head->status;
@@ -86,7 +84,7 @@ static bool on_head(void *arg, const struct dc_http_head *head)
 
 static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 {
-    struct visit *v = arg;
+    struct exchange *v = arg;
     struct download *d = v->d;
 
     if (!v->file || v->status >= 300) {
@@ -105,7 +103,7 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 
 static void on_done(void *arg, int status, const struct dc_err *err)
 {
-    struct visit *v = arg;
+    struct exchange *v = arg;
 
     v->over = true;
     v->status = status;
@@ -113,7 +111,7 @@ static void on_done(void *arg, int status, const struct dc_err *err)
 }
 
 /* Fails with what is wrong on this side; the rest is in *v. */
-static int run_request(struct visit *v, const char *url, const char *const *headers,
+static int run_request(struct exchange *v, const char *url, const char *const *headers,
                        struct dc_err *err)
 {
     struct download *d = v->d;
@@ -145,9 +143,9 @@ static int run_request(struct visit *v, const char *url, const char *const *head
     return err->kind == DC_OK ? 0 : -1;
 }
 
-/* --- The way --- */
+/* --- The route to the gateway --- */
 
-static int take_way(struct download *d, struct dc_err *err)
+static int choose_route(struct download *d, struct dc_err *err)
 {
     char ns[254];
 
@@ -163,7 +161,7 @@ static int take_way(struct download *d, struct dc_err *err)
 
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
 
-static enum step judge_answer(struct download *d, const struct visit *v, struct dc_err *err)
+static enum step judge_answer(struct download *d, const struct exchange *v, struct dc_err *err)
 {
     bool nothing = v->status == 0 || v->end.kind != DC_OK;
     bool unreachable =
@@ -191,7 +189,7 @@ static enum step judge_answer(struct download *d, const struct visit *v, struct 
 static enum step get_manifests(struct download *d, struct dc_err *err)
 {
     static const char *const headers[] = {"Accept: application/yaml", NULL};
-    struct visit v = {.d = d, .file = true};
+    struct exchange v = {.d = d, .file = true};
 
     d->export.made = false; /* it stays: the other cluster reads from it */
     if (run_request(&v, d->export.url, headers, err) != 0)
@@ -201,7 +199,7 @@ static enum step get_manifests(struct download *d, struct dc_err *err)
 
 static enum step get_file(struct download *d, struct dc_err *err)
 {
-    struct visit v = {.d = d, .file = true};
+    struct exchange v = {.d = d, .file = true};
     char range[48], since[160];
     const char *headers[] = {d->target.size > 0 ? range : NULL, d->etag[0] ? since : NULL,
                              NULL};
@@ -230,7 +228,7 @@ static bool on_digest(void *arg, uint64_t done)
 
 static enum step check_file(struct download *d, struct dc_err *err)
 {
-    struct visit v = {.d = d};
+    struct exchange v = {.d = d};
     dc_autofree char *url = dc_asprintf("%s.sha256", d->export.url);
     char digest[DC_DIGEST_TEXT], wanted[DC_DIGEST_TEXT];
 
@@ -262,7 +260,7 @@ static int repeat(struct download *d, enum step (*step)(struct download *d, stru
 
     for (;;) {
         if (ctl_export_await(&d->export, d->moved_ns + patience_ns, err) != 0 ||
-            take_way(d, err) != 0)
+            choose_route(d, err) != 0)
             return -1;
         enum step got = step(d, err);
         if (got != STEP_AGAIN)

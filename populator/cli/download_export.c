@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/download_export.c - see download_export.h. Field names: deploy/crds/volumeexports.yaml. */
-#include "cli/download_export.h"
+/*
+ * cli/download_export.c - find or create the VolumeExport of a claim, and wait until it can be downloaded.
+ *
+ * Field names: deploy/crds/volumeexports.yaml.
+ */
+#include "cli/download.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,11 +15,10 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "base/secret_text.h"
-#include "cli/status_table.h"
-#include "cli/upload_claim.h"
+#include "cli/text.h"
 #include "kube/base64.h"
 
-#define LOOK_MS 500u
+#define POLL_MS 500u
 
 /* *ret is a new reference, or NULL with anything but DONE. */
 static enum dc_kube_answer ask_api(struct ctl_export *e, enum dc_kube_verb verb,
@@ -171,7 +174,7 @@ int ctl_export_await(struct ctl_export *e, uint64_t until_ns, struct dc_err *err
                            "the export is not ready after %" PRIu64 " s (--patience): %s",
                            e->settings->patience_s,
                            e->waits[0] ? e->waits : "`decant doctor` may say why");
-        if (ctl_pause(e->session, LOOK_MS, err) != 0)
+        if (ctl_pause(e->session, POLL_MS, err) != 0)
             return -1;
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/download_target.c - see download_target.h. */
-#include "cli/download_target.h"
+/* cli/download_target.c - write a download to FILE.part, and give it its name when it is verified. */
+#include "cli/download.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +11,7 @@
 
 #include "base/buf.h"
 #include "base/num.h"
-#include "cli/upload_file.h"
+#include "cli/upload.h"
 #include "decant/cleanup.h"
 
 int ctl_target_open(const char *path, struct ctl_target *ret, struct dc_err *err)
@@ -75,9 +75,9 @@ int ctl_target_reset(struct ctl_target *t, struct dc_err *err)
 int ctl_target_digest(const struct ctl_target *t, bool (*step)(void *arg, uint64_t done),
                       void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    const struct ctl_image image = {.path = t->part, .fd = t->fd, .size = t->size};
+    const struct ctl_upload_file image = {.path = t->part, .fd = t->fd, .size = t->size};
 
-    return ctl_image_digest(&image, "sha256", step, arg, ret, err);
+    return ctl_upload_file_digest(&image, "sha256", step, arg, ret, err);
 }
 
 int ctl_target_finish(struct ctl_target *t, struct dc_err *err)

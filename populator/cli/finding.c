@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/finding.c - see finding.h. */
-#include "cli/finding.h"
+/* cli/finding.c - collect the findings of decant doctor, and write them as text or JSON. */
+#include "cli/check.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/status_table.h"
+#include "cli/text.h"
 
 enum { LEVEL = 5, TOPIC = 10, DEPTH = LEVEL + 2 + TOPIC + 2 };
 
@@ -17,8 +17,8 @@ static const char *const words[] = {
 #undef X
 };
 
-void ctl_find(struct ctl_findings *f, enum ctl_level level, const char *topic,
-              const char *advice, const char *fmt, ...)
+void ctl_add_finding(struct ctl_findings *f, enum ctl_level level, const char *topic,
+                     const char *advice, const char *fmt, ...)
 {
     char *text = NULL, *copy = advice ? strdup(advice) : NULL;
     va_list args;

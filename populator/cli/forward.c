@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/forward.c - see forward.h. */
-#include "cli/forward.h"
+/*
+ * cli/forward.c - reach decant-gateway through the API server: `kubectl port-forward` as a child.
+ *
+ * It is kubectl that does it, as decant runs under kubectl: the protocol (SPDY, or WebSockets, with
+ * streams over either) is one that Kubernetes changes, and whoever has a kubeconfig has the kubectl
+ * that speaks it with that cluster.
+ */
+#include "cli/locate.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -29,7 +35,7 @@ struct ctl_forward {
     uint16_t port;
     bool ended, timed_out;
     char to[CTL_FORWARD_TO];
-    struct dc_buf said; /* until the port is known */
+    struct dc_buf output; /* until the port is known */
 };
 
 uint16_t ctl_forward_port(const char *line)
@@ -62,8 +68,8 @@ static void read_some(struct ctl_forward *f)
     }
     if (f->port > 0)
         return; /* "Handling connection for 40123" */
-    (void)dc_buf_add(&f->said, part, (size_t)n);
-    f->port = f->said.failed ? 0 : ctl_forward_port(f->said.data);
+    (void)dc_buf_add(&f->output, part, (size_t)n);
+    f->port = f->output.failed ? 0 : ctl_forward_port(f->output.data);
     if (f->port > 0)
         (void)snprintf(f->to, sizeof f->to, "127.0.0.1:%u", f->port);
 }
@@ -127,9 +133,10 @@ static int await_port(struct ctl_forward *f, const struct ctl_session *s, struct
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     if (f->port > 0)
         return 0;
-    const char *said = f->said.data ? f->said.data : "nothing";
+    const char *output = f->output.data ? f->output.data : "nothing";
     return dc_fail(err, DC_UNAVAILABLE, 0, "kubectl port-forward to decant-gateway: %s: %.*s",
-                   f->ended ? "it ended" : "it is not ready", (int)strcspn(said, "\n"), said);
+                   f->ended ? "it ended" : "it is not ready", (int)strcspn(output, "\n"),
+                   output);
 }
 
 int ctl_forward_open(struct ctl_session *s, const struct ctl_settings *settings, const char *ns,
@@ -146,7 +153,7 @@ int ctl_forward_open(struct ctl_session *s, const struct ctl_settings *settings,
     *f = (struct ctl_forward){.loop = s->loop,
                               .out = {.ready = on_output, .fd = -1, .events = EPOLLIN},
                               .late.fire = on_late,
-                              .said = DC_BUF(OUTPUT_MAX)};
+                              .output = DC_BUF(OUTPUT_MAX)};
     if (settings->kubeconfig) {
         args[n++] = "--kubeconfig";
         args[n++] = (char *)(uintptr_t)settings->kubeconfig;
@@ -183,6 +190,6 @@ void ctl_forward_close(struct ctl_forward *f)
         while (waitpid(f->pid, &status, 0) < 0 && errno == EINTR)
             continue;
     }
-    dc_buf_free(&f->said);
+    dc_buf_free(&f->output);
     free(f);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/gateway_client.c - see gateway_client.h. */
-#include "cli/gateway_client.h"
+/* cli/gateway_client.c - ask decant-gateway how far an upload is, and send it the rest. */
+#include "cli/upload.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,22 +13,22 @@
 #define ANSWER_MAX (64u * 1024)
 #define ASK_MS     30000u /* the gateway looks for the agent for some seconds */
 /*
- * Neither a byte out nor one in for so long: the way is cut, or the last bytes are being written. What
+ * Neither a byte out nor one in for so long: the connection is cut, or the last bytes are being written. What
  * it was is asked then.
  */
 #define STALL_S 60
 
-struct visit {
-    struct ctl_door *door;
+struct exchange {
+    struct ctl_gateway *gateway;
     const struct ctl_put *put;
     uint64_t at;
     struct dc_buf body;
     bool over;
-    struct ctl_said *said;
+    struct ctl_gateway_reply *reply;
     struct dc_err own; /* of this side */
 };
 
-void ctl_said_read(const char *body, size_t len, struct ctl_said *ret)
+void ctl_gateway_reply_parse(const char *body, size_t len, struct ctl_gateway_reply *ret)
 {
     dc_autojson json_t *j = NULL;
     struct dc_err ignored = {0}; /* a proxy's page, as it seems */
@@ -51,16 +51,17 @@ void ctl_said_read(const char *body, size_t len, struct ctl_said *ret)
 
 static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 {
-    struct visit *v = arg;
+    struct exchange *v = arg;
 
     return dc_buf_add(&v->body, data, len) ? DC_HTTP_TAKEN : DC_HTTP_STOP;
 }
 
 static ssize_t on_send(void *arg, void *to, size_t cap)
 {
-    struct visit *v = arg;
+    struct exchange *v = arg;
     uint64_t left = v->put->image->size - v->at;
-    ssize_t n = ctl_image_read(v->put->image, v->at, to, (size_t)DC_MIN(left, cap), &v->own);
+    ssize_t n =
+        ctl_upload_file_read(v->put->image, v->at, to, (size_t)DC_MIN(left, cap), &v->own);
 
     if (n > 0)
         v->at += (uint64_t)n;
@@ -70,25 +71,25 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
 
 static void on_done(void *arg, int status, const struct dc_err *err)
 {
-    struct visit *v = arg;
+    struct exchange *v = arg;
 
     v->over = true;
-    v->said->status = err->kind == DC_OK ? status : 0;
-    v->said->err = *err;
-    if (v->said->status > 0)
-        ctl_said_read(v->body.data ? v->body.data : "", v->body.len, v->said);
+    v->reply->status = err->kind == DC_OK ? status : 0;
+    v->reply->err = *err;
+    if (v->reply->status > 0)
+        ctl_gateway_reply_parse(v->body.data ? v->body.data : "", v->body.len, v->reply);
 }
 
-static int run_request(struct visit *v, const struct dc_http_spec *spec, struct dc_err *err)
+static int run_request(struct exchange *v, const struct dc_http_spec *spec, struct dc_err *err)
 {
     const struct dc_http_events events = {
         .body = on_body, .send = on_send, .done = on_done, .arg = v};
     struct dc_http_req *req;
-    struct ctl_session *s = v->door->session;
+    struct ctl_session *s = v->gateway->session;
 
-    *v->said = (struct ctl_said){0};
+    *v->reply = (struct ctl_gateway_reply){0};
     v->body = DC_BUF(ANSWER_MAX);
-    if (dc_http_start(v->door->http, spec, &events, &req, err) != 0)
+    if (dc_http_start(v->gateway->http, spec, &events, &req, err) != 0)
         return -1;
     while (!v->over && !s->interrupted && err->kind == DC_OK)
         (void)dc_loop_step(s->loop, -1, err);
@@ -104,7 +105,7 @@ static int run_request(struct visit *v, const struct dc_http_spec *spec, struct 
 
 static const char *const accept_json[] = {"Accept: application/json", NULL};
 
-static struct dc_http_spec spec_of(const struct ctl_door *d)
+static struct dc_http_spec spec_of(const struct ctl_gateway *d)
 {
     return (struct dc_http_spec){.url = d->url,
                                  .headers = accept_json,
@@ -117,19 +118,20 @@ static struct dc_http_spec spec_of(const struct ctl_door *d)
                                  .large_body = true};
 }
 
-int ctl_door_ask(struct ctl_door *d, struct ctl_said *ret, struct dc_err *err)
+int ctl_gateway_get_status(struct ctl_gateway *d, struct ctl_gateway_reply *ret,
+                           struct dc_err *err)
 {
-    struct visit v = {.door = d, .said = ret};
+    struct exchange v = {.gateway = d, .reply = ret};
     struct dc_http_spec spec = spec_of(d);
 
     spec.total_timeout_ms = ASK_MS;
     return run_request(&v, &spec, err);
 }
 
-int ctl_door_put(struct ctl_door *d, const struct ctl_put *put, struct ctl_said *ret,
-                 struct dc_err *err)
+int ctl_gateway_put(struct ctl_gateway *d, const struct ctl_put *put,
+                    struct ctl_gateway_reply *ret, struct dc_err *err)
 {
-    struct visit v = {.door = d, .put = put, .at = put->from, .said = ret};
+    struct exchange v = {.gateway = d, .put = put, .at = put->from, .reply = ret};
     struct dc_http_spec spec = spec_of(d);
     uint64_t size = put->image->size;
     char range[96];

@@ -1,20 +1,168 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/images.c - decant images: golden images, and how old they are. */
+/* cli/images.c - decant images: golden images, and how old they are. Field names: deploy/cdi. */
+#include "cli/commands.h"
+
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/num.h"
-#include "cli/claim_list.h"
 #include "cli/cluster_session.h"
-#include "cli/commands.h"
-#include "cli/image_list.h"
+#include "cli/text.h"
 
-#define PAGE_MAX (16u << 20)
+/* Strings are borrowed from the object; "" where there is nothing to say. */
+struct image {
+    const char *ns, *datasource, *cron, *name;
+    int64_t age_s, checked_s; /* since the import, and since the source was read; -1: never */
+    bool up_to_date;
+    const char *reason, *message;
+};
+
+static const char unseen[] = "no controller has reported on it yet";
+
+static int64_t seconds_since(const json_t *status, const char *key, int64_t now_ms)
+{
+    int64_t ms;
+
+    if (!dc_clock_parse(dc_json_text_or_empty(status, key), &ms))
+        return -1;
+    return now_ms > ms ? (now_ms - ms) / 1000 : 0;
+}
+
+/* By hand: nobody looks for a new version, so ready is as good as up to date. */
+static struct image read_datasource(const json_t *datasource, int64_t now_ms)
+{
+    const json_t *status = json_object_get(datasource, "status");
+    const json_t *condition =
+        dc_json_find(json_object_get(status, "conditions"), "type", "Ready");
+    const char *claim = dc_json_text_or_empty(status, "source.pvc.name");
+    const char *reason = dc_json_text_or_empty(condition, "reason");
+
+    return (struct image){
+        .ns = dc_json_text_or_empty(datasource, "metadata.namespace"),
+        .datasource = dc_json_text_or_empty(datasource, "metadata.name"),
+        .cron = "",
+        .name = claim[0] ? claim : dc_json_text_or_empty(status, "source.snapshot.name"),
+        .age_s = seconds_since(datasource, CTL_IMAGE_CREATED, now_ms),
+        .checked_s = -1,
+        .up_to_date = dc_json_text_is(condition, "status", "True"),
+        .reason = reason[0] ? reason : "NotSeen",
+        .message = condition ? dc_json_text_or_empty(condition, "message") : unseen,
+    };
+}
+
+static struct image read_image(const json_t *cron, int64_t now_ms)
+{
+    if (!dc_json_at(cron, "spec.managedDataSource"))
+        return read_datasource(cron, now_ms);
+
+    const json_t *status = json_object_get(cron, "status");
+    const json_t *condition =
+        dc_json_find(json_object_get(status, "conditions"), "type", "UpToDate");
+    const char *reason = dc_json_text_or_empty(condition, "reason");
+
+    return (struct image){
+        .ns = dc_json_text_or_empty(cron, "metadata.namespace"),
+        .datasource = dc_json_text_or_empty(cron, "spec.managedDataSource"),
+        .cron = dc_json_text_or_empty(cron, "metadata.name"),
+        .name = dc_json_text_or_empty(status, "lastImportedPVC.name"),
+        .age_s = seconds_since(status, "lastImportTimestamp", now_ms),
+        .checked_s = seconds_since(status, "lastExecutionTimestamp", now_ms),
+        .up_to_date = dc_json_text_is(condition, "status", "True"),
+        .reason = reason[0] ? reason : "NotSeen",
+        .message = condition ? dc_json_text_or_empty(condition, "message") : unseen,
+    };
+}
+
+static bool is_managed(const json_t *datasource, const json_t *crons)
+{
+    const json_t *cron;
+    size_t i;
+
+    json_array_foreach (crons, i, cron)
+        if (dc_json_text_is(cron, "metadata.namespace",
+                            dc_json_text_or_empty(datasource, "metadata.namespace")) &&
+            dc_json_text_is(cron, "spec.managedDataSource",
+                            dc_json_text_or_empty(datasource, "metadata.name")))
+            return true;
+    return false;
+}
+
+json_t *ctl_images_by_hand(const json_t *crons, const json_t *datasources)
+{
+    json_t *by_hand = json_array(), *datasource;
+    size_t i;
+
+    json_array_foreach (datasources, i, datasource)
+        if (!is_managed(datasource, crons))
+            (void)json_array_append(by_hand, datasource);
+    return by_hand;
+}
+
+static const char *text_or_dash(const char *text)
+{
+    return text[0] ? text : "-";
+}
+
+static const char *age_or_dash(int64_t s, char ret[CTL_AGE_TEXT])
+{
+    return s < 0 ? "-" : ctl_age_text(s, ret);
+}
+
+void ctl_images_table(const struct ctl_text *how, const json_t *images, int64_t now_ms,
+                      struct dc_buf *out)
+{
+    static const char *const head[] = {"NAMESPACE", "DATASOURCE", "IMAGE",
+                                       "AGE",       "CHECKED",    "STATE"};
+    dc_autojson json_t *rows = json_array();
+    const json_t *object;
+    size_t i;
+
+    json_array_foreach (images, i, object) {
+        const struct image image = read_image(object, now_ms);
+        char age[CTL_AGE_TEXT], checked[CTL_AGE_TEXT];
+        json_t *row =
+            json_pack("[sssssss]", image.ns, image.datasource, text_or_dash(image.name),
+                      age_or_dash(image.age_s, age), age_or_dash(image.checked_s, checked),
+                      image.reason, image.up_to_date ? "" : image.message);
+
+        if (json_array_append_new(rows, row) != 0)
+            out->failed = true;
+    }
+    ctl_text_rows(how, head, DC_LEN(head), rows, out);
+}
+
+static json_t *seconds_or_null(int64_t s)
+{
+    return s < 0 ? json_null() : json_integer(s);
+}
+
+json_t *ctl_images_json(const json_t *images, int64_t now_ms)
+{
+    dc_autojson json_t *items = json_array();
+    const json_t *object;
+    size_t i;
+
+    json_array_foreach (images, i, object) {
+        const struct image image = read_image(object, now_ms);
+        json_t *item = json_pack(
+            "{ss ss ss ss so so sb ss ss}", "namespace", image.ns, "datasource",
+            image.datasource, "cron", image.cron, "image", image.name, "age_seconds",
+            seconds_or_null(image.age_s), "checked_seconds", seconds_or_null(image.checked_s),
+            "up_to_date", image.up_to_date, "reason", image.reason, "message", image.message);
+
+        if (json_array_append_new(items, item) != 0)
+            return NULL;
+    }
+    return items ? json_pack("{sO}", "items", items) : NULL;
+}
+
+/* --- The command --- */
 
 static int print_text(const json_t *images, const char *ns, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
     struct ctl_text how = {.namespaces = !ns};
 
     ctl_terminal(&how.columns, &how.lines);
@@ -28,15 +176,6 @@ static int print_text(const json_t *images, const char *ns, struct dc_err *err)
     else
         (void)dc_buf_adds(&page, "there is no DataImportCron or DataSource\n");
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "images") : ctl_print(page.data, err);
-}
-
-static int print_json(const json_t *images, struct dc_err *err)
-{
-    dc_autojson json_t *all = ctl_images_json(images, dc_clock_wall_ms());
-    dc_autofree char *text = all ? dc_json_text(all) : NULL;
-    dc_autofree char *line = text ? dc_asprintf("%s\n", text) : NULL;
-
-    return line ? ctl_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "images");
 }
 
 static struct dc_kube_ref origin_of(const json_t *datasource)
@@ -104,26 +243,12 @@ static int print_images(struct ctl_session *s, const char *ns, unsigned output,
     if (add_ages(s, by_hand, err) != 0)
         return -1;
     (void)json_array_extend(images, by_hand);
-    return output == CTL_OUTPUT_JSON ? print_json(images, err) : print_text(images, ns, err);
+    return output == CTL_OUTPUT_JSON
+               ? ctl_print_json(ctl_images_json(images, dc_clock_wall_ms()), err)
+               : print_text(images, ns, err);
 }
 
 enum cli_exit ctl_images(const struct ctl_settings *settings)
 {
-    struct ctl_session s = {0};
-    struct dc_err err = {0};
-
-    if (settings->everywhere && settings->ns) {
-        fprintf(stderr, "decant images: --all-namespaces does not go with --namespace\n");
-        return CLI_USAGE;
-    }
-    if (ctl_session_open(&s, settings, &err) == 0) {
-        const char *ns = settings->ns ? settings->ns : s.config.ns;
-
-        (void)print_images(&s, settings->everywhere ? NULL : ns, settings->output, &err);
-    }
-    ctl_session_close(&s);
-    if (err.kind == DC_OK)
-        return CLI_OK;
-    fprintf(stderr, "decant images: %s\n", err.msg);
-    return ctl_exit_of(&err);
+    return ctl_run_listing(settings, "images", print_images);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/locate.c - see locate.h. */
+/* cli/locate.c - find the namespaces in which Decant is installed. */
 #include "cli/locate.h"
 
 #include <stdio.h>

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/locate.h - in which namespaces Decant is installed. */
+/* cli/locate.h - where Decant is installed, and how to reach its gateway from outside of the cluster. */
 #pragma once
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "base/json.h"
 #include "cli/cluster_session.h"
+#include "cli/options.h"
+#include "decant/err.h"
 
 #define CTL_INSTALLS_MAX 8
 
@@ -35,3 +40,22 @@ char *ctl_installs_text(const struct ctl_installs *i);
  * found; else in the usual place. Never empty.
  */
 void ctl_gateway_ns(struct ctl_session *s, const char *url, char *ret, size_t size);
+
+/* --- kubectl port-forward: forward.c --- */
+
+struct ctl_forward;
+
+#define CTL_FORWARD_TO 32 /* "127.0.0.1:65535" */
+
+/*
+ * Start it, and wait until it says which port it listens on. ns: of the Service decant-gateway.
+ * DC_NOT_FOUND: no kubectl; DC_UNAVAILABLE: it ended, with what it said.
+ */
+int ctl_forward_open(struct ctl_session *s, const struct ctl_settings *settings, const char *ns,
+                     struct ctl_forward **ret, struct dc_err *err);
+/* "127.0.0.1:PORT"; NULL: it has ended, as it does when the pod behind it goes. */
+const char *ctl_forward_to(struct ctl_forward *f);
+void ctl_forward_close(struct ctl_forward *f); /* NULL is allowed */
+
+/* The port of "Forwarding from 127.0.0.1:40123 -> 8443"; 0: it is no such line. Pure. */
+uint16_t ctl_forward_port(const char *line);

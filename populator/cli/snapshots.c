@@ -1,19 +1,245 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/snapshots.c - decant snapshots: snapshots of workloads, and whether they can be restored. */
+/*
+ * cli/snapshots.c - decant snapshots: snapshots of workloads, and whether they can be restored.
+ *
+ * Field names: deploy/crds/workloadsnapshots.yaml.
+ */
+#include "cli/commands.h"
+
+#include <ctype.h>
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "cli/claim_list.h"
+#include "base/num.h"
 #include "cli/cluster_session.h"
-#include "cli/commands.h"
-#include "cli/snapshot_list.h"
+#include "cli/text.h"
 
-#define PAGE_MAX (16u << 20)
+#define NOTE_MAX (1u << 20)
+
+/* Strings are borrowed from the WorkloadSnapshot; "" where there is nothing to say. */
+struct snapshot {
+    const char *ns, *name, *phase, *reason, *message;
+    int64_t
+        age_s; /* since the volumes were taken, of a schedule its latest complete ones; -1: never */
+    size_t ready, volumes;
+    bool is_ready, is_schedule;
+};
+
+/* -1: there is no such time. */
+static int64_t find_age(const json_t *object, const char *path, int64_t now_ms)
+{
+    int64_t ms;
+
+    return dc_clock_parse(dc_json_text_or_empty(object, path), &ms)
+               ? DC_MAX(now_ms - ms, 0) / 1000
+               : -1;
+}
+
+static json_t *make_age(int64_t age_s)
+{
+    return age_s < 0 ? json_null() : json_integer(age_s);
+}
+
+static struct snapshot read_snapshot(const json_t *object, int64_t now_ms)
+{
+    const json_t *status = json_object_get(object, "status"), *volume;
+    const bool is_schedule = dc_json_str(object, "spec.schedule") != NULL;
+    const json_t *condition = dc_json_find(json_object_get(status, "conditions"), "type",
+                                           is_schedule ? "Scheduled" : "Ready");
+    const json_t *volumes = json_object_get(status, "volumes");
+    const char *phase = dc_json_text_or_empty(status, "phase");
+    struct snapshot s = {
+        .ns = dc_json_text_or_empty(object, "metadata.namespace"),
+        .name = dc_json_text_or_empty(object, "metadata.name"),
+        .phase = phase[0] ? phase : "Pending",
+        .reason = dc_json_text_or_empty(condition, "reason"),
+        .message = condition ? dc_json_text_or_empty(condition, "message")
+                             : "no controller has reported on it yet",
+        .age_s = find_age(status, is_schedule ? "lastSuccessfulTime" : "creationTime", now_ms),
+        .is_schedule = is_schedule,
+        .volumes = json_array_size(volumes),
+        .is_ready = dc_json_bool(status, "readyToUse"),
+    };
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        s.ready += dc_json_bool(volume, "readyToUse");
+    return s;
+}
+
+/* "statefulset/db", as kubectl takes it; a selector has no name. */
+static void write_source(const json_t *object, struct dc_buf *ret)
+{
+    const char *kind = dc_json_text_or_empty(object, "spec.source.kind");
+    const char *name = dc_json_str(object, "spec.source.name");
+
+    for (; name && *kind; kind++)
+        (void)dc_buf_addf(ret, "%c", tolower((unsigned char)*kind));
+    (void)dc_buf_addf(ret, "%s%s", name ? "/" : "claims by label", name ? name : "");
+}
+
+/* --- Of a schedule --- */
+
+static bool is_backup_of(const json_t *export, const struct snapshot *s)
+{
+    return dc_json_text_is(export, "metadata.namespace", s->ns) &&
+           dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
+           dc_json_text_is(export, "spec.source.name", s->name) &&
+           dc_json_at(export, "spec.destination");
+}
+
+/* The VolumeExports that store its snapshots in buckets. NULL: out of memory. */
+static json_t *find_backups(const json_t *exports, const struct snapshot *s, int64_t now_ms)
+{
+    dc_autojson json_t *backups = json_array();
+    const json_t *export;
+    size_t i;
+
+    json_array_foreach (exports, i, export) {
+        const json_t *ready =
+            dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
+
+        if (is_backup_of(export, s) &&
+            json_array_append_new(
+                backups,
+                json_pack("{ss so sb ss}", "name",
+                          dc_json_text_or_empty(export, "metadata.name"), "age_seconds",
+                          make_age(find_age(export, "status.lastBackupTime", now_ms)), "ready",
+                          dc_json_text_is(ready, "status", "True"), "message",
+                          dc_json_text_or_empty(ready, "message"))) != 0)
+            return NULL;
+    }
+    return dc_steal(backups);
+}
+
+static void write_backup(const json_t *backup, struct dc_buf *ret)
+{
+    const json_t *age_s = json_object_get(backup, "age_seconds");
+    char age[CTL_AGE_TEXT];
+
+    (void)dc_buf_addf(
+        ret, "; last backup by VolumeExport %s: ", dc_json_text_or_empty(backup, "name"));
+    if (json_is_integer(age_s))
+        (void)dc_buf_addf(ret, "%s ago", ctl_age_text(json_integer_value(age_s), age));
+    else
+        (void)dc_buf_adds(ret, "none");
+    if (!dc_json_bool(backup, "ready") && !dc_json_text_is(backup, "message", ""))
+        (void)dc_buf_addf(ret, " (%s)", dc_json_text_or_empty(backup, "message"));
+}
+
+static json_t *make_schedule_note(const json_t *exports, const struct snapshot *s,
+                                  int64_t now_ms)
+{
+    dc_autojson json_t *backups = find_backups(exports, s, now_ms);
+    dc_autobuf struct dc_buf note = DC_BUF(NOTE_MAX);
+    const json_t *backup;
+    size_t i;
+
+    (void)dc_buf_adds(&note, s->message);
+    json_array_foreach (backups, i, backup)
+        write_backup(backup, &note);
+    return json_string(note.data ? note.data : "");
+}
+
+/* --- Of one snapshot --- */
+
+/* The first that tells of something missing or gone wrong, or else the first. */
+static const char *find_indication(const json_t *object)
+{
+    static const char *const warnings[] = {"PartialSnapshot", "QuiesceTimeout",
+                                           "HooksNotAllowed", "PreHookFailed",
+                                           "PostHookFailed"};
+    const json_t *all = dc_json_at(object, "status.sourceIndications"), *found = NULL;
+
+    for (size_t i = 0; i < DC_LEN(warnings) && !found; i++)
+        found = dc_json_find(all, "indication", warnings[i]);
+    return dc_json_text_or_empty(found ? found : json_array_get(all, 0), "message");
+}
+
+/* What went wrong, or else what is different from what people expect. */
+static json_t *make_note(const json_t *object, const struct snapshot *s)
+{
+    const json_t *group = dc_json_at(object, "status.volumeGroupSnapshot");
+    const json_t *thaw = json_array_get(dc_json_at(object, "status.pendingThaws"), 0);
+    const char *text = find_indication(object);
+
+    if (thaw)
+        return json_sprintf("%s; %s may be frozen: %s", s->message,
+                            dc_json_text_or_empty(thaw, "name"),
+                            dc_json_text_or_empty(thaw, "message"));
+    if (!s->is_ready)
+        return json_string(s->message);
+    if (text[0] && dc_json_bool(group, "used"))
+        return json_sprintf("%s; all volumes are of the same moment", text);
+    if (text[0] && dc_json_text_is(group, "reason", "GroupSnapshotFailed"))
+        return json_sprintf("%s; %s", text, dc_json_text_or_empty(group, "message"));
+    return json_string(text);
+}
+
+/* --- All of them --- */
+
+static const char *name_state(const struct snapshot *s)
+{
+    if (s->is_schedule && s->reason[0])
+        return s->reason;
+    return s->is_ready ? "Ready" : s->phase;
+}
+
+void ctl_snapshots_table(const struct ctl_text *how, const json_t *snapshots,
+                         const json_t *exports, int64_t now_ms, struct dc_buf *out)
+{
+    static const char *const head[] = {"NAMESPACE", "SNAPSHOT", "SOURCE",
+                                       "AGE",       "VOLUMES",  "STATE"};
+    dc_autojson json_t *rows = json_array();
+    const json_t *object;
+    size_t i;
+
+    json_array_foreach (snapshots, i, object) {
+        const struct snapshot s = read_snapshot(object, now_ms);
+        dc_autobuf struct dc_buf source = DC_BUF(1024);
+        char age[CTL_AGE_TEXT];
+
+        write_source(object, &source);
+        (void)json_array_append_new(
+            rows, json_pack("[s s s s o o o]", s.ns, s.name, source.data ? source.data : "",
+                            s.age_s < 0 ? "-" : ctl_age_text(s.age_s, age),
+                            s.is_schedule ? json_string("-")
+                                          : json_sprintf("%zu/%zu", s.ready, s.volumes),
+                            json_string(name_state(&s)),
+                            s.is_schedule ? make_schedule_note(exports, &s, now_ms)
+                                          : make_note(object, &s)));
+    }
+    ctl_text_rows(how, head, DC_LEN(head), rows, out);
+}
+
+json_t *ctl_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms)
+{
+    dc_autojson json_t *items = json_array();
+    const json_t *object;
+    size_t i;
+
+    json_array_foreach (snapshots, i, object) {
+        const struct snapshot s = read_snapshot(object, now_ms);
+        json_t *item = json_pack("{ss ss sO so ss sb sI sI ss ss ss* so*}", "namespace", s.ns,
+                                 "name", s.name, "source", dc_json_at(object, "spec.source"),
+                                 "age_seconds", make_age(s.age_s), "phase", s.phase, "ready",
+                                 s.is_ready, "volumes", (json_int_t)s.volumes, "volumes_ready",
+                                 (json_int_t)s.ready, "reason", s.reason, "message", s.message,
+                                 "schedule", dc_json_str(object, "spec.schedule"), "backups",
+                                 s.is_schedule ? find_backups(exports, &s, now_ms) : NULL);
+
+        if (json_array_append_new(items, item) != 0)
+            return NULL;
+    }
+    return items ? json_pack("{sO}", "items", items) : NULL;
+}
+
+/* --- The command --- */
 
 static int print_text(const json_t *snapshots, const json_t *exports, const char *ns,
                       struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
     struct ctl_text how = {.namespaces = !ns};
 
     ctl_terminal(&how.columns, &how.lines);
@@ -24,15 +250,6 @@ static int print_text(const json_t *snapshots, const json_t *exports, const char
     else
         (void)dc_buf_adds(&page, "there is no WorkloadSnapshot\n");
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "snapshots") : ctl_print(page.data, err);
-}
-
-static int print_json(const json_t *snapshots, const json_t *exports, struct dc_err *err)
-{
-    dc_autojson json_t *all = ctl_snapshots_json(snapshots, exports, dc_clock_wall_ms());
-    dc_autofree char *text = all ? dc_json_text(all) : NULL;
-    dc_autofree char *line = text ? dc_asprintf("%s\n", text) : NULL;
-
-    return line ? ctl_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "snapshots");
 }
 
 /* NULL: they cannot be listed. The snapshots are shown all the same. */
@@ -63,27 +280,12 @@ static int print_snapshots(struct ctl_session *s, const char *ns, unsigned outpu
     if (answer != DC_KUBE_DONE)
         return -1;
     dc_autojson json_t *exports = list_exports(s, ns);
-    return output == CTL_OUTPUT_JSON ? print_json(snapshots, exports, err)
-                                     : print_text(snapshots, exports, ns, err);
+    return output == CTL_OUTPUT_JSON
+               ? ctl_print_json(ctl_snapshots_json(snapshots, exports, dc_clock_wall_ms()), err)
+               : print_text(snapshots, exports, ns, err);
 }
 
 enum cli_exit ctl_snapshots(const struct ctl_settings *settings)
 {
-    struct ctl_session s = {0};
-    struct dc_err err = {0};
-
-    if (settings->everywhere && settings->ns) {
-        fprintf(stderr, "decant snapshots: --all-namespaces does not go with --namespace\n");
-        return CLI_USAGE;
-    }
-    if (ctl_session_open(&s, settings, &err) == 0) {
-        const char *ns = settings->ns ? settings->ns : s.config.ns;
-
-        (void)print_snapshots(&s, settings->everywhere ? NULL : ns, settings->output, &err);
-    }
-    ctl_session_close(&s);
-    if (err.kind == DC_OK)
-        return CLI_OK;
-    fprintf(stderr, "decant snapshots: %s\n", err.msg);
-    return ctl_exit_of(&err);
+    return ctl_run_listing(settings, "snapshots", print_snapshots);
 }

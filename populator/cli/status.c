@@ -1,21 +1,248 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/status.c - decant status: how far claims are filled, once. */
+/*
+ * cli/status.c - decant status: how far claims are filled, once or as they change.
+ *
+ * With --watch, the table is drawn again in place on a terminal; elsewhere each change is a line.
+ */
+#include "cli/commands.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
+#include "base/buf.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "cli/claim_list.h"
+#include "cli/claims.h"
 #include "cli/cluster_session.h"
-#include "cli/commands.h"
-#include "cli/status_table.h"
-#include "cli/status_watch.h"
+#include "cli/text.h"
+#include "kube/watch.h"
+
+/* What comes in between is drawn together. */
+#define DRAW_EVERY_MS 150u
+
+enum { CLAIMS, POPULATIONS, WATCHES };
+
+struct follow {
+    struct ctl_session *session;
+    const struct ctl_scope *place;
+    enum ctl_output output;
+    struct dc_kube_watch *watch[WATCHES];
+    struct dc_loop_timer timer;
+    struct ctl_text how; /* columns 0: no terminal       */
+    size_t drawn;        /* lines that stand there       */
+    json_t *reported;    /* "namespace/name" -> line     */
+    bool trouble, seen;  /* seen: the claim that is named */
+    bool ended;
+    enum cli_exit code;
+    struct dc_err err;
+};
+
+static void end_watch(struct follow *f, enum cli_exit code)
+{
+    f->ended = true;
+    f->code = code;
+    dc_loop_stop(f->session->loop);
+}
+
+static json_t *list_objects(const struct dc_kube_watch *w)
+{
+    const struct dc_kube_cache *cache = dc_kube_watch_cache(w);
+    json_t *all = json_array();
+
+    for (void *it = dc_kube_cache_first(cache); all && it; it = dc_kube_cache_next(cache, it))
+        (void)json_array_append(all, dc_kube_cache_object(it));
+    return all;
+}
+
+/* --- On a terminal --- */
+
+/* Over what was drawn before. */
+static void draw_table(struct follow *f, const struct ctl_claim_list *shown)
+{
+    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
+
+    ctl_terminal(&f->how.columns, &f->how.lines);
+    if (f->drawn > 0)
+        (void)dc_buf_addf(&page, "\033[%zuA", f->drawn); /* up: ECMA-48, CUU */
+    (void)dc_buf_adds(&page, "\r\033[J");                /* clear what is below: ED */
+    size_t head = page.len;
+    ctl_text_table(&f->how, shown->claims, shown->n, &page);
+    f->drawn = 0;
+    for (const char *c = page.failed ? "" : page.data + head; *c; c++)
+        f->drawn += *c == '\n';
+    if (!page.failed && ctl_print(page.data, &f->err) != 0)
+        end_watch(f, CLI_INTERNAL);
+}
+
+/* --- As lines --- */
+
+static char *line_of(const struct follow *f, const struct ctl_claim *c)
+{
+    dc_autobuf struct dc_buf line = DC_BUF(64 * DC_KIB);
+
+    if (f->output == CTL_OUTPUT_JSON) {
+        dc_autojson json_t *j = ctl_claim_json(c);
+        dc_autofree char *text = j ? dc_json_text(j) : NULL;
+
+        return text ? dc_asprintf("%s\n", text) : NULL;
+    }
+    ctl_text_line(&f->how, c, &line);
+    return dc_buf_steal(&line);
+}
+
+static void print_change(struct follow *f, const struct ctl_claim *c)
+{
+    dc_autofree char *key = dc_asprintf("%s/%s", c->ns, c->name), *line = line_of(f, c);
+
+    if (!key || !line)
+        return; /* reported when it changes again */
+    const char *before = json_string_value(json_object_get(f->reported, key));
+    if (before && strcmp(before, line) == 0)
+        return;
+    (void)json_object_set_new(f->reported, key, json_string(line));
+    if (ctl_print(line, &f->err) != 0)
+        end_watch(f, CLI_INTERNAL);
+}
+
+/* --- What has come --- */
+
+/* The claim that is waited for. */
+static void check_claim(struct follow *f, const struct ctl_claim_list *shown)
+{
+    if (shown->n == 0 && f->seen) {
+        (void)dc_fail(&f->err, DC_NOT_FOUND, 0, "claim %s/%s was deleted", f->place->ns,
+                      f->place->name);
+        end_watch(f, CLI_CLUSTER);
+    } else if (shown->n == 0) {
+        (void)dc_fail(&f->err, DC_NOT_FOUND, 0,
+                      "namespace %s has no claim %s that names a source of Decant",
+                      f->place->ns, f->place->name);
+        end_watch(f, CLI_CLUSTER);
+    } else if (ctl_claim_done(&shown->claims[0])) {
+        end_watch(f, CLI_OK);
+    } else if (ctl_claim_failed(&shown->claims[0])) {
+        end_watch(f, CLI_WRONG);
+    }
+    f->seen = shown->n > 0;
+}
+
+static void on_time(struct dc_loop_timer *t)
+{
+    struct follow *f = dc_container_of(t, struct follow, timer);
+    dc_autojson json_t *claims = list_objects(f->watch[CLAIMS]);
+    dc_autojson json_t *populations = list_objects(f->watch[POPULATIONS]);
+    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
+    struct dc_err ignored = {0};
+
+    if (f->ended || !dc_kube_watch_synced(f->watch[CLAIMS]) ||
+        !dc_kube_watch_synced(f->watch[POPULATIONS]))
+        return;
+    f->trouble = false;
+    if (ctl_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, &ignored) != 0)
+        return; /* out of memory: shown when something comes again */
+    if (f->how.columns && f->output == CTL_OUTPUT_TEXT)
+        draw_table(f, &shown);
+    for (size_t i = 0;
+         i < shown.n && !f->ended && (!f->how.columns || f->output != CTL_OUTPUT_TEXT); i++)
+        print_change(f, &shown.claims[i]);
+    if (f->place->name && !f->ended)
+        check_claim(f, &shown);
+}
+
+static void draw_soon(struct follow *f)
+{
+    if (!f->timer.armed)
+        dc_loop_timer_arm(f->session->loop, &f->timer, DRAW_EVERY_MS);
+}
+
+static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    (void)change, (void)old, (void)now;
+    draw_soon(arg);
+}
+
+static void on_synced(void *arg)
+{
+    draw_soon(arg);
+}
+
+/* At the start it is an answer; later it may pass. */
+static void on_trouble(void *arg, const struct dc_err *err)
+{
+    struct follow *f = arg;
+    bool synced =
+        dc_kube_watch_synced(f->watch[CLAIMS]) && dc_kube_watch_synced(f->watch[POPULATIONS]);
+
+    if (f->ended)
+        return;
+    if (!synced && (err->kind == DC_DENIED || err->kind == DC_NOT_FOUND)) {
+        f->err = *err;
+        end_watch(f, CLI_CLUSTER);
+        return;
+    }
+    if (!f->trouble)
+        fprintf(stderr, "%sdecant status: trying again: %s\n", f->drawn ? "\n" : "", err->msg);
+    f->trouble = true;
+    f->drawn = 0; /* the table starts over below */
+}
+
+static int start_watches(struct follow *f, const char *selector, struct dc_err *err)
+{
+    static const enum dc_kube_kind kinds[WATCHES] = {DC_KUBE_PVC, DC_KUBE_POPULATION};
+    const struct dc_kube_watch_events events = {
+        .changed = on_changed, .synced = on_synced, .trouble = on_trouble, .arg = f};
+
+    for (size_t i = 0; i < WATCHES; i++) {
+        const struct dc_kube_watch_spec spec = {
+            .kind = kinds[i], .ns = f->place->ns, .field_selector = selector};
+
+        if (dc_kube_watch_start(f->session->kube, &spec, &events, &f->watch[i], err) != 0)
+            return -1;
+    }
+    return dc_loop_run(f->session->loop, err);
+}
+
+/*
+ * Until Ctrl-C (CLI_INTERRUPTED); with a claim until it is filled (CLI_OK) or has failed
+ * (CLI_WRONG). *err: it cannot go on, or the claim is gone.
+ */
+static enum cli_exit watch_claims(struct ctl_session *s, const struct ctl_scope *place,
+                                  enum ctl_output output, struct dc_err *err)
+{
+    dc_autofree char *selector =
+        place->name ? dc_asprintf("metadata.name=%s", place->name) : NULL;
+    struct follow f = {.session = s,
+                       .place = place,
+                       .output = output,
+                       .timer.fire = on_time,
+                       .how.namespaces = !place->ns,
+                       .code = CLI_INTERRUPTED,
+                       .reported = json_object()};
+
+    ctl_terminal(&f.how.columns, &f.how.lines);
+    if ((place->name && !selector) || !f.reported)
+        (void)dc_fail(&f.err, DC_NO_MEMORY, 0, "watch");
+    else if (start_watches(&f, selector, &f.err) != 0 && !f.ended)
+        f.code = CLI_INTERNAL;
+    dc_loop_timer_disarm(s->loop, &f.timer);
+    dc_autojson json_t *done =
+        f.code == CLI_OK ? json_incref(dc_kube_cache_get(dc_kube_watch_cache(f.watch[CLAIMS]),
+                                                         place->ns, place->name))
+                         : NULL;
+    for (size_t i = 0; i < WATCHES; i++)
+        dc_kube_watch_stop(f.watch[i]);
+    json_decref(f.reported);
+    if (done && ctl_check_filled(s, done, &f.err) != 0)
+        f.code = CLI_WRONG;
+    *err = f.err;
+    return f.code;
+}
+
+/* --- The command --- */
 
 /* The claims or the Populations that are asked for; *ret is a new array. */
-static int fetch_list(struct ctl_session *s, const struct ctl_place *place,
+static int fetch_list(struct ctl_session *s, const struct ctl_scope *place,
                       enum dc_kube_kind kind, json_t **ret, struct dc_err *err)
 {
     dc_autofree char *selector =
@@ -28,21 +255,21 @@ static int fetch_list(struct ctl_session *s, const struct ctl_place *place,
     return ctl_list(s, &list, ret, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
-static int print_status(struct ctl_session *s, const struct ctl_place *place,
+static int print_status(struct ctl_session *s, const struct ctl_scope *place,
                         enum ctl_output output, struct dc_err *err)
 {
     dc_autojson json_t *claims = NULL, *populations = NULL;
-    DC_AUTO(ctl_shown_done) struct ctl_shown shown = {0};
+    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
 
     if (fetch_list(s, place, DC_KUBE_PVC, &claims, err) != 0 ||
         fetch_list(s, place, DC_KUBE_POPULATION, &populations, err) != 0 ||
-        ctl_shown_make(claims, populations, dc_clock_wall_ms(), &shown, err) != 0)
+        ctl_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, err) != 0)
         return -1;
     if (place->name && shown.n == 0)
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "namespace %s has no claim %s that names a source of Decant", place->ns,
                        place->name);
-    return ctl_shown_print(&shown, place, output, err);
+    return ctl_claim_list_print(&shown, place, output, err);
 }
 
 enum cli_exit ctl_status(const struct ctl_settings *settings)
@@ -57,7 +284,7 @@ enum cli_exit ctl_status(const struct ctl_settings *settings)
         return CLI_USAGE;
     }
     if (ctl_session_open(&s, settings, &err) == 0) {
-        const struct ctl_place place = {
+        const struct ctl_scope place = {
             .ns = settings->everywhere ? NULL
                   : settings->ns       ? settings->ns
                                        : s.config.ns,
@@ -65,7 +292,7 @@ enum cli_exit ctl_status(const struct ctl_settings *settings)
         };
 
         if (settings->watch)
-            code = ctl_follow(&s, &place, (enum ctl_output)settings->output, &err);
+            code = watch_claims(&s, &place, (enum ctl_output)settings->output, &err);
         else
             (void)print_status(&s, &place, (enum ctl_output)settings->output, &err);
     }

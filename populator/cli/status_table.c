@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/status_table.c - see status_table.h. */
-#include "cli/status_table.h"
+/* cli/status_table.c - claims as a table with bars, as lines, or as JSON. */
+#include "cli/claims.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "base/visible.h"
+#include "cli/text.h"
 #include "copy/progress.h"
 
 enum {
@@ -18,55 +19,6 @@ enum {
     ETA = 8,
     NOTE = 4, /* how deep a note stands */
 };
-
-void ctl_text_clean(struct dc_buf *out, const char *s)
-{
-    while (*s) {
-        bool seen;
-        size_t len = dc_visible_char(s, &seen);
-
-        if (seen)
-            (void)dc_buf_add(out, s, len);
-        else
-            (void)dc_buf_adds(out, "?");
-        s += len;
-    }
-}
-
-void ctl_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned columns)
-{
-    unsigned col = indent;
-
-    (void)dc_buf_addf(out, "%*s", (int)indent, "");
-    while (*s) {
-        size_t len = strcspn(s, " ");
-        dc_autofree char *word = strndup(s, len);
-
-        if (columns && col + len >= columns && col > indent) {
-            (void)dc_buf_addf(out, "\n%*s", (int)indent, "");
-            col = indent;
-        }
-        ctl_text_clean(out, word ? word : "");
-        col += (unsigned)len;
-        s += len;
-        if (*s == ' ') {
-            (void)dc_buf_adds(out, " ");
-            col++;
-            s++;
-        }
-    }
-    (void)dc_buf_adds(out, "\n");
-}
-
-void ctl_text_cell(struct dc_buf *out, const char *s, size_t width)
-{
-    size_t len = strlen(s);
-
-    ctl_text_clean(out, s);
-    if (len < width)
-        (void)dc_buf_addf(out, "%*s", (int)(width - len), "");
-    (void)dc_buf_adds(out, "  ");
-}
 
 static void percent_text(const struct ctl_claim *c, char *ret, size_t size)
 {
@@ -255,4 +207,34 @@ void ctl_text_line(const struct ctl_text *how, const struct ctl_claim *c, struct
         ctl_text_clean(out, note);
     }
     (void)dc_buf_adds(out, "\n");
+}
+
+static json_t *as_json(const struct ctl_claim_list *s)
+{
+    dc_autojson json_t *items = json_array();
+
+    for (size_t i = 0; items && i < s->n; i++)
+        if (json_array_append_new(items, ctl_claim_json(&s->claims[i])) != 0)
+            return NULL;
+    return items ? json_pack("{sO}", "items", items) : NULL;
+}
+
+int ctl_claim_list_print(const struct ctl_claim_list *s, const struct ctl_scope *place,
+                         enum ctl_output output, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
+    struct ctl_text how = {.namespaces = !place->ns};
+    unsigned lines;
+
+    if (output == CTL_OUTPUT_JSON)
+        return ctl_print_json(as_json(s), err);
+    ctl_terminal(&how.columns, &lines);
+    if (s->n == 0 && place->ns)
+        (void)dc_buf_addf(&page, "namespace %s has no claims that name a source of Decant\n",
+                          place->ns);
+    else if (s->n == 0)
+        (void)dc_buf_adds(&page, "no claim names a source of Decant\n");
+    else
+        ctl_text_table(&how, s->claims, s->n, &page);
+    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "claims") : ctl_print(page.data, err);
 }

@@ -2,25 +2,23 @@
 /*
  * cli/upload.c - decant upload: a file into a claim.
  *
- *     checksum -> claim and Upload, found or made -> ready -> way to the gateway
+ *     checksum -> claim and Upload, found or made -> ready -> route to the gateway
  *         -> which byte is wanted -> bytes -> filled -> bound
  *
- * A cut goes back to "ready": token, way and byte are asked for again, until nothing has moved for
+ * A cut goes back to "ready": token, route and byte are asked for again, until nothing has moved for
  * --patience. Another run goes on where this one was when the Upload says that it was the same file.
  */
+#include "cli/commands.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "cli/claim_list.h"
-#include "cli/commands.h"
-#include "cli/forward.h"
-#include "cli/gateway_client.h"
 #include "cli/locate.h"
-#include "cli/upload_claim.h"
-#include "cli/upload_file.h"
+#include "cli/text.h"
+#include "cli/upload.h"
 #include "copy/display.h"
 
 #define AGAIN_MS 1000u
@@ -28,14 +26,14 @@
 struct upload {
     const struct ctl_settings *s;
     struct ctl_session session;
-    struct ctl_image image;
-    struct ctl_awaited awaited;
-    struct ctl_door door;
+    struct ctl_upload_file image;
+    struct ctl_upload_claim awaited;
+    struct ctl_gateway gateway;
     struct ctl_forward *forward;
     struct cli_display display;
     struct dc_fill_progress progress;
     char checksum[DC_DIGEST_TEXT];
-    bool by_forward; /* no other way, or none that was asked for     */
+    bool by_forward; /* no other route, or none that was asked for     */
     bool by_system;  /* the gateway's certificate is not the controller's */
     bool sending;    /* bytes of this run have gone out               */
     uint64_t resumed;
@@ -75,14 +73,14 @@ static int take_checksum(struct upload *u, struct dc_err *err)
     if (!u->s->checksum)
         return 0;
     cli_display_open(&u->display, u->session.loop, (enum cli_progress)u->s->progress);
-    int rc = ctl_image_digest(&u->image, u->s->checksum, on_digest, u, u->checksum, err);
+    int rc = ctl_upload_file_digest(&u->image, u->s->checksum, on_digest, u, u->checksum, err);
     cli_display_close(&u->display, rc == 0);
     u->awaited.checksum = u->checksum;
     u->code = rc == 0 ? CLI_OK : err->kind == DC_CORRUPT ? CLI_IMAGE : CLI_SOURCE;
     return rc;
 }
 
-/* --- The way --- */
+/* --- The route to the gateway --- */
 
 /* From standard error's line of the bar. */
 static void print_notice(const struct upload *u, const char *what, const char *why)
@@ -90,15 +88,15 @@ static void print_notice(const struct upload *u, const char *what, const char *w
     fprintf(stderr, "%sdecant upload: %s: %s\n", u->display.drawn ? "\r\033[K" : "", what, why);
 }
 
-static int take_way(struct upload *u, struct dc_err *err)
+static int choose_route(struct upload *u, struct dc_err *err)
 {
     const char *to = u->forward ? ctl_forward_to(u->forward) : NULL;
     char ns[254];
 
-    u->door.url = u->awaited.url;
-    u->door.token = u->awaited.token;
-    u->door.ca_pem = u->s->ca_file || u->by_system ? NULL : u->awaited.ca;
-    u->door.connect_to = NULL;
+    u->gateway.url = u->awaited.url;
+    u->gateway.token = u->awaited.token;
+    u->gateway.ca_pem = u->s->ca_file || u->by_system ? NULL : u->awaited.ca;
+    u->gateway.connect_to = NULL;
     if (!u->by_forward)
         return 0;
     if (!to) {
@@ -112,26 +110,26 @@ static int take_way(struct upload *u, struct dc_err *err)
             return -1;
         to = ctl_forward_to(u->forward);
     }
-    u->door.connect_to = to;
+    u->gateway.connect_to = to;
     return 0;
 }
 
 /* Somebody may have brought a certificate of the gateway's that clients know anyway. */
-static bool try_system(struct upload *u, const struct ctl_said *said)
+static bool try_system(struct upload *u, const struct ctl_gateway_reply *reply)
 {
-    if (!u->door.ca_pem || said->status != 0 || said->err.kind != DC_DENIED)
+    if (!u->gateway.ca_pem || reply->status != 0 || reply->err.kind != DC_DENIED)
         return false;
     u->by_system = true;
     return true;
 }
 
 /* Nobody answers at that URL: it may be one for inside the cluster. */
-static bool try_forward(struct upload *u, const struct ctl_said *said)
+static bool try_forward(struct upload *u, const struct ctl_gateway_reply *reply)
 {
-    if (u->by_forward || u->s->url || u->sending || said->status != 0 ||
-        said->err.kind != DC_REMOTE)
+    if (u->by_forward || u->s->url || u->sending || reply->status != 0 ||
+        reply->err.kind != DC_REMOTE)
         return false;
-    print_notice(u, "going through kubectl port-forward", said->err.msg);
+    print_notice(u, "going through kubectl port-forward", reply->err.msg);
     u->by_forward = true;
     return true;
 }
@@ -141,12 +139,13 @@ static bool try_forward(struct upload *u, const struct ctl_said *said)
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
 
 /* Fatal, or something that may pass. */
-static enum step judge_answer(struct upload *u, const struct ctl_said *said, struct dc_err *err)
+static enum step judge_answer(struct upload *u, const struct ctl_gateway_reply *reply,
+                              struct dc_err *err)
 {
-    enum dc_err_kind kind = said->status > 0 ? dc_err_kind_of(said->reason) : said->err.kind;
-    const char *text = said->status > 0 ? said->message : said->err.msg;
+    enum dc_err_kind kind = reply->status > 0 ? dc_err_kind_of(reply->reason) : reply->err.kind;
+    const char *text = reply->status > 0 ? reply->message : reply->err.msg;
 
-    if (said->status == 0) {
+    if (reply->status == 0) {
         if (kind == DC_REMOTE || kind == DC_TIMEOUT || kind == DC_UNAVAILABLE ||
             kind == DC_CANCELLED)
             return STEP_AGAIN;
@@ -156,9 +155,9 @@ static enum step judge_answer(struct upload *u, const struct ctl_said *said, str
                                         : "");
         return STEP_FAILED;
     }
-    bool token = said->status == 401 || said->status == 403;
-    bool passes = said->status == 404 || said->status >= 500 ||
-                  (said->status == 409 && (kind == DC_PRECONDITION || u->sending)) ||
+    bool token = reply->status == 401 || reply->status == 403;
+    bool passes = reply->status == 404 || reply->status >= 500 ||
+                  (reply->status == 409 && (kind == DC_PRECONDITION || u->sending)) ||
                   (token && ++u->refused < 2); /* it may just have been renewed */
     if (!token)
         u->refused = 0;
@@ -179,23 +178,24 @@ static void on_sent(void *arg, uint64_t upto)
 }
 
 /* What has come before is of this file: it was sent by this run, or the Upload says so. */
-static uint64_t first_byte(const struct upload *u, const struct ctl_said *said)
+static uint64_t first_byte(const struct upload *u, const struct ctl_gateway_reply *reply)
 {
-    bool same = said->offset > 0 && said->length == u->image.size &&
-                said->offset < u->image.size &&
-                (u->sending || ctl_awaited_begun(&u->awaited, u->image.mark));
+    bool same = reply->offset > 0 && reply->length == u->image.size &&
+                reply->offset < u->image.size &&
+                (u->sending || ctl_upload_claim_begun(&u->awaited, u->image.mark));
 
-    return same ? said->offset : 0;
+    return same ? reply->offset : 0;
 }
 
-static enum step put_image(struct upload *u, const struct ctl_said *asked, struct dc_err *err)
+static enum step put_image(struct upload *u, const struct ctl_gateway_reply *asked,
+                           struct dc_err *err)
 {
     struct ctl_put p = {
         .image = &u->image, .from = first_byte(u, asked), .sent = on_sent, .arg = u};
-    struct ctl_said said;
+    struct ctl_gateway_reply reply;
 
     if (p.from == 0)
-        ctl_awaited_note(&u->awaited, u->image.mark);
+        ctl_upload_claim_note(&u->awaited, u->image.mark);
     else if (!u->sending)
         u->resumed = u->progress.resumed = p.from;
     u->progress.image = u->progress.total = u->image.size;
@@ -203,28 +203,28 @@ static enum step put_image(struct upload *u, const struct ctl_said *asked, struc
     u->progress.retries += u->sending;
     u->progress.state = DC_FILL_WRITING;
     show_progress(u);
-    int rc = ctl_door_put(&u->door, &p, &said, err);
+    int rc = ctl_gateway_put(&u->gateway, &p, &reply, err);
     if (rc != 0) {
         u->code = err->kind == DC_CANCELLED ? CLI_INTERRUPTED : CLI_SOURCE;
         return STEP_FAILED;
     }
     u->sending = u->sending || u->progress.written > p.from;
-    if (said.status == 200)
+    if (reply.status == 200)
         return STEP_DONE;
-    return judge_answer(u, &said, err);
+    return judge_answer(u, &reply, err);
 }
 
 /* All has gone out and the answer was lost: what came of it the agent still says. */
-static bool all_is_there(const struct upload *u, const struct ctl_said *said)
+static bool all_is_there(const struct upload *u, const struct ctl_gateway_reply *reply)
 {
-    return u->sending && said->offset == u->image.size && said->length == u->image.size;
+    return u->sending && reply->offset == u->image.size && reply->length == u->image.size;
 }
 
 static enum step try_once(struct upload *u, struct dc_err *err)
 {
-    struct ctl_said said;
+    struct ctl_gateway_reply reply;
 
-    switch (ctl_awaited_ready(&u->awaited, get_deadline(u), err)) {
+    switch (ctl_upload_claim_ready(&u->awaited, get_deadline(u), err)) {
     case CTL_AWAITS_BYTES:
         break;
     case CTL_AWAITS_NOTHING:
@@ -239,16 +239,16 @@ static enum step try_once(struct upload *u, struct dc_err *err)
         u->code = u->awaited.failed ? CLI_WRONG : CLI_OK;
         return STEP_FAILED;
     }
-    if (take_way(u, err) != 0 || ctl_door_ask(&u->door, &said, err) != 0)
+    if (choose_route(u, err) != 0 || ctl_gateway_get_status(&u->gateway, &reply, err) != 0)
         return STEP_FAILED;
-    if (said.status == 200 && said.filled)
+    if (reply.status == 200 && reply.filled)
         return STEP_DONE;
-    if (said.status == 200 && (!said.ready || all_is_there(u, &said)))
+    if (reply.status == 200 && (!reply.ready || all_is_there(u, &reply)))
         return STEP_AGAIN;
-    if (said.status == 200)
-        return put_image(u, &said, err);
-    return try_forward(u, &said) || try_system(u, &said) ? STEP_AGAIN
-                                                         : judge_answer(u, &said, err);
+    if (reply.status == 200)
+        return put_image(u, &reply, err);
+    return try_forward(u, &reply) || try_system(u, &reply) ? STEP_AGAIN
+                                                           : judge_answer(u, &reply, err);
 }
 
 static int send_all(struct upload *u, struct dc_err *err)
@@ -319,22 +319,22 @@ static int run_upload(struct upload *u, struct dc_err *err)
     const struct ctl_settings *s = u->s;
 
     u->code = CLI_SOURCE;
-    if (ctl_image_open(s->file, &u->image, err) != 0)
+    if (ctl_upload_file_open(s->file, &u->image, err) != 0)
         return -1;
     u->code = CLI_OK;
     if (ctl_session_open(&u->session, s, err) != 0 ||
-        dc_http_new(u->session.loop, &u->door.http, err) != 0 || take_checksum(u, err) != 0)
+        dc_http_new(u->session.loop, &u->gateway.http, err) != 0 || take_checksum(u, err) != 0)
         return -1;
-    u->awaited.session = u->door.session = &u->session;
+    u->awaited.session = u->gateway.session = &u->session;
     u->awaited.settings = s;
     u->awaited.ns = s->ns ? s->ns : u->session.config.ns;
     u->awaited.claim = s->claim;
-    u->door.ca_file = s->ca_file;
-    u->door.insecure = s->insecure;
+    u->gateway.ca_file = s->ca_file;
+    u->gateway.insecure = s->insecure;
     u->by_forward = s->forward;
     u->begun_ns = u->moved_ns = dc_clock_ns();
     u->progress = (struct dc_fill_progress){0};
-    if (ctl_awaited_find(&u->awaited, err) != 0)
+    if (ctl_upload_claim_find(&u->awaited, err) != 0)
         return -1;
     cli_display_open(&u->display, u->session.loop, (enum cli_progress)s->progress);
     int rc = send_all(u, err);
@@ -342,7 +342,7 @@ static int run_upload(struct upload *u, struct dc_err *err)
     if (rc != 0)
         return -1;
     u->moved_ns = dc_clock_ns();
-    if (ctl_awaited_bound(&u->awaited, get_deadline(u), err) == 0)
+    if (ctl_upload_claim_bound(&u->awaited, get_deadline(u), err) == 0)
         return print_report(u, err);
     if (u->awaited.failed)
         u->code = CLI_WRONG;
@@ -366,9 +366,9 @@ enum cli_exit ctl_upload(const struct ctl_settings *s)
     if (run_upload(&u, &err) != 0)
         code = exit_of(&u, &err);
     ctl_forward_close(u.forward);
-    dc_http_free(u.door.http);
-    ctl_awaited_done(&u.awaited);
-    ctl_image_close(&u.image);
+    dc_http_free(u.gateway.http);
+    ctl_upload_claim_done(&u.awaited);
+    ctl_upload_file_close(&u.image);
     ctl_session_close(&u.session);
     if (err.kind != DC_OK)
         fprintf(stderr, "decant upload: %s\n", err.msg);

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/upload_claim.c - see upload_claim.h. Field names: deploy/crds/uploads.yaml. */
-#include "cli/upload_claim.h"
+/*
+ * cli/upload_claim.c - find or create the claim of an upload; wait until it is ready, and until it is bound.
+ *
+ * Field names: deploy/crds/uploads.yaml.
+ */
+#include "cli/upload.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,14 +14,13 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "base/secret_text.h"
-#include "cli/claim_proof.h"
 #include "cli/claims.h"
-#include "cli/status_table.h"
+#include "cli/text.h"
 #include "kube/base64.h"
 #include "kube/plugin.h"
 
-#define LOOK_MS 500u
-/* On the Upload: which file has been begun (struct ctl_image, mark). */
+#define POLL_MS 500u
+/* On the Upload: which file has been begun (struct ctl_upload_file, mark). */
 #define MARK_KEY DC_KUBE_GROUP "/upload-file"
 
 static int no_memory(struct dc_err *err)
@@ -25,32 +28,14 @@ static int no_memory(struct dc_err *err)
     return dc_fail(err, DC_NO_MEMORY, 0, "upload");
 }
 
-static void wake_loop(struct dc_loop_timer *t)
-{
-    (void)t; /* the loop has turned */
-}
-
-int ctl_pause(struct ctl_session *s, uint64_t ms, struct dc_err *err)
-{
-    struct dc_loop_timer t = {.fire = wake_loop};
-
-    dc_loop_timer_arm(s->loop, &t, ms);
-    while (t.armed && !s->interrupted && err->kind == DC_OK)
-        (void)dc_loop_step(s->loop, -1, err);
-    dc_loop_timer_disarm(s->loop, &t);
-    if (err->kind == DC_OK && s->interrupted)
-        (void)dc_fail(err, DC_CANCELLED, 0, "interrupted");
-    return err->kind == DC_OK ? 0 : -1;
-}
-
 /* --- What is made --- */
 
-static bool is_archive(const struct ctl_awaited *a)
+static bool is_archive(const struct ctl_upload_claim *a)
 {
     return a->settings->content == CTL_CONTENT_ARCHIVE;
 }
 
-json_t *ctl_awaited_upload(const struct ctl_awaited *a)
+json_t *ctl_upload_make_source(const struct ctl_upload_claim *a)
 {
     return json_pack("{ss ss s{ss ss s[{ss ss ss ss}]} s{ss ss* ss*}}", "apiVersion",
                      DC_KUBE_GROUP "/v1alpha1", "kind", "Upload", "metadata", "name", a->upload,
@@ -60,7 +45,7 @@ json_t *ctl_awaited_upload(const struct ctl_awaited *a)
                      a->settings->device_nodes ? "create" : NULL, "checksum", a->checksum);
 }
 
-json_t *ctl_awaited_claim(const struct ctl_awaited *a)
+json_t *ctl_upload_make_claim(const struct ctl_upload_claim *a)
 {
     static const char *const access[] = {"ReadWriteOnce", "ReadWriteMany", "ReadOnlyMany",
                                          "ReadWriteOncePod"};
@@ -80,7 +65,7 @@ json_t *ctl_awaited_claim(const struct ctl_awaited *a)
 
 /* --- One request --- */
 
-static enum dc_kube_answer get_object(struct ctl_awaited *a, enum dc_kube_kind kind,
+static enum dc_kube_answer get_object(struct ctl_upload_claim *a, enum dc_kube_kind kind,
                                       const char *name, json_t **ret, struct dc_err *err)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_GET,
@@ -89,7 +74,7 @@ static enum dc_kube_answer get_object(struct ctl_awaited *a, enum dc_kube_kind k
     return ctl_ask_one(a->session, &request, ret, err);
 }
 
-static int create_object(struct ctl_awaited *a, enum dc_kube_kind kind, json_t *object,
+static int create_object(struct ctl_upload_claim *a, enum dc_kube_kind kind, json_t *object,
                          json_t **ret, struct dc_err *err)
 {
     dc_autojson json_t *body = object;
@@ -103,7 +88,8 @@ static int create_object(struct ctl_awaited *a, enum dc_kube_kind kind, json_t *
 
 /* --- Found or made --- */
 
-static int check_claim(const struct ctl_awaited *a, const json_t *claim, struct dc_err *err)
+static int check_claim(const struct ctl_upload_claim *a, const json_t *claim,
+                       struct dc_err *err)
 {
     const char *group = dc_json_text_or_empty(claim, "spec.dataSourceRef.apiGroup");
     const char *kind = dc_json_text_or_empty(claim, "spec.dataSourceRef.kind");
@@ -118,7 +104,7 @@ static int check_claim(const struct ctl_awaited *a, const json_t *claim, struct 
     return 0;
 }
 
-static int take_claim(struct ctl_awaited *a, json_t **ret, struct dc_err *err)
+static int take_claim(struct ctl_upload_claim *a, json_t **ret, struct dc_err *err)
 {
     enum dc_kube_answer got = get_object(a, DC_KUBE_PVC, a->claim, ret, err);
 
@@ -130,11 +116,12 @@ static int take_claim(struct ctl_awaited *a, json_t **ret, struct dc_err *err)
     a->upload = strdup(a->claim);
     if (!a->upload)
         return no_memory(err);
-    return create_object(a, DC_KUBE_PVC, ctl_awaited_claim(a), ret, err);
+    return create_object(a, DC_KUBE_PVC, ctl_upload_make_claim(a), ret, err);
 }
 
 /* What it must be is what was asked for: it was fixed when the claim was begun. */
-static int check_upload(const struct ctl_awaited *a, const json_t *upload, struct dc_err *err)
+static int check_upload(const struct ctl_upload_claim *a, const json_t *upload,
+                        struct dc_err *err)
 {
     const char *has = dc_json_text_or_empty(upload, "spec.checksum");
 
@@ -147,17 +134,17 @@ static int check_upload(const struct ctl_awaited *a, const json_t *upload, struc
     return 0;
 }
 
-static int take_upload(struct ctl_awaited *a, struct dc_err *err)
+static int take_upload(struct ctl_upload_claim *a, struct dc_err *err)
 {
-    enum dc_kube_answer got = get_object(a, DC_KUBE_UPLOAD, a->upload, &a->seen, err);
+    enum dc_kube_answer got = get_object(a, DC_KUBE_UPLOAD, a->upload, &a->observed, err);
 
     if (got != DC_KUBE_NOT_FOUND)
-        return got == DC_KUBE_DONE ? check_upload(a, a->seen, err) : -1;
+        return got == DC_KUBE_DONE ? check_upload(a, a->observed, err) : -1;
     dc_err_clear(err);
-    return create_object(a, DC_KUBE_UPLOAD, ctl_awaited_upload(a), &a->seen, err);
+    return create_object(a, DC_KUBE_UPLOAD, ctl_upload_make_source(a), &a->observed, err);
 }
 
-int ctl_awaited_find(struct ctl_awaited *a, struct dc_err *err)
+int ctl_upload_claim_find(struct ctl_upload_claim *a, struct dc_err *err)
 {
     dc_autojson json_t *claim = NULL;
 
@@ -173,18 +160,18 @@ int ctl_awaited_find(struct ctl_awaited *a, struct dc_err *err)
 
 /* --- Ready --- */
 
-static void print_waiting(struct ctl_awaited *a, const char *what)
+static void print_waiting(struct ctl_upload_claim *a, const char *what)
 {
-    dc_autobuf struct dc_buf clean = DC_BUF(sizeof a->told);
+    dc_autobuf struct dc_buf clean = DC_BUF(sizeof a->reported);
 
-    if (!what[0] || strncmp(a->told, what, sizeof a->told - 1) == 0)
+    if (!what[0] || strncmp(a->reported, what, sizeof a->reported - 1) == 0)
         return;
-    (void)snprintf(a->told, sizeof a->told, "%s", what);
-    ctl_text_clean(&clean, a->told);
+    (void)snprintf(a->reported, sizeof a->reported, "%s", what);
+    ctl_text_clean(&clean, a->reported);
     fprintf(stderr, "decant upload: waiting: %s\n", clean.data ? clean.data : "");
 }
 
-static void forget_token(struct ctl_awaited *a)
+static void forget_token(struct ctl_upload_claim *a)
 {
     dc_secret_free(&a->token);
     free(a->url);
@@ -201,7 +188,7 @@ static int decode_member(const json_t *data, const char *key, char **ret, struct
 }
 
 /* The Secret's, or one's own where one may not read it. */
-static int take_token(struct ctl_awaited *a, const char *secret, struct dc_err *err)
+static int take_token(struct ctl_upload_claim *a, const char *secret, struct dc_err *err)
 {
     const struct dc_kube_config *own = dc_kube_plugin_credentials(&a->session->config);
     dc_autojson json_t *found = NULL;
@@ -214,7 +201,7 @@ static int take_token(struct ctl_awaited *a, const char *secret, struct dc_err *
         return a->token ? 0 : no_memory(err);
     }
     if (got == DC_KUBE_NOT_FOUND || (got == DC_KUBE_UNKNOWN && !a->session->interrupted))
-        dc_err_clear(err); /* without a token yet: look again */
+        dc_err_clear(err); /* without a token yet: try again */
     else if (got != DC_KUBE_DONE)
         return dc_wrap(err, "the token for the upload");
     if (decode_member(json_object_get(found, "data"), "token", &a->token, err) != 0 ||
@@ -223,18 +210,18 @@ static int take_token(struct ctl_awaited *a, const char *secret, struct dc_err *
     return 0;
 }
 
-static int check_filled(struct ctl_awaited *a, const json_t *claim, struct dc_err *err)
+static int check_filled(struct ctl_upload_claim *a, const json_t *claim, struct dc_err *err)
 {
     a->failed = ctl_check_filled(a->session, claim, err) != 0;
     return a->failed ? -1 : 0;
 }
 
 /* BYTES: take it; NOTHING: filled; FAILED with *err clear: not yet. */
-static enum ctl_awaits judge_state(struct ctl_awaited *a, const json_t *claim,
+static enum ctl_awaits judge_state(struct ctl_upload_claim *a, const json_t *claim,
                                    const json_t *population, struct dc_err *err)
 {
     const json_t *ready =
-        dc_json_find(dc_json_at(a->seen, "status.conditions"), "type", "Ready");
+        dc_json_find(dc_json_at(a->observed, "status.conditions"), "type", "Ready");
     const char *reason = dc_json_text_or_empty(ready, "reason");
     struct ctl_claim c;
 
@@ -243,14 +230,14 @@ static enum ctl_awaits judge_state(struct ctl_awaited *a, const json_t *claim,
     if (strcmp(reason, "Filled") == 0)
         return CTL_AWAITS_NOTHING;
     if (dc_json_text_is(ready, "status", "True")) {
-        const char *url =
-            a->settings->url ? a->settings->url : dc_json_text_or_empty(a->seen, "status.url");
+        const char *url = a->settings->url ? a->settings->url
+                                           : dc_json_text_or_empty(a->observed, "status.url");
 
         a->url = a->settings->url ? dc_asprintf("%s/v1/upload/%s/%s", url, a->ns, a->upload)
                                   : strdup(url);
         if (!a->url)
             (void)no_memory(err);
-        else if (take_token(a, dc_json_text_or_empty(a->seen, "status.tokenSecret"), err) ==
+        else if (take_token(a, dc_json_text_or_empty(a->observed, "status.tokenSecret"), err) ==
                      0 &&
                  a->token)
             return CTL_AWAITS_BYTES;
@@ -271,11 +258,11 @@ static enum ctl_awaits judge_state(struct ctl_awaited *a, const json_t *claim,
     return CTL_AWAITS_FAILED;
 }
 
-enum { UPLOAD, CLAIM, POPULATION, LOOKS };
+enum { UPLOAD, CLAIM, POPULATION, READS };
 
-static enum ctl_awaits read_state(struct ctl_awaited *a, struct dc_err *err)
+static enum ctl_awaits read_state(struct ctl_upload_claim *a, struct dc_err *err)
 {
-    struct ctl_question q[LOOKS] = {
+    struct ctl_question q[READS] = {
         {.request = {.ref = {DC_KUBE_UPLOAD, a->ns, a->upload, NULL}}},
         {.request = {.ref = {DC_KUBE_PVC, a->ns, a->claim, NULL}}},
         {.request = {.ref = {DC_KUBE_POPULATION, a->ns, a->claim, NULL}}},
@@ -283,28 +270,29 @@ static enum ctl_awaits read_state(struct ctl_awaited *a, struct dc_err *err)
     enum ctl_awaits got = CTL_AWAITS_FAILED;
 
     forget_token(a);
-    ctl_ask(a->session, q, LOOKS);
+    ctl_ask(a->session, q, READS);
     /* An API server that starts again is waited for. */
-    for (size_t i = 0; i < LOOKS && err->kind == DC_OK; i++)
+    for (size_t i = 0; i < READS && err->kind == DC_OK; i++)
         if (q[i].answer != DC_KUBE_DONE && q[i].answer != DC_KUBE_UNKNOWN && i != POPULATION)
             *err = q[i].err;
     if (a->session->interrupted && err->kind == DC_OK)
         (void)dc_fail(err, DC_CANCELLED, 0, "interrupted");
     if (q[UPLOAD].answer == DC_KUBE_DONE && q[CLAIM].answer == DC_KUBE_DONE &&
         err->kind == DC_OK) {
-        json_decref(a->seen);
-        a->seen = json_incref(q[UPLOAD].body);
+        json_decref(a->observed);
+        a->observed = json_incref(q[UPLOAD].body);
         got = judge_state(a, q[CLAIM].body, q[POPULATION].body, err);
     } else if (err->kind == DC_OK) {
         print_waiting(a,
                       q[UPLOAD].answer != DC_KUBE_DONE ? q[UPLOAD].err.msg : q[CLAIM].err.msg);
     }
-    for (size_t i = 0; i < LOOKS; i++)
+    for (size_t i = 0; i < READS; i++)
         ctl_question_done(&q[i]);
     return got;
 }
 
-enum ctl_awaits ctl_awaited_ready(struct ctl_awaited *a, uint64_t until_ns, struct dc_err *err)
+enum ctl_awaits ctl_upload_claim_ready(struct ctl_upload_claim *a, uint64_t until_ns,
+                                       struct dc_err *err)
 {
     for (;;) {
         enum ctl_awaits got = read_state(a, err);
@@ -316,24 +304,24 @@ enum ctl_awaits ctl_awaited_ready(struct ctl_awaited *a, uint64_t until_ns, stru
                           "claim %s/%s is not ready for its data after %" PRIu64
                           " s (--patience): %s",
                           a->ns, a->claim, a->settings->patience_s,
-                          a->told[0] ? a->told : "`decant doctor` may say why");
+                          a->reported[0] ? a->reported : "`decant doctor` may say why");
             return CTL_AWAITS_FAILED;
         }
-        if (ctl_pause(a->session, LOOK_MS, err) != 0)
+        if (ctl_pause(a->session, POLL_MS, err) != 0)
             return CTL_AWAITS_FAILED;
     }
 }
 
 /* --- The note --- */
 
-bool ctl_awaited_begun(const struct ctl_awaited *a, const char *mark)
+bool ctl_upload_claim_begun(const struct ctl_upload_claim *a, const char *mark)
 {
-    const char *has = a->seen ? dc_json_annotation(a->seen, MARK_KEY) : NULL;
+    const char *has = a->observed ? dc_json_annotation(a->observed, MARK_KEY) : NULL;
 
     return has && strcmp(has, mark) == 0;
 }
 
-void ctl_awaited_note(struct ctl_awaited *a, const char *mark)
+void ctl_upload_claim_note(struct ctl_upload_claim *a, const char *mark)
 {
     dc_autojson json_t *body =
         json_pack("{s{s{ss}}}", "metadata", "annotations", MARK_KEY, mark);
@@ -341,7 +329,7 @@ void ctl_awaited_note(struct ctl_awaited *a, const char *mark)
                                             .ref = {DC_KUBE_UPLOAD, a->ns, a->upload, NULL},
                                             .body = body};
     dc_autojson json_t *after = NULL;
-    struct dc_err ignored = {0}; /* then another run begins anew */
+    struct dc_err ignored = {0}; /* then another run starts over */
 
     if (body)
         (void)ctl_ask_one(a->session, &request, &after, &ignored);
@@ -349,7 +337,7 @@ void ctl_awaited_note(struct ctl_awaited *a, const char *mark)
 
 /* --- Bound --- */
 
-int ctl_awaited_bound(struct ctl_awaited *a, uint64_t until_ns, struct dc_err *err)
+int ctl_upload_claim_bound(struct ctl_upload_claim *a, uint64_t until_ns, struct dc_err *err)
 {
     for (;;) {
         dc_autojson json_t *claim = NULL;
@@ -366,15 +354,15 @@ int ctl_awaited_bound(struct ctl_awaited *a, uint64_t until_ns, struct dc_err *e
                 "claim %s/%s has its data and is not Bound yet; kubectl describe pvc "
                 "%s says what it waits for",
                 a->ns, a->claim, a->claim);
-        if (ctl_pause(a->session, LOOK_MS, err) != 0)
+        if (ctl_pause(a->session, POLL_MS, err) != 0)
             return -1;
     }
 }
 
-void ctl_awaited_done(struct ctl_awaited *a)
+void ctl_upload_claim_done(struct ctl_upload_claim *a)
 {
     forget_token(a);
     free(a->upload);
     free(a->claim_uid);
-    json_decref(a->seen);
+    json_decref(a->observed);
 }

@@ -93,7 +93,7 @@ static void take(struct ctl_question *q, enum dc_kube_answer answer, enum dc_err
     (void)dc_fail(&q->err, kind, 0, "the server's word");
 }
 
-static void rights_put(struct ctl_seen *s)
+static void rights_put(struct ctl_observation *s)
 {
     struct dc_err err = {0};
 
@@ -104,12 +104,12 @@ static void rights_put(struct ctl_seen *s)
             json_pack("{s{sb}}", "status", "allowed", (int)s->rights.right[i].needed));
 }
 
-static void begin(struct ctl_seen *s)
+static void begin(struct ctl_observation *s)
 {
-    *s = (struct ctl_seen){.ns = "decant-system",
-                           .volumes_ns = "decant-volumes",
-                           .now_ms = dc_clock_wall_ms(),
-                           .patience_s = 300};
+    *s = (struct ctl_observation){.ns = "decant-system",
+                                  .volumes_ns = "decant-volumes",
+                                  .now_ms = dc_clock_wall_ms(),
+                                  .patience_s = 300};
     put(&s->object[CTL_CRD_IMPORTS], crd("status", "size"));
     put(&s->object[CTL_CRD_CLONES], crd("spec", "x"));
     put(&s->object[CTL_CRD_UPLOADS], crd("spec", "x"));
@@ -138,7 +138,7 @@ static void begin(struct ctl_seen *s)
     rights_put(s);
 }
 
-static void end(struct ctl_seen *s)
+static void end(struct ctl_observation *s)
 {
     for (size_t i = 0; i < CTL_OBJECTS; i++)
         ctl_question_done(&s->object[i]);
@@ -175,7 +175,7 @@ static json_t *claims_of(const char *status, int64_t age_s, bool as_population)
     "\"ChecksumMismatch\","                                                     \
     "\"message\":\"other bytes\"}]}"
 
-static void put_claim(struct ctl_seen *s, const char *status, int64_t age_s)
+static void put_claim(struct ctl_observation *s, const char *status, int64_t age_s)
 {
     put(&s->list[CTL_CLAIMS], claims_of(NULL, age_s, false));
     put(&s->list[CTL_POPULATIONS], status ? claims_of(status, age_s, true) : json_array());
@@ -219,7 +219,7 @@ enum fault {
     FAULTS,
 };
 
-static void break_api(struct ctl_seen *s, enum fault what)
+static void break_api(struct ctl_observation *s, enum fault what)
 {
     switch ((int)what) {
     case CRD_MISSING:
@@ -256,7 +256,7 @@ static void break_api(struct ctl_seen *s, enum fault what)
     }
 }
 
-static void break_running(struct ctl_seen *s, enum fault what)
+static void break_running(struct ctl_observation *s, enum fault what)
 {
     switch ((int)what) {
     case LEASE_MISSING:
@@ -297,7 +297,7 @@ static void break_running(struct ctl_seen *s, enum fault what)
     }
 }
 
-static void break_tls(struct ctl_seen *s, enum fault what)
+static void break_tls(struct ctl_observation *s, enum fault what)
 {
     switch ((int)what) {
     case SECRET_MISSING:
@@ -322,7 +322,7 @@ static void break_tls(struct ctl_seen *s, enum fault what)
     }
 }
 
-static void break_storage(struct ctl_seen *s, enum fault what)
+static void break_storage(struct ctl_observation *s, enum fault what)
 {
     switch ((int)what) {
     case NO_CSIDRIVER:
@@ -409,7 +409,7 @@ static const struct {
     {CLAIM_NOT_SEEN, CTL_WRONG, 1, "claims", "the controller has not told of it for "},
 };
 
-static void check_all(const struct ctl_seen *s, struct ctl_findings *f)
+static void check_all(const struct ctl_observation *s, struct ctl_findings *f)
 {
     ctl_check_crds(s, f);
     ctl_check_namespaces(s, f);
@@ -439,7 +439,7 @@ static void each_fault_is_told(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
-        struct ctl_seen s;
+        struct ctl_observation s;
 
         begin(&s);
         break_api(&s, cases[i].fault);

@@ -10,9 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "cli/claim_list.h"
-#include "cli/claim_proof.h"
-#include "cli/status_table.h"
+#include "cli/claims.h"
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
 
@@ -150,11 +148,11 @@ static void bound_is_no_proof(void **state)
     assert_false(ctl_claim_is_unfilled(claim, volume, NULL));
 }
 
-static void make(struct ctl_shown *ret, json_t *of_claims, json_t *of_populations)
+static void make(struct ctl_claim_list *ret, json_t *of_claims, json_t *of_populations)
 {
     struct dc_err err = {0};
 
-    assert_int_equal(ctl_shown_make(of_claims, of_populations, NOW_MS, ret, &err), 0);
+    assert_int_equal(ctl_claim_list_make(of_claims, of_populations, NOW_MS, ret, &err), 0);
 }
 
 static void says(const char *text, const char *what)
@@ -175,7 +173,7 @@ static void a_table(void **state)
         "a-done   Succeeded  [====================]   100%   -              -         node-2\n"
         "4 claims: 1 Filling, 1 Resolving, 1 Waiting, 1 Succeeded\n";
     dc_autojson json_t *c = from(claims), *p = from(populations);
-    DC_AUTO(ctl_shown_done) struct ctl_shown shown = {0};
+    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
@@ -188,7 +186,7 @@ static void a_table(void **state)
 static void a_small_terminal(void **state)
 {
     dc_autojson json_t *c = from(claims), *p = from(populations);
-    DC_AUTO(ctl_shown_done) struct ctl_shown shown = {0};
+    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
     size_t lines = 0;
 
@@ -208,7 +206,7 @@ static void a_small_terminal(void **state)
 static void lines(void **state)
 {
     dc_autojson json_t *c = from(claims), *p = from(populations);
-    DC_AUTO(ctl_shown_done) struct ctl_shown shown = {0};
+    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
@@ -228,7 +226,7 @@ static void no_control_characters(void **state)
         "\"phase\":\"Failed\",\"conditions\":[{\"type\":\"Populated\",\"reason\":\"R\","
         "\"message\":\"a\\u001b[2Jb\\u009b2Jc\\nd\\u00fc\"}]") "]");
     dc_autojson json_t *none = json_array();
-    DC_AUTO(ctl_shown_done) struct ctl_shown shown = {0};
+    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
@@ -240,7 +238,7 @@ static void no_control_characters(void **state)
 static void as_json(void **state)
 {
     dc_autojson json_t *c = from(claims), *p = from(populations);
-    DC_AUTO(ctl_shown_done) struct ctl_shown shown = {0};
+    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
 
     (void)state;
     make(&shown, c, p);

@@ -12,8 +12,7 @@
 
 #include <cmocka.h>
 
-#include "cli/download_export.h"
-#include "cli/download_target.h"
+#include "cli/download.h"
 #include "lib/dir_fixture.h"
 
 /* --- The URL --- */

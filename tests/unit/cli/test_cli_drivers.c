@@ -78,7 +78,7 @@ static const struct {
      "driver b.example: claim n/c on node node-1: CSI driver b.example does not answer"},
 };
 
-static void list(struct ctl_seen *s, enum ctl_listed which, const char *text)
+static void list(struct ctl_observation *s, enum ctl_listed which, const char *text)
 {
     s->list[which] = (struct ctl_question){.answer = DC_KUBE_DONE, .body = from(text)};
 }
@@ -95,7 +95,7 @@ static void drivers_are_judged(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        struct ctl_seen s = {.ns = "decant-system"};
+        struct ctl_observation s = {.ns = "decant-system"};
         dc_autofree struct ctl_findings *f = calloc(1, sizeof *f);
 
         s.object[CTL_DEPLOYMENT].body = from(DEPLOYMENT);
@@ -133,7 +133,7 @@ static void known_drivers_are_direct(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(options); i++) {
-        struct ctl_seen s = {.ns = "decant-system"};
+        struct ctl_observation s = {.ns = "decant-system"};
         dc_autofree struct ctl_findings *f = calloc(1, sizeof *f);
 
         s.object[CTL_DEPLOYMENT].body =
@@ -157,7 +157,7 @@ static void known_drivers_are_direct(void **state)
 /* What Helm has installed is not to be installed beside it in another way. */
 static void advice_is_for_the_installer(void **state)
 {
-    struct ctl_seen s = {.ns = "release", .volumes_ns = "hidden"};
+    struct ctl_observation s = {.ns = "release", .volumes_ns = "hidden"};
     dc_autofree struct ctl_findings *f = calloc(1, sizeof *f);
 
     (void)state;

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cli/finding.h"
+#include "cli/check.h"
 
 static void as_text_and_json(void **state)
 {
@@ -16,9 +16,9 @@ static void as_text_and_json(void **state)
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16), narrow = DC_BUF(1 << 16);
 
     (void)state;
-    ctl_find(&f, CTL_OK, "crds", NULL, "all %d are there", 4);
-    ctl_find(&f, CTL_WRONG, "controller", "look at its log",
-             "nobody leads\033[2J since a while");
+    ctl_add_finding(&f, CTL_OK, "crds", NULL, "all %d are there", 4);
+    ctl_add_finding(&f, CTL_WRONG, "controller", "look at its log",
+                    "nobody leads\033[2J since a while");
     ctl_findings_text(&f, 0, &page);
     assert_string_equal(page.data, "ok     crds        all 4 are there\n"
                                    "wrong  controller  nobody leads?[2J since a while\n"
@@ -40,7 +40,7 @@ static void too_many(void **state)
 
     (void)state;
     for (size_t i = 0; i < CTL_FINDINGS_MAX + 3; i++)
-        ctl_find(&f, CTL_NOTE, "claims", "wait", "claim %zu", i);
+        ctl_add_finding(&f, CTL_NOTE, "claims", "wait", "claim %zu", i);
     ctl_findings_text(&f, 0, &page);
     assert_non_null(strstr(page.data, "... and 3 more\n"));
     ctl_findings_done(&f);

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "cli/protect_object.h"
+#include "cli/commands.h"
 
 #define NOW_MS 1767225600000 /* 2026-01-01T00:00:00Z */
 
