@@ -4,6 +4,8 @@ target_link_options(test_files PRIVATE -Wl,--wrap=openat)
 foreach(module backoff buf checksum_list claim_size clock digest err json log safe_name num opts pasted stage visible)
     decant_test(unit ${module} LINK decant_base)
 endforeach()
+decant_test(unit thread LINK decant_base)
+target_link_options(test_thread PRIVATE -Wl,--wrap=pthread_create)
 decant_test(unit x509 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c LINK decant_base PkgConfig::OPENSSL)
 
 if(NOT DECANT_SANITIZE)

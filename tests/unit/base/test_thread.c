@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/base/test_thread.c - each item arrives once and in order, and every wait can be ended. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/clock.h"
+#include "base/thread.h"
+
+enum { ITEMS = 1000 };
+
+struct item {
+    struct dc_link link; /* first: a link is its item */
+    unsigned visits;
+};
+
+struct pool {
+    struct dc_threads threads;
+    struct dc_queue todo, done;
+    bool ran[DC_THREADS_MAX];
+    unsigned ends;
+};
+
+static unsigned threads_left;
+
+int __real_pthread_create(pthread_t *id, const pthread_attr_t *attr, void *(*run)(void *),
+                          void *arg);
+int __wrap_pthread_create(pthread_t *id, const pthread_attr_t *attr, void *(*run)(void *),
+                          void *arg);
+
+int __wrap_pthread_create(pthread_t *id, const pthread_attr_t *attr, void *(*run)(void *),
+                          void *arg)
+{
+    if (threads_left == 0)
+        return EAGAIN;
+    threads_left--;
+    return __real_pthread_create(id, attr, run, arg);
+}
+
+static void visit_items(void *arg, unsigned index)
+{
+    struct pool *p = arg;
+    struct dc_link *link;
+
+    p->ran[index] = true;
+    while ((link = dc_queue_take(&p->todo))) {
+        ((struct item *)link)->visits++;
+        (void)dc_queue_put(&p->done, link);
+    }
+}
+
+static void end_pool(void *arg)
+{
+    struct pool *p = arg;
+
+    p->ends++;
+    dc_queue_end(&p->done);
+}
+
+static int start_pool(struct pool *p, unsigned threads_possible)
+{
+    *p = (struct pool){.threads = {.run = visit_items, .ended = end_pool, .arg = p}};
+    dc_queue_init(&p->todo);
+    dc_queue_init(&p->done);
+    threads_left = threads_possible;
+    return dc_threads_start(&p->threads, DC_THREADS_MAX);
+}
+
+static void stop_pool(struct pool *p)
+{
+    dc_threads_join(&p->threads);
+    dc_queue_done(&p->todo);
+    dc_queue_done(&p->done);
+}
+
+static void any_number_of_threads_visits_each_item_once(void **state)
+{
+    (void)state;
+    for (unsigned n = 1; n <= DC_THREADS_MAX; n++) {
+        struct item items[ITEMS] = {0};
+        unsigned back = 0;
+        struct pool p;
+
+        assert_int_equal(start_pool(&p, n), 0);
+        for (unsigned i = 0; i < ITEMS; i++)
+            (void)dc_queue_put(&p.todo, &items[i].link);
+        dc_queue_end(&p.todo);
+        while (dc_queue_take(&p.done))
+            back++;
+        stop_pool(&p);
+        assert_int_equal(back, ITEMS);
+        assert_int_equal(p.ends, 1);
+        for (unsigned i = 0; i < ITEMS; i++)
+            assert_int_equal(items[i].visits, 1);
+        for (unsigned i = 0; i < DC_THREADS_MAX; i++)
+            assert_int_equal(p.ran[i], i < n);
+    }
+}
+
+static void no_thread_is_an_error_and_nothing_ends(void **state)
+{
+    struct pool p;
+
+    (void)state;
+    assert_int_equal(start_pool(&p, 0), EAGAIN);
+    stop_pool(&p);
+    assert_int_equal(p.ends, 0);
+}
+
+static void cancelling_wakes_all_that_wait(void **state)
+{
+    struct pool p;
+
+    (void)state;
+    assert_int_equal(start_pool(&p, DC_THREADS_MAX), 0);
+    dc_queue_cancel(&p.todo);
+    stop_pool(&p);
+    assert_int_equal(p.ends, 1);
+}
+
+static void a_queue_keeps_the_order_and_says_when_it_was_empty(void **state)
+{
+    struct dc_link a, b, c;
+    struct dc_queue q;
+
+    (void)state;
+    dc_queue_init(&q);
+    assert_null(dc_queue_poll(&q));
+    assert_true(dc_queue_put(&q, &a));
+    assert_ptr_equal(dc_queue_take(&q), &a);
+    assert_true(dc_queue_put(&q, &b));
+    assert_false(dc_queue_put(&q, &a));
+    assert_false(dc_queue_put(&q, &c));
+    assert_ptr_equal(dc_queue_poll(&q), &b);
+    dc_queue_end(&q);
+    assert_ptr_equal(dc_queue_take(&q), &a);
+    dc_queue_cancel(&q);
+    dc_queue_end(&q);
+    assert_int_equal(dc_queue_get_state(&q), DC_QUEUE_CANCELLED);
+    assert_null(dc_queue_take(&q));
+    assert_ptr_equal(dc_queue_poll(&q), &c);
+    dc_queue_done(&q);
+}
+
+static void a_wait_ends_at_its_time_and_not_before(void **state)
+{
+    const uint64_t until = dc_clock_ns() + 2 * DC_NS_PER_MS;
+    struct dc_monitor m;
+
+    (void)state;
+    dc_monitor_init(&m);
+    dc_monitor_lock(&m);
+    while (dc_monitor_wait_until(&m, until))
+        continue;
+    assert_true(dc_clock_ns() >= until);
+    dc_monitor_unlock(&m);
+    dc_monitor_done(&m);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(any_number_of_threads_visits_each_item_once),
+        cmocka_unit_test(no_thread_is_an_error_and_nothing_ends),
+        cmocka_unit_test(cancelling_wakes_all_that_wait),
+        cmocka_unit_test(a_queue_keeps_the_order_and_says_when_it_was_empty),
+        cmocka_unit_test(a_wait_ends_at_its_time_and_not_before),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
