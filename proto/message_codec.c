@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/secure_free.h"
+#include "base/secret_text.h"
 #include "proto/rpc_priv.h"
 #include "proto/wire.h"
 

@@ -5,7 +5,7 @@
 #include <grpc/support/log.h>
 #include <string.h>
 
-#include "base/keep_openssl.h"
+#include "base/startup.h"
 #include "decant/log.h"
 #include "proto/rpc_priv.h"
 

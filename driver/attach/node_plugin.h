@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "attach/attach.h"
-#include "base/safe_name.h"
+#include "base/text.h"
 #include "proto/csi.pb-c.h"
 #include "proto/rpc.h"
 

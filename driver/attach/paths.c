@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "base/digest.h"
-#include "base/safe_name.h"
+#include "base/text.h"
 
 #define CSI_DIR  "plugins/kubernetes.io/csi"
 #define NAME_LEN 253 /* bytes of a Kubernetes object's name */

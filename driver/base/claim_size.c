@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/claim_size.c - see claim_size.h.
- *
- * A file system takes 6 % of a volume at most, but more of a small one: mkfs.ext4 gives it a journal that is large for
+ * base/claim_size.c - A file system takes 6 % of a volume at most, but more of a small one: mkfs.ext4 gives it a
+ * journal that is large for
  * it, and below 512 MiB four times as many inodes (mke2fs.conf(5), "small"; ext2fs_default_journal_size()).
  */
 #include "base/claim_size.h"
@@ -94,4 +93,16 @@ uint64_t dc_claim_disk_bytes(uint64_t capacity)
     unsigned __int128 left = (unsigned __int128)capacity * (100 - OVERHEAD_PERCENT) / 100;
 
     return dc_align_down((uint64_t)left, DC_MIB);
+}
+
+bool dc_claim_fit_disk(json_t *claim, int64_t disk)
+{
+    json_t *requests = dc_json_at(claim, "spec.resources.requests");
+
+    if (!dc_json_text_is(claim, "kind", "PersistentVolumeClaim") || disk <= 0 ||
+        (uint64_t)disk <= dc_json_quantity(requests, "storage"))
+        return true;
+    if (!dc_json_text_is(claim, "spec.volumeMode", "Block"))
+        disk = (int64_t)dc_claim_needed_bytes((uint64_t)disk, false);
+    return dc_json_put(requests, "storage", json_sprintf("%lld", (long long)disk));
 }

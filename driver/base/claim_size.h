@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/json.h"
+
 /*
  * The claim to ask for: whole MiB, and for a file system with what its own structures take, so that the disk fits into
  * a new ext4 of that size and of each larger one. UINT64_MAX when it cannot be told.
@@ -18,3 +20,9 @@ uint64_t dc_claim_least_bytes(uint64_t disk, bool block);
 
 /* The disk that a claim of that size gets, in whole MiB, if its file system has room for it: all but 6 %. */
 uint64_t dc_claim_disk_bytes(uint64_t capacity);
+
+/*
+ * Let a claim ask for at least its disk, or the tar of its files: a driver may have made the volume that was exported
+ * larger than its claim had asked for. Other objects stay as they are. False: out of memory.
+ */
+bool dc_claim_fit_disk(json_t *claim, int64_t disk);

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/visible.h"
+#include "base/text.h"
 
 #define LINE_MAX_BYTES 4096
 

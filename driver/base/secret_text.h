@@ -12,3 +12,9 @@ static inline void dc_secret_free(char **text)
     free(*text);
     *text = NULL;
 }
+
+/*
+ * Bytes. A Secret is at most 1 MiB, and what we take of one at most 64 KiB; larger pieces of memory hold
+ * images, and clearing them would touch pages that nobody has used.
+ */
+#define DC_WIPE_MAX (256u << 10)

@@ -17,7 +17,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/secure_free.h"
+#include "base/secret_text.h"
 
 /* GNU C Library manual, "Replacing malloc": the library's own go on working behind ours. */
 void __libc_free(void *p);

@@ -15,7 +15,6 @@
 #include "base/files.h"
 #include "base/pem.h"
 #include "base/secret_text.h"
-#include "base/signature.h"
 #include "decant/cleanup.h"
 
 #define PREFIX   "decant1."

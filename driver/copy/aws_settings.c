@@ -9,8 +9,8 @@
 
 #include "base/buf.h"
 #include "base/num.h"
-#include "base/pasted.h"
 #include "base/secret_text.h"
+#include "base/text.h"
 #include "decant/cleanup.h"
 
 enum setting { KEY_ID, SECRET, TOKEN, REGION, ENDPOINT, SETTINGS };

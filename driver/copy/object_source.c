@@ -12,7 +12,7 @@
 #include "base/buf.h"
 #include "base/files.h"
 #include "base/num.h"
-#include "base/pasted.h"
+#include "base/text.h"
 #include "bucket/object_url.h"
 #include "copy/aws_settings.h"
 #include "decant/cleanup.h"

@@ -11,8 +11,8 @@
 
 #include "base/buf.h"
 #include "base/num.h"
-#include "base/pasted.h"
 #include "base/secret_text.h"
+#include "base/text.h"
 #include "copy/object_source.h"
 #include "decant/cleanup.h"
 #include "net/address.h"

@@ -2,7 +2,7 @@
 /* csi/driver.h - the reference driver: its settings, its volumes, its services. */
 #pragma once
 #include "base/opts.h"
-#include "base/safe_name.h"
+#include "base/text.h"
 #include "csi/capability.h"
 #include "csi/copy_jobs.h"
 #include "csi/store.h"

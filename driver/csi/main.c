@@ -8,7 +8,7 @@
 #include "base/buf.h"
 #include "base/num.h"
 #include "base/opts.h"
-#include "base/signals.h"
+#include "base/startup.h"
 #include "csi/crash_cleanup.h"
 #include "csi/driver.h"
 #include "csi/freeze.h"

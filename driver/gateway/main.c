@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "base/opts.h"
-#include "base/signals.h"
+#include "base/startup.h"
 #include "decant/log.h"
 #include "gateway/gateway.h"
 #include "proto/rpc.h"

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "base/buf.h"
-#include "base/fit_claim.h"
+#include "base/claim_size.h"
 #include "base/secret_text.h"
 #include "gateway/download_request.h"
 #include "gateway/export_access.h"

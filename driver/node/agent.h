@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-#include "base/safe_name.h"
+#include "base/text.h"
 #include "decant/agent.h"
 #include "decant/err.h"
 #include "node/address_policy.h"

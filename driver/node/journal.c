@@ -14,7 +14,7 @@
 #include "base/buf.h"
 #include "base/files.h"
 #include "base/json.h"
-#include "base/safe_name.h"
+#include "base/text.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 

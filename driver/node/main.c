@@ -14,7 +14,7 @@
 
 #include "base/num.h"
 #include "base/opts.h"
-#include "base/signals.h"
+#include "base/startup.h"
 #include "decant/agent.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"

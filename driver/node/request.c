@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "base/checksum_list.h"
-#include "base/safe_name.h"
+#include "base/text.h"
 #include "decant/cleanup.h"
 #include "net/header.h"
 #include "node/disk_push.h"

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "decant/cleanup.h"
 #include "web/text.h"
 
@@ -106,13 +107,6 @@ void dc_metrics_free(struct dc_metrics *m)
 
 /* --- Families --- */
 
-static bool ends_in(const char *s, const char *end)
-{
-    size_t len = strlen(s), end_len = strlen(end);
-
-    return len >= end_len && strcmp(s + len - end_len, end) == 0;
-}
-
 static int check_name(const struct dc_metric *what, struct dc_err *err)
 {
     bool counts = what->kind == DC_METRIC_COUNTER;
@@ -121,12 +115,12 @@ static int check_name(const struct dc_metric *what, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "'%s' is no metric: letters, digits, '_' and ':', no digit first",
                        what->name);
-    if (counts != ends_in(what->name, "_total"))
+    if (counts != dc_ends_with(what->name, "_total"))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "metric %s: names of counters, and no others, end in _total",
                        what->name);
-    if (ends_in(what->name, "_bucket") || ends_in(what->name, "_sum") ||
-        ends_in(what->name, "_count"))
+    if (dc_ends_with(what->name, "_bucket") || dc_ends_with(what->name, "_sum") ||
+        dc_ends_with(what->name, "_count"))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "metric %s: _bucket, _sum and _count are what histograms add",
                        what->name);

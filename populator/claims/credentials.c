@@ -5,8 +5,8 @@
 
 #include "base/json.h"
 #include "base/num.h"
-#include "base/pasted.h"
 #include "base/secret_text.h"
+#include "base/text.h"
 #include "claims/claim_findings.h"
 #include "claims/docker_login.h"
 #include "claims/source.h"

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/safe_name.h"
+#include "base/text.h"
 
 struct dc_caches;
 struct dc_observe_config;

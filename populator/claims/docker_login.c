@@ -14,9 +14,8 @@
 
 #include "base/buf.h"
 #include "base/json.h"
-#include "base/pasted.h"
-#include "base/safe_name.h"
 #include "base/secret_text.h"
+#include "base/text.h"
 #include "kube/base64.h"
 #include "registry/reference.h"
 

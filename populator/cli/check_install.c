@@ -9,7 +9,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "base/x509.h"
+#include "base/pem.h"
 #include "cli/text.h"
 #include "kube/base64.h"
 #include "kube/yaml_tree.h"

@@ -8,7 +8,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/keep_openssl.h"
+#include "base/startup.h"
 #include "cli/commands.h"
 #include "copy/commands.h"
 #include "copy/signals.h"

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/visible.h"
+#include "base/text.h"
 
 void ctl_text_clean(struct dc_buf *out, const char *s)
 {

@@ -9,7 +9,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "base/signals.h"
+#include "base/startup.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "proto/rpc.h"

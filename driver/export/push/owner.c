@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "decant/cleanup.h"
@@ -280,13 +281,6 @@ struct removing {
     } found;
 };
 
-static bool ends_in(const char *name, const char *ending)
-{
-    const size_t len = strlen(name), n = strlen(ending);
-
-    return len > n && strcmp(name + len - n, ending) == 0;
-}
-
 static int count_object(void *arg, const char *name, uint64_t size, struct dc_err *err)
 {
     struct removing *r = arg;
@@ -295,11 +289,11 @@ static int count_object(void *arg, const char *name, uint64_t size, struct dc_er
     (void)err;
     r->found.has_mark |= strcmp(name, r->mark) == 0;
     r->found.has_manifests |= is_manifests;
-    r->found.has_index |= ends_in(name, DC_CHAIN_ENDING);
+    r->found.has_index |= dc_ends_with(name, DC_CHAIN_ENDING);
     if (!r->text || !has_object(r->text, name))
         return 0;
     r->found.count++;
-    if (!is_manifests && !ends_in(name, DC_BACKUP_ETAGS))
+    if (!is_manifests && !dc_ends_with(name, DC_BACKUP_ETAGS))
         r->found.bytes += size;
     return 0;
 }
@@ -327,7 +321,7 @@ static int add_volume(void *arg, const char *name, uint64_t size, struct dc_err 
     dc_autofree char *index = NULL;
 
     (void)size;
-    if (!ends_in(name, DC_CHAIN_ENDING) || !dc_chain_is_name(name))
+    if (!dc_ends_with(name, DC_CHAIN_ENDING) || !dc_chain_is_name(name))
         return 0;
     const int len = (int)(strlen(name) - strlen(DC_CHAIN_ENDING));
     bool is_named = mentions(r->manifests, '/', len, name, DC_CHAIN_ENDING);

@@ -8,10 +8,9 @@
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/num.h"
-#include "base/pasted.h"
 #include "base/pem.h"
 #include "base/secret_text.h"
-#include "base/signature.h"
+#include "base/text.h"
 
 #define TOKEN_URL "https://oauth2.googleapis.com/token"
 #define SCOPE     "https://www.googleapis.com/auth/devstorage.read_only"

@@ -15,7 +15,7 @@
 
 #include "base/buf.h"
 #include "base/num.h"
-#include "base/pasted.h"
+#include "base/text.h"
 #include "decant/cleanup.h"
 #include "net/url.h"
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/buf.h"
-#include "base/pasted.h"
+#include "base/text.h"
 #include "decant/cleanup.h"
 
 static void curlu_free_at(CURLU **u)

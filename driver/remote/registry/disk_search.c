@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/safe_name.h"
+#include "base/text.h"
 
 #define FOLDER     "disk"
 #define REMOVED    ".wh."

@@ -8,7 +8,7 @@
 
 #include "base/buf.h"
 #include "base/num.h"
-#include "base/pasted.h"
+#include "base/text.h"
 
 enum { TOKEN_SECONDS = 60 }; /* what a token holds when nothing is said */
 

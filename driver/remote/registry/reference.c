@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/pasted.h"
+#include "base/text.h"
 #include "decant/cleanup.h"
 
 #define EXPECTED "expected docker://HOST/NAME:TAG or docker://HOST/NAME@DIGEST"

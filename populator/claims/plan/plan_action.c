@@ -5,7 +5,7 @@
 
 #include "base/backoff.h"
 #include "base/num.h"
-#include "base/visible.h"
+#include "base/text.h"
 #include "plan/steps.h"
 
 const char *dc_action_name(enum dc_action_kind kind)

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/pasted.h"
 #include "base/secret_text.h"
+#include "base/text.h"
 #include "exports/folder.h"
 #include "exports/login.h"
 #include "exports/manifests.h"

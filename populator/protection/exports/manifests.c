@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/claim_size.h"
 #include "base/clock.h"
-#include "base/fit_claim.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "exports/destination.h"

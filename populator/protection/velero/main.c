@@ -16,7 +16,7 @@
 
 #include "base/buf.h"
 #include "base/opts.h"
-#include "base/signals.h"
+#include "base/startup.h"
 #include "decant/log.h"
 #include "velero/service.h"
 

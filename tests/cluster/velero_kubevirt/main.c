@@ -14,7 +14,7 @@
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/num.h"
-#include "base/signals.h"
+#include "base/startup.h"
 #include "proto/go_plugin.pb-c.h"
 #include "proto/health.pb-c.h"
 #include "proto/msg.h"

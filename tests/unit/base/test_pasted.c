@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "base/pasted.h"
+#include "base/text.h"
 
 static void test_trim(void **state)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/x509.c: names, dates and signers of certificates made here. */
-#include "base/x509.h"
+/* base/pem.c: names, dates and signers of certificates made here. */
+#include "base/pem.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

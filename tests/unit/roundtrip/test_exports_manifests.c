@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "base/fit_claim.h"
+#include "base/claim_size.h"
 #include "base/num.h"
 #include "exports/definitions.h"
 #include "exports/manifests.h"
