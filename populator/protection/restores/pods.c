@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "restores/machine.h"
-#include "snapshots/machine.h"
 #include "snapshots/workload.h"
 
 #define NAME_SIZE 320

@@ -6,8 +6,7 @@
 #include "restores/apply.h"
 #include "restores/begin.h"
 #include "restores/observe.h"
-#include "snapshots/instance_type.h"
-#include "snapshots/references.h"
+#include "snapshots/workload.h"
 
 #define OBJECTS_MAX 2000 /* of a namespace, in one answer */
 

@@ -7,7 +7,7 @@
 #include "kube/resource.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
-#include "snapshots/instance_type.h"
+#include "snapshots/workload.h"
 
 /* One for each machine and snapshot: a second restore finds it there. */
 static json_t *make_name(const json_t *status, const json_t *snapshot, const char *matcher)

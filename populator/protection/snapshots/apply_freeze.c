@@ -4,8 +4,8 @@
 
 #include "kube/patch.h"
 #include "snapshots/apply.h"
-#include "snapshots/freeze.h"
 #include "snapshots/objects.h"
+#include "snapshots/plan.h"
 
 /* --- The finalizer --- */
 

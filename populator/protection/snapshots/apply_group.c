@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "snapshots/apply.h"
-#include "snapshots/group.h"
+#include "snapshots/objects.h"
 
 /* Its VolumeSnapshots are there before it can be read, but the last of them may not say so yet. */
 #define NAMES_WAIT_S 1

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/apply_group.h - the requests about a VolumeGroupSnapshot: see group_plan.h. */
+/* snapshots/apply_group.h - the requests about a VolumeGroupSnapshot: see plan.c. */
 #pragma once
 #include "snapshots/control.h"
 

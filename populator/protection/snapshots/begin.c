@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/begin.c - see begin.h. */
+/* snapshots/begin.c - the first status of a WorkloadSnapshot: its volumes, their classes, and the record of its workload. */
 #include "snapshots/begin.h"
 
 #include <stdarg.h>
@@ -8,14 +8,10 @@
 
 #include "base/num.h"
 #include "runtime/names.h"
-#include "snapshots/group.h"
-#include "snapshots/hooks.h"
-#include "snapshots/instance_type.h"
-#include "snapshots/machine.h"
-#include "snapshots/references.h"
-#include "snapshots/snapshot_class.h"
+#include "snapshots/workload.h"
 
-#define NOTE_DEFAULT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
+#define NOTE_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
+#define NOTE_DEFAULT_GROUP_CLASS "groupsnapshot.storage.kubernetes.io/is-default-class"
 
 const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim,
                                        char ret[DC_WS_NAME_SIZE])
@@ -39,6 +35,97 @@ __attribute__((format(printf, 3, 4))) static bool refuse(struct dc_ws_refusal *r
     (void)vsnprintf(r->message, sizeof r->message, fmt, args);
     va_end(args);
     return false;
+}
+
+/* --- Classes, and whether all volumes are taken as a group --- */
+
+static bool is_default(const json_t *class, const char *note)
+{
+    const char *value = dc_json_annotation(class, note);
+
+    return value && strcmp(value, "true") == 0;
+}
+
+/*
+ * The only class of the driver, or else the only one whose annotation note is "true". Classes are VolumeSnapshotClasses or
+ * VolumeGroupSnapshotClasses. NULL: *ret_count says if there are several.
+ */
+static const char *find_class(const json_t *classes, const char *driver, const char *note,
+                              size_t *ret_count)
+{
+    const char *any = NULL, *chosen = NULL;
+    size_t i, count = 0, defaults = 0;
+    const json_t *class;
+
+    json_array_foreach (classes, i, class) {
+        if (!dc_json_text_is(class, "driver", driver))
+            continue;
+        any = dc_json_str(class, "metadata.name");
+        count++;
+        if (is_default(class, note)) {
+            chosen = any;
+            defaults++;
+        }
+    }
+    *ret_count = count;
+    return count == 1 ? any : defaults == 1 ? chosen : NULL;
+}
+
+static json_t *make_no_group(const char *reason, json_t *message)
+{
+    return json_pack("{sb ss so}", "used", false, "reason", reason, "message", message);
+}
+
+/* Of all volumes; NULL: they have several. */
+static const char *find_driver(const json_t *volumes, const json_t *found)
+{
+    const char *driver = NULL;
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume) {
+        const char *claim = dc_json_text_or_empty(volume, "claimName");
+        const char *own =
+            dc_json_text_or_empty(json_object_get(found, claim), "spec.csi.driver");
+
+        if (driver && strcmp(driver, own) != 0)
+            return NULL;
+        driver = own;
+    }
+    return driver;
+}
+
+json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
+                           const struct dc_ws_findings *f)
+{
+    const char *driver = find_driver(volumes, f->volumes), *class;
+    size_t count;
+
+    if (json_array_size(volumes) < 2)
+        return make_no_group("OneVolume", json_string("there is only one volume"));
+    if (!f->group_classes)
+        return make_no_group("NoVolumeGroupSnapshots",
+                             json_string("the cluster has no VolumeGroupSnapshots "
+                                         "(" DC_GROUP_SNAPSHOTS "/v1)"));
+    if (!driver)
+        return make_no_group("SeveralDrivers",
+                             json_string("the volumes belong to several drivers"));
+    class = find_class(f->group_classes, driver, NOTE_DEFAULT_GROUP_CLASS, &count);
+    if (!class && count == 0)
+        return make_no_group("NoGroupSnapshotClass",
+                             json_sprintf("there is no VolumeGroupSnapshotClass of the driver "
+                                          "%s; if it supports them, create one",
+                                          driver));
+    if (!class)
+        return make_no_group(
+            "SeveralGroupSnapshotClasses",
+            json_sprintf("the driver %s has %zu VolumeGroupSnapshotClasses; set the "
+                         "annotation " NOTE_DEFAULT_GROUP_CLASS ": \"true\" on one of them",
+                         driver, count));
+    return json_pack(
+        "{sb so ss}", "used", true, "name",
+        json_sprintf("workloadsnapshot-%s", dc_json_text_or_empty(snapshot, "metadata.uid")),
+        "volumeGroupSnapshotClassName", class);
 }
 
 /* --- Each claim --- */
@@ -151,7 +238,7 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
         return exclude(status, name, "NoCSIDriver",
                        "volume %s has no CSI driver, and so no snapshots",
                        dc_json_text_or_empty(claim, "spec.volumeName"));
-    class = dc_ws_find_class(classes, driver, NOTE_DEFAULT_CLASS, &count);
+    class = find_class(classes, driver, NOTE_DEFAULT_CLASS, &count);
     if (!class && count == 0)
         return exclude(
             status, name, "NoSnapshotClass",

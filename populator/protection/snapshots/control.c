@@ -11,10 +11,10 @@
 #include "snapshots/apply.h"
 #include "snapshots/apply_freeze.h"
 #include "snapshots/apply_group.h"
+#include "snapshots/begin.h"
 #include "snapshots/follow_schedule.h"
-#include "snapshots/freeze.h"
-#include "snapshots/hooks.h"
 #include "snapshots/objects.h"
+#include "snapshots/plan.h"
 #include "snapshots/read_source.h"
 
 /* The clock may be set: nothing is waited for longer than that. */

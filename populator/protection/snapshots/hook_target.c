@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/hook_target.c - see hook_target.h. */
+/* snapshots/hook_target.c - when the hooks of one pod or virtual machine run, so that a thaw is the last thing it sees. */
 #include "snapshots/hook_target.h"
 
 #include "base/num.h"

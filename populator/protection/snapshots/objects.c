@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/objects.c - see objects.h. Field names: deploy/crds/workloadsnapshots.yaml. */
+/*
+ * snapshots/objects.c - VolumeSnapshots, the VolumeGroupSnapshot, and the status of a WorkloadSnapshot.
+ *
+ * Field names: deploy/crds/workloadsnapshots.yaml.
+ */
 #include "snapshots/objects.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/num.h"
 #include "runtime/condition.h"
 #include "runtime/names.h"
+#include "snapshots/begin.h"
 
 json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name)
 {
@@ -152,4 +158,76 @@ json_t *dc_ws_first_status_make(json_t *status, const struct dc_ws_refusal *refu
                             now)))
         return NULL;
     return dc_steal(owned);
+}
+
+/* --- The group --- */
+
+const char *dc_ws_group_label(const json_t *snapshot, char ret[DC_WS_GROUP_LABEL_SIZE])
+{
+    (void)snprintf(ret, DC_WS_GROUP_LABEL_SIZE, DC_WS_LABEL_GROUP "%.*s", DC_UID_SIZE - 1,
+                   dc_json_text_or_empty(snapshot, "metadata.uid"));
+    return ret;
+}
+
+json_t *dc_ws_group_make(const json_t *snapshot)
+{
+    const json_t *group = dc_json_at(snapshot, "status.volumeGroupSnapshot");
+    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_GROUPSNAPSHOT);
+    char label[DC_WS_GROUP_LABEL_SIZE];
+
+    return json_pack("{ss ss so s{ss s{s{s{ss}}}}}", "apiVersion", r->api_version, "kind",
+                     r->kind, "metadata",
+                     dc_ws_owned_metadata(snapshot, dc_json_text_or_empty(group, "name")),
+                     "spec", "volumeGroupSnapshotClassName",
+                     dc_json_text_or_empty(group, "volumeGroupSnapshotClassName"), "source",
+                     "selector", "matchLabels", dc_ws_group_label(snapshot, label), "true");
+}
+
+json_t *dc_ws_group_label_patch(const json_t *snapshot, bool add)
+{
+    char label[DC_WS_GROUP_LABEL_SIZE];
+
+    return json_pack("{s{s{so}}}", "metadata", "labels", dc_ws_group_label(snapshot, label),
+                     add ? json_string("true") : json_null());
+}
+
+/* Anybody can add the owner to an older VolumeSnapshot of the claim, but that one has a class. */
+static bool is_member(const json_t *snapshot, const json_t *group)
+{
+    return !dc_json_str(snapshot, "spec.volumeSnapshotClassName") &&
+           dc_json_find(dc_json_at(snapshot, "metadata.ownerReferences"), "uid",
+                        dc_json_text_or_empty(group, "metadata.uid")) != NULL;
+}
+
+void dc_ws_group_find_members(json_t *volumes, const json_t *group, const json_t *all)
+{
+    const json_t *snapshot;
+    size_t i;
+
+    json_array_foreach (all, i, snapshot) {
+        const char *claim =
+            dc_json_text_or_empty(snapshot, "spec.source.persistentVolumeClaimName");
+        const char *name = dc_json_text_or_empty(snapshot, "metadata.name");
+        json_t *size = dc_json_at(snapshot, "status.restoreSize");
+        json_t *volume = dc_json_find(volumes, "claimName", claim);
+
+        if (!volume || !is_member(snapshot, group) ||
+            !dc_json_bool(snapshot, "status.readyToUse") ||
+            !dc_json_put(volume, "volumeSnapshotName", json_string(name)))
+            continue;
+        if (size)
+            (void)json_object_set(volume, "restoreSize", size);
+        (void)json_object_del(volume, "volumeSnapshotClassName");
+    }
+}
+
+bool dc_ws_group_is_named(const json_t *volumes)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        if (json_object_get(volume, "volumeSnapshotClassName"))
+            return false;
+    return true;
 }

@@ -7,7 +7,6 @@
 
 #include "base/num.h"
 #include "kube/patch.h"
-#include "snapshots/group.h"
 #include "snapshots/objects.h"
 
 /* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */

@@ -26,7 +26,7 @@ struct dc_ws_volume {
     const char *error; /* also of one that is not there because another has its name */
 };
 
-/* One VolumeGroupSnapshot of all volumes, see group_plan.h. */
+/* One VolumeGroupSnapshot of all volumes, see plan.c. */
 struct dc_ws_group {
     bool used;     /* the status says that it is to be taken, or was   */
     bool tried;    /* ... or that it was to be                         */
@@ -39,7 +39,7 @@ struct dc_ws_group {
     int64_t error_s;   /* it has been there */
 };
 
-/* Hooks of pods, see freeze.h. */
+/* Hooks of pods, see plan.c. */
 struct dc_ws_freeze {
     bool hooked;        /* there are some                            */
     bool machine;       /* ... by the guest agent of a virtual machine */
@@ -109,6 +109,10 @@ struct dc_ws_plan {
 
 /* *ret borrows from o. */
 void dc_ws_plan_next(const struct dc_ws_observed *o, struct dc_ws_plan *ret);
+/* Of a snapshot that is being deleted. */
+void dc_ws_plan_deleted(const struct dc_ws_observed *o, struct dc_ws_plan *p);
+/* An earlier controller has begun the freeze, and nothing shows that its pre hooks have ended. */
+bool dc_ws_is_freeze_unknown(const struct dc_ws_observed *o);
 
 const char *dc_ws_phase_name(enum dc_ws_phase phase); /* "InProgress"; "" for a new one */
 enum dc_ws_phase dc_ws_phase_of(const char *name);

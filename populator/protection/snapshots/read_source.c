@@ -6,8 +6,8 @@
 
 #include "base/clock.h"
 #include "snapshots/apply.h"
-#include "snapshots/instance_type.h"
 #include "snapshots/objects.h"
+#include "snapshots/workload.h"
 
 #define OBJECTS_MAX 2000 /* of a namespace, in one answer */
 

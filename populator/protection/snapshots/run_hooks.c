@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/run_hooks.c - see run_hooks.h. */
+/* snapshots/run_hooks.c - run hooks in pods and freeze virtual machines, on a timer of their own. */
 #include "snapshots/run_hooks.h"
 
 #include <stdio.h>
@@ -10,13 +10,12 @@
 #include "base/num.h"
 #include "kube/exec.h"
 #include "kube/status.h"
-#include "snapshots/machine.h"
 
 #define WORDS_MAX 64 /* of a command */
 #define TEXT_SIZE 400
 /* The connection of a pre hook stays open for so long after its time-out, to see it end. */
 #define OVERTIME_S 3600
-/* What Windows says, which thaws by itself after 10 s. KubeVirt passes on nothing but the text. */
+/* What Windows says, which thaws by itself after 10 s. */
 #define THAWED_BY_GUEST "fsfreeze is limited"
 
 /* One hook of one target. */
@@ -162,6 +161,7 @@ static void on_machine(void *arg, const struct dc_kube_reply *reply)
 {
     struct run *run = arg;
     const bool before = run == &run->target->pre;
+    /* Not our text: KubeVirt passes on what the guest says, and nothing else. */
     const bool by_guest = !before && strstr(reply->err.msg, THAWED_BY_GUEST);
 
     if (by_guest)
@@ -169,12 +169,18 @@ static void on_machine(void *arg, const struct dc_kube_reply *reply)
     end_run(run, by_guest ? DC_WS_RAN : judge_machine(reply, before), reply->err.msg, false);
 }
 
+/* KubeVirt thaws the machine itself after that time. */
+static json_t *make_freeze_body(const json_t *hook)
+{
+    return json_pack("{so}", "unfreezeTimeout",
+                     json_sprintf("%llds", (long long)dc_json_int(hook, "timeoutSeconds")));
+}
+
 static int start_machine(struct run *run, struct dc_err *err)
 {
     const struct target *t = run->target;
     const bool before = run == &t->pre;
-    dc_autojson json_t *body =
-        before ? dc_ws_freeze_body(dc_json_int(run->hook, "timeoutSeconds")) : json_object();
+    dc_autojson json_t *body = before ? make_freeze_body(run->hook) : json_object();
     const struct dc_kube_request request = {.verb = DC_KUBE_REPLACE,
                                             .ref = {DC_KUBE_RUNNINGMACHINE, get_ns(t->all),
                                                     t->name, before ? "freeze" : "unfreeze"},

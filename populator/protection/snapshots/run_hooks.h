@@ -35,7 +35,7 @@ struct dc_ws_ran_all {
 };
 
 /*
- * For the hooks in the status of snapshot: see hooks.h and machine.h. Those of status.pendingThaws are taken over from an
+ * For the hooks in the status of snapshot: see begin.h. Those of status.pendingThaws are taken over from an
  * earlier controller. DC_NO_MEMORY.
  */
 int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct dc_ws_runs **ret,

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/workload.c - see workload.h. Names of claims: Kubernetes v1.36, StatefulSet and ephemeral volumes. */
+/*
+ * snapshots/workload.c - the claims, pods and other objects that belong to a workload.
+ *
+ * Names of claims, and members of a PodSpec: Kubernetes v1.36. Fields, labels and annotations of virtual machines:
+ * kubevirt.io/api v1.6, core/v1/types.go and schema.go.
+ */
 #include "snapshots/workload.h"
 
 #include <stdio.h>
@@ -301,4 +306,186 @@ bool dc_ws_pod_uses(const json_t *pod, const char *claim)
             uses = uses || strcmp(json_string_value(name), claim) == 0;
     dc_ws_volumes_done(&v);
     return uses;
+}
+
+#define NOTE_DOMAIN  "kubevirt.io/domain" /* on the pod of a machine: its name         */
+#define LABEL_APP    "kubevirt.io"
+#define HOTPLUG_PODS "hotplug-disk" /* that attach volumes to a machine that runs */
+
+static bool is_of_machine(const json_t *pod, const char *machine)
+{
+    const char *domain = dc_json_annotation(pod, NOTE_DOMAIN);
+    const char *app = dc_json_label(pod, LABEL_APP);
+
+    return (domain && strcmp(domain, machine) == 0) || (app && strcmp(app, HOTPLUG_PODS) == 0);
+}
+
+json_t *dc_ws_pods_beside(const json_t *pods, const json_t *machine)
+{
+    const char *name = dc_json_text_or_empty(machine, "metadata.name");
+    dc_autojson json_t *others = json_array();
+    json_t *pod;
+    size_t i;
+
+    json_array_foreach (pods, i, pod)
+        if ((!machine || !is_of_machine(pod, name)) && json_array_append(others, pod) != 0)
+            return NULL;
+    return dc_steal(others);
+}
+
+/* --- Secrets, ConfigMaps and ServiceAccounts --- */
+
+#define DEPTH_MAX 16 /* deeper than any of them */
+
+/* Members whose value names an object, wherever they are: {"name": "x"}, or as the third column says. */
+static const struct {
+    const char *member, *kind, *name;
+} members[] = {
+    {"secret", "Secret", "secretName"}, /* of a volume    */
+    {"secret", "Secret", "name"},       /* ... projected  */
+    {"secretRef", "Secret", "name"},
+    {"secretKeyRef", "Secret", "name"},
+    {"networkDataSecretRef", "Secret", "name"},
+    {"nodePublishSecretRef", "Secret", "name"},
+    {"imagePullSecrets", "Secret", "name"}, /* a list */
+    {"configMap", "ConfigMap", "name"},
+    {"configMapRef", "ConfigMap", "name"},
+    {"configMapKeyRef", "ConfigMap", "name"},
+    {"serviceAccount", "ServiceAccount", "serviceAccountName"}, /* of a machine */
+};
+
+/* Kubernetes makes it in each namespace, and puts it into each pod. */
+#define ROOT_CA "kube-root-ca.crt"
+
+static bool is_known(const json_t *references, const char *kind, const char *name)
+{
+    const json_t *each;
+    size_t i;
+
+    json_array_foreach (references, i, each)
+        if (dc_json_text_is(each, "kind", kind) && dc_json_text_is(each, "name", name))
+            return true;
+    return false;
+}
+
+static bool add_reference(json_t *references, const char *kind, const char *name)
+{
+    if (!name || strcmp(name, ROOT_CA) == 0 ||
+        json_array_size(references) >= DC_WS_REFERENCES || is_known(references, kind, name))
+        return true;
+    return json_array_append_new(references,
+                                 json_pack("{ss ss}", "kind", kind, "name", name)) == 0;
+}
+
+static bool add_member(json_t *references, const char *member, const json_t *value)
+{
+    for (size_t i = 0; i < DC_LEN(members); i++) {
+        const json_t *each;
+        size_t j;
+
+        if (strcmp(members[i].member, member) != 0 || dc_json_bool(value, "optional"))
+            continue;
+        if (!add_reference(references, members[i].kind, dc_json_str(value, members[i].name)))
+            return false;
+        json_array_foreach (value, j, each)
+            if (!add_reference(references, members[i].kind, dc_json_str(each, members[i].name)))
+                return false;
+    }
+    return true;
+}
+
+static bool add_members(json_t *references, const json_t *value, int depth)
+{
+    const char *key;
+    json_t *each;
+    size_t i;
+
+    if (depth > DEPTH_MAX)
+        return true;
+    json_array_foreach (value, i, each)
+        if (!add_members(references, each, depth + 1))
+            return false;
+    json_object_foreach ((json_t *)(uintptr_t)value, key, each)
+        if (!add_member(references, key, each) || !add_members(references, each, depth + 1))
+            return false;
+    return true;
+}
+
+json_t *dc_ws_find_references(const json_t *workload)
+{
+    const json_t *template = dc_json_at(workload, "spec.template.spec");
+    const json_t *pod = template ? template : json_object_get(workload, "spec");
+    const char *account = dc_json_str(pod, "serviceAccountName");
+    dc_autojson json_t *references = json_array();
+
+    /* Each namespace has the account "default". */
+    if (account && strcmp(account, "default") != 0 &&
+        !add_reference(references, "ServiceAccount", account))
+        return NULL;
+    return references && add_members(references, pod, 0) ? dc_steal(references) : NULL;
+}
+
+/* --- Instance type and preference --- */
+
+#define GROUP "instancetype.kubevirt.io/"
+
+const char *dc_ws_matcher(size_t i)
+{
+    static const char *const matchers[DC_WS_MATCHERS] = {"instancetype", "preference"};
+
+    return matchers[i];
+}
+
+/* KubeVirt has it in the spec up to 1.4, and in the status from then on, unless the spec asks for one. */
+const char *dc_ws_revision_name(const json_t *machine, const char *matcher)
+{
+    const json_t *wanted = json_object_get(json_object_get(machine, "spec"), matcher);
+    const char *name = dc_json_text_or_empty(wanted, "revisionName");
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "status.%sRef.controllerRevisionRef.name", matcher);
+    if (!name[0])
+        name = dc_json_text_or_empty(machine, path);
+    return wanted && name[0] ? name : NULL;
+}
+
+/* A machine can name any ControllerRevision: that of a DaemonSet is not for everybody who may see snapshots. */
+static bool is_of_kubevirt(const json_t *revision)
+{
+    return strncmp(dc_json_text_or_empty(revision, "data.apiVersion"), GROUP, strlen(GROUP)) ==
+           0;
+}
+
+static bool add_revision(json_t *status, const char *matcher, const json_t *revision)
+{
+    return dc_json_append(status, "revisions",
+                          json_pack("{ss sO sO* sO}", "of", matcher, "name",
+                                    dc_json_at(revision, "metadata.name"), "labels",
+                                    dc_json_at(revision, "metadata.labels"), "data",
+                                    json_object_get(revision, "data")));
+}
+
+bool dc_ws_add_revisions(json_t *status, const json_t *machine, const json_t *found)
+{
+    const char *missing = NULL;
+
+    for (size_t i = 0; i < DC_WS_MATCHERS; i++) {
+        const char *matcher = dc_ws_matcher(i), *name = dc_ws_revision_name(machine, matcher);
+        const json_t *revision = name ? json_object_get(found, name) : NULL;
+
+        if (!json_object_get(json_object_get(machine, "spec"), matcher))
+            continue;
+        if (!is_of_kubevirt(revision))
+            missing = missing ? "instancetype and the preference" : matcher;
+        else if (!add_revision(status, matcher, revision))
+            return false;
+    }
+    return !missing ||
+           dc_json_append(
+               status, "sourceIndications",
+               json_pack("{ss so}", "indication", "InstanceTypeNotIncluded", "message",
+                         json_sprintf("KubeVirt has no ControllerRevision with the %s of the "
+                                      "virtual machine: a restored machine gets what has that "
+                                      "name then",
+                                      missing)));
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/workload.h - the claims in which a workload keeps its data. Pure functions over objects of the API. */
+/* snapshots/workload.h - the claims in which a workload keeps its data, and what else it needs. Pure functions over objects of the API. */
 #pragma once
 #include "base/buf.h"
 #include "base/json.h"
@@ -35,3 +35,37 @@ void dc_ws_volumes_done(struct dc_ws_volumes *v);
 
 /* Whether a pod that is running, or about to, uses a claim with this name. */
 bool dc_ws_pod_uses(const json_t *pod, const char *claim);
+
+/* Pods without those in which this machine runs: it is not frozen through them. machine NULL: all. NULL: out of memory. */
+json_t *dc_ws_pods_beside(const json_t *pods, const json_t *machine);
+
+/* --- Secrets, ConfigMaps and ServiceAccounts --- */
+
+#define DC_WS_REFERENCES 256
+
+/*
+ * Only names are recorded: a Secret in a status could be read by all who may see snapshots.
+ * Of the pods that a workload names or is, or of a virtual machine: [{"kind", "name"}], each once, without those that are
+ * optional. At most DC_WS_REFERENCES. NULL: out of memory.
+ */
+json_t *dc_ws_find_references(const json_t *workload);
+
+/* --- The instance type and the preference of a virtual machine --- */
+
+/*
+ * KubeVirt runs a machine by copies of both, in ControllerRevisions that are deleted with the machine. The originals may
+ * have changed since, or be gone, so the copies are recorded.
+ */
+
+/* The members of a machine's spec that name them: "instancetype", "preference". */
+#define DC_WS_MATCHERS 2
+const char *dc_ws_matcher(size_t i);
+
+/* The ControllerRevision by which the machine runs; NULL: none. Borrowed. */
+const char *dc_ws_revision_name(const json_t *machine, const char *matcher);
+
+/*
+ * Record them in status.revisions, or say in an indication that one could not be. found: ControllerRevisions by their
+ * names. False: out of memory.
+ */
+bool dc_ws_add_revisions(json_t *status, const json_t *machine, const json_t *found);

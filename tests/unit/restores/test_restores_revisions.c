@@ -9,7 +9,7 @@
 
 #include "restores/machine.h"
 #include "restores/revisions.h"
-#include "snapshots/instance_type.h"
+#include "snapshots/workload.h"
 
 #define TYPE "instancetype.kubevirt.io/v1beta1"
 

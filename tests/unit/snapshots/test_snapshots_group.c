@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "snapshots/group.h"
+#include "snapshots/objects.h"
 
 static json_t *parse(const char *text)
 {

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "snapshots/freeze.h"
+#include "snapshots/plan.h"
 
 enum { VOLUMES = 2, STEPS = 90 };
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "snapshots/hooks.h"
+#include "snapshots/begin.h"
 
 #define POD(name, phase, notes)                                               \
     "{\"metadata\":{\"name\":\"" name "\",\"annotations\":{" notes            \

@@ -11,7 +11,6 @@
 #include "base/num.h"
 #include "runtime/names.h"
 #include "snapshots/follow_schedule.h"
-#include "snapshots/group.h"
 #include "snapshots/objects.h"
 #include "snapshots/observe_schedule.h"
 #include "snapshots/read_source.h"

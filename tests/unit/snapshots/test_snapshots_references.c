@@ -10,7 +10,7 @@
 
 #include "base/buf.h"
 #include "base/num.h"
-#include "snapshots/references.h"
+#include "snapshots/workload.h"
 
 #define TEMPLATE(spec) "{\"spec\":{\"template\":{\"spec\":{" spec "}}}}"
 

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/hooks.c - see hooks.h. */
-#include "snapshots/hooks.h"
+/*
+ * snapshots/find_hooks.c - how a workload settles before its volumes are taken: commands in its pods, or the guest agent of its machine.
+ *
+ * Conditions of a machine: kubevirt.io/api v1.6, core/v1/types.go.
+ */
+#include "snapshots/begin.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +12,8 @@
 
 #include "base/num.h"
 #include "snapshots/workload.h"
+
+/* --- Pods --- */
 
 #define TIMEOUT_S     30
 #define TIMEOUT_MAX_S 3600
@@ -130,4 +136,45 @@ json_t *dc_ws_find_hooks(const json_t *pods, const json_t *volumes, const char *
             return NULL;
     }
     return dc_steal(hooks);
+}
+
+/* --- Virtual machines --- */
+
+static bool indicate(json_t *status, const char *indication, const char *message)
+{
+    return dc_json_append(status, "sourceIndications",
+                          json_pack("{ss ss}", "indication", indication, "message", message));
+}
+
+static bool add_hook(json_t *status, const char *member, const json_t *machine,
+                     int64_t timeout_s)
+{
+    return dc_json_append(status, member,
+                          json_pack("{ss sI}", "virtualMachineName",
+                                    dc_json_text_or_empty(machine, "metadata.name"),
+                                    "timeoutSeconds", (json_int_t)timeout_s));
+}
+
+bool dc_ws_add_machine(json_t *status, const json_t *machine, const json_t *instance,
+                       int64_t timeout_s)
+{
+    if (!instance)
+        return indicate(status, "Stopped", "the virtual machine was off: its data is complete");
+    if (dc_json_has_condition(instance, "Paused"))
+        return indicate(status, "Paused",
+                        "the virtual machine was paused, and could not write what it had in "
+                        "memory: each volume is as after a power failure");
+    if (!dc_json_has_condition(instance, "AgentConnected"))
+        return indicate(
+            status, "NoGuestAgent",
+            dc_json_bool(status, "volumeGroupSnapshot.used")
+                ? "the virtual machine ran without a guest agent: each volume is as after a "
+                  "power failure. Install qemu-guest-agent in it"
+                : "the virtual machine ran without a guest agent: each volume is as after a "
+                  "power failure, and they were taken one after the other. Install "
+                  "qemu-guest-agent in it");
+    return indicate(status, "GuestAgent",
+                    "the guest agent holds the file systems while the volumes are taken") &&
+           add_hook(status, "preHooks", machine, timeout_s) &&
+           add_hook(status, "postHooks", machine, timeout_s);
 }
