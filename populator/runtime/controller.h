@@ -16,7 +16,7 @@
 #include "base/buf.h"
 #include "base/opts.h"
 #include "decant/err.h"
-#include "kube/resource.h"
+#include "runtime/reconciler.h"
 
 struct dc_runtime;
 
@@ -41,13 +41,29 @@ struct dc_controller {
     /* Optional. What the table of options cannot check. The error names the option. */
     int (*check_options)(const void *settings, struct dc_err *err);
 
-    /* *ret is given to the functions below. runtime and settings outlive it. */
+    /* They share the context and the watches. Entries of an earlier one have their turn first. */
+    const struct dc_reconciler *const *reconcilers;
+    size_t n_reconcilers;
+    /* What they read besides their own and their owned kinds. */
+    const struct dc_watch *watches;
+    size_t n_watches;
+
+    /* Optional: what it keeps in memory for all its entries, such as metrics and connections. Zeros at first. */
+    size_t context_size;
+    /* Optional. work and settings outlive the context. */
+    int (*open)(void *context, struct dc_work *work, const void *settings, struct dc_err *err);
+    /* Optional, after all entries are cleared. Also after an open() that has failed. */
+    void (*close)(void *context);
+    /* Optional. While it answers false, nothing is reconciled. Asked each time before the loop sleeps. */
+    bool (*is_ready)(void *context);
+
+    /* Of one that has no reconcilers. *ret is given to the functions below. runtime and settings outlive it. */
     int (*start)(struct dc_runtime *runtime, const void *settings, void **ret,
                  struct dc_err *err);
     /* Append a line for each reason why it could not lead yet. On any thread. */
     void (*report_unready)(const void *controller, struct dc_buf *ret);
     /* Optional. Set the gauges: somebody is about to read them. */
-    void (*measure)(void *controller);
+    void (*measure)(void *context);
     /* The loop does not run any more. */
     void (*stop)(void *controller);
 };
