@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The wire: messages generated from *.proto into the build tree, and the gRPC runtime over them.
+# The wire: messages generated from *.proto into the build tree. The gRPC runtime is driver/rpc.
 # Generated headers are "proto/csi.pb-c.h", "proto/decant.pb-c.h", "proto/pluginregistration.pb-c.h".
 find_program(PROTOC protoc REQUIRED)
 find_program(PROTOC_C protoc-c REQUIRED)
@@ -50,9 +50,3 @@ add_library(decant_messages STATIC ${generated})
 target_compile_options(decant_messages PRIVATE -w)
 target_include_directories(decant_messages SYSTEM PUBLIC ${gen})
 target_link_libraries(decant_messages PUBLIC PkgConfig::PROTOBUF_C)
-
-decant_room(proto CONVERSION
-    SOURCES async.c call.c client.c client_certificate.c creds.c error_details.c health.c
-        lock_checks.c message_codec.c msg.c redact.c runtime.c server.c status.c tls_diagnosis.c trim_memory.c
-        unix.c wire.c workers.c
-    LINK decant_base decant_messages GRPC::GRPC PkgConfig::OPENSSL_SSL)

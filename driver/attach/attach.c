@@ -20,7 +20,7 @@
 #include "attach/paths.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 static void free_message_at(ProtobufCMessage **msg)
 {

@@ -9,7 +9,7 @@
 #include "attach/attach.h"
 #include "base/text.h"
 #include "proto/csi.pb-c.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 struct dc_csi_node {
     struct dc_rpc_client *client;

@@ -5,7 +5,7 @@
 
 #include "attach/node_plugin.h"
 #include "decant/cleanup.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 /* Who will use the volume only reads; the one who fills it writes, the one who copies it does not. */
 static bool is_read_only(const char *flag)

@@ -1,13 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/err.c - why an operation failed, in one value that owns no memory. */
-#include "decant/err.h"
+#include "base/err.h"
 
 #include <assert.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text.h"
+
+/* At the end of dc_err.msg. */
+struct fields {
+    uint16_t http_status : 10;
+    uint16_t checksum_differs : 1;
+    uint16_t remedy : 5; /* DC_REMEDY_NONE: that of the kind */
+};
+
+#define TEXT_SIZE (sizeof(((struct dc_err *)0)->msg) - sizeof(struct fields))
+
+static const char *const remedy_codes[] = {[DC_REMEDY_NONE] = "",
+#define X(name, code) [DC_REMEDY_##name] = code,
+                                           DC_REMEDIES(X)
+#undef X
+};
 
 static const struct {
     int grpc;
@@ -22,7 +40,8 @@ static const struct {
 /* Append as much as fits, without half a UTF-8 character: the text goes into protobuf strings. */
 static void msg_add(struct dc_err *err, const char *text)
 {
-    size_t at = strlen(err->msg), len = strlen(text), room = sizeof err->msg - 1 - at;
+    size_t at = strlen(err->msg), len = strlen(text),
+           room = TEXT_SIZE - 1 - DC_MIN(at, TEXT_SIZE - 1);
 
     if (len > room) {
         len = room;
@@ -43,7 +62,24 @@ __attribute__((format(printf, 2, 0))) static void msg_format(struct dc_err *err,
     char text[2 * sizeof err->msg];
 
     (void)vsnprintf(text, sizeof text, fmt, ap);
-    (void)dc_visible_copy(text, err->msg, sizeof err->msg);
+    (void)dc_visible_copy(text, err->msg, TEXT_SIZE);
+}
+
+/* A program of its own may have filled all of `msg` with text. */
+static struct fields get_fields(const struct dc_err *err)
+{
+    struct fields fields = {0};
+
+    if (memchr(err->msg, '\0', TEXT_SIZE))
+        memcpy(&fields, err->msg + TEXT_SIZE, sizeof fields);
+    return fields;
+}
+
+static int set_fields(struct dc_err *err, struct fields fields)
+{
+    err->msg[TEXT_SIZE - 1] = '\0';
+    memcpy(err->msg + TEXT_SIZE, &fields, sizeof fields);
+    return -1;
 }
 
 int dc_fail_at(struct dc_err *err, const char *at, enum dc_err_kind kind, int sys,
@@ -55,6 +91,7 @@ int dc_fail_at(struct dc_err *err, const char *at, enum dc_err_kind kind, int sy
     err->kind = kind;
     err->sys = sys;
     err->at = at;
+    (void)set_fields(err, (struct fields){0});
 
     va_start(ap, fmt);
     msg_format(err, fmt, ap);
@@ -74,12 +111,24 @@ int dc_wrap(struct dc_err *err, const char *fmt, ...)
 
     assert(err->kind != DC_OK);
     memcpy(old, err->msg, sizeof old);
+    (void)set_fields(err, get_fields(err));
     va_start(ap, fmt);
     msg_format(err, fmt, ap);
     va_end(ap);
     msg_add(err, ": ");
     msg_add(err, old);
     return -1;
+}
+
+void dc_err_append(struct dc_err *err, const char *fmt, ...)
+{
+    struct dc_err more;
+    va_list ap;
+
+    va_start(ap, fmt);
+    msg_format(&more, fmt, ap);
+    va_end(ap);
+    msg_add(err, more.msg);
 }
 
 void dc_err_clear(struct dc_err *err)
@@ -114,4 +163,123 @@ enum dc_err_kind dc_err_kind_of(const char *reason)
             return (enum dc_err_kind)k;
     }
     return DC_INTERNAL;
+}
+
+/* --- The fields beside the kind --- */
+
+const char *dc_remedy_code(enum dc_remedy remedy)
+{
+    return remedy_codes[remedy];
+}
+
+enum dc_remedy dc_remedy_of(const char *code)
+{
+    for (unsigned r = 1; r < DC_LEN(remedy_codes); r++) {
+        if (strcmp(remedy_codes[r], code) == 0)
+            return (enum dc_remedy)r;
+    }
+    return DC_REMEDY_NONE;
+}
+
+int dc_err_set_http_status(struct dc_err *err, int status)
+{
+    struct fields fields = get_fields(err);
+
+    fields.http_status = status >= 100 && status <= 999 ? (unsigned)status & 0x3ff : 0;
+    return set_fields(err, fields);
+}
+
+int dc_err_set_checksum_differs(struct dc_err *err)
+{
+    struct fields fields = get_fields(err);
+
+    fields.checksum_differs = true;
+    return set_fields(err, fields);
+}
+
+int dc_err_set_remedy(struct dc_err *err, enum dc_remedy remedy)
+{
+    struct fields fields = get_fields(err);
+
+    fields.remedy = remedy & 0x1f;
+    return set_fields(err, fields);
+}
+
+int dc_err_http_status(const struct dc_err *err)
+{
+    return get_fields(err).http_status;
+}
+
+bool dc_err_checksum_differs(const struct dc_err *err)
+{
+    return get_fields(err).checksum_differs;
+}
+
+/* Only a person can correct the source, its credentials or the size. All else may pass, however long it takes. */
+static enum dc_remedy get_kind_remedy(enum dc_err_kind kind)
+{
+    static const enum dc_remedy remedies[DC_LEN(kinds)] = {
+        [DC_BAD_INPUT] = DC_REMEDY_SOURCE, [DC_NOT_FOUND] = DC_REMEDY_SOURCE,
+        [DC_DENIED] = DC_REMEDY_ACCESS,    [DC_UNSUPPORTED] = DC_REMEDY_SPEC,
+        [DC_CORRUPT] = DC_REMEDY_CONTENT,  [DC_NO_SPACE] = DC_REMEDY_LARGER_VOLUME,
+    };
+
+    return kind == DC_OK || remedies[kind] ? remedies[kind] : DC_REMEDY_RETRY;
+}
+
+enum dc_remedy dc_err_remedy(const struct dc_err *err)
+{
+    unsigned set = get_fields(err).remedy;
+
+    return set > 0 && set < DC_LEN(remedy_codes) ? (enum dc_remedy)set
+                                                 : get_kind_remedy(err->kind);
+}
+
+bool dc_err_is_temporary(const struct dc_err *err)
+{
+    return dc_err_retryable(err->kind) || get_fields(err).remedy == DC_REMEDY_RETRY;
+}
+
+/* --- Between processes, and on disk --- */
+
+struct dc_err_record dc_err_to_record(const struct dc_err *err)
+{
+    return (struct dc_err_record){.reason = dc_err_reason(err->kind),
+                                  .message = err->msg,
+                                  .remedy = dc_remedy_code(dc_err_remedy(err)),
+                                  .http_status = dc_err_http_status(err),
+                                  .checksum_differs = dc_err_checksum_differs(err),
+                                  .temporary = dc_err_is_temporary(err)};
+}
+
+/* The only place that reads the text of an error: version 0.1 has said these things in no other way. */
+static void recover_released_fields(const char *message, struct dc_err *err)
+{
+    static const char answers[] = " answers ";
+
+    if (err->kind == DC_CORRUPT && strstr(message, "the checksum of the source is "))
+        (void)dc_err_set_checksum_differs(err);
+    for (const char *at = message; (at = strstr(at, answers)) != NULL;) {
+        at += strlen(answers);
+        if (strspn(at, "0123456789") == 3 && at[0] >= '3')
+            (void)dc_err_set_http_status(err, (int)strtol(at, NULL, 10));
+    }
+}
+
+void dc_err_from_record(const struct dc_err_record *record, struct dc_err *ret)
+{
+    enum dc_remedy remedy = dc_remedy_of(record->remedy);
+    struct dc_err err = {0};
+
+    (void)dc_fail_http(&err, dc_err_kind_of(record->reason), record->http_status, "%s",
+                       record->message);
+    if (record->checksum_differs)
+        (void)dc_err_set_checksum_differs(&err);
+    if (!record->remedy[0])
+        recover_released_fields(record->message, &err);
+    if (record->temporary)
+        (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
+    else if (remedy != get_kind_remedy(err.kind))
+        (void)dc_err_set_remedy(&err, remedy);
+    *ret = err;
 }

@@ -6,5 +6,5 @@ decant_room(csi
         object_dir.c publish.c publish_unstaged.c publishservice.c reflink.c register.c
         request_checks.c snapshot.c snapshot_copy.c snapshotservice.c stage.c store.c volume.c
         volume_health.c volume_lock.c volume_record.c volume_session.c
-    LINK decant_proto)
+    LINK decant_rpc)
 decant_program(decant-csi csi SOURCES main.c)

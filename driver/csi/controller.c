@@ -4,7 +4,7 @@
 
 #include "base/num.h"
 #include "csi/capability.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 static int confirm_capabilities(const Csi__V1__ValidateVolumeCapabilitiesRequest *req,
                                 Csi__V1__ValidateVolumeCapabilitiesResponse *r,

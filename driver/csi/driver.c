@@ -10,7 +10,7 @@
 
 #include "base/buf.h"
 #include "base/files.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 #define TOPOLOGY_TEXT_MAX 63 /* bytes of a key's prefix and of a value: CSI spec, "Topology" */
 

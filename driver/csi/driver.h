@@ -8,7 +8,7 @@
 #include "csi/store.h"
 #include "csi/volume_lock.h"
 #include "proto/csi.pb-c.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 #define DC_TOPOLOGY_KEY_SIZE (sizeof "topology." + DC_CSI_NAME_MAX + sizeof "/node")
 

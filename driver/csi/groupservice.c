@@ -6,7 +6,7 @@
 #include "base/buf.h"
 #include "csi/controller.h"
 #include "decant/log.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 static int by_text(const void *a, const void *b)
 {

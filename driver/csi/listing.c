@@ -8,7 +8,7 @@
 #include "csi/mkfs.h"
 #include "csi/volume_health.h"
 #include "decant/log.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 int dc_csi_condition_message(const struct dc_condition *condition,
                              Csi__V1__VolumeCondition **ret, struct dc_err *err)

@@ -7,7 +7,7 @@
 #include "csi/stage.h"
 #include "csi/volume_health.h"
 #include "decant/log.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 #define autobusy DC_AUTO(dc_busy_leave)
 

@@ -13,7 +13,7 @@
 #include "csi/controller.h"
 #include "csi/stage.h"
 #include "decant/log.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 #define autobusy DC_AUTO(dc_busy_leave)
 

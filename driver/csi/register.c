@@ -10,7 +10,7 @@
 
 #include "csi/driver.h"
 #include "decant/log.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 static int get_info(void *service, struct dc_rpc_call *call, const ProtobufCMessage *req,
                     ProtobufCMessage *reply, struct dc_err *err)

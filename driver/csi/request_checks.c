@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 int dc_field_text(const char *field, const char *value, struct dc_err *err)
 {

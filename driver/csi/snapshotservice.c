@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "csi/controller.h"
 #include "decant/log.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 /* Keys with this prefix are csi-snapshotter's: names of the objects it works for. */
 #define SIDECAR_PREFIX "csi.storage.k8s.io/"

@@ -9,7 +9,7 @@
 #include "csi/mkfs.h"
 #include "csi/stage.h"
 #include "decant/log.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 /* Keys with this prefix are csi-provisioner's: names of claims, and settings of its own. */
 #define SIDECAR_PREFIX "csi.storage.k8s.io/"

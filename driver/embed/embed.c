@@ -2,7 +2,7 @@
 /* embed/embed.c - begin and end of the library in a program of somebody else's. */
 #include "decant/decant.h"
 #include "embed/version.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 int dc_init_for(unsigned built_for, struct dc_err *err)
 {

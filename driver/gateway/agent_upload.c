@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "gateway/send_window.h"
+#include "rpc/fill_error.h"
 
 #define RETRY_NS   (200 * DC_NS_PER_MS)
 #define PATIENT_NS (30 * DC_NS_PER_S) /* an agent is started again within that          */
@@ -105,10 +106,9 @@ static int call_agent(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest
 
 static int fail_with_problem(struct dc_gw_sender *s, struct dc_err *err)
 {
-    const Decant__V1alpha1__FillError *p = s->state->problem;
-
     s->useless = true;
-    return dc_fail(err, dc_err_kind_of(p->reason), 0, "%s", p->message);
+    dc_fill_error_read(s->state->problem, err);
+    return -1;
 }
 
 /* What the state says of bytes that were sent. */

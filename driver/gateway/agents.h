@@ -15,7 +15,7 @@
 #include "decant/err.h"
 #include "gateway/place.h"
 #include "proto/decant.pb-c.h"
-#include "proto/rpc_client.h"
+#include "rpc/rpc_client.h"
 
 struct dc_gw_agents;
 struct dc_gw_agent; /* one address */

@@ -8,7 +8,7 @@
 #include "base/startup.h"
 #include "decant/log.h"
 #include "gateway/gateway.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 /* How soon a certificate that was renewed is shown. */
 #define LOOK_S 10

@@ -20,7 +20,7 @@
 #include "node/shared_downloads.h"
 #include "node/upload.h"
 #include "node/volume_export.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 /* Drivers that nobody talks to just now. Fills that run at the same time have one each. */
 #define DC_DRIVERS_IDLE 8
@@ -148,5 +148,3 @@ char *dc_checkpoint_tell(struct dc_agent *agent, const struct dc_job *job);
 /* The same as a message of its own, or NULL. */
 Decant__V1alpha1__FillStatus *dc_node_status_new(struct dc_agent *agent,
                                                  const struct dc_job *job);
-/* NULL when out of memory. */
-Decant__V1alpha1__FillError *dc_node_error(const struct dc_err *err);

@@ -23,6 +23,8 @@ struct dc_ledger;
 struct dc_ledger_outcome {
     char reason[32];   /* "": well */
     char message[512]; /* of an export that has ended well: what it has left out */
+    char remedy[32];   /* "": well, or written by version 0.1 */
+    uint64_t http_status, checksum_differs;
     char digest[160];
     uint64_t total, image, pulled, durable, zero, resumed;
     uint64_t passes;  /* 1: it gets better by itself, whatever the reason says */

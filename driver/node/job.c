@@ -21,6 +21,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -356,6 +357,8 @@ static struct dc_job *job_run(struct job_run *r)
     dc_request_free(dc_steal(r->req));
     if (r->job->upload)
         dc_upload_forget(r->agent, r->job);
+    if (r->job->passes && err.kind != DC_OK)
+        (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
     log_end(r, &err);
     write_end(r, &err);
     return dc_job_end_next(r->agent->table, r->job, &err);

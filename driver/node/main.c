@@ -22,7 +22,7 @@
 #include "node/address_policy.h"
 #include "node/fill_table.h"
 #include "node/loop_threads.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 /* Well within the 60 s that deploy/node leaves between SIGTERM and SIGKILL. */
 #define STOP_MS 20000

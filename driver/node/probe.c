@@ -7,6 +7,7 @@
 #include "decant/cleanup.h"
 #include "node/agent.h"
 #include "node/checksum_file.h"
+#include "rpc/fill_error.h"
 
 #define LOOK_MS 200u
 
@@ -124,7 +125,7 @@ static int fill_response(const struct look *l, Decant__V1alpha1__ProbeSourceResp
         r->seekable = l->info.seekable;
     }
     if (l->err.kind != DC_OK)
-        r->refusal = dc_node_error(&l->err);
+        r->refusal = dc_fill_error_new(&l->err);
     if ((l->has_info &&
          (!r->format || !r->validator || !r->digest || !list_labels(l->info.labels, r))) ||
         (l->err.kind != DC_OK && !r->refusal))

@@ -2,11 +2,13 @@
 /* node/restart_records.c - what an agent leaves to the next one: fills without an answer, and no litter. */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/buf.h"
+#include "base/err.h"
 #include "base/files.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
@@ -89,8 +91,14 @@ int dc_left_ended(struct dc_agent *agent, struct dc_job *job, const struct dc_er
     dc_job_get_status(agent->table, job, &v);
     e.ended = job->record.generation;
     if (how->kind != DC_OK) {
-        (void)snprintf(o->reason, sizeof o->reason, "%s", dc_err_reason(how->kind));
-        memcpy(o->message, how->msg, sizeof o->message);
+        const struct dc_err_record error = dc_err_to_record(how);
+
+        (void)snprintf(o->reason, sizeof o->reason, "%s", error.reason);
+        (void)snprintf(o->message, sizeof o->message, "%s", error.message);
+        (void)snprintf(o->remedy, sizeof o->remedy, "%s", error.remedy);
+        o->http_status = (uint64_t)error.http_status;
+        o->checksum_differs = error.checksum_differs;
+        o->passes = error.temporary;
     } else {
         memcpy(o->digest, v.progress.digest, sizeof o->digest);
         record_content(agent, job, o);
@@ -101,7 +109,6 @@ int dc_left_ended(struct dc_agent *agent, struct dc_job *job, const struct dc_er
     o->durable = v.progress.durable;
     o->zero = v.progress.zero;
     o->resumed = v.progress.resumed;
-    o->passes = job->passes;
     return dc_ledger_add(agent->ledger, &e, err);
 }
 
@@ -116,10 +123,16 @@ static struct dc_job_view view_of(const struct dc_ledger_outcome *o)
                                          .durable = o->durable,
                                          .zero = o->zero,
                                          .resumed = o->resumed}};
+    const struct dc_err_record error = {.reason = o->reason,
+                                        .message = o->message,
+                                        .remedy = o->remedy,
+                                        .http_status = (int)DC_MIN(o->http_status, INT_MAX),
+                                        .checksum_differs = o->checksum_differs,
+                                        .temporary = o->passes};
 
     memcpy(v.progress.digest, o->digest, sizeof v.progress.digest);
     if (o->reason[0])
-        dc_fail(&v.err, dc_err_kind_of(o->reason), 0, "%s", o->message);
+        dc_err_from_record(&error, &v.err);
     return v;
 }
 
@@ -144,7 +157,6 @@ static void restore_fill(void *arg, const struct dc_ledger_entry *e)
     bool ended = e->ended == e->seen &&
                  (!e->outcome.content || restore_content(agent, job, &e->outcome));
     struct dc_job_view view = view_of(&e->outcome);
-    job->passes = e->outcome.passes;
     dc_table_restore(agent->table, job, ended ? &view : NULL);
     dc_job_unref(agent->table, job);
 }

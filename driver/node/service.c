@@ -10,6 +10,7 @@
 #include "node/agent.h"
 #include "node/await.h"
 #include "node/volume.h"
+#include "rpc/fill_error.h"
 
 #define FILL_ID_IS "expected 1 to %d letters, digits, '-', '_' or '.', not first"
 
@@ -256,7 +257,7 @@ static int reply_unknown(const Decant__V1alpha1__CancelFillRequest *req,
     status->fill_id = strdup(req->fill_id);
     status->generation = req->generation;
     status->phase = DECANT__V1ALPHA1__FILL_PHASE__FAILED;
-    status->error = dc_node_error(&why);
+    status->error = dc_fill_error_new(&why);
     if (!status->fill_id || !status->error)
         return dc_fail(err, DC_NO_MEMORY, 0, "status");
     return 0;

@@ -10,6 +10,7 @@
 #include "node/agent.h"
 #include "node/volume_content.h"
 #include "node/worker_checkpoint.h"
+#include "rpc/fill_error.h"
 
 static void take_progress(const struct dc_fill_progress *p, Decant__V1alpha1__FillStatus *ret)
 {
@@ -102,10 +103,8 @@ bool dc_node_status(struct dc_agent *agent, const struct dc_job *job,
         ok = ret->digest;
     }
     if (ok && v.phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED) {
-        ret->error = dc_node_error(&v.err);
+        ret->error = dc_fill_error_new(&v.err);
         ok = ret->error;
-        if (ok)
-            ret->error->retryable |= job->passes;
         if (ok && job->refused_by) {
             ret->error->refused_by = strdup(job->refused_by);
             ok = ret->error->refused_by;

@@ -7,6 +7,7 @@
 #include "decant/cleanup.h"
 #include "node/uploads.h"
 #include "node/worker_checkpoint.h"
+#include "rpc/fill_error.h"
 
 /* A sender that has said nothing for so long is gone. */
 #define SILENT_NS (5 * DC_NS_PER_S)
@@ -48,7 +49,7 @@ static void state_take(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
     ret->content_type = u->content_type;
     ret->volume = volume_use(u);
     if (u->problem.kind != DC_OK)
-        ret->problem = dc_node_error(&u->problem);
+        ret->problem = dc_fill_error_new(&u->problem);
 }
 
 bool dc_upload_parked(const struct dc_upload *u)

@@ -14,7 +14,7 @@
 #include "base/num.h"
 #include "proto/csi.pb-c.h"
 #include "proto/decant.pb-c.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 #define CALL_MS  30000
 #define LOOK_NS  2000000

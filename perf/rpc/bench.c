@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "decant/cleanup.h"
 #include "proto/csi.pb-c.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 #define SAMPLES_MAX 4000000u
 #define CALLERS_MAX 256u

@@ -11,4 +11,4 @@ decant_room(claims CONVERSION
         upload_status.c volume.c volume_nodes.c watches.c worker.c
         worker_image.c worker_share.c worker_state.c
     LINK decant_base decant_web decant_net decant_registry decant_bucket decant_plan decant_kube decant_runtime
-        decant_proto)
+        decant_rpc)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "decant/cleanup.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 #include "runtime/names.h"
 
 #define AGENT_TLS_NAME "decant-node"

@@ -12,7 +12,7 @@
 #include "decant/err.h"
 #include "net/loop.h"
 #include "proto/decant.pb-c.h"
-#include "proto/rpc_client.h"
+#include "rpc/rpc_client.h"
 
 struct dc_agents;
 struct dc_agent_call;

@@ -17,7 +17,7 @@
 #include "claims/worker.h"
 #include "decant/log.h"
 #include "kube/patch.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 #define AGENT_SELECTOR "app.kubernetes.io/name=decant-node"
 

@@ -19,7 +19,7 @@
 /* With less, a certificate would be renewed faster than agents can read it. */
 #define LIFE_MIN_S 12
 
-/* proto/creds.c looks for these in the certificates. */
+/* rpc/creds.c looks for these in the certificates. */
 static const struct {
     const char *name;
     bool server;

@@ -21,7 +21,7 @@
 #include "decant/err.h"
 #include "kube/client.h"
 #include "net/loop.h"
-#include "proto/rpc_client.h"
+#include "rpc/rpc_client.h"
 #include "runtime/cert_rotation.h"
 
 #define DC_CA_SECRET "decant-ca"

@@ -12,7 +12,7 @@
 #include "base/startup.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 #include "runtime/controllers.h"
 #include "runtime/http.h"
 #include "runtime/names.h"

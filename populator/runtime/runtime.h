@@ -13,7 +13,7 @@
 #include "kube/client.h"
 #include "kube/event.h"
 #include "net/loop.h"
-#include "proto/rpc_client.h"
+#include "rpc/rpc_client.h"
 #include "runtime/certs.h"
 #include "runtime/leader.h"
 #include "runtime/metrics.h"

@@ -6,7 +6,7 @@
 #include <sys/types.h>
 
 #include "proto/decant.pb-c.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 struct agent {
     const char *dir, *kubelet; /* where its state and its socket are; where volumes are */

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "driver_fixture.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 #define CALL_MS 30000
 
@@ -105,7 +105,7 @@ int driver_delete(struct driver *d, const char *id)
     return call(d, &csi__v1__controller__descriptor, "DeleteVolume", &req.base, NULL);
 }
 
-/* Any map<string, string> entry has this layout: proto/msg.h. */
+/* Any map<string, string> entry has this layout: rpc/msg.h. */
 struct token {
     struct dc_msg_entry e;
 };

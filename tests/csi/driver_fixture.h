@@ -7,7 +7,7 @@
 
 #include "attach/attach.h"
 #include "proto/csi.pb-c.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 #define DRIVER_ID      64
 #define DRIVER_OPTIONS 8

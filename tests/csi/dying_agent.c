@@ -19,7 +19,7 @@
 #include "attach/node_plugin.h"
 #include "decant/agent.h"
 #include "node/journal.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 static struct {
     const char *point;

@@ -22,8 +22,8 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "proto/csi.pb-c.h"
-#include "proto/msg.h"
-#include "proto/rpc.h"
+#include "rpc/msg.h"
+#include "rpc/rpc.h"
 
 #define DIED 9
 #define WORD 64

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "proto/decant.pb-c.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 static ProtobufCMessage *call(struct dc_rpc_client *client, const char *method,
                               const ProtobufCMessage *req, struct dc_err *err)

@@ -51,7 +51,7 @@ decant_test(pipeline qcow2 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
 
 # libdecant as a vendor has it: installed, in programs that are built outside of the tree.
 add_executable(embed_call embed_call.c)
-target_link_libraries(embed_call PRIVATE decant_proto)
+target_link_libraries(embed_call PRIVATE decant_rpc)
 set_target_properties(embed_call PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_test(NAME pipeline/embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed ${CMAKE_BINARY_DIR}
     $<TARGET_FILE:embed_call> ${DECANT_SANITIZE})

@@ -22,6 +22,7 @@
 
 #include "base/clock.h"
 #include "base/digest.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "base/widen.h"
 #include "decant/cleanup.h"
@@ -66,10 +67,11 @@ static int check_checksum(struct dc_fill *f)
                        "the download went on at another mirror, whose file is another one: the "
                        "checksum of both parts is %s, expected %s",
                        f->report.digest, wanted);
-    return dc_fail(&f->err, DC_CORRUPT, 0,
-                   DC_CHECKSUM_DIFFERS "%s, expected %s; check the source, or the "
-                                       "checksum that was given%s",
-                   f->report.digest, wanted, packed);
+    (void)dc_fail(&f->err, DC_CORRUPT, 0,
+                  "the checksum of the source is %s, expected %s; check the source, or the "
+                  "checksum that was given%s",
+                  f->report.digest, wanted, packed);
+    return dc_err_set_checksum_differs(&f->err);
 }
 
 /* A source that is read as a whole has to bring what it has announced. */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/err.h"
 #include "base/num.h"
 
 /* RFC 9110 section 8.8: weak tags may not be used to join parts. */
@@ -35,19 +36,20 @@ static int status_check(const struct dc_http_head *head, const struct http_wish 
     if (status == 200 || status == 206)
         return 0;
     if (status == 404 || status == 410)
-        return dc_fail(err, DC_NOT_FOUND, 0, "%s answers %d (not found); check the url",
-                       wish->name, status);
+        return dc_fail_http(err, DC_NOT_FOUND, status,
+                            "%s answers %d (not found); check the url", wish->name, status);
     if (status == 401 || status == 403 || status == 407)
-        return dc_fail(err, DC_DENIED, 0,
-                       "%s answers %d (access denied); check the url and the credentials",
-                       wish->name, status);
+        return dc_fail_http(err, DC_DENIED, status,
+                            "%s answers %d (access denied); check the url and the credentials",
+                            wish->name, status);
     if (status == 412) /* RFC 9110 section 13.1.1: what If-Match has named is gone */
-        return dc_fail(err, DC_CHANGED, 0, "%s is not what it was", wish->name);
+        return dc_fail_http(err, DC_CHANGED, status, "%s is not what it was", wish->name);
     if (status == 408 || status == 429 || (status >= 500 && status != 501 && status != 505))
-        return dc_fail(err, DC_REMOTE, 0, "%s answers %d; the server cannot serve it now",
-                       wish->name, status);
-    return dc_fail(err, DC_BAD_INPUT, 0, "%s answers %d, expected 200; check the url",
-                   wish->name, status);
+        return dc_fail_http(err, DC_REMOTE, status,
+                            "%s answers %d; the server cannot serve it now", wish->name,
+                            status);
+    return dc_fail_http(err, DC_BAD_INPUT, status, "%s answers %d, expected 200; check the url",
+                        wish->name, status);
 }
 
 /*

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "bucket/refusal.h"
 #include "bucket/xml_text.h"
@@ -177,6 +178,7 @@ static bool refused(struct dc_call *call, struct dc_err *err)
         explain_status(b, call->status, err);
         dc_refusal_explain(&why, b->name, b->login->user, err);
     }
+    (void)dc_err_set_http_status(err, call->status);
     if (call->status == STATUS_NOT_IMPLEMENTED)
         err->sys = DC_HTTP_LASTING;
     return false;

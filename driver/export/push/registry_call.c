@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "base/secret_text.h"
@@ -85,9 +86,8 @@ static void add_reason(const struct dc_call *call, struct dc_err *err)
         return;
     const json_t *first = json_array_get(json_object_get(document, "errors"), 0);
     const char *message = dc_json_text_or_empty(first, "message");
-    size_t len = strlen(err->msg);
     if (message[0])
-        (void)snprintf(err->msg + len, sizeof err->msg - len, " (%.100s)", message);
+        dc_err_append(err, " (%.100s)", message);
 }
 
 static bool refused(struct dc_call *call, struct dc_err *err)
@@ -108,6 +108,7 @@ static bool refused(struct dc_call *call, struct dc_err *err)
     else
         (void)dc_fail(err, DC_BAD_INPUT, 0, "%s: the registry refuses with %d", r->name,
                       status);
+    (void)dc_err_set_http_status(err, status);
     add_reason(call, err);
     return false;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "bucket/xml_text.h"
 
@@ -60,28 +61,31 @@ static const struct {
     {"ServiceUnavailable", DC_REMOTE, "the server cannot serve it now", NULL},
 };
 
-static int explain_clock(const struct dc_refusal *r, const char *name, struct dc_err *err)
+static int explain_clock(const struct dc_refusal *r, const char *name, int status,
+                         struct dc_err *err)
 {
     char now[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(dc_clock_wall_ms(), false, now);
-    return dc_fail(err, DC_DENIED, 0,
-                   "%s: the server's clock and the one of this machine differ too much for a "
-                   "signature: it is %s there, and %s here; set the clock",
-                   name, r->time[0] ? r->time : "another time", now);
+    return dc_fail_http(
+        err, DC_DENIED, status,
+        "%s: the server's clock and the one of this machine differ too much for a "
+        "signature: it is %s there, and %s here; set the clock",
+        name, r->time[0] ? r->time : "another time", now);
 }
 
 void dc_refusal_explain(const struct dc_refusal *r, const char *name, bool login,
                         struct dc_err *err)
 {
     const struct dc_err by_status = *err;
+    const int status = dc_err_http_status(err);
 
     /* A range of an empty object: the status alone says more than the store does. */
     if (!r->code[0] || strcmp(r->code, "InvalidRange") == 0)
         return;
     dc_err_clear(err);
     if (strcmp(r->code, "RequestTimeTooSkewed") == 0) {
-        (void)explain_clock(r, name, err);
+        (void)explain_clock(r, name, status, err);
         return;
     }
     for (size_t i = 0; i < DC_LEN(meanings); i++) {
@@ -89,10 +93,10 @@ void dc_refusal_explain(const struct dc_refusal *r, const char *name, bool login
             continue;
         const char *text =
             !login && meanings[i].anonymous ? meanings[i].anonymous : meanings[i].text;
-        (void)dc_fail(err, meanings[i].kind, 0, "%s: %s (%s: %s)", name, text, r->code,
-                      r->message);
+        (void)dc_fail_http(err, meanings[i].kind, status, "%s: %s (%s: %s)", name, text,
+                           r->code, r->message);
         return;
     }
-    (void)dc_fail(err, by_status.kind, 0, "%s: the server refuses: %s: %s", name, r->code,
-                  r->message);
+    (void)dc_fail_http(err, by_status.kind, status, "%s: the server refuses: %s: %s", name,
+                       r->code, r->message);
 }

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "net/http_err.h"
 #include "net/request.h"
@@ -100,15 +101,17 @@ void http_proxy_failed(struct dc_http_req *req, CURLcode rc, struct dc_err *err)
     curl_easy_getinfo(req->easy, CURLINFO_HTTP_CONNECTCODE, &code);
     curl_easy_getinfo(req->easy, CURLINFO_REQUEST_SIZE, &asked);
     if (code == PROXY_WANTS_USER)
-        (void)dc_fail(err, DC_DENIED, 0,
-                      "%s: the proxy %s wants a user and a password, or others; give them in "
-                      "https_proxy, as http://USER:PASSWORD@HOST:PORT",
-                      req->url.name, req->proxy->url);
+        (void)dc_fail_http(
+            err, DC_DENIED, (int)code,
+            "%s: the proxy %s wants a user and a password, or others; give them in "
+            "https_proxy, as http://USER:PASSWORD@HOST:PORT",
+            req->url.name, req->proxy->url);
     else if (code >= 400)
-        (void)dc_fail(err, code < 500 ? DC_DENIED : DC_REMOTE, 0,
-                      "%s: the proxy %s answers %ld; have it allow this host, or name the host "
-                      "in no_proxy",
-                      req->url.name, req->proxy->url, code);
+        (void)dc_fail_http(
+            err, code < 500 ? DC_DENIED : DC_REMOTE, (int)code,
+            "%s: the proxy %s answers %ld; have it allow this host, or name the host "
+            "in no_proxy",
+            req->url.name, req->proxy->url, code);
     else if (code == 0 && asked == 0)
         (void)dc_fail(
             err, DC_REMOTE, 0,

@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/digest.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "base/secret_text.h"
 #include "registry/login.h"
@@ -140,24 +141,27 @@ static int check_status(const struct dc_registry_client *c, struct dc_err *err)
     if (c->status == 200)
         return 0;
     if (c->status == 404)
-        return dc_fail(err, DC_NOT_FOUND, 0,
-                       "the registry has no image %s; check its name and tag", image);
+        return dc_fail_http(err, DC_NOT_FOUND, c->status,
+                            "the registry has no image %s; check its name and tag", image);
     if ((c->status == 401 || c->status == 403) && user)
-        return dc_fail(err, DC_DENIED, 0,
-                       "%s: the registry denies access to the user %.64s (%d); check the user "
-                       "name, the password and the permissions",
-                       image, user, c->status);
+        return dc_fail_http(
+            err, DC_DENIED, c->status,
+            "%s: the registry denies access to the user %.64s (%d); check the user "
+            "name, the password and the permissions",
+            image, user, c->status);
     if (c->status == 401 || c->status == 403)
-        return dc_fail(err, DC_DENIED, 0,
-                       "%s: the registry denies access without a login (%d), or has no such "
-                       "image; give a user name and password, or check the name",
-                       image, c->status);
+        return dc_fail_http(
+            err, DC_DENIED, c->status,
+            "%s: the registry denies access without a login (%d), or has no such "
+            "image; give a user name and password, or check the name",
+            image, c->status);
     if (c->status == 408 || c->status == 429 || c->status >= 500)
-        return dc_fail(err, DC_REMOTE, 0, "%s: the registry answers %d and cannot serve it now",
-                       image, c->status);
-    return dc_fail(err, DC_BAD_INPUT, 0,
-                   "%s: the answer is %d, expected 200; is this a container registry?", image,
-                   c->status);
+        return dc_fail_http(err, DC_REMOTE, c->status,
+                            "%s: the registry answers %d and cannot serve it now", image,
+                            c->status);
+    return dc_fail_http(err, DC_BAD_INPUT, c->status,
+                        "%s: the answer is %d, expected 200; is this a container registry?",
+                        image, c->status);
 }
 
 static int check_digest(const struct dc_registry_client *c, char ret[DC_DIGEST_TEXT],

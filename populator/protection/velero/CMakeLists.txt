@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(velero CONVERSION
     SOURCES cluster.c related.c restore.c service.c
-    LINK decant_base decant_runtime decant_proto PkgConfig::OPENSSL_SSL)
+    LINK decant_base decant_runtime decant_rpc PkgConfig::OPENSSL_SSL)
 
 # It runs in Velero's container, which has other libraries, or none: linked statically, but for sanitizers.
 add_executable(decant-velero main.c)
 if(DECANT_SANITIZE)
     target_link_libraries(decant-velero PRIVATE decant_velero)
 else()
-    foreach(room velero runtime kube proto messages base)
+    foreach(room velero runtime kube rpc messages base)
         target_include_directories(decant-velero PRIVATE $<TARGET_PROPERTY:decant_${room},INTERFACE_INCLUDE_DIRECTORIES>)
         list(APPEND archives $<TARGET_FILE:decant_${room}>)
     endforeach()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* velero/service.h - the gRPC services by which Velero uses the plugin. */
 #pragma once
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 #include "velero/cluster.h"
 
 struct dc_velero_plugin {

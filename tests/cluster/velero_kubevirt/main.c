@@ -17,9 +17,9 @@
 #include "base/startup.h"
 #include "proto/go_plugin.pb-c.h"
 #include "proto/health.pb-c.h"
-#include "proto/msg.h"
-#include "proto/rpc.h"
 #include "proto/velero.pb-c.h"
+#include "rpc/msg.h"
+#include "rpc/rpc.h"
 
 #define PRE_POPULATED "cdi.kubevirt.io/storage.prePopulated"
 #define POPULATED_FOR "cdi.kubevirt.io/storage.populatedFor"

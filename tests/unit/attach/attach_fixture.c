@@ -19,8 +19,8 @@
 #include "csi/request_checks.h"
 #include "decant/cleanup.h"
 #include "proto/csi.pb-c.h"
-#include "proto/msg.h"
 #include "proto/pluginregistration.pb-c.h"
+#include "rpc/msg.h"
 
 static int refuse_ours(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "attach/attach.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 /*
  * A node plugin of the name "fake.test" at KUBELET/plugins/fake.test/csi.sock. Publish makes a

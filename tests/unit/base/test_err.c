@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/err.c: the first cause, context in front of it, and a text that is never half a character. */
-#include "decant/err.h"
+#include "base/err.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -64,12 +64,97 @@ static void one_row_per_kind(void **state)
     assert_true(dc_err_retryable(DC_REMOTE));
 }
 
+static void fields_outlast_any_text(void **state)
+{
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_fail_http(&err, DC_NOT_FOUND, 410, "%600s", "gone"), -1);
+    (void)dc_err_set_checksum_differs(&err);
+    (void)dc_wrap(&err, "%600s", "context");
+    dc_err_append(&err, "%600s", "more");
+    const struct dc_err copy = err;
+    assert_int_equal(dc_err_http_status(&copy), 410);
+    assert_true(dc_err_checksum_differs(&copy));
+    assert_int_equal(dc_err_remedy(&copy), DC_REMEDY_SOURCE);
+    assert_false(dc_err_is_temporary(&copy));
+
+    err.kind = DC_OK; /* as a program may do instead of dc_err_clear() */
+    (void)dc_fail(&err, DC_NO_SPACE, 0, "next");
+    assert_int_equal(dc_err_http_status(&err), 0);
+    assert_int_equal(dc_err_remedy(&err), DC_REMEDY_LARGER_VOLUME);
+    (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
+    assert_true(dc_err_is_temporary(&err));
+}
+
+static void a_text_of_the_full_length_is_no_field(void **state)
+{
+    struct dc_err err = {.kind = DC_DEVICE};
+
+    (void)state;
+    memset(err.msg, 'x', sizeof err.msg - 1);
+    assert_int_equal(dc_err_http_status(&err), 0);
+    (void)dc_wrap(&err, "context");
+    assert_int_equal(dc_err_http_status(&err), 0);
+}
+
+static void records_keep_the_fields(void **state)
+{
+    struct dc_err err = {0}, back;
+
+    (void)state;
+    (void)dc_fail_http(&err, DC_CANCELLED, 503, "it answers 404 ");
+    struct dc_err_record record = dc_err_to_record(&err);
+    assert_string_equal(record.remedy, "Retry");
+    dc_err_from_record(&record, &back);
+    assert_int_equal(back.kind, DC_CANCELLED);
+    assert_string_equal(back.msg, err.msg);
+    assert_int_equal(dc_err_http_status(&back), 503);
+    assert_false(dc_err_is_temporary(&back));
+}
+
+static void records_of_the_released_version_get_fields(void **state)
+{
+    static const struct {
+        const char *reason, *message;
+        bool temporary, checksum_differs;
+        int http_status;
+        enum dc_remedy remedy;
+    } cases[] = {
+        {"SourceNotFound", "http://a/b answers 404 (not found); check the url",
+         .http_status = 404, .remedy = DC_REMEDY_SOURCE},
+        {"SourceUnreachable", "http://a/b answers 503; the server cannot serve it now",
+         .temporary = true, .http_status = 503, .remedy = DC_REMEDY_RETRY},
+        {"SourceCorrupt", "the checksum of the source is sha256:00, expected sha256:11",
+         .checksum_differs = true, .remedy = DC_REMEDY_CONTENT},
+        {"SourceCorrupt", "the checksum of a gzip member is wrong",
+         .remedy = DC_REMEDY_CONTENT},
+        {"AccessDenied", "NodeStageVolume: no", .temporary = true, .remedy = DC_REMEDY_RETRY},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct dc_err_record record = {cases[i].reason, cases[i].message, "",
+                                             .temporary = cases[i].temporary};
+        struct dc_err err;
+
+        dc_err_from_record(&record, &err);
+        assert_int_equal(dc_err_http_status(&err), cases[i].http_status);
+        assert_int_equal(dc_err_checksum_differs(&err), cases[i].checksum_differs);
+        assert_int_equal(dc_err_remedy(&err), cases[i].remedy);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(context_stands_in_front),
         cmocka_unit_test(long_texts_are_cut_between_characters),
         cmocka_unit_test(one_row_per_kind),
+        cmocka_unit_test(fields_outlast_any_text),
+        cmocka_unit_test(a_text_of_the_full_length_is_no_field),
+        cmocka_unit_test(records_keep_the_fields),
+        cmocka_unit_test(records_of_the_released_version_get_fields),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@
 #include "base/num.h"
 #include "lib/rpc_certs.h"
 #include "lib/server_fixture.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 char stack_dir[FIXTURE_DIR];
 

@@ -12,7 +12,7 @@
 #include "base/signed_token.h"
 #include "lib/dir_fixture.h"
 #include "proto/decant.pb-c.h"
-#include "proto/rpc_client.h"
+#include "rpc/rpc_client.h"
 
 #define UPLOAD      "ns/up"
 #define UPLOAD_PATH "/v1/upload/" UPLOAD

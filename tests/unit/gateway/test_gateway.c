@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "gateway_fixture.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 /* --- Tests --- */
 

@@ -17,7 +17,7 @@
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
 #include "lib/rpc_certs.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 #define GROUP_PATH "/apis/upload.cdi.kubevirt.io/v1beta1"
 #define TOKENS     GROUP_PATH "/namespaces/ns/uploadtokenrequests"

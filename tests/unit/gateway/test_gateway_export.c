@@ -19,7 +19,7 @@
 #include "lib/http_server.h"
 #include "lib/server_fixture.h"
 #include "lib/tool.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 #define TOKEN     "5kvJ2j4KP1"
 #define FILES     "/v1/export/ns/ex/volumes/disk/"

@@ -11,7 +11,7 @@
 
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 /* --- Which agent is asked --- */
 

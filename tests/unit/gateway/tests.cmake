@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The programs themselves, and curl.
 foreach(part gateway gateway_api gateway_export gateway_node)
-    decant_test(pipeline ${part} LINK decant_proto PkgConfig::OPENSSL
+    decant_test(pipeline ${part} LINK decant_rpc PkgConfig::OPENSSL
         SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c ${PROJECT_SOURCE_DIR}/tests/lib/server_fixture.c
             ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c)
     target_compile_definitions(test_${part} PRIVATE DECANT_NODE="$<TARGET_FILE:decant-node>"

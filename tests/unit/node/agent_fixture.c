@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 static void nap(void)
 {

@@ -11,7 +11,7 @@
 #include "agent_fixture.h"
 #include "base/num.h"
 #include "proto/csi.pb-c.h"
-#include "proto/msg.h"
+#include "rpc/msg.h"
 
 static int info(void *service, struct dc_rpc_call *call, const ProtobufCMessage *req,
                 ProtobufCMessage *reply, struct dc_err *err)

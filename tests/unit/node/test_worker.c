@@ -19,7 +19,7 @@
 #include "lib/rpc_certs.h"
 #include "lib/server_fixture.h"
 #include "proto/decant.pb-c.h"
-#include "proto/rpc.h"
+#include "rpc/rpc.h"
 
 static char dir[FIXTURE_DIR], ours[96], theirs[96], volume[96], state[96];
 

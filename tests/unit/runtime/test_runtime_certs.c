@@ -13,10 +13,10 @@
 
 #include "base/clock.h"
 #include "base/num.h"
-#include "proto/tls.h"
+#include "rpc/tls.h"
 #include "runtime/certs.h"
-#include "unit/runtime/ca_fixture.h"
 #include "unit/kube/kube_fixture.h"
+#include "unit/runtime/ca_fixture.h"
 
 #define DAY 86400
 

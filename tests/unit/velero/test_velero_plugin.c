@@ -25,9 +25,9 @@
 #include "lib/rpc_certs.h"
 #include "proto/go_plugin.pb-c.h"
 #include "proto/health.pb-c.h"
-#include "proto/rpc.h"
 #include "proto/velero.pb-c.h"
 #include "proto/velero_item_block.pb-c.h"
+#include "rpc/rpc.h"
 
 #define TIMEOUT_MS 20000
 #define SOURCE                                                             \

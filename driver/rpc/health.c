@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * rpc/health.c - grpc.health.v1: whether the server and each of its services is SERVING.
+ *
+ * It needs no worker: a server whose workers are all busy is healthy, and says so; and a watch
+ * costs one call's memory. A watch is in the list until its client goes or the server ends it,
+ * whichever takes it out finishes the call, or leaves that to the message that is on its way.
+ *
+ * Source: "GRPC Health Checking Protocol", grpc/doc/health-checking.md.
+ */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "decant/cleanup.h"
+#include "proto/health.pb-c.h"
+#include "rpc/call.h"
+
+/* Each is a call that stays; clients have one for a connection. */
+#define WATCHES_MAX 64
+
+#define SERVING     GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING
+#define NOT_SERVING GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__NOT_SERVING
+#define NOT_KNOWN   GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVICE_UNKNOWN
+
+struct dc_rpc_health {
+    pthread_mutex_t lock; /* guards all below and each call's watch; before server->lock */
+    const struct dc_rpc_service *services;
+    unsigned n_services;
+    bool stopping, over;
+    unsigned n_watches;
+    struct dc_rpc_call *watches;
+    bool serving[]; /* of each service, then of the server as a whole */
+};
+
+int dc_rpc_health_new(const struct dc_rpc_service *services, unsigned n,
+                      struct dc_rpc_health **ret, struct dc_err *err)
+{
+    struct dc_rpc_health *h = calloc(1, sizeof *h + n + 1);
+
+    if (!h)
+        return dc_fail(err, DC_NO_MEMORY, 0, "health");
+    pthread_mutex_init(&h->lock, NULL);
+    h->services = services;
+    h->n_services = n;
+    for (unsigned i = 0; i <= n; i++)
+        h->serving[i] = true;
+    *ret = h;
+    return 0;
+}
+
+void dc_rpc_health_free(struct dc_rpc_health *h)
+{
+    if (!h)
+        return;
+    pthread_mutex_destroy(&h->lock);
+    free(h);
+}
+
+/* The index of its state; beyond n_services when there is no such service. */
+static unsigned service_index(const struct dc_rpc_health *h, const char *name)
+{
+    unsigned i = 0;
+
+    if (name[0] == '\0')
+        return h->n_services;
+    while (i < h->n_services && strcmp(h->services[i].desc->name, name) != 0)
+        i++;
+    return i < h->n_services ? i : h->n_services + 1;
+}
+
+static int status_of(const struct dc_rpc_health *h, unsigned which)
+{
+    if (which > h->n_services)
+        return NOT_KNOWN;
+    return h->serving[which] && !h->stopping ? SERVING : NOT_SERVING;
+}
+
+static int pack_status(int status, grpc_byte_buffer **ret, struct dc_err *err)
+{
+    Grpc__Health__V1__HealthCheckResponse reply = GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__INIT;
+
+    reply.status = (Grpc__Health__V1__HealthCheckResponse__ServingStatus)status;
+    return dc_rpc_pack(&reply.base, ret, err);
+}
+
+/* Under the lock. The watch is in the list no more, and nothing of it is on its way. */
+static void watch_finish(struct dc_rpc_call *call)
+{
+    dc_rpc_call_refuse(call, DC_UNAVAILABLE, "the server is stopping");
+}
+
+/* Under the lock: take it out, and end it now or when its message is home. */
+static void watch_end(struct dc_rpc_health *h, struct dc_rpc_call *call)
+{
+    struct dc_rpc_watch *w = &call->watch;
+
+    assert(w->prev); /* it is in the list */
+    *w->prev = w->next;
+    if (w->next)
+        w->next->watch.prev = w->prev;
+    w->prev = NULL;
+    h->n_watches--;
+    w->over = true;
+    if (!w->sending)
+        watch_finish(call);
+}
+
+/* Under the lock: send what has changed, one message at a time. */
+static void watch_send(struct dc_rpc_health *h, struct dc_rpc_call *call)
+{
+    struct dc_rpc_watch *w = &call->watch;
+    struct dc_err err = {0};
+    int status = status_of(h, w->which);
+    grpc_op ops[2] = {0};
+    size_t n = 0;
+
+    if (w->sending || status == w->told)
+        return;
+    if (pack_status(status, &call->out, &err) != 0)
+        return; /* the next change is told again */
+    if (!call->headers_sent)
+        ops[n++].op = GRPC_OP_SEND_INITIAL_METADATA;
+    call->headers_sent = true;
+    ops[n].op = GRPC_OP_SEND_MESSAGE;
+    ops[n++].data.send_message.send_message = call->out;
+    w->sending = true;
+    w->told = status;
+    dc_rpc_batch(call->call, ops, n, &call->sent);
+}
+
+void dc_rpc_health_sent(struct dc_rpc_health *h, struct dc_rpc_call *call, bool ok)
+{
+    pthread_mutex_lock(&h->lock);
+    call->watch.sending = false;
+    grpc_byte_buffer_destroy(call->out);
+    call->out = NULL;
+    if (ok)
+        watch_send(h, call); /* else it is closed in a moment */
+    if (call->watch.over && !call->watch.sending)
+        watch_finish(call);
+    pthread_mutex_unlock(&h->lock);
+}
+
+void dc_rpc_health_closed(struct dc_rpc_health *h, struct dc_rpc_call *call)
+{
+    pthread_mutex_lock(&h->lock);
+    if (call->watch.prev)
+        watch_end(h, call);
+    pthread_mutex_unlock(&h->lock);
+}
+
+static void watch_begin(struct dc_rpc_health *h, struct dc_rpc_call *call)
+{
+    struct dc_rpc_watch *w = &call->watch;
+
+    if (atomic_load(&call->cancelled)) {
+        dc_rpc_call_refuse(call, DC_CANCELLED, "the client is gone");
+        return;
+    }
+    if (h->over || h->n_watches >= WATCHES_MAX) {
+        dc_rpc_call_refuse(call, DC_UNAVAILABLE,
+                           h->over ? "the server is stopping" : "too many watches at once");
+        return;
+    }
+    w->next = h->watches;
+    w->prev = &h->watches;
+    if (w->next)
+        w->next->watch.prev = &w->next;
+    h->watches = call;
+    h->n_watches++;
+    /* A stop lets calls finish; watches would never. */
+    call->counted = false;
+    dc_rpc_server_count(call->server, -1);
+    watch_send(h, call);
+}
+
+static void check_service(struct dc_rpc_health *h, struct dc_rpc_call *call,
+                          const char *service, unsigned which)
+{
+    struct dc_err err = {0};
+
+    if (which > h->n_services)
+        dc_fail(&err, DC_NOT_FOUND, 0, "no service %.200s here", service);
+    else
+        (void)pack_status(status_of(h, which), &call->out, &err);
+    dc_rpc_call_finish(call, &err);
+}
+
+void dc_rpc_health_answer(struct dc_rpc_health *h, struct dc_rpc_call *call)
+{
+    ProtobufCMessage *msg;
+    struct dc_err err = {0};
+
+    if (dc_rpc_unpack(&grpc__health__v1__health_check_request__descriptor, call->payload, &msg,
+                      &err) != 0) {
+        dc_rpc_call_finish(call, &err);
+        return;
+    }
+    const char *service = ((Grpc__Health__V1__HealthCheckRequest *)msg)->service;
+    pthread_mutex_lock(&h->lock);
+    call->watch.which = service_index(h, service);
+    call->watch.told = -1;
+    if (call->health == DC_RPC_HEALTH_WATCH)
+        watch_begin(h, call);
+    else
+        check_service(h, call, service, call->watch.which);
+    pthread_mutex_unlock(&h->lock);
+    protobuf_c_message_free_unpacked(msg, NULL);
+}
+
+static void send_to_watchers(struct dc_rpc_health *h)
+{
+    for (struct dc_rpc_call *c = h->watches; c; c = c->watch.next)
+        watch_send(h, c);
+}
+
+void dc_rpc_health_note(struct dc_rpc_health *h, const char *service, bool serving)
+{
+    pthread_mutex_lock(&h->lock);
+    unsigned which = service ? service_index(h, service) : 0;
+    unsigned end = service ? which + 1 : h->n_services + 1;
+    for (; which < end && which <= h->n_services; which++)
+        h->serving[which] = serving;
+    send_to_watchers(h);
+    pthread_mutex_unlock(&h->lock);
+}
+
+void dc_rpc_health_stopping(struct dc_rpc_health *h)
+{
+    if (!h)
+        return;
+    pthread_mutex_lock(&h->lock);
+    h->stopping = true;
+    send_to_watchers(h);
+    pthread_mutex_unlock(&h->lock);
+}
+
+bool dc_rpc_health_end(struct dc_rpc_health *h)
+{
+    if (!h)
+        return false;
+    pthread_mutex_lock(&h->lock);
+    bool any = h->watches != NULL;
+    h->over = true;
+    while (h->watches)
+        watch_end(h, h->watches);
+    pthread_mutex_unlock(&h->lock);
+    return any;
+}

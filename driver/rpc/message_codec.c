@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+/* rpc/message_codec.c - messages to bytes and back, bounded and checked. */
+#include <grpc/byte_buffer.h>
+#include <grpc/byte_buffer_reader.h>
+#include <grpc/slice_buffer.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/secret_text.h"
+#include "rpc/rpc_priv.h"
+#include "rpc/wire.h"
+
+/*
+ * Unpacked, a message takes up to 55 times its bytes (a map of empty entries). 16 MiB hold any
+ * message that is meant: 10 000 volumes of a ListVolumes answer take 4.
+ */
+#define UNPACKED_MAX (16u << 20)
+
+/* Where a field that is to be left out may begin, and what may be behind it. */
+#define HEAD_MAX 2048u
+#define TAIL_MAX 256u
+
+int dc_rpc_pack(const ProtobufCMessage *msg, grpc_byte_buffer **ret, struct dc_err *err)
+{
+    size_t len = protobuf_c_message_get_packed_size(msg);
+
+    if (len > DC_RPC_MAX_MESSAGE)
+        return dc_fail(err, DC_INTERNAL, 0, "%s has %zu bytes, and at most %u are sent",
+                       msg->descriptor->name, len, DC_RPC_MAX_MESSAGE);
+
+    grpc_slice slice = grpc_slice_malloc(len);
+
+    protobuf_c_message_pack(msg, GRPC_SLICE_START_PTR(slice));
+    /* A peer in Go fails the whole call for one bad character; say here which field had it. */
+    if (dc_wire_check(msg->descriptor, GRPC_SLICE_START_PTR(slice), len, err) != 0) {
+        grpc_slice_unref(slice);
+        return dc_wrap(err, "message to send");
+    }
+    *ret = grpc_raw_byte_buffer_create(&slice, 1);
+    grpc_slice_unref(slice);
+    return 0;
+}
+
+/* Key and length of a bytes field: at most 5 bytes each. */
+#define FIELD_MAX 10
+
+static size_t varint_put(uint8_t *to, uint64_t value)
+{
+    size_t n = 0;
+
+    for (; value >= 0x80; value >>= 7)
+        to[n++] = (uint8_t)(value | 0x80);
+    to[n++] = (uint8_t)value;
+    return n;
+}
+
+/* Behind the other fields, where any reader of protobuf takes it as well. */
+static void add_bulk(const struct dc_rpc_bulk *bulk, grpc_byte_buffer *to)
+{
+    grpc_slice_buffer *all = &to->data.raw.slice_buffer;
+    uint8_t field[FIELD_MAX];
+    size_t n = varint_put(field, (uint64_t)bulk->field << 3 | DC_WIRE_BYTES);
+
+    n += varint_put(field + n, bulk->len);
+    grpc_slice_buffer_add(all, grpc_slice_from_copied_buffer((const char *)field, n));
+    grpc_slice_buffer_add(all,
+                          grpc_slice_new_with_user_data((void *)(uintptr_t)bulk->data,
+                                                        bulk->len, bulk->release, bulk->arg));
+}
+
+int dc_rpc_pack_bulk(const ProtobufCMessage *msg, const struct dc_rpc_bulk *bulk,
+                     grpc_byte_buffer **ret, struct dc_err *err)
+{
+    int rc = dc_rpc_pack(msg, ret, err);
+
+    if (!bulk)
+        return rc;
+    if (rc == 0 && grpc_byte_buffer_length(*ret) + FIELD_MAX + bulk->len > DC_RPC_MAX_MESSAGE) {
+        grpc_byte_buffer_destroy(*ret);
+        rc = dc_fail(err, DC_INTERNAL, 0, "%s with %zu bytes more: at most %u are sent",
+                     msg->descriptor->name, bulk->len, DC_RPC_MAX_MESSAGE);
+    }
+    if (rc == 0)
+        add_bulk(bulk, *ret);
+    else
+        bulk->release(bulk->arg);
+    return rc;
+}
+
+void dc_rpc_forget(grpc_byte_buffer *received)
+{
+    if (!received)
+        return;
+    grpc_slice_buffer *all = &received->data.raw.slice_buffer;
+    size_t n = all->length <= DC_WIPE_MAX ? all->count : 0;
+    for (size_t i = 0; i < n; i++)
+        explicit_bzero(GRPC_SLICE_START_PTR(all->slices[i]), GRPC_SLICE_LENGTH(all->slices[i]));
+    grpc_byte_buffer_destroy(received);
+}
+
+int dc_rpc_flatten(grpc_byte_buffer *bytes, grpc_slice *ret, struct dc_err *err)
+{
+    grpc_byte_buffer_reader reader;
+
+    if (!grpc_byte_buffer_reader_init(&reader, bytes))
+        return dc_fail(err, DC_BAD_INPUT, 0, "message cannot be decompressed");
+    *ret = grpc_byte_buffer_reader_readall(&reader);
+    grpc_byte_buffer_reader_destroy(&reader);
+    return 0;
+}
+
+/* malloc with a limit; what it gives is freed by the default allocator as well. */
+static void *budget_alloc(void *left, size_t size)
+{
+    size_t *budget = left;
+
+    if (size > *budget)
+        return NULL;
+    *budget -= size;
+    return malloc(size);
+}
+
+static void budget_free(void *left, void *p)
+{
+    (void)left; /* it bounds what is asked for, not what is kept */
+    free(p);
+}
+
+static int unpack_message(const ProtobufCMessageDescriptor *desc, const uint8_t *data,
+                          size_t len, ProtobufCMessage **ret, struct dc_err *err)
+{
+    size_t left = UNPACKED_MAX;
+    ProtobufCAllocator budget = {budget_alloc, budget_free, &left};
+
+    if (dc_wire_check(desc, data, len, err) != 0)
+        return -1;
+    ProtobufCMessage *msg = protobuf_c_message_unpack(desc, &budget, len, data);
+    if (!msg)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s cannot be unpacked: wrong types, or more than %u MiB", desc->name,
+                       UNPACKED_MAX >> 20);
+    *ret = msg;
+    return 0;
+}
+
+int dc_rpc_unpack(const ProtobufCMessageDescriptor *desc, grpc_byte_buffer *bytes,
+                  ProtobufCMessage **ret, struct dc_err *err)
+{
+    grpc_slice slice;
+
+    if (dc_rpc_flatten(bytes, &slice, err) != 0)
+        return -1;
+    int rc =
+        unpack_message(desc, GRPC_SLICE_START_PTR(slice), GRPC_SLICE_LENGTH(slice), ret, err);
+    grpc_slice_unref(slice);
+    return rc;
+}
+
+/* --- All but one field --- */
+
+/* len bytes from off on, which are there. */
+static void copy_out(const grpc_byte_buffer *bytes, size_t off, size_t len, uint8_t *to)
+{
+    const grpc_slice_buffer *all = &bytes->data.raw.slice_buffer;
+
+    for (size_t i = 0; i < all->count && len > 0; i++) {
+        size_t have = GRPC_SLICE_LENGTH(all->slices[i]);
+
+        if (off >= have) {
+            off -= have;
+            continue;
+        }
+        size_t n = DC_MIN(have - off, len);
+        memcpy(to, GRPC_SLICE_START_PTR(all->slices[i]) + off, n);
+        to += n;
+        len -= n;
+        off = 0;
+    }
+}
+
+/* head: the first n bytes. Where the field begins, with its key, and where its bytes are. */
+static bool find_field(const uint8_t *head, size_t n, uint32_t field, size_t *ret_begin,
+                       struct dc_rpc_range *ret)
+{
+    struct dc_wire w = {head, head + n};
+    struct dc_wire_field other;
+
+    do {
+        *ret_begin = (size_t)(w.at - head);
+        if (dc_wire_begins(&w, field, &ret->len)) {
+            ret->off = (size_t)(w.at - head);
+            return true;
+        }
+    } while (dc_wire_next(&w, &other) == DC_WIRE_FIELD);
+    return false;
+}
+
+int dc_rpc_unpack_but(const ProtobufCMessageDescriptor *desc, uint32_t field,
+                      grpc_byte_buffer *bytes, struct dc_rpc_range *ret_range,
+                      ProtobufCMessage **ret, struct dc_err *err)
+{
+    uint8_t rest[HEAD_MAX + TAIL_MAX];
+    size_t begin, total = grpc_byte_buffer_length(bytes), n = DC_MIN(total, HEAD_MAX);
+    struct dc_rpc_range range;
+
+    *ret_range = (struct dc_rpc_range){0};
+    /* Others do not come: see dc_rpc_common_args(). */
+    if (bytes->type != GRPC_BB_RAW || bytes->data.raw.compression != GRPC_COMPRESS_NONE)
+        return dc_rpc_unpack(desc, bytes, ret, err);
+    copy_out(bytes, 0, n, rest);
+    if (!find_field(rest, n, field, &begin, &range) || range.len > total - range.off ||
+        total - range.off - range.len > TAIL_MAX)
+        return dc_rpc_unpack(desc, bytes, ret, err);
+    size_t behind = range.off + range.len, tail = total - behind;
+    copy_out(bytes, behind, tail, rest + begin);
+    if (unpack_message(desc, rest, begin + tail, ret, err) != 0)
+        return -1;
+    *ret_range = range;
+    return 0;
+}
+
+int dc_rpc_unpack_large(const ProtobufCMessageDescriptor *desc, uint32_t field,
+                        grpc_byte_buffer *bytes, ProtobufCMessage **ret, struct dc_err *err)
+{
+    const ProtobufCFieldDescriptor *f = protobuf_c_message_descriptor_get_field(desc, field);
+    struct dc_rpc_range range;
+    ProtobufCMessage *msg;
+
+    if (dc_rpc_unpack_but(desc, field, bytes, &range, &msg, err) != 0)
+        return -1;
+    ProtobufCBinaryData *to = (void *)((char *)msg + f->offset);
+    if (range.len > 0 && to->len == 0) { /* of two that stand there, the last counts */
+        to->data = malloc(range.len);
+        if (!to->data) {
+            protobuf_c_message_free_unpacked(msg, NULL);
+            return dc_fail(err, DC_NO_MEMORY, 0, "%s", desc->name);
+        }
+        to->len = range.len;
+        copy_out(bytes, range.off, range.len, to->data);
+    }
+    *ret = msg;
+    return 0;
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+/* rpc/workers.c - a bounded pool of threads with a bounded queue, made when needed. */
+#include <stdlib.h>
+
+#include "decant/cleanup.h"
+#include "rpc/rpc_priv.h"
+
+#define THREADS_MAX 256
+
+struct dc_rpc_workers {
+    pthread_mutex_t lock; /* guards all below; nothing else is taken under it */
+    pthread_cond_t work;
+    struct dc_rpc_job *first, **last;
+    unsigned n_queued, queue_max;
+    unsigned n_running, n_threads, threads_max;
+    unsigned n_idle, n_woken; /* wait for work; and were woken, but do not run yet */
+    bool stopping;
+    pthread_t threads[THREADS_MAX];
+};
+
+int dc_rpc_workers_new(unsigned threads, unsigned queue, struct dc_rpc_workers **ret,
+                       struct dc_err *err)
+{
+    if (threads < 1 || threads > THREADS_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0, "%u workers: expected 1 to %d", threads,
+                       THREADS_MAX);
+
+    dc_autofree struct dc_rpc_workers *w = calloc(1, sizeof *w);
+    if (!w)
+        return dc_fail(err, DC_NO_MEMORY, 0, "workers");
+    w->threads_max = threads;
+    w->queue_max = queue;
+    w->last = &w->first;
+    pthread_mutex_init(&w->lock, NULL);
+    pthread_cond_init(&w->work, NULL);
+    *ret = dc_steal(w);
+    return 0;
+}
+
+static void wait_for_work(struct dc_rpc_workers *w)
+{
+    w->n_idle++;
+    pthread_cond_wait(&w->work, &w->lock);
+    w->n_idle--;
+    w->n_woken -= w->n_woken > 0; /* some wake by themselves */
+}
+
+static void *worker_main(void *arg)
+{
+    struct dc_rpc_workers *w = arg;
+
+    pthread_mutex_lock(&w->lock);
+    for (;;) {
+        while (!w->first && !w->stopping)
+            wait_for_work(w);
+
+        struct dc_rpc_job *job = w->first;
+        if (!job)
+            break;
+        w->first = job->next;
+        if (!w->first)
+            w->last = &w->first;
+        w->n_queued--;
+        w->n_running++;
+        pthread_mutex_unlock(&w->lock);
+        job->run(job);
+        dc_rpc_forget_stack();
+        pthread_mutex_lock(&w->lock);
+        w->n_running--;
+    }
+    pthread_mutex_unlock(&w->lock);
+    return NULL;
+}
+
+/* Room for one more: a thread that is free or can be made, or a place in the queue. */
+static bool workers_room(struct dc_rpc_workers *w)
+{
+    unsigned have = w->n_queued + w->n_running;
+
+    if (w->stopping)
+        return false;
+    if (have >= w->n_threads && w->n_threads < w->threads_max &&
+        pthread_create(&w->threads[w->n_threads], NULL, worker_main, w) == 0)
+        w->n_threads++;
+    return w->n_threads > 0 && have < w->n_threads + w->queue_max;
+}
+
+/*
+ * Whether another thread has to be woken for what is queued. To wake one costs as much as a small call, and one that has
+ * just finished its job may be faster: then the woken one is there for the next job.
+ */
+static bool take_waking(struct dc_rpc_workers *w)
+{
+    bool wakes = w->n_queued > w->n_woken && w->n_idle > w->n_woken;
+
+    w->n_woken += wakes;
+    return wakes;
+}
+
+bool dc_rpc_workers_submit(struct dc_rpc_workers *w, struct dc_rpc_job *job)
+{
+    bool wakes = false;
+
+    pthread_mutex_lock(&w->lock);
+    bool room = workers_room(w);
+    if (room) {
+        job->next = NULL;
+        *w->last = job;
+        w->last = &job->next;
+        w->n_queued++;
+        wakes = take_waking(w);
+    }
+    pthread_mutex_unlock(&w->lock);
+    if (wakes) /* not under the lock, which is the first thing that it wants */
+        pthread_cond_signal(&w->work);
+    return room;
+}
+
+void dc_rpc_workers_stop(struct dc_rpc_workers *w)
+{
+    pthread_mutex_lock(&w->lock);
+    w->stopping = true;
+    pthread_cond_broadcast(&w->work);
+    pthread_mutex_unlock(&w->lock);
+    for (; w->n_threads > 0; w->n_threads--)
+        pthread_join(w->threads[w->n_threads - 1], NULL);
+}
+
+void dc_rpc_workers_free(struct dc_rpc_workers *w)
+{
+    if (!w)
+        return;
+    dc_rpc_workers_stop(w);
+    pthread_cond_destroy(&w->work);
+    pthread_mutex_destroy(&w->lock);
+    free(w);
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The switch for the checks of locks is found in the library that is installed. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "rpc/rpc_priv.h"
+
+static void found(void **state)
+{
+    (void)state;
+    dc_rpc_init();
+    assert_true(dc_rpc_stop_lock_checks());
+    dc_rpc_exit();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(found)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
