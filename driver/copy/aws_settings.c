@@ -26,7 +26,7 @@ static const struct {
     [ENDPOINT] = {{"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, "endpoint_url"},
 };
 
-static char **place_of(struct cli_aws *aws, enum setting i)
+static char **place_of(struct copy_aws *aws, enum setting i)
 {
     char **const places[SETTINGS] = {[KEY_ID] = &aws->key_id,
                                      [SECRET] = &aws->secret,
@@ -44,7 +44,7 @@ static const char *variable(const char *name)
     return value && value[0] ? value : NULL;
 }
 
-static int set(struct cli_aws *aws, enum setting i, const char *value, struct dc_err *err)
+static int set(struct copy_aws *aws, enum setting i, const char *value, struct dc_err *err)
 {
     char **place = place_of(aws, i);
 
@@ -81,7 +81,7 @@ static bool is_profile(char *line, const char *profile)
 }
 
 /* One line of the profile: "name = value". keys: those of the file count too. */
-static int take_line(struct cli_aws *aws, char *line, bool keys, struct dc_err *err)
+static int take_line(struct copy_aws *aws, char *line, bool keys, struct dc_err *err)
 {
     char *value = strchr(line, '=');
 
@@ -95,7 +95,7 @@ static int take_line(struct cli_aws *aws, char *line, bool keys, struct dc_err *
     return 0;
 }
 
-static int read_file(struct cli_aws *aws, const char *path, const char *profile, bool keys,
+static int read_file(struct copy_aws *aws, const char *path, const char *profile, bool keys,
                      struct dc_err *err)
 {
     FILE *file = fopen(path, "re");
@@ -123,7 +123,7 @@ static int read_file(struct cli_aws *aws, const char *path, const char *profile,
     return rc;
 }
 
-static int read_files(struct cli_aws *aws, struct dc_err *err)
+static int read_files(struct copy_aws *aws, struct dc_err *err)
 {
     static const char *const files[][2] = {{"AWS_SHARED_CREDENTIALS_FILE", "credentials"},
                                            {"AWS_CONFIG_FILE", "config"}};
@@ -141,9 +141,9 @@ static int read_files(struct cli_aws *aws, struct dc_err *err)
     return 0;
 }
 
-int cli_aws_read(struct cli_aws *ret, struct dc_err *err)
+int copy_aws_read(struct copy_aws *ret, struct dc_err *err)
 {
-    DC_AUTO(cli_aws_done) struct cli_aws aws = {0};
+    DC_AUTO(copy_aws_done) struct copy_aws aws = {0};
 
     for (unsigned i = 0; i < SETTINGS; i++) {
         const char *first = variable(names[i].variables[0]);
@@ -160,16 +160,16 @@ int cli_aws_read(struct cli_aws *ret, struct dc_err *err)
                        aws.key_id ? "AWS_ACCESS_KEY_ID" : "AWS_SECRET_ACCESS_KEY",
                        aws.key_id ? "AWS_SECRET_ACCESS_KEY" : "AWS_ACCESS_KEY_ID");
     *ret = aws;
-    aws = (struct cli_aws){0};
+    aws = (struct copy_aws){0};
     return 0;
 }
 
-void cli_aws_done(struct cli_aws *aws)
+void copy_aws_done(struct copy_aws *aws)
 {
     dc_secret_free(&aws->key_id);
     dc_secret_free(&aws->secret);
     dc_secret_free(&aws->token);
     free(aws->region);
     free(aws->endpoint);
-    *aws = (struct cli_aws){0};
+    *aws = (struct copy_aws){0};
 }

@@ -8,10 +8,10 @@
 #include "decant/err.h"
 
 /* All malloc'ed; NULL: not set. */
-struct cli_aws {
+struct copy_aws {
     char *key_id, *secret, *token;
     char *region, *endpoint;
 };
 
-int cli_aws_read(struct cli_aws *ret, struct dc_err *err);
-void cli_aws_done(struct cli_aws *aws); /* a zeroed one is allowed; wipes the keys */
+int copy_aws_read(struct copy_aws *ret, struct dc_err *err);
+void copy_aws_done(struct copy_aws *aws); /* a zeroed one is allowed; wipes the keys */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/copy.c - decant copy: one fill, watched. */
+/* copy/copy.c - decant copy, which runs one fill and watches it, and decant inspect. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,35 +7,36 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/num.h"
-#include "copy/commands.h"
-#include "copy/display.h"
-#include "copy/line.h"
-#include "copy/option_checks.h"
+#include "copy/arguments.h"
+#include "copy/options.h"
+#include "copy/progress.h"
 #include "copy/report.h"
 #include "copy/signals.h"
 
+/* --- decant copy: one fill, watched --- */
+
 struct copy {
-    const struct cli_settings *s;
-    struct cli_source source;
-    struct cli_target target;
+    const struct copy_settings *s;
+    struct copy_source source;
+    struct copy_target target;
     struct dc_loop *loop;
-    struct cli_stop *stop;
+    struct copy_stop *stop;
     struct dc_fill *fill; /* NULL: not started, or ended */
-    struct cli_display display;
-    struct cli_result result;
+    struct copy_display display;
+    struct copy_result result;
     char last_words[512];
 };
 
-static void copy_take(struct copy *c, const struct dc_fill_progress *progress)
+static void take_progress(struct copy *c, const struct dc_fill_progress *progress)
 {
     c->result.connections = DC_MAX(c->result.connections, progress->connections);
     c->result.progress = *progress;
-    cli_display_take(&c->display, progress);
+    copy_display_take(&c->display, progress);
 }
 
 static void on_progress(void *arg, const struct dc_fill_progress *progress)
 {
-    copy_take(arg, progress);
+    take_progress(arg, progress);
 }
 
 static void on_done(void *arg, const struct dc_fill_progress *progress,
@@ -44,9 +45,9 @@ static void on_done(void *arg, const struct dc_fill_progress *progress,
     struct copy *c = arg;
 
     c->fill = NULL;
-    copy_take(c, progress);
+    take_progress(c, progress);
     c->result.err = *err;
-    c->result.code = cli_exit_of(err, progress->format);
+    c->result.code = copy_exit_of(err, progress->format);
     dc_loop_stop(c->loop);
 }
 
@@ -58,19 +59,19 @@ static void on_stop(void *arg)
         dc_fill_cancel(c->fill);
 }
 
-static struct dc_fill_spec copy_spec(const struct copy *c)
+static struct dc_fill_spec make_fill_spec(const struct copy *c)
 {
     static const char *const formats[] = {
-        [CLI_FORMAT_RAW] = "raw", [CLI_FORMAT_QCOW2] = "qcow2", [CLI_FORMAT_VMDK] = "vmdk",
-        [CLI_FORMAT_VDI] = "vdi", [CLI_FORMAT_VHD] = "vhd",     [CLI_FORMAT_VHDX] = "vhdx",
+        [COPY_FORMAT_RAW] = "raw", [COPY_FORMAT_QCOW2] = "qcow2", [COPY_FORMAT_VMDK] = "vmdk",
+        [COPY_FORMAT_VDI] = "vdi", [COPY_FORMAT_VHD] = "vhd",     [COPY_FORMAT_VHDX] = "vhdx",
     };
-    static const enum dc_engine engines[] = {[CLI_ENGINE_AUTO] = DC_ENGINE_AUTO,
-                                             [CLI_ENGINE_URING] = DC_ENGINE_URING,
-                                             [CLI_ENGINE_THREADS] = DC_ENGINE_THREADS};
-    static const char *const compressions[] = {[CLI_COMPRESSION_NONE] = "none",
-                                               [CLI_COMPRESSION_GZIP] = "gzip",
-                                               [CLI_COMPRESSION_ZSTD] = "zstd"};
-    const struct cli_settings *s = c->s;
+    static const enum dc_engine engines[] = {[COPY_ENGINE_AUTO] = DC_ENGINE_AUTO,
+                                             [COPY_ENGINE_URING] = DC_ENGINE_URING,
+                                             [COPY_ENGINE_THREADS] = DC_ENGINE_THREADS};
+    static const char *const compressions[] = {[COPY_COMPRESSION_NONE] = "none",
+                                               [COPY_COMPRESSION_GZIP] = "gzip",
+                                               [COPY_COMPRESSION_ZSTD] = "zstd"};
+    const struct copy_settings *s = c->s;
     struct dc_source_spec source = c->source.spec;
     const char *tmp = getenv("TMPDIR");
 
@@ -91,76 +92,144 @@ static struct dc_fill_spec copy_spec(const struct copy *c)
                                  .spill_dir = tmp && tmp[0] ? tmp : NULL,
                                  .verify = s->verify,
                                  .preallocate = s->preallocate,
-                                 .keep_tail = s->tail == CLI_TAIL_KEEP,
+                                 .keep_tail = s->tail == COPY_TAIL_KEEP,
                                  .device_nodes = s->device_nodes,
                                  .outside_links = s->outside_links};
 }
 
-static int copy_start(struct copy *c, struct dc_err *err)
+static int start_copy(struct copy *c, struct dc_err *err)
 {
-    const struct dc_fill_spec spec = copy_spec(c);
+    const struct dc_fill_spec spec = make_fill_spec(c);
     const struct dc_fill_events ev = {.progress = on_progress, .done = on_done, .arg = c};
 
-    cli_report_last_words(c->s->target, c->s->journal != NULL, c->last_words,
-                          sizeof c->last_words);
+    copy_report_last_words(c->s->target, c->s->journal != NULL, c->last_words,
+                           sizeof c->last_words);
     if (dc_loop_new(&c->loop, err) != 0 ||
-        cli_stop_start(c->loop, on_stop, c, c->last_words, &c->stop, err) != 0)
+        copy_stop_start(c->loop, on_stop, c, c->last_words, &c->stop, err) != 0)
         return -1;
     return dc_fill_start(c->loop, &spec, &ev, &c->fill, err);
 }
 
-static void copy_run(struct copy *c)
+static void run_copy(struct copy *c)
 {
     uint64_t begin = dc_clock_ns();
     struct dc_err err = {0};
 
-    if (copy_start(c, &err) == 0) {
-        cli_display_open(&c->display, c->loop, (enum cli_progress)c->s->progress);
+    if (start_copy(c, &err) == 0) {
+        copy_display_open(&c->display, c->loop, (enum copy_progress)c->s->progress);
         int rc = dc_loop_run(c->loop, &err);
         if (rc == 0)
-            cli_display_close(&c->display, c->result.code == CLI_OK);
+            copy_display_close(&c->display, c->result.code == COPY_EXIT_OK);
     }
     if (err.kind != DC_OK) {
         c->result.err = err;
-        c->result.code = cli_exit_of(&err, "");
+        c->result.code = copy_exit_of(&err, "");
     }
-    cli_stop_end(c->stop);
+    copy_stop_end(c->stop);
     dc_loop_free(c->loop);
     c->result.seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
 }
 
 /* What the command line alone can be wrong about. */
-static int copy_prepare(struct copy *c, struct dc_err *err)
+static int prepare_copy(struct copy *c, struct dc_err *err)
 {
     char checksum[DC_DIGEST_TEXT];
 
     if (c->s->checksum && dc_checksum_take(c->s->checksum, checksum, err) != 0)
         return dc_wrap(err, "--checksum");
-    if (cli_source_take(c->s, &c->source, err) != 0 ||
-        cli_target_take(c->s, &c->source, &c->target, err) != 0)
+    if (copy_source_take(c->s, &c->source, err) != 0 ||
+        copy_target_take(c->s, &c->source, &c->target, err) != 0)
         return -1;
-    return cli_rules_check(c->s, &c->source, &c->target, err);
+    return copy_check_options(c->s, &c->source, &c->target, err);
 }
 
-enum cli_exit cli_copy(const struct cli_settings *s)
+enum copy_exit copy_run_copy(const struct copy_settings *s)
 {
     struct copy c = {.s = s};
     struct dc_err err = {0};
-    enum cli_exit code;
+    enum copy_exit code;
 
-    if (copy_prepare(&c, &err) == 0) {
+    if (prepare_copy(&c, &err) == 0) {
         c.result.s = s;
         c.result.source = c.source.name;
         c.result.kind = c.target.kind;
-        copy_run(&c);
+        run_copy(&c);
         code = c.result.code;
-        if (!cli_report_copy(&c.result) && code == CLI_OK)
-            code = CLI_INTERNAL;
+        if (!copy_report_copy(&c.result) && code == COPY_EXIT_OK)
+            code = COPY_EXIT_INTERNAL;
     } else {
-        cli_line(stderr, "decant copy: %s", err.msg);
-        code = err.kind == DC_BAD_INPUT ? CLI_USAGE : cli_exit_of(&err, "");
+        copy_line(stderr, "decant copy: %s", err.msg);
+        code = err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_of(&err, "");
     }
-    cli_source_done(&c.source);
-    cli_target_done(&c.target);
+    copy_source_done(&c.source);
+    copy_target_done(&c.target);
+    return code;
+}
+
+/* --- decant inspect: a look at the first bytes of a source --- */
+
+struct inspect {
+    struct dc_loop *loop;
+    struct copy_stop *stop;
+    struct dc_probe *probe; /* NULL: not started, or ended */
+    struct dc_source_info info;
+    struct dc_err err;
+};
+
+static void on_inspected(void *arg, const struct dc_source_info *info, const struct dc_err *err)
+{
+    struct inspect *i = arg;
+
+    i->probe = NULL;
+    i->info = *info;
+    i->err = *err;
+    dc_loop_stop(i->loop);
+}
+
+static void stop_inspecting(void *arg)
+{
+    struct inspect *i = arg;
+
+    if (!i->probe)
+        return;
+    dc_probe_cancel(i->probe);
+    i->probe = NULL;
+    (void)dc_fail(&i->err, DC_CANCELLED, 0, "interrupted");
+    dc_loop_stop(i->loop);
+}
+
+static void inspect_run(struct inspect *i, const struct dc_source_spec *spec)
+{
+    const struct dc_probe_events ev = {.done = on_inspected, .arg = i};
+    struct dc_err err = {0};
+
+    if (dc_loop_new(&i->loop, &err) != 0 ||
+        copy_stop_start(i->loop, stop_inspecting, i, "\ndecant: interrupted\n", &i->stop,
+                        &err) != 0 ||
+        dc_probe_start(i->loop, spec, &ev, &i->probe, &err) != 0 ||
+        dc_loop_run(i->loop, &err) != 0)
+        i->err = err;
+    copy_stop_end(i->stop);
+    dc_loop_free(i->loop);
+}
+
+enum copy_exit copy_run_inspect(const struct copy_settings *s)
+{
+    struct copy_source source = {0};
+    struct inspect i = {0};
+    struct dc_err err = {0};
+
+    if (copy_source_take(s, &source, &err) != 0 ||
+        copy_check_options(s, &source, NULL, &err) != 0) {
+        copy_line(stderr, "decant inspect: %s", err.msg);
+        copy_source_done(&source);
+        return err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_of(&err, "");
+    }
+    inspect_run(&i, &source.spec);
+    enum copy_exit code = copy_exit_of(&i.err, i.info.format);
+    if (!copy_report_inspect(source.name, &i.info, &i.err, code, (enum copy_output)s->output) &&
+        code == COPY_EXIT_OK)
+        code = COPY_EXIT_INTERNAL;
+    copy_source_done(&source);
     return code;
 }

@@ -2,32 +2,32 @@
 /* copy/exit_codes.c - which failure exits with which code. */
 #include "copy/exit_codes.h"
 
-enum cli_exit cli_exit_of(const struct dc_err *err, const char *format)
+enum copy_exit copy_exit_of(const struct dc_err *err, const char *format)
 {
     switch (err->kind) {
     case DC_OK:
-        return CLI_OK;
+        return COPY_EXIT_OK;
     case DC_BAD_INPUT: /* before anything was read: the request; after: what was read */
     case DC_UNSUPPORTED:
-        return format[0] ? CLI_IMAGE : CLI_SOURCE;
+        return format[0] ? COPY_EXIT_IMAGE : COPY_EXIT_SOURCE;
     case DC_NOT_FOUND:
     case DC_DENIED:
     case DC_REMOTE:
     case DC_UNAVAILABLE:
     case DC_CHANGED:
     case DC_TIMEOUT:
-        return CLI_SOURCE;
+        return COPY_EXIT_SOURCE;
     case DC_CORRUPT:
-        return CLI_IMAGE;
+        return COPY_EXIT_IMAGE;
     case DC_EXISTS:
     case DC_BUSY:
     case DC_NO_SPACE:
     case DC_DEVICE:
-        return CLI_TARGET;
+        return COPY_EXIT_TARGET;
     case DC_CANCELLED:
-        return CLI_INTERRUPTED;
+        return COPY_EXIT_INTERRUPTED;
     case DC_PRECONDITION: /* a journal that is not of this copy */
-        return CLI_USAGE;
+        return COPY_EXIT_USAGE;
     case DC_NO_MEMORY:
     case DC_EXHAUSTED:
     case DC_FENCED:
@@ -36,16 +36,16 @@ enum cli_exit cli_exit_of(const struct dc_err *err, const char *format)
     case DC_NOT_REPLAYED:
         break;
     }
-    return CLI_INTERNAL;
+    return COPY_EXIT_INTERNAL;
 }
 
-const char *cli_exit_name(enum cli_exit code)
+const char *copy_exit_name(enum copy_exit code)
 {
     switch (code) {
 #define X(id, n, name, text) \
-    case CLI_##id:           \
+    case COPY_EXIT_##id:     \
         return name;
-        CLI_EXITS(X)
+        COPY_EXITS(X)
 #undef X
     }
     return "internal";

@@ -4,7 +4,7 @@
 #include "decant/err.h"
 
 /* Name, code, name in JSON, and what the manual says. 1 is never used: shells and tools are. */
-#define CLI_EXITS(X)                                                                         \
+#define COPY_EXITS(X)                                                                        \
     X(OK, 0, "ok",                                                                           \
       "Success: the target is complete and flushed, the inspected source can be copied, or " \
       "no problem was found in the cluster.")                                                \
@@ -28,13 +28,13 @@
     X(WRONG, 9, "wrong",                                                                     \
       "doctor found a problem, or what the command was waiting for has failed.")
 
-enum cli_exit {
-#define X(id, code, name, text) CLI_##id = (code),
-    CLI_EXITS(X)
+enum copy_exit {
+#define X(id, code, name, text) COPY_EXIT_##id = (code),
+    COPY_EXITS(X)
 #undef X
 };
 
 /* What a failure exits with. format: of the source, "" while it is not known. */
-enum cli_exit cli_exit_of(const struct dc_err *err, const char *format);
+enum copy_exit copy_exit_of(const struct dc_err *err, const char *format);
 /* "ok", "usage", ...: for the JSON result. Static. */
-const char *cli_exit_name(enum cli_exit code);
+const char *copy_exit_name(enum copy_exit code);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* copy/option_checks.c - options that do not go with one another, with SOURCE or with TARGET. */
-#include "copy/option_checks.h"
+#include "copy/arguments.h"
 
 #include "base/num.h"
 
@@ -88,7 +88,7 @@ static const struct {
     {"plain-http", "ca-file", false, "uses no certificate"},
 };
 
-static unsigned traits_of(const struct cli_source *source, const struct cli_target *target)
+static unsigned traits_of(const struct copy_source *source, const struct copy_target *target)
 {
     static const unsigned of_source[] = {[DC_SOURCE_HTTP] = WEB,
                                          [DC_SOURCE_FILE] = LOCAL,
@@ -105,8 +105,8 @@ static unsigned traits_of(const struct cli_source *source, const struct cli_targ
 }
 
 /* clash: of what the option does not go with, what is there. */
-static int rule_broken(const struct cli_settings *s, const struct cli_source *source, size_t i,
-                       unsigned clash, struct dc_err *err)
+static int rule_broken(const struct copy_settings *s, const struct copy_source *source,
+                       size_t i, unsigned clash, struct dc_err *err)
 {
     size_t t = 0;
 
@@ -117,19 +117,19 @@ static int rule_broken(const struct cli_settings *s, const struct cli_source *so
                    traits[t].source ? source->name : s->target, traits[t].is);
 }
 
-int cli_rules_check(const struct cli_settings *s, const struct cli_source *source,
-                    const struct cli_target *target, struct dc_err *err)
+int copy_check_options(const struct copy_settings *s, const struct copy_source *source,
+                       const struct copy_target *target, struct dc_err *err)
 {
     unsigned is = traits_of(source, target);
 
     for (size_t i = 0; i < DC_LEN(rules); i++) {
         unsigned clash = rules[i].not_with & is;
 
-        if (clash && cli_given(s, rules[i].option))
+        if (clash && copy_given(s, rules[i].option))
             return rule_broken(s, source, i, clash, err);
     }
     for (size_t i = 0; i < DC_LEN(pairs); i++) {
-        if (cli_given(s, pairs[i].option) && cli_given(s, pairs[i].with) != pairs[i].needed)
+        if (copy_given(s, pairs[i].option) && copy_given(s, pairs[i].with) != pairs[i].needed)
             return dc_fail(err, DC_BAD_INPUT, 0, "--%s %s --%s: it %s", pairs[i].option,
                            pairs[i].needed ? "needs" : "does not go with", pairs[i].with,
                            pairs[i].because);
@@ -144,7 +144,7 @@ int cli_rules_check(const struct cli_settings *s, const struct cli_source *sourc
     return 0;
 }
 
-const char *cli_rules_option(size_t i)
+const char *copy_rules_option(size_t i)
 {
     if (i < DC_LEN(rules))
         return rules[i].option;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/options.c - the tables of decant. */
+/* copy/options.c - the options of decant copy, inspect and push: one table for each. */
 #include "copy/options.h"
 
 #include <assert.h>
@@ -7,12 +7,159 @@
 
 #include "base/num.h"
 #include "copy/exit_codes.h"
-#include "copy/push_options.h"
-#include "copy/shared_options.h"
+
+/* --- Options of several commands --- */
+
+static struct dc_opt *add_opt_ca_file(struct dc_opt *o, struct copy_settings *s)
+{
+    *o++ = (struct dc_opt){
+        .name = "ca-file",
+        .kind = DC_OPT_STRING,
+        .value = &s->ca_file,
+        .arg = "FILE",
+        .help = "PEM file with the certificate authorities to trust, instead of the system's."};
+    return o;
+}
+
+static struct dc_opt *add_opt_progress(struct dc_opt *o, struct copy_settings *s)
+{
+    *o++ = (struct dc_opt){.name = "progress",
+                           .kind = DC_OPT_CHOICE,
+                           .value = &s->progress,
+                           .arg = "auto|bar|json|none",
+                           .help =
+                               "Progress on standard error: a bar, one JSON object per second, "
+                               "or nothing. auto shows a bar on a terminal. Default: auto."};
+    return o;
+}
+
+static struct dc_opt *add_opt_output(struct dc_opt *o, struct copy_settings *s)
+{
+    *o++ = (struct dc_opt){.name = "output",
+                           .kind = DC_OPT_CHOICE,
+                           .value = &s->output,
+                           .arg = "text|json",
+                           .help = "Format of the result on standard output. Default: text."};
+    return o;
+}
+
+/* --- decant push --- */
+
+static struct dc_opt *opts_file(struct dc_opt *o, struct copy_settings *s)
+{
+    *o++ = (struct dc_opt){
+        .name = "format",
+        .kind = DC_OPT_CHOICE,
+        .value = &s->file_format,
+        .arg = "auto|raw|qcow2|gzip|zstd|tar|tar.gz|tar.zst",
+        .help = "Format in which the disk is stored. raw stores the bytes of DISK unchanged, "
+                "qcow2 leaves out "
+                "what is zero, gzip and zstd are compressed; tar is for a directory of files. "
+                "auto chooses by the end of the name: .qcow2, .gz, .zst, .tar, .tar.gz or "
+                ".tar.zst, zstd for .decant-chain, else raw. Container images have a qcow2 or "
+                "raw disk; auto is qcow2. "
+                "Default: auto."};
+    *o++ = (struct dc_opt){
+        .name = "raw-disk",
+        .kind = DC_OPT_FLAG,
+        .value = &s->raw_disk,
+        .help = "DISK is a raw disk, even if it begins like an image, an archive or text. "
+                "Without this, what would not come back as it is meant is refused."};
+    *o++ = (struct dc_opt){
+        .name = "changes-since",
+        .kind = DC_OPT_STRING,
+        .value = &s->changes_since,
+        .arg = "FOLDER",
+        .help =
+            "Store only the blocks that differ from an earlier push. URL has to end in "
+            ".decant-chain, and FOLDER is beside its folder, with a chain of the same name."};
+    *o++ = (struct dc_opt){
+        .name = "connections",
+        .kind = DC_OPT_U64,
+        .value = &s->connections,
+        .arg = "N",
+        .min = 1,
+        .max = COPY_CONNECTIONS_MAX,
+        .help = "Maximum number of connections to a bucket, 1 to 32. Default: 4."};
+    *o++ = (struct dc_opt){
+        .name = "memory",
+        .kind = DC_OPT_SIZE,
+        .value = &s->memory,
+        .arg = "SIZE",
+        .min = DC_MIB,
+        .help =
+            "Memory limit for parts that are being sent. A part has 8Mi, and of disks above "
+            "78Gi 1/10000 of their size; one is always kept. Default: 64Mi."};
+    *o++ = (struct dc_opt){.name = "verify",
+                           .kind = DC_OPT_FLAG,
+                           .value = &s->verify,
+                           .help = "Read the object back from the bucket, and compare its "
+                                   "checksum. The credentials also have to allow reading."};
+    return o;
+}
+
+static struct dc_opt *opts_server(struct dc_opt *o, struct copy_settings *s)
+{
+    *o++ = (struct dc_opt){
+        .name = "user",
+        .kind = DC_OPT_STRING,
+        .value = &s->user,
+        .arg = "NAME[:PASSWORD]",
+        .help = "Access key ID and secret key, or user of a container registry. Without "
+                ":PASSWORD, it is read from the environment "
+                "variable DECANT_PASSWORD, which other users of this machine cannot see."};
+    o = add_opt_ca_file(o, s);
+    *o++ = (struct dc_opt){.name = "insecure",
+                           .kind = DC_OPT_FLAG,
+                           .value = &s->insecure,
+                           .help = "Do not verify the server's certificate. Others on the "
+                                   "network can then read the disk."};
+    *o++ = (struct dc_opt){.name = "plain-http",
+                           .kind = DC_OPT_FLAG,
+                           .value = &s->plain_http,
+                           .help = "Write to a container registry without TLS. Others on the "
+                                   "network can then read the password and the disk."};
+    *o++ = (struct dc_opt){.name = "platform",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->platform,
+                           .arg = "ARCH",
+                           .help = "Machines that a disk in a container image is for, such as "
+                                   "arm64. Default: those like this one."};
+    return o;
+}
+
+static void init_push_table(struct copy_tables *t, struct copy_settings *s)
+{
+    struct dc_opt *o = opts_server(opts_file(t->opts[COPY_COMMAND_PUSH], s), s);
+
+    o = add_opt_output(add_opt_progress(o, s), s);
+    *o = (struct dc_opt){0};
+    assert(o < &t->opts[COPY_COMMAND_PUSH][COPY_OPTS_MAX]);
+    t->words[COPY_COMMAND_PUSH][0] = (struct dc_word){
+        .name = "DISK",
+        .value = &s->source,
+        .help = "What to send: a block device, a file, or a directory. Nobody may write it "
+                "meanwhile."};
+    t->words[COPY_COMMAND_PUSH][1] = (struct dc_word){
+        .name = "URL",
+        .value = &s->target,
+        .help = "Object to create or replace (s3://BUCKET/KEY), or container image "
+                "with the disk (docker://HOST/NAME:TAG), which KubeVirt boots as "
+                "a containerDisk. It appears once all of it is there and "
+                "verified by the server."};
+    t->commands[COPY_COMMAND_PUSH] =
+        (struct dc_program){.name = "decant push",
+                            .summary = "Store a disk in a bucket or a container registry.",
+                            .opts = t->opts[COPY_COMMAND_PUSH],
+                            .words = t->words[COPY_COMMAND_PUSH],
+                            .seen = &s->seen};
+}
+
+/* --- decant copy, decant inspect, and all tables together --- */
 
 static const struct dc_manual_row exits[] = {
 #define X(id, code, name, text) {#code, text},
-    CLI_EXITS(X)
+    COPY_EXITS(X)
 #undef X
         {NULL, NULL},
 };
@@ -74,7 +221,7 @@ static const struct dc_manual_section sections[] = {
     {NULL, NULL},
 };
 
-static struct dc_opt *opts_login(struct dc_opt *o, struct cli_settings *s)
+static struct dc_opt *opts_login(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ =
         (struct dc_opt){.name = "header",
@@ -96,9 +243,9 @@ static struct dc_opt *opts_login(struct dc_opt *o, struct cli_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_trust(struct dc_opt *o, struct cli_settings *s)
+static struct dc_opt *opts_trust(struct dc_opt *o, struct copy_settings *s)
 {
-    o = cli_opt_ca_file(o, s);
+    o = add_opt_ca_file(o, s);
     *o++ = (struct dc_opt){
         .name = "insecure",
         .kind = DC_OPT_FLAG,
@@ -120,7 +267,7 @@ static struct dc_opt *opts_trust(struct dc_opt *o, struct cli_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_registry(struct dc_opt *o, struct cli_settings *s)
+static struct dc_opt *opts_registry(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "platform",
@@ -147,7 +294,7 @@ static struct dc_opt *opts_registry(struct dc_opt *o, struct cli_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_image(struct dc_opt *o, struct cli_settings *s)
+static struct dc_opt *opts_image(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "checksum",
@@ -183,7 +330,7 @@ static struct dc_opt *opts_image(struct dc_opt *o, struct cli_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_archive(struct dc_opt *o, struct cli_settings *s)
+static struct dc_opt *opts_archive(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){.name = "device-nodes",
                            .kind = DC_OPT_FLAG,
@@ -198,7 +345,7 @@ static struct dc_opt *opts_archive(struct dc_opt *o, struct cli_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_target(struct dc_opt *o, struct cli_settings *s)
+static struct dc_opt *opts_target(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ =
         (struct dc_opt){.name = "size",
@@ -236,7 +383,7 @@ static struct dc_opt *opts_target(struct dc_opt *o, struct cli_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_ways(struct dc_opt *o, struct cli_settings *s)
+static struct dc_opt *opts_ways(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "connections",
@@ -244,7 +391,7 @@ static struct dc_opt *opts_ways(struct dc_opt *o, struct cli_settings *s)
         .value = &s->connections,
         .arg = "N",
         .min = 1,
-        .max = CLI_CONNECTIONS_MAX,
+        .max = COPY_CONNECTIONS_MAX,
         .help = "Maximum number of connections to the source, 1 to 32. Default: 4."};
     *o++ = (struct dc_opt){.name = "limit-rate",
                            .kind = DC_OPT_SIZE,
@@ -267,10 +414,10 @@ static struct dc_opt *opts_ways(struct dc_opt *o, struct cli_settings *s)
                            .arg = "auto|uring|threads",
                            .help = "How to write the target: with io_uring or with threads. "
                                    "auto uses io_uring if it is allowed. Default: auto."};
-    return cli_opt_progress(o, s);
+    return add_opt_progress(o, s);
 }
 
-static void words_put(struct dc_word *w, struct cli_settings *s, bool target)
+static void words_put(struct dc_word *w, struct copy_settings *s, bool target)
 {
     *w++ = (struct dc_word){
         .name = "SOURCE",
@@ -293,53 +440,53 @@ static void words_put(struct dc_word *w, struct cli_settings *s, bool target)
     *w = (struct dc_word){0};
 }
 
-static void opts_put(struct cli_tables *t, struct cli_settings *s)
+static void opts_put(struct copy_tables *t, struct copy_settings *s)
 {
-    struct dc_opt *o = t->opts[CLI_COPY];
+    struct dc_opt *o = t->opts[COPY_COMMAND_COPY];
 
     o = opts_target(opts_archive(opts_image(o, s), s), s);
     o = opts_trust(opts_login(opts_ways(o, s), s), s);
-    o = cli_opt_output(opts_registry(o, s), s);
+    o = add_opt_output(opts_registry(o, s), s);
     *o = (struct dc_opt){0};
-    assert(o < &t->opts[CLI_COPY][CLI_OPTS_MAX]);
-    o = t->opts[CLI_INSPECT];
-    o = cli_opt_output(opts_registry(opts_trust(opts_login(o, s), s), s), s);
+    assert(o < &t->opts[COPY_COMMAND_COPY][COPY_OPTS_MAX]);
+    o = t->opts[COPY_COMMAND_INSPECT];
+    o = add_opt_output(opts_registry(opts_trust(opts_login(o, s), s), s), s);
     *o = (struct dc_opt){0};
 }
 
-void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
+void copy_tables_init(struct copy_tables *t, struct copy_settings *s)
 {
-    *t = (struct cli_tables){0};
-    *s = (struct cli_settings){0};
+    *t = (struct copy_tables){0};
+    *s = (struct copy_settings){0};
     opts_put(t, s);
-    words_put(t->words[CLI_COPY], s, true);
-    words_put(t->words[CLI_INSPECT], s, false);
-    t->commands[CLI_COPY] = (struct dc_program){
+    words_put(t->words[COPY_COMMAND_COPY], s, true);
+    words_put(t->words[COPY_COMMAND_INSPECT], s, false);
+    t->commands[COPY_COMMAND_COPY] = (struct dc_program){
         .name = "decant copy",
         .summary = "Copy a disk image to a device or file, or unpack an archive.",
-        .opts = t->opts[CLI_COPY],
-        .words = t->words[CLI_COPY],
+        .opts = t->opts[COPY_COMMAND_COPY],
+        .words = t->words[COPY_COMMAND_COPY],
         .seen = &s->seen};
-    t->commands[CLI_INSPECT] = (struct dc_program){
+    t->commands[COPY_COMMAND_INSPECT] = (struct dc_program){
         .name = "decant inspect",
         .summary = "Show the format and size of an image, and whether it can be copied.",
-        .opts = t->opts[CLI_INSPECT],
-        .words = t->words[CLI_INSPECT],
+        .opts = t->opts[COPY_COMMAND_INSPECT],
+        .words = t->words[COPY_COMMAND_INSPECT],
         .seen = &s->seen};
-    cli_push_table_init(t, s);
+    init_push_table(t, s);
     t->tool = (struct dc_tool){.name = "decant",
                                .summary = "copies disk images to devices and files",
                                .commands = t->commands,
                                .sections = sections};
 }
 
-void cli_chosen(const struct cli_tables *t, struct cli_settings *s, size_t command)
+void copy_chosen(const struct copy_tables *t, struct copy_settings *s, size_t command)
 {
-    assert(command < CLI_COMMANDS);
+    assert(command < COPY_COMMANDS);
     s->opts = t->commands[command].opts;
 }
 
-bool cli_given(const struct cli_settings *s, const char *name)
+bool copy_given(const struct copy_settings *s, const char *name)
 {
     for (const struct dc_opt *o = s->opts; o && o->name; o++) {
         if (strcmp(o->name, name) == 0)

@@ -2,43 +2,49 @@
 /* copy/options.h - what can be asked of decant: one table for parsing, --help and the manual. */
 #pragma once
 #include "base/opts.h"
+#include "copy/exit_codes.h"
 
 /* In the order of the words that the option takes. */
-enum cli_progress { CLI_PROGRESS_AUTO, CLI_PROGRESS_BAR, CLI_PROGRESS_JSON, CLI_PROGRESS_NONE };
-enum cli_output { CLI_OUTPUT_TEXT, CLI_OUTPUT_JSON };
-enum cli_format {
-    CLI_FORMAT_AUTO,
-    CLI_FORMAT_RAW,
-    CLI_FORMAT_QCOW2,
-    CLI_FORMAT_VMDK,
-    CLI_FORMAT_VDI,
-    CLI_FORMAT_VHD,
-    CLI_FORMAT_VHDX,
+enum copy_progress {
+    COPY_PROGRESS_AUTO,
+    COPY_PROGRESS_BAR,
+    COPY_PROGRESS_JSON,
+    COPY_PROGRESS_NONE
 };
-enum cli_compression {
-    CLI_COMPRESSION_AUTO,
-    CLI_COMPRESSION_NONE,
-    CLI_COMPRESSION_GZIP,
-    CLI_COMPRESSION_ZSTD
+enum copy_output { COPY_OUTPUT_TEXT, COPY_OUTPUT_JSON };
+enum copy_format {
+    COPY_FORMAT_AUTO,
+    COPY_FORMAT_RAW,
+    COPY_FORMAT_QCOW2,
+    COPY_FORMAT_VMDK,
+    COPY_FORMAT_VDI,
+    COPY_FORMAT_VHD,
+    COPY_FORMAT_VHDX,
 };
-enum cli_content { CLI_CONTENT_IMAGE, CLI_CONTENT_ARCHIVE };
-enum cli_engine { CLI_ENGINE_AUTO, CLI_ENGINE_URING, CLI_ENGINE_THREADS };
-enum cli_tail { CLI_TAIL_ZERO, CLI_TAIL_KEEP };
+enum copy_compression {
+    COPY_COMPRESSION_AUTO,
+    COPY_COMPRESSION_NONE,
+    COPY_COMPRESSION_GZIP,
+    COPY_COMPRESSION_ZSTD
+};
+enum copy_content { COPY_CONTENT_IMAGE, COPY_CONTENT_ARCHIVE };
+enum copy_engine { COPY_ENGINE_AUTO, COPY_ENGINE_URING, COPY_ENGINE_THREADS };
+enum copy_tail { COPY_TAIL_ZERO, COPY_TAIL_KEEP };
 
 /* Of what decant push stores. */
-enum cli_file_format {
-    CLI_FILE_AUTO,
-    CLI_FILE_RAW,
-    CLI_FILE_QCOW2,
-    CLI_FILE_GZIP,
-    CLI_FILE_ZSTD,
-    CLI_FILE_TAR,
-    CLI_FILE_TAR_GZ,
-    CLI_FILE_TAR_ZST,
+enum copy_file_format {
+    COPY_FILE_AUTO,
+    COPY_FILE_RAW,
+    COPY_FILE_QCOW2,
+    COPY_FILE_GZIP,
+    COPY_FILE_ZSTD,
+    COPY_FILE_TAR,
+    COPY_FILE_TAR_GZ,
+    COPY_FILE_TAR_ZST,
 };
 
 /* Strings are borrowed from argv. */
-struct cli_settings {
+struct copy_settings {
     const char *source, *target;
     const char *checksum, *user, *ca_file, *journal, *platform, *disk;
     struct dc_opt_list headers, allow, deny;
@@ -48,28 +54,34 @@ struct cli_settings {
     const char *changes_since;
     bool verify, preallocate, insecure, plain_http;
     bool device_nodes, outside_links;
-    unsigned compression;      /* enum cli_compression */
+    unsigned compression;      /* enum copy_compression */
     bool raw_disk;             /* push: DISK is one, whatever it looks like */
-    unsigned file_format;      /* push: enum cli_file_format */
+    unsigned file_format;      /* push: enum copy_file_format */
     const struct dc_opt *opts; /* of the command that was given */
     uint64_t seen;             /* which of them, one bit each   */
 };
 
 /* Whether --name was given. */
-bool cli_given(const struct cli_settings *s, const char *name);
+bool copy_given(const struct copy_settings *s, const char *name);
 
-#define CLI_OPTS_MAX        32
-#define CLI_WORDS_MAX       3
-#define CLI_CONNECTIONS_MAX 32
-enum { CLI_COPY, CLI_INSPECT, CLI_PUSH, CLI_COMMANDS };
+#define COPY_OPTS_MAX        32
+#define COPY_WORDS_MAX       3
+#define COPY_CONNECTIONS_MAX 32
+enum { COPY_COMMAND_COPY, COPY_COMMAND_INSPECT, COPY_COMMAND_PUSH, COPY_COMMANDS };
 
 /* The tables, which point at one another and at the settings: they stay where they are. */
-struct cli_tables {
-    struct dc_opt opts[CLI_COMMANDS][CLI_OPTS_MAX];
-    struct dc_word words[CLI_COMMANDS][CLI_WORDS_MAX];
-    struct dc_program commands[CLI_COMMANDS + 1];
+struct copy_tables {
+    struct dc_opt opts[COPY_COMMANDS][COPY_OPTS_MAX];
+    struct dc_word words[COPY_COMMANDS][COPY_WORDS_MAX];
+    struct dc_program commands[COPY_COMMANDS + 1];
     struct dc_tool tool;
 };
-void cli_tables_init(struct cli_tables *t, struct cli_settings *s);
-/* The line was parsed for this command: for cli_given(). */
-void cli_chosen(const struct cli_tables *t, struct cli_settings *s, size_t command);
+void copy_tables_init(struct copy_tables *t, struct copy_settings *s);
+/* The line was parsed for this command: for copy_given(). */
+void copy_chosen(const struct copy_tables *t, struct copy_settings *s, size_t command);
+
+/* --- What decant does, one function a command --- */
+
+enum copy_exit copy_run_copy(const struct copy_settings *s);
+enum copy_exit copy_run_inspect(const struct copy_settings *s);
+enum copy_exit copy_run_push(const struct copy_settings *s);

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/progress.c - how far a copy is, in numbers and words. */
+/* copy/progress.c - how far a copy is: in numbers and words, and on standard error. */
 #include "copy/progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include "base/clock.h"
 #include "base/num.h"
+
+/* --- How far a copy is, in numbers and words --- */
 
 enum {
     MIN_COLUMNS = 20,
@@ -26,17 +29,17 @@ static uint64_t volume_done(const struct dc_fill_progress *p)
     return p->written - DC_MIN(p->resumed, p->written);
 }
 
-void cli_rate_add(struct cli_rate *r, uint64_t now_ns, const struct dc_fill_progress *p)
+void copy_rate_add(struct copy_rate *r, uint64_t now_ns, const struct dc_fill_progress *p)
 {
     bool verifying = p->state == DC_FILL_VERIFYING;
 
     if (r->verifying != verifying)
-        *r = (struct cli_rate){.verifying = verifying};
+        *r = (struct copy_rate){.verifying = verifying};
 
-    unsigned newest = (r->n + CLI_RATE_SAMPLES - 1) % CLI_RATE_SAMPLES;
-    unsigned before = (r->n + CLI_RATE_SAMPLES - 2) % CLI_RATE_SAMPLES;
+    unsigned newest = (r->n + COPY_RATE_SAMPLES - 1) % COPY_RATE_SAMPLES;
+    unsigned before = (r->n + COPY_RATE_SAMPLES - 2) % COPY_RATE_SAMPLES;
     bool soon = r->n >= 2 && now_ns - r->sample[before].ns < DC_NS_PER_S / 4;
-    unsigned at = soon ? newest : r->n % CLI_RATE_SAMPLES;
+    unsigned at = soon ? newest : r->n % COPY_RATE_SAMPLES;
 
     r->sample[at].ns = now_ns;
     r->sample[at].volume = volume_done(p);
@@ -45,10 +48,10 @@ void cli_rate_add(struct cli_rate *r, uint64_t now_ns, const struct dc_fill_prog
 }
 
 /* Of the source, or of the volume. */
-static bool rate_of(const struct cli_rate *r, bool source, double *ret)
+static bool rate_of(const struct copy_rate *r, bool source, double *ret)
 {
-    unsigned newest = (r->n + CLI_RATE_SAMPLES - 1) % CLI_RATE_SAMPLES;
-    unsigned oldest = r->n <= CLI_RATE_SAMPLES ? 0 : r->n % CLI_RATE_SAMPLES;
+    unsigned newest = (r->n + COPY_RATE_SAMPLES - 1) % COPY_RATE_SAMPLES;
+    unsigned oldest = r->n <= COPY_RATE_SAMPLES ? 0 : r->n % COPY_RATE_SAMPLES;
 
     if (r->n < 2 || r->sample[newest].ns <= r->sample[oldest].ns)
         return false;
@@ -59,7 +62,7 @@ static bool rate_of(const struct cli_rate *r, bool source, double *ret)
     return true;
 }
 
-bool cli_rate_get(const struct cli_rate *r, double *ret_bytes_per_s)
+bool copy_rate_get(const struct copy_rate *r, double *ret_bytes_per_s)
 {
     return rate_of(r, false, ret_bytes_per_s);
 }
@@ -88,7 +91,7 @@ static struct measure measure_of(const struct dc_fill_progress *p)
         .done = DC_MIN(p->pulled, p->total), .all = p->total, .source = true};
 }
 
-int cli_percent(const struct dc_fill_progress *p, bool ended)
+int copy_percent(const struct dc_fill_progress *p, bool ended)
 {
     struct measure m = measure_of(p);
 
@@ -99,7 +102,7 @@ int cli_percent(const struct dc_fill_progress *p, bool ended)
     return (int)DC_MIN((double)m.done * 100 / (double)m.all, 99.0);
 }
 
-bool cli_eta(const struct dc_fill_progress *p, const struct cli_rate *r, uint64_t *ret_s)
+bool copy_eta(const struct dc_fill_progress *p, const struct copy_rate *r, uint64_t *ret_s)
 {
     struct measure m = measure_of(p);
     double rate;
@@ -113,15 +116,15 @@ bool cli_eta(const struct dc_fill_progress *p, const struct cli_rate *r, uint64_
     return true;
 }
 
-const char *cli_time_text(uint64_t seconds, char ret[CLI_TIME_TEXT])
+const char *copy_time_text(uint64_t seconds, char ret[COPY_TIME_TEXT])
 {
     uint64_t h = seconds / 3600, m = seconds / 60 % 60, s = seconds % 60;
 
     if (h > 0)
-        (void)snprintf(ret, CLI_TIME_TEXT, "%" PRIu64 ":%02u:%02u", h, (unsigned)m,
+        (void)snprintf(ret, COPY_TIME_TEXT, "%" PRIu64 ":%02u:%02u", h, (unsigned)m,
                        (unsigned)s);
     else
-        (void)snprintf(ret, CLI_TIME_TEXT, "%u:%02u", (unsigned)m, (unsigned)s);
+        (void)snprintf(ret, COPY_TIME_TEXT, "%u:%02u", (unsigned)m, (unsigned)s);
     return ret;
 }
 
@@ -146,37 +149,37 @@ static void of_text(const struct dc_fill_progress *p, char ret[OF_MAX])
 }
 
 /* "1.20 GiB of 3.00 GiB  512.0 MiB/s  ETA 0:03" */
-static void tail_text(const struct dc_fill_progress *p, const struct cli_rate *r, bool ended,
+static void tail_text(const struct dc_fill_progress *p, const struct copy_rate *r, bool ended,
                       char ret[TAIL_MAX])
 {
     char done[DC_SIZE_TEXT], per_s[DC_SIZE_TEXT];
-    char time[CLI_TIME_TEXT], left[CLI_TIME_TEXT + 8] = "";
+    char time[COPY_TIME_TEXT], left[COPY_TIME_TEXT + 8] = "";
     char retries[32] = "", speed[DC_SIZE_TEXT + 8] = "", of[OF_MAX];
     uint64_t eta_s;
     double rate;
 
     of_text(p, of);
-    if (cli_rate_get(r, &rate) && (rate > 0 || rate_of(r, true, &rate)))
+    if (copy_rate_get(r, &rate) && (rate > 0 || rate_of(r, true, &rate)))
         (void)snprintf(speed, sizeof speed, "  %s/s", dc_size_text((uint64_t)rate, per_s));
     if (p->retries > 0)
         (void)snprintf(retries, sizeof retries, "  %" PRIu32 " %s", p->retries,
                        p->retries == 1 ? "retry" : "retries");
     if (!ended && p->state == DC_FILL_FLUSHING)
         (void)snprintf(left, sizeof left, "  flushing");
-    else if (!ended && cli_eta(p, r, &eta_s))
-        (void)snprintf(left, sizeof left, "  ETA %s", cli_time_text(eta_s, time));
+    else if (!ended && copy_eta(p, r, &eta_s))
+        (void)snprintf(left, sizeof left, "  ETA %s", copy_time_text(eta_s, time));
     (void)snprintf(ret, TAIL_MAX, "%s%s%s%s%s%s",
                    !ended && p->state == DC_FILL_VERIFYING ? "verifying " : "",
                    dc_size_text(image_done(p), done), of, speed, retries, left);
 }
 
-void cli_bar_text(const struct dc_fill_progress *p, const struct cli_rate *r, bool ended,
-                  unsigned columns, char ret[CLI_LINE])
+void copy_bar_text(const struct dc_fill_progress *p, const struct copy_rate *r, bool ended,
+                   unsigned columns, char ret[COPY_LINE])
 {
     char tail[TAIL_MAX] = "", bar[BAR_MAX + 1];
-    int percent = cli_percent(p, ended);
+    int percent = copy_percent(p, ended);
     /* The last column stays free: some terminals wrap when it is written. */
-    unsigned room = DC_MIN(DC_MAX(columns, MIN_COLUMNS + 1u), CLI_LINE - 1u) - 1;
+    unsigned room = DC_MIN(DC_MAX(columns, MIN_COLUMNS + 1u), COPY_LINE - 1u) - 1;
 
     if (p->state == DC_FILL_OPENING && !ended) {
         char read[DC_SIZE_TEXT];
@@ -216,18 +219,18 @@ static json_t *number_or_null(bool is, uint64_t n)
     return is ? json_integer((json_int_t)n) : json_null();
 }
 
-json_t *cli_progress_json(const struct dc_fill_progress *p, const struct cli_rate *r,
-                          bool ended)
+json_t *copy_progress_json(const struct dc_fill_progress *p, const struct copy_rate *r,
+                           bool ended)
 {
     static const char *const states[] = {[DC_FILL_OPENING] = "opening",
                                          [DC_FILL_WRITING] = "writing",
                                          [DC_FILL_FLUSHING] = "flushing",
                                          [DC_FILL_VERIFYING] = "verifying",
                                          [DC_FILL_ENDED] = "ended"};
-    int percent = cli_percent(p, ended);
+    int percent = copy_percent(p, ended);
     uint64_t eta_s = 0;
     double rate = 0;
-    bool has_rate = cli_rate_get(r, &rate), has_eta = !ended && cli_eta(p, r, &eta_s);
+    bool has_rate = copy_rate_get(r, &rate), has_eta = !ended && copy_eta(p, r, &eta_s);
 
     return json_pack(
         "{s:s, s:o, s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:I, s:I, s:b, s:o}",
@@ -241,4 +244,85 @@ json_t *cli_progress_json(const struct dc_fill_progress *p, const struct cli_rat
         "eta_seconds", number_or_null(has_eta, eta_s), "retries", (json_int_t)p->retries,
         "connections", (json_int_t)p->connections, "restarted", p->restarted, "waiting",
         p->waits[0] ? json_string(p->waits) : json_null());
+}
+
+/* --- Progress on standard error --- */
+
+enum { BAR_MS = 200, JSON_MS = 1000, COLUMNS = 80 };
+
+static unsigned terminal_columns(void)
+{
+    struct winsize w;
+
+    return ioctl(STDERR_FILENO, TIOCGWINSZ, &w) == 0 && w.ws_col > 0 ? w.ws_col : COLUMNS;
+}
+
+static void display_bar(struct copy_display *d, bool ended)
+{
+    char line[COPY_LINE];
+
+    copy_bar_text(&d->last, &d->rate, ended, terminal_columns(), line);
+    fprintf(stderr, "\r%s\033[K", line); /* the rest of the line is cleared */
+    fflush(stderr);
+    d->drawn = true;
+}
+
+static void display_json(struct copy_display *d, bool ended)
+{
+    dc_autojson json_t *j = copy_progress_json(&d->last, &d->rate, ended);
+    dc_autofree char *text = j ? dc_json_text(j) : NULL;
+
+    if (text)
+        fprintf(stderr, "%s\n", text);
+}
+
+static void display_draw(struct copy_display *d, bool ended)
+{
+    copy_rate_add(&d->rate, dc_clock_ns(), &d->last);
+    if (d->mode == COPY_PROGRESS_BAR)
+        display_bar(d, ended);
+    else
+        display_json(d, ended);
+}
+
+/* By our own clock: a source that is silent must be seen to be silent. */
+static void display_tick(struct dc_loop_timer *t)
+{
+    struct copy_display *d = dc_container_of(t, struct copy_display, tick);
+
+    dc_loop_timer_arm(d->loop, t, d->mode == COPY_PROGRESS_BAR ? BAR_MS : JSON_MS);
+    display_draw(d, false);
+}
+
+void copy_display_open(struct copy_display *d, struct dc_loop *loop, enum copy_progress mode)
+{
+    const char *term = getenv("TERM");
+    bool terminal = isatty(STDERR_FILENO) && (!term || strcmp(term, "dumb") != 0);
+
+    if (mode == COPY_PROGRESS_AUTO)
+        mode = terminal ? COPY_PROGRESS_BAR : COPY_PROGRESS_NONE;
+    *d = (struct copy_display){.mode = mode, .loop = loop, .tick.fire = display_tick};
+    if (mode != COPY_PROGRESS_NONE)
+        dc_loop_timer_arm(loop, &d->tick, 0);
+}
+
+void copy_display_take(struct copy_display *d, const struct dc_fill_progress *p)
+{
+    if (p->restarted && !d->last.restarted && d->mode == COPY_PROGRESS_BAR)
+        fprintf(stderr, "\r\033[Kdecant: the source is not what it was: starting over\n");
+    /* Said in every mode: who sees nothing happen should know why. */
+    if (p->waits[0] && strcmp(p->waits, d->last.waits) != 0 && d->mode != COPY_PROGRESS_JSON)
+        fprintf(stderr, "%sdecant: waiting: %s\n", d->drawn ? "\r\033[K" : "", p->waits);
+    d->last = *p;
+}
+
+void copy_display_close(struct copy_display *d, bool ended)
+{
+    if (d->mode == COPY_PROGRESS_NONE)
+        return;
+    dc_loop_timer_disarm(d->loop, &d->tick);
+    if (d->mode == COPY_PROGRESS_JSON || ended)
+        display_draw(d, ended);
+    if (d->drawn)
+        fputc('\n', stderr);
 }

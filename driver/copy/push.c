@@ -1,56 +1,257 @@
 // SPDX-License-Identifier: Apache-2.0
 /* copy/push.c - decant push: a disk to a server that stores it. */
-#include "push/push.h"
-
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/num.h"
 #include "chain/names.h"
-#include "copy/commands.h"
-#include "copy/display.h"
-#include "copy/line.h"
-#include "copy/object_source.h"
-#include "copy/push_format.h"
+#include "copy/arguments.h"
+#include "copy/options.h"
+#include "copy/progress.h"
 #include "copy/report.h"
 #include "copy/signals.h"
-#include "copy/source.h"
+#include "decant/fill.h"
+#include "push/push.h"
+#include "registry/reference.h"
+
+/*
+ * In which format decant push stores DISK, by what that holds and by the name in URL.
+ *
+ * A push reads bytes and converts no image. An image can be stored as it is, or compressed, because a reader finds it
+ * in there again. In a qcow2 image it would be taken for the disk.
+ */
+
+#define CONVERT "make a raw disk of it with \"decant copy DISK disk.img\", and push that"
+#define AS_DISK "If it is a raw disk that only looks so, add --raw-disk"
+
+/* --- What DISK holds --- */
+
+struct content {
+    struct dc_loop *loop;
+    struct dc_source_info info; /* format "raw" also for a directory */
+    struct dc_err err;          /* why decant copy would not read it */
+    bool device;
+};
+
+static void on_probed(void *arg, const struct dc_source_info *info, const struct dc_err *err)
+{
+    struct content *c = arg;
+
+    c->info = *info;
+    c->err = *err;
+    dc_loop_stop(c->loop);
+}
+
+/* What is missing, empty or no file is left to the push, which says so. */
+static int probe_disk(const char *path, struct content *c, struct dc_err *err)
+{
+    const struct dc_source_spec spec = {.kind = DC_SOURCE_FILE, .url = path};
+    const struct dc_probe_events events = {.done = on_probed, .arg = c};
+    struct dc_probe *probe = NULL;
+    struct stat st;
+
+    *c = (struct content){.info.format = "raw"};
+    if (stat(path, &st) != 0 ||
+        !(S_ISBLK(st.st_mode) || (S_ISREG(st.st_mode) && st.st_size > 0)))
+        return 0;
+    c->device = S_ISBLK(st.st_mode);
+    if (dc_loop_new(&c->loop, err) == 0 &&
+        dc_probe_start(c->loop, &spec, &events, &probe, err) == 0)
+        (void)dc_loop_run(c->loop, err);
+    dc_loop_free(c->loop);
+    if (err->kind == DC_OK && !c->info.format[0]) /* not a byte could be read */
+        return dc_fail(err, DC_DEVICE, 0, "DISK %s: %s", path, c->err.msg);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+static bool is_format(const struct content *c, const char *format)
+{
+    return strcmp(c->info.format, format) == 0;
+}
+
+static bool is_raw(const struct content *c)
+{
+    return is_format(c, "raw") && c->err.kind == DC_OK;
+}
+
+/* --- What the name says --- */
+
+static const char *const export_names[] = {
+    [COPY_FILE_RAW] = "raw",         [COPY_FILE_QCOW2] = "qcow2", [COPY_FILE_GZIP] = "gzip",
+    [COPY_FILE_ZSTD] = "zstd",       [COPY_FILE_TAR] = "tar",     [COPY_FILE_TAR_GZ] = "tar.gz",
+    [COPY_FILE_TAR_ZST] = "tar.zst",
+};
+
+/* The first that fits counts. AUTO: push does not write it. */
+static const struct ending {
+    const char *text, *magic; /* as a probe calls what has such a name */
+    enum copy_file_format format;
+} endings[] = {
+    {".tar.gz", "", COPY_FILE_TAR_GZ},  {".tar.zst", "", COPY_FILE_TAR_ZST},
+    {".tar", "", COPY_FILE_TAR},        {".qcow2", "qcow2", COPY_FILE_QCOW2},
+    {".gz", "gzip", COPY_FILE_GZIP},    {".zst", "zstd", COPY_FILE_ZSTD},
+    {".qcow", "qcow2", COPY_FILE_AUTO}, {".tgz", "gzip", COPY_FILE_AUTO},
+    {".gzip", "gzip", COPY_FILE_AUTO},  {".zstd", "zstd", COPY_FILE_AUTO},
+    {".xz", "xz", COPY_FILE_AUTO},      {".txz", "xz", COPY_FILE_AUTO},
+    {".bz2", "bzip2", COPY_FILE_AUTO},  {".vmdk", "vmdk", COPY_FILE_AUTO},
+    {".vdi", "vdi", COPY_FILE_AUTO},    {".vhd", "vhd", COPY_FILE_AUTO},
+    {".vhdx", "vhdx", COPY_FILE_AUTO},  {".ova", "tar", COPY_FILE_AUTO},
+    {".zip", "zip", COPY_FILE_AUTO},    {".7z", "7z", COPY_FILE_AUTO},
+    {".rar", "rar", COPY_FILE_AUTO},    {".lz4", "lz4", COPY_FILE_AUTO},
+    {".lzma", "lzma", COPY_FILE_AUTO},  {".lzo", "lzop", COPY_FILE_AUTO},
+    {".qed", "qed", COPY_FILE_AUTO},    {".vma", "vma", COPY_FILE_AUTO},
+    {".xva", "tar", COPY_FILE_AUTO},
+};
+
+static const struct ending *find_ending(const char *url)
+{
+    size_t len = strlen(url);
+
+    for (size_t i = 0; i < DC_LEN(endings); i++) {
+        size_t n = strlen(endings[i].text);
+
+        if (len >= n && strcasecmp(url + len - n, endings[i].text) == 0)
+            return &endings[i];
+    }
+    return NULL;
+}
+
+static bool is_push_to_registry(const struct copy_settings *s)
+{
+    return strncmp(s->target, DC_REGISTRY_SCHEME, strlen(DC_REGISTRY_SCHEME)) == 0;
+}
+
+static bool is_push_to_chain(const struct copy_settings *s)
+{
+    return !is_push_to_registry(s) && dc_chain_is_index(s->target);
+}
+
+/* --- Both --- */
+
+static int choose_by_url(const struct copy_settings *s, const struct content *c, unsigned *ret,
+                         struct dc_err *err)
+{
+    const struct ending *e = find_ending(s->target);
+
+    if (is_push_to_registry(s))
+        *ret = is_format(c, "qcow2") ? COPY_FILE_RAW : COPY_FILE_QCOW2;
+    else if (is_push_to_chain(s))
+        *ret = COPY_FILE_ZSTD;
+    else if (!e || is_format(c, e->magic))
+        *ret = COPY_FILE_RAW;
+    else if (e->format != COPY_FILE_AUTO)
+        *ret = e->format;
+    else
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "URL ends in %s, a format that push does not write; end it in .img, "
+                       ".qcow2, .gz or .zst, "
+                       "or give --format to store it under this name all the same",
+                       e->text);
+    return 0;
+}
+
+/* Of what is no raw disk: would a reader get the disk that it holds? */
+static int check_content(const struct copy_settings *s, const struct content *c,
+                         unsigned format, struct dc_err *err)
+{
+    const bool packs = format == COPY_FILE_GZIP || format == COPY_FILE_ZSTD;
+
+    if (s->file_format == COPY_FILE_RAW || format >= COPY_FILE_TAR)
+        return 0;
+    if (c->err.kind != DC_OK)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%.80s could not be read back as a disk: %.320s. " AS_DISK, s->source,
+                       c->err.msg);
+    if (format == COPY_FILE_QCOW2 && is_format(c, "qcow2"))
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "%s is a qcow2 image already; use --format raw, which stores it as it is. " AS_DISK,
+            s->source);
+    if (c->device) /* its user decides what it begins with */
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the device %s begins like %s data; to store the disk in that, " CONVERT
+                       ". " AS_DISK,
+                       s->source, c->info.format);
+    if (format == COPY_FILE_QCOW2 || (packs && c->info.inner[0]))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s is in the format %s, which push does not convert to %s; " CONVERT
+                       ". " AS_DISK,
+                       s->source, c->info.format, export_names[format]);
+    return 0;
+}
+
+/*
+ * Reads the head of DISK, and sets format, content and disk_name. *ret_lookalike: it is stored in a way that only
+ * comes back unchanged with a stated compression. DC_BAD_INPUT: the disk would not come back, or the name would mislead.
+ */
+static int choose_push_format(const struct copy_settings *s, struct dc_push_spec *spec,
+                              bool *ret_lookalike, struct dc_err *err)
+{
+    unsigned format = s->file_format;
+    struct content c;
+    bool tree = false;
+
+    if (probe_disk(s->source, &c, err) != 0)
+        return -1;
+    bool lookalike = (s->raw_disk && !is_raw(&c)) || c.err.kind != DC_OK;
+    if (s->raw_disk)
+        c = (struct content){.info.format = "raw"};
+    if ((format == COPY_FILE_AUTO && choose_by_url(s, &c, &format, err) != 0) ||
+        (!is_raw(&c) && check_content(s, &c, format, err) != 0))
+        return -1;
+    if (is_push_to_registry(s) && format != COPY_FILE_RAW && format != COPY_FILE_QCOW2)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--format %s is for s3://; a container image has a raw or qcow2 disk",
+                       export_names[format]);
+    spec->format = dc_export_format_of(export_names[format], &tree);
+    spec->content = tree ? DC_PUSH_TREE : DC_PUSH_DISK;
+    if (is_push_to_chain(s) && s->file_format == COPY_FILE_AUTO)
+        spec->content = DC_PUSH_ANY;
+    spec->disk_name =
+        format == COPY_FILE_QCOW2 || is_format(&c, "qcow2") ? "disk.qcow2" : "disk.img";
+    *ret_lookalike = lookalike && format != COPY_FILE_QCOW2;
+    return 0;
+}
+
+/* --- The push --- */
 
 #define MAX_TRIES  10
 #define LAST_WORDS "decant push: interrupted; the same command sends only what is missing\n"
 
 struct command {
-    const struct cli_settings *s;
-    struct cli_source to; /* logs in as for a source */
+    const struct copy_settings *s;
+    struct copy_source to; /* logs in as for a source */
     struct dc_loop *loop;
-    struct cli_display display;
+    struct copy_display display;
     struct dc_fill_progress shown;
     bool interrupted;
-    bool lookalike; /* see cli_push_choose_format() */
+    bool lookalike; /* see choose_push_format() */
 };
 
 /* --- What is wanted --- */
 
 static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_err *err)
 {
-    struct cli_settings as_source = *c->s;
+    struct copy_settings as_source = *c->s;
 
-    if (!cli_push_is_to_registry(c->s) &&
-        strncmp(c->s->target, CLI_S3_SCHEME, strlen(CLI_S3_SCHEME)) != 0)
+    if (!is_push_to_registry(c->s) &&
+        strncmp(c->s->target, COPY_S3_SCHEME, strlen(COPY_S3_SCHEME)) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "URL \"%.200s\": expected s3://BUCKET/KEY or docker://HOST/NAME:TAG",
                        c->s->target);
     as_source.source = c->s->target;
-    if (cli_source_take(&as_source, &c->to, err) != 0 ||
-        cli_push_choose_format(c->s, spec, &c->lookalike, err) != 0)
+    if (copy_source_take(&as_source, &c->to, err) != 0 ||
+        choose_push_format(c->s, spec, &c->lookalike, err) != 0)
         return -1;
-    if (c->s->verify && cli_push_is_to_registry(c->s))
+    if (c->s->verify && is_push_to_registry(c->s))
         return dc_fail(err, DC_BAD_INPUT, 0, "--verify is for s3://");
-    if (c->s->changes_since && !cli_push_is_to_chain(c->s))
+    if (c->s->changes_since && !is_push_to_chain(c->s))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "--changes-since is for a URL like s3://BUCKET/FOLDER/NAME" DC_CHAIN_ENDING);
@@ -89,24 +290,24 @@ static void on_progress(void *arg, const struct dc_push_progress *p)
             (uint64_t)((double)p->disk_size * ((double)p->checked / (double)p->sent));
     }
     (void)snprintf(c->shown.waits, sizeof c->shown.waits, "%s", p->waits);
-    cli_display_take(&c->display, &c->shown);
+    copy_display_take(&c->display, &c->shown);
 }
 
 static int run_push(struct command *c, struct dc_push_spec *spec, struct dc_push_result *ret,
                     struct dc_err *err)
 {
-    struct cli_stop *stop = NULL;
+    struct copy_stop *stop = NULL;
     int rc = -1;
 
     if (dc_loop_new(&c->loop, err) == 0 &&
-        cli_stop_start(c->loop, on_stop, c, LAST_WORDS, &stop, err) == 0) {
+        copy_stop_start(c->loop, on_stop, c, LAST_WORDS, &stop, err) == 0) {
         spec->loop = c->loop;
-        cli_display_open(&c->display, c->loop, (enum cli_progress)c->s->progress);
-        rc = (cli_push_is_to_registry(c->s) ? dc_push_to_registry
-                                            : dc_push_to_bucket)(spec, ret, err);
-        cli_display_close(&c->display, rc == 0);
+        copy_display_open(&c->display, c->loop, (enum copy_progress)c->s->progress);
+        rc = (is_push_to_registry(c->s) ? dc_push_to_registry : dc_push_to_bucket)(spec, ret,
+                                                                                   err);
+        copy_display_close(&c->display, rc == 0);
     }
-    cli_stop_end(stop);
+    copy_stop_end(stop);
     dc_loop_free(c->loop);
     return rc;
 }
@@ -114,55 +315,54 @@ static int run_push(struct command *c, struct dc_push_spec *spec, struct dc_push
 /* --- What is said of it --- */
 
 /* Unlike in a copy, a server is the target, and a device the source. */
-static enum cli_exit exit_of(const struct dc_err *err)
+static enum copy_exit exit_of(const struct dc_err *err)
 {
-    enum cli_exit code = cli_exit_of(err, "raw");
+    enum copy_exit code = copy_exit_of(err, "raw");
 
     if (err->kind == DC_DEVICE || err->kind == DC_CHANGED)
-        return CLI_SOURCE;
+        return COPY_EXIT_SOURCE;
     if (err->kind == DC_CORRUPT)
-        return CLI_IMAGE;
-    return code == CLI_SOURCE || code == CLI_IMAGE ? CLI_TARGET : code;
+        return COPY_EXIT_IMAGE;
+    return code == COPY_EXIT_SOURCE || code == COPY_EXIT_IMAGE ? COPY_EXIT_TARGET : code;
 }
 
-static void print_text(const struct cli_settings *s, const struct dc_push_spec *spec,
+static void print_text(const struct copy_settings *s, const struct dc_push_spec *spec,
                        const struct dc_push_result *r)
 {
     char size[DC_SIZE_TEXT];
 
-    cli_line(stdout, "%s is complete, and %s", s->target,
-             s->verify ? "reads back as it was sent" : "verified by the server");
-    cli_line(stdout, "  file      %s, %s", dc_export_format_name(spec->format),
-             dc_size_text(r->progress.sent, size));
+    copy_line(stdout, "%s is complete, and %s", s->target,
+              s->verify ? "reads back as it was sent" : "verified by the server");
+    copy_line(stdout, "  file      %s, %s", dc_export_format_name(spec->format),
+              dc_size_text(r->progress.sent, size));
     if (r->progress.resumed > 0)
-        cli_line(stdout, "  resumed   %s were there from an earlier run",
-                 dc_size_text(r->progress.resumed, size));
+        copy_line(stdout, "  resumed   %s were there from an earlier run",
+                  dc_size_text(r->progress.resumed, size));
     if (r->content.left_out[0])
-        cli_line(stdout, "  left out  %s", r->content.left_out);
+        copy_line(stdout, "  left out  %s", r->content.left_out);
     if (r->unchanged > 0)
-        cli_line(stdout, "  unchanged %s more are in earlier objects of the chain",
-                 dc_size_text(r->unchanged, size));
-    cli_line(stdout, "  %s  %s", cli_push_is_to_registry(s) ? "image   " : "checksum",
-             r->digest);
+        copy_line(stdout, "  unchanged %s more are in earlier objects of the chain",
+                  dc_size_text(r->unchanged, size));
+    copy_line(stdout, "  %s  %s", is_push_to_registry(s) ? "image   " : "checksum", r->digest);
 }
 
-static json_t *result_json(const struct cli_settings *s, const struct dc_push_spec *spec,
+static json_t *result_json(const struct copy_settings *s, const struct dc_push_spec *spec,
                            const struct dc_push_result *r, double seconds,
-                           const struct dc_err *err, enum cli_exit code)
+                           const struct dc_err *err, enum copy_exit code)
 {
     const struct dc_push_progress *p = &r->progress;
 
     return json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:I, s:i, s:f, s:o, s:b, s:o, s:o}",
-                     "result", cli_exit_name(code), "source", s->source, "target", s->target,
+                     "result", copy_exit_name(code), "source", s->source, "target", s->target,
                      "format", dc_export_format_name(spec->format), "disk",
                      (json_int_t)p->disk_size, "sent", (json_int_t)p->sent, "resumed",
                      (json_int_t)p->resumed, "unchanged", (json_int_t)r->unchanged, "retries",
-                     (int)p->retries, "seconds", seconds, "digest", cli_text_json(r->digest),
-                     "verified", s->verify && code == CLI_OK, "left_out",
-                     cli_text_json(r->content.left_out), "error", cli_error_json(err, code));
+                     (int)p->retries, "seconds", seconds, "digest", copy_text_json(r->digest),
+                     "verified", s->verify && code == COPY_EXIT_OK, "left_out",
+                     copy_text_json(r->content.left_out), "error", copy_error_json(err, code));
 }
 
-enum cli_exit cli_push(const struct cli_settings *s)
+enum copy_exit copy_run_push(const struct copy_settings *s)
 {
     struct command c = {.s = s};
     struct dc_push_result result = {0};
@@ -177,7 +377,7 @@ enum cli_exit cli_push(const struct cli_settings *s)
                                 .progress = on_progress,
                                 .arg = &c};
     uint64_t begin = dc_clock_ns();
-    enum cli_exit code = CLI_USAGE;
+    enum copy_exit code = COPY_EXIT_USAGE;
 
     if (take_words(&c, &spec, &err) == 0) {
         (void)run_push(&c, &spec, &result, &err);
@@ -187,25 +387,25 @@ enum cli_exit cli_push(const struct cli_settings *s)
     }
     double seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
     if (result.new_chain.kind != DC_OK)
-        cli_line(
+        copy_line(
             stderr,
             "decant push: all blocks are stored, as the chain in %s cannot be continued: %s",
             s->changes_since, result.new_chain.msg);
-    if (c.lookalike && code == CLI_OK)
-        cli_line(stderr,
-                 "decant push: the disk looks like something else; read it back with: decant "
-                 "copy --compression %s",
-                 spec.format == DC_EXPORT_RAW ? "none" : dc_export_format_name(spec.format));
+    if (c.lookalike && code == COPY_EXIT_OK)
+        copy_line(stderr,
+                  "decant push: the disk looks like something else; read it back with: decant "
+                  "copy --compression %s",
+                  spec.format == DC_EXPORT_RAW ? "none" : dc_export_format_name(spec.format));
     if (err.kind != DC_OK)
-        cli_line(stderr, "decant push: %s", err.msg);
-    if (s->output == CLI_OUTPUT_JSON && code != CLI_USAGE) {
-        if (!cli_print_json(result_json(s, &spec, &result, seconds, &err, code)) &&
-            code == CLI_OK)
-            code = CLI_INTERNAL;
-    } else if (code == CLI_OK) {
+        copy_line(stderr, "decant push: %s", err.msg);
+    if (s->output == COPY_OUTPUT_JSON && code != COPY_EXIT_USAGE) {
+        if (!copy_print_json(result_json(s, &spec, &result, seconds, &err, code)) &&
+            code == COPY_EXIT_OK)
+            code = COPY_EXIT_INTERNAL;
+    } else if (code == COPY_EXIT_OK) {
         print_text(s, &spec, &result);
-        code = cli_flush_stdout() ? CLI_OK : CLI_INTERNAL;
+        code = copy_flush_stdout() ? COPY_EXIT_OK : COPY_EXIT_INTERNAL;
     }
-    cli_source_done(&c.to);
+    copy_source_done(&c.to);
     return code;
 }

@@ -1,19 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/report.c - what standard output tells at the end. */
+/* copy/report.c - what a command prints at its end: the result, or why it failed. */
 #include "copy/report.h"
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdarg.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
-#include "copy/line.h"
+#include "decant/cleanup.h"
 
-struct cli_bytes cli_bytes_of(const struct dc_fill_progress *p, enum dc_target_kind kind)
+/* --- Lines for a terminal --- */
+
+/* C0 and DEL, and in UTF-8 the C1 ones, U+0080 to U+009F, which some terminals obey as well. */
+static bool is_control(const unsigned char *c)
+{
+    return c[0] < 0x20 || c[0] == 0x7f || (c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0);
+}
+
+void copy_line(FILE *out, const char *fmt, ...)
+{
+    dc_autofree char *text = NULL;
+    va_list args;
+
+    va_start(args, fmt);
+    int n = vasprintf(&text, fmt, args);
+    va_end(args);
+    if (n < 0) {
+        text = NULL;
+        (void)fputs("out of memory\n", out);
+        return;
+    }
+    for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
+        if (!is_control(c)) {
+            (void)fputc(*c, out);
+            continue;
+        }
+        (void)fprintf(out, "\\x%02x", *c);
+        if (*c == 0xc2)
+            (void)fprintf(out, "\\x%02x", *++c);
+    }
+    (void)fputc('\n', out);
+}
+
+/* --- What standard output tells at the end --- */
+
+struct copy_bytes copy_bytes_of(const struct dc_fill_progress *p, enum dc_target_kind kind)
 {
     bool padded = kind == DC_TARGET_FILE && p->image > 0;
-    struct cli_bytes b = {.durable = padded ? DC_MIN(p->durable, p->image) : p->durable};
+    struct copy_bytes b = {.durable = padded ? DC_MIN(p->durable, p->image) : p->durable};
 
     b.zero = DC_MIN(p->zero, b.durable);
     b.data = b.durable - b.zero;
@@ -21,17 +58,17 @@ struct cli_bytes cli_bytes_of(const struct dc_fill_progress *p, enum dc_target_k
 }
 
 /* What was written has to have got there. */
-bool cli_flush_stdout(void)
+bool copy_flush_stdout(void)
 {
     errno = 0;
     if (fflush(stdout) == 0 && !ferror(stdout))
         return true;
-    cli_line(stderr, "decant: standard output cannot be written: %s",
-             errno ? strerror(errno) : "something is missing in it");
+    copy_line(stderr, "decant: standard output cannot be written: %s",
+              errno ? strerror(errno) : "something is missing in it");
     return false;
 }
 
-bool cli_print_json(json_t *made)
+bool copy_print_json(json_t *made)
 {
     dc_autojson json_t *j = made;
     dc_autofree char *text = j ? dc_json_text(j) : NULL;
@@ -39,11 +76,11 @@ bool cli_print_json(json_t *made)
     if (text)
         (void)printf("%s\n", text);
     else
-        cli_line(stderr, "decant: out of memory for the result");
-    return cli_flush_stdout() && text;
+        copy_line(stderr, "decant: out of memory for the result");
+    return copy_flush_stdout() && text;
 }
 
-json_t *cli_text_json(const char *text)
+json_t *copy_text_json(const char *text)
 {
     return text && text[0] ? json_string(text) : json_null();
 }
@@ -53,7 +90,7 @@ static json_t *number_or_null(uint64_t n)
     return n > 0 ? json_integer((json_int_t)n) : json_null();
 }
 
-json_t *cli_error_json(const struct dc_err *err, enum cli_exit code)
+json_t *copy_error_json(const struct dc_err *err, enum copy_exit code)
 {
     if (err->kind == DC_OK)
         return json_null();
@@ -64,32 +101,33 @@ json_t *cli_error_json(const struct dc_err *err, enum cli_exit code)
 /* --- copy --- */
 
 /* The one that was asked for: it is that or a failure. NULL: whatever could be used. */
-static const char *engine_of(const struct cli_settings *s)
+static const char *engine_of(const struct copy_settings *s)
 {
     static const char *const names[] = {
-        [CLI_ENGINE_URING] = "uring", [CLI_ENGINE_THREADS] = "threads"};
+        [COPY_ENGINE_URING] = "uring", [COPY_ENGINE_THREADS] = "threads"};
 
     return names[s->engine];
 }
 
-json_t *cli_copy_json(const struct cli_result *r)
+json_t *copy_result_json(const struct copy_result *r)
 {
     const struct dc_fill_progress *p = &r->progress;
-    struct cli_bytes b = cli_bytes_of(p, r->kind);
-    bool ok = r->code == CLI_OK;
-    json_t *j = json_pack("{s:s, s:s, s:s, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:f}", "result",
-                          cli_exit_name(r->code), "source", r->source, "target", r->s->target,
-                          "format", cli_text_json(p->format), "image", number_or_null(p->image),
-                          "pulled", (json_int_t)p->pulled, "data", (json_int_t)b.data, "zero",
-                          (json_int_t)b.zero, "durable", (json_int_t)b.durable, "resumed",
-                          (json_int_t)p->resumed, "seconds", r->seconds);
+    struct copy_bytes b = copy_bytes_of(p, r->kind);
+    bool ok = r->code == COPY_EXIT_OK;
+    json_t *j =
+        json_pack("{s:s, s:s, s:s, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:f}", "result",
+                  copy_exit_name(r->code), "source", r->source, "target", r->s->target,
+                  "format", copy_text_json(p->format), "image", number_or_null(p->image),
+                  "pulled", (json_int_t)p->pulled, "data", (json_int_t)b.data, "zero",
+                  (json_int_t)b.zero, "durable", (json_int_t)b.durable, "resumed",
+                  (json_int_t)p->resumed, "seconds", r->seconds);
     dc_autojson json_t *more = json_pack(
         "{s:o, s:o, s:I, s:I, s:o, s:b, s:b, s:b, s:b, s:o, s:o}", "digest",
-        cli_text_json(p->digest), "validator", cli_text_json(p->validator), "retries",
+        copy_text_json(p->digest), "validator", copy_text_json(p->validator), "retries",
         (json_int_t)p->retries, "connections", (json_int_t)r->connections, "engine",
-        cli_text_json(engine_of(r->s)), "verified", ok && r->s->verify, "restarted",
+        copy_text_json(engine_of(r->s)), "verified", ok && r->s->verify, "restarted",
         p->restarted, "incomplete", !ok && p->touched, "resumable", !ok && p->resumable,
-        "error", cli_error_json(&r->err, r->code), "note", cli_text_json(p->note));
+        "error", copy_error_json(&r->err, r->code), "note", copy_text_json(p->note));
 
     if (!j || !more || json_object_update(j, more) != 0) {
         json_decref(j);
@@ -98,19 +136,19 @@ json_t *cli_copy_json(const struct cli_result *r)
     return j;
 }
 
-static void copy_text(const struct cli_result *r)
+static void print_copy_text(const struct copy_result *r)
 {
     char pulled[DC_SIZE_TEXT], data[DC_SIZE_TEXT], zero[DC_SIZE_TEXT], rate[DC_SIZE_TEXT];
     const struct dc_fill_progress *p = &r->progress;
-    struct cli_bytes b = cli_bytes_of(p, r->kind);
+    struct copy_bytes b = copy_bytes_of(p, r->kind);
     uint64_t now = b.durable - DC_MIN(p->resumed, b.durable);
     double per_s = (double)now / (r->seconds > 0.001 ? r->seconds : 0.001);
 
-    cli_line(stdout, "%s is complete and flushed%s", r->s->target,
-             r->s->verify ? ", and reads back as it was written" : "");
-    cli_line(stdout, "  source  %s (%s), %s read, %" PRIu32 " %s", r->source,
-             p->format[0] ? p->format : "format not known", dc_size_text(p->pulled, pulled),
-             p->retries, p->retries == 1 ? "retry" : "retries");
+    copy_line(stdout, "%s is complete and flushed%s", r->s->target,
+              r->s->verify ? ", and reads back as it was written" : "");
+    copy_line(stdout, "  source  %s (%s), %s read, %" PRIu32 " %s", r->source,
+              p->format[0] ? p->format : "format not known", dc_size_text(p->pulled, pulled),
+              p->retries, p->retries == 1 ? "retry" : "retries");
     if (p->digest[0])
         printf("  digest  %s\n", p->digest);
     if (p->restarted)
@@ -118,7 +156,7 @@ static void copy_text(const struct cli_result *r)
     else if (p->resumed > 0)
         printf("  journal %s were there from an earlier run\n", dc_size_text(p->resumed, data));
     if (p->note[0])
-        cli_line(stdout, "  note    %s", p->note);
+        copy_line(stdout, "  note    %s", p->note);
     printf("  target  %s data, %s zeros\n"
            "  time    %.2f s, %s/s\n",
            dc_size_text(b.data, data), dc_size_text(b.zero, zero), r->seconds,
@@ -129,7 +167,7 @@ static void copy_text(const struct cli_result *r)
     "the target %.400s is incomplete; run the same command again to go on where it was"
 #define INCOMPLETE "the target %.400s is incomplete; do not use it"
 
-void cli_report_last_words(const char *target, bool journal, char *ret, size_t len)
+void copy_report_last_words(const char *target, bool journal, char *ret, size_t len)
 {
     (void)snprintf(ret, len,
                    journal ? "\ndecant: interrupted\ndecant: " GO_ON "\n"
@@ -137,28 +175,29 @@ void cli_report_last_words(const char *target, bool journal, char *ret, size_t l
                    target);
 }
 
-static void copy_complain(const struct cli_result *r)
+static void print_complaint(const struct copy_result *r)
 {
     const struct dc_fill_progress *p = &r->progress;
 
-    cli_line(stderr, "decant: %s", r->err.kind == DC_CANCELLED ? "interrupted" : r->err.msg);
-    if (p->resumable && r->code != CLI_USAGE) /* a journal of another copy is none of ours */
-        cli_line(stderr, "decant: " GO_ON, r->s->target);
+    copy_line(stderr, "decant: %s", r->err.kind == DC_CANCELLED ? "interrupted" : r->err.msg);
+    if (p->resumable &&
+        r->code != COPY_EXIT_USAGE) /* a journal of another copy is none of ours */
+        copy_line(stderr, "decant: " GO_ON, r->s->target);
     else if (p->touched)
-        cli_line(stderr, "decant: " INCOMPLETE, r->s->target);
+        copy_line(stderr, "decant: " INCOMPLETE, r->s->target);
     else
-        cli_line(stderr, "decant: the target %s was not changed", r->s->target);
+        copy_line(stderr, "decant: the target %s was not changed", r->s->target);
 }
 
-bool cli_report_copy(const struct cli_result *r)
+bool copy_report_copy(const struct copy_result *r)
 {
-    if (r->code != CLI_OK)
-        copy_complain(r);
-    if (r->s->output == CLI_OUTPUT_JSON)
-        return cli_print_json(cli_copy_json(r));
-    if (r->code == CLI_OK)
-        copy_text(r);
-    return cli_flush_stdout();
+    if (r->code != COPY_EXIT_OK)
+        print_complaint(r);
+    if (r->s->output == COPY_OUTPUT_JSON)
+        return copy_print_json(copy_result_json(r));
+    if (r->code == COPY_EXIT_OK)
+        print_copy_text(r);
+    return copy_flush_stdout();
 }
 
 /* --- inspect --- */
@@ -171,28 +210,28 @@ static json_t *image_json(const struct dc_image_info *i)
     return json_pack("{s:I, s:I, s:I, s:o, s:o, s:o, s:b, s:o}", "version",
                      (json_int_t)i->version, "cluster_bytes", (json_int_t)i->cluster_bytes,
                      "snapshots", (json_int_t)i->snapshots, "compression",
-                     cli_text_json(i->compression), "backing_file",
-                     cli_text_json(i->backing_file), "data_file", cli_text_json(i->data_file),
-                     "encrypted", i->encrypted, "variant", cli_text_json(i->variant));
+                     copy_text_json(i->compression), "backing_file",
+                     copy_text_json(i->backing_file), "data_file", copy_text_json(i->data_file),
+                     "encrypted", i->encrypted, "variant", copy_text_json(i->variant));
 }
 
-json_t *cli_inspect_json(const char *source, const struct dc_source_info *info,
-                         const struct dc_err *err, enum cli_exit code)
+json_t *copy_inspect_json(const char *source, const struct dc_source_info *info,
+                          const struct dc_err *err, enum copy_exit code)
 {
     json_t *j =
-        json_pack("{s:s, s:s, s:o, s:o}", "result", cli_exit_name(code), "source", source,
-                  "refused", code == CLI_IMAGE ? json_string(err->msg) : json_null(), "error",
-                  cli_error_json(err, code));
+        json_pack("{s:s, s:s, s:o, s:o}", "result", copy_exit_name(code), "source", source,
+                  "refused", code == COPY_EXIT_IMAGE ? json_string(err->msg) : json_null(),
+                  "error", copy_error_json(err, code));
     dc_autojson json_t *more = NULL;
 
     if (!info->format[0])
         return j;
     more = json_pack("{s:s, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o}", "format", info->format,
-                     "inner", cli_text_json(info->inner), "disk", cli_text_json(info->disk),
+                     "inner", copy_text_json(info->inner), "disk", copy_text_json(info->disk),
                      "served_bytes", number_or_null(info->served_bytes), "virtual_bytes",
                      number_or_null(info->virtual_bytes), "seekable", info->seekable,
-                     "validator", cli_text_json(info->validator), "digest",
-                     cli_text_json(info->digest), "image", image_json(&info->image));
+                     "validator", copy_text_json(info->validator), "digest",
+                     copy_text_json(info->digest), "image", image_json(&info->image));
     if (!j || !more || json_object_update(j, more) != 0) {
         json_decref(j);
         return NULL;
@@ -202,7 +241,7 @@ json_t *cli_inspect_json(const char *source, const struct dc_source_info *info,
 
 static void print_row(const char *name, const char *text)
 {
-    cli_line(stdout, "%-14s%s", name, text);
+    copy_line(stdout, "%-14s%s", name, text);
 }
 
 static void size_row(const char *name, uint64_t bytes)
@@ -259,16 +298,16 @@ static void inspect_text(const char *source, const struct dc_source_info *info,
     print_row("refused", err->kind == DC_OK ? "no" : err->msg);
 }
 
-bool cli_report_inspect(const char *source, const struct dc_source_info *info,
-                        const struct dc_err *err, enum cli_exit code, enum cli_output output)
+bool copy_report_inspect(const char *source, const struct dc_source_info *info,
+                         const struct dc_err *err, enum copy_exit code, enum copy_output output)
 {
-    bool told = info->format[0] && (err->kind == DC_OK || code == CLI_IMAGE);
+    bool told = info->format[0] && (err->kind == DC_OK || code == COPY_EXIT_IMAGE);
 
     if (err->kind != DC_OK && !told)
-        cli_line(stderr, "decant: %s", err->kind == DC_CANCELLED ? "interrupted" : err->msg);
-    if (output == CLI_OUTPUT_JSON)
-        return cli_print_json(cli_inspect_json(source, info, err, code));
+        copy_line(stderr, "decant: %s", err->kind == DC_CANCELLED ? "interrupted" : err->msg);
+    if (output == COPY_OUTPUT_JSON)
+        return copy_print_json(copy_inspect_json(source, info, err, code));
     if (info->format[0])
         inspect_text(source, info, err);
-    return cli_flush_stdout();
+    return copy_flush_stdout();
 }

@@ -13,10 +13,10 @@
 #include "base/num.h"
 #include "copy/exit_codes.h"
 
-/* What cli_stop_end() sends to the thread, and to it alone. */
+/* What copy_stop_end() sends to the thread, and to it alone. */
 #define END_SIGNAL SIGUSR1
 
-struct cli_stop {
+struct copy_stop {
     struct dc_loop_work work; /* posted once */
     struct dc_loop *loop;
     void (*asked)(void *arg);
@@ -28,15 +28,15 @@ struct cli_stop {
 
 static void stop_asked(struct dc_loop_work *w)
 {
-    struct cli_stop *s = dc_container_of(w, struct cli_stop, work);
+    struct copy_stop *s = dc_container_of(w, struct copy_stop, work);
 
     s->asked(s->arg);
 }
 
 /* Wait for a signal for us; the end of the copy answers END_SIGNAL, the grace's end -1. */
-static int stop_wait(const struct cli_stop *s, bool graced)
+static int stop_wait(const struct copy_stop *s, bool graced)
 {
-    const struct timespec grace = {.tv_nsec = CLI_GRACE_MS * (long)DC_NS_PER_MS};
+    const struct timespec grace = {.tv_nsec = COPY_GRACE_MS * (long)DC_NS_PER_MS};
     siginfo_t info;
 
     for (;;) {
@@ -52,7 +52,7 @@ static int stop_wait(const struct cli_stop *s, bool graced)
 
 static void *stop_run(void *arg)
 {
-    struct cli_stop *s = arg;
+    struct copy_stop *s = arg;
 
     if (stop_wait(s, false) == END_SIGNAL)
         return NULL;
@@ -67,7 +67,7 @@ static void *stop_run(void *arg)
     }
     ssize_t ignored = write(STDERR_FILENO, s->last_words, strlen(s->last_words));
     (void)ignored;
-    _exit(CLI_INTERRUPTED);
+    _exit(COPY_EXIT_INTERRUPTED);
 }
 
 static void signals_of(sigset_t *ret)
@@ -78,7 +78,7 @@ static void signals_of(sigset_t *ret)
     sigaddset(ret, END_SIGNAL);
 }
 
-void cli_stop_block(void)
+void copy_stop_block(void)
 {
     sigset_t signals;
 
@@ -86,18 +86,18 @@ void cli_stop_block(void)
     (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
 }
 
-int cli_stop_start(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
-                   const char *last_words, struct cli_stop **ret, struct dc_err *err)
+int copy_stop_start(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
+                    const char *last_words, struct copy_stop **ret, struct dc_err *err)
 {
-    struct cli_stop *s = calloc(1, sizeof *s);
+    struct copy_stop *s = calloc(1, sizeof *s);
 
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "signals");
-    *s = (struct cli_stop){.work.run = stop_asked,
-                           .loop = loop,
-                           .asked = asked,
-                           .arg = arg,
-                           .last_words = last_words};
+    *s = (struct copy_stop){.work.run = stop_asked,
+                            .loop = loop,
+                            .asked = asked,
+                            .arg = arg,
+                            .last_words = last_words};
     signals_of(&s->signals);
     int rc = pthread_create(&s->thread, NULL, stop_run, s);
     if (rc != 0) {
@@ -108,7 +108,7 @@ int cli_stop_start(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
     return 0;
 }
 
-void cli_stop_end(struct cli_stop *s)
+void copy_stop_end(struct copy_stop *s)
 {
     if (!s)
         return;

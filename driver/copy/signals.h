@@ -8,17 +8,18 @@
 #pragma once
 #include "net/loop.h"
 
-#define CLI_GRACE_MS 800 /* then the process ends, whatever still hangs: a second is promised */
+#define COPY_GRACE_MS \
+    800 /* then the process ends, whatever still hangs: a second is promised */
 
-struct cli_stop;
+struct copy_stop;
 
 /* First of all in main(): the signals wait until somebody asks for them. */
-void cli_stop_block(void);
+void copy_stop_block(void);
 /*
  * Before any other thread is started. asked: once, in the loop's thread. last_words: told on
- * standard error when the grace is over and the process exits with CLI_INTERRUPTED; borrowed.
+ * standard error when the grace is over and the process exits with COPY_EXIT_INTERRUPTED; borrowed.
  */
-int cli_stop_start(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
-                   const char *last_words, struct cli_stop **ret, struct dc_err *err);
+int copy_stop_start(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
+                    const char *last_words, struct copy_stop **ret, struct dc_err *err);
 /* Before the loop is freed. NULL is allowed. */
-void cli_stop_end(struct cli_stop *s);
+void copy_stop_end(struct copy_stop *s);

@@ -1,24 +1,178 @@
 // SPDX-License-Identifier: Apache-2.0
 /* copy/source.c - the word SOURCE, and who logs in there. */
-#include "copy/source.h"
+#include "copy/arguments.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/files.h"
 #include "base/num.h"
 #include "base/secret_text.h"
 #include "base/text.h"
-#include "copy/object_source.h"
+#include "bucket/object_url.h"
+#include "copy/aws_settings.h"
 #include "decant/cleanup.h"
 #include "net/address.h"
 #include "net/header.h"
 #include "registry/reference.h"
 #include "source/nbd_url.h"
+
+/* --- SOURCE is an object in a bucket --- */
+
+#define URL_MAX      (16 * DC_KIB)
+#define KEY_FILE_MAX (64 * DC_KIB)
+#define EMULATOR     "STORAGE_EMULATOR_HOST" /* where Google's libraries find a server for tests */
+
+static bool is_google(const char *word)
+{
+    return strncasecmp(word, COPY_GOOGLE_SCHEME, strlen(COPY_GOOGLE_SCHEME)) == 0;
+}
+
+/* In keys that people type, '?' and '#' are characters like others, but for the version. */
+static bool add_key(struct dc_buf *url, const char *key)
+{
+    const char *s3 = strstr(key, "?versionId="), *google = strstr(key, "?generation=");
+    const char *version = s3 ? s3 : google;
+    size_t len = version ? (size_t)(version - key) : dc_pasted_url_len(key);
+
+    for (size_t i = 0; i < len; i++) {
+        if (strchr("?#", key[i]) ? !dc_buf_addf(url, "%%%02X", (unsigned char)key[i])
+                                 : !dc_buf_add(url, &key[i], 1))
+            return false;
+    }
+    return !version || dc_buf_add(url, version, dc_pasted_url_len(version));
+}
+
+static bool is_endpoint(const char *text)
+{
+    const char *host = strstr(text, "://");
+
+    return (strncmp(text, "http:", 5) == 0 || strncmp(text, "https:", 6) == 0) && host &&
+           host[3] && host[3] != '/';
+}
+
+static bool has_key(const char *word)
+{
+    const char *bucket = word + strlen(COPY_S3_SCHEME), *slash = strchr(bucket, '/');
+
+    return slash && slash > bucket && slash[1];
+}
+
+/* Into url: the endpoint, or the scheme where there is none. */
+static int add_endpoint(struct dc_buf *url, const char *endpoint, const char *scheme,
+                        const char *variable, struct dc_err *err)
+{
+    size_t len = endpoint ? strlen(endpoint) : 0;
+
+    if (len > 0 && !is_endpoint(endpoint))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the endpoint is \"%.80s\"; expected http://HOST or https://HOST, in %s",
+                       endpoint, variable);
+    while (len > 0 && endpoint[len - 1] == '/')
+        len--;
+    if (len > 0)
+        (void)dc_buf_addf(url, "%.2s+%.*s/", scheme, (int)len, endpoint);
+    else
+        (void)dc_buf_adds(url, scheme);
+    return 0;
+}
+
+static int make_url(const char *word, char **ret, struct dc_err *err)
+{
+    DC_AUTO(copy_aws_done) struct copy_aws aws = {0};
+    dc_autobuf struct dc_buf url = DC_BUF(URL_MAX);
+    bool google = is_google(word);
+    int rc = google ? add_endpoint(&url, getenv(EMULATOR), COPY_GOOGLE_SCHEME, EMULATOR, err)
+                    : copy_aws_read(&aws, err);
+
+    if (rc == 0 && !google)
+        rc = add_endpoint(&url, aws.endpoint, COPY_S3_SCHEME, "AWS_ENDPOINT_URL", err);
+    if (rc != 0)
+        return -1;
+    (void)add_key(&url, word + strlen(COPY_S3_SCHEME));
+    if (aws.region)
+        (void)dc_buf_addf(&url, "#%s", aws.region);
+    *ret = dc_buf_steal(&url);
+    return *ret ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "the url is too long");
+}
+
+int copy_object_take(const char *word, struct copy_source *src, struct dc_err *err)
+{
+    DC_AUTO(dc_object_url_done) struct dc_object_url url = {0};
+
+    if (!has_key(word))
+        return dc_fail(err, DC_BAD_INPUT, 0, "\"%s\" names no object; expected %sBUCKET/OBJECT",
+                       word, is_google(word) ? COPY_GOOGLE_SCHEME : COPY_S3_SCHEME);
+    if (make_url(word, &src->path, err) != 0 || dc_object_url_parse(src->path, &url, err) != 0)
+        return -1;
+    src->spec.kind = DC_SOURCE_HTTP;
+    src->spec.url = src->path;
+    (void)snprintf(src->name, sizeof src->name, "%.*s", (int)strcspn(word, "?"), word);
+    return 0;
+}
+
+/* The token is a header that is signed like the others. */
+static int add_token(const char *token, struct copy_source *src, struct dc_err *err)
+{
+    size_t n = 0;
+
+    while (src->spec.headers && src->spec.headers[n])
+        n++;
+    src->headers = calloc(n + 2, sizeof *src->headers);
+    src->token = dc_asprintf("x-amz-security-token: %s", token);
+    if (!src->headers || !src->token)
+        return dc_fail(err, DC_NO_MEMORY, 0, "session token");
+    src->headers[0] = src->token;
+    for (size_t i = 0; i < n; i++)
+        src->headers[i + 1] = src->spec.headers[i];
+    src->spec.headers = src->headers;
+    return 0;
+}
+
+/* The file of a service account's key, whose place Google's tools take from this variable. */
+static int read_google_key(struct copy_source *src, struct dc_err *err)
+{
+    const char *path = getenv("GOOGLE_APPLICATION_CREDENTIALS");
+    dc_autoclose int fd = -1;
+
+    if (!path || !path[0])
+        return 0;
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    src->password = calloc(1, KEY_FILE_MAX + 1);
+    if (!src->password)
+        return dc_fail(err, DC_NO_MEMORY, 0, "%s", path);
+    errno = 0;
+    size_t n = fd < 0 ? 0 : dc_file_read_at(fd, src->password, KEY_FILE_MAX, 0);
+    if (n == 0 || n == KEY_FILE_MAX)
+        return dc_fail(err, DC_BAD_INPUT, errno,
+                       "%s, which GOOGLE_APPLICATION_CREDENTIALS names, is no key", path);
+    src->spec.password = src->password;
+    return 0;
+}
+
+int copy_object_login(const struct copy_settings *s, struct copy_source *src,
+                      struct dc_err *err)
+{
+    DC_AUTO(copy_aws_done) struct copy_aws aws = {0};
+
+    if (s->user || src->spec.kind != DC_SOURCE_HTTP || !dc_object_url_is(src->spec.url))
+        return 0;
+    if (strncmp(src->spec.url, "gs", 2) == 0)
+        return read_google_key(src, err);
+    if (copy_aws_read(&aws, err) != 0 || (aws.token && add_token(aws.token, src, err) != 0))
+        return -1;
+    src->spec.user = src->user = dc_steal(aws.key_id);
+    src->spec.password = src->password = dc_steal(aws.secret);
+    return 0;
+}
+
+/* --- Any SOURCE --- */
 
 /* A bundle of all authorities of the world has 250 KB. */
 #define CA_MAX (4 * DC_MIB)
@@ -28,7 +182,7 @@ static bool has_prefix(const char *text, const char *with)
     return strncasecmp(text, with, strlen(with)) == 0;
 }
 
-static int http_take(const char *word, struct cli_source *src, struct dc_err *err)
+static int http_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
     DC_AUTO(dc_url_done) struct dc_url url = {0};
 
@@ -40,7 +194,7 @@ static int http_take(const char *word, struct cli_source *src, struct dc_err *er
     return 0;
 }
 
-static int registry_take(const char *word, struct cli_source *src, struct dc_err *err)
+static int registry_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
     struct dc_reference image;
     char text[DC_REFERENCE_TEXT];
@@ -53,7 +207,7 @@ static int registry_take(const char *word, struct cli_source *src, struct dc_err
     return 0;
 }
 
-static int image_file_take(const char *word, struct cli_source *src, struct dc_err *err)
+static int image_file_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
     struct dc_reference image;
 
@@ -65,7 +219,7 @@ static int image_file_take(const char *word, struct cli_source *src, struct dc_e
     return 0;
 }
 
-static int nbd_take(const char *word, struct cli_source *src, struct dc_err *err)
+static int nbd_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
     struct dc_nbd_url url;
 
@@ -78,7 +232,7 @@ static int nbd_take(const char *word, struct cli_source *src, struct dc_err *err
     return 0;
 }
 
-static int file_take(const char *word, struct cli_source *src, struct dc_err *err)
+static int file_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
     const char *path = word;
 
@@ -110,7 +264,7 @@ static int file_take(const char *word, struct cli_source *src, struct dc_err *er
     return 0;
 }
 
-static int stream_take(const char *word, struct cli_source *src, struct dc_err *err)
+static int stream_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
     (void)word;
     if (isatty(STDIN_FILENO))
@@ -123,7 +277,7 @@ static int stream_take(const char *word, struct cli_source *src, struct dc_err *
     return 0;
 }
 
-static int blank_take(const char *word, struct cli_source *src, struct dc_err *err)
+static int blank_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
     uint64_t bytes = 0;
 
@@ -139,7 +293,7 @@ static int blank_take(const char *word, struct cli_source *src, struct dc_err *e
     return 0;
 }
 
-static int user_take(const char *user, struct cli_source *src, struct dc_err *err)
+static int user_take(const char *user, struct copy_source *src, struct dc_err *err)
 {
     const char *colon = strchr(user, ':'), *password = getenv("DECANT_PASSWORD");
 
@@ -162,7 +316,7 @@ static int user_take(const char *user, struct cli_source *src, struct dc_err *er
     return 0;
 }
 
-static int ca_take(const char *path, struct cli_source *src, struct dc_err *err)
+static int ca_take(const char *path, struct copy_source *src, struct dc_err *err)
 {
     dc_autobuf struct dc_buf pem = DC_BUF(CA_MAX);
     dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -210,7 +364,7 @@ static int blocks_check(const char *option, const struct dc_opt_list *blocks,
     return 0;
 }
 
-static int web_options_take(const struct cli_settings *s, struct cli_source *src,
+static int web_options_take(const struct copy_settings *s, struct copy_source *src,
                             struct dc_err *err)
 {
     if (headers_check(&s->headers, err) != 0 ||
@@ -231,7 +385,7 @@ static int web_options_take(const struct cli_settings *s, struct cli_source *src
 }
 
 /* Which of the images behind a name, and how it may be fetched, travel with its url. */
-static int registry_options_take(const struct cli_settings *s, struct cli_source *src,
+static int registry_options_take(const struct copy_settings *s, struct copy_source *src,
                                  struct dc_err *err)
 {
     const struct dc_image_choice choice = {.platform = s->platform, .disk = s->disk};
@@ -255,7 +409,7 @@ static int registry_options_take(const struct cli_settings *s, struct cli_source
 static const struct {
     const char *prefix;
     bool whole; /* the word is the prefix and nothing else */
-    int (*take)(const char *word, struct cli_source *src, struct dc_err *err);
+    int (*take)(const char *word, struct copy_source *src, struct dc_err *err);
 } kinds[] = {
     {"http://", false, http_take},
     {"https://", false, http_take},
@@ -266,33 +420,33 @@ static const struct {
     {"nbd+unix://", false, nbd_take},
     {"-", true, stream_take},
     {"blank:", false, blank_take},
-    {CLI_S3_SCHEME, false, cli_object_take},
-    {CLI_GOOGLE_SCHEME, false, cli_object_take},
+    {COPY_S3_SCHEME, false, copy_object_take},
+    {COPY_GOOGLE_SCHEME, false, copy_object_take},
     {"", false, file_take},
 };
 
-int cli_source_take(const struct cli_settings *s, struct cli_source *ret, struct dc_err *err)
+int copy_source_take(const struct copy_settings *s, struct copy_source *ret, struct dc_err *err)
 {
     /* Around a url they are not meant: dc_url_parse(). */
     const char *inside = s->source + strspn(s->source, " \t\r\n\"'");
     bool web = has_prefix(inside, "http://") || has_prefix(inside, "https://");
     const char *word =
         strstr(s->source, "://") ? s->source + strspn(s->source, " \t\r\n") : s->source;
-    struct cli_source *src = ret;
+    struct copy_source *src = ret;
     size_t i = 0;
 
-    *src = (struct cli_source){0};
+    *src = (struct copy_source){0};
     while (!web && (kinds[i].whole ? strcmp(word, kinds[i].prefix) != 0
                                    : !has_prefix(word, kinds[i].prefix)))
         i++; /* the last one takes every word */
     if (kinds[i].take(word, src, err) == 0 && web_options_take(s, src, err) == 0 &&
-        cli_object_login(s, src, err) == 0 && registry_options_take(s, src, err) == 0)
+        copy_object_login(s, src, err) == 0 && registry_options_take(s, src, err) == 0)
         return 0;
-    cli_source_done(src);
+    copy_source_done(src);
     return -1;
 }
 
-void cli_source_done(struct cli_source *src)
+void copy_source_done(struct copy_source *src)
 {
     dc_secret_free(&src->password);
     dc_secret_free(&src->token);
@@ -301,5 +455,5 @@ void cli_source_done(struct cli_source *src)
     free(src->ca_pem);
     free(src->path);
     free(src->archive);
-    *src = (struct cli_source){0};
+    *src = (struct copy_source){0};
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* copy/target.c - the word TARGET. */
-#include "copy/target.h"
+#include "copy/arguments.h"
 
 #include <errno.h>
 #include <string.h>
@@ -17,7 +17,7 @@ static bool same_thing(const struct stat *a, const struct stat *b)
 }
 
 /* Whether path names what the source is read from. */
-static bool is_source(const struct cli_source *source, const char *path)
+static bool is_source(const struct copy_source *source, const char *path)
 {
     const struct dc_source_spec *spec = &source->spec;
     struct stat from, to;
@@ -52,11 +52,11 @@ static bool is_among_devices(const char *path)
 }
 
 /* Nothing is there: may a file be made? Whether that works is seen when it is. */
-static int missing_check(const struct cli_settings *s, struct dc_err *err)
+static int missing_check(const struct copy_settings *s, struct dc_err *err)
 {
     struct stat st;
 
-    if (s->content == CLI_CONTENT_ARCHIVE)
+    if (s->content == COPY_CONTENT_ARCHIVE)
         return dc_fail(err, DC_DEVICE, 0,
                        "TARGET %s does not exist; --content archive needs a directory that is "
                        "there",
@@ -71,11 +71,11 @@ static int missing_check(const struct cli_settings *s, struct dc_err *err)
     return 0;
 }
 
-static int present_check(const struct cli_settings *s, const struct stat *st,
+static int present_check(const struct copy_settings *s, const struct stat *st,
                          enum dc_target_kind *ret, struct dc_err *err)
 {
     if (S_ISDIR(st->st_mode)) {
-        if (s->content != CLI_CONTENT_ARCHIVE)
+        if (s->content != COPY_CONTENT_ARCHIVE)
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "TARGET %s is a directory, which takes archives: give --content "
                            "archive, or the name of a file in it",
@@ -83,7 +83,7 @@ static int present_check(const struct cli_settings *s, const struct stat *st,
         *ret = DC_TARGET_DIRECTORY;
         return 0;
     }
-    if (s->content == CLI_CONTENT_ARCHIVE)
+    if (s->content == COPY_CONTENT_ARCHIVE)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--content archive needs a directory, and TARGET %s is none", s->target);
     if (S_ISREG(st->st_mode) && is_among_devices(s->target))
@@ -98,7 +98,7 @@ static int present_check(const struct cli_settings *s, const struct stat *st,
     return 0;
 }
 
-static int kind_of(const struct cli_settings *s, enum dc_target_kind *ret, struct dc_err *err)
+static int kind_of(const struct copy_settings *s, enum dc_target_kind *ret, struct dc_err *err)
 {
     struct stat st;
 
@@ -111,7 +111,7 @@ static int kind_of(const struct cli_settings *s, enum dc_target_kind *ret, struc
 }
 
 /* A journal is made or replaced as well: it must be none of the two. */
-static int journal_check(const struct cli_settings *s, const struct cli_source *source,
+static int journal_check(const struct copy_settings *s, const struct copy_source *source,
                          struct dc_err *err)
 {
     struct stat journal, target;
@@ -130,10 +130,10 @@ static int journal_check(const struct cli_settings *s, const struct cli_source *
     return 0;
 }
 
-int cli_target_take(const struct cli_settings *s, const struct cli_source *source,
-                    struct cli_target *ret, struct dc_err *err)
+int copy_target_take(const struct copy_settings *s, const struct copy_source *source,
+                     struct copy_target *ret, struct dc_err *err)
 {
-    struct cli_target t = {0};
+    struct copy_target t = {0};
 
     if (strcmp(s->target, "-") == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -152,8 +152,8 @@ int cli_target_take(const struct cli_settings *s, const struct cli_source *sourc
     return 0;
 }
 
-void cli_target_done(struct cli_target *t)
+void copy_target_done(struct copy_target *t)
 {
     free(t->path);
-    *t = (struct cli_target){0};
+    *t = (struct copy_target){0};
 }

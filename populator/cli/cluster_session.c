@@ -26,7 +26,7 @@ int ctl_session_open(struct ctl_session *s, const struct ctl_settings *settings,
 {
     if (dc_kube_config_load(settings->kubeconfig, settings->context, &s->config, err) != 0 ||
         dc_loop_new(&s->loop, err) != 0 ||
-        cli_stop_start(s->loop, on_stop, s, "", &s->stop, err) != 0)
+        copy_stop_start(s->loop, on_stop, s, "", &s->stop, err) != 0)
         return -1;
     return dc_kube_new(s->loop, &s->config, "decant", &s->kube, err);
 }
@@ -34,23 +34,23 @@ int ctl_session_open(struct ctl_session *s, const struct ctl_settings *settings,
 void ctl_session_close(struct ctl_session *s)
 {
     dc_kube_free(s->kube);
-    cli_stop_end(s->stop);
+    copy_stop_end(s->stop);
     dc_loop_free(s->loop);
     dc_kube_config_done(&s->config);
 }
 
-enum cli_exit ctl_exit_of(const struct dc_err *err)
+enum copy_exit ctl_exit_of(const struct dc_err *err)
 {
     switch ((int)err->kind) {
     case DC_OK:
-        return CLI_OK;
+        return COPY_EXIT_OK;
     case DC_CANCELLED:
-        return CLI_INTERRUPTED;
+        return COPY_EXIT_INTERRUPTED;
     case DC_NO_MEMORY:
     case DC_INTERNAL:
-        return CLI_INTERNAL;
+        return COPY_EXIT_INTERNAL;
     default:
-        return CLI_CLUSTER;
+        return COPY_EXIT_CLUSTER;
     }
 }
 
@@ -187,15 +187,15 @@ int ctl_pause(struct ctl_session *s, uint64_t ms, struct dc_err *err)
     return err->kind == DC_OK ? 0 : -1;
 }
 
-enum cli_exit ctl_run_listing(const struct ctl_settings *settings, const char *command,
-                              ctl_listing_fn *print)
+enum copy_exit ctl_run_listing(const struct ctl_settings *settings, const char *command,
+                               ctl_listing_fn *print)
 {
     struct ctl_session s = {0};
     struct dc_err err = {0};
 
     if (settings->everywhere && settings->ns) {
         fprintf(stderr, "decant %s: --all-namespaces does not go with --namespace\n", command);
-        return CLI_USAGE;
+        return COPY_EXIT_USAGE;
     }
     if (ctl_session_open(&s, settings, &err) == 0) {
         const char *ns = settings->ns ? settings->ns : s.config.ns;
@@ -204,7 +204,7 @@ enum cli_exit ctl_run_listing(const struct ctl_settings *settings, const char *c
     }
     ctl_session_close(&s);
     if (err.kind == DC_OK)
-        return CLI_OK;
+        return COPY_EXIT_OK;
     fprintf(stderr, "decant %s: %s\n", command, err.msg);
     return ctl_exit_of(&err);
 }

@@ -16,7 +16,7 @@ struct ctl_session {
     struct dc_kube_config config;
     struct dc_loop *loop;
     struct dc_kube *kube;
-    struct cli_stop *stop;
+    struct copy_stop *stop;
     bool interrupted;
 };
 
@@ -25,7 +25,7 @@ int ctl_session_open(struct ctl_session *s, const struct ctl_settings *settings,
                      struct dc_err *err);
 void ctl_session_close(struct ctl_session *s);
 /* What a failure of any of these exits with. */
-enum cli_exit ctl_exit_of(const struct dc_err *err);
+enum copy_exit ctl_exit_of(const struct dc_err *err);
 
 /*
  * One question of several that are asked at once. Filled in before: request. After: answer, err,
@@ -56,5 +56,5 @@ int ctl_pause(struct ctl_session *s, uint64_t ms, struct dc_err *err);
 typedef int ctl_listing_fn(struct ctl_session *s, const char *ns, unsigned output,
                            struct dc_err *err);
 /* A whole command that prints objects: its session, its namespace, and the message of a failure. */
-enum cli_exit ctl_run_listing(const struct ctl_settings *settings, const char *command,
-                              ctl_listing_fn *print);
+enum copy_exit ctl_run_listing(const struct ctl_settings *settings, const char *command,
+                               ctl_listing_fn *print);

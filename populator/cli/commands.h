@@ -8,14 +8,14 @@
 #include "copy/exit_codes.h"
 #include "decant/err.h"
 
-enum cli_exit ctl_status(const struct ctl_settings *s);
-enum cli_exit ctl_doctor(const struct ctl_settings *s);
-enum cli_exit ctl_images(const struct ctl_settings *s);
-enum cli_exit ctl_restore(const struct ctl_settings *s);
-enum cli_exit ctl_snapshot(const struct ctl_settings *s);
-enum cli_exit ctl_snapshots(const struct ctl_settings *s);
-enum cli_exit ctl_upload(const struct ctl_settings *s);
-enum cli_exit ctl_download(const struct ctl_settings *s);
+enum copy_exit ctl_status(const struct ctl_settings *s);
+enum copy_exit ctl_doctor(const struct ctl_settings *s);
+enum copy_exit ctl_images(const struct ctl_settings *s);
+enum copy_exit ctl_restore(const struct ctl_settings *s);
+enum copy_exit ctl_snapshot(const struct ctl_settings *s);
+enum copy_exit ctl_snapshots(const struct ctl_settings *s);
+enum copy_exit ctl_upload(const struct ctl_settings *s);
+enum copy_exit ctl_download(const struct ctl_settings *s);
 
 /* --- decant images --- */
 

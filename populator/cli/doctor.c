@@ -280,18 +280,18 @@ static int examine_cluster(struct ctl_session *session, const struct ctl_setting
     return rc;
 }
 
-enum cli_exit ctl_doctor(const struct ctl_settings *settings)
+enum copy_exit ctl_doctor(const struct ctl_settings *settings)
 {
     dc_autofree struct ctl_findings *f = calloc(1, sizeof *f);
     struct ctl_session session = {0};
-    enum cli_exit code = CLI_OK;
+    enum copy_exit code = COPY_EXIT_OK;
     struct dc_err err = {0};
 
     if (!f)
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "findings");
     else if (ctl_session_open(&session, settings, &err) == 0 &&
              examine_cluster(&session, settings, f, &err) == 0) {
-        code = ctl_findings_count(f, CTL_WRONG) > 0 ? CLI_WRONG : CLI_OK;
+        code = ctl_findings_count(f, CTL_WRONG) > 0 ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         (void)print_findings(f, (enum ctl_output)settings->output, &err);
     }
     if (f)

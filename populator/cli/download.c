@@ -21,7 +21,7 @@
 #include "cli/download.h"
 #include "cli/locate.h"
 #include "cli/text.h"
-#include "copy/display.h"
+#include "copy/progress.h"
 #include "net/http.h"
 
 #define AGAIN_MS 1000u
@@ -35,12 +35,12 @@ struct download {
     struct ctl_export export;
     struct ctl_target target;
     struct ctl_forward *forward;
-    struct cli_display display;
+    struct copy_display display;
     struct dc_fill_progress progress;
     char etag[128]; /* of what this run has written */
     bool by_forward;
     uint64_t moved_ns, begun_ns, resumed;
-    enum cli_exit code;
+    enum copy_exit code;
 };
 
 /* One request and its answer. */
@@ -61,7 +61,7 @@ static void show_progress(struct download *d, enum dc_fill_state state, uint64_t
         d->progress.verified = done;
     else
         d->progress.written = d->progress.pulled = done;
-    cli_display_take(&d->display, &d->progress);
+    copy_display_take(&d->display, &d->progress);
 }
 
 /* --- A request --- */
@@ -245,7 +245,7 @@ static enum step check_file(struct download *d, struct dc_err *err)
         return STEP_FAILED;
     if (strcmp(digest, wanted) == 0)
         return STEP_DONE;
-    d->code = CLI_IMAGE;
+    d->code = COPY_EXIT_IMAGE;
     (void)dc_fail(err, DC_CORRUPT, 0,
                   "%s has the checksum %s, and the disk %s: delete it, then try again",
                   d->target.part, digest, wanted);
@@ -304,13 +304,13 @@ static int print_report(const struct download *d, struct dc_err *err)
 
 static int run_download(struct download *d, struct dc_err *err)
 {
-    d->code = CLI_TARGET;
+    d->code = COPY_EXIT_TARGET;
     bool manifests = d->s->format == CTL_FORMAT_MANIFESTS; /* which have the token */
     if (ctl_target_open(d->s->file, &d->target, err) != 0)
         return -1;
     if (manifests && fchmod(d->target.fd, 0600) != 0)
         return dc_fail(err, DC_DEVICE, errno, "chmod %s", d->target.part);
-    d->code = CLI_OK;
+    d->code = COPY_EXIT_OK;
     if (ctl_session_open(&d->session, d->s, err) != 0 ||
         dc_http_new(d->session.loop, &d->http, err) != 0)
         return -1;
@@ -322,26 +322,27 @@ static int run_download(struct download *d, struct dc_err *err)
     d->begun_ns = d->moved_ns = dc_clock_ns();
     if (ctl_export_find(&d->export, err) != 0)
         return -1;
-    cli_display_open(&d->display, d->session.loop, (enum cli_progress)d->s->progress);
+    copy_display_open(&d->display, d->session.loop, (enum copy_progress)d->s->progress);
     int rc = repeat(d, manifests ? get_manifests : get_file, err);
     if (rc == 0 && !manifests)
         rc = repeat(d, check_file, err);
-    cli_display_close(&d->display, rc == 0);
+    copy_display_close(&d->display, rc == 0);
     return rc == 0 && ctl_target_finish(&d->target, err) == 0 ? print_report(d, err) : -1;
 }
 
-static enum cli_exit exit_of(const struct download *d, const struct dc_err *err)
+static enum copy_exit exit_of(const struct download *d, const struct dc_err *err)
 {
-    if (d->code != CLI_OK)
+    if (d->code != COPY_EXIT_OK)
         return d->code;
-    return err->kind == DC_NO_SPACE || err->kind == DC_DEVICE ? CLI_TARGET : ctl_exit_of(err);
+    return err->kind == DC_NO_SPACE || err->kind == DC_DEVICE ? COPY_EXIT_TARGET
+                                                              : ctl_exit_of(err);
 }
 
-enum cli_exit ctl_download(const struct ctl_settings *s)
+enum copy_exit ctl_download(const struct ctl_settings *s)
 {
     struct download d = {.s = s, .target.fd = -1, .by_forward = s->forward};
     struct dc_err err = {0};
-    enum cli_exit code = CLI_OK;
+    enum copy_exit code = COPY_EXIT_OK;
 
     if (run_download(&d, &err) != 0)
         code = exit_of(&d, &err);

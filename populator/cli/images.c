@@ -248,7 +248,7 @@ static int print_images(struct ctl_session *s, const char *ns, unsigned output,
                : print_text(images, ns, err);
 }
 
-enum cli_exit ctl_images(const struct ctl_settings *settings)
+enum copy_exit ctl_images(const struct ctl_settings *settings)
 {
     return ctl_run_listing(settings, "images", print_images);
 }

@@ -10,7 +10,7 @@
 
 #include "base/startup.h"
 #include "cli/commands.h"
-#include "copy/commands.h"
+#include "copy/options.h"
 #include "copy/signals.h"
 
 #define SECTIONS_MAX 8
@@ -29,18 +29,19 @@ static void standard_streams_hold(void)
 
 /* All commands as one tool; they point at one another and at the settings. */
 struct program {
-    struct cli_settings cli;
+    struct copy_settings cli;
     struct ctl_settings ctl;
-    struct cli_tables cli_tables;
+    struct copy_tables copy_tables;
     struct ctl_tables ctl_tables;
-    struct dc_program commands[CLI_COMMANDS + CTL_COMMANDS + 1];
+    struct dc_program commands[COPY_COMMANDS + CTL_COMMANDS + 1];
     struct dc_manual_section sections[SECTIONS_MAX];
     struct dc_tool tool;
 };
 
 static void sections_put(struct program *p)
 {
-    const struct dc_manual_section *const all[] = {p->cli_tables.tool.sections, ctl_sections()};
+    const struct dc_manual_section *const all[] = {p->copy_tables.tool.sections,
+                                                   ctl_sections()};
     size_t n = 0;
 
     for (size_t i = 0; i < 2; i++)
@@ -53,12 +54,12 @@ static void sections_put(struct program *p)
 static void program_init(struct program *p)
 {
     *p = (struct program){0};
-    cli_tables_init(&p->cli_tables, &p->cli);
+    copy_tables_init(&p->copy_tables, &p->cli);
     ctl_tables_init(&p->ctl_tables, &p->ctl);
-    for (size_t i = 0; i < CLI_COMMANDS; i++)
-        p->commands[i] = p->cli_tables.commands[i];
+    for (size_t i = 0; i < COPY_COMMANDS; i++)
+        p->commands[i] = p->copy_tables.commands[i];
     for (size_t i = 0; i < CTL_COMMANDS; i++)
-        p->commands[CLI_COMMANDS + i] = p->ctl_tables.commands[i];
+        p->commands[COPY_COMMANDS + i] = p->ctl_tables.commands[i];
     sections_put(p);
     p->tool = (struct dc_tool){
         .name = "decant",
@@ -70,28 +71,28 @@ static void program_init(struct program *p)
 
 static int run_command(struct program *p, size_t command)
 {
-    if (command < CLI_COMMANDS)
-        cli_chosen(&p->cli_tables, &p->cli, command);
+    if (command < COPY_COMMANDS)
+        copy_chosen(&p->copy_tables, &p->cli, command);
     switch (command) {
-    case CLI_COPY:
-        return (int)cli_copy(&p->cli);
-    case CLI_INSPECT:
-        return (int)cli_inspect(&p->cli);
-    case CLI_PUSH:
-        return (int)cli_push(&p->cli);
-    case CLI_COMMANDS + CTL_STATUS:
+    case COPY_COMMAND_COPY:
+        return (int)copy_run_copy(&p->cli);
+    case COPY_COMMAND_INSPECT:
+        return (int)copy_run_inspect(&p->cli);
+    case COPY_COMMAND_PUSH:
+        return (int)copy_run_push(&p->cli);
+    case COPY_COMMANDS + CTL_STATUS:
         return (int)ctl_status(&p->ctl);
-    case CLI_COMMANDS + CTL_IMAGES:
+    case COPY_COMMANDS + CTL_IMAGES:
         return (int)ctl_images(&p->ctl);
-    case CLI_COMMANDS + CTL_SNAPSHOT:
+    case COPY_COMMANDS + CTL_SNAPSHOT:
         return (int)ctl_snapshot(&p->ctl);
-    case CLI_COMMANDS + CTL_RESTORE:
+    case COPY_COMMANDS + CTL_RESTORE:
         return (int)ctl_restore(&p->ctl);
-    case CLI_COMMANDS + CTL_SNAPSHOTS:
+    case COPY_COMMANDS + CTL_SNAPSHOTS:
         return (int)ctl_snapshots(&p->ctl);
-    case CLI_COMMANDS + CTL_UPLOAD:
+    case COPY_COMMANDS + CTL_UPLOAD:
         return (int)ctl_upload(&p->ctl);
-    case CLI_COMMANDS + CTL_DOWNLOAD:
+    case COPY_COMMANDS + CTL_DOWNLOAD:
         return (int)ctl_download(&p->ctl);
     default:
         return (int)ctl_doctor(&p->ctl);
@@ -108,13 +109,13 @@ int main(int argc, char **argv)
     program_init(&p);
     switch (dc_tool_parse(&p.tool, argc, argv, &command)) {
     case DC_OPTS_EXIT_OK:
-        return CLI_OK;
+        return COPY_EXIT_OK;
     case DC_OPTS_EXIT_USAGE:
-        return CLI_USAGE;
+        return COPY_EXIT_USAGE;
     case DC_OPTS_RUN:
         break;
     }
-    cli_stop_block();
+    copy_stop_block();
     (void)signal(SIGPIPE, SIG_IGN);
     return run_command(&p, (size_t)(command - p.commands));
 }

@@ -22,7 +22,7 @@ struct ctl_settings {
     uint64_t size; /* bytes; 0: not given */
     bool forward, insecure, device_nodes;
     unsigned format;                                      /* enum ctl_format */
-    unsigned volume_mode, access_mode, content, progress; /* progress: enum cli_progress */
+    unsigned volume_mode, access_mode, content, progress; /* progress: enum copy_progress */
 };
 
 /* In the order of the options' words. */

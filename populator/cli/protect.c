@@ -189,19 +189,19 @@ static int create_object(struct protection *p, json_t *body, bool *ret_failed,
     return p->settings->watch ? await_end(p, ret_failed, err) : print_object(p, object, err);
 }
 
-static enum cli_exit end_command(struct protection *p, const char *command, bool failed,
-                                 const struct dc_err *err)
+static enum copy_exit end_command(struct protection *p, const char *command, bool failed,
+                                  const struct dc_err *err)
 {
     ctl_session_close(&p->session);
     if (err->kind == DC_OK)
-        return failed ? CLI_WRONG : CLI_OK;
+        return failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
     fprintf(stderr, "decant %s: %s\n", command, err->msg);
     return ctl_exit_of(err);
 }
 
 /* --- The commands --- */
 
-enum cli_exit ctl_snapshot(const struct ctl_settings *settings)
+enum copy_exit ctl_snapshot(const struct ctl_settings *settings)
 {
     struct protection p = {
         .settings = settings, .kind = DC_KUBE_WORKLOADSNAPSHOT, .condition = "Ready"};
@@ -211,7 +211,7 @@ enum cli_exit ctl_snapshot(const struct ctl_settings *settings)
 
     if (ctl_parse_workload(settings->object, &source, &err) != 0) {
         fprintf(stderr, "decant snapshot: %s\n", err.msg);
-        return CLI_USAGE;
+        return COPY_EXIT_USAGE;
     }
     if (ctl_session_open(&p.session, settings, &err) == 0)
         (void)create_object(
@@ -236,7 +236,7 @@ static json_t *find_target(struct protection *p, struct dc_err *err)
     return ctl_restore_target(snapshot);
 }
 
-enum cli_exit ctl_restore(const struct ctl_settings *settings)
+enum copy_exit ctl_restore(const struct ctl_settings *settings)
 {
     const struct ctl_restore r = {settings->name, settings->object, settings->storage_class,
                                   settings->stop};

@@ -285,7 +285,7 @@ static int print_snapshots(struct ctl_session *s, const char *ns, unsigned outpu
                : print_text(snapshots, exports, ns, err);
 }
 
-enum cli_exit ctl_snapshots(const struct ctl_settings *settings)
+enum copy_exit ctl_snapshots(const struct ctl_settings *settings)
 {
     return ctl_run_listing(settings, "snapshots", print_snapshots);
 }

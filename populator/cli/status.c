@@ -34,11 +34,11 @@ struct follow {
     json_t *reported;    /* "namespace/name" -> line     */
     bool trouble, seen;  /* seen: the claim that is named */
     bool ended;
-    enum cli_exit code;
+    enum copy_exit code;
     struct dc_err err;
 };
 
-static void end_watch(struct follow *f, enum cli_exit code)
+static void end_watch(struct follow *f, enum copy_exit code)
 {
     f->ended = true;
     f->code = code;
@@ -72,7 +72,7 @@ static void draw_table(struct follow *f, const struct ctl_claim_list *shown)
     for (const char *c = page.failed ? "" : page.data + head; *c; c++)
         f->drawn += *c == '\n';
     if (!page.failed && ctl_print(page.data, &f->err) != 0)
-        end_watch(f, CLI_INTERNAL);
+        end_watch(f, COPY_EXIT_INTERNAL);
 }
 
 /* --- As lines --- */
@@ -102,7 +102,7 @@ static void print_change(struct follow *f, const struct ctl_claim *c)
         return;
     (void)json_object_set_new(f->reported, key, json_string(line));
     if (ctl_print(line, &f->err) != 0)
-        end_watch(f, CLI_INTERNAL);
+        end_watch(f, COPY_EXIT_INTERNAL);
 }
 
 /* --- What has come --- */
@@ -113,16 +113,16 @@ static void check_claim(struct follow *f, const struct ctl_claim_list *shown)
     if (shown->n == 0 && f->seen) {
         (void)dc_fail(&f->err, DC_NOT_FOUND, 0, "claim %s/%s was deleted", f->place->ns,
                       f->place->name);
-        end_watch(f, CLI_CLUSTER);
+        end_watch(f, COPY_EXIT_CLUSTER);
     } else if (shown->n == 0) {
         (void)dc_fail(&f->err, DC_NOT_FOUND, 0,
                       "namespace %s has no claim %s that names a source of Decant",
                       f->place->ns, f->place->name);
-        end_watch(f, CLI_CLUSTER);
+        end_watch(f, COPY_EXIT_CLUSTER);
     } else if (ctl_claim_done(&shown->claims[0])) {
-        end_watch(f, CLI_OK);
+        end_watch(f, COPY_EXIT_OK);
     } else if (ctl_claim_failed(&shown->claims[0])) {
-        end_watch(f, CLI_WRONG);
+        end_watch(f, COPY_EXIT_WRONG);
     }
     f->seen = shown->n > 0;
 }
@@ -178,7 +178,7 @@ static void on_trouble(void *arg, const struct dc_err *err)
         return;
     if (!synced && (err->kind == DC_DENIED || err->kind == DC_NOT_FOUND)) {
         f->err = *err;
-        end_watch(f, CLI_CLUSTER);
+        end_watch(f, COPY_EXIT_CLUSTER);
         return;
     }
     if (!f->trouble)
@@ -204,11 +204,11 @@ static int start_watches(struct follow *f, const char *selector, struct dc_err *
 }
 
 /*
- * Until Ctrl-C (CLI_INTERRUPTED); with a claim until it is filled (CLI_OK) or has failed
- * (CLI_WRONG). *err: it cannot go on, or the claim is gone.
+ * Until Ctrl-C (COPY_EXIT_INTERRUPTED); with a claim until it is filled (COPY_EXIT_OK) or has failed
+ * (COPY_EXIT_WRONG). *err: it cannot go on, or the claim is gone.
  */
-static enum cli_exit watch_claims(struct ctl_session *s, const struct ctl_scope *place,
-                                  enum ctl_output output, struct dc_err *err)
+static enum copy_exit watch_claims(struct ctl_session *s, const struct ctl_scope *place,
+                                   enum ctl_output output, struct dc_err *err)
 {
     dc_autofree char *selector =
         place->name ? dc_asprintf("metadata.name=%s", place->name) : NULL;
@@ -217,24 +217,25 @@ static enum cli_exit watch_claims(struct ctl_session *s, const struct ctl_scope 
                        .output = output,
                        .timer.fire = on_time,
                        .how.namespaces = !place->ns,
-                       .code = CLI_INTERRUPTED,
+                       .code = COPY_EXIT_INTERRUPTED,
                        .reported = json_object()};
 
     ctl_terminal(&f.how.columns, &f.how.lines);
     if ((place->name && !selector) || !f.reported)
         (void)dc_fail(&f.err, DC_NO_MEMORY, 0, "watch");
     else if (start_watches(&f, selector, &f.err) != 0 && !f.ended)
-        f.code = CLI_INTERNAL;
+        f.code = COPY_EXIT_INTERNAL;
     dc_loop_timer_disarm(s->loop, &f.timer);
     dc_autojson json_t *done =
-        f.code == CLI_OK ? json_incref(dc_kube_cache_get(dc_kube_watch_cache(f.watch[CLAIMS]),
-                                                         place->ns, place->name))
-                         : NULL;
+        f.code == COPY_EXIT_OK
+            ? json_incref(dc_kube_cache_get(dc_kube_watch_cache(f.watch[CLAIMS]), place->ns,
+                                            place->name))
+            : NULL;
     for (size_t i = 0; i < WATCHES; i++)
         dc_kube_watch_stop(f.watch[i]);
     json_decref(f.reported);
     if (done && ctl_check_filled(s, done, &f.err) != 0)
-        f.code = CLI_WRONG;
+        f.code = COPY_EXIT_WRONG;
     *err = f.err;
     return f.code;
 }
@@ -272,16 +273,16 @@ static int print_status(struct ctl_session *s, const struct ctl_scope *place,
     return ctl_claim_list_print(&shown, place, output, err);
 }
 
-enum cli_exit ctl_status(const struct ctl_settings *settings)
+enum copy_exit ctl_status(const struct ctl_settings *settings)
 {
     struct ctl_session s = {0};
     struct dc_err err = {0};
-    enum cli_exit code = CLI_OK;
+    enum copy_exit code = COPY_EXIT_OK;
 
     if (settings->everywhere && (settings->ns || settings->claim)) {
         fprintf(stderr, "decant status: --all-namespaces does not go with %s\n",
                 settings->ns ? "--namespace" : "CLAIM");
-        return CLI_USAGE;
+        return COPY_EXIT_USAGE;
     }
     if (ctl_session_open(&s, settings, &err) == 0) {
         const struct ctl_scope place = {
@@ -300,5 +301,5 @@ enum cli_exit ctl_status(const struct ctl_settings *settings)
     if (err.kind == DC_OK)
         return code;
     fprintf(stderr, "decant status: %s\n", err.msg);
-    return code == CLI_WRONG ? code : ctl_exit_of(&err);
+    return code == COPY_EXIT_WRONG ? code : ctl_exit_of(&err);
 }

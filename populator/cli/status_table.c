@@ -63,12 +63,12 @@ static void rate_text(const struct ctl_claim *c, char *ret, size_t size)
 
 static void eta_text(const struct ctl_claim *c, char *ret, size_t size)
 {
-    char text[CLI_TIME_TEXT];
+    char text[COPY_TIME_TEXT];
     uint64_t s;
 
     (void)snprintf(ret, size, "-");
     if (ctl_claim_eta(c, &s))
-        (void)snprintf(ret, size, "%s", cli_time_text(s, text));
+        (void)snprintf(ret, size, "%s", copy_time_text(s, text));
 }
 
 struct widths {

@@ -19,7 +19,7 @@
 #include "cli/locate.h"
 #include "cli/text.h"
 #include "cli/upload.h"
-#include "copy/display.h"
+#include "copy/progress.h"
 
 #define AGAIN_MS 1000u
 
@@ -30,7 +30,7 @@ struct upload {
     struct ctl_upload_claim awaited;
     struct ctl_gateway gateway;
     struct ctl_forward *forward;
-    struct cli_display display;
+    struct copy_display display;
     struct dc_fill_progress progress;
     char checksum[DC_DIGEST_TEXT];
     bool by_forward; /* no other route, or none that was asked for     */
@@ -40,12 +40,12 @@ struct upload {
     uint64_t moved_ns; /* when bytes have moved last                  */
     uint64_t begun_ns;
     unsigned refused; /* tokens, in a row                            */
-    enum cli_exit code;
+    enum copy_exit code;
 };
 
 static void show_progress(struct upload *u)
 {
-    cli_display_take(&u->display, &u->progress);
+    copy_display_take(&u->display, &u->progress);
 }
 
 static uint64_t get_deadline(const struct upload *u)
@@ -72,11 +72,13 @@ static int take_checksum(struct upload *u, struct dc_err *err)
 {
     if (!u->s->checksum)
         return 0;
-    cli_display_open(&u->display, u->session.loop, (enum cli_progress)u->s->progress);
+    copy_display_open(&u->display, u->session.loop, (enum copy_progress)u->s->progress);
     int rc = ctl_upload_file_digest(&u->image, u->s->checksum, on_digest, u, u->checksum, err);
-    cli_display_close(&u->display, rc == 0);
+    copy_display_close(&u->display, rc == 0);
     u->awaited.checksum = u->checksum;
-    u->code = rc == 0 ? CLI_OK : err->kind == DC_CORRUPT ? CLI_IMAGE : CLI_SOURCE;
+    u->code = rc == 0                   ? COPY_EXIT_OK
+              : err->kind == DC_CORRUPT ? COPY_EXIT_IMAGE
+                                        : COPY_EXIT_SOURCE;
     return rc;
 }
 
@@ -205,7 +207,7 @@ static enum step put_image(struct upload *u, const struct ctl_gateway_reply *ask
     show_progress(u);
     int rc = ctl_gateway_put(&u->gateway, &p, &reply, err);
     if (rc != 0) {
-        u->code = err->kind == DC_CANCELLED ? CLI_INTERRUPTED : CLI_SOURCE;
+        u->code = err->kind == DC_CANCELLED ? COPY_EXIT_INTERRUPTED : COPY_EXIT_SOURCE;
         return STEP_FAILED;
     }
     u->sending = u->sending || u->progress.written > p.from;
@@ -236,7 +238,7 @@ static enum step try_once(struct upload *u, struct dc_err *err)
                       u->awaited.ns, u->awaited.claim);
         return STEP_FAILED;
     case CTL_AWAITS_FAILED:
-        u->code = u->awaited.failed ? CLI_WRONG : CLI_OK;
+        u->code = u->awaited.failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return STEP_FAILED;
     }
     if (choose_route(u, err) != 0 || ctl_gateway_get_status(&u->gateway, &reply, err) != 0)
@@ -270,18 +272,18 @@ static int send_all(struct upload *u, struct dc_err *err)
 
 /* --- From beginning to end --- */
 
-static enum cli_exit exit_of(const struct upload *u, const struct dc_err *err)
+static enum copy_exit exit_of(const struct upload *u, const struct dc_err *err)
 {
-    if (u->code != CLI_OK)
+    if (u->code != COPY_EXIT_OK)
         return u->code;
     switch ((int)err->kind) {
     case DC_CORRUPT:
     case DC_UNSUPPORTED:
     case DC_BAD_INPUT:
-        return CLI_IMAGE;
+        return COPY_EXIT_IMAGE;
     case DC_NO_SPACE:
     case DC_BUSY:
-        return CLI_TARGET;
+        return COPY_EXIT_TARGET;
     default:
         return ctl_exit_of(err);
     }
@@ -318,10 +320,10 @@ static int run_upload(struct upload *u, struct dc_err *err)
 {
     const struct ctl_settings *s = u->s;
 
-    u->code = CLI_SOURCE;
+    u->code = COPY_EXIT_SOURCE;
     if (ctl_upload_file_open(s->file, &u->image, err) != 0)
         return -1;
-    u->code = CLI_OK;
+    u->code = COPY_EXIT_OK;
     if (ctl_session_open(&u->session, s, err) != 0 ||
         dc_http_new(u->session.loop, &u->gateway.http, err) != 0 || take_checksum(u, err) != 0)
         return -1;
@@ -336,32 +338,32 @@ static int run_upload(struct upload *u, struct dc_err *err)
     u->progress = (struct dc_fill_progress){0};
     if (ctl_upload_claim_find(&u->awaited, err) != 0)
         return -1;
-    cli_display_open(&u->display, u->session.loop, (enum cli_progress)s->progress);
+    copy_display_open(&u->display, u->session.loop, (enum copy_progress)s->progress);
     int rc = send_all(u, err);
-    cli_display_close(&u->display, rc == 0);
+    copy_display_close(&u->display, rc == 0);
     if (rc != 0)
         return -1;
     u->moved_ns = dc_clock_ns();
     if (ctl_upload_claim_bound(&u->awaited, get_deadline(u), err) == 0)
         return print_report(u, err);
     if (u->awaited.failed)
-        u->code = CLI_WRONG;
+        u->code = COPY_EXIT_WRONG;
     return -1;
 }
 
-enum cli_exit ctl_upload(const struct ctl_settings *s)
+enum copy_exit ctl_upload(const struct ctl_settings *s)
 {
     struct upload u = {.s = s, .image.fd = -1};
     struct dc_err err = {0};
-    enum cli_exit code = CLI_OK;
+    enum copy_exit code = COPY_EXIT_OK;
 
     if (s->forward && s->url) {
         fprintf(stderr, "decant upload: --forward does not go with --url\n");
-        return CLI_USAGE;
+        return COPY_EXIT_USAGE;
     }
     if (s->device_nodes && s->content != CTL_CONTENT_ARCHIVE) {
         fprintf(stderr, "decant upload: --device-nodes is for --content archive\n");
-        return CLI_USAGE;
+        return COPY_EXIT_USAGE;
     }
     if (run_upload(&u, &err) != 0)
         code = exit_of(&u, &err);

@@ -90,7 +90,7 @@ static void pages(void **state)
     assert_int_equal(ctl_list(&s, &list, &none, &err), DC_KUBE_DENIED);
     assert_null(none);
     assert_non_null(strstr(err.msg, "you may not"));
-    assert_int_equal(ctl_exit_of(&err), CLI_CLUSTER);
+    assert_int_equal(ctl_exit_of(&err), COPY_EXIT_CLUSTER);
     end(&s, server);
 }
 
@@ -108,7 +108,7 @@ static void interrupted(void **state)
     ctl_ask(&s, &q, 1);
     assert_true(dc_clock_ns() - begun < 10 * DC_NS_PER_S);
     assert_int_equal(q.answer, DC_KUBE_UNKNOWN);
-    assert_int_equal(ctl_exit_of(&q.err), CLI_INTERRUPTED);
+    assert_int_equal(ctl_exit_of(&q.err), COPY_EXIT_INTERRUPTED);
     end(&s, server);
 }
 
@@ -116,13 +116,13 @@ static void exits(void **state)
 {
     static const struct {
         enum dc_err_kind kind;
-        enum cli_exit code;
-    } cases[] = {{DC_OK, CLI_OK},
-                 {DC_CANCELLED, CLI_INTERRUPTED},
-                 {DC_NOT_FOUND, CLI_CLUSTER},
-                 {DC_UNAVAILABLE, CLI_CLUSTER},
-                 {DC_BAD_INPUT, CLI_CLUSTER},
-                 {DC_NO_MEMORY, CLI_INTERNAL}};
+        enum copy_exit code;
+    } cases[] = {{DC_OK, COPY_EXIT_OK},
+                 {DC_CANCELLED, COPY_EXIT_INTERRUPTED},
+                 {DC_NOT_FOUND, COPY_EXIT_CLUSTER},
+                 {DC_UNAVAILABLE, COPY_EXIT_CLUSTER},
+                 {DC_BAD_INPUT, COPY_EXIT_CLUSTER},
+                 {DC_NO_MEMORY, COPY_EXIT_INTERNAL}};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
@@ -135,7 +135,7 @@ static void exits(void **state)
 static int make_path(void **state)
 {
     (void)state;
-    cli_stop_block();
+    copy_stop_block();
     int fd = mkstemp(path);
     return fd >= 0 ? close(fd) : -1;
 }

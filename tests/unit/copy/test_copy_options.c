@@ -12,21 +12,20 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "copy/arguments.h"
 #include "copy/exit_codes.h"
-#include "copy/line.h"
-#include "copy/option_checks.h"
 #include "copy/options.h"
 #include "copy/report.h"
 
 static void bytes_without_padding(void **state)
 {
     struct dc_fill_progress p = {.image = 5000, .written = 8192, .durable = 8192, .zero = 1000};
-    struct cli_bytes b = cli_bytes_of(&p, DC_TARGET_FILE);
+    struct copy_bytes b = copy_bytes_of(&p, DC_TARGET_FILE);
 
     (void)state;
     assert_int_equal(b.durable, 5000);
     assert_int_equal(b.data, 4000);
-    assert_int_equal(cli_bytes_of(&p, DC_TARGET_DEVICE).durable, 8192);
+    assert_int_equal(copy_bytes_of(&p, DC_TARGET_DEVICE).durable, 8192);
 }
 
 /* What a file is called neither moves the cursor nor makes a line of its own. */
@@ -52,7 +51,7 @@ static void lines_have_no_controls(void **state)
         size_t len = 0;
         FILE *out = open_memstream(&text, &len);
 
-        cli_line(out, "<%s>", rows[i].name);
+        copy_line(out, "<%s>", rows[i].name);
         assert_int_equal(fclose(out), 0);
         assert_string_equal(text, rows[i].shown);
         free(text);
@@ -72,7 +71,7 @@ static void a_full_output_is_told(void **state)
     assert_true(full && said && fflush(stdout) == 0);
     dup2(fileno(full), STDOUT_FILENO);
     dup2(fileno(said), STDERR_FILENO);
-    bool ok = cli_report_inspect("x", &info, &none, CLI_OK, CLI_OUTPUT_TEXT);
+    bool ok = copy_report_inspect("x", &info, &none, COPY_EXIT_OK, COPY_OUTPUT_TEXT);
     dup2(out, STDOUT_FILENO);
     dup2(err, STDERR_FILENO);
     clearerr(stdout);
@@ -91,32 +90,32 @@ static void each_failure_has_its_code(void **state)
     static const struct {
         enum dc_err_kind kind;
         const char *format;
-        enum cli_exit code;
+        enum copy_exit code;
     } cases[] = {
-        {DC_OK, "raw", CLI_OK},
-        {DC_BAD_INPUT, "", CLI_SOURCE},
-        {DC_BAD_INPUT, "html", CLI_IMAGE},
-        {DC_NOT_FOUND, "", CLI_SOURCE},
-        {DC_CHANGED, "raw", CLI_SOURCE},
-        {DC_TIMEOUT, "raw", CLI_SOURCE},
-        {DC_UNSUPPORTED, "qcow2", CLI_IMAGE},
-        {DC_UNSUPPORTED, "", CLI_SOURCE}, /* a server that speaks no HTTP/1.1 */
-        {DC_CORRUPT, "raw", CLI_IMAGE},
-        {DC_DEVICE, "raw", CLI_TARGET},
-        {DC_NO_SPACE, "raw", CLI_TARGET},
-        {DC_BUSY, "raw", CLI_TARGET},
-        {DC_CANCELLED, "raw", CLI_INTERRUPTED},
-        {DC_PRECONDITION, "raw", CLI_USAGE}, /* the journal of another copy */
-        {DC_NO_MEMORY, "raw", CLI_INTERNAL},
+        {DC_OK, "raw", COPY_EXIT_OK},
+        {DC_BAD_INPUT, "", COPY_EXIT_SOURCE},
+        {DC_BAD_INPUT, "html", COPY_EXIT_IMAGE},
+        {DC_NOT_FOUND, "", COPY_EXIT_SOURCE},
+        {DC_CHANGED, "raw", COPY_EXIT_SOURCE},
+        {DC_TIMEOUT, "raw", COPY_EXIT_SOURCE},
+        {DC_UNSUPPORTED, "qcow2", COPY_EXIT_IMAGE},
+        {DC_UNSUPPORTED, "", COPY_EXIT_SOURCE}, /* a server that speaks no HTTP/1.1 */
+        {DC_CORRUPT, "raw", COPY_EXIT_IMAGE},
+        {DC_DEVICE, "raw", COPY_EXIT_TARGET},
+        {DC_NO_SPACE, "raw", COPY_EXIT_TARGET},
+        {DC_BUSY, "raw", COPY_EXIT_TARGET},
+        {DC_CANCELLED, "raw", COPY_EXIT_INTERRUPTED},
+        {DC_PRECONDITION, "raw", COPY_EXIT_USAGE}, /* the journal of another copy */
+        {DC_NO_MEMORY, "raw", COPY_EXIT_INTERNAL},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {.kind = cases[i].kind};
 
-        assert_int_equal(cli_exit_of(&err, cases[i].format), cases[i].code);
+        assert_int_equal(copy_exit_of(&err, cases[i].format), cases[i].code);
     }
-    assert_string_equal(cli_exit_name(CLI_TARGET), "target");
+    assert_string_equal(copy_exit_name(COPY_EXIT_TARGET), "target");
 }
 
 static char *text_of(void (*tell)(const struct dc_tool *t, FILE *out), const struct dc_tool *t,
@@ -138,11 +137,11 @@ static char *text_of(void (*tell)(const struct dc_tool *t, FILE *out), const str
 /* Each option of the table, once in its command's help and in the manual. */
 static void help_and_manual_are_the_table(void **state)
 {
-    struct cli_settings s;
-    struct cli_tables t;
+    struct copy_settings s;
+    struct copy_tables t;
 
     (void)state;
-    cli_tables_init(&t, &s);
+    copy_tables_init(&t, &s);
     char *manual = text_of(dc_tool_manual, &t.tool, NULL);
     char *completion = text_of(dc_tool_completion, &t.tool, NULL);
     for (const struct dc_program *p = t.commands; p->name; p++) {
@@ -170,8 +169,8 @@ static void help_and_manual_are_the_table(void **state)
 /* A command line with what it points to. */
 struct line {
     char text[256];
-    struct cli_settings s;
-    struct cli_tables t;
+    struct copy_settings s;
+    struct copy_tables t;
 };
 
 static void line_parse(struct line *l, const char *words)
@@ -183,11 +182,12 @@ static void line_parse(struct line *l, const char *words)
     (void)snprintf(l->text, sizeof l->text, "%s", words);
     for (char *w = strtok_r(l->text, " ", &rest); w; w = strtok_r(NULL, " ", &rest))
         argv[argc++] = w;
-    cli_tables_init(&l->t, &l->s);
+    copy_tables_init(&l->t, &l->s);
     assert_int_equal(dc_tool_parse(&l->t.tool, argc, argv, &program), DC_OPTS_RUN);
     size_t command = (size_t)(program - l->t.commands);
-    cli_chosen(&l->t, &l->s, command);
-    assert_int_equal(command, strncmp(words, "copy", 4) == 0 ? CLI_COPY : CLI_INSPECT);
+    copy_chosen(&l->t, &l->s, command);
+    assert_int_equal(command,
+                     strncmp(words, "copy", 4) == 0 ? COPY_COMMAND_COPY : COPY_COMMAND_INSPECT);
 }
 
 static void words_and_choices(void **state)
@@ -198,15 +198,15 @@ static void words_and_choices(void **state)
     line_parse(&l, "copy a --progress json --tail=keep --connections 3 --insecure -- --b");
     assert_string_equal(l.s.source, "a");
     assert_string_equal(l.s.target, "--b");
-    assert_int_equal(l.s.progress, CLI_PROGRESS_JSON);
-    assert_int_equal(l.s.tail, CLI_TAIL_KEEP);
+    assert_int_equal(l.s.progress, COPY_PROGRESS_JSON);
+    assert_int_equal(l.s.tail, COPY_TAIL_KEEP);
     assert_int_equal(l.s.connections, 3);
-    assert_true(l.s.insecure && cli_given(&l.s, "insecure"));
-    assert_true(cli_given(&l.s, "tail"));
-    assert_false(cli_given(&l.s, "verify"));
+    assert_true(l.s.insecure && copy_given(&l.s, "insecure"));
+    assert_true(copy_given(&l.s, "tail"));
+    assert_false(copy_given(&l.s, "verify"));
     line_parse(&l, "inspect --deny-address ::1 -");
-    assert_true(cli_given(&l.s, "deny-address"));
-    assert_false(cli_given(&l.s, "journal")); /* not of this command */
+    assert_true(copy_given(&l.s, "deny-address"));
+    assert_false(copy_given(&l.s, "journal")); /* not of this command */
 }
 
 static void sources_by_their_words(void **state)
@@ -236,10 +236,10 @@ static void sources_by_their_words(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        struct cli_settings s = {.source = cases[i].word};
-        struct cli_source source;
+        struct copy_settings s = {.source = cases[i].word};
+        struct copy_source source;
         struct dc_err err = {0};
-        int rc = cli_source_take(&s, &source, &err);
+        int rc = copy_source_take(&s, &source, &err);
 
         assert_int_equal(rc, cases[i].url ? 0 : -1);
         if (rc != 0) {
@@ -248,7 +248,7 @@ static void sources_by_their_words(void **state)
         }
         assert_int_equal(source.spec.kind, cases[i].kind);
         assert_string_equal(source.spec.url, cases[i].url);
-        cli_source_done(&source);
+        copy_source_done(&source);
     }
 }
 
@@ -295,13 +295,13 @@ static void wrong_combinations(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        struct cli_source source = {.spec.kind = cases[i].source, .name = "name"};
-        struct cli_target target = {.kind = cases[i].target};
+        struct copy_source source = {.spec.kind = cases[i].source, .name = "name"};
+        struct copy_target target = {.kind = cases[i].target};
         struct dc_err err = {0};
         struct line l;
 
         line_parse(&l, cases[i].words);
-        int rc = cli_rules_check(&l.s, &source, &target, &err);
+        int rc = copy_check_options(&l.s, &source, &target, &err);
         assert_int_equal(rc, cases[i].says ? -1 : 0);
         if (!cases[i].says)
             continue;
@@ -314,16 +314,16 @@ static void wrong_combinations(void **state)
 /* A rule whose option is written wrong would never be broken. */
 static void rules_are_about_options(void **state)
 {
-    struct cli_settings s;
-    struct cli_tables t;
+    struct copy_settings s;
+    struct copy_tables t;
     const char *name;
 
     (void)state;
-    cli_tables_init(&t, &s);
-    s.opts = t.opts[CLI_COPY];
+    copy_tables_init(&t, &s);
+    s.opts = t.opts[COPY_COMMAND_COPY];
     s.seen = UINT64_MAX;
-    for (size_t i = 0; (name = cli_rules_option(i)) != NULL; i++)
-        assert_true(cli_given(&s, name));
+    for (size_t i = 0; (name = copy_rules_option(i)) != NULL; i++)
+        assert_true(copy_given(&s, name));
 }
 
 static void interruptions_say_how_to_go_on(void **state)
@@ -331,10 +331,10 @@ static void interruptions_say_how_to_go_on(void **state)
     char text[512];
 
     (void)state;
-    cli_report_last_words("/dev/vdb", true, text, sizeof text);
+    copy_report_last_words("/dev/vdb", true, text, sizeof text);
     assert_non_null(strstr(text, "/dev/vdb"));
     assert_non_null(strstr(text, "same command"));
-    cli_report_last_words("/dev/vdb", false, text, sizeof text);
+    copy_report_last_words("/dev/vdb", false, text, sizeof text);
     assert_non_null(strstr(text, "incomplete"));
     assert_null(strstr(text, "same command"));
 }
@@ -342,16 +342,16 @@ static void interruptions_say_how_to_go_on(void **state)
 static void results_as_json(void **state)
 {
     struct line l;
-    struct cli_result r = {.s = &l.s,
-                           .source = "name",
-                           .kind = DC_TARGET_DEVICE,
-                           .progress = {.durable = 4096, .zero = 1024, .touched = true},
-                           .connections = 3,
-                           .code = CLI_OK};
+    struct copy_result r = {.s = &l.s,
+                            .source = "name",
+                            .kind = DC_TARGET_DEVICE,
+                            .progress = {.durable = 4096, .zero = 1024, .touched = true},
+                            .connections = 3,
+                            .code = COPY_EXIT_OK};
 
     (void)state;
     line_parse(&l, "copy --verify --engine threads s t");
-    dc_autojson json_t *ok = cli_copy_json(&r);
+    dc_autojson json_t *ok = copy_result_json(&r);
     assert_string_equal(dc_json_str(ok, "result"), "ok");
     assert_true(dc_json_bool(ok, "verified"));
     assert_string_equal(dc_json_str(ok, "engine"), "threads");
@@ -361,9 +361,9 @@ static void results_as_json(void **state)
     assert_false(dc_json_bool(ok, "incomplete"));
 
     (void)dc_fail(&r.err, DC_CANCELLED, 0, "stopped");
-    r.code = CLI_INTERRUPTED;
+    r.code = COPY_EXIT_INTERRUPTED;
     r.progress.resumable = true;
-    dc_autojson json_t *cut = cli_copy_json(&r);
+    dc_autojson json_t *cut = copy_result_json(&r);
     assert_true(dc_json_bool(cut, "incomplete") && dc_json_bool(cut, "resumable"));
     assert_false(dc_json_bool(cut, "verified"));
     assert_string_equal(dc_json_str(cut, "error.kind"), "CANCELLED");
@@ -383,7 +383,7 @@ static void headers_of_images(void **state)
 
     (void)state;
     (void)dc_fail(&err, DC_UNSUPPORTED, 0, "it has a backing file");
-    dc_autojson json_t *j = cli_inspect_json("name", &info, &err, CLI_IMAGE);
+    dc_autojson json_t *j = copy_inspect_json("name", &info, &err, COPY_EXIT_IMAGE);
     assert_string_equal(dc_json_str(j, "image.backing_file"), "base.img");
     assert_string_equal(dc_json_str(j, "image.compression"), "zstd");
     assert_int_equal(dc_json_int(j, "image.cluster_bytes"), 65536);
@@ -391,7 +391,8 @@ static void headers_of_images(void **state)
     assert_true(json_is_null(json_object_get(j, "inner")));
 
     info = (struct dc_source_info){.format = "gzip", .inner = "raw"};
-    dc_autojson json_t *packed = cli_inspect_json("name", &info, &(struct dc_err){0}, CLI_OK);
+    dc_autojson json_t *packed =
+        copy_inspect_json("name", &info, &(struct dc_err){0}, COPY_EXIT_OK);
     assert_string_equal(dc_json_str(packed, "inner"), "raw");
     assert_true(json_is_null(json_object_get(packed, "image")));
 }

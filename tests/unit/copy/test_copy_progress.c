@@ -13,15 +13,15 @@
 #include "copy/progress.h"
 
 /* So fast, from a source of half the bytes. */
-static struct cli_rate steady(uint64_t bytes_per_s)
+static struct copy_rate steady(uint64_t bytes_per_s)
 {
-    struct cli_rate r = {0};
+    struct copy_rate r = {0};
 
     for (uint64_t s = 0; s < 40; s++) {
         struct dc_fill_progress p = {.written = s * bytes_per_s / 2,
                                      .pulled = s * bytes_per_s / 4};
 
-        cli_rate_add(&r, s * DC_NS_PER_S / 2, &p);
+        copy_rate_add(&r, s * DC_NS_PER_S / 2, &p);
     }
     return r;
 }
@@ -31,84 +31,84 @@ static void percent_of_what_is_known(void **state)
     struct dc_fill_progress p = {.image = 1000};
 
     (void)state;
-    assert_int_equal(cli_percent(&p, false), 0);
+    assert_int_equal(copy_percent(&p, false), 0);
     p.written = 555;
-    assert_int_equal(cli_percent(&p, false), 55);
+    assert_int_equal(copy_percent(&p, false), 55);
     p.written = 1024; /* padded to blocks, and not flushed yet */
-    assert_int_equal(cli_percent(&p, false), 99);
-    assert_int_equal(cli_percent(&p, true), 100);
+    assert_int_equal(copy_percent(&p, false), 99);
+    assert_int_equal(copy_percent(&p, true), 100);
     p.image = 0;
-    assert_int_equal(cli_percent(&p, false), -1);
+    assert_int_equal(copy_percent(&p, false), -1);
     p.total = 200; /* what is compressed tells no more */
     p.pulled = 50;
-    assert_int_equal(cli_percent(&p, false), 25);
+    assert_int_equal(copy_percent(&p, false), 25);
     p.state = DC_FILL_VERIFYING;
-    assert_int_equal(cli_percent(&p, false), -1);
+    assert_int_equal(copy_percent(&p, false), -1);
     p.image = 1000;
     p.verified = 310;
-    assert_int_equal(cli_percent(&p, false), 31);
+    assert_int_equal(copy_percent(&p, false), 31);
 }
 
 /* What was there before the start is not speed, nor is what was written when it is read back. */
 static void rate_of_this_run(void **state)
 {
     struct dc_fill_progress p = {.state = DC_FILL_WRITING};
-    struct cli_rate r = {0};
+    struct copy_rate r = {0};
     double rate = 0;
 
     (void)state;
-    cli_rate_add(&r, 0, &p);
+    copy_rate_add(&r, 0, &p);
     p.resumed = 900 * DC_MIB;
     p.written = p.resumed + DC_MIB;
-    cli_rate_add(&r, DC_NS_PER_S, &p);
-    assert_true(cli_rate_get(&r, &rate));
+    copy_rate_add(&r, DC_NS_PER_S, &p);
+    assert_true(copy_rate_get(&r, &rate));
     assert_true(rate == (double)DC_MIB);
     p.state = DC_FILL_VERIFYING;
-    cli_rate_add(&r, 2 * DC_NS_PER_S, &p);
-    assert_false(cli_rate_get(&r, &rate));
+    copy_rate_add(&r, 2 * DC_NS_PER_S, &p);
+    assert_false(copy_rate_get(&r, &rate));
     p.verified = 7 * DC_MIB;
-    cli_rate_add(&r, 3 * DC_NS_PER_S, &p);
-    assert_true(cli_rate_get(&r, &rate));
+    copy_rate_add(&r, 3 * DC_NS_PER_S, &p);
+    assert_true(copy_rate_get(&r, &rate));
     assert_true(rate == 7.0 * DC_MIB);
 }
 
 static void rate_of_the_last_seconds(void **state)
 {
     const struct dc_fill_progress none = {0}, still = {.written = 2000 * DC_MIB};
-    struct cli_rate r = {0}, fast = steady(100 * DC_MIB);
+    struct copy_rate r = {0}, fast = steady(100 * DC_MIB);
     double rate = 0;
 
     (void)state;
-    assert_false(cli_rate_get(&r, &rate));
-    cli_rate_add(&r, 1, &none);
-    assert_false(cli_rate_get(&r, &rate));
-    assert_true(cli_rate_get(&fast, &rate));
+    assert_false(copy_rate_get(&r, &rate));
+    copy_rate_add(&r, 1, &none);
+    assert_false(copy_rate_get(&r, &rate));
+    assert_true(copy_rate_get(&fast, &rate));
     assert_true(rate > 99.0 * DC_MIB && rate < 101.0 * DC_MIB);
     for (uint64_t s = 0; s < 20; s++) /* and now it stands still */
-        cli_rate_add(&fast, (100 + s) * DC_NS_PER_S, &still);
-    assert_true(cli_rate_get(&fast, &rate));
+        copy_rate_add(&fast, (100 + s) * DC_NS_PER_S, &still);
+    assert_true(copy_rate_get(&fast, &rate));
     assert_true(rate == 0);
 }
 
 static void time_left(void **state)
 {
     struct dc_fill_progress p = {.image = 1000 * DC_MIB, .written = 400 * DC_MIB};
-    struct cli_rate r = steady(100 * DC_MIB), none = {0}, slow = steady(2);
-    char text[CLI_TIME_TEXT];
+    struct copy_rate r = steady(100 * DC_MIB), none = {0}, slow = steady(2);
+    char text[COPY_TIME_TEXT];
     uint64_t s = 0;
 
     (void)state;
-    assert_true(cli_eta(&p, &r, &s));
+    assert_true(copy_eta(&p, &r, &s));
     assert_int_equal(s, 6);
-    assert_false(cli_eta(&p, &none, &s));
-    assert_false(cli_eta(&p, &slow, &s)); /* in ten years */
+    assert_false(copy_eta(&p, &none, &s));
+    assert_false(copy_eta(&p, &slow, &s)); /* in ten years */
     p.image = 0;
-    assert_false(cli_eta(&p, &r, &s));
+    assert_false(copy_eta(&p, &r, &s));
     p.total = 100 * DC_MIB;
-    assert_true(cli_eta(&p, &r, &s)); /* of the source, at 50 MiB/s */
+    assert_true(copy_eta(&p, &r, &s)); /* of the source, at 50 MiB/s */
     assert_int_equal(s, 2);
-    assert_string_equal(cli_time_text(7, text), "0:07");
-    assert_string_equal(cli_time_text(3723, text), "1:02:03");
+    assert_string_equal(copy_time_text(7, text), "0:07");
+    assert_string_equal(copy_time_text(3723, text), "1:02:03");
 }
 
 static void bar_fits_the_terminal(void **state)
@@ -117,43 +117,43 @@ static void bar_fits_the_terminal(void **state)
                                  .image = 1000 * DC_MIB,
                                  .written = 400 * DC_MIB,
                                  .retries = 2};
-    struct cli_rate r = steady(100 * DC_MIB);
-    char line[CLI_LINE];
+    struct copy_rate r = steady(100 * DC_MIB);
+    char line[COPY_LINE];
 
     (void)state;
-    cli_bar_text(&p, &r, false, 120, line);
+    copy_bar_text(&p, &r, false, 120, line);
     assert_non_null(strstr(line, " 40% ["));
     assert_non_null(strstr(line, "100.0 MiB/s"));
     assert_non_null(strstr(line, "2 retries"));
     assert_non_null(strstr(line, "ETA 0:06"));
     for (unsigned columns = 0; columns < 300; columns++) {
-        cli_bar_text(&p, &r, false, columns, line);
+        copy_bar_text(&p, &r, false, columns, line);
         assert_true(strlen(line) < DC_MAX(columns, 21u));
     }
     p.image = 0;
-    cli_bar_text(&p, &r, false, 120, line);
+    copy_bar_text(&p, &r, false, 120, line);
     assert_null(strchr(line, '%'));
     p.total = 800 * DC_MIB;
     p.pulled = 200 * DC_MIB;
-    cli_bar_text(&p, &r, false, 120, line);
+    copy_bar_text(&p, &r, false, 120, line);
     assert_non_null(strstr(line, " 25% ["));
     assert_non_null(strstr(line, "400.0 MiB, 200.0 MiB of 800.0 MiB read"));
     p.image = 1000 * DC_MIB;
     p.state = DC_FILL_VERIFYING;
     p.verified = 500 * DC_MIB;
     p.retries = 1;
-    cli_bar_text(&p, &r, false, 120, line);
+    copy_bar_text(&p, &r, false, 120, line);
     assert_non_null(strstr(line, "verifying 500.0 MiB of 1000.0 MiB"));
     assert_non_null(strstr(line, "1 retry"));
     p.state = DC_FILL_OPENING;
     p.pulled = 3 * DC_MIB;
-    cli_bar_text(&p, &r, false, 120, line);
+    copy_bar_text(&p, &r, false, 120, line);
     assert_string_equal(line, "reading the tables of the image, 3.00 MiB");
     p.image = 0;
-    cli_bar_text(&p, &r, false, 120, line);
+    copy_bar_text(&p, &r, false, 120, line);
     assert_string_equal(line, "waiting for the source, 3.00 MiB read");
     p.pulled = 0;
-    cli_bar_text(&p, &r, false, 120, line);
+    copy_bar_text(&p, &r, false, 120, line);
     assert_string_equal(line, "waiting for the source");
 }
 
@@ -162,15 +162,15 @@ static void a_slow_source_is_seen(void **state)
 {
     struct dc_fill_progress p = {
         .state = DC_FILL_WRITING, .image = 1000 * DC_MIB, .pulled = 10 * DC_KIB};
-    struct cli_rate r = {0};
-    char line[CLI_LINE];
+    struct copy_rate r = {0};
+    char line[COPY_LINE];
 
     (void)state;
     for (uint64_t s = 1; s <= 3; s++) {
         p.pulled += DC_KIB;
-        cli_rate_add(&r, s * DC_NS_PER_S, &p);
+        copy_rate_add(&r, s * DC_NS_PER_S, &p);
     }
-    cli_bar_text(&p, &r, false, 120, line);
+    copy_bar_text(&p, &r, false, 120, line);
     assert_non_null(strstr(line, "of 1000.0 MiB, 13.0 KiB read  1.00 KiB/s"));
 }
 
@@ -183,8 +183,8 @@ static void progress_as_json(void **state)
                                  .connections = 4,
                                  .restarted = true,
                                  .format = "qcow2"};
-    struct cli_rate none = {0};
-    dc_autojson json_t *j = cli_progress_json(&p, &none, false);
+    struct copy_rate none = {0};
+    dc_autojson json_t *j = copy_progress_json(&p, &none, false);
 
     (void)state;
     assert_non_null(j);

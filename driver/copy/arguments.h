@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+/* copy/arguments.h - the words SOURCE and TARGET, and the options that go with them. */
+#pragma once
+#include "copy/options.h"
+#include "decant/fill.h"
+#include "decant/source.h"
+#include "net/url.h"
+
+/* --- The word SOURCE, and who logs in there --- */
+
+struct copy_source {
+    struct dc_source_spec spec; /* points into this struct and argv */
+    char *ca_pem, *user, *password;
+    char *token;            /* header with the session token of an S3 store; NULL: none */
+    const char **headers;   /* it and those of the command line; NULL: these alone */
+    char *path;             /* url that was decoded, or made; NULL: it need not be */
+    char *archive;          /* the file that an image is in; NULL: none */
+    char name[DC_URL_NAME]; /* for people: without user, password and query */
+};
+
+/* DC_BAD_INPUT: the command line is wrong. *ret ends in copy_source_done(). */
+int copy_source_take(const struct copy_settings *s, struct copy_source *ret,
+                     struct dc_err *err);
+void copy_source_done(struct copy_source *src); /* a zeroed one is allowed */
+
+/* --- SOURCE is an object in a bucket: s3://BUCKET/KEY or gs://BUCKET/OBJECT --- */
+
+#define COPY_S3_SCHEME     "s3://"
+#define COPY_GOOGLE_SCHEME "gs://"
+
+/* Its url; a key stands there as it is, or with escapes as in a URL. */
+int copy_object_take(const char *word, struct copy_source *src, struct dc_err *err);
+/* Keys of the environment, unless s has some; for other sources nothing. After src->spec.headers are set. */
+int copy_object_login(const struct copy_settings *s, struct copy_source *src,
+                      struct dc_err *err);
+
+/* --- The word TARGET: what is there, and whether it may be overwritten --- */
+
+struct copy_target {
+    enum dc_target_kind kind;
+    char *path; /* malloc'ed; links are followed */
+};
+
+/*
+ * DC_BAD_INPUT: the command line is wrong; DC_DEVICE: what is there cannot be a target. *ret
+ * ends in copy_target_done().
+ */
+int copy_target_take(const struct copy_settings *s, const struct copy_source *source,
+                     struct copy_target *ret, struct dc_err *err);
+void copy_target_done(struct copy_target *t); /* a zeroed one is allowed */
+
+/* --- Options that do not go with one another, with SOURCE or with TARGET --- */
+
+/*
+ * DC_BAD_INPUT names the option and what it does not go with. target: NULL for a command that
+ * has none.
+ */
+int copy_check_options(const struct copy_settings *s, const struct copy_source *source,
+                       const struct copy_target *target, struct dc_err *err);
+/* The options of the rules, for tests: the i-th one's name; NULL behind the last. */
+const char *copy_rules_option(size_t i);
