@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* claims/apply_agent.c - calls to the agent, or to the worker pod, that an action concerns. */
+#include "agents/copy_source.h"
+#include "agents/volume_message.h"
 #include "base/json.h"
 #include "claims/apply.h"
-#include "claims/clone_copy_source.h"
-#include "claims/volume.h"
 
 bool dc_run_worker_pod(const struct dc_action_run *run, const char *name,
                        struct dc_agent_pod *ret)
@@ -47,7 +47,7 @@ void dc_run_source(const struct dc_action_run *run, struct dc_source_message *re
 {
     const struct dc_control *c = run->control;
     const struct dc_plain_registries plain = {
-        &c->settings->plain_registries,
+        &c->settings->agents.plain_registries,
         dc_kube_cache_get(c->caches.cdi_configs, NULL, "config")};
 
     dc_source_message(run->spec, &run->entry->secrets.have, &plain, ret);

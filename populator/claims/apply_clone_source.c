@@ -5,10 +5,11 @@
  * Of a twin the PersistentVolume is made first and deleted first: whatever a crash leaves, the claim or
  * that volume's own label says for whom it was. Kubernetes keeps the volume until the claim is gone.
  */
+#include "agents/copy_source.h"
+#include "agents/device_clone.h"
+#include "agents/new_volume.h"
 #include "claims/apply.h"
-#include "claims/clone_copy_source.h"
-#include "claims/device_clone.h"
-#include "claims/new_volume.h"
+#include "claims/clone.h"
 
 static void create_claim(struct dc_action_run *run, const json_t *claim)
 {

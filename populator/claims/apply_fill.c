@@ -2,11 +2,11 @@
 /* claims/apply_fill.c - have a volume filled, have that cancelled, have it forgotten. */
 #include <stdio.h>
 
+#include "agents/new_volume.h"
 #include "base/json.h"
 #include "claims/apply.h"
 #include "claims/fill_status.h"
 #include "claims/fill_stream.h"
-#include "claims/new_volume.h"
 #include "claims/upload.h"
 
 /* Unpublish and unstage may take two minutes each at a driver that is slow. */

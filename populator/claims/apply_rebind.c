@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "agents/worker.h"
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/num.h"

@@ -14,14 +14,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "agents/volume_message.h"
+#include "agents/worker.h"
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "claims/apply.h"
 #include "claims/fill_status.h"
 #include "claims/fill_stream.h"
-#include "claims/volume.h"
-#include "claims/worker.h"
 #include "runtime/cert_secrets.h"
 #include "runtime/certs.h"
 

@@ -2,13 +2,13 @@
 /* claims/apply_start.c - have the agent, or the worker pod, at the volume fill it. */
 #include <stdio.h>
 
+#include "agents/volume_message.h"
 #include "base/checksum_list.h"
 #include "base/json.h"
 #include "claims/apply.h"
 #include "claims/fill_status.h"
 #include "claims/fill_stream.h"
 #include "claims/upload.h"
-#include "claims/volume.h"
 
 #define START_MS      15000u
 #define CHECKSUM_SIZE (sizeof DC_CHECKSUM_IN_FILE + 255) /* as the CRD limits a name */

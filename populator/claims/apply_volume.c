@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* claims/apply_volume.c - see that hidden claims have volumes that were made for them: new_volume.h. */
+#include "agents/new_volume.h"
 #include "claims/apply.h"
-#include "claims/new_volume.h"
 
 /* The watch tells what came of it. */
 static void on_patched(void *arg, const struct dc_kube_reply *reply)

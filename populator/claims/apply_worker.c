@@ -10,13 +10,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/copy_source.h"
+#include "agents/device_clone.h"
+#include "agents/worker.h"
 #include "base/clock.h"
 #include "base/json.h"
 #include "claims/apply.h"
-#include "claims/clone_copy_source.h"
-#include "claims/device_clone.h"
+#include "claims/clone.h"
 #include "claims/hidden_claim.h"
-#include "claims/worker_image.h"
 #include "runtime/cert_secrets.h"
 #include "runtime/certs.h"
 

@@ -7,12 +7,12 @@
  */
 #include <string.h>
 
+#include "agents/new_volume.h"
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "claims/apply.h"
 #include "claims/hidden_claim.h"
-#include "claims/new_volume.h"
 #include "kube/patch.h"
 
 /* Volumes that are lost more seldom than this are no row of losses, and the next is made at once. */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/new_volume.h"
 #include "base/json.h"
 #include "base/num.h"
 
@@ -192,4 +193,18 @@ json_t *dc_entry_newest(const struct dc_entry *e, enum dc_own which, json_t *cac
     if (!cached) /* what others make is gone when the cache says so */
         return which == DC_OWN_HIDDEN || which == DC_OWN_ATTACHMENT ? own : NULL;
     return dc_object_version(own) >= dc_object_version(cached) ? own : cached;
+}
+
+struct dc_entry *dc_returned_note(struct dc_key_list *entries, const char *volumes_ns,
+                                  const json_t *volume)
+{
+    const char *uid;
+    struct dc_entry *e;
+
+    if (!dc_volume_is_returned(volume, volumes_ns, &uid))
+        return NULL;
+    e = dc_entry_get(entries, uid);
+    if (e)
+        e->returned = true;
+    return e;
 }

@@ -96,6 +96,10 @@ void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms);
 /* What the provisioner says of the P, or kubelet of the pod, with this UID. No memory: it stays unsaid. */
 void dc_entry_problem(struct dc_entry *e, const char *uid, const char *text);
 
+/* A volume has changed: the entry of the claim for which it was given back, which is told so; else NULL. */
+struct dc_entry *dc_returned_note(struct dc_key_list *entries, const char *volumes_ns,
+                                  const json_t *volume);
+
 #define DC_ENTRY_FIELDS 5
 /* What each log line about U has, with an end; borrows from e. Answers ret. */
 const struct dc_field *dc_entry_fields(const struct dc_entry *e,

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "claims/source.h"
+#include "agents/source.h"
 #include "plan/plan.h"
 #include "runtime/names.h"
 

@@ -16,24 +16,6 @@
 #define SNAPSHOTTER      "csi.storage.k8s.io/snapshotter-secret-"
 #define SNAPSHOTTER_LIST "csi.storage.k8s.io/snapshotter-list-secret-"
 
-bool dc_class_names_claim(const json_t *class, char *ret, size_t size)
-{
-    const char *key;
-    json_t *value;
-
-    ret[0] = '\0';
-    json_object_foreach (json_object_get(class, "parameters"), key, value) {
-        const char *text = json_string_value(value);
-
-        /* Drivers have templates of their own for other things, by which a hidden claim is as good. */
-        if (!text || !strcasestr(key, "secret") || !strstr(text, "${pvc."))
-            continue;
-        (void)snprintf(ret, size, "%s: %s", key, text);
-        return true;
-    }
-    return false;
-}
-
 static const char *get_parameter(const json_t *class, const char *prefix, const char *what)
 {
     char key[64];

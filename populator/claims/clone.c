@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/json.h"
 
 #define CONTENT_VERSION DC_SNAPSHOT_GROUP "/v1"
@@ -227,4 +228,32 @@ json_t *dc_clone_grant(const struct dc_kube_cache *all, const char *from, const 
             oldest = grant;
     }
     return oldest;
+}
+
+struct dc_device_clone_spec dc_device_clone_of_copy(const struct dc_caches *caches,
+                                                    const struct dc_observation *s)
+{
+    return (struct dc_device_clone_spec){.caches = caches,
+                                         .problems = caches->problems,
+                                         .claim = s->second_volume ? s->copy_source : NULL,
+                                         .volume = s->origin_volume,
+                                         .now_ms = dc_clock_wall_ms()};
+}
+
+const char *dc_copy_source_node(const struct dc_caches *caches, const struct dc_observed *o,
+                                const char *asked)
+{
+    const json_t *class = dc_kube_cache_get(caches->classes, NULL, o->copy_source.class);
+    const struct dc_node_needs needs = {.driver = o->origin.driver,
+                                        .class = class,
+                                        .agentless = !o->class.direct || !o->origin.direct,
+                                        .after = "",
+                                        .spread = o->claim.uid};
+
+    if (asked[0])
+        return asked;
+    if (o->origin.node[0] ||
+        !dc_json_text_is(class, "volumeBindingMode", "WaitForFirstConsumer"))
+        return o->origin.node;
+    return dc_choose_node(caches, &needs);
 }

@@ -12,6 +12,7 @@
  * Both have our label, and say in an annotation for which U's they are.
  */
 #pragma once
+#include "agents/device_clone.h"
 #include "base/json.h"
 #include "claims/claim_entry.h"
 #include "claims/observe.h"
@@ -97,3 +98,11 @@ const char *dc_shared_snapshot_content_name(const char *name, const char *snapsh
 /* The one node whose name says where a volume is, by its affinity; "": any may do. */
 const char *dc_clone_node(const struct dc_caches *caches, const json_t *origin_volume,
                           bool snapshot);
+
+/* The device clone of a Clone which is copied; without a claim where that is not by a twin. */
+struct dc_device_clone_spec dc_device_clone_of_copy(const struct dc_caches *caches,
+                                                    const struct dc_observation *s);
+
+/* For a temporary source volume: the node that was asked for, or that of the snapshot; some node if the class waits for a consumer. "": any. */
+const char *dc_copy_source_node(const struct dc_caches *caches, const struct dc_observed *o,
+                                const char *asked);

@@ -189,9 +189,8 @@ static void note_wait(struct dc_control *c, struct dc_queue_item *item)
 
 static void reconcile_claim(struct dc_control *c, struct dc_entry *e)
 {
-    const struct dc_observe_config config = {c->config->volumes_ns,
-                                             &c->settings->direct_drivers,
-                                             c->settings->listed_only, &c->refusals};
+    const struct dc_observe_config config = {c->config->volumes_ns, &c->settings->agents,
+                                             &c->refusals};
     DC_AUTO(dc_observation_done) struct dc_observation observation = {0};
     struct dc_field fields[DC_ENTRY_FIELDS];
     struct dc_action action;

@@ -10,7 +10,7 @@
  * claim that is only not yet seen must not look deleted.
  */
 #pragma once
-#include "claims/agents.h"
+#include "agents/calls.h"
 #include "claims/backlog.h"
 #include "claims/burst.h"
 #include "claims/claim_entry.h"

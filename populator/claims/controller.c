@@ -17,7 +17,7 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
     *o++ = (struct dc_opt){
         .name = "direct-driver",
         .kind = DC_OPT_LIST,
-        .value = &s->direct_drivers,
+        .value = &s->agents.direct_drivers,
         .arg = "NAME",
         .help =
             "CSI driver whose node plugin the agents may call directly, in addition to those "
@@ -26,13 +26,13 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
     *o++ = (struct dc_opt){
         .name = "listed-drivers-only",
         .kind = DC_OPT_FLAG,
-        .value = &s->listed_only,
+        .value = &s->agents.listed_only,
         .help = "Let the agents call no other CSI drivers than those of --direct-driver. "
                 "Default: off."};
     *o++ = (struct dc_opt){
         .name = "plain-http-registry",
         .kind = DC_OPT_LIST,
-        .value = &s->plain_registries,
+        .value = &s->agents.plain_registries,
         .arg = "HOST[:PORT]",
         .help = "Container registry that Imports may read without TLS, such as "
                 "registry.example.org:5000. Others on the network can then read passwords and "

@@ -3,13 +3,11 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/opts.h"
+#include "agents/cluster.h"
 #include "runtime/controller.h"
 
 struct dc_claims_settings {
-    bool listed_only;
-    struct dc_opt_list direct_drivers;
-    struct dc_opt_list plain_registries;              /* that may be read without TLS        */
+    struct dc_agent_settings agents;
     struct dc_opt_list copy_labels, copy_annotations; /* from a claim to its hidden claim    */
     uint64_t token_s;                                 /* how long a token for an upload holds */
 };

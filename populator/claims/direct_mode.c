@@ -36,14 +36,6 @@ bool dc_refusals_has(const struct dc_refusals *r, const char *driver, uint64_t n
     return false;
 }
 
-bool dc_is_listed(const struct dc_observe_config *config, const char *driver)
-{
-    for (size_t i = 0; i < config->direct_drivers->n; i++)
-        if (strcmp(config->direct_drivers->item[i], driver) == 0)
-            return true;
-    return false;
-}
-
 /* Without a node, any agent will do: most clusters have one on each. */
 static bool has_agent(const struct dc_caches *caches, const char *node)
 {
@@ -60,9 +52,9 @@ static bool has_agent(const struct dc_caches *caches, const char *node)
 bool dc_is_direct(const struct dc_observe_config *config, const struct dc_caches *caches,
                   const char *driver, const char *node, uint64_t now_ms)
 {
-    if (dc_is_listed(config, driver))
+    if (dc_is_listed(config->agents, driver))
         return true;
-    return !config->listed_only && dc_driver_is_known(driver) &&
+    return !config->agents->listed_only && dc_driver_is_known(driver) &&
            !(config->refusals && dc_refusals_has(config->refusals, driver, now_ms)) &&
            has_agent(caches, node);
 }

@@ -29,8 +29,6 @@ struct dc_refusals {
 void dc_refusals_add(struct dc_refusals *r, const char *driver, uint64_t now_ms);
 bool dc_refusals_has(const struct dc_refusals *r, const char *driver, uint64_t now_ms);
 
-/* Whether somebody has listed the driver. */
-bool dc_is_listed(const struct dc_observe_config *config, const char *driver);
 /* Whether agents are to fill its volumes. node: where the volume is to be; "": that is open. */
 bool dc_is_direct(const struct dc_observe_config *config, const struct dc_caches *caches,
                   const char *driver, const char *node, uint64_t now_ms);

@@ -9,7 +9,7 @@
  * one call, so that others always get through.
  */
 #pragma once
-#include "claims/agents.h"
+#include "agents/calls.h"
 
 struct dc_control;
 struct dc_entry;

@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/new_volume.h"
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "claims/clone.h"
-#include "claims/new_volume.h"
 #include "kube/patch.h"
 #include "runtime/names.h"
 
@@ -52,19 +52,6 @@ static json_t *source_note(const struct dc_hidden_claim_spec *spec)
                                     "replays", c->replays ? json_true() : NULL)))
         return NULL;
     return text_of(dc_steal(note));
-}
-
-int dc_hidden_claim_source(const json_t *hidden, json_t **ret, struct dc_err *err)
-{
-    const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
-
-    if (!text)
-        return dc_fail(err, DC_CORRUPT, 0, "hidden claim %s has no annotation " DC_NOTE_SOURCE,
-                       dc_json_text_or_empty(hidden, "metadata.name"));
-    if (dc_json_parse(text, strlen(text), ret, err) != 0)
-        return dc_wrap(err, "annotation " DC_NOTE_SOURCE " of hidden claim %s",
-                       dc_json_text_or_empty(hidden, "metadata.name"));
-    return 0;
 }
 
 int dc_hidden_claim_check_copied(const char *key, struct dc_err *err)

@@ -56,8 +56,6 @@ int dc_hidden_claim_check_copied(const char *key, struct dc_err *err);
 /* All of these: *ret is a new reference; DC_NO_MEMORY. */
 int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,
                          struct dc_err *err);
-/* P's annotation "source", parsed. DC_CORRUPT: it is not there or cannot be read. */
-int dc_hidden_claim_source(const json_t *hidden, json_t **ret, struct dc_err *err);
 
 /*
  * Bodies of JSON Patches, with tests that the object is still the one that was planned on: for P

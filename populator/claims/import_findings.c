@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/worker.h"
 #include "base/clock.h"
 #include "claims/apply.h"
 #include "claims/hidden_claim.h"

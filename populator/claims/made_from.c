@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/copy_source.h"
 #include "base/json.h"
 #include "claims/clone.h"
-#include "claims/clone_copy_source.h"
 
 static void set_uid(char ret[DC_UID_SIZE], const char *uid)
 {

@@ -6,15 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/copy_source.h"
+#include "agents/new_volume.h"
+#include "agents/worker.h"
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "claims/clone.h"
 #include "claims/direct_mode.h"
 #include "claims/hidden_claim.h"
-#include "claims/new_volume.h"
 #include "claims/upload.h"
-#include "claims/worker.h"
 #include "claims/worker_share.h"
 #include "kube/patch.h"
 #include "runtime/claim_data.h"
@@ -100,7 +101,7 @@ static void observe_class(const struct dc_observe_config *config,
         .secret = s->secret,
     };
     (void)dc_class_names_claim(class, s->secret, sizeof s->secret);
-    ret->listed = dc_is_listed(config, provisioner);
+    ret->listed = dc_is_listed(config->agents, provisioner);
     ret->direct = ret->listed || (!e->by_pod && dc_is_direct(config, caches, provisioner,
                                                              s->observed.claim.selected_node,
                                                              s->observed.now_ms));
@@ -452,7 +453,7 @@ int dc_observe_claim(const struct dc_observe_config *config, const struct dc_cac
     if (learn_names(e, caches, ret, err) != 0)
         return -1;
     read_notes(ret);
-    name_drivers(config->direct_drivers, ret->drivers, sizeof ret->drivers);
+    name_drivers(&config->agents->direct_drivers, ret->drivers, sizeof ret->drivers);
 
     o->any_direct = ret->drivers;
     o->restarts = e->restarts;

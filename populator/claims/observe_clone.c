@@ -3,14 +3,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/copy_source.h"
+#include "agents/device_clone.h"
+#include "agents/new_volume.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "claims/clone.h"
-#include "claims/clone_copy_source.h"
 #include "claims/datavolume_right.h"
-#include "claims/device_clone.h"
 #include "claims/direct_mode.h"
-#include "claims/new_volume.h"
 #include "plan/known_drivers.h"
 #include "runtime/claim_data.h"
 

@@ -7,12 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/worker.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "claims/clone.h"
-#include "claims/worker.h"
+#include "claims/observe.h"
 #include "claims/worker_share.h"
-#include "claims/worker_state.h"
 
 static void set_reason(struct dc_observation *s, const char *reason, const char *message)
 {

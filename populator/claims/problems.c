@@ -8,20 +8,6 @@
 #include "claims/clone.h"
 #include "claims/control.h"
 
-/* Others are in the objects' own status, or pass. */
-bool dc_is_problem(const json_t *event)
-{
-    static const char *const reasons[] = {"ProvisioningFailed", "FailedAttachVolume",
-                                          "FailedMount", "FailedMapVolume",
-                                          "FailedCreatePodSandBox"};
-    const char *reason = dc_json_text_or_empty(event, "reason");
-
-    for (size_t i = 0; i < DC_LEN(reasons); i++)
-        if (strcmp(reason, reasons[i]) == 0)
-            return true;
-    return false;
-}
-
 /* The UID of U in the name of one of its hidden claims; NULL: it is none. */
 static const char *user_of(const char *name)
 {
@@ -64,13 +50,4 @@ void dc_problem_on_event(void *arg, enum dc_kube_change change, json_t *old, jso
     while (dc_shared_snapshot_next_claim(pod, &at, other))
         if (strcmp(other, uid) != 0)
             note_problem(c, other, now);
-}
-
-void dc_problem_trim(json_t *event)
-{
-    static const char *const unread[] = {"source", "firstTimestamp", "lastTimestamp",
-                                         "reportingComponent", "reportingInstance"};
-
-    for (size_t i = 0; i < DC_LEN(unread); i++)
-        (void)json_object_del(event, unread[i]);
 }

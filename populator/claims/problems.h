@@ -4,8 +4,5 @@
 #include "base/json.h"
 #include "kube/cache.h"
 
-bool dc_is_problem(const json_t *event);
-
 /* For the watch of them: arg is the struct dc_control. */
 void dc_problem_on_event(void *arg, enum dc_kube_change change, json_t *old, json_t *now);
-void dc_problem_trim(json_t *event);

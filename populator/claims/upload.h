@@ -4,9 +4,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "claims/agents.h"
+#include "agents/calls.h"
+#include "agents/source.h"
 #include "claims/observe.h"
-#include "claims/source.h"
 
 /* By U, or by P's note when U is gone. */
 bool dc_upload_is(const struct dc_observation *s);

@@ -3,23 +3,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/copy_source.h"
+#include "agents/new_volume.h"
+#include "agents/worker.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "claims/apply.h"
 #include "claims/clone.h"
-#include "claims/clone_copy_source.h"
 #include "claims/control.h"
 #include "claims/datavolume_changes.h"
 #include "claims/import_probe.h"
-#include "claims/new_volume.h"
 #include "claims/orphan_fills.h"
 #include "claims/problems.h"
-#include "claims/worker.h"
 #include "decant/log.h"
 #include "kube/patch.h"
 #include "rpc/rpc.h"
-
-#define AGENT_SELECTOR "app.kubernetes.io/name=decant-node"
 
 static void enqueue_all(struct dc_control *c)
 {
@@ -383,7 +381,7 @@ static const struct watched table[DC_WATCHES] = {
     [DC_WATCH_ATTACHMENTS] = {DC_KUBE_VOLUMEATTACHMENT, .many = true, .changed = on_attachment},
     [DC_WATCH_NODES] = {DC_KUBE_NODE, .trim = dc_node_trim, .changed = on_node},
     [DC_WATCH_CSINODES] = {DC_KUBE_CSINODE, .trim = dc_csinode_trim, .changed = on_anything},
-    [DC_WATCH_PODS] = {DC_KUBE_POD, SYSTEM, .labels = AGENT_SELECTOR, .changed = on_pod},
+    [DC_WATCH_PODS] = {DC_KUBE_POD, SYSTEM, .labels = DC_AGENT_SELECTOR, .changed = on_pod},
     [DC_WATCH_USERS] = {DC_KUBE_POD, .many = true, .trim = dc_pod_trim, .changed = on_user},
     [DC_WATCH_WORKERS] = {DC_KUBE_POD, HIDDEN, .labels = DC_LABEL_MANAGED_BY "=" DC_CONTROLLER,
                           .changed = dc_worker_share_on_pod},

@@ -17,12 +17,12 @@ int main(int argc, char **argv)
 {
     struct dc_claims_settings claims = DC_CLAIMS_DEFAULTS;
     const struct dc_controller_entry controllers[] = {
-        {&dc_claims_controller, &claims},   {&dc_datavolumes_controller, NULL},
-        {&dc_kept_claims_controller, NULL}, {&dc_datasources_controller, NULL},
-        {&dc_profiles_controller, NULL},    {&dc_uploadtargets_controller, NULL},
-        {&dc_importcrons_controller, NULL}, {&dc_snapshots_controller, NULL},
-        {&dc_exports_controller, &claims},  {&dc_restores_controller, NULL},
-        {&dc_vmexports_controller, NULL},   {0},
+        {&dc_claims_controller, &claims},         {&dc_datavolumes_controller, NULL},
+        {&dc_kept_claims_controller, NULL},       {&dc_datasources_controller, NULL},
+        {&dc_profiles_controller, NULL},          {&dc_uploadtargets_controller, NULL},
+        {&dc_importcrons_controller, NULL},       {&dc_snapshots_controller, NULL},
+        {&dc_exports_controller, &claims.agents}, {&dc_restores_controller, NULL},
+        {&dc_vmexports_controller, NULL},         {0},
     };
 
     return dc_run_controllers("fills claims from Imports, Clones and Uploads", controllers,

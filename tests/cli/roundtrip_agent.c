@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agents/source.h"
 #include "base/buf.h"
 #include "base/files.h"
-#include "claims/source.h"
 #include "decant/cleanup.h"
 #include "exports/destination.h"
 #include "exports/manifests.h"

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/pods.h"
+#include "agents/worker.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "claims/problems.h"
-#include "claims/worker.h"
 #include "exports/apply.h"
 #include "exports/follow_schedule.h"
 #include "exports/orphan_exports.h"
@@ -434,7 +434,7 @@ void dc_ex_control_measure(void *control)
 
 /* --- Started and stopped --- */
 
-int dc_ex_control_new(struct dc_runtime *runtime, const struct dc_claims_settings *settings,
+int dc_ex_control_new(struct dc_runtime *runtime, const struct dc_agent_settings *settings,
                       struct dc_ex_control **ret, struct dc_err *err)
 {
     const struct dc_rpc_tls tls = dc_runtime_tls(runtime);
@@ -443,9 +443,8 @@ int dc_ex_control_new(struct dc_runtime *runtime, const struct dc_claims_setting
     if (!c)
         return dc_fail(err, DC_NO_MEMORY, 0, "controller");
     c->runtime = runtime;
-    c->context.config = (struct dc_observe_config){.volumes_ns = runtime->config->volumes_ns,
-                                                   .direct_drivers = &settings->direct_drivers,
-                                                   .listed_only = settings->listed_only};
+    c->context.config.volumes_ns = runtime->config->volumes_ns;
+    c->context.config.agents = settings;
     c->plain_registries = settings->plain_registries;
     c->context.url = runtime->config->upload_url;
     c->context.ns = runtime->config->ns;

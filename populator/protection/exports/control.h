@@ -8,9 +8,9 @@
  * Everything is on one thread. Nothing is done before all watches have their first list.
  */
 #pragma once
-#include "claims/agents.h"
-#include "claims/controller.h"
-#include "claims/source.h"
+#include "agents/calls.h"
+#include "agents/cluster.h"
+#include "agents/source.h"
 #include "exports/schedule_plan.h"
 #include "exports/volumes.h"
 #include "kube/client.h"
@@ -88,7 +88,7 @@ struct dc_ex_control {
 };
 
 /* runtime and settings are borrowed. Work begins when the loop runs. */
-int dc_ex_control_new(struct dc_runtime *runtime, const struct dc_claims_settings *settings,
+int dc_ex_control_new(struct dc_runtime *runtime, const struct dc_agent_settings *settings,
                       struct dc_ex_control **ret, struct dc_err *err);
 /* Write into the metrics what is true now. */
 void dc_ex_control_measure(void *control);

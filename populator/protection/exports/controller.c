@@ -2,8 +2,8 @@
 /* exports/controller.c - see controller.h. */
 #include "exports/controller.h"
 
+#include "agents/cluster.h"
 #include "base/num.h"
-#include "claims/controller.h"
 #include "exports/control.h"
 
 static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)

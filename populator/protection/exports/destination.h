@@ -7,7 +7,7 @@
  * spec.destination names bucket or registry as the spec of an Import does, with the same Secrets.
  */
 #pragma once
-#include "claims/source.h"
+#include "agents/source.h"
 #include "exports/control.h"
 #include "exports/stored_volumes.h"
 

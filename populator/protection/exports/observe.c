@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/cluster.h"
+#include "agents/source.h"
+#include "agents/worker.h"
 #include "base/clock.h"
-#include "claims/direct_mode.h"
-#include "claims/source.h"
-#include "claims/worker.h"
 #include "exports/observe_worker.h"
 #include "exports/stored_volumes.h"
 #include "plan/known_drivers.h"
@@ -61,8 +61,8 @@ int64_t dc_ex_duration(const char *text)
 
 static bool may_call(const struct dc_ex_context *c, const char *driver)
 {
-    return dc_is_listed(&c->config, driver) ||
-           (!c->config.listed_only && dc_driver_is_known(driver));
+    return dc_is_listed(c->config.agents, driver) ||
+           (!c->config.agents->listed_only && dc_driver_is_known(driver));
 }
 
 /* Why no agent can read this volume of a CSI driver; NULL: one can. */
@@ -74,7 +74,7 @@ static const char *find_obstacle(const struct dc_ex_context *c, const struct dc_
 
     if (!may_call(c, driver))
         return "is not in direct mode";
-    if (m->refused && !dc_is_listed(&c->config, driver))
+    if (m->refused && !dc_is_listed(c->config.agents, driver))
         return "has refused the node agent";
     if (dc_attach_needed(&c->caches, volume))
         return "has to attach volumes";
@@ -170,7 +170,7 @@ static void observe_server(const struct dc_ex_context *c, const struct dc_ex_mem
                                         .spread = s->id};
     o->choice = dc_choose_node(&c->caches, &needs);
     /* As for fills: only listed drivers wait for an agent. */
-    o->worker.wanted = !o->choice[0] && !dc_is_listed(&c->config, needs.driver) &&
+    o->worker.wanted = !o->choice[0] && !dc_is_listed(c->config.agents, needs.driver) &&
                        dc_worker_template(c->caches.templates);
 }
 

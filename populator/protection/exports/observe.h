@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* exports/observe.h - a VolumeExport, its claim, and who could serve it. Only reads. */
 #pragma once
+#include "agents/cluster.h"
+#include "agents/nodes.h"
+#include "agents/pods.h"
+#include "agents/worker.h"
 #include "base/digest.h"
 #include "base/json.h"
 #include "base/volume_content.h"
-#include "claims/observe.h"
-#include "claims/worker_state.h"
 #include "exports/plan.h"
 #include "runtime/names.h"
 
@@ -58,7 +60,10 @@ struct dc_ex_context {
     /* Of worker pods, which are in caches.workers; and Events that say why one does not start. */
     const struct dc_kube_cache *worker_claims, *worker_volumes, *problems;
     uint64_t certificate_s; /* how long that of a worker pod is valid */
-    struct dc_observe_config config;
+    struct {
+        const char *volumes_ns;
+        const struct dc_agent_settings *agents;
+    } config;
     const char *url; /* of decant-gateway; NULL: nobody has said */
     const char *ns;  /* its namespace */
 };

@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/copy_source.h"
+#include "agents/pods.h"
+#include "agents/worker.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "claims/clone_copy_source.h"
-#include "claims/problems.h"
-#include "claims/worker.h"
 
 /* What kubelet says of a pod that waits; NULL: nothing. */
 static const char *find_problem(const struct dc_kube_cache *events, const json_t *pod)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* exports/observe_worker.h - the worker pod of a volume, with its claim and PersistentVolume. Only reads. */
 #pragma once
-#include "claims/device_clone.h"
+#include "agents/device_clone.h"
 #include "exports/observe.h"
 
 /* After the claim, and what the status says of its server. While any of the three exists, the worker is wanted. */

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/volume_message.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "claims/volume.h"
 #include "decant/log.h"
 #include "exports/destination.h"
 #include "exports/retry.h"

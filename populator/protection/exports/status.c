@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "agents/calls.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "claims/agents.h"
 #include "exports/definitions.h"
 #include "exports/destination.h"
 #include "kube/resource.h"

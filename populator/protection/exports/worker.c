@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/copy_source.h"
+#include "agents/worker.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "claims/clone_copy_source.h"
-#include "claims/worker.h"
 #include "exports/observe_worker.h"
 #include "exports/retry.h"
 #include "plan/known_drivers.h"

@@ -157,8 +157,8 @@ int observe_teardown(void **state)
 void observe_entry(struct observe_world *w, struct dc_observation *s)
 {
     static const struct dc_opt_list drivers = {.item = {"other", "csi.example"}, .n = 2};
-    const struct dc_observe_config config = {.volumes_ns = "hidden",
-                                             .direct_drivers = &drivers};
+    const struct dc_agent_settings agents = {.direct_drivers = drivers};
+    const struct dc_observe_config config = {.volumes_ns = "hidden", .agents = &agents};
     struct dc_err err = {0};
 
     assert_int_equal(dc_observe_claim(&config, &w->caches, w->e, 1000, 7, s, &err), 0);

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
+#include "agents/copy_source.h"
 #include "base/num.h"
 #include "claims/clone.h"
-#include "claims/clone_copy_source.h"
 
 /* JSON with ' for " */
 static json_t *parse(const char *text)

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_device_clone.c - the clone that a worker pod reads in place of a user's device. */
-#include "claims/device_clone.h"
+#include "agents/device_clone.h"
 
+#include "agents/new_volume.h"
 #include "base/clock.h"
-#include "claims/new_volume.h"
+#include "claims/clone.h"
 #include "observe_fixture.h"
 
 #define CREATED "2026-01-01T00:00:00Z"

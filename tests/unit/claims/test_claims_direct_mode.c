@@ -8,13 +8,15 @@
 #define LATER   1000u
 #define TEN_MIN 600000u
 
-static const struct dc_opt_list listed = {.item = {"csi.example"}, .n = 1};
+static const struct dc_agent_settings listed = {
+    .direct_drivers = {.item = {"csi.example"}, .n = 1}};
 
 /* A listed driver needs nothing; a known one an agent, where the volume is to be. */
 static void test_agents(void **state)
 {
     struct observe_world *w = *state;
-    struct dc_observe_config config = {.direct_drivers = &listed};
+    struct dc_agent_settings agents = listed;
+    const struct dc_observe_config config = {.agents = &agents};
 
     assert_true(dc_is_direct(&config, &w->caches, "csi.example", "", LATER));
     assert_false(dc_is_direct(&config, &w->caches, KNOWN, "", LATER));
@@ -23,7 +25,7 @@ static void test_agents(void **state)
     assert_true(dc_is_direct(&config, &w->caches, KNOWN, "node-1", LATER));
     assert_false(dc_is_direct(&config, &w->caches, KNOWN, "node-2", LATER));
     assert_false(dc_is_direct(&config, &w->caches, "csi.unknown", "node-1", LATER));
-    config.listed_only = true;
+    agents.listed_only = true;
     assert_false(dc_is_direct(&config, &w->caches, KNOWN, "node-1", LATER));
     assert_true(dc_is_direct(&config, &w->caches, "csi.example", "node-1", LATER));
 }
@@ -32,7 +34,7 @@ static void test_refusals(void **state)
 {
     struct observe_world *w = *state;
     struct dc_refusals refusals = {0};
-    const struct dc_observe_config config = {.direct_drivers = &listed, .refusals = &refusals};
+    const struct dc_observe_config config = {.agents = &listed, .refusals = &refusals};
 
     observe_put(w->pods, observed_pod);
     dc_refusals_add(&refusals, KNOWN, LATER);

@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
+#include "agents/credentials.h"
 #include "base/num.h"
 #include "base/secret_text.h"
-#include "claims/docker_login.h"
 
 #define LOGIN(user) "{'username':'" user "','password':'pw'}"
 

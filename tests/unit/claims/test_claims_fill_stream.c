@@ -14,18 +14,18 @@
 
 #define FILL "fill-1"
 
-int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
-                          const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
-                          const struct dc_agent_events *events, struct dc_agent_call **ret,
-                          struct dc_err *err);
+int __wrap_dc_old_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
+                              const char *method, const ProtobufCMessage *req,
+                              uint32_t timeout_ms, const struct dc_agent_events *events,
+                              struct dc_agent_call **ret, struct dc_err *err);
 void __wrap_dc_control_enqueue(struct dc_control *c, struct dc_entry *e);
 
 static struct dc_agent_events stream; /* of the call that was made last */
 
-int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
-                          const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
-                          const struct dc_agent_events *events, struct dc_agent_call **ret,
-                          struct dc_err *err)
+int __wrap_dc_old_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
+                              const char *method, const ProtobufCMessage *req,
+                              uint32_t timeout_ms, const struct dc_agent_events *events,
+                              struct dc_agent_call **ret, struct dc_err *err)
 {
     (void)agents, (void)pod, (void)req, (void)timeout_ms, (void)err;
     assert_string_equal(method, "WatchFills");

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "agents/worker.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "claims/hidden_claim.h"

@@ -31,19 +31,19 @@ static struct {
 static size_t n_calls;
 static json_t *written; /* to a status, last */
 
-int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
-                          const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
-                          const struct dc_agent_events *events, struct dc_agent_call **ret,
-                          struct dc_err *err);
-void *__wrap_dc_agent_cancel(struct dc_agent_call *call);
+int __wrap_dc_old_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
+                              const char *method, const ProtobufCMessage *req,
+                              uint32_t timeout_ms, const struct dc_agent_events *events,
+                              struct dc_agent_call **ret, struct dc_err *err);
+void *__wrap_dc_old_agent_cancel(struct dc_agent_call *call);
 int __wrap_dc_kube_start(struct dc_kube *kube, const struct dc_kube_request *request,
                          dc_kube_done_fn *done, void *arg, struct dc_kube_call **ret,
                          struct dc_err *err);
 
-int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
-                          const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
-                          const struct dc_agent_events *events, struct dc_agent_call **ret,
-                          struct dc_err *err)
+int __wrap_dc_old_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
+                              const char *method, const ProtobufCMessage *req,
+                              uint32_t timeout_ms, const struct dc_agent_events *events,
+                              struct dc_agent_call **ret, struct dc_err *err)
 {
     (void)agents, (void)req, (void)timeout_ms, (void)err;
     assert_string_equal(method, "ProbeSource");
@@ -54,7 +54,7 @@ int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *p
     return 0;
 }
 
-void *__wrap_dc_agent_cancel(struct dc_agent_call *call)
+void *__wrap_dc_old_agent_cancel(struct dc_agent_call *call)
 {
     (void)call;
     return NULL;

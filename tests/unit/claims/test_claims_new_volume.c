@@ -2,10 +2,11 @@
 /* unit/claims/test_claims_new_volume.c - hidden claims and the volumes that Kubernetes could bind to them. */
 #include <stdlib.h>
 
+#include "agents/copy_source.h"
+#include "agents/new_volume.h"
 #include "base/json.h"
-#include "claims/clone_copy_source.h"
+#include "claims/clone.h"
 #include "claims/hidden_claim.h"
-#include "claims/new_volume.h"
 #include "observe_fixture.h"
 
 #define FAST "{'metadata':{'name':'now','uid':'c-2'},'volumeBindingMode':'Immediate'}"

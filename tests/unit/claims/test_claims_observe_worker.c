@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_observe_worker.c - what the pod that fills a volume tells, and one that lends to it. */
+#include "agents/worker.h"
 #include "base/num.h"
-#include "claims/worker.h"
 #include "observe_fixture.h"
 
 static const char template[] =

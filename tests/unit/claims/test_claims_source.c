@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
+#include "agents/source.h"
 #include "base/buf.h"
 #include "base/num.h"
-#include "claims/source.h"
 
 static json_t *parse(const char *text)
 {

@@ -8,10 +8,11 @@
 
 #include <cmocka.h>
 
+#include "agents/credentials.h"
+#include "agents/volume_message.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "claims/attachment.h"
-#include "claims/volume.h"
 
 static json_t *parse(const char *text)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_worker.c - the pod that fills a volume, as it is made. */
-#include "claims/worker_image.h"
+#include "agents/worker.h"
 #include "claims/worker_share.h"
 
 #include <openssl/pem.h>

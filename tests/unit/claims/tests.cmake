@@ -6,7 +6,7 @@ foreach(module claims_metrics claims_clone claims_docker_login claims_source
 endforeach()
 
 decant_test(unit claims_fill_stream LINK decant_claims)
-target_link_options(test_claims_fill_stream PRIVATE -Wl,--wrap=dc_agents_call -Wl,--wrap=dc_control_enqueue)
+target_link_options(test_claims_fill_stream PRIVATE -Wl,--wrap=dc_old_agents_call -Wl,--wrap=dc_control_enqueue)
 decant_test(unit claims_entry SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LINK decant_claims)
 target_link_options(test_claims_entry PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 
@@ -22,7 +22,7 @@ foreach(module claims_made_from claims_new_volume claims_observe claims_observe_
         claims_observe_worker claims_import_probe claims_direct_mode)
     decant_test(unit ${module} SOURCES ${CMAKE_CURRENT_LIST_DIR}/observe_fixture.c LINK decant_claims)
 endforeach()
-target_link_options(test_claims_import_probe PRIVATE -Wl,--wrap=dc_agents_call -Wl,--wrap=dc_agent_cancel
+target_link_options(test_claims_import_probe PRIVATE -Wl,--wrap=dc_old_agents_call -Wl,--wrap=dc_old_agent_cancel
     -Wl,--wrap=dc_kube_start)
 decant_test(unit claims_datavolume_right LINK decant_claims SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
 target_compile_definitions(test_claims_datavolume_right PRIVATE

@@ -128,12 +128,11 @@ static void copies(void **state)
         {"c1", "'" DC_NOTE_BOUND_BY_CONTROLLER "':'yes'"},
         {"other", "'" DC_NOTE_POPULATED_FROM "':'Clone/other'"}};
     struct observe_world *w = *state;
-    const struct dc_opt_list none = {0};
-    const struct dc_ex_context context = {
-        .caches = w->caches,
-        .config = {.volumes_ns = "hidden", .direct_drivers = &none},
-        .worker_claims = w->claims,
-        .worker_volumes = w->volumes};
+    const struct dc_agent_settings none = {0};
+    const struct dc_ex_context context = {.caches = w->caches,
+                                          .config = {.volumes_ns = "hidden", .agents = &none},
+                                          .worker_claims = w->claims,
+                                          .worker_volumes = w->volumes};
     const struct dc_ex_secret secret = {0};
     dc_autojson json_t *export = load_export();
     struct dc_ex_observation seen;

@@ -1,0 +1,370 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/calls.c - keeps the gRPC clients, and hands their answers to the loop's thread. */
+#include "agents/calls.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "decant/cleanup.h"
+#include "rpc/rpc.h"
+#include "runtime/names.h"
+
+#define AGENT_TLS_NAME "decant-node"
+
+struct client {
+    struct dc_rpc_client *rpc;
+    struct client *next;
+    char target[DC_AGENT_TARGET_SIZE]; /* "10.0.0.7:8443", "[fd00::7]:8443" */
+    char name[DC_WORKER_NAME_SIZE];    /* that its certificate has to have */
+};
+
+struct dc_agents {
+    struct dc_loop *loop;
+    struct dc_rpc_tls tls;
+    struct client *clients;
+    unsigned running; /* calls whose end has not come to the loop yet */
+};
+
+/*
+ * Made and freed on the loop's thread. gRPC's thread writes `lost` and `end` and then posts
+ * ended_work, after which it does not touch the call again.
+ */
+struct dc_agent_call {
+    struct dc_loop_work ended_work; /* first member */
+    struct dc_agents *agents;
+    struct dc_agent_events events;
+    struct dc_rpc_async *rpc;
+    bool cancelled;
+    bool lost; /* a message, for lack of memory */
+    struct dc_err end;
+};
+
+struct message_work {
+    struct dc_loop_work work; /* first member */
+    struct dc_agent_call *call;
+    ProtobufCMessage *msg;
+};
+
+int dc_agents_new(struct dc_loop *loop, const struct dc_rpc_tls *tls, struct dc_agents **ret,
+                  struct dc_err *err)
+{
+    struct dc_agents *agents = calloc(1, sizeof *agents);
+
+    if (!agents)
+        return dc_fail(err, DC_NO_MEMORY, 0, "agents");
+    *agents = (struct dc_agents){.loop = loop, .tls = *tls};
+    *ret = agents;
+    return 0;
+}
+
+static void client_free(struct client *c)
+{
+    dc_rpc_client_free(c->rpc);
+    free(c);
+}
+
+void dc_agents_free(struct dc_agents *agents)
+{
+    struct dc_err ignored = {0};
+
+    if (!agents)
+        return;
+    while (agents->clients) {
+        struct client *c = agents->clients;
+
+        agents->clients = c->next;
+        client_free(c);
+    }
+    /* Every call has posted its end by now: let the loop take them in, which frees them. */
+    while (agents->running > 0 && dc_loop_step(agents->loop, 0, &ignored) == 0)
+        continue;
+    free(agents);
+}
+
+void dc_agent_target(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SIZE])
+{
+    bool v6 = strchr(pod->address, ':') != NULL;
+
+    (void)snprintf(ret, DC_AGENT_TARGET_SIZE, "%s%s%s:%d", v6 ? "[" : "", pod->address,
+                   v6 ? "]" : "", pod->port);
+}
+
+/* A worker's certificate is for one P: what is meant for one volume cannot come to another one's. */
+static void write_name(const struct dc_agent_pod *pod, char ret[DC_WORKER_NAME_SIZE])
+{
+    if (pod->hidden_uid)
+        dc_worker_name(pod->hidden_uid, ret);
+    else
+        (void)snprintf(ret, DC_WORKER_NAME_SIZE, "%s", AGENT_TLS_NAME);
+}
+
+static bool is_of(const struct client *c, const struct dc_agent_pod *pod)
+{
+    char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
+
+    dc_agent_target(pod, target);
+    write_name(pod, name);
+    return strcmp(target, c->target) == 0 && strcmp(name, c->name) == 0;
+}
+
+static struct client *client_of(struct dc_agents *agents, const struct dc_agent_pod *pod,
+                                struct dc_err *err)
+{
+    struct dc_rpc_tls tls = agents->tls;
+    struct client *c;
+
+    for (c = agents->clients; c; c = c->next)
+        if (is_of(c, pod))
+            return c;
+    c = calloc(1, sizeof *c);
+    if (!c) {
+        dc_fail(err, DC_NO_MEMORY, 0, "client of agent %s", pod->address);
+        return NULL;
+    }
+    dc_agent_target(pod, c->target);
+    write_name(pod, c->name);
+    tls.peer_name = c->name;
+    if (dc_rpc_client_new(c->target, &tls, &c->rpc, err) != 0) {
+        free(c);
+        return NULL;
+    }
+    c->next = agents->clients;
+    agents->clients = c;
+    return c;
+}
+
+static void add_client_key(const json_t *pod, struct dc_keys *ret)
+{
+    char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
+    struct dc_agent_pod found;
+
+    if (!dc_worker_pod_runs(pod, &found) && !dc_agent_pod_ready(pod, &found))
+        return;
+    dc_agent_target(&found, target);
+    write_name(&found, name);
+    dc_keys_add(ret, name, target);
+}
+
+void dc_agents_sweep(struct dc_agents *agents, struct dc_view *view)
+{
+    static const struct dc_index by_client = {DC_KUBE_POD, add_client_key};
+    struct client **at = &agents->clients;
+
+    while (*at) {
+        struct client *c = *at;
+
+        if (dc_view_count(view, &by_client, c->name, c->target) > 0) {
+            at = &c->next;
+            continue;
+        }
+        *at = c->next;
+        client_free(c);
+    }
+}
+
+/* --- On gRPC's thread --- */
+
+static void take_message(struct dc_loop_work *w);
+
+static void on_message(void *arg, ProtobufCMessage *msg)
+{
+    struct dc_agent_call *call = arg;
+    struct message_work *m = calloc(1, sizeof *m);
+
+    if (!m) {
+        protobuf_c_message_free_unpacked(msg, NULL);
+        call->lost = true;
+        return;
+    }
+    *m = (struct message_work){.work.run = take_message, .call = call, .msg = msg};
+    dc_loop_post(call->agents->loop, &m->work);
+}
+
+static void on_done(void *arg, const struct dc_err *err)
+{
+    struct dc_agent_call *call = arg;
+
+    call->end = *err;
+    if (call->lost && err->kind == DC_OK)
+        dc_fail(&call->end, DC_NO_MEMORY, 0, "an answer of an agent");
+    dc_loop_post(call->agents->loop, &call->ended_work);
+}
+
+/* --- On the loop's thread --- */
+
+static void take_message(struct dc_loop_work *w)
+{
+    struct message_work *m = (struct message_work *)w;
+
+    if (!m->call->cancelled && m->call->events.message)
+        m->call->events.message(m->call->events.arg, m->msg);
+    protobuf_c_message_free_unpacked(m->msg, NULL);
+    free(m);
+}
+
+static void call_free(struct dc_agent_call *call)
+{
+    dc_rpc_async_free(call->rpc);
+    free(call);
+}
+
+static void take_end(struct dc_loop_work *w)
+{
+    struct dc_agent_call *call = (struct dc_agent_call *)w;
+
+    call->agents->running--;
+    if (!call->cancelled && call->events.done)
+        call->events.done(call->events.arg, &call->end);
+    call_free(call);
+}
+
+int dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod, const char *method,
+                   const ProtobufCMessage *req, uint32_t timeout_ms,
+                   const struct dc_agent_events *events, struct dc_agent_call **ret,
+                   struct dc_err *err)
+{
+    struct client *client = client_of(agents, pod, err);
+    struct dc_agent_call *call = client ? calloc(1, sizeof *call) : NULL;
+
+    if (!client)
+        return -1;
+    if (!call)
+        return dc_fail(err, DC_NO_MEMORY, 0, "call of an agent");
+    call->ended_work.run = take_end;
+    call->agents = agents;
+    call->events = *events;
+
+    const struct dc_rpc_events rpc = {
+        .message = on_message, .done = on_done, .arg = call, .unary = !events->stream};
+    agents->running++;
+    if (dc_rpc_async_start(client->rpc, &decant__v1alpha1__fills__descriptor, method, req,
+                           timeout_ms, &rpc, &call->rpc, err) != 0) {
+        agents->running--;
+        call_free(call);
+        return -1;
+    }
+    if (ret)
+        *ret = call;
+    return 0;
+}
+
+void dc_agents_notify(struct dc_agents *agents, const struct dc_agent_pod *pod,
+                      const char *method, const ProtobufCMessage *req, uint32_t timeout_ms)
+{
+    const struct dc_agent_events nobody = {0};
+    struct dc_err ignored = {0};
+
+    (void)dc_agents_call(agents, pod, method, req, timeout_ms, &nobody, NULL, &ignored);
+}
+
+void *dc_agent_cancel(struct dc_agent_call *call)
+{
+    call->cancelled = true;
+    dc_rpc_async_cancel(call->rpc);
+    return call->events.arg;
+}
+
+/* --- A call as the job of an outcome --- */
+
+struct call_job {
+    struct dc_job job; /* first member */
+    struct dc_agents *agents;
+    struct dc_agent_call *call; /* NULL: it does not run */
+    char address[64], hidden_uid[DC_UID_SIZE];
+    int port;
+    const char *method;
+    uint32_t timeout_ms;
+    ProtobufCMessage *request, *reply;
+    struct dc_agent_answer answer;
+};
+
+/* NULL: out of memory. */
+static ProtobufCMessage *copy_message(const ProtobufCMessage *msg)
+{
+    size_t size = protobuf_c_message_get_packed_size(msg);
+    dc_autofree uint8_t *packed = malloc(size + 1);
+
+    if (!packed)
+        return NULL;
+    (void)protobuf_c_message_pack(msg, packed);
+    ProtobufCMessage *copy = protobuf_c_message_unpack(msg->descriptor, NULL, size, packed);
+    explicit_bzero(packed, size); /* requests hold credentials */
+    return copy;
+}
+
+static void keep_reply(void *arg, const ProtobufCMessage *msg)
+{
+    struct call_job *j = arg;
+
+    protobuf_c_message_free_unpacked(j->reply, NULL);
+    j->reply = copy_message(msg);
+}
+
+static void end_job(void *arg, const struct dc_err *err)
+{
+    struct call_job *j = arg;
+
+    j->call = NULL;
+    j->answer.err = *err;
+    if (err->kind == DC_OK && !j->reply)
+        dc_fail(&j->answer.err, DC_NO_MEMORY, 0, "an answer of an agent");
+    j->answer.reply = j->answer.err.kind == DC_OK ? j->reply : NULL;
+    dc_job_done(&j->job, NULL);
+}
+
+static int start_job(struct dc_job *job, void *context, struct dc_err *err)
+{
+    struct call_job *j = (struct call_job *)job;
+    const struct dc_agent_events events = {.message = keep_reply, .done = end_job, .arg = j};
+    const struct dc_agent_pod pod = {.address = j->address,
+                                     .port = j->port,
+                                     .hidden_uid = j->hidden_uid[0] ? j->hidden_uid : NULL};
+
+    (void)context;
+    int rc = dc_agents_call(j->agents, &pod, j->method, j->request, j->timeout_ms, &events,
+                            &j->call, err);
+    protobuf_c_message_free_unpacked(dc_steal(j->request), NULL);
+    return rc;
+}
+
+static void clear_job(struct dc_job *job)
+{
+    struct call_job *j = (struct call_job *)job;
+
+    if (j->call)
+        (void)dc_agent_cancel(j->call);
+    protobuf_c_message_free_unpacked(j->request, NULL);
+    protobuf_c_message_free_unpacked(j->reply, NULL);
+}
+
+void dc_call_agent(struct dc_outcome *out, struct dc_agents *agents,
+                   const struct dc_agent_pod *pod, const char *method,
+                   const ProtobufCMessage *req, uint32_t timeout_ms)
+{
+    struct call_job *j = calloc(1, sizeof *j);
+    ProtobufCMessage *request = j ? copy_message(req) : NULL;
+
+    if (!request) {
+        free(j);
+        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "call of an agent");
+        return;
+    }
+    *j = (struct call_job){.job = {.start = start_job, .clear = clear_job},
+                           .agents = agents,
+                           .port = pod->port,
+                           .method = method,
+                           .timeout_ms = timeout_ms,
+                           .request = request};
+    (void)snprintf(j->address, sizeof j->address, "%s", pod->address);
+    (void)snprintf(j->hidden_uid, sizeof j->hidden_uid, "%s",
+                   pod->hidden_uid ? pod->hidden_uid : "");
+    dc_start_job(out, &j->job);
+}
+
+const struct dc_agent_answer *dc_agent_answer(const struct dc_view *view)
+{
+    const struct dc_job *job = view->job;
+
+    return job && job->start == start_job ? &((const struct call_job *)job)->answer : NULL;
+}

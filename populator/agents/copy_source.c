@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/copy_source.c - builds the objects from which data is copied. PersistentVolume and claim v1, Kubernetes API reference v1.36. */
+#include "agents/copy_source.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "agents/new_volume.h"
+#include "kube/resource.h"
+
+const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_SHARED_SNAPSHOT_NAME_SIZE, DC_COPY_SOURCE_NAME_PREFIX "%.*s",
+                   DC_UID_SIZE - 1, uid);
+    return ret;
+}
+
+bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const char **ret)
+{
+    const size_t prefix = strlen(DC_COPY_SOURCE_NAME_PREFIX);
+    const char *by = dc_json_label(claim, DC_LABEL_MANAGED_BY);
+    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+
+    if (!by || strcmp(by, DC_CONTROLLER) != 0 ||
+        !dc_json_text_is(claim, "metadata.namespace", volumes_ns) ||
+        strncmp(name, DC_COPY_SOURCE_NAME_PREFIX, prefix) != 0)
+        return false;
+    *ret = name + prefix;
+    return true;
+}
+
+bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns)
+{
+    return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns) &&
+           !dc_second_volume_of(volume)[0];
+}
+
+const char *dc_copy_source_class(struct dc_view *view, const char *driver, const char *own)
+{
+    const char *best = "";
+    const json_t *classes = dc_view_all(view, DC_KUBE_STORAGECLASS), *class;
+    char ignored[256];
+    size_t i;
+
+    json_array_foreach (classes, i, class) {
+        const char *name = dc_json_text_or_empty(class, "metadata.name");
+
+        if (!dc_json_text_is(class, "provisioner", driver) ||
+            dc_json_text_is(class, "reclaimPolicy", "Retain") ||
+            dc_class_names_claim(class, ignored, sizeof ignored))
+            continue;
+        if (!best[0] || strcmp(name, own) == 0 ||
+            (strcmp(best, own) != 0 && strcmp(name, best) < 0))
+            best = name;
+    }
+    return best;
+}
+
+int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
+                        struct dc_err *err)
+{
+    char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
+    json_t *meta =
+        json_pack("{ss ss s{ss ss} s{ss ss*}}", "name", dc_copy_source_name(spec->uid, name),
+                  "namespace", spec->volumes_ns, "labels", DC_LABEL_MANAGED_BY, DC_CONTROLLER,
+                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_NOTE_ORIGIN, spec->origin,
+                  DC_NOTE_SELECTED_NODE, spec->node[0] ? spec->node : NULL);
+    json_t *body = json_pack("{s[s] ss ss s{s{so}} s{ss ss ss}}", "accessModes",
+                             "ReadWriteOnce", "storageClassName", spec->class, "volumeMode",
+                             spec->block ? "Block" : "Filesystem", "resources", "requests",
+                             "storage", json_sprintf("%llu", (unsigned long long)spec->bytes),
+                             "dataSource", "apiGroup", DC_SNAPSHOT_GROUP, "kind",
+                             "VolumeSnapshot", "name", spec->snapshot);
+    json_t *made = json_pack("{ss ss so so}", "apiVersion", "v1", "kind",
+                             "PersistentVolumeClaim", "metadata", meta, "spec", body);
+
+    if (!made ||
+        (spec->provisioner &&
+         !dc_new_volume_mark(dc_json_at(made, "metadata.annotations"), spec->provisioner))) {
+        json_decref(made);
+        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", name);
+    }
+    *ret = made;
+    return 0;
+}
+
+/* --- A twin --- */
+
+const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_SECOND_VOLUME_NAME_SIZE,
+                   DC_SECOND_VOLUME_PREFIX DC_COPY_SOURCE_NAME_PREFIX "%.*s", DC_UID_SIZE - 1,
+                   uid);
+    return ret;
+}
+
+const char *dc_second_volume_of(const json_t *volume)
+{
+    const char *of = dc_json_annotation(volume, DC_NOTE_SECOND_VOLUME_OF), *uid;
+
+    return of && dc_is_ours(volume, &uid) ? of : "";
+}
+
+/* ReadWriteOncePod is for a claim's own pod; ours is another one. */
+static json_t *modes_of(const json_t *origin)
+{
+    json_t *modes = json_array();
+    const json_t *mode;
+    size_t i;
+
+    json_array_foreach (dc_json_at(origin, "spec.accessModes"), i, mode) {
+        const char *name = json_string_value(mode);
+        bool pod = name && strcmp(name, "ReadWriteOncePod") == 0;
+
+        (void)json_array_append_new(modes, json_string(pod ? "ReadWriteOnce" : name));
+    }
+    return modes;
+}
+
+static json_t *make_volume_name(const struct dc_second_volume_spec *spec)
+{
+    return json_sprintf(DC_SECOND_VOLUME_PREFIX "%s", spec->claim);
+}
+
+/* Retain, and nobody's to provision: what becomes of it never reaches the volume itself. */
+int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
+                          struct dc_err *err)
+{
+    static const char *const same[] = {"capacity", "csi", "volumeMode", "mountOptions",
+                                       "nodeAffinity"};
+    json_t *body = json_pack("{so ss s{ss ss ss ss}}", "accessModes", modes_of(spec->origin),
+                             "persistentVolumeReclaimPolicy", "Retain", "claimRef",
+                             "apiVersion", "v1", "kind", "PersistentVolumeClaim", "namespace",
+                             spec->volumes_ns, "name", spec->claim);
+    bool ok = body != NULL;
+
+    for (size_t i = 0; ok && i < sizeof same / sizeof *same; i++) {
+        json_t *value = json_object_get(json_object_get(spec->origin, "spec"), same[i]);
+
+        ok = !value || json_object_set(body, same[i], value) == 0;
+    }
+    json_t *made =
+        json_pack("{ss ss s{so s{ss ss ss} s{ss}} so}", "apiVersion", "v1", "kind",
+                  "PersistentVolume", "metadata", "name", make_volume_name(spec), "labels",
+                  DC_LABEL_MANAGED_BY, DC_CONTROLLER, spec->label, spec->value,
+                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_NOTE_SECOND_VOLUME_OF,
+                  dc_json_text_or_empty(spec->origin, "metadata.name"), "spec", body);
+    if (!ok || !made) {
+        json_decref(made);
+        return dc_fail(err, DC_NO_MEMORY, 0, "PersistentVolume for hidden claim %s",
+                       spec->claim);
+    }
+    *ret = made;
+    return 0;
+}
+
+int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,
+                                struct dc_err *err)
+{
+    const char *mode = dc_json_str(spec->origin, "spec.volumeMode");
+    json_t *body =
+        json_pack("{so ss so ss s{s{ss}}}", "accessModes", modes_of(spec->origin),
+                  "storageClassName", "", "volumeName", make_volume_name(spec), "volumeMode",
+                  mode ? mode : "Filesystem", "resources", "requests", "storage",
+                  dc_json_text_or_empty(spec->origin, "spec.capacity.storage"));
+    json_t *made = json_pack("{ss ss s{ss ss s{ss ss}} so}", "apiVersion", "v1", "kind",
+                             "PersistentVolumeClaim", "metadata", "name", spec->claim,
+                             "namespace", spec->volumes_ns, "labels", DC_LABEL_MANAGED_BY,
+                             DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "spec", body);
+
+    if (!made)
+        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", spec->claim);
+    *ret = made;
+    return 0;
+}
+
+bool dc_class_names_claim(const json_t *class, char *ret, size_t size)
+{
+    const char *key;
+    json_t *value;
+
+    ret[0] = '\0';
+    json_object_foreach (json_object_get(class, "parameters"), key, value) {
+        const char *text = json_string_value(value);
+
+        /* Drivers have templates of their own for other things, by which a hidden claim is as good. */
+        if (!text || !strcasestr(key, "secret") || !strstr(text, "${pvc."))
+            continue;
+        (void)snprintf(ret, size, "%s: %s", key, text);
+        return true;
+    }
+    return false;
+}

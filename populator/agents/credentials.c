@@ -1,0 +1,449 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * agents/credentials.c - finds which Secrets and ConfigMaps are needed, and checks and takes what they hold.
+ *
+ * Docker configurations follow kubernetes.io, "Images", "Interpretation of config.json": a key may have a path,
+ * which then is a prefix of the image's, and '*' stands for (a part of) one label of the host.
+ */
+#include "agents/credentials.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/buf.h"
+#include "base/json.h"
+#include "base/num.h"
+#include "base/secret_text.h"
+#include "base/text.h"
+#include "kube/base64.h"
+#include "net/header.h"
+#include "registry/reference.h"
+
+/* --- What has to be read --- */
+
+static void add_need(struct dc_need *ret, size_t *n, enum dc_needs_kind kind, const char *name)
+{
+    if (name && name[0] && *n < DC_MAX_NEEDS)
+        ret[(*n)++] = (struct dc_need){.kind = kind, .name = name};
+}
+
+/* Of a registry or a bucket. */
+static size_t login_needs(const json_t *source, const char *image, const char *field,
+                          struct dc_need ret[DC_MAX_NEEDS])
+{
+    size_t n = 0;
+
+    add_need(ret, &n, DC_NEEDS_LOGIN, dc_json_str(source, "secretRef"));
+    add_need(ret, &n, DC_NEEDS_CA, dc_json_str(source, "certConfigMap"));
+    for (size_t i = 0; i < n; i++) {
+        ret[i].image = image;
+        ret[i].field = field;
+    }
+    return n;
+}
+
+size_t dc_source_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS])
+{
+    const json_t *http = json_object_get(spec, "http");
+    const json_t *item;
+    size_t n = 0, i;
+
+    if (json_object_get(spec, "registry"))
+        return login_needs(json_object_get(spec, "registry"),
+                           dc_json_text_or_empty(spec, "registry.url"), "spec.registry", ret);
+    if (json_object_get(spec, "s3"))
+        return login_needs(json_object_get(spec, "s3"), NULL, "spec.s3", ret);
+    if (json_object_get(spec, "gcs"))
+        return login_needs(json_object_get(spec, "gcs"), NULL, "spec.gcs", ret);
+    if (json_object_get(spec, "nbd"))
+        return login_needs(json_object_get(spec, "nbd"), NULL, "spec.nbd", ret);
+    add_need(ret, &n, DC_NEEDS_LOGIN, dc_json_str(http, "secretRef"));
+    add_need(ret, &n, DC_NEEDS_CA, dc_json_str(http, "certConfigMap"));
+    json_array_foreach (json_object_get(http, "secretExtraHeaders"), i, item)
+        add_need(ret, &n, DC_NEEDS_HEADERS, json_string_value(item));
+    return n;
+}
+
+size_t dc_volume_needs(const json_t *volume, bool copied, struct dc_need ret[DC_MAX_NEEDS],
+                       size_t n)
+{
+    static const struct {
+        const char *key;
+        enum dc_needs_kind kind, copied;
+    } refs[] = {{"nodeStageSecretRef", DC_NEEDS_STAGE, DC_NEEDS_COPIED_STAGE},
+                {"nodePublishSecretRef", DC_NEEDS_PUBLISH, DC_NEEDS_COPIED_PUBLISH}};
+
+    for (size_t i = 0; i < DC_LEN(refs) && n < DC_MAX_NEEDS; i++) {
+        const json_t *ref = json_object_get(dc_json_at(volume, "spec.csi"), refs[i].key);
+
+        if (dc_json_str(ref, "name") && dc_json_str(ref, "namespace"))
+            ret[n++] = (struct dc_need){.kind = copied ? refs[i].copied : refs[i].kind,
+                                        .name = dc_json_str(ref, "name"),
+                                        .ns = dc_json_str(ref, "namespace")};
+    }
+    return n;
+}
+
+/* --- Docker configurations --- */
+
+/* '*' must not match a dot, as it does not match a slash in paths. */
+static bool host_matches(const char *pattern, size_t len, const char *host)
+{
+    char a[264], b[264];
+
+    if (strlen(host) == len && strncasecmp(pattern, host, len) == 0)
+        return true;
+    if (len >= sizeof a)
+        return false;
+    (void)snprintf(a, sizeof a, "%.*s", (int)len, pattern);
+    (void)snprintf(b, sizeof b, "%s", host);
+    for (char *c = a; *c; c++)
+        *c = *c == '.' ? '/' : *c;
+    for (char *c = b; *c; c++)
+        *c = *c == '.' ? '/' : *c;
+    return fnmatch(a, b, FNM_PATHNAME | FNM_CASEFOLD | FNM_NOESCAPE) == 0;
+}
+
+/* Docker Hub has three names, and people log in to the oldest one. */
+static bool is_hub(const char *key, size_t len)
+{
+    static const char *const names[] = {"docker.io", "index.docker.io", "registry-1.docker.io"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strlen(names[i]) == len && strncmp(key, names[i], len) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* How well a key fits: 0 not at all, else the longer the path the better. */
+static size_t key_fits(const char *key, const struct dc_reference *image)
+{
+    const char *scheme = strstr(key, "://");
+
+    key = scheme ? scheme + 3 : key;
+    size_t host = strcspn(key, "/");
+    const char *path = key + host + (key[host] == '/');
+    size_t len = strlen(path);
+
+    while (len > 0 && path[len - 1] == '/')
+        len--;
+    if (is_hub(key, host) && is_hub(image->host, strlen(image->host)))
+        return 1 + (strncmp(path, "v1", 2) == 0 || strncmp(path, "v2", 2) == 0 ? 0 : len);
+    if (!host_matches(key, host, image->host))
+        return 0;
+    if (len == 2 && (strncmp(path, "v1", 2) == 0 || strncmp(path, "v2", 2) == 0))
+        return 1; /* of the API, as old tools write it */
+    return dc_path_in(image->name, path, len) ? 1 + len : 0;
+}
+
+static int take_pair(const json_t *entry, char **ret_user, char **ret_password,
+                     struct dc_err *err)
+{
+    const char *user = dc_json_str(entry, "username"), *auth = dc_json_str(entry, "auth");
+    const char *password = dc_json_str(entry, "password");
+    DC_AUTO(dc_secret_free) char *pair = NULL;
+
+    if ((!user || !password) && auth) {
+        if (dc_kube_base64(auth, &pair, NULL, err) != 0)
+            return dc_wrap(err, "auth");
+        char *colon = strchr(pair, ':');
+        user = colon ? pair : NULL;
+        password = colon ? colon + 1 : NULL;
+        if (colon)
+            *colon = '\0';
+    }
+    if (!user || !user[0] || !password || !password[0])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "it has no user name and password; a token of \"docker login\" to a "
+                       "credential store cannot be used");
+    if (dc_pasted_check(user, err) != 0 || dc_pasted_check(password, err) != 0)
+        return -1;
+    *ret_user = strdup(user);
+    *ret_password = strdup(password);
+    return *ret_user && *ret_password ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "login");
+}
+
+int dc_docker_login(const char *config, const char *url, char **ret_user, char **ret_password,
+                    struct dc_err *err)
+{
+    dc_autobuf struct dc_buf others = DC_BUF(200);
+    dc_autojson json_t *parsed = NULL;
+    struct dc_reference image;
+    const char *key, *found = NULL;
+    const json_t *login = NULL;
+    json_t *entry;
+    size_t best = 0;
+
+    if (dc_reference_parse(url, &image, err) != 0)
+        return -1;
+    if (dc_json_parse(config, strlen(config), &parsed, err) != 0) {
+        dc_err_clear(err); /* it may show a part of the text */
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s is no JSON", DC_DOCKER_KEY);
+    }
+    json_object_foreach (json_object_get(parsed, "auths"), key, entry) {
+        size_t fits = key_fits(key, &image);
+
+        (void)dc_buf_addf(&others, "%s%s", others.len > 0 ? ", " : "", key);
+        if (fits <= best)
+            continue;
+        best = fits;
+        found = key;
+        login = entry;
+    }
+    if (!login)
+        return dc_fail(err, DC_NOT_FOUND, 0, "it has no login for %s, but for: %s", image.host,
+                       others.len > 0 ? others.data : "none");
+    if (take_pair(login, ret_user, ret_password, err) != 0)
+        return dc_wrap(err, "the login for %s", found);
+    return 0;
+}
+
+/* --- What was read --- */
+
+#define LINE_MAX_BYTES (64u * 1024) /* servers take less in a header                          */
+#define SECRET_MAX_BYTES \
+    (512u * 1024)                  /* it travels in one message with others, of 1 MiB at most */
+#define CA_MAX_BYTES (512u * 1024) /* the same; a system's own bundle has 220 KiB             */
+
+static const char *text_or_empty(const json_t *value)
+{
+    return json_is_string(value) ? json_string_value(value) : "";
+}
+
+/* jansson hands out its own bytes, which are ours alone here. */
+static void wipe_texts(json_t **texts)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (*texts, key, value)
+        explicit_bzero((char *)(uintptr_t)json_string_value(value), json_string_length(value));
+    json_decref(*texts);
+    *texts = NULL;
+}
+
+void dc_credentials_done(struct dc_credentials *c)
+{
+    dc_secret_free(&c->user);
+    dc_secret_free(&c->password);
+    dc_secret_free(&c->ca_pem);
+    for (size_t i = 0; i < c->n_headers; i++)
+        dc_secret_free(&c->header[i]);
+    c->n_headers = 0;
+    wipe_texts(&c->stage);
+    wipe_texts(&c->publish);
+    wipe_texts(&c->copied_stage);
+    wipe_texts(&c->copied_publish);
+}
+
+/*
+ * What Secret.data holds under a key. DC_BAD_INPUT says what is wrong with it, and the caller where
+ * it is.
+ */
+static int secret_text(const json_t *coded, size_t max, char **ret, struct dc_err *err)
+{
+    char size[DC_SIZE_TEXT], most[DC_SIZE_TEXT];
+    DC_AUTO(dc_secret_free) char *text = NULL;
+    size_t len = 0;
+
+    if (dc_kube_base64(text_or_empty(coded), &text, &len, err) != 0)
+        return -1;
+    if (len > max)
+        return dc_fail(err, DC_BAD_INPUT, 0, "it has %s; limit: %s", dc_size_text(len, size),
+                       dc_size_text(max, most));
+    const char *nul = memchr(text, 0, len);
+    if (nul)
+        return dc_fail(err, DC_BAD_INPUT, 0, "it is not text: byte %zu is NUL",
+                       (size_t)(nul - text) + 1);
+    *ret = dc_steal(text);
+    return 0;
+}
+
+/* The same of one line, as it was meant. */
+static int secret_line(const json_t *coded, char **ret, struct dc_err *err)
+{
+    DC_AUTO(dc_secret_free) char *text = NULL;
+
+    if (secret_text(coded, LINE_MAX_BYTES, &text, err) != 0)
+        return -1;
+    dc_pasted_trim(text);
+    if (dc_pasted_check(text, err) != 0)
+        return -1;
+    *ret = dc_steal(text);
+    return 0;
+}
+
+/* The field that names the object. */
+static const char *field_of(const struct dc_need *need)
+{
+    return need->field ? need->field : "spec.http";
+}
+
+/* A Secret of the type kubernetes.io/dockerconfigjson, as pods have it in imagePullSecrets. */
+static int take_docker_login(struct dc_credentials *c, const struct dc_need *need,
+                             const json_t *coded, struct dc_err *err)
+{
+    DC_AUTO(dc_secret_free) char *text = NULL;
+
+    if (secret_text(coded, SECRET_MAX_BYTES, &text, err) == 0 &&
+        dc_docker_login(text, need->image, &c->user, &c->password, err) == 0)
+        return 0;
+    return dc_wrap(err, "Secret %s (spec.registry.secretRef)", need->name);
+}
+
+/* Of temporary keys: a header that is signed like the others. Its name comes from S3's API reference. */
+static int take_token(struct dc_credentials *c, const struct dc_need *need, const json_t *coded,
+                      struct dc_err *err)
+{
+    DC_AUTO(dc_secret_free) char *token = NULL;
+
+    if (!coded || strcmp(field_of(need), "spec.s3") != 0)
+        return 0;
+    if (secret_line(coded, &token, err) != 0)
+        return dc_wrap(err, "Secret %s (spec.s3.secretRef), key sessionToken", need->name);
+    char *line = dc_asprintf("x-amz-security-token: %s", token);
+    if (!line)
+        return dc_fail(err, DC_NO_MEMORY, 0, "Secret %s", need->name);
+    c->header[c->n_headers++] = line;
+    return 0;
+}
+
+/* The file of a service account's key, as Google's console makes it. */
+static int take_google_key(struct dc_credentials *c, const struct dc_need *need,
+                           const json_t *coded, struct dc_err *err)
+{
+    if (!json_is_string(coded))
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "Secret %s (spec.gcs.secretRef) needs the key credentials.json, with the "
+            "key of a service account",
+            need->name);
+    dc_secret_free(&c->password);
+    return secret_text(coded, LINE_MAX_BYTES, &c->password, err) == 0
+               ? 0
+               : dc_wrap(err, "Secret %s (spec.gcs.secretRef), key credentials.json",
+                         need->name);
+}
+
+static int take_login(struct dc_credentials *c, const struct dc_need *need, const json_t *data,
+                      struct dc_err *err)
+{
+    const json_t *user = json_object_get(data, "accessKeyId");
+    const json_t *password = json_object_get(data, "secretKey");
+    const json_t *docker = need->image ? json_object_get(data, DC_DOCKER_KEY) : NULL;
+
+    if (strcmp(field_of(need), "spec.gcs") == 0)
+        return take_google_key(c, need, json_object_get(data, "credentials.json"), err);
+    if (!docker && (!json_is_string(user) || !json_is_string(password)))
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "Secret %s (%s.secretRef) needs the keys accessKeyId and secretKey%s",
+                       need->name, field_of(need), need->image ? ", or " DC_DOCKER_KEY : "");
+    dc_secret_free(&c->user);
+    dc_secret_free(&c->password);
+    if (docker)
+        return take_docker_login(c, need, docker, err);
+    if (secret_line(user, &c->user, err) != 0)
+        return dc_wrap(err, "Secret %s (%s.secretRef), key accessKeyId", need->name,
+                       field_of(need));
+    if (secret_line(password, &c->password, err) != 0)
+        return dc_wrap(err, "Secret %s (%s.secretRef), key secretKey", need->name,
+                       field_of(need));
+    return take_token(c, need, json_object_get(data, "sessionToken"), err);
+}
+
+/* Of any key; several are put together. */
+static int take_ca(struct dc_credentials *c, const struct dc_need *need, json_t *data,
+                   struct dc_err *err)
+{
+    const char *name = need->name;
+    dc_autobuf struct dc_buf pem = DC_BUF(CA_MAX_BYTES);
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (data, key, value)
+        if (dc_pasted_certificates(text_or_empty(value), &pem, err) != 0)
+            return dc_wrap(err, "ConfigMap %s (%s.certConfigMap), key %s", name, field_of(need),
+                           key);
+    if (pem.failed)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "ConfigMap %s (%s.certConfigMap) is too large; limit: 512 KiB", name,
+                       field_of(need));
+    if (pem.len == 0)
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "ConfigMap %s (%s.certConfigMap) holds no PEM certificate", name,
+                       field_of(need));
+    dc_secret_free(&c->ca_pem);
+    c->ca_pem = dc_buf_steal(&pem);
+    return c->ca_pem ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificates of ConfigMap %s", name);
+}
+
+/* Each value is a whole header line, as CDI has it. */
+static int take_headers(struct dc_credentials *c, const char *name, json_t *data,
+                        struct dc_err *err)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (data, key, value) {
+        DC_AUTO(dc_secret_free) char *line = NULL;
+
+        if (secret_line(value, &line, err) != 0 || dc_header_check(line, err) != 0)
+            return dc_wrap(err, "Secret %s (spec.http.secretExtraHeaders), key %s", name, key);
+        if (c->n_headers == DC_MAX_HEADERS)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "spec.http.secretExtraHeaders: more than %d headers",
+                           DC_MAX_HEADERS);
+        c->header[c->n_headers++] = dc_steal(line);
+    }
+    return 0;
+}
+
+/* All keys, byte for byte, as kubelet gives them to the driver. They travel as text. */
+static int take_driver_secret(json_t **texts, const struct dc_need *need, json_t *data,
+                              struct dc_err *err)
+{
+    const char *key;
+    json_t *value;
+
+    wipe_texts(texts);
+    *texts = json_object();
+    json_object_foreach (data, key, value) {
+        DC_AUTO(dc_secret_free) char *text = NULL;
+
+        if (secret_text(value, SECRET_MAX_BYTES, &text, err) == 0 &&
+            json_object_set_new(*texts, key, json_string(text)) != 0)
+            (void)dc_fail(err, DC_BAD_INPUT, 0, "it is not text in UTF-8");
+        if (err->kind != DC_OK)
+            return dc_wrap(err, "Secret %s/%s, which the volume's driver needs, key %s",
+                           need->ns, need->name, key);
+    }
+    return *texts ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "Secret %s/%s", need->ns, need->name);
+}
+
+int dc_credentials_take(struct dc_credentials *c, const struct dc_need *need,
+                        const json_t *object, struct dc_err *err)
+{
+    json_t *data = json_object_get(object, "data");
+
+    switch (need->kind) {
+    case DC_NEEDS_LOGIN:
+        return take_login(c, need, data, err);
+    case DC_NEEDS_CA:
+        return take_ca(c, need, data, err);
+    case DC_NEEDS_HEADERS:
+        return take_headers(c, need->name, data, err);
+    case DC_NEEDS_STAGE:
+        return take_driver_secret(&c->stage, need, data, err);
+    case DC_NEEDS_PUBLISH:
+        return take_driver_secret(&c->publish, need, data, err);
+    case DC_NEEDS_COPIED_STAGE:
+        return take_driver_secret(&c->copied_stage, need, data, err);
+    case DC_NEEDS_COPIED_PUBLISH:
+        return take_driver_secret(&c->copied_publish, need, data, err);
+    }
+    return dc_fail(err, DC_INTERNAL, 0, "a need of kind %d", (int)need->kind);
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * agents/device_clone.h - a worker pod reads a user's Block volume from a clone that the driver makes.
+ *
+ * kubelet knows a volume by its handle, and stages a device once, in a directory that is named after the first
+ * PersistentVolume (v1.36: GenerateMapVolumeFunc, csi_block.go). Had a pod of ours the second PersistentVolume, and the
+ * user's pod came to the same node, that pod would be published from a directory where nothing is staged, and never start.
+ * Nothing holds the user's pod back, so no node gets the second PersistentVolume: its claim is only cloned from.
+ *
+ *     the second volume's claim is Bound -> CREATE a claim with it as dataSource -> BIND its volume -> the pod has that
+ *
+ * The clone belongs to that claim, and goes with it. Where the driver makes none, the pod has the second volume.
+ */
+#pragma once
+#include <stdint.h>
+
+#include "base/json.h"
+#include "plan/observed_source.h"
+#include "runtime/names.h"
+#include "runtime/reconciler.h"
+#include "runtime/view.h"
+
+#define DC_DEVICE_CLONE_NAME_SIZE (DC_UID_SIZE + 8)
+
+/* Borrowed. */
+struct dc_device_clone_spec {
+    struct dc_view *view;
+    const json_t *claim;  /* of the second PersistentVolume        */
+    const json_t *volume; /* the user's PersistentVolume           */
+    int64_t generation;   /* of an export, for the clone's label   */
+};
+
+enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec);
+
+/* Add the request for CREATE or BIND. */
+void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_outcome *out);
+
+/* The clone of this claim, however far it is; NULL: there is none. */
+const json_t *dc_device_clone_find(struct dc_view *view, const json_t *claim);
+/* The name of the claim that the pod has to mount. */
+const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
+                                   char name[DC_DEVICE_CLONE_NAME_SIZE]);

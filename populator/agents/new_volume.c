@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/new_volume.c - marks, binds and returns the volumes of hidden claims. */
+#include "agents/new_volume.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "kube/patch.h"
+#include "runtime/names.h"
+
+/* Clocks of two API servers may differ: what is older than a claim by more was not made for it. */
+#define CLOCKS_DIFFER_MS 60000
+
+/* --- A claim that only its own volume is bound to --- */
+
+/* The annotation came before the field, and has precedence: GetPersistentVolumeClass(). */
+static const char *class_of(const json_t *volume)
+{
+    const char *old = dc_json_annotation(volume, "volume.beta.kubernetes.io/storage-class");
+
+    return old ? old : dc_json_text_or_empty(volume, "spec.storageClassName");
+}
+
+static void add_available_key(const json_t *volume, struct dc_keys *ret)
+{
+    if (!dc_json_at(volume, "spec.claimRef") &&
+        dc_json_text_is(volume, "status.phase", "Available"))
+        dc_keys_add(ret, NULL, class_of(volume));
+}
+
+bool dc_new_volume_at_risk(struct dc_view *view, const char *class)
+{
+    static const struct dc_index available = {DC_KUBE_PV, add_available_key};
+    const json_t *c = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, class);
+
+    return !dc_json_text_is(c, "volumeBindingMode", "WaitForFirstConsumer") &&
+           dc_view_count(view, &available, NULL, class) > 0;
+}
+
+bool dc_new_volume_is_retained(struct dc_view *view, const char *class)
+{
+    return !dc_json_text_is(dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, class),
+                            "reclaimPolicy", "Delete");
+}
+
+bool dc_new_volume_announce(json_t *annotations, const char *provisioner)
+{
+    return dc_json_put(annotations, DC_NOTE_PROVISIONER, json_string(provisioner)) &&
+           dc_json_put(annotations, DC_NOTE_BETA_PROVISIONER, json_string(provisioner));
+}
+
+bool dc_new_volume_mark(json_t *annotations, const char *provisioner)
+{
+    return dc_json_put(annotations, DC_NOTE_BIND_COMPLETED, json_string("not yet")) &&
+           (!provisioner || dc_new_volume_announce(annotations, provisioner));
+}
+
+bool dc_new_volume_is_awaited(const json_t *claim)
+{
+    return dc_json_annotation(claim, DC_NOTE_BIND_COMPLETED) &&
+           !dc_json_text_or_empty(claim, "spec.volumeName")[0];
+}
+
+bool dc_new_volume_is_deferred(const json_t *claim)
+{
+    return dc_new_volume_is_awaited(claim) && !dc_json_annotation(claim, DC_NOTE_PROVISIONER);
+}
+
+void dc_new_volume_ask(const json_t *claim, const char *provisioner, struct dc_outcome *out)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+
+    dc_kube_patch_test_identity(&patch, claim, false);
+    dc_kube_patch_add(&patch, json_string(provisioner), "metadata", "annotations",
+                      DC_NOTE_PROVISIONER);
+    dc_kube_patch_add(&patch, json_string(provisioner), "metadata", "annotations",
+                      DC_NOTE_BETA_PROVISIONER);
+    dc_patch(out, DC_KUBE_PVC, claim, &patch);
+}
+
+/* By the UID of its claim, or by the name of one that it is only reserved for. */
+static void add_claim_key(const json_t *volume, struct dc_keys *ret)
+{
+    const json_t *claim = dc_json_at(volume, "spec.claimRef");
+    const char *uid = dc_json_str(claim, "uid");
+
+    dc_keys_add(ret, NULL, uid ? uid : dc_json_str(claim, "name"));
+}
+
+static const json_t *find_volume(struct dc_view *view, const char *uid_or_name)
+{
+    static const struct dc_index by_claim = {DC_KUBE_PV, add_claim_key};
+
+    return json_array_get(dc_view_find(view, &by_claim, NULL, uid_or_name), 0);
+}
+
+const json_t *dc_new_volume_find(struct dc_view *view, const json_t *claim)
+{
+    const char *uid = dc_json_text_or_empty(claim, "metadata.uid");
+
+    return uid[0] ? find_volume(view, uid) : NULL;
+}
+
+void dc_new_volume_bind(const json_t *claim, const json_t *volume, struct dc_outcome *out)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+    const char *mark = dc_json_annotation(claim, DC_NOTE_BIND_COMPLETED);
+
+    dc_kube_patch_test_identity(&patch, claim, false);
+    dc_kube_patch_test(&patch, json_string(mark ? mark : ""), "metadata", "annotations",
+                       DC_NOTE_BIND_COMPLETED);
+    dc_kube_patch_remove(&patch, "metadata", "annotations", DC_NOTE_BIND_COMPLETED);
+    dc_kube_patch_add(&patch, json_string(dc_json_text_or_empty(volume, "metadata.name")),
+                      "spec", "volumeName");
+    dc_patch(out, DC_KUBE_PVC, claim, &patch);
+}
+
+/* --- A volume of somebody else --- */
+
+static bool is_older(const json_t *volume, const json_t *claim)
+{
+    int64_t made, asked;
+
+    return dc_clock_parse(dc_json_text_or_empty(volume, "metadata.creationTimestamp"), &made) &&
+           dc_clock_parse(dc_json_text_or_empty(claim, "metadata.creationTimestamp"), &asked) &&
+           made + CLOCKS_DIFFER_MS < asked;
+}
+
+/*
+ * A provisioner makes the PersistentVolume with the claim in it and with its own name as an annotation
+ * (sig-storage-lib-external-provisioner, provisionClaimOperation), by which it knows what it may
+ * delete. Names prove nothing: they are an option of the provisioner. kube-controller-manager notes
+ * what it has bound by its own choice (component-helpers, GetBindVolumeToClaim).
+ */
+bool dc_volume_is_foreign(const json_t *volume, const json_t *claim)
+{
+    const char *uid = dc_json_text_or_empty(claim, "metadata.uid");
+
+    if (!uid[0] || !dc_json_text_is(volume, "spec.claimRef.uid", uid))
+        return false;
+    return dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER) ||
+           !dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) || is_older(volume, claim);
+}
+
+bool dc_volume_is_returned(const json_t *volume, const char *volumes_ns, const char **ret_uid)
+{
+    const size_t prefix = strlen(DC_RETURNED_NAME_PREFIX);
+    const char *name = dc_json_text_or_empty(volume, "spec.claimRef.name");
+
+    if (strncmp(name, DC_RETURNED_NAME_PREFIX, prefix) != 0 ||
+        !dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns))
+        return false;
+    *ret_uid = name + prefix;
+    return true;
+}
+
+void dc_volume_return(const json_t *volume, const json_t *claim, const char *uid,
+                      struct dc_outcome *out)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+
+    dc_kube_patch_test_identity(&patch, volume, false);
+    dc_kube_patch_test(&patch, json_string(dc_json_text_or_empty(claim, "metadata.uid")),
+                       "spec", "claimRef", "uid");
+    /* Without a UID: a claim that is not there yet, and so no reason to reclaim the volume. */
+    dc_kube_patch_replace(&patch,
+                          json_pack("{ss ss ss so}", "apiVersion", "v1", "kind",
+                                    "PersistentVolumeClaim", "namespace",
+                                    dc_json_text_or_empty(claim, "metadata.namespace"), "name",
+                                    json_sprintf(DC_RETURNED_NAME_PREFIX "%s", uid)),
+                          "spec", "claimRef");
+    dc_patch(out, DC_KUBE_PV, volume, &patch);
+}
+
+void dc_volume_free(const json_t *volume, struct dc_outcome *out)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+
+    dc_kube_patch_test_identity(&patch, volume, false);
+    dc_kube_patch_test(&patch, json_string(dc_json_text_or_empty(volume, "spec.claimRef.name")),
+                       "spec", "claimRef", "name");
+    dc_kube_patch_remove(&patch, "spec", "claimRef");
+    if (dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER))
+        dc_kube_patch_remove(&patch, "metadata", "annotations", DC_NOTE_BOUND_BY_CONTROLLER);
+    dc_patch(out, DC_KUBE_PV, volume, &patch);
+}
+
+const json_t *dc_volume_find_returned(struct dc_view *view, const char *uid)
+{
+    char name[DC_RETURNED_NAME_SIZE];
+
+    (void)snprintf(name, sizeof name, DC_RETURNED_NAME_PREFIX "%s", uid);
+    return find_volume(view, name);
+}

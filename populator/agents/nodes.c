@@ -1,0 +1,348 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * agents/nodes.c - chooses the node on which a volume is filled, read or created.
+ *
+ * A node counts if it has a ready agent and the volume's CSI driver, can reach the volume (or is
+ * one that the class allows), and is not gone for good. A volume that attaches needs a free slot.
+ */
+#include "agents/nodes.h"
+
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agents/pods.h"
+#include "base/json.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "runtime/names.h"
+
+/* Kubernetes documentation, "Non-graceful node shutdown". */
+#define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
+/* Kubernetes documentation, "Taint based Evictions": from the node controller, by the condition Ready. */
+#define NOT_READY   "node.kubernetes.io/not-ready"
+#define UNREACHABLE "node.kubernetes.io/unreachable"
+
+static bool is_one_of(const json_t *values, const char *value)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (values, i, item)
+        if (json_string_value(item) && strcmp(json_string_value(item), value) == 0)
+            return true;
+    return false;
+}
+
+/* Gt and Lt: both sides are whole numbers. */
+static bool compare_numbers(const json_t *values, const char *value, bool greater)
+{
+    const char *bound = json_string_value(json_array_get(values, 0));
+    long long a, b;
+
+    if (!bound || !value)
+        return false;
+    a = strtoll(value, NULL, 10);
+    b = strtoll(bound, NULL, 10);
+    return greater ? a > b : a < b;
+}
+
+static bool matches_expression(const json_t *expression, const char *value)
+{
+    const char *op = dc_json_text_or_empty(expression, "operator");
+    const json_t *values = json_object_get(expression, "values");
+
+    if (strcmp(op, "In") == 0)
+        return value && is_one_of(values, value);
+    if (strcmp(op, "NotIn") == 0)
+        return !value || !is_one_of(values, value);
+    if (strcmp(op, "Exists") == 0)
+        return value;
+    if (strcmp(op, "DoesNotExist") == 0)
+        return !value;
+    if (strcmp(op, "Gt") == 0 || strcmp(op, "Lt") == 0)
+        return compare_numbers(values, value, op[0] == 'G');
+    return false;
+}
+
+static bool term_matches(const json_t *term, const json_t *node)
+{
+    const json_t *expression, *expressions = json_object_get(term, "matchExpressions");
+    const json_t *fields = json_object_get(term, "matchFields");
+    size_t i;
+
+    if (json_array_size(expressions) + json_array_size(fields) == 0)
+        return false; /* an empty term matches nothing */
+    json_array_foreach (expressions, i, expression)
+        if (!matches_expression(expression,
+                                dc_json_label(node, dc_json_text_or_empty(expression, "key"))))
+            return false;
+    json_array_foreach (fields, i, expression)
+        if (!matches_expression(expression, dc_json_str(node, "metadata.name")))
+            return false; /* metadata.name is the only field there is */
+    return true;
+}
+
+bool dc_node_matters(const json_t *old, const json_t *now)
+{
+    return !json_equal(dc_json_at(old, "metadata.labels"),
+                       dc_json_at(now, "metadata.labels")) ||
+           !json_equal(json_object_get(old, "spec"), json_object_get(now, "spec"));
+}
+
+bool dc_node_gone(const json_t *node)
+{
+    return !node || dc_json_find(dc_json_at(node, "spec.taints"), "key", OUT_OF_SERVICE);
+}
+
+bool dc_node_down(const json_t *node)
+{
+    const json_t *taints = dc_json_at(node, "spec.taints");
+
+    return !node || dc_json_find(taints, "key", NOT_READY) ||
+           dc_json_find(taints, "key", UNREACHABLE);
+}
+
+enum dc_node_standing dc_node_standing(const json_t *node)
+{
+    static const char own[] = "node.kubernetes.io/";
+    bool cordoned = dc_json_bool(node, "spec.unschedulable");
+    const json_t *taint;
+    size_t i;
+
+    if (dc_node_down(node))
+        return DC_NODE_DOWN;
+    json_array_foreach (dc_json_at(node, "spec.taints"), i, taint) {
+        if (dc_json_text_is(taint, "effect", "PreferNoSchedule"))
+            continue;
+        if (strncmp(dc_json_text_or_empty(taint, "key"), own, sizeof own - 1) != 0)
+            return DC_NODE_TAINTED;
+        cordoned = true;
+    }
+    return cordoned ? DC_NODE_CORDONED : DC_NODE_USABLE;
+}
+
+bool dc_volume_fits_node(const json_t *volume, const json_t *node)
+{
+    const json_t *terms = dc_json_at(volume, "spec.nodeAffinity.required.nodeSelectorTerms");
+    const json_t *term;
+    size_t i;
+
+    if (!terms)
+        return true;
+    json_array_foreach (terms, i, term)
+        if (term_matches(term, node))
+            return true;
+    return false;
+}
+
+static void add_volume_key(const json_t *attachment, struct dc_keys *ret)
+{
+    const char *of;
+
+    if (!dc_is_ours(attachment, &of))
+        dc_keys_add(ret, NULL, dc_json_str(attachment, "spec.source.persistentVolumeName"));
+}
+
+const char *dc_attached_to(struct dc_view *view, const char *volume)
+{
+    static const struct dc_index by_volume = {DC_KUBE_VOLUMEATTACHMENT, add_volume_key};
+    const json_t *attachment = json_array_get(dc_view_find(view, &by_volume, NULL, volume), 0);
+
+    return attachment ? dc_json_text_or_empty(attachment, "spec.nodeName") : NULL;
+}
+
+/* The API's default is true, and so it is where there is no CSIDriver object. */
+bool dc_attach_needed(struct dc_view *view, const json_t *v)
+{
+    const char *name = dc_json_str(v, "spec.csi.driver");
+    const json_t *driver = name ? dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, name) : NULL;
+
+    return name && !json_is_false(dc_json_at(driver, "spec.attachRequired"));
+}
+
+/* --- Choosing a node --- */
+
+/* The driver's entry in a CSINode; NULL: kubelet knows no such driver there. */
+static const json_t *driver_on(const json_t *csinode, const char *driver)
+{
+    return dc_json_find(dc_json_at(csinode, "spec.drivers"), "name", driver);
+}
+
+/* The driver's name takes the place of a namespace. */
+static void add_slot_keys(const json_t *attachment, struct dc_keys *ret)
+{
+    const char *driver = dc_json_text_or_empty(attachment, "spec.attacher");
+
+    dc_keys_add(ret, driver, dc_json_str(attachment, "spec.nodeName"));
+}
+
+static const struct dc_index by_slot = {DC_KUBE_VOLUMEATTACHMENT, add_slot_keys};
+
+/* As the scheduler counts: what is attached by this driver, against what it can take. */
+static bool has_slot(struct dc_view *view, const json_t *entry, const char *driver,
+                     const char *node)
+{
+    int64_t most = dc_json_int(entry, "allocatable.count");
+
+    return most <= 0 || dc_view_count(view, &by_slot, driver, node) < (size_t)most;
+}
+
+static bool is_term_met(const json_t *term, const json_t *node)
+{
+    const json_t *expression, *value;
+    size_t i, k;
+
+    json_array_foreach (json_object_get(term, "matchLabelExpressions"), i, expression) {
+        const char *label = dc_json_label(node, dc_json_text_or_empty(expression, "key"));
+        bool found = false;
+
+        json_array_foreach (json_object_get(expression, "values"), k, value)
+            found = found || (label && json_is_string(value) &&
+                              strcmp(json_string_value(value), label) == 0);
+        if (!found)
+            return false;
+    }
+    return true;
+}
+
+/* allowedTopologies of a StorageClass, v1: terms are ORed, expressions in one ANDed. */
+static bool is_allowed(const json_t *class, const json_t *node)
+{
+    const json_t *terms = json_object_get(class, "allowedTopologies"), *term;
+    size_t i;
+
+    if (json_array_size(terms) == 0)
+        return true;
+    json_array_foreach (terms, i, term)
+        if (is_term_met(term, node))
+            return true;
+    return false;
+}
+
+static bool can_reach_volume(struct dc_view *view, const json_t *volume, const char *name,
+                             const json_t *node)
+{
+    const char *driver = dc_json_text_or_empty(volume, "spec.csi.driver");
+
+    return dc_volume_fits_node(volume, node) &&
+           driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, name), driver);
+}
+
+static bool is_suitable_node(struct dc_view *view, const struct dc_node_needs *needs,
+                             const char *name, const json_t *node)
+{
+    if (dc_node_gone(node) || !is_allowed(needs->class, node))
+        return false;
+    if (needs->volume && !dc_volume_fits_node(needs->volume, node))
+        return false;
+    if (needs->other && !can_reach_volume(view, needs->other, name, node))
+        return false;
+    return !needs->driver[0] ||
+           driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, name), needs->driver);
+}
+
+/* FNV-1a, 32 bits: each claim prefers its own node, whichever others there are. */
+static uint32_t rank_node(const char *uid, const char *name)
+{
+    uint32_t hash = 2166136261u;
+
+    for (const char *s = name; *s; s++)
+        hash = (hash ^ (uint8_t)*s) * 16777619u;
+    for (const char *s = uid; *s; s++)
+        hash = (hash ^ (uint8_t)*s) * 16777619u;
+    hash = (hash ^ hash >> 16) * 0x85ebca6bu; /* its high bits are those that count */
+    return hash ^ hash >> 13;
+}
+
+struct candidate {
+    const char *name;
+    struct dc_node_rank rank;
+};
+
+/* By rank; then those behind `after`, in a round; then by the claim's own order, or by name. */
+static bool is_better(const struct dc_node_needs *needs, const struct candidate *a,
+                      const struct candidate *best)
+{
+    bool round = strcmp(a->name, needs->after) <= 0;
+    bool best_round = strcmp(best->name, needs->after) <= 0;
+
+    if (!best->name[0])
+        return true;
+    for (size_t i = 0; i < DC_LEN(a->rank.by); i++)
+        if (a->rank.by[i] != best->rank.by[i])
+            return a->rank.by[i] < best->rank.by[i];
+    if (round != best_round)
+        return best_round;
+    if (needs->spread)
+        return rank_node(needs->spread, a->name) > rank_node(needs->spread, best->name);
+    return strcmp(a->name, best->name) < 0;
+}
+
+static void add_same_key(const json_t *object, struct dc_keys *ret)
+{
+    (void)object;
+    dc_keys_add(ret, NULL, DC_ANY_NODE);
+}
+
+/* Only a node that is full wakes the entry when one of its attachments changes. */
+static bool has_slot_or_follow(struct dc_view *view, struct dc_view *quiet, const char *driver,
+                               const char *node)
+{
+    return dc_node_has_slot(quiet, driver, node) || dc_node_has_slot(view, driver, node);
+}
+
+/*
+ * What is read of each node is read through a view that wakes nobody, and the entry depends on all agents and CSINodes
+ * instead: otherwise each of thousands of claims would remember each node.
+ */
+const char *dc_choose_node(struct dc_view *view, const struct dc_node_needs *needs)
+{
+    static const struct dc_index csinodes = {DC_KUBE_CSINODE, add_same_key};
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_view_open(view->caches, view->config);
+    const json_t *nodes = dc_view_all(view, DC_KUBE_NODE), *node;
+    struct candidate best = {.name = ""};
+    size_t i;
+
+    if (!needs->agentless && dc_count_agents(view, DC_ANY_NODE, !needs->unready) == 0)
+        return "";
+    if (needs->driver[0] || needs->other)
+        (void)dc_view_count(view, &csinodes, NULL, DC_ANY_NODE);
+    json_array_foreach (nodes, i, node) {
+        struct candidate next = {.name = dc_name(node)};
+        bool has_agent = !needs->agentless && dc_count_agents(&quiet, next.name, true) > 0;
+
+        if (!has_agent && !needs->agentless &&
+            !(needs->unready && dc_count_agents(&quiet, next.name, false) > 0))
+            continue;
+        if (needs->rank)
+            next.rank = needs->rank(needs->arg, node, has_agent);
+        else
+            next.rank.by[0] = dc_node_standing(node);
+        if (is_better(needs, &next, &best) &&
+            is_suitable_node(&quiet, needs, next.name, node) &&
+            (!needs->attaches || has_slot_or_follow(view, &quiet, needs->driver, next.name)))
+            best = next;
+    }
+    return best.name;
+}
+
+bool dc_node_has_slot(struct dc_view *view, const char *driver, const char *node)
+{
+    return has_slot(view, driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, node), driver),
+                    driver, node);
+}
+
+bool dc_volume_stranded(struct dc_view *view, const json_t *volume)
+{
+    const json_t *node;
+    size_t i;
+
+    if (!dc_json_at(volume, "spec.nodeAffinity.required.nodeSelectorTerms"))
+        return false;
+    const json_t *nodes = dc_view_all(view, DC_KUBE_NODE);
+    json_array_foreach (nodes, i, node)
+        if (!dc_node_gone(node) && dc_volume_fits_node(volume, node))
+            return false;
+    return true;
+}

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/pods.c - reads pods and the Events about them. Pod v1, Kubernetes API reference v1.36. */
+#include "agents/pods.h"
+
+#include <stdint.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "base/num.h"
+#include "kube/cache.h"
+#include "runtime/names.h"
+#include "runtime/runtime.h"
+
+/* --- Agents and workers --- */
+
+#define AGENT_PORT_NAME "fills"
+
+static int agent_port(const json_t *pod)
+{
+    const json_t *container;
+    size_t i;
+
+    json_array_foreach (dc_json_at(pod, "spec.containers"), i, container) {
+        const json_t *port =
+            dc_json_find(json_object_get(container, "ports"), "name", AGENT_PORT_NAME);
+
+        if (port)
+            return (int)dc_json_int(port, "containerPort");
+    }
+    return 0;
+}
+
+bool dc_agent_pod_ready(const json_t *pod, struct dc_agent_pod *ret)
+{
+    struct dc_agent_pod found = {
+        .node = dc_json_text_or_empty(pod, "spec.nodeName"),
+        .address = dc_json_text_or_empty(pod, "status.podIP"),
+        .port = agent_port(pod),
+        .pod = pod,
+    };
+
+    if (!found.node[0] || !found.address[0] || found.port <= 0 || found.port > UINT16_MAX)
+        return false;
+    if (dc_json_is_deleting(pod) || !dc_json_has_condition(pod, "Ready"))
+        return false;
+    *ret = found;
+    return true;
+}
+
+/* One that runs listens soon: what comes before that is tried again, which costs less than probes. */
+bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret)
+{
+    const json_t *status = json_array_get(dc_json_at(pod, "status.containerStatuses"), 0);
+    struct dc_agent_pod found = {
+        .node = dc_json_text_or_empty(pod, "spec.nodeName"),
+        .address = dc_json_text_or_empty(pod, "status.podIP"),
+        .port = agent_port(pod),
+        .hidden_uid = dc_json_label(pod, DC_LABEL_HIDDEN_CLAIM_UID),
+        .pod = pod,
+    };
+
+    if (!found.address[0] || found.port <= 0 || found.port > UINT16_MAX || !found.hidden_uid)
+        return false;
+    if (dc_json_is_deleting(pod) || !dc_json_at(status, "state.running"))
+        return false;
+    *ret = found;
+    return true;
+}
+
+static bool is_agent(const json_t *pod)
+{
+    const char *name = dc_json_label(pod, "app.kubernetes.io/name");
+
+    return name && strcmp(name, "decant-node") == 0;
+}
+
+static void add_agent_keys(const json_t *pod, struct dc_keys *ret)
+{
+    if (!is_agent(pod))
+        return;
+    dc_keys_add(ret, dc_namespace(pod), DC_ANY_NODE);
+    dc_keys_add(ret, dc_namespace(pod), dc_json_str(pod, "spec.nodeName"));
+}
+
+static void add_ready_agent_keys(const json_t *pod, struct dc_keys *ret)
+{
+    struct dc_agent_pod agent;
+
+    if (dc_agent_pod_ready(pod, &agent))
+        add_agent_keys(pod, ret);
+}
+
+static const struct dc_index agents = {DC_KUBE_POD, add_agent_keys};
+static const struct dc_index ready_agents = {DC_KUBE_POD, add_ready_agent_keys};
+
+bool dc_is_agent(const struct dc_runtime_config *config, const json_t *pod)
+{
+    return is_agent(pod) && strcmp(dc_namespace(pod), config->ns) == 0;
+}
+
+bool dc_is_worker(const struct dc_runtime_config *config, const json_t *pod)
+{
+    const char *by = dc_json_label(pod, DC_LABEL_MANAGED_BY);
+
+    return by && strcmp(by, DC_CONTROLLER) == 0 &&
+           strcmp(dc_namespace(pod), config->volumes_ns) == 0;
+}
+
+const json_t *dc_ready_agents(struct dc_view *view)
+{
+    return dc_view_find(view, &ready_agents, view->config->ns, DC_ANY_NODE);
+}
+
+size_t dc_count_agents(struct dc_view *view, const char *node, bool ready)
+{
+    return dc_view_count(view, ready ? &ready_agents : &agents, view->config->ns, node);
+}
+
+bool dc_agent_pod_on(struct dc_view *view, const char *node, struct dc_agent_pod *ret)
+{
+    const json_t *pods = dc_view_find(view, &ready_agents, view->config->ns, node);
+
+    return dc_agent_pod_ready(json_array_get(pods, 0), ret);
+}
+
+const json_t *dc_worker_pod(struct dc_view *view, const char *name)
+{
+    const json_t *pod = dc_view_get(view, DC_KUBE_POD, view->config->volumes_ns, name);
+
+    return dc_is_worker(view->config, pod) ? pod : NULL;
+}
+
+/* --- The claims of any pod --- */
+
+bool dc_pod_runs(const json_t *pod)
+{
+    const char *phase = dc_json_text_or_empty(pod, "status.phase");
+
+    return dc_json_text_or_empty(pod, "spec.nodeName")[0] && strcmp(phase, "Succeeded") != 0 &&
+           strcmp(phase, "Failed") != 0;
+}
+
+const char *dc_pod_claim(const json_t *pod, size_t *at)
+{
+    return json_string_value(json_array_get(dc_json_at(pod, "spec.claims"), (*at)++));
+}
+
+static bool lists_claim(const json_t *list, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(json_string_value(json_array_get(list, i)), name) == 0)
+            return true;
+    return false;
+}
+
+static bool has_node(const json_t *pod)
+{
+    return dc_json_text_or_empty(pod, "spec.nodeName")[0];
+}
+
+static bool awaits_node(const json_t *pod)
+{
+    return !has_node(pod) && !dc_json_is_deleting(pod);
+}
+
+static void add_claim_keys(const json_t *pod, struct dc_keys *ret)
+{
+    const char *claim;
+
+    for (size_t at = 0; (claim = dc_pod_claim(pod, &at));)
+        dc_keys_add(ret, dc_namespace(pod), claim);
+}
+
+/* list: which of those that runtime/kinds.c gives to each pod has to name the claim. */
+static const json_t *find_pod(struct dc_view *view, const char *ns, const char *claim,
+                              bool (*counts)(const json_t *pod), const char *list)
+{
+    static const struct dc_index by_claim = {DC_KUBE_POD, add_claim_keys};
+    const json_t *pods = dc_view_find(view, &by_claim, ns, claim), *pod;
+    size_t i;
+
+    json_array_foreach (pods, i, pod)
+        if (counts(pod) && lists_claim(dc_json_at(pod, list), claim))
+            return pod;
+    return NULL;
+}
+
+const json_t *dc_pod_of_claim(struct dc_view *view, const char *ns, const char *claim,
+                              bool ended)
+{
+    return find_pod(view, ns, claim, ended ? has_node : dc_pod_runs, "spec.claims");
+}
+
+const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const char *claim)
+{
+    return find_pod(view, ns, claim, dc_pod_runs, "spec.written");
+}
+
+bool dc_pod_awaits_node(struct dc_view *view, const char *ns, const char *claim)
+{
+    return find_pod(view, ns, claim, awaits_node, "spec.claims");
+}
+
+/* --- Events --- */
+
+/* Others are in the objects' own status, or pass. */
+bool dc_is_problem(const json_t *event)
+{
+    static const char *const reasons[] = {"ProvisioningFailed", "FailedAttachVolume",
+                                          "FailedMount", "FailedMapVolume",
+                                          "FailedCreatePodSandBox"};
+    const char *reason = dc_json_text_or_empty(event, "reason");
+
+    for (size_t i = 0; i < DC_LEN(reasons); i++)
+        if (strcmp(reason, reasons[i]) == 0)
+            return true;
+    return false;
+}
+
+static void add_problem_key(const json_t *event, struct dc_keys *ret)
+{
+    if (dc_is_problem(event))
+        dc_keys_add(ret, dc_namespace(event), dc_json_str(event, "involvedObject.uid"));
+}
+
+const json_t *dc_problems_of(struct dc_view *view, const json_t *object)
+{
+    static const struct dc_index by_object = {DC_KUBE_EVENT, add_problem_key};
+
+    return object ? dc_view_find(view, &by_object, dc_namespace(object), dc_uid(object)) : NULL;
+}
+
+const char *dc_latest_problem(struct dc_view *view, const json_t *object)
+{
+    const json_t *events = dc_problems_of(view, object), *event, *latest = NULL;
+    size_t i;
+
+    json_array_foreach (events, i, event)
+        if (!latest || dc_kube_is_older(dc_json_str(latest, "metadata.resourceVersion"),
+                                        dc_json_str(event, "metadata.resourceVersion")))
+            latest = event;
+    return dc_json_text_or_empty(latest, "message");
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/pods.h - what pods say: where an agent or a worker listens, and which claims a pod uses. */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/json.h"
+#include "runtime/view.h"
+
+/* What an agent's Pod says. Borrowed from it. */
+struct dc_agent_pod {
+    const char *node, *address;
+    int port;
+    const char
+        *hidden_uid; /* of a worker: its certificate is for that hidden claim; NULL: an agent */
+    const json_t *pod;
+};
+/* False: not ready, going, or not (yet) told where it is. */
+bool dc_agent_pod_ready(const json_t *pod, struct dc_agent_pod *ret);
+/* The same of a worker's; false also: its container does not run. */
+bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret);
+/* By its labels and its namespace. NULL is allowed. */
+bool dc_is_agent(const struct dc_runtime_config *config, const json_t *pod);
+bool dc_is_worker(const struct dc_runtime_config *config, const json_t *pod);
+
+/* Our pod of this name in the hidden namespace; NULL: there is none. */
+const json_t *dc_worker_pod(struct dc_view *view, const char *name);
+/* The pods of all ready agents, an array. */
+const json_t *dc_ready_agents(struct dc_view *view);
+/* The agents on a node, or on DC_ANY_NODE. ready: only those that are. */
+#define DC_ANY_NODE "*"
+size_t dc_count_agents(struct dc_view *view, const char *node, bool ready);
+/* The ready agent on node; false: none. */
+bool dc_agent_pod_on(struct dc_view *view, const char *node, struct dc_agent_pod *ret);
+
+/* Whether it has, or may have, volumes mounted: on a node, and not ended. */
+bool dc_pod_runs(const json_t *pod);
+/* The next claim that it uses behind *at (from 0); NULL: no more. */
+const char *dc_pod_claim(const json_t *pod, size_t *at);
+/*
+ * A pod on a node that uses the claim; NULL: there is none. ended: also one that has ended, of which kubelet
+ * may still have volumes to unmount.
+ */
+const json_t *dc_pod_of_claim(struct dc_view *view, const char *ns, const char *claim,
+                              bool ended);
+/* The same, of pods that have not ended and can write to it. */
+const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const char *claim);
+
+/* Whether a pod that has no node yet names the claim. */
+bool dc_pod_awaits_node(struct dc_view *view, const char *ns, const char *claim);
+
+/* Whether an Event of the hidden namespace says why a volume or a pod waits. */
+bool dc_is_problem(const json_t *event);
+/* Those about an object, an array; NULL for NULL. */
+const json_t *dc_problems_of(struct dc_view *view, const json_t *object);
+/* What the latest of them says; "": there is none. */
+const char *dc_latest_problem(struct dc_view *view, const json_t *object);

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/settings.h - which CSI drivers agents may call, and which registries they may read without TLS. */
+#pragma once
+#include <stdbool.h>
+#include <string.h>
+
+#include "base/opts.h"
+
+/* Options of decant-controller. */
+struct dc_agent_settings {
+    bool listed_only; /* agents call no other drivers than direct_drivers */
+    struct dc_opt_list direct_drivers;
+    struct dc_opt_list plain_registries; /* that may be read without TLS */
+};
+
+/* Whether an administrator has listed the driver as one that agents may call. */
+static inline bool dc_is_listed(const struct dc_agent_settings *settings, const char *driver)
+{
+    for (size_t i = 0; i < settings->direct_drivers.n; i++)
+        if (strcmp(settings->direct_drivers.item[i], driver) == 0)
+            return true;
+    return false;
+}

@@ -1,0 +1,363 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/source.c - checks the spec of a source, and describes it to an agent. Field names: deploy/crds/imports.yaml. */
+#include "agents/source.h"
+
+#include <string.h>
+
+#include "base/json.h"
+#include "base/num.h"
+#include "net/header.h"
+
+/* The one source kind of the spec; NULL: none or more than one. */
+static const char *kind_of(const json_t *spec)
+{
+    static const char *const kinds[] = {"http", "s3", "gcs", "registry", "nbd", "blank"};
+    const char *found = NULL;
+
+    for (size_t i = 0; i < DC_LEN(kinds); i++) {
+        if (!json_object_get(spec, kinds[i]))
+            continue;
+        if (found)
+            return NULL;
+        found = kinds[i];
+    }
+    return found;
+}
+
+static bool is_bucket(const char *kind)
+{
+    return strcmp(kind, "s3") == 0 || strcmp(kind, "gcs") == 0;
+}
+
+static enum dc_bucket_store store_of(const char *kind)
+{
+    return strcmp(kind, "gcs") == 0 ? DC_STORE_GOOGLE : DC_STORE_S3;
+}
+
+/* Agents take a url with blanks and line breaks around it. */
+static const char *without_blanks(const char *url)
+{
+    return url + strspn(url, " \t\r\n");
+}
+
+static bool is_http_url(const char *url)
+{
+    return strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0;
+}
+
+/* "http://user:password@host/": it would be shown in Events and logs. */
+static bool has_userinfo(const char *url)
+{
+    const char *host = strstr(url, "://");
+
+    host = host ? host + 3 : url;
+    return memchr(host, '@', strcspn(host, "/?#")) != NULL;
+}
+
+static int check_http(const json_t *http, struct dc_err *err)
+{
+    const char *url = without_blanks(dc_json_text_or_empty(http, "url"));
+    const json_t *line;
+    size_t i;
+
+    /* No more of it than that: there may be a password behind. */
+    if (!is_http_url(url))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.http.url begins with \"%.*s\": expected http:// or https://",
+                       (int)DC_MIN(strcspn(url, ":/?#@"), (size_t)8), url);
+    if (has_userinfo(url))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.http.url holds a user name: put it and the password in a Secret "
+                       "(keys accessKeyId, secretKey) named by spec.http.secretRef");
+    size_t n = json_array_size(json_object_get(http, "extraHeaders"));
+    if (n > DC_MAX_HEADERS ||
+        json_array_size(json_object_get(http, "secretExtraHeaders")) > DC_MAX_HEADERS)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.http has more than %d extraHeaders or secretExtraHeaders",
+                       DC_MAX_HEADERS);
+    json_array_foreach (json_object_get(http, "extraHeaders"), i, line)
+        if (dc_header_check(json_string_value(line), err) != 0)
+            return dc_wrap(err, "spec.http.extraHeaders");
+    return 0;
+}
+
+/* What an Import and an Upload have alike, and only a claim of the other volumeMode can have. */
+static int check_content(const json_t *spec, bool block, struct dc_err *err)
+{
+    const char *content = dc_json_text_or_empty(spec, "contentType");
+    const char *nodes = dc_json_text_or_empty(spec, "deviceNodes");
+    bool archive = strcmp(content, "archive") == 0;
+
+    if (content[0] && !archive && strcmp(content, "kubevirt") != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.contentType is \"%s\": expected kubevirt or archive", content);
+    if (archive && block)
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "spec.contentType archive is unpacked into a file system: make the claim "
+            "again with volumeMode Filesystem, or use contentType kubevirt");
+    if (nodes[0] && strcmp(nodes, "create") != 0 && strcmp(nodes, "refuse") != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.deviceNodes is \"%s\": expected refuse or create", nodes);
+    return 0;
+}
+
+static struct dc_image_choice choice_of(const json_t *registry)
+{
+    return (struct dc_image_choice){.platform = dc_json_str(registry, "platform.architecture"),
+                                    .disk = dc_json_str(registry, "disk")};
+}
+
+static int check_registry(const json_t *registry, struct dc_err *err)
+{
+    const struct dc_image_choice choice = choice_of(registry);
+    const char *url = dc_json_text_or_empty(registry, "url");
+    char image[DC_REGISTRY_URL];
+
+    if (strncmp(url, "oci-archive:", strlen("oci-archive:")) == 0)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "spec.registry.url is an oci-archive, which is not supported yet; push "
+                       "the image to a registry, and use docker://HOST/NAME:TAG");
+    if (dc_reference_source_url(url, &choice, false, image, err) != 0)
+        return dc_wrap(err, "spec.registry");
+    return 0;
+}
+
+static int check_bucket(const char *kind, const json_t *bucket, struct dc_err *err)
+{
+    const char *url = dc_json_text_or_empty(bucket, "url");
+    char checked[DC_OBJECT_URL];
+
+    if (has_userinfo(url))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.%s.url holds a user name: put the keys in a Secret named by "
+                       "spec.%s.secretRef",
+                       kind, kind);
+    return dc_object_url_of(store_of(kind), url, checked, err) == 0
+               ? 0
+               : dc_wrap(err, "spec.%s", kind);
+}
+
+static int check_nbd(const json_t *nbd, struct dc_err *err)
+{
+    const char *url = without_blanks(dc_json_text_or_empty(nbd, "url"));
+
+    if (strncmp(url, "nbd://", 6) != 0 && strncmp(url, "nbds://", 7) != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.nbd.url: expected nbd://HOST/EXPORT or nbds://HOST/EXPORT");
+    return 0;
+}
+
+static int check_exact(const json_t *spec, const char *kind, struct dc_err *err)
+{
+    const json_t *exact = json_object_get(spec, "exact");
+
+    if (exact && (strcmp(kind, "blank") == 0 || strcmp(kind, "nbd") == 0))
+        return dc_fail(err, DC_BAD_INPUT, 0, "spec.exact does not go with %s; leave it out",
+                       kind);
+    return 0;
+}
+
+static int check_import(const json_t *spec, bool block, struct dc_err *err)
+{
+    const char *kind = kind_of(spec);
+
+    if (!kind)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec must have exactly one of http, s3, gcs, registry, nbd, blank");
+    bool registry = strcmp(kind, "registry") == 0;
+    if (check_content(spec, block, err) != 0 || check_exact(spec, kind, err) != 0)
+        return -1;
+    if (strcmp(kind, "http") == 0)
+        return check_http(json_object_get(spec, "http"), err);
+    if (is_bucket(kind))
+        return check_bucket(kind, json_object_get(spec, kind), err);
+    if (dc_json_text_is(spec, "contentType", "archive"))
+        return dc_fail(err, DC_BAD_INPUT, 0, "spec.%s has no archive: leave contentType out",
+                       kind);
+    if (strcmp(kind, "nbd") == 0)
+        return check_nbd(json_object_get(spec, kind), err);
+    return registry ? check_registry(json_object_get(spec, kind), err) : 0;
+}
+
+static int check_clone(const json_t *spec, struct dc_err *err)
+{
+    const char *kind = dc_json_text_or_empty(spec, "source.kind");
+    const char *strategy = dc_json_text_or_empty(spec, "strategy");
+
+    if (strcmp(kind, "PersistentVolumeClaim") != 0 && strcmp(kind, "VolumeSnapshot") != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.source.kind is \"%s\": expected PersistentVolumeClaim or "
+                       "VolumeSnapshot",
+                       kind);
+    if (!dc_json_text_or_empty(spec, "source.name")[0])
+        return dc_fail(err, DC_BAD_INPUT, 0, "spec.source.name is missing");
+    if (strategy[0] && strcmp(strategy, "csi") != 0 && strcmp(strategy, "copy") != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.strategy is \"%s\": expected csi or copy, or leave it out",
+                       strategy);
+    return 0;
+}
+
+int dc_source_check(const char *kind, const json_t *spec, bool block, struct dc_err *err)
+{
+    if (strcmp(kind, "Import") == 0)
+        return check_import(spec, block, err);
+    if (strcmp(kind, "Upload") == 0)
+        return check_content(spec, block, err);
+    if (strcmp(kind, "Clone") == 0)
+        return check_clone(spec, err);
+    return dc_fail(err, DC_UNSUPPORTED, 0, "sources of kind %s are not supported yet", kind);
+}
+
+bool dc_source_node_pulls(const json_t *spec)
+{
+    return dc_json_text_is(spec, "registry.pullMethod", "node");
+}
+
+static char *empty_if_null(const char *s)
+{
+    /* protobuf-c has no const; the message is only packed. */
+    return (char *)(uintptr_t)(s ? s : "");
+}
+
+void dc_source_message_copy(const Decant__V1alpha1__Volume *volume, struct dc_source_message *m)
+{
+    decant__v1alpha1__volume_source__init(&m->volume);
+    m->volume.volume = (Decant__V1alpha1__Volume *)(uintptr_t)volume; /* only packed */
+    m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
+    m->source.volume = &m->volume;
+    m->content = DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
+}
+
+void dc_source_message_remote(Decant__V1alpha1__RemoteSource *remote,
+                              struct dc_source_message *m)
+{
+    m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_REMOTE;
+    m->source.remote = remote;
+    m->content = DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
+}
+
+static bool is_listed(const struct dc_plain_registries *hosts, const char *url)
+{
+    struct dc_reference image;
+    struct dc_err ignored = {0};
+    const json_t *host;
+    size_t i;
+
+    if (!hosts || dc_reference_parse(url, &image, &ignored) != 0)
+        return false;
+    const json_t *insecure = dc_json_at(hosts->config, "spec.insecureRegistries");
+    for (i = 0; i < hosts->given->n; i++)
+        if (dc_reference_is_at(&image, hosts->given->item[i]))
+            return true;
+    json_array_foreach (insecure, i, host)
+        if (json_is_string(host) && dc_reference_is_at(&image, json_string_value(host)))
+            return true;
+    return false;
+}
+
+static void registry_message(const json_t *registry, const struct dc_credentials *c,
+                             const struct dc_plain_registries *plain,
+                             struct dc_source_message *m)
+{
+    const char *url = dc_json_text_or_empty(registry, "url");
+    const struct dc_image_choice choice = choice_of(registry);
+    struct dc_err checked = {0}; /* by dc_source_check(); an agent refuses what is not */
+
+    decant__v1alpha1__registry_source__init(&m->registry);
+    m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY;
+    m->source.registry = &m->registry;
+    (void)dc_reference_source_url(url, &choice, is_listed(plain, url), m->image, &checked);
+    m->registry.image = m->image;
+    m->registry.user = empty_if_null(c->user);
+    m->registry.password = empty_if_null(c->password);
+    m->registry.ca_bundle = empty_if_null(c->ca_pem);
+}
+
+static Decant__V1alpha1__FileStat *stat_message(const json_t *from,
+                                                Decant__V1alpha1__FileStat *to)
+{
+    if (!from)
+        return NULL;
+    decant__v1alpha1__file_stat__init(to);
+    to->uid = (uint32_t)dc_json_int(from, "uid");
+    to->gid = (uint32_t)dc_json_int(from, "gid");
+    to->mode = (uint32_t)dc_json_int(from, "mode");
+    to->mtime = dc_json_int(from, "mtime");
+    to->mtime_nanoseconds = (uint32_t)dc_json_int(from, "mtimeNanoseconds");
+    return to;
+}
+
+/* With content types of its own, which an agent that would guess refuses. What does not go together, agents refuse too. */
+static void exact_message(const json_t *exact, struct dc_source_message *m)
+{
+    const char *compression = dc_json_str(exact, "compression"),
+               *format = dc_json_str(exact, "format");
+
+    m->content = m->content == DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE
+                     ? DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE
+                     : DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_DISK;
+    decant__v1alpha1__exact__init(&m->exact);
+    m->source.exact = &m->exact;
+    m->exact.compression = empty_if_null(compression ? compression : "none");
+    m->exact.format = empty_if_null(format ? format : "raw");
+    m->exact.size = (uint64_t)dc_json_int(exact, "size");
+    decant__v1alpha1__disk_file__init(&m->disk_file);
+    m->disk_file.file = stat_message(json_object_get(exact, "file"), &m->file);
+    m->disk_file.directory = stat_message(json_object_get(exact, "directory"), &m->directory);
+    m->exact.disk_file = m->disk_file.file ? &m->disk_file : NULL;
+}
+
+void dc_source_message(const json_t *spec, const struct dc_credentials *c,
+                       const struct dc_plain_registries *plain, struct dc_source_message *m)
+{
+    const json_t *registry = json_object_get(spec, "registry");
+    const json_t *http = json_object_get(spec, "http"), *bucket = NULL;
+    const char *export = dc_json_str(spec, "nbd.url");
+    const char *kind = kind_of(spec);
+    struct dc_err checked = {0}; /* by dc_source_check(); an agent refuses what is not */
+    const json_t *item;
+    size_t i;
+
+    decant__v1alpha1__source__init(&m->source);
+    m->content = dc_json_text_is(spec, "contentType", "archive")
+                     ? DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE
+                     : DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
+    m->device_nodes = dc_json_text_is(spec, "deviceNodes", "create");
+    if (json_object_get(spec, "exact"))
+        exact_message(json_object_get(spec, "exact"), m);
+    if (registry) {
+        registry_message(registry, c, plain, m);
+        return;
+    }
+    if (kind && is_bucket(kind))
+        bucket = json_object_get(spec, kind);
+    if (!http && !bucket && !export) {
+        decant__v1alpha1__blank_source__init(&m->blank);
+        m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_BLANK;
+        m->source.blank = &m->blank;
+        return;
+    }
+    decant__v1alpha1__http_source__init(&m->http);
+    m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
+    m->source.http = &m->http;
+    m->http.url = empty_if_null(dc_json_str(http, "url"));
+    if (export)
+        m->http.url = empty_if_null(without_blanks(export));
+    if (bucket) { /* read as a file of a web server is, but for its url */
+        (void)dc_object_url_of(store_of(kind), dc_json_text_or_empty(bucket, "url"), m->object,
+                               &checked);
+        m->http.url = m->object;
+    }
+    m->http.user = empty_if_null(c->user);
+    m->http.password = empty_if_null(c->password);
+    m->http.ca_bundle = empty_if_null(c->ca_pem);
+    m->http.disk = empty_if_null(dc_json_str(json_object_get(spec, kind_of(spec)), "disk"));
+    m->http.headers = m->header;
+    json_array_foreach (json_object_get(http, "extraHeaders"), i, item)
+        if (json_string_value(item) && m->http.n_headers < DC_MAX_HEADERS)
+            m->header[m->http.n_headers++] = empty_if_null(json_string_value(item));
+    for (i = 0; i < c->n_headers; i++)
+        m->header[m->http.n_headers++] = c->header[i];
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/source.h - checks the spec of a source, and describes it to an agent. */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "agents/credentials.h"
+#include "base/json.h"
+#include "base/opts.h"
+#include "bucket/object_url.h"
+#include "decant/err.h"
+#include "proto/decant.pb-c.h"
+#include "registry/reference.h"
+
+/*
+ * Whether this version can use the spec of a source of that kind ("Import", ...) for a claim of
+ * this volumeMode: DC_BAD_INPUT or DC_UNSUPPORTED say why not, naming the field. What the API server's validation has refused before is refused here again: an older
+ * CRD may be installed.
+ */
+int dc_source_check(const char *kind, const json_t *spec, bool block, struct dc_err *err);
+
+/* Whether the container runtime of a node is to pull its image, for a pod there that fills. */
+bool dc_source_node_pulls(const json_t *spec);
+
+/* The message for an agent, borrowing from spec and credentials. Storage for it is in *m. */
+struct dc_source_message {
+    Decant__V1alpha1__Source source;
+    Decant__V1alpha1__ContentType content;
+    bool device_nodes;
+    Decant__V1alpha1__Exact exact;
+    Decant__V1alpha1__DiskFile disk_file;
+    Decant__V1alpha1__FileStat file, directory;
+    Decant__V1alpha1__HttpSource http;
+    Decant__V1alpha1__BlankSource blank;
+    Decant__V1alpha1__RegistrySource registry;
+    char image[DC_REGISTRY_URL];
+    char object[DC_OBJECT_URL];
+    Decant__V1alpha1__VolumeSource volume;
+    char *header[2 * DC_MAX_HEADERS];
+};
+/* In m: a copy of that volume. */
+void dc_source_message_copy(const Decant__V1alpha1__Volume *volume,
+                            struct dc_source_message *m);
+/* The same of one that is lent. */
+void dc_source_message_remote(Decant__V1alpha1__RemoteSource *remote,
+                              struct dc_source_message *m);
+/* Registries that an administrator lets be read without TLS, "HOST[:PORT]". */
+struct dc_plain_registries {
+    const struct dc_opt_list *given; /* by option */
+    /* The CDIConfig, or NULL. It repeats what is in the CDI object, which only an administrator may write. */
+    const json_t *config;
+};
+/* plain: NULL: none. */
+void dc_source_message(const json_t *spec, const struct dc_credentials *c,
+                       const struct dc_plain_registries *plain, struct dc_source_message *m);

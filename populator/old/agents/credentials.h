@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * agents/credentials.h - what the Secrets and ConfigMaps of a source or a volume hold.
+ *
+ * Credentials live in memory, for one fill or export, and are overwritten when it ends.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include "agents/names.h"
+
+#include "base/json.h"
+#include "decant/err.h"
+
+#define DC_MAX_HEADERS 16 /* of one source, extra and secret ones alike */
+
+/* Values that came from Secrets and ConfigMaps. Owned, NULL where there is none. Never logged. */
+struct dc_credentials {
+    char *user, *password;
+    char *ca_pem;
+    char *header[DC_MAX_HEADERS];
+    size_t n_headers;
+    json_t *stage, *publish; /* of the volume's driver: objects of texts; NULL: none */
+    json_t *copied_stage, *copied_publish; /* of the driver of what is copied */
+};
+void dc_credentials_done(struct dc_credentials *c); /* overwrites, frees, zeroes */
+
+enum dc_needs_kind {
+    DC_NEEDS_LOGIN,
+    DC_NEEDS_CA,
+    DC_NEEDS_HEADERS,
+    DC_NEEDS_STAGE,        /* of the PersistentVolume, for its driver's node plugin */
+    DC_NEEDS_PUBLISH,      /* the same */
+    DC_NEEDS_COPIED_STAGE, /* of the PersistentVolume that is copied */
+    DC_NEEDS_COPIED_PUBLISH,
+};
+/* An object that the source, or the volume, names. Strings are borrowed from there. */
+struct dc_need {
+    enum dc_needs_kind kind; /* CA: a ConfigMap; all others: a Secret */
+    const char *name;
+    const char *ns;    /* NULL: the claim's */
+    const char *image; /* LOGIN and CA, of a registry: its url; NULL: of others */
+    const char *field; /* LOGIN and CA: "spec.s3"; NULL: "spec.http"            */
+};
+#define DC_MAX_NEEDS (DC_MAX_HEADERS + 6)
+/* What has to be read before the source can be used; how many. spec has been checked. */
+size_t dc_source_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS]);
+/*
+ * What its driver needs beside that, to be filled or to be copied; volume NULL: nothing. n are in ret
+ * already; the new count.
+ */
+size_t dc_volume_needs(const json_t *volume, bool copied, struct dc_need ret[DC_MAX_NEEDS],
+                       size_t n);
+
+/*
+ * Take from object (a Secret or ConfigMap) what the need is for. DC_NOT_FOUND: a key is not in
+ * it. DC_BAD_INPUT: it cannot be used; the text names object and key, never a value.
+ */
+int dc_credentials_take(struct dc_credentials *c, const struct dc_need *need,
+                        const json_t *object, struct dc_err *err);
+
+#define DC_DOCKER_KEY ".dockerconfigjson" /* of Secret.data */
+
+/*
+ * Logins as docker, podman and imagePullSecrets keep them: {"auths": {"HOST[/PATH]": {"auth": base64 of
+ * "USER:PASSWORD"}}}. The login for the image at url, both to be freed by dc_secret_free(). Of several that fit, the one with
+ * the longest path. DC_NOT_FOUND names the registries that there are logins for.
+ */
+int dc_docker_login(const char *config, const char *url, char **ret_user, char **ret_password,
+                    struct dc_err *err);

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/device_clone.c - has the driver clone a Block volume for a worker pod, and tells how far that is. */
+#include "agents/device_clone.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "agents/copy_source.h"
+#include "agents/new_volume.h"
+#include "agents/nodes.h"
+#include "agents/pods.h"
+#include "base/clock.h"
+#include "base/num.h"
+#include "plan/known_drivers.h"
+
+/* Nothing else tells that a driver cannot clone. csi-provisioner tries so often in about 15 seconds. */
+#define FAILURES_MAX 5
+/* For a provisioner that says nothing, or a quota that refuses the claim. */
+#define PATIENCE_MS (10 * 60 * 1000)
+
+static const char *get_name(const json_t *claim, char ret[DC_DEVICE_CLONE_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_DEVICE_CLONE_NAME_SIZE, "device-%.*s", DC_UID_SIZE - 1,
+                   dc_json_text_or_empty(claim, "metadata.uid"));
+    return ret;
+}
+
+json_t *dc_device_clone_find(const struct dc_caches *caches, const json_t *claim)
+{
+    const char *ns = dc_json_str(claim, "metadata.namespace");
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+
+    return ns ? dc_kube_cache_get(caches->claims, ns, get_name(claim, name)) : NULL;
+}
+
+static const char *get_driver(const struct dc_device_clone_spec *spec)
+{
+    return dc_json_text_or_empty(spec->volume, "spec.csi.driver");
+}
+
+static const char *choose_class(const struct dc_device_clone_spec *spec)
+{
+    return dc_copy_source_class(spec->caches, get_driver(spec),
+                                dc_json_text_or_empty(spec->volume, "spec.storageClassName"));
+}
+
+/* --- How far it is --- */
+
+static int64_t count_failures(const struct dc_kube_cache *events, const json_t *clone)
+{
+    const char *uid = dc_json_text_or_empty(clone, "metadata.uid");
+    int64_t n = 0;
+
+    for (void *it = dc_kube_cache_first(events); it; it = dc_kube_cache_next(events, it)) {
+        const json_t *event = dc_kube_cache_object(it);
+
+        if (dc_json_text_is(event, "involvedObject.uid", uid) && dc_is_problem(event))
+            n += DC_MAX(dc_json_int(event, "count"), (int64_t)1);
+    }
+    return n;
+}
+
+static bool is_overdue(const struct dc_device_clone_spec *spec)
+{
+    int64_t created_ms;
+
+    return dc_clock_parse(dc_json_text_or_empty(spec->claim, "metadata.creationTimestamp"),
+                          &created_ms) &&
+           spec->now_ms - created_ms > PATIENCE_MS;
+}
+
+/* Of a clone that names its volume. */
+static enum dc_device_clone_step check_bound(const struct dc_device_clone_spec *spec,
+                                             const json_t *clone)
+{
+    const json_t *volume = dc_kube_cache_get(spec->caches->volumes, NULL,
+                                             dc_json_text_or_empty(clone, "spec.volumeName"));
+
+    if (dc_volume_is_foreign(volume, clone))
+        return DC_DEVICE_CLONE_REFUSED;
+    if (volume && dc_json_text_is(clone, "status.phase", "Bound"))
+        return DC_DEVICE_CLONE_READY;
+    return is_overdue(spec) ? DC_DEVICE_CLONE_REFUSED : DC_DEVICE_CLONE_WAIT;
+}
+
+enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec)
+{
+    if (!spec->claim || !dc_json_text_is(spec->volume, "spec.volumeMode", "Block") ||
+        !dc_driver_stages_devices(get_driver(spec)))
+        return DC_DEVICE_CLONE_NONE;
+    dc_autojson json_t *clone = json_incref(dc_device_clone_find(spec->caches, spec->claim));
+
+    if (dc_json_is_deleting(clone))
+        return DC_DEVICE_CLONE_REFUSED;
+    if (clone && !dc_new_volume_is_awaited(clone))
+        return check_bound(spec, clone);
+    if (clone && dc_new_volume_find(spec->caches->volumes, clone))
+        return DC_DEVICE_CLONE_BIND;
+    if (is_overdue(spec))
+        return DC_DEVICE_CLONE_REFUSED;
+    if (clone)
+        return count_failures(spec->problems, clone) >= FAILURES_MAX ? DC_DEVICE_CLONE_REFUSED
+                                                                     : DC_DEVICE_CLONE_WAIT;
+    if (!choose_class(spec)[0])
+        return DC_DEVICE_CLONE_REFUSED;
+    return dc_json_text_is(spec->claim, "status.phase", "Bound") ? DC_DEVICE_CLONE_CREATE
+                                                                 : DC_DEVICE_CLONE_WAIT;
+}
+
+const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
+                                   char name[DC_DEVICE_CLONE_NAME_SIZE])
+{
+    if (dc_device_clone_next(spec) == DC_DEVICE_CLONE_READY)
+        return get_name(spec->claim, name);
+    return dc_json_text_or_empty(spec->claim, "metadata.name");
+}
+
+/* --- Making it --- */
+
+/* Beside the source; a class that waits for a consumer needs some node in any case. NULL: none. */
+static const char *choose_node(const struct dc_device_clone_spec *spec, const char *class)
+{
+    const struct dc_node_needs needs = {
+        .driver = get_driver(spec),
+        .volume = spec->volume,
+        .class = dc_kube_cache_get(spec->caches->classes, NULL, class),
+        .agentless = true,
+        .after = "",
+        .spread = dc_json_text_or_empty(spec->claim, "metadata.uid")};
+    const char *node = dc_choose_node(spec->caches, &needs);
+
+    return node[0] ? node : NULL;
+}
+
+static json_t *make_metadata(const struct dc_device_clone_spec *spec, const char *name,
+                             const char *node)
+{
+    const json_t *claim = spec->claim;
+
+    return json_pack(
+        "{ss ss s{ss ss* so} s{ss*} s[{ss ss ss ss}]}", "name", name, "namespace",
+        dc_json_text_or_empty(claim, "metadata.namespace"), "labels", DC_LABEL_NO_BACKUP,
+        "true", DC_LABEL_EXPORT_UID, dc_json_label(claim, DC_LABEL_EXPORT_UID),
+        DC_LABEL_GENERATION, json_sprintf("%" PRId64, spec->generation), "annotations",
+        DC_NOTE_SELECTED_NODE, node, "ownerReferences", "apiVersion", "v1", "kind",
+        "PersistentVolumeClaim", "name", dc_json_text_or_empty(claim, "metadata.name"), "uid",
+        dc_json_text_or_empty(claim, "metadata.uid"));
+}
+
+/* With the marks of new_volume.h, so that no Available volume is taken for the clone. */
+static int make_claim(const struct dc_device_clone_spec *spec, const char *name, json_t **ret,
+                      struct dc_err *err)
+{
+    const char *class = choose_class(spec);
+    dc_autojson json_t *clone = json_pack(
+        "{ss ss so s{s[s] ss ss sO* s{ss ss}}}", "apiVersion", "v1", "kind",
+        "PersistentVolumeClaim", "metadata",
+        make_metadata(spec, name, choose_node(spec, class)), "spec", "accessModes",
+        "ReadWriteOnce", "storageClassName", class, "volumeMode", "Block", "resources",
+        dc_json_at(spec->claim, "spec.resources"), "dataSource", "kind",
+        "PersistentVolumeClaim", "name", dc_json_text_or_empty(spec->claim, "metadata.name"));
+
+    if (!clone ||
+        !dc_new_volume_mark(dc_json_at(clone, "metadata.annotations"), get_driver(spec)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", name);
+    *ret = dc_steal(clone);
+    return 0;
+}
+
+int dc_device_clone_request(const struct dc_device_clone_spec *spec,
+                            char name[DC_DEVICE_CLONE_NAME_SIZE], json_t **ret_body,
+                            struct dc_kube_request *ret, struct dc_err *err)
+{
+    const json_t *clone = dc_device_clone_find(spec->caches, spec->claim);
+    int rc = clone ? dc_new_volume_bind(clone, dc_new_volume_find(spec->caches->volumes, clone),
+                                        ret_body, err)
+                   : make_claim(spec, get_name(spec->claim, name), ret_body, err);
+
+    if (rc != 0)
+        return -1;
+    *ret = (struct dc_kube_request){.verb = clone ? DC_KUBE_JSON_PATCH : DC_KUBE_CREATE,
+                                    .ref = {DC_KUBE_PVC,
+                                            dc_json_str(spec->claim, "metadata.namespace"),
+                                            clone ? get_name(spec->claim, name) : NULL, NULL},
+                                    .body = *ret_body};
+    return 0;
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * agents/new_volume.h - a hidden claim gets a volume that was made for it, and no other.
+ *
+ * kube-controller-manager has a volume made only when no Available one of the class is large enough
+ * (pkg/controller/volume/persistentvolume/pv_controller.go, syncUnboundClaim); in classes that wait
+ * for a consumer it leaves such volumes to the scheduler. It looks for none, though, for a claim that
+ * has been bound before, and provisioners ask for the annotation storage-provisioner alone. So where a
+ * volume could be taken, the hidden claim is made with the marks of both, and when its own volume is
+ * there, the claim names that in place of the marks.
+ *
+ * Where none could be taken, it has the second mark alone: the provisioner need not wait for
+ * kube-controller-manager to write it (pv_controller_base.go, setClaimProvisioner). Not in a class that retains its
+ * volumes, as one that is made in vain would stay there.
+ *
+ * With the first of these marks alone a hidden claim waits for an upload, without a volume; it gets the other one when
+ * somebody sends.
+ *
+ * What becomes Available just then, or is reserved for the hidden claim by name, may be bound to it all
+ * the same. Such a volume is given back: it is reserved for a claim that never exists, so that nothing is
+ * reclaimed when the hidden claim goes, and free again after that.
+ */
+#pragma once
+#include "agents/cluster.h"
+#include "agents/names.h"
+#include "base/json.h"
+#include "decant/err.h"
+
+/* Whether Kubernetes could bind a new claim of this class to a volume that is there. */
+bool dc_new_volume_at_risk(const struct dc_caches *caches, const char *class);
+/* Whether a volume of this class stays when its claim is bound to another one. */
+bool dc_new_volume_is_retained(const struct dc_caches *caches, const char *class);
+
+/*
+ * Put the marks on the annotations of a claim that is to be made. provisioner NULL: it has no volume made before
+ * dc_new_volume_ask(). False: out of memory.
+ */
+bool dc_new_volume_mark(json_t *annotations, const char *provisioner);
+/* The second mark alone. False: out of memory. */
+bool dc_new_volume_announce(json_t *annotations, const char *provisioner);
+/* No volume is made for it yet. */
+bool dc_new_volume_is_deferred(const json_t *claim);
+/* A JSON Patch of such a claim: one is. *ret is a new reference. */
+int dc_new_volume_ask(const json_t *claim, const char *provisioner, json_t **ret,
+                      struct dc_err *err);
+/* The claim carries them still. */
+bool dc_new_volume_is_awaited(const json_t *claim);
+/* The volume that was made for a claim with the marks; NULL: none yet. */
+json_t *dc_new_volume_find(const struct dc_kube_cache *volumes, const json_t *claim);
+/* A JSON Patch of the claim: it names that volume. Here and below *ret is a new reference. */
+int dc_new_volume_bind(const json_t *claim, const json_t *volume, json_t **ret,
+                       struct dc_err *err);
+
+/* Whether the claim is bound to a volume that was not made for it. */
+bool dc_volume_is_foreign(const json_t *volume, const json_t *claim);
+/* Whether the volume was given back by a hidden claim; then *ret_uid is the UID of its U, borrowed. */
+bool dc_volume_is_returned(const json_t *volume, const char *volumes_ns, const char **ret_uid);
+/* JSON Patches of a volume: from a hidden claim of the U with this UID; and to nobody. */
+int dc_volume_return(const json_t *volume, const json_t *claim, const char *uid, json_t **ret,
+                     struct dc_err *err);
+int dc_volume_free(const json_t *volume, json_t **ret, struct dc_err *err);
+
+/* The volume that was given back for the claim with this UID and is still reserved; NULL: none. */
+json_t *dc_volume_find_returned(const struct dc_kube_cache *volumes, const char *uid);

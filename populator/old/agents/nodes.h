@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/nodes.h - which nodes can be used at all, which can reach a volume, and which one is chosen. */
+#pragma once
+#include <stdbool.h>
+#include "agents/names.h"
+
+#include "agents/cluster.h"
+#include "base/json.h"
+
+/* Leave of a Node what is read of it. */
+void dc_node_trim(json_t *node);
+void dc_csinode_trim(json_t *csinode); /* the same of a CSINode */
+/* Whether the machine is out of use for good: no object, or the taint that says so. */
+bool dc_node_gone(const json_t *node);
+/* There is none, or its kubelet says nothing, or that it is not ready. */
+bool dc_node_down(const json_t *node);
+
+/* Whether pods without tolerations are scheduled there. The earlier, the better for anything new. */
+enum dc_node_standing {
+    DC_NODE_USABLE,
+    DC_NODE_CORDONED, /* or short of something: Kubernetes' own taints, which pass */
+    DC_NODE_TAINTED,  /* reserved for other pods, as control planes are            */
+    DC_NODE_DOWN,
+};
+enum dc_node_standing dc_node_standing(const json_t *node);
+
+/* Smaller numbers are better, and each counts more than all behind it. */
+struct dc_node_rank {
+    unsigned by[13];
+};
+
+/* What a node is wanted for. */
+struct dc_node_needs {
+    const char *driver;   /* has to be there; "": any                                        */
+    const json_t *volume; /* has to be reachable from there; NULL: any                       */
+    const json_t *class;  /* has to allow it; NULL: any                                      */
+    const json_t *other;  /* the same for another volume and its driver; NULL: none          */
+    bool attaches;        /* one volume more of that driver                                  */
+    bool agentless;       /* it needs no agent                                               */
+    const char *after;    /* names behind this one come first; "": in the order of names     */
+    const char *spread;   /* a UID: another order for each, so that all nodes are used; NULL */
+    bool unready;         /* an agent that is not ready will do                              */
+    /* Counts more than the order; NULL: the node's standing does. has_agent: a ready one. */
+    struct dc_node_rank (*rank)(const void *arg, const json_t *node, bool has_agent);
+    const void *arg;
+};
+/*
+ * Of the ready agents' nodes that suit and have the best rank, the first in order, so that the answer does not
+ * wander. "": none. Borrowed from the caches.
+ */
+const char *dc_choose_node(const struct dc_caches *caches, const struct dc_node_needs *needs);
+
+/* Whether the driver takes one volume more there. */
+bool dc_node_has_slot(const struct dc_caches *caches, const char *driver, const char *node);
+/* Whether of all nodes that the volume can be reached from none is left. */
+bool dc_volume_stranded(const struct dc_caches *caches, const json_t *volume);
+
+/*
+ * Whether a node with these metadata.labels is one that a PersistentVolume can be reached from.
+ * spec.nodeAffinity of Kubernetes v1.36: terms are ORed, expressions in one ANDed.
+ */
+bool dc_volume_fits_node(const json_t *volume, const json_t *node);
+
+/* Whether a driver needs a VolumeAttachment before a node can use this volume of it. */
+bool dc_attach_needed(const struct dc_caches *caches, const json_t *volume);
+/* The node of a VolumeAttachment of it that is not ours; NULL: there is none. */
+const char *dc_attached_to(const struct dc_kube_cache *attachments, const char *volume);
