@@ -57,7 +57,7 @@ def look(home: str) -> Tables:
     read_metrics(subprocess.run(["kubectl", "get", "--raw", "/metrics"], check=True,
                                 capture_output=True, text=True).stdout, counted)
     with open(f"{home}/run/etcd.sh", encoding="utf-8") as text:
-        url = re.findall(r"listen-client-urls=(\S+?)['\s]", text.read())[0]
+        url = re.findall(r"advertise-client-urls=(\S+?)['\s]", text.read())[0]
     pki = f"{home}/pki"
     read_metrics(subprocess.run(
         ["curl", "-sS", "--cacert", f"{pki}/etcd-ca.crt", "--cert", f"{pki}/etcd.crt", "--key",

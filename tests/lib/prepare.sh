@@ -86,6 +86,14 @@ install_packages()
     step "installed ${#missing[@]} packages" apt_install "${missing[@]}"
 }
 
+# skip_python_wrapper: where python3 is a script that chooses an interpreter (pyenv), each start takes five times as long.
+skip_python_wrapper()
+{
+    local real
+    real=$(python3 -c 'import sys; print(sys.executable)')
+    [[ $real -ef $(command -v python3) ]] || PATH=${real%/*}:$PATH
+}
+
 # build PRESET [TARGET...]: configure once, then compile what changed of these targets, or of all.
 build()
 {

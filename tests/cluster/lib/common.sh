@@ -35,13 +35,14 @@ since()
     printf '%d.%d s' $((ms / 1000)) $((ms % 1000 / 100))
 }
 
-# within SECONDS COMMAND...: run COMMAND until it succeeds; fail after SECONDS.
+# within SECONDS COMMAND...: run COMMAND until it succeeds, less often the longer it takes; fail after SECONDS.
 within()
 {
-    local end=$(($(now_ms) + $1 * 1000))
+    local end=$(($(now_ms) + $1 * 1000)) pause=20
     shift
     until "$@"; do
         (($(now_ms) < end)) || return 1
-        sleep 0.05
+        sleep "${pause}e-3"
+        ((pause >= 300)) || pause=$((pause * 5 / 4))
     done
 }

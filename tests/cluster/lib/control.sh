@@ -2,14 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # The control plane: etcd, kube-apiserver, kube-controller-manager, kube-scheduler.
 
-readonly SERVICE_RANGE=10.96.0.0/16
+readonly SERVICE_RANGE=10.96.0.0/16 ETCD_SOCKET=etcd.sock:0
 
-# kubectl as the administrator. Its cache goes with the cluster, not to the user's home. The language and GOGC: as
-# in cases/run.
+# kubectl as the administrator. Its cache goes with the cluster, not to the user's home.
 kube()
 {
-    LC_ALL=zh_TW.UTF-8 GOGC=off KUBECACHEDIR=$DIR/kubectl-cache \
-        "$PROGRAMS/kubectl" --kubeconfig "$DIR/kubeconfig" "$@"
+    PATH=$PROGRAMS:$PATH KUBECONFIG=$DIR/kubeconfig KUBECACHEDIR=$DIR/kubectl-cache "$RESIDENT/kubectl-client" "$@"
 }
 
 # ask PATH: the API server's answer in compact JSON, where it is asked again and again: kubectl takes ten times as long.
@@ -19,7 +17,8 @@ ask()
         "https://$(api_address):$(port kube-apiserver)$1"
 }
 
-# What is killed has written to the kernel's cache, which stays: no test stops the machine itself.
+# What is killed has written to the kernel's cache, which stays: no test stops the machine itself. The API server takes the
+# unix socket, which only we can reach and which costs etcd half of what TLS does; its name has to look like HOST:PORT.
 define_etcd()
 {
     local client peer pki=$DIR/pki
@@ -27,9 +26,9 @@ define_etcd()
     peer=https://127.0.0.1:$(port etcd-peer)
     define etcd ETCD_UNSUPPORTED_ARCH="$(uname -m | sed s/aarch64/arm64/)" etcd \
         --name=test --data-dir="$DIR/etcd" --unsafe-no-fsync --logger=zap --log-level=warn \
-        --listen-client-urls="$client" --advertise-client-urls="$client" \
+        --listen-client-urls="$client,unix://$ETCD_SOCKET" --advertise-client-urls="$client" \
         --listen-peer-urls="$peer" --initial-advertise-peer-urls="$peer" \
-        --initial-cluster="test=$peer" \
+        --initial-cluster="test=$peer" --heartbeat-interval=500 --election-timeout=2500 \
         --client-cert-auth --trusted-ca-file="$pki/etcd-ca.crt" \
         --cert-file="$pki/etcd.crt" --key-file="$pki/etcd.key" \
         --peer-client-cert-auth --peer-trusted-ca-file="$pki/etcd-ca.crt" \
@@ -37,7 +36,8 @@ define_etcd()
 }
 
 # endpoint-reconciler-type: EndpointSlices refuse loopback addresses, and where there is no
-# network but that, nobody goes through the `kubernetes` Service.
+# network but that, nobody goes through the `kubernetes` Service. The gates and the poll period: statistics, for which
+# an idle API server asks etcd all the time.
 define_apiserver()
 {
     local pki=$DIR/pki address more=(--endpoint-reconciler-type=none)
@@ -48,8 +48,8 @@ define_apiserver()
             --enable-aggregator-routing=true) # to pods: there is no kube-proxy beside the API server
     fi
     define kube-apiserver "$PROGRAMS/kube-apiserver" \
-        --etcd-servers="https://127.0.0.1:$(port etcd)" --etcd-cafile="$pki/etcd-ca.crt" \
-        --etcd-certfile="$pki/etcd.crt" --etcd-keyfile="$pki/etcd.key" \
+        --etcd-servers="unix://$ETCD_SOCKET" --etcd-count-metric-poll-period=0 \
+        --feature-gates=SizeBasedListCostEstimate=false,DetectCacheInconsistency=false \
         --bind-address="$address" --advertise-address="$address" \
         --secure-port="$(port kube-apiserver)" "${more[@]}" \
         --tls-cert-file="$pki/kube-apiserver.crt" \

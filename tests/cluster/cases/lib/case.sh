@@ -8,6 +8,7 @@ exec {CASE_OUTPUT}>&1
 CASE=$(basename "$0")
 REPO=$(dirname "$(dirname "$(dirname "$(dirname "$(dirname "$(realpath "${BASH_SOURCE[0]}")")")")")")
 NS=case-${CASE//_/-}-$$
+RESIDENT=${RESIDENT:-$("$REPO/tests/cluster/build" resident)}
 readonly GROUP=populator.cdi.kubevirt.io
 # shellcheck source-path=SCRIPTDIR source=images.sh
 source "$REPO/tests/cluster/cases/lib/images.sh"
@@ -106,8 +107,7 @@ eventually()
     done
 }
 
-# Else kubectl reads the types of all kinds for each object that is there already.
-apply() { kubectl apply --openapi-patch=false -f - >/dev/null; }
+apply() { kubectl apply -f - >/dev/null; }
 
 # import_yaml NAME URL [EXTRA-YAML-LINE...]: extra lines stand below spec (two spaces deep).
 import_yaml()
@@ -155,40 +155,28 @@ bound() # NAME
         --timeout=100s >/dev/null
 }
 
-# ask_api PATH [CURL-ARGUMENT...]: compact JSON, for what is asked again and again: kubectl and jq take five times as
-# much of the processor. The answer has \u0026 for "&", and so on.
-ask_api()
-{
-    local server pki=$CLUSTER_DIR/pki
-    server=$(<"$CLUSTER_DIR/kubeconfig")
-    server=${server#*server: }
-    curl -sSfG -A tests --max-time 30 --cacert "$pki/ca.crt" --cert "$pki/admin.crt" --key "$pki/admin.key" \
-        "${server%%$'\n'*}$1" "${@:2}"
-}
+# admin ARGUMENT...: kubectl as the cluster's administrator, whatever a case has made of `kubectl` and KUBECONFIG.
+admin() { KUBECONFIG=$CLUSTER_DIR/kubeconfig "$RESIDENT/kubectl-client" "$@"; }
 
-# escaped TEXT: as ask_api has it, within a string of JSON.
-escaped()
+# events_of CLAIM REASON JSONPATH: a line for each such event.
+events_of()
 {
-    local text=$1
-    text=${text//'&'/'\u0026'} text=${text//'<'/'\u003c'}
-    echo "${text//'>'/'\u003e'}"
+    admin get events -n "$NS" -o "jsonpath={range .items[*]}$3{'\\n'}{end}" \
+        --field-selector "involvedObject.kind=PersistentVolumeClaim,involvedObject.name=$1,reason=$2"
 }
 
 has_event() # CLAIM REASON [TEXT]
 {
-    local text=${3:-}
-    text=${text//\\/\\\\}
-    ask_api "/api/v1/namespaces/$NS/events" --data-urlencode \
-        "fieldSelector=involvedObject.kind=PersistentVolumeClaim,involvedObject.name=$1,reason=$2" |
-        grep -oE '"message":"([^"\]|\\.)*"' | grep -F -- "$(escaped "${text//'"'/'\"'}")" >/dev/null
+    local messages
+    messages=$(events_of "$1" "$2" '{.message}') || return
+    [[ $messages && $messages == *"${3:-}"* ]]
 }
 
-population_is() # CLAIM PHASE [TEXT-IN-STATUS]
+population_is() # CLAIM PHASE [TEXT-IN-STATUS]: the text as in compact JSON, or as it is in the message
 {
     local status
-    status=$(ask_api "/apis/$GROUP/v1alpha1/namespaces/$NS/populations/$1") || return
-    status=${status#*'"status":{'}
-    [[ $status == *"\"phase\":\"$2\""* && $status == *"$(escaped "${3:-}")"* ]]
+    status=$(admin get "populations.$GROUP/$1" -n "$NS" -o 'jsonpath={.status.phase} {.status} {.status.message}') || return
+    [[ $status == "$2 "*"${3:-}"* ]]
 }
 
 # told CLAIM REASON TEXT PHASE: within 2 s, by an Event on the claim and by its Population.
@@ -204,9 +192,8 @@ volume_of() { field "pvc/$1" .spec.volumeName; }
 backing_file()
 {
     local handle
-    handle=$(kubectl get pv -o json | jq -r --arg ns "$NS" --arg name "$1" '.items[] |
-        select(.spec.claimRef.namespace == $ns and .spec.claimRef.name == $name) |
-        .spec.csi.volumeHandle')
+    handle=$(kubectl get pv -o 'jsonpath={range .items[*].spec}{.claimRef.namespace}/{.claimRef.name} {.csi.volumeHandle}{"\n"}{end}' |
+        awk -v claim="$NS/$1" '$1 == claim {print $2}')
     [[ $handle ]] || return 1
     find "$CLUSTER_DIR"/*/csi-data -path "*$handle*" -type f -size +64k
 }
@@ -216,7 +203,7 @@ backing_file()
 zero_from()
 {
     local left=$(($(stat -c %s "$1") - $2))
-    if ((left < 256 << 20)); then
+    if ((left < 16 << 20)); then
         cmp -i "$2:0" -n "$left" "$1" /dev/zero
         return
     fi
@@ -232,7 +219,7 @@ while at < end:
             break
         raise
     piece = os.pread(fd, min(1 << 20, end - at), at)
-    if piece.strip(b"\0"):
+    if piece != bytes(len(piece)):
         sys.exit(f"{sys.argv[1]}: not zero within {len(piece)} bytes from {at}")
     at += len(piece)
 EOF
@@ -266,15 +253,15 @@ writes_of_ours()
 }
 
 # Nothing of a finished or deleted claim may stay: on the API, on the node's disk, mounted.
-none_hidden() { [[ $(ask_api /api/v1/namespaces/decant-volumes/persistentvolumeclaims) == *'"items":[]'* ]]; }
+none_hidden() { [[ $(admin get pvc -n decant-volumes -o 'jsonpath={.items}') == '[]' ]]; }
 none_attached() { [[ -z $(find "$CLUSTER_DIR"/*/kubelet/plugins/kubernetes.io -mindepth 2 -name 'prime-*' 2>/dev/null) ]]; }
 journals() { find "$CLUSTER_DIR"/*/state -type f ! -name lock ! -name fills.log 2>/dev/null; }
 no_journal() { [[ -z $(journals) ]]; }
 no_volume()
 {
     local volumes
-    volumes=$(ask_api /api/v1/persistentvolumes) || return
-    ! grep -qE "\"claimRef\":\{[^}]*\"namespace\":\"($NS|decant-volumes)\"" <<<"$volumes"
+    volumes=$(admin get pv -o 'jsonpath={.items[*].spec.claimRef.namespace}') || return
+    [[ " $volumes " != *" $NS "* && " $volumes " != *" decant-volumes "* ]]
 }
 nothing_mounted() { ! grep -q " $CLUSTER_DIR/[^ ]*/kubelet/plugins/kubernetes.io" /proc/mounts; }
 
