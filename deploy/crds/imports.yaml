@@ -469,6 +469,21 @@ spec:
                       format: int64
                       minimum: 0
                       description: Bytes for a claim with volumeMode Filesystem.
+                error:
+                  type: object
+                  description: >-
+                    The error that the condition Probed reports, as fields for programs. Absent if it reports none.
+                  properties:
+                    reason: {type: string, maxLength: 1024, description: 'Kind of the error, such as SourceNotFound.'}
+                    message: {type: string, maxLength: 32768, description: 'What went wrong, without advice.'}
+                    remedy:
+                      type: string
+                      maxLength: 64
+                      description: >-
+                        What has to happen: Retry (Decant retries), CorrectSource, CorrectAccess, CorrectSpec,
+                        CorrectContent or UseLargerVolume. Later versions may add values.
+                    httpStatus: {type: integer, description: Status of the HTTP response that caused the error.}
+                    checksumDiffers: {type: boolean, description: The source does not have the expected checksum.}
                 conditions:
                   type: array
                   maxItems: 16
