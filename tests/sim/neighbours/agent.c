@@ -1,0 +1,650 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/neighbours/agent.c - plays agents and worker pods in place of gRPC's client. The rules are those that
+ * proto/decant.proto gives for the service Fills.
+ */
+#include "sim/neighbours/agent.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/err.h"
+#include "base/num.h"
+#include "rpc/fill_error.h"
+#include "rpc/rpc_client.h"
+#include "sim/neighbours/neighbours.h"
+
+#define SYSTEM  "decant-system"
+#define HIDDEN  "decant-volumes"
+#define CALL_MS 2u
+#define MOST    256u
+
+#define PHASE(name) DECANT__V1ALPHA1__FILL_PHASE__##name
+#define USE(name)   DECANT__V1ALPHA1__VOLUME_USE__##name
+#define KIND(name)  DECANT__V1ALPHA1__SOURCE__KIND_##name
+
+struct fill {
+    const char *pod; /* UID of its agent or worker */
+    const char *id;
+    int64_t generation;
+    enum { RUNS, SUCCEEDED, FAILED, FORGOTTEN } state;
+    const char *handle;  /* of the volume that it writes; NULL: none (yet) */
+    const char *content; /* that it writes; NULL: nobody has sent it yet   */
+    const char *upload;  /* "namespace/name"                               */
+    struct sim_source *source;
+    struct dc_err err;
+    uint64_t change, timer;
+};
+
+struct dc_rpc_client {
+    const char *address, *name;
+};
+
+struct dc_rpc_async {
+    struct dc_rpc_client *client;
+    struct dc_rpc_events events;
+    const char *method, *pod;
+    ProtobufCMessage *request;
+    uint64_t timer;
+    bool ended, watches;
+    struct dc_rpc_async *next;
+};
+
+static struct {
+    struct fill fills[MOST];
+    size_t n_fills;
+    struct {
+        const char *url;
+        struct sim_source source;
+    } sources[MOST];
+    size_t n_sources;
+    json_t *uploads; /* "namespace/name" -> what is sent */
+    struct dc_rpc_async *calls;
+    bool (*serve)(struct sim_call *call);
+    bool released;
+    uint64_t changes;
+} world;
+
+#define each_fill(f) for (struct fill *f = world.fills; f < world.fills + world.n_fills; f++)
+
+static bool is_same(const char *a, const char *b)
+{
+    return a && b && strcmp(a, b) == 0;
+}
+
+static ProtobufCMessage *copy_message(const ProtobufCMessage *msg)
+{
+    size_t size = protobuf_c_message_get_packed_size(msg);
+    uint8_t *packed = malloc(size + 1);
+
+    assert_non_null(packed);
+    (void)protobuf_c_message_pack(msg, packed);
+    ProtobufCMessage *copy = protobuf_c_message_unpack(msg->descriptor, NULL, size, packed);
+    free(packed);
+    return copy;
+}
+
+void sim_answer(struct sim_call *call, const ProtobufCMessage *reply)
+{
+    call->reply = copy_message(reply);
+}
+
+/* --- Sources --- */
+
+struct sim_source *sim_source(const char *url)
+{
+    for (size_t i = 0; i < world.n_sources; i++)
+        if (is_same(world.sources[i].url, url))
+            return &world.sources[i].source;
+    assert_true(world.n_sources < MOST);
+    url = world.sources[world.n_sources].url = sim_text("%s", url);
+    world.sources[world.n_sources].source =
+        (struct sim_source){.content = url, .bytes = DC_MIB, .fill_ms = 3 * SIM_SECOND};
+    return &world.sources[world.n_sources++].source;
+}
+
+static struct sim_source *find_source(const Decant__V1alpha1__Source *source)
+{
+    if (source->kind_case == KIND(HTTP))
+        return sim_source(source->http->url);
+    return sim_source(source->kind_case == KIND(REGISTRY) ? source->registry->image : "blank");
+}
+
+/* With the words of driver/engine/source/http_response.c, by which the status of a released agent's error is known. */
+static int request_source(const struct sim_source *source, struct dc_err *err)
+{
+    int status = source->http_status;
+
+    if (status == 0)
+        return 0;
+    if (status >= 500)
+        return dc_fail_http(err, DC_REMOTE, status, "the server answers %d; trying again",
+                            status);
+    return dc_fail_http(err, status == 404 ? DC_NOT_FOUND : DC_DENIED, status,
+                        "the server answers %d (refused)", status);
+}
+
+static Decant__V1alpha1__FillError *make_error(const struct dc_err *err)
+{
+    Decant__V1alpha1__FillError *error = dc_fill_error_new(err);
+
+    assert_non_null(error);
+    if (world.released) {
+        error->remedy[0] = '\0';
+        error->http_status = 0;
+        error->checksum_differs = false;
+    }
+    return error;
+}
+
+static void probe_source(struct sim_call *call)
+{
+    const Decant__V1alpha1__ProbeSourceRequest *req = (const void *)call->request;
+    Decant__V1alpha1__ProbeSourceResponse reply = DECANT__V1ALPHA1__PROBE_SOURCE_RESPONSE__INIT;
+    struct sim_source *source = find_source(req->source);
+    struct dc_err err = {0};
+
+    source->probes++;
+    if (request_source(source, &err) == 0) {
+        reply.format = (char *)(uintptr_t) "raw";
+        reply.served_bytes = reply.virtual_bytes = source->bytes;
+        reply.validator = (char *)(uintptr_t)source->content;
+    } else {
+        reply.refusal = make_error(&err);
+    }
+    sim_answer(call, &reply.base);
+    protobuf_c_message_free_unpacked((ProtobufCMessage *)reply.refusal, NULL);
+}
+
+/* --- Fills --- */
+
+static Decant__V1alpha1__FillStatus *make_status(const struct fill *f)
+{
+    Decant__V1alpha1__FillStatus s = DECANT__V1ALPHA1__FILL_STATUS__INIT;
+    Decant__V1alpha1__UploadState upload = DECANT__V1ALPHA1__UPLOAD_STATE__INIT;
+    bool sent = f->upload && json_object_get(world.uploads, f->upload);
+
+    s.fill_id = (char *)(uintptr_t)f->id;
+    s.generation = f->generation;
+    s.change = f->change;
+    s.phase = f->state == RUNS        ? PHASE(WRITING)
+              : f->state == SUCCEEDED ? PHASE(SUCCEEDED)
+                                      : PHASE(FAILED);
+    s.image_bytes = f->content ? DC_MIB : 0;
+    s.durable_bytes = f->state == SUCCEEDED ? s.image_bytes : s.image_bytes / 2;
+    s.error = f->state == FAILED ? make_error(&f->err) : NULL;
+    if (f->upload && f->state == RUNS) {
+        upload.offset = f->content ? 1 : 0;
+        upload.volume = f->handle ? USE(IN_USE) : sent ? USE(WANTED) : USE(NOT_YET);
+        s.upload = &upload;
+    }
+    ProtobufCMessage *copy = copy_message(&s.base);
+    protobuf_c_message_free_unpacked((ProtobufCMessage *)s.error, NULL);
+    return (Decant__V1alpha1__FillStatus *)copy;
+}
+
+static void send_update(struct dc_rpc_async *call, const struct fill *f)
+{
+    Decant__V1alpha1__FillsUpdate update = DECANT__V1ALPHA1__FILLS_UPDATE__INIT;
+    Decant__V1alpha1__FillStatus *status = f ? make_status(f) : NULL;
+
+    update.fills = &status;
+    update.n_fills = f != NULL;
+    update.complete = !f;
+    call->events.message(call->events.arg, copy_message(&update.base));
+    protobuf_c_message_free_unpacked((ProtobufCMessage *)status, NULL);
+}
+
+static void announce_fill(struct fill *f)
+{
+    f->change = ++world.changes;
+    for (struct dc_rpc_async *call = world.calls; call; call = call->next)
+        if (call->watches && !call->ended && is_same(call->pod, f->pod))
+            send_update(call, f);
+}
+
+static void fail_fill(struct fill *f, enum dc_err_kind kind, const char *why)
+{
+    if (f->state != RUNS)
+        return;
+    sim_cancel(f->timer);
+    f->state = FAILED;
+    (void)dc_fail(&f->err, kind, 0, "%s", why);
+}
+
+static void finish_fill(void *arg)
+{
+    struct fill *f = arg;
+
+    if (f->source && f->source->wrong_checksum) {
+        fail_fill(f, DC_CORRUPT, "the checksum differs");
+        (void)dc_err_set_checksum_differs(&f->err);
+    } else if (f->source && !is_same(f->source->content, f->content)) {
+        fail_fill(f, DC_CHANGED, "the source has changed");
+    } else if (f->source && request_source(f->source, &f->err) != 0) {
+        f->state = FAILED;
+    } else {
+        sim_require(sim_content_at(f->handle), "I4: volume %s was deleted under its fill",
+                    f->handle);
+        sim_set_content_at(f->handle, f->content);
+        f->state = SUCCEEDED;
+    }
+    sim_note("agent: fill %s/%d has %s", f->id, (int)f->generation,
+             f->state == FAILED ? "failed" : "succeeded");
+    announce_fill(f);
+}
+
+static void begin_writing(struct fill *f, const char *content)
+{
+    f->content = sim_text("%s", content);
+    sim_set_content_at(f->handle, SIM_PARTIAL);
+    f->timer = sim_after(f->source ? f->source->fill_ms : 3 * SIM_SECOND, finish_fill, f);
+}
+
+bool sim_is_being_written(const char *handle)
+{
+    each_fill(f) if (f->state == RUNS && is_same(f->handle, handle)) return true;
+    return false;
+}
+
+size_t sim_running_fills(void)
+{
+    size_t n = 0;
+
+    each_fill(f) n += f->state == RUNS;
+    return n;
+}
+
+static void take_volume(struct fill *f, const char *handle)
+{
+    const char *content = sim_content_at(handle);
+    bool own = false;
+
+    each_fill(other) own = own || (is_same(other->id, f->id) && is_same(other->handle, handle));
+    sim_require(!sim_is_being_written(handle), "I2: volume %s has a second writer", handle);
+    sim_require(content && (own || !content[0]), "I3: volume %s is not new", handle);
+    f->handle = sim_text("%s", handle);
+}
+
+/* What the fill of this id serves on another node; NULL: none does. */
+static const char *find_served(const char *id)
+{
+    each_fill(f) if (f->state == RUNS && is_same(f->id, id) && !f->handle &&
+                     f->content) return f->content;
+    return NULL;
+}
+
+static void run_fill(struct fill *f, const Decant__V1alpha1__StartFillRequest *req)
+{
+    const Decant__V1alpha1__Source *from = req->source;
+    const char *content = NULL;
+
+    if (req->volume)
+        take_volume(f, req->volume->volume_handle);
+    if (from->kind_case == KIND(UPLOAD)) {
+        f->upload = sim_text("%s", from->upload->upload);
+        content = json_string_value(json_object_get(world.uploads, f->upload));
+        if (content && f->handle)
+            begin_writing(f, content);
+        return;
+    }
+    if (from->kind_case == KIND(VOLUME)) {
+        content = sim_content_at(from->volume->volume->volume_handle);
+    } else if (from->kind_case == KIND(REMOTE)) {
+        content = find_served(f->id);
+    } else {
+        f->source = find_source(from);
+        f->source->fills++;
+        content = req->validator[0] ? req->validator : f->source->content;
+    }
+    if (!content)
+        fail_fill(f, DC_UNAVAILABLE, "what is to be copied cannot be read");
+    else if (req->lend)
+        f->content = sim_text("%s", content);
+    else
+        begin_writing(f, content);
+}
+
+/* The latest, also if it is forgotten: its generation still fences. */
+static struct fill *find_fill(const json_t *pod, const char *id)
+{
+    struct fill *found = NULL;
+
+    each_fill(f) if (is_same(f->pod, sim_uid(pod)) && is_same(f->id, id)) found = f;
+    return found;
+}
+
+static struct fill *add_fill(const json_t *pod, const char *id, int64_t generation)
+{
+    struct fill *older = find_fill(pod, id);
+
+    if (older) {
+        fail_fill(older, DC_FENCED, "a newer attempt has begun");
+        older->state = FORGOTTEN;
+    }
+    assert_true(world.n_fills < MOST);
+    world.fills[world.n_fills] =
+        (struct fill){.pod = sim_uid(pod), .id = sim_text("%s", id), .generation = generation};
+    return &world.fills[world.n_fills++];
+}
+
+static void start_fill(struct sim_call *call)
+{
+    const Decant__V1alpha1__StartFillRequest *req = (const void *)call->request;
+    struct fill *f = find_fill(call->pod, req->fill_id);
+
+    if (f && (req->generation < f->generation ||
+              (req->generation == f->generation && f->state == FORGOTTEN))) {
+        (void)dc_fail(&call->err, DC_FENCED, 0, "generation %d is over", (int)req->generation);
+        return;
+    }
+    if (!f || req->generation > f->generation || f->err.kind == DC_RESTARTED) {
+        f = add_fill(call->pod, req->fill_id, req->generation);
+        run_fill(f, req);
+        announce_fill(f);
+    }
+    call->reply = &make_status(f)->base;
+}
+
+static void cancel_fill(struct sim_call *call)
+{
+    const Decant__V1alpha1__CancelFillRequest *req = (const void *)call->request;
+    struct fill *f = find_fill(call->pod, req->fill_id);
+
+    if (f && req->generation < f->generation) {
+        (void)dc_fail(&call->err, DC_FENCED, 0, "generation %d is over", (int)req->generation);
+        return;
+    }
+    if (!f || req->generation > f->generation)
+        f = add_fill(call->pod, req->fill_id, req->generation);
+    if (f->state == RUNS) {
+        fail_fill(f, DC_CANCELLED, "cancelled");
+        announce_fill(f);
+    }
+    call->reply = &make_status(f)->base;
+}
+
+static void release_fill(struct sim_call *call)
+{
+    const Decant__V1alpha1__ReleaseFillRequest *req = (const void *)call->request;
+    const Decant__V1alpha1__ReleaseFillResponse reply =
+        DECANT__V1ALPHA1__RELEASE_FILL_RESPONSE__INIT;
+    struct fill *f = find_fill(call->pod, req->fill_id);
+
+    if (f && f->state == RUNS) {
+        (void)dc_fail(&call->err, DC_PRECONDITION, 0, "the fill still runs");
+        return;
+    }
+    if (f)
+        f->state = FORGOTTEN;
+    sim_answer(call, &reply.base);
+}
+
+static void list_fills(struct sim_call *call)
+{
+    Decant__V1alpha1__ListFillsResponse reply = DECANT__V1ALPHA1__LIST_FILLS_RESPONSE__INIT;
+    Decant__V1alpha1__FillStatus *all[MOST];
+
+    reply.fills = all;
+    each_fill(f) if (f->state != FORGOTTEN && is_same(f->pod, sim_uid(call->pod)))
+        all[reply.n_fills++] = make_status(f);
+    sim_answer(call, &reply.base);
+    for (size_t i = 0; i < reply.n_fills; i++)
+        protobuf_c_message_free_unpacked(&all[i]->base, NULL);
+}
+
+void sim_send_upload(const char *ns, const char *name, const char *content)
+{
+    const char *upload = sim_text("%s/%s", ns, name);
+
+    assert_true(dc_json_put(world.uploads, upload, json_string(content)));
+    each_fill(f)
+    {
+        if (f->state != RUNS || !is_same(f->upload, upload) || f->content)
+            continue;
+        if (f->handle)
+            begin_writing(f, content);
+        announce_fill(f);
+    }
+}
+
+/* --- Calls --- */
+
+static void end_call(struct dc_rpc_async *call, const struct dc_err *err)
+{
+    if (call->ended)
+        return;
+    call->ended = true;
+    sim_cancel(call->timer);
+    call->events.done(call->events.arg, err);
+}
+
+static void break_call(struct dc_rpc_async *call, enum dc_err_kind kind)
+{
+    struct dc_err err = {0};
+
+    (void)dc_fail(&err, kind, 0, "the connection has ended");
+    end_call(call, &err);
+}
+
+/* The pod that answers at the client's address, and has a certificate of the name that it expects. */
+static const json_t *find_server(const struct dc_rpc_client *client)
+{
+    bool agent = is_same(client->name, "decant-node");
+
+    sim_each(pod, DC_KUBE_POD,
+             agent ? SYSTEM
+                   : HIDDEN) if (dc_json_text_is(pod, "status.podIP", client->address) &&
+                                 dc_json_has_condition(pod, "Ready")) return pod;
+    return NULL;
+}
+
+static void serve_call(struct sim_call *call)
+{
+    static const struct {
+        const char *method;
+        void (*serve)(struct sim_call *call);
+    } methods[] = {{"ProbeSource", probe_source},
+                   {"StartFill", start_fill},
+                   {"CancelFill", cancel_fill},
+                   {"ReleaseFill", release_fill},
+                   {"ListFills", list_fills}};
+
+    if (world.serve && world.serve(call))
+        return;
+    for (size_t i = 0; i < DC_LEN(methods); i++) {
+        if (is_same(methods[i].method, call->method)) {
+            methods[i].serve(call);
+            return;
+        }
+    }
+    (void)dc_fail(&call->err, DC_UNSUPPORTED, 0, "unknown method %s", call->method);
+}
+
+static void begin_watch(struct dc_rpc_async *call)
+{
+    call->watches = true;
+    each_fill(f) if (f->state != FORGOTTEN && is_same(f->pod, call->pod)) send_update(call, f);
+    send_update(call, NULL);
+}
+
+static void deliver_call(void *arg)
+{
+    struct dc_rpc_async *rpc = arg;
+    const json_t *pod = find_server(rpc->client);
+    struct sim_call call = {.node = dc_json_str(pod, "spec.nodeName"),
+                            .pod = pod,
+                            .method = rpc->method,
+                            .request = rpc->request};
+    bool reads = is_same(rpc->method, "ProbeSource") || is_same(rpc->method, "ListFills");
+
+    rpc->pod = sim_uid(pod);
+    if (pod && is_same(rpc->method, "WatchFills")) {
+        begin_watch(rpc);
+        return;
+    }
+    enum sim_fault fault = !pod    ? SIM_REQUEST_LOST
+                           : reads ? SIM_NO_FAULT
+                                   : sim_draw_fault(rpc->method);
+    if (fault != SIM_REQUEST_LOST)
+        serve_call(&call);
+    sim_note("agent at %s: %s %s", rpc->client->address, rpc->method, call.err.msg);
+    ProtobufCMessage *reply = (ProtobufCMessage *)(uintptr_t)call.reply;
+    if (fault != SIM_NO_FAULT) {
+        protobuf_c_message_free_unpacked(reply, NULL);
+        if (fault != SIM_CRASH)
+            break_call(rpc, DC_UNAVAILABLE);
+        return;
+    }
+    if (reply)
+        rpc->events.message(rpc->events.arg, reply);
+    end_call(rpc, &call.err);
+}
+
+int __wrap_dc_rpc_client_new(const char *target, const struct dc_rpc_tls *tls,
+                             struct dc_rpc_client **ret, struct dc_err *err);
+void __wrap_dc_rpc_client_free(struct dc_rpc_client *client);
+int __wrap_dc_rpc_async_start(struct dc_rpc_client *client,
+                              const ProtobufCServiceDescriptor *service, const char *method,
+                              const ProtobufCMessage *req, uint32_t timeout_ms,
+                              const struct dc_rpc_events *events, struct dc_rpc_async **ret,
+                              struct dc_err *err);
+void __wrap_dc_rpc_async_cancel(struct dc_rpc_async *call);
+void __wrap_dc_rpc_async_free(struct dc_rpc_async *call);
+
+int __wrap_dc_rpc_client_new(const char *target, const struct dc_rpc_tls *tls,
+                             struct dc_rpc_client **ret, struct dc_err *err)
+{
+    (void)err;
+    *ret = malloc(sizeof **ret);
+    assert_non_null(*ret);
+    **ret = (struct dc_rpc_client){sim_text("%.*s", (int)strcspn(target, ":"), target),
+                                   sim_text("%s", tls->peer_name)};
+    return 0;
+}
+
+void __wrap_dc_rpc_client_free(struct dc_rpc_client *client)
+{
+    for (struct dc_rpc_async *call = world.calls; call; call = call->next)
+        if (call->client == client)
+            break_call(call, DC_CANCELLED);
+    free(client);
+}
+
+int __wrap_dc_rpc_async_start(struct dc_rpc_client *client,
+                              const ProtobufCServiceDescriptor *service, const char *method,
+                              const ProtobufCMessage *req, uint32_t timeout_ms,
+                              const struct dc_rpc_events *events, struct dc_rpc_async **ret,
+                              struct dc_err *err)
+{
+    const ProtobufCMethodDescriptor *known =
+        protobuf_c_service_descriptor_get_method_by_name(service, method);
+    struct dc_rpc_async *call = malloc(sizeof *call);
+
+    (void)timeout_ms, (void)err;
+    assert_non_null(call);
+    sim_require(known && known->input == req->descriptor, "%s is called with another message",
+                method);
+    *call = (struct dc_rpc_async){.client = client,
+                                  .events = *events,
+                                  .method = known->name,
+                                  .request = copy_message(req),
+                                  .next = world.calls};
+    call->timer = sim_after(CALL_MS, deliver_call, call);
+    *ret = world.calls = call;
+    return 0;
+}
+
+void __wrap_dc_rpc_async_cancel(struct dc_rpc_async *call)
+{
+    break_call(call, DC_CANCELLED);
+}
+
+/* Calls are freed when the run ends. */
+void __wrap_dc_rpc_async_free(struct dc_rpc_async *call)
+{
+    (void)call;
+}
+
+void sim_serve_calls(bool (*serve)(struct sim_call *call))
+{
+    world.serve = serve;
+}
+
+/* --- Pods --- */
+
+static void break_calls(const json_t *pod)
+{
+    for (struct dc_rpc_async *call = world.calls; call; call = call->next)
+        if (is_same(call->pod, sim_uid(pod)))
+            break_call(call, DC_UNAVAILABLE);
+}
+
+static void end_process(const json_t *pod)
+{
+    break_calls(pod);
+    each_fill(f) if (is_same(f->pod, sim_uid(pod)))
+        fail_fill(f, DC_RESTARTED, "the agent was restarted");
+}
+
+static const json_t *get_agent(const char *node)
+{
+    return sim_get(DC_KUBE_POD, SYSTEM, sim_text("decant-%s", node));
+}
+
+void sim_set_agent_ready(const char *node, bool ready)
+{
+    sim_patch_status(get_agent(node), "{conditions: [{type: Ready, status: '%s'}]}",
+                     ready ? "True" : "False");
+    if (!ready)
+        break_calls(get_agent(node));
+}
+
+void sim_restart_agent(const char *node)
+{
+    end_process(get_agent(node));
+}
+
+void sim_use_released_agents(void)
+{
+    world.released = true;
+}
+
+static void note_change(const struct sim_change *change)
+{
+    if (change->kind == DC_KUBE_POD && !change->after)
+        end_process(change->before);
+}
+
+static void begin_run(void)
+{
+    memset(&world, 0, sizeof world);
+    world.uploads = sim_keep(json_object());
+    for (int i = 1; i <= 2; i++) {
+        const json_t *pod =
+            sim_create("{kind: Pod, metadata: {namespace: " SYSTEM
+                       ", name: decant-node-%d, labels: {app.kubernetes.io/name: decant-node}},"
+                       " spec: {nodeName: node-%d, containers: [{name: agent, image: decant, "
+                       "ports: [{name: fills, containerPort: 8443}]}]}}",
+                       i, i);
+
+        sim_patch_status(
+            pod,
+            "{phase: Running, podIP: 192.0.2.%d, conditions: [{type: Ready, status: 'True'}]}",
+            i);
+    }
+}
+
+static void end_run(void)
+{
+    while (world.calls) {
+        struct dc_rpc_async *call = world.calls;
+
+        world.calls = call->next;
+        protobuf_c_message_free_unpacked(call->request, NULL);
+        free(call);
+    }
+}
+
+const struct sim_neighbour sim_agent = {
+    .name = "agent", .changed = note_change, .begin = begin_run, .end = end_run};

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/neighbours/agent.h - decant-node as the controller sees it: the service Fills of proto/decant.proto, on the agents
+ * of "node-1" and "node-2" and in each worker pod that runs.
+ *
+ * A program that uses it has neighbours/agent.c among its SOURCES and WRAPs dc_rpc_client_new,
+ * dc_rpc_client_free, dc_rpc_async_start, dc_rpc_async_cancel and dc_rpc_async_free.
+ * It fails the run when two fills write one volume (I2), or when a fill writes a volume that holds somebody's data (I3).
+ */
+#pragma once
+#include "proto/decant.pb-c.h"
+#include "sim/sim.h"
+
+extern const struct sim_neighbour sim_agent;
+
+/* What is on a volume while it is filled, and after a fill that did not end well. */
+#define SIM_PARTIAL "partial"
+
+/* What is served at a URL or as an image. It may be changed at any time. */
+struct sim_source {
+    const char *content; /* also its validator; at first the URL */
+    uint64_t bytes;      /* at first 1 MiB                       */
+    uint64_t fill_ms;    /* at first 3 s                         */
+    int http_status;     /* not 0: the answer to every request   */
+    bool wrong_checksum;
+    unsigned probes, fills; /* how many have begun */
+};
+struct sim_source *sim_source(const char *url);
+
+/* Somebody sends this to the Upload, as soon as a fill waits for it. */
+void sim_send_upload(const char *ns, const char *name, const char *content);
+
+/* The agent's pod is ready or not; its fills go on, but no call reaches it. */
+void sim_set_agent_ready(const char *node, bool ready);
+/* Its calls break, and its fills fail with AgentRestarted. */
+void sim_restart_agent(const char *node);
+/* All are those of version 0.1 from now on: their errors have no fields. */
+void sim_use_released_agents(void);
+/* Fills that write, or wait for an upload, or serve a volume to another node. */
+size_t sim_running_fills(void);
+bool sim_is_being_written(const char *handle);
+
+struct sim_call {
+    const char *node;
+    const json_t *pod; /* of the agent or the worker */
+    const char *method;
+    const ProtobufCMessage *request;
+    const ProtobufCMessage *reply; /* see sim_answer() */
+    struct dc_err err;
+};
+/*
+ * Asked first, for each call that arrives. True: it has called sim_answer(), or dc_fail() on call->err. Methods that
+ * nobody knows are UNIMPLEMENTED. Faults are drawn for all methods but ProbeSource, ListFills and WatchFills.
+ */
+void sim_serve_calls(bool (*serve)(struct sim_call *call));
+void sim_answer(struct sim_call *call, const ProtobufCMessage *reply); /* copies it */
