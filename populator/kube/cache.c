@@ -24,8 +24,9 @@ struct dc_kube_cache {
     struct dc_kube_cache_events events;
     struct dc_kube_store store;
     struct queue
-        listed;    /* of the list that is being taken in: those that are new or have changed */
-    uint64_t list; /* its number; other items of the shelf that it has shown are marked so   */
+        listed;     /* of the list that is being taken in: those that are new or have changed */
+    uint64_t list;  /* its number; other items of the shelf that it has shown are marked so   */
+    json_t *buried; /* by UID: see dc_kube_cache_bury() */
     bool distrusted; /* see dc_kube_cache_distrust() */
 };
 
@@ -51,6 +52,12 @@ int dc_kube_cache_new(enum dc_kube_kind kind, void (*trim)(json_t *object),
 int dc_kube_cache_pack(struct dc_kube_cache *cache, unsigned warm, struct dc_err *err)
 {
     return dc_kube_store_pack(&cache->store, warm, err);
+}
+
+void dc_kube_cache_keep_unpacked(struct dc_kube_cache *cache,
+                                 bool (*which)(const json_t *object))
+{
+    cache->store.stays_unpacked = which;
 }
 
 static void queue_add(struct queue *q, struct dc_kube_item *item)
@@ -87,6 +94,7 @@ void dc_kube_cache_free(struct dc_kube_cache *cache)
         return;
     queue_drop(&cache->listed);
     dc_kube_store_done(&cache->store);
+    json_decref(cache->buried);
     free(cache);
 }
 
@@ -110,6 +118,14 @@ json_t *dc_kube_cache_by_uid(const struct dc_kube_cache *cache, const char *uid)
 const char *dc_kube_cache_version(const struct dc_kube_cache *cache, const char *uid)
 {
     const struct dc_kube_item *item = dc_kube_store_find_uid(&cache->store, uid);
+
+    return item ? dc_kube_item_version(item) : NULL;
+}
+
+const char *dc_kube_cache_version_of(const struct dc_kube_cache *cache, const char *ns,
+                                     const char *name)
+{
+    const struct dc_kube_item *item = dc_kube_store_find(&cache->store, ns, name);
 
     return item ? dc_kube_item_version(item) : NULL;
 }
@@ -163,12 +179,19 @@ static bool same_version(const struct dc_kube_item *item, const json_t *object)
                   dc_json_text_or_empty(object, "metadata.resourceVersion")) == 0;
 }
 
-/* A watch after a list of two states (kube/watch.c, list_done()) brings changes that it had. */
+/*
+ * A watch brings changes that the cache has had: from an answer, or from a list of two states (kube/watch.c, list_done()). They
+ * may be of an earlier object of that name.
+ */
 static bool is_newer(const struct dc_kube_item *item, const json_t *object)
 {
-    return same_uid(item, object) &&
-           dc_kube_is_older(dc_json_str(object, "metadata.resourceVersion"),
+    return dc_kube_is_older(dc_json_str(object, "metadata.resourceVersion"),
                             dc_kube_item_version(item));
+}
+
+static bool is_buried(const struct dc_kube_cache *cache, const json_t *object)
+{
+    return json_object_get(cache->buried, dc_json_text_or_empty(object, "metadata.uid"));
 }
 
 /* What stands where object belongs; NULL: nothing. */
@@ -221,7 +244,8 @@ int dc_kube_cache_put(struct dc_kube_cache *cache, json_t *object, struct dc_err
 
     if (find_existing(cache, object, &there, err) != 0)
         return -1;
-    if (there && (same_version(there, object) || is_newer(there, object)))
+    if (is_buried(cache, object) ||
+        (there && (same_version(there, object) || is_newer(there, object))))
         return 0;
     if (make_item(cache, object, &item, err) != 0)
         return -1;
@@ -245,6 +269,7 @@ int dc_kube_cache_drop(struct dc_kube_cache *cache, json_t *object, struct dc_er
 
     if (find_existing(cache, object, &there, err) != 0)
         return -1;
+    (void)json_object_del(cache->buried, dc_json_text_or_empty(object, "metadata.uid"));
     if (!there || !same_uid(there, object))
         return 0; /* that one was never seen, or its successor is here already */
     old = take_down(cache, there);
@@ -252,8 +277,23 @@ int dc_kube_cache_drop(struct dc_kube_cache *cache, json_t *object, struct dc_er
     return 0;
 }
 
+bool dc_kube_cache_bury(struct dc_kube_cache *cache, const char *uid)
+{
+    DC_AUTO(dc_kube_item_drop_at) struct dc_kube_item *old = NULL;
+    struct dc_kube_item *there = dc_kube_store_find_uid(&cache->store, uid);
+
+    if (!cache->buried)
+        cache->buried = json_object();
+    if (!there || json_object_set_new(cache->buried, uid, json_true()) != 0)
+        return false;
+    old = take_down(cache, there);
+    notify_change(cache, DC_KUBE_DELETED, old, NULL);
+    return true;
+}
+
 void dc_kube_cache_list_begin(struct dc_kube_cache *cache)
 {
+    (void)json_object_clear(cache->buried); /* a list is of the newest state */
     queue_drop(&cache->listed);
     cache->list++;
 }

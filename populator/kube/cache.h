@@ -27,6 +27,9 @@ json_t *dc_kube_cache_get(const struct dc_kube_cache *cache, const char *ns, con
 json_t *dc_kube_cache_by_uid(const struct dc_kube_cache *cache, const char *uid);
 /* Its metadata.resourceVersion, without looking into it; NULL: not there. Borrowed until it changes. */
 const char *dc_kube_cache_version(const struct dc_kube_cache *cache, const char *uid);
+/* The same by name. */
+const char *dc_kube_cache_version_of(const struct dc_kube_cache *cache, const char *ns,
+                                     const char *name);
 size_t dc_kube_cache_count(const struct dc_kube_cache *cache);
 
 /*
@@ -68,6 +71,9 @@ int dc_kube_cache_new(enum dc_kube_kind kind, void (*trim)(json_t *object),
  * what is borrowed is there. Before the first object. DC_NO_MEMORY.
  */
 int dc_kube_cache_pack(struct dc_kube_cache *cache, unsigned warm, struct dc_err *err);
+/* Of a packed cache: objects that are read too often to be parsed each time. */
+void dc_kube_cache_keep_unpacked(struct dc_kube_cache *cache,
+                                 bool (*which)(const json_t *object));
 /* No callbacks. NULL is allowed. */
 void dc_kube_cache_free(struct dc_kube_cache *cache);
 
@@ -77,6 +83,8 @@ void dc_kube_cache_free(struct dc_kube_cache *cache);
  */
 int dc_kube_cache_put(struct dc_kube_cache *cache, json_t *object, struct dc_err *err);
 int dc_kube_cache_drop(struct dc_kube_cache *cache, json_t *object, struct dc_err *err);
+/* It is deleted, and the watch has not told that yet: what it still tells of it is ignored. False: it is not here. */
+bool dc_kube_cache_bury(struct dc_kube_cache *cache, const char *uid);
 
 /*
  * A list, page by page: begin, page..., commit. Readers see the old state until commit,

@@ -227,7 +227,8 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
     const char *name = dc_json_str(object, "metadata.name");
     const char *uid = dc_json_text_or_empty(object, "metadata.uid");
     const char *version = dc_json_text_or_empty(object, "metadata.resourceVersion");
-    dc_autofree char *text = s->warm_max > 0 ? text_of(s, object) : NULL;
+    const bool packs = s->warm_max > 0 && !(s->stays_unpacked && s->stays_unpacked(object));
+    dc_autofree char *text = packs ? text_of(s, object) : NULL;
     uint32_t at = 0;
 
     if (!name || !*uid)
@@ -239,7 +240,7 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
         return dc_fail(err, DC_CORRUPT, 0, "an object of more than %llu MiB",
                        TEXT_MAX / DC_MIB);
     struct dc_kube_item *item = calloc(1, sizeof *item + len);
-    if (!item || (s->warm_max > 0 && !text) || !name_kind(s, object)) {
+    if (!item || (packs && !text) || !name_kind(s, object)) {
         free(item);
         return dc_fail(err, DC_NO_MEMORY, 0, "cache");
     }

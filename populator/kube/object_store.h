@@ -38,7 +38,8 @@ struct dc_kube_store {
     unsigned warm_max, warm_next;            /* warm_max 0: not packed                       */
     struct dc_kube_item **warm;              /* packed ones with a tree, in a ring           */
     json_t *shown;                           /* by dc_kube_item_show()                       */
-    struct dc_kube_key_codes keys;           /* of the packed ones */
+    bool (*stays_unpacked)(const json_t *object); /* NULL: none does */
+    struct dc_kube_key_codes keys;                /* of the packed ones */
 };
 
 int dc_kube_store_init(struct dc_kube_store *s, const char *api_version, const char *kind,

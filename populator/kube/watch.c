@@ -192,10 +192,19 @@ static void list_commit(struct dc_kube_watch *w)
     }
 }
 
+static void set_absent(struct dc_kube_watch *w, bool absent)
+{
+    const bool changes = w->absent != absent;
+
+    w->absent = absent;
+    if (changes && w->events.known)
+        w->events.known(w->events.arg);
+}
+
 static void list_finish(struct dc_kube_watch *w)
 {
     w->list.limit = w->page;
-    w->absent = false;
+    set_absent(w, false);
     w->refused = 0;
     list_commit(w);
     dc_kube_watch_enter(w, WATCH_STREAM);
@@ -204,7 +213,7 @@ static void list_finish(struct dc_kube_watch *w)
 /* No such kind: as if there were no objects of it. */
 static void list_absent(struct dc_kube_watch *w)
 {
-    w->absent = true;
+    set_absent(w, true);
     w->failures = 0;
     w->retry_after_s = ABSENT_S;
     w->after_rest = WATCH_LIST;
@@ -339,6 +348,7 @@ static int set_up(struct dc_kube_watch *w, const struct dc_kube_watch_spec *spec
         return -1;
     if (dc_kube_cache_new(spec->kind, spec->trim, &cache_events, &w->cache, err) != 0)
         return -1;
+    dc_kube_cache_keep_unpacked(w->cache, spec->stays_unpacked);
     return spec->packed ? dc_kube_cache_pack(w->cache, spec->packed, err) : 0;
 }
 
@@ -354,6 +364,7 @@ int dc_kube_watch_start(struct dc_kube *kube, const struct dc_kube_watch_spec *s
     w->transport = dc_kube_transport_of(kube);
     w->events = *events;
     w->optional = spec->optional;
+    w->trims = spec->trim != NULL;
     w->stall_ms = spec->stall_ms ? spec->stall_ms : STALL_MS;
     w->rest_timer.fire = rest_fired;
     w->state = WATCH_REST;
@@ -397,6 +408,40 @@ bool dc_kube_watch_synced(const struct dc_kube_watch *w)
 bool dc_kube_watch_known(const struct dc_kube_watch *w)
 {
     return !w->absent;
+}
+
+void dc_kube_watch_ask_again(struct dc_kube_watch *w)
+{
+    if (!w->absent)
+        return;
+    w->synced = false;
+    if (w->state == WATCH_REST)
+        dc_loop_timer_arm(w->transport->loop, &w->rest_timer, 0);
+}
+
+/* A list that is under way may be older than the answer, and would take the object for deleted. */
+static bool takes_answers(const struct dc_kube_watch *w)
+{
+    return w->synced && !w->absent && w->state != WATCH_LIST && !w->ns && !w->label_selector &&
+           !w->field_selector && !w->list.metadata_only;
+}
+
+/* Only what the watch has yet to come to: what it has passed may have been deleted since. */
+void dc_kube_watch_learn(struct dc_kube_watch *w, json_t *object)
+{
+    struct dc_err ignored = {0};
+
+    if (!takes_answers(w) ||
+        !dc_kube_is_older(w->version, dc_json_str(object, "metadata.resourceVersion")))
+        return;
+
+    dc_autojson json_t *kept = w->trims ? json_deep_copy(object) : json_incref(object);
+    (void)dc_kube_cache_put(w->cache, kept, &ignored); /* else the watch brings it */
+}
+
+bool dc_kube_watch_learn_gone(struct dc_kube_watch *w, const char *uid)
+{
+    return takes_answers(w) && dc_kube_cache_bury(w->cache, uid);
 }
 
 void dc_kube_watch_stats(const struct dc_kube_watch *w, struct dc_kube_watch_stats *ret)

@@ -34,8 +34,10 @@ struct dc_kube_watch_spec {
      * and no trouble, and it is asked for again now and then.
      */
     bool optional;
-    unsigned packed;    /* 0: no; else how many trees are kept, see dc_kube_cache_pack() */
-    bool metadata_only; /* objects have apiVersion, kind and metadata, no more       */
+    unsigned packed; /* 0: no; else how many trees are kept, see dc_kube_cache_pack() */
+    bool (*stays_unpacked)(
+        const json_t *object); /* optional: see dc_kube_cache_keep_unpacked() */
+    bool metadata_only;        /* objects have apiVersion, kind and metadata, no more       */
     /*
      * Optional. Take out what is not needed before the object goes into the cache; to be kept:
      * metadata.name, .namespace, .uid and .resourceVersion. Of managedFields there is what
@@ -65,6 +67,8 @@ struct dc_kube_watch_events {
      * changed.
      */
     void (*gone_back)(void *arg, const struct dc_err *err);
+    /* Optional. dc_kube_watch_known() has changed. */
+    void (*known)(void *arg);
     void *arg;
 };
 
@@ -82,6 +86,16 @@ bool dc_kube_watch_synced(const struct dc_kube_watch *watch);
 
 /* Whether the cluster has the kind; true until it has said otherwise. Optional watches only. */
 bool dc_kube_watch_known(const struct dc_kube_watch *watch);
+
+/* If the cluster has lacked the kind: ask at once, and be not synced until the answer. */
+void dc_kube_watch_ask_again(struct dc_kube_watch *watch);
+
+/*
+ * What an answer says, before the watch tells it: of an object as it is, and that the one with this UID is gone (false: the cache
+ * has not changed). Only a watch of all objects takes it, and not while it lists. Not from inside one of its callbacks.
+ */
+void dc_kube_watch_learn(struct dc_kube_watch *watch, json_t *object);
+bool dc_kube_watch_learn_gone(struct dc_kube_watch *watch, const char *uid);
 
 struct dc_kube_watch_stats {
     uint64_t lists;   /* finished                                           */

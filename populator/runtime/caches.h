@@ -10,10 +10,12 @@
 #include <stdint.h>
 
 #include "base/json.h"
+#include "kube/cache.h"
 #include "kube/client.h"
 
 struct dc_caches;
 struct dc_keys;
+struct dc_runtime;
 struct dc_runtime_config;
 struct dc_runtime_metrics;
 
@@ -26,3 +28,80 @@ struct dc_index {
 
 /* A key is a namespace, NULL for none, and a text. A text that is NULL adds nothing. */
 void dc_keys_add(struct dc_keys *keys, const char *ns, const char *text);
+
+/* --- For the runtime, and tests --- */
+
+#define DC_KIND_BIT(kind) (1ull << (kind))
+_Static_assert(DC_KUBE_KINDS <= 64, "a set of kinds is one word");
+
+struct dc_keys {
+    void (*add)(struct dc_keys *keys, const char *ns, const char *text);
+};
+
+/*
+ * What can be read has a mark: a hash of the kind, and of a name, a UID or a key. A view collects the marks of what it reads,
+ * and a change comes with the marks of all that it alters. Two that collide wake somebody in vain.
+ */
+enum dc_read {
+    DC_READ_NAME,
+    DC_READ_UID,
+    DC_READ_ALL,
+    DC_READ_KIND,
+    DC_READ_TOPIC,
+    DC_READ_INDEX
+};
+uint64_t dc_read_mark(enum dc_read how, enum dc_kube_kind kind, const char *ns,
+                      const char *text);
+
+struct dc_change {
+    enum dc_kube_kind kind;
+    const json_t *old, *now; /* both NULL: the cluster has got the kind, or lost it */
+    const uint64_t *marks;
+    size_t n_marks;
+};
+
+struct dc_listener {
+    void (*changed)(struct dc_listener *listener, const struct dc_change *change);
+    struct dc_listener *next;
+};
+
+/* runtime NULL: nothing is watched, and dc_caches_put() fills them. NULL: out of memory. */
+struct dc_caches *dc_caches_new(struct dc_runtime *runtime);
+void dc_caches_free(struct dc_caches *caches); /* NULL is allowed */
+
+/* From then on the kind is watched, as long as the process runs. If the cluster has lacked it, it is asked for at once. */
+int dc_caches_need(struct dc_caches *caches, enum dc_kube_kind kind, struct dc_err *err);
+/* Whether its first list is in, or it is known that the cluster lacks it. */
+bool dc_caches_are_filled(const struct dc_caches *caches, enum dc_kube_kind kind);
+bool dc_caches_have_kind(const struct dc_caches *caches, enum dc_kube_kind kind);
+/* Of a kind that is needed. */
+const struct dc_kube_cache *dc_caches_of(struct dc_caches *caches, enum dc_kube_kind kind);
+
+/* Listeners are told of all kinds. Neither from inside `changed`. */
+void dc_caches_listen(struct dc_caches *caches, struct dc_listener *listener);
+void dc_caches_unlisten(struct dc_caches *caches, struct dc_listener *listener);
+
+/* Take in what an answer says of an object. False: it was not done, or has deleted nothing that was here. */
+bool dc_caches_learn(struct dc_caches *caches, const struct dc_kube_request *request,
+                     const struct dc_kube_reply *reply);
+
+/* The resourceVersion of the object with that name; "": none is cached. Borrowed until it changes. */
+const char *dc_caches_version(const struct dc_caches *caches, const struct dc_kube_ref *ref);
+
+/* A key of an index. label: of dc_view_labelled(), whose index has no function. */
+struct dc_lookup {
+    struct dc_index index;
+    const char *label, *ns, *text;
+};
+#define DC_ANY_VALUE "\n" /* the text under which a label is found whatever its value */
+/* Appends the objects to the array `ret`, unless that is NULL, and counts them. SIZE_MAX: out of memory. */
+size_t dc_caches_find(struct dc_caches *caches, const struct dc_lookup *lookup, json_t *ret,
+                      uint64_t *ret_mark);
+
+void dc_caches_measure(const struct dc_caches *caches, struct dc_runtime_metrics *metrics);
+
+/* Where nothing is watched: as a watch would. object is changed and kept. */
+int dc_caches_put(struct dc_caches *caches, enum dc_kube_kind kind, json_t *object,
+                  bool deleted, struct dc_err *err);
+/* ... and the cluster lacks this kind. */
+void dc_caches_lack(struct dc_caches *caches, enum dc_kube_kind kind);

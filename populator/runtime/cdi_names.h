@@ -16,3 +16,7 @@
 #define DC_NOTE_CDI_PRE_POPULATED "cdi.kubevirt.io/storage.prePopulated"
 /* ... and on that claim: the name of the DataVolume that becomes its owner. */
 #define DC_NOTE_CDI_POPULATED_FOR "cdi.kubevirt.io/storage.populatedFor"
+
+/* Through these the API server calls the gateway. */
+#define DC_UPLOAD_API_SERVICE "v1beta1.upload.cdi.kubevirt.io"
+#define DC_UPLOAD_WEBHOOK     "decant-upload-targets"

@@ -65,3 +65,10 @@ enum dc_claim_data dc_claim_data_find(const struct dc_kube_cache *volumes, const
 
     return dc_claim_data_of(claim, name ? dc_kube_cache_get(volumes, NULL, name) : NULL);
 }
+
+enum dc_claim_data dc_claim_data_see(struct dc_view *v, const json_t *claim)
+{
+    const char *name = needs_volume(claim) ? dc_json_str(claim, "spec.volumeName") : NULL;
+
+    return dc_claim_data_of(claim, dc_view_get(v, DC_KUBE_PV, NULL, name));
+}

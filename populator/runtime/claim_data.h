@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 #include "base/json.h"
-#include "kube/cache.h"
+#include "runtime/view.h"
 
 enum dc_claim_data {
     DC_DATA_AWAITED, /* it is not Bound, or its volume is not seen as its own yet             */
@@ -22,6 +22,9 @@ enum dc_claim_data {
 enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume);
 /* The same, with the volume from a cache of all. */
 enum dc_claim_data dc_claim_data_find(const struct dc_kube_cache *volumes, const json_t *claim);
+
+/* The same, with the volume from the view, which reads it only where it decides. */
+enum dc_claim_data dc_claim_data_see(struct dc_view *v, const json_t *claim);
 
 /* Whether the PersistentVolume was filled for the claim that it names. NULL is allowed. */
 bool dc_volume_is_filled(const json_t *volume);

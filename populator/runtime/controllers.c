@@ -9,6 +9,7 @@
 #include "base/json.h"
 #include "base/num.h"
 #include "decant/log.h"
+#include "runtime/work.h"
 
 #define CRD_NAME_SIZE 128
 
@@ -24,9 +25,10 @@ struct slot {
     struct dc_runtime *runtime;
     const struct dc_controller *controller;
     const void *settings;
-    void *running;       /* of its start(); set before state says so */
-    _Atomic int state;   /* enum state */
-    _Atomic size_t kind; /* which of its kinds it is about */
+    struct dc_work *work; /* set before state says so */
+    void *running;        /* of its start(); set before state says so */
+    _Atomic int state;    /* enum state */
+    _Atomic size_t kind;  /* which of its kinds it is about */
     struct dc_kube_call *call;
     struct dc_loop_timer timer;
 };
@@ -46,8 +48,12 @@ static const char *name_crd(enum dc_kube_kind kind, char ret[CRD_NAME_SIZE])
 
 static int start_controller(struct slot *s, struct dc_err *err)
 {
-    if (s->controller->start(s->runtime, s->settings, &s->running, err) != 0)
+    if (s->controller->start
+            ? s->controller->start(s->runtime, s->settings, &s->running, err)
+            : dc_work_start(s->runtime, s->controller, s->settings, &s->work, err))
         return -1;
+    if (s->work)
+        s->running = s->work->context;
     s->state = RUNNING;
     return 0;
 }
@@ -242,7 +248,8 @@ void dc_controllers_stop(struct dc_controllers *all)
 
         dc_kube_cancel(s->call);
         dc_loop_timer_disarm(s->runtime->loop, &s->timer);
-        if (s->state == RUNNING)
+        dc_work_stop(s->work);
+        if (s->state == RUNNING && !s->work)
             s->controller->stop(s->running);
     }
     free(all);
@@ -282,7 +289,10 @@ void dc_controllers_report_unready(const struct dc_controllers *all, struct dc_b
         if (all->slots[i].state != RUNNING)
             continue;
         any = true;
-        all->slots[i].controller->report_unready(all->slots[i].running, ret);
+        if (all->slots[i].work)
+            dc_work_report_unready(all->slots[i].work, ret);
+        else
+            all->slots[i].controller->report_unready(all->slots[i].running, ret);
     }
     for (size_t i = 0; !any && i < all->n; i++)
         report_off(&all->slots[i], ret);

@@ -42,6 +42,7 @@ static void measure_all(struct dc_runtime_http *h)
     struct dc_kube_stats api;
 
     dc_controllers_measure(h->controllers);
+    dc_caches_measure(h->runtime->caches, h->runtime->metrics);
     dc_shared_watches_measure(&h->runtime->watches, h->runtime->metrics);
     dc_kube_stats(h->runtime->kube, &api);
     dc_runtime_metrics_update(h->runtime->metrics, &api, dc_leader_leads(&h->runtime->leader));

@@ -71,6 +71,7 @@ struct dc_outcome {
     json_t *held;
     const char *awaited;
     uint64_t awaited_since_ms;
+    bool incomplete; /* out of memory */
 };
 void dc_outcome_done(struct dc_outcome *out); /* for tests: the runtime frees its own */
 
@@ -82,7 +83,7 @@ void dc_set_status(struct dc_outcome *out, json_t *status);
  */
 void dc_set_condition(struct dc_outcome *out, const struct dc_view *v, const json_t *object,
                       const char *type, bool is, const char *reason, const char *message);
-/* On the entry's object. An outcome that has the same events as the one before it sends none. */
+/* On the entry's object. The events that were sent last are not sent again, until the entry has rested without any. */
 void dc_add_event(struct dc_outcome *out, enum dc_kube_event_type type, const char *reason,
                   const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 
@@ -116,6 +117,7 @@ bool dc_is_overdue(struct dc_outcome *out, const struct dc_view *v, const char *
 /* A kind that a controller reads. */
 struct dc_watch {
     enum dc_kube_kind kind;
+    bool incidental; /* work begins without its first list: roles may not allow it, or it only adds to messages */
     /* Optional. False: this modification wakes nobody, such as a node's heartbeat. */
     bool (*matters)(const json_t *old, const json_t *now);
     /* Optional, for what must not be missed between two reconciles. old or now may be NULL. Also without the Lease. */

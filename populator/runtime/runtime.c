@@ -154,6 +154,9 @@ static int start_shared(struct dc_runtime *rt, struct dc_err *err)
         .failed = event_failed,
     };
 
+    rt->caches = dc_caches_new(rt);
+    if (!rt->caches)
+        return dc_fail(err, DC_NO_MEMORY, 0, "caches");
     if (dc_runtime_metrics_new(&rt->metrics, err) != 0)
         return -1;
     dc_kube_on_exchange(rt->kube, dc_runtime_metrics_api, rt->metrics);
@@ -189,6 +192,7 @@ void dc_runtime_free(struct dc_runtime *rt)
     if (!rt)
         return;
     dc_loop_timer_disarm(rt->loop, &rt->trim);
+    dc_caches_free(rt->caches);
     dc_leader_end(&rt->leader);
     dc_certs_free(rt->certs);
     free(rt->edge_names);

@@ -14,6 +14,7 @@
 #include "kube/event.h"
 #include "net/loop.h"
 #include "rpc/rpc_client.h"
+#include "runtime/caches.h"
 #include "runtime/certs.h"
 #include "runtime/leader.h"
 #include "runtime/metrics.h"
@@ -35,6 +36,7 @@ struct dc_runtime {
     const struct dc_runtime_config *config;
     struct dc_loop *loop;
     struct dc_kube *kube;
+    struct dc_caches *caches;
     struct dc_shared_watches watches;
     struct dc_kube_events *events;
     struct dc_runtime_metrics *metrics;

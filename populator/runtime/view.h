@@ -50,9 +50,12 @@ struct dc_view {
 
     /* Its own. */
     struct dc_caches *caches;
+    uint64_t kinds; /* DC_KIND_BIT() of those that it may read */
     json_t *held;
     uint64_t *reads;
     size_t n_reads, reads_max;
+    const char *awaited; /* see dc_is_overdue() */
+    uint64_t awaited_since_ms;
     bool incomplete; /* out of memory: the outcome is thrown away */
 };
 
