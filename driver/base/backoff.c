@@ -2,6 +2,8 @@
 /* base/backoff.c - exponential, capped, jittered. */
 #include "base/backoff.h"
 
+#include <stdlib.h>
+
 #include "base/num.h"
 
 static uint64_t double_wait(const struct dc_backoff *b, unsigned attempt)
@@ -15,6 +17,11 @@ uint64_t dc_backoff_ms(const struct dc_backoff *b, unsigned attempt, uint32_t ra
     uint64_t whole = double_wait(b, attempt), half = whole / 2;
 
     return half + (((whole - half) * ((uint64_t)random + 1)) >> 32);
+}
+
+uint64_t dc_backoff_random_ms(const struct dc_backoff *b, unsigned attempt)
+{
+    return dc_backoff_ms(b, attempt, arc4random());
 }
 
 uint64_t dc_backoff_around_ms(const struct dc_backoff *b, unsigned attempt, uint8_t jitter)

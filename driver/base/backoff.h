@@ -13,5 +13,7 @@ struct dc_backoff {
  * min(cap, base * 2^attempt). Pure: the caller brings the randomness, all 32 bits of it.
  */
 uint64_t dc_backoff_ms(const struct dc_backoff *b, unsigned attempt, uint32_t random);
-/* The same, from 25 % less than min(cap, base * 2^attempt) for a jitter of 0 to 25 % more for 255. */
+/* The same with randomness of its own. */
+uint64_t dc_backoff_random_ms(const struct dc_backoff *b, unsigned attempt);
+/* Pure again: from 25 % less than min(cap, base * 2^attempt) for a jitter of 0 to 25 % more for 255. */
 uint64_t dc_backoff_around_ms(const struct dc_backoff *b, unsigned attempt, uint8_t jitter);

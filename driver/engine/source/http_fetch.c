@@ -3,18 +3,17 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "base/num.h"
+#include "net/call.h"
 #include "source/http_checksum.h"
 #include "source/http_response.h"
 #include "source/http_source.h"
 
 enum {
     MAX_REDIRECTS = 10,
-    PATIENT_TRIES = 3,      /* as long is waited for a connection while others have theirs */
-    FIRST_MIRRORS = 3,      /* that may lack a file before it is taken for missing */
-    MAX_RETRY_AFTER_S = 60, /* a server that wants more may ask the owner's retry */
+    PATIENT_TRIES = 3, /* as long is waited for a connection while others have theirs */
+    FIRST_MIRRORS = 3, /* that may lack a file before it is taken for missing */
 };
 
 /* Where the bytes of the window end; UINT64_MAX: not known. */
@@ -57,15 +56,6 @@ void source_http_again(struct dc_loop_timer *t)
         http_fail(s, &err);
 }
 
-static uint64_t http_wait_ms(const struct source_http *s, unsigned attempt)
-{
-    uint32_t random = UINT32_MAX / 2; /* when the kernel has none, the middle will do */
-
-    (void)!getrandom(&random, sizeof random, GRND_NONBLOCK);
-    uint64_t ms = dc_backoff_ms(&s->ways.backoff, attempt, random);
-    return DC_MAX(ms, DC_MIN(s->retry_after_s, (uint32_t)MAX_RETRY_AFTER_S) * 1000u);
-}
-
 /* While other connections bring something it is worth waiting for this one. */
 static void check_other_connections(struct source_http *s)
 {
@@ -78,9 +68,9 @@ static void check_other_connections(struct source_http *s)
 
 static void http_wait(struct source_http *s, unsigned attempt, const struct dc_err *why)
 {
-    uint64_t ms = http_wait_ms(s, attempt);
+    uint64_t ms = dc_retry_wait_ms(&s->ways.backoff, attempt, s->retry_after_s);
 
-    source_http_report_retry(s, why, ms);
+    dc_retry_describe("the source", ms, why, s->src.waits, sizeof s->src.waits);
     dc_loop_timer_arm(s->loop, &s->retry, ms);
     s->state = HTTP_WAITING;
     s->tries++;
@@ -110,7 +100,7 @@ static bool comes_much_later(const struct source_http *s, struct dc_err *err)
 {
     char at[DC_RFC3339_SIZE];
 
-    if (s->retry_after_s <= MAX_RETRY_AFTER_S)
+    if (s->retry_after_s <= DC_RETRY_AFTER_MAX_S)
         return false;
     (void)dc_wrap(err, "the server wants to be asked again at %s, not before",
                   source_http_time(s->retry_after_s * 1000ull, at));

@@ -14,16 +14,6 @@ const char *source_http_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE])
     return ret;
 }
 
-void source_http_report_retry(struct source_http *s, const struct dc_err *why, uint64_t wait_ms)
-{
-    char at[DC_RFC3339_SIZE];
-
-    if (wait_ms >= QUIET_MS / 2)
-        (void)snprintf(s->src.waits, sizeof s->src.waits,
-                       "the source is asked again at %s: %.180s", source_http_time(wait_ms, at),
-                       why->msg);
-}
-
 /* A receiver that is full makes a server silent too. */
 void source_http_quiet(struct dc_loop_timer *t)
 {

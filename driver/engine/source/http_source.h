@@ -67,9 +67,6 @@ void source_http_stop(struct source_http *s);
 bool source_http_all_in(const struct source_http *s);
 /* The time that is so far ahead, for people. */
 const char *source_http_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE]);
-/* It asks again after so long, for the last try has failed. */
-void source_http_report_retry(struct source_http *s, const struct dc_err *why,
-                              uint64_t wait_ms);
 /* The timer's: does anything come? */
 void source_http_quiet(struct dc_loop_timer *t);
 /* The timer's: ask again. */

@@ -13,11 +13,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/random.h>
 
 #include "base/clock.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "net/call.h"
 #include "net/http.h"
 #include "source/nbd_requests.h"
 
@@ -64,9 +64,6 @@ static bool is_lasting(const struct source_nbd *s, enum dc_err_kind kind)
 /* s->err says why. */
 static void nbd_broken(struct source_nbd *s)
 {
-    char at[DC_RFC3339_SIZE];
-    uint32_t random = 0;
-
     if (is_lasting(s, s->err.kind) || s->tries >= s->ways.max_tries || s->ways.head_bytes > 0) {
         if (s->tries > 0)
             (void)dc_wrap(&s->err, "gave up after %u tries", s->tries + 1);
@@ -74,12 +71,8 @@ static void nbd_broken(struct source_nbd *s)
         return;
     }
     drop_connection(s);
-    (void)!getrandom(&random, sizeof random, GRND_NONBLOCK);
-    uint64_t ms = dc_backoff_ms(&s->ways.backoff, s->tries++, random);
-    dc_clock_rfc3339(dc_clock_wall_ms() + (int64_t)ms, false, at);
-    if (ms >= 1000)
-        (void)snprintf(s->src.waits, sizeof s->src.waits,
-                       "the source is asked again at %s: %.180s", at, s->err.msg);
+    uint64_t ms = dc_backoff_random_ms(&s->ways.backoff, s->tries++);
+    dc_retry_describe("the source", ms, &s->err, s->src.waits, sizeof s->src.waits);
     s->src.retries++;
     s->state = NBD_WAITING;
     dc_loop_timer_arm(s->loop, &s->retry, ms);

@@ -17,8 +17,6 @@
 #define TEXT_MAX   (128 * DC_KIB)
 /* Of all objects of a chain together: little beside reading the volume, and all of a small one. */
 #define SAMPLE_BYTES (64 * DC_MIB)
-/* Each has its own tries, so that a large object may meet many broken connections. */
-#define PIECE_BYTES (256 * DC_MIB)
 
 /* --- Versions --- */
 
@@ -50,13 +48,10 @@ static bool is_recorded(const struct dc_base_object *o, const char *version)
 
 /* The blocks of one object, which are in the same order there as in the index. */
 struct reading {
-    struct dc_bucket_call call;
+    struct dc_call_range range;
     const struct dc_base_object *object;
     struct dc_digest *digest;
-    size_t block;     /* that is next; n_blocks: none */
-    uint64_t at, end; /* of what is asked for         */
-    char range[64];
-    struct dc_err err;
+    size_t block; /* that is next; n_blocks: none */
 };
 
 /* The first from there on that is in the object, at this offset or behind it. */
@@ -69,48 +64,40 @@ static size_t find_block(const struct dc_base_object *o, size_t from, uint64_t o
     return from;
 }
 
-static void set_range(struct reading *r)
-{
-    (void)snprintf(r->range, sizeof r->range, "Range: bytes=%" PRIu64 "-%" PRIu64, r->at,
-                   r->end - 1);
-}
-
-static void end_block(struct reading *r, const struct dc_chain_block *block)
+static int end_block(struct reading *r, const struct dc_chain_block *block, struct dc_err *err)
 {
     const struct dc_base_object *o = r->object;
     uint8_t sha256[DC_SHA256_BYTES];
 
-    if (dc_sha256_take(r->digest, sha256, &r->err) == 0 &&
-        memcmp(sha256, block->sha256, sizeof sha256) != 0)
-        (void)dc_fail(&r->err, DC_CHANGED, 0,
-                      "%.200s was replaced or is damaged: the block at byte %" PRIu64
-                      " has another checksum",
-                      o->index->objects[o->i].reference, block->off);
-    r->block = find_block(o, r->block + 1, r->at);
+    if (dc_sha256_take(r->digest, sha256, err) != 0)
+        return -1;
+    if (memcmp(sha256, block->sha256, sizeof sha256) != 0)
+        return dc_fail(err, DC_CHANGED, 0,
+                       "%.200s was replaced or is damaged: the block at byte %" PRIu64
+                       " has another checksum",
+                       o->index->objects[o->i].reference, block->off);
+    r->block = find_block(o, r->block + 1, block->off + block->len);
+    return 0;
 }
 
-static bool take_blocks(struct dc_call *call, const void *data, size_t len)
+static int take_blocks(struct dc_call_range *range, const void *data, size_t len,
+                       struct dc_err *err)
 {
-    struct reading *r = dc_container_of(dc_container_of(call, struct dc_bucket_call, call),
-                                        struct reading, call);
-    const char *bytes = data;
+    struct reading *r = dc_container_of(range, struct reading, range);
 
-    while (len > 0 && r->at < r->end && r->err.kind == DC_OK) {
+    for (size_t done = 0, n; done < len; done += n) {
         const struct dc_chain_block *block = &r->object->index->blocks[r->block];
-        const bool is_inside = r->at >= block->off;
+        const uint64_t at = range->at + done;
+        const bool is_inside = at >= block->off;
         const uint64_t until = is_inside ? block->off + block->len : block->off;
-        const size_t n = (size_t)DC_MIN(until - r->at, (uint64_t)len);
 
-        if (is_inside && dc_digest_add(r->digest, bytes, n, &r->err) != 0)
-            break;
-        r->at += n;
-        bytes += n;
-        len -= n;
-        if (is_inside && r->at == until)
-            end_block(r, block);
+        n = (size_t)DC_MIN(until - at, (uint64_t)(len - done));
+        if (is_inside && dc_digest_add(r->digest, (const char *)data + done, n, err) != 0)
+            return -1;
+        if (is_inside && at + n == until && end_block(r, block, err) != 0)
+            return -1;
     }
-    set_range(r); /* for another try */
-    return r->err.kind == DC_OK && r->at < r->end;
+    return 0;
 }
 
 /* From the next block to the end of the last one that begins within so many bytes. */
@@ -118,23 +105,18 @@ static int read_piece(struct dc_bucket *b, struct reading *r, uint64_t bytes,
                       struct dc_err *err)
 {
     const struct dc_chain_index *x = r->object->index;
+    struct dc_call_range *range = &r->range;
 
-    r->at = r->end = x->blocks[r->block].off;
-    for (size_t i = r->block; i < x->n_blocks && x->blocks[i].off - r->at < bytes;
-         i = find_block(r->object, i + 1, r->end))
-        r->end = x->blocks[i].off + x->blocks[i].len;
-    set_range(r);
-    r->call = (struct dc_bucket_call){
-        .call = {.server = &b->server, .method = "GET", .take = take_blocks},
-        .query = strdup(""),
-        .header = r->range};
-    int rc = dc_bucket_call_run(&r->call, err);
-    dc_bucket_call_end(&r->call);
-    if (r->err.kind != DC_OK)
-        *err = r->err;
-    else if (rc == 0 && r->at < r->end)
-        (void)dc_fail(err, DC_CHANGED, 0, "%s ends after %" PRIu64 " bytes", b->name, r->at);
-    return err->kind == DC_OK ? 0 : -1;
+    range->at = range->end = x->blocks[r->block].off;
+    for (size_t i = r->block; i < x->n_blocks && x->blocks[i].off - range->at < bytes;
+         i = find_block(r->object, i + 1, range->end))
+        range->end = x->blocks[i].off + x->blocks[i].len;
+    if (dc_bucket_read(b, range, err) != 0)
+        return -1;
+    if (range->at < range->end)
+        return dc_fail(err, DC_CHANGED, 0, "%s ends after %" PRIu64 " bytes", b->name,
+                       range->at);
+    return 0;
 }
 
 /* Another place each time, so that damage is found in the end. */
@@ -154,7 +136,7 @@ static int read_all(struct dc_bucket *b, struct reading *r, struct dc_err *err)
 {
     r->block = find_block(r->object, 0, 0);
     while (r->block < r->object->index->n_blocks) {
-        if (read_piece(b, r, PIECE_BYTES, err) != 0)
+        if (read_piece(b, r, DC_BUCKET_READ_BYTES, err) != 0)
             return -1;
     }
     return 0;
@@ -165,7 +147,7 @@ int dc_base_check(struct dc_bucket *b, const struct dc_base_object *object,
 {
     const struct dc_chain_object *wanted = &object->index->objects[object->i];
     char *version = versions->of[object->i];
-    struct reading r = {.object = object};
+    struct reading r = {.range.take = take_blocks, .object = object};
     struct dc_object_head head;
 
     if (look_at(b, object->url, wanted->reference, &head, version, err) != 0)

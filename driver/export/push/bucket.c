@@ -92,7 +92,7 @@ static void start_part(struct push *p, struct lane *l, struct dc_part *part)
                                                       : NULL,
                                       .checked = true};
     memcpy(l->call.digest, part->digest, sizeof part->digest);
-    dc_bucket_call_start(&l->call);
+    dc_call_start(&l->call.call);
 }
 
 /* The part that this connection has sent is there, or it has failed. */

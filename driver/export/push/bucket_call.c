@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/err.h"
 #include "base/num.h"
 #include "bucket/refusal.h"
 #include "bucket/xml_text.h"
@@ -160,7 +159,7 @@ static bool refused(struct dc_call *call, struct dc_err *err)
     struct dc_bucket *b = bucket_of(call);
     struct dc_refusal why;
 
-    dc_refusal_parse(dc_bucket_call_text(c), &why);
+    dc_refusal_parse(dc_call_text(&c->call), &why);
     memcpy(c->code, why.code, sizeof c->code);
     if (is_elsewhere(b, call, &why))
         return true;
@@ -178,7 +177,6 @@ static bool refused(struct dc_call *call, struct dc_err *err)
         explain_status(b, call->status, err);
         dc_refusal_explain(&why, b->name, b->login->user, err);
     }
-    (void)dc_err_set_http_status(err, call->status);
     if (call->status == STATUS_NOT_IMPLEMENTED)
         err->sys = DC_HTTP_LASTING;
     return false;
@@ -188,7 +186,7 @@ static bool refused(struct dc_call *call, struct dc_err *err)
 static int check_answer(struct dc_call *call, struct dc_err *err)
 {
     const struct dc_bucket_call *c = bucket_call_of(call);
-    const char *name = bucket_of(call)->name, *text = dc_bucket_call_text(c);
+    const char *name = bucket_of(call)->name, *text = dc_call_text(&c->call);
     const char *end;
     struct dc_refusal why;
 
@@ -209,11 +207,6 @@ static int check_answer(struct dc_call *call, struct dc_err *err)
 }
 
 /* --- For users --- */
-
-const char *dc_bucket_call_text(const struct dc_bucket_call *c)
-{
-    return c->call.text.data ? c->call.text.data : "";
-}
 
 char *dc_bucket_key(const struct dc_bucket *b)
 {
@@ -281,11 +274,6 @@ void dc_bucket_close(struct dc_bucket *b)
     dc_object_url_done(&b->url);
 }
 
-void dc_bucket_call_start(struct dc_bucket_call *c)
-{
-    dc_call_start(&c->call);
-}
-
 int dc_bucket_call_run(struct dc_bucket_call *c, struct dc_err *err)
 {
     return dc_call_run(&c->call, err);
@@ -297,4 +285,13 @@ void dc_bucket_call_end(struct dc_bucket_call *c)
     free(c->query);
     free(c->url);
     *c = (struct dc_bucket_call){0};
+}
+
+int dc_bucket_read(struct dc_bucket *b, struct dc_call_range *range, struct dc_err *err)
+{
+    DC_AUTO(dc_bucket_call_end)
+    struct dc_bucket_call c = {.call = {.server = &b->server, .method = "GET", .read = range},
+                               .query = strdup("")};
+
+    return dc_bucket_call_run(&c, err);
 }

@@ -7,7 +7,7 @@
 #include "base/digest.h"
 #include "bucket/object_url.h"
 #include "decant/source.h"
-#include "push/call.h"
+#include "net/call.h"
 
 /* The object, and who writes it. */
 struct dc_bucket {
@@ -50,12 +50,11 @@ struct dc_bucket_call {
     char code[64]; /* of the last refusal; "": none */
 };
 
-/*
- * Start it. The server, method and body of c->call are set, and what stands above "Its own"; query NULL is DC_NO_MEMORY.
- */
-void dc_bucket_call_start(struct dc_bucket_call *c);
-/* And run the loop until it is over: -1 is its failure. */
+/* As dc_call_run(), with what stands above "Its own" set, too; query NULL is DC_NO_MEMORY. */
 int dc_bucket_call_run(struct dc_bucket_call *c, struct dc_err *err);
-/* The body of the answer; never NULL. */
-const char *dc_bucket_call_text(const struct dc_bucket_call *c);
 void dc_bucket_call_end(struct dc_bucket_call *c); /* a zeroed one is allowed */
+
+/* Read a range of the object that b is about. */
+int dc_bucket_read(struct dc_bucket *b, struct dc_call_range *range, struct dc_err *err);
+/* Of a large object in one call: each has its own tries, so that the whole may meet many broken connections. */
+#define DC_BUCKET_READ_BYTES (UINT64_C(256) << 20)

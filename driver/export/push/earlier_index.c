@@ -2,8 +2,6 @@
 /* push/earlier_index.c - see earlier_index.h. */
 #include "push/earlier_index.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
@@ -11,58 +9,26 @@
 #include "decant/cleanup.h"
 #include "push/folder.h"
 
-#define STATUS_BEHIND_THE_END 416
-
-/* An index, from some byte to its end. */
-struct reading {
-    struct dc_bucket_call call;
-    struct dc_chain_parser *parser;
-    uint64_t at;
-    char range[48];
-    struct dc_err err;
+struct index_reading {
+    struct dc_call_range range;
+    struct dc_chain_parser parser;
 };
 
-static void set_range(struct reading *r)
-{
-    (void)snprintf(r->range, sizeof r->range, "Range: bytes=%" PRIu64 "-", r->at);
-}
-
-static bool take(struct dc_call *call, const void *data, size_t len)
-{
-    struct reading *r = dc_container_of(dc_container_of(call, struct dc_bucket_call, call),
-                                        struct reading, call);
-
-    r->at += len;
-    set_range(r); /* for another try */
-    return dc_chain_parse(r->parser, data, len, &r->err) == 0;
-}
-
-/* An object that ends before the first byte leaves r->at as it is. */
-static int read_object(struct dc_bucket *b, const char *url, struct reading *r,
+static int parse_index(struct dc_call_range *range, const void *data, size_t len,
                        struct dc_err *err)
 {
-    if (dc_bucket_turn_to(b, url, err) != 0)
-        return -1;
-    set_range(r);
-    r->call =
-        (struct dc_bucket_call){.call = {.server = &b->server, .method = "GET", .take = take},
-                                .query = strdup(""),
-                                .header = r->range};
-    if (dc_bucket_call_run(&r->call, err) != 0 && r->call.call.status == STATUS_BEHIND_THE_END)
-        dc_err_clear(err);
-    dc_bucket_call_end(&r->call);
-    if (r->err.kind != DC_OK)
-        *err = r->err;
-    return err->kind == DC_OK ? 0 : -1;
+    return dc_chain_parse(&dc_container_of(range, struct index_reading, range)->parser, data,
+                          len, err);
 }
 
 static int read_index(struct dc_bucket *b, const char *url, struct dc_chain_index *ret,
                       struct dc_err *err)
 {
-    struct dc_chain_parser parser = {.index = ret};
-    struct reading r = {.parser = &parser};
+    struct index_reading r = {.range = {.end = UINT64_MAX, .take = parse_index},
+                              .parser.index = ret};
 
-    if (read_object(b, url, &r, err) != 0 || dc_chain_parse_end(&parser, err) != 0)
+    if (dc_bucket_turn_to(b, url, err) != 0 || dc_bucket_read(b, &r.range, err) != 0 ||
+        dc_chain_parse_end(&r.parser, err) != 0)
         return -1;
     if (ret->n_objects == DC_CHAIN_OBJECTS_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the chain has %u objects, which is the limit",

@@ -74,7 +74,7 @@ int dc_folder_read(struct dc_bucket *b, const char *name, char **ret, struct dc_
     if (rc != 0 && c.call.status != STATUS_BEHIND_THE_END) /* which is of an empty one */
         return -1;
     dc_err_clear(err);
-    char *text = strdup(rc == 0 ? dc_bucket_call_text(&c) : "");
+    char *text = strdup(rc == 0 ? dc_call_text(&c.call) : "");
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "%s", b->name);
     *ret = text;
@@ -178,8 +178,8 @@ static int list_pages(struct listing *l, bool *ret_no_key, struct dc_err *err)
 
         int rc = dc_bucket_call_run(&c, err);
         *ret_no_key = strcmp(c.code, "NoSuchKey") == 0;
-        if (rc != 0 || take_token(l, dc_bucket_call_text(&c), err) != 0 ||
-            take_objects(l, dc_bucket_call_text(&c), err) != 0)
+        if (rc != 0 || take_token(l, dc_call_text(&c.call), err) != 0 ||
+            take_objects(l, dc_call_text(&c.call), err) != 0)
             return -1;
     } while (l->token[0]);
     return 0;

@@ -1,67 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/read_back.c - see read_back.h. After a broken connection, a piece goes on where it was. */
+/* push/read_back.c - whether an object of a bucket is what was sent. */
 #include "push/read_back.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 
-/* Each has its own tries, so that a large object may meet many broken connections. */
-#define PIECE (256 * DC_MIB)
-
 struct reading {
-    struct dc_bucket_call call;
+    struct dc_call_range range;
     const struct dc_read_back *what;
     struct dc_digest *digest;
-    uint64_t at, end; /* of the piece */
-    char range[64];
-    struct dc_err err;
 };
 
-static void set_range(struct reading *r)
+static int add_to_digest(struct dc_call_range *range, const void *data, size_t len,
+                         struct dc_err *err)
 {
-    (void)snprintf(r->range, sizeof r->range, "Range: bytes=%" PRIu64 "-%" PRIu64, r->at,
-                   r->end - 1);
-}
+    struct reading *r = dc_container_of(range, struct reading, range);
 
-static bool take(struct dc_call *call, const void *data, size_t len)
-{
-    struct reading *r = dc_container_of(dc_container_of(call, struct dc_bucket_call, call),
-                                        struct reading, call);
-
-    if (len > r->end - r->at)
-        (void)dc_fail(&r->err, DC_UNSUPPORTED, 0,
-                      "the store sends more than was asked for; expected an answer to a range");
-    else if (dc_digest_add(r->digest, data, len, &r->err) == 0)
-        r->at += len;
-    set_range(r); /* for another try */
-    return r->err.kind == DC_OK && r->at < r->end;
+    if (range->total > r->what->bytes)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the store has an object of %" PRIu64 " bytes; %" PRIu64 " were sent",
+                       range->total, r->what->bytes);
+    return dc_digest_add(r->digest, data, len, err);
 }
 
 static int read_piece(struct dc_bucket *b, struct reading *r, struct dc_err *err)
 {
-    const uint64_t begin = r->at;
-
-    r->end = DC_MIN(begin + PIECE, r->what->bytes);
-    set_range(r);
-    r->call =
-        (struct dc_bucket_call){.call = {.server = &b->server, .method = "GET", .take = take},
-                                .query = strdup(""),
-                                .header = r->range};
-    int rc = dc_bucket_call_run(&r->call, err);
-    dc_bucket_call_end(&r->call);
-    if (r->err.kind != DC_OK)
-        *err = r->err;
-    else if (rc == 0 && r->at == begin)
-        (void)dc_fail(err, DC_CHANGED, 0,
-                      "%s: the object ends after %" PRIu64 " bytes; %" PRIu64 " were sent",
-                      b->name, begin, r->what->bytes);
-    return err->kind == DC_OK ? 0 : -1;
+    r->range.end = DC_MIN(r->range.at + DC_BUCKET_READ_BYTES, r->what->bytes);
+    if (dc_bucket_read(b, &r->range, err) != 0)
+        return -1;
+    if (r->range.at == r->range.end)
+        return 0;
+    return dc_fail(err, DC_CHANGED, 0,
+                   "%s: the object ends after %" PRIu64 " bytes; %" PRIu64 " were sent",
+                   b->name, r->range.at, r->what->bytes);
 }
 
-static int compare(const struct dc_bucket *b, const struct reading *r, struct dc_err *err)
+static int compare_digest(const struct dc_bucket *b, const struct reading *r,
+                          struct dc_err *err)
 {
     char digest[DC_DIGEST_TEXT];
 
@@ -77,16 +54,16 @@ static int compare(const struct dc_bucket *b, const struct reading *r, struct dc
 
 int dc_read_back(struct dc_bucket *b, const struct dc_read_back *what, struct dc_err *err)
 {
-    struct reading r = {.what = what};
+    struct reading r = {.range.take = add_to_digest, .what = what};
 
     if (dc_digest_new("sha256", &r.digest, err) != 0)
         return -1;
-    while (r.at < what->bytes && read_piece(b, &r, err) == 0) {
+    while (r.range.at < what->bytes && read_piece(b, &r, err) == 0) {
         if (what->progress)
-            what->progress(what->arg, r.at);
+            what->progress(what->arg, r.range.at);
     }
     if (err->kind == DC_OK)
-        (void)compare(b, &r, err);
+        (void)compare_digest(b, &r, err);
     dc_digest_free(r.digest);
     return err->kind == DC_OK ? 0 : -1;
 }

@@ -108,7 +108,6 @@ static bool refused(struct dc_call *call, struct dc_err *err)
     else
         (void)dc_fail(err, DC_BAD_INPUT, 0, "%s: the registry refuses with %d", r->name,
                       status);
-    (void)dc_err_set_http_status(err, status);
     add_reason(call, err);
     return false;
 }
@@ -158,8 +157,7 @@ static int get_token(struct dc_registry_target *r, struct dc_err *err)
     if (dc_challenge_token_url(&r->challenge, r->image.name, r->image.plain_http, &c.url,
                                err) != 0 ||
         dc_call_run(&c.call, err) != 0 ||
-        dc_json_parse(c.call.text.data ? c.call.text.data : "", c.call.text.len, &answer,
-                      err) != 0 ||
+        dc_json_parse(dc_call_text(&c.call), c.call.text.len, &answer, err) != 0 ||
         dc_token_parse(answer, &token, &seconds, err) != 0)
         return -1;
     if (c.call.text.data)

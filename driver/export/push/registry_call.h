@@ -6,8 +6,8 @@
  */
 #pragma once
 #include "decant/source.h"
+#include "net/call.h"
 #include "net/url.h"
-#include "push/call.h"
 #include "registry/login.h"
 #include "registry/reference.h"
 

@@ -124,7 +124,7 @@ static int list_parts(struct dc_bucket *b, struct dc_unfinished *u, uint64_t *mo
     struct dc_bucket_call c = new_call(b, "GET", dc_unfinished_query(u, also));
     if (dc_bucket_call_run(&c, err) != 0)
         return -1;
-    const char *list = dc_bucket_call_text(&c), *f1 = list, *f2 = list, *f3 = list;
+    const char *list = dc_call_text(&c.call), *f1 = list, *f2 = list, *f3 = list;
     uint64_t next = 0;
 
     if (!dc_xml_text(&f1, NULL, "ChecksumAlgorithm", algorithm, sizeof algorithm) ||
@@ -164,7 +164,7 @@ int dc_unfinished_find(struct dc_bucket *b, struct dc_unfinished *ret, struct dc
     c.about_bucket = true;
     if (dc_bucket_call_run(&c, err) != 0)
         return forgive(err);
-    u.id = last_upload(dc_bucket_call_text(&c), key);
+    u.id = last_upload(dc_call_text(&c.call), key);
     if (!u.id)
         return 0;
     do {
@@ -189,7 +189,7 @@ int dc_unfinished_begin(struct dc_bucket *b, struct dc_unfinished *ret, struct d
     c.enough = "UploadId";
     if (dc_bucket_call_run(&c, err) != 0)
         return -1;
-    const char *at = dc_bucket_call_text(&c);
+    const char *at = dc_call_text(&c.call);
     if (!dc_xml_text(&at, NULL, "UploadId", id, sizeof id) || !id[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s: the answer has no UploadId; is this an S3 store?", b->name);
@@ -277,7 +277,7 @@ int dc_unfinished_complete(struct dc_bucket *b, const struct dc_unfinished *u, u
         dc_err_clear(err);
         return check_object(b, u, n, ret_etag, err);
     }
-    const char *at = dc_bucket_call_text(&c);
+    const char *at = dc_call_text(&c.call);
     (void)dc_xml_text(&at, NULL, "ETag", ret_etag, DC_ETAG_SIZE);
     return 0;
 }

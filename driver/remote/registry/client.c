@@ -2,42 +2,35 @@
 /* registry/client.c - requests one after the other, each tried again while that can help. */
 #include "registry/client.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "base/buf.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/err.h"
 #include "base/num.h"
 #include "base/secret_text.h"
+#include "net/call.h"
 #include "registry/login.h"
 #include "registry/manifest.h"
 
-/* Those of large images have 100 KiB. Parsed, a document takes some twenty times as much memory. */
-#define DOCUMENT_MAX DC_MIB
 enum {
     MAX_REDIRECTS = 10,
     STALL_S = 30,
-    MAX_RETRY_AFTER_S = 60,
     RENEW_AGAIN_S = 10, /* after a renewal that has failed */
 };
 
 enum asked { ASKED_DOCUMENT, ASKED_TOKEN, ASKED_RENEWAL };
 
 struct dc_registry_client {
-    struct dc_loop *loop;
-    struct dc_http *http;
+    struct dc_call_server server;
     struct dc_registry_access access;
     struct dc_registry_events ev;
 
-    struct dc_http_req *req; /* NULL: nothing is asked for now */
+    struct dc_call call;
     enum asked asked;
-    struct dc_loop_timer retry, renew;
-    unsigned tries;
-    char waits[256];
+    const char *plain[2], *secret[2]; /* its headers */
+    struct dc_loop_timer renew;
 
     bool wanted, manifest;      /* a document, and which kind */
     char *url;                  /* of it */
@@ -46,20 +39,13 @@ struct dc_registry_client {
     struct dc_challenge challenge;
     bool basic;               /* user and password go with each request */
     char *token_url, *header; /* "Authorization: Bearer ..." */
-
-    /* Of the answer that is coming. */
-    int status;
-    uint32_t retry_after_s;
-    char content_type[128], said_digest[160];
-    char authenticate[2048];
-    struct dc_buf body;
 };
 
-static int ask(struct dc_registry_client *c, enum asked what, struct dc_err *err);
+static int start_call(struct dc_registry_client *c, enum asked what, struct dc_err *err);
 
-static const char *or_empty(const char *text)
+static struct dc_registry_client *client_of(struct dc_call *call)
 {
-    return text ? text : "";
+    return dc_container_of(call, struct dc_registry_client, call);
 }
 
 static const char *image_name(const struct dc_registry_client *c, char ret[DC_REFERENCE_TEXT])
@@ -67,67 +53,20 @@ static const char *image_name(const struct dc_registry_client *c, char ret[DC_RE
     return dc_reference_text(c->access.image, ret);
 }
 
-static void finish(struct dc_registry_client *c, const json_t *document, const char *digest,
-                   const struct dc_err *err)
+static void finish_document(struct dc_registry_client *c, const json_t *document,
+                            const char *digest, const struct dc_err *err)
 {
     c->wanted = false;
-    c->tries = 0;
-    c->waits[0] = '\0';
     c->ev.done(c->ev.arg, document, digest, err);
 }
 
-/* --- Again, later --- */
-
-static uint64_t wait_ms(const struct dc_registry_client *c)
-{
-    uint32_t random = UINT32_MAX / 2;
-
-    (void)!getrandom(&random, sizeof random, GRND_NONBLOCK);
-    return DC_MAX(dc_backoff_ms(&c->access.backoff, c->tries, random),
-                  (uint64_t)c->retry_after_s * 1000);
-}
-
-static void fail_or_retry(struct dc_registry_client *c, const struct dc_err *err)
-{
-    bool passes = (err->kind == DC_REMOTE || err->kind == DC_TIMEOUT) &&
-                  err->sys != DC_HTTP_LASTING && c->retry_after_s <= MAX_RETRY_AFTER_S;
-    char at[DC_RFC3339_SIZE];
-
-    if (c->asked == ASKED_RENEWAL) { /* the token at hand may do until the next try */
-        dc_loop_timer_arm(c->loop, &c->renew, RENEW_AGAIN_S * 1000);
-        return;
-    }
-    if (!passes || c->tries >= c->access.max_tries) {
-        finish(c, NULL, NULL, err);
-        return;
-    }
-    uint64_t ms = wait_ms(c);
-    if (ms >= 1000) {
-        dc_clock_rfc3339(dc_clock_wall_ms() + (int64_t)ms, false, at);
-        (void)snprintf(c->waits, sizeof c->waits, "the registry is asked again at %s: %.190s",
-                       at, err->msg);
-    }
-    c->tries++;
-    dc_loop_timer_arm(c->loop, &c->retry, ms);
-}
-
-static void retry_fire(struct dc_loop_timer *t)
-{
-    struct dc_registry_client *c = dc_container_of(t, struct dc_registry_client, retry);
-    struct dc_err err = {0};
-
-    c->waits[0] = '\0';
-    if (ask(c, c->asked, &err) != 0)
-        finish(c, NULL, NULL, &err);
-}
-
-static void renew_fire(struct dc_loop_timer *t)
+static void renew_token(struct dc_loop_timer *t)
 {
     struct dc_registry_client *c = dc_container_of(t, struct dc_registry_client, renew);
     struct dc_err err = {0};
 
-    if (c->wanted || ask(c, ASKED_RENEWAL, &err) != 0)
-        dc_loop_timer_arm(c->loop, t, RENEW_AGAIN_S * 1000);
+    if (c->wanted || start_call(c, ASKED_RENEWAL, &err) != 0)
+        dc_loop_timer_arm(c->server.loop, t, RENEW_AGAIN_S * 1000);
 }
 
 /* --- What an answer means --- */
@@ -136,41 +75,42 @@ static int check_status(const struct dc_registry_client *c, struct dc_err *err)
 {
     char image[DC_REFERENCE_TEXT];
     const char *user = c->access.user;
+    const int status = c->call.status;
 
     image_name(c, image);
-    if (c->status == 200)
+    if (status == 200)
         return 0;
-    if (c->status == 404)
-        return dc_fail_http(err, DC_NOT_FOUND, c->status,
+    if (status == 404)
+        return dc_fail_http(err, DC_NOT_FOUND, status,
                             "the registry has no image %s; check its name and tag", image);
-    if ((c->status == 401 || c->status == 403) && user)
+    if ((status == 401 || status == 403) && user)
         return dc_fail_http(
-            err, DC_DENIED, c->status,
+            err, DC_DENIED, status,
             "%s: the registry denies access to the user %.64s (%d); check the user "
             "name, the password and the permissions",
-            image, user, c->status);
-    if (c->status == 401 || c->status == 403)
+            image, user, status);
+    if (status == 401 || status == 403)
         return dc_fail_http(
-            err, DC_DENIED, c->status,
+            err, DC_DENIED, status,
             "%s: the registry denies access without a login (%d), or has no such "
             "image; give a user name and password, or check the name",
-            image, c->status);
-    if (c->status == 408 || c->status == 429 || c->status >= 500)
-        return dc_fail_http(err, DC_REMOTE, c->status,
+            image, status);
+    if (status == 408 || status == 429 || status >= 500)
+        return dc_fail_http(err, DC_REMOTE, status,
                             "%s: the registry answers %d and cannot serve it now", image,
-                            c->status);
-    return dc_fail_http(err, DC_BAD_INPUT, c->status,
+                            status);
+    return dc_fail_http(err, DC_BAD_INPUT, status,
                         "%s: the answer is %d, expected 200; is this a container registry?",
-                        image, c->status);
+                        image, status);
 }
 
 static int check_digest(const struct dc_registry_client *c, char ret[DC_DIGEST_TEXT],
                         struct dc_err *err)
 {
-    const char *wanted = c->digest[0] ? c->digest : c->said_digest;
+    const char *wanted = c->digest[0] ? c->digest : c->call.image_digest;
     char image[DC_REFERENCE_TEXT];
 
-    if (dc_oci_digest_of(c->body.data, c->body.len, wanted, ret, err) != 0)
+    if (dc_oci_digest_of(c->call.text.data, c->call.text.len, wanted, ret, err) != 0)
         return -1;
     if (!dc_oci_digest_valid(wanted) || strcmp(ret, wanted) == 0)
         return 0;
@@ -186,14 +126,14 @@ static int check_type(const struct dc_registry_client *c, const json_t *document
                       struct dc_err *err)
 {
     const char *own = dc_json_text_or_empty(document, "mediaType");
-    size_t len = strcspn(c->content_type, "; ");
+    size_t len = strcspn(c->call.content_type, "; ");
 
-    if (!c->manifest || !own[0] || !strstr(c->content_type, "vnd.") ||
-        (strlen(own) == len && strncmp(own, c->content_type, len) == 0))
+    if (!c->manifest || !own[0] || !strstr(c->call.content_type, "vnd.") ||
+        (strlen(own) == len && strncmp(own, c->call.content_type, len) == 0))
         return 0;
     return dc_fail(err, DC_CORRUPT, 0,
                    "the registry serves the manifest as %.100s, and it says that it is %.100s",
-                   c->content_type, own);
+                   c->call.content_type, own);
 }
 
 static void take_document(struct dc_registry_client *c)
@@ -203,35 +143,29 @@ static void take_document(struct dc_registry_client *c)
     char digest[DC_DIGEST_TEXT] = "", image[DC_REFERENCE_TEXT];
 
     if (check_digest(c, digest, &err) == 0 &&
-        dc_json_parse(or_empty(c->body.data), c->body.len, &document, &err) != 0)
+        dc_json_parse(dc_call_text(&c->call), c->call.text.len, &document, &err) != 0)
         (void)dc_wrap(&err, "%s: the registry's answer", image_name(c, image));
     if (err.kind == DC_OK)
         (void)check_type(c, document, &err);
-    finish(c, document, digest, &err);
+    finish_document(c, document, digest, &err);
 }
 
-static void take_token(struct dc_registry_client *c)
+static int take_token(struct dc_registry_client *c, struct dc_err *err)
 {
     dc_autojson json_t *answer = NULL;
-    struct dc_err err = {0};
     unsigned seconds = 0;
     char *header = NULL;
-    bool renewal = c->asked == ASKED_RENEWAL;
 
-    if (dc_json_parse(or_empty(c->body.data), c->body.len, &answer, &err) != 0 ||
-        dc_token_parse(answer, &header, &seconds, &err) != 0) {
-        err.kind = DC_REMOTE;
-        fail_or_retry(c, &err);
-        return;
+    if (dc_json_parse(dc_call_text(&c->call), c->call.text.len, &answer, err) != 0 ||
+        dc_token_parse(answer, &header, &seconds, err) != 0) {
+        err->kind = DC_REMOTE; /* worth another try */
+        return -1;
     }
-    explicit_bzero(c->body.data, c->body.len);
+    explicit_bzero(c->call.text.data, c->call.text.len);
     dc_secret_free(&c->header);
     c->header = header;
-    dc_loop_timer_arm(c->loop, &c->renew, DC_MAX(seconds, 2u) * 750ull);
-    if (renewal)
-        c->ev.renewed(c->ev.arg);
-    else if (ask(c, ASKED_DOCUMENT, &err) != 0)
-        finish(c, NULL, NULL, &err);
+    dc_loop_timer_arm(c->server.loop, &c->renew, DC_MAX(seconds, 2u) * 750ull);
+    return 0;
 }
 
 /* 401: do what the registry wants, once for each document. */
@@ -240,89 +174,100 @@ static int log_in(struct dc_registry_client *c, struct dc_err *err)
     const struct dc_reference *image = c->access.image;
 
     c->logged_in = true;
-    if (dc_challenge_parse(c->authenticate, &c->challenge, err) != 0)
+    if (dc_challenge_parse(c->call.authenticate, &c->challenge, err) != 0)
         return -1;
     c->basic = !c->challenge.bearer;
     if (c->basic)
-        return c->access.user ? ask(c, ASKED_DOCUMENT, err) : check_status(c, err);
+        return c->access.user ? start_call(c, ASKED_DOCUMENT, err) : check_status(c, err);
     free(c->token_url);
     c->token_url = NULL;
     return dc_challenge_token_url(&c->challenge, image->name, image->plain_http, &c->token_url,
                                   err) == 0
-               ? ask(c, ASKED_TOKEN, err)
+               ? start_call(c, ASKED_TOKEN, err)
                : -1;
 }
 
-/* --- One request --- */
+/* --- One call --- */
 
-static bool on_head(void *arg, const struct dc_http_head *head)
+static int address_call(struct dc_call *call, struct dc_http_spec *spec, struct dc_err *err)
 {
-    struct dc_registry_client *c = arg;
+    struct dc_registry_client *c = client_of(call);
+    const bool is_document = c->asked == ASKED_DOCUMENT;
 
-    c->status = head->status;
-    c->retry_after_s = head->retry_after_s;
-    (void)snprintf(c->content_type, sizeof c->content_type, "%s", or_empty(head->content_type));
-    (void)snprintf(c->said_digest, sizeof c->said_digest, "%s", or_empty(head->image_digest));
-    (void)snprintf(c->authenticate, sizeof c->authenticate, "%s", or_empty(head->authenticate));
-    return true;
-}
-
-static enum dc_http_take on_body(void *arg, const void *data, size_t len)
-{
-    struct dc_registry_client *c = arg;
-
-    return dc_buf_add(&c->body, data, len) ? DC_HTTP_TAKEN : DC_HTTP_STOP;
-}
-
-static void on_done(void *arg, int status, const struct dc_err *err)
-{
-    struct dc_registry_client *c = arg;
-    struct dc_err why = *err;
-
-    (void)status;
-    c->req = NULL;
-    if (why.kind == DC_OK && c->status == 401 && c->asked == ASKED_DOCUMENT && !c->logged_in &&
-        c->authenticate[0]) {
-        if (log_in(c, &why) != 0)
-            finish(c, NULL, NULL, &why);
-        return;
+    (void)err;
+    c->plain[0] = c->manifest ? DC_OCI_ACCEPT : "Accept: */*";
+    c->secret[0] = is_document ? c->header : NULL;
+    spec->url = is_document ? c->url : c->token_url;
+    spec->headers = c->secret;
+    spec->plain_headers = c->plain;
+    spec->stall_timeout_s = STALL_S;
+    spec->max_redirects = MAX_REDIRECTS;
+    if (c->access.user && (!is_document || c->basic)) {
+        spec->user = c->access.user;
+        spec->password = c->access.password;
     }
-    if (why.kind == DC_OK && check_status(c, &why) == 0 && c->body.failed)
-        (void)dc_fail(&why, DC_UNSUPPORTED, 0,
-                      "the registry's answer has more than 1 MiB; expected a manifest");
-    if (why.kind != DC_OK)
-        fail_or_retry(c, &why);
-    else if (c->asked == ASKED_DOCUMENT)
-        take_document(c);
-    else
-        take_token(c);
+    return 0;
 }
 
-static int ask(struct dc_registry_client *c, enum asked what, struct dc_err *err)
+static bool explain_refusal(struct dc_call *call, struct dc_err *err)
 {
-    const struct dc_registry_access *a = &c->access;
-    const char *plain[] = {c->manifest ? DC_OCI_ACCEPT : "Accept: */*", NULL};
-    const char *secret[] = {what == ASKED_DOCUMENT ? c->header : NULL, NULL};
-    bool login = a->user && (what != ASKED_DOCUMENT || c->basic);
-    const struct dc_http_spec spec = {.url = what == ASKED_DOCUMENT ? c->url : c->token_url,
-                                      .headers = secret,
-                                      .plain_headers = plain,
-                                      .user = login ? a->user : NULL,
-                                      .password = login ? a->password : NULL,
-                                      .ca_pem = a->ca_pem,
-                                      .insecure = a->insecure,
-                                      .stall_timeout_s = STALL_S,
-                                      .max_redirects = MAX_REDIRECTS,
-                                      .use_proxy_env = true};
-    const struct dc_http_events ev = {
-        .head = on_head, .body = on_body, .done = on_done, .arg = c};
+    (void)check_status(client_of(call), err);
+    return false;
+}
 
-    assert(!c->req);
+static int check_answer(struct dc_call *call, struct dc_err *err)
+{
+    struct dc_registry_client *c = client_of(call);
+
+    if (check_status(c, err) != 0)
+        return -1;
+    return c->asked == ASKED_DOCUMENT ? 0 : take_token(c, err);
+}
+
+/* The token is there, or a document has been refused. -1: that is the end of the document. */
+static int go_on(struct dc_registry_client *c, struct dc_err *err)
+{
+    const struct dc_call *call = &c->call;
+
+    if (call->err.kind == DC_OK)
+        return start_call(c, ASKED_DOCUMENT, err);
+    if (call->status == 401 && c->asked == ASKED_DOCUMENT && !c->logged_in &&
+        call->authenticate[0])
+        return log_in(c, err);
+    if (call->status == 200 && call->text.failed)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the registry's answer has more than 1 MiB; expected a manifest");
+    *err = call->err;
+    return -1;
+}
+
+static void on_call_done(struct dc_call *call)
+{
+    struct dc_registry_client *c = client_of(call);
+    const bool is_ok = call->err.kind == DC_OK;
+    struct dc_err err = {0};
+
+    if (c->asked == ASKED_RENEWAL && is_ok)
+        c->ev.renewed(c->ev.arg);
+    else if (c->asked == ASKED_RENEWAL) /* the token at hand may do until the next try */
+        dc_loop_timer_arm(c->server.loop, &c->renew, RENEW_AGAIN_S * 1000);
+    else if (c->asked == ASKED_DOCUMENT && is_ok)
+        take_document(c);
+    else if (go_on(c, &err) != 0)
+        finish_document(c, NULL, NULL, &err);
+}
+
+static int start_call(struct dc_registry_client *c, enum asked what, struct dc_err *err)
+{
+    dc_call_end(&c->call);
     c->asked = what;
-    c->status = 0;
-    c->retry_after_s = 0;
-    dc_buf_reset(&c->body);
-    return dc_http_start(c->http, &spec, &ev, &c->req, err);
+    c->call = (struct dc_call){
+        .server = &c->server, .once = what == ASKED_RENEWAL, .done = on_call_done};
+    dc_call_start(&c->call);
+    if (!c->call.over)
+        return 0;
+    *err = c->call.err;
+    return -1;
 }
 
 /* --- For users --- */
@@ -336,13 +281,19 @@ int dc_registry_client_new(struct dc_loop *loop, struct dc_http *http,
 
     if (!c)
         return dc_fail(err, DC_NO_MEMORY, 0, "registry");
-    *c = (struct dc_registry_client){.loop = loop,
-                                     .http = http,
-                                     .access = *access,
-                                     .ev = *events,
-                                     .retry.fire = retry_fire,
-                                     .renew.fire = renew_fire,
-                                     .body = DC_BUF(DOCUMENT_MAX)};
+    c->server = (struct dc_call_server){.loop = loop,
+                                        .http = http,
+                                        .ca_pem = access->ca_pem,
+                                        .insecure = access->insecure,
+                                        .max_tries = access->max_tries,
+                                        .backoff = access->backoff,
+                                        .address = address_call,
+                                        .refused = explain_refusal,
+                                        .check = check_answer,
+                                        .who = "the registry"};
+    c->access = *access;
+    c->ev = *events;
+    c->renew.fire = renew_token;
     *ret = c;
     return 0;
 }
@@ -351,11 +302,8 @@ void dc_registry_client_free(struct dc_registry_client *c)
 {
     if (!c)
         return;
-    dc_loop_timer_disarm(c->loop, &c->retry);
-    dc_loop_timer_disarm(c->loop, &c->renew);
-    if (c->req)
-        dc_http_cancel(c->req);
-    dc_buf_free(&c->body);
+    dc_loop_timer_disarm(c->server.loop, &c->renew);
+    dc_call_end(&c->call);
     dc_secret_free(&c->header);
     free(c->token_url);
     free(c->url);
@@ -371,10 +319,9 @@ static char *make_url(const struct dc_reference *image, const char *what, const 
 static int get_document(struct dc_registry_client *c, bool manifest, const char *version,
                         struct dc_err *err)
 {
-    if (c->req) { /* a renewal: the next one comes in its time */
-        dc_http_cancel(c->req);
-        c->req = NULL;
-        dc_loop_timer_arm(c->loop, &c->renew, RENEW_AGAIN_S * 1000);
+    if (c->asked == ASKED_RENEWAL && !c->call.over) { /* the next one comes in its time */
+        dc_call_end(&c->call);
+        dc_loop_timer_arm(c->server.loop, &c->renew, RENEW_AGAIN_S * 1000);
     }
     free(c->url);
     c->url = make_url(c->access.image, manifest ? "manifests" : "blobs", version);
@@ -385,7 +332,7 @@ static int get_document(struct dc_registry_client *c, bool manifest, const char 
     c->logged_in = false;
     (void)snprintf(c->digest, sizeof c->digest, "%s",
                    dc_oci_digest_valid(version) ? version : "");
-    return ask(c, ASKED_DOCUMENT, err);
+    return start_call(c, ASKED_DOCUMENT, err);
 }
 
 int dc_registry_get_manifest(struct dc_registry_client *c, const char *version,
@@ -413,5 +360,5 @@ struct dc_registry_login dc_registry_login(const struct dc_registry_client *c)
 
 const char *dc_registry_waits(const struct dc_registry_client *c)
 {
-    return c->waits;
+    return c->server.waits;
 }

@@ -2,6 +2,7 @@
 decant_test(unit address LINK decant_net)
 decant_test(unit wakeup LINK decant_net)
 decant_test(unit http SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c LINK decant_net)
+decant_test(unit call SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c LINK decant_net)
 decant_test(unit http_err LINK decant_net)
 decant_test(unit http_head LINK decant_net)
 decant_test(unit http_limits SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c LINK decant_net)
