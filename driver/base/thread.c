@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/thread.c - monitors, queues and groups of threads, over POSIX threads. */
+/* base/thread.c - monitors, channels and groups of threads, over POSIX threads. */
 #include "base/thread.h"
 
 #include <assert.h>
@@ -49,80 +49,80 @@ void dc_monitor_wake_all(struct dc_monitor *m)
     (void)pthread_cond_broadcast(&m->changed);
 }
 
-void dc_queue_init(struct dc_queue *q)
+void dc_channel_init(struct dc_channel *c)
 {
-    *q = (struct dc_queue){.state = DC_QUEUE_OPEN};
-    dc_monitor_init(&q->monitor);
+    *c = (struct dc_channel){.state = DC_CHANNEL_OPEN};
+    dc_monitor_init(&c->monitor);
 }
 
-void dc_queue_done(struct dc_queue *q)
+void dc_channel_done(struct dc_channel *c)
 {
-    dc_monitor_done(&q->monitor);
+    dc_monitor_done(&c->monitor);
 }
 
-bool dc_queue_put(struct dc_queue *q, struct dc_link *item)
+bool dc_channel_put(struct dc_channel *c, struct dc_link *item)
 {
     item->next = NULL;
-    dc_monitor_lock(&q->monitor);
-    const bool was_empty = !q->first;
-    *(was_empty ? &q->first : &q->last->next) = item;
-    q->last = item;
-    dc_monitor_wake_one(&q->monitor); /* under the lock: the taker may free the queue */
-    dc_monitor_unlock(&q->monitor);
+    dc_monitor_lock(&c->monitor);
+    const bool was_empty = !c->first;
+    *(was_empty ? &c->first : &c->last->next) = item;
+    c->last = item;
+    dc_monitor_wake_one(&c->monitor); /* under the lock: the taker may free the channel */
+    dc_monitor_unlock(&c->monitor);
     return was_empty;
 }
 
-static struct dc_link *remove_first(struct dc_queue *q)
+static struct dc_link *remove_first(struct dc_channel *c)
 {
-    struct dc_link *item = q->first;
+    struct dc_link *item = c->first;
 
     if (item)
-        q->first = item->next;
+        c->first = item->next;
     return item;
 }
 
-struct dc_link *dc_queue_take(struct dc_queue *q)
+struct dc_link *dc_channel_take(struct dc_channel *c)
 {
-    dc_monitor_lock(&q->monitor);
-    while (!q->first && q->state == DC_QUEUE_OPEN)
-        dc_monitor_wait(&q->monitor);
-    struct dc_link *item = q->state == DC_QUEUE_CANCELLED ? NULL : remove_first(q);
-    dc_monitor_unlock(&q->monitor);
+    dc_monitor_lock(&c->monitor);
+    while (!c->first && c->state == DC_CHANNEL_OPEN)
+        dc_monitor_wait(&c->monitor);
+    struct dc_link *item = c->state == DC_CHANNEL_CANCELLED ? NULL : remove_first(c);
+    dc_monitor_unlock(&c->monitor);
     return item;
 }
 
-struct dc_link *dc_queue_poll(struct dc_queue *q)
+struct dc_link *dc_channel_poll(struct dc_channel *c)
 {
-    dc_monitor_lock(&q->monitor);
-    struct dc_link *item = remove_first(q);
-    dc_monitor_unlock(&q->monitor);
+    dc_monitor_lock(&c->monitor);
+    struct dc_link *item = remove_first(c);
+    dc_monitor_unlock(&c->monitor);
     return item;
 }
 
-static void set_state(struct dc_queue *q, enum dc_queue_state state)
+static void set_state(struct dc_channel *c, enum dc_channel_state state)
 {
-    dc_monitor_lock(&q->monitor);
-    if (q->state != DC_QUEUE_CANCELLED)
-        q->state = state;
-    dc_monitor_wake_all(&q->monitor);
-    dc_monitor_unlock(&q->monitor);
+    dc_monitor_lock(&c->monitor);
+    if (c->state != DC_CHANNEL_CANCELLED)
+        c->state = state;
+    dc_monitor_wake_all(&c->monitor);
+    dc_monitor_unlock(&c->monitor);
 }
 
-void dc_queue_end(struct dc_queue *q)
+void dc_channel_end(struct dc_channel *c)
 {
-    set_state(q, DC_QUEUE_ENDED);
+    set_state(c, DC_CHANNEL_ENDED);
 }
 
-void dc_queue_cancel(struct dc_queue *q)
+void dc_channel_cancel(struct dc_channel *c)
 {
-    set_state(q, DC_QUEUE_CANCELLED);
+    set_state(c, DC_CHANNEL_CANCELLED);
 }
 
-enum dc_queue_state dc_queue_get_state(struct dc_queue *q)
+enum dc_channel_state dc_channel_get_state(struct dc_channel *c)
 {
-    dc_monitor_lock(&q->monitor);
-    const enum dc_queue_state state = q->state;
-    dc_monitor_unlock(&q->monitor);
+    dc_monitor_lock(&c->monitor);
+    const enum dc_channel_state state = c->state;
+    dc_monitor_unlock(&c->monitor);
     return state;
 }
 

@@ -2,9 +2,9 @@
 /*
  * base/thread.h - how threads hand things to each other.
  *
- *   dc_queue    items go from some threads to others, in order; nothing is copied or allocated
- *   dc_monitor  a lock to wait under, for shared state that is more than a queue
- *   dc_threads  a few threads that run one function, usually a loop around dc_queue_take()
+ *   dc_channel  items go from some threads to others, in order; nothing is copied or allocated
+ *   dc_monitor  a lock to wait under, for shared state that is more than a channel
+ *   dc_threads  a few threads that run one function, usually a loop around dc_channel_take()
  *
  * All are members of their owner's struct, which stays where it is.
  */
@@ -42,43 +42,43 @@ bool dc_monitor_wait_until(struct dc_monitor *m, uint64_t until_ns);
 void dc_monitor_wake_one(struct dc_monitor *m);
 void dc_monitor_wake_all(struct dc_monitor *m);
 
-/* --- A queue between threads --- */
+/* --- A channel: a queue between threads --- */
 
-/* A member of each item; dc_container_of() leads back. An item is in one queue at a time. */
+/* A member of each item; dc_container_of() leads back. An item is in one channel at a time. */
 struct dc_link {
     struct dc_link *next;
 };
 
-enum dc_queue_state {
-    DC_QUEUE_OPEN,
-    DC_QUEUE_ENDED,     /* nothing more comes; what is there is still taken */
-    DC_QUEUE_CANCELLED, /* nothing more is taken, except by dc_queue_poll() */
+enum dc_channel_state {
+    DC_CHANNEL_OPEN,
+    DC_CHANNEL_ENDED,     /* nothing more comes; what is there is still taken */
+    DC_CHANNEL_CANCELLED, /* nothing more is taken, except by dc_channel_poll() */
 };
 
-struct dc_queue {
+struct dc_channel {
     struct dc_monitor monitor; /* of all below; no other lock is taken under it */
     struct dc_link *first, *last;
-    enum dc_queue_state state;
+    enum dc_channel_state state;
 };
 
-void dc_queue_init(struct dc_queue *q);
+void dc_channel_init(struct dc_channel *c);
 /* Items that are left stay their owner's. */
-void dc_queue_done(struct dc_queue *q);
+void dc_channel_done(struct dc_channel *c);
 
 /*
- * Give an item away, and wake one thread that waits. True: the queue was empty. An event loop that
- * polls until the queue is empty needs to be woken only then.
+ * Give an item away, and wake one thread that waits. True: the channel was empty. An event loop that
+ * polls until the channel is empty needs to be woken only then.
  */
-bool dc_queue_put(struct dc_queue *q, struct dc_link *item);
-/* Wait for the oldest item. NULL: the queue has ended and is empty, or is cancelled. */
-struct dc_link *dc_queue_take(struct dc_queue *q);
+bool dc_channel_put(struct dc_channel *c, struct dc_link *item);
+/* Wait for the oldest item. NULL: the channel has ended and is empty, or is cancelled. */
+struct dc_link *dc_channel_take(struct dc_channel *c);
 /* The oldest item, without waiting. NULL: there is none. */
-struct dc_link *dc_queue_poll(struct dc_queue *q);
+struct dc_link *dc_channel_poll(struct dc_channel *c);
 
-/* Both wake all threads that wait. A cancelled queue stays so. */
-void dc_queue_end(struct dc_queue *q);
-void dc_queue_cancel(struct dc_queue *q);
-enum dc_queue_state dc_queue_get_state(struct dc_queue *q);
+/* Both wake all threads that wait. A cancelled channel stays so. */
+void dc_channel_end(struct dc_channel *c);
+void dc_channel_cancel(struct dc_channel *c);
+enum dc_channel_state dc_channel_get_state(struct dc_channel *c);
 
 /* --- Threads --- */
 

@@ -20,7 +20,7 @@ struct item {
 
 struct pool {
     struct dc_threads threads;
-    struct dc_queue todo, done;
+    struct dc_channel todo, done;
     bool ran[DC_THREADS_MAX];
     unsigned ends;
 };
@@ -47,9 +47,9 @@ static void visit_items(void *arg, unsigned index)
     struct dc_link *link;
 
     p->ran[index] = true;
-    while ((link = dc_queue_take(&p->todo))) {
+    while ((link = dc_channel_take(&p->todo))) {
         ((struct item *)link)->visits++;
-        (void)dc_queue_put(&p->done, link);
+        (void)dc_channel_put(&p->done, link);
     }
 }
 
@@ -58,14 +58,14 @@ static void end_pool(void *arg)
     struct pool *p = arg;
 
     p->ends++;
-    dc_queue_end(&p->done);
+    dc_channel_end(&p->done);
 }
 
 static int start_pool(struct pool *p, unsigned threads_possible)
 {
     *p = (struct pool){.threads = {.run = visit_items, .ended = end_pool, .arg = p}};
-    dc_queue_init(&p->todo);
-    dc_queue_init(&p->done);
+    dc_channel_init(&p->todo);
+    dc_channel_init(&p->done);
     threads_left = threads_possible;
     return dc_threads_start(&p->threads, DC_THREADS_MAX);
 }
@@ -73,8 +73,8 @@ static int start_pool(struct pool *p, unsigned threads_possible)
 static void stop_pool(struct pool *p)
 {
     dc_threads_join(&p->threads);
-    dc_queue_done(&p->todo);
-    dc_queue_done(&p->done);
+    dc_channel_done(&p->todo);
+    dc_channel_done(&p->done);
 }
 
 static void any_number_of_threads_visits_each_item_once(void **state)
@@ -87,9 +87,9 @@ static void any_number_of_threads_visits_each_item_once(void **state)
 
         assert_int_equal(start_pool(&p, n), 0);
         for (unsigned i = 0; i < ITEMS; i++)
-            (void)dc_queue_put(&p.todo, &items[i].link);
-        dc_queue_end(&p.todo);
-        while (dc_queue_take(&p.done))
+            (void)dc_channel_put(&p.todo, &items[i].link);
+        dc_channel_end(&p.todo);
+        while (dc_channel_take(&p.done))
             back++;
         stop_pool(&p);
         assert_int_equal(back, ITEMS);
@@ -117,33 +117,33 @@ static void cancelling_wakes_all_that_wait(void **state)
 
     (void)state;
     assert_int_equal(start_pool(&p, DC_THREADS_MAX), 0);
-    dc_queue_cancel(&p.todo);
+    dc_channel_cancel(&p.todo);
     stop_pool(&p);
     assert_int_equal(p.ends, 1);
 }
 
-static void a_queue_keeps_the_order_and_says_when_it_was_empty(void **state)
+static void a_channel_keeps_the_order_and_says_when_it_was_empty(void **state)
 {
     struct dc_link a, b, c;
-    struct dc_queue q;
+    struct dc_channel q;
 
     (void)state;
-    dc_queue_init(&q);
-    assert_null(dc_queue_poll(&q));
-    assert_true(dc_queue_put(&q, &a));
-    assert_ptr_equal(dc_queue_take(&q), &a);
-    assert_true(dc_queue_put(&q, &b));
-    assert_false(dc_queue_put(&q, &a));
-    assert_false(dc_queue_put(&q, &c));
-    assert_ptr_equal(dc_queue_poll(&q), &b);
-    dc_queue_end(&q);
-    assert_ptr_equal(dc_queue_take(&q), &a);
-    dc_queue_cancel(&q);
-    dc_queue_end(&q);
-    assert_int_equal(dc_queue_get_state(&q), DC_QUEUE_CANCELLED);
-    assert_null(dc_queue_take(&q));
-    assert_ptr_equal(dc_queue_poll(&q), &c);
-    dc_queue_done(&q);
+    dc_channel_init(&q);
+    assert_null(dc_channel_poll(&q));
+    assert_true(dc_channel_put(&q, &a));
+    assert_ptr_equal(dc_channel_take(&q), &a);
+    assert_true(dc_channel_put(&q, &b));
+    assert_false(dc_channel_put(&q, &a));
+    assert_false(dc_channel_put(&q, &c));
+    assert_ptr_equal(dc_channel_poll(&q), &b);
+    dc_channel_end(&q);
+    assert_ptr_equal(dc_channel_take(&q), &a);
+    dc_channel_cancel(&q);
+    dc_channel_end(&q);
+    assert_int_equal(dc_channel_get_state(&q), DC_CHANNEL_CANCELLED);
+    assert_null(dc_channel_take(&q));
+    assert_ptr_equal(dc_channel_poll(&q), &c);
+    dc_channel_done(&q);
 }
 
 static void a_wait_ends_at_its_time_and_not_before(void **state)
@@ -167,7 +167,7 @@ int main(void)
         cmocka_unit_test(any_number_of_threads_visits_each_item_once),
         cmocka_unit_test(no_thread_is_an_error_and_nothing_ends),
         cmocka_unit_test(cancelling_wakes_all_that_wait),
-        cmocka_unit_test(a_queue_keeps_the_order_and_says_when_it_was_empty),
+        cmocka_unit_test(a_channel_keeps_the_order_and_says_when_it_was_empty),
         cmocka_unit_test(a_wait_ends_at_its_time_and_not_before),
     };
 
