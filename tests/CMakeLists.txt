@@ -39,6 +39,7 @@ function(decant_test layer name)
 endfunction()
 
 add_subdirectory(unit)
+add_subdirectory(sim)
 add_subdirectory(fuzz)
 add_subdirectory(pipeline)
 add_subdirectory(cli)

@@ -22,6 +22,11 @@
 #include "runtime/controller.h"
 
 #define SIM_PRINTF(at) __attribute__((format(printf, at, (at) + 1)))
+/* Begins the function that the linker puts in place of another: see WRAP in CMakeLists.txt. */
+#define SIM_WRAP(type, name, ...)    \
+    type __real_##name(__VA_ARGS__); \
+    type __wrap_##name(__VA_ARGS__); \
+    type __wrap_##name(__VA_ARGS__)
 
 /* A kind is an enum dc_kube_kind, or one of these. */
 enum {
@@ -54,6 +59,7 @@ bool sim_has_finalizer(const json_t *object, const char *finalizer);
 bool sim_is_owned_by(const json_t *object, const json_t *owner);
 /* How often an Event with this reason was told about the object. */
 int64_t sim_events(const json_t *object, const char *reason);
+const char *sim_owner_reference(const json_t *controller); /* as YAML */
 
 /*
  * Texts are YAML, so "{spec: {replicas: 0}}" will do. Creating takes several documents, answers the last, makes
@@ -63,15 +69,22 @@ const json_t *sim_create(const char *format, ...) SIM_PRINTF(1);
 const json_t *sim_create_json(const json_t *object);
 const json_t *sim_create_file(const char *path); /* from the top of the repository */
 const json_t *sim_patch(const json_t *object, const char *format, ...) SIM_PRINTF(2);
+/* With or without "status:" around it. */
 const json_t *sim_patch_status(const json_t *object, const char *format, ...) SIM_PRINTF(2);
 void sim_set_finalizer(const json_t *object, const char *finalizer, bool present);
 void sim_delete(const json_t *object); /* in the background; one that is gone is no failure */
 void sim_delete_with(const json_t *object, enum dc_kube_propagation propagation);
+void sim_delete_by(const json_t *object, const json_t *options); /* DeleteOptions, or NULL */
 
 json_t *sim_yaml(const char *format, ...) SIM_PRINTF(1);
 const char *sim_text(const char *format, ...) SIM_PRINTF(1);
 const char *sim_dump(const json_t *value); /* JSON, which is YAML; NULL: "null" */
 json_t *sim_keep(json_t *value);           /* takes the reference, until the run ends */
+/* Set what a dotted path names, and make what leads there. Takes the reference; NULL removes. */
+void sim_put(json_t *object, const char *path, json_t *value);
+bool sim_equal(const json_t *a, const json_t *b, const char *path); /* or absent in both */
+bool sim_contains(const json_t *array, const char *text);
+bool sim_matches(const json_t *label_selector, const json_t *object);
 
 /* --- Requests: for what may be refused, and to see or answer the controller's --- */
 
@@ -142,6 +155,7 @@ uint32_t sim_random(uint32_t below);
 void sim_stop_controller(void);
 void sim_start_controller(const char *const *args);
 struct dc_runtime *sim_runtime(void); /* NULL while it is down */
+const char *sim_metrics(void);        /* its page /metrics; time passes until it runs */
 /* The controller's watches of this kind tell nothing until they are let go; then all, in order. */
 void sim_hold_watches(int kind, bool held);
 /* The controller's requests fail and its watches break, for so long. It keeps its Lease. */
@@ -189,7 +203,7 @@ enum sim_allowance {
     SIM_BLIND_DELETE =
         1 << 2,             /* each delete names a UID                                        */
     SIM_HOT_LOOP = 1 << 3,  /* at most 100 requests about one object in 10 s                  */
-    SIM_POLLING = 1 << 4,   /* left alone after run(), it lists nothing and repeats no write  */
+    SIM_POLLING = 1 << 4,   /* left alone after run(), it repeats no list and no idle write  */
     SIM_LEFTOVERS = 1 << 5, /* then the scenario's namespaces are deleted: they go, and so does
                                   all that the controller has made in decant-volumes             */
     SIM_EXIT = 1 << 6,      /* it does not end by itself                                      */
@@ -201,7 +215,7 @@ struct sim_scenario {
     const char *const *args;                       /* of decant-controller; NULL ends them */
     const struct sim_neighbour *const *neighbours; /* NULL ends them                       */
     void (*run)(void);                             /* it resets what is static first       */
-    /* Optional, while run() runs: the invariants, after each change; and as for a neighbour. */
+    /* Optional, until the namespaces are deleted: the invariants, after each change; and as for a neighbour. */
     void (*check)(const struct sim_change *change);
     bool (*serve)(const struct sim_request *request, struct sim_reply *ret);
     unsigned allows;   /* enum sim_allowance                                              */

@@ -5,7 +5,7 @@
 
 #define SIM_DRIVER "csi.example.org"
 
-/* Binds claims and volumes; also claim and volume protection. */
+/* Binds claims and volumes. Their protection is in every cluster. */
 extern const struct sim_neighbour sim_binder;
 /*
  * Makes, clones, restores and deletes the volumes of every class, and leaves claims with a foreign dataSourceRef
@@ -13,10 +13,12 @@ extern const struct sim_neighbour sim_binder;
  * (WaitForFirstConsumer).
  */
 extern const struct sim_neighbour sim_provisioner;
-/* Binds, protects and deletes VolumeSnapshots, VolumeGroupSnapshots and their contents. */
+/* Binds, protects and deletes VolumeSnapshots and their contents. */
 extern const struct sim_neighbour sim_snapshot_controller;
-/* Cuts snapshots, and makes them ready a step later. It brings the default classes "snapshots" and "groups". */
+/* Cuts and deletes snapshots. It brings the default VolumeSnapshotClass "snapshots". */
 extern const struct sim_neighbour sim_snapshotter;
+/* Makes ready what is cut. */
+extern const struct sim_neighbour sim_snapshot_uploader;
 /* Pods of Deployments (through ReplicaSets), and pods and claims of StatefulSets. */
 extern const struct sim_neighbour sim_workloads;
 /* Chooses nodes for pods and their late claims. It brings the nodes "node-1" and "node-2" with their CSINodes. */
@@ -27,7 +29,7 @@ extern const struct sim_neighbour sim_kubelet;
 extern const struct sim_neighbour sim_virt_controller;
 
 #define SIM_STORAGE   &sim_binder, &sim_provisioner
-#define SIM_SNAPSHOTS &sim_snapshot_controller, &sim_snapshotter
+#define SIM_SNAPSHOTS &sim_snapshot_controller, &sim_snapshotter, &sim_snapshot_uploader
 #define SIM_PODS      &sim_workloads, &sim_scheduler, &sim_kubelet
 
 /*

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+# Controllers against a simulated API server: see sim.h. Each *.cmake here adds the program of some controllers.
+
+add_library(simulation STATIC
+    core/explore.c core/install.c core/invariants.c core/objects.c core/patch.c core/process.c core/rights.c
+    core/rules.c core/schema.c core/server.c core/store.c core/values.c core/wire.c
+    neighbours/collector.c neighbours/pods.c neighbours/volume_snapshots.c neighbours/volumes.c)
+target_include_directories(simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)
+target_link_libraries(simulation PUBLIC decant_runtime PkgConfig::YAML PkgConfig::CMOCKA)
+target_compile_definitions(simulation PRIVATE DECANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+target_compile_options(simulation PRIVATE $<$<CONFIG:Debug>:-O1>)
+
+add_custom_target(sim) # all programs of this layer
+
+# decant_sim(NAME LINK room... [SOURCES file...] [WRAP function...]): the program sim_NAME of test_NAME.c.
+# Calls of a function that is wrapped, from another file than its own, go to its SIM_WRAP().
+function(decant_sim name)
+    cmake_parse_arguments(SIM "" "" "SOURCES;LINK;WRAP" ${ARGN})
+    add_executable(sim_${name} test_${name}.c ${SIM_SOURCES})
+    target_link_libraries(sim_${name} PRIVATE simulation ${SIM_LINK})
+    list(APPEND SIM_WRAP arc4random arc4random_buf arc4random_uniform bind clock_gettime epoll_wait getrandom
+        malloc_trim dc_http_cancel dc_http_free dc_http_new dc_http_start dc_kube_exec_cancel dc_kube_exec_start
+        dc_kube_lease_new dc_kube_watch_start dc_loop_post dc_loop_stop)
+    list(TRANSFORM SIM_WRAP PREPEND LINKER:--wrap=)
+    target_link_options(sim_${name} PRIVATE ${SIM_WRAP})
+    set_target_properties(sim_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+    add_dependencies(sim sim_${name})
+    add_test(NAME sim/${name} COMMAND sim_${name})
+    set_tests_properties(sim/${name} PROPERTIES LABELS sim TIMEOUT 900)
+endfunction()
+
+decant_sim(example LINK decant_datasources)
+
+file(GLOB programs CONFIGURE_DEPENDS *.cmake)
+foreach(program IN LISTS programs)
+    include(${program})
+endforeach()

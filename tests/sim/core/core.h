@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/core/core.h - what the parts of the simulation know of each other. A request of the controller goes
+ *
+ *     process.c (its loop) -> wire.c -> rights.c -> server.c (patch.c, rules.c, schema.c) -> store.c
+ *
+ * and each change goes from store.c to the watches of wire.c, and through explore.c to neighbours and checks.
+ */
+#pragma once
+#include <stdio.h>
+
+#include "sim/sim.h"
+
+/* --- values.c --- */
+
+/* What is kept so far stays for all runs; the rest goes when a run ends. */
+void sim_keep_for_good(void);
+void sim_forget_run(void);
+const char *sim_vtext(const char *format, va_list args) __attribute__((format(printf, 1, 0)));
+/* In a function like printf(): declares text, which is what its arguments say. */
+#define SIM_FORMAT(text, format)                \
+    va_list args;                               \
+    va_start(args, format);                     \
+    const char *text = sim_vtext(format, args); \
+    va_end(args)
+json_t *sim_documents(const char *yaml); /* an array */
+json_t *sim_documents_in(const char *path);
+
+struct sim_kind {
+    const char *group, *plural, *name, *api_version;
+    bool namespaced;
+};
+const struct sim_kind *sim_kind_info(int kind);
+int sim_find_kind(const json_t *object); /* -1: none that is known */
+
+/* --- store.c --- */
+
+struct sim_record {
+    struct sim_change change;
+    uint64_t at;
+};
+uint64_t sim_version(void);                            /* the latest resourceVersion */
+const struct sim_record *sim_record(uint64_t version); /* NULL: before this run, or to come */
+/* Gives after its resourceVersion, and tells all who watch. */
+void sim_commit(int kind, const json_t *before, json_t *after);
+void sim_store_save(void);    /* what is there now is how each run begins */
+void sim_store_restore(void); /* also before the first object */
+bool sim_is_custom(int kind);
+const json_t *sim_crd(int kind);        /* NULL: built in, or not installed */
+int sim_kind_of_crd(const json_t *crd); /* -1: none that is known */
+bool sim_is_selected(const json_t *object, const struct sim_request *request);
+json_t *sim_metadata_of(const json_t *object);
+
+/* --- patch.c: both change target --- */
+
+json_t *sim_merge_patch(json_t *target,
+                        const json_t *patch); /* takes and answers a reference */
+bool sim_json_patch(json_t *target, const json_t *operations);
+
+/* --- rules.c, schema.c: old is NULL for a new object. What is wrong comes as "field: why"; NULL: nothing. --- */
+
+bool sim_has_status(int kind);
+bool sim_has_generation(int kind);
+const json_t *sim_default_class(void); /* NULL: there is none */
+void sim_set_defaults(int kind, json_t *object, const json_t *old);
+const char *sim_validate(int kind, const json_t *object, const json_t *old);
+/* Prunes and defaults. The answer is a field that was dropped. */
+const char *sim_fit_schema(const json_t *crd, json_t *object);
+const char *sim_check_schema(const json_t *crd, const json_t *object, const json_t *old);
+
+/* --- rights.c --- */
+
+bool sim_may(const struct sim_request *request, const char *verb);
+const char *sim_verb_name(enum dc_kube_verb verb);
+struct sim_reply sim_review_access(const json_t *review);
+
+/* --- server.c --- */
+
+void sim_server_begin(void);
+/* As sim_send(), but with the rights checked already. *ret_dropped: a field that the schema does not have. */
+struct sim_reply sim_serve(const struct sim_request *request, const char **ret_dropped);
+
+/* --- wire.c --- */
+
+#define SIM_SERVER "https://simulated.invalid"
+void sim_wire_begin(void);
+void sim_wire_end(void);
+void sim_wire_changed(const struct sim_change *change);
+
+/* --- process.c --- */
+
+void sim_time_begin(uint64_t seed);
+/* One thing happens, or time passes, at most until limit. False: it is that late, and nothing is left to do. */
+bool sim_advance(uint64_t limit);
+void sim_crash_soon(uint64_t down_ms);
+int64_t sim_wall_ms(void);
+
+/* --- explore.c --- */
+
+/* The run under way. */
+struct sim_run {
+    const struct sim_scenario *scenario;
+    const char *actor;       /* who writes at this moment */
+    uint64_t active_at;      /* of the latest request or change */
+    bool watched[SIM_KINDS]; /* a watch has told of a change */
+};
+extern struct sim_run sim_run;
+
+uint64_t sim_latency(void);  /* of a request, or of its answer */
+uint64_t sim_lag(int kind);  /* of what a watch tells          */
+bool sim_breaks_watch(void); /* draw: whether it ends with 410 */
+void sim_tell_change(const struct sim_change *change);
+bool sim_ask_neighbours(const struct sim_request *request, struct sim_reply *ret);
+void sim_trace(const struct sim_request *request);
+void sim_trace_reply(const struct sim_reply *reply);
+
+/* --- invariants.c --- */
+
+void sim_invariants_begin(void);
+void sim_violate(enum sim_allowance rule, const char *format, ...) SIM_PRINTF(2);
+/* reply NULL: a neighbour has answered. changed: the store has. */
+void sim_check_request(const struct sim_request *request, const struct sim_reply *reply,
+                       bool changed);
+void sim_check_idle(void);
+void sim_check_leftovers(void);
+const char *sim_describe(const struct sim_request *request);
+
+/* --- install.c --- */
+
+void sim_install(void);
+
+/* Of neighbours/: they are in every cluster. */
+extern const struct sim_neighbour sim_collector, sim_protection;
+void sim_contents_begin(void);

@@ -1,0 +1,515 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/core/explore.c - the runs of a scenario, and who is told of what during one.
+ *
+ *     calm -> crash-N, answer-N, request-N for each write N -> stale-KIND for each kind -> seed-N
+ *
+ * Each scenario has a child process, so that the others still run after it has failed in whatever way. Nothing is
+ * traced at first: a run that fails is repeated, with the trace.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "decant/logging.h"
+#include "sim/core/core.h"
+
+#define SEEDS          4
+#define SEEDED_FAULTS  4 /* in one run, so that it comes to an end */
+#define STALE_MS       (3 * SIM_SECOND)
+#define NEIGHBOURS_MAX 32
+#define RUN_MAX_S      300 /* of real time: only a run that hangs takes them */
+#define TRACE_LINES    120
+#define NAME_SIZE      32
+
+enum mode { CALM, CRASH, ANSWER, REQUEST, STALE, SEED, MODES };
+static const char *const mode_names[] = {"calm", "crash", "answer", "request", "stale", "seed"};
+
+struct plan {
+    enum mode mode;
+    unsigned number; /* of the write, the kind or the seed */
+};
+
+struct actor {
+    const struct sim_neighbour *neighbour;
+    bool paused, due;
+};
+
+struct sim_run sim_run;
+
+static struct state {
+    struct plan plan;
+    struct actor actors[NEIGHBOURS_MAX];
+    size_t n_actors;
+    uint64_t lags[SIM_KINDS];
+    unsigned writes, faults;
+    bool faults_allowed;
+    bool checking; /* the scenario's check() and serve() are called */
+} state;
+
+/* What a child tells its parent. */
+static struct progress {
+    struct plan plan;
+    unsigned runs;
+    bool finished;
+} * progress;
+
+static FILE *trace;
+
+/* --- The trace --- */
+
+void sim_note(const char *format, ...)
+{
+    if (!trace)
+        return;
+    SIM_FORMAT(text, format);
+    uint64_t now = sim_now();
+    (void)fprintf(trace, "%3" PRIu64 ":%02" PRIu64 ":%02" PRIu64 ".%03" PRIu64 " %s\n",
+                  now / SIM_HOUR, now / SIM_MINUTE % 60, now / SIM_SECOND % 60, now % 1000,
+                  text);
+    (void)fflush(trace);
+}
+
+void sim_trace(const struct sim_request *r)
+{
+    if (trace)
+        sim_note("%s: %s %s", r->user ? "CONTROLLER" : sim_run.actor, sim_describe(r),
+                 r->body ? sim_dump(r->body) : "");
+}
+
+void sim_trace_reply(const struct sim_reply *reply)
+{
+    if (reply->status >= 300)
+        sim_note("    refused: %d %s", reply->status,
+                 dc_json_text_or_empty(reply->body, "message"));
+}
+
+static void trace_log(void *arg, enum dc_log_level level, const char *text, size_t len)
+{
+    const char *rest = strchr(text, ' '); /* behind the time */
+
+    (void)arg, (void)level;
+    sim_note("    log:%.*s", (int)(text + len - rest - 1), rest);
+}
+
+void sim_fail(const char *format, ...)
+{
+    SIM_FORMAT(text, format);
+
+    (void)fprintf(stderr, "FAILED: %s\n", text);
+    sim_note("FAILED: %s", text);
+    _exit(1);
+}
+
+/* --- Faults and lags --- */
+
+bool sim_is_calm(void)
+{
+    return state.plan.mode == CALM;
+}
+
+void sim_allow_faults(bool allowed)
+{
+    state.faults_allowed = allowed;
+}
+
+static bool draw_trouble(uint32_t one_in)
+{
+    if (state.plan.mode != SEED || !state.faults_allowed || state.faults == SEEDED_FAULTS ||
+        sim_random(one_in) != 0)
+        return false;
+    state.faults++;
+    return true;
+}
+
+enum sim_fault sim_draw_fault(const char *what)
+{
+    static const enum sim_fault faults[MODES] = {
+        [CRASH] = SIM_CRASH, [ANSWER] = SIM_ANSWER_LOST, [REQUEST] = SIM_REQUEST_LOST};
+    static const char *const told[] = {[SIM_CRASH] = "the controller crashes after",
+                                       [SIM_ANSWER_LOST] = "the answer is lost to",
+                                       [SIM_REQUEST_LOST] = "lost on its way is"};
+    enum sim_fault fault = SIM_NO_FAULT;
+
+    if (state.faults_allowed && ++state.writes == state.plan.number)
+        fault = faults[state.plan.mode];
+    if (draw_trouble(10))
+        fault = faults[CRASH + sim_random(3)];
+    if (fault != SIM_NO_FAULT)
+        sim_note("FAULT: %s %s", told[fault], what);
+    if (fault == SIM_CRASH)
+        sim_crash_soon(state.plan.mode == SEED ? sim_random(20 * SIM_SECOND) : 2 * SIM_SECOND);
+    return fault;
+}
+
+bool sim_breaks_watch(void)
+{
+    return draw_trouble(100);
+}
+
+/* Mostly short, now and then a hundred times as long. */
+static uint64_t draw_delay(uint32_t calm_ms)
+{
+    if (state.plan.mode != SEED)
+        return calm_ms;
+    return 1 + sim_random(calm_ms * (sim_random(16) == 0 ? 400 : 20));
+}
+
+uint64_t sim_latency(void)
+{
+    return draw_delay(1);
+}
+
+uint64_t sim_lag(int kind)
+{
+    return state.lags[kind];
+}
+
+static void choose_lags(void)
+{
+    static const uint64_t lags[] = {0, 0, 5, 50, 500, STALE_MS};
+
+    for (unsigned kind = 0; kind < SIM_KINDS; kind++)
+        state.lags[kind] = state.plan.mode == SEED ? lags[sim_random(6)] : 2;
+    if (state.plan.mode == STALE)
+        state.lags[state.plan.number] = STALE_MS;
+}
+
+/* --- Neighbours --- */
+
+static void call_as(const struct sim_neighbour *neighbour, void (*function)(void))
+{
+    const char *before = sim_run.actor;
+
+    sim_run.actor = neighbour->name;
+    if (function)
+        function();
+    sim_run.actor = before;
+}
+
+static void act(void *arg)
+{
+    struct actor *actor = arg;
+
+    actor->due = false;
+    if (!actor->paused)
+        call_as(actor->neighbour, actor->neighbour->act);
+}
+
+static void wake_actor(struct actor *actor)
+{
+    if (actor->due || !actor->neighbour->act)
+        return;
+    actor->due = true;
+    sim_after(draw_delay(10), act, actor);
+}
+
+static struct actor *find_actor(const struct sim_neighbour *neighbour)
+{
+    for (size_t i = 0; i < state.n_actors; i++)
+        if (state.actors[i].neighbour == neighbour)
+            return &state.actors[i];
+    sim_fail("%s is no neighbour in this scenario", neighbour->name);
+}
+
+void sim_pause(const struct sim_neighbour *neighbour, bool paused)
+{
+    find_actor(neighbour)->paused = paused;
+    wake_actor(find_actor(neighbour));
+}
+
+void sim_wake(const struct sim_neighbour *neighbour, uint64_t ms)
+{
+    sim_after(ms, act, find_actor(neighbour));
+}
+
+void sim_tell_change(const struct sim_change *change)
+{
+    if (change->kind == DC_KUBE_LEASE)
+        return;
+    sim_run.active_at = sim_now();
+    if (!change->after)
+        sim_note("    gone: %s %s", sim_kind_info(change->kind)->name,
+                 sim_name(change->before));
+    for (size_t i = 0; i < state.n_actors; i++) {
+        if (state.actors[i].neighbour->changed)
+            state.actors[i].neighbour->changed(change);
+        if (change->kind != DC_KUBE_EVENT)
+            wake_actor(&state.actors[i]);
+    }
+    if (state.checking && sim_run.scenario->check)
+        sim_run.scenario->check(change);
+}
+
+bool sim_ask_neighbours(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (state.checking && sim_run.scenario->serve && sim_run.scenario->serve(request, ret))
+        return true;
+    for (size_t i = 0; i < state.n_actors; i++)
+        if (state.actors[i].neighbour->serve && state.actors[i].neighbour->serve(request, ret))
+            return true;
+    return false;
+}
+
+static void add_neighbours(const struct sim_neighbour *const *neighbours)
+{
+    for (; neighbours && *neighbours; neighbours++) {
+        sim_require(state.n_actors < NEIGHBOURS_MAX, "too many neighbours");
+        call_as(*neighbours, (*neighbours)->begin);
+        state.actors[state.n_actors] = (struct actor){.neighbour = *neighbours};
+        wake_actor(&state.actors[state.n_actors++]);
+    }
+}
+
+/* --- Waiting --- */
+
+void sim_run_for(uint64_t ms)
+{
+    for (uint64_t end = sim_now() + ms; sim_advance(end);)
+        continue;
+}
+
+void sim_settle(void)
+{
+    uint64_t end = sim_now() + SIM_HOUR;
+
+    sim_run.active_at = sim_now();
+    while (sim_advance(sim_run.active_at + SIM_MINUTE))
+        sim_require(sim_now() < end, "it has not settled within an hour");
+}
+
+uint64_t sim_deadline(uint64_t ms)
+{
+    return sim_now() + ms + (sim_is_calm() ? 0 : 15 * SIM_MINUTE);
+}
+
+void sim_step(uint64_t deadline, const char *awaited, const char *file, int line)
+{
+    sim_require(sim_advance(deadline), "%s:%d: this has not come in time: %s", file, line,
+                awaited);
+}
+
+/* --- One run --- */
+
+static void begin_run(const struct sim_scenario *scenario, struct plan plan)
+{
+    sim_run = (struct sim_run){.scenario = scenario, .actor = "test"};
+    state = (struct state){.plan = plan, .faults_allowed = true};
+    sim_time_begin(plan.mode == SEED ? (uint64_t)plan.number << 32 : 1);
+    sim_store_restore();
+    sim_server_begin();
+    sim_wire_begin();
+    sim_invariants_begin();
+    sim_contents_begin();
+    choose_lags();
+    add_neighbours(
+        (const struct sim_neighbour *const[]){&sim_collector, &sim_protection, NULL});
+    add_neighbours(scenario->neighbours);
+}
+
+/* What the scenario has held up goes on, and its own invariants give way to the deletion of all. */
+static void take_down(void)
+{
+    state.checking = false;
+    for (int kind = 0; kind < SIM_KINDS; kind++)
+        sim_hold_watches(kind, false);
+    for (size_t i = 0; i < state.n_actors; i++)
+        sim_pause(state.actors[i].neighbour, false);
+    if (!sim_runtime())
+        sim_start_controller(NULL);
+    sim_check_leftovers();
+}
+
+static void run_once(const struct sim_scenario *scenario, struct plan plan)
+{
+    progress->plan = plan;
+    progress->runs++;
+    alarm(RUN_MAX_S);
+    begin_run(scenario, plan);
+    sim_start_controller(NULL);
+    state.checking = true;
+    scenario->run();
+    state.faults_allowed = false;
+    if (!(scenario->allows & SIM_POLLING) && (plan.mode == CALM || plan.mode == SEED))
+        sim_check_idle();
+    else
+        sim_run_for(30 * SIM_SECOND);
+    if (!(scenario->allows & SIM_LEFTOVERS))
+        take_down();
+    sim_stop_controller();
+    for (size_t i = 0; i < state.n_actors; i++)
+        call_as(state.actors[i].neighbour, state.actors[i].neighbour->end);
+    sim_wire_end();
+    sim_forget_run();
+}
+
+/* --- All runs --- */
+
+static void explore(const struct sim_scenario *scenario)
+{
+    const char *asked = getenv("SIM_SEEDS");
+    unsigned seeds = asked ? (unsigned)strtoul(asked, NULL, 10) : SEEDS;
+
+    run_once(scenario, (struct plan){CALM, 0});
+    dc_autofree struct plan *plans =
+        calloc(3 * state.writes + SIM_KINDS + seeds, sizeof *plans);
+    size_t n = 0;
+
+    sim_require(plans, "out of memory");
+    for (enum mode mode = CRASH; mode <= REQUEST; mode++)
+        for (unsigned write = 1; write <= state.writes; write++)
+            plans[n++] = (struct plan){mode, write};
+    for (unsigned kind = 0; kind < SIM_KINDS; kind++)
+        if (sim_run.watched[kind])
+            plans[n++] = (struct plan){STALE, kind};
+    for (unsigned seed = 1; seed <= seeds; seed++)
+        plans[n++] = (struct plan){SEED, seed};
+    size_t runs = scenario->max_runs && !asked ? DC_MIN(n, scenario->max_runs - 1) : n;
+    for (size_t i = 1; i <= runs; i++)
+        run_once(scenario, plans[i * n / runs - 1]);
+}
+
+static const char *name_plan(struct plan plan, char ret[2 * NAME_SIZE])
+{
+    if (plan.mode == STALE)
+        (void)snprintf(ret, 2 * NAME_SIZE, "stale-%s", sim_kind_info((int)plan.number)->plural);
+    else
+        (void)snprintf(ret, 2 * NAME_SIZE, "%s-%u", mode_names[plan.mode], plan.number);
+    return plan.mode == CALM ? "calm" : ret;
+}
+
+static struct plan read_plan(const char *name)
+{
+    const char *dash = strchr(name, '-');
+    unsigned number = dash ? (unsigned)strtoul(dash + 1, NULL, 10) : 0;
+    char known[2 * NAME_SIZE];
+
+    for (unsigned kind = 0; kind < SIM_KINDS; kind++)
+        if (strcmp(name_plan((struct plan){STALE, kind}, known), name) == 0)
+            return (struct plan){STALE, kind};
+    for (enum mode mode = CALM; mode < MODES; mode++)
+        if (strcmp(name_plan((struct plan){mode, number}, known), name) == 0)
+            return (struct plan){mode, number};
+    sim_fail(
+        "%s is no run: expected calm, crash-N, answer-N, request-N, stale-PLURAL or seed-N",
+        name);
+}
+
+/* All runs, or with a trace one. *ret_seconds: of the processor. */
+static bool run_in_child(const struct sim_scenario *scenario, struct plan plan, FILE *to,
+                         double *ret_seconds)
+{
+    struct rusage usage = {0};
+    int status = -1;
+
+    (void)fflush(NULL);
+    *progress = (struct progress){0};
+    pid_t child = fork();
+    if (child == 0) {
+        trace = to;
+        if (to)
+            run_once(scenario, plan);
+        else
+            explore(scenario);
+        progress->finished = true;
+        exit(0); /* a sanitizer looks for leaks */
+    }
+    sim_require(child > 0 && wait4(child, &status, 0, &usage) == child, "no child process");
+    *ret_seconds = (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+                   (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
+    return status == 0;
+}
+
+static void print_trace(const struct sim_scenario *scenario, struct plan plan)
+{
+    FILE *file = tmpfile();
+    dc_autofree char *line = NULL;
+    size_t size = 0, lines = 0;
+    double seconds;
+
+    sim_require(file, "no file for the trace");
+    if (run_in_child(scenario, plan, file, &seconds))
+        printf(
+            "Alone this run passes: an earlier one has left something in a static variable.\n");
+    for (rewind(file); getline(&line, &size, file) > 0;)
+        lines++;
+    for (rewind(file); getline(&line, &size, file) > 0; lines--)
+        if (lines <= TRACE_LINES)
+            printf("%.*s\n", (int)DC_MIN(strcspn(line, "\n"), 400), line);
+    (void)fclose(file);
+}
+
+static bool test_scenario(const struct sim_scenario *scenario, const char *program)
+{
+    char name[2 * NAME_SIZE];
+    double seconds;
+
+    if (run_in_child(scenario, (struct plan){0}, NULL, &seconds)) {
+        printf("ok     %s: %u runs, %.2f s\n", scenario->name, progress->runs, seconds);
+        return true;
+    }
+    if (progress->finished) {
+        printf("FAILED %s: at its exit\n", scenario->name);
+        return false;
+    }
+    struct plan plan = progress->plan;
+    print_trace(scenario, plan);
+    printf("FAILED %s; all of its trace: SIM_REPLAY=%s:%s %s\n", scenario->name, scenario->name,
+           name_plan(plan, name), program);
+    return false;
+}
+
+static bool is_named(const char *name, int argc, char **argv)
+{
+    for (int i = 1; i < argc; i++)
+        if (strcmp(argv[i], name) == 0)
+            return true;
+    return argc == 1;
+}
+
+static void prepare(void)
+{
+    static const struct dc_log_writer log = {.line = trace_log};
+
+    progress =
+        mmap(NULL, sizeof *progress, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    sim_require(progress != MAP_FAILED, "out of memory");
+    (void)setenv("CMOCKA_TEST_ABORT", "1",
+                 1); /* else an assertion outside its tests says nothing */
+    dc_log_to(&log);
+    sim_run.actor = "test";
+    sim_install();
+    sim_store_save();
+    sim_keep_for_good();
+}
+
+int sim_main(const struct sim_scenario *scenarios, size_t n, int argc, char **argv)
+{
+    const char *replay = getenv("SIM_REPLAY");
+    int ran = 0, failed = 0;
+
+    prepare();
+    for (const struct sim_scenario *s = scenarios; s < scenarios + n; s++) {
+        size_t len = strlen(s->name);
+
+        if (replay && strncmp(replay, s->name, len) == 0 && replay[len] == ':') {
+            trace = stdout; /* in this process, for a debugger */
+            run_once(s, read_plan(replay + len + 1));
+            return 0;
+        }
+        if (!replay && is_named(s->name, argc, argv)) {
+            ran++;
+            failed += !test_scenario(s, argv[0]);
+        }
+    }
+    if (ran == 0 || ran < argc - 1) {
+        (void)fprintf(stderr, "%s: there is no such scenario\n", argv[0]);
+        return 2;
+    }
+    return failed > 0;
+}

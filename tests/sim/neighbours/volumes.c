@@ -1,0 +1,412 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/neighbours/volumes.c - claims and volumes, and what is on them. After Kubernetes 1.36,
+ * pkg/controller/volume/{persistentvolume,pvcprotection,pvprotection}, and external-provisioner 6.3 with its library.
+ */
+#include <string.h>
+
+#include "sim/core/core.h"
+#include "sim/neighbours/neighbours.h"
+
+#define BY_CONTROLLER  "pv.kubernetes.io/bound-by-controller"
+#define COMPLETED      "pv.kubernetes.io/bind-completed"
+#define PROVISIONED_BY "pv.kubernetes.io/provisioned-by"
+#define PROVISIONER    "volume.kubernetes.io/storage-provisioner"
+#define SELECTED_NODE  "volume.kubernetes.io/selected-node"
+#define DELETES_VOLUME "external-provisioner.volume.kubernetes.io/finalizer"
+#define STORAGE        "spec.resources.requests.storage"
+#define CLASS          "spec.storageClassName"
+
+/* --- Contents --- */
+
+static json_t *contents; /* by handle */
+
+void sim_contents_begin(void)
+{
+    contents = sim_keep(json_object());
+}
+
+const char *sim_content_at(const char *handle)
+{
+    return handle ? json_string_value(json_object_get(contents, handle)) : NULL;
+}
+
+void sim_set_content_at(const char *handle, const char *content)
+{
+    sim_require(handle, "there is no volume or snapshot to hold a content");
+    sim_note("    %s holds: %s", handle, content ? content : "(it is deleted)");
+    if (content)
+        json_object_set(contents, handle, sim_keep(json_string(content)));
+    else
+        json_object_del(contents, handle);
+}
+
+static const char *find_handle(const json_t *object)
+{
+    const json_t *latest = sim_latest(object);
+
+    object = latest ? latest : object;
+    if (dc_json_text_is(object, "kind", "PersistentVolumeClaim"))
+        object = sim_get(DC_KUBE_PV, NULL, dc_json_str(object, "spec.volumeName"));
+    if (dc_json_text_is(object, "kind", "VolumeSnapshot"))
+        object = sim_get(DC_KUBE_SNAPSHOTCONTENT, NULL,
+                         dc_json_str(object, "status.boundVolumeSnapshotContentName"));
+    const char *handle = dc_json_str(object, "spec.csi.volumeHandle");
+    return handle ? handle : dc_json_str(object, "status.snapshotHandle");
+}
+
+const char *sim_content(const json_t *object)
+{
+    return sim_content_at(find_handle(object));
+}
+
+void sim_set_content(const json_t *object, const char *content)
+{
+    sim_set_content_at(find_handle(object), content);
+}
+
+size_t sim_copies(const char *content)
+{
+    const char *handle;
+    json_t *held;
+    size_t n = 0;
+
+    json_object_foreach (contents, handle, held)
+        n += strcmp(json_string_value(held), content) == 0;
+    return n;
+}
+
+const json_t *sim_create_filled_claim(const char *ns, const char *name, const char *content)
+{
+    const json_t *claim =
+        sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: '%s', name: '%s'}, "
+                   "spec: {storageClassName: fast, "
+                   "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}",
+                   ns, name);
+
+    sim_await(sim_content(claim));
+    sim_set_content(claim, content);
+    sim_await(dc_json_text_is(sim_latest(claim), "status.phase", "Bound"));
+    return sim_latest(claim);
+}
+
+/* --- Protection --- */
+
+/* A pod that has ended counts too, as long as it is there. */
+static bool is_used(const json_t *claim)
+{
+    sim_each (pod, DC_KUBE_POD, sim_namespace(claim))
+        if (dc_json_str(pod, "spec.nodeName") &&
+            dc_json_find(dc_json_at(pod, "spec.volumes"), "persistentVolumeClaim.claimName",
+                         sim_name(claim)))
+            return true;
+    return false;
+}
+
+static void protect(void)
+{
+    sim_each (claim, DC_KUBE_PVC, NULL)
+        if (!dc_json_is_deleting(claim) || !is_used(claim))
+            sim_set_finalizer(claim, "kubernetes.io/pvc-protection",
+                              !dc_json_is_deleting(claim));
+    sim_each (volume, DC_KUBE_PV, NULL)
+        if (!dc_json_is_deleting(volume) || !dc_json_text_is(volume, "status.phase", "Bound"))
+            sim_set_finalizer(volume, "kubernetes.io/pv-protection",
+                              !dc_json_is_deleting(volume));
+}
+
+const struct sim_neighbour sim_protection = {.name = "protection", .act = protect};
+
+/* --- The binder --- */
+
+static void set_phase(const json_t *object, const char *phase)
+{
+    if (!dc_json_text_is(object, "status.phase", phase))
+        sim_patch_status(object, "{phase: %s}", phase);
+}
+
+static const json_t *get_class(const json_t *claim)
+{
+    return sim_get(DC_KUBE_STORAGECLASS, NULL, dc_json_str(claim, CLASS));
+}
+
+static bool binds_late(const json_t *claim)
+{
+    return dc_json_text_is(get_class(claim), "volumeBindingMode", "WaitForFirstConsumer");
+}
+
+static bool is_reserved_for(const json_t *volume, const json_t *claim)
+{
+    const char *uid = dc_json_str(volume, "spec.claimRef.uid");
+
+    return dc_json_text_is(volume, "spec.claimRef.name", sim_name(claim)) &&
+           dc_json_text_is(volume, "spec.claimRef.namespace", sim_namespace(claim)) &&
+           (!uid || strcmp(uid, sim_uid(claim)) == 0);
+}
+
+static bool can_hold(const json_t *volume, const json_t *claim)
+{
+    json_t *mode;
+    size_t i;
+
+    json_array_foreach (dc_json_at(claim, "spec.accessModes"), i, mode)
+        if (!sim_contains(dc_json_at(volume, "spec.accessModes"), json_string_value(mode)))
+            return false;
+    return !dc_json_is_deleting(volume) && sim_equal(volume, claim, "spec.volumeMode") &&
+           dc_json_quantity(volume, "spec.capacity.storage") >=
+               dc_json_quantity(claim, STORAGE);
+}
+
+static bool is_free_for(const json_t *volume, const json_t *claim)
+{
+    return !dc_json_at(volume, "spec.claimRef") && can_hold(volume, claim) &&
+           dc_json_text_is(volume, CLASS, dc_json_text_or_empty(claim, CLASS));
+}
+
+/* One that is reserved for it, else the smallest that is available: whatever its dataSourceRef says. */
+static const json_t *find_volume(const json_t *claim)
+{
+    const json_t *best = NULL;
+
+    sim_each (volume, DC_KUBE_PV, NULL) {
+        if (is_reserved_for(volume, claim) && can_hold(volume, claim))
+            return volume;
+        if (is_free_for(volume, claim) && !binds_late(claim) &&
+            dc_json_text_is(volume, "status.phase", "Available") &&
+            sim_matches(dc_json_at(claim, "spec.selector"), volume) &&
+            (!best || dc_json_quantity(volume, "spec.capacity.storage") <
+                          dc_json_quantity(best, "spec.capacity.storage")))
+            best = volume;
+    }
+    return best;
+}
+
+static const char *refer_to_claim(const json_t *claim)
+{
+    return sim_text(
+        "{apiVersion: v1, kind: PersistentVolumeClaim, namespace: '%s', name: '%s', uid: '%s', "
+        "resourceVersion: '%s'}",
+        sim_namespace(claim), sim_name(claim), sim_uid(claim),
+        dc_json_str(claim, "metadata.resourceVersion"));
+}
+
+/* The next of four writes. */
+static void bind_claim(const json_t *volume, const json_t *claim)
+{
+    if (!dc_json_text_is(volume, "spec.claimRef.uid", sim_uid(claim)))
+        sim_patch(volume, "{metadata: {annotations: {%s}}, spec: {claimRef: %s}}",
+                  is_reserved_for(volume, claim) ? "" : BY_CONTROLLER ": 'yes'",
+                  refer_to_claim(claim));
+    else if (!dc_json_text_is(volume, "status.phase", "Bound"))
+        set_phase(volume, "Bound");
+    else if (!dc_json_annotation(claim, COMPLETED))
+        sim_patch(claim,
+                  "{metadata: {annotations: {" COMPLETED
+                  ": 'yes', %s}}, spec: {volumeName: '%s'}}",
+                  dc_json_str(claim, "spec.volumeName") ? "" : BY_CONTROLLER ": 'yes'",
+                  sim_name(volume));
+    else if (!dc_json_text_is(claim, "status.phase", "Bound"))
+        sim_patch_status(claim, "{phase: Bound, accessModes: %s, capacity: %s}",
+                         sim_dump(dc_json_at(volume, "spec.accessModes")),
+                         sim_dump(dc_json_at(volume, "spec.capacity")));
+}
+
+static void ask_provisioner(const json_t *claim)
+{
+    const char *provisioner = dc_json_str(get_class(claim), "provisioner");
+
+    if (!dc_json_at(claim, CLASS) && sim_default_class())
+        sim_patch(claim, "{spec: {storageClassName: '%s'}}", sim_name(sim_default_class()));
+    else if (provisioner &&
+             strncmp(provisioner, "kubernetes.io/", strlen("kubernetes.io/")) != 0 &&
+             !dc_json_annotation(claim, PROVISIONER) &&
+             (!binds_late(claim) || dc_json_annotation(claim, SELECTED_NODE)))
+        sim_patch(claim,
+                  "{metadata: {annotations: {" PROVISIONER ": %s, "
+                  "volume.beta.kubernetes.io/storage-provisioner: %s}}}",
+                  provisioner, provisioner);
+}
+
+static void sync_claim(const json_t *claim)
+{
+    const char *name = dc_json_str(claim, "spec.volumeName");
+    const json_t *volume = name ? sim_get(DC_KUBE_PV, NULL, name) : find_volume(claim);
+
+    if (dc_json_annotation(claim, COMPLETED)) {
+        if (name && volume &&
+            (!dc_json_at(volume, "spec.claimRef") ||
+             dc_json_text_is(volume, "spec.claimRef.uid", sim_uid(claim))))
+            bind_claim(volume, claim);
+        else if (!dc_json_text_is(claim, "status.phase", "Lost"))
+            sim_patch_status(claim, "{phase: Lost, accessModes: null, capacity: null}");
+    } else if (volume && (is_reserved_for(volume, claim) || is_free_for(volume, claim))) {
+        bind_claim(volume, claim);
+    } else if (!name) {
+        ask_provisioner(claim);
+    }
+}
+
+static bool is_deleted_on_release(const json_t *volume)
+{
+    return dc_json_annotation(volume, PROVISIONED_BY) &&
+           dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Delete");
+}
+
+static void sync_volume(const json_t *volume)
+{
+    const json_t *ref = dc_json_at(volume, "spec.claimRef");
+    const json_t *claim =
+        sim_get(DC_KUBE_PVC, dc_json_str(ref, "namespace"), dc_json_str(ref, "name"));
+
+    if (!dc_json_str(ref, "uid"))
+        set_phase(volume, "Available");
+    else if (!claim || !is_reserved_for(volume, claim))
+        set_phase(volume, "Released");
+    else if (dc_json_text_is(claim, "spec.volumeName", sim_name(volume)))
+        set_phase(volume, "Bound");
+    else if (!dc_json_str(claim, "spec.volumeName"))
+        return;
+    else if (is_deleted_on_release(volume)) /* its claim has got another */
+        set_phase(volume, "Released");
+    else if (dc_json_annotation(volume, BY_CONTROLLER))
+        sim_patch(volume, "{metadata: {annotations: {" BY_CONTROLLER
+                          ": null}}, spec: {claimRef: null}}");
+    else
+        sim_patch(volume, "{spec: {claimRef: {uid: null}}}");
+}
+
+static void bind_all(void)
+{
+    sim_each (claim, DC_KUBE_PVC, NULL)
+        sync_claim(claim);
+    sim_each (volume, DC_KUBE_PV, NULL)
+        sync_volume(volume);
+}
+
+const struct sim_neighbour sim_binder = {.name = "binder", .act = bind_all};
+
+/* --- The provisioner --- */
+
+static const char *read_snapshot(const json_t *claim, const json_t *snapshot)
+{
+    const json_t *content =
+        sim_get(DC_KUBE_SNAPSHOTCONTENT, NULL,
+                dc_json_str(snapshot, "status.boundVolumeSnapshotContentName"));
+
+    if (!content || dc_json_is_deleting(snapshot) ||
+        !dc_json_bool(snapshot, "status.readyToUse") ||
+        !dc_json_text_is(content, "spec.volumeSnapshotRef.uid", sim_uid(snapshot)) ||
+        !dc_json_text_is(content, "spec.driver", dc_json_annotation(claim, PROVISIONER)) ||
+        dc_json_quantity(claim, STORAGE) < dc_json_quantity(snapshot, "status.restoreSize"))
+        return NULL;
+    if (dc_json_str(content, "spec.sourceVolumeMode") &&
+        !dc_json_text_is(content, "spec.sourceVolumeMode",
+                         dc_json_str(claim, "spec.volumeMode")) &&
+        !dc_json_annotation(content, "snapshot.storage.kubernetes.io/allow-volume-mode-change"))
+        return NULL;
+    return sim_content(content);
+}
+
+static const char *read_claim(const json_t *claim, const json_t *source)
+{
+    const json_t *volume = sim_get(DC_KUBE_PV, NULL, dc_json_str(source, "spec.volumeName"));
+
+    if (!dc_json_text_is(source, "status.phase", "Bound") || dc_json_is_deleting(source) ||
+        !dc_json_text_is(volume, "spec.csi.driver", dc_json_annotation(claim, PROVISIONER)) ||
+        !sim_equal(claim, source, "spec.volumeMode") ||
+        dc_json_quantity(claim, STORAGE) < dc_json_quantity(source, STORAGE))
+        return NULL;
+    return sim_content(volume);
+}
+
+/* What its volume is to hold. NULL: none can be made, or the claim is a populator's. */
+static const char *read_source(const json_t *claim)
+{
+    const json_t *ref = dc_json_at(claim, "spec.dataSourceRef");
+    const char *ns = sim_namespace(claim), *name = dc_json_str(ref, "name");
+
+    if (dc_json_text_is(ref, "kind", "VolumeSnapshot"))
+        return read_snapshot(claim, sim_get(DC_KUBE_SNAPSHOT, ns, name));
+    if (dc_json_text_is(ref, "kind", "PersistentVolumeClaim"))
+        return read_claim(claim, sim_get(DC_KUBE_PVC, ns, name));
+    return ref ? NULL : "";
+}
+
+static void provision(const json_t *claim)
+{
+    const char *driver = dc_json_annotation(claim, PROVISIONER);
+    const char *node = dc_json_annotation(claim, SELECTED_NODE);
+    const json_t *class = get_class(claim);
+
+    if (!driver || !class || dc_json_str(claim, "spec.volumeName") ||
+        dc_json_is_deleting(claim) || dc_json_at(claim, "spec.selector") ||
+        (binds_late(claim) && !node))
+        return;
+    const char *name = sim_text("pvc-%s", sim_uid(claim)), *content = read_source(claim);
+    if (!content || sim_get(DC_KUBE_PV, NULL, name))
+        return;
+    json_t *volume = sim_yaml(
+        "{kind: PersistentVolume, metadata: {name: %s, annotations: {" PROVISIONED_BY
+        ": %s}}, spec: {"
+        "csi: {driver: %s, volumeHandle: volume-%s}, claimRef: %s, storageClassName: '%s', "
+        "volumeMode: %s, "
+        "accessModes: %s, capacity: {storage: '%s'}, persistentVolumeReclaimPolicy: %s}}",
+        name, driver, driver, sim_uid(claim), refer_to_claim(claim), sim_name(class),
+        dc_json_str(claim, "spec.volumeMode"), sim_dump(dc_json_at(claim, "spec.accessModes")),
+        dc_json_str(claim, STORAGE), dc_json_str(class, "reclaimPolicy"));
+    if (node)
+        sim_put(volume, "spec.nodeAffinity.required.nodeSelectorTerms",
+                json_incref(
+                    sim_yaml("[{matchExpressions: [{key: kubernetes.io/hostname, operator: In, "
+                             "values: ['%s']}]}]",
+                             node)));
+    if (is_deleted_on_release(volume))
+        sim_put(volume, "metadata.finalizers", json_pack("[s]", DELETES_VOLUME));
+    sim_set_content_at(dc_json_str(volume, "spec.csi.volumeHandle"), content);
+    sim_create_json(volume);
+}
+
+static bool is_attached(const json_t *volume)
+{
+    sim_each (attachment, DC_KUBE_VOLUMEATTACHMENT, NULL)
+        if (dc_json_text_is(attachment, "spec.source.persistentVolumeName", sim_name(volume)))
+            return true;
+    return false;
+}
+
+static void reclaim(const json_t *volume)
+{
+    if (!is_deleted_on_release(volume)) {
+        sim_set_finalizer(volume, DELETES_VOLUME, false);
+    } else if (dc_json_text_is(volume, "status.phase", "Released") && !is_attached(volume)) {
+        if (sim_content(volume))
+            sim_set_content(volume, NULL);
+        if (!dc_json_is_deleting(volume))
+            sim_delete(volume);
+        sim_set_finalizer(volume, DELETES_VOLUME, false);
+    } else if (dc_json_text_is(volume, "status.phase", "Bound") &&
+               !dc_json_is_deleting(volume)) {
+        sim_set_finalizer(volume, DELETES_VOLUME, true);
+    }
+}
+
+static void provision_all(void)
+{
+    sim_each (claim, DC_KUBE_PVC, NULL)
+        provision(claim);
+    sim_each (volume, DC_KUBE_PV, NULL)
+        reclaim(volume);
+}
+
+static void install_driver(void)
+{
+    sim_create("{kind: CSIDriver, metadata: {name: " SIM_DRIVER
+               "}, spec: {attachRequired: false}}\n---\n"
+               "{kind: StorageClass, provisioner: " SIM_DRIVER ", metadata: {name: fast, "
+               "annotations: {storageclass.kubernetes.io/is-default-class: 'true'}}}\n---\n"
+               "{kind: StorageClass, provisioner: " SIM_DRIVER ", metadata: {name: late}, "
+               "volumeBindingMode: WaitForFirstConsumer}");
+}
+
+const struct sim_neighbour sim_provisioner = {
+    .name = "provisioner", .act = provision_all, .begin = install_driver};
