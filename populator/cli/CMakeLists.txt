@@ -10,7 +10,7 @@ foreach(manifest IN LISTS manifests)
 endforeach()
 string(REGEX REPLACE "(..)" "0x\\1," rbac "${rbac}")
 file(CONFIGURE OUTPUT rbac.c @ONLY
-    CONTENT "#include \"cli/check.h\"\n\nconst char ctl_rbac[] = {@rbac@0};\n")
+    CONTENT "#include \"cli/check.h\"\n\nconst char cli_rbac[] = {@rbac@0};\n")
 
 decant_room(cli
     SOURCES check_install.c check_run.c check_storage.c claims.c cluster_session.c doctor.c download.c download_export.c download_target.c finding.c forward.c

@@ -16,31 +16,31 @@
 
 #define APPLY "kubectl apply -k deploy/default (of this version of Decant)"
 
-bool ctl_usable(const struct ctl_question *q, const char *topic, const char *what,
-                const char *advice, struct ctl_findings *f)
+bool cli_usable(const struct cli_question *q, const char *topic, const char *what,
+                const char *advice, struct cli_findings *f)
 {
     if (q->answer == DC_KUBE_DONE)
         return true;
     if (q->answer == DC_KUBE_NOT_FOUND) {
         if (advice)
-            ctl_add_finding(f, CTL_WRONG, topic, advice, "%s is not there", what);
+            cli_add_finding(f, CLI_WRONG, topic, advice, "%s is not there", what);
     } else if (q->answer == DC_KUBE_DENIED) {
-        ctl_add_finding(f, CTL_SKIPPED, topic, NULL, "%s: you may not look: %s", what,
+        cli_add_finding(f, CLI_SKIPPED, topic, NULL, "%s: you may not look: %s", what,
                         q->err.msg);
     } else {
-        ctl_add_finding(f, CTL_WRONG, topic, NULL, "%s cannot be looked at: %s", what,
+        cli_add_finding(f, CLI_WRONG, topic, NULL, "%s cannot be looked at: %s", what,
                         q->err.msg);
     }
     return false;
 }
 
 /* Helm says so on what it has made; it leaves CRDs alone once they are there. */
-static bool is_by_helm(const struct ctl_observation *s)
+static bool is_by_helm(const struct cli_observation *s)
 {
-    return dc_json_annotation(s->object[CTL_DEPLOYMENT].body, "meta.helm.sh/release-name");
+    return dc_json_annotation(s->object[CLI_DEPLOYMENT].body, "meta.helm.sh/release-name");
 }
 
-const char *ctl_install_advice(const struct ctl_observation *s)
+const char *cli_install_advice(const struct cli_observation *s)
 {
     return is_by_helm(s) ? "helm upgrade, with the chart of this version of Decant" : APPLY;
 }
@@ -49,13 +49,13 @@ const char *ctl_install_advice(const struct ctl_observation *s)
 
 /* What this version reads or writes and older ones did not have, below openAPIV3Schema. */
 static const struct {
-    enum ctl_object crd;
+    enum cli_object crd;
     const char *plural, *path;
 } crds[] = {
-    {CTL_CRD_IMPORTS, "imports", "properties.status.properties.size"},
-    {CTL_CRD_CLONES, "clones", "properties.spec"},
-    {CTL_CRD_UPLOADS, "uploads", "properties.spec"},
-    {CTL_CRD_POPULATIONS, "populations", "properties.status.properties.bytesDone"},
+    {CLI_CRD_IMPORTS, "imports", "properties.status.properties.size"},
+    {CLI_CRD_CLONES, "clones", "properties.spec"},
+    {CLI_CRD_UPLOADS, "uploads", "properties.spec"},
+    {CLI_CRD_POPULATIONS, "populations", "properties.status.properties.bytesDone"},
 };
 
 static const json_t *version_of(const json_t *crd)
@@ -77,7 +77,7 @@ static const char *fault_of(const json_t *crd, const char *path)
     return NULL;
 }
 
-void ctl_check_crds(const struct ctl_observation *s, struct ctl_findings *f)
+void cli_check_crds(const struct cli_observation *s, struct cli_findings *f)
 {
     size_t good = 0;
 
@@ -89,46 +89,46 @@ void ctl_check_crds(const struct ctl_observation *s, struct ctl_findings *f)
         char what[96];
 
         (void)snprintf(what, sizeof what, "CRD %s.%s", crds[i].plural, DC_KUBE_GROUP);
-        if (!ctl_usable(&s->object[crds[i].crd], "crds", what, advice, f))
+        if (!cli_usable(&s->object[crds[i].crd], "crds", what, advice, f))
             continue;
         const char *fault = fault_of(s->object[crds[i].crd].body, crds[i].path);
         if (fault)
-            ctl_add_finding(f, CTL_WRONG, "crds", advice, "%s %s", what, fault);
+            cli_add_finding(f, CLI_WRONG, "crds", advice, "%s %s", what, fault);
         good += !fault;
     }
     if (good == DC_LEN(crds))
-        ctl_add_finding(f, CTL_OK, "crds", NULL,
+        cli_add_finding(f, CLI_OK, "crds", NULL,
                         "imports, clones, uploads and populations serve v1alpha1");
 }
 
 /* --- Namespaces --- */
 
-static bool namespace_is_well(const struct ctl_observation *s, enum ctl_object which,
-                              const char *name, struct ctl_findings *f)
+static bool namespace_is_well(const struct cli_observation *s, enum cli_object which,
+                              const char *name, struct cli_findings *f)
 {
-    const struct ctl_question *q = &s->object[which];
+    const struct cli_question *q = &s->object[which];
     dc_autofree char *wait =
-        dc_asprintf("wait until it is gone, then %s", ctl_install_advice(s));
+        dc_asprintf("wait until it is gone, then %s", cli_install_advice(s));
     char what[300];
 
     (void)snprintf(what, sizeof what, "namespace %s", name);
-    if (!ctl_usable(q, "namespaces", what, ctl_install_advice(s), f))
+    if (!cli_usable(q, "namespaces", what, cli_install_advice(s), f))
         return false;
     if (dc_json_is_deleting(q->body)) {
-        ctl_add_finding(f, CTL_WRONG, "namespaces", wait, "namespace %s is being deleted",
+        cli_add_finding(f, CLI_WRONG, "namespaces", wait, "namespace %s is being deleted",
                         name);
         return false;
     }
     return true;
 }
 
-void ctl_check_namespaces(const struct ctl_observation *s, struct ctl_findings *f)
+void cli_check_namespaces(const struct cli_observation *s, struct cli_findings *f)
 {
-    bool system = namespace_is_well(s, CTL_NS_SYSTEM, s->ns, f);
-    bool volumes = namespace_is_well(s, CTL_NS_VOLUMES, s->volumes_ns, f);
+    bool system = namespace_is_well(s, CLI_NS_SYSTEM, s->ns, f);
+    bool volumes = namespace_is_well(s, CLI_NS_VOLUMES, s->volumes_ns, f);
 
     if (system && volumes)
-        ctl_add_finding(f, CTL_OK, "namespaces", NULL, "%s and %s are there", s->ns,
+        cli_add_finding(f, CLI_OK, "namespaces", NULL, "%s and %s are there", s->ns,
                         s->volumes_ns);
 }
 
@@ -143,14 +143,14 @@ static const struct {
 
 /* --- The manifests --- */
 
-static void add_right(struct ctl_rights *r, const struct ctl_right *right)
+static void add_right(struct cli_rights *r, const struct cli_right *right)
 {
-    if (r->n < CTL_RIGHTS_MAX)
+    if (r->n < CLI_RIGHTS_MAX)
         r->right[r->n++] = *right;
 }
 
 /* Each verb of a rule, for one group, resource and name. */
-static void add_verbs(struct ctl_rights *r, const json_t *rule, struct ctl_right right)
+static void add_verbs(struct cli_rights *r, const json_t *rule, struct cli_right right)
 {
     const json_t *verb;
     size_t i;
@@ -161,7 +161,7 @@ static void add_verbs(struct ctl_rights *r, const json_t *rule, struct ctl_right
     }
 }
 
-static void add_names(struct ctl_rights *r, const json_t *rule, struct ctl_right right)
+static void add_names(struct cli_rights *r, const json_t *rule, struct cli_right right)
 {
     const json_t *name, *names = json_object_get(rule, "resourceNames");
     size_t i;
@@ -174,7 +174,7 @@ static void add_names(struct ctl_rights *r, const json_t *rule, struct ctl_right
     }
 }
 
-static void add_rule(struct ctl_rights *r, const json_t *rule, struct ctl_right right)
+static void add_rule(struct cli_rights *r, const json_t *rule, struct cli_right right)
 {
     const json_t *group, *resource;
     size_t i, k;
@@ -188,11 +188,11 @@ static void add_rule(struct ctl_rights *r, const json_t *rule, struct ctl_right 
 }
 
 /* A role is called as the account that has it. */
-static void add_role(struct ctl_rights *r, const json_t *role, const char *ns,
+static void add_role(struct cli_rights *r, const json_t *role, const char *ns,
                      const char *volumes_ns)
 {
     const char *in = dc_json_str(role, "metadata.namespace");
-    struct ctl_right right = {.account = dc_json_text_or_empty(role, "metadata.name"),
+    struct cli_right right = {.account = dc_json_text_or_empty(role, "metadata.name"),
                               .needed = true};
     const json_t *rule;
     size_t i;
@@ -203,13 +203,13 @@ static void add_role(struct ctl_rights *r, const json_t *role, const char *ns,
         add_rule(r, rule, right);
 }
 
-int ctl_rights_read(const char *ns, const char *volumes_ns, struct ctl_rights *ret,
+int cli_rights_read(const char *ns, const char *volumes_ns, struct cli_rights *ret,
                     struct dc_err *err)
 {
     static const char end[] = "\n---\n";
-    const char *at = ctl_rbac;
+    const char *at = cli_rbac;
 
-    *ret = (struct ctl_rights){.manifests = json_array()};
+    *ret = (struct cli_rights){.manifests = json_array()};
     for (const char *next = at; next; at = next + strlen(end)) {
         json_t *manifest = NULL;
 
@@ -223,14 +223,14 @@ int ctl_rights_read(const char *ns, const char *volumes_ns, struct ctl_rights *r
             break;
     }
     for (size_t i = 0; i < DC_LEN(agent); i++)
-        add_right(ret, &(struct ctl_right){.account = AGENT,
+        add_right(ret, &(struct cli_right){.account = AGENT,
                                            .group = "",
                                            .resource = agent[i].resource,
                                            .verb = agent[i].verb});
     return 0;
 }
 
-void ctl_rights_done(struct ctl_rights *r)
+void cli_rights_done(struct cli_rights *r)
 {
     json_decref(r->manifests);
     r->manifests = NULL;
@@ -239,7 +239,7 @@ void ctl_rights_done(struct ctl_rights *r)
 
 /* --- Questions and answers --- */
 
-json_t *ctl_right_review(const struct ctl_right *r, const char *ns)
+json_t *cli_right_review(const struct cli_right *r, const char *ns)
 {
     size_t plural = strcspn(r->resource, "/");
     const char *below = r->resource[plural] ? r->resource + plural + 1 : NULL;
@@ -254,17 +254,17 @@ json_t *ctl_right_review(const struct ctl_right *r, const char *ns)
 }
 
 /* "patch imports/status", "update secrets decant-ca in decant-system" */
-static void name_right(const struct ctl_right *r, char *ret, size_t size)
+static void name_right(const struct cli_right *r, char *ret, size_t size)
 {
     (void)snprintf(ret, size, "%s %s%s%s%s%s", r->verb, r->resource, r->name ? " " : "",
                    r->name ? r->name : "", r->ns ? " in " : "", r->ns ? r->ns : "");
 }
 
-static void check_one(const struct ctl_observation *s, size_t i, size_t *good,
-                      struct ctl_findings *f)
+static void check_one(const struct cli_observation *s, size_t i, size_t *good,
+                      struct cli_findings *f)
 {
-    const struct ctl_right *r = &s->rights.right[i];
-    const struct ctl_question *q = &s->right[i];
+    const struct cli_right *r = &s->rights.right[i];
+    const struct cli_question *q = &s->right[i];
     const char *ns = s->ns;
     bool allowed = dc_json_bool(q->body, "status.allowed");
     char name[256];
@@ -273,27 +273,27 @@ static void check_one(const struct ctl_observation *s, size_t i, size_t *good,
     if (allowed == r->needed)
         (*good)++;
     else if (r->needed)
-        ctl_add_finding(f, CTL_WRONG, "rights", ctl_install_advice(s),
+        cli_add_finding(f, CLI_WRONG, "rights", cli_install_advice(s),
                         "account %s/%s may not %s", ns, r->account, name);
     else
-        ctl_add_finding(
-            f, CTL_NOTE, "rights",
+        cli_add_finding(
+            f, CLI_NOTE, "rights",
             "take it away: whoever gets hold of a node would have it, and agents need none",
             "account %s/%s may %s", ns, r->account, name);
 }
 
-void ctl_check_rights(const struct ctl_observation *s, struct ctl_findings *f)
+void cli_check_rights(const struct cli_observation *s, struct cli_findings *f)
 {
     size_t good = 0;
 
     for (size_t i = 0; i < s->rights.n; i++) {
-        if (!ctl_usable(&s->right[i], "rights", "what the accounts may do", NULL, f))
+        if (!cli_usable(&s->right[i], "rights", "what the accounts may do", NULL, f))
             return; /* one of all is reported: the others have the same reason */
         check_one(s, i, &good, f);
     }
     if (good == s->rights.n)
-        ctl_add_finding(
-            f, CTL_OK, "rights", NULL,
+        cli_add_finding(
+            f, CLI_OK, "rights", NULL,
             "the accounts have what they need, and %s has none that it must not have", AGENT);
 }
 
@@ -333,49 +333,49 @@ static const char *advice_for(const json_t *secret)
 }
 
 static void check_dates(const struct dc_x509 *cert, const char *name, const char *advice,
-                        int64_t now_ms, struct ctl_findings *f)
+                        int64_t now_ms, struct cli_findings *f)
 {
-    char at[DC_RFC3339_SIZE], age[CTL_AGE_TEXT];
+    char at[DC_RFC3339_SIZE], age[CLI_AGE_TEXT];
     int64_t left_s = (cert->not_after_ms - now_ms) / 1000;
     bool late = left_s < LATE((cert->not_after_ms - cert->not_before_ms) / 1000);
 
     dc_clock_rfc3339(cert->not_after_ms, false, at);
     if (left_s <= 0) {
-        ctl_add_finding(f, CTL_WRONG, "tls", advice,
+        cli_add_finding(f, CLI_WRONG, "tls", advice,
                         "the certificate in Secret %s has expired at %s", name, at);
     } else if (cert->not_before_ms > now_ms) {
         dc_clock_rfc3339(cert->not_before_ms, false, at);
-        ctl_add_finding(f, CTL_WRONG, "tls", advice,
+        cli_add_finding(f, CLI_WRONG, "tls", advice,
                         "the certificate in Secret %s is not valid before %s", name, at);
     } else {
-        ctl_add_finding(f, late ? CTL_NOTE : CTL_OK, "tls", late ? advice : NULL,
+        cli_add_finding(f, late ? CLI_NOTE : CLI_OK, "tls", late ? advice : NULL,
                         "the certificate of %s in Secret %s is good for %s, until %s",
-                        cert->name, name, ctl_age_text(left_s, age), at);
+                        cert->name, name, cli_age_text(left_s, age), at);
     }
 }
 
 /* *ret_cert: tls.crt as text, for the other side's look at it. */
-static void check_secret(const struct ctl_observation *s, enum ctl_object which,
+static void check_secret(const struct cli_observation *s, enum cli_object which,
                          const char *name, char **ret_ca, char **ret_cert,
-                         struct ctl_findings *f)
+                         struct cli_findings *f)
 {
     struct dc_err err = {0};
     struct dc_x509 cert;
     char what[300];
 
     (void)snprintf(what, sizeof what, "Secret %s/%s", s->ns, name);
-    if (!ctl_usable(&s->object[which], "tls", what, OURS, f))
+    if (!cli_usable(&s->object[which], "tls", what, OURS, f))
         return;
     const char *advice = advice_for(s->object[which].body);
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         if (json_object_get(json_object_get(s->object[which].body, "data"), keys[i]))
             continue;
-        ctl_add_finding(f, CTL_WRONG, "tls", advice, "%s has no key %s", what, keys[i]);
+        cli_add_finding(f, CLI_WRONG, "tls", advice, "%s has no key %s", what, keys[i]);
         return;
     }
     dc_autofree char *pem = secret_text(s->object[which].body, "tls.crt");
     if (!pem || dc_x509_parse(pem, &cert, &err) != 0) {
-        ctl_add_finding(f, CTL_WRONG, "tls", advice, "tls.crt of %s is no certificate", what);
+        cli_add_finding(f, CLI_WRONG, "tls", advice, "tls.crt of %s is no certificate", what);
         return;
     }
     check_dates(&cert, name, advice, s->now_ms, f);
@@ -385,22 +385,22 @@ static void check_secret(const struct ctl_observation *s, enum ctl_object which,
 
 /* The one side's authorities must have signed the other's certificate; NULL: reported already. */
 static void check_trust(const char *who, const char *ca, const char *whom, const char *cert,
-                        const char *secrets, struct ctl_findings *f)
+                        const char *secrets, struct cli_findings *f)
 {
     if (ca && cert && !dc_x509_signed_by(cert, ca))
-        ctl_add_finding(f, CTL_WRONG, "tls", THEIRS,
+        cli_add_finding(f, CLI_WRONG, "tls", THEIRS,
                         "%s trust nothing that %s has: ca.crt has not signed tls.crt in %s",
                         who, whom, secrets);
 }
 
-void ctl_check_tls(const struct ctl_observation *s, struct ctl_findings *f)
+void cli_check_tls(const struct cli_observation *s, struct cli_findings *f)
 {
     dc_autofree char *controller_ca = NULL, *controller = NULL, *node_ca = NULL, *node = NULL;
     dc_autofree char *gateway_ca = NULL, *gateway = NULL;
 
-    check_secret(s, CTL_SECRET_CONTROLLER, CONTROLLER, &controller_ca, &controller, f);
-    check_secret(s, CTL_SECRET_NODE, NODE, &node_ca, &node, f);
-    check_secret(s, CTL_SECRET_GATEWAY, GATEWAY, &gateway_ca, &gateway, f);
+    check_secret(s, CLI_SECRET_CONTROLLER, CONTROLLER, &controller_ca, &controller, f);
+    check_secret(s, CLI_SECRET_NODE, NODE, &node_ca, &node, f);
+    check_secret(s, CLI_SECRET_GATEWAY, GATEWAY, &gateway_ca, &gateway, f);
     check_trust("controllers", controller_ca, "an agent", node, CONTROLLER " and " NODE, f);
     check_trust("agents", node_ca, "a controller", controller, NODE " and " CONTROLLER, f);
     check_trust("gateways", gateway_ca, "an agent", node, GATEWAY " and " NODE, f);

@@ -24,7 +24,7 @@ static bool is_pod_of(const json_t *pod, const char *program)
     return name && strcmp(name, program) == 0;
 }
 
-void ctl_pod_why(const json_t *pod, char *ret, size_t size)
+void cli_pod_why(const json_t *pod, char *ret, size_t size)
 {
     const json_t *status, *condition;
     size_t i;
@@ -45,21 +45,21 @@ void ctl_pod_why(const json_t *pod, char *ret, size_t size)
     }
 }
 
-static void report_pod(const json_t *pod, const char *topic, const struct ctl_observation *s,
-                       struct ctl_findings *f)
+static void report_pod(const json_t *pod, const char *topic, const struct cli_observation *s,
+                       struct cli_findings *f)
 {
     char why[512];
     dc_autofree char *advice = dc_asprintf("kubectl describe pod -n %s %s", s->ns,
                                            dc_json_text_or_empty(pod, "metadata.name"));
 
-    ctl_pod_why(pod, why, sizeof why);
-    ctl_add_finding(f, CTL_WRONG, topic, advice, "pod %s is not ready: %s",
+    cli_pod_why(pod, why, sizeof why);
+    cli_add_finding(f, CLI_WRONG, topic, advice, "pod %s is not ready: %s",
                     dc_json_text_or_empty(pod, "metadata.name"), why);
 }
 
 /* --- The controller --- */
 
-int64_t ctl_lease_stale_ms(const json_t *lease, int64_t now_ms)
+int64_t cli_lease_stale_ms(const json_t *lease, int64_t now_ms)
 {
     int64_t renewed_ms, duration_ms = dc_json_int(lease, "spec.leaseDurationSeconds") * 1000;
 
@@ -69,17 +69,17 @@ int64_t ctl_lease_stale_ms(const json_t *lease, int64_t now_ms)
     return now_ms - renewed_ms - duration_ms - SKEW_MS;
 }
 
-bool ctl_leads(const struct ctl_observation *s)
+bool cli_leads(const struct cli_observation *s)
 {
-    const struct ctl_question *q = &s->object[CTL_LEASE];
+    const struct cli_question *q = &s->object[CLI_LEASE];
 
-    return q->answer == DC_KUBE_DONE && ctl_lease_stale_ms(q->body, s->now_ms) < 0;
+    return q->answer == DC_KUBE_DONE && cli_lease_stale_ms(q->body, s->now_ms) < 0;
 }
 
 /* Nobody leads: why, as far as the pods show it. */
-static void report_controller_pods(const struct ctl_observation *s, struct ctl_findings *f)
+static void report_controller_pods(const struct cli_observation *s, struct cli_findings *f)
 {
-    const struct ctl_question *q = &s->list[CTL_PODS];
+    const struct cli_question *q = &s->list[CLI_PODS];
     const json_t *pod;
     size_t i, n = 0;
 
@@ -93,35 +93,35 @@ static void report_controller_pods(const struct ctl_observation *s, struct ctl_f
             report_pod(pod, "controller", s, f);
     }
     if (n == 0)
-        ctl_add_finding(f, CTL_NOTE, "controller", ctl_install_advice(s),
+        cli_add_finding(f, CLI_NOTE, "controller", cli_install_advice(s),
                         "namespace %s has no pods of decant-controller", s->ns);
 }
 
-void ctl_check_controller(const struct ctl_observation *s, struct ctl_findings *f)
+void cli_check_controller(const struct cli_observation *s, struct cli_findings *f)
 {
-    const struct ctl_question *q = &s->object[CTL_LEASE];
+    const struct cli_question *q = &s->object[CLI_LEASE];
     dc_autofree char *logs = dc_asprintf(
         "kubectl logs -n %s -l app.kubernetes.io/name=decant-controller says why; if this "
         "machine's clock is wrong, that may be all",
         s->ns);
-    char what[300], age[CTL_AGE_TEXT];
+    char what[300], age[CLI_AGE_TEXT];
 
     (void)snprintf(what, sizeof what, "Lease %s/decant-controller", s->ns);
-    if (ctl_usable(q, "controller", what, "no controller has ever led: is one running?", f)) {
+    if (cli_usable(q, "controller", what, "no controller has ever led: is one running?", f)) {
         const char *holder = dc_json_text_or_empty(q->body, "spec.holderIdentity");
-        int64_t stale = ctl_lease_stale_ms(q->body, s->now_ms), renewed_ms = s->now_ms;
+        int64_t stale = cli_lease_stale_ms(q->body, s->now_ms), renewed_ms = s->now_ms;
 
         (void)dc_clock_parse(dc_json_text_or_empty(q->body, "spec.renewTime"), &renewed_ms);
         if (stale < 0) {
-            ctl_add_finding(f, CTL_OK, "controller", NULL, "%s leads", holder);
+            cli_add_finding(f, CLI_OK, "controller", NULL, "%s leads", holder);
             return;
         }
         if (holder[0])
-            ctl_add_finding(f, CTL_WRONG, "controller", logs,
+            cli_add_finding(f, CLI_WRONG, "controller", logs,
                             "nobody leads: %s has last renewed the Lease %s ago", holder,
-                            ctl_age_text((s->now_ms - renewed_ms) / 1000, age));
+                            cli_age_text((s->now_ms - renewed_ms) / 1000, age));
         else
-            ctl_add_finding(f, CTL_WRONG, "controller", logs,
+            cli_add_finding(f, CLI_WRONG, "controller", logs,
                             "nobody leads: the Lease has no holder");
     }
     if (q->answer == DC_KUBE_DONE || q->answer == DC_KUBE_NOT_FOUND)
@@ -143,11 +143,11 @@ static const json_t *agent_on(const json_t *pods, const char *node)
 }
 
 /* Whether a node is well; one that is down is none of ours. */
-static bool check_node(const struct ctl_observation *s, const json_t *node, size_t *down,
-                       struct ctl_findings *f)
+static bool check_node(const struct cli_observation *s, const json_t *node, size_t *down,
+                       struct cli_findings *f)
 {
     const char *name = dc_json_text_or_empty(node, "metadata.name");
-    const json_t *pod = agent_on(s->list[CTL_PODS].body, name);
+    const json_t *pod = agent_on(s->list[CLI_PODS].body, name);
     dc_autofree char *advice = dc_asprintf("kubectl describe daemonset -n %s decant-node; "
                                            "volumes of this node's own disks cannot be "
                                            "filled",
@@ -162,27 +162,27 @@ static bool check_node(const struct ctl_observation *s, const json_t *node, size
     if (pod)
         report_pod(pod, "agents", s, f);
     else
-        ctl_add_finding(f, CTL_WRONG, "agents", advice, "node %s has no agent", name);
+        cli_add_finding(f, CLI_WRONG, "agents", advice, "node %s has no agent", name);
     return false;
 }
 
-void ctl_check_agents(const struct ctl_observation *s, struct ctl_findings *f)
+void cli_check_agents(const struct cli_observation *s, struct cli_findings *f)
 {
-    size_t good = 0, down = 0, n = json_array_size(s->list[CTL_NODES].body), i;
+    size_t good = 0, down = 0, n = json_array_size(s->list[CLI_NODES].body), i;
     const json_t *node;
 
-    if (!ctl_usable(&s->list[CTL_PODS], "agents", "pods of agents", "", f) ||
-        !ctl_usable(&s->list[CTL_NODES], "agents", "nodes", "", f))
+    if (!cli_usable(&s->list[CLI_PODS], "agents", "pods of agents", "", f) ||
+        !cli_usable(&s->list[CLI_NODES], "agents", "nodes", "", f))
         return;
-    json_array_foreach (s->list[CTL_NODES].body, i, node)
+    json_array_foreach (s->list[CLI_NODES].body, i, node)
         good += check_node(s, node, &down, f);
     if (down > 0)
-        ctl_add_finding(f, CTL_NOTE, "agents", "kubectl get nodes",
+        cli_add_finding(f, CLI_NOTE, "agents", "kubectl get nodes",
                         "%zu of %zu nodes are not Ready", down, n);
     if (good > 0)
-        ctl_add_finding(f, CTL_OK, "agents", NULL, "ready on %zu of %zu nodes", good, n);
+        cli_add_finding(f, CLI_OK, "agents", NULL, "ready on %zu of %zu nodes", good, n);
     else
-        ctl_add_finding(f, CTL_WRONG, "agents", ctl_install_advice(s),
+        cli_add_finding(f, CLI_WRONG, "agents", cli_install_advice(s),
                         "no agent is ready: nothing can be filled");
 }
 
@@ -208,7 +208,7 @@ static char *template_of(const json_t *daemonset)
     return spec ? dc_json_text(spec) : NULL;
 }
 
-bool ctl_is_plugin(const json_t *daemonset)
+bool cli_is_plugin(const json_t *daemonset)
 {
     dc_autofree char *template = template_of(daemonset);
 
@@ -234,15 +234,15 @@ static bool mentions_driver(const char *in, const char *driver)
     return false;
 }
 
-static const json_t *plugin_of(const struct ctl_observation *s, const char *driver)
+static const json_t *plugin_of(const struct cli_observation *s, const char *driver)
 {
     const json_t *daemonset;
     size_t i;
 
-    json_array_foreach (s->list[CTL_DAEMONSETS].body, i, daemonset) {
+    json_array_foreach (s->list[CLI_DAEMONSETS].body, i, daemonset) {
         dc_autofree char *template = template_of(daemonset);
 
-        if (template && ctl_is_plugin(daemonset) && mentions_driver(template, driver))
+        if (template && cli_is_plugin(daemonset) && mentions_driver(template, driver))
             return daemonset;
     }
     return NULL;
@@ -250,25 +250,25 @@ static const json_t *plugin_of(const struct ctl_observation *s, const char *driv
 
 /* --- Nodes --- */
 
-static bool is_registered(const struct ctl_observation *s, const char *driver, const char *node)
+static bool is_registered(const struct cli_observation *s, const char *driver, const char *node)
 {
     const json_t *item;
     size_t i;
 
-    json_array_foreach (s->list[CTL_CSINODES].body, i, item)
+    json_array_foreach (s->list[CLI_CSINODES].body, i, item)
         if ((!node || dc_json_text_is(item, "metadata.name", node)) &&
             dc_json_find(dc_json_at(item, "spec.drivers"), "name", driver))
             return true;
     return false;
 }
 
-static const json_t *pod_on(const struct ctl_observation *s, const json_t *daemonset,
+static const json_t *pod_on(const struct cli_observation *s, const json_t *daemonset,
                             const char *node)
 {
     const json_t *pod, *found = NULL;
     size_t i;
 
-    json_array_foreach (s->list[CTL_PLUGIN_PODS].body, i, pod) {
+    json_array_foreach (s->list[CLI_PLUGIN_PODS].body, i, pod) {
         const json_t *owner = dc_json_find(dc_json_at(pod, "metadata.ownerReferences"), "uid",
                                            dc_json_text_or_empty(daemonset, "metadata.uid"));
 
@@ -279,8 +279,8 @@ static const json_t *pod_on(const struct ctl_observation *s, const json_t *daemo
     return found;
 }
 
-static bool check_pod(const struct ctl_observation *s, const char *driver,
-                      const json_t *daemonset, const char *node, struct ctl_findings *f)
+static bool check_pod(const struct cli_observation *s, const char *driver,
+                      const json_t *daemonset, const char *node, struct cli_findings *f)
 {
     const json_t *pod = pod_on(s, daemonset, node);
     const char *ns = dc_json_text_or_empty(daemonset, "metadata.namespace");
@@ -296,12 +296,12 @@ static bool check_pod(const struct ctl_observation *s, const char *driver,
             : dc_asprintf("kubectl describe daemonset -n %s %s", ns,
                           dc_json_text_or_empty(daemonset, "metadata.name"));
     if (pod) {
-        ctl_pod_why(pod, why, sizeof why);
-        ctl_add_finding(f, CTL_WRONG, "plugins", advice,
+        cli_pod_why(pod, why, sizeof why);
+        cli_add_finding(f, CLI_WRONG, "plugins", advice,
                         "driver %s: its node plugin on node %s, pod %s/%s, is not ready: %s",
                         driver, node, ns, dc_json_text_or_empty(pod, "metadata.name"), why);
     } else {
-        ctl_add_finding(f, CTL_WRONG, "plugins", advice,
+        cli_add_finding(f, CLI_WRONG, "plugins", advice,
                         "driver %s: node %s has it registered, and no pod of its node plugin, "
                         "DaemonSet %s/%s, runs there",
                         driver, node, ns, dc_json_text_or_empty(daemonset, "metadata.name"));
@@ -312,13 +312,13 @@ static bool check_pod(const struct ctl_observation *s, const char *driver,
 /* --- Drivers --- */
 
 /* What agents have found, on nodes where no DaemonSet runs the plugin. */
-static bool is_silent(const struct ctl_observation *s, const char *driver,
-                      struct ctl_findings *f)
+static bool is_silent(const struct cli_observation *s, const char *driver,
+                      struct cli_findings *f)
 {
     const json_t *population;
     size_t i;
 
-    json_array_foreach (s->list[CTL_POPULATIONS].body, i, population) {
+    json_array_foreach (s->list[CLI_POPULATIONS].body, i, population) {
         const json_t *condition =
             dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
         const char *message = dc_json_text_or_empty(condition, "message");
@@ -326,7 +326,7 @@ static bool is_silent(const struct ctl_observation *s, const char *driver,
         if (!strstr(message, SILENT) || !mentions_driver(message, driver) ||
             dc_json_text_is(condition, "status", "True"))
             continue;
-        ctl_add_finding(f, CTL_WRONG, "plugins", NULL, "driver %s: claim %s/%s on node %s: %s",
+        cli_add_finding(f, CLI_WRONG, "plugins", NULL, "driver %s: claim %s/%s on node %s: %s",
                         driver, dc_json_text_or_empty(population, "metadata.namespace"),
                         dc_json_text_or_empty(population, "metadata.name"),
                         dc_json_text_or_empty(population, "status.node"), message);
@@ -335,22 +335,22 @@ static bool is_silent(const struct ctl_observation *s, const char *driver,
     return false;
 }
 
-static bool check_driver(const struct ctl_observation *s, const char *driver,
-                         struct ctl_findings *f)
+static bool check_driver(const struct cli_observation *s, const char *driver,
+                         struct cli_findings *f)
 {
     const json_t *daemonset = plugin_of(s, driver), *node;
     size_t i;
     bool good = true;
 
-    if (!daemonset && json_array_size(s->list[CTL_CSINODES].body) > 0 &&
+    if (!daemonset && json_array_size(s->list[CLI_CSINODES].body) > 0 &&
         !is_registered(s, driver, NULL)) {
-        ctl_add_finding(
-            f, CTL_WRONG, "plugins",
+        cli_add_finding(
+            f, CLI_WRONG, "plugins",
             "start the driver's node plugin; kubectl get csinodes says where it is known",
             "driver %s: its node plugin is registered on no node", driver);
         return false;
     }
-    json_array_foreach (s->list[CTL_NODES].body, i, node)
+    json_array_foreach (s->list[CLI_NODES].body, i, node)
         if (daemonset && dc_json_has_condition(node, "Ready"))
             good = check_pod(s, driver, daemonset, dc_json_text_or_empty(node, "metadata.name"),
                              f) &&
@@ -369,14 +369,14 @@ static bool is_first(const json_t *classes, size_t at)
     return true;
 }
 
-void ctl_check_plugins(const struct ctl_observation *s, struct ctl_findings *f)
+void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f)
 {
-    const json_t *classes = s->list[CTL_CLASSES].body, *drivers = s->list[CTL_DRIVERS].body;
+    const json_t *classes = s->list[CLI_CLASSES].body, *drivers = s->list[CLI_DRIVERS].body;
     size_t good = 0, n = 0, i;
     const json_t *driver;
 
-    if (!ctl_usable(&s->list[CTL_CSINODES], "plugins", "CSINode objects", "", f) ||
-        !ctl_usable(&s->list[CTL_DAEMONSETS], "plugins", "DaemonSets of all namespaces", "", f))
+    if (!cli_usable(&s->list[CLI_CSINODES], "plugins", "CSINode objects", "", f) ||
+        !cli_usable(&s->list[CLI_DAEMONSETS], "plugins", "DaemonSets of all namespaces", "", f))
         return;
     json_array_foreach (classes, i, driver) {
         const char *name = dc_json_text_or_empty(driver, "provisioner");
@@ -392,5 +392,5 @@ void ctl_check_plugins(const struct ctl_observation *s, struct ctl_findings *f)
             }
     }
     if (n > 0 && good == n)
-        ctl_add_finding(f, CTL_OK, "plugins", NULL, "node plugins of %zu drivers run", n);
+        cli_add_finding(f, CLI_OK, "plugins", NULL, "node plugins of %zu drivers run", n);
 }

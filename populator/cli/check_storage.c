@@ -80,19 +80,19 @@ static bool has_driver(const json_t *drivers, const char *name)
 }
 
 /* Agents may not call the driver: worker pods fill its volumes, where there is a template for them. */
-static bool check_worker(const struct ctl_observation *s, const char *class, const char *driver,
-                         struct ctl_findings *f)
+static bool check_worker(const struct cli_observation *s, const char *class, const char *driver,
+                         struct cli_findings *f)
 {
-    const struct ctl_question *template = &s->object[CTL_WORKER_TEMPLATE];
+    const struct cli_question *template = &s->object[CLI_WORKER_TEMPLATE];
 
     if (template->body && template->answer == DC_KUBE_DONE) {
-        ctl_add_finding(f, CTL_OK, "drivers", NULL, "class %s: driver %s, by worker pods",
+        cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s, by worker pods",
                         class, driver);
         return true;
     }
     if (template->answer == DC_KUBE_DENIED || template->answer == DC_KUBE_UNKNOWN) {
-        ctl_add_finding(
-            f, CTL_SKIPPED, "drivers", NULL,
+        cli_add_finding(
+            f, CLI_SKIPPED, "drivers", NULL,
             "class %s: agents may not call driver %s, and whether worker pods fill its "
             "claims cannot be seen: %s",
             class, driver, template->err.msg);
@@ -102,8 +102,8 @@ static bool check_worker(const struct ctl_observation *s, const char *class, con
         dc_asprintf("apply deploy/worker, so that worker pods fill them; or add %s=%s to the "
                     "controller's args, if its node plugin is on the nodes",
                     OPTION, driver);
-    ctl_add_finding(
-        f, CTL_NOTE, "drivers", advice,
+    cli_add_finding(
+        f, CLI_NOTE, "drivers", advice,
         "class %s: agents may not call driver %s and there are no worker pods, so its "
         "claims cannot be filled",
         class, driver);
@@ -111,45 +111,45 @@ static bool check_worker(const struct ctl_observation *s, const char *class, con
 }
 
 /* Whether claims of the class can be filled, as far as can be seen. */
-static bool check_class(const struct ctl_observation *s, const json_t *class,
-                        struct ctl_findings *f)
+static bool check_class(const struct cli_observation *s, const json_t *class,
+                        struct cli_findings *f)
 {
     const char *name = dc_json_text_or_empty(class, "metadata.name"),
                *driver = dc_json_text_or_empty(class, "provisioner");
-    const struct ctl_question *deployment = &s->object[CTL_DEPLOYMENT];
+    const struct cli_question *deployment = &s->object[CLI_DEPLOYMENT];
 
-    if (!has_driver(s->list[CTL_DRIVERS].body, driver)) {
-        ctl_add_finding(
-            f, CTL_NOTE, "drivers", "claims that name a source need a class of a CSI driver",
+    if (!has_driver(s->list[CLI_DRIVERS].body, driver)) {
+        cli_add_finding(
+            f, CLI_NOTE, "drivers", "claims that name a source need a class of a CSI driver",
             "class %s: there is no CSIDriver %s, so it is no CSI driver or is not installed",
             name, driver);
         return false;
     }
     if (deployment->answer == DC_KUBE_DONE && !is_direct(deployment->body, driver))
         return check_worker(s, name, driver, f);
-    ctl_add_finding(f, CTL_OK, "drivers", NULL, "class %s: driver %s", name, driver);
+    cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s", name, driver);
     return true;
 }
 
-void ctl_check_drivers(const struct ctl_observation *s, struct ctl_findings *f)
+void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
 {
     const json_t *class;
     size_t good = 0, i;
 
-    if (!ctl_usable(&s->list[CTL_CLASSES], "drivers", "storage classes", "", f) ||
-        !ctl_usable(&s->list[CTL_DRIVERS], "drivers", "CSIDriver objects", "", f))
+    if (!cli_usable(&s->list[CLI_CLASSES], "drivers", "storage classes", "", f) ||
+        !cli_usable(&s->list[CLI_DRIVERS], "drivers", "CSIDriver objects", "", f))
         return;
-    json_array_foreach (s->list[CTL_CLASSES].body, i, class)
+    json_array_foreach (s->list[CLI_CLASSES].body, i, class)
         good += check_class(s, class, f);
     if (good == 0)
-        ctl_add_finding(
-            f, CTL_WRONG, "drivers",
+        cli_add_finding(
+            f, CLI_WRONG, "drivers",
             "install a CSI driver with a StorageClass, as deploy/csi, and let worker pods "
             "fill its volumes, by deploy/worker, or agents, by " OPTION,
             "there is no storage class whose claims can be filled");
-    if (s->object[CTL_DEPLOYMENT].answer != DC_KUBE_DONE)
-        ctl_add_finding(
-            f, CTL_SKIPPED, "drivers", NULL,
+    if (s->object[CLI_DEPLOYMENT].answer != DC_KUBE_DONE)
+        cli_add_finding(
+            f, CLI_SKIPPED, "drivers", NULL,
             "which drivers agents may call: there is no Deployment %s/decant-controller to be "
             "seen",
             s->ns);
@@ -157,52 +157,52 @@ void ctl_check_drivers(const struct ctl_observation *s, struct ctl_findings *f)
 
 /* --- Claims --- */
 
-static bool report_claim(const struct ctl_observation *s, const struct ctl_claim *c,
-                         struct ctl_findings *f)
+static bool report_claim(const struct cli_observation *s, const struct cli_claim *c,
+                         struct cli_findings *f)
 {
     bool unseen = strcmp(c->reason, "NotSeen") == 0;
-    char age[CTL_AGE_TEXT];
+    char age[CLI_AGE_TEXT];
 
-    if (unseen && ctl_leads(s) && c->waiting_s > REPORTED_S) {
-        ctl_add_finding(f, CTL_WRONG, "claims",
+    if (unseen && cli_leads(s) && c->waiting_s > REPORTED_S) {
+        cli_add_finding(f, CLI_WRONG, "claims",
                         "kubectl logs of the controller that leads says what it cannot do",
                         "claim %s/%s: the controller has not told of it for %s", c->ns, c->name,
-                        ctl_age_text(c->waiting_s, age));
+                        cli_age_text(c->waiting_s, age));
         return true;
     }
-    if (!ctl_claim_failed(c) &&
-        !(ctl_claim_waits(c) && c->waiting_s > (int64_t)DC_MIN(s->patience_s, INT64_MAX)))
+    if (!cli_claim_failed(c) &&
+        !(cli_claim_waits(c) && c->waiting_s > (int64_t)DC_MIN(s->patience_s, INT64_MAX)))
         return false;
-    ctl_add_finding(f, CTL_NOTE, "claims", NULL, "claim %s/%s (%s, made %s ago): %s%s%s", c->ns,
-                    c->name, c->phase, ctl_age_text(c->waiting_s, age), c->reason,
+    cli_add_finding(f, CLI_NOTE, "claims", NULL, "claim %s/%s (%s, made %s ago): %s%s%s", c->ns,
+                    c->name, c->phase, cli_age_text(c->waiting_s, age), c->reason,
                     c->message[0] ? ": " : "", c->message);
     return true;
 }
 
-void ctl_check_claims(const struct ctl_observation *s, struct ctl_findings *f)
+void cli_check_claims(const struct cli_observation *s, struct cli_findings *f)
 {
-    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     struct dc_err err = {0};
     size_t reported = 0;
 
-    if (!ctl_usable(&s->list[CTL_CLAIMS], "claims", "claims of all namespaces", "", f) ||
-        !ctl_usable(&s->list[CTL_POPULATIONS], "claims", "Populations of all namespaces", "",
+    if (!cli_usable(&s->list[CLI_CLAIMS], "claims", "claims of all namespaces", "", f) ||
+        !cli_usable(&s->list[CLI_POPULATIONS], "claims", "Populations of all namespaces", "",
                     f))
         return;
-    if (ctl_claim_list_make(s->list[CTL_CLAIMS].body, s->list[CTL_POPULATIONS].body, s->now_ms,
+    if (cli_claim_list_make(s->list[CLI_CLAIMS].body, s->list[CLI_POPULATIONS].body, s->now_ms,
                             &shown, &err) != 0) {
-        ctl_add_finding(f, CTL_SKIPPED, "claims", NULL, "%s", err.msg);
+        cli_add_finding(f, CLI_SKIPPED, "claims", NULL, "%s", err.msg);
         return;
     }
     for (size_t i = 0; i < shown.n; i++) {
         if (reported == CLAIMS_MAX) {
-            ctl_add_finding(f, CTL_NOTE, "claims", "decant status -A shows all",
+            cli_add_finding(f, CLI_NOTE, "claims", "decant status -A shows all",
                             "there are more; %d are told", CLAIMS_MAX);
             break;
         }
         reported += report_claim(s, &shown.claims[i], f);
     }
     if (reported == 0)
-        ctl_add_finding(f, CTL_OK, "claims", NULL, "none of %zu has failed or waits for long",
+        cli_add_finding(f, CLI_OK, "claims", NULL, "none of %zu has failed or waits for long",
                         shown.n);
 }

@@ -23,7 +23,7 @@ static const json_t *get_populated(const json_t *population)
     return dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
 }
 
-uint64_t ctl_rate_of(const char *s)
+uint64_t cli_rate_of(const char *s)
 {
     static const struct {
         const char *unit;
@@ -72,7 +72,7 @@ static bool is_ours(const json_t *claim)
 }
 
 /* A claim that nobody has looked at, or that was filled before its Population was deleted. */
-static bool read_bare(const json_t *claim, struct ctl_claim *ret)
+static bool read_bare(const json_t *claim, struct cli_claim *ret)
 {
     bool bound = dc_json_text_is(claim, "status.phase", "Bound");
 
@@ -95,8 +95,8 @@ static bool is_of_claim(const json_t *claim, const json_t *population)
            dc_json_text_is(owner, "uid", dc_json_text_or_empty(claim, "metadata.uid"));
 }
 
-bool ctl_claim_read(const json_t *claim, const json_t *population, int64_t now_ms,
-                    struct ctl_claim *ret)
+bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_ms,
+                    struct cli_claim *ret)
 {
     if (!is_of_claim(claim, population))
         population = NULL;
@@ -104,7 +104,7 @@ bool ctl_claim_read(const json_t *claim, const json_t *population, int64_t now_m
                  *condition = get_populated(population);
     const json_t *status = json_object_get(population, "status");
 
-    *ret = (struct ctl_claim){
+    *ret = (struct cli_claim){
         .ns = dc_json_text_or_empty(object, "metadata.namespace"),
         .name = dc_json_text_or_empty(object, "metadata.name"),
         .waiting_s = age_s(claim ? claim : object, now_ms),
@@ -115,7 +115,7 @@ bool ctl_claim_read(const json_t *claim, const json_t *population, int64_t now_m
     ret->percent = percent_of(dc_json_text_or_empty(status, "progress"));
     ret->done = get_bytes(status, "bytesDone");
     ret->total = get_bytes(status, "bytesTotal");
-    ret->rate = ctl_rate_of(dc_json_text_or_empty(status, "rate"));
+    ret->rate = cli_rate_of(dc_json_text_or_empty(status, "rate"));
     ret->node = dc_json_text_or_empty(status, "node");
     ret->reason = dc_json_text_or_empty(condition, "reason");
     ret->message = dc_json_text_or_empty(condition, "message");
@@ -123,35 +123,35 @@ bool ctl_claim_read(const json_t *claim, const json_t *population, int64_t now_m
     return true;
 }
 
-static bool phase_is(const struct ctl_claim *c, const char *phase)
+static bool phase_is(const struct cli_claim *c, const char *phase)
 {
     return strcmp(c->phase, phase) == 0;
 }
 
-bool ctl_claim_done(const struct ctl_claim *c)
+bool cli_claim_done(const struct cli_claim *c)
 {
     return phase_is(c, "Succeeded") || phase_is(c, "Bound");
 }
 
-bool ctl_claim_failed(const struct ctl_claim *c)
+bool cli_claim_failed(const struct cli_claim *c)
 {
     return phase_is(c, "Failed");
 }
 
 /* In this phase all other reasons are of what is in the way: an agent that is away, another try. */
-bool ctl_claim_moves(const struct ctl_claim *c)
+bool cli_claim_moves(const struct cli_claim *c)
 {
     return phase_is(c, "Filling") && (!c->reason[0] || strcmp(c->reason, "Filling") == 0);
 }
 
-bool ctl_claim_waits(const struct ctl_claim *c)
+bool cli_claim_waits(const struct cli_claim *c)
 {
-    return !ctl_claim_done(c) && !ctl_claim_moves(c) && !phase_is(c, "Rebinding");
+    return !cli_claim_done(c) && !cli_claim_moves(c) && !phase_is(c, "Rebinding");
 }
 
-bool ctl_claim_eta(const struct ctl_claim *c, uint64_t *ret_s)
+bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s)
 {
-    if (!ctl_claim_moves(c) || c->rate == 0 || c->total == 0 || c->done > c->total)
+    if (!cli_claim_moves(c) || c->rate == 0 || c->total == 0 || c->done > c->total)
         return false;
     uint64_t s = (c->total - c->done + c->rate - 1) / c->rate;
     if (s > ETA_MAX_S)
@@ -160,12 +160,12 @@ bool ctl_claim_eta(const struct ctl_claim *c, uint64_t *ret_s)
     return true;
 }
 
-int ctl_claim_order(const void *a, const void *b)
+int cli_claim_order(const void *a, const void *b)
 {
-    const struct ctl_claim *x = a, *y = b;
+    const struct cli_claim *x = a, *y = b;
 
-    if (ctl_claim_done(x) != ctl_claim_done(y))
-        return ctl_claim_done(x) ? 1 : -1;
+    if (cli_claim_done(x) != cli_claim_done(y))
+        return cli_claim_done(x) ? 1 : -1;
     int by_ns = strcmp(x->ns, y->ns);
     return by_ns ? by_ns : strcmp(x->name, y->name);
 }
@@ -175,16 +175,16 @@ static json_t *number_or_null(bool is, uint64_t n)
     return is ? json_integer((json_int_t)n) : json_null();
 }
 
-json_t *ctl_claim_json(const struct ctl_claim *c)
+json_t *cli_claim_json(const struct cli_claim *c)
 {
     uint64_t eta_s = 0;
-    bool has_eta = ctl_claim_eta(c, &eta_s);
+    bool has_eta = cli_claim_eta(c, &eta_s);
 
     return json_pack("{ss ss ss so sI so so so ss ss ss ss}", "namespace", c->ns, "name",
                      c->name, "phase", c->phase, "percent",
                      c->percent >= 0 ? json_real(c->percent) : json_null(), "done",
                      (json_int_t)c->done, "total", number_or_null(c->total > 0, c->total),
-                     "rate", number_or_null(c->rate > 0 && ctl_claim_moves(c), c->rate),
+                     "rate", number_or_null(c->rate > 0 && cli_claim_moves(c), c->rate),
                      "eta_seconds", number_or_null(has_eta, eta_s), "node", c->node, "reason",
                      c->reason, "message", c->message, "last_error", c->last_error);
 }
@@ -209,17 +209,17 @@ static json_t *by_name(const json_t *objects)
     return dc_steal(map);
 }
 
-static void add_claim(struct ctl_claim_list *s, const json_t *claim, const json_t *population,
+static void add_claim(struct cli_claim_list *s, const json_t *claim, const json_t *population,
                       int64_t now_ms)
 {
-    s->n += ctl_claim_read(claim, population, now_ms, &s->claims[s->n]);
+    s->n += cli_claim_read(claim, population, now_ms, &s->claims[s->n]);
 }
 
-int ctl_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
-                        struct ctl_claim_list *ret, struct dc_err *err)
+int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
+                        struct cli_claim_list *ret, struct dc_err *err)
 {
     dc_autojson json_t *of_claims = by_name(claims), *of_populations = by_name(populations);
-    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list s = {0};
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list s = {0};
     const char *key;
     json_t *object;
 
@@ -232,13 +232,13 @@ int ctl_claim_list_make(const json_t *claims, const json_t *populations, int64_t
     json_object_foreach (of_populations, key, object)
         if (!json_object_get(of_claims, key))
             add_claim(&s, NULL, object, now_ms);
-    qsort(s.claims, s.n, sizeof *s.claims, ctl_claim_order);
+    qsort(s.claims, s.n, sizeof *s.claims, cli_claim_order);
     *ret = s;
-    s = (struct ctl_claim_list){0};
+    s = (struct cli_claim_list){0};
     return 0;
 }
 
-void ctl_claim_list_done(struct ctl_claim_list *s)
+void cli_claim_list_done(struct cli_claim_list *s)
 {
     free(s->claims);
     s->claims = NULL;
@@ -246,27 +246,27 @@ void ctl_claim_list_done(struct ctl_claim_list *s)
 
 /* --- Proof of a fill --- */
 
-bool ctl_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population)
+bool cli_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population)
 {
-    struct ctl_claim shown;
+    struct cli_claim shown;
 
     if (volume)
         return dc_claim_data_of(claim, volume) == DC_DATA_MISSING;
-    return ctl_claim_read(claim, population, 0, &shown) && ctl_claim_failed(&shown);
+    return cli_claim_read(claim, population, 0, &shown) && cli_claim_failed(&shown);
 }
 
 /* NULL: it cannot be read. */
-static json_t *get_object(struct ctl_session *s, struct dc_kube_ref ref)
+static json_t *get_object(struct cli_session *s, struct dc_kube_ref ref)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_GET, .ref = ref};
     struct dc_err ignored = {0};
     json_t *object = NULL;
 
-    (void)ctl_ask_one(s, &request, &object, &ignored);
+    (void)cli_ask_one(s, &request, &object, &ignored);
     return object;
 }
 
-int ctl_check_filled(struct ctl_session *s, const json_t *claim, struct dc_err *err)
+int cli_check_filled(struct cli_session *s, const json_t *claim, struct dc_err *err)
 {
     const char *ns = dc_json_text_or_empty(claim, "metadata.namespace");
     const char *name = dc_json_text_or_empty(claim, "metadata.name");
@@ -277,7 +277,7 @@ int ctl_check_filled(struct ctl_session *s, const json_t *claim, struct dc_err *
     dc_autojson json_t *population =
         volume ? NULL : get_object(s, (struct dc_kube_ref){DC_KUBE_POPULATION, ns, name, NULL});
 
-    if (!ctl_claim_is_unfilled(claim, volume, population))
+    if (!cli_claim_is_unfilled(claim, volume, population))
         return 0;
     return dc_fail(err, DC_PRECONDITION, 0,
                    "claim %s/%s is Bound to a volume that was not filled for it; kubectl "

@@ -13,7 +13,7 @@
 #include "decant/err.h"
 
 /* Strings are borrowed from the objects; "" where there is nothing to say. */
-struct ctl_claim {
+struct cli_claim {
     const char *ns, *name;
     const char
         *phase; /* of the Population; "Waiting": there is none yet, "Bound": none any more */
@@ -26,36 +26,36 @@ struct ctl_claim {
 };
 
 /* Either may be NULL, not both. False: the claim is none of ours, or is over and done with. */
-bool ctl_claim_read(const json_t *claim, const json_t *population, int64_t now_ms,
-                    struct ctl_claim *ret);
+bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_ms,
+                    struct cli_claim *ret);
 
-bool ctl_claim_done(const struct ctl_claim *c);
-bool ctl_claim_failed(const struct ctl_claim *c);
-bool ctl_claim_moves(const struct ctl_claim *c); /* bytes are being written */
+bool cli_claim_done(const struct cli_claim *c);
+bool cli_claim_failed(const struct cli_claim *c);
+bool cli_claim_moves(const struct cli_claim *c); /* bytes are being written */
 /* Nothing moves until somebody does something, or time passes. */
-bool ctl_claim_waits(const struct ctl_claim *c);
+bool cli_claim_waits(const struct cli_claim *c);
 /* Seconds until it is filled, at the present rate; false: not known. */
-bool ctl_claim_eta(const struct ctl_claim *c, uint64_t *ret_s);
+bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s);
 
 /* What waits or runs, then what is done; each by namespace and name. For qsort(). */
-int ctl_claim_order(const void *a, const void *b);
+int cli_claim_order(const void *a, const void *b);
 
 /* "96.0 MiB/s" as bytes a second; 0: it is none. */
-uint64_t ctl_rate_of(const char *s);
+uint64_t cli_rate_of(const char *s);
 
 /* A new reference; NULL: out of memory. */
-json_t *ctl_claim_json(const struct ctl_claim *c);
+json_t *cli_claim_json(const struct cli_claim *c);
 
 /* --- Lists --- */
 
 /* What is asked for. Borrowed. */
-struct ctl_scope {
+struct cli_scope {
     const char *ns;   /* NULL: all namespaces */
     const char *name; /* of a claim; NULL: all */
 };
 
-struct ctl_claim_list {
-    struct ctl_claim *claims; /* which borrow from the objects */
+struct cli_claim_list {
+    struct cli_claim *claims; /* which borrow from the objects */
     size_t n;
 };
 
@@ -63,21 +63,21 @@ struct ctl_claim_list {
  * From arrays of PersistentVolumeClaims and of Populations, which stay as long as *ret. What is
  * none of ours is left out. DC_NO_MEMORY.
  */
-int ctl_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
-                        struct ctl_claim_list *ret, struct dc_err *err);
-void ctl_claim_list_done(struct ctl_claim_list *s);
+int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
+                        struct cli_claim_list *ret, struct dc_err *err);
+void cli_claim_list_done(struct cli_claim_list *s);
 
 /* On standard output, as wide as it is. DC_INTERNAL: it cannot be written. */
-int ctl_claim_list_print(const struct ctl_claim_list *s, const struct ctl_scope *place,
-                         enum ctl_output output, struct dc_err *err);
+int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope *place,
+                         enum cli_output output, struct dc_err *err);
 
 /* --- As text: status_table.c --- */
 
 /* A table with bars, below each row what its claim waits for, and a summary. */
-void ctl_text_table(const struct ctl_text *how, const struct ctl_claim *claims, size_t n,
+void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, size_t n,
                     struct dc_buf *out);
 /* One line about one claim. */
-void ctl_text_line(const struct ctl_text *how, const struct ctl_claim *c, struct dc_buf *out);
+void cli_text_line(const struct cli_text *how, const struct cli_claim *c, struct dc_buf *out);
 
 /* --- Whether a Bound claim was filled: Kubernetes also binds it to a volume that was lying about --- */
 
@@ -85,7 +85,7 @@ void ctl_text_line(const struct ctl_text *how, const struct ctl_claim *c, struct
  * Pure. By the PersistentVolume, which most users may not read; without it by the Population. Both may be NULL. False: the
  * claim was filled, or nothing shows that it was not.
  */
-bool ctl_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population);
+bool cli_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population);
 
 /* The same, asked of the cluster. DC_PRECONDITION: it was not filled. */
-int ctl_check_filled(struct ctl_session *s, const json_t *claim, struct dc_err *err);
+int cli_check_filled(struct cli_session *s, const json_t *claim, struct dc_err *err);

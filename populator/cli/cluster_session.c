@@ -15,13 +15,13 @@
 
 static void on_stop(void *arg)
 {
-    struct ctl_session *s = arg;
+    struct cli_session *s = arg;
 
     s->interrupted = true;
     dc_loop_stop(s->loop);
 }
 
-int ctl_session_open(struct ctl_session *s, const struct ctl_settings *settings,
+int cli_session_open(struct cli_session *s, const struct cli_settings *settings,
                      struct dc_err *err)
 {
     if (dc_kube_config_load(settings->kubeconfig, settings->context, &s->config, err) != 0 ||
@@ -31,7 +31,7 @@ int ctl_session_open(struct ctl_session *s, const struct ctl_settings *settings,
     return dc_kube_new(s->loop, &s->config, "decant", &s->kube, err);
 }
 
-void ctl_session_close(struct ctl_session *s)
+void cli_session_close(struct cli_session *s)
 {
     dc_kube_free(s->kube);
     copy_stop_end(s->stop);
@@ -39,7 +39,7 @@ void ctl_session_close(struct ctl_session *s)
     dc_kube_config_done(&s->config);
 }
 
-enum copy_exit ctl_exit_of(const struct dc_err *err)
+enum copy_exit cli_exit_of(const struct dc_err *err)
 {
     switch ((int)err->kind) {
     case DC_OK:
@@ -58,7 +58,7 @@ enum copy_exit ctl_exit_of(const struct dc_err *err)
 
 static void on_answer(void *arg, const struct dc_kube_reply *reply)
 {
-    struct ctl_question *q = arg;
+    struct cli_question *q = arg;
 
     q->answer = reply->answer;
     q->err = reply->err;
@@ -67,7 +67,7 @@ static void on_answer(void *arg, const struct dc_kube_reply *reply)
     q->waiting = NULL;
 }
 
-static void start_question(struct ctl_session *s, struct ctl_question *q, unsigned *waiting,
+static void start_question(struct cli_session *s, struct cli_question *q, unsigned *waiting,
                            struct dc_kube_call **ret)
 {
     if (q->request.timeout_ms == 0)
@@ -83,7 +83,7 @@ static void start_question(struct ctl_session *s, struct ctl_question *q, unsign
 }
 
 /* What is still asked when the person has gone. */
-static void give_up(struct ctl_question *q, size_t n, struct dc_kube_call **calls,
+static void give_up(struct cli_question *q, size_t n, struct dc_kube_call **calls,
                     const struct dc_err *why)
 {
     for (size_t i = 0; i < n; i++) {
@@ -95,7 +95,7 @@ static void give_up(struct ctl_question *q, size_t n, struct dc_kube_call **call
     }
 }
 
-void ctl_ask(struct ctl_session *s, struct ctl_question *q, size_t n)
+void cli_ask(struct cli_session *s, struct cli_question *q, size_t n)
 {
     dc_autofree struct dc_kube_call **calls = calloc(n, sizeof *calls);
     struct dc_err err = {0};
@@ -110,50 +110,50 @@ void ctl_ask(struct ctl_session *s, struct ctl_question *q, size_t n)
     if (err.kind == DC_OK && s->interrupted)
         (void)dc_fail(&err, DC_CANCELLED, 0, "interrupted");
     for (size_t i = 0; !calls && i < n; i++)
-        q[i] = (struct ctl_question){.answer = DC_KUBE_UNKNOWN, .err = err};
+        q[i] = (struct cli_question){.answer = DC_KUBE_UNKNOWN, .err = err};
     if (calls)
         give_up(q, n, calls, &err);
 }
 
-void ctl_question_done(struct ctl_question *q)
+void cli_question_done(struct cli_question *q)
 {
     json_decref(q->body);
     q->body = NULL;
 }
 
-enum dc_kube_answer ctl_ask_one(struct ctl_session *s, const struct dc_kube_request *request,
+enum dc_kube_answer cli_ask_one(struct cli_session *s, const struct dc_kube_request *request,
                                 json_t **ret, struct dc_err *err)
 {
-    struct ctl_question q = {.request = *request};
+    struct cli_question q = {.request = *request};
 
-    ctl_ask(s, &q, 1);
+    cli_ask(s, &q, 1);
     if (q.answer == DC_KUBE_DONE)
         *ret = json_incref(q.body);
     else
         *err = q.err;
-    ctl_question_done(&q);
+    cli_question_done(&q);
     return q.answer;
 }
 
-enum dc_kube_answer ctl_list(struct ctl_session *s, const struct dc_kube_request *list,
+enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request *list,
                              json_t **ret, struct dc_err *err)
 {
     dc_autojson json_t *all = json_array();
     dc_autofree char *page = NULL;
 
     for (int i = 0; all && i < PAGES_MAX; i++) {
-        struct ctl_question q = {.request = *list};
+        struct cli_question q = {.request = *list};
 
         q.request.verb = DC_KUBE_LIST;
         q.request.page = page;
-        ctl_ask(s, &q, 1);
+        cli_ask(s, &q, 1);
         const char *next = dc_json_str(q.body, "metadata.continue");
         char *copy = next && *next ? strdup(next) : NULL;
         if (q.answer == DC_KUBE_DONE)
             (void)json_array_extend(all, dc_json_at(q.body, "items"));
         free(page);
         page = copy;
-        ctl_question_done(&q);
+        cli_question_done(&q);
         /* A page that is too old comes with a way to the rest as it is now. */
         if (q.answer != DC_KUBE_DONE && !(q.answer == DC_KUBE_EXPIRED && page)) {
             *err = q.err;
@@ -174,7 +174,7 @@ static void wake_loop(struct dc_loop_timer *t)
     (void)t; /* the loop has turned */
 }
 
-int ctl_pause(struct ctl_session *s, uint64_t ms, struct dc_err *err)
+int cli_pause(struct cli_session *s, uint64_t ms, struct dc_err *err)
 {
     struct dc_loop_timer t = {.fire = wake_loop};
 
@@ -187,24 +187,24 @@ int ctl_pause(struct ctl_session *s, uint64_t ms, struct dc_err *err)
     return err->kind == DC_OK ? 0 : -1;
 }
 
-enum copy_exit ctl_run_listing(const struct ctl_settings *settings, const char *command,
-                               ctl_listing_fn *print)
+enum copy_exit cli_run_listing(const struct cli_settings *settings, const char *command,
+                               cli_listing_fn *print)
 {
-    struct ctl_session s = {0};
+    struct cli_session s = {0};
     struct dc_err err = {0};
 
     if (settings->everywhere && settings->ns) {
         fprintf(stderr, "decant %s: --all-namespaces does not go with --namespace\n", command);
         return COPY_EXIT_USAGE;
     }
-    if (ctl_session_open(&s, settings, &err) == 0) {
+    if (cli_session_open(&s, settings, &err) == 0) {
         const char *ns = settings->ns ? settings->ns : s.config.ns;
 
         (void)print(&s, settings->everywhere ? NULL : ns, settings->output, &err);
     }
-    ctl_session_close(&s);
+    cli_session_close(&s);
     if (err.kind == DC_OK)
         return COPY_EXIT_OK;
     fprintf(stderr, "decant %s: %s\n", command, err.msg);
-    return ctl_exit_of(&err);
+    return cli_exit_of(&err);
 }

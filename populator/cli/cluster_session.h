@@ -12,7 +12,7 @@
 #include "decant/err.h"
 #include "kube/client.h"
 
-struct ctl_session {
+struct cli_session {
     struct dc_kube_config config;
     struct dc_loop *loop;
     struct dc_kube *kube;
@@ -21,40 +21,40 @@ struct ctl_session {
 };
 
 /* *s must be all zero, and be closed whatever comes of it. */
-int ctl_session_open(struct ctl_session *s, const struct ctl_settings *settings,
+int cli_session_open(struct cli_session *s, const struct cli_settings *settings,
                      struct dc_err *err);
-void ctl_session_close(struct ctl_session *s);
+void cli_session_close(struct cli_session *s);
 /* What a failure of any of these exits with. */
-enum copy_exit ctl_exit_of(const struct dc_err *err);
+enum copy_exit cli_exit_of(const struct dc_err *err);
 
 /*
  * One question of several that are asked at once. Filled in before: request. After: answer, err,
  * and body, a new reference; NULL where nothing readable came.
  */
-struct ctl_question {
+struct cli_question {
     struct dc_kube_request request;
     enum dc_kube_answer answer;
     json_t *body;
     struct dc_err err;
-    unsigned *waiting; /* ctl_ask()'s own */
+    unsigned *waiting; /* cli_ask()'s own */
 };
 /* Until all are answered, or Ctrl-C: then what is missing is UNKNOWN with DC_CANCELLED. */
-void ctl_ask(struct ctl_session *s, struct ctl_question *q, size_t n);
-void ctl_question_done(struct ctl_question *q);
+void cli_ask(struct cli_session *s, struct cli_question *q, size_t n);
+void cli_question_done(struct cli_question *q);
 /* One alone. *ret is a new reference with DC_KUBE_DONE, else unchanged, and *err says why. */
-enum dc_kube_answer ctl_ask_one(struct ctl_session *s, const struct dc_kube_request *request,
+enum dc_kube_answer cli_ask_one(struct cli_session *s, const struct dc_kube_request *request,
                                 json_t **ret, struct dc_err *err);
 
 /* A whole collection; *ret is a new array, written only with DC_KUBE_DONE. */
-enum dc_kube_answer ctl_list(struct ctl_session *s, const struct dc_kube_request *list,
+enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request *list,
                              json_t **ret, struct dc_err *err);
 
 /* Sleep with the loop turning; DC_CANCELLED: Ctrl-C. */
-int ctl_pause(struct ctl_session *s, uint64_t ms, struct dc_err *err);
+int cli_pause(struct cli_session *s, uint64_t ms, struct dc_err *err);
 
-/* ns NULL: all namespaces. output: enum ctl_output. */
-typedef int ctl_listing_fn(struct ctl_session *s, const char *ns, unsigned output,
+/* ns NULL: all namespaces. output: enum cli_output. */
+typedef int cli_listing_fn(struct cli_session *s, const char *ns, unsigned output,
                            struct dc_err *err);
 /* A whole command that prints objects: its session, its namespace, and the message of a failure. */
-enum copy_exit ctl_run_listing(const struct ctl_settings *settings, const char *command,
-                               ctl_listing_fn *print);
+enum copy_exit cli_run_listing(const struct cli_settings *settings, const char *command,
+                               cli_listing_fn *print);

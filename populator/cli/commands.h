@@ -8,29 +8,29 @@
 #include "copy/exit_codes.h"
 #include "decant/err.h"
 
-enum copy_exit ctl_status(const struct ctl_settings *s);
-enum copy_exit ctl_doctor(const struct ctl_settings *s);
-enum copy_exit ctl_images(const struct ctl_settings *s);
-enum copy_exit ctl_restore(const struct ctl_settings *s);
-enum copy_exit ctl_snapshot(const struct ctl_settings *s);
-enum copy_exit ctl_snapshots(const struct ctl_settings *s);
-enum copy_exit ctl_upload(const struct ctl_settings *s);
-enum copy_exit ctl_download(const struct ctl_settings *s);
+enum copy_exit cli_status(const struct cli_settings *s);
+enum copy_exit cli_doctor(const struct cli_settings *s);
+enum copy_exit cli_images(const struct cli_settings *s);
+enum copy_exit cli_restore(const struct cli_settings *s);
+enum copy_exit cli_snapshot(const struct cli_settings *s);
+enum copy_exit cli_snapshots(const struct cli_settings *s);
+enum copy_exit cli_upload(const struct cli_settings *s);
+enum copy_exit cli_download(const struct cli_settings *s);
 
 /* --- decant images --- */
 
 /* A member of a DataSource, added by whoever lists them: when its claim or snapshot was created. */
-#define CTL_IMAGE_CREATED "created"
+#define CLI_IMAGE_CREATED "created"
 
 /* What no DataImportCron manages, of two arrays: a new array; NULL: out of memory. */
-json_t *ctl_images_by_hand(const json_t *crons, const json_t *datasources);
+json_t *cli_images_by_hand(const json_t *crons, const json_t *datasources);
 
 /* images: an array of DataImportCrons and DataSources. Below each row that is not up to date stands why. */
-void ctl_images_table(const struct ctl_text *how, const json_t *images, int64_t now_ms,
+void cli_images_table(const struct cli_text *how, const json_t *images, int64_t now_ms,
                       struct dc_buf *out);
 
 /* {"items": [...]}, a new reference; NULL: out of memory. */
-json_t *ctl_images_json(const json_t *images, int64_t now_ms);
+json_t *cli_images_json(const json_t *images, int64_t now_ms);
 
 /* --- decant snapshots --- */
 
@@ -38,11 +38,11 @@ json_t *ctl_images_json(const json_t *images, int64_t now_ms);
  * snapshots, exports: arrays; exports may be NULL. Below each row stands what is wrong with it, or what to know of its data;
  * below a schedule also how old its backups are.
  */
-void ctl_snapshots_table(const struct ctl_text *how, const json_t *snapshots,
+void cli_snapshots_table(const struct cli_text *how, const json_t *snapshots,
                          const json_t *exports, int64_t now_ms, struct dc_buf *out);
 
 /* {"items": [...]}, a new reference; NULL: out of memory. */
-json_t *ctl_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms);
+json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms);
 
 /* --- decant snapshot, decant restore --- */
 
@@ -50,20 +50,20 @@ json_t *ctl_snapshots_json(const json_t *snapshots, const json_t *exports, int64
  * "vm/vm1", "statefulset/db", "sts/db", "deploy/web", "pod/p", "pvc/data", as kubectl takes them: {"apiGroup", "kind", "name"}.
  * DC_BAD_INPUT.
  */
-int ctl_parse_workload(const char *text, json_t **ret, struct dc_err *err);
+int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err);
 
 /* name NULL: that of the workload, and the time. NULL: out of memory. source is borrowed. */
-json_t *ctl_snapshot_make(const char *ns, const char *name, const json_t *source,
+json_t *cli_snapshot_make(const char *ns, const char *name, const json_t *source,
                           int64_t now_ms);
 
 /* What a WorkloadSnapshot is restored to by default. NULL: out of memory. */
-json_t *ctl_restore_target(const json_t *snapshot);
+json_t *cli_restore_target(const json_t *snapshot);
 
-struct ctl_restore {
+struct cli_restore {
     const char *name;          /* NULL: that of the snapshot, and the time */
     const char *snapshot;      /* its name                                 */
     const char *storage_class; /* NULL: as in the snapshot                 */
     bool stops;                /* the target, if it runs                   */
 };
-json_t *ctl_restore_make(const char *ns, const struct ctl_restore *r, const json_t *target,
+json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json_t *target,
                          int64_t now_ms);

@@ -17,56 +17,56 @@
 #define VOLUMES_NS "--volumes-namespace="
 
 /* Labels stay the same whatever an installer calls the Deployment. */
-static void ask_deployment(struct ctl_session *session, struct ctl_observation *s)
+static void ask_deployment(struct cli_session *session, struct cli_observation *s)
 {
-    struct ctl_question *q = &s->object[CTL_DEPLOYMENT];
+    struct cli_question *q = &s->object[CLI_DEPLOYMENT];
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_DEPLOYMENT, .ns = s->ns},
                                          .label_selector = CONTROLLER};
     dc_autojson json_t *found = NULL;
 
-    q->answer = ctl_list(session, &list, &found, &q->err);
+    q->answer = cli_list(session, &list, &found, &q->err);
     if (q->answer == DC_KUBE_DONE && json_array_size(found) == 0)
         q->answer = DC_KUBE_NOT_FOUND;
     else if (q->answer == DC_KUBE_DONE)
         q->body = json_incref(json_array_get(found, 0));
 }
 
-static void ask_objects(struct ctl_session *session, struct ctl_observation *s)
+static void ask_objects(struct cli_session *session, struct cli_observation *s)
 {
-    const struct dc_kube_ref refs[CTL_DEPLOYMENT] = {
-        [CTL_CRD_IMPORTS] = {DC_KUBE_CRD, NULL, "imports." DC_KUBE_GROUP, NULL},
-        [CTL_CRD_CLONES] = {DC_KUBE_CRD, NULL, "clones." DC_KUBE_GROUP, NULL},
-        [CTL_CRD_UPLOADS] = {DC_KUBE_CRD, NULL, "uploads." DC_KUBE_GROUP, NULL},
-        [CTL_CRD_POPULATIONS] = {DC_KUBE_CRD, NULL, "populations." DC_KUBE_GROUP, NULL},
-        [CTL_NS_SYSTEM] = {DC_KUBE_NAMESPACE, NULL, s->ns, NULL},
-        [CTL_NS_VOLUMES] = {DC_KUBE_NAMESPACE, NULL, s->volumes_ns, NULL},
-        [CTL_LEASE] = {DC_KUBE_LEASE, s->ns, "decant-controller", NULL},
-        [CTL_SECRET_CONTROLLER] = {DC_KUBE_SECRET, s->ns, "decant-controller-tls", NULL},
-        [CTL_SECRET_NODE] = {DC_KUBE_SECRET, s->ns, "decant-node-tls", NULL},
-        [CTL_SECRET_GATEWAY] = {DC_KUBE_SECRET, s->ns, "decant-gateway-tls", NULL},
-        [CTL_WORKER_TEMPLATE] = {DC_KUBE_PODTEMPLATE, s->ns, "decant-worker", NULL},
+    const struct dc_kube_ref refs[CLI_DEPLOYMENT] = {
+        [CLI_CRD_IMPORTS] = {DC_KUBE_CRD, NULL, "imports." DC_KUBE_GROUP, NULL},
+        [CLI_CRD_CLONES] = {DC_KUBE_CRD, NULL, "clones." DC_KUBE_GROUP, NULL},
+        [CLI_CRD_UPLOADS] = {DC_KUBE_CRD, NULL, "uploads." DC_KUBE_GROUP, NULL},
+        [CLI_CRD_POPULATIONS] = {DC_KUBE_CRD, NULL, "populations." DC_KUBE_GROUP, NULL},
+        [CLI_NS_SYSTEM] = {DC_KUBE_NAMESPACE, NULL, s->ns, NULL},
+        [CLI_NS_VOLUMES] = {DC_KUBE_NAMESPACE, NULL, s->volumes_ns, NULL},
+        [CLI_LEASE] = {DC_KUBE_LEASE, s->ns, "decant-controller", NULL},
+        [CLI_SECRET_CONTROLLER] = {DC_KUBE_SECRET, s->ns, "decant-controller-tls", NULL},
+        [CLI_SECRET_NODE] = {DC_KUBE_SECRET, s->ns, "decant-node-tls", NULL},
+        [CLI_SECRET_GATEWAY] = {DC_KUBE_SECRET, s->ns, "decant-gateway-tls", NULL},
+        [CLI_WORKER_TEMPLATE] = {DC_KUBE_PODTEMPLATE, s->ns, "decant-worker", NULL},
     };
 
-    for (size_t i = 0; i < CTL_DEPLOYMENT; i++)
+    for (size_t i = 0; i < CLI_DEPLOYMENT; i++)
         s->object[i].request = (struct dc_kube_request){.verb = DC_KUBE_GET, .ref = refs[i]};
-    ctl_ask(session, s->object, CTL_DEPLOYMENT);
+    cli_ask(session, s->object, CLI_DEPLOYMENT);
 }
 
-static void ask_lists(struct ctl_session *session, struct ctl_observation *s)
+static void ask_lists(struct cli_session *session, struct cli_observation *s)
 {
-    const struct dc_kube_request lists[CTL_PLUGIN_PODS] = {
-        [CTL_PODS] = {.ref = {.kind = DC_KUBE_POD, .ns = s->ns}, .label_selector = PODS},
-        [CTL_NODES] = {.ref.kind = DC_KUBE_NODE},
-        [CTL_CLASSES] = {.ref.kind = DC_KUBE_STORAGECLASS},
-        [CTL_DRIVERS] = {.ref.kind = DC_KUBE_CSIDRIVER},
-        [CTL_CLAIMS] = {.ref.kind = DC_KUBE_PVC},
-        [CTL_POPULATIONS] = {.ref.kind = DC_KUBE_POPULATION},
-        [CTL_CSINODES] = {.ref.kind = DC_KUBE_CSINODE},
-        [CTL_DAEMONSETS] = {.ref.kind = DC_KUBE_DAEMONSET},
+    const struct dc_kube_request lists[CLI_PLUGIN_PODS] = {
+        [CLI_PODS] = {.ref = {.kind = DC_KUBE_POD, .ns = s->ns}, .label_selector = PODS},
+        [CLI_NODES] = {.ref.kind = DC_KUBE_NODE},
+        [CLI_CLASSES] = {.ref.kind = DC_KUBE_STORAGECLASS},
+        [CLI_DRIVERS] = {.ref.kind = DC_KUBE_CSIDRIVER},
+        [CLI_CLAIMS] = {.ref.kind = DC_KUBE_PVC},
+        [CLI_POPULATIONS] = {.ref.kind = DC_KUBE_POPULATION},
+        [CLI_CSINODES] = {.ref.kind = DC_KUBE_CSINODE},
+        [CLI_DAEMONSETS] = {.ref.kind = DC_KUBE_DAEMONSET},
     };
 
-    for (size_t i = 0; i < CTL_PLUGIN_PODS; i++)
-        s->list[i].answer = ctl_list(session, &lists[i], &s->list[i].body, &s->list[i].err);
+    for (size_t i = 0; i < CLI_PLUGIN_PODS; i++)
+        s->list[i].answer = cli_list(session, &lists[i], &s->list[i].body, &s->list[i].err);
 }
 
 /* "key=value,..." of a DaemonSet's own selector; NULL: it has none like that, or no memory. */
@@ -82,14 +82,14 @@ static char *selector_of(const json_t *daemonset)
 }
 
 /* Of node plugins alone: a cluster may have very many pods. */
-static void ask_plugin_pods(struct ctl_session *session, struct ctl_observation *s)
+static void ask_plugin_pods(struct cli_session *session, struct cli_observation *s)
 {
     json_t *all = json_array();
     const json_t *daemonset;
     size_t i;
 
-    json_array_foreach (s->list[CTL_DAEMONSETS].body, i, daemonset) {
-        dc_autofree char *selector = ctl_is_plugin(daemonset) ? selector_of(daemonset) : NULL;
+    json_array_foreach (s->list[CLI_DAEMONSETS].body, i, daemonset) {
+        dc_autofree char *selector = cli_is_plugin(daemonset) ? selector_of(daemonset) : NULL;
         const struct dc_kube_request list = {
             .ref = {.kind = DC_KUBE_POD,
                     .ns = dc_json_text_or_empty(daemonset, "metadata.namespace")},
@@ -98,22 +98,22 @@ static void ask_plugin_pods(struct ctl_session *session, struct ctl_observation 
         struct dc_err ignored = {
             0}; /* who may see DaemonSets and no pods sees no pod that is ill */
 
-        if (selector && ctl_list(session, &list, &pods, &ignored) == DC_KUBE_DONE)
+        if (selector && cli_list(session, &list, &pods, &ignored) == DC_KUBE_DONE)
             (void)json_array_extend(all, pods);
     }
-    s->list[CTL_PLUGIN_PODS] = (struct ctl_question){.answer = DC_KUBE_DONE, .body = all};
+    s->list[CLI_PLUGIN_PODS] = (struct cli_question){.answer = DC_KUBE_DONE, .body = all};
 }
 
-static int ask_rights(struct ctl_session *session, struct ctl_observation *s,
+static int ask_rights(struct cli_session *session, struct cli_observation *s,
                       struct dc_err *err)
 {
     dc_autojson json_t *bodies = json_array(); /* keeps them until all are asked */
 
-    if (ctl_rights_read(s->ns, s->volumes_ns, &s->rights, err) != 0)
+    if (cli_rights_read(s->ns, s->volumes_ns, &s->rights, err) != 0)
         return -1;
     s->right = calloc(s->rights.n, sizeof *s->right);
     for (size_t i = 0; s->right && i < s->rights.n; i++) {
-        json_t *body = ctl_right_review(&s->rights.right[i], s->ns);
+        json_t *body = cli_right_review(&s->rights.right[i], s->ns);
 
         if (!body || json_array_append_new(bodies, body) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "questions about rights");
@@ -122,29 +122,29 @@ static int ask_rights(struct ctl_session *session, struct ctl_observation *s,
     }
     if (!s->right)
         return dc_fail(err, DC_NO_MEMORY, 0, "questions about rights");
-    ctl_ask(session, s->right, s->rights.n);
+    cli_ask(session, s->right, s->rights.n);
     return 0;
 }
 
-static void observed_done(struct ctl_observation *s)
+static void observed_done(struct cli_observation *s)
 {
-    for (size_t i = 0; i < CTL_OBJECTS; i++)
-        ctl_question_done(&s->object[i]);
-    for (size_t i = 0; i < CTL_LISTS; i++)
-        ctl_question_done(&s->list[i]);
+    for (size_t i = 0; i < CLI_OBJECTS; i++)
+        cli_question_done(&s->object[i]);
+    for (size_t i = 0; i < CLI_LISTS; i++)
+        cli_question_done(&s->list[i]);
     for (size_t i = 0; s->right && i < s->rights.n; i++)
-        ctl_question_done(&s->right[i]);
+        cli_question_done(&s->right[i]);
     free(s->right);
-    ctl_rights_done(&s->rights);
+    cli_rights_done(&s->rights);
 }
 
 /* No answer at all is no finding about Decant. */
-static int observe_cluster(struct ctl_session *session, struct ctl_observation *s,
+static int observe_cluster(struct cli_session *session, struct cli_observation *s,
                            struct dc_err *err)
 {
     ask_objects(session, s);
-    if (s->object[CTL_NS_SYSTEM].answer == DC_KUBE_UNKNOWN) {
-        *err = s->object[CTL_NS_SYSTEM].err;
+    if (s->object[CLI_NS_SYSTEM].answer == DC_KUBE_UNKNOWN) {
+        *err = s->object[CLI_NS_SYSTEM].err;
         return -1;
     }
     ask_lists(session, s);
@@ -157,13 +157,13 @@ static int observe_cluster(struct ctl_session *session, struct ctl_observation *
 /* --- Where --- */
 
 /* As the controller was told it. */
-static const char *volumes_ns(const struct ctl_observation *s)
+static const char *volumes_ns(const struct cli_observation *s)
 {
     const json_t *container, *arg;
     size_t i, k;
 
     json_array_foreach (
-        dc_json_at(s->object[CTL_DEPLOYMENT].body, "spec.template.spec.containers"), i,
+        dc_json_at(s->object[CLI_DEPLOYMENT].body, "spec.template.spec.containers"), i,
         container)
         json_array_foreach (json_object_get(container, "args"), k, arg) {
             const char *text = json_string_value(arg);
@@ -174,28 +174,28 @@ static const char *volumes_ns(const struct ctl_observation *s)
     return "decant-volumes";
 }
 
-static bool is_missing(struct ctl_session *session, const char *ns)
+static bool is_missing(struct cli_session *session, const char *ns)
 {
-    struct ctl_question q = {.request.ref = {DC_KUBE_NAMESPACE, NULL, ns, NULL}};
+    struct cli_question q = {.request.ref = {DC_KUBE_NAMESPACE, NULL, ns, NULL}};
 
-    ctl_ask(session, &q, 1);
-    ctl_question_done(&q);
+    cli_ask(session, &q, 1);
+    cli_question_done(&q);
     return q.answer == DC_KUBE_NOT_FOUND;
 }
 
-static void find_none(struct ctl_session *session, const struct ctl_settings *settings,
-                      const struct ctl_installs *all, struct ctl_findings *f)
+static void find_none(struct cli_session *session, const struct cli_settings *settings,
+                      const struct cli_installs *all, struct cli_findings *f)
 {
-    dc_autofree char *elsewhere = ctl_installs_text(all);
+    dc_autofree char *elsewhere = cli_installs_text(all);
 
     if (all->n > 0)
-        ctl_add_finding(f, CTL_WRONG, "install", NULL,
+        cli_add_finding(f, CLI_WRONG, "install", NULL,
                         "namespace %s %s; Decant is installed in %s", settings->ns,
                         is_missing(session, settings->ns) ? "is not there" : "has no Decant",
                         elsewhere ? elsewhere : "another one");
     else
-        ctl_add_finding(
-            f, CTL_WRONG, "install", NULL,
+        cli_add_finding(
+            f, CLI_WRONG, "install", NULL,
             "Decant is not installed on this cluster: kubectl apply -k deploy/default "
             "installs it, and so does the Helm chart");
 }
@@ -204,23 +204,23 @@ static void find_none(struct ctl_session *session, const struct ctl_settings *se
  * The namespace to look at, from malloc; NULL with a finding: there is none, or several. Who may not see
  * enough to tell is taken to mean the usual one.
  */
-static int find_ns(struct ctl_session *session, const struct ctl_settings *settings, char **ret,
-                   struct ctl_findings *f, struct dc_err *err)
+static int find_ns(struct cli_session *session, const struct cli_settings *settings, char **ret,
+                   struct cli_findings *f, struct dc_err *err)
 {
-    DC_AUTO(ctl_installs_done) struct ctl_installs here = {0}, all = {0};
+    DC_AUTO(cli_installs_done) struct cli_installs here = {0}, all = {0};
 
-    if (settings->ns && ctl_locate(session, settings->ns, &here, err) != 0)
+    if (settings->ns && cli_locate(session, settings->ns, &here, err) != 0)
         return -1;
-    if (here.n == 0 && !here.unsure && ctl_locate(session, NULL, &all, err) != 0)
+    if (here.n == 0 && !here.unsure && cli_locate(session, NULL, &all, err) != 0)
         return -1;
-    dc_autofree char *names = ctl_installs_text(&all);
+    dc_autofree char *names = cli_installs_text(&all);
     if (settings->ns && (here.n > 0 || here.unsure))
         *ret = strdup(settings->ns);
     else if (!settings->ns && (all.n == 1 || all.unsure))
         *ret = strdup(all.n == 1 ? all.ns[0] : "decant-system");
     else if (!settings->ns && all.n > 1)
-        ctl_add_finding(
-            f, CTL_WRONG, "install",
+        cli_add_finding(
+            f, CLI_WRONG, "install",
             "keep one, for each takes all claims; --namespace NAME looks at one of them",
             "Decant is installed in several namespaces: %s", names ? names : "");
     else
@@ -228,41 +228,41 @@ static int find_ns(struct ctl_session *session, const struct ctl_settings *setti
     return *ret || f->n > 0 ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "namespace");
 }
 
-static void run_checks(const struct ctl_observation *s, struct ctl_findings *f)
+static void run_checks(const struct cli_observation *s, struct cli_findings *f)
 {
-    static void (*const checks[])(const struct ctl_observation *s, struct ctl_findings *f) = {
-        ctl_check_crds,       ctl_check_namespaces, ctl_check_rights,
-        ctl_check_controller, ctl_check_agents,     ctl_check_tls,
-        ctl_check_drivers,    ctl_check_plugins,    ctl_check_claims,
+    static void (*const checks[])(const struct cli_observation *s, struct cli_findings *f) = {
+        cli_check_crds,       cli_check_namespaces, cli_check_rights,
+        cli_check_controller, cli_check_agents,     cli_check_tls,
+        cli_check_drivers,    cli_check_plugins,    cli_check_claims,
     };
 
     for (size_t i = 0; i < DC_LEN(checks); i++)
         checks[i](s, f);
 }
 
-static int print_findings(const struct ctl_findings *f, enum ctl_output output,
+static int print_findings(const struct cli_findings *f, enum cli_output output,
                           struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
     unsigned columns, lines;
 
-    ctl_terminal(&columns, &lines);
-    if (output == CTL_OUTPUT_JSON) {
-        dc_autojson json_t *j = ctl_findings_json(f);
+    cli_terminal(&columns, &lines);
+    if (output == CLI_OUTPUT_JSON) {
+        dc_autojson json_t *j = cli_findings_json(f);
         dc_autofree char *text = j ? dc_json_text(j) : NULL;
 
         (void)dc_buf_addf(&page, "%s\n", text ? text : "");
         page.failed = page.failed || !text;
     } else {
-        ctl_findings_text(f, columns, &page);
+        cli_findings_text(f, columns, &page);
     }
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "findings") : ctl_print(page.data, err);
+    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "findings") : cli_print(page.data, err);
 }
 
-static int examine_cluster(struct ctl_session *session, const struct ctl_settings *settings,
-                           struct ctl_findings *f, struct dc_err *err)
+static int examine_cluster(struct cli_session *session, const struct cli_settings *settings,
+                           struct cli_findings *f, struct dc_err *err)
 {
-    struct ctl_observation s = {.now_ms = dc_clock_wall_ms(),
+    struct cli_observation s = {.now_ms = dc_clock_wall_ms(),
                                 .patience_s = settings->patience_s};
     dc_autofree char *ns = NULL;
 
@@ -280,25 +280,25 @@ static int examine_cluster(struct ctl_session *session, const struct ctl_setting
     return rc;
 }
 
-enum copy_exit ctl_doctor(const struct ctl_settings *settings)
+enum copy_exit cli_doctor(const struct cli_settings *settings)
 {
-    dc_autofree struct ctl_findings *f = calloc(1, sizeof *f);
-    struct ctl_session session = {0};
+    dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
+    struct cli_session session = {0};
     enum copy_exit code = COPY_EXIT_OK;
     struct dc_err err = {0};
 
     if (!f)
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "findings");
-    else if (ctl_session_open(&session, settings, &err) == 0 &&
+    else if (cli_session_open(&session, settings, &err) == 0 &&
              examine_cluster(&session, settings, f, &err) == 0) {
-        code = ctl_findings_count(f, CTL_WRONG) > 0 ? COPY_EXIT_WRONG : COPY_EXIT_OK;
-        (void)print_findings(f, (enum ctl_output)settings->output, &err);
+        code = cli_findings_count(f, CLI_WRONG) > 0 ? COPY_EXIT_WRONG : COPY_EXIT_OK;
+        (void)print_findings(f, (enum cli_output)settings->output, &err);
     }
     if (f)
-        ctl_findings_done(f);
-    ctl_session_close(&session);
+        cli_findings_done(f);
+    cli_session_close(&session);
     if (err.kind == DC_OK)
         return code;
     fprintf(stderr, "decant doctor: %s\n", err.msg);
-    return ctl_exit_of(&err);
+    return cli_exit_of(&err);
 }

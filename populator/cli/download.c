@@ -29,12 +29,12 @@
 #define TEXT_MAX 1024
 
 struct download {
-    const struct ctl_settings *s;
-    struct ctl_session session;
+    const struct cli_settings *s;
+    struct cli_session session;
     struct dc_http *http;
-    struct ctl_export export;
-    struct ctl_target target;
-    struct ctl_forward *forward;
+    struct cli_export export;
+    struct cli_target target;
+    struct cli_forward *forward;
     struct copy_display display;
     struct dc_fill_progress progress;
     char etag[128]; /* of what this run has written */
@@ -74,7 +74,7 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     v->status = head->status;
     if (!v->file || head->status >= 300)
         return true;
-    if (head->status == 200 && d->target.size > 0 && ctl_target_reset(&d->target, &v->own) != 0)
+    if (head->status == 200 && d->target.size > 0 && cli_target_reset(&d->target, &v->own) != 0)
         return false; /* it is another disk than the one that was begun */
     d->progress.image = d->progress.total =
         head->has_range ? head->range_total : (uint64_t)DC_MAX(head->content_length, 0);
@@ -94,7 +94,7 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
         v->len += n;
         return DC_HTTP_TAKEN;
     }
-    if (ctl_target_write(&d->target, data, len, &v->own) != 0)
+    if (cli_target_write(&d->target, data, len, &v->own) != 0)
         return DC_HTTP_STOP;
     d->moved_ns = dc_clock_ns();
     show_progress(d, DC_FILL_WRITING, d->target.size);
@@ -124,7 +124,7 @@ static int run_request(struct exchange *v, const char *url, const char *const *h
                                       .ca_pem = d->s->ca_file ? NULL : d->export.ca,
                                       .insecure = d->s->insecure,
                                       .connect_to =
-                                          d->forward ? ctl_forward_to(d->forward) : NULL,
+                                          d->forward ? cli_forward_to(d->forward) : NULL,
                                       .stall_timeout_s = STALL_S,
                                       .use_proxy_env = true,
                                       .large_body = true};
@@ -149,14 +149,14 @@ static int choose_route(struct download *d, struct dc_err *err)
 {
     char ns[254];
 
-    if (!d->by_forward || (d->forward && ctl_forward_to(d->forward)))
+    if (!d->by_forward || (d->forward && cli_forward_to(d->forward)))
         return 0;
-    ctl_forward_close(dc_steal(d->forward));
+    cli_forward_close(dc_steal(d->forward));
     if (d->s->gateway_ns)
         (void)snprintf(ns, sizeof ns, "%s", d->s->gateway_ns);
     else
-        ctl_gateway_ns(&d->session, d->export.url, ns, sizeof ns);
-    return ctl_forward_open(&d->session, d->s, ns, &d->forward, err);
+        cli_gateway_ns(&d->session, d->export.url, ns, sizeof ns);
+    return cli_forward_open(&d->session, d->s, ns, &d->forward, err);
 }
 
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
@@ -241,7 +241,7 @@ static enum step check_file(struct download *d, struct dc_err *err)
     if (v.end.kind != DC_OK || v.status != 200)
         return judge_answer(d, &v, err);
     if (dc_checksum_parse(v.text, wanted, err) != 0 ||
-        ctl_target_digest(&d->target, on_digest, d, digest, err) != 0)
+        cli_target_digest(&d->target, on_digest, d, digest, err) != 0)
         return STEP_FAILED;
     if (strcmp(digest, wanted) == 0)
         return STEP_DONE;
@@ -259,7 +259,7 @@ static int repeat(struct download *d, enum step (*step)(struct download *d, stru
     const uint64_t patience_ns = d->s->patience_s * DC_NS_PER_S;
 
     for (;;) {
-        if (ctl_export_await(&d->export, d->moved_ns + patience_ns, err) != 0 ||
+        if (cli_export_await(&d->export, d->moved_ns + patience_ns, err) != 0 ||
             choose_route(d, err) != 0)
             return -1;
         enum step got = step(d, err);
@@ -270,7 +270,7 @@ static int repeat(struct download *d, enum step (*step)(struct download *d, stru
                            "nothing has moved for %" PRIu64 " s (--patience); the same command "
                            "goes on where it was",
                            d->s->patience_s);
-        if (ctl_pause(&d->session, AGAIN_MS, err) != 0)
+        if (cli_pause(&d->session, AGAIN_MS, err) != 0)
             return -1;
     }
 }
@@ -283,7 +283,7 @@ static int print_report(const struct download *d, struct dc_err *err)
     char size[DC_SIZE_TEXT];
     dc_autofree char *text = NULL;
 
-    if (d->s->output == CTL_OUTPUT_JSON) {
+    if (d->s->output == CLI_OUTPUT_JSON) {
         dc_autojson json_t *j = json_pack("{ss ss ss sI sI sf}", "namespace", d->export.ns,
                                           "claim", d->export.claim, "file", d->target.path,
                                           "bytes", (json_int_t)d->target.size, "resumed",
@@ -291,7 +291,7 @@ static int print_report(const struct download *d, struct dc_err *err)
         dc_autofree char *line = j ? dc_json_text(j) : NULL;
 
         text = line ? dc_asprintf("%s\n", line) : NULL;
-    } else if (d->s->format == CTL_FORMAT_MANIFESTS) {
+    } else if (d->s->format == CLI_FORMAT_MANIFESTS) {
         text =
             dc_asprintf("%s: apply it on the other cluster, before VolumeExport %s expires\n",
                         d->target.path, d->export.claim);
@@ -299,35 +299,35 @@ static int print_report(const struct download *d, struct dc_err *err)
         text = dc_asprintf("%s: %s in %.1f s, verified\n", d->target.path,
                            dc_size_text(d->target.size, size), seconds);
     }
-    return text ? ctl_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
+    return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
 }
 
 static int run_download(struct download *d, struct dc_err *err)
 {
     d->code = COPY_EXIT_TARGET;
-    bool manifests = d->s->format == CTL_FORMAT_MANIFESTS; /* which have the token */
-    if (ctl_target_open(d->s->file, &d->target, err) != 0)
+    bool manifests = d->s->format == CLI_FORMAT_MANIFESTS; /* which have the token */
+    if (cli_target_open(d->s->file, &d->target, err) != 0)
         return -1;
     if (manifests && fchmod(d->target.fd, 0600) != 0)
         return dc_fail(err, DC_DEVICE, errno, "chmod %s", d->target.part);
     d->code = COPY_EXIT_OK;
-    if (ctl_session_open(&d->session, d->s, err) != 0 ||
+    if (cli_session_open(&d->session, d->s, err) != 0 ||
         dc_http_new(d->session.loop, &d->http, err) != 0)
         return -1;
-    d->export = (struct ctl_export){.session = &d->session,
+    d->export = (struct cli_export){.session = &d->session,
                                     .settings = d->s,
                                     .ns = d->s->ns ? d->s->ns : d->session.config.ns,
                                     .claim = d->s->claim};
     d->resumed = d->progress.resumed = d->target.size;
     d->begun_ns = d->moved_ns = dc_clock_ns();
-    if (ctl_export_find(&d->export, err) != 0)
+    if (cli_export_find(&d->export, err) != 0)
         return -1;
     copy_display_open(&d->display, d->session.loop, (enum copy_progress)d->s->progress);
     int rc = repeat(d, manifests ? get_manifests : get_file, err);
     if (rc == 0 && !manifests)
         rc = repeat(d, check_file, err);
     copy_display_close(&d->display, rc == 0);
-    return rc == 0 && ctl_target_finish(&d->target, err) == 0 ? print_report(d, err) : -1;
+    return rc == 0 && cli_target_finish(&d->target, err) == 0 ? print_report(d, err) : -1;
 }
 
 static enum copy_exit exit_of(const struct download *d, const struct dc_err *err)
@@ -335,10 +335,10 @@ static enum copy_exit exit_of(const struct download *d, const struct dc_err *err
     if (d->code != COPY_EXIT_OK)
         return d->code;
     return err->kind == DC_NO_SPACE || err->kind == DC_DEVICE ? COPY_EXIT_TARGET
-                                                              : ctl_exit_of(err);
+                                                              : cli_exit_of(err);
 }
 
-enum copy_exit ctl_download(const struct ctl_settings *s)
+enum copy_exit cli_download(const struct cli_settings *s)
 {
     struct download d = {.s = s, .target.fd = -1, .by_forward = s->forward};
     struct dc_err err = {0};
@@ -347,11 +347,11 @@ enum copy_exit ctl_download(const struct ctl_settings *s)
     if (run_download(&d, &err) != 0)
         code = exit_of(&d, &err);
     if (d.export.session && !d.session.interrupted)
-        ctl_export_end(&d.export);
-    ctl_forward_close(d.forward);
+        cli_export_end(&d.export);
+    cli_forward_close(d.forward);
     dc_http_free(d.http);
-    ctl_target_close(&d.target);
-    ctl_session_close(&d.session);
+    cli_target_close(&d.target);
+    cli_session_close(&d.session);
     if (err.kind != DC_OK)
         fprintf(stderr, "decant download: %s\n", err.msg);
     return code;

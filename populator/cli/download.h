@@ -17,9 +17,9 @@
 
 /* --- The VolumeExport: download_export.c --- */
 
-struct ctl_export {
-    struct ctl_session *session;
-    const struct ctl_settings *settings;
+struct cli_export {
+    struct cli_session *session;
+    const struct cli_settings *settings;
     const char *ns, *claim; /* borrowed */
     bool made;              /* by this run */
     char *url, *token, *ca; /* once it is ready; ca NULL: the system's */
@@ -27,21 +27,21 @@ struct ctl_export {
 };
 
 /* Find the export that has the claim's name, or make it. */
-int ctl_export_find(struct ctl_export *e, struct dc_err *err);
+int cli_export_find(struct cli_export *e, struct dc_err *err);
 /* Wait until it can be downloaded, until until_ns, then DC_TIMEOUT. What it waits for is reported on standard error. */
-int ctl_export_await(struct ctl_export *e, uint64_t until_ns, struct dc_err *err);
+int cli_export_await(struct cli_export *e, uint64_t until_ns, struct dc_err *err);
 /* Delete it if it was made by this run. Failing to is ignored: it expires. */
-void ctl_export_end(struct ctl_export *e);
+void cli_export_end(struct cli_export *e);
 
 /*
  * The URL in its status for this format, or for "manifests": outside of the cluster, or else inside; NULL: none. Pure,
  * borrowed.
  */
-const char *ctl_export_url(const json_t *export, const char *format, const char **ret_ca);
+const char *cli_export_url(const json_t *export, const char *format, const char **ret_ca);
 
 /* --- The file: download_target.c --- */
 
-struct ctl_target {
+struct cli_target {
     const char *path; /* borrowed */
     char *part;
     int fd;
@@ -49,16 +49,16 @@ struct ctl_target {
 };
 
 /* DC_EXISTS: there is a file of that name. */
-int ctl_target_open(const char *path, struct ctl_target *ret, struct dc_err *err);
-void ctl_target_close(struct ctl_target *t); /* one of fd -1 is allowed */
+int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err);
+void cli_target_close(struct cli_target *t); /* one of fd -1 is allowed */
 
 /* The next bytes; zeros become holes. */
-int ctl_target_write(struct ctl_target *t, const void *data, size_t len, struct dc_err *err);
+int cli_target_write(struct cli_target *t, const void *data, size_t len, struct dc_err *err);
 /* Begin at the start again. */
-int ctl_target_reset(struct ctl_target *t, struct dc_err *err);
+int cli_target_reset(struct cli_target *t, struct dc_err *err);
 
 /* "sha256:HEX" of all of it. step learns how far it is; false ends it with DC_CANCELLED. */
-int ctl_target_digest(const struct ctl_target *t, bool (*step)(void *arg, uint64_t done),
+int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64_t done),
                       void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err);
 /* It is on stable storage, and has its name. */
-int ctl_target_finish(struct ctl_target *t, struct dc_err *err);
+int cli_target_finish(struct cli_target *t, struct dc_err *err);

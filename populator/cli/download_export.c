@@ -21,17 +21,17 @@
 #define POLL_MS 500u
 
 /* *ret is a new reference, or NULL with anything but DONE. */
-static enum dc_kube_answer ask_api(struct ctl_export *e, enum dc_kube_verb verb,
+static enum dc_kube_answer ask_api(struct cli_export *e, enum dc_kube_verb verb,
                                    enum dc_kube_kind kind, const char *name, const json_t *body,
                                    json_t **ret, struct dc_err *err)
 {
     const struct dc_kube_request request = {
         .verb = verb, .ref = {kind, e->ns, name, NULL}, .body = body};
 
-    return ctl_ask_one(e->session, &request, ret, err);
+    return cli_ask_one(e->session, &request, ret, err);
 }
 
-static json_t *make_export(const struct ctl_export *e)
+static json_t *make_export(const struct cli_export *e)
 {
     return json_pack("{ss ss s{ss ss} s{s{ss ss}}}", "apiVersion",
                      DC_PROTECTION_GROUP "/v1alpha1", "kind", "VolumeExport", "metadata",
@@ -39,7 +39,7 @@ static json_t *make_export(const struct ctl_export *e)
                      "PersistentVolumeClaim", "name", e->claim);
 }
 
-int ctl_export_find(struct ctl_export *e, struct dc_err *err)
+int cli_export_find(struct cli_export *e, struct dc_err *err)
 {
     dc_autojson json_t *found = NULL, *body = NULL;
     enum dc_kube_answer got =
@@ -50,7 +50,7 @@ int ctl_export_find(struct ctl_export *e, struct dc_err *err)
                        "VolumeExport %s/%s is of claim %s; delete it first", e->ns, e->claim,
                        dc_json_text_or_empty(found, "spec.source.name"));
     if (got == DC_KUBE_DONE && dc_json_text_is(found, "spec.source.kind", "WorkloadSnapshot") &&
-        e->settings->format != CTL_FORMAT_MANIFESTS)
+        e->settings->format != CLI_FORMAT_MANIFESTS)
         return dc_fail(
             err, DC_PRECONDITION, 0,
             "VolumeExport %s/%s may have several volumes; use the URLs in its status, "
@@ -69,7 +69,7 @@ int ctl_export_find(struct ctl_export *e, struct dc_err *err)
 
 /* --- Ready --- */
 
-const char *ctl_export_url(const json_t *export, const char *format, const char **ret_ca)
+const char *cli_export_url(const json_t *export, const char *format, const char **ret_ca)
 {
     const json_t *links = dc_json_at(export, "status.links");
     const json_t *link = json_object_get(links, "external");
@@ -84,7 +84,7 @@ const char *ctl_export_url(const json_t *export, const char *format, const char 
                        "url");
 }
 
-static void free_access(struct ctl_export *e)
+static void free_access(struct cli_export *e)
 {
     dc_secret_free(&e->token);
     free(e->url);
@@ -96,10 +96,10 @@ static void free_access(struct ctl_export *e)
 static const char *const formats[] = {"raw", "qcow2",  "gzip",    "zstd",
                                       "tar", "tar.gz", "tar.zst", "manifests"};
 
-static int take_access(struct ctl_export *e, const json_t *export, struct dc_err *err)
+static int take_access(struct cli_export *e, const json_t *export, struct dc_err *err)
 {
     const char *secret = dc_json_text_or_empty(export, "status.tokenSecretRef"), *ca;
-    const char *url = ctl_export_url(export, formats[e->settings->format], &ca);
+    const char *url = cli_export_url(export, formats[e->settings->format], &ca);
     dc_autojson json_t *found = NULL;
 
     if (!url)
@@ -117,19 +117,19 @@ static int take_access(struct ctl_export *e, const json_t *export, struct dc_err
     return e->url && (e->ca || !ca[0]) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "export");
 }
 
-static void print_waiting(struct ctl_export *e, const char *what)
+static void print_waiting(struct cli_export *e, const char *what)
 {
     dc_autobuf struct dc_buf clean = DC_BUF(sizeof e->waits);
 
     if (!what[0] || strncmp(e->waits, what, sizeof e->waits - 1) == 0)
         return;
     (void)snprintf(e->waits, sizeof e->waits, "%s", what);
-    ctl_text_clean(&clean, e->waits);
+    cli_text_clean(&clean, e->waits);
     fprintf(stderr, "decant download: waiting: %s\n", clean.data ? clean.data : "");
 }
 
 /* Once, though the export is awaited again after each interruption. */
-static void print_left_out(const struct ctl_export *e, const json_t *export)
+static void print_left_out(const struct cli_export *e, const json_t *export)
 {
     const json_t *content;
     size_t i;
@@ -139,14 +139,14 @@ static void print_left_out(const struct ctl_export *e, const json_t *export)
     json_array_foreach (dc_json_at(export, "status.contents"), i, content) {
         dc_autobuf struct dc_buf clean = DC_BUF(4 * DC_KIB);
 
-        ctl_text_clean(&clean, dc_json_text_or_empty(content, "leftOut"));
+        cli_text_clean(&clean, dc_json_text_or_empty(content, "leftOut"));
         if (clean.len > 0)
             fprintf(stderr, "decant download: left out of %s: %s\n",
                     dc_json_text_or_empty(content, "name"), clean.data);
     }
 }
 
-int ctl_export_await(struct ctl_export *e, uint64_t until_ns, struct dc_err *err)
+int cli_export_await(struct cli_export *e, uint64_t until_ns, struct dc_err *err)
 {
     for (;;) {
         dc_autojson json_t *export = NULL;
@@ -174,12 +174,12 @@ int ctl_export_await(struct ctl_export *e, uint64_t until_ns, struct dc_err *err
                            "the export is not ready after %" PRIu64 " s (--patience): %s",
                            e->settings->patience_s,
                            e->waits[0] ? e->waits : "`decant doctor` may say why");
-        if (ctl_pause(e->session, POLL_MS, err) != 0)
+        if (cli_pause(e->session, POLL_MS, err) != 0)
             return -1;
     }
 }
 
-void ctl_export_end(struct ctl_export *e)
+void cli_export_end(struct cli_export *e)
 {
     dc_autojson json_t *deleted = NULL;
     struct dc_err ignored = {0};

@@ -14,11 +14,11 @@
 #include "cli/upload.h"
 #include "decant/cleanup.h"
 
-int ctl_target_open(const char *path, struct ctl_target *ret, struct dc_err *err)
+int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err)
 {
     struct stat st;
 
-    *ret = (struct ctl_target){.path = path, .fd = -1};
+    *ret = (struct cli_target){.path = path, .fd = -1};
     if (lstat(path, &st) == 0)
         return dc_fail(err, DC_EXISTS, 0, "%s exists; delete it, or name another file", path);
     ret->part = dc_asprintf("%s.part", path);
@@ -31,14 +31,14 @@ int ctl_target_open(const char *path, struct ctl_target *ret, struct dc_err *err
     return 0;
 }
 
-void ctl_target_close(struct ctl_target *t)
+void cli_target_close(struct cli_target *t)
 {
     dc_close_at(&t->fd);
     free(t->part);
     t->part = NULL;
 }
 
-int ctl_target_write(struct ctl_target *t, const void *data, size_t len, struct dc_err *err)
+int cli_target_write(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
 {
     const char *from = data;
 
@@ -64,7 +64,7 @@ int ctl_target_write(struct ctl_target *t, const void *data, size_t len, struct 
     return 0;
 }
 
-int ctl_target_reset(struct ctl_target *t, struct dc_err *err)
+int cli_target_reset(struct cli_target *t, struct dc_err *err)
 {
     if (ftruncate(t->fd, 0) != 0)
         return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);
@@ -72,15 +72,15 @@ int ctl_target_reset(struct ctl_target *t, struct dc_err *err)
     return 0;
 }
 
-int ctl_target_digest(const struct ctl_target *t, bool (*step)(void *arg, uint64_t done),
+int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64_t done),
                       void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    const struct ctl_upload_file image = {.path = t->part, .fd = t->fd, .size = t->size};
+    const struct cli_upload_file image = {.path = t->part, .fd = t->fd, .size = t->size};
 
-    return ctl_upload_file_digest(&image, "sha256", step, arg, ret, err);
+    return cli_upload_file_digest(&image, "sha256", step, arg, ret, err);
 }
 
-int ctl_target_finish(struct ctl_target *t, struct dc_err *err)
+int cli_target_finish(struct cli_target *t, struct dc_err *err)
 {
     if (fsync(t->fd) != 0)
         return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);

@@ -13,11 +13,11 @@ enum { LEVEL = 5, TOPIC = 10, DEPTH = LEVEL + 2 + TOPIC + 2 };
 
 static const char *const words[] = {
 #define X(id, word, text) word,
-    CTL_LEVELS(X)
+    CLI_LEVELS(X)
 #undef X
 };
 
-void ctl_add_finding(struct ctl_findings *f, enum ctl_level level, const char *topic,
+void cli_add_finding(struct cli_findings *f, enum cli_level level, const char *topic,
                      const char *advice, const char *fmt, ...)
 {
     char *text = NULL, *copy = advice ? strdup(advice) : NULL;
@@ -26,17 +26,17 @@ void ctl_add_finding(struct ctl_findings *f, enum ctl_level level, const char *t
     va_start(args, fmt);
     int n = vasprintf(&text, fmt, args);
     va_end(args);
-    if (n < 0 || (advice && !copy) || f->n == CTL_FINDINGS_MAX) {
+    if (n < 0 || (advice && !copy) || f->n == CLI_FINDINGS_MAX) {
         f->lost++;
         free(n < 0 ? NULL : text);
         free(copy);
         return;
     }
     f->item[f->n++] =
-        (struct ctl_finding){.level = level, .topic = topic, .text = text, .advice = copy};
+        (struct cli_finding){.level = level, .topic = topic, .text = text, .advice = copy};
 }
 
-void ctl_findings_done(struct ctl_findings *f)
+void cli_findings_done(struct cli_findings *f)
 {
     for (size_t i = 0; i < f->n; i++) {
         free(f->item[i].text);
@@ -45,7 +45,7 @@ void ctl_findings_done(struct ctl_findings *f)
     f->n = 0;
 }
 
-size_t ctl_findings_count(const struct ctl_findings *f, enum ctl_level level)
+size_t cli_findings_count(const struct cli_findings *f, enum cli_level level)
 {
     size_t n = 0;
 
@@ -55,24 +55,24 @@ size_t ctl_findings_count(const struct ctl_findings *f, enum ctl_level level)
 }
 
 /* One finding, its text deep behind level and topic. */
-static void write_finding(const struct ctl_finding *x, unsigned columns, struct dc_buf *out)
+static void write_finding(const struct cli_finding *x, unsigned columns, struct dc_buf *out)
 {
     dc_autobuf struct dc_buf body = DC_BUF(64u << 10);
     dc_autofree char *advice = x->advice ? dc_asprintf("-> %s", x->advice) : NULL;
 
-    ctl_text_wrap(&body, x->text, DEPTH, columns);
+    cli_text_wrap(&body, x->text, DEPTH, columns);
     if (advice)
-        ctl_text_wrap(&body, advice, DEPTH, columns);
+        cli_text_wrap(&body, advice, DEPTH, columns);
     if (!body.data || body.failed)
         return;
     (void)dc_buf_addf(out, "%-*s  %-*s  %s", LEVEL, words[x->level], TOPIC, x->topic,
                       body.data + DEPTH);
 }
 
-void ctl_findings_text(const struct ctl_findings *f, unsigned columns, struct dc_buf *out)
+void cli_findings_text(const struct cli_findings *f, unsigned columns, struct dc_buf *out)
 {
-    size_t wrong = ctl_findings_count(f, CTL_WRONG), note = ctl_findings_count(f, CTL_NOTE);
-    size_t skipped = ctl_findings_count(f, CTL_SKIPPED);
+    size_t wrong = cli_findings_count(f, CLI_WRONG), note = cli_findings_count(f, CLI_NOTE);
+    size_t skipped = cli_findings_count(f, CLI_SKIPPED);
 
     for (size_t i = 0; i < f->n; i++)
         write_finding(&f->item[i], columns, out);
@@ -84,19 +84,19 @@ void ctl_findings_text(const struct ctl_findings *f, unsigned columns, struct dc
                       skipped);
 }
 
-json_t *ctl_findings_json(const struct ctl_findings *f)
+json_t *cli_findings_json(const struct cli_findings *f)
 {
     dc_autojson json_t *items = json_array();
 
     for (size_t i = 0; items && i < f->n; i++) {
-        const struct ctl_finding *x = &f->item[i];
+        const struct cli_finding *x = &f->item[i];
         json_t *item = json_pack("{ss ss ss ss}", "level", words[x->level], "topic", x->topic,
                                  "message", x->text, "advice", x->advice ? x->advice : "");
 
         if (!item || json_array_append_new(items, item) != 0)
             return NULL;
     }
-    return items ? json_pack("{sb sO}", "healthy", ctl_findings_count(f, CTL_WRONG) == 0,
+    return items ? json_pack("{sb sO}", "healthy", cli_findings_count(f, CLI_WRONG) == 0,
                              "findings", items)
                  : NULL;
 }

@@ -27,18 +27,18 @@
 #define READY_MS   20000u
 #define ARGS_MAX   16
 
-struct ctl_forward {
+struct cli_forward {
     struct dc_loop *loop;
     struct dc_loop_fd out;
     struct dc_loop_timer late;
     pid_t pid; /* 0: none */
     uint16_t port;
     bool ended, timed_out;
-    char to[CTL_FORWARD_TO];
+    char to[CLI_FORWARD_TO];
     struct dc_buf output; /* until the port is known */
 };
 
-uint16_t ctl_forward_port(const char *line)
+uint16_t cli_forward_port(const char *line)
 {
     static const char words[] = "Forwarding from 127.0.0.1:";
     const char *at = strstr(line, words);
@@ -54,7 +54,7 @@ uint16_t ctl_forward_port(const char *line)
     return strncmp(end, " -> ", 4) == 0 && port > 0 && port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-static void read_some(struct ctl_forward *f)
+static void read_some(struct cli_forward *f)
 {
     char part[1024];
     ssize_t n = read(f->out.fd, part, sizeof part);
@@ -69,7 +69,7 @@ static void read_some(struct ctl_forward *f)
     if (f->port > 0)
         return; /* "Handling connection for 40123" */
     (void)dc_buf_add(&f->output, part, (size_t)n);
-    f->port = f->output.failed ? 0 : ctl_forward_port(f->output.data);
+    f->port = f->output.failed ? 0 : cli_forward_port(f->output.data);
     if (f->port > 0)
         (void)snprintf(f->to, sizeof f->to, "127.0.0.1:%u", f->port);
 }
@@ -77,12 +77,12 @@ static void read_some(struct ctl_forward *f)
 static void on_output(struct dc_loop_fd *w, uint32_t events)
 {
     (void)events;
-    read_some(dc_container_of(w, struct ctl_forward, out));
+    read_some(dc_container_of(w, struct cli_forward, out));
 }
 
 static void on_late(struct dc_loop_timer *t)
 {
-    dc_container_of(t, struct ctl_forward, late)->timed_out = true;
+    dc_container_of(t, struct cli_forward, late)->timed_out = true;
 }
 
 /* In the child: nothing but what a signal handler may do. Ends with its parent, however that ends. */
@@ -103,7 +103,7 @@ static void exec_kubectl(char *const args[], int out, pid_t parent)
     _exit(127);
 }
 
-static int start_kubectl(struct ctl_forward *f, char *const args[], struct dc_err *err)
+static int start_kubectl(struct cli_forward *f, char *const args[], struct dc_err *err)
 {
     pid_t parent = getpid();
     int fds[2];
@@ -122,7 +122,7 @@ static int start_kubectl(struct ctl_forward *f, char *const args[], struct dc_er
     return dc_loop_fd_add(f->loop, &f->out, err);
 }
 
-static int await_port(struct ctl_forward *f, const struct ctl_session *s, struct dc_err *err)
+static int await_port(struct cli_forward *f, const struct cli_session *s, struct dc_err *err)
 {
     dc_loop_timer_arm(f->loop, &f->late, READY_MS);
     while (f->port == 0 && !f->ended && !f->timed_out && !s->interrupted)
@@ -139,10 +139,10 @@ static int await_port(struct ctl_forward *f, const struct ctl_session *s, struct
                    output);
 }
 
-int ctl_forward_open(struct ctl_session *s, const struct ctl_settings *settings, const char *ns,
-                     struct ctl_forward **ret, struct dc_err *err)
+int cli_forward_open(struct cli_session *s, const struct cli_settings *settings, const char *ns,
+                     struct cli_forward **ret, struct dc_err *err)
 {
-    struct ctl_forward *f = calloc(1, sizeof *f);
+    struct cli_forward *f = calloc(1, sizeof *f);
     char *args[ARGS_MAX] = {"kubectl",     "port-forward",        "--address=127.0.0.1",
                             "--namespace", (char *)(uintptr_t)ns, "service/decant-gateway",
                             ":443"};
@@ -150,7 +150,7 @@ int ctl_forward_open(struct ctl_session *s, const struct ctl_settings *settings,
 
     if (!f)
         return dc_fail(err, DC_NO_MEMORY, 0, "port-forward");
-    *f = (struct ctl_forward){.loop = s->loop,
+    *f = (struct cli_forward){.loop = s->loop,
                               .out = {.ready = on_output, .fd = -1, .events = EPOLLIN},
                               .late.fire = on_late,
                               .output = DC_BUF(OUTPUT_MAX)};
@@ -163,19 +163,19 @@ int ctl_forward_open(struct ctl_session *s, const struct ctl_settings *settings,
         args[n++] = (char *)(uintptr_t)settings->context;
     }
     if (start_kubectl(f, args, err) != 0 || await_port(f, s, err) != 0) {
-        ctl_forward_close(f);
+        cli_forward_close(f);
         return -1;
     }
     *ret = f;
     return 0;
 }
 
-const char *ctl_forward_to(struct ctl_forward *f)
+const char *cli_forward_to(struct cli_forward *f)
 {
     return f->ended ? NULL : f->to;
 }
 
-void ctl_forward_close(struct ctl_forward *f)
+void cli_forward_close(struct cli_forward *f)
 {
     int status;
 

@@ -19,16 +19,16 @@
 #define STALL_S 60
 
 struct exchange {
-    struct ctl_gateway *gateway;
-    const struct ctl_put *put;
+    struct cli_gateway *gateway;
+    const struct cli_put *put;
     uint64_t at;
     struct dc_buf body;
     bool over;
-    struct ctl_gateway_reply *reply;
+    struct cli_gateway_reply *reply;
     struct dc_err own; /* of this side */
 };
 
-void ctl_gateway_reply_parse(const char *body, size_t len, struct ctl_gateway_reply *ret)
+void cli_gateway_reply_parse(const char *body, size_t len, struct cli_gateway_reply *ret)
 {
     dc_autojson json_t *j = NULL;
     struct dc_err ignored = {0}; /* a proxy's page, as it seems */
@@ -61,7 +61,7 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
     struct exchange *v = arg;
     uint64_t left = v->put->image->size - v->at;
     ssize_t n =
-        ctl_upload_file_read(v->put->image, v->at, to, (size_t)DC_MIN(left, cap), &v->own);
+        cli_upload_file_read(v->put->image, v->at, to, (size_t)DC_MIN(left, cap), &v->own);
 
     if (n > 0)
         v->at += (uint64_t)n;
@@ -77,7 +77,7 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     v->reply->status = err->kind == DC_OK ? status : 0;
     v->reply->err = *err;
     if (v->reply->status > 0)
-        ctl_gateway_reply_parse(v->body.data ? v->body.data : "", v->body.len, v->reply);
+        cli_gateway_reply_parse(v->body.data ? v->body.data : "", v->body.len, v->reply);
 }
 
 static int run_request(struct exchange *v, const struct dc_http_spec *spec, struct dc_err *err)
@@ -85,9 +85,9 @@ static int run_request(struct exchange *v, const struct dc_http_spec *spec, stru
     const struct dc_http_events events = {
         .body = on_body, .send = on_send, .done = on_done, .arg = v};
     struct dc_http_req *req;
-    struct ctl_session *s = v->gateway->session;
+    struct cli_session *s = v->gateway->session;
 
-    *v->reply = (struct ctl_gateway_reply){0};
+    *v->reply = (struct cli_gateway_reply){0};
     v->body = DC_BUF(ANSWER_MAX);
     if (dc_http_start(v->gateway->http, spec, &events, &req, err) != 0)
         return -1;
@@ -105,7 +105,7 @@ static int run_request(struct exchange *v, const struct dc_http_spec *spec, stru
 
 static const char *const accept_json[] = {"Accept: application/json", NULL};
 
-static struct dc_http_spec spec_of(const struct ctl_gateway *d)
+static struct dc_http_spec spec_of(const struct cli_gateway *d)
 {
     return (struct dc_http_spec){.url = d->url,
                                  .headers = accept_json,
@@ -118,7 +118,7 @@ static struct dc_http_spec spec_of(const struct ctl_gateway *d)
                                  .large_body = true};
 }
 
-int ctl_gateway_get_status(struct ctl_gateway *d, struct ctl_gateway_reply *ret,
+int cli_gateway_get_status(struct cli_gateway *d, struct cli_gateway_reply *ret,
                            struct dc_err *err)
 {
     struct exchange v = {.gateway = d, .reply = ret};
@@ -128,8 +128,8 @@ int ctl_gateway_get_status(struct ctl_gateway *d, struct ctl_gateway_reply *ret,
     return run_request(&v, &spec, err);
 }
 
-int ctl_gateway_put(struct ctl_gateway *d, const struct ctl_put *put,
-                    struct ctl_gateway_reply *ret, struct dc_err *err)
+int cli_gateway_put(struct cli_gateway *d, const struct cli_put *put,
+                    struct cli_gateway_reply *ret, struct dc_err *err)
 {
     struct exchange v = {.gateway = d, .put = put, .at = put->from, .reply = ret};
     struct dc_http_spec spec = spec_of(d);

@@ -44,7 +44,7 @@ static struct image read_datasource(const json_t *datasource, int64_t now_ms)
         .datasource = dc_json_text_or_empty(datasource, "metadata.name"),
         .cron = "",
         .name = claim[0] ? claim : dc_json_text_or_empty(status, "source.snapshot.name"),
-        .age_s = seconds_since(datasource, CTL_IMAGE_CREATED, now_ms),
+        .age_s = seconds_since(datasource, CLI_IMAGE_CREATED, now_ms),
         .checked_s = -1,
         .up_to_date = dc_json_text_is(condition, "status", "True"),
         .reason = reason[0] ? reason : "NotSeen",
@@ -89,7 +89,7 @@ static bool is_managed(const json_t *datasource, const json_t *crons)
     return false;
 }
 
-json_t *ctl_images_by_hand(const json_t *crons, const json_t *datasources)
+json_t *cli_images_by_hand(const json_t *crons, const json_t *datasources)
 {
     json_t *by_hand = json_array(), *datasource;
     size_t i;
@@ -105,12 +105,12 @@ static const char *text_or_dash(const char *text)
     return text[0] ? text : "-";
 }
 
-static const char *age_or_dash(int64_t s, char ret[CTL_AGE_TEXT])
+static const char *age_or_dash(int64_t s, char ret[CLI_AGE_TEXT])
 {
-    return s < 0 ? "-" : ctl_age_text(s, ret);
+    return s < 0 ? "-" : cli_age_text(s, ret);
 }
 
-void ctl_images_table(const struct ctl_text *how, const json_t *images, int64_t now_ms,
+void cli_images_table(const struct cli_text *how, const json_t *images, int64_t now_ms,
                       struct dc_buf *out)
 {
     static const char *const head[] = {"NAMESPACE", "DATASOURCE", "IMAGE",
@@ -121,7 +121,7 @@ void ctl_images_table(const struct ctl_text *how, const json_t *images, int64_t 
 
     json_array_foreach (images, i, object) {
         const struct image image = read_image(object, now_ms);
-        char age[CTL_AGE_TEXT], checked[CTL_AGE_TEXT];
+        char age[CLI_AGE_TEXT], checked[CLI_AGE_TEXT];
         json_t *row =
             json_pack("[sssssss]", image.ns, image.datasource, text_or_dash(image.name),
                       age_or_dash(image.age_s, age), age_or_dash(image.checked_s, checked),
@@ -130,7 +130,7 @@ void ctl_images_table(const struct ctl_text *how, const json_t *images, int64_t 
         if (json_array_append_new(rows, row) != 0)
             out->failed = true;
     }
-    ctl_text_rows(how, head, DC_LEN(head), rows, out);
+    cli_text_rows(how, head, DC_LEN(head), rows, out);
 }
 
 static json_t *seconds_or_null(int64_t s)
@@ -138,7 +138,7 @@ static json_t *seconds_or_null(int64_t s)
     return s < 0 ? json_null() : json_integer(s);
 }
 
-json_t *ctl_images_json(const json_t *images, int64_t now_ms)
+json_t *cli_images_json(const json_t *images, int64_t now_ms)
 {
     dc_autojson json_t *items = json_array();
     const json_t *object;
@@ -162,12 +162,12 @@ json_t *ctl_images_json(const json_t *images, int64_t now_ms)
 
 static int print_text(const json_t *images, const char *ns, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
-    struct ctl_text how = {.namespaces = !ns};
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    struct cli_text how = {.namespaces = !ns};
 
-    ctl_terminal(&how.columns, &how.lines);
+    cli_terminal(&how.columns, &how.lines);
     if (json_array_size(images) > 0)
-        ctl_images_table(&how, images, dc_clock_wall_ms(), &page);
+        cli_images_table(&how, images, dc_clock_wall_ms(), &page);
     else if (ns)
         (void)dc_buf_addf(&page,
                           "namespace %s has no DataImportCron or DataSource; -A shows those "
@@ -175,7 +175,7 @@ static int print_text(const json_t *images, const char *ns, struct dc_err *err)
                           ns);
     else
         (void)dc_buf_adds(&page, "there is no DataImportCron or DataSource\n");
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "images") : ctl_print(page.data, err);
+    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "images") : cli_print(page.data, err);
 }
 
 static struct dc_kube_ref origin_of(const json_t *datasource)
@@ -190,10 +190,10 @@ static struct dc_kube_ref origin_of(const json_t *datasource)
 }
 
 /* Their ages, as far as this user may see them. */
-static int add_ages(struct ctl_session *s, json_t *datasources, struct dc_err *err)
+static int add_ages(struct cli_session *s, json_t *datasources, struct dc_err *err)
 {
     size_t n = json_array_size(datasources), asked = 0, i;
-    dc_autofree struct ctl_question *q = calloc(n + 1, sizeof *q);
+    dc_autofree struct cli_question *q = calloc(n + 1, sizeof *q);
     dc_autofree json_t **of = calloc(n + 1, sizeof(json_t *));
     json_t *datasource;
 
@@ -205,22 +205,22 @@ static int add_ages(struct ctl_session *s, json_t *datasources, struct dc_err *e
         of[asked] = datasource;
         asked += q[asked].request.ref.name != NULL;
     }
-    ctl_ask(s, q, asked);
+    cli_ask(s, q, asked);
     for (i = 0; i < asked; i++) {
         json_t *created = dc_json_at(q[i].body, "metadata.creationTimestamp");
 
         if (q[i].answer == DC_KUBE_DONE && created)
-            (void)json_object_set(of[i], CTL_IMAGE_CREATED, created);
-        ctl_question_done(&q[i]);
+            (void)json_object_set(of[i], CLI_IMAGE_CREATED, created);
+        cli_question_done(&q[i]);
     }
     return 0;
 }
 
-static int list_kind(struct ctl_session *s, enum dc_kube_kind kind, const char *ns,
+static int list_kind(struct cli_session *s, enum dc_kube_kind kind, const char *ns,
                      json_t **ret, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {.kind = kind, .ns = ns}};
-    enum dc_kube_answer answer = ctl_list(s, &list, ret, err);
+    enum dc_kube_answer answer = cli_list(s, &list, ret, err);
 
     if (answer == DC_KUBE_NOT_FOUND) {
         dc_err_clear(err);
@@ -230,7 +230,7 @@ static int list_kind(struct ctl_session *s, enum dc_kube_kind kind, const char *
     return answer == DC_KUBE_DONE ? 0 : -1;
 }
 
-static int print_images(struct ctl_session *s, const char *ns, unsigned output,
+static int print_images(struct cli_session *s, const char *ns, unsigned output,
                         struct dc_err *err)
 {
     dc_autojson json_t *images = NULL;
@@ -239,16 +239,16 @@ static int print_images(struct ctl_session *s, const char *ns, unsigned output,
     if (list_kind(s, DC_KUBE_IMPORTCRON, ns, &images, err) != 0 ||
         list_kind(s, DC_KUBE_DATASOURCE, ns, &datasources, err) != 0)
         return -1;
-    dc_autojson json_t *by_hand = ctl_images_by_hand(images, datasources);
+    dc_autojson json_t *by_hand = cli_images_by_hand(images, datasources);
     if (add_ages(s, by_hand, err) != 0)
         return -1;
     (void)json_array_extend(images, by_hand);
-    return output == CTL_OUTPUT_JSON
-               ? ctl_print_json(ctl_images_json(images, dc_clock_wall_ms()), err)
+    return output == CLI_OUTPUT_JSON
+               ? cli_print_json(cli_images_json(images, dc_clock_wall_ms()), err)
                : print_text(images, ns, err);
 }
 
-enum copy_exit ctl_images(const struct ctl_settings *settings)
+enum copy_exit cli_images(const struct cli_settings *settings)
 {
-    return ctl_run_listing(settings, "images", print_images);
+    return cli_run_listing(settings, "images", print_images);
 }

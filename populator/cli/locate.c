@@ -15,19 +15,19 @@
 #define CONTROLLER "decant-controller"
 #define AGENT      "decant-node"
 
-static void add_install(struct ctl_installs *i, const json_t *object)
+static void add_install(struct cli_installs *i, const json_t *object)
 {
     const char *ns = dc_json_text_or_empty(object, "metadata.namespace");
 
     for (size_t k = 0; k < i->n; k++)
         if (strcmp(i->ns[k], ns) == 0)
             return;
-    char *copy = i->n < CTL_INSTALLS_MAX && ns[0] ? strdup(ns) : NULL;
+    char *copy = i->n < CLI_INSTALLS_MAX && ns[0] ? strdup(ns) : NULL;
     if (copy)
         i->ns[i->n++] = copy;
 }
 
-static void add_pods(struct ctl_installs *i, const json_t *pods, const char *program)
+static void add_pods(struct cli_installs *i, const json_t *pods, const char *program)
 {
     const json_t *pod;
     size_t k;
@@ -45,17 +45,17 @@ static int by_name(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-void ctl_installs_of(const struct ctl_traces *t, struct ctl_installs *ret)
+void cli_installs_of(const struct cli_traces *t, struct cli_installs *ret)
 {
     const json_t *object;
     size_t k;
 
-    *ret = (struct ctl_installs){0};
+    *ret = (struct cli_installs){0};
     json_array_foreach (t->deployments, k, object)
         add_install(ret, object);
     add_pods(ret, t->pods, CONTROLLER);
     json_array_foreach (t->leases, k, object)
-        if (ctl_lease_stale_ms(object, t->now_ms) < 0)
+        if (cli_lease_stale_ms(object, t->now_ms) < 0)
             add_install(ret, object);
     if (ret->n == 0)
         add_pods(ret, t->pods, AGENT);
@@ -63,14 +63,14 @@ void ctl_installs_of(const struct ctl_traces *t, struct ctl_installs *ret)
     qsort(ret->ns, ret->n, sizeof *ret->ns, by_name);
 }
 
-void ctl_installs_done(struct ctl_installs *i)
+void cli_installs_done(struct cli_installs *i)
 {
     for (size_t k = 0; k < i->n; k++)
         free(i->ns[k]);
     i->n = 0;
 }
 
-char *ctl_installs_text(const struct ctl_installs *i)
+char *cli_installs_text(const struct cli_installs *i)
 {
     dc_autobuf struct dc_buf text = DC_BUF(4096);
 
@@ -79,7 +79,7 @@ char *ctl_installs_text(const struct ctl_installs *i)
     return dc_buf_steal(&text);
 }
 
-int ctl_locate(struct ctl_session *s, const char *ns, struct ctl_installs *ret,
+int cli_locate(struct cli_session *s, const char *ns, struct cli_installs *ret,
                struct dc_err *err)
 {
     const struct dc_kube_request lists[] = {
@@ -95,13 +95,13 @@ int ctl_locate(struct ctl_session *s, const char *ns, struct ctl_installs *ret,
     for (size_t i = 0; i < DC_LEN(lists) && rc == 0; i++) {
         struct dc_err why = {0};
 
-        if (ctl_list(s, &lists[i], &found[i], &why) == DC_KUBE_UNKNOWN) {
+        if (cli_list(s, &lists[i], &found[i], &why) == DC_KUBE_UNKNOWN) {
             *err = why;
             rc = -1;
         }
     }
     if (rc == 0)
-        ctl_installs_of(&(struct ctl_traces){.deployments = found[0],
+        cli_installs_of(&(struct cli_traces){.deployments = found[0],
                                              .pods = found[1],
                                              .leases = found[2],
                                              .now_ms = dc_clock_wall_ms()},
@@ -111,10 +111,10 @@ int ctl_locate(struct ctl_session *s, const char *ns, struct ctl_installs *ret,
     return rc;
 }
 
-void ctl_gateway_ns(struct ctl_session *s, const char *url, char *ret, size_t size)
+void cli_gateway_ns(struct cli_session *s, const char *url, char *ret, size_t size)
 {
     static const char service[] = "https://decant-gateway.";
-    DC_AUTO(ctl_installs_done) struct ctl_installs found = {0};
+    DC_AUTO(cli_installs_done) struct cli_installs found = {0};
     struct dc_err ignored = {0};
 
     (void)snprintf(ret, size, "decant-system");
@@ -124,7 +124,7 @@ void ctl_gateway_ns(struct ctl_session *s, const char *url, char *ret, size_t si
 
         if (len > 0 && len < size)
             (void)snprintf(ret, size, "%.*s", (int)len, ns);
-    } else if (ctl_locate(s, NULL, &found, &ignored) == 0 && found.n == 1) {
+    } else if (cli_locate(s, NULL, &found, &ignored) == 0 && found.n == 1) {
         (void)snprintf(ret, size, "%s", found.ns[0]);
     }
 }

@@ -30,10 +30,10 @@ static void standard_streams_hold(void)
 /* All commands as one tool; they point at one another and at the settings. */
 struct program {
     struct copy_settings cli;
-    struct ctl_settings ctl;
+    struct cli_settings ctl;
     struct copy_tables copy_tables;
-    struct ctl_tables ctl_tables;
-    struct dc_program commands[COPY_COMMANDS + CTL_COMMANDS + 1];
+    struct cli_tables cli_tables;
+    struct dc_program commands[COPY_COMMANDS + CLI_COMMANDS + 1];
     struct dc_manual_section sections[SECTIONS_MAX];
     struct dc_tool tool;
 };
@@ -41,7 +41,7 @@ struct program {
 static void sections_put(struct program *p)
 {
     const struct dc_manual_section *const all[] = {p->copy_tables.tool.sections,
-                                                   ctl_sections()};
+                                                   cli_sections()};
     size_t n = 0;
 
     for (size_t i = 0; i < 2; i++)
@@ -55,11 +55,11 @@ static void program_init(struct program *p)
 {
     *p = (struct program){0};
     copy_tables_init(&p->copy_tables, &p->cli);
-    ctl_tables_init(&p->ctl_tables, &p->ctl);
+    cli_tables_init(&p->cli_tables, &p->ctl);
     for (size_t i = 0; i < COPY_COMMANDS; i++)
         p->commands[i] = p->copy_tables.commands[i];
-    for (size_t i = 0; i < CTL_COMMANDS; i++)
-        p->commands[COPY_COMMANDS + i] = p->ctl_tables.commands[i];
+    for (size_t i = 0; i < CLI_COMMANDS; i++)
+        p->commands[COPY_COMMANDS + i] = p->cli_tables.commands[i];
     sections_put(p);
     p->tool = (struct dc_tool){
         .name = "decant",
@@ -80,22 +80,22 @@ static int run_command(struct program *p, size_t command)
         return (int)copy_run_inspect(&p->cli);
     case COPY_COMMAND_PUSH:
         return (int)copy_run_push(&p->cli);
-    case COPY_COMMANDS + CTL_STATUS:
-        return (int)ctl_status(&p->ctl);
-    case COPY_COMMANDS + CTL_IMAGES:
-        return (int)ctl_images(&p->ctl);
-    case COPY_COMMANDS + CTL_SNAPSHOT:
-        return (int)ctl_snapshot(&p->ctl);
-    case COPY_COMMANDS + CTL_RESTORE:
-        return (int)ctl_restore(&p->ctl);
-    case COPY_COMMANDS + CTL_SNAPSHOTS:
-        return (int)ctl_snapshots(&p->ctl);
-    case COPY_COMMANDS + CTL_UPLOAD:
-        return (int)ctl_upload(&p->ctl);
-    case COPY_COMMANDS + CTL_DOWNLOAD:
-        return (int)ctl_download(&p->ctl);
+    case COPY_COMMANDS + CLI_STATUS:
+        return (int)cli_status(&p->ctl);
+    case COPY_COMMANDS + CLI_IMAGES:
+        return (int)cli_images(&p->ctl);
+    case COPY_COMMANDS + CLI_SNAPSHOT:
+        return (int)cli_snapshot(&p->ctl);
+    case COPY_COMMANDS + CLI_RESTORE:
+        return (int)cli_restore(&p->ctl);
+    case COPY_COMMANDS + CLI_SNAPSHOTS:
+        return (int)cli_snapshots(&p->ctl);
+    case COPY_COMMANDS + CLI_UPLOAD:
+        return (int)cli_upload(&p->ctl);
+    case COPY_COMMANDS + CLI_DOWNLOAD:
+        return (int)cli_download(&p->ctl);
     default:
-        return (int)ctl_doctor(&p->ctl);
+        return (int)cli_doctor(&p->ctl);
     }
 }
 

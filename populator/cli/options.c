@@ -29,7 +29,7 @@ static const struct dc_manual_row examples[] = {
     {NULL, NULL},
 };
 
-const struct dc_manual_section *ctl_sections(void)
+const struct dc_manual_section *cli_sections(void)
 {
     static const struct dc_manual_section sections[] = {
         {"TO REACH A CLUSTER", environment}, {"WITH A CLUSTER", examples}, {NULL, NULL}};
@@ -37,7 +37,7 @@ const struct dc_manual_section *ctl_sections(void)
     return sections;
 }
 
-static struct dc_opt *opts_reach(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_reach(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ = (struct dc_opt){.name = "kubeconfig",
                            .kind = DC_OPT_STRING,
@@ -60,7 +60,7 @@ static struct dc_opt *opts_reach(struct dc_opt *o, struct ctl_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_status(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_status(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ = (struct dc_opt){.name = "namespace",
                            .letter = 'n',
@@ -82,7 +82,7 @@ static struct dc_opt *opts_status(struct dc_opt *o, struct ctl_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_images(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_images(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ = (struct dc_opt){.name = "namespace",
                            .letter = 'n',
@@ -98,7 +98,7 @@ static struct dc_opt *opts_images(struct dc_opt *o, struct ctl_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_snapshots(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_snapshots(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ = (struct dc_opt){.name = "namespace",
                            .letter = 'n',
@@ -115,7 +115,7 @@ static struct dc_opt *opts_snapshots(struct dc_opt *o, struct ctl_settings *s)
 }
 
 /* Of snapshot and restore. */
-static struct dc_opt *opts_protect(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_protect(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ = (struct dc_opt){.name = "namespace",
                            .letter = 'n',
@@ -138,7 +138,7 @@ static struct dc_opt *opts_protect(struct dc_opt *o, struct ctl_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_restore(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_restore(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "to",
@@ -162,7 +162,7 @@ static struct dc_opt *opts_restore(struct dc_opt *o, struct ctl_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_doctor(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_doctor(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "namespace",
@@ -187,7 +187,7 @@ static struct dc_opt *opts_doctor(struct dc_opt *o, struct ctl_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_upload_claim(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_upload_claim(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ = (struct dc_opt){.name = "to",
                            .kind = DC_OPT_STRING,
@@ -259,7 +259,7 @@ static struct dc_opt *opts_upload_claim(struct dc_opt *o, struct ctl_settings *s
 }
 
 /* To the gateway. */
-static struct dc_opt *opts_way(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_way(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ =
         (struct dc_opt){.name = "forward",
@@ -303,7 +303,7 @@ static struct dc_opt *opts_way(struct dc_opt *o, struct ctl_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_download(struct dc_opt *o, struct ctl_settings *s)
+static struct dc_opt *opts_download(struct dc_opt *o, struct cli_settings *s)
 {
     *o++ = (struct dc_opt){.name = "to",
                            .kind = DC_OPT_STRING,
@@ -332,90 +332,90 @@ static struct dc_opt *opts_download(struct dc_opt *o, struct ctl_settings *s)
 }
 
 /* What has to do with snapshots of workloads. */
-static void init_protection(struct ctl_tables *t, struct ctl_settings *s)
+static void init_protection(struct cli_tables *t, struct cli_settings *s)
 {
-    struct dc_opt *o = opts_reach(opts_snapshots(t->opts[CTL_SNAPSHOTS], s), s);
+    struct dc_opt *o = opts_reach(opts_snapshots(t->opts[CLI_SNAPSHOTS], s), s);
 
-    assert(o < &t->opts[CTL_SNAPSHOTS][CTL_OPTS_MAX]);
-    o = opts_reach(opts_protect(t->opts[CTL_SNAPSHOT], s), s);
-    assert(o < &t->opts[CTL_SNAPSHOT][CTL_OPTS_MAX]);
-    o = opts_reach(opts_restore(opts_protect(t->opts[CTL_RESTORE], s), s), s);
-    assert(o < &t->opts[CTL_RESTORE][CTL_OPTS_MAX]);
+    assert(o < &t->opts[CLI_SNAPSHOTS][CLI_OPTS_MAX]);
+    o = opts_reach(opts_protect(t->opts[CLI_SNAPSHOT], s), s);
+    assert(o < &t->opts[CLI_SNAPSHOT][CLI_OPTS_MAX]);
+    o = opts_reach(opts_restore(opts_protect(t->opts[CLI_RESTORE], s), s), s);
+    assert(o < &t->opts[CLI_RESTORE][CLI_OPTS_MAX]);
     t->snapshot_words[0] = (struct dc_word){
         .name = "KIND/NAME",
         .value = &s->object,
         .help = "Workload: vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME or pvc/NAME."};
     t->restore_words[0] = (struct dc_word){
         .name = "SNAPSHOT", .value = &s->object, .help = "WorkloadSnapshot to restore from."};
-    t->commands[CTL_SNAPSHOT] =
+    t->commands[CLI_SNAPSHOT] =
         (struct dc_program){.name = "decant snapshot",
                             .summary = "Take all volumes of a workload together.",
-                            .opts = t->opts[CTL_SNAPSHOT],
+                            .opts = t->opts[CLI_SNAPSHOT],
                             .words = t->snapshot_words};
-    t->commands[CTL_SNAPSHOTS] = (struct dc_program){
+    t->commands[CLI_SNAPSHOTS] = (struct dc_program){
         .name = "decant snapshots",
         .summary = "Show snapshots of workloads, and whether they can be restored.",
-        .opts = t->opts[CTL_SNAPSHOTS]};
-    t->commands[CTL_RESTORE] =
+        .opts = t->opts[CLI_SNAPSHOTS]};
+    t->commands[CLI_RESTORE] =
         (struct dc_program){.name = "decant restore",
                             .summary = "Bring a workload and its volumes back from a snapshot.",
-                            .opts = t->opts[CTL_RESTORE],
+                            .opts = t->opts[CLI_RESTORE],
                             .words = t->restore_words};
 }
 
-void ctl_tables_init(struct ctl_tables *t, struct ctl_settings *s)
+void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
 {
     struct dc_opt *o;
 
-    *t = (struct ctl_tables){0};
-    *s = (struct ctl_settings){.patience_s = 300};
-    o = opts_reach(opts_status(t->opts[CTL_STATUS], s), s);
-    assert(o < &t->opts[CTL_STATUS][CTL_OPTS_MAX]);
-    o = opts_reach(opts_images(t->opts[CTL_IMAGES], s), s);
-    assert(o < &t->opts[CTL_IMAGES][CTL_OPTS_MAX]);
+    *t = (struct cli_tables){0};
+    *s = (struct cli_settings){.patience_s = 300};
+    o = opts_reach(opts_status(t->opts[CLI_STATUS], s), s);
+    assert(o < &t->opts[CLI_STATUS][CLI_OPTS_MAX]);
+    o = opts_reach(opts_images(t->opts[CLI_IMAGES], s), s);
+    assert(o < &t->opts[CLI_IMAGES][CLI_OPTS_MAX]);
     init_protection(t, s);
-    o = opts_reach(opts_doctor(t->opts[CTL_DOCTOR], s), s);
-    assert(o < &t->opts[CTL_DOCTOR][CTL_OPTS_MAX]);
-    o = opts_reach(opts_way(opts_upload_claim(t->opts[CTL_UPLOAD], s), s), s);
-    assert(o < &t->opts[CTL_UPLOAD][CTL_OPTS_MAX]);
-    o = opts_reach(opts_way(opts_download(t->opts[CTL_DOWNLOAD], s), s), s);
-    assert(o < &t->opts[CTL_DOWNLOAD][CTL_OPTS_MAX]);
+    o = opts_reach(opts_doctor(t->opts[CLI_DOCTOR], s), s);
+    assert(o < &t->opts[CLI_DOCTOR][CLI_OPTS_MAX]);
+    o = opts_reach(opts_way(opts_upload_claim(t->opts[CLI_UPLOAD], s), s), s);
+    assert(o < &t->opts[CLI_UPLOAD][CLI_OPTS_MAX]);
+    o = opts_reach(opts_way(opts_download(t->opts[CLI_DOWNLOAD], s), s), s);
+    assert(o < &t->opts[CLI_DOWNLOAD][CLI_OPTS_MAX]);
     t->download_words[0] = (struct dc_word){
         .name = "CLAIM",
         .value = &s->claim,
         .help = "PersistentVolumeClaim whose disk is saved. No pod may use it. "
                 "A VolumeExport of its name is created, and deleted "
                 "afterwards, unless there is one."};
-    t->commands[CTL_DOWNLOAD] =
+    t->commands[CLI_DOWNLOAD] =
         (struct dc_program){.name = "decant download",
                             .summary = "Save the disk in a claim as a local file.",
-                            .opts = t->opts[CTL_DOWNLOAD],
+                            .opts = t->opts[CLI_DOWNLOAD],
                             .words = t->download_words};
     t->upload_words[0] =
         (struct dc_word){.name = "FILE",
                          .value = &s->file,
                          .help = "Image or archive to upload, a file or a block device, in any "
                                  "format that `decant copy` can read."};
-    t->commands[CTL_UPLOAD] = (struct dc_program){.name = "decant upload",
+    t->commands[CLI_UPLOAD] = (struct dc_program){.name = "decant upload",
                                                   .summary = "Fill a claim from a local file.",
-                                                  .opts = t->opts[CTL_UPLOAD],
+                                                  .opts = t->opts[CLI_UPLOAD],
                                                   .words = t->upload_words};
     t->words[0] = (struct dc_word){
         .name = "CLAIM",
         .value = &s->claim,
         .help = "PersistentVolumeClaim to show. Default: all in the namespace.",
         .optional = true};
-    t->commands[CTL_STATUS] = (struct dc_program){
+    t->commands[CLI_STATUS] = (struct dc_program){
         .name = "decant status",
         .summary = "Show the progress of claims and what they are waiting for.",
-        .opts = t->opts[CTL_STATUS],
+        .opts = t->opts[CLI_STATUS],
         .words = t->words};
-    t->commands[CTL_IMAGES] = (struct dc_program){
+    t->commands[CLI_IMAGES] = (struct dc_program){
         .name = "decant images",
         .summary = "Show golden images, their age, and whether they are up to date.",
-        .opts = t->opts[CTL_IMAGES]};
-    t->commands[CTL_DOCTOR] = (struct dc_program){
+        .opts = t->opts[CLI_IMAGES]};
+    t->commands[CLI_DOCTOR] = (struct dc_program){
         .name = "decant doctor",
         .summary = "Check the installation in a cluster and show how to fix problems.",
-        .opts = t->opts[CTL_DOCTOR]};
+        .opts = t->opts[CLI_DOCTOR]};
 }

@@ -17,7 +17,7 @@
 
 #define NAME_SIZE 254
 
-int ctl_parse_workload(const char *text, json_t **ret, struct dc_err *err)
+int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
 {
     static const struct {
         const char *words[5];
@@ -71,7 +71,7 @@ static json_t *make_object(enum dc_kube_kind kind, const char *ns, const char *n
                      "metadata", "name", name, "namespace", ns, "spec", spec);
 }
 
-json_t *ctl_snapshot_make(const char *ns, const char *name, const json_t *source,
+json_t *cli_snapshot_make(const char *ns, const char *name, const json_t *source,
                           int64_t now_ms)
 {
     char text[NAME_SIZE];
@@ -83,7 +83,7 @@ json_t *ctl_snapshot_make(const char *ns, const char *name, const json_t *source
 }
 
 /* A Pod is not restored itself: others create it. */
-json_t *ctl_restore_target(const json_t *snapshot)
+json_t *cli_restore_target(const json_t *snapshot)
 {
     json_t *target = json_deep_copy(dc_json_at(snapshot, "spec.source"));
 
@@ -95,7 +95,7 @@ json_t *ctl_restore_target(const json_t *snapshot)
     return target;
 }
 
-json_t *ctl_restore_make(const char *ns, const struct ctl_restore *r, const json_t *target,
+json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json_t *target,
                          int64_t now_ms)
 {
     char text[NAME_SIZE];
@@ -114,8 +114,8 @@ json_t *ctl_restore_make(const char *ns, const struct ctl_restore *r, const json
 
 /* What is created, and which of its conditions says that it has gone well. */
 struct protection {
-    struct ctl_session session;
-    const struct ctl_settings *settings;
+    struct cli_session session;
+    const struct cli_settings *settings;
     enum dc_kube_kind kind;
     const char *condition;
     char name[254];
@@ -137,7 +137,7 @@ static int print_object(const struct protection *p, const json_t *object, struct
     dc_autojson json_t *all = NULL;
     dc_autofree char *text = NULL, *line = NULL;
 
-    if (p->settings->output == CTL_OUTPUT_JSON) {
+    if (p->settings->output == CLI_OUTPUT_JSON) {
         all =
             json_pack("{ss ss ss ss ss ss}", "kind", kind, "namespace", ns_of(p), "name",
                       p->name, "phase", dc_json_text_or_empty(object, "status.phase"), "reason",
@@ -148,7 +148,7 @@ static int print_object(const struct protection *p, const json_t *object, struct
         line = condition ? dc_asprintf("%s %s: %s\n", kind, p->name, message)
                          : dc_asprintf("%s %s created\n", kind, p->name);
     }
-    return line ? ctl_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "%s", p->name);
+    return line ? cli_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "%s", p->name);
 }
 
 /* *ret_failed: it has ended, and not well. */
@@ -161,8 +161,8 @@ static int await_end(struct protection *p, bool *ret_failed, struct dc_err *err)
     while (!ended) {
         dc_autojson json_t *object = NULL;
 
-        if (ctl_pause(&p->session, POLL_MS, err) != 0 ||
-            ctl_ask_one(&p->session, &get, &object, err) != DC_KUBE_DONE)
+        if (cli_pause(&p->session, POLL_MS, err) != 0 ||
+            cli_ask_one(&p->session, &get, &object, err) != DC_KUBE_DONE)
             return -1;
         *ret_failed = dc_json_text_is(object, "status.phase", "Failed");
         ended = *ret_failed || dc_json_has_condition(object, p->condition);
@@ -182,7 +182,7 @@ static int create_object(struct protection *p, json_t *body, bool *ret_failed,
 
     if (!owned)
         return dc_fail(err, DC_NO_MEMORY, 0, "%s", dc_kube_resource(p->kind)->kind);
-    if (ctl_ask_one(&p->session, &create, &object, err) != DC_KUBE_DONE)
+    if (cli_ask_one(&p->session, &create, &object, err) != DC_KUBE_DONE)
         return -1;
     (void)snprintf(p->name, sizeof p->name, "%s",
                    dc_json_text_or_empty(object, "metadata.name"));
@@ -192,16 +192,16 @@ static int create_object(struct protection *p, json_t *body, bool *ret_failed,
 static enum copy_exit end_command(struct protection *p, const char *command, bool failed,
                                   const struct dc_err *err)
 {
-    ctl_session_close(&p->session);
+    cli_session_close(&p->session);
     if (err->kind == DC_OK)
         return failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
     fprintf(stderr, "decant %s: %s\n", command, err->msg);
-    return ctl_exit_of(err);
+    return cli_exit_of(err);
 }
 
 /* --- The commands --- */
 
-enum copy_exit ctl_snapshot(const struct ctl_settings *settings)
+enum copy_exit cli_snapshot(const struct cli_settings *settings)
 {
     struct protection p = {
         .settings = settings, .kind = DC_KUBE_WORKLOADSNAPSHOT, .condition = "Ready"};
@@ -209,13 +209,13 @@ enum copy_exit ctl_snapshot(const struct ctl_settings *settings)
     struct dc_err err = {0};
     bool failed = false;
 
-    if (ctl_parse_workload(settings->object, &source, &err) != 0) {
+    if (cli_parse_workload(settings->object, &source, &err) != 0) {
         fprintf(stderr, "decant snapshot: %s\n", err.msg);
         return COPY_EXIT_USAGE;
     }
-    if (ctl_session_open(&p.session, settings, &err) == 0)
+    if (cli_session_open(&p.session, settings, &err) == 0)
         (void)create_object(
-            &p, ctl_snapshot_make(ns_of(&p), settings->name, source, dc_clock_wall_ms()),
+            &p, cli_snapshot_make(ns_of(&p), settings->name, source, dc_clock_wall_ms()),
             &failed, &err);
     return end_command(&p, "snapshot", failed, &err);
 }
@@ -230,15 +230,15 @@ static json_t *find_target(struct protection *p, struct dc_err *err)
     json_t *target = NULL;
 
     if (p->settings->target)
-        return ctl_parse_workload(p->settings->target, &target, err) == 0 ? target : NULL;
-    if (ctl_ask_one(&p->session, &get, &snapshot, err) != DC_KUBE_DONE)
+        return cli_parse_workload(p->settings->target, &target, err) == 0 ? target : NULL;
+    if (cli_ask_one(&p->session, &get, &snapshot, err) != DC_KUBE_DONE)
         return NULL;
-    return ctl_restore_target(snapshot);
+    return cli_restore_target(snapshot);
 }
 
-enum copy_exit ctl_restore(const struct ctl_settings *settings)
+enum copy_exit cli_restore(const struct cli_settings *settings)
 {
-    const struct ctl_restore r = {settings->name, settings->object, settings->storage_class,
+    const struct cli_restore r = {settings->name, settings->object, settings->storage_class,
                                   settings->stop};
     struct protection p = {
         .settings = settings, .kind = DC_KUBE_WORKLOADRESTORE, .condition = "Complete"};
@@ -246,10 +246,10 @@ enum copy_exit ctl_restore(const struct ctl_settings *settings)
     struct dc_err err = {0};
     bool failed = false;
 
-    if (ctl_session_open(&p.session, settings, &err) == 0)
+    if (cli_session_open(&p.session, settings, &err) == 0)
         target = find_target(&p, &err);
     if (target)
-        (void)create_object(&p, ctl_restore_make(ns_of(&p), &r, target, dc_clock_wall_ms()),
+        (void)create_object(&p, cli_restore_make(ns_of(&p), &r, target, dc_clock_wall_ms()),
                             &failed, &err);
     return end_command(&p, "restore", failed, &err);
 }

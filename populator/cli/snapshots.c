@@ -115,12 +115,12 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
 static void write_backup(const json_t *backup, struct dc_buf *ret)
 {
     const json_t *age_s = json_object_get(backup, "age_seconds");
-    char age[CTL_AGE_TEXT];
+    char age[CLI_AGE_TEXT];
 
     (void)dc_buf_addf(
         ret, "; last backup by VolumeExport %s: ", dc_json_text_or_empty(backup, "name"));
     if (json_is_integer(age_s))
-        (void)dc_buf_addf(ret, "%s ago", ctl_age_text(json_integer_value(age_s), age));
+        (void)dc_buf_addf(ret, "%s ago", cli_age_text(json_integer_value(age_s), age));
     else
         (void)dc_buf_adds(ret, "none");
     if (!dc_json_bool(backup, "ready") && !dc_json_text_is(backup, "message", ""))
@@ -185,7 +185,7 @@ static const char *name_state(const struct snapshot *s)
     return s->is_ready ? "Ready" : s->phase;
 }
 
-void ctl_snapshots_table(const struct ctl_text *how, const json_t *snapshots,
+void cli_snapshots_table(const struct cli_text *how, const json_t *snapshots,
                          const json_t *exports, int64_t now_ms, struct dc_buf *out)
 {
     static const char *const head[] = {"NAMESPACE", "SNAPSHOT", "SOURCE",
@@ -197,22 +197,22 @@ void ctl_snapshots_table(const struct ctl_text *how, const json_t *snapshots,
     json_array_foreach (snapshots, i, object) {
         const struct snapshot s = read_snapshot(object, now_ms);
         dc_autobuf struct dc_buf source = DC_BUF(1024);
-        char age[CTL_AGE_TEXT];
+        char age[CLI_AGE_TEXT];
 
         write_source(object, &source);
         (void)json_array_append_new(
             rows, json_pack("[s s s s o o o]", s.ns, s.name, source.data ? source.data : "",
-                            s.age_s < 0 ? "-" : ctl_age_text(s.age_s, age),
+                            s.age_s < 0 ? "-" : cli_age_text(s.age_s, age),
                             s.is_schedule ? json_string("-")
                                           : json_sprintf("%zu/%zu", s.ready, s.volumes),
                             json_string(name_state(&s)),
                             s.is_schedule ? make_schedule_note(exports, &s, now_ms)
                                           : make_note(object, &s)));
     }
-    ctl_text_rows(how, head, DC_LEN(head), rows, out);
+    cli_text_rows(how, head, DC_LEN(head), rows, out);
 }
 
-json_t *ctl_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms)
+json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms)
 {
     dc_autojson json_t *items = json_array();
     const json_t *object;
@@ -239,38 +239,38 @@ json_t *ctl_snapshots_json(const json_t *snapshots, const json_t *exports, int64
 static int print_text(const json_t *snapshots, const json_t *exports, const char *ns,
                       struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
-    struct ctl_text how = {.namespaces = !ns};
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    struct cli_text how = {.namespaces = !ns};
 
-    ctl_terminal(&how.columns, &how.lines);
+    cli_terminal(&how.columns, &how.lines);
     if (json_array_size(snapshots) > 0)
-        ctl_snapshots_table(&how, snapshots, exports, dc_clock_wall_ms(), &page);
+        cli_snapshots_table(&how, snapshots, exports, dc_clock_wall_ms(), &page);
     else if (ns)
         (void)dc_buf_addf(&page, "namespace %s has no WorkloadSnapshot\n", ns);
     else
         (void)dc_buf_adds(&page, "there is no WorkloadSnapshot\n");
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "snapshots") : ctl_print(page.data, err);
+    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "snapshots") : cli_print(page.data, err);
 }
 
 /* NULL: they cannot be listed. The snapshots are shown all the same. */
-static json_t *list_exports(struct ctl_session *s, const char *ns)
+static json_t *list_exports(struct cli_session *s, const char *ns)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = ns}};
     dc_autojson json_t *exports = NULL;
     struct dc_err err = {0};
-    const enum dc_kube_answer answer = ctl_list(s, &list, &exports, &err);
+    const enum dc_kube_answer answer = cli_list(s, &list, &exports, &err);
 
     if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
         fprintf(stderr, "decant snapshots: backups are not shown: %s\n", err.msg);
     return answer == DC_KUBE_DONE ? dc_steal(exports) : NULL;
 }
 
-static int print_snapshots(struct ctl_session *s, const char *ns, unsigned output,
+static int print_snapshots(struct cli_session *s, const char *ns, unsigned output,
                            struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_WORKLOADSNAPSHOT, .ns = ns}};
     dc_autojson json_t *snapshots = NULL;
-    enum dc_kube_answer answer = ctl_list(s, &list, &snapshots, err);
+    enum dc_kube_answer answer = cli_list(s, &list, &snapshots, err);
 
     if (answer == DC_KUBE_NOT_FOUND) {
         dc_err_clear(err);
@@ -280,12 +280,12 @@ static int print_snapshots(struct ctl_session *s, const char *ns, unsigned outpu
     if (answer != DC_KUBE_DONE)
         return -1;
     dc_autojson json_t *exports = list_exports(s, ns);
-    return output == CTL_OUTPUT_JSON
-               ? ctl_print_json(ctl_snapshots_json(snapshots, exports, dc_clock_wall_ms()), err)
+    return output == CLI_OUTPUT_JSON
+               ? cli_print_json(cli_snapshots_json(snapshots, exports, dc_clock_wall_ms()), err)
                : print_text(snapshots, exports, ns, err);
 }
 
-enum copy_exit ctl_snapshots(const struct ctl_settings *settings)
+enum copy_exit cli_snapshots(const struct cli_settings *settings)
 {
-    return ctl_run_listing(settings, "snapshots", print_snapshots);
+    return cli_run_listing(settings, "snapshots", print_snapshots);
 }

@@ -24,12 +24,12 @@
 enum { CLAIMS, POPULATIONS, WATCHES };
 
 struct follow {
-    struct ctl_session *session;
-    const struct ctl_scope *place;
-    enum ctl_output output;
+    struct cli_session *session;
+    const struct cli_scope *place;
+    enum cli_output output;
     struct dc_kube_watch *watch[WATCHES];
     struct dc_loop_timer timer;
-    struct ctl_text how; /* columns 0: no terminal       */
+    struct cli_text how; /* columns 0: no terminal       */
     size_t drawn;        /* lines that stand there       */
     json_t *reported;    /* "namespace/name" -> line     */
     bool trouble, seen;  /* seen: the claim that is named */
@@ -58,40 +58,40 @@ static json_t *list_objects(const struct dc_kube_watch *w)
 /* --- On a terminal --- */
 
 /* Over what was drawn before. */
-static void draw_table(struct follow *f, const struct ctl_claim_list *shown)
+static void draw_table(struct follow *f, const struct cli_claim_list *shown)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
 
-    ctl_terminal(&f->how.columns, &f->how.lines);
+    cli_terminal(&f->how.columns, &f->how.lines);
     if (f->drawn > 0)
         (void)dc_buf_addf(&page, "\033[%zuA", f->drawn); /* up: ECMA-48, CUU */
     (void)dc_buf_adds(&page, "\r\033[J");                /* clear what is below: ED */
     size_t head = page.len;
-    ctl_text_table(&f->how, shown->claims, shown->n, &page);
+    cli_text_table(&f->how, shown->claims, shown->n, &page);
     f->drawn = 0;
     for (const char *c = page.failed ? "" : page.data + head; *c; c++)
         f->drawn += *c == '\n';
-    if (!page.failed && ctl_print(page.data, &f->err) != 0)
+    if (!page.failed && cli_print(page.data, &f->err) != 0)
         end_watch(f, COPY_EXIT_INTERNAL);
 }
 
 /* --- As lines --- */
 
-static char *line_of(const struct follow *f, const struct ctl_claim *c)
+static char *line_of(const struct follow *f, const struct cli_claim *c)
 {
     dc_autobuf struct dc_buf line = DC_BUF(64 * DC_KIB);
 
-    if (f->output == CTL_OUTPUT_JSON) {
-        dc_autojson json_t *j = ctl_claim_json(c);
+    if (f->output == CLI_OUTPUT_JSON) {
+        dc_autojson json_t *j = cli_claim_json(c);
         dc_autofree char *text = j ? dc_json_text(j) : NULL;
 
         return text ? dc_asprintf("%s\n", text) : NULL;
     }
-    ctl_text_line(&f->how, c, &line);
+    cli_text_line(&f->how, c, &line);
     return dc_buf_steal(&line);
 }
 
-static void print_change(struct follow *f, const struct ctl_claim *c)
+static void print_change(struct follow *f, const struct cli_claim *c)
 {
     dc_autofree char *key = dc_asprintf("%s/%s", c->ns, c->name), *line = line_of(f, c);
 
@@ -101,14 +101,14 @@ static void print_change(struct follow *f, const struct ctl_claim *c)
     if (before && strcmp(before, line) == 0)
         return;
     (void)json_object_set_new(f->reported, key, json_string(line));
-    if (ctl_print(line, &f->err) != 0)
+    if (cli_print(line, &f->err) != 0)
         end_watch(f, COPY_EXIT_INTERNAL);
 }
 
 /* --- What has come --- */
 
 /* The claim that is waited for. */
-static void check_claim(struct follow *f, const struct ctl_claim_list *shown)
+static void check_claim(struct follow *f, const struct cli_claim_list *shown)
 {
     if (shown->n == 0 && f->seen) {
         (void)dc_fail(&f->err, DC_NOT_FOUND, 0, "claim %s/%s was deleted", f->place->ns,
@@ -119,9 +119,9 @@ static void check_claim(struct follow *f, const struct ctl_claim_list *shown)
                       "namespace %s has no claim %s that names a source of Decant",
                       f->place->ns, f->place->name);
         end_watch(f, COPY_EXIT_CLUSTER);
-    } else if (ctl_claim_done(&shown->claims[0])) {
+    } else if (cli_claim_done(&shown->claims[0])) {
         end_watch(f, COPY_EXIT_OK);
-    } else if (ctl_claim_failed(&shown->claims[0])) {
+    } else if (cli_claim_failed(&shown->claims[0])) {
         end_watch(f, COPY_EXIT_WRONG);
     }
     f->seen = shown->n > 0;
@@ -132,19 +132,19 @@ static void on_time(struct dc_loop_timer *t)
     struct follow *f = dc_container_of(t, struct follow, timer);
     dc_autojson json_t *claims = list_objects(f->watch[CLAIMS]);
     dc_autojson json_t *populations = list_objects(f->watch[POPULATIONS]);
-    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     struct dc_err ignored = {0};
 
     if (f->ended || !dc_kube_watch_synced(f->watch[CLAIMS]) ||
         !dc_kube_watch_synced(f->watch[POPULATIONS]))
         return;
     f->trouble = false;
-    if (ctl_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, &ignored) != 0)
+    if (cli_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, &ignored) != 0)
         return; /* out of memory: shown when something comes again */
-    if (f->how.columns && f->output == CTL_OUTPUT_TEXT)
+    if (f->how.columns && f->output == CLI_OUTPUT_TEXT)
         draw_table(f, &shown);
     for (size_t i = 0;
-         i < shown.n && !f->ended && (!f->how.columns || f->output != CTL_OUTPUT_TEXT); i++)
+         i < shown.n && !f->ended && (!f->how.columns || f->output != CLI_OUTPUT_TEXT); i++)
         print_change(f, &shown.claims[i]);
     if (f->place->name && !f->ended)
         check_claim(f, &shown);
@@ -207,8 +207,8 @@ static int start_watches(struct follow *f, const char *selector, struct dc_err *
  * Until Ctrl-C (COPY_EXIT_INTERRUPTED); with a claim until it is filled (COPY_EXIT_OK) or has failed
  * (COPY_EXIT_WRONG). *err: it cannot go on, or the claim is gone.
  */
-static enum copy_exit watch_claims(struct ctl_session *s, const struct ctl_scope *place,
-                                   enum ctl_output output, struct dc_err *err)
+static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope *place,
+                                   enum cli_output output, struct dc_err *err)
 {
     dc_autofree char *selector =
         place->name ? dc_asprintf("metadata.name=%s", place->name) : NULL;
@@ -220,7 +220,7 @@ static enum copy_exit watch_claims(struct ctl_session *s, const struct ctl_scope
                        .code = COPY_EXIT_INTERRUPTED,
                        .reported = json_object()};
 
-    ctl_terminal(&f.how.columns, &f.how.lines);
+    cli_terminal(&f.how.columns, &f.how.lines);
     if ((place->name && !selector) || !f.reported)
         (void)dc_fail(&f.err, DC_NO_MEMORY, 0, "watch");
     else if (start_watches(&f, selector, &f.err) != 0 && !f.ended)
@@ -234,7 +234,7 @@ static enum copy_exit watch_claims(struct ctl_session *s, const struct ctl_scope
     for (size_t i = 0; i < WATCHES; i++)
         dc_kube_watch_stop(f.watch[i]);
     json_decref(f.reported);
-    if (done && ctl_check_filled(s, done, &f.err) != 0)
+    if (done && cli_check_filled(s, done, &f.err) != 0)
         f.code = COPY_EXIT_WRONG;
     *err = f.err;
     return f.code;
@@ -243,7 +243,7 @@ static enum copy_exit watch_claims(struct ctl_session *s, const struct ctl_scope
 /* --- The command --- */
 
 /* The claims or the Populations that are asked for; *ret is a new array. */
-static int fetch_list(struct ctl_session *s, const struct ctl_scope *place,
+static int fetch_list(struct cli_session *s, const struct cli_scope *place,
                       enum dc_kube_kind kind, json_t **ret, struct dc_err *err)
 {
     dc_autofree char *selector =
@@ -253,29 +253,29 @@ static int fetch_list(struct ctl_session *s, const struct ctl_scope *place,
 
     if (place->name && !selector)
         return dc_fail(err, DC_NO_MEMORY, 0, "request");
-    return ctl_list(s, &list, ret, err) == DC_KUBE_DONE ? 0 : -1;
+    return cli_list(s, &list, ret, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
-static int print_status(struct ctl_session *s, const struct ctl_scope *place,
-                        enum ctl_output output, struct dc_err *err)
+static int print_status(struct cli_session *s, const struct cli_scope *place,
+                        enum cli_output output, struct dc_err *err)
 {
     dc_autojson json_t *claims = NULL, *populations = NULL;
-    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
 
     if (fetch_list(s, place, DC_KUBE_PVC, &claims, err) != 0 ||
         fetch_list(s, place, DC_KUBE_POPULATION, &populations, err) != 0 ||
-        ctl_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, err) != 0)
+        cli_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, err) != 0)
         return -1;
     if (place->name && shown.n == 0)
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "namespace %s has no claim %s that names a source of Decant", place->ns,
                        place->name);
-    return ctl_claim_list_print(&shown, place, output, err);
+    return cli_claim_list_print(&shown, place, output, err);
 }
 
-enum copy_exit ctl_status(const struct ctl_settings *settings)
+enum copy_exit cli_status(const struct cli_settings *settings)
 {
-    struct ctl_session s = {0};
+    struct cli_session s = {0};
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
 
@@ -284,8 +284,8 @@ enum copy_exit ctl_status(const struct ctl_settings *settings)
                 settings->ns ? "--namespace" : "CLAIM");
         return COPY_EXIT_USAGE;
     }
-    if (ctl_session_open(&s, settings, &err) == 0) {
-        const struct ctl_scope place = {
+    if (cli_session_open(&s, settings, &err) == 0) {
+        const struct cli_scope place = {
             .ns = settings->everywhere ? NULL
                   : settings->ns       ? settings->ns
                                        : s.config.ns,
@@ -293,13 +293,13 @@ enum copy_exit ctl_status(const struct ctl_settings *settings)
         };
 
         if (settings->watch)
-            code = watch_claims(&s, &place, (enum ctl_output)settings->output, &err);
+            code = watch_claims(&s, &place, (enum cli_output)settings->output, &err);
         else
-            (void)print_status(&s, &place, (enum ctl_output)settings->output, &err);
+            (void)print_status(&s, &place, (enum cli_output)settings->output, &err);
     }
-    ctl_session_close(&s);
+    cli_session_close(&s);
     if (err.kind == DC_OK)
         return code;
     fprintf(stderr, "decant status: %s\n", err.msg);
-    return code == COPY_EXIT_WRONG ? code : ctl_exit_of(&err);
+    return code == COPY_EXIT_WRONG ? code : cli_exit_of(&err);
 }

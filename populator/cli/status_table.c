@@ -20,7 +20,7 @@ enum {
     NOTE = 4, /* how deep a note stands */
 };
 
-static void percent_text(const struct ctl_claim *c, char *ret, size_t size)
+static void percent_text(const struct cli_claim *c, char *ret, size_t size)
 {
     char done[DC_SIZE_TEXT];
 
@@ -34,7 +34,7 @@ static void percent_text(const struct ctl_claim *c, char *ret, size_t size)
         (void)snprintf(ret, size, "-");
 }
 
-static void progress_text(const struct ctl_claim *c, char *ret, size_t size)
+static void progress_text(const struct cli_claim *c, char *ret, size_t size)
 {
     char bar[BAR + 1], percent[DC_SIZE_TEXT];
     size_t full = c->percent >= 0 ? (size_t)(c->percent * BAR / 100) : 0;
@@ -52,22 +52,22 @@ static void progress_text(const struct ctl_claim *c, char *ret, size_t size)
     (void)snprintf(ret, size, "[%s] %6s", bar, percent);
 }
 
-static void rate_text(const struct ctl_claim *c, char *ret, size_t size)
+static void rate_text(const struct cli_claim *c, char *ret, size_t size)
 {
     char text[DC_SIZE_TEXT];
 
     (void)snprintf(ret, size, "-");
-    if (c->rate > 0 && ctl_claim_moves(c))
+    if (c->rate > 0 && cli_claim_moves(c))
         (void)snprintf(ret, size, "%s/s", dc_size_text(c->rate, text));
 }
 
-static void eta_text(const struct ctl_claim *c, char *ret, size_t size)
+static void eta_text(const struct cli_claim *c, char *ret, size_t size)
 {
     char text[COPY_TIME_TEXT];
     uint64_t s;
 
     (void)snprintf(ret, size, "-");
-    if (ctl_claim_eta(c, &s))
+    if (cli_claim_eta(c, &s))
         (void)snprintf(ret, size, "%s", copy_time_text(s, text));
 }
 
@@ -75,7 +75,7 @@ struct widths {
     size_t ns, name, phase;
 };
 
-static struct widths measure_widths(const struct ctl_claim *claims, size_t n)
+static struct widths measure_widths(const struct cli_claim *claims, size_t n)
 {
     struct widths w = {strlen("NAMESPACE"), strlen("CLAIM"), strlen("PHASE")};
 
@@ -90,8 +90,8 @@ static struct widths measure_widths(const struct ctl_claim *claims, size_t n)
     return w;
 }
 
-static void write_row(const struct ctl_text *how, const struct widths *w,
-                      const struct ctl_claim *c, struct dc_buf *out)
+static void write_row(const struct cli_text *how, const struct widths *w,
+                      const struct cli_claim *c, struct dc_buf *out)
 {
     char progress[64], rate[64], eta[64];
 
@@ -99,22 +99,22 @@ static void write_row(const struct ctl_text *how, const struct widths *w,
     rate_text(c, rate, sizeof rate);
     eta_text(c, eta, sizeof eta);
     if (how->namespaces)
-        ctl_text_cell(out, c->ns, w->ns);
-    ctl_text_cell(out, c->name, w->name);
-    ctl_text_cell(out, c->phase, w->phase);
-    ctl_text_cell(out, progress, PROGRESS);
-    ctl_text_cell(out, rate, RATE);
-    ctl_text_cell(out, eta, ETA);
-    ctl_text_clean(out, c->node[0] ? c->node : "-");
+        cli_text_cell(out, c->ns, w->ns);
+    cli_text_cell(out, c->name, w->name);
+    cli_text_cell(out, c->phase, w->phase);
+    cli_text_cell(out, progress, PROGRESS);
+    cli_text_cell(out, rate, RATE);
+    cli_text_cell(out, eta, ETA);
+    cli_text_clean(out, c->node[0] ? c->node : "-");
     (void)dc_buf_adds(out, "\n");
 }
 
 /* What it waits for; of one that is being filled what went wrong on the way. */
-static char *note_of(const struct ctl_claim *c)
+static char *note_of(const struct cli_claim *c)
 {
-    if (ctl_claim_waits(c) && c->reason[0])
+    if (cli_claim_waits(c) && c->reason[0])
         return dc_asprintf("%s: %s", c->reason, c->message);
-    if (!ctl_claim_done(c) && c->last_error[0])
+    if (!cli_claim_done(c) && c->last_error[0])
         return dc_asprintf("before: %s", c->last_error);
     return NULL;
 }
@@ -128,7 +128,7 @@ static size_t lines_of(const char *text)
     return n;
 }
 
-static void write_summary(const struct ctl_claim *claims, size_t n, struct dc_buf *out)
+static void write_summary(const struct cli_claim *claims, size_t n, struct dc_buf *out)
 {
     const char *sep = ": ";
 
@@ -146,26 +146,26 @@ static void write_summary(const struct ctl_claim *claims, size_t n, struct dc_bu
         if (!first)
             continue;
         (void)dc_buf_addf(out, "%s%zu ", sep, same);
-        ctl_text_clean(out, claims[i].phase);
+        cli_text_clean(out, claims[i].phase);
         sep = ", ";
     }
     (void)dc_buf_adds(out, "\n");
 }
 
-void ctl_text_table(const struct ctl_text *how, const struct ctl_claim *claims, size_t n,
+void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, size_t n,
                     struct dc_buf *out)
 {
-    static const struct ctl_claim none = {.ns = "", .name = "", .phase = ""};
+    static const struct cli_claim none = {.ns = "", .name = "", .phase = ""};
     struct widths w = measure_widths(n ? claims : &none, n ? n : 1);
     size_t used = 2; /* lines: the header and the summary */
 
     if (how->namespaces)
-        ctl_text_cell(out, "NAMESPACE", w.ns);
-    ctl_text_cell(out, "CLAIM", w.name);
-    ctl_text_cell(out, "PHASE", w.phase);
-    ctl_text_cell(out, "PROGRESS", PROGRESS);
-    ctl_text_cell(out, "RATE", RATE);
-    ctl_text_cell(out, "ETA", ETA);
+        cli_text_cell(out, "NAMESPACE", w.ns);
+    cli_text_cell(out, "CLAIM", w.name);
+    cli_text_cell(out, "PHASE", w.phase);
+    cli_text_cell(out, "PROGRESS", PROGRESS);
+    cli_text_cell(out, "RATE", RATE);
+    cli_text_cell(out, "ETA", ETA);
     (void)dc_buf_adds(out, "NODE\n");
     for (size_t i = 0; i < n; i++) {
         dc_autobuf struct dc_buf one = DC_BUF(64 * DC_KIB);
@@ -173,7 +173,7 @@ void ctl_text_table(const struct ctl_text *how, const struct ctl_claim *claims, 
 
         write_row(how, &w, &claims[i], &one);
         if (note)
-            ctl_text_wrap(&one, note, NOTE, how->columns);
+            cli_text_wrap(&one, note, NOTE, how->columns);
         used += one.data ? lines_of(one.data) : 0;
         if (how->lines && used + 1 >= how->lines && i + 1 < n) {
             (void)dc_buf_addf(out, "... and %zu more\n", n - i);
@@ -184,7 +184,7 @@ void ctl_text_table(const struct ctl_text *how, const struct ctl_claim *claims, 
     write_summary(claims, n, out);
 }
 
-void ctl_text_line(const struct ctl_text *how, const struct ctl_claim *c, struct dc_buf *out)
+void cli_text_line(const struct cli_text *how, const struct cli_claim *c, struct dc_buf *out)
 {
     dc_autofree char *note = note_of(c);
     char percent[64], rate[64], eta[64];
@@ -193,48 +193,48 @@ void ctl_text_line(const struct ctl_text *how, const struct ctl_claim *c, struct
     rate_text(c, rate, sizeof rate);
     eta_text(c, eta, sizeof eta);
     if (how->namespaces) {
-        ctl_text_clean(out, c->ns);
+        cli_text_clean(out, c->ns);
         (void)dc_buf_adds(out, "/");
     }
-    ctl_text_cell(out, c->name, 0);
-    ctl_text_cell(out, c->phase, strlen("Provisioning"));
-    ctl_text_cell(out, percent, strlen("99.9%"));
-    if (ctl_claim_moves(c))
+    cli_text_cell(out, c->name, 0);
+    cli_text_cell(out, c->phase, strlen("Provisioning"));
+    cli_text_cell(out, percent, strlen("99.9%"));
+    if (cli_claim_moves(c))
         (void)dc_buf_addf(out, "%s  ETA %s  ", rate, eta);
-    ctl_text_clean(out, c->node);
+    cli_text_clean(out, c->node);
     if (note) {
         (void)dc_buf_adds(out, c->node[0] ? "  " : "");
-        ctl_text_clean(out, note);
+        cli_text_clean(out, note);
     }
     (void)dc_buf_adds(out, "\n");
 }
 
-static json_t *as_json(const struct ctl_claim_list *s)
+static json_t *as_json(const struct cli_claim_list *s)
 {
     dc_autojson json_t *items = json_array();
 
     for (size_t i = 0; items && i < s->n; i++)
-        if (json_array_append_new(items, ctl_claim_json(&s->claims[i])) != 0)
+        if (json_array_append_new(items, cli_claim_json(&s->claims[i])) != 0)
             return NULL;
     return items ? json_pack("{sO}", "items", items) : NULL;
 }
 
-int ctl_claim_list_print(const struct ctl_claim_list *s, const struct ctl_scope *place,
-                         enum ctl_output output, struct dc_err *err)
+int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope *place,
+                         enum cli_output output, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CTL_PAGE_MAX);
-    struct ctl_text how = {.namespaces = !place->ns};
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    struct cli_text how = {.namespaces = !place->ns};
     unsigned lines;
 
-    if (output == CTL_OUTPUT_JSON)
-        return ctl_print_json(as_json(s), err);
-    ctl_terminal(&how.columns, &lines);
+    if (output == CLI_OUTPUT_JSON)
+        return cli_print_json(as_json(s), err);
+    cli_terminal(&how.columns, &lines);
     if (s->n == 0 && place->ns)
         (void)dc_buf_addf(&page, "namespace %s has no claims that name a source of Decant\n",
                           place->ns);
     else if (s->n == 0)
         (void)dc_buf_adds(&page, "no claim names a source of Decant\n");
     else
-        ctl_text_table(&how, s->claims, s->n, &page);
-    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "claims") : ctl_print(page.data, err);
+        cli_text_table(&how, s->claims, s->n, &page);
+    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "claims") : cli_print(page.data, err);
 }

@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "base/text.h"
 
-void ctl_text_clean(struct dc_buf *out, const char *s)
+void cli_text_clean(struct dc_buf *out, const char *s)
 {
     while (*s) {
         bool seen;
@@ -26,7 +26,7 @@ void ctl_text_clean(struct dc_buf *out, const char *s)
     }
 }
 
-void ctl_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned columns)
+void cli_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned columns)
 {
     unsigned col = indent;
 
@@ -39,7 +39,7 @@ void ctl_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned 
             (void)dc_buf_addf(out, "\n%*s", (int)indent, "");
             col = indent;
         }
-        ctl_text_clean(out, word ? word : "");
+        cli_text_clean(out, word ? word : "");
         col += (unsigned)len;
         s += len;
         if (*s == ' ') {
@@ -51,28 +51,28 @@ void ctl_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned 
     (void)dc_buf_adds(out, "\n");
 }
 
-void ctl_text_cell(struct dc_buf *out, const char *s, size_t width)
+void cli_text_cell(struct dc_buf *out, const char *s, size_t width)
 {
     size_t len = strlen(s);
 
-    ctl_text_clean(out, s);
+    cli_text_clean(out, s);
     if (len < width)
         (void)dc_buf_addf(out, "%*s", (int)(width - len), "");
     (void)dc_buf_adds(out, "  ");
 }
 
-const char *ctl_age_text(int64_t s, char ret[CTL_AGE_TEXT])
+const char *cli_age_text(int64_t s, char ret[CLI_AGE_TEXT])
 {
     if (s < 0)
-        (void)snprintf(ret, CTL_AGE_TEXT, "?");
+        (void)snprintf(ret, CLI_AGE_TEXT, "?");
     else if (s < 120)
-        (void)snprintf(ret, CTL_AGE_TEXT, "%lld s", (long long)s);
+        (void)snprintf(ret, CLI_AGE_TEXT, "%lld s", (long long)s);
     else if (s < 7200)
-        (void)snprintf(ret, CTL_AGE_TEXT, "%lld min", (long long)s / 60);
+        (void)snprintf(ret, CLI_AGE_TEXT, "%lld min", (long long)s / 60);
     else if (s < 172800)
-        (void)snprintf(ret, CTL_AGE_TEXT, "%lld h", (long long)s / 3600);
+        (void)snprintf(ret, CLI_AGE_TEXT, "%lld h", (long long)s / 3600);
     else
-        (void)snprintf(ret, CTL_AGE_TEXT, "%lld days", (long long)s / 86400);
+        (void)snprintf(ret, CLI_AGE_TEXT, "%lld days", (long long)s / 86400);
     return ret;
 }
 
@@ -88,19 +88,19 @@ static const char *text_at(const json_t *row, size_t i)
 static void write_cell(struct dc_buf *out, const char *text, size_t width, bool last)
 {
     if (last)
-        ctl_text_clean(out, text);
+        cli_text_clean(out, text);
     else
-        ctl_text_cell(out, text, width);
+        cli_text_cell(out, text, width);
 }
 
-void ctl_text_rows(const struct ctl_text *how, const char *const *head, size_t columns,
+void cli_text_rows(const struct cli_text *how, const char *const *head, size_t columns,
                    const json_t *rows, struct dc_buf *out)
 {
     const size_t first = how->namespaces ? 0 : 1;
-    size_t widths[CTL_ROWS_COLUMNS], i;
+    size_t widths[CLI_ROWS_COLUMNS], i;
     const json_t *row;
 
-    assert(columns <= CTL_ROWS_COLUMNS);
+    assert(columns <= CLI_ROWS_COLUMNS);
     for (size_t c = 0; c < columns; c++) {
         widths[c] = strlen(head[c]);
         json_array_foreach (rows, i, row)
@@ -114,13 +114,13 @@ void ctl_text_rows(const struct ctl_text *how, const char *const *head, size_t c
             write_cell(out, text_at(row, c), widths[c], c + 1 == columns);
         (void)dc_buf_adds(out, "\n");
         if (text_at(row, columns)[0])
-            ctl_text_wrap(out, text_at(row, columns), 4, how->columns);
+            cli_text_wrap(out, text_at(row, columns), 4, how->columns);
     }
 }
 
 /* --- Standard output --- */
 
-void ctl_terminal(unsigned *ret_columns, unsigned *ret_lines)
+void cli_terminal(unsigned *ret_columns, unsigned *ret_lines)
 {
     struct winsize w;
     bool is = isatty(STDOUT_FILENO) && ioctl(STDOUT_FILENO, TIOCGWINSZ, &w) == 0;
@@ -129,18 +129,18 @@ void ctl_terminal(unsigned *ret_columns, unsigned *ret_lines)
     *ret_lines = is ? DC_MAX(w.ws_row, 5) : 0;
 }
 
-int ctl_print(const char *text, struct dc_err *err)
+int cli_print(const char *text, struct dc_err *err)
 {
     if (fputs(text, stdout) < 0 || fflush(stdout) != 0)
         return dc_fail(err, DC_INTERNAL, errno, "write to standard output");
     return 0;
 }
 
-int ctl_print_json(json_t *value, struct dc_err *err)
+int cli_print_json(json_t *value, struct dc_err *err)
 {
     dc_autojson json_t *owned = value;
     dc_autofree char *text = owned ? dc_json_text(owned) : NULL;
     dc_autofree char *line = text ? dc_asprintf("%s\n", text) : NULL;
 
-    return line ? ctl_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "JSON output");
+    return line ? cli_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "JSON output");
 }

@@ -10,36 +10,36 @@
 #include "base/json.h"
 
 /* Of all that a command prints at once. */
-#define CTL_PAGE_MAX (64u << 20)
+#define CLI_PAGE_MAX (64u << 20)
 
-struct ctl_text {
+struct cli_text {
     bool namespaces;  /* a column for them                                    */
     unsigned columns; /* of the terminal; 0: lines have no end                */
     unsigned lines;   /* of the terminal; 0: all that there are               */
 };
 
 /* Append s, without what is no text. */
-void ctl_text_clean(struct dc_buf *out, const char *s);
+void cli_text_clean(struct dc_buf *out, const char *s);
 /* The same, with spaces up to width and two more. */
-void ctl_text_cell(struct dc_buf *out, const char *s, size_t width);
+void cli_text_cell(struct dc_buf *out, const char *s, size_t width);
 /* The same, wrapped at columns (0: not) with each line this deep. Ends the line. */
-void ctl_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned columns);
+void cli_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned columns);
 /* "3 min", "2 h", "5 days" */
-#define CTL_AGE_TEXT 24
-const char *ctl_age_text(int64_t seconds, char ret[CTL_AGE_TEXT]);
+#define CLI_AGE_TEXT 24
+const char *cli_age_text(int64_t seconds, char ret[CLI_AGE_TEXT]);
 
-#define CTL_ROWS_COLUMNS 8
+#define CLI_ROWS_COLUMNS 8
 
 /*
- * head: names of the columns, at most CTL_ROWS_COLUMNS; the first is the namespace, which is left out unless `how` wants it.
+ * head: names of the columns, at most CLI_ROWS_COLUMNS; the first is the namespace, which is left out unless `how` wants it.
  * rows: an array of arrays of texts, one a column, and behind them what stands below the row; "" or none: nothing.
  */
-void ctl_text_rows(const struct ctl_text *how, const char *const *head, size_t columns,
+void cli_text_rows(const struct cli_text *how, const char *const *head, size_t columns,
                    const json_t *rows, struct dc_buf *out);
 
 /* Columns and lines of the terminal; both 0: it is none. */
-void ctl_terminal(unsigned *ret_columns, unsigned *ret_lines);
+void cli_terminal(unsigned *ret_columns, unsigned *ret_lines);
 /* Write and flush; DC_INTERNAL. */
-int ctl_print(const char *text, struct dc_err *err);
+int cli_print(const char *text, struct dc_err *err);
 /* The same for a value, on one line. Takes value; NULL is DC_NO_MEMORY. */
-int ctl_print_json(json_t *value, struct dc_err *err);
+int cli_print_json(json_t *value, struct dc_err *err);

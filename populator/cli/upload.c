@@ -24,12 +24,12 @@
 #define AGAIN_MS 1000u
 
 struct upload {
-    const struct ctl_settings *s;
-    struct ctl_session session;
-    struct ctl_upload_file image;
-    struct ctl_upload_claim awaited;
-    struct ctl_gateway gateway;
-    struct ctl_forward *forward;
+    const struct cli_settings *s;
+    struct cli_session session;
+    struct cli_upload_file image;
+    struct cli_upload_claim awaited;
+    struct cli_gateway gateway;
+    struct cli_forward *forward;
     struct copy_display display;
     struct dc_fill_progress progress;
     char checksum[DC_DIGEST_TEXT];
@@ -73,7 +73,7 @@ static int take_checksum(struct upload *u, struct dc_err *err)
     if (!u->s->checksum)
         return 0;
     copy_display_open(&u->display, u->session.loop, (enum copy_progress)u->s->progress);
-    int rc = ctl_upload_file_digest(&u->image, u->s->checksum, on_digest, u, u->checksum, err);
+    int rc = cli_upload_file_digest(&u->image, u->s->checksum, on_digest, u, u->checksum, err);
     copy_display_close(&u->display, rc == 0);
     u->awaited.checksum = u->checksum;
     u->code = rc == 0                   ? COPY_EXIT_OK
@@ -92,7 +92,7 @@ static void print_notice(const struct upload *u, const char *what, const char *w
 
 static int choose_route(struct upload *u, struct dc_err *err)
 {
-    const char *to = u->forward ? ctl_forward_to(u->forward) : NULL;
+    const char *to = u->forward ? cli_forward_to(u->forward) : NULL;
     char ns[254];
 
     u->gateway.url = u->awaited.url;
@@ -102,22 +102,22 @@ static int choose_route(struct upload *u, struct dc_err *err)
     if (!u->by_forward)
         return 0;
     if (!to) {
-        ctl_forward_close(u->forward);
+        cli_forward_close(u->forward);
         u->forward = NULL;
         if (u->s->gateway_ns)
             (void)snprintf(ns, sizeof ns, "%s", u->s->gateway_ns);
         else
-            ctl_gateway_ns(&u->session, u->awaited.url, ns, sizeof ns);
-        if (ctl_forward_open(&u->session, u->s, ns, &u->forward, err) != 0)
+            cli_gateway_ns(&u->session, u->awaited.url, ns, sizeof ns);
+        if (cli_forward_open(&u->session, u->s, ns, &u->forward, err) != 0)
             return -1;
-        to = ctl_forward_to(u->forward);
+        to = cli_forward_to(u->forward);
     }
     u->gateway.connect_to = to;
     return 0;
 }
 
 /* Somebody may have brought a certificate of the gateway's that clients know anyway. */
-static bool try_system(struct upload *u, const struct ctl_gateway_reply *reply)
+static bool try_system(struct upload *u, const struct cli_gateway_reply *reply)
 {
     if (!u->gateway.ca_pem || reply->status != 0 || reply->err.kind != DC_DENIED)
         return false;
@@ -126,7 +126,7 @@ static bool try_system(struct upload *u, const struct ctl_gateway_reply *reply)
 }
 
 /* Nobody answers at that URL: it may be one for inside the cluster. */
-static bool try_forward(struct upload *u, const struct ctl_gateway_reply *reply)
+static bool try_forward(struct upload *u, const struct cli_gateway_reply *reply)
 {
     if (u->by_forward || u->s->url || u->sending || reply->status != 0 ||
         reply->err.kind != DC_REMOTE)
@@ -141,7 +141,7 @@ static bool try_forward(struct upload *u, const struct ctl_gateway_reply *reply)
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
 
 /* Fatal, or something that may pass. */
-static enum step judge_answer(struct upload *u, const struct ctl_gateway_reply *reply,
+static enum step judge_answer(struct upload *u, const struct cli_gateway_reply *reply,
                               struct dc_err *err)
 {
     enum dc_err_kind kind = reply->status > 0 ? dc_err_kind_of(reply->reason) : reply->err.kind;
@@ -180,24 +180,24 @@ static void on_sent(void *arg, uint64_t upto)
 }
 
 /* What has come before is of this file: it was sent by this run, or the Upload says so. */
-static uint64_t first_byte(const struct upload *u, const struct ctl_gateway_reply *reply)
+static uint64_t first_byte(const struct upload *u, const struct cli_gateway_reply *reply)
 {
     bool same = reply->offset > 0 && reply->length == u->image.size &&
                 reply->offset < u->image.size &&
-                (u->sending || ctl_upload_claim_begun(&u->awaited, u->image.mark));
+                (u->sending || cli_upload_claim_begun(&u->awaited, u->image.mark));
 
     return same ? reply->offset : 0;
 }
 
-static enum step put_image(struct upload *u, const struct ctl_gateway_reply *asked,
+static enum step put_image(struct upload *u, const struct cli_gateway_reply *asked,
                            struct dc_err *err)
 {
-    struct ctl_put p = {
+    struct cli_put p = {
         .image = &u->image, .from = first_byte(u, asked), .sent = on_sent, .arg = u};
-    struct ctl_gateway_reply reply;
+    struct cli_gateway_reply reply;
 
     if (p.from == 0)
-        ctl_upload_claim_note(&u->awaited, u->image.mark);
+        cli_upload_claim_note(&u->awaited, u->image.mark);
     else if (!u->sending)
         u->resumed = u->progress.resumed = p.from;
     u->progress.image = u->progress.total = u->image.size;
@@ -205,7 +205,7 @@ static enum step put_image(struct upload *u, const struct ctl_gateway_reply *ask
     u->progress.retries += u->sending;
     u->progress.state = DC_FILL_WRITING;
     show_progress(u);
-    int rc = ctl_gateway_put(&u->gateway, &p, &reply, err);
+    int rc = cli_gateway_put(&u->gateway, &p, &reply, err);
     if (rc != 0) {
         u->code = err->kind == DC_CANCELLED ? COPY_EXIT_INTERRUPTED : COPY_EXIT_SOURCE;
         return STEP_FAILED;
@@ -217,19 +217,19 @@ static enum step put_image(struct upload *u, const struct ctl_gateway_reply *ask
 }
 
 /* All has gone out and the answer was lost: what came of it the agent still says. */
-static bool all_is_there(const struct upload *u, const struct ctl_gateway_reply *reply)
+static bool all_is_there(const struct upload *u, const struct cli_gateway_reply *reply)
 {
     return u->sending && reply->offset == u->image.size && reply->length == u->image.size;
 }
 
 static enum step try_once(struct upload *u, struct dc_err *err)
 {
-    struct ctl_gateway_reply reply;
+    struct cli_gateway_reply reply;
 
-    switch (ctl_upload_claim_ready(&u->awaited, get_deadline(u), err)) {
-    case CTL_AWAITS_BYTES:
+    switch (cli_upload_claim_ready(&u->awaited, get_deadline(u), err)) {
+    case CLI_AWAITS_BYTES:
         break;
-    case CTL_AWAITS_NOTHING:
+    case CLI_AWAITS_NOTHING:
         if (u->sending)
             return STEP_DONE;
         (void)dc_fail(err, DC_PRECONDITION, 0,
@@ -237,11 +237,11 @@ static enum step try_once(struct upload *u, struct dc_err *err)
                       "name, or delete it",
                       u->awaited.ns, u->awaited.claim);
         return STEP_FAILED;
-    case CTL_AWAITS_FAILED:
+    case CLI_AWAITS_FAILED:
         u->code = u->awaited.failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return STEP_FAILED;
     }
-    if (choose_route(u, err) != 0 || ctl_gateway_get_status(&u->gateway, &reply, err) != 0)
+    if (choose_route(u, err) != 0 || cli_gateway_get_status(&u->gateway, &reply, err) != 0)
         return STEP_FAILED;
     if (reply.status == 200 && reply.filled)
         return STEP_DONE;
@@ -265,7 +265,7 @@ static int send_all(struct upload *u, struct dc_err *err)
                            "nothing has moved for %" PRIu64 " s (--patience); the same command "
                            "goes on where it was",
                            u->s->patience_s);
-        if (ctl_pause(&u->session, AGAIN_MS, err) != 0)
+        if (cli_pause(&u->session, AGAIN_MS, err) != 0)
             return -1;
     }
 }
@@ -285,7 +285,7 @@ static enum copy_exit exit_of(const struct upload *u, const struct dc_err *err)
     case DC_BUSY:
         return COPY_EXIT_TARGET;
     default:
-        return ctl_exit_of(err);
+        return cli_exit_of(err);
     }
 }
 
@@ -296,7 +296,7 @@ static int print_report(const struct upload *u, struct dc_err *err)
     uint64_t sent = u->image.size - u->resumed;
     dc_autofree char *text = NULL;
 
-    if (u->s->output == CTL_OUTPUT_JSON) {
+    if (u->s->output == CLI_OUTPUT_JSON) {
         dc_autojson json_t *j = json_pack(
             "{ss ss sI sI sf ss*}", "namespace", u->awaited.ns, "claim", u->awaited.claim,
             "bytes", (json_int_t)u->image.size, "resumed", (json_int_t)u->resumed, "seconds",
@@ -313,18 +313,18 @@ static int print_report(const struct upload *u, struct dc_err *err)
                         u->resumed > 0 ? dc_size_text(u->resumed, from) : "",
                         u->checksum[0] ? ", " : "", u->checksum);
     }
-    return text ? ctl_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
+    return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
 }
 
 static int run_upload(struct upload *u, struct dc_err *err)
 {
-    const struct ctl_settings *s = u->s;
+    const struct cli_settings *s = u->s;
 
     u->code = COPY_EXIT_SOURCE;
-    if (ctl_upload_file_open(s->file, &u->image, err) != 0)
+    if (cli_upload_file_open(s->file, &u->image, err) != 0)
         return -1;
     u->code = COPY_EXIT_OK;
-    if (ctl_session_open(&u->session, s, err) != 0 ||
+    if (cli_session_open(&u->session, s, err) != 0 ||
         dc_http_new(u->session.loop, &u->gateway.http, err) != 0 || take_checksum(u, err) != 0)
         return -1;
     u->awaited.session = u->gateway.session = &u->session;
@@ -336,7 +336,7 @@ static int run_upload(struct upload *u, struct dc_err *err)
     u->by_forward = s->forward;
     u->begun_ns = u->moved_ns = dc_clock_ns();
     u->progress = (struct dc_fill_progress){0};
-    if (ctl_upload_claim_find(&u->awaited, err) != 0)
+    if (cli_upload_claim_find(&u->awaited, err) != 0)
         return -1;
     copy_display_open(&u->display, u->session.loop, (enum copy_progress)s->progress);
     int rc = send_all(u, err);
@@ -344,14 +344,14 @@ static int run_upload(struct upload *u, struct dc_err *err)
     if (rc != 0)
         return -1;
     u->moved_ns = dc_clock_ns();
-    if (ctl_upload_claim_bound(&u->awaited, get_deadline(u), err) == 0)
+    if (cli_upload_claim_bound(&u->awaited, get_deadline(u), err) == 0)
         return print_report(u, err);
     if (u->awaited.failed)
         u->code = COPY_EXIT_WRONG;
     return -1;
 }
 
-enum copy_exit ctl_upload(const struct ctl_settings *s)
+enum copy_exit cli_upload(const struct cli_settings *s)
 {
     struct upload u = {.s = s, .image.fd = -1};
     struct dc_err err = {0};
@@ -361,17 +361,17 @@ enum copy_exit ctl_upload(const struct ctl_settings *s)
         fprintf(stderr, "decant upload: --forward does not go with --url\n");
         return COPY_EXIT_USAGE;
     }
-    if (s->device_nodes && s->content != CTL_CONTENT_ARCHIVE) {
+    if (s->device_nodes && s->content != CLI_CONTENT_ARCHIVE) {
         fprintf(stderr, "decant upload: --device-nodes is for --content archive\n");
         return COPY_EXIT_USAGE;
     }
     if (run_upload(&u, &err) != 0)
         code = exit_of(&u, &err);
-    ctl_forward_close(u.forward);
+    cli_forward_close(u.forward);
     dc_http_free(u.gateway.http);
-    ctl_upload_claim_done(&u.awaited);
-    ctl_upload_file_close(&u.image);
-    ctl_session_close(&u.session);
+    cli_upload_claim_done(&u.awaited);
+    cli_upload_file_close(&u.image);
+    cli_session_close(&u.session);
     if (err.kind != DC_OK)
         fprintf(stderr, "decant upload: %s\n", err.msg);
     return code;

@@ -14,9 +14,9 @@
 
 /* --- The file: upload_file.c --- */
 
-#define CTL_UPLOAD_MARK 128
+#define CLI_UPLOAD_MARK 128
 
-struct ctl_upload_file {
+struct cli_upload_file {
     const char *path; /* borrowed */
     int fd;
     uint64_t size;
@@ -24,30 +24,30 @@ struct ctl_upload_file {
      * Size, time of change, and a checksum of its first and last bytes: the same text is the same file,
      * so that an upload that another run has begun can be gone on with.
      */
-    char mark[CTL_UPLOAD_MARK];
+    char mark[CLI_UPLOAD_MARK];
 };
 
 /* A file or a block device that has bytes: what can be read again from any place. */
-int ctl_upload_file_open(const char *path, struct ctl_upload_file *ret, struct dc_err *err);
-void ctl_upload_file_close(struct ctl_upload_file *image); /* one of fd -1 is allowed */
+int cli_upload_file_open(const char *path, struct cli_upload_file *ret, struct dc_err *err);
+void cli_upload_file_close(struct cli_upload_file *image); /* one of fd -1 is allowed */
 
 /* At most cap bytes at off; fewer than 1 fails, as a file that has shrunk does. */
-ssize_t ctl_upload_file_read(const struct ctl_upload_file *image, uint64_t off, void *to,
+ssize_t cli_upload_file_read(const struct cli_upload_file *image, uint64_t off, void *to,
                              size_t cap, struct dc_err *err);
 
 /*
  * The checksum of all of it, by the algorithm before the colon of `wanted` ("sha256", "sha256:HEX").
  * step learns how far it is; false ends it with DC_CANCELLED. DC_CORRUPT: not what HEX says.
  */
-int ctl_upload_file_digest(const struct ctl_upload_file *image, const char *wanted,
+int cli_upload_file_digest(const struct cli_upload_file *image, const char *wanted,
                            bool (*step)(void *arg, uint64_t done), void *arg,
                            char ret[DC_DIGEST_TEXT], struct dc_err *err);
 
 /* --- The claim and its Upload: upload_claim.c --- */
 
-struct ctl_upload_claim {
-    struct ctl_session *session;
-    const struct ctl_settings *settings;
+struct cli_upload_claim {
+    struct cli_session *session;
+    const struct cli_settings *settings;
     const char *ns, *claim; /* borrowed */
     const char *checksum;   /* "ALG:HEX" that the Upload has or gets; NULL: whatever it has */
     char *upload, *claim_uid;
@@ -57,35 +57,35 @@ struct ctl_upload_claim {
     char reported[512];     /* what a person was last told it waits for     */
 };
 
-enum ctl_awaits {
-    CTL_AWAITS_BYTES,
-    CTL_AWAITS_NOTHING, /* the claim is filled                             */
-    CTL_AWAITS_FAILED,  /* *err: the claim has failed, or cannot be waited for */
+enum cli_awaits {
+    CLI_AWAITS_BYTES,
+    CLI_AWAITS_NOTHING, /* the claim is filled                             */
+    CLI_AWAITS_FAILED,  /* *err: the claim has failed, or cannot be waited for */
 };
 
 /* Find the claim, or make it where its size was given; and the Upload that it names. */
-int ctl_upload_claim_find(struct ctl_upload_claim *a, struct dc_err *err);
+int cli_upload_claim_find(struct cli_upload_claim *a, struct dc_err *err);
 /*
  * Wait until bytes are awaited, then url, token and ca are there. What it waits for is reported on
  * standard error. Until until_ns, then DC_TIMEOUT.
  */
-enum ctl_awaits ctl_upload_claim_ready(struct ctl_upload_claim *a, uint64_t until_ns,
+enum cli_awaits cli_upload_claim_ready(struct cli_upload_claim *a, uint64_t until_ns,
                                        struct dc_err *err);
 /* Does the Upload say that this file has been begun? And say it. Failing to is ignored. */
-bool ctl_upload_claim_begun(const struct ctl_upload_claim *a, const char *mark);
-void ctl_upload_claim_note(struct ctl_upload_claim *a, const char *mark);
-int ctl_upload_claim_bound(struct ctl_upload_claim *a, uint64_t until_ns, struct dc_err *err);
-void ctl_upload_claim_done(struct ctl_upload_claim *a);
+bool cli_upload_claim_begun(const struct cli_upload_claim *a, const char *mark);
+void cli_upload_claim_note(struct cli_upload_claim *a, const char *mark);
+int cli_upload_claim_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err);
+void cli_upload_claim_done(struct cli_upload_claim *a);
 
 /* The objects that are made. Pure; a new reference, or NULL. */
-json_t *ctl_upload_make_claim(const struct ctl_upload_claim *a);
-json_t *ctl_upload_make_source(const struct ctl_upload_claim *a);
+json_t *cli_upload_make_claim(const struct cli_upload_claim *a);
+json_t *cli_upload_make_source(const struct cli_upload_claim *a);
 
 /* --- decant-gateway: gateway_client.c --- */
 
 /* Strings are borrowed for as long as requests run. */
-struct ctl_gateway {
-    struct ctl_session *session;
+struct cli_gateway {
+    struct cli_session *session;
     struct dc_http *http;
     const char *url;        /* https://HOST/v1/upload/NAMESPACE/NAME          */
     const char *connect_to; /* "127.0.0.1:PORT" of a port-forward; NULL: url's */
@@ -95,7 +95,7 @@ struct ctl_gateway {
 };
 
 /* What it said. */
-struct ctl_gateway_reply {
+struct cli_gateway_reply {
     int status;      /* of HTTP; 0: nothing came, and err says why        */
     char reason[64]; /* "Busy"                                            */
     char message[900];
@@ -104,11 +104,11 @@ struct ctl_gateway_reply {
     struct dc_err err;
 };
 
-int ctl_gateway_get_status(struct ctl_gateway *d, struct ctl_gateway_reply *ret,
+int cli_gateway_get_status(struct cli_gateway *d, struct cli_gateway_reply *ret,
                            struct dc_err *err);
 
-struct ctl_put {
-    const struct ctl_upload_file *image;
+struct cli_put {
+    const struct cli_upload_file *image;
     uint64_t from; /* 0: from the start, over what has come before */
     /* Bytes up to here have been handed to the kernel, or more. */
     void (*sent)(void *arg, uint64_t upto);
@@ -118,8 +118,8 @@ struct ctl_put {
  * Send the rest of it. Both fail with what is wrong on this side (DC_CANCELLED: interrupted); what the
  * gateway said or that nothing came is in *ret.
  */
-int ctl_gateway_put(struct ctl_gateway *d, const struct ctl_put *put,
-                    struct ctl_gateway_reply *ret, struct dc_err *err);
+int cli_gateway_put(struct cli_gateway *d, const struct cli_put *put,
+                    struct cli_gateway_reply *ret, struct dc_err *err);
 
 /* The answer's body, as an object of the gateway's. Pure. */
-void ctl_gateway_reply_parse(const char *body, size_t len, struct ctl_gateway_reply *ret);
+void cli_gateway_reply_parse(const char *body, size_t len, struct cli_gateway_reply *ret);

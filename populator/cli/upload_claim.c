@@ -20,7 +20,7 @@
 #include "kube/plugin.h"
 
 #define POLL_MS 500u
-/* On the Upload: which file has been begun (struct ctl_upload_file, mark). */
+/* On the Upload: which file has been begun (struct cli_upload_file, mark). */
 #define MARK_KEY DC_KUBE_GROUP "/upload-file"
 
 static int no_memory(struct dc_err *err)
@@ -30,12 +30,12 @@ static int no_memory(struct dc_err *err)
 
 /* --- What is made --- */
 
-static bool is_archive(const struct ctl_upload_claim *a)
+static bool is_archive(const struct cli_upload_claim *a)
 {
-    return a->settings->content == CTL_CONTENT_ARCHIVE;
+    return a->settings->content == CLI_CONTENT_ARCHIVE;
 }
 
-json_t *ctl_upload_make_source(const struct ctl_upload_claim *a)
+json_t *cli_upload_make_source(const struct cli_upload_claim *a)
 {
     return json_pack("{ss ss s{ss ss s[{ss ss ss ss}]} s{ss ss* ss*}}", "apiVersion",
                      DC_KUBE_GROUP "/v1alpha1", "kind", "Upload", "metadata", "name", a->upload,
@@ -45,13 +45,13 @@ json_t *ctl_upload_make_source(const struct ctl_upload_claim *a)
                      a->settings->device_nodes ? "create" : NULL, "checksum", a->checksum);
 }
 
-json_t *ctl_upload_make_claim(const struct ctl_upload_claim *a)
+json_t *cli_upload_make_claim(const struct cli_upload_claim *a)
 {
     static const char *const access[] = {"ReadWriteOnce", "ReadWriteMany", "ReadOnlyMany",
                                          "ReadWriteOncePod"};
-    const struct ctl_settings *s = a->settings;
-    bool files = s->volume_mode == CTL_MODE_FILESYSTEM ||
-                 (s->volume_mode == CTL_MODE_AUTO && is_archive(a));
+    const struct cli_settings *s = a->settings;
+    bool files = s->volume_mode == CLI_MODE_FILESYSTEM ||
+                 (s->volume_mode == CLI_MODE_AUTO && is_archive(a));
     char size[24];
 
     (void)snprintf(size, sizeof size, "%" PRIu64, s->size);
@@ -65,16 +65,16 @@ json_t *ctl_upload_make_claim(const struct ctl_upload_claim *a)
 
 /* --- One request --- */
 
-static enum dc_kube_answer get_object(struct ctl_upload_claim *a, enum dc_kube_kind kind,
+static enum dc_kube_answer get_object(struct cli_upload_claim *a, enum dc_kube_kind kind,
                                       const char *name, json_t **ret, struct dc_err *err)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_GET,
                                             .ref = {kind, a->ns, name, NULL}};
 
-    return ctl_ask_one(a->session, &request, ret, err);
+    return cli_ask_one(a->session, &request, ret, err);
 }
 
-static int create_object(struct ctl_upload_claim *a, enum dc_kube_kind kind, json_t *object,
+static int create_object(struct cli_upload_claim *a, enum dc_kube_kind kind, json_t *object,
                          json_t **ret, struct dc_err *err)
 {
     dc_autojson json_t *body = object;
@@ -83,12 +83,12 @@ static int create_object(struct ctl_upload_claim *a, enum dc_kube_kind kind, jso
 
     if (!body)
         return no_memory(err);
-    return ctl_ask_one(a->session, &request, ret, err) == DC_KUBE_DONE ? 0 : -1;
+    return cli_ask_one(a->session, &request, ret, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
 /* --- Found or made --- */
 
-static int check_claim(const struct ctl_upload_claim *a, const json_t *claim,
+static int check_claim(const struct cli_upload_claim *a, const json_t *claim,
                        struct dc_err *err)
 {
     const char *group = dc_json_text_or_empty(claim, "spec.dataSourceRef.apiGroup");
@@ -104,7 +104,7 @@ static int check_claim(const struct ctl_upload_claim *a, const json_t *claim,
     return 0;
 }
 
-static int take_claim(struct ctl_upload_claim *a, json_t **ret, struct dc_err *err)
+static int take_claim(struct cli_upload_claim *a, json_t **ret, struct dc_err *err)
 {
     enum dc_kube_answer got = get_object(a, DC_KUBE_PVC, a->claim, ret, err);
 
@@ -116,11 +116,11 @@ static int take_claim(struct ctl_upload_claim *a, json_t **ret, struct dc_err *e
     a->upload = strdup(a->claim);
     if (!a->upload)
         return no_memory(err);
-    return create_object(a, DC_KUBE_PVC, ctl_upload_make_claim(a), ret, err);
+    return create_object(a, DC_KUBE_PVC, cli_upload_make_claim(a), ret, err);
 }
 
 /* What it must be is what was asked for: it was fixed when the claim was begun. */
-static int check_upload(const struct ctl_upload_claim *a, const json_t *upload,
+static int check_upload(const struct cli_upload_claim *a, const json_t *upload,
                         struct dc_err *err)
 {
     const char *has = dc_json_text_or_empty(upload, "spec.checksum");
@@ -134,17 +134,17 @@ static int check_upload(const struct ctl_upload_claim *a, const json_t *upload,
     return 0;
 }
 
-static int take_upload(struct ctl_upload_claim *a, struct dc_err *err)
+static int take_upload(struct cli_upload_claim *a, struct dc_err *err)
 {
     enum dc_kube_answer got = get_object(a, DC_KUBE_UPLOAD, a->upload, &a->observed, err);
 
     if (got != DC_KUBE_NOT_FOUND)
         return got == DC_KUBE_DONE ? check_upload(a, a->observed, err) : -1;
     dc_err_clear(err);
-    return create_object(a, DC_KUBE_UPLOAD, ctl_upload_make_source(a), &a->observed, err);
+    return create_object(a, DC_KUBE_UPLOAD, cli_upload_make_source(a), &a->observed, err);
 }
 
-int ctl_upload_claim_find(struct ctl_upload_claim *a, struct dc_err *err)
+int cli_upload_claim_find(struct cli_upload_claim *a, struct dc_err *err)
 {
     dc_autojson json_t *claim = NULL;
 
@@ -160,18 +160,18 @@ int ctl_upload_claim_find(struct ctl_upload_claim *a, struct dc_err *err)
 
 /* --- Ready --- */
 
-static void print_waiting(struct ctl_upload_claim *a, const char *what)
+static void print_waiting(struct cli_upload_claim *a, const char *what)
 {
     dc_autobuf struct dc_buf clean = DC_BUF(sizeof a->reported);
 
     if (!what[0] || strncmp(a->reported, what, sizeof a->reported - 1) == 0)
         return;
     (void)snprintf(a->reported, sizeof a->reported, "%s", what);
-    ctl_text_clean(&clean, a->reported);
+    cli_text_clean(&clean, a->reported);
     fprintf(stderr, "decant upload: waiting: %s\n", clean.data ? clean.data : "");
 }
 
-static void forget_token(struct ctl_upload_claim *a)
+static void forget_token(struct cli_upload_claim *a)
 {
     dc_secret_free(&a->token);
     free(a->url);
@@ -188,7 +188,7 @@ static int decode_member(const json_t *data, const char *key, char **ret, struct
 }
 
 /* The Secret's, or one's own where one may not read it. */
-static int take_token(struct ctl_upload_claim *a, const char *secret, struct dc_err *err)
+static int take_token(struct cli_upload_claim *a, const char *secret, struct dc_err *err)
 {
     const struct dc_kube_config *own = dc_kube_plugin_credentials(&a->session->config);
     dc_autojson json_t *found = NULL;
@@ -210,25 +210,25 @@ static int take_token(struct ctl_upload_claim *a, const char *secret, struct dc_
     return 0;
 }
 
-static int check_filled(struct ctl_upload_claim *a, const json_t *claim, struct dc_err *err)
+static int check_filled(struct cli_upload_claim *a, const json_t *claim, struct dc_err *err)
 {
-    a->failed = ctl_check_filled(a->session, claim, err) != 0;
+    a->failed = cli_check_filled(a->session, claim, err) != 0;
     return a->failed ? -1 : 0;
 }
 
 /* BYTES: take it; NOTHING: filled; FAILED with *err clear: not yet. */
-static enum ctl_awaits judge_state(struct ctl_upload_claim *a, const json_t *claim,
+static enum cli_awaits judge_state(struct cli_upload_claim *a, const json_t *claim,
                                    const json_t *population, struct dc_err *err)
 {
     const json_t *ready =
         dc_json_find(dc_json_at(a->observed, "status.conditions"), "type", "Ready");
     const char *reason = dc_json_text_or_empty(ready, "reason");
-    struct ctl_claim c;
+    struct cli_claim c;
 
     if (dc_json_text_is(claim, "status.phase", "Bound"))
-        return check_filled(a, claim, err) == 0 ? CTL_AWAITS_NOTHING : CTL_AWAITS_FAILED;
+        return check_filled(a, claim, err) == 0 ? CLI_AWAITS_NOTHING : CLI_AWAITS_FAILED;
     if (strcmp(reason, "Filled") == 0)
-        return CTL_AWAITS_NOTHING;
+        return CLI_AWAITS_NOTHING;
     if (dc_json_text_is(ready, "status", "True")) {
         const char *url = a->settings->url ? a->settings->url
                                            : dc_json_text_or_empty(a->observed, "status.url");
@@ -240,11 +240,11 @@ static enum ctl_awaits judge_state(struct ctl_upload_claim *a, const json_t *cla
         else if (take_token(a, dc_json_text_or_empty(a->observed, "status.tokenSecret"), err) ==
                      0 &&
                  a->token)
-            return CTL_AWAITS_BYTES;
-        return CTL_AWAITS_FAILED;
+            return CLI_AWAITS_BYTES;
+        return CLI_AWAITS_FAILED;
     }
-    bool shown = ctl_claim_read(claim, population, dc_clock_wall_ms(), &c);
-    a->failed = shown && ctl_claim_failed(&c);
+    bool shown = cli_claim_read(claim, population, dc_clock_wall_ms(), &c);
+    a->failed = shown && cli_claim_failed(&c);
     if (a->failed)
         (void)dc_fail(err, DC_PRECONDITION, 0, "claim %s/%s has failed: %s: %s", a->ns,
                       a->claim, c.reason, c.message);
@@ -255,22 +255,22 @@ static enum ctl_awaits judge_state(struct ctl_upload_claim *a, const json_t *cla
                              ? dc_json_text_or_empty(ready, "message")
                          : shown ? c.message
                                  : "");
-    return CTL_AWAITS_FAILED;
+    return CLI_AWAITS_FAILED;
 }
 
 enum { UPLOAD, CLAIM, POPULATION, READS };
 
-static enum ctl_awaits read_state(struct ctl_upload_claim *a, struct dc_err *err)
+static enum cli_awaits read_state(struct cli_upload_claim *a, struct dc_err *err)
 {
-    struct ctl_question q[READS] = {
+    struct cli_question q[READS] = {
         {.request = {.ref = {DC_KUBE_UPLOAD, a->ns, a->upload, NULL}}},
         {.request = {.ref = {DC_KUBE_PVC, a->ns, a->claim, NULL}}},
         {.request = {.ref = {DC_KUBE_POPULATION, a->ns, a->claim, NULL}}},
     };
-    enum ctl_awaits got = CTL_AWAITS_FAILED;
+    enum cli_awaits got = CLI_AWAITS_FAILED;
 
     forget_token(a);
-    ctl_ask(a->session, q, READS);
+    cli_ask(a->session, q, READS);
     /* An API server that starts again is waited for. */
     for (size_t i = 0; i < READS && err->kind == DC_OK; i++)
         if (q[i].answer != DC_KUBE_DONE && q[i].answer != DC_KUBE_UNKNOWN && i != POPULATION)
@@ -287,17 +287,17 @@ static enum ctl_awaits read_state(struct ctl_upload_claim *a, struct dc_err *err
                       q[UPLOAD].answer != DC_KUBE_DONE ? q[UPLOAD].err.msg : q[CLAIM].err.msg);
     }
     for (size_t i = 0; i < READS; i++)
-        ctl_question_done(&q[i]);
+        cli_question_done(&q[i]);
     return got;
 }
 
-enum ctl_awaits ctl_upload_claim_ready(struct ctl_upload_claim *a, uint64_t until_ns,
+enum cli_awaits cli_upload_claim_ready(struct cli_upload_claim *a, uint64_t until_ns,
                                        struct dc_err *err)
 {
     for (;;) {
-        enum ctl_awaits got = read_state(a, err);
+        enum cli_awaits got = read_state(a, err);
 
-        if (got != CTL_AWAITS_FAILED || err->kind != DC_OK)
+        if (got != CLI_AWAITS_FAILED || err->kind != DC_OK)
             return got;
         if (dc_clock_ns() >= until_ns) {
             (void)dc_fail(err, DC_TIMEOUT, 0,
@@ -305,23 +305,23 @@ enum ctl_awaits ctl_upload_claim_ready(struct ctl_upload_claim *a, uint64_t unti
                           " s (--patience): %s",
                           a->ns, a->claim, a->settings->patience_s,
                           a->reported[0] ? a->reported : "`decant doctor` may say why");
-            return CTL_AWAITS_FAILED;
+            return CLI_AWAITS_FAILED;
         }
-        if (ctl_pause(a->session, POLL_MS, err) != 0)
-            return CTL_AWAITS_FAILED;
+        if (cli_pause(a->session, POLL_MS, err) != 0)
+            return CLI_AWAITS_FAILED;
     }
 }
 
 /* --- The note --- */
 
-bool ctl_upload_claim_begun(const struct ctl_upload_claim *a, const char *mark)
+bool cli_upload_claim_begun(const struct cli_upload_claim *a, const char *mark)
 {
     const char *has = a->observed ? dc_json_annotation(a->observed, MARK_KEY) : NULL;
 
     return has && strcmp(has, mark) == 0;
 }
 
-void ctl_upload_claim_note(struct ctl_upload_claim *a, const char *mark)
+void cli_upload_claim_note(struct cli_upload_claim *a, const char *mark)
 {
     dc_autojson json_t *body =
         json_pack("{s{s{ss}}}", "metadata", "annotations", MARK_KEY, mark);
@@ -332,12 +332,12 @@ void ctl_upload_claim_note(struct ctl_upload_claim *a, const char *mark)
     struct dc_err ignored = {0}; /* then another run starts over */
 
     if (body)
-        (void)ctl_ask_one(a->session, &request, &after, &ignored);
+        (void)cli_ask_one(a->session, &request, &after, &ignored);
 }
 
 /* --- Bound --- */
 
-int ctl_upload_claim_bound(struct ctl_upload_claim *a, uint64_t until_ns, struct dc_err *err)
+int cli_upload_claim_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err)
 {
     for (;;) {
         dc_autojson json_t *claim = NULL;
@@ -354,12 +354,12 @@ int ctl_upload_claim_bound(struct ctl_upload_claim *a, uint64_t until_ns, struct
                 "claim %s/%s has its data and is not Bound yet; kubectl describe pvc "
                 "%s says what it waits for",
                 a->ns, a->claim, a->claim);
-        if (ctl_pause(a->session, POLL_MS, err) != 0)
+        if (cli_pause(a->session, POLL_MS, err) != 0)
             return -1;
     }
 }
 
-void ctl_upload_claim_done(struct ctl_upload_claim *a)
+void cli_upload_claim_done(struct cli_upload_claim *a)
 {
     forget_token(a);
     free(a->upload);

@@ -34,7 +34,7 @@ static int size_of(int fd, const struct stat *st, uint64_t *ret, struct dc_err *
                    "was cut; send a pipe with curl -T -, as `kubectl describe upload` says");
 }
 
-static int hash_edges(struct ctl_upload_file *i, const struct stat *st, struct dc_err *err)
+static int hash_edges(struct cli_upload_file *i, const struct stat *st, struct dc_err *err)
 {
     dc_autofree char *edges = malloc((size_t)2 * EDGE_BYTES);
     size_t part = (size_t)DC_MIN(i->size, EDGE_BYTES);
@@ -45,7 +45,7 @@ static int hash_edges(struct ctl_upload_file *i, const struct stat *st, struct d
     for (size_t done = 0; done < 2 * part;) {
         uint64_t off = done < part ? done : i->size - part + (done - part);
         size_t left = done < part ? part - done : 2 * part - done;
-        ssize_t n = ctl_upload_file_read(i, off, edges + done, left, err);
+        ssize_t n = cli_upload_file_read(i, off, edges + done, left, err);
 
         if (n < 0)
             return -1;
@@ -58,9 +58,9 @@ static int hash_edges(struct ctl_upload_file *i, const struct stat *st, struct d
     return 0;
 }
 
-int ctl_upload_file_open(const char *path, struct ctl_upload_file *ret, struct dc_err *err)
+int cli_upload_file_open(const char *path, struct cli_upload_file *ret, struct dc_err *err)
 {
-    struct ctl_upload_file i = {.path = path,
+    struct cli_upload_file i = {.path = path,
                                 .fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
     struct stat st;
 
@@ -71,20 +71,20 @@ int ctl_upload_file_open(const char *path, struct ctl_upload_file *ret, struct d
     else if (size_of(i.fd, &st, &i.size, err) == 0 && i.size == 0)
         (void)dc_fail(err, DC_UNSUPPORTED, 0, "it is empty");
     if (err->kind != DC_OK || hash_edges(&i, &st, err) != 0) {
-        ctl_upload_file_close(&i);
+        cli_upload_file_close(&i);
         return dc_wrap(err, "%s", path);
     }
     *ret = i;
     return 0;
 }
 
-void ctl_upload_file_close(struct ctl_upload_file *i)
+void cli_upload_file_close(struct cli_upload_file *i)
 {
     dc_close_at(&i->fd);
     i->fd = -1;
 }
 
-ssize_t ctl_upload_file_read(const struct ctl_upload_file *i, uint64_t off, void *to,
+ssize_t cli_upload_file_read(const struct cli_upload_file *i, uint64_t off, void *to,
                              size_t cap, struct dc_err *err)
 {
     ssize_t n;
@@ -101,7 +101,7 @@ ssize_t ctl_upload_file_read(const struct ctl_upload_file *i, uint64_t off, void
     return n;
 }
 
-static int digest_all(const struct ctl_upload_file *i, struct dc_digest *d,
+static int digest_all(const struct cli_upload_file *i, struct dc_digest *d,
                       bool (*step)(void *arg, uint64_t done), void *arg, struct dc_err *err)
 {
     dc_autofree char *part = malloc(PART_BYTES);
@@ -110,7 +110,7 @@ static int digest_all(const struct ctl_upload_file *i, struct dc_digest *d,
         return dc_fail(err, DC_NO_MEMORY, 0, "checksum");
     for (uint64_t off = 0; off < i->size;) {
         uint64_t left = i->size - off;
-        ssize_t n = ctl_upload_file_read(i, off, part, (size_t)DC_MIN(left, PART_BYTES), err);
+        ssize_t n = cli_upload_file_read(i, off, part, (size_t)DC_MIN(left, PART_BYTES), err);
 
         if (n < 0 || dc_digest_add(d, part, (size_t)n, err) != 0)
             return -1;
@@ -121,7 +121,7 @@ static int digest_all(const struct ctl_upload_file *i, struct dc_digest *d,
     return 0;
 }
 
-int ctl_upload_file_digest(const struct ctl_upload_file *i, const char *wanted,
+int cli_upload_file_digest(const struct cli_upload_file *i, const char *wanted,
                            bool (*step)(void *arg, uint64_t done), void *arg,
                            char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {

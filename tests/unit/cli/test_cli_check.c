@@ -80,74 +80,74 @@ static json_t *secret(const char *cn, const struct authority *signer,
                      coded("tls.crt"), "tls.key", coded("tls.key"));
 }
 
-static void put(struct ctl_question *q, json_t *body)
+static void put(struct cli_question *q, json_t *body)
 {
     json_decref(q->body);
-    *q = (struct ctl_question){.answer = DC_KUBE_DONE, .body = body};
+    *q = (struct cli_question){.answer = DC_KUBE_DONE, .body = body};
 }
 
-static void take(struct ctl_question *q, enum dc_kube_answer answer, enum dc_err_kind kind)
+static void take(struct cli_question *q, enum dc_kube_answer answer, enum dc_err_kind kind)
 {
     json_decref(q->body);
-    *q = (struct ctl_question){.answer = answer};
+    *q = (struct cli_question){.answer = answer};
     (void)dc_fail(&q->err, kind, 0, "the server's word");
 }
 
-static void rights_put(struct ctl_observation *s)
+static void rights_put(struct cli_observation *s)
 {
     struct dc_err err = {0};
 
-    assert_int_equal(ctl_rights_read(s->ns, s->volumes_ns, &s->rights, &err), 0);
+    assert_int_equal(cli_rights_read(s->ns, s->volumes_ns, &s->rights, &err), 0);
     s->right = calloc(s->rights.n, sizeof *s->right);
     for (size_t i = 0; i < s->rights.n; i++)
         put(&s->right[i],
             json_pack("{s{sb}}", "status", "allowed", (int)s->rights.right[i].needed));
 }
 
-static void begin(struct ctl_observation *s)
+static void begin(struct cli_observation *s)
 {
-    *s = (struct ctl_observation){.ns = "decant-system",
+    *s = (struct cli_observation){.ns = "decant-system",
                                   .volumes_ns = "decant-volumes",
                                   .now_ms = dc_clock_wall_ms(),
                                   .patience_s = 300};
-    put(&s->object[CTL_CRD_IMPORTS], crd("status", "size"));
-    put(&s->object[CTL_CRD_CLONES], crd("spec", "x"));
-    put(&s->object[CTL_CRD_UPLOADS], crd("spec", "x"));
-    put(&s->object[CTL_CRD_POPULATIONS], crd("status", "bytesDone"));
-    put(&s->object[CTL_NS_SYSTEM], json_object());
-    put(&s->object[CTL_NS_VOLUMES], json_object());
-    put(&s->object[CTL_LEASE], lease("pod-1", 2000));
-    put(&s->object[CTL_DEPLOYMENT],
+    put(&s->object[CLI_CRD_IMPORTS], crd("status", "size"));
+    put(&s->object[CLI_CRD_CLONES], crd("spec", "x"));
+    put(&s->object[CLI_CRD_UPLOADS], crd("spec", "x"));
+    put(&s->object[CLI_CRD_POPULATIONS], crd("status", "bytesDone"));
+    put(&s->object[CLI_NS_SYSTEM], json_object());
+    put(&s->object[CLI_NS_VOLUMES], json_object());
+    put(&s->object[CLI_LEASE], lease("pod-1", 2000));
+    put(&s->object[CLI_DEPLOYMENT],
         from("{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":["
              "\"--direct-driver=a.example\",\"--direct-driver\",\"b.example\"]}]}}}}"));
-    put(&s->object[CTL_SECRET_CONTROLLER],
+    put(&s->object[CLI_SECRET_CONTROLLER],
         secret("decant-controller", ours, ours, 86400 * 300 + 600));
-    put(&s->object[CTL_SECRET_NODE], secret("decant-node", ours, ours, 86400 * 300 + 600));
-    put(&s->object[CTL_SECRET_GATEWAY],
+    put(&s->object[CLI_SECRET_NODE], secret("decant-node", ours, ours, 86400 * 300 + 600));
+    put(&s->object[CLI_SECRET_GATEWAY],
         secret("decant-gateway", ours, ours, 86400 * 300 + 600));
-    put(&s->list[CTL_PODS], from("[" POD("c-1", "decant-controller", "node-1", "True") "," POD(
+    put(&s->list[CLI_PODS], from("[" POD("c-1", "decant-controller", "node-1", "True") "," POD(
                                 "n-1", "decant-node", "node-1", "True") "]"));
-    put(&s->list[CTL_NODES], from("[" NODE("node-1", "True") "]"));
-    put(&s->list[CTL_CLASSES],
+    put(&s->list[CLI_NODES], from("[" NODE("node-1", "True") "]"));
+    put(&s->list[CLI_CLASSES],
         from("[{\"metadata\":{\"name\":\"fast\"},\"provisioner\":\"a.example\"},"
              "{\"metadata\":{\"name\":\"slow\"},\"provisioner\":\"b.example\"}]"));
-    put(&s->list[CTL_DRIVERS], from("[{\"metadata\":{\"name\":\"a.example\"}},"
+    put(&s->list[CLI_DRIVERS], from("[{\"metadata\":{\"name\":\"a.example\"}},"
                                     "{\"metadata\":{\"name\":\"b.example\"}}]"));
-    put(&s->list[CTL_CLAIMS], json_array());
-    put(&s->list[CTL_POPULATIONS], json_array());
+    put(&s->list[CLI_CLAIMS], json_array());
+    put(&s->list[CLI_POPULATIONS], json_array());
     rights_put(s);
 }
 
-static void end(struct ctl_observation *s)
+static void end(struct cli_observation *s)
 {
-    for (size_t i = 0; i < CTL_OBJECTS; i++)
-        ctl_question_done(&s->object[i]);
-    for (size_t i = 0; i < CTL_LISTS; i++)
-        ctl_question_done(&s->list[i]);
+    for (size_t i = 0; i < CLI_OBJECTS; i++)
+        cli_question_done(&s->object[i]);
+    for (size_t i = 0; i < CLI_LISTS; i++)
+        cli_question_done(&s->list[i]);
     for (size_t i = 0; i < s->rights.n; i++)
-        ctl_question_done(&s->right[i]);
+        cli_question_done(&s->right[i]);
     free(s->right);
-    ctl_rights_done(&s->rights);
+    cli_rights_done(&s->rights);
 }
 
 /* --- What may be wrong, and what is then said --- */
@@ -175,10 +175,10 @@ static json_t *claims_of(const char *status, int64_t age_s, bool as_population)
     "\"ChecksumMismatch\","                                                     \
     "\"message\":\"other bytes\"}]}"
 
-static void put_claim(struct ctl_observation *s, const char *status, int64_t age_s)
+static void put_claim(struct cli_observation *s, const char *status, int64_t age_s)
 {
-    put(&s->list[CTL_CLAIMS], claims_of(NULL, age_s, false));
-    put(&s->list[CTL_POPULATIONS], status ? claims_of(status, age_s, true) : json_array());
+    put(&s->list[CLI_CLAIMS], claims_of(NULL, age_s, false));
+    put(&s->list[CLI_POPULATIONS], status ? claims_of(status, age_s, true) : json_array());
 }
 
 enum fault {
@@ -219,26 +219,26 @@ enum fault {
     FAULTS,
 };
 
-static void break_api(struct ctl_observation *s, enum fault what)
+static void break_api(struct cli_observation *s, enum fault what)
 {
     switch ((int)what) {
     case CRD_MISSING:
-        take(&s->object[CTL_CRD_CLONES], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        take(&s->object[CLI_CRD_CLONES], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case CRD_OLD:
-        put(&s->object[CTL_CRD_IMPORTS], crd("status", "format"));
+        put(&s->object[CLI_CRD_IMPORTS], crd("status", "format"));
         break;
     case CRD_UNSERVED:
-        put(&s->object[CTL_CRD_UPLOADS], from("{\"spec\":{\"versions\":[{\"name\":\"v1\"}]}}"));
+        put(&s->object[CLI_CRD_UPLOADS], from("{\"spec\":{\"versions\":[{\"name\":\"v1\"}]}}"));
         break;
     case CRD_NOT_ESTABLISHED:
-        (void)json_object_del(s->object[CTL_CRD_CLONES].body, "status");
+        (void)json_object_del(s->object[CLI_CRD_CLONES].body, "status");
         break;
     case NS_MISSING:
-        take(&s->object[CTL_NS_VOLUMES], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        take(&s->object[CLI_NS_VOLUMES], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case NS_GOING:
-        put(&s->object[CTL_NS_SYSTEM], from("{\"metadata\":{\"deletionTimestamp\":\"now\"}}"));
+        put(&s->object[CLI_NS_SYSTEM], from("{\"metadata\":{\"deletionTimestamp\":\"now\"}}"));
         break;
     case RIGHT_MISSING:
         put(&s->right[0], from("{\"status\":{\"allowed\":false}}"));
@@ -251,93 +251,93 @@ static void break_api(struct ctl_observation *s, enum fault what)
             take(&s->right[i], DC_KUBE_DENIED, DC_DENIED);
         break;
     case SERVER_SAYS_500:
-        take(&s->object[CTL_CRD_CLONES], DC_KUBE_UNKNOWN, DC_UNAVAILABLE);
+        take(&s->object[CLI_CRD_CLONES], DC_KUBE_UNKNOWN, DC_UNAVAILABLE);
         break;
     }
 }
 
-static void break_running(struct ctl_observation *s, enum fault what)
+static void break_running(struct cli_observation *s, enum fault what)
 {
     switch ((int)what) {
     case LEASE_MISSING:
-        take(&s->object[CTL_LEASE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        take(&s->object[CLI_LEASE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case LEASE_OLD:
-        put(&s->object[CTL_LEASE], lease("pod-1", 630000));
+        put(&s->object[CLI_LEASE], lease("pod-1", 630000));
         break;
     case LEASE_FREE:
-        put(&s->object[CTL_LEASE], lease("", 1000));
+        put(&s->object[CLI_LEASE], lease("", 1000));
         break;
     case POD_BROKEN:
-        put(&s->object[CTL_LEASE], lease("", 1000));
-        put(&s->list[CTL_PODS],
+        put(&s->object[CLI_LEASE], lease("", 1000));
+        put(&s->list[CLI_PODS],
             from("[{\"metadata\":{\"name\":\"c-1\",\"labels\":{\"app.kubernetes.io/name\":"
                  "\"decant-controller\"}},\"status\":{\"phase\":\"Pending\","
                  "\"containerStatuses\":[{"
                  "\"state\":{\"waiting\":{\"reason\":\"ImagePullBackOff\"}}}]}}]"));
         break;
     case NO_PODS:
-        put(&s->object[CTL_LEASE], lease("", 1000));
-        put(&s->list[CTL_PODS], json_array());
+        put(&s->object[CLI_LEASE], lease("", 1000));
+        put(&s->list[CLI_PODS], json_array());
         break;
     case AGENT_MISSING:
-        put(&s->list[CTL_NODES],
+        put(&s->list[CLI_NODES],
             from("[" NODE("node-1", "True") "," NODE("node-2", "True") "]"));
         break;
     case AGENT_BROKEN:
-        put(&s->list[CTL_PODS], from("[" POD("n-1", "decant-node", "node-1", "False") "]"));
+        put(&s->list[CLI_PODS], from("[" POD("n-1", "decant-node", "node-1", "False") "]"));
         break;
     case NODE_DOWN:
-        put(&s->list[CTL_NODES],
+        put(&s->list[CLI_NODES],
             from("[" NODE("node-1", "True") "," NODE("node-2", "Unknown") "]"));
         break;
     case NODES_HIDDEN:
-        take(&s->list[CTL_NODES], DC_KUBE_DENIED, DC_DENIED);
+        take(&s->list[CLI_NODES], DC_KUBE_DENIED, DC_DENIED);
         break;
     }
 }
 
-static void break_tls(struct ctl_observation *s, enum fault what)
+static void break_tls(struct cli_observation *s, enum fault what)
 {
     switch ((int)what) {
     case SECRET_MISSING:
-        take(&s->object[CTL_SECRET_NODE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        take(&s->object[CLI_SECRET_NODE], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case SECRET_SHORT:
-        put(&s->object[CTL_SECRET_NODE], from("{\"data\":{\"ca.crt\":\"\",\"tls.crt\":\"\"}}"));
+        put(&s->object[CLI_SECRET_NODE], from("{\"data\":{\"ca.crt\":\"\",\"tls.crt\":\"\"}}"));
         break;
     case SECRET_NO_CERT:
-        put(&s->object[CTL_SECRET_NODE],
+        put(&s->object[CLI_SECRET_NODE],
             from("{\"data\":{\"ca.crt\":\"\",\"tls.crt\":\"eA==\",\"tls.key\":\"\"}}"));
         break;
     case CERT_OVER:
-        put(&s->object[CTL_SECRET_NODE], secret("decant-node", ours, ours, -60));
+        put(&s->object[CLI_SECRET_NODE], secret("decant-node", ours, ours, -60));
         break;
     case CERT_SOON:
-        put(&s->object[CTL_SECRET_NODE], secret("decant-node", ours, ours, 86400 * 5 + 60));
+        put(&s->object[CLI_SECRET_NODE], secret("decant-node", ours, ours, 86400 * 5 + 60));
         break;
     case CERT_FOREIGN:
-        put(&s->object[CTL_SECRET_NODE], secret("decant-node", other, other, 86400 * 300));
+        put(&s->object[CLI_SECRET_NODE], secret("decant-node", other, other, 86400 * 300));
         break;
     }
 }
 
-static void break_storage(struct ctl_observation *s, enum fault what)
+static void break_storage(struct cli_observation *s, enum fault what)
 {
     switch ((int)what) {
     case NO_CSIDRIVER:
-        put(&s->list[CTL_DRIVERS], from("[{\"metadata\":{\"name\":\"a.example\"}}]"));
+        put(&s->list[CLI_DRIVERS], from("[{\"metadata\":{\"name\":\"a.example\"}}]"));
         break;
     case NOT_DIRECT:
-        put(&s->object[CTL_DEPLOYMENT],
+        put(&s->object[CLI_DEPLOYMENT],
             from("{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"args\":["
                  "\"--direct-driver=a.example\",\"b.example\"]}]}}}}"));
         break;
     case NO_CLASS:
-        put(&s->list[CTL_CLASSES], json_array());
+        put(&s->list[CLI_CLASSES], json_array());
         break;
     case NO_DEPLOYMENT:
-        take(&s->object[CTL_DEPLOYMENT], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        take(&s->object[CLI_DEPLOYMENT], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
         break;
     case CLAIM_WAITS:
         put_claim(s, IS_WAITING, 930);
@@ -356,72 +356,72 @@ static void break_storage(struct ctl_observation *s, enum fault what)
 
 static const struct {
     enum fault fault;
-    enum ctl_level level;
+    enum cli_level level;
     size_t wrong; /* findings in all */
     const char *topic, *says;
 } cases[] = {
-    {NOTHING, CTL_OK, 0, "controller", "pod-1 leads"},
-    {NOTHING, CTL_OK, 0, "crds", "serve v1alpha1"},
-    {NOTHING, CTL_OK, 0, "namespaces", "decant-system and decant-volumes"},
-    {NOTHING, CTL_OK, 0, "rights", "have what they need"},
-    {NOTHING, CTL_OK, 0, "agents", "1 of 1"},
-    {NOTHING, CTL_OK, 0, "tls",
+    {NOTHING, CLI_OK, 0, "controller", "pod-1 leads"},
+    {NOTHING, CLI_OK, 0, "crds", "serve v1alpha1"},
+    {NOTHING, CLI_OK, 0, "namespaces", "decant-system and decant-volumes"},
+    {NOTHING, CLI_OK, 0, "rights", "have what they need"},
+    {NOTHING, CLI_OK, 0, "agents", "1 of 1"},
+    {NOTHING, CLI_OK, 0, "tls",
      "of decant-node in Secret decant-node-tls is good for 300 days"},
-    {NOTHING, CTL_OK, 0, "drivers", "class slow: driver b.example"},
-    {NOTHING, CTL_OK, 0, "claims", "none of 0"},
-    {CRD_MISSING, CTL_WRONG, 1, "crds", "clones.populator.cdi.kubevirt.io is not there"},
-    {CRD_OLD, CTL_WRONG, 1, "crds", "imports.populator.cdi.kubevirt.io is of another version"},
-    {CRD_UNSERVED, CTL_WRONG, 1, "crds", "does not serve v1alpha1"},
-    {CRD_NOT_ESTABLISHED, CTL_WRONG, 1, "crds", "not established"},
-    {SERVER_SAYS_500, CTL_WRONG, 1, "crds", "cannot be looked at: the server's word"},
-    {NS_MISSING, CTL_WRONG, 1, "namespaces", "namespace decant-volumes is not there"},
-    {NS_GOING, CTL_WRONG, 1, "namespaces", "decant-system is being deleted"},
-    {RIGHT_MISSING, CTL_WRONG, 1, "rights",
+    {NOTHING, CLI_OK, 0, "drivers", "class slow: driver b.example"},
+    {NOTHING, CLI_OK, 0, "claims", "none of 0"},
+    {CRD_MISSING, CLI_WRONG, 1, "crds", "clones.populator.cdi.kubevirt.io is not there"},
+    {CRD_OLD, CLI_WRONG, 1, "crds", "imports.populator.cdi.kubevirt.io is of another version"},
+    {CRD_UNSERVED, CLI_WRONG, 1, "crds", "does not serve v1alpha1"},
+    {CRD_NOT_ESTABLISHED, CLI_WRONG, 1, "crds", "not established"},
+    {SERVER_SAYS_500, CLI_WRONG, 1, "crds", "cannot be looked at: the server's word"},
+    {NS_MISSING, CLI_WRONG, 1, "namespaces", "namespace decant-volumes is not there"},
+    {NS_GOING, CLI_WRONG, 1, "namespaces", "decant-system is being deleted"},
+    {RIGHT_MISSING, CLI_WRONG, 1, "rights",
      "decant-system/decant-controller may not get persistentvolumeclaims"},
-    {RIGHT_TOO_MUCH, CTL_NOTE, 0, "rights", "decant-system/decant-node may list pods"},
-    {RIGHTS_HIDDEN, CTL_SKIPPED, 0, "rights", "you may not look"},
-    {LEASE_MISSING, CTL_WRONG, 1, "controller",
+    {RIGHT_TOO_MUCH, CLI_NOTE, 0, "rights", "decant-system/decant-node may list pods"},
+    {RIGHTS_HIDDEN, CLI_SKIPPED, 0, "rights", "you may not look"},
+    {LEASE_MISSING, CLI_WRONG, 1, "controller",
      "Lease decant-system/decant-controller is not there"},
-    {LEASE_OLD, CTL_WRONG, 1, "controller", "pod-1 has last renewed the Lease 10 min ago"},
-    {LEASE_FREE, CTL_WRONG, 1, "controller", "no holder"},
-    {POD_BROKEN, CTL_WRONG, 4, "controller", "pod c-1 is not ready: ImagePullBackOff"},
-    {NO_PODS, CTL_NOTE, 3, "controller", "no pods of decant-controller"},
-    {AGENT_MISSING, CTL_WRONG, 1, "agents", "node node-2 has no agent"},
-    {AGENT_BROKEN, CTL_WRONG, 2, "agents", "pod n-1 is not ready"},
-    {AGENT_BROKEN, CTL_WRONG, 2, "agents", "no agent is ready"},
-    {NODE_DOWN, CTL_NOTE, 0, "agents", "1 of 2 nodes are not Ready"},
-    {NODES_HIDDEN, CTL_SKIPPED, 0, "agents", "nodes: you may not look"},
-    {SECRET_MISSING, CTL_WRONG, 1, "tls", "Secret decant-system/decant-node-tls is not there"},
-    {SECRET_SHORT, CTL_WRONG, 1, "tls", "no key tls.key"},
-    {SECRET_NO_CERT, CTL_WRONG, 1, "tls", "is no certificate"},
-    {CERT_OVER, CTL_WRONG, 1, "tls", "has expired at 20"},
-    {CERT_SOON, CTL_NOTE, 0, "tls", "good for 5 days"},
-    {CERT_FOREIGN, CTL_WRONG, 4, "tls", "controllers trust nothing that an agent has"},
-    {CERT_FOREIGN, CTL_WRONG, 4, "tls", "agents trust nothing that a controller has"},
-    {NO_CSIDRIVER, CTL_NOTE, 0, "drivers", "class slow: there is no CSIDriver b.example"},
-    {NOT_DIRECT, CTL_NOTE, 0, "drivers", "class slow: agents may not call driver b.example"},
-    {NO_CLASS, CTL_WRONG, 1, "drivers", "no storage class"},
-    {NO_DEPLOYMENT, CTL_SKIPPED, 0, "drivers", "no Deployment decant-system/decant-controller"},
-    {CLAIM_WAITS, CTL_NOTE, 0, "claims",
+    {LEASE_OLD, CLI_WRONG, 1, "controller", "pod-1 has last renewed the Lease 10 min ago"},
+    {LEASE_FREE, CLI_WRONG, 1, "controller", "no holder"},
+    {POD_BROKEN, CLI_WRONG, 4, "controller", "pod c-1 is not ready: ImagePullBackOff"},
+    {NO_PODS, CLI_NOTE, 3, "controller", "no pods of decant-controller"},
+    {AGENT_MISSING, CLI_WRONG, 1, "agents", "node node-2 has no agent"},
+    {AGENT_BROKEN, CLI_WRONG, 2, "agents", "pod n-1 is not ready"},
+    {AGENT_BROKEN, CLI_WRONG, 2, "agents", "no agent is ready"},
+    {NODE_DOWN, CLI_NOTE, 0, "agents", "1 of 2 nodes are not Ready"},
+    {NODES_HIDDEN, CLI_SKIPPED, 0, "agents", "nodes: you may not look"},
+    {SECRET_MISSING, CLI_WRONG, 1, "tls", "Secret decant-system/decant-node-tls is not there"},
+    {SECRET_SHORT, CLI_WRONG, 1, "tls", "no key tls.key"},
+    {SECRET_NO_CERT, CLI_WRONG, 1, "tls", "is no certificate"},
+    {CERT_OVER, CLI_WRONG, 1, "tls", "has expired at 20"},
+    {CERT_SOON, CLI_NOTE, 0, "tls", "good for 5 days"},
+    {CERT_FOREIGN, CLI_WRONG, 4, "tls", "controllers trust nothing that an agent has"},
+    {CERT_FOREIGN, CLI_WRONG, 4, "tls", "agents trust nothing that a controller has"},
+    {NO_CSIDRIVER, CLI_NOTE, 0, "drivers", "class slow: there is no CSIDriver b.example"},
+    {NOT_DIRECT, CLI_NOTE, 0, "drivers", "class slow: agents may not call driver b.example"},
+    {NO_CLASS, CLI_WRONG, 1, "drivers", "no storage class"},
+    {NO_DEPLOYMENT, CLI_SKIPPED, 0, "drivers", "no Deployment decant-system/decant-controller"},
+    {CLAIM_WAITS, CLI_NOTE, 0, "claims",
      "n/c (Pending, made 15 min ago): ClassMissing: no class x"},
-    {CLAIM_YOUNG, CTL_OK, 0, "claims", "none of 1"},
-    {CLAIM_FAILED, CTL_NOTE, 0, "claims", "ChecksumMismatch: other bytes"},
-    {CLAIM_NOT_SEEN, CTL_WRONG, 1, "claims", "the controller has not told of it for "},
+    {CLAIM_YOUNG, CLI_OK, 0, "claims", "none of 1"},
+    {CLAIM_FAILED, CLI_NOTE, 0, "claims", "ChecksumMismatch: other bytes"},
+    {CLAIM_NOT_SEEN, CLI_WRONG, 1, "claims", "the controller has not told of it for "},
 };
 
-static void check_all(const struct ctl_observation *s, struct ctl_findings *f)
+static void check_all(const struct cli_observation *s, struct cli_findings *f)
 {
-    ctl_check_crds(s, f);
-    ctl_check_namespaces(s, f);
-    ctl_check_rights(s, f);
-    ctl_check_controller(s, f);
-    ctl_check_agents(s, f);
-    ctl_check_tls(s, f);
-    ctl_check_drivers(s, f);
-    ctl_check_claims(s, f);
+    cli_check_crds(s, f);
+    cli_check_namespaces(s, f);
+    cli_check_rights(s, f);
+    cli_check_controller(s, f);
+    cli_check_agents(s, f);
+    cli_check_tls(s, f);
+    cli_check_drivers(s, f);
+    cli_check_claims(s, f);
 }
 
-static bool found(const struct ctl_findings *f, enum ctl_level level, const char *topic,
+static bool found(const struct cli_findings *f, enum cli_level level, const char *topic,
                   const char *says)
 {
     for (size_t i = 0; i < f->n; i++)
@@ -433,28 +433,28 @@ static bool found(const struct ctl_findings *f, enum ctl_level level, const char
 
 static void each_fault_is_told(void **state)
 {
-    static struct ctl_findings f;
+    static struct cli_findings f;
     bool tried[FAULTS] = {false};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
-        struct ctl_observation s;
+        struct cli_observation s;
 
         begin(&s);
         break_api(&s, cases[i].fault);
         break_running(&s, cases[i].fault);
         break_tls(&s, cases[i].fault);
         break_storage(&s, cases[i].fault);
-        f = (struct ctl_findings){0};
+        f = (struct cli_findings){0};
         check_all(&s, &f);
-        ctl_findings_text(&f, 0, &page);
+        cli_findings_text(&f, 0, &page);
         if (!found(&f, cases[i].level, cases[i].topic, cases[i].says) ||
-            ctl_findings_count(&f, CTL_WRONG) != cases[i].wrong)
+            cli_findings_count(&f, CLI_WRONG) != cases[i].wrong)
             fail_msg("%s: expected \"%s\" and %zu wrong in\n%s", cases[i].topic, cases[i].says,
                      cases[i].wrong, page.data);
         tried[cases[i].fault] = true;
-        ctl_findings_done(&f);
+        cli_findings_done(&f);
         end(&s);
     }
     for (size_t i = 0; i < FAULTS; i++)

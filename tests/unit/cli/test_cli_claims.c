@@ -76,7 +76,7 @@ static void rates(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
-        assert_true(ctl_rate_of(cases[i].text) == cases[i].rate);
+        assert_true(cli_rate_of(cases[i].text) == cases[i].rate);
 }
 
 static void one_claim(void **state)
@@ -85,50 +85,50 @@ static void one_claim(void **state)
     dc_autojson json_t *mine = from(POPULATION("b", "u1", FILLING));
     dc_autojson json_t *older = from(POPULATION("b", "u0", DONE));
     dc_autojson json_t *foreign = from(FOREIGN);
-    struct ctl_claim c;
+    struct cli_claim c;
     uint64_t eta = 0;
 
     (void)state;
-    assert_true(ctl_claim_read(claim, mine, NOW_MS, &c));
+    assert_true(cli_claim_read(claim, mine, NOW_MS, &c));
     assert_string_equal(c.phase, "Filling");
     assert_true(c.percent > 42.16 && c.percent < 42.18);
     assert_true(c.rate == 64 * DC_MIB);
     assert_int_equal(c.waiting_s, 120);
-    assert_true(ctl_claim_eta(&c, &eta));
+    assert_true(cli_claim_eta(&c, &eta));
     assert_int_equal(eta, 10); /* 602 MiB at 64 a second */
-    assert_false(ctl_claim_waits(&c));
-    assert_true(ctl_claim_moves(&c));
+    assert_false(cli_claim_waits(&c));
+    assert_true(cli_claim_moves(&c));
 
     /* Its agent is away: nothing moves, whatever the rate was. */
     dc_autojson json_t *alone = from(POPULATION("b", "u1", LOST));
-    assert_true(ctl_claim_read(claim, alone, NOW_MS, &c));
-    assert_false(ctl_claim_moves(&c) || ctl_claim_eta(&c, &eta));
-    assert_true(ctl_claim_waits(&c));
-    dc_autojson json_t *told = ctl_claim_json(&c);
+    assert_true(cli_claim_read(claim, alone, NOW_MS, &c));
+    assert_false(cli_claim_moves(&c) || cli_claim_eta(&c, &eta));
+    assert_true(cli_claim_waits(&c));
+    dc_autojson json_t *told = cli_claim_json(&c);
     assert_true(json_is_null(json_object_get(told, "rate")));
     assert_true(json_is_null(json_object_get(told, "eta_seconds")));
 
     /* What an older claim of this name has left says nothing. */
-    assert_true(ctl_claim_read(claim, older, NOW_MS, &c));
+    assert_true(cli_claim_read(claim, older, NOW_MS, &c));
     assert_string_equal(c.phase, "Waiting");
     assert_string_equal(c.reason, "NotSeen");
-    assert_true(ctl_claim_waits(&c));
-    assert_false(ctl_claim_eta(&c, &eta));
+    assert_true(cli_claim_waits(&c));
+    assert_false(cli_claim_eta(&c, &eta));
 
-    assert_true(ctl_claim_read(NULL, older, NOW_MS, &c)); /* its claim is not to be seen */
-    assert_true(ctl_claim_done(&c));
-    assert_false(ctl_claim_read(foreign, NULL, NOW_MS, &c));
+    assert_true(cli_claim_read(NULL, older, NOW_MS, &c)); /* its claim is not to be seen */
+    assert_true(cli_claim_done(&c));
+    assert_false(cli_claim_read(foreign, NULL, NOW_MS, &c));
 }
 
 static void bound_without_a_population(void **state)
 {
     dc_autojson json_t *claim = from(CLAIM("b", "u1", "Bound"));
-    struct ctl_claim c;
+    struct cli_claim c;
 
     (void)state;
-    assert_true(ctl_claim_read(claim, NULL, NOW_MS, &c));
+    assert_true(cli_claim_read(claim, NULL, NOW_MS, &c));
     assert_string_equal(c.phase, "Bound");
-    assert_true(ctl_claim_done(&c));
+    assert_true(cli_claim_done(&c));
 }
 
 static void bound_is_no_proof(void **state)
@@ -139,20 +139,20 @@ static void bound_is_no_proof(void **state)
     dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "claimRef", "uid", "u1");
 
     (void)state;
-    assert_false(ctl_claim_is_unfilled(claim, NULL, done));
-    assert_true(ctl_claim_is_unfilled(claim, NULL, failed));
-    assert_true(ctl_claim_is_unfilled(claim, volume, NULL));
+    assert_false(cli_claim_is_unfilled(claim, NULL, done));
+    assert_true(cli_claim_is_unfilled(claim, NULL, failed));
+    assert_true(cli_claim_is_unfilled(claim, volume, NULL));
     assert_true(dc_json_put(volume, "metadata",
                             json_pack("{s{ss}}", "annotations",
                                       "populator.cdi.kubevirt.io/populated-from", "n/i")));
-    assert_false(ctl_claim_is_unfilled(claim, volume, NULL));
+    assert_false(cli_claim_is_unfilled(claim, volume, NULL));
 }
 
-static void make(struct ctl_claim_list *ret, json_t *of_claims, json_t *of_populations)
+static void make(struct cli_claim_list *ret, json_t *of_claims, json_t *of_populations)
 {
     struct dc_err err = {0};
 
-    assert_int_equal(ctl_claim_list_make(of_claims, of_populations, NOW_MS, ret, &err), 0);
+    assert_int_equal(cli_claim_list_make(of_claims, of_populations, NOW_MS, ret, &err), 0);
 }
 
 static void says(const char *text, const char *what)
@@ -173,26 +173,26 @@ static void a_table(void **state)
         "a-done   Succeeded  [====================]   100%   -              -         node-2\n"
         "4 claims: 1 Filling, 1 Resolving, 1 Waiting, 1 Succeeded\n";
     dc_autojson json_t *c = from(claims), *p = from(populations);
-    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
     make(&shown, c, p);
     assert_int_equal(shown.n, 4);
-    ctl_text_table(&(struct ctl_text){0}, shown.claims, shown.n, &page);
+    cli_text_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
     assert_string_equal(page.data, wanted);
 }
 
 static void a_small_terminal(void **state)
 {
     dc_autojson json_t *c = from(claims), *p = from(populations);
-    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
     size_t lines = 0;
 
     (void)state;
     make(&shown, c, p);
-    ctl_text_table(&(struct ctl_text){.namespaces = true, .columns = 40, .lines = 8},
+    cli_text_table(&(struct cli_text){.namespaces = true, .columns = 40, .lines = 8},
                    shown.claims, shown.n, &page);
     for (const char *at = page.data; *at; at++)
         lines += *at == '\n';
@@ -206,13 +206,13 @@ static void a_small_terminal(void **state)
 static void lines(void **state)
 {
     dc_autojson json_t *c = from(claims), *p = from(populations);
-    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
     make(&shown, c, p);
     for (size_t i = 0; i < shown.n; i++)
-        ctl_text_line(&(struct ctl_text){.namespaces = i == 0}, &shown.claims[i], &page);
+        cli_text_line(&(struct cli_text){.namespaces = i == 0}, &shown.claims[i], &page);
     says(page.data, "n/b-fills  Filling       42.2%  64.0 MiB/s  ETA 0:10  node-1\n");
     says(page.data, "\nc-waits  Resolving     -      ImportNotFound: there is no Import");
     says(page.data, "\na-done  Succeeded     100%   node-2\n");
@@ -226,27 +226,27 @@ static void no_control_characters(void **state)
         "\"phase\":\"Failed\",\"conditions\":[{\"type\":\"Populated\",\"reason\":\"R\","
         "\"message\":\"a\\u001b[2Jb\\u009b2Jc\\nd\\u00fc\"}]") "]");
     dc_autojson json_t *none = json_array();
-    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
     make(&shown, none, p);
-    ctl_text_table(&(struct ctl_text){0}, shown.claims, shown.n, &page);
+    cli_text_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
     says(page.data, "    R: a?[2Jb?2Jc?d\u00fc\n");
 }
 
 static void as_json(void **state)
 {
     dc_autojson json_t *c = from(claims), *p = from(populations);
-    DC_AUTO(ctl_claim_list_done) struct ctl_claim_list shown = {0};
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
 
     (void)state;
     make(&shown, c, p);
-    dc_autojson json_t *fills = ctl_claim_json(&shown.claims[0]);
+    dc_autojson json_t *fills = cli_claim_json(&shown.claims[0]);
     assert_string_equal(dc_json_str(fills, "name"), "b-fills");
     assert_int_equal(dc_json_int(fills, "eta_seconds"), 10);
     assert_int_equal(dc_json_int(fills, "done"), 442499072);
-    dc_autojson json_t *waits = ctl_claim_json(&shown.claims[1]);
+    dc_autojson json_t *waits = cli_claim_json(&shown.claims[1]);
     assert_true(json_is_null(json_object_get(waits, "percent")));
     assert_true(json_is_null(json_object_get(waits, "eta_seconds")));
     assert_string_equal(dc_json_str(waits, "reason"), "ImportNotFound");

@@ -41,13 +41,13 @@ static void urls(void **state)
     const char *ca;
 
     (void)state;
-    assert_string_equal(ctl_export_url(both, "raw", &ca), "https://out");
+    assert_string_equal(cli_export_url(both, "raw", &ca), "https://out");
     assert_string_equal(ca, "b");
-    assert_string_equal(ctl_export_url(both, "manifests", &ca), "https://out/all");
-    assert_string_equal(ctl_export_url(one, "raw", &ca), "https://in");
+    assert_string_equal(cli_export_url(both, "manifests", &ca), "https://out/all");
+    assert_string_equal(cli_export_url(one, "raw", &ca), "https://in");
     assert_string_equal(ca, "");
-    assert_null(ctl_export_url(one, "qcow2", &ca));
-    assert_null(ctl_export_url(none, "raw", &ca));
+    assert_null(cli_export_url(one, "qcow2", &ca));
+    assert_null(cli_export_url(none, "raw", &ca));
     json_decref(both);
     json_decref(one);
     json_decref(none);
@@ -65,7 +65,7 @@ static void target(void **state)
 {
     static const char zeros[1 << 20];
     char dir[FIXTURE_DIR], path[96], part[112], digest[DC_DIGEST_TEXT];
-    struct ctl_target t;
+    struct cli_target t;
     struct dc_err err = {0};
     struct stat st;
 
@@ -73,29 +73,29 @@ static void target(void **state)
     fixture_dir(dir);
     (void)snprintf(path, sizeof path, "%s/disk", dir);
     (void)snprintf(part, sizeof part, "%s.part", path);
-    assert_int_equal(ctl_target_open(path, &t, &err), 0);
-    assert_int_equal(ctl_target_write(&t, "abc", 3, &err), 0);
-    ctl_target_close(&t);
+    assert_int_equal(cli_target_open(path, &t, &err), 0);
+    assert_int_equal(cli_target_write(&t, "abc", 3, &err), 0);
+    cli_target_close(&t);
     /* Another run goes on, and what is zero takes no space. */
-    assert_int_equal(ctl_target_open(path, &t, &err), 0);
+    assert_int_equal(cli_target_open(path, &t, &err), 0);
     assert_int_equal(t.size, 3);
-    assert_int_equal(ctl_target_write(&t, zeros, sizeof zeros, &err), 0);
+    assert_int_equal(cli_target_write(&t, zeros, sizeof zeros, &err), 0);
     assert_int_equal(stat(part, &st), 0);
     assert_int_equal(st.st_size, 3 + sizeof zeros);
     assert_true(st.st_blocks * 512 < (int)sizeof zeros);
-    assert_int_equal(ctl_target_reset(&t, &err), 0);
-    assert_int_equal(ctl_target_write(&t, "abc", 3, &err), 0);
-    assert_int_equal(ctl_target_digest(&t, go_on, NULL, digest, &err), 0);
+    assert_int_equal(cli_target_reset(&t, &err), 0);
+    assert_int_equal(cli_target_write(&t, "abc", 3, &err), 0);
+    assert_int_equal(cli_target_digest(&t, go_on, NULL, digest, &err), 0);
     /* FIPS 180-2, appendix B.1. */
     assert_string_equal(
         digest, "sha256:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
-    assert_int_equal(ctl_target_finish(&t, &err), 0);
-    ctl_target_close(&t);
+    assert_int_equal(cli_target_finish(&t, &err), 0);
+    cli_target_close(&t);
     assert_int_equal(access(part, F_OK), -1);
     /* It is never written over. */
-    assert_int_equal(ctl_target_open(path, &t, &err), -1);
+    assert_int_equal(cli_target_open(path, &t, &err), -1);
     assert_int_equal(err.kind, DC_EXISTS);
-    ctl_target_close(&t);
+    cli_target_close(&t);
     fixture_remove(dir);
 }
 

@@ -58,32 +58,32 @@ static json_t *from(const char *text)
 static const struct {
     enum dc_kube_answer template;
     const char *csinodes, *pods, *populations;
-    enum ctl_level level;
+    enum cli_level level;
     size_t wrong;
     const char *says;
 } cases[] = {
-    {DC_KUBE_DONE, NULL, NULL, NULL, CTL_OK, 0, "class fast: driver a.example"},
-    {DC_KUBE_DONE, NULL, NULL, NULL, CTL_OK, 0, "class slow: driver b.example, by worker pods"},
-    {DC_KUBE_DONE, NULL, NULL, NULL, CTL_OK, 0, "node plugins of 2 drivers run"},
-    {DC_KUBE_NOT_FOUND, NULL, NULL, NULL, CTL_NOTE, 0,
+    {DC_KUBE_DONE, NULL, NULL, NULL, CLI_OK, 0, "class fast: driver a.example"},
+    {DC_KUBE_DONE, NULL, NULL, NULL, CLI_OK, 0, "class slow: driver b.example, by worker pods"},
+    {DC_KUBE_DONE, NULL, NULL, NULL, CLI_OK, 0, "node plugins of 2 drivers run"},
+    {DC_KUBE_NOT_FOUND, NULL, NULL, NULL, CLI_NOTE, 0,
      "agents may not call driver b.example and there are no worker pods"},
-    {DC_KUBE_DENIED, NULL, NULL, NULL, CTL_SKIPPED, 0, "whether worker pods fill its claims"},
-    {DC_KUBE_DONE, NULL, "[" PLUGIN_POD("False") "]", NULL, CTL_WRONG, 1,
+    {DC_KUBE_DENIED, NULL, NULL, NULL, CLI_SKIPPED, 0, "whether worker pods fill its claims"},
+    {DC_KUBE_DONE, NULL, "[" PLUGIN_POD("False") "]", NULL, CLI_WRONG, 1,
      "driver a.example: its node plugin on node node-1, pod storage/a-1, is not ready"},
-    {DC_KUBE_DONE, NULL, "[]", NULL, CTL_WRONG, 1,
+    {DC_KUBE_DONE, NULL, "[]", NULL, CLI_WRONG, 1,
      "no pod of its node plugin, DaemonSet storage/a-node, runs there"},
     {DC_KUBE_DONE, "[{\"spec\":{\"drivers\":[{\"name\":\"a.example\"}]}}]", NULL, NULL,
-     CTL_WRONG, 1, "driver b.example: its node plugin is registered on no node"},
-    {DC_KUBE_DONE, NULL, NULL, SILENT, CTL_WRONG, 1,
+     CLI_WRONG, 1, "driver b.example: its node plugin is registered on no node"},
+    {DC_KUBE_DONE, NULL, NULL, SILENT, CLI_WRONG, 1,
      "driver b.example: claim n/c on node node-1: CSI driver b.example does not answer"},
 };
 
-static void list(struct ctl_observation *s, enum ctl_listed which, const char *text)
+static void list(struct cli_observation *s, enum cli_listed which, const char *text)
 {
-    s->list[which] = (struct ctl_question){.answer = DC_KUBE_DONE, .body = from(text)};
+    s->list[which] = (struct cli_question){.answer = DC_KUBE_DONE, .body = from(text)};
 }
 
-static bool found(const struct ctl_findings *f, enum ctl_level level, const char *says)
+static bool found(const struct cli_findings *f, enum cli_level level, const char *says)
 {
     for (size_t i = 0; i < f->n; i++)
         if (f->item[i].level == level && strstr(f->item[i].text, says))
@@ -95,29 +95,29 @@ static void drivers_are_judged(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        struct ctl_observation s = {.ns = "decant-system"};
-        dc_autofree struct ctl_findings *f = calloc(1, sizeof *f);
+        struct cli_observation s = {.ns = "decant-system"};
+        dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
-        s.object[CTL_DEPLOYMENT].body = from(DEPLOYMENT);
-        s.object[CTL_WORKER_TEMPLATE].answer = cases[i].template;
-        s.object[CTL_WORKER_TEMPLATE].body = json_object();
-        list(&s, CTL_NODES, "[" NODE "]");
-        list(&s, CTL_CLASSES, CLASSES);
-        list(&s, CTL_DRIVERS, DRIVERS);
-        list(&s, CTL_DAEMONSETS, "[" PLUGIN "]");
-        list(&s, CTL_CSINODES, cases[i].csinodes ? cases[i].csinodes : "[" CSINODE "]");
-        list(&s, CTL_PLUGIN_PODS, cases[i].pods ? cases[i].pods : "[" PLUGIN_POD("True") "]");
-        list(&s, CTL_POPULATIONS, cases[i].populations ? cases[i].populations : "[]");
-        ctl_check_drivers(&s, f);
-        ctl_check_plugins(&s, f);
+        s.object[CLI_DEPLOYMENT].body = from(DEPLOYMENT);
+        s.object[CLI_WORKER_TEMPLATE].answer = cases[i].template;
+        s.object[CLI_WORKER_TEMPLATE].body = json_object();
+        list(&s, CLI_NODES, "[" NODE "]");
+        list(&s, CLI_CLASSES, CLASSES);
+        list(&s, CLI_DRIVERS, DRIVERS);
+        list(&s, CLI_DAEMONSETS, "[" PLUGIN "]");
+        list(&s, CLI_CSINODES, cases[i].csinodes ? cases[i].csinodes : "[" CSINODE "]");
+        list(&s, CLI_PLUGIN_PODS, cases[i].pods ? cases[i].pods : "[" PLUGIN_POD("True") "]");
+        list(&s, CLI_POPULATIONS, cases[i].populations ? cases[i].populations : "[]");
+        cli_check_drivers(&s, f);
+        cli_check_plugins(&s, f);
         if (!found(f, cases[i].level, cases[i].says) ||
-            ctl_findings_count(f, CTL_WRONG) != cases[i].wrong)
+            cli_findings_count(f, CLI_WRONG) != cases[i].wrong)
             fail_msg("case %zu: not \"%s\" and %zu wrong", i, cases[i].says, cases[i].wrong);
-        ctl_findings_done(f);
-        for (size_t k = 0; k < CTL_LISTS; k++)
-            ctl_question_done(&s.list[k]);
-        for (size_t k = 0; k < CTL_OBJECTS; k++)
-            ctl_question_done(&s.object[k]);
+        cli_findings_done(f);
+        for (size_t k = 0; k < CLI_LISTS; k++)
+            cli_question_done(&s.list[k]);
+        for (size_t k = 0; k < CLI_OBJECTS; k++)
+            cli_question_done(&s.object[k]);
     }
 }
 
@@ -133,45 +133,45 @@ static void known_drivers_are_direct(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(options); i++) {
-        struct ctl_observation s = {.ns = "decant-system"};
-        dc_autofree struct ctl_findings *f = calloc(1, sizeof *f);
+        struct cli_observation s = {.ns = "decant-system"};
+        dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
-        s.object[CTL_DEPLOYMENT].body =
+        s.object[CLI_DEPLOYMENT].body =
             json_pack("{s{s{s{s[{so}]}}}}", "spec", "template", "spec", "containers", "args",
                       from(options[i].args));
-        s.object[CTL_WORKER_TEMPLATE].body = json_object();
-        list(&s, CTL_CLASSES,
+        s.object[CLI_WORKER_TEMPLATE].body = json_object();
+        list(&s, CLI_CLASSES,
              "[{\"metadata\":{\"name\":\"fast\"},\"provisioner\":\"ebs.csi.aws.com\"}]");
-        list(&s, CTL_DRIVERS, "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}}]");
-        ctl_check_drivers(&s, f);
+        list(&s, CLI_DRIVERS, "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}}]");
+        cli_check_drivers(&s, f);
         assert_int_equal(f->n, 1);
         assert_string_equal(f->item[0].text, options[i].says);
-        ctl_findings_done(f);
-        for (size_t k = 0; k < CTL_LISTS; k++)
-            ctl_question_done(&s.list[k]);
-        for (size_t k = 0; k < CTL_OBJECTS; k++)
-            ctl_question_done(&s.object[k]);
+        cli_findings_done(f);
+        for (size_t k = 0; k < CLI_LISTS; k++)
+            cli_question_done(&s.list[k]);
+        for (size_t k = 0; k < CLI_OBJECTS; k++)
+            cli_question_done(&s.object[k]);
     }
 }
 
 /* What Helm has installed is not to be installed beside it in another way. */
 static void advice_is_for_the_installer(void **state)
 {
-    struct ctl_observation s = {.ns = "release", .volumes_ns = "hidden"};
-    dc_autofree struct ctl_findings *f = calloc(1, sizeof *f);
+    struct cli_observation s = {.ns = "release", .volumes_ns = "hidden"};
+    dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
     (void)state;
-    s.object[CTL_DEPLOYMENT].body =
+    s.object[CLI_DEPLOYMENT].body =
         from("{\"metadata\":{\"annotations\":{\"meta.helm.sh/release-name\":\"decant\"}}}");
-    for (size_t i = 0; i < CTL_DEPLOYMENT; i++)
+    for (size_t i = 0; i < CLI_DEPLOYMENT; i++)
         s.object[i].answer = DC_KUBE_NOT_FOUND;
-    ctl_check_crds(&s, f);
-    ctl_check_namespaces(&s, f);
+    cli_check_crds(&s, f);
+    cli_check_namespaces(&s, f);
     assert_true(f->n > 4);
     for (size_t i = 0; i < f->n; i++)
         assert_null(strstr(f->item[i].advice, "deploy/default"));
-    ctl_findings_done(f);
-    ctl_question_done(&s.object[CTL_DEPLOYMENT]);
+    cli_findings_done(f);
+    cli_question_done(&s.object[CLI_DEPLOYMENT]);
 }
 
 /* --- Installations --- */
@@ -211,7 +211,7 @@ static void installations_are_found(void **state)
         dc_autojson json_t *deployments =
             places[i].deployments ? from(places[i].deployments) : NULL;
         dc_autojson json_t *pods = from(places[i].pods), *leases = json_array();
-        struct ctl_installs found;
+        struct cli_installs found;
 
         for (int old = 0; old <= 1;
              old++) { /* one that nobody renews is what an uninstalled one left */
@@ -224,15 +224,15 @@ static void installations_are_found(void **state)
                 (void)json_array_append(leases, l);
             json_decref(l);
         }
-        ctl_installs_of(&(struct ctl_traces){.deployments = deployments,
+        cli_installs_of(&(struct cli_traces){.deployments = deployments,
                                              .pods = pods,
                                              .leases = leases,
                                              .now_ms = dc_clock_wall_ms()},
                         &found);
-        dc_autofree char *text = ctl_installs_text(&found);
+        dc_autofree char *text = cli_installs_text(&found);
         assert_string_equal(text ? text : "", places[i].found);
         assert_int_equal(found.unsure, places[i].unsure);
-        ctl_installs_done(&found);
+        cli_installs_done(&found);
     }
 }
 

@@ -12,38 +12,38 @@
 
 static void as_text_and_json(void **state)
 {
-    static struct ctl_findings f;
+    static struct cli_findings f;
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16), narrow = DC_BUF(1 << 16);
 
     (void)state;
-    ctl_add_finding(&f, CTL_OK, "crds", NULL, "all %d are there", 4);
-    ctl_add_finding(&f, CTL_WRONG, "controller", "look at its log",
+    cli_add_finding(&f, CLI_OK, "crds", NULL, "all %d are there", 4);
+    cli_add_finding(&f, CLI_WRONG, "controller", "look at its log",
                     "nobody leads\033[2J since a while");
-    ctl_findings_text(&f, 0, &page);
+    cli_findings_text(&f, 0, &page);
     assert_string_equal(page.data, "ok     crds        all 4 are there\n"
                                    "wrong  controller  nobody leads?[2J since a while\n"
                                    "                   -> look at its log\n"
                                    "\n1 wrong, 0 to note, 0 not looked at\n");
-    ctl_findings_text(&f, 40, &narrow);
+    cli_findings_text(&f, 40, &narrow);
     assert_non_null(strstr(narrow.data, "\n                   since a while\n"));
-    dc_autojson json_t *j = ctl_findings_json(&f);
+    dc_autojson json_t *j = cli_findings_json(&f);
     assert_true(json_is_false(json_object_get(j, "healthy")));
     assert_string_equal(dc_json_str(json_array_get(json_object_get(j, "findings"), 1), "level"),
                         "wrong");
-    ctl_findings_done(&f);
+    cli_findings_done(&f);
 }
 
 static void too_many(void **state)
 {
-    static struct ctl_findings f;
+    static struct cli_findings f;
     dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
 
     (void)state;
-    for (size_t i = 0; i < CTL_FINDINGS_MAX + 3; i++)
-        ctl_add_finding(&f, CTL_NOTE, "claims", "wait", "claim %zu", i);
-    ctl_findings_text(&f, 0, &page);
+    for (size_t i = 0; i < CLI_FINDINGS_MAX + 3; i++)
+        cli_add_finding(&f, CLI_NOTE, "claims", "wait", "claim %zu", i);
+    cli_findings_text(&f, 0, &page);
     assert_non_null(strstr(page.data, "... and 3 more\n"));
-    ctl_findings_done(&f);
+    cli_findings_done(&f);
 }
 
 int main(void)

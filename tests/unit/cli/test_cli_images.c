@@ -30,7 +30,7 @@ static void table(void **state)
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
-    ctl_images_table(&(struct ctl_text){0}, all, NOW_MS, &page);
+    cli_images_table(&(struct cli_text){0}, all, NOW_MS, &page);
     assert_string_equal(page.data, "DATASOURCE  IMAGE     AGE     CHECKED  STATE\n"
                                    "debian      debian-1  3 days  3 h      UpToDate\n"
                                    "fedora      -         -       -        NoDigest\n"
@@ -38,7 +38,7 @@ static void table(void **state)
                                    "new         -         -       -        NotSeen\n"
                                    "    no controller has reported on it yet\n");
     dc_autobuf struct dc_buf wide = DC_BUF(1 << 16);
-    ctl_images_table(&(struct ctl_text){.namespaces = true}, all, NOW_MS, &wide);
+    cli_images_table(&(struct cli_text){.namespaces = true}, all, NOW_MS, &wide);
     assert_non_null(strstr(wide.data, "\nos         debian "));
 }
 
@@ -55,11 +55,11 @@ static void by_hand(void **state)
         "\"snapshot\":{\"name\":\"w-1\"}},\"conditions\":[{\"type\":\"Ready\",\"status\":"
         "\"False\",\"reason\":\"NotFound\",\"message\":\"gone\"}]}}]",
         0, NULL);
-    dc_autojson json_t *made = ctl_images_by_hand(all, datasources);
+    dc_autojson json_t *made = cli_images_by_hand(all, datasources);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
-    ctl_images_table(&(struct ctl_text){0}, made, NOW_MS, &page);
+    cli_images_table(&(struct cli_text){0}, made, NOW_MS, &page);
     assert_string_equal(page.data, "DATASOURCE  IMAGE  AGE     CHECKED  STATE\n"
                                    "debian      disk   2 days  -        Ready\n"
                                    "win         w-1    -       -        NotFound\n"
@@ -69,7 +69,7 @@ static void by_hand(void **state)
 static void as_json(void **state)
 {
     dc_autojson json_t *all = json_loads(crons, 0, NULL);
-    dc_autojson json_t *made = ctl_images_json(all, NOW_MS);
+    dc_autojson json_t *made = cli_images_json(all, NOW_MS);
     const json_t *items = json_object_get(made, "items");
 
     (void)state;

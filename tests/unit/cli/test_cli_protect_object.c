@@ -31,7 +31,7 @@ static void workloads(void **state)
         dc_autojson json_t *workload = NULL;
         struct dc_err err = {0};
 
-        assert_int_equal(ctl_parse_workload(rows[i].text, &workload, &err), 0);
+        assert_int_equal(cli_parse_workload(rows[i].text, &workload, &err), 0);
         assert_true(dc_json_text_is(workload, "apiGroup", rows[i].group));
         assert_true(dc_json_text_is(workload, "kind", rows[i].kind));
         assert_true(dc_json_text_is(workload, "name", rows[i].name));
@@ -40,19 +40,19 @@ static void workloads(void **state)
         struct dc_err err = {0};
         json_t *workload;
 
-        assert_int_equal(ctl_parse_workload(wrong[i], &workload, &err), -1);
+        assert_int_equal(cli_parse_workload(wrong[i], &workload, &err), -1);
         assert_int_equal(err.kind, DC_BAD_INPUT);
     }
 }
 
 static void objects(void **state)
 {
-    const struct ctl_restore plain = {.snapshot = "monday"};
-    const struct ctl_restore full = {"back", "monday", "fast", true};
+    const struct cli_restore plain = {.snapshot = "monday"};
+    const struct cli_restore full = {"back", "monday", "fast", true};
     dc_autojson json_t *source = json_pack("{ss ss}", "kind", "StatefulSet", "name", "db");
-    dc_autojson json_t *snapshot = ctl_snapshot_make("n", NULL, source, NOW_MS);
-    dc_autojson json_t *restore = ctl_restore_make("n", &full, source, NOW_MS);
-    dc_autojson json_t *other = ctl_restore_make("n", &plain, source, NOW_MS);
+    dc_autojson json_t *snapshot = cli_snapshot_make("n", NULL, source, NOW_MS);
+    dc_autojson json_t *restore = cli_restore_make("n", &full, source, NOW_MS);
+    dc_autojson json_t *other = cli_restore_make("n", &plain, source, NOW_MS);
 
     (void)state;
     assert_string_equal(dc_json_text_or_empty(snapshot, "metadata.name"), "db-20260101-000000");
@@ -84,7 +84,7 @@ static void targets(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *snapshot =
             json_pack("{s{so}}", "spec", "source", json_loads(rows[i][0], 0, NULL));
-        dc_autojson json_t *target = ctl_restore_target(snapshot);
+        dc_autojson json_t *target = cli_restore_target(snapshot);
         dc_autojson json_t *expected = json_loads(rows[i][1], 0, NULL);
 
         assert_true(json_equal(target, expected));

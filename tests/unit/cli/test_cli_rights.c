@@ -19,7 +19,7 @@ static bool is(const char *a, const char *b)
 
 static void the_manifests_rights(void **state)
 {
-    static const struct ctl_right wanted[] = {
+    static const struct cli_right wanted[] = {
         {"decant-controller", NULL, "", "persistentvolumes", NULL, "patch", true},
         {"decant-controller", NULL, "populator.cdi.kubevirt.io", "imports/status", NULL,
          "patch", true},
@@ -31,18 +31,18 @@ static void the_manifests_rights(void **state)
         {"decant-gateway", NULL, "authentication.k8s.io", "tokenreviews", NULL, "create", true},
         {"decant-node", NULL, "", "secrets", NULL, "get", false},
     };
-    static struct ctl_rights rights;
+    static struct cli_rights rights;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(ctl_rights_read("system", "volumes", &rights, &err), 0);
-    assert_true(rights.n > 40 && rights.n < CTL_RIGHTS_MAX); /* none was cut off */
+    assert_int_equal(cli_rights_read("system", "volumes", &rights, &err), 0);
+    assert_true(rights.n > 40 && rights.n < CLI_RIGHTS_MAX); /* none was cut off */
     for (size_t i = 0; i < DC_LEN(wanted); i++) {
-        const struct ctl_right *w = &wanted[i];
+        const struct cli_right *w = &wanted[i];
         size_t n = 0;
 
         for (size_t k = 0; k < rights.n; k++) {
-            const struct ctl_right *r = &rights.right[k];
+            const struct cli_right *r = &rights.right[k];
 
             n += is(r->account, w->account) && is(r->ns, w->ns) && is(r->group, w->group) &&
                  is(r->resource, w->resource) && is(r->name, w->name) && is(r->verb, w->verb) &&
@@ -52,27 +52,27 @@ static void the_manifests_rights(void **state)
             fail_msg("%s %s: %zu times", w->verb, w->resource, n);
     }
     for (size_t k = 0; k < rights.n; k++) {
-        const struct ctl_right *r = &rights.right[k];
+        const struct cli_right *r = &rights.right[k];
 
         assert_true(r->account[0] && r->group && r->resource && r->resource[0] && r->verb);
         assert_true(!r->ns || is(r->ns, "system") || is(r->ns, "volumes"));
     }
-    ctl_rights_done(&rights);
+    cli_rights_done(&rights);
 }
 
 static void a_review(void **state)
 {
-    const struct ctl_right right = {.account = "decant-controller",
+    const struct cli_right right = {.account = "decant-controller",
                                     .group = "storage.k8s.io",
                                     .resource = "csinodes",
                                     .verb = "get"};
-    const struct ctl_right below = {.account = "decant-controller",
+    const struct cli_right below = {.account = "decant-controller",
                                     .ns = "v",
                                     .group = "",
                                     .resource = "imports/status",
                                     .name = "x",
                                     .verb = "patch"};
-    dc_autojson json_t *a = ctl_right_review(&right, "s"), *b = ctl_right_review(&below, "s");
+    dc_autojson json_t *a = cli_right_review(&right, "s"), *b = cli_right_review(&below, "s");
 
     (void)state;
     assert_string_equal(dc_json_str(a, "spec.user"),

@@ -19,9 +19,9 @@
 #define BODY(text) .body = (text), .len = sizeof(text) - 1
 
 static char path[] = "/tmp/dc-ctl-XXXXXX";
-static struct ctl_settings settings = {.kubeconfig = path};
+static struct cli_settings settings = {.kubeconfig = path};
 
-static struct t_server *begin(struct ctl_session *s, const struct t_reply *script, size_t n)
+static struct t_server *begin(struct cli_session *s, const struct t_reply *script, size_t n)
 {
     struct t_server *server = t_server_start(script, n);
     struct dc_err err = {0};
@@ -33,15 +33,15 @@ static struct t_server *begin(struct ctl_session *s, const struct t_reply *scrip
                              "clusters: [{name: c, cluster: {server: '%s'}}]\n",
                              t_server_url(server, "")) > 0);
     (void)fclose(f);
-    *s = (struct ctl_session){0};
-    assert_int_equal(ctl_session_open(s, &settings, &err), 0);
+    *s = (struct cli_session){0};
+    assert_int_equal(cli_session_open(s, &settings, &err), 0);
     assert_string_equal(s->config.ns, "here");
     return server;
 }
 
-static void end(struct ctl_session *s, struct t_server *server)
+static void end(struct cli_session *s, struct t_server *server)
 {
-    ctl_session_close(s);
+    cli_session_close(s);
     t_server_stop(server);
 }
 
@@ -51,20 +51,20 @@ static const struct dc_kube_request get = {.verb = DC_KUBE_GET,
 static void several_at_once(void **state)
 {
     static const struct t_reply script[] = {{BODY("{\"kind\":\"Namespace\"}")}};
-    struct ctl_question q[3] = {{.request = get}, {.request = get}, {.request = get}};
-    struct ctl_session s;
+    struct cli_question q[3] = {{.request = get}, {.request = get}, {.request = get}};
+    struct cli_session s;
 
     (void)state;
     q[1].request.ref.name = "../x"; /* refused here, and the others are asked */
     struct t_server *server = begin(&s, script, DC_LEN(script));
-    ctl_ask(&s, q, DC_LEN(q));
+    cli_ask(&s, q, DC_LEN(q));
     assert_int_equal(q[0].answer, DC_KUBE_DONE);
     assert_string_equal(dc_json_str(q[2].body, "kind"), "Namespace");
     assert_int_equal(q[1].answer, DC_KUBE_UNKNOWN);
     assert_int_equal(q[1].err.kind, DC_BAD_INPUT);
     assert_null(q[1].body);
     for (size_t i = 0; i < DC_LEN(q); i++)
-        ctl_question_done(&q[i]);
+        cli_question_done(&q[i]);
     end(&s, server);
 }
 
@@ -78,19 +78,19 @@ static void pages(void **state)
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_NODE};
     dc_autojson json_t *all = NULL;
     struct dc_err err = {0};
-    struct ctl_session s;
+    struct cli_session s;
 
     (void)state;
     struct t_server *server = begin(&s, script, DC_LEN(script));
-    assert_int_equal(ctl_list(&s, &list, &all, &err), DC_KUBE_DONE);
+    assert_int_equal(cli_list(&s, &list, &all, &err), DC_KUBE_DONE);
     assert_int_equal(json_array_size(all), 3);
     assert_non_null(strstr(t_server_request(server, 1), "continue=more"));
     assert_non_null(strstr(t_server_request(server, 2), "continue=rest"));
     json_t *none = NULL;
-    assert_int_equal(ctl_list(&s, &list, &none, &err), DC_KUBE_DENIED);
+    assert_int_equal(cli_list(&s, &list, &none, &err), DC_KUBE_DENIED);
     assert_null(none);
     assert_non_null(strstr(err.msg, "you may not"));
-    assert_int_equal(ctl_exit_of(&err), COPY_EXIT_CLUSTER);
+    assert_int_equal(cli_exit_of(&err), COPY_EXIT_CLUSTER);
     end(&s, server);
 }
 
@@ -98,17 +98,17 @@ static void pages(void **state)
 static void interrupted(void **state)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
-    struct ctl_question q = {.request = get};
-    struct ctl_session s;
+    struct cli_question q = {.request = get};
+    struct cli_session s;
 
     (void)state;
     struct t_server *server = begin(&s, script, DC_LEN(script));
     uint64_t begun = dc_clock_ns();
     s.interrupted = true;
-    ctl_ask(&s, &q, 1);
+    cli_ask(&s, &q, 1);
     assert_true(dc_clock_ns() - begun < 10 * DC_NS_PER_S);
     assert_int_equal(q.answer, DC_KUBE_UNKNOWN);
-    assert_int_equal(ctl_exit_of(&q.err), COPY_EXIT_INTERRUPTED);
+    assert_int_equal(cli_exit_of(&q.err), COPY_EXIT_INTERRUPTED);
     end(&s, server);
 }
 
@@ -128,7 +128,7 @@ static void exits(void **state)
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         const struct dc_err err = {.kind = cases[i].kind};
 
-        assert_int_equal(ctl_exit_of(&err), cases[i].code);
+        assert_int_equal(cli_exit_of(&err), cases[i].code);
     }
 }
 

@@ -33,7 +33,7 @@ static void table(void **state)
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16), wide = DC_BUF(1 << 16);
 
     (void)state;
-    ctl_snapshots_table(&(struct ctl_text){0}, all, NULL, NOW_MS, &page);
+    cli_snapshots_table(&(struct cli_text){0}, all, NULL, NOW_MS, &page);
     assert_string_equal(page.data, "SNAPSHOT  SOURCE           AGE     VOLUMES  STATE\n"
                                    "monday    statefulset/db   3 days  1/1      Ready\n"
                                    "    pods were running\n"
@@ -41,7 +41,7 @@ static void table(void **state)
                                    "    1 of 2\n"
                                    "new       pod/p            -       0/0      Pending\n"
                                    "    no controller has reported on it yet\n");
-    ctl_snapshots_table(&(struct ctl_text){.namespaces = true}, all, NULL, NOW_MS, &wide);
+    cli_snapshots_table(&(struct cli_text){.namespaces = true}, all, NULL, NOW_MS, &wide);
     assert_non_null(strstr(wide.data, "\nshop       monday "));
 }
 
@@ -63,7 +63,7 @@ static void of_the_same_moment(void **state)
 
         assert_true(dc_json_put(json_object_get(json_array_get(all, 0), "status"),
                                 "volumeGroupSnapshot", json_loads(rows[i][0], 0, NULL)));
-        ctl_snapshots_table(&(struct ctl_text){0}, all, NULL, NOW_MS, &page);
+        cli_snapshots_table(&(struct cli_text){0}, all, NULL, NOW_MS, &page);
         assert_non_null(strstr(page.data, rows[i][1]));
     }
 }
@@ -77,7 +77,7 @@ static void warnings_come_first(void **state)
     assert_true(dc_json_append(
         json_object_get(json_array_get(all, 0), "status"), "sourceIndications",
         json_pack("{ss ss}", "indication", "PartialSnapshot", "message", "one is missing")));
-    ctl_snapshots_table(&(struct ctl_text){0}, all, NULL, NOW_MS, &page);
+    cli_snapshots_table(&(struct cli_text){0}, all, NULL, NOW_MS, &page);
     assert_non_null(strstr(page.data, "Ready\n    one is missing\n"));
 }
 
@@ -99,12 +99,12 @@ static void a_schedule_and_its_backups(void **state)
     dc_autojson json_t *exports =
         json_pack("[ooo]", make_export("shop", "near", "2025-12-28T00:00:00Z"),
                   make_export("shop", "far", NULL), make_export("other", "theirs", NULL));
-    dc_autojson json_t *made = ctl_snapshots_json(all, exports, NOW_MS);
+    dc_autojson json_t *made = cli_snapshots_json(all, exports, NOW_MS);
     const json_t *item = json_array_get(json_object_get(made, "items"), 0);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;
-    ctl_snapshots_table(&(struct ctl_text){0}, all, exports, NOW_MS, &page);
+    cli_snapshots_table(&(struct cli_text){0}, all, exports, NOW_MS, &page);
     assert_string_equal(page.data,
                         "SNAPSHOT  SOURCE  AGE     VOLUMES  STATE\n"
                         "db        pod/p   3 days  -        LastFailed\n"
@@ -119,7 +119,7 @@ static void a_schedule_and_its_backups(void **state)
 static void as_json(void **state)
 {
     dc_autojson json_t *all = json_loads(snapshots, 0, NULL);
-    dc_autojson json_t *made = ctl_snapshots_json(all, NULL, NOW_MS);
+    dc_autojson json_t *made = cli_snapshots_json(all, NULL, NOW_MS);
     const json_t *items = json_object_get(made, "items");
 
     (void)state;

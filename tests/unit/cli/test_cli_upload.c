@@ -48,7 +48,7 @@ static void ports(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
-        assert_int_equal(ctl_forward_port(cases[i].line), cases[i].port);
+        assert_int_equal(cli_forward_port(cases[i].line), cases[i].port);
 }
 
 static void replies(void **state)
@@ -57,19 +57,19 @@ static void replies(void **state)
     static const char bad[] =
         "{\"reason\":\"Busy\",\"message\":\"somebody else\",\"offset\":-4}";
     static const char page[] = "<html>a proxy</html>";
-    struct ctl_gateway_reply s = {0};
+    struct cli_gateway_reply s = {0};
 
     (void)state;
-    ctl_gateway_reply_parse(good, sizeof good - 1, &s);
+    cli_gateway_reply_parse(good, sizeof good - 1, &s);
     assert_true(s.ready && !s.filled && !s.busy);
     assert_int_equal(s.offset, 5);
     assert_int_equal(s.length, 9);
-    ctl_gateway_reply_parse(bad, sizeof bad - 1, &s);
+    cli_gateway_reply_parse(bad, sizeof bad - 1, &s);
     assert_string_equal(s.reason, "Busy");
     assert_string_equal(s.message, "somebody else");
     assert_int_equal(s.offset, 0);
-    s = (struct ctl_gateway_reply){0};
-    ctl_gateway_reply_parse(page, sizeof page - 1, &s);
+    s = (struct cli_gateway_reply){0};
+    cli_gateway_reply_parse(page, sizeof page - 1, &s);
     assert_string_equal(s.message, page);
     assert_string_equal(s.reason, "");
 }
@@ -88,93 +88,93 @@ static bool no_more(void *arg, uint64_t done)
 
 static void images(void **state)
 {
-    struct ctl_upload_file a, b;
+    struct cli_upload_file a, b;
     struct dc_err err = {0};
-    char digest[DC_DIGEST_TEXT], part[64], mark[CTL_UPLOAD_MARK];
+    char digest[DC_DIGEST_TEXT], part[64], mark[CLI_UPLOAD_MARK];
     uint64_t done = 0;
 
     (void)state;
     write_file(HELLO);
-    assert_int_equal(ctl_upload_file_open(path, &a, &err), 0);
+    assert_int_equal(cli_upload_file_open(path, &a, &err), 0);
     assert_int_equal(a.size, strlen(HELLO));
-    assert_int_equal(ctl_upload_file_digest(&a, "md5", go_on, &done, digest, &err), 0);
+    assert_int_equal(cli_upload_file_digest(&a, "md5", go_on, &done, digest, &err), 0);
     assert_int_equal(done, strlen(HELLO));
     assert_memory_equal(digest, "md5:", 4);
     memcpy(part, digest, 40);
-    assert_int_equal(ctl_upload_file_digest(&a, part, go_on, &done, digest, &err), 0);
+    assert_int_equal(cli_upload_file_digest(&a, part, go_on, &done, digest, &err), 0);
     part[5] ^= 1;
-    assert_int_equal(ctl_upload_file_digest(&a, part, go_on, &done, digest, &err), -1);
+    assert_int_equal(cli_upload_file_digest(&a, part, go_on, &done, digest, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);
     dc_err_clear(&err);
-    assert_int_equal(ctl_upload_file_digest(&a, "crc32", go_on, &done, digest, &err), -1);
+    assert_int_equal(cli_upload_file_digest(&a, "crc32", go_on, &done, digest, &err), -1);
     dc_err_clear(&err);
-    assert_int_equal(ctl_upload_file_digest(&a, "md5", no_more, NULL, digest, &err), -1);
+    assert_int_equal(cli_upload_file_digest(&a, "md5", no_more, NULL, digest, &err), -1);
     assert_int_equal(err.kind, DC_CANCELLED);
     dc_err_clear(&err);
 
     /* The same again, and another one. */
-    assert_int_equal(ctl_upload_file_open(path, &b, &err), 0);
+    assert_int_equal(cli_upload_file_open(path, &b, &err), 0);
     assert_string_equal(a.mark, b.mark);
     memcpy(mark, a.mark, sizeof mark);
-    ctl_upload_file_close(&b);
+    cli_upload_file_close(&b);
     write_file("hello, Volume");
     const struct timespec same[2] = {{.tv_sec = 1}, {.tv_sec = 1}};
     assert_int_equal(utimensat(AT_FDCWD, path, same, 0), 0);
-    assert_int_equal(ctl_upload_file_open(path, &b, &err), 0);
+    assert_int_equal(cli_upload_file_open(path, &b, &err), 0);
     assert_string_not_equal(mark, b.mark);
     /* It ends before its end. */
     assert_int_equal(truncate(path, 3), 0);
-    assert_int_equal(ctl_upload_file_read(&b, 3, part, sizeof part, &err), -1);
+    assert_int_equal(cli_upload_file_read(&b, 3, part, sizeof part, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
-    ctl_upload_file_close(&a);
-    ctl_upload_file_close(&b);
+    cli_upload_file_close(&a);
+    cli_upload_file_close(&b);
 }
 
 static void no_images(void **state)
 {
-    struct ctl_upload_file i = {.fd = -1};
+    struct cli_upload_file i = {.fd = -1};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(ctl_upload_file_open("/nowhere/at/all", &i, &err), -1);
+    assert_int_equal(cli_upload_file_open("/nowhere/at/all", &i, &err), -1);
     assert_int_equal(err.kind, DC_NOT_FOUND);
     dc_err_clear(&err);
-    assert_int_equal(ctl_upload_file_open("/tmp", &i, &err), -1);
+    assert_int_equal(cli_upload_file_open("/tmp", &i, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     dc_err_clear(&err);
-    assert_int_equal(ctl_upload_file_open("/dev/null", &i, &err), -1);
+    assert_int_equal(cli_upload_file_open("/dev/null", &i, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     dc_err_clear(&err);
     write_file("");
-    assert_int_equal(ctl_upload_file_open(path, &i, &err), -1);
+    assert_int_equal(cli_upload_file_open(path, &i, &err), -1);
     assert_non_null(strstr(err.msg, "empty"));
-    ctl_upload_file_close(&i);
+    cli_upload_file_close(&i);
 }
 
 static void objects(void **state)
 {
-    struct ctl_settings s = {.size = 1 << 20, .storage_class = "fast"};
+    struct cli_settings s = {.size = 1 << 20, .storage_class = "fast"};
     char claim_name[] = "disk", uid[] = "u-1";
-    struct ctl_upload_claim a = {
+    struct cli_upload_claim a = {
         .settings = &s, .ns = "shop", .claim = "disk", .upload = claim_name, .claim_uid = uid};
 
     (void)state;
-    dc_autojson json_t *claim = ctl_upload_make_claim(&a);
+    dc_autojson json_t *claim = cli_upload_make_claim(&a);
     assert_string_equal(dc_json_str(claim, "spec.dataSourceRef.kind"), "Upload");
     assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Block");
     assert_string_equal(dc_json_str(claim, "spec.storageClassName"), "fast");
     assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "1048576");
-    dc_autojson json_t *upload = ctl_upload_make_source(&a);
+    dc_autojson json_t *upload = cli_upload_make_source(&a);
     assert_null(dc_json_str(upload, "spec.checksum"));
     assert_string_equal(dc_json_str(upload, "spec.contentType"), "kubevirt");
     assert_null(dc_json_str(upload, "spec.deviceNodes"));
 
-    s.content = CTL_CONTENT_ARCHIVE;
+    s.content = CLI_CONTENT_ARCHIVE;
     s.device_nodes = true;
     s.storage_class = NULL;
     s.access_mode = 1;
     a.checksum = "md5:x";
-    dc_autojson json_t *tree = ctl_upload_make_claim(&a), *archive = ctl_upload_make_source(&a);
+    dc_autojson json_t *tree = cli_upload_make_claim(&a), *archive = cli_upload_make_source(&a);
     assert_string_equal(dc_json_str(tree, "spec.volumeMode"), "Filesystem");
     assert_null(dc_json_str(tree, "spec.storageClassName"));
     assert_string_equal(
@@ -185,8 +185,8 @@ static void objects(void **state)
     assert_string_equal(dc_json_str(archive, "spec.checksum"), "md5:x");
     a.observed = json_pack("{s{s{ss}}}", "metadata", "annotations",
                            "populator.cdi.kubevirt.io/upload-file", "13 1");
-    assert_true(ctl_upload_claim_begun(&a, "13 1"));
-    assert_false(ctl_upload_claim_begun(&a, "13 2"));
+    assert_true(cli_upload_claim_begun(&a, "13 1"));
+    assert_false(cli_upload_claim_begun(&a, "13 2"));
     json_decref(a.observed);
 }
 
@@ -203,18 +203,18 @@ static void door(void **state)
         {.headers = JSON_HEADER, BODY("{\"offset\":4,\"length\":13,\"ready\":true}")},
         {.headers = JSON_HEADER, BODY("{\"ok\":true,\"status\":200,\"reason\":\"Filled\"}")},
         {.status = 503, .headers = JSON_HEADER, BODY("{\"reason\":\"Unavailable\"}")}};
-    struct ctl_session s = {0};
-    struct ctl_upload_file image;
-    struct ctl_gateway_reply answer;
+    struct cli_session s = {0};
+    struct cli_upload_file image;
+    struct cli_gateway_reply answer;
     struct dc_err err = {0};
     uint64_t upto = 0;
 
     (void)state;
     write_file(HELLO);
-    assert_int_equal(ctl_upload_file_open(path, &image, &err), 0);
+    assert_int_equal(cli_upload_file_open(path, &image, &err), 0);
     struct t_server *server = t_server_start(script, DC_LEN(script));
     assert_int_equal(dc_loop_new(&s.loop, &err), 0);
-    struct ctl_gateway d = {.session = &s,
+    struct cli_gateway d = {.session = &s,
                             .url = "http://gateway.invalid:7/v1/upload/n/u",
                             .connect_to = strstr(t_server_url(server, ""), "127."),
                             .token = "secret"};
@@ -223,15 +223,15 @@ static void door(void **state)
     d.connect_to = to;
     assert_int_equal(dc_http_new(s.loop, &d.http, &err), 0);
 
-    assert_int_equal(ctl_gateway_get_status(&d, &answer, &err), 0);
+    assert_int_equal(cli_gateway_get_status(&d, &answer, &err), 0);
     assert_int_equal(answer.status, 200);
     assert_int_equal(answer.offset, 4);
     const char *head = t_server_request(server, 0);
     assert_non_null(strstr(head, "GET /v1/upload/n/u HTTP/1.1\r\nHost: gateway.invalid:7\r\n"));
     assert_non_null(strstr(head, "\r\nAuthorization: Bearer secret\r\n"));
 
-    struct ctl_put put = {.image = &image, .from = 4, .sent = on_sent, .arg = &upto};
-    assert_int_equal(ctl_gateway_put(&d, &put, &answer, &err), 0);
+    struct cli_put put = {.image = &image, .from = 4, .sent = on_sent, .arg = &upto};
+    assert_int_equal(cli_gateway_put(&d, &put, &answer, &err), 0);
     assert_int_equal(answer.status, 200);
     assert_int_equal(upto, 0); /* it has answered without asking for the bytes */
     head = t_server_request(server, 1);
@@ -241,22 +241,22 @@ static void door(void **state)
     assert_non_null(strstr(head, "\r\nExpect: 100-continue\r\n"));
 
     put.from = 0;
-    assert_int_equal(ctl_gateway_put(&d, &put, &answer, &err), 0);
+    assert_int_equal(cli_gateway_put(&d, &put, &answer, &err), 0);
     assert_int_equal(answer.status, 503);
     assert_string_equal(answer.reason, "Unavailable");
     assert_null(strstr(t_server_request(server, 2), "Content-Range"));
 
     /* What does not answer is no failure of this side. */
     t_server_stop(server);
-    assert_int_equal(ctl_gateway_get_status(&d, &answer, &err), 0);
+    assert_int_equal(cli_gateway_get_status(&d, &answer, &err), 0);
     assert_int_equal(answer.status, 0);
     assert_int_equal(answer.err.kind, DC_REMOTE);
     s.interrupted = true;
-    assert_int_equal(ctl_gateway_get_status(&d, &answer, &err), -1);
+    assert_int_equal(cli_gateway_get_status(&d, &answer, &err), -1);
     assert_int_equal(err.kind, DC_CANCELLED);
     dc_err_clear(&err);
-    assert_int_equal(ctl_pause(&s, 1000, &err), -1);
-    ctl_upload_file_close(&image);
+    assert_int_equal(cli_pause(&s, 1000, &err), -1);
+    cli_upload_file_close(&image);
     dc_http_free(d.http);
     dc_loop_free(s.loop);
 }
@@ -273,7 +273,7 @@ static void forward(void **state)
         {"echo 'Forwarding from 127.0.0.1:4711 -> 8443'; sleep 60", "127.0.0.1:4711", NULL},
         {"echo 'error: no such service' >&2; exit 1", NULL, "it ended: error: no such service"},
     };
-    const struct ctl_settings settings = {.kubeconfig = "k", .context = "c"};
+    const struct cli_settings settings = {.kubeconfig = "k", .context = "c"};
     const char *had = getenv("PATH");
     dc_autofree char *before = strdup(had ? had : "/usr/bin:/bin");
     char dir[] = "/tmp/dc-kubectl-XXXXXX", program[64], search[64];
@@ -284,8 +284,8 @@ static void forward(void **state)
     (void)snprintf(search, sizeof search, "%s:/usr/bin:/bin", dir);
     (void)setenv("PATH", search, 1);
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        struct ctl_session s = {0};
-        struct ctl_forward *f = NULL;
+        struct cli_session s = {0};
+        struct cli_forward *f = NULL;
         struct dc_err err = {0};
         FILE *out = fopen(program, "w");
 
@@ -294,13 +294,13 @@ static void forward(void **state)
         (void)fchmod(fileno(out), 0755);
         (void)fclose(out);
         assert_int_equal(dc_loop_new(&s.loop, &err), 0);
-        int rc = ctl_forward_open(&s, &settings, "ns", &f, &err);
+        int rc = cli_forward_open(&s, &settings, "ns", &f, &err);
         assert_int_equal(rc, cases[i].to ? 0 : -1);
         if (cases[i].to)
-            assert_string_equal(ctl_forward_to(f), cases[i].to);
+            assert_string_equal(cli_forward_to(f), cases[i].to);
         else
             assert_non_null(strstr(err.msg, cases[i].reported));
-        ctl_forward_close(f);
+        cli_forward_close(f);
         dc_loop_free(s.loop);
     }
     (void)setenv("PATH", before, 1);
