@@ -33,6 +33,9 @@ int dc_schedule_parse(const char *text, struct dc_schedule *ret, struct dc_err *
 /* The first time after that one, in seconds since 1970; or DC_SCHEDULE_NEVER. */
 int64_t dc_schedule_next(const struct dc_schedule *s, int64_t after_s);
 
+/* The timestamp at path, in seconds since 1970; 0: there is none. */
+int64_t dc_time_s(const json_t *object, const char *path);
+
 /*
  * spec.schedule of object. DC_BAD_INPUT, with a text for its status, if that cannot be read or names a day that never comes.
  * *ret is written in any case: after a failure, and without a schedule, it is never time.

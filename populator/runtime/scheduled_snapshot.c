@@ -7,8 +7,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
 #include "runtime/names.h"
+#include "runtime/schedule.h"
 
 #define TIME_FORMAT "%Y%m%d-%H%M%S"
 #define TIME_LEN    15
@@ -24,15 +24,6 @@ const char *dc_scheduled_name(const char *schedule, int64_t due_s,
         (void)strftime(text, sizeof text, TIME_FORMAT, &tm);
     (void)snprintf(ret, DC_SCHEDULED_NAME_SIZE, "%.200s-%s", schedule, text);
     return ret;
-}
-
-/* In seconds since 1970; 0: there is none. */
-static int64_t get_time(const json_t *object, const char *path)
-{
-    int64_t ms = 0;
-
-    (void)dc_clock_parse(dc_json_text_or_empty(object, path), &ms);
-    return ms / 1000;
 }
 
 /* The time in a name of dc_scheduled_name(); 0: it is another name. */
@@ -63,9 +54,9 @@ bool dc_scheduled_is_alike(const json_t *schedule, const json_t *snapshot)
 /* A schedule that has no status has taken nothing; one without adoptedUntil has only had the earlier release. */
 static bool is_adopted(const json_t *schedule, const json_t *snapshot)
 {
-    const int64_t since_s = get_time(schedule, "metadata.creationTimestamp");
-    const int64_t until_s = get_time(schedule, "status.adoptedUntil");
-    const int64_t created_s = get_time(snapshot, "metadata.creationTimestamp");
+    const int64_t since_s = dc_time_s(schedule, "metadata.creationTimestamp");
+    const int64_t until_s = dc_time_s(schedule, "status.adoptedUntil");
+    const int64_t created_s = dc_time_s(snapshot, "metadata.creationTimestamp");
 
     return dc_json_str(schedule, "status.phase") && created_s >= since_s &&
            (until_s == 0 || created_s <= until_s) &&
@@ -95,8 +86,8 @@ int dc_scheduled_compare(const json_t *a, const json_t *b)
                                 dc_json_int(b, "status.schedule.number"));
 
     if (order == 0)
-        order = compare_numbers(get_time(a, "metadata.creationTimestamp"),
-                                get_time(b, "metadata.creationTimestamp"));
+        order = compare_numbers(dc_time_s(a, "metadata.creationTimestamp"),
+                                dc_time_s(b, "metadata.creationTimestamp"));
     return order != 0 ? order
                       : strcmp(dc_json_text_or_empty(a, "metadata.name"),
                                dc_json_text_or_empty(b, "metadata.name"));
@@ -126,6 +117,16 @@ json_t *dc_scheduled_select(const json_t *snapshots,
         if (json_array_append(sorted, found[i]) != 0)
             return NULL;
     return dc_steal(sorted);
+}
+
+const json_t *dc_scheduled_members(struct dc_view *v, const json_t *schedule)
+{
+    char label[DC_LABEL_SIZE];
+    const json_t *alike =
+        dc_view_labelled(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(schedule), DC_LABEL_SCHEDULE,
+                         dc_label_value(dc_name(schedule), label));
+
+    return dc_view_hold(v, dc_scheduled_select(alike, dc_scheduled_is_member, schedule));
 }
 
 bool dc_snapshot_excludes_claim(const json_t *excluded)

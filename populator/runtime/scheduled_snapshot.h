@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "runtime/view.h"
 
 #define DC_SCHEDULED_NAME_SIZE 254
 /* "db-20260131-020000": what the schedule db calls the snapshot that is due then, in seconds since 1970. */
@@ -22,6 +22,11 @@ const char *dc_scheduled_name(const char *schedule, int64_t due_s,
 bool dc_scheduled_is_alike(const json_t *schedule, const json_t *snapshot);
 /* Whether this schedule, and not an earlier one of its name, has taken snapshot. False if schedule is NULL. */
 bool dc_scheduled_is_member(const json_t *schedule, const json_t *snapshot);
+/*
+ * The members of a schedule that are not being deleted, the oldest first: an array that the view holds. The controller has to
+ * watch WorkloadSnapshots.
+ */
+const json_t *dc_scheduled_members(struct dc_view *v, const json_t *schedule);
 /*
  * Those of snapshots, an array, that belong to `to` and are not being deleted, the oldest first. belongs is
  * dc_scheduled_is_member() for a schedule. A new array; NULL: out of memory.

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "kube/object.h"
 #include "runtime/names.h"
 #include "snapshots/workload.h"
 
@@ -19,8 +20,7 @@ const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim
     char label[DC_LABEL_SIZE];
 
     (void)snprintf(ret, DC_WS_NAME_SIZE, "workloadsnapshot-%.*s-%s", DC_UID_SIZE - 1,
-                   dc_json_text_or_empty(snapshot, "metadata.uid"),
-                   dc_label_value(claim, label));
+                   dc_uid(snapshot), dc_label_value(claim, label));
     return ret;
 }
 
@@ -122,10 +122,9 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
             json_sprintf("the driver %s has %zu VolumeGroupSnapshotClasses; set the "
                          "annotation " NOTE_DEFAULT_GROUP_CLASS ": \"true\" on one of them",
                          driver, count));
-    return json_pack(
-        "{sb so ss}", "used", true, "name",
-        json_sprintf("workloadsnapshot-%s", dc_json_text_or_empty(snapshot, "metadata.uid")),
-        "volumeGroupSnapshotClassName", class);
+    return json_pack("{sb so ss}", "used", true, "name",
+                     json_sprintf("workloadsnapshot-%s", dc_uid(snapshot)),
+                     "volumeGroupSnapshotClassName", class);
 }
 
 /* --- Each claim --- */
@@ -228,7 +227,7 @@ __attribute__((format(printf, 4, 5))) static bool exclude(json_t *status, const 
 static bool add_volume(json_t *status, const json_t *snapshot, const json_t *claim,
                        const json_t *volume, const json_t *classes, struct dc_ws_refusal *r)
 {
-    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+    const char *name = dc_name(claim);
     const char *driver = dc_json_str(volume, "spec.csi.driver");
     char snapshot_name[DC_WS_NAME_SIZE];
     const char *class;
@@ -266,12 +265,8 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
 
     json_array_foreach (names, i, name) {
         const char *claim_name = json_string_value(name);
-        const json_t *claim = NULL, *each;
-        size_t j;
+        const json_t *claim = dc_json_find(f->claims, "metadata.name", claim_name);
 
-        json_array_foreach (f->claims, j, each)
-            if (dc_json_text_is(each, "metadata.name", claim_name))
-                claim = each;
         if (!check_claim(claim, claim_name, r) ||
             !add_volume(status, snapshot, claim, json_object_get(f->volumes, claim_name),
                         f->classes, r))
@@ -299,7 +294,7 @@ static size_t count_users(const json_t *status, const json_t *pods, const char *
     size_t i, j, count = 0;
 
     json_array_foreach (pods, i, pod) {
-        const char *name = dc_json_text_or_empty(pod, "metadata.name");
+        const char *name = dc_name(pod);
         bool uses = false;
 
         json_array_foreach (json_object_get(status, "volumes"), j, volume)
@@ -432,10 +427,8 @@ json_t *dc_ws_begin(const json_t *snapshot, const struct dc_ws_volumes *found,
         return NULL;
     if (!add_references(status, f->workload))
         return NULL;
-    if (f->workload &&
-        (!dc_json_put(status, "sourceUID",
-                      json_string(dc_json_text_or_empty(f->workload, "metadata.uid"))) ||
-         !dc_json_put(status, "workload", record_workload(f->workload))))
+    if (f->workload && (!dc_json_put(status, "sourceUID", json_string(dc_uid(f->workload))) ||
+                        !dc_json_put(status, "workload", record_workload(f->workload))))
         return NULL;
     return dc_steal(status);
 }

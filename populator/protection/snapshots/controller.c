@@ -1,33 +1,125 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/controller.c - see controller.h. */
+/* snapshots/controller.c - the table of the controller of WorkloadSnapshots, and its metrics. */
 #include "snapshots/controller.h"
 
 #include "base/num.h"
-#include "snapshots/control.h"
-#include "snapshots/follow_schedule.h"
+#include "runtime/runtime.h"
+#include "runtime/schedule.h"
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+/* --- Metrics --- */
+
+static const struct dc_metric finished = {
+    .name = "decant_controller_snapshots_total",
+    .help = "Snapshots of workloads that were completed, or were refused or failed.",
+    .kind = DC_METRIC_COUNTER,
+    .labels = {"result"},
+};
+
+/* Schedules of one cluster, beyond which they share a series. */
+#define SERIES_MAX 10000
+
+static const struct dc_metric gauges[DC_WS_GAUGES] = {
+    [DC_WS_LAST_SUCCESS] = {.name = "decant_snapshot_schedule_last_success_timestamp_seconds",
+                            .help =
+                                "When the latest complete snapshot of a schedule was taken; 0 "
+                                "if there is none.",
+                            .kind = DC_METRIC_GAUGE,
+                            .labels = {"namespace", "name"},
+                            .series_max = SERIES_MAX},
+    [DC_WS_DEADLINE] = {.name = "decant_snapshot_schedule_deadline_timestamp_seconds",
+                        .help =
+                            "From when on the next complete snapshot of a schedule is overdue.",
+                        .kind = DC_METRIC_GAUGE,
+                        .labels = {"namespace", "name"},
+                        .series_max = SERIES_MAX},
+    [DC_WS_SUSPENDED] = {.name = "decant_snapshot_schedule_suspended",
+                         .help = "1 if a schedule of snapshots is suspended, else 0.",
+                         .kind = DC_METRIC_GAUGE,
+                         .labels = {"namespace", "name"},
+                         .series_max = SERIES_MAX},
+};
+
+static void key_schedule(const json_t *snapshot, struct dc_keys *ret)
 {
-    struct dc_ws_control *c;
+    if (dc_json_str(snapshot, "spec.schedule"))
+        dc_keys_add(ret, NULL, "schedule");
+}
+
+static const struct dc_index schedules = {DC_KUBE_WORKLOADSNAPSHOT, key_schedule};
+
+/* From the status, so that a controller on standby says the same. One that has none is overdue. */
+static void measure_schedules(void *context)
+{
+    const struct dc_ws_context *c = context;
+    struct dc_view v = dc_work_view(c->work);
+    const json_t *all = dc_view_find(&v, &schedules, NULL, "schedule"), *schedule;
+    size_t i;
+
+    for (i = 0; i < DC_WS_GAUGES; i++)
+        dc_family_clear(c->gauges[i]);
+    json_array_foreach (all, i, schedule) {
+        const int64_t values[DC_WS_GAUGES] = {
+            [DC_WS_LAST_SUCCESS] = dc_time_s(schedule, "status.lastSuccessfulTime"),
+            [DC_WS_DEADLINE] = dc_time_s(schedule, "status.overdueTime"),
+            [DC_WS_SUSPENDED] = dc_json_bool(schedule, "spec.suspend")};
+
+        for (size_t g = 0; g < DC_WS_GAUGES; g++)
+            dc_series_set(dc_series_of(c->gauges[g], dc_namespace(schedule), dc_name(schedule)),
+                          (uint64_t)DC_MAX(values[g], 0));
+    }
+    dc_view_close(&v);
+}
+
+/* --- The table --- */
+
+static void on_hooks(void *arg, const char *uid)
+{
+    const struct dc_ws_context *c = arg;
+
+    dc_wake(c->work, &dc_ws_snapshot_reconciler, uid);
+    dc_wake_topic(c->work, DC_WS_TOPIC_HOOKS);
+}
+
+static int open_context(void *context, struct dc_work *work, const void *settings,
+                        struct dc_err *err)
+{
+    const struct dc_runtime *rt = dc_work_runtime(work);
+    struct dc_ws_context *c = context;
 
     (void)settings;
-    if (dc_ws_control_new(rt, &c, err) != 0)
+    c->work = work;
+    c->runner = (struct dc_ws_runner){
+        .loop = rt->loop, .kube = rt->kube, .changed = on_hooks, .arg = c};
+    if (dc_metrics_add(rt->metrics->all, &finished, &c->finished, err) != 0 ||
+        dc_metrics_add_all(rt->metrics->all, gauges, DC_WS_GAUGES, c->gauges, err) != 0)
         return -1;
-    *ret = c;
+    (void)dc_series_of(c->finished, "succeeded"); /* there as 0 */
+    (void)dc_series_of(c->finished, "failed");
     return 0;
 }
 
-static void measure(void *controller)
+static void close_context(void *context)
 {
-    dc_ws_measure_schedules(controller);
+    struct dc_ws_context *c = context;
+
+    dc_ws_runner_done(&c->runner);
 }
 
-static void stop(void *controller)
+/* Of a restore or an export, retention only needs to know whether it has ended. */
+static bool has_other_phase(const json_t *old, const json_t *now)
 {
-    dc_ws_control_free(controller);
+    return !dc_json_text_is(old, "status.phase", dc_json_text_or_empty(now, "status.phase"));
 }
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT};
+static const struct dc_reconciler *const reconcilers[] = {&dc_ws_snapshot_reconciler,
+                                                          &dc_ws_schedule_reconciler};
+static const struct dc_watch watches[] = {
+    {.kind = DC_KUBE_SNAPSHOT},
+    {.kind = DC_KUBE_GROUPSNAPSHOT},
+    {.kind = DC_KUBE_WORKLOADRESTORE, .matters = has_other_phase},
+    {.kind = DC_KUBE_VOLUMEEXPORT, .matters = has_other_phase},
+};
 
 const struct dc_controller dc_snapshots_controller = {
     .name = "snapshots",
@@ -35,8 +127,12 @@ const struct dc_controller dc_snapshots_controller = {
     .n_kinds = DC_LEN(kinds),
     .optional = true,
     .role_kind = DC_KUBE_WORKLOADSNAPSHOT,
-    .start = start,
-    .report_unready = dc_work_loop_report_unready,
-    .measure = measure,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
+    .context_size = sizeof(struct dc_ws_context),
+    .open = open_context,
+    .close = close_context,
+    .measure = measure_schedules,
 };

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "kube/object.h"
 #include "snapshots/workload.h"
 
 /* --- Pods --- */
@@ -75,8 +76,8 @@ static json_t *make_hook(const json_t *pod, const char *when, const char *comman
         container = dc_json_text_or_empty(json_array_get(dc_json_at(pod, "spec.containers"), 0),
                                           "name");
     return json_pack(
-        "{ss ss so ss sI}", "podName", dc_json_text_or_empty(pod, "metadata.name"),
-        "containerName", container, "command", parse_command(command), "onError",
+        "{ss ss so ss sI}", "podName", dc_name(pod), "containerName", container, "command",
+        parse_command(command), "onError",
         on_error && strcmp(on_error, "Continue") == 0 ? "Continue" : "Fail", "timeoutSeconds",
         (json_int_t)(timeout_s > 0 && timeout_s <= TIMEOUT_MAX_S ? timeout_s : TIMEOUT_S));
 }
@@ -150,8 +151,7 @@ static bool add_hook(json_t *status, const char *member, const json_t *machine,
                      int64_t timeout_s)
 {
     return dc_json_append(status, member,
-                          json_pack("{ss sI}", "virtualMachineName",
-                                    dc_json_text_or_empty(machine, "metadata.name"),
+                          json_pack("{ss sI}", "virtualMachineName", dc_name(machine),
                                     "timeoutSeconds", (json_int_t)timeout_s));
 }
 

@@ -11,22 +11,21 @@
 
 #include "base/clock.h"
 #include "base/num.h"
-#include "runtime/condition.h"
+#include "kube/object.h"
 #include "runtime/names.h"
 #include "snapshots/begin.h"
 
 json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_WORKLOADSNAPSHOT);
-    const char *owner = dc_json_text_or_empty(snapshot, "metadata.name");
-    const char *uid = dc_json_text_or_empty(snapshot, "metadata.uid");
+    const char *owner = dc_name(snapshot);
+    const char *uid = dc_uid(snapshot);
     char label[DC_LABEL_SIZE];
 
     return json_pack("{ss ss s{ss ss} s[{ss ss ss ss}]}", "name", name, "namespace",
-                     dc_json_text_or_empty(snapshot, "metadata.namespace"), "labels",
-                     DC_WS_LABEL_NAME, dc_label_value(owner, label), DC_WS_LABEL_UID, uid,
-                     "ownerReferences", "apiVersion", r->api_version, "kind", r->kind, "name",
-                     owner, "uid", uid);
+                     dc_namespace(snapshot), "labels", DC_WS_LABEL_NAME,
+                     dc_label_value(owner, label), DC_WS_LABEL_UID, uid, "ownerReferences",
+                     "apiVersion", r->api_version, "kind", r->kind, "name", owner, "uid", uid);
 }
 
 json_t *dc_ws_volume_snapshot_make(const json_t *snapshot, const json_t *volume)
@@ -41,15 +40,6 @@ json_t *dc_ws_volume_snapshot_make(const json_t *snapshot, const json_t *volume)
 }
 
 /* --- The status --- */
-
-static json_t *make_conditions(const json_t *before, bool is, const char *reason,
-                               const char *message, const char *now)
-{
-    json_t *condition = dc_condition_make("Ready", is, reason, message, before, now);
-
-    (void)json_object_del(condition, "lastHeartbeatTime"); /* of CDI's kinds alone */
-    return json_pack("[o]", condition);
-}
 
 static void copy_member(json_t *to, const char *key, const json_t *from, const char *path)
 {
@@ -88,10 +78,9 @@ static const char *find_last_cut(const json_t *volumes)
 }
 
 json_t *dc_ws_status_make(const json_t *snapshot, const json_t *const *volumes,
-                          const struct dc_ws_plan *plan, const char *now)
+                          const struct dc_ws_plan *plan)
 {
-    const json_t *before = json_object_get(snapshot, "status");
-    dc_autojson json_t *status = json_deep_copy(before);
+    dc_autojson json_t *status = json_deep_copy(json_object_get(snapshot, "status"));
     json_t *all = json_object_get(status, "volumes"), *volume;
     size_t i;
 
@@ -99,10 +88,7 @@ json_t *dc_ws_status_make(const json_t *snapshot, const json_t *const *volumes,
         update_volume(volume, volumes[i]);
     if (!dc_json_put(status, "phase", json_string(dc_ws_phase_name(plan->phase))) ||
         !dc_json_put(status, "readyToUse", json_boolean(plan->ready)) ||
-        (plan->cut && !dc_json_put(status, "creationTime", json_string(find_last_cut(all)))) ||
-        !dc_json_put(status, "conditions",
-                     make_conditions(json_object_get(before, "conditions"), plan->ready,
-                                     plan->reason, plan->message, now)))
+        (plan->cut && !dc_json_put(status, "creationTime", json_string(find_last_cut(all)))))
         return NULL;
     return dc_steal(status);
 }
@@ -144,28 +130,12 @@ bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t no
                        json_real((double)DC_MAX(now_ms - since_ms, 0) / 1000));
 }
 
-json_t *dc_ws_first_status_make(json_t *status, const struct dc_ws_refusal *refusal,
-                                const char *now)
-{
-    dc_autojson json_t *owned = status;
-
-    if (!owned)
-        owned = json_pack("{ss sb}", "phase", "Failed", "readyToUse", false);
-    if (!dc_json_put(
-            owned, "conditions",
-            make_conditions(NULL, false, refusal->reason ? refusal->reason : "InProgress",
-                            refusal->reason ? refusal->message : "the volumes are being taken",
-                            now)))
-        return NULL;
-    return dc_steal(owned);
-}
-
 /* --- The group --- */
 
 const char *dc_ws_group_label(const json_t *snapshot, char ret[DC_WS_GROUP_LABEL_SIZE])
 {
     (void)snprintf(ret, DC_WS_GROUP_LABEL_SIZE, DC_WS_LABEL_GROUP "%.*s", DC_UID_SIZE - 1,
-                   dc_json_text_or_empty(snapshot, "metadata.uid"));
+                   dc_uid(snapshot));
     return ret;
 }
 
@@ -196,7 +166,7 @@ static bool is_member(const json_t *snapshot, const json_t *group)
 {
     return !dc_json_str(snapshot, "spec.volumeSnapshotClassName") &&
            dc_json_find(dc_json_at(snapshot, "metadata.ownerReferences"), "uid",
-                        dc_json_text_or_empty(group, "metadata.uid")) != NULL;
+                        dc_uid(group)) != NULL;
 }
 
 void dc_ws_group_find_members(json_t *volumes, const json_t *group, const json_t *all)
@@ -207,7 +177,7 @@ void dc_ws_group_find_members(json_t *volumes, const json_t *group, const json_t
     json_array_foreach (all, i, snapshot) {
         const char *claim =
             dc_json_text_or_empty(snapshot, "spec.source.persistentVolumeClaimName");
-        const char *name = dc_json_text_or_empty(snapshot, "metadata.name");
+        const char *name = dc_name(snapshot);
         json_t *size = dc_json_at(snapshot, "status.restoreSize");
         json_t *volume = dc_json_find(volumes, "claimName", claim);
 

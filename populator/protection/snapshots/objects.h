@@ -19,16 +19,13 @@ json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name);
 json_t *dc_ws_volume_snapshot_make(const json_t *snapshot, const json_t *volume);
 
 /*
- * The status that goes with a plan. volumes: the VolumeSnapshots in the order of status.volumes; NULL: not there; or for each
+ * The status that goes with a plan, but for its condition. volumes: the VolumeSnapshots in the order of status.volumes; NULL: not there; or for each
  * the VolumeGroupSnapshot, which has the same fields.
  */
 json_t *dc_ws_status_make(const json_t *snapshot, const json_t *const *volumes,
-                          const struct dc_ws_plan *plan, const char *now);
+                          const struct dc_ws_plan *plan);
 /* Write down what a plan says of the group and of the freeze. False: out of memory. */
 bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms);
-/* A first status with its condition; status is taken, and NULL for one that is refused. */
-json_t *dc_ws_first_status_make(json_t *status, const struct dc_ws_refusal *refusal,
-                                const char *now);
 
 /* --- The VolumeGroupSnapshot --- */
 
@@ -46,8 +43,8 @@ json_t *dc_ws_group_make(const json_t *snapshot);
 json_t *dc_ws_group_label_patch(const json_t *snapshot, bool add);
 
 /*
- * Write into status.volumes what the VolumeSnapshots of the group are called that can be read. all: those of a namespace, or
- * a part of them.
+ * Write into status.volumes what the VolumeSnapshots of the group are called that can be read. all: those that name it as
+ * their owner.
  */
 void dc_ws_group_find_members(json_t *volumes, const json_t *group, const json_t *all);
 /* Whether that has been done for all: a VolumeSnapshot of a group has no class. */

@@ -156,7 +156,6 @@ static void plan_succeeded(const struct dc_ws_observed *o, const struct sum *s,
  * and the finalizer stays for that.
  */
 
-#define HOLDER_WAIT_S 1
 /* At the same time, of one namespace: storage takes so many volumes a second, and each workload is frozen for as long. */
 #define HOLDERS_MAX 4
 
@@ -216,7 +215,8 @@ static void plan_start(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 
     if (waits_for_others(o, p)) {
         p->action = DC_WS_REST;
-        p->wait_s = HOLDER_WAIT_S;
+        if (!f->holder[0])
+            p->wait_s = o->deadline_s / 2 - o->age_s;
         return;
     }
     p->action = f->held ? DC_WS_REST : DC_WS_HOLD;
@@ -440,6 +440,8 @@ static void plan_uncut(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 static void plan_names(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     p->action = DC_WS_GROUP_NAME;
+    if (o->age_s < o->deadline_s)
+        p->wait_s = o->deadline_s - o->age_s;
     if (!o->refusal[0] || o->age_s < o->deadline_s)
         return;
     p->action = DC_WS_GROUP_DELETE;

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "kube/exec.h"
+#include "kube/object.h"
 #include "kube/status.h"
 
 #define WORDS_MAX 64 /* of a command */
@@ -44,6 +45,7 @@ struct dc_ws_runs {
     char frozen_since[DC_RFC3339_SIZE];
     int64_t thaw_at_ms;
     enum dc_ws_wanted wanted;
+    bool reserved; /* frozenSince is being written, and may be stored */
     bool expired, abandoned;
     size_t n;
     struct target targets[];
@@ -56,7 +58,7 @@ static int64_t get_now(const struct dc_ws_runs *all)
 
 static const char *get_ns(const struct dc_ws_runs *all)
 {
-    return dc_json_text_or_empty(all->snapshot, "metadata.namespace");
+    return dc_namespace(all->snapshot);
 }
 
 static void advance_soon(struct dc_ws_runs *all)
@@ -212,8 +214,10 @@ static struct target *find_target(struct dc_ws_runs *all, const char *name)
 static bool is_held_by_other(const struct target *t)
 {
     for (struct dc_ws_runs *o = t->all->runner->first; o; o = o->next) {
-        if (o == t->all || o->wanted == DC_WS_WANT_THAWED || !o->frozen_since[0] ||
-            strcmp(get_ns(o), get_ns(t->all)) != 0)
+        const bool holds =
+            o->reserved || (o->frozen_since[0] && o->wanted != DC_WS_WANT_THAWED);
+
+        if (o == t->all || !holds || strcmp(get_ns(o), get_ns(t->all)) != 0)
             continue;
         const struct target *same = find_target(o, t->name);
         if (same && same->is_machine == t->is_machine)
@@ -284,10 +288,8 @@ static void on_time(struct dc_loop_timer *timer)
         advance_target(&all->targets[i], now_ms, &wake_ms);
     if (wake_ms != INT64_MAX && !timer->armed)
         dc_loop_timer_arm(all->runner->loop, timer, (uint64_t)(wake_ms - now_ms));
-    if (!all->abandoned)
-        all->runner->changed(all->runner->arg,
-                             dc_json_text_or_empty(all->snapshot, "metadata.uid"));
-    else if (!is_pending(all))
+    all->runner->changed(all->runner->arg, dc_uid(all->snapshot));
+    if (all->abandoned && !is_pending(all))
         free_runs(all);
 }
 
@@ -379,6 +381,13 @@ void dc_ws_runs_follow(struct dc_ws_runs *all, const json_t *snapshot, bool in_d
             dc_ws_target_doubt(&t->state, since_ms + t->state.pre_timeout_ms, now_ms);
 }
 
+void dc_ws_runs_reserve(struct dc_ws_runs *all, bool reserved)
+{
+    if (all->reserved != reserved)
+        advance_soon(all);
+    all->reserved = reserved;
+}
+
 void dc_ws_runs_freeze(struct dc_ws_runs *all)
 {
     if (all->wanted == DC_WS_WANT_NOTHING)
@@ -398,6 +407,7 @@ void dc_ws_runs_abandon(struct dc_ws_runs *all)
     if (!all)
         return;
     all->abandoned = true;
+    all->reserved = false;
     if (all->frozen_since[0])
         dc_ws_runs_thaw(all, true);
     advance_soon(all);
@@ -462,12 +472,32 @@ void dc_ws_runs_sum_up(const struct dc_ws_runs *all, struct dc_ws_ran_all *ret)
     }
 }
 
+bool dc_ws_runs_are_current(const struct dc_ws_runs *all, const json_t *snapshot)
+{
+    const char *since = dc_json_str(snapshot, "status.frozenSince");
+
+    if (!all)
+        return !since && !dc_json_at(snapshot, "status.pendingThaws");
+    return !since || strcmp(since, all->frozen_since) == 0;
+}
+
 bool dc_ws_runs_are_thawing(const struct dc_ws_runs *all)
 {
     for (size_t i = 0; all && i < all->n; i++)
         if (all->targets[i].state.post_runs)
             return true;
     return false;
+}
+
+json_t *dc_ws_runner_find_busy(const struct dc_ws_runner *runner, const char *ns)
+{
+    dc_autojson json_t *busy = json_array();
+
+    for (const struct dc_ws_runs *all = runner->first; all; all = all->next)
+        if ((all->reserved || dc_ws_runs_are_thawing(all)) && strcmp(get_ns(all), ns) == 0 &&
+            json_array_append(busy, all->snapshot) != 0)
+            return NULL;
+    return dc_steal(busy);
 }
 
 /* What frozenSince does not tell the next controller. */

@@ -45,12 +45,16 @@ int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct d
  * wrote it, and its pre hooks may still be running.
  */
 void dc_ws_runs_follow(struct dc_ws_runs *all, const json_t *snapshot, bool in_doubt);
+/* While frozenSince is being written, so that no other snapshot begins to freeze or thaw the same workload. */
+void dc_ws_runs_reserve(struct dc_ws_runs *all, bool reserved);
 /* Both may be repeated. early: not all volumes are taken. */
 void dc_ws_runs_freeze(struct dc_ws_runs *all);
 void dc_ws_runs_thaw(struct dc_ws_runs *all, bool early);
 
 /* all may be NULL in these. */
 void dc_ws_runs_sum_up(const struct dc_ws_runs *all, struct dc_ws_ran_all *ret);
+/* Whether they have followed what the status of snapshot says. */
+bool dc_ws_runs_are_current(const struct dc_ws_runs *all, const json_t *snapshot);
 /* Whether a post hook is running just now. */
 bool dc_ws_runs_are_thawing(const struct dc_ws_runs *all);
 /* Write status.pendingThaws, or remove it. False: out of memory. */
@@ -58,5 +62,7 @@ bool dc_ws_runs_report(const struct dc_ws_runs *all, json_t *status);
 /* The snapshot is gone, perhaps because somebody removed its finalizer: thaw what is left, then free all. */
 void dc_ws_runs_abandon(struct dc_ws_runs *all);
 
+/* The snapshots of a namespace that are reserved or are thawing, as they were then: a new array; NULL: out of memory. */
+json_t *dc_ws_runner_find_busy(const struct dc_ws_runner *runner, const char *ns);
 /* Frees all runs, and cancels their hooks. */
 void dc_ws_runner_done(struct dc_ws_runner *runner);

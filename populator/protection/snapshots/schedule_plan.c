@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/schedule_plan.c - see schedule_plan.h. */
+/* snapshots/schedule_plan.c - when a schedule takes its next snapshot, which of its snapshots it deletes, and what it says of its health. */
 #include "snapshots/schedule_plan.h"
 
 #include <stdarg.h>
@@ -8,10 +8,72 @@
 
 #include "base/num.h"
 
-/* A time that is further ahead than this is of a clock that was wrong. */
-#define SKEW_S 60
-/* A snapshot is overdue one period after it was due, but a monthly one should not take a month to be missed. */
-#define GRACE_MAX_S (INT64_C(6) * 3600)
+/* --- Retention --- */
+
+/* One that cannot be restored just now does not stand in for one that can. */
+static bool has_later_copy(const struct dc_ws_taken *taken, size_t n, size_t i,
+                           const char *claim)
+{
+    for (size_t j = i + 1; j < n; j++)
+        if (taken[j].succeeded && (taken[j].ready || !taken[i].ready) &&
+            dc_json_find(taken[j].volumes, "claimName", claim))
+            return true;
+    return false;
+}
+
+const char *dc_ws_find_last_copy(const struct dc_ws_taken *taken, size_t n, size_t i)
+{
+    const json_t *volume;
+    size_t v;
+
+    json_array_foreach (taken[i].succeeded ? taken[i].volumes : NULL, v, volume) {
+        const char *claim = dc_json_text_or_empty(volume, "claimName");
+
+        if (!has_later_copy(taken, n, i, claim))
+            return claim;
+    }
+    return NULL;
+}
+
+static bool is_last_whole(const struct dc_ws_taken *taken, size_t n, size_t i)
+{
+    for (size_t j = i + 1; j < n; j++)
+        if (taken[j].whole)
+            return false;
+    return taken[i].whole;
+}
+
+bool dc_ws_must_stay(const struct dc_ws_taken *taken, size_t n, size_t i)
+{
+    return !taken[i].ended || (taken[i].succeeded && taken[i].in_use) ||
+           is_last_whole(taken, n, i) || dc_ws_find_last_copy(taken, n, i);
+}
+
+const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, size_t n,
+                                            size_t keep, const struct dc_ws_taken **ret_spared)
+{
+    const struct dc_ws_taken *victim = NULL;
+    size_t ended = 0, succeeded = 0, whole = 0; /* of the later ones */
+
+    *ret_spared = NULL;
+    for (size_t i = n; i-- > 0;) {
+        const struct dc_ws_taken *t = &taken[i];
+        const bool is_beyond =
+            t->succeeded ? keep > 0 && (t->whole ? whole : succeeded) >= keep : ended > 0;
+
+        if (is_beyond && !dc_ws_must_stay(taken, n, i))
+            victim = t;
+        else if (is_beyond && dc_ws_find_last_copy(taken, n, i))
+            *ret_spared = t;
+        ended += t->ended;
+        succeeded += t->succeeded;
+        whole += t->whole;
+    }
+    return victim;
+}
+
+/* --- The plan --- */
+
 /* Snapshots in a row that wait for their storage. More would only add to its load. */
 #define UNREADY_MAX 3
 
@@ -30,7 +92,7 @@ static struct sum sum_up(const struct dc_ws_scheduled *o)
     for (size_t i = 0; i < o->n_taken; i++) {
         const struct dc_ws_taken *t = &o->taken[i];
 
-        if (t->whole && t->time_s <= o->now_s + SKEW_S)
+        if (t->whole && t->time_s <= o->now_s + DC_SCHEDULE_SKEW_S)
             s.whole = t;
         if (t->succeeded)
             s.n_unready = 0;
@@ -38,7 +100,8 @@ static struct sum sum_up(const struct dc_ws_scheduled *o)
             s.ended = t;
         else if (t->time_s == 0)
             s.busy_until_s = DC_SCHEDULE_NEVER;
-        else if (t->deadline_s > o->now_s && t->deadline_s <= o->now_s + o->deadline_s + SKEW_S)
+        else if (t->deadline_s > o->now_s &&
+                 t->deadline_s <= o->now_s + o->deadline_s + DC_SCHEDULE_SKEW_S)
             s.busy_until_s = DC_MAX(s.busy_until_s, t->deadline_s);
         else if (s.n_unready++ == 0)
             s.unready = t;
@@ -46,24 +109,22 @@ static struct sum sum_up(const struct dc_ws_scheduled *o)
     return s;
 }
 
+static int64_t find_overdue(const struct dc_ws_scheduled *o, int64_t success_s)
+{
+    const int64_t since_s = success_s > 0 ? success_s : o->created_s;
+    const int64_t overdue_s = dc_schedule_overdue(&o->schedule, since_s, 0);
+
+    return overdue_s == DC_SCHEDULE_NEVER ? since_s : overdue_s + o->deadline_s;
+}
+
 static bool is_ever_due(const struct dc_ws_scheduled *o)
 {
     return !o->problem[0] && dc_schedule_next(&o->schedule, o->now_s) != DC_SCHEDULE_NEVER;
 }
 
-static int64_t find_overdue(const struct dc_ws_scheduled *o, int64_t success_s)
-{
-    const int64_t since_s = success_s > 0 ? success_s : o->created_s;
-
-    if (!is_ever_due(o))
-        return since_s;
-    const int64_t due_s = dc_schedule_next(&o->schedule, since_s);
-    const int64_t period_s = dc_schedule_next(&o->schedule, due_s) - due_s;
-    return due_s + DC_MIN(period_s, GRACE_MAX_S) + o->deadline_s;
-}
-
-__attribute__((format(printf, 4, 5))) static void say(struct dc_ws_schedule_plan *p, bool is,
-                                                      const char *reason, const char *fmt, ...)
+__attribute__((format(printf, 4, 5))) static void set_health(struct dc_ws_schedule_plan *p,
+                                                             bool is, const char *reason,
+                                                             const char *fmt, ...)
 {
     va_list args;
 
@@ -78,36 +139,39 @@ static void describe_health(const struct dc_ws_scheduled *o, const struct sum *s
                             struct dc_ws_schedule_plan *p)
 {
     if (o->problem[0])
-        say(p, false, "InvalidSchedule", "%s", o->problem);
+        set_health(p, false, "InvalidSchedule", "%s", o->problem);
     else if (!is_ever_due(o))
-        say(p, false, "InvalidSchedule",
-            "spec.schedule names no time that ever comes; expected a date that exists");
+        set_health(p, false, "InvalidSchedule",
+                   "spec.schedule names no time that ever comes; expected a date that exists");
     else if (o->refusal[0])
-        say(p, false, "Refused", "%s", o->refusal);
+        set_health(p, false, "Refused", "%s", o->refusal);
     else if (o->suspended)
-        say(p, false, "Suspended", "spec.suspend is true");
+        set_health(p, false, "Suspended", "spec.suspend is true");
     else if (s->n_unready >= UNREADY_MAX)
-        say(p, false, "Stalled",
+        set_health(
+            p, false, "Stalled",
             "%zu snapshots are taken and cannot be read, so no other one is started: look at "
             "%s, and delete it if its storage will never complete it",
             s->n_unready, s->unready->name);
     else if (s->ended && !s->ended->succeeded)
-        say(p, false, "LastFailed", "the latest snapshot failed: look at %s", s->ended->name);
+        set_health(p, false, "LastFailed", "the latest snapshot failed: look at %s",
+                   s->ended->name);
     else if (s->ended && s->ended->missing)
-        say(p, false, "Incomplete", "the latest snapshot lacks claim %s: look at %s",
-            s->ended->missing, s->ended->name);
+        set_health(p, false, "Incomplete", "the latest snapshot lacks claim %s: look at %s",
+                   s->ended->missing, s->ended->name);
     else if (s->ended && !s->ended->whole)
-        say(p, false, "Incomplete", "the latest snapshot cannot be restored: look at %s",
-            s->ended->name);
+        set_health(p, false, "Incomplete", "the latest snapshot cannot be restored: look at %s",
+                   s->ended->name);
     else if (o->now_s >= p->overdue_s)
-        say(p, false, "Overdue", "no snapshot was completed in time; %s%s",
-            s->whole ? "the latest is " : "there is none", s->whole ? s->whole->name : "");
+        set_health(p, false, "Overdue", "no snapshot was completed in time; %s%s",
+                   s->whole ? "the latest is " : "there is none",
+                   s->whole ? s->whole->name : "");
     else if (s->ended)
-        say(p, true, "OnSchedule", "the latest snapshot is %s", s->ended->name);
+        set_health(p, true, "OnSchedule", "the latest snapshot is %s", s->ended->name);
     else if (o->n_taken > 0)
-        say(p, true, "OnSchedule", "the first snapshot is not complete yet");
+        set_health(p, true, "OnSchedule", "the first snapshot is not complete yet");
     else
-        say(p, true, "OnSchedule", "no snapshot was due yet");
+        set_health(p, true, "OnSchedule", "no snapshot was due yet");
 }
 
 static void describe_spared(const struct dc_ws_scheduled *o, const struct dc_ws_taken *spared,
@@ -121,12 +185,10 @@ static void describe_spared(const struct dc_ws_scheduled *o, const struct dc_ws_
                    dc_ws_find_last_copy(o->taken, o->n_taken, (size_t)(spared - o->taken)));
 }
 
-/* Of several that were missed, one is taken. */
 static void plan_time(const struct dc_ws_scheduled *o, const struct sum *s,
                       struct dc_ws_schedule_plan *p)
 {
-    const int64_t next_s =
-        o->last_s > o->now_s + SKEW_S ? o->now_s : dc_schedule_next(&o->schedule, o->last_s);
+    const int64_t next_s = dc_schedule_due(&o->schedule, o->last_s, o->now_s);
 
     p->wake_s = next_s > o->now_s ? next_s : s->busy_until_s;
     if (p->wake_s <= o->now_s && s->n_unready >= UNREADY_MAX)
@@ -134,7 +196,7 @@ static void plan_time(const struct dc_ws_scheduled *o, const struct sum *s,
     if (p->wake_s > o->now_s)
         return;
     p->action = DC_WS_SCHEDULE_TAKE;
-    p->due_s = dc_schedule_next(&o->schedule, next_s) > o->now_s ? next_s : o->now_s;
+    p->due_s = next_s;
 }
 
 void dc_ws_plan_schedule(const struct dc_ws_scheduled *o, struct dc_ws_schedule_plan *ret)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/schedule_plan.h - what happens next to a WorkloadSnapshot with a schedule, which takes others. A pure function.
+ * snapshots/schedule_plan.h - what happens next to a WorkloadSnapshot with a schedule, which takes others. Pure functions.
  *
  *     it is time -> the status has that time, and the name of the snapshot -> create it -> its status has the UID of the
  *         schedule and a number -> the status of the schedule has no name any more
- *     retention.h names a snapshot -> delete it
+ *     retention names a snapshot -> delete it
  *
  * The name is written first so that the next controller can prove a snapshot to be the schedule's, whenever this one dies.
  */
@@ -13,9 +13,44 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/json.h"
 #include "runtime/schedule.h"
 #include "snapshots/begin.h"
-#include "snapshots/retention.h"
+
+/* --- Retention --- */
+
+/*
+ * snapshotsToKeep counts whole snapshots. One that lacks a claim stays as long as it is among that many latest ones, and
+ * pushes out no whole one. Whatever its age, the last copy of a claim stays, and so does a snapshot that is being read.
+ */
+
+/* One that was taken on schedule. Arrays of them have the oldest first, and none that is being deleted. */
+struct dc_ws_taken {
+    const json_t *object;
+    const char *name;
+    bool ended, succeeded;
+    bool ready;            /* it can be restored                           */
+    bool whole;            /* ... and has all claims                       */
+    bool in_use;           /* a restore or an export reads it              */
+    const char *missing;   /* a claim that it has left out; NULL: none     */
+    const json_t *volumes; /* status.volumes                               */
+    int64_t time_s;        /* when its volumes were taken; 0: not all are  */
+    int64_t deadline_s;    /* until when they had to be                    */
+};
+
+/* A claim that no later snapshot has; NULL: there is none. Borrowed. */
+const char *dc_ws_find_last_copy(const struct dc_ws_taken *taken, size_t n, size_t i);
+/* Whether neither snapshotsToKeep nor ttlSeconds may delete taken[i]. */
+bool dc_ws_must_stay(const struct dc_ws_taken *taken, size_t n, size_t i);
+
+/*
+ * One to delete; NULL: none. keep 0: all that have succeeded. The latest failure stays until a later one succeeds.
+ * *ret_spared: one that is beyond keep, and stays as the last copy of a claim; NULL: none was met.
+ */
+const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, size_t n,
+                                            size_t keep, const struct dc_ws_taken **ret_spared);
+
+/* --- The plan --- */
 
 /* The snapshot that status.startingSnapshot names. */
 enum dc_ws_starting {
@@ -34,9 +69,7 @@ struct dc_ws_scheduled {
     bool suspended;
     const struct dc_ws_taken *taken;
     size_t n_taken;
-    int64_t last_number;     /* the highest that any of them has    */
-    int64_t adopted_until_s; /* see runtime/scheduled_snapshot.h    */
-    size_t keep;             /* 0: all */
+    size_t keep; /* 0: all */
     enum dc_ws_starting starting;
     const char *refusal; /* what the API server said to the last request; "": it was done */
 };

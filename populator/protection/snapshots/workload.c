@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "kube/object.h"
 
 bool dc_ws_kind(const json_t *source, enum dc_kube_kind *ret)
 {
@@ -192,7 +193,7 @@ static bool is_of_template(const char *name, const char *template, const char *s
 static bool add_template_claims(struct dc_ws_volumes *v, const json_t *set,
                                 const char *template, const json_t *claims)
 {
-    const char *name = dc_json_text_or_empty(set, "metadata.name");
+    const char *name = dc_name(set);
     int64_t first = dc_json_int(set, "spec.ordinals.start");
     int64_t replicas = dc_json_int(set, "spec.replicas");
     const json_t *claim;
@@ -205,8 +206,7 @@ static bool add_template_claims(struct dc_ws_volumes *v, const json_t *set,
             return false;
     }
     json_array_foreach (claims, i, claim)
-        if (is_of_template(dc_json_text_or_empty(claim, "metadata.name"), template, name) &&
-            !add_claim(v, dc_json_text_or_empty(claim, "metadata.name")))
+        if (is_of_template(dc_name(claim), template, name) && !add_claim(v, dc_name(claim)))
             return false;
     return true;
 }
@@ -217,8 +217,7 @@ static bool add_set_claims(struct dc_ws_volumes *v, const json_t *set, const jso
     size_t i;
 
     json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template)
-        if (!add_template_claims(v, set, dc_json_text_or_empty(template, "metadata.name"),
-                                 claims))
+        if (!add_template_claims(v, set, dc_name(template), claims))
             return false;
     return true;
 }
@@ -227,15 +226,14 @@ static bool add_set_claims(struct dc_ws_volumes *v, const json_t *set, const jso
 static bool add_machine_state(struct dc_ws_volumes *v, const json_t *machine,
                               const json_t *claims)
 {
-    const char *name = dc_json_text_or_empty(machine, "metadata.name");
+    const char *name = dc_name(machine);
     const json_t *claim;
     size_t i;
 
     json_array_foreach (claims, i, claim) {
         const char *state_of = dc_json_label(claim, DC_WS_LABEL_STATE_OF);
 
-        if (state_of && strcmp(state_of, name) == 0 &&
-            !add_claim(v, dc_json_text_or_empty(claim, "metadata.name")))
+        if (state_of && strcmp(state_of, name) == 0 && !add_claim(v, dc_name(claim)))
             return false;
     }
     return true;
@@ -247,7 +245,7 @@ static bool add_all(struct dc_ws_volumes *v, const json_t *claims)
     size_t i;
 
     json_array_foreach (claims, i, claim)
-        if (!add_claim(v, dc_json_text_or_empty(claim, "metadata.name")))
+        if (!add_claim(v, dc_name(claim)))
             return false;
     return true;
 }
@@ -262,8 +260,7 @@ static bool add_volumes(struct dc_ws_volumes *v, const json_t *source, const jso
     if (kind == DC_KUBE_PVC)
         return add_claim(v, dc_json_text_or_empty(source, "name"));
     if (kind == DC_KUBE_POD)
-        return add_pod_volumes(v, dc_json_at(workload, "spec.volumes"),
-                               dc_json_text_or_empty(workload, "metadata.name"));
+        return add_pod_volumes(v, dc_json_at(workload, "spec.volumes"), dc_name(workload));
     return (kind != DC_KUBE_STATEFULSET || add_set_claims(v, workload, claims)) &&
            (kind != DC_KUBE_VIRTUALMACHINE || add_machine_state(v, workload, claims)) &&
            add_pod_volumes(v, dc_json_at(workload, "spec.template.spec.volumes"), NULL);
@@ -300,8 +297,7 @@ bool dc_ws_pod_uses(const json_t *pod, const char *claim)
     size_t i;
 
     if (strcmp(phase, "Succeeded") != 0 && strcmp(phase, "Failed") != 0 && v.claims &&
-        add_pod_volumes(&v, dc_json_at(pod, "spec.volumes"),
-                        dc_json_text_or_empty(pod, "metadata.name")))
+        add_pod_volumes(&v, dc_json_at(pod, "spec.volumes"), dc_name(pod)))
         json_array_foreach (v.claims, i, name)
             uses = uses || strcmp(json_string_value(name), claim) == 0;
     dc_ws_volumes_done(&v);
@@ -322,7 +318,7 @@ static bool is_of_machine(const json_t *pod, const char *machine)
 
 json_t *dc_ws_pods_beside(const json_t *pods, const json_t *machine)
 {
-    const char *name = dc_json_text_or_empty(machine, "metadata.name");
+    const char *name = dc_name(machine);
     dc_autojson json_t *others = json_array();
     json_t *pod;
     size_t i;

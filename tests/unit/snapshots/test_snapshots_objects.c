@@ -13,7 +13,6 @@
 
 #define BEFORE "2026-01-31T12:00:00Z"
 #define CUT    "2026-01-31T12:00:05Z"
-#define NOW    "2026-01-31T12:00:09Z"
 
 static json_t *parse(const char *text)
 {
@@ -61,24 +60,23 @@ static void the_status_follows_the_volumes(void **state)
         parse("{\"status\":{\"readyToUse\":false,\"creationTime\":\"" BEFORE
               "\",\"error\":{\"message\":\"away\"}}}");
     const json_t *volumes[] = {ready, broken};
-    const struct dc_ws_plan plan = {
-        .phase = DC_WS_IN_PROGRESS, .cut = true, .reason = "NotReadyYet", .message = "1 of 2"};
-    dc_autojson json_t *status = dc_ws_status_make(snapshot, volumes, &plan, NOW);
-    dc_autojson json_t *expected = parse(
-        "{\"phase\":\"InProgress\",\"readyToUse\":false,\"creationTime\":\"" CUT
-        "\",\"volumes\":[{\"claimName\":\"a\",\"volumeSnapshotName\":\"vs-a\","
-        "\"volumeSnapshotClassName\":\"x\",\"readyToUse\":true,\"creationTime\":\"" CUT
-        "\",\"restoreSize\":\"1Gi\"},{\"claimName\":\"b\",\"readyToUse\":false,"
-        "\"creationTime\":\"" BEFORE "\",\"error\":\"away\"}],\"conditions\":[{\"type\":"
-        "\"Ready\",\"status\":\"False\",\"reason\":\"NotReadyYet\",\"message\":\"1 of 2\","
-        "\"lastTransitionTime\":\"" BEFORE "\"}]}");
+    const struct dc_ws_plan plan = {.phase = DC_WS_IN_PROGRESS, .cut = true};
+    dc_autojson json_t *status = dc_ws_status_make(snapshot, volumes, &plan);
+    dc_autojson json_t *expected =
+        parse("{\"phase\":\"InProgress\",\"readyToUse\":false,\"creationTime\":\"" CUT
+              "\",\"volumes\":[{\"claimName\":\"a\",\"volumeSnapshotName\":\"vs-a\","
+              "\"volumeSnapshotClassName\":\"x\",\"readyToUse\":true,\"creationTime\":\"" CUT
+              "\",\"restoreSize\":\"1Gi\"},{\"claimName\":\"b\",\"readyToUse\":false,"
+              "\"creationTime\":\"" BEFORE "\",\"error\":\"away\"}],\"conditions\":[{\"type\":"
+              "\"Ready\",\"status\":\"False\",\"reason\":\"InProgress\",\"message\":\"m\","
+              "\"lastTransitionTime\":\"" BEFORE "\"}]}");
 
     (void)state;
     assert_true(json_equal(status, expected));
     /* What it was is left as it was, and is the same again the next time. */
     assert_string_equal(dc_json_text_or_empty(snapshot, "status.creationTime"), "");
     (void)json_object_set(snapshot, "status", status);
-    dc_autojson json_t *again = dc_ws_status_make(snapshot, volumes, &plan, "later");
+    dc_autojson json_t *again = dc_ws_status_make(snapshot, volumes, &plan);
     assert_true(json_equal(again, status));
 }
 
@@ -91,25 +89,13 @@ static void a_volume_that_is_gone_cannot_be_read(void **state)
     const json_t *volumes[] = {NULL};
     const struct dc_ws_plan plan = {
         .phase = DC_WS_SUCCEEDED, .cut = true, .reason = "VolumeSnapshotMissing"};
-    dc_autojson json_t *status = dc_ws_status_make(snapshot, volumes, &plan, NOW);
+    dc_autojson json_t *status = dc_ws_status_make(snapshot, volumes, &plan);
     const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
 
     (void)state;
     assert_false(dc_json_bool(volume, "readyToUse"));
     assert_string_equal(dc_json_text_or_empty(volume, "creationTime"), CUT);
     assert_string_equal(dc_json_text_or_empty(status, "creationTime"), CUT);
-}
-
-static void a_refusal_is_the_whole_status(void **state)
-{
-    const struct dc_ws_refusal refusal = {"SourceNotFound", "correct it"};
-    dc_autojson json_t *status = dc_ws_first_status_make(NULL, &refusal, NOW);
-    const json_t *ready = dc_json_find(json_object_get(status, "conditions"), "type", "Ready");
-
-    (void)state;
-    assert_true(dc_json_text_is(status, "phase", "Failed"));
-    assert_true(dc_json_text_is(ready, "reason", "SourceNotFound"));
-    assert_true(dc_json_text_is(ready, "message", "correct it"));
 }
 
 /* The name stays, by which it is deleted. */
@@ -133,7 +119,6 @@ int main(void)
         cmocka_unit_test(a_volume_snapshot_goes_with_its_owner),
         cmocka_unit_test(the_status_follows_the_volumes),
         cmocka_unit_test(a_volume_that_is_gone_cannot_be_read),
-        cmocka_unit_test(a_refusal_is_the_whole_status),
         cmocka_unit_test(there_is_no_group_after_all),
     };
 

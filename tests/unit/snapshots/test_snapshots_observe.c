@@ -4,73 +4,56 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "lib/view_fixture.h"
 #include "runtime/names.h"
-#include "snapshots/follow_schedule.h"
+#include "runtime/schedule.h"
+#include "runtime/scheduled_snapshot.h"
+#include "snapshots/controller.h"
 #include "snapshots/objects.h"
-#include "snapshots/observe_schedule.h"
-#include "snapshots/read_source.h"
 
 #define DAY(n) "2026-01-0" #n "T00:00:00Z"
 
-static struct dc_kube_cache *snapshots, *restores, *exports;
-static struct dc_ws_caches caches;
+static struct dc_view *view;
 
-static void ignore_change(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+static int begin_view(void **state)
 {
-    (void)arg;
-    (void)change;
-    (void)old;
-    (void)now;
-}
-
-static int make_caches(void **state)
-{
-    const struct dc_kube_cache_events events = {.changed = ignore_change};
-    struct dc_err err = {0};
-
     (void)state;
-    if (dc_kube_cache_new(DC_KUBE_WORKLOADSNAPSHOT, NULL, &events, &snapshots, &err) != 0 ||
-        dc_kube_cache_new(DC_KUBE_WORKLOADRESTORE, NULL, &events, &restores, &err) != 0 ||
-        dc_kube_cache_new(DC_KUBE_VOLUMEEXPORT, NULL, &events, &exports, &err) != 0)
-        return -1;
-    caches =
-        (struct dc_ws_caches){.snapshots = snapshots, .restores = restores, .exports = exports};
+    view = view_begin();
     return 0;
 }
 
-static int free_caches(void **state)
+static int end_view(void **state)
 {
     (void)state;
-    dc_kube_cache_free(snapshots);
-    dc_kube_cache_free(restores);
-    dc_kube_cache_free(exports);
+    view_end(view);
     return 0;
 }
 
-/* Takes object. The answer is borrowed from the cache. */
-static json_t *put_object(struct dc_kube_cache *cache, json_t *object)
+/* Object stays valid. Called again after a change, it makes the view show that. */
+static json_t *put_object(enum dc_kube_kind kind, json_t *object)
 {
-    static int version;
-    struct dc_err err = {0};
-
-    assert_true(dc_json_put(json_object_get(object, "metadata"), "resourceVersion",
-                            json_sprintf("%d", ++version)));
-    assert_int_equal(dc_kube_cache_put(cache, object, &err), 0);
-    json_decref(object);
+    view_put(view, kind, json_deep_copy(object));
     return object;
+}
+
+static json_t *add_object(enum dc_kube_kind kind, json_t *object)
+{
+    (void)dc_view_hold(view, object);
+    return put_object(kind, object);
 }
 
 /* A whole snapshot with the label of the schedule db. number 0: its status names no schedule. */
 static json_t *add_snapshot(const char *name, const char *created, const char *claim,
                             const char *of, int number)
 {
-    return put_object(
-        snapshots,
+    return add_object(
+        DC_KUBE_WORKLOADSNAPSHOT,
         json_pack("{s{ss ss ss ss s{ss}} s{s{ss}} s{ss sb s[{ss ss}] so*}}", "metadata", "name",
                   name, "uid", name, "namespace", "n", "creationTimestamp", created, "labels",
                   DC_LABEL_SCHEDULE, "db", "spec", "source", "name", claim, "status", "phase",
@@ -79,10 +62,9 @@ static json_t *add_snapshot(const char *name, const char *created, const char *c
                   number ? json_pack("{ss si}", "uid", of, "number", number) : NULL));
 }
 
-static void add_reader(struct dc_kube_cache *cache, const char *ns, json_t *spec,
-                       const char *phase)
+static void add_reader(enum dc_kube_kind kind, const char *ns, json_t *spec, const char *phase)
 {
-    (void)put_object(cache,
+    (void)add_object(kind,
                      json_pack("{s{ss ss ss} so s{ss}}", "metadata", "name", "r", "uid", ns,
                                "namespace", ns, "spec", spec, "status", "phase", phase));
 }
@@ -95,14 +77,16 @@ static int64_t check_members(const char *phase, const char *adopted_until, const
         "namespace", "n", "creationTimestamp", DAY(2), "spec", "schedule", "@daily", "source",
         "name", "a", "status", "phase", phase, "adoptedUntil", adopted_until);
     dc_autobuf struct dc_buf names = DC_BUF(1024);
-    dc_autofree struct dc_ws_taken *taken = NULL;
-    struct dc_ws_scheduled o;
+    dc_autofree void *state = calloc(1, dc_ws_schedule_reconciler.state_size);
+    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
+    const json_t *members = dc_scheduled_members(view, schedule), *member;
+    size_t i;
 
-    assert_true(dc_ws_observe_schedule(&caches, schedule, 0, &o, &taken));
-    for (size_t i = 0; i < o.n_taken; i++)
-        dc_buf_addf(&names, "%s%s", i ? " " : "", taken[i].name);
+    json_array_foreach (members, i, member)
+        dc_buf_addf(&names, "%s%s", i ? " " : "", dc_name(member));
     assert_string_equal(names.data ? names.data : "", expected);
-    return o.adopted_until_s;
+    dc_ws_schedule_reconciler.reconcile(view, schedule, state, &out);
+    return dc_time_s(out.status, "adoptedUntil");
 }
 
 static void members_and_their_order(void **state)
@@ -116,6 +100,7 @@ static void members_and_their_order(void **state)
     (void)add_snapshot("db-20260103-000000", DAY(3), "a", "earlier", 7);
     json_t *kept = add_snapshot("db-20260106-000000", DAY(6), "a", "this", 3);
     (void)json_object_clear(dc_json_at(kept, "metadata.labels"));
+    (void)put_object(DC_KUBE_WORKLOADSNAPSHOT, kept);
     (void)check_members("Scheduled", DAY(2), "db-20990101-000000 db-20260104-000000");
 }
 
@@ -145,16 +130,19 @@ static void time_to_live_spares_the_last_whole_one(void **state)
 
     (void)state;
     (void)add_snapshot("other", DAY(4), "b", "another", 1);
-    assert_true(dc_ws_is_spared(&caches, old));
+    assert_true(dc_ws_is_spared(view, old));
     const json_t *first = add_snapshot("first", DAY(4), "a", "this", 1);
-    json_t *status = json_object_get(add_snapshot("second", DAY(5), "a", "this", 2), "status");
-    assert_false(dc_ws_is_spared(&caches, old) || dc_ws_is_spared(&caches, first));
+    json_t *second = add_snapshot("second", DAY(5), "a", "this", 2);
+    json_t *status = json_object_get(second, "status");
+    assert_false(dc_ws_is_spared(view, old) || dc_ws_is_spared(view, first));
     assert_true(
         dc_json_append(status, "excludedVolumes", json_pack("{ss}", "reason", "NotAClaim")));
-    assert_false(dc_ws_is_spared(&caches, first));
+    (void)put_object(DC_KUBE_WORKLOADSNAPSHOT, second);
+    assert_false(dc_ws_is_spared(view, first));
     assert_true(dc_json_append(status, "excludedVolumes",
                                json_pack("{ss}", "reason", "NoSnapshotClass")));
-    assert_true(dc_ws_is_spared(&caches, first));
+    (void)put_object(DC_KUBE_WORKLOADSNAPSHOT, second);
+    assert_true(dc_ws_is_spared(view, first));
 }
 
 static void what_is_being_read_is_spared(void **state)
@@ -163,20 +151,24 @@ static void what_is_being_read_is_spared(void **state)
 
     (void)state;
     (void)json_object_clear(dc_json_at(one, "metadata.labels"));
-    add_reader(restores, "theirs", json_pack("{ss}", "snapshotName", "one"), "InProgress");
-    assert_false(dc_ws_is_spared(&caches, one));
-    add_reader(restores, "n", json_pack("{ss}", "snapshotName", "one"), "InProgress");
-    assert_true(dc_ws_is_spared(&caches, one));
-    add_reader(restores, "n", json_pack("{ss}", "snapshotName", "one"), "Failed");
-    assert_false(dc_ws_is_spared(&caches, one));
+    (void)put_object(DC_KUBE_WORKLOADSNAPSHOT, one);
+    add_reader(DC_KUBE_WORKLOADRESTORE, "theirs", json_pack("{ss}", "snapshotName", "one"),
+               "InProgress");
+    assert_false(dc_ws_is_spared(view, one));
+    add_reader(DC_KUBE_WORKLOADRESTORE, "n", json_pack("{ss}", "snapshotName", "one"),
+               "InProgress");
+    assert_true(dc_ws_is_spared(view, one));
+    add_reader(DC_KUBE_WORKLOADRESTORE, "n", json_pack("{ss}", "snapshotName", "one"),
+               "Failed");
+    assert_false(dc_ws_is_spared(view, one));
     for (int i = 0; i < 3; i++) {
         static const char *const kinds[] = {"WorkloadSnapshot", "VolumeSnapshot",
                                             "PersistentVolumeClaim"};
 
-        add_reader(exports, "n",
+        add_reader(DC_KUBE_VOLUMEEXPORT, "n",
                    json_pack("{s{ss ss}}", "source", "kind", kinds[i], "name", "one"),
                    "Running");
-        assert_int_equal(dc_ws_is_spared(&caches, one), i < 2);
+        assert_int_equal(dc_ws_is_spared(view, one), i < 2);
     }
 }
 
@@ -222,61 +214,15 @@ static void a_member_of_a_group_is_not_known_by_its_owner(void **state)
     assert_false(dc_ws_group_is_named(volumes));
 }
 
-/* The source was read a second time, because the cache did not have the first status yet. */
-static void a_first_status_is_written_once(void **state)
-{
-    struct dc_ws_control control = {.caches = caches};
-    struct dc_ws_entry e = {.base = {.item.state = DC_QUEUE_RUNNING, .uid = "one"},
-                            .control = &control};
-
-    (void)state;
-    (void)add_snapshot("one", DAY(3), "a", NULL, 0);
-    dc_ws_refuse(&e, "SourceNotFound", "it is gone");
-    assert_null(e.written);
-    assert_int_equal(e.base.item.state, DC_QUEUE_DELAYED);
-}
-
-static void each_schedule_has_gauges_while_it_exists(void **state)
-{
-    struct dc_ws_control control = {.caches = caches};
-    json_t *schedule =
-        put_object(snapshots, json_pack("{s{ss ss ss} s{ss} s{ss}}", "metadata", "name", "db",
-                                        "uid", "this", "namespace", "n", "spec", "schedule",
-                                        "@daily", "status", "overdueTime", DAY(1)));
-    dc_autobuf struct dc_buf page = DC_BUF(1 << 16), later = DC_BUF(1 << 16);
-    struct dc_metrics *metrics = NULL;
-    struct dc_err err = {0};
-
-    (void)state;
-    assert_int_equal(dc_metrics_new(&metrics, &err), 0);
-    assert_int_equal(dc_metrics_add_all(metrics, dc_ws_schedule_metrics, DC_WS_SCHEDULE_METRICS,
-                                        control.schedules, &err),
-                     0);
-    dc_ws_measure_schedules(&control);
-    dc_metrics_write(metrics, &page);
-    assert_non_null(strstr(page.data, "\ndecant_snapshot_schedule_last_success_timestamp_"
-                                      "seconds{namespace=\"n\",name=\"db\"} 0\n"));
-    assert_non_null(strstr(
-        page.data, "_deadline_timestamp_seconds{namespace=\"n\",name=\"db\"} 1767225600\n"));
-    dc_autojson json_t *deleted = json_deep_copy(schedule);
-    assert_int_equal(dc_kube_cache_drop(snapshots, deleted, &err), 0);
-    dc_ws_measure_schedules(&control);
-    dc_metrics_write(metrics, &later);
-    assert_int_equal(later.len, 0);
-    dc_metrics_free(metrics);
-}
-
-#define WITH_CACHES(test) cmocka_unit_test_setup_teardown(test, make_caches, free_caches)
+#define WITH_VIEW(test) cmocka_unit_test_setup_teardown(test, begin_view, end_view)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        WITH_CACHES(members_and_their_order),
-        WITH_CACHES(those_of_an_earlier_release_are_adopted_once),
-        WITH_CACHES(time_to_live_spares_the_last_whole_one),
-        WITH_CACHES(what_is_being_read_is_spared),
-        WITH_CACHES(each_schedule_has_gauges_while_it_exists),
-        WITH_CACHES(a_first_status_is_written_once),
+        WITH_VIEW(members_and_their_order),
+        WITH_VIEW(those_of_an_earlier_release_are_adopted_once),
+        WITH_VIEW(time_to_live_spares_the_last_whole_one),
+        WITH_VIEW(what_is_being_read_is_spared),
         cmocka_unit_test(a_volume_snapshot_is_not_known_by_its_name),
         cmocka_unit_test(a_member_of_a_group_is_not_known_by_its_owner),
     };

@@ -9,7 +9,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "snapshots/follow_schedule.h"
+#include "runtime/scheduled_snapshot.h"
+#include "snapshots/controller.h"
 #include "snapshots/schedule_plan.h"
 
 #define HOUR    3600
@@ -228,7 +229,7 @@ static void what_a_schedule_creates(void **state)
     (void)state;
     assert_string_equal(dc_json_text_or_empty(made, "metadata.name"),
                         "nightly-20260101-000000");
-    assert_string_equal(dc_json_label(made, DC_WS_LABEL_SCHEDULE), "nightly");
+    assert_string_equal(dc_json_label(made, DC_LABEL_SCHEDULE), "nightly");
     assert_true(json_equal(json_object_get(made, "spec"), spec));
 }
 

@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * snapshots/schedule.c - reconcile a WorkloadSnapshot with a schedule: observe its snapshots and who reads them, ask
+ * schedule_plan.c, and turn the plan into an outcome. Field names: deploy/crds.
+ */
+#include "snapshots/controller.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "runtime/scheduled_snapshot.h"
+#include "snapshots/schedule_plan.h"
+
+enum { STARTING = 1, REMOVING }; /* view->step */
+
+struct memory {
+    int64_t due_s; /* of the snapshot that it starts, and its name */
+    char starting[DC_SCHEDULED_NAME_SIZE];
+    char refusal[DC_WS_TEXT_SIZE]; /* of that snapshot, by the API server; "": none */
+};
+
+static bool is_in_phase(const json_t *object, const char *one, const char *other)
+{
+    return dc_json_text_is(object, "status.phase", one) ||
+           dc_json_text_is(object, "status.phase", other);
+}
+
+/* --- Who reads a snapshot --- */
+
+static void key_active(const json_t *reader, struct dc_keys *ret)
+{
+    if (!is_in_phase(reader, "Succeeded", "Failed") &&
+        !dc_json_text_is(reader, "status.phase", "Terminated"))
+        dc_keys_add(ret, dc_namespace(reader), "active");
+}
+
+static const struct dc_index active_restores = {DC_KUBE_WORKLOADRESTORE, key_active};
+static const struct dc_index active_exports = {DC_KUBE_VOLUMEEXPORT, key_active};
+
+static bool is_read_by(const json_t *snapshot, const json_t *reader)
+{
+    const char *name = dc_name(snapshot);
+    const char *source = dc_json_text_or_empty(reader, "spec.source.name");
+
+    if (dc_json_text_is(reader, "spec.source.kind", "VolumeSnapshot"))
+        return dc_json_find(dc_json_at(snapshot, "status.volumes"), "volumeSnapshotName",
+                            source) != NULL;
+    if (dc_json_text_is(reader, "spec.source.kind", "WorkloadSnapshot"))
+        return strcmp(source, name) == 0;
+    return dc_json_text_is(reader, "spec.snapshotName", name);
+}
+
+static bool is_read_by_any(const json_t *snapshot, const json_t *readers)
+{
+    const json_t *reader;
+    size_t i;
+
+    json_array_foreach (readers, i, reader)
+        if (is_read_by(snapshot, reader))
+            return true;
+    return false;
+}
+
+/* --- The snapshots of a schedule --- */
+
+/* The storage's clock may be behind ours. */
+static struct dc_ws_taken observe_taken(const json_t *snapshot, bool in_use)
+{
+    const int64_t cut_s = dc_time_s(snapshot, "status.creationTime");
+    const int64_t start_s = dc_time_s(snapshot, "status.startTime");
+
+    return (struct dc_ws_taken){
+        .name = dc_name(snapshot),
+        .object = snapshot,
+        .ended = is_in_phase(snapshot, "Succeeded", "Failed"),
+        .succeeded = dc_json_text_is(snapshot, "status.phase", "Succeeded"),
+        .ready = dc_json_bool(snapshot, "status.readyToUse"),
+        .whole = dc_snapshot_is_whole(snapshot),
+        .in_use = in_use,
+        .missing = dc_snapshot_missing_claim(snapshot),
+        .volumes = dc_json_at(snapshot, "status.volumes"),
+        .time_s = dc_json_str(snapshot, "status.creationTime") ? DC_MAX(cut_s, start_s) : 0,
+        .deadline_s = start_s + dc_json_int(snapshot, "spec.deadlineSeconds")};
+}
+
+/* members: the oldest first. From malloc; NULL: out of memory. */
+static struct dc_ws_taken *observe_members(struct dc_view *v, const char *ns,
+                                           const json_t *members)
+{
+    const json_t *restores = dc_view_find(v, &active_restores, ns, "active");
+    const json_t *exports = dc_view_find(v, &active_exports, ns, "active"), *member;
+    struct dc_ws_taken *taken =
+        members ? calloc(json_array_size(members) + 1, sizeof *taken) : NULL;
+    size_t i;
+
+    json_array_foreach (taken ? members : NULL, i, member)
+        taken[i] = observe_taken(member, is_read_by_any(member, restores) ||
+                                             is_read_by_any(member, exports));
+    return taken;
+}
+
+/* --- Time to live --- */
+
+/*
+ * Of the same schedule, which may be gone; both have its label. Those of a release that did not write status.schedule go by
+ * that; the source, which cannot be edited, makes them copies of the same volumes.
+ */
+static bool is_sibling(const json_t *snapshot, const json_t *other)
+{
+    const char *uid = dc_json_str(snapshot, "status.schedule.uid");
+
+    return uid ? dc_json_text_is(other, "status.schedule.uid", uid)
+               : json_equal(dc_json_at(snapshot, "spec.source"),
+                            dc_json_at(other, "spec.source"));
+}
+
+bool dc_ws_is_spared(struct dc_view *v, const json_t *snapshot)
+{
+    const char *ns = dc_namespace(snapshot),
+               *label = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
+    dc_autojson json_t *siblings =
+        label ? dc_scheduled_select(
+                    dc_view_labelled(v, DC_KUBE_WORKLOADSNAPSHOT, ns, DC_LABEL_SCHEDULE, label),
+                    is_sibling, snapshot)
+              : json_pack("[O]", snapshot);
+    dc_autofree struct dc_ws_taken *taken = observe_members(v, ns, siblings);
+    const size_t n = json_array_size(siblings);
+
+    for (size_t i = 0; taken && i < n; i++)
+        if (dc_json_is_same_object(taken[i].object, snapshot))
+            return label ? dc_ws_must_stay(taken, n, i) : taken[i].succeeded && taken[i].in_use;
+    return true;
+}
+
+/* --- The snapshot that is starting --- */
+
+static const json_t *find_beside(struct dc_view *v, const json_t *schedule, const char *name)
+{
+    return dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(schedule), name);
+}
+
+/* The CRD of an earlier release drops the name from the status, as it does adoptedUntil: then memory has it. */
+static enum dc_ws_starting observe_starting(struct dc_view *v, struct memory *m,
+                                            const json_t *schedule, int64_t last_s)
+{
+    if (dc_json_str(schedule, "status.adoptedUntil") || m->due_s != last_s)
+        (void)snprintf(m->starting, sizeof m->starting, "%s",
+                       dc_json_text_or_empty(schedule, "status.startingSnapshot"));
+    if (!m->starting[0])
+        return DC_WS_STARTING_NONE;
+    const json_t *snapshot = find_beside(v, schedule, m->starting);
+    if (!snapshot)
+        return DC_WS_STARTING_ABSENT;
+    return dc_scheduled_is_alike(schedule, snapshot) &&
+                   !dc_json_at(snapshot, "status.schedule") &&
+                   !dc_scheduled_is_member(schedule, snapshot)
+               ? DC_WS_STARTING_UNMARKED
+               : DC_WS_STARTING_NONE;
+}
+
+/* A name that somebody has taken gives way to the next second. */
+static void choose_name(struct dc_view *v, struct memory *m, const json_t *schedule,
+                        int64_t due_s)
+{
+    m->due_s = due_s;
+    while (find_beside(v, schedule, dc_scheduled_name(dc_name(schedule), due_s, m->starting)))
+        due_s++;
+}
+
+json_t *dc_ws_scheduled_make(const json_t *schedule, const char *name)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_WORKLOADSNAPSHOT);
+    dc_autojson json_t *spec = json_deep_copy(json_object_get(schedule, "spec"));
+    char label[DC_LABEL_SIZE];
+
+    (void)json_object_del(spec, "schedule");
+    (void)json_object_del(spec, "suspend"); /* may be absent */
+    (void)json_object_del(spec, "snapshotsToKeep");
+    return json_pack("{ss ss s{ss ss s{ss}} sO}", "apiVersion", r->api_version, "kind", r->kind,
+                     "metadata", "name", name, "namespace", dc_namespace(schedule), "labels",
+                     DC_LABEL_SCHEDULE, dc_label_value(dc_name(schedule), label), "spec", spec);
+}
+
+/* Write into the status of snapshot whose it is. Its own reconciler may be writing the first status just now. */
+static void mark_snapshot(const json_t *schedule, const json_t *members, const json_t *snapshot,
+                          struct dc_outcome *out)
+{
+    const json_t *last = json_array_get(members, json_array_size(members) - 1);
+    const json_int_t number = dc_json_int(last, "status.schedule.number") + 1;
+    const bool has_status = json_object_get(snapshot, "status") != NULL;
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_JSON_PATCH,
+        .ref = {DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(snapshot), dc_name(snapshot), "status"}};
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+    json_t *body = NULL;
+
+    dc_kube_patch_test_identity(&p, snapshot, !has_status);
+    if (!has_status)
+        dc_kube_patch_add(&p, json_object(), "status");
+    dc_kube_patch_add(&p, json_pack("{ss sI}", "uid", dc_uid(schedule), "number", number),
+                      "status", "schedule");
+    if (dc_kube_patch_take(&p, &body, &out->failure) == 0)
+        dc_add_request(out, &request, body);
+}
+
+/* After a delete that has failed, a snapshot that was refused is tried next. */
+static void note_answer(const struct dc_view *v, struct memory *m)
+{
+    if (v->n_answers == 0)
+        return;
+    const enum dc_kube_answer a = v->answers[0].answer;
+    const bool is_done = a == DC_KUBE_DONE || a == DC_KUBE_EXISTS || a == DC_KUBE_CONFLICT;
+    if (v->step == STARTING)
+        (void)snprintf(m->refusal, sizeof m->refusal, "%s",
+                       is_done ? "" : v->answers[0].err.msg);
+    else if (!is_done && a != DC_KUBE_NOT_FOUND)
+        m->refusal[0] = '\0';
+}
+
+/* --- The status --- */
+
+/* NULL for 0. */
+static json_t *make_time(int64_t time_s)
+{
+    char text[DC_RFC3339_SIZE];
+
+    dc_clock_rfc3339(time_s * 1000, false, text);
+    return time_s > 0 ? json_string(text) : NULL;
+}
+
+/* See runtime/scheduled_snapshot.h. */
+static int64_t find_adopted_until(const json_t *schedule, const json_t *members)
+{
+    int64_t until_s = dc_time_s(schedule, "status.adoptedUntil");
+    const json_t *member;
+    size_t i;
+
+    if (until_s == 0)
+        until_s = dc_time_s(schedule, "metadata.creationTimestamp");
+    json_array_foreach (members, i, member)
+        if (dc_json_int(member, "status.schedule.number") == 0)
+            until_s = DC_MAX(until_s, dc_time_s(member, "metadata.creationTimestamp"));
+    return until_s;
+}
+
+static json_t *make_status(const json_t *schedule, const json_t *members, const char *starting,
+                           const struct dc_ws_schedule_plan *plan)
+{
+    return json_pack("{ss sb so* ss* so* so so}", "phase", "Scheduled", "readyToUse", false,
+                     "lastScheduleTime",
+                     plan->action == DC_WS_SCHEDULE_TAKE
+                         ? make_time(plan->due_s)
+                         : json_incref(dc_json_at(schedule, "status.lastScheduleTime")),
+                     "startingSnapshot", starting[0] ? starting : NULL, "lastSuccessfulTime",
+                     make_time(plan->success_s), "overdueTime", make_time(plan->overdue_s),
+                     "adoptedUntil", make_time(find_adopted_until(schedule, members)));
+}
+
+/* --- The reconciler --- */
+
+static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *members,
+                       struct memory *m, const struct dc_ws_schedule_plan *plan,
+                       struct dc_outcome *out)
+{
+    if (plan->action == DC_WS_SCHEDULE_TAKE)
+        choose_name(v, m, schedule, plan->due_s);
+    else if (!plan->is_starting)
+        m->starting[0] = '\0';
+    dc_set_status(out, make_status(schedule, members, m->starting, plan));
+    dc_set_condition(out, v, schedule, "Scheduled", plan->is_good, plan->reason, plan->message);
+    out->step = plan->action == DC_WS_SCHEDULE_REMOVE ? REMOVING : STARTING;
+    if (plan->action == DC_WS_SCHEDULE_CREATE)
+        dc_create(out, DC_KUBE_WORKLOADSNAPSHOT, dc_ws_scheduled_make(schedule, m->starting));
+    else if (plan->action == DC_WS_SCHEDULE_MARK)
+        mark_snapshot(schedule, members, find_beside(v, schedule, m->starting), out);
+    else if (plan->action == DC_WS_SCHEDULE_REMOVE)
+        dc_ws_delete_snapshot(out, plan->victim->object);
+    else if (plan->wake_s != DC_SCHEDULE_NEVER)
+        dc_wake_in(out, (uint64_t)DC_MAX(plan->wake_s - v->wall_ms / 1000, 1) * 1000);
+}
+
+static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *state,
+                               struct dc_outcome *out)
+{
+    const json_t *members = dc_scheduled_members(v, schedule);
+    dc_autofree struct dc_ws_taken *taken = observe_members(v, dc_namespace(schedule), members);
+    const int64_t created_s = dc_time_s(schedule, "metadata.creationTimestamp");
+    const int64_t last_s = dc_time_s(schedule, "status.lastScheduleTime");
+    struct memory *m = state;
+    struct dc_err problem = {0};
+    struct dc_ws_scheduled o = {.now_s = v->wall_ms / 1000,
+                                .created_s = created_s,
+                                .last_s = last_s > 0 ? last_s : created_s,
+                                .deadline_s = dc_json_int(schedule, "spec.deadlineSeconds"),
+                                .problem = problem.msg,
+                                .suspended = dc_json_bool(schedule, "spec.suspend"),
+                                .taken = taken,
+                                .n_taken = json_array_size(members),
+                                .keep = (size_t)dc_json_int(schedule, "spec.snapshotsToKeep"),
+                                .refusal = m->refusal};
+    struct dc_ws_schedule_plan plan;
+
+    if (!taken) {
+        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "snapshots of a schedule");
+        return;
+    }
+    (void)dc_schedule_read(schedule, o.now_s, &o.schedule, &problem);
+    note_answer(v, m);
+    o.starting = observe_starting(v, m, schedule, o.last_s);
+    if (o.starting == DC_WS_STARTING_NONE)
+        m->refusal[0] = '\0';
+    dc_ws_plan_schedule(&o, &plan);
+    apply_plan(v, schedule, members, m, &plan, out);
+}
+
+static bool is_schedule(const struct dc_runtime_config *config, const json_t *snapshot)
+{
+    (void)config;
+    return dc_json_str(snapshot, "spec.schedule") && !dc_json_is_deleting(snapshot);
+}
+
+const struct dc_reconciler dc_ws_schedule_reconciler = {
+    .kind = DC_KUBE_WORKLOADSNAPSHOT,
+    .selects = is_schedule,
+    .log_key = "snapshot",
+    .state_size = sizeof(struct memory),
+    .reconcile = reconcile_schedule,
+};

@@ -1,0 +1,591 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * snapshots/snapshot.c - reconcile a WorkloadSnapshot that is taken once: observe it, ask plan.c, and turn the plan into an
+ * outcome and into an order for its hooks.
+ */
+#include "snapshots/controller.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "runtime/schedule.h"
+#include "snapshots/objects.h"
+
+/* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */
+#define READY_TIMEOUT_S 86400
+/* The VolumeSnapshots of a group are there before it can be read, but the last of them may not say so yet. */
+#define MEMBERS_MS 60000
+/* When the hooks could not be set up for want of memory. */
+#define FOLLOW_AGAIN_MS 1000
+
+/* What a reconcile wants of the hooks. */
+enum order {
+    ORDER_NONE,
+    ORDER_RESERVE, /* frozenSince is being written */
+    ORDER_FOLLOW,  /* the status has frozenSince or pendingThaws, which they do not know yet */
+    ORDER_FOLLOW_IN_DOUBT, /* ... and pre hooks of an earlier controller may be running */
+    ORDER_FREEZE,
+    ORDER_THAW,
+    ORDER_THAW_EARLY, /* before all volumes are taken */
+    ORDER_END,
+};
+
+/* What this process knows beside the status. */
+struct memory {
+    json_t *source;   /* the answers that came first: see read_source.c */
+    int64_t began_ms; /* wall time when it first read the source; 0: not yet */
+    char refusal
+        [DC_WS_TEXT_SIZE];   /* of VolumeSnapshots or a group, by the API server; "": none */
+    bool marked;             /* whatever status.frozenSince says, this process has written */
+    bool labelled, cleaned;  /* the claims, for a group */
+    struct dc_ws_runs *runs; /* its hooks, from the first freeze until all are thawed */
+    enum order order;
+};
+
+/* Borrowed from the view. */
+struct observation {
+    struct dc_ws_observed observed;
+    const json_t *snapshot;
+    const json_t *group; /* the VolumeGroupSnapshot; NULL: none */
+    const json_t *
+        named; /* status.volumes with the names of its VolumeSnapshots; NULL: not all are known */
+    /* In the order of status.volumes. */
+    const json_t *volume_snapshots[DC_WS_VOLUMES]; /* NULL: none */
+    bool is_name_taken[DC_WS_VOLUMES];
+    struct dc_ws_volume volumes[DC_WS_VOLUMES];
+};
+
+/* --- Answers --- */
+
+/* The last failure that another try may mend, or with final the last that it will not; NULL: none. */
+static const struct dc_err *find_failure(const struct dc_view *v, bool final)
+{
+    const struct dc_err *found = NULL;
+
+    for (size_t i = 0; i < v->n_answers; i++) {
+        const enum dc_kube_answer a = v->answers[i].answer;
+        const bool is_final =
+            a == DC_KUBE_NOT_FOUND || a == DC_KUBE_DENIED || a == DC_KUBE_INVALID;
+
+        if (a != DC_KUBE_DONE && a != DC_KUBE_EXISTS && is_final == final)
+            found = &v->answers[i].err;
+    }
+    return found;
+}
+
+static void note_refusal(struct memory *m, const struct dc_err *err)
+{
+    (void)snprintf(m->refusal, sizeof m->refusal, "%s", err ? err->msg : "");
+}
+
+/* A refusal of the group or of its label makes the plan take VolumeSnapshots instead. */
+static void note_answers(const struct dc_view *v, struct memory *m)
+{
+    const struct dc_err *passing = find_failure(v, false), *final = find_failure(v, true);
+
+    if (v->step == DC_WS_CHANGING_VOLUMES || v->step == DC_WS_CREATING_GROUP) {
+        note_refusal(m, final ? final : passing);
+    } else if (v->step == DC_WS_LABELLING && !passing) {
+        note_refusal(m, final);
+        m->labelled = !final;
+    } else if (v->step == DC_WS_UNLABELLING && !passing) {
+        m->cleaned = true; /* also where a claim is gone, or may not be changed any more */
+    }
+}
+
+/* --- Observe --- */
+
+static void observe_volume(const json_t *volume, const json_t *snapshot,
+                           struct dc_ws_volume *ret)
+{
+    *ret = (struct dc_ws_volume){
+        .name = dc_json_text_or_empty(volume, "volumeSnapshotName"),
+        .exists = snapshot != NULL,
+        .deleting = dc_json_is_deleting(snapshot),
+        .was_cut = dc_json_str(volume, "creationTime") != NULL,
+        .cut = dc_json_str(snapshot, "status.creationTime") != NULL,
+        .ready = dc_json_bool(snapshot, "status.readyToUse"),
+        .error = dc_json_text_or_empty(snapshot, "status.error.message"),
+    };
+}
+
+/* KubeVirt thaws a machine when its time is over, also if no controller is there. */
+static int64_t find_cut_s(const struct observation *s, int64_t since_ms)
+{
+    int64_t last_s = 0, cut_ms;
+
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (dc_clock_parse(dc_json_text_or_empty(s->volume_snapshots[i], "status.creationTime"),
+                           &cut_ms))
+            last_s = DC_MAX(last_s, (cut_ms - since_ms) / 1000);
+    return last_s;
+}
+
+static void observe_freeze(const json_t *snapshot, int64_t now_ms, const struct memory *m,
+                           struct dc_ws_freeze *ret)
+{
+    const json_t *status = json_object_get(snapshot, "status");
+    const char *since = dc_json_text_or_empty(status, "frozenSince");
+    const json_t *indications = json_object_get(status, "sourceIndications");
+    int64_t since_ms;
+
+    *ret = (struct dc_ws_freeze){
+        .hooked = json_array_size(json_object_get(status, "preHooks")) +
+                      json_array_size(json_object_get(status, "postHooks")) >
+                  0,
+        .machine = json_object_get(json_array_get(json_object_get(status, "preHooks"), 0),
+                                   "virtualMachineName") != NULL,
+        .holder = "",
+        .held = dc_kube_has_finalizer(snapshot, DC_WS_FINALIZER),
+        .frozen = since[0] != '\0',
+        .own = since[0] && m->marked,
+        .thawed = json_object_get(status, "frozenSeconds") != NULL,
+        .limit_s = dc_json_int(snapshot, "spec.freezeTimeoutSeconds"),
+        .pre_indicated = dc_json_find(indications, "indication", "PreHookFailed") != NULL,
+        .post_indicated = dc_json_find(indications, "indication", "PostHookFailed") != NULL,
+    };
+    if (dc_clock_parse(since, &since_ms))
+        ret->frozen_s = (now_ms - since_ms) / 1000;
+}
+
+static void observe_group(const json_t *snapshot, const json_t *group, int64_t now_ms,
+                          const struct memory *m, struct dc_ws_group *ret)
+{
+    const json_t *status = dc_json_at(snapshot, "status.volumeGroupSnapshot");
+    int64_t since_ms;
+
+    *ret = (struct dc_ws_group){
+        .used = dc_json_bool(status, "used"),
+        .tried = dc_json_str(status, "name") != NULL,
+        .labelled = m->labelled,
+        .cleaned = m->cleaned,
+        .exists = group != NULL,
+        .deleting = dc_json_is_deleting(group),
+        .ready = dc_json_bool(group, "status.readyToUse"),
+        .named = dc_ws_group_is_named(dc_json_at(snapshot, "status.volumes")),
+        .error = dc_json_text_or_empty(group, "status.error.message"),
+    };
+    if (dc_clock_parse(dc_json_text_or_empty(group, "metadata.creationTimestamp"), &since_ms))
+        ret->age_s = (now_ms - since_ms) / 1000;
+    if (dc_clock_parse(dc_json_text_or_empty(group, "status.error.time"), &since_ms))
+        ret->error_s = (now_ms - since_ms) / 1000;
+}
+
+bool dc_ws_is_own(const json_t *snapshot, const json_t *volume, const json_t *object)
+{
+    const char *was_cut = dc_json_str(volume, "creationTime");
+    const char *claim = dc_json_str(object, "spec.source.persistentVolumeClaimName");
+    const char *owner = dc_json_label(object, DC_WS_LABEL_UID);
+
+    if (!claim && !dc_json_at(object, "spec.source.selector"))
+        return was_cut != NULL;
+    if (claim && !dc_json_text_is(volume, "claimName", claim))
+        return false;
+    if (was_cut)
+        return dc_json_text_is(object, "status.creationTime", was_cut);
+    return owner && dc_json_text_is(snapshot, "metadata.uid", owner);
+}
+
+/* Without the label it is somebody else's, whatever it is called. */
+static const json_t *keep_labelled(const json_t *object)
+{
+    return dc_json_label(object, DC_WS_LABEL_UID) ? object : NULL;
+}
+
+/* Of a group, each volume is as the group. */
+static void observe_volumes(struct dc_view *v, const json_t *snapshot, struct observation *ret)
+{
+    const json_t *volumes = dc_json_at(snapshot, "status.volumes");
+    const struct dc_ws_group *g = &ret->observed.group;
+
+    ret->observed.volumes = ret->volumes;
+    ret->observed.n_volumes = DC_MIN(json_array_size(volumes), (size_t)DC_WS_VOLUMES);
+    for (size_t i = 0; i < ret->observed.n_volumes; i++) {
+        const json_t *volume = json_array_get(volumes, i);
+        const json_t *object = g->used
+                                   ? ret->group
+                                   : dc_view_get(v, DC_KUBE_SNAPSHOT, dc_namespace(snapshot),
+                                                 dc_json_str(volume, "volumeSnapshotName"));
+
+        ret->is_name_taken[i] = object != NULL;
+        ret->volume_snapshots[i] =
+            dc_ws_is_own(snapshot, volume, object) ? keep_labelled(object) : NULL;
+        observe_volume(volume, ret->volume_snapshots[i], &ret->volumes[i]);
+        if (object && !ret->volume_snapshots[i])
+            ret->volumes[i].error = "an object of somebody else has the name of its snapshot";
+        if (!g->used)
+            continue;
+        ret->volumes[i].name =
+            dc_json_text_or_empty(snapshot, "status.volumeGroupSnapshot.name");
+        ret->volumes[i].ready = ret->volumes[i].ready && g->named;
+    }
+}
+
+static void observe_members(struct dc_view *v, struct observation *s, struct dc_outcome *out)
+{
+    const struct dc_ws_group *g = &s->observed.group;
+
+    if (!g->used || !g->ready || g->named || s->observed.phase != DC_WS_IN_PROGRESS)
+        return;
+    json_t *volumes = json_deep_copy(dc_json_at(s->snapshot, "status.volumes"));
+    (void)dc_view_hold(v, volumes);
+    dc_ws_group_find_members(volumes, s->group, dc_view_owned(v, DC_KUBE_SNAPSHOT, s->group));
+    s->observed.refusal = "";
+    if (dc_ws_group_is_named(volumes))
+        s->named = volumes;
+    else if (dc_is_overdue(out, v, "the VolumeSnapshots of the group", MEMBERS_MS))
+        s->observed.refusal = "the VolumeGroupSnapshot lacks a VolumeSnapshot that can be read";
+}
+
+static void key_frozen(const json_t *snapshot, struct dc_keys *ret)
+{
+    if (dc_json_str(snapshot, "status.frozenSince"))
+        dc_keys_add(ret, dc_namespace(snapshot), "frozen");
+}
+
+static const struct dc_index frozen_snapshots = {DC_KUBE_WORKLOADSNAPSHOT, key_frozen};
+
+static bool is_about_to_freeze(const struct observation *s)
+{
+    const struct dc_ws_freeze *f = &s->observed.freeze;
+
+    return s->observed.phase == DC_WS_IN_PROGRESS && f->hooked && !f->frozen && !f->thawed &&
+           !dc_json_is_deleting(s->snapshot);
+}
+
+static void add_holder(const json_t *other, struct observation *s)
+{
+    if (dc_json_is_same_object(other, s->snapshot))
+        return;
+    s->observed.freeze.others++;
+    if (dc_ws_share_hooks(json_object_get(s->snapshot, "status"),
+                          json_object_get(other, "status")))
+        s->observed.freeze.holder = dc_name(other);
+}
+
+/* Who holds the same workload, and how many hold others: by their status, or by what it does not say yet or any more. */
+static void observe_holders(struct dc_view *v, struct observation *s)
+{
+    const struct dc_ws_context *c = v->context;
+    const char *ns = dc_namespace(s->snapshot);
+    const json_t *frozen = dc_view_find(v, &frozen_snapshots, ns, "frozen"), *other;
+    const json_t *busy = dc_view_hold(v, dc_ws_runner_find_busy(&c->runner, ns));
+    size_t i;
+
+    json_array_foreach (frozen, i, other)
+        add_holder(other, s);
+    json_array_foreach (busy, i, other)
+        if (!dc_json_find(frozen, "metadata.uid", dc_uid(other)))
+            add_holder(other, s);
+    if (json_array_size(busy) > 0)
+        dc_view_follow(v, DC_WS_TOPIC_HOOKS);
+}
+
+static const json_t *find_condition(const json_t *snapshot)
+{
+    return dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
+}
+
+static void observe_snapshot(struct dc_view *v, const json_t *snapshot, const struct memory *m,
+                             struct observation *ret)
+{
+    struct dc_ws_observed *o = &ret->observed;
+    int64_t since_ms;
+
+    ret->snapshot = snapshot;
+    o->phase = dc_ws_phase_of(dc_json_text_or_empty(snapshot, "status.phase"));
+    ret->group =
+        keep_labelled(dc_view_get(v, DC_KUBE_GROUPSNAPSHOT, dc_namespace(snapshot),
+                                  dc_json_str(snapshot, "status.volumeGroupSnapshot.name")));
+    observe_group(snapshot, ret->group, v->wall_ms, m, &o->group);
+    observe_volumes(v, snapshot, ret);
+    if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.startTime"), &since_ms))
+        o->age_s = (v->wall_ms - since_ms) / 1000;
+    o->ready_deadline_s = dc_json_int(snapshot, "spec.readyTimeoutSeconds");
+    if (o->ready_deadline_s == 0)
+        o->ready_deadline_s = READY_TIMEOUT_S;
+    o->deadline_s = dc_json_int(snapshot, "spec.deadlineSeconds");
+    o->refusal = m->refusal;
+    o->reason = dc_json_text_or_empty(find_condition(snapshot), "reason");
+    o->message = dc_json_text_or_empty(find_condition(snapshot), "message");
+    observe_freeze(snapshot, v->wall_ms, m, &o->freeze);
+    if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.frozenSince"), &since_ms))
+        o->freeze.cut_s = find_cut_s(ret, since_ms);
+    dc_ws_runs_sum_up(m->runs, &o->freeze.ran);
+    /* Once it has tried to write frozenSince, that may be stored: it waits for nobody, and the others wait for it. */
+    if (is_about_to_freeze(ret) && !m->marked)
+        observe_holders(v, ret);
+}
+
+/* --- The status --- */
+
+/* With an event if its reason is new. */
+static void set_ready(const struct dc_view *v, const json_t *snapshot, const char *reason,
+                      const char *message, struct dc_outcome *out)
+{
+    const struct dc_ws_context *c = v->context;
+    const bool is_ready = strcmp(reason, "Ready") == 0;
+
+    dc_set_condition(out, v, snapshot, "Ready", is_ready, reason, message);
+    if (dc_json_text_is(find_condition(snapshot), "reason", reason) ||
+        strcmp(reason, "NotReadyYet") == 0)
+        return;
+    if (strcmp(reason, "InProgress") == 0) {
+        dc_add_event(out, DC_KUBE_NORMAL, "SnapshotInProgress", "%s", message);
+        return;
+    }
+    dc_add_event(out, is_ready ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
+                 is_ready ? "SnapshotReady" : reason, "%s", message);
+    out->counted = dc_series_of(c->finished, is_ready ? "succeeded" : "failed");
+}
+
+static void begin_snapshot(const struct dc_view *v, const json_t *snapshot, struct memory *m,
+                           struct dc_outcome *out)
+{
+    json_t *schedule = dc_json_at(snapshot, "status.schedule");
+    struct dc_ws_refusal refusal = {0};
+
+    if (m->began_ms == 0)
+        m->began_ms = v->wall_ms;
+    if (!dc_ws_continue_reading(v, snapshot, &m->source, &refusal, out)) {
+        const struct dc_ws_observed o = {.age_s = (v->wall_ms - m->began_ms) / 1000,
+                                         .deadline_s =
+                                             dc_json_int(snapshot, "spec.deadlineSeconds"),
+                                         .refusal = v->trouble ? v->trouble->msg : ""};
+        struct dc_ws_plan plan;
+
+        dc_ws_plan_next(&o, &plan);
+        if (plan.action == DC_WS_BEGIN) {
+            dc_ws_read_source(snapshot, out);
+            return;
+        }
+        refusal.reason = plan.reason;
+        (void)snprintf(refusal.message, sizeof refusal.message, "%s", plan.message);
+    }
+    if (refusal.reason)
+        dc_set_status(out, json_pack("{ss sb}", "phase", "Failed", "readyToUse", false));
+    if (!out->status)
+        return;
+    if (schedule && json_object_set(out->status, "schedule", schedule) != 0)
+        dc_set_status(out, NULL);
+    set_ready(v, snapshot, refusal.reason ? refusal.reason : "InProgress",
+              refusal.reason ? refusal.message : "the volumes are being taken", out);
+}
+
+/* Of one that is being deleted, only what the next controller needs to thaw. */
+static void set_status(const struct dc_view *v, const struct observation *s,
+                       const struct dc_ws_runs *runs, const struct dc_ws_plan *plan,
+                       struct dc_outcome *out)
+{
+    const bool is_deleting = dc_json_is_deleting(s->snapshot);
+    dc_autojson json_t *status =
+        is_deleting ? json_deep_copy(json_object_get(s->snapshot, "status"))
+                    : dc_ws_status_make(s->snapshot, s->volume_snapshots, plan);
+    const bool is_made = status && dc_ws_status_mark(status, plan, v->wall_ms) &&
+                         dc_ws_runs_report(runs, status) &&
+                         (plan->action != DC_WS_GROUP_NAME || !s->named ||
+                          dc_json_put(status, "volumes", json_deep_copy(s->named)));
+
+    dc_set_status(out, is_made ? dc_steal(status) : NULL);
+    if (plan->group_reason)
+        dc_add_event(out, DC_KUBE_WARNING, plan->group_reason, "%s", plan->group_text);
+    if (plan->indication && strcmp(plan->indication, "PostHookFailed") == 0)
+        dc_add_event(out, DC_KUBE_WARNING, plan->indication, "%s", plan->indication_text);
+    if (!is_deleting)
+        set_ready(v, s->snapshot, plan->reason, plan->message, out);
+}
+
+/* --- Requests --- */
+
+static void change_volumes(const struct observation *s, bool create, struct dc_outcome *out)
+{
+    const json_t *volumes = dc_json_at(s->snapshot, "status.volumes");
+
+    out->step = DC_WS_CHANGING_VOLUMES;
+    for (size_t i = 0; i < s->observed.n_volumes; i++) {
+        const json_t *own = s->volume_snapshots[i];
+
+        if (create && !s->is_name_taken[i])
+            dc_create(out, DC_KUBE_SNAPSHOT,
+                      dc_ws_volume_snapshot_make(s->snapshot, json_array_get(volumes, i)));
+        else if (!create && own && !dc_json_is_deleting(own))
+            dc_delete(out, DC_KUBE_SNAPSHOT, own);
+    }
+}
+
+static void label_claims(const json_t *snapshot, bool add, struct dc_outcome *out)
+{
+    const json_t *volume;
+    size_t i;
+
+    out->step = add ? DC_WS_LABELLING : DC_WS_UNLABELLING;
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
+        const struct dc_kube_request request = {.verb = DC_KUBE_MERGE_PATCH,
+                                                .ref = {DC_KUBE_PVC, dc_namespace(snapshot),
+                                                        dc_json_str(volume, "claimName"),
+                                                        NULL}};
+
+        dc_add_request(out, &request, dc_ws_group_label_patch(snapshot, add));
+    }
+}
+
+void dc_ws_delete_snapshot(struct dc_outcome *out, const json_t *snapshot)
+{
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_DELETE,
+        .ref = dc_ref_of(DC_KUBE_WORKLOADSNAPSHOT, snapshot),
+        .uid = dc_uid(snapshot),
+        .resource_version = dc_json_str(snapshot, "metadata.resourceVersion")};
+
+    dc_add_request(out, &request, NULL);
+}
+
+/* Of one whose stored status says that it is complete or has failed. */
+static void delete_if_expired(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out)
+{
+    const int64_t ttl_s = dc_json_int(snapshot, "spec.ttlSeconds");
+    const int64_t left_s =
+        ttl_s - (v->wall_ms / 1000 - dc_time_s(snapshot, "metadata.creationTimestamp"));
+
+    if (ttl_s == 0 || dc_json_is_deleting(snapshot))
+        out->finished = true;
+    else if (left_s > 0)
+        dc_wake_in(out, (uint64_t)left_s * 1000);
+    else if (!dc_ws_is_spared(v, snapshot))
+        dc_ws_delete_snapshot(out, snapshot);
+}
+
+static void apply_action(struct dc_view *v, const struct observation *s,
+                         enum dc_ws_action action, struct dc_outcome *out)
+{
+    switch (action) {
+    case DC_WS_REST:
+        if (s->observed.phase != DC_WS_IN_PROGRESS)
+            delete_if_expired(v, s->snapshot, out);
+        break;
+    case DC_WS_CREATE:
+    case DC_WS_DELETE:
+        change_volumes(s, action == DC_WS_CREATE, out);
+        break;
+    case DC_WS_HOLD:
+    case DC_WS_RELEASE:
+        out->finalizer = action == DC_WS_HOLD ? DC_FINALIZER_ADD : DC_FINALIZER_REMOVE;
+        break;
+    case DC_WS_GROUP_LABEL:
+    case DC_WS_GROUP_CLEAN:
+        label_claims(s->snapshot, action == DC_WS_GROUP_LABEL, out);
+        break;
+    case DC_WS_GROUP_CREATE:
+        out->step = DC_WS_CREATING_GROUP;
+        dc_create(out, DC_KUBE_GROUPSNAPSHOT, dc_ws_group_make(s->snapshot));
+        break;
+    case DC_WS_GROUP_DELETE:
+        dc_delete(out, DC_KUBE_GROUPSNAPSHOT, s->group);
+        break;
+    case DC_WS_BEGIN: /* these are in the status, or are orders for the hooks */
+    case DC_WS_REFUSE:
+    case DC_WS_GROUP_NAME:
+    case DC_WS_FREEZE:
+    case DC_WS_THAW:
+        break;
+    }
+}
+
+/* --- The reconciler --- */
+
+static enum order choose_order(const struct observation *s, const struct memory *m,
+                               const struct dc_ws_plan *plan)
+{
+    const struct dc_ws_freeze *f = &s->observed.freeze;
+
+    if (plan->action == DC_WS_THAW)
+        return plan->cut ? ORDER_THAW : ORDER_THAW_EARLY;
+    if (plan->action == DC_WS_FREEZE)
+        return ORDER_FREEZE;
+    if (m->marked && is_about_to_freeze(s))
+        return ORDER_RESERVE;
+    return f->frozen || f->held || f->ran.pending ? ORDER_NONE : ORDER_END;
+}
+
+static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *state,
+                               struct dc_outcome *out)
+{
+    struct memory *m = state;
+    struct observation s = {0};
+    struct dc_ws_plan plan;
+
+    if (!dc_json_str(snapshot, "status.phase")) {
+        if (!dc_json_is_deleting(snapshot))
+            begin_snapshot(v, snapshot, m, out);
+        return;
+    }
+    note_answers(v, m);
+    observe_snapshot(v, snapshot, m, &s);
+    if (!dc_ws_runs_are_current(m->runs, snapshot)) {
+        m->order = dc_ws_is_freeze_unknown(&s.observed) ? ORDER_FOLLOW_IN_DOUBT : ORDER_FOLLOW;
+        dc_wake_in(out, FOLLOW_AGAIN_MS);
+        return;
+    }
+    observe_members(v, &s, out);
+    if (dc_json_is_deleting(snapshot)) /* Kubernetes deletes what it owns */
+        dc_ws_plan_deleted(&s.observed, &plan);
+    else
+        dc_ws_plan_next(&s.observed, &plan);
+    m->marked = m->marked || plan.mark == DC_WS_MARK_FROZEN;
+    m->order = choose_order(&s, m, &plan);
+    set_status(v, &s, m->runs, &plan, out);
+    dc_wake_in(out, (uint64_t)DC_MAX(plan.wait_s, 0) * 1000);
+    /* These change what comes next, so the action is that of the next plan. */
+    if (plan.mark == DC_WS_MARK_NOTHING && !plan.indication && !plan.group_reason)
+        apply_action(v, &s, plan.action, out);
+}
+
+/* Whether or not the status can be written. The hooks wake the snapshot. */
+static void direct_hooks(void *context, const json_t *snapshot, void *state)
+{
+    struct dc_ws_context *c = context;
+    struct memory *m = state;
+    struct dc_err ignored = {0}; /* the next reconcile gives the order again */
+
+    if (m->order == ORDER_END) {
+        dc_ws_runs_abandon(dc_steal(m->runs));
+        return;
+    }
+    if (!m->runs && (m->order == ORDER_NONE ||
+                     dc_ws_runs_new(&c->runner, snapshot, &m->runs, &ignored) != 0))
+        return;
+    dc_ws_runs_reserve(m->runs, m->order == ORDER_RESERVE);
+    if (m->order == ORDER_FOLLOW || m->order == ORDER_FOLLOW_IN_DOUBT)
+        dc_ws_runs_follow(m->runs, snapshot, m->order == ORDER_FOLLOW_IN_DOUBT);
+    else if (m->order == ORDER_FREEZE)
+        dc_ws_runs_freeze(m->runs);
+    else if (m->order == ORDER_THAW || m->order == ORDER_THAW_EARLY)
+        dc_ws_runs_thaw(m->runs, m->order == ORDER_THAW_EARLY);
+}
+
+static void clear_memory(void *context, void *state)
+{
+    struct memory *m = state;
+
+    (void)context;
+    dc_ws_runs_abandon(m->runs);
+    json_decref(m->source);
+}
+
+static bool is_taken_once(const struct dc_runtime_config *config, const json_t *snapshot)
+{
+    (void)config;
+    return !dc_json_str(snapshot, "spec.schedule");
+}
+
+const struct dc_reconciler dc_ws_snapshot_reconciler = {
+    .kind = DC_KUBE_WORKLOADSNAPSHOT,
+    .selects = is_taken_once,
+    .finalizer = DC_WS_FINALIZER,
+    .log_key = "snapshot",
+    .state_size = sizeof(struct memory),
+    .clear = clear_memory,
+    .reconcile = reconcile_snapshot,
+    .act = direct_hooks,
+};
