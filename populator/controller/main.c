@@ -6,11 +6,11 @@
 #include "datavolumes/kept_claims.h"
 #include "exports/controller.h"
 #include "importcrons/controller.h"
-#include "profiles/controller.h"
+#include "profiles/profiles.h"
 #include "restores/controller.h"
 #include "runtime/program.h"
 #include "snapshots/controller.h"
-#include "uploadtargets/controller.h"
+#include "uploadtargets/uploadtargets.h"
 #include "vmexports/controller.h"
 
 int main(int argc, char **argv)

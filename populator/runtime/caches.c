@@ -35,6 +35,7 @@ struct cached_kind {
     struct dc_kube_cache *unwatched; /* instead, without a runtime */
     bool lacking;                    /* the same */
     struct index *indexes;
+    json_t *sorted;
 };
 
 struct dc_caches {
@@ -44,6 +45,7 @@ struct dc_caches {
     uint64_t *marks; /* of the change that is being told */
     size_t n_marks, marks_max;
     unsigned n_indexes;
+    char *gateway_ca;
 };
 
 /* An object that an index lacks would look deleted, and a change that is not told would be waited for in vain. */
@@ -248,9 +250,10 @@ static void tell_listeners(const struct cached_kind *k, const json_t *old, const
 
 static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
-    const struct cached_kind *k = arg;
+    struct cached_kind *k = arg;
     const json_t *object = change == DC_KUBE_DELETED ? old : now;
 
+    json_decref(dc_steal(k->sorted));
     add_mark(k->all,
              dc_read_mark(DC_READ_NAME, k->kind, dc_namespace(object), dc_name(object)));
     add_mark(k->all, dc_read_mark(DC_READ_UID, k->kind, NULL, dc_uid(object)));
@@ -266,6 +269,21 @@ static void on_known(void *arg)
 
     add_mark(k->all, dc_read_mark(DC_READ_KIND, k->kind, NULL, NULL));
     tell_listeners(k, NULL, NULL);
+}
+
+void dc_caches_set_gateway_ca(struct dc_caches *c, const char *ca)
+{
+    if (strcmp(or_empty(ca), or_empty(c->gateway_ca)) == 0)
+        return;
+    free(c->gateway_ca);
+    c->gateway_ca = ca ? require_memory(strdup(ca)) : NULL;
+    add_mark(c, dc_read_mark(DC_READ_CA, 0, NULL, NULL));
+    tell_listeners(&c->kinds[DC_KUBE_SECRET], NULL, NULL);
+}
+
+const char *dc_caches_gateway_ca(const struct dc_caches *c)
+{
+    return c->gateway_ca;
 }
 
 static void on_trouble(void *arg, const struct dc_err *err)
@@ -325,12 +343,22 @@ static const char *find_gone(const struct dc_kube_request *request,
                : NULL;
 }
 
+/* A read has not found what the cache had before it was sent, and still has. */
+static void learn_missing(struct dc_kube_watch *watch, const struct dc_kube_ref *ref,
+                          const char *version)
+{
+    dc_autojson json_t *cached =
+        json_incref(dc_kube_cache_get(dc_kube_watch_cache(watch), ref->ns, ref->name));
+
+    if (cached && dc_json_text_is(cached, "metadata.resourceVersion", version))
+        (void)dc_kube_watch_learn_gone(watch, dc_uid(cached));
+}
+
 bool dc_caches_learn(struct dc_caches *c, const struct dc_kube_request *request,
-                     const struct dc_kube_reply *reply)
+                     const char *version, const struct dc_kube_reply *reply)
 {
     struct dc_kube_watch *watch = c->kinds[request->ref.kind].watch;
     const char *subresource = request->ref.subresource, *gone = find_gone(request, reply);
-    const char *version = dc_json_str(reply->body, "metadata.resourceVersion");
     const bool done = reply->answer == DC_KUBE_DONE;
 
     if (!watch || request->dry_run || request->verb == DC_KUBE_LIST || request->metadata_only ||
@@ -338,7 +366,10 @@ bool dc_caches_learn(struct dc_caches *c, const struct dc_kube_request *request,
         return done;
     if (gone)
         return dc_kube_watch_learn_gone(watch, gone);
-    if (!done || !version)
+    if (request->verb == DC_KUBE_GET && reply->answer == DC_KUBE_NOT_FOUND &&
+        dc_json_str(reply->body, "details.name"))
+        learn_missing(watch, &request->ref, version);
+    if (!done || !dc_json_str(reply->body, "metadata.resourceVersion"))
         return false;
     dc_kube_watch_learn(watch, reply->body);
     return true;
@@ -373,11 +404,13 @@ void dc_caches_free(struct dc_caches *c)
     for (struct cached_kind *k = c->kinds; k < c->kinds + DC_KUBE_KINDS; k++) {
         dc_kube_watch_stop(k->watch);
         dc_kube_cache_free(k->unwatched);
+        json_decref(k->sorted);
         for (struct index *index = k->indexes, *next; index; index = next) {
             next = index->next;
             free_index(index);
         }
     }
+    free(c->gateway_ca);
     free(c->marks);
     free(c);
 }
@@ -433,6 +466,18 @@ const struct dc_kube_cache *dc_caches_of(struct dc_caches *c, enum dc_kube_kind 
         return dc_kube_watch_cache(k->watch);
     assert(!c->runtime); /* the kind is not in the controller's table */
     return require_memory(dc_caches_need(c, kind, &err) == 0 ? k->unwatched : NULL);
+}
+
+json_t *dc_caches_sorted(const struct dc_caches *c, enum dc_kube_kind kind)
+{
+    return c->kinds[kind].sorted;
+}
+
+/* The trees of a packed kind are not to stay. */
+void dc_caches_keep_sorted(struct dc_caches *c, enum dc_kube_kind kind, json_t *objects)
+{
+    if (!dc_kind_spec(kind, NULL).packed)
+        c->kinds[kind].sorted = json_incref(objects);
 }
 
 void dc_caches_measure(const struct dc_caches *c, struct dc_runtime_metrics *metrics)

@@ -48,6 +48,7 @@ enum dc_read {
     DC_READ_ALL,
     DC_READ_KIND,
     DC_READ_TOPIC,
+    DC_READ_CA,
     DC_READ_INDEX
 };
 uint64_t dc_read_mark(enum dc_read how, enum dc_kube_kind kind, const char *ns,
@@ -55,7 +56,7 @@ uint64_t dc_read_mark(enum dc_read how, enum dc_kube_kind kind, const char *ns,
 
 struct dc_change {
     enum dc_kube_kind kind;
-    const json_t *old, *now; /* both NULL: the cluster has got the kind, or lost it */
+    const json_t *old, *now; /* both NULL: it is of no object; only the marks count */
     const uint64_t *marks;
     size_t n_marks;
 };
@@ -81,9 +82,9 @@ const struct dc_kube_cache *dc_caches_of(struct dc_caches *caches, enum dc_kube_
 void dc_caches_listen(struct dc_caches *caches, struct dc_listener *listener);
 void dc_caches_unlisten(struct dc_caches *caches, struct dc_listener *listener);
 
-/* Take in what an answer says of an object. False: it was not done, or has deleted nothing that was here. */
+/* Take in what an answer says of an object. version: dc_caches_version() when the request was sent. False: it was not done, or has deleted nothing that was here. */
 bool dc_caches_learn(struct dc_caches *caches, const struct dc_kube_request *request,
-                     const struct dc_kube_reply *reply);
+                     const char *version, const struct dc_kube_reply *reply);
 
 /* The resourceVersion of the object with that name; "": none is cached. Borrowed until it changes. */
 const char *dc_caches_version(const struct dc_caches *caches, const struct dc_kube_ref *ref);
@@ -97,6 +98,14 @@ struct dc_lookup {
 /* Appends the objects to the array `ret`, unless that is NULL, and counts them. SIZE_MAX: out of memory. */
 size_t dc_caches_find(struct dc_caches *caches, const struct dc_lookup *lookup, json_t *ret,
                       uint64_t *ret_mark);
+
+/* See dc_certs_edge_ca(). It is copied, and who has read it is woken if it differs. */
+void dc_caches_set_gateway_ca(struct dc_caches *caches, const char *ca);
+const char *dc_caches_gateway_ca(const struct dc_caches *caches);
+
+/* All objects in the order of dc_view_all(), as long as none changes. NULL: none is kept. */
+json_t *dc_caches_sorted(const struct dc_caches *caches, enum dc_kube_kind kind);
+void dc_caches_keep_sorted(struct dc_caches *caches, enum dc_kube_kind kind, json_t *objects);
 
 void dc_caches_measure(const struct dc_caches *caches, struct dc_runtime_metrics *metrics);
 

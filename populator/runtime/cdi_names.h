@@ -2,7 +2,7 @@
 /* runtime/cdi_names.h - the annotations of CDI that its clients set, or wait for. */
 #pragma once
 
-/* Annotations of a claim that takes an upload of virtctl. POD: there is none; see uploadtargets/plan.h. */
+/* Annotations of a claim that takes an upload of virtctl. POD: there is none; see uploadtargets/controller.c. */
 #define DC_NOTE_CDI_TARGET    "cdi.kubevirt.io/storage.upload.target"
 #define DC_NOTE_CDI_CONTENT   "cdi.kubevirt.io/storage.contentType"
 #define DC_NOTE_CDI_POD_READY "cdi.kubevirt.io/storage.pod.ready"

@@ -130,6 +130,8 @@ static void keep_edge(struct dc_certs *c)
         return;
     free(c->edge_ca);
     c->edge_ca = copy;
+    if (c->spec.edge_ca)
+        c->spec.edge_ca(c->spec.arg, copy);
 }
 
 const char *dc_certs_edge_ca(const struct dc_certs *c)

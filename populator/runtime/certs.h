@@ -37,6 +37,8 @@ struct dc_certs_spec {
     struct dc_rpc_identity *identity; /* gets this controller's */
     /* Optional. Once: the identity is there, or the log says why it is not. */
     void (*settled)(void *arg);
+    /* Optional. dc_certs_edge_ca() may have changed. */
+    void (*edge_ca)(void *arg, const char *ca);
     void *arg;
 };
 

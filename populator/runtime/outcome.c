@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/cert_secrets.h"
 #include "runtime/condition.h"
 #include "runtime/reconciler.h"
 
@@ -15,6 +16,9 @@ void dc_outcome_done(struct dc_outcome *out)
     if (out->job)
         out->job->clear(out->job);
     free(out->job);
+    for (size_t i = 0; i < out->n_requests; i++)
+        if (out->requests[i].ref.kind == DC_KUBE_SECRET)
+            dc_secret_wipe((json_t *)(uintptr_t)out->requests[i].body);
     free(out->requests);
     json_decref(out->status);
     json_decref(out->events);

@@ -87,7 +87,7 @@ void dc_set_condition(struct dc_outcome *out, const struct dc_view *v, const jso
 void dc_add_event(struct dc_outcome *out, enum dc_kube_event_type type, const char *reason,
                   const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 
-/* Any request: its texts are copied, and body, which may be NULL where the verb has none, takes the place of its own. */
+/* The data of a Secret in a body are overwritten when the outcome is done with. Any request: its texts are copied, and body, which may be NULL where the verb has none, takes the place of its own. */
 void dc_add_request(struct dc_outcome *out, const struct dc_kube_request *request,
                     json_t *body);
 /* From the API server itself, for what is not cached or must not be stale. */
@@ -117,7 +117,8 @@ bool dc_is_overdue(struct dc_outcome *out, const struct dc_view *v, const char *
 /* A kind that a controller reads. */
 struct dc_watch {
     enum dc_kube_kind kind;
-    bool incidental; /* work begins without its first list: roles may not allow it, or it only adds to messages */
+    bool
+        incidental; /* work begins without its first list: roles may not allow it, or it only adds to messages */
     /* Optional. False: this modification wakes nobody, such as a node's heartbeat. */
     bool (*matters)(const json_t *old, const json_t *now);
     /* Optional, for what must not be missed between two reconciles. old or now may be NULL. Also without the Lease. */

@@ -58,6 +58,11 @@ static char *edge_names(const struct dc_runtime_config *config)
                        name);
 }
 
+static void on_edge_ca(void *arg, const char *ca)
+{
+    dc_caches_set_gateway_ca(arg, ca);
+}
+
 static int start_certs(struct dc_runtime *rt, struct dc_err *err)
 {
     if (rt->config->tls_dir)
@@ -72,6 +77,8 @@ static int start_certs(struct dc_runtime *rt, struct dc_err *err)
         .lifetimes = rt->config->lifetimes,
         .edge_names = rt->edge_names,
         .identity = rt->identity,
+        .edge_ca = on_edge_ca,
+        .arg = rt->caches,
     };
     return dc_certs_new(&spec, &rt->certs, err);
 }

@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/num.h"
 #include "decant/log.h"
+#include "runtime/cert_secrets.h"
 #include "runtime/runtime.h"
 #include "runtime/work.h"
 
@@ -190,7 +191,7 @@ static bool sort_answer(const struct call *call, const struct dc_kube_request *r
     struct dc_turn *t = call->turn;
     const bool reads = request->verb == DC_KUBE_GET || request->verb == DC_KUBE_LIST;
     const bool changed =
-        dc_caches_learn(work_of(t)->runtime->caches, request, reply) && !reads &&
+        dc_caches_learn(work_of(t)->runtime->caches, request, call->version, reply) && !reads &&
         !request->dry_run &&
         !(call->version[0] &&
           dc_json_text_is(reply->body, "metadata.resourceVersion", call->version));
@@ -265,7 +266,7 @@ void dc_job_done(struct dc_job *job, const struct dc_err *failure)
     if (failure)
         fail_turn(t, failure);
     else
-        t->progressed = t->changed = true;
+        t->progressed = true;
     end_one(t);
 }
 
@@ -492,6 +493,8 @@ void dc_turn_free(struct dc_turn *t)
     cancel_call(t, &t->own_call);
     for (size_t i = 0; t->answers && i < t->out.n_requests; i++) {
         cancel_call(t, &t->calls[i]);
+        if (t->out.requests[i].ref.kind == DC_KUBE_SECRET)
+            dc_secret_wipe(t->answers[i].body);
         json_decref(t->answers[i].body);
     }
     dc_outcome_done(&t->out);

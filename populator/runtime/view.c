@@ -96,6 +96,12 @@ void dc_view_follow(struct dc_view *v, const char *topic)
     note_read(v, dc_read_mark(DC_READ_TOPIC, 0, NULL, topic));
 }
 
+const char *dc_view_gateway_ca(struct dc_view *v)
+{
+    note_read(v, dc_read_mark(DC_READ_CA, 0, NULL, NULL));
+    return dc_caches_gateway_ca(v->caches);
+}
+
 /* --- Several --- */
 
 struct named {
@@ -196,13 +202,32 @@ const json_t *dc_view_in_namespace(struct dc_view *v, enum dc_kube_kind kind, co
     return dc_view_find(v, &(struct dc_index){kind, key_namespace}, ns, "");
 }
 
+void dc_view_each(struct dc_view *v, enum dc_kube_kind kind,
+                  void (*visit)(void *arg, const json_t *object), void *arg)
+{
+    const struct dc_kube_cache *cache = cache_of(v, kind);
+
+    for (void *it = dc_kube_cache_first(cache); it; it = dc_kube_cache_next(cache, it)) {
+        dc_autojson json_t *object = json_incref(dc_kube_cache_object(it));
+
+        visit(arg, object);
+    }
+}
+
 const json_t *dc_view_all(struct dc_view *v, enum dc_kube_kind kind)
 {
     const struct dc_kube_cache *cache = cache_of(v, kind);
-    json_t *objects = json_array();
+    json_t *objects = dc_caches_sorted(v->caches, kind);
 
     note_read(v, dc_read_mark(DC_READ_ALL, kind, NULL, NULL));
+    if (objects)
+        return hold_object(v, objects);
+    objects = json_array();
     for (void *it = dc_kube_cache_first(cache); it; it = dc_kube_cache_next(cache, it))
         v->incomplete |= json_array_append(objects, dc_kube_cache_object(it)) != 0;
-    return hold_sorted(v, objects);
+    if (!hold_sorted(v, objects))
+        return NULL;
+    if (!v->incomplete)
+        dc_caches_keep_sorted(v->caches, kind, objects);
+    return objects;
 }

@@ -18,7 +18,7 @@
 
 struct dc_job;
 
-/* As struct dc_kube_reply. */
+/* As struct dc_kube_reply. The data of a Secret are overwritten after the reconcile: copy what is to be kept. */
 struct dc_answer {
     enum dc_kube_answer answer;
     json_t *body; /* NULL: nothing readable came */
@@ -82,9 +82,16 @@ const json_t *dc_view_in_namespace(struct dc_view *v, enum dc_kube_kind kind, co
 /* For kinds of which there are few: classes, nodes. */
 const json_t *dc_view_all(struct dc_view *v, enum dc_kube_kind kind);
 
+/* For a count at the start, or a gauge: each object in turn, in no order, valid during the call. It wakes nobody. */
+void dc_view_each(struct dc_view *v, enum dc_kube_kind kind,
+                  void (*visit)(void *arg, const json_t *object), void *arg);
+
 /* How many dc_view_find() would answer, without looking at them. */
 size_t dc_view_count(struct dc_view *v, const struct dc_index *index, const char *ns,
                      const char *key);
+
+/* Who signs the gateway's certificate, PEM; NULL: not we, or it is not there yet. */
+const char *dc_view_gateway_ca(struct dc_view *v);
 
 /* Depend on something that is no object, such as a free place on a node: see dc_wake_topic(). */
 void dc_view_follow(struct dc_view *v, const char *topic);

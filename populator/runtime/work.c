@@ -181,7 +181,7 @@ static void on_change(struct dc_listener *listener, const struct dc_change *c)
     const bool of_object = c->old || c->now;
     bool matters = true;
 
-    if (!(w->kinds & DC_KIND_BIT(c->kind)))
+    if (of_object && !(w->kinds & DC_KIND_BIT(c->kind)))
         return;
     for (size_t i = 0; of_object && i < w->controller->n_watches; i++) {
         const struct dc_watch *watch = &w->controller->watches[i];

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "decant/log.h"
 #include "kube/patch.h"
-#include "profiles/profile.h"
+#include "profiles/profiles.h"
 
 static void retry_later(struct dc_dv_entry *e)
 {

@@ -10,7 +10,7 @@
 
 #include "base/claim_size.h"
 #include "base/num.h"
-#include "profiles/profile.h"
+#include "profiles/profiles.h"
 #include "runtime/condition.h"
 
 json_t *dc_dv_given_source(const json_t *dv)

@@ -7,7 +7,7 @@
 
 #include "base/num.h"
 #include "kube/patch.h"
-#include "profiles/profile.h"
+#include "profiles/profiles.h"
 #include "runtime/claim_data.h"
 
 /* --- The claim --- */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* profiles/config.c - see config.h. */
-#include "profiles/config.h"
+/* profiles/config.c - what the objects CDI and CDIConfig say. */
+#include "profiles/profiles.h"
 
 #include <string.h>
 

@@ -1,26 +1,178 @@
 // SPDX-License-Identifier: Apache-2.0
-/* profiles/controller.c - see controller.h. */
-#include "profiles/controller.h"
-
+/*
+ * profiles/controller.c - keeps a StorageProfile for each storage class, and CDIConfig and CDI for the cluster.
+ *
+ *     each storage class: create its StorageProfile -> make the class its owner -> write its status
+ *     the cluster:        write the CDIConfig -> create a CDI object, where there is none -> write its status
+ */
 #include "base/num.h"
-#include "profiles/control.h"
+#include "profiles/profiles.h"
+#include "runtime/names.h"
+#include "runtime/runtime.h"
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+/* Takes status. Whole: a merge would keep what is not there any more. */
+static void write_status(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,
+                         json_t *status)
 {
-    struct dc_profiles_control *c;
+    dc_autojson json_t *wanted = status;
+    struct dc_kube_request request = {.verb = DC_KUBE_JSON_PATCH,
+                                      .ref = dc_ref_of(kind, object)};
 
-    (void)settings;
-    if (dc_profiles_control_new(rt, &c, err) != 0)
-        return -1;
-    *ret = c;
-    return 0;
+    request.ref.subresource = "status";
+    if (!json_equal(wanted, json_object_get(object, "status")))
+        dc_add_request(out, &request, dc_kube_patch_whole_status(object, wanted));
 }
 
-static void stop(void *controller)
+/* --- A storage class --- */
+
+/* The class as an owner, beside others; and once the smallest volume, which people may change. */
+static json_t *make_profile_metadata(const json_t *class, const json_t *profile)
 {
-    dc_profiles_control_free(controller);
+    const struct dc_driver_traits *driver;
+    json_t *owners = json_array(), *owner, *metadata;
+    size_t i;
+
+    json_array_foreach (dc_json_at(profile, "metadata.ownerReferences"), i, owner)
+        if (!dc_json_text_is(owner, "kind", "StorageClass"))
+            (void)json_array_append(owners, owner);
+    (void)json_array_append_new(
+        owners, json_pack("{ss ss ss ss}", "apiVersion",
+                          dc_kube_resource(DC_KUBE_STORAGECLASS)->api_version, "kind",
+                          "StorageClass", "name", dc_name(class), "uid", dc_uid(class)));
+    metadata = json_pack("{ss so ss*}", "name", dc_name(class), "ownerReferences", owners,
+                         "resourceVersion", dc_json_str(profile, "metadata.resourceVersion"));
+    (void)dc_driver_find(class, &driver);
+    if (driver && driver->least && !dc_json_annotation(profile, DC_CDI_NOTE_LEAST))
+        (void)dc_json_put(metadata, "annotations",
+                          json_pack("{ss}", DC_CDI_NOTE_LEAST, driver->least));
+    return metadata;
 }
 
+static const char *find_snapshot_class(struct dc_view *v, const json_t *class,
+                                       const json_t *profile)
+{
+    const json_t *all = dc_view_all(v, DC_KUBE_SNAPSHOTCLASS), *one, *best = NULL;
+    size_t i;
+
+    json_array_foreach (all, i, one)
+        if (dc_profile_prefers(class, profile, one, best))
+            best = one;
+    return dc_name(best);
+}
+
+/* Its profile goes with the class. */
+static void reconcile_class(struct dc_view *v, const json_t *class, void *state,
+                            struct dc_outcome *out)
+{
+    const json_t *profile = dc_view_get(v, DC_KUBE_STORAGEPROFILE, NULL, dc_name(class));
+
+    (void)state;
+    if (dc_json_is_deleting(class) || dc_json_is_deleting(profile))
+        return;
+    if (!profile)
+        dc_create(out, DC_KUBE_STORAGEPROFILE,
+                  dc_object_new(DC_KUBE_STORAGEPROFILE, NULL, NULL,
+                                json_pack("{so s{}}", "metadata",
+                                          make_profile_metadata(class, NULL), "spec")));
+    else if (!dc_is_owned_by(profile, class))
+        dc_merge(out, DC_KUBE_STORAGEPROFILE, profile,
+                 json_pack("{so}", "metadata", make_profile_metadata(class, profile)));
+    else
+        write_status(out, DC_KUBE_STORAGEPROFILE, profile,
+                     dc_profile_status_make(class, profile,
+                                            find_snapshot_class(v, class, profile), v->now));
+}
+
+/* --- The cluster --- */
+
+static json_t *list_names(const json_t *objects)
+{
+    json_t *names = json_array(), *object;
+    size_t i;
+
+    json_array_foreach (objects, i, object)
+        (void)json_array_append(names, dc_json_at(object, "metadata.name"));
+    return names;
+}
+
+/* False: it says what it should. */
+static bool write_config(struct dc_view *v, const json_t *cdi, struct dc_outcome *out)
+{
+    const json_t *config = dc_view_get(v, DC_KUBE_CDICONFIG, NULL, DC_CDI_CONFIG_NAME);
+    dc_autojson json_t *classes = list_names(dc_view_all(v, DC_KUBE_STORAGECLASS));
+    dc_autojson json_t *wanted = dc_cdi_config_make(cdi, classes, v->config->upload_url);
+    json_t *spec = json_object_get(wanted, "spec"), *status = json_object_get(wanted, "status");
+
+    if (!config) {
+        dc_create(out, DC_KUBE_CDICONFIG,
+                  dc_object_new(DC_KUBE_CDICONFIG, NULL, DC_CDI_CONFIG_NAME, dc_steal(wanted)));
+        return true;
+    }
+    if (json_equal(json_object_get(config, "spec"), spec) &&
+        json_equal(json_object_get(config, "status"), status))
+        return false;
+
+    struct dc_kube_patch patch = dc_kube_patch();
+    dc_kube_patch_add(&patch, json_incref(spec), "spec");
+    dc_kube_patch_add(&patch, json_incref(status), "status");
+    dc_patch(out, DC_KUBE_CDICONFIG, config, &patch);
+    return true;
+}
+
+/* Only as it was seen: somebody may be writing to it. */
+static void delete_spare(struct dc_outcome *out, const json_t *cdi)
+{
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_DELETE,
+        .ref = dc_ref_of(DC_KUBE_CDI, cdi),
+        .uid = dc_uid(cdi),
+        .resource_version = dc_json_str(cdi, "metadata.resourceVersion"),
+    };
+
+    dc_add_request(out, &request, NULL);
+}
+
+/*
+ * A CDI object without a CDIConfig keeps KubeVirt from updating virtual machines (pkg/virt-controller/watch/vmi/storage.go,
+ * getFilesystemOverhead), so the CDIConfig comes first.
+ */
+static void reconcile_cluster(struct dc_view *v, const json_t *none, void *state,
+                              struct dc_outcome *out)
+{
+    const json_t *cdis = dc_view_all(v, DC_KUBE_CDI), *cdi, *counts = NULL;
+    size_t i;
+
+    (void)none, (void)state;
+    json_array_foreach (cdis, i, cdi)
+        if (dc_cdi_prefers(cdi, counts))
+            counts = cdi;
+    if (write_config(v, counts, out))
+        return;
+    if (!counts)
+        dc_create(out, DC_KUBE_CDI,
+                  dc_object_new(DC_KUBE_CDI, NULL, DC_CDI_NAME,
+                                json_pack("{s{s{ss}} s{}}", "metadata", "labels",
+                                          DC_LABEL_MANAGED_BY, DC_CONTROLLER, "spec")));
+    json_array_foreach (cdis, i, cdi) {
+        if (dc_json_is_deleting(cdi))
+            continue;
+        if (cdi != counts && dc_cdi_is_spare(cdi))
+            delete_spare(out, cdi);
+        else
+            write_status(out, DC_KUBE_CDI, cdi, dc_cdi_status_make(cdi, cdi == counts, v->now));
+    }
+}
+
+/* --- The table --- */
+
+static const struct dc_reconciler cluster = {.single = true, .reconcile = reconcile_cluster};
+static const struct dc_reconciler classes = {.kind = DC_KUBE_STORAGECLASS,
+                                             .reconcile = reconcile_class};
+static const struct dc_reconciler *const reconcilers[] = {&cluster, &classes};
+static const struct dc_watch watches[] = {{.kind = DC_KUBE_STORAGEPROFILE},
+                                          {.kind = DC_KUBE_SNAPSHOTCLASS},
+                                          {.kind = DC_KUBE_CDICONFIG},
+                                          {.kind = DC_KUBE_CDI}};
 static const enum dc_kube_kind kinds[] = {DC_KUBE_STORAGEPROFILE, DC_KUBE_CDICONFIG,
                                           DC_KUBE_CDI};
 
@@ -30,7 +182,8 @@ const struct dc_controller dc_profiles_controller = {
     .n_kinds = DC_LEN(kinds),
     .optional = true,
     .role_kind = DC_KUBE_STORAGEPROFILE,
-    .start = start,
-    .report_unready = dc_work_loop_report_unready,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
 };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * profiles/drivers.c - see drivers.h. The facts are those that CDI knows (pkg/storagecapabilities/storagecapabilities.go
+ * profiles/drivers.c - a table of drivers. The facts are those that CDI knows (pkg/storagecapabilities/storagecapabilities.go
  * of v1.66), so that a cluster gets the same volumes from both; and one of the reference driver.
  */
-#include "profiles/drivers.h"
+#include "profiles/profiles.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* profiles/profile.c - see profile.h. */
-#include "profiles/profile.h"
+/* profiles/profile.c - what the StorageProfile of a storage class says. */
+#include "profiles/profiles.h"
 
 #include <string.h>
 

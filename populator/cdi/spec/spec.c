@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "profiles/config.h"
+#include "profiles/profiles.h"
 
 /* --- The import --- */
 

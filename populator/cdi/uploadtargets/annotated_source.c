@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* uploadtargets/annotated_source.c - see annotated_source.h. Field names: deploy/crds. */
-#include "uploadtargets/annotated_source.h"
-
+/*
+ * uploadtargets/annotated_source.c - what a claim imports or clones that says so by annotations of CDI, and names no source.
+ *
+ * Annotations: CDI, doc/annotations.md, pkg/controller/common/util.go. Field names: deploy/crds.
+ */
 #include <string.h>
 #include <strings.h>
 
 #include "base/num.h"
 #include "runtime/names.h"
+#include "uploadtargets/uploadtargets.h"
 
 /* NULL: it is not there, or empty, as tools write what is not set. */
 static const char *note(const json_t *claim, const char *key)

@@ -1,26 +1,144 @@
 // SPDX-License-Identifier: Apache-2.0
-/* uploadtargets/controller.c - see controller.h. */
-#include "uploadtargets/controller.h"
+/*
+ * uploadtargets/controller.c - what clients of CDI wait for, on a claim that takes an upload, or names in annotations what is
+ * imported or cloned. Annotations: CDI, pkg/controller/common/util.go.
+ *
+ *     no source of the claim's own -> create it -> the agent waits for data -> pod.ready is true, pod.phase is Running
+ *         -> the claim is bound -> pod.phase is Succeeded; Failed if that volume was not filled
+ *
+ * There is no pod: CDI has one for each claim, and its clients look for the pod's state in these annotations.
+ */
+#include <string.h>
 
 #include "base/num.h"
-#include "uploadtargets/control.h"
+#include "runtime/claim_data.h"
+#include "runtime/names.h"
+#include "uploadtargets/uploadtargets.h"
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+static bool is_labelled(const json_t *claim, const char *label)
 {
-    struct dc_ut_control *c;
+    const char *value = dc_json_label(claim, label);
 
-    (void)settings;
-    if (dc_ut_control_new(rt, &c, err) != 0)
-        return -1;
-    *ret = c;
-    return 0;
+    return value && strcmp(value, "true") == 0;
 }
 
-static void stop(void *controller)
+static bool is_target(const struct dc_runtime_config *config, const json_t *claim)
 {
-    dc_ut_control_free(controller);
+    (void)config;
+    return is_labelled(claim, DC_LABEL_UPLOAD_TARGET) || is_labelled(claim, DC_LABEL_ANNOTATED);
 }
 
+/* The Upload, Import or Clone that the claim names, and its kind; NULL: it is none that is created here. */
+static const char *name_source(const json_t *claim, enum dc_kube_kind *kind)
+{
+    const json_t *ref = dc_json_at(claim, "spec.dataSourceRef");
+    const char *name = dc_json_text_or_empty(ref, "name");
+    bool annotated = dc_json_label(claim, DC_LABEL_ANNOTATED) &&
+                     strncmp(name, DC_CLAIM_SOURCE_PREFIX, strlen(DC_CLAIM_SOURCE_PREFIX)) == 0;
+
+    *kind = dc_json_text_is(ref, "kind", "Import")  ? DC_KUBE_IMPORT
+            : dc_json_text_is(ref, "kind", "Clone") ? DC_KUBE_CLONE
+                                                    : DC_KUBE_UPLOAD;
+    return dc_is_our_claim(claim) && (annotated || dc_json_text_is(ref, "kind", "Upload"))
+               ? name
+               : NULL;
+}
+
+/* It has created the source before the claim. */
+static bool is_of_datavolume(const json_t *claim)
+{
+    return dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "DataVolume");
+}
+
+static bool has_note(const json_t *claim, const char *key, const char *value)
+{
+    const char *has = dc_json_annotation(claim, key);
+
+    return has && strcmp(has, value) == 0;
+}
+
+static json_t *make_spec(const json_t *claim, enum dc_kube_kind kind)
+{
+    const char *content = dc_json_annotation(claim, DC_NOTE_CDI_CONTENT);
+
+    if (kind == DC_KUBE_IMPORT)
+        return dc_ut_import_spec_make(claim);
+    if (kind == DC_KUBE_CLONE)
+        return dc_ut_clone_spec_make(claim);
+    return json_pack("{ss*}", "contentType", content && content[0] ? content : NULL);
+}
+
+static json_t *make_source(const json_t *claim, enum dc_kube_kind kind, const char *name)
+{
+    return dc_object_new(kind, dc_namespace(claim), name,
+                         json_pack("{s{s[{ss ss ss ss}]} so}", "metadata", "ownerReferences",
+                                   "apiVersion", "v1", "kind", "PersistentVolumeClaim", "name",
+                                   dc_name(claim), "uid", dc_uid(claim), "spec",
+                                   make_spec(claim, kind)));
+}
+
+/* Writing what nobody waits for would only get in the way of kube-controller-manager, which writes the claim, too. */
+static void annotate_claim(struct dc_outcome *out, const json_t *claim, const char *ready,
+                           const char *phase)
+{
+    const bool cloned = dc_json_text_is(claim, "spec.dataSourceRef.kind", "Clone") &&
+                        strcmp(phase, "Succeeded") == 0;
+    json_t *untrue = dc_json_annotation(claim, DC_NOTE_CDI_CLONE_DONE) ? json_null() : NULL;
+
+    if (strcmp(phase, "Pending") == 0 && !dc_json_annotation(claim, DC_NOTE_CDI_POD_READY) &&
+        !dc_json_annotation(claim, DC_NOTE_CDI_POD_PHASE))
+        return;
+    if (has_note(claim, DC_NOTE_CDI_POD_READY, ready) &&
+        has_note(claim, DC_NOTE_CDI_POD_PHASE, phase))
+        return;
+    dc_merge(out, DC_KUBE_PVC, claim,
+             json_pack("{s{s{ss ss so*}}}", "metadata", "annotations", DC_NOTE_CDI_POD_READY,
+                       ready, DC_NOTE_CDI_POD_PHASE, phase, DC_NOTE_CDI_CLONE_DONE,
+                       cloned ? json_string("true") : untrue));
+}
+
+static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
+                            struct dc_outcome *out)
+{
+    enum dc_kube_kind kind;
+    const char *name = name_source(claim, &kind);
+    const json_t *source = dc_view_get(v, kind, dc_namespace(claim), name);
+    const enum dc_claim_data data = dc_claim_data_see(v, claim);
+    const bool bound = dc_json_text_is(claim, "status.phase", "Bound");
+    const bool ready = !bound && dc_json_has_condition(source, "Ready"); /* only an Upload is */
+
+    (void)state;
+    out->finished = bound;
+    /* What the API server refuses is in the annotations: whoever wrote them looks at the claim. */
+    if (v->n_answers > 0 &&
+        (v->answers[0].answer == DC_KUBE_INVALID || v->answers[0].answer == DC_KUBE_DENIED))
+        dc_add_event(out, DC_KUBE_WARNING, "InvalidSource", "%s", v->answers[0].err.msg);
+    if (!name || dc_json_is_deleting(claim) || (bound && data == DC_DATA_AWAITED))
+        return;
+    if (!bound && !source && !is_of_datavolume(claim))
+        dc_create(out, kind, make_source(claim, kind, name));
+    else
+        annotate_claim(out, claim, ready ? "true" : "false",
+                       data == DC_DATA_THERE     ? "Succeeded"
+                       : data == DC_DATA_MISSING ? "Failed"
+                       : ready                   ? "Running"
+                                                 : "Pending");
+}
+
+const struct dc_reconciler dc_upload_targets = {.kind = DC_KUBE_PVC,
+                                                .selects = is_target,
+                                                .log_key = "claim_uid",
+                                                .reconcile = reconcile_claim};
+
+static const struct dc_reconciler *const reconcilers[] = {&dc_upload_targets, &dc_ca_bundles};
+static const struct dc_watch watches[] = {
+    {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_UPLOAD},
+    {.kind = DC_KUBE_IMPORT},
+    {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_APISERVICE, .incidental = true},
+    {.kind = DC_KUBE_MUTATINGWEBHOOK, .incidental = true},
+};
 static const enum dc_kube_kind kinds[] = {DC_KUBE_DATAVOLUME, DC_KUBE_UPLOAD, DC_KUBE_IMPORT,
                                           DC_KUBE_CLONE};
 
@@ -30,7 +148,8 @@ const struct dc_controller dc_uploadtargets_controller = {
     .n_kinds = DC_LEN(kinds),
     .optional = true,
     .role_kind = DC_KUBE_DATASOURCE,
-    .start = start,
-    .report_unready = dc_work_loop_report_unready,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
 };

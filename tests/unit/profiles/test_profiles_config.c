@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "profiles/config.h"
+#include "profiles/profiles.h"
 
 #define CDI(name, created, label, spec)                                     \
     "{\"metadata\":{\"name\":\"" name "\",\"creationTimestamp\":\"" created \

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "profiles/drivers.h"
+#include "profiles/profiles.h"
 
 static void rows_of_classes(void **state)
 {

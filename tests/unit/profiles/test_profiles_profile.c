@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "profiles/profile.h"
+#include "profiles/profiles.h"
 
 #define CLASS(provisioner, notes)                           \
     "{\"metadata\":{\"name\":\"c\",\"annotations\":{" notes \

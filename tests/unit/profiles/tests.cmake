@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module profiles_config profiles_drivers profiles_observe profiles_plan profiles_profile)
+foreach(module profiles_config profiles_drivers profiles_profile)
     decant_test(unit ${module} LINK decant_profiles)
 endforeach()

@@ -11,9 +11,10 @@
 
 #include "base/num.h"
 #include "kube/resource.h"
+#include "lib/view_fixture.h"
+#include "runtime/claim_data.h"
 #include "runtime/names.h"
-#include "uploadtargets/ca_bundles.h"
-#include "uploadtargets/plan.h"
+#include "uploadtargets/uploadtargets.h"
 
 #define REF                                                                    \
     "\"spec\":{\"dataSourceRef\":{\"apiGroup\":\"populator.cdi.kubevirt.io\"," \
@@ -38,59 +39,93 @@ static json_t *parse(const char *text)
     return j;
 }
 
+enum action { REST, CREATE_SOURCE, ANNOTATE };
+
+/* What is done for the claim, and the body of that request. source: the members of what it names, or NULL. */
+static enum action reconcile(json_t *claim, const char *source, enum dc_claim_data data,
+                             json_t **ret)
+{
+    const json_t *ref = dc_json_at(claim, "spec.dataSourceRef");
+    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
+    struct dc_view *v = view_begin();
+
+    if (source)
+        view_put(v, dc_json_text_is(ref, "kind", "Import") ? DC_KUBE_IMPORT : DC_KUBE_UPLOAD,
+                 dc_object_new(DC_KUBE_UPLOAD, "ns", dc_json_str(ref, "name"), parse(source)));
+    if (data != DC_DATA_AWAITED) {
+        (void)dc_json_put(json_object_get(claim, "spec"), "volumeName", json_string("pv"));
+        view_put_text(v, DC_KUBE_PV,
+                      "{'metadata':{'name':'pv','annotations':{'%s':'ns/"
+                      "x'}},'spec':{'claimRef':{'uid':'u1'}}}",
+                      data == DC_DATA_THERE ? DC_NOTE_POPULATED_FROM : "other");
+    }
+    dc_upload_targets.reconcile(v, claim, NULL, &out);
+    view_end(v);
+    assert_false(out.incomplete);
+    assert_in_range(out.n_requests, 0, 1);
+    *ret = out.n_requests ? json_deep_copy(out.requests[0].body) : NULL;
+    return !*ret ? REST : out.requests[0].verb == DC_KUBE_CREATE ? CREATE_SOURCE : ANNOTATE;
+}
+
+static json_t *make_source(json_t *claim)
+{
+    json_t *source;
+
+    assert_int_equal(reconcile(claim, NULL, DC_DATA_AWAITED, &source), CREATE_SOURCE);
+    return source;
+}
+
 static void plan(void **state)
 {
     static const struct {
         const char *claim, *upload;
-        enum dc_ut_action action;
+        enum action action;
         const char *ready, *phase;
     } rows[] = {
-        {"{" META("") "," REF "}", NULL, DC_UT_CREATE_SOURCE, "", ""},
-        {"{" META(",\"ownerReferences\":[{\"kind\":\"DataVolume\"}]") "," REF "}", NULL,
-         DC_UT_REST, "", ""},
+        {"{" META("") "," REF "}", NULL, CREATE_SOURCE, "", ""},
+        {"{" META(",\"ownerReferences\":[{\"kind\":\"DataVolume\"}]") "," REF "}", NULL, REST,
+         "", ""},
         {"{" META(",\"ownerReferences\":[{\"kind\":\"Cluster\"}]") "," REF "}", NULL,
-         DC_UT_CREATE_SOURCE, "", ""},
-        {"{" META("," LABEL) "," IMPORT "}", NULL, DC_UT_CREATE_SOURCE, "", ""},
-        {"{" META("," LABEL) "," IMPORT "}", "{}", DC_UT_REST, "", ""},
-        {"{" META("," LABEL) "," IMPORT "," BOUND "}", "{}", DC_UT_ANNOTATE, "false",
-         "Succeeded"},
+         CREATE_SOURCE, "", ""},
+        {"{" META("," LABEL) "," IMPORT "}", NULL, CREATE_SOURCE, "", ""},
+        {"{" META("," LABEL) "," IMPORT "}", "{}", REST, "", ""},
+        {"{" META("," LABEL) "," IMPORT "," BOUND "}", "{}", ANNOTATE, "false", "Succeeded"},
         /* Imports that the user has to create. */
         {"{" META("," LABEL) ",\"spec\":{\"dataSourceRef\":{\"apiGroup\":"
                              "\"populator.cdi.kubevirt.io\",\"kind\":\"Import\",\"name\":"
                              "\"other\"}}}",
-         NULL, DC_UT_REST, "", ""},
-        {"{" META("") "," IMPORT "}", NULL, DC_UT_REST, "", ""},
-        {"{" META("") "," REF "}", "{}", DC_UT_REST, "", ""},
-        {"{" META("") "," REF "}", READY, DC_UT_ANNOTATE, "true", "Running"},
-        {"{" META("," NOTES("false", "Pending")) "," REF "}", "{}", DC_UT_REST, "", ""},
-        {"{" META("," NOTES("false", "Pending")) "," REF "}", READY, DC_UT_ANNOTATE, "true",
+         NULL, REST, "", ""},
+        {"{" META("") "," IMPORT "}", NULL, REST, "", ""},
+        {"{" META("") "," REF "}", "{}", REST, "", ""},
+        {"{" META("") "," REF "}", READY, ANNOTATE, "true", "Running"},
+        {"{" META("," NOTES("false", "Pending")) "," REF "}", "{}", REST, "", ""},
+        {"{" META("," NOTES("false", "Pending")) "," REF "}", READY, ANNOTATE, "true",
          "Running"},
-        {"{" META("," NOTES("true", "Running")) "," REF "}", READY, DC_UT_REST, "", ""},
+        {"{" META("," NOTES("true", "Running")) "," REF "}", READY, REST, "", ""},
         /* The agent is gone for a while. */
-        {"{" META("," NOTES("true", "Running")) "," REF "}", "{}", DC_UT_ANNOTATE, "false",
+        {"{" META("," NOTES("true", "Running")) "," REF "}", "{}", ANNOTATE, "false",
          "Pending"},
-        {"{" META("," NOTES("true", "Running")) "," REF "," BOUND "}", READY, DC_UT_ANNOTATE,
-         "false", "Succeeded"},
-        {"{" META("," NOTES("false", "Succeeded")) "," REF "," BOUND "}", NULL, DC_UT_REST, "",
-         ""},
+        {"{" META("," NOTES("true", "Running")) "," REF "," BOUND "}", READY, ANNOTATE, "false",
+         "Succeeded"},
+        {"{" META("," NOTES("false", "Succeeded")) "," REF "," BOUND "}", NULL, REST, "", ""},
         /* Not filled by us, whatever its label says. */
-        {"{" META("") "," BOUND "}", NULL, DC_UT_REST, "", ""},
-        {"{" META(",\"deletionTimestamp\":\"now\"") "," REF "}", NULL, DC_UT_REST, "", ""},
+        {"{" META("") "," BOUND "}", NULL, REST, "", ""},
+        {"{" META(",\"deletionTimestamp\":\"now\"") "," REF "}", NULL, REST, "", ""},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        dc_autojson json_t *claim = parse(rows[i].claim), *upload = parse(rows[i].upload);
-        struct dc_ut_plan p;
+        dc_autojson json_t *claim = parse(rows[i].claim), *body = NULL;
+        enum action action =
+            reconcile(claim, rows[i].upload,
+                      dc_json_at(claim, "status") ? DC_DATA_THERE : DC_DATA_AWAITED, &body);
 
-        dc_ut_plan_next(claim, upload,
-                        dc_json_at(claim, "status") ? DC_DATA_THERE : DC_DATA_AWAITED, &p);
-        if (p.action != rows[i].action)
-            fail_msg("row %zu: action %d", i, (int)p.action);
-        if (p.action != DC_UT_ANNOTATE)
+        if (action != rows[i].action)
+            fail_msg("row %zu: action %d", i, (int)action);
+        if (action != ANNOTATE)
             continue;
-        assert_string_equal(p.ready, rows[i].ready);
-        assert_string_equal(p.phase, rows[i].phase);
+        assert_string_equal(dc_json_annotation(body, DC_NOTE_CDI_POD_READY), rows[i].ready);
+        assert_string_equal(dc_json_annotation(body, DC_NOTE_CDI_POD_PHASE), rows[i].phase);
     }
 }
 
@@ -98,15 +133,12 @@ static void bound_is_not_filled(void **state)
 {
     dc_autojson json_t *claim = parse("{" META(
         "," LABEL ",\"annotations\":{\"k8s.io/CloneOf\":\"true\"}") "," IMPORT "," BOUND "}");
-    struct dc_ut_plan p;
+    dc_autojson json_t *patch = NULL;
 
     (void)state;
-    dc_ut_plan_next(claim, NULL, DC_DATA_AWAITED, &p);
-    assert_int_equal(p.action, DC_UT_REST);
-    dc_ut_plan_next(claim, NULL, DC_DATA_MISSING, &p);
-    assert_int_equal(p.action, DC_UT_ANNOTATE);
-    assert_string_equal(p.phase, "Failed");
-    dc_autojson json_t *patch = dc_ut_annotations_make(claim, &p);
+    assert_int_equal(reconcile(claim, NULL, DC_DATA_AWAITED, &patch), REST);
+    assert_int_equal(reconcile(claim, NULL, DC_DATA_MISSING, &patch), ANNOTATE);
+    assert_string_equal(dc_json_annotation(patch, DC_NOTE_CDI_POD_PHASE), "Failed");
     assert_true(json_is_null(
         json_object_get(dc_json_at(patch, "metadata.annotations"), DC_NOTE_CDI_CLONE_DONE)));
 }
@@ -115,7 +147,7 @@ static void upload_of_the_claim(void **state)
 {
     dc_autojson json_t *claim = parse("{" META(
         ",\"annotations\":{\"cdi.kubevirt.io/storage.contentType\":\"archive\"}") "," REF "}");
-    dc_autojson json_t *upload = dc_ut_source_make(claim);
+    dc_autojson json_t *upload = make_source(claim);
 
     (void)state;
     assert_true(dc_json_text_is(upload, "metadata.name", "up"));
@@ -170,7 +202,7 @@ static void imports_of_annotations(void **state)
             assert_int_equal(json_object_set_new(all, name, json_string(value + 1)), 0);
         }
         assert_true(dc_json_put(dc_json_at(claim, "metadata"), "annotations", all));
-        dc_autojson json_t *import = dc_ut_source_make(claim);
+        dc_autojson json_t *import = make_source(claim);
         assert_true(dc_json_text_is(import, "kind", "Import"));
         assert_true(dc_json_text_is(import, "metadata.name", "claim-r1"));
         spec = json_dumps(dc_json_at(import, "spec"), JSON_COMPACT | JSON_SORT_KEYS);
@@ -195,12 +227,14 @@ static void clones_of_annotations(void **state)
                       "labels", DC_LABEL_ANNOTATED, "true", "annotations", DC_NOTE_CDI_CLONE,
                       rows[i].source, "spec", "dataSourceRef", "apiGroup", DC_KUBE_GROUP,
                       "kind", "Clone", "name", "claim-r1");
-        dc_autojson json_t *clone = dc_ut_source_make(claim);
+        dc_autojson json_t *clone = make_source(claim);
         dc_autofree char *spec =
             json_dumps(dc_json_at(clone, "spec"), JSON_COMPACT | JSON_SORT_KEYS);
-        struct dc_ut_plan p = {.ready = "false", .phase = "Succeeded"};
-        dc_autojson json_t *notes = dc_ut_annotations_make(claim, &p);
+        dc_autojson json_t *notes = NULL;
 
+        assert_true(dc_json_put(claim, "status", json_pack("{ss}", "phase", "Bound")));
+        assert_true(dc_json_put(dc_json_at(claim, "metadata"), "uid", json_string("u1")));
+        assert_int_equal(reconcile(claim, NULL, DC_DATA_THERE, &notes), ANNOTATE);
         assert_true(dc_json_text_is(clone, "kind", "Clone"));
         assert_string_equal(spec, rows[i].spec);
         assert_string_equal(dc_json_annotation(notes, DC_NOTE_CDI_CLONE_DONE), "true");
@@ -210,27 +244,35 @@ static void clones_of_annotations(void **state)
 static void ca_bundle(void **state)
 {
     static const struct {
-        unsigned caller;
+        enum dc_kube_kind caller;
         const char *object, *path; /* of the last operation; NULL: no patch */
     } rows[] = {
-        {DC_UT_API_SERVICE, "{\"spec\":{}}", "/spec/caBundle"},
-        {DC_UT_API_SERVICE, "{\"spec\":{\"caBundle\":\"b2xk\"}}", "/spec/caBundle"},
-        {DC_UT_API_SERVICE, "{\"spec\":{\"caBundle\":\"Y2E=\"}}", NULL},
-        {DC_UT_WEBHOOK, "{\"webhooks\":[{\"clientConfig\":{}}]}",
+        {DC_KUBE_APISERVICE, "{\"spec\":{}}", "/spec/caBundle"},
+        {DC_KUBE_APISERVICE, "{\"spec\":{\"caBundle\":\"b2xk\"}}", "/spec/caBundle"},
+        {DC_KUBE_APISERVICE, "{\"spec\":{\"caBundle\":\"Y2E=\"}}", NULL},
+        {DC_KUBE_MUTATINGWEBHOOK, "{\"webhooks\":[{\"clientConfig\":{}}]}",
          "/webhooks/0/clientConfig/caBundle"},
-        {DC_UT_WEBHOOK, "{\"webhooks\":[{\"clientConfig\":{\"caBundle\":\"Y2E=\"}}]}", NULL},
-        {DC_UT_WEBHOOK, "{}", NULL},
+        {DC_KUBE_MUTATINGWEBHOOK, "{\"webhooks\":[{\"clientConfig\":{\"caBundle\":\"Y2E=\"}}]}",
+         NULL},
+        {DC_KUBE_MUTATINGWEBHOOK, "{}", NULL},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        dc_autojson json_t *object = parse(rows[i].object);
+        const char *name =
+            rows[i].caller == DC_KUBE_APISERVICE ? DC_UPLOAD_API_SERVICE : DC_UPLOAD_WEBHOOK;
+        DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
+        struct dc_view *v = view_begin();
 
-        assert_int_equal(
-            json_object_set_new(object, "metadata",
-                                json_pack("{ss ss}", "uid", "u", "resourceVersion", "1")),
-            0);
-        dc_autojson json_t *patch = dc_ut_bundle_patch(rows[i].caller, object, "ca");
+        view_put(v, rows[i].caller,
+                 dc_object_new(rows[i].caller, NULL, name, parse(rows[i].object)));
+        dc_ca_bundles.reconcile(v, NULL, NULL, &out);
+        assert_int_equal(out.n_requests, 0); /* somebody brings the certificate */
+        dc_caches_set_gateway_ca(v->caches, "ca");
+        dc_ca_bundles.reconcile(v, NULL, NULL, &out);
+        view_end(v);
+
+        const json_t *patch = out.n_requests ? out.requests[0].body : NULL;
         const json_t *last = json_array_get(patch, json_array_size(patch) - 1);
 
         assert_int_equal(patch != NULL, rows[i].path != NULL);

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/* uploadtargets/uploadtargets.h - claims that CDI's clients create by themselves, with annotations and without a DataVolume. */
+#pragma once
+#include "runtime/controller.h"
+
+extern const struct dc_controller dc_uploadtargets_controller; /* without settings */
+extern const struct dc_reconciler dc_upload_targets, dc_ca_bundles;
+
+/* The spec of the Import or Clone that a claim's annotations describe. NULL: out of memory. */
+json_t *dc_ut_import_spec_make(const json_t *claim);
+json_t *dc_ut_clone_spec_make(const json_t *claim);
