@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(node
-    SOURCES address_policy.c agent.c await.c bandwidth.c changes.c checksum_file.c clone_source.c disk_export.c
-        disk_image.c disk_push.c
-        disk_image_size.c driver_cache.c exportservice.c fill_log.c fill_log_line.c fill_outcome.c fill_table.c
-        fill_threads.c generations.c http.c image_root.c job.c job_status.c journal.c loop_threads.c metrics.c
-        objects.c probe.c remote_source.c request.c restart_records.c run_fill.c run_queue.c service.c
-        shared_downloads.c status.c upload.c upload_state.c uploadservice.c volume.c volume_content.c
-        volume_export.c watch.c watch_all.c worker_checkpoint.c
+    SOURCES address_policy.c agent.c disk_image.c driver_cache.c http.c job_threads.c metrics.c request.c run_job.c source_volume.c volume.c
+        clone/remote_source.c clone/serve_source.c
+        export/push.c export/serve.c
+        fill/bandwidth.c fill/checksum_file.c fill/image_root.c fill/loop_threads.c fill/run_fill.c fill/shared_downloads.c
+        jobs/job_status.c jobs/run_queue.c jobs/table.c
+        service/fills.c service/objects.c service/probe.c service/status.c service/watch.c
+        state/fill_log.c state/journal.c state/restart_records.c state/worker_checkpoint.c
+        upload/service.c upload/upload.c
     LINK decant_web decant_net decant_fill decant_archive decant_export decant_push decant_attach decant_rpc)
 decant_program(decant-node node SOURCES main.c)
 

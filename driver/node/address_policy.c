@@ -71,7 +71,8 @@ static bool is_in_pod(const char *const *node)
     return n > 0;
 }
 
-void dc_policy_deny_node(const char *const *node, const char *const *deny, const char **ret)
+void dc_address_policy_deny_node(const char *const *node, const char *const *deny,
+                                 const char **ret)
 {
     for (; deny && *deny; deny++)
         *ret++ = *deny;
@@ -82,8 +83,8 @@ void dc_policy_deny_node(const char *const *node, const char *const *deny, const
     *ret = NULL;
 }
 
-int dc_policy_init(struct dc_policy *p, const char *const *allow, const char *const *deny,
-                   struct dc_err *err)
+int dc_address_policy_init(struct dc_address_policy *p, const char *const *allow,
+                           const char *const *deny, struct dc_err *err)
 {
     size_t n = count_entries(deny);
 
@@ -98,17 +99,17 @@ int dc_policy_init(struct dc_policy *p, const char *const *allow, const char *co
     memcpy(all, own, sizeof own);
     if (n > 0)
         memcpy(all + DC_LEN(own), deny, n * sizeof *all);
-    *p = (struct dc_policy){.allow = allow, .deny = all};
+    *p = (struct dc_address_policy){.allow = allow, .deny = all};
     return 0;
 }
 
-void dc_policy_done(struct dc_policy *p)
+void dc_address_policy_done(struct dc_address_policy *p)
 {
     free(p->deny);
-    *p = (struct dc_policy){0};
+    *p = (struct dc_address_policy){0};
 }
 
-void dc_policy_apply(const struct dc_policy *p, struct dc_source_spec *spec)
+void dc_address_policy_apply(const struct dc_address_policy *p, struct dc_source_spec *spec)
 {
     spec->allow = p->allow;
     spec->deny = p->deny;

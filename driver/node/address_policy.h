@@ -9,16 +9,17 @@
  * network the gateways, by which the node is reached too. Lists end with NULL; ret has room for both
  * and 2 more.
  */
-void dc_policy_deny_node(const char *const *node, const char *const *deny, const char **ret);
+void dc_address_policy_deny_node(const char *const *node, const char *const *deny,
+                                 const char **ret);
 
-struct dc_policy {
+struct dc_address_policy {
     const char *const *allow;
     const char **deny; /* the agent's own, and what was asked for */
 };
 
 /* Lists end with NULL and are borrowed; each may be NULL. DC_BAD_INPUT names a wrong entry. */
-int dc_policy_init(struct dc_policy *p, const char *const *allow, const char *const *deny,
-                   struct dc_err *err);
-void dc_policy_done(struct dc_policy *p);
+int dc_address_policy_init(struct dc_address_policy *p, const char *const *allow,
+                           const char *const *deny, struct dc_err *err);
+void dc_address_policy_done(struct dc_address_policy *p);
 /* p must outlive the spec. */
-void dc_policy_apply(const struct dc_policy *p, struct dc_source_spec *spec);
+void dc_address_policy_apply(const struct dc_address_policy *p, struct dc_source_spec *spec);

@@ -12,6 +12,7 @@
 #include "decant/log.h"
 #include "node/http.h"
 #include "node/metrics.h"
+#include "node/service/service.h"
 #include "node/volume.h"
 
 /*
@@ -74,12 +75,12 @@ static int start_server(struct dc_agent *agent, const struct dc_agent_config *co
     };
     agent->services[2] = (struct dc_rpc_service){
         .desc = &decant__v1alpha1__volumes__descriptor,
-        .methods = dc_export_methods(),
+        .methods = dc_clone_source_methods(),
         .service = agent,
     };
     agent->services[3] = (struct dc_rpc_service){
         .desc = &decant__v1alpha1__exports__descriptor,
-        .methods = dc_disk_export_methods(),
+        .methods = dc_export_methods(),
         .service = agent,
     };
     const struct dc_rpc_server_config rpc = {
@@ -107,12 +108,13 @@ static int take_local(struct dc_agent *agent, const struct dc_agent_config *conf
     agent->local = volume;
     agent->local_source = source;
     agent->local_fill = config->local_fill;
-    agent->local_lends = config->local_lends;
+    agent->local_serves = config->local_lends;
     agent->local_many = config->local_many;
     agent->local_image = config->local_image;
-    if (agent->local_lends && (!volume || source))
-        return dc_fail(err, DC_BAD_INPUT, 0, "to lend: expected one volume, and no source");
-    if (agent->local_many && (source || agent->local_fill || agent->local_lends))
+    if (agent->local_serves && (!volume || source))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "to serve a volume: expected one volume, and no source");
+    if (agent->local_many && (source || agent->local_fill || agent->local_serves))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "several volumes: expected no source, and no fill that is the only one");
     if (!volume && (source || agent->local_fill))
@@ -135,14 +137,14 @@ static int take_local(struct dc_agent *agent, const struct dc_agent_config *conf
 static int take_config(struct dc_agent *agent, const struct dc_agent_config *config,
                        struct dc_err *err)
 {
-    dc_limits_init(&agent->limits, config->bytes_per_s);
+    dc_bandwidth_init(&agent->bandwidth, config->bytes_per_s);
     agent->fill_memory = config->fill_memory;
-    dc_shares_init(&agent->shares);
+    dc_shared_downloads_init(&agent->shared_downloads);
     dc_uploads_init(&agent->uploads);
-    dc_origins_init(&agent->origins);
-    dc_drivers_init(&agent->drivers);
-    dc_exports_init(&agent->lends);
-    dc_disk_exports_init(&agent->disk_exports);
+    dc_source_volumes_init(&agent->source_volumes);
+    dc_driver_cache_init(&agent->drivers);
+    dc_clone_sources_init(&agent->clone_sources);
+    dc_served_exports_init(&agent->served_exports);
     agent->kubelet_dir = config->kubelet_dir ? config->kubelet_dir : "/var/lib/kubelet";
     agent->state_dir = config->state_dir;
     agent->stop_ms = config->stop_ms ? config->stop_ms : STOP_MS;
@@ -151,7 +153,7 @@ static int take_config(struct dc_agent *agent, const struct dc_agent_config *con
                        config->fills_max, DC_TABLE_RUNNING_MAX);
     if (take_local(agent, config, err) != 0)
         return -1;
-    return dc_policy_init(&agent->policy, config->allow, config->deny, err);
+    return dc_address_policy_init(&agent->policy, config->allow, config->deny, err);
 }
 
 static int make_table(struct dc_agent *agent, const struct dc_agent_config *config,
@@ -195,10 +197,10 @@ static int start_agent(const struct dc_agent_config *config, struct dc_agent **r
     if (take_config(agent, config, err) != 0 ||
         dc_journal_open(config->state_dir, &agent->lock_fd, err) != 0 ||
         make_table(agent, config, err) != 0 ||
-        dc_writers_new(config->writers ? config->writers : WRITERS, &agent->writers, err) !=
-            0 ||
+        dc_loop_threads_new(config->writers ? config->writers : WRITERS, &agent->writers,
+                            err) != 0 ||
         serve_http(agent, config, err) != 0 || dc_progress_sweep(config->state_dir, err) != 0 ||
-        dc_left_spill(agent, err) != 0 || dc_left_load(agent, err) != 0 ||
+        dc_clear_spill_dir(agent, err) != 0 || dc_restore_jobs(agent, err) != 0 ||
         dc_journal_load(config->state_dir, recover_job, agent, err) != 0 ||
         start_server(agent, config, err) != 0)
         return -1;
@@ -244,18 +246,18 @@ bool dc_agent_stop(struct dc_agent *agent)
     if (agent->table && !dc_table_wait_idle(agent->table, agent->stop_ms))
         return false;
     dc_node_http_stop(agent->http);
-    dc_writers_free(agent->writers);
+    dc_loop_threads_free(agent->writers);
     dc_table_free(agent->table);
     dc_node_metrics_free(agent->metrics);
-    dc_ledger_free(agent->ledger);
-    dc_policy_done(&agent->policy);
-    dc_limits_done(&agent->limits);
-    dc_shares_done(&agent->shares);
+    dc_fill_log_free(agent->fill_log);
+    dc_address_policy_done(&agent->policy);
+    dc_bandwidth_done(&agent->bandwidth);
+    dc_shared_downloads_done(&agent->shared_downloads);
     dc_uploads_done(&agent->uploads);
-    dc_origins_done(&agent->origins);
-    dc_drivers_done(&agent->drivers);
-    dc_exports_done(&agent->lends);
-    dc_disk_exports_done(&agent->disk_exports);
+    dc_source_volumes_done(&agent->source_volumes);
+    dc_driver_cache_done(&agent->drivers);
+    dc_clone_sources_done(&agent->clone_sources);
+    dc_served_exports_done(&agent->served_exports);
     free(agent->spill_dir);
     dc_close_at(&agent->lock_fd); /* last: until here volumes may be attached */
     free(agent);

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/disk_image.c - the file of a file system that is a disk: room for it, and its owner. */
-#include "node/disk_image.h"
-
+/* node/disk_image.c - the file of a file system that is a disk: its size, room for it, and its owner. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/claim_size.h"
+#include "base/num.h"
 #include "decant/cleanup.h"
+#include "node/volume.h"
 
 #define STAT_BLOCK 512u /* st_blocks counts these, stat(2) */
 
@@ -17,7 +18,7 @@
 
 /* What an earlier try left is room for this one: it is written over, or it is removed first. */
 int dc_image_prepare(const char *path, const char *dir, uint64_t capacity, bool resume,
-                     struct dc_space *ret, struct dc_err *err)
+                     struct dc_image_size *ret, struct dc_err *err)
 {
     struct stat old = {0};
     struct statvfs fs;
@@ -28,7 +29,7 @@ int dc_image_prepare(const char *path, const char *dir, uint64_t capacity, bool 
     if (statvfs(dir, &fs) != 0)
         return dc_fail(err, DC_DEVICE, errno, "free space of %s", dir);
     uint64_t taken = keep ? (uint64_t)old.st_blocks * STAT_BLOCK : 0;
-    *ret = dc_space_of((uint64_t)fs.f_bavail * fs.f_frsize + taken, capacity);
+    *ret = dc_image_size_of((uint64_t)fs.f_bavail * fs.f_frsize + taken, capacity);
     return 0;
 }
 
@@ -57,4 +58,33 @@ int dc_image_restore(const char *path, const Decant__V1alpha1__FileStat *s, stru
         return dc_fail(err, DC_DEVICE, errno, "owner %u:%u, mode %o and time of %s", s->uid,
                        s->gid, s->mode, path);
     return 0;
+}
+
+/* --- Sizes --- */
+
+/* What holds the image if it needs as large a share of it as of this volume; UINT64_MAX when that is too much. */
+static uint64_t scale_capacity(uint64_t image, uint64_t capacity, uint64_t max)
+{
+    unsigned __int128 r = ((unsigned __int128)image * capacity + max - 1) / max;
+
+    return r > UINT64_MAX - DC_MIB ? UINT64_MAX : dc_align_up((uint64_t)r, DC_MIB);
+}
+
+struct dc_image_size dc_image_size_of(uint64_t available, uint64_t capacity)
+{
+    uint64_t own = DC_MIB + available / 1024;
+    struct dc_image_size s = {.max = available > own ? available - own : 0};
+
+    s.file = dc_claim_disk_bytes(capacity ? capacity : available);
+    s.file = dc_align_down(DC_MIN(s.file, s.max), DC_MIB);
+    return s;
+}
+
+uint64_t dc_image_claim_needed(uint64_t image, bool block, uint64_t capacity, uint64_t max)
+{
+    uint64_t expected = dc_claim_needed_bytes(image, block);
+
+    if (block || !capacity || !max)
+        return expected;
+    return DC_MAX(expected, scale_capacity(image, capacity, max));
 }

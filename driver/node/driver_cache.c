@@ -12,12 +12,12 @@
 #include "node/agent.h"
 #include "node/metrics.h"
 
-void dc_drivers_init(struct dc_drivers *d)
+void dc_driver_cache_init(struct dc_driver_cache *d)
 {
     pthread_mutex_init(&d->lock, NULL);
 }
 
-void dc_drivers_done(struct dc_drivers *d)
+void dc_driver_cache_done(struct dc_driver_cache *d)
 {
     for (size_t i = 0; i < DC_LEN(d->idle); i++)
         dc_csi_node_free(d->idle[i].node);
@@ -25,7 +25,7 @@ void dc_drivers_done(struct dc_drivers *d)
 }
 
 /* NULL: none is idle. */
-static struct dc_csi_node *take_idle(struct dc_drivers *d, const char *driver)
+static struct dc_csi_node *take_idle(struct dc_driver_cache *d, const char *driver)
 {
     struct dc_csi_node *node = NULL;
 
@@ -37,8 +37,8 @@ static struct dc_csi_node *take_idle(struct dc_drivers *d, const char *driver)
     return node;
 }
 
-int dc_drivers_take(struct dc_agent *agent, const char *fill_id, const char *driver,
-                    struct dc_csi_node **ret, bool *ret_new, struct dc_err *err)
+int dc_driver_cache_take(struct dc_agent *agent, const char *fill_id, const char *driver,
+                         struct dc_csi_node **ret, bool *ret_new, struct dc_err *err)
 {
     const struct dc_csi_watch watch = {
         .fill = fill_id, .called = dc_node_metrics_csi, .arg = agent->metrics};
@@ -54,9 +54,9 @@ int dc_drivers_take(struct dc_agent *agent, const char *fill_id, const char *dri
     return 0;
 }
 
-void dc_drivers_give(struct dc_agent *agent, const char *driver, struct dc_csi_node *node)
+void dc_driver_cache_put(struct dc_agent *agent, const char *driver, struct dc_csi_node *node)
 {
-    struct dc_drivers *d = &agent->drivers;
+    struct dc_driver_cache *d = &agent->drivers;
 
     if (!node)
         return;

@@ -21,7 +21,7 @@ enum { OK = 200, UNAVAILABLE = 503 };
 
 struct dc_node_http {
     struct dc_table *table;
-    struct dc_writers *writers;
+    struct dc_loop_threads *writers;
     struct dc_node_metrics *metrics;
     struct dc_web *web;
     _Atomic bool ready;
@@ -43,8 +43,8 @@ static bool table_hangs(struct dc_node_http *h)
 {
     uint64_t now = dc_clock_ns(), since = 0;
 
-    if (pthread_mutex_trylock(&h->table->lock) == 0) {
-        pthread_mutex_unlock(&h->table->lock);
+    if (pthread_mutex_trylock(&h->table->monitor.mutex) == 0) {
+        dc_monitor_unlock(&h->table->monitor);
         h->taken_ns = 0;
         return false;
     }
@@ -63,7 +63,7 @@ static int answer_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
 static int answer_healthz(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
     struct dc_node_http *h = arg;
-    struct dc_writers_hang hang = dc_writers_find_hang(h->writers, HANG_MS);
+    struct dc_loop_threads_hang hang = dc_loop_threads_find_hang(h->writers, HANG_MS);
 
     (void)err;
     if (hang.silent > 0)
@@ -88,8 +88,9 @@ static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
     return answer_health(ret);
 }
 
-int dc_node_http_start(const char *endpoint, struct dc_table *table, struct dc_writers *writers,
-                       struct dc_node_metrics *m, struct dc_node_http **ret, struct dc_err *err)
+int dc_node_http_start(const char *endpoint, struct dc_table *table,
+                       struct dc_loop_threads *writers, struct dc_node_metrics *m,
+                       struct dc_node_http **ret, struct dc_err *err)
 {
     dc_autofree struct dc_node_http *h = calloc(1, sizeof *h);
 

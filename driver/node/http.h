@@ -8,16 +8,16 @@
  */
 #pragma once
 #include "decant/err.h"
-#include "node/fill_table.h"
-#include "node/loop_threads.h"
+#include "node/fill/fill.h"
+#include "node/jobs/table.h"
 #include "node/metrics.h"
 
 struct dc_node_http;
 
 /* Serve on "ADDRESS:PORT". What is given is borrowed and outlives the server. */
-int dc_node_http_start(const char *endpoint, struct dc_table *table, struct dc_writers *writers,
-                       struct dc_node_metrics *metrics, struct dc_node_http **ret,
-                       struct dc_err *err);
+int dc_node_http_start(const char *endpoint, struct dc_table *table,
+                       struct dc_loop_threads *writers, struct dc_node_metrics *metrics,
+                       struct dc_node_http **ret, struct dc_err *err);
 /* From now on the agent is ready, until its table stops. NULL is allowed. */
 void dc_node_http_ready(struct dc_node_http *h);
 int dc_node_http_port(const struct dc_node_http *h); /* NULL: 0 */

@@ -20,8 +20,8 @@
 #include "decant/log.h"
 #include "net/proxy.h"
 #include "node/address_policy.h"
-#include "node/fill_table.h"
-#include "node/loop_threads.h"
+#include "node/fill/fill.h"
+#include "node/jobs/table.h"
 #include "rpc/rpc.h"
 
 /* Well within the 60 s that deploy/node leaves between SIGTERM and SIGKILL. */
@@ -98,7 +98,7 @@ static struct dc_opt *opts_limits(struct dc_opt *o, struct settings *s)
         .value = &s->writers,
         .arg = "N",
         .min = 1,
-        .max = DC_WRITERS_MAX,
+        .max = DC_LOOP_THREADS_MAX,
         .help = "Threads that write to volumes. Each serves many fills. Default: 2."};
     *o++ = (struct dc_opt){
         .name = "fills",
@@ -396,7 +396,7 @@ int main(int argc, char **argv)
     s.agent.writers = (unsigned)s.writers;
     s.agent.fills_max = (unsigned)s.fills;
     s.agent.allow = s.allow.item;
-    dc_policy_deny_node(s.node.item, s.deny.item, s.denied);
+    dc_address_policy_deny_node(s.node.item, s.deny.item, s.denied);
     s.agent.deny = s.denied;
 
     dc_block_stop_signals(&signals);

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "node/fill_table.h"
+#include "node/jobs/table.h"
 #include "web/metrics.h"
 #include "web/process.h"
 
@@ -201,12 +201,16 @@ void dc_node_metrics_progress(struct dc_node_metrics *m, const struct dc_fill_pr
         dc_series_set(m->engine[i], strcmp(engines[i].sink, now->engine) == 0);
 }
 
-void dc_node_metrics_pushed(struct dc_node_metrics *m, const struct dc_fill_progress *before,
-                            const struct dc_fill_progress *now)
+static uint64_t own_stored(const struct dc_export_progress *p)
+{
+    return p->stored > p->resumed ? p->stored - p->resumed : 0;
+}
+
+void dc_node_metrics_pushed(struct dc_node_metrics *m, const struct dc_export_progress *before,
+                            const struct dc_export_progress *now)
 {
     if (m)
-        dc_series_add(m->bytes[B_PUSHED],
-                      count_increase(own_durable(before), own_durable(now)));
+        dc_series_add(m->bytes[B_PUSHED], count_increase(own_stored(before), own_stored(now)));
 }
 
 void dc_node_metrics_ended(struct dc_node_metrics *m, enum dc_err_kind how, uint64_t elapsed_ms)
@@ -268,11 +272,11 @@ static enum phase phase_of(const struct dc_job *job)
         [DECANT__V1ALPHA1__FILL_PHASE__FAILED] = P_FAILED,
     };
 
-    if (job->view.waiting)
+    if (job->status.waiting)
         return P_WAITING;
-    if (job->recovering && !dc_phase_ended(job->view.phase))
+    if (job->recovering && !dc_phase_ended(job->status.phase))
         return P_RECOVERING;
-    return phases[job->view.phase];
+    return phases[job->status.phase];
 }
 
 int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct dc_buf *out,
@@ -285,7 +289,7 @@ int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct 
     for (const struct dc_job *job = t->jobs; job; job = job->next)
         n[phase_of(job)]++;
     uint64_t max = t->running_max;
-    pthread_mutex_unlock(&t->lock);
+    dc_monitor_unlock(&t->monitor);
 
     for (size_t i = 0; i < N_PHASES; i++)
         dc_series_set(m->phase[i], n[i]);

@@ -13,6 +13,7 @@
 #include "decant/err.h"
 #include "decant/fill.h"
 
+struct dc_export_progress;
 struct dc_table;
 struct dc_node_metrics;
 
@@ -23,8 +24,8 @@ void dc_node_metrics_free(struct dc_node_metrics *m); /* NULL is allowed */
 void dc_node_metrics_progress(struct dc_node_metrics *m, const struct dc_fill_progress *before,
                               const struct dc_fill_progress *now);
 /* The same of a volume that is stored elsewhere. */
-void dc_node_metrics_pushed(struct dc_node_metrics *m, const struct dc_fill_progress *before,
-                            const struct dc_fill_progress *now);
+void dc_node_metrics_pushed(struct dc_node_metrics *m, const struct dc_export_progress *before,
+                            const struct dc_export_progress *now);
 /* A fill has ended, DC_OK or with why not, elapsed_ms after StartFill. */
 void dc_node_metrics_ended(struct dc_node_metrics *m, enum dc_err_kind how,
                            uint64_t elapsed_ms);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/request.c - a StartFillRequest, checked, kept, and in the words of csi/ and fill/. */
+/* node/request.c - checks what StartFill and StartExport ask for, and turns it into the engine's and CSI's types. */
 #include "node/request.h"
 
 #include <stdlib.h>
@@ -10,9 +10,8 @@
 #include "base/text.h"
 #include "decant/cleanup.h"
 #include "net/header.h"
-#include "node/disk_push.h"
-#include "node/journal.h"
-#include "node/uploads.h"
+#include "node/state/journal.h"
+#include "node/upload/upload_priv.h"
 #include "registry/reference.h"
 #include "source/nbd_url.h"
 
@@ -21,33 +20,20 @@ static const char *or_null(const char *s)
     return s && s[0] ? s : NULL;
 }
 
-/* What is not fetched over HTTP has an empty list. */
-static int no_headers(const char ***ret, struct dc_err *err)
-{
-    const char **none = calloc(1, sizeof *none);
+/* --- Sources --- */
 
-    if (!none)
-        return dc_fail(err, DC_NO_MEMORY, 0, "headers");
-    *ret = none;
-    return 0;
-}
-
-static int blank_source(bool archive, struct dc_source_spec *ret, const char ***ret_headers,
-                        struct dc_err *err)
+static int blank_source(bool archive, struct dc_source_spec *ret, struct dc_err *err)
 {
     if (archive)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a blank source has nothing to unpack; use contentType kubevirt for an "
                        "empty disk, or a claim without a source for an empty file system");
-    if (no_headers(ret_headers, err) != 0)
-        return -1;
     *ret = (struct dc_source_spec){.kind = DC_SOURCE_BLANK, .url = "blank"};
     return 0;
 }
 
 static int upload_source(const Decant__V1alpha1__UploadSource *upload,
-                         struct dc_source_spec *ret, const char ***ret_headers,
-                         struct dc_err *err)
+                         struct dc_source_spec *ret, struct dc_err *err)
 {
     const char *slash = strchr(upload->upload, '/');
 
@@ -56,15 +42,12 @@ static int upload_source(const Decant__V1alpha1__UploadSource *upload,
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "source.upload.upload: expected namespace/name, %d bytes at most",
                        DC_UPLOAD_NAME_MAX - 1);
-    if (no_headers(ret_headers, err) != 0)
-        return -1;
     *ret = (struct dc_source_spec){.kind = DC_SOURCE_INLET, .url = upload->upload};
     return 0;
 }
 
 static int registry_source(bool archive, const Decant__V1alpha1__RegistrySource *from,
-                           struct dc_source_spec *ret, const char ***ret_headers,
-                           struct dc_err *err)
+                           struct dc_source_spec *ret, struct dc_err *err)
 {
     struct dc_reference image;
 
@@ -73,8 +56,6 @@ static int registry_source(bool archive, const Decant__V1alpha1__RegistrySource 
                        "an image of a registry holds a disk; use contentType kubevirt");
     if (dc_reference_parse_source(from->image, &image, err) != 0)
         return dc_wrap(err, "source.registry.image");
-    if (no_headers(ret_headers, err) != 0)
-        return -1;
     *ret = (struct dc_source_spec){
         .kind = DC_SOURCE_REGISTRY,
         .url = from->image,
@@ -87,7 +68,7 @@ static int registry_source(bool archive, const Decant__V1alpha1__RegistrySource 
 
 /* A socket of the node is for nobody who writes an Import. */
 static int nbd_source(const Decant__V1alpha1__HttpSource *from, struct dc_source_spec *ret,
-                      const char ***ret_headers, struct dc_err *err)
+                      struct dc_err *err)
 {
     struct dc_nbd_url url;
 
@@ -98,8 +79,6 @@ static int nbd_source(const Decant__V1alpha1__HttpSource *from, struct dc_source
     if (!remote)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "source.http.url: expected nbd://HOST/EXPORT or nbds://HOST/EXPORT");
-    if (no_headers(ret_headers, err) != 0)
-        return -1;
     *ret = (struct dc_source_spec){.kind = DC_SOURCE_NBD,
                                    .url = from->url,
                                    .ca_pem = or_null(from->ca_bundle),
@@ -109,39 +88,18 @@ static int nbd_source(const Decant__V1alpha1__HttpSource *from, struct dc_source
 
 /* Its path comes later, when it is attached; or its bytes, from where it is. */
 static int volume_source(bool archive, enum dc_source_kind kind, struct dc_source_spec *ret,
-                         const char ***ret_headers, struct dc_err *err)
+                         struct dc_err *err)
 {
     if (archive)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a volume is copied as it is; use contentType kubevirt");
-    if (no_headers(ret_headers, err) != 0)
-        return -1;
     *ret = (struct dc_source_spec){.kind = kind, .url = "volume"};
     return 0;
 }
 
-static int take_source(const Decant__V1alpha1__Source *msg, bool archive,
-                       struct dc_source_spec *ret, const char ***ret_headers,
-                       struct dc_err *err)
+static int http_source(const Decant__V1alpha1__HttpSource *http, struct dc_source_spec *ret,
+                       const char ***ret_headers, struct dc_err *err)
 {
-    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_BLANK)
-        return blank_source(archive, ret, ret_headers, err);
-    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD)
-        return upload_source(msg->upload, ret, ret_headers, err);
-    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_VOLUME)
-        return volume_source(archive, DC_SOURCE_VOLUME, ret, ret_headers, err);
-    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REMOTE)
-        return volume_source(archive, DC_SOURCE_REMOTE, ret, ret_headers, err);
-    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY)
-        return registry_source(archive, msg->registry, ret, ret_headers, err);
-    if (!msg || msg->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP || !msg->http->url[0])
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "source: expected http with a url, registry, blank, upload, volume, or remote");
-
-    const Decant__V1alpha1__HttpSource *http = msg->http;
-    if (strncasecmp(http->url, "nbd", 3) == 0)
-        return nbd_source(http, ret, ret_headers, err);
     for (size_t i = 0; i < http->n_headers; i++)
         if (dc_header_check(http->headers[i], err) != 0)
             return dc_wrap(err, "source.http.headers");
@@ -161,6 +119,30 @@ static int take_source(const Decant__V1alpha1__Source *msg, bool archive,
         .disk = or_null(http->disk),
     };
     return 0;
+}
+
+static int take_source(const Decant__V1alpha1__Source *msg, bool archive,
+                       struct dc_source_spec *ret, const char ***ret_headers,
+                       struct dc_err *err)
+{
+    *ret_headers = NULL;
+    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_BLANK)
+        return blank_source(archive, ret, err);
+    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD)
+        return upload_source(msg->upload, ret, err);
+    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_VOLUME)
+        return volume_source(archive, DC_SOURCE_VOLUME, ret, err);
+    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REMOTE)
+        return volume_source(archive, DC_SOURCE_REMOTE, ret, err);
+    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY)
+        return registry_source(archive, msg->registry, ret, err);
+    if (!msg || msg->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP || !msg->http->url[0])
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "source: expected http with a url, registry, blank, upload, volume, or remote");
+    if (strncasecmp(msg->http->url, "nbd", 3) == 0)
+        return nbd_source(msg->http, ret, err);
+    return http_source(msg->http, ret, ret_headers, err);
 }
 
 bool dc_request_is_archive(Decant__V1alpha1__ContentType type)
@@ -215,6 +197,8 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
     return 0;
 }
 
+/* --- Checks of a fill --- */
+
 static int check_text(const char *field, const char *value, size_t max, struct dc_err *err)
 {
     if (!value[0] || strlen(value) >= max)
@@ -250,7 +234,7 @@ static int check_volume(const char *which, const Decant__V1alpha1__Volume *v, bo
     return 0;
 }
 
-static const Decant__V1alpha1__VolumeSource *origin_of(
+static const Decant__V1alpha1__VolumeSource *source_volume_of(
     const Decant__V1alpha1__StartFillRequest *req)
 {
     const Decant__V1alpha1__Source *s = req->source;
@@ -258,10 +242,10 @@ static const Decant__V1alpha1__VolumeSource *origin_of(
     return s && s->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_VOLUME ? s->volume : NULL;
 }
 
-static int check_origin(const Decant__V1alpha1__StartFillRequest *req, bool local,
-                        struct dc_err *err)
+static int check_source_volume(const Decant__V1alpha1__StartFillRequest *req, bool local,
+                               struct dc_err *err)
 {
-    const Decant__V1alpha1__VolumeSource *from = origin_of(req);
+    const Decant__V1alpha1__VolumeSource *from = source_volume_of(req);
 
     if (!from)
         return 0;
@@ -298,47 +282,13 @@ static int check_remote(const Decant__V1alpha1__StartFillRequest *req, struct dc
     return 0;
 }
 
-static int check_push(const Decant__V1alpha1__Export *export, struct dc_err *err)
+static int check_clone_source(const Decant__V1alpha1__StartFillRequest *req, bool local,
+                              struct dc_err *err)
 {
-    const Decant__V1alpha1__Push *push = dc_push_of(export);
-    const Decant__V1alpha1__Source *to = push->to;
-    struct dc_source_spec spec;
-    const char **headers = NULL;
-
-    if (!to || (to->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP &&
-                to->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY))
-        return dc_fail(err, DC_BAD_INPUT, 0, "lend.export.push.to: expected http or registry");
-    if (!!export->push + !!export->checked_push + !!export->chain_push > 1)
+    if (req->volume || !source_volume_of(req))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "lend.export: expected one of push, checked_push and chain_push");
-    if (!export->push && to->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "lend.export: checked_push and chain_push need to.http");
-    int rc =
-        dc_request_source(to, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &spec, &headers, err);
-    free(headers);
-    return rc;
-}
-
-static int check_export(const Decant__V1alpha1__StartFillRequest *req, bool local,
-                        struct dc_err *err)
-{
-    char digest[DC_DIGEST_TEXT];
-
-    if (req->volume || !origin_of(req))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "lend: expected source.volume, which is lent, and no volume");
-    if (dc_push_of(req->lend->export))
-        return check_push(req->lend->export, err) == 0 ? check_origin(req, local, err) : -1;
-    if (req->lend->export &&
-        (dc_checksum_parse(req->lend->export->token_digest, digest, err) != 0 ||
-         strcmp(req->lend->export->token_digest, digest) != 0 ||
-         strncmp(digest, "sha256:", 7) != 0)) {
-        dc_err_clear(err);
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "lend.export.token_digest: expected \"sha256:HEX\"");
-    }
-    return check_origin(req, local, err);
+                       "lend: expected source.volume, which is served, and no volume");
+    return check_source_volume(req, local, err);
 }
 
 const char *dc_request_checksum_file(const Decant__V1alpha1__StartFillRequest *req)
@@ -382,41 +332,96 @@ static int check_later(const Decant__V1alpha1__StartFillRequest *req, bool local
     return check_content(req, err);
 }
 
-static int check_request(const Decant__V1alpha1__StartFillRequest *req, bool local,
-                         struct dc_err *err)
+/* id_field: its name in the request. */
+static int check_identity(const char *id_field, const char *id, int64_t generation,
+                          const char *claim, struct dc_err *err)
 {
-    if (!dc_fill_id_valid(req->fill_id))
+    if (!dc_fill_id_valid(id))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "fill_id: expected 1 to %d letters, digits, '-', '_' or '.'",
+                       "%s: expected 1 to %d letters, digits, '-', '_' or '.'", id_field,
                        DC_FILL_ID_MAX);
-    if (req->generation < 1)
+    if (generation < 1)
         return dc_fail(err, DC_BAD_INPUT, 0, "generation %lld: expected 1 or more",
-                       (long long)req->generation);
-    if (check_text("claim", req->claim, DC_NODE_STR_MAX, err) != 0)
+                       (long long)generation);
+    return check_text("claim", claim, DC_NODE_STR_MAX, err);
+}
+
+static int check_fill(const Decant__V1alpha1__StartFillRequest *req, bool local,
+                      struct dc_err *err)
+{
+    if (check_identity("fill_id", req->fill_id, req->generation, req->claim, err) != 0)
         return -1;
     if (req->lend)
-        return check_export(req, local, err);
+        return check_clone_source(req, local, err);
     if (req->attach_later)
         return check_later(req, local, err);
     if (check_volume("volume", req->volume, local, err) != 0 ||
-        check_origin(req, local, err) != 0 || check_remote(req, err) != 0)
+        check_source_volume(req, local, err) != 0 || check_remote(req, err) != 0)
         return -1;
     return check_content(req, err);
 }
 
-/* The only way to copy a message: over its bytes. */
-static int copy_request(const Decant__V1alpha1__StartFillRequest *req,
-                        Decant__V1alpha1__StartFillRequest **ret, struct dc_err *err)
+/* --- Checks of an export --- */
+
+/* NULL: it is served, or names none. */
+static const Decant__V1alpha1__Destination *get_destination(
+    const Decant__V1alpha1__StartExportRequest *req)
 {
-    size_t len = decant__v1alpha1__start_fill_request__get_packed_size(req);
+    if (req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH)
+        return req->push->destination;
+    return req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN
+               ? req->chain->destination
+               : NULL;
+}
+
+static int check_serve(const Decant__V1alpha1__ServeExport *serve, struct dc_err *err)
+{
+    char digest[DC_DIGEST_TEXT];
+    struct dc_err ignored = {0};
+
+    if (dc_checksum_parse(serve->token_digest, digest, &ignored) != 0 ||
+        strcmp(serve->token_digest, digest) != 0 || strncmp(digest, "sha256:", 7) != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0, "serve.token_digest: expected \"sha256:HEX\"");
+    return 0;
+}
+
+static int check_export(const Decant__V1alpha1__StartExportRequest *req, bool local,
+                        struct dc_err *err)
+{
+    const Decant__V1alpha1__Destination *to = get_destination(req);
+
+    if (check_identity("export_id", req->export_id, req->generation, req->claim, err) != 0 ||
+        check_volume("volume", req->volume, local, err) != 0)
+        return -1;
+    if (req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)
+        return check_serve(req->serve, err);
+    if (!to || to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND__NOT_SET ||
+        (to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET && !to->bucket->url[0]))
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "expected serve, or push or chain with a bucket or registry as destination");
+    if (to->kind_case != DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET &&
+        (req->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN ||
+         req->push->read_back))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "destination: expected a bucket for a chain, and for read_back");
+    return 0;
+}
+
+/* --- What is kept --- */
+
+/* The only way to copy a message: over its bytes, which have secrets. NULL: out of memory. */
+static void *copy_message(const ProtobufCMessage *msg)
+{
+    size_t len = protobuf_c_message_get_packed_size(msg);
     dc_autofree uint8_t *bytes = malloc(len + 1);
 
-    if (bytes) {
-        decant__v1alpha1__start_fill_request__pack(req, bytes);
-        *ret = decant__v1alpha1__start_fill_request__unpack(NULL, len, bytes);
-        explicit_bzero(bytes, len);
-    }
-    return bytes && *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "request");
+    if (!bytes)
+        return NULL;
+    protobuf_c_message_pack(msg, bytes);
+    void *copy = protobuf_c_message_unpack(msg->descriptor, NULL, len, bytes);
+    explicit_bzero(bytes, len);
+    return copy;
 }
 
 /* The maps have entries of a type each, all {base, key, value}. */
@@ -456,18 +461,46 @@ static int take_volume(const Decant__V1alpha1__Volume *v, struct dc_csi_volume *
     return 0;
 }
 
-static int take_volumes(struct dc_request *r, struct dc_err *err)
+static int take_source_volume(struct dc_request *r, const Decant__V1alpha1__Volume *v,
+                              struct dc_err *err)
 {
-    const Decant__V1alpha1__VolumeSource *from = origin_of(r->msg);
-
-    if (r->msg->volume && take_volume(r->msg->volume, &r->volume, &r->pairs, err) != 0)
+    if (take_volume(v, &r->source_volume, &r->source_pairs, err) != 0)
         return -1;
-    if (!from)
-        return 0;
-    if (take_volume(from->volume, &r->origin, &r->origin_pairs, err) != 0)
-        return -1;
-    r->origin.read_only = r->origin.block || !from->volume->temporary;
+    r->source_volume.read_only = r->source_volume.block || !v->temporary;
     return 0;
+}
+
+static int take_fill(struct dc_request *r, struct dc_err *err)
+{
+    const Decant__V1alpha1__StartFillRequest *msg = r->msg;
+    const Decant__V1alpha1__VolumeSource *from = source_volume_of(msg);
+
+    r->kind = msg->lend ? DC_JOB_CLONE_SOURCE : DC_JOB_FILL;
+    r->id = msg->fill_id;
+    r->generation = msg->generation;
+    r->claim = msg->claim;
+    if ((msg->volume && take_volume(msg->volume, &r->volume, &r->pairs, err) != 0) ||
+        (from && take_source_volume(r, from->volume, err) != 0))
+        return -1;
+    return dc_request_source(msg->source, msg->content_type, &r->source, &r->headers, err);
+}
+
+static int take_export(struct dc_request *r, struct dc_err *err)
+{
+    const Decant__V1alpha1__Destination *to = get_destination(r->export);
+
+    r->kind = DC_JOB_EXPORT;
+    r->id = r->export->export_id;
+    r->generation = r->export->generation;
+    r->claim = r->export->claim;
+    if (take_source_volume(r, r->export->volume, err) != 0)
+        return -1;
+    if (!to)
+        return 0;
+    int rc = to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET
+                 ? http_source(to->bucket, &r->destination, &r->headers, err)
+                 : registry_source(false, to->registry, &r->destination, err);
+    return rc == 0 ? 0 : dc_wrap(err, "StartExport: destination");
 }
 
 static void request_free_at(struct dc_request **r)
@@ -478,14 +511,30 @@ static void request_free_at(struct dc_request **r)
 int dc_request_new(const Decant__V1alpha1__StartFillRequest *req, bool local,
                    struct dc_request **ret, struct dc_err *err)
 {
-    if (check_request(req, local, err) != 0)
+    if (check_fill(req, local, err) != 0)
         return dc_wrap(err, "StartFill");
     DC_AUTO(request_free_at) struct dc_request *r = calloc(1, sizeof *r);
-    if (!r)
+    if (r)
+        r->msg = copy_message(&req->base);
+    if (!r || !r->msg)
         return dc_fail(err, DC_NO_MEMORY, 0, "request");
-    if (copy_request(req, &r->msg, err) != 0 || take_volumes(r, err) != 0 ||
-        dc_request_source(r->msg->source, r->msg->content_type, &r->source, &r->headers, err) !=
-            0)
+    if (take_fill(r, err) != 0)
+        return -1;
+    *ret = dc_steal(r);
+    return 0;
+}
+
+int dc_request_new_export(const Decant__V1alpha1__StartExportRequest *req, bool local,
+                          struct dc_request **ret, struct dc_err *err)
+{
+    if (check_export(req, local, err) != 0)
+        return dc_wrap(err, "StartExport");
+    DC_AUTO(request_free_at) struct dc_request *r = calloc(1, sizeof *r);
+    if (r)
+        r->export = copy_message(&req->base);
+    if (!r || !r->export)
+        return dc_fail(err, DC_NO_MEMORY, 0, "request");
+    if (take_export(r, err) != 0)
         return -1;
     *ret = dc_steal(r);
     return 0;
@@ -497,8 +546,10 @@ void dc_request_free(struct dc_request *r)
         return;
     if (r->msg)
         decant__v1alpha1__start_fill_request__free_unpacked(r->msg, NULL);
+    if (r->export)
+        decant__v1alpha1__start_export_request__free_unpacked(r->export, NULL);
     free(r->pairs);
-    free(r->origin_pairs);
+    free(r->source_pairs);
     free(r->headers);
     free(r);
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/volume.h - the attached volume itself: what kind it is, and that it is ours alone. */
+/* node/volume.h - the attached volume itself: what kind it is, that it is ours alone, and its disk.img. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "decant/err.h"
+#include "proto/decant.pb-c.h"
 
 /* Is path a block device (*ret_block) or a directory? DC_BAD_INPUT when it is neither. */
 int dc_volume_inspect(const char *path, bool *ret_block, struct dc_err *err);
@@ -26,3 +27,38 @@ int dc_volume_lock(const char *dir, int *ret, struct dc_err *err);
 int dc_volume_unpack_begin(int lock, struct dc_err *err);
 /* All of the archive is durable. On success so is that. */
 int dc_volume_unpack_end(int lock, struct dc_err *err);
+
+/* --- disk_image.c: how large disk.img may be in a file system, and what a claim must ask for --- */
+
+struct dc_image_size {
+    uint64_t file; /* what disk.img is to be when the image is smaller: whole MiB */
+    uint64_t max;  /* what it may be at most                                      */
+};
+
+/*
+ * available: bytes that the mounted file system offers now; capacity: what the claim asked for, 0
+ * when not known. Room for the file's own extent tree is left: 1 MiB and a thousandth.
+ */
+struct dc_image_size dc_image_size_of(uint64_t available, uint64_t capacity);
+
+/*
+ * What a claim must ask for to hold an image: whole MiB, for a file system with its overhead,
+ * and with more when this one has turned out to offer less of its capacity than that.
+ */
+uint64_t dc_image_claim_needed(uint64_t image, bool block, uint64_t capacity, uint64_t max);
+
+/* --- disk_image.c: room for it, and its owner --- */
+
+#define DC_IMAGE_NAME "disk.img"
+#define DC_IMAGE_MODE 0660
+
+/*
+ * How large the file at path in dir may be, for a claim of that capacity. What is there already is
+ * removed, or with `resume` counted as room. DC_DEVICE.
+ */
+int dc_image_prepare(const char *path, const char *dir, uint64_t capacity, bool resume,
+                     struct dc_image_size *ret, struct dc_err *err);
+/* Its owner and permissions, on stable storage. DC_DEVICE. */
+int dc_image_finish(const char *path, struct dc_err *err);
+/* Instead of that, the owner, permissions and time that it had when it was exported; also of its directory. DC_DEVICE. */
+int dc_image_restore(const char *path, const Decant__V1alpha1__FileStat *s, struct dc_err *err);

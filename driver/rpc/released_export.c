@@ -66,7 +66,7 @@ int dc_export_request_from_released(const Decant__V1alpha1__StartFillRequest *fr
 {
     if (from->volume || !from->source || from->source->kind_case != SOURCE(VOLUME))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "lend: expected source.volume, which is lent, and no volume");
+                       "lend: expected source.volume, which is exported, and no volume");
     if (from->checksum[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "checksum: a volume is copied as it is; leave it away");

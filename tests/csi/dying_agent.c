@@ -18,7 +18,7 @@
 
 #include "attach/node_plugin.h"
 #include "decant/agent.h"
-#include "node/journal.h"
+#include "node/state/journal.h"
 #include "rpc/rpc.h"
 
 static struct {

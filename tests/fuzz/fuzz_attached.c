@@ -9,7 +9,7 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "fuzz/fuzz.h"
-#include "node/journal.h"
+#include "node/state/journal.h"
 
 #define NAME "f.json" /* only a record of the fill "f" is good */
 

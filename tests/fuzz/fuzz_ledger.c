@@ -2,12 +2,12 @@
 /* fuzz/fuzz_ledger.c - a line of the agent's list of fills. */
 #include "decant/cleanup.h"
 #include "fuzz/fuzz.h"
-#include "node/fill_log_line.h"
+#include "node/state/fill_log.h"
 
 /* Without the end of line, as the list's reader hands it out. */
-static char *printed(const struct dc_ledger_entry *entry)
+static char *printed(const struct dc_fill_log_entry *entry)
 {
-    char *line = dc_ledger_line(entry);
+    char *line = dc_fill_log_line(entry);
     size_t len = line ? strlen(line) : 0;
 
     assert(len > 0 && strchr(line, '\n') == line + len - 1);
@@ -18,19 +18,19 @@ static char *printed(const struct dc_ledger_entry *entry)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     dc_autofree char *text = fuzz_text(&data, &size, '\n');
-    struct dc_ledger_entry entry, again, sum = {0};
+    struct dc_fill_log_entry entry, again, sum = {0};
     struct dc_err err = {0};
 
-    if (dc_ledger_line_read(text, &entry, &err) != 0) {
+    if (dc_fill_log_line_read(text, &entry, &err) != 0) {
         assert(err.kind == DC_CORRUPT);
         return 0;
     }
     dc_autofree char *line = printed(&entry);
-    assert(dc_ledger_line_read(line, &again, &err) == 0);
+    assert(dc_fill_log_line_read(line, &again, &err) == 0);
     dc_autofree char *more = printed(&again);
     assert(strcmp(line, more) == 0);
-    dc_ledger_merge(&sum, &entry);
-    dc_ledger_merge(&sum, &again); /* what is known already adds nothing */
-    assert(sum.seen == entry.seen && dc_ledger_is_open(&sum) == dc_ledger_is_open(&entry));
+    dc_fill_log_merge(&sum, &entry);
+    dc_fill_log_merge(&sum, &again); /* what is known already adds nothing */
+    assert(sum.seen == entry.seen && dc_fill_log_is_open(&sum) == dc_fill_log_is_open(&entry));
     return 0;
 }

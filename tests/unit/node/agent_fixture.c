@@ -243,7 +243,7 @@ void watch_to_end(struct agent_fixture *f, const char *fill_id, struct watched *
 void wait_phase(struct agent_fixture *f, const char *fill_id, Decant__V1alpha1__FillPhase phase)
 {
     struct dc_job *job = dc_table_find(f->agent->table, fill_id);
-    struct dc_job_view v = {0};
+    struct dc_job_status v = {0};
 
     assert_non_null(job);
     for (int i = 0; i < 30000; i++) {

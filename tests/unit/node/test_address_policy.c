@@ -58,19 +58,19 @@ static void by_default(void **state)
                                        "128.0.0.1", "169.253.0.1", "2001:db8::1",
                                        "fd00::1"};
     struct dc_source_spec spec = {0};
-    struct dc_policy p = {0};
+    struct dc_address_policy p = {0};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_policy_init(&p, NULL, NULL, &err), 0);
-    dc_policy_apply(&p, &spec);
+    assert_int_equal(dc_address_policy_init(&p, NULL, NULL, &err), 0);
+    dc_address_policy_apply(&p, &spec);
     for (size_t i = 0; i < DC_LEN(refused); i++)
         if (allowed(&spec, refused[i]))
             fail_msg("%s is allowed", refused[i]);
     for (size_t i = 0; i < DC_LEN(fine); i++)
         if (!allowed(&spec, fine[i]))
             fail_msg("%s is refused", fine[i]);
-    dc_policy_done(&p);
+    dc_address_policy_done(&p);
 }
 
 /* All that a name may lead to: as it is, and in the clothes of IPv6. */
@@ -78,14 +78,14 @@ static void own_interfaces(void **state)
 {
     struct dc_source_spec spec = {0};
     char text[INET6_ADDRSTRLEN], mapped[INET6_ADDRSTRLEN + 8];
-    struct dc_policy p = {0};
+    struct dc_address_policy p = {0};
     struct dc_err err = {0};
     struct ifaddrs *all;
     unsigned seen = 0;
 
     (void)state;
-    assert_int_equal(dc_policy_init(&p, NULL, NULL, &err), 0);
-    dc_policy_apply(&p, &spec);
+    assert_int_equal(dc_address_policy_init(&p, NULL, NULL, &err), 0);
+    dc_address_policy_apply(&p, &spec);
     assert_int_equal(getifaddrs(&all), 0);
     for (const struct ifaddrs *i = all; i; i = i->ifa_next) {
         if (!i->ifa_addr || i->ifa_addr->sa_family != AF_INET)
@@ -100,7 +100,7 @@ static void own_interfaces(void **state)
     }
     freeifaddrs(all);
     assert_true(seen > 0);
-    dc_policy_done(&p);
+    dc_address_policy_done(&p);
 }
 
 /* An interface with a gateway, in a network that nobody else is in; root may. */
@@ -129,15 +129,15 @@ static void node_of_a_pod(void **state)
     static const char *const deny[] = {"203.0.113.0/24", NULL};
     const char *denied[6];
     struct dc_source_spec spec = {0};
-    struct dc_policy p = {0};
+    struct dc_address_policy p = {0};
     struct dc_err err = {0};
 
     (void)state;
     if (!enter_network())
         skip();
-    dc_policy_deny_node(node, deny, denied);
-    assert_int_equal(dc_policy_init(&p, NULL, denied, &err), 0);
-    dc_policy_apply(&p, &spec);
+    dc_address_policy_deny_node(node, deny, denied);
+    assert_int_equal(dc_address_policy_init(&p, NULL, denied, &err), 0);
+    dc_address_policy_apply(&p, &spec);
     assert_false(allowed(&spec, "198.51.100.7"));
     assert_false(allowed(&spec, "203.0.113.9"));
     assert_false(allowed(&spec, "192.0.2.2"));
@@ -147,15 +147,15 @@ static void node_of_a_pod(void **state)
     assert_false(allowed(&spec, "2001:db8::1"));
     assert_true(allowed(&spec, "192.0.2.3"));
     assert_true(allowed(&spec, "2001:db8::3"));
-    dc_policy_done(&p);
+    dc_address_policy_done(&p);
 
     /* In the node's own network the gateway is another machine. */
-    dc_policy_deny_node(own, NULL, denied);
-    assert_int_equal(dc_policy_init(&p, NULL, denied, &err), 0);
-    dc_policy_apply(&p, &spec);
+    dc_address_policy_deny_node(own, NULL, denied);
+    assert_int_equal(dc_address_policy_init(&p, NULL, denied, &err), 0);
+    dc_address_policy_apply(&p, &spec);
     assert_false(allowed(&spec, "192.0.2.2"));
     assert_true(allowed(&spec, "192.0.2.1"));
-    dc_policy_done(&p);
+    dc_address_policy_done(&p);
 }
 
 static void as_asked(void **state)
@@ -163,41 +163,41 @@ static void as_asked(void **state)
     static const char *const allow[] = {"127.0.0.0/8", "10.1.2.3", NULL};
     static const char *const deny[] = {"10.0.0.0/8", NULL};
     struct dc_source_spec spec = {0};
-    struct dc_policy p = {0};
+    struct dc_address_policy p = {0};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_policy_init(&p, allow, deny, &err), 0);
-    dc_policy_apply(&p, &spec);
+    assert_int_equal(dc_address_policy_init(&p, allow, deny, &err), 0);
+    dc_address_policy_apply(&p, &spec);
     assert_true(allowed(&spec, "127.0.0.1"));
     assert_false(allowed(&spec, "::1"));
     assert_false(allowed(&spec, "169.254.169.254")); /* in spite of the list of deny */
     assert_false(allowed(&spec, "10.0.0.1"));
     assert_true(allowed(&spec, "10.1.2.3"));
     assert_true(allowed(&spec, "192.168.0.1"));
-    dc_policy_done(&p);
+    dc_address_policy_done(&p);
 }
 
 static void wrong_lists(void **state)
 {
     static const char *const wrong[] = {"10.0.0.0/33", NULL};
     const char *many[DC_ADDRESSES_MAX + 1];
-    struct dc_policy p = {0};
+    struct dc_address_policy p = {0};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_policy_init(&p, wrong, NULL, &err), -1);
+    assert_int_equal(dc_address_policy_init(&p, wrong, NULL, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_non_null(strstr(err.msg, "allow"));
     assert_non_null(strstr(err.msg, "10.0.0.0/33"));
     dc_err_clear(&err);
-    assert_int_equal(dc_policy_init(&p, NULL, wrong, &err), -1);
+    assert_int_equal(dc_address_policy_init(&p, NULL, wrong, &err), -1);
     assert_non_null(strstr(err.msg, "deny"));
     dc_err_clear(&err);
     for (size_t i = 0; i < DC_ADDRESSES_MAX; i++)
         many[i] = "10.0.0.0/8";
     many[DC_ADDRESSES_MAX] = NULL;
-    assert_int_equal(dc_policy_init(&p, NULL, many, &err), -1);
+    assert_int_equal(dc_address_policy_init(&p, NULL, many, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_null(p.deny);
 }

@@ -13,7 +13,7 @@
 #include "base/num.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
-#include "node/disk_image_size.h"
+#include "node/volume.h"
 
 #define IMAGE_BYTES (3u << 20)
 
@@ -175,7 +175,7 @@ static void stubborn_unstage(void **state)
     struct t_server *web = serve(&reply);
     struct agent_fixture f;
     struct fill_request r;
-    struct dc_job_view v = {0};
+    struct dc_job_status v = {0};
 
     (void)state;
     agent_setup(&f);
@@ -292,7 +292,7 @@ static void too_large_for_a_file(void **state)
     begin_fill(&f, &r);
     watch_to_end(&f, "fill-1", &w);
     assert_string_equal(w.last->error->reason, "VolumeTooSmall");
-    uint64_t bytes = dc_space_needed(IMAGE_BYTES + ((uint64_t)1 << 50), false, 0, 0);
+    uint64_t bytes = dc_image_claim_needed(IMAGE_BYTES + ((uint64_t)1 << 50), false, 0, 0);
     snprintf(needed, sizeof needed, "at least %llu bytes", (unsigned long long)bytes);
     assert_non_null(strstr(w.last->error->message, needed));
     assert_int_equal(w.last->durable_bytes, 0);
@@ -369,18 +369,24 @@ static void looks_at_sources(void **state)
     static const char qed[] = "QED";
     struct t_reply raw = {0}, other = {.body = qed, .len = sizeof qed};
     struct t_server *web = serve(&raw), *web2 = t_server_start(&other, 1);
+    const struct t_reply no_more = {.status = 410};
+    struct t_server *gone = t_server_start(&no_more, 1);
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     const struct {
         const char *url;
         Decant__V1alpha1__ContentType type;
         const char *refusal;
+        unsigned http_status;
     } cases[] = {
-        {t_server_url(web, "/disk.raw"), DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, NULL},
-        {t_server_url(web, "/disk.raw"), DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE,
-         "Unsupported"},
-        {t_server_url(web2, "/x"), DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, "Unsupported"},
-        {"http://127.0.0.1:1/", DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, "SourceUnreachable"},
-        {"", DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, "InvalidSource"},
+        {t_server_url(web, "/disk.raw"), DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, NULL, 0},
+        {t_server_url(gone, "/x"), DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, "SourceNotFound",
+         410},
+        {t_server_url(web, "/disk.raw"), DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE, "Unsupported",
+         0},
+        {t_server_url(web2, "/x"), DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, "Unsupported", 0},
+        {"http://127.0.0.1:1/", DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, "SourceUnreachable",
+         0},
+        {"", DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, "InvalidSource", 0},
     };
     struct agent_fixture f;
 
@@ -403,6 +409,7 @@ static void looks_at_sources(void **state)
         if (cases[i].refusal) {
             assert_non_null(p->refusal);
             assert_string_equal(p->refusal->reason, cases[i].refusal);
+            assert_int_equal(p->refusal->http_status, cases[i].http_status);
         } else {
             assert_null(p->refusal);
             assert_string_equal(p->format, "raw");
@@ -414,6 +421,7 @@ static void looks_at_sources(void **state)
     agent_teardown(&f);
     t_server_stop(web);
     t_server_stop(web2);
+    t_server_stop(gone);
 }
 
 static void wrong_requests(void **state)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_agent_export.c - a disk that an agent serves: attached for it, read by who has the token, and let go. */
+/* test_agent_export.c - a disk that an agent serves or stores, asked for by StartExport and as version 0.1 did. */
 #include "agent_fixture.h"
 
 #include <fcntl.h>
@@ -7,9 +7,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "decant/cleanup.h"
+#include "rpc/released_export.h"
 
 enum { DATA = 900000, SIZE = 8 << 20 };
 #define ID "export-1"
@@ -59,6 +62,108 @@ static void prepare(struct export *x, int64_t generation, const char *token)
     x->lend.export = &x->export;
     x->r.msg.volume = NULL;
     x->r.msg.lend = &x->lend;
+}
+
+#define PHASE(name) DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_##name
+
+typedef Decant__V1alpha1__ExportStatus export_status;
+
+struct request {
+    struct export released; /* for its volume and token */
+    Decant__V1alpha1__StartExportRequest msg;
+    Decant__V1alpha1__ServeExport serve;
+    Decant__V1alpha1__PushExport push;
+    Decant__V1alpha1__Destination to;
+    char url[200];
+};
+
+static void prepare_serve(struct request *r)
+{
+    prepare(&r->released, 1, "secret");
+    decant__v1alpha1__start_export_request__init(&r->msg);
+    decant__v1alpha1__serve_export__init(&r->serve);
+    r->msg.export_id = text(ID);
+    r->msg.generation = 1;
+    r->msg.claim = text("ns/claim");
+    r->msg.volume = &r->released.r.volume;
+    r->msg.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE;
+    r->msg.serve = &r->serve;
+    r->serve.token_digest = r->released.token;
+}
+
+static void prepare_push(struct request *r, struct t_server *store)
+{
+    prepare_serve(r);
+    decant__v1alpha1__push_export__init(&r->push);
+    decant__v1alpha1__destination__init(&r->to);
+    snprintf(r->url, sizeof r->url, "s3+%s", t_server_url(store, "/bucket/key"));
+    r->released.r.http.url = r->url;
+    r->to.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET;
+    r->to.bucket = &r->released.r.http;
+    r->push.destination = &r->to;
+    r->msg.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH;
+    r->msg.push = &r->push;
+}
+
+static export_status *call_export(struct agent_fixture *f, struct request *r,
+                                  struct dc_err *err)
+{
+    ProtobufCMessage *reply = NULL;
+
+    (void)dc_rpc_call(f->client, &decant__v1alpha1__fills__descriptor, "StartExport",
+                      &r->msg.base, 60000, &reply, NULL, err);
+    return (export_status *)reply;
+}
+
+static void free_export(export_status *status)
+{
+    protobuf_c_message_free_unpacked(&status->base, NULL);
+}
+
+/* Asks until it is in that phase; one that is served, until it has its digest. */
+static export_status *await_export(struct agent_fixture *f, struct request *r,
+                                   Decant__V1alpha1__ExportPhase phase)
+{
+    for (uint64_t until = dc_clock_ms() + 60000;; (void)poll(NULL, 0, 2)) {
+        struct dc_err err = {0};
+        export_status *s = call_export(f, r, &err);
+
+        assert_string_equal(err.msg, "");
+        if (s->phase == phase && (phase != PHASE(SERVING) || s->digest[0]))
+            return s;
+        assert_string_equal(s->error ? s->error->message : "", "");
+        assert_true(dc_clock_ms() < until);
+        free_export(s);
+    }
+}
+
+static void expect_refusal(struct agent_fixture *f, struct request *r, enum dc_err_kind kind)
+{
+    struct dc_err err = {0};
+
+    assert_null(call_export(f, r, &err));
+    assert_int_equal(err.kind, kind);
+}
+
+/* The answer to the same request in the spelling of version 0.1, after it was compared with `expected`. */
+static Decant__V1alpha1__FillStatus *ask_as_released(struct agent_fixture *f, struct request *r,
+                                                     const export_status *expected)
+{
+    struct dc_released_request_view view;
+    struct dc_err err = {0};
+    struct fill_request fill;
+    export_status back;
+    uint8_t one[2048], other[2048];
+
+    dc_export_request_to_released(&r->msg, &view);
+    fill.msg = view.request;
+    Decant__V1alpha1__FillStatus *s = call_start(f, &fill, &err);
+    assert_non_null(s);
+    dc_export_status_from_released(s, !view.push.to, &back);
+    size_t len = protobuf_c_message_pack(&expected->base, one);
+    assert_int_equal(protobuf_c_message_pack(&back.base, other), len);
+    assert_memory_equal(one, other, len);
+    return s;
 }
 
 static void stop_export(struct agent_fixture *f, int64_t generation)
@@ -183,7 +288,7 @@ static void written(void **state)
     begin_fill(&f, &x.r);
     wait_phase(&f, ID, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
     struct dc_job *job = dc_table_find(f.agent->table, ID);
-    snprintf(disk, sizeof disk, "%s/disk.img", job->record.origin.paths.target);
+    snprintf(disk, sizeof disk, "%s/disk.img", job->record.source_volume.paths.target);
     dc_job_unref(f.agent->table, job);
     assert_int_equal(truncate(disk, SIZE / 2), 0);
     enum dc_err_kind kind = read_at_end(&f);
@@ -216,6 +321,209 @@ static void stopped(void **state)
     agent_teardown(&f);
 }
 
+static void check_served(struct agent_fixture *f)
+{
+    struct request r;
+
+    prepare_serve(&r);
+    export_status *s = await_export(f, &r, PHASE(SERVING));
+    assert_int_equal(s->size, SIZE);
+    assert_false(s->tree);
+    assert_string_equal(s->token_digest, r.released.token);
+    assert_non_null(s->content->disk_file);
+    assert_int_equal(read_at(f, "secret", "raw", 0, NULL), DC_OK);
+    Decant__V1alpha1__FillStatus *released = ask_as_released(f, &r, s);
+    assert_int_equal(released->phase, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    assert_int_equal(released->export->size, SIZE);
+    free_status(released);
+    free_export(s);
+    stop_export(f, 1);
+    assert_int_equal(call_release(f, ID), DC_OK);
+    expect_refusal(f, &r, DC_FENCED);
+}
+
+/* After an upgrade of the controller, StartExport finds what StartFill has begun. */
+static void both_calls_mean_one_export(void **state)
+{
+    (void)state;
+    for (int released_first = 0; released_first < 2; released_first++) {
+        struct agent_fixture f;
+        struct export x;
+
+        agent_setup(&f);
+        make_disk(&f);
+        agent_start(&f);
+        prepare(&x, 1, "secret");
+        if (released_first)
+            begin_fill(&f, &x.r);
+        check_served(&f);
+        assert_int_equal(f.plugin.stages, 1);
+        agent_teardown(&f);
+    }
+}
+
+static void a_worker_serves(void **state)
+{
+    struct agent_fixture f;
+    struct request r;
+    char volume[128], disk[160];
+
+    (void)state;
+    agent_setup(&f);
+    make_disk(&f);
+    snprintf(volume, sizeof volume, "%s/volume", f.dir);
+    snprintf(disk, sizeof disk, "%s/disk.img", volume);
+    assert_int_equal(mkdir(volume, 0700), 0);
+    assert_int_equal(rename(f.plugin.kept, disk), 0);
+    f.local = volume;
+    agent_start(&f);
+    prepare_serve(&r);
+    expect_refusal(&f, &r, DC_BAD_INPUT); /* it fills; UNIMPLEMENTED would say that it is old */
+    agent_stop(&f);
+    f.local_lends = true;
+    agent_start(&f);
+    check_served(&f);
+    assert_int_equal(f.plugin.stages, 0);
+    agent_teardown(&f);
+}
+
+/* Also by the next agent, from the log. */
+static void a_push_reports_its_result(void **state)
+{
+    /* It agrees to every step of an upload. What is stored is checked with real stores, by the cluster cases. */
+    static const char yes[] =
+        "<CompleteMultipartUploadResult><UploadId>1</UploadId></CompleteMultipartUploadResult>";
+    const struct t_reply stored = {
+        .headers = "Connection: close\r\n", .body = yes, .len = strlen(yes), .etag = "\"1\""};
+    struct t_server *store = t_server_start(&stored, 1);
+    struct agent_fixture f;
+    struct request r;
+
+    (void)state;
+    agent_setup(&f);
+    make_disk(&f);
+    prepare_push(&r, store);
+    for (int start = 0; start < 2; start++) {
+        agent_start(&f);
+        export_status *s = await_export(&f, &r, PHASE(SUCCEEDED));
+        assert_true(s->size == SIZE && s->read_bytes == SIZE && !s->tree);
+        assert_in_range(s->stored_bytes, 1, DATA);
+        assert_int_equal(strlen(s->digest), strlen(r.released.token));
+        assert_non_null(s->content->disk_file);
+        Decant__V1alpha1__FillStatus *released = ask_as_released(&f, &r, s);
+        assert_true(released->image_bytes == SIZE && released->pulled_bytes == SIZE);
+        assert_int_equal(released->durable_bytes, s->stored_bytes);
+        free_status(released);
+        free_export(s);
+        agent_stop(&f);
+    }
+    assert_int_equal(f.plugin.stages, 1);
+    agent_teardown(&f);
+    t_server_stop(store);
+}
+
+static void a_refused_push_has_the_fields_of_its_error(void **state)
+{
+    const struct t_reply denied = {.status = 403, .headers = "Connection: close\r\n"};
+    struct t_server *store = t_server_start(&denied, 1);
+    struct agent_fixture f;
+    struct request r;
+
+    (void)state;
+    agent_setup(&f);
+    make_disk(&f);
+    prepare_push(&r, store);
+    for (int start = 0; start < 2; start++) {
+        agent_start(&f);
+        export_status *s = await_export(&f, &r, PHASE(FAILED));
+        assert_string_equal(s->error->reason, "AccessDenied");
+        assert_string_equal(s->error->remedy, "CorrectAccess");
+        assert_int_equal(s->error->http_status, 403);
+        assert_false(s->error->retryable);
+        free_status(ask_as_released(&f, &r, s));
+        free_export(s);
+        agent_stop(&f);
+    }
+    agent_teardown(&f);
+    t_server_stop(store);
+}
+
+/* In the log of version 0.1 a push without "image" was of a tree, and an error has only its sentence. */
+static void the_released_log_is_read(void **state)
+{
+    static const char log[] =
+        "{\"fill\":\"" ID
+        "\",\"seen\":1,\"claim\":\"ns/claim\",\"driver\":\"lent\",\"volume\":\"" ID "\"}\n"
+        "{\"fill\":\"" ID "\",\"ended\":1,\"total\":10240,\"pulled\":10240,\"durable\":99}\n"
+        "{\"fill\":\"gone\",\"seen\":1,\"claim\":\"ns/"
+        "claim\",\"driver\":\"d\",\"volume\":\"v\"}\n"
+        "{\"fill\":\"gone\",\"ended\":1,\"reason\":\"SourceNotFound\","
+        "\"message\":\"http://a/b answers 410 (not found); check the url\"}\n";
+    struct t_server *store = t_server_start(&(struct t_reply){.status = 500}, 1);
+    struct agent_fixture f;
+    struct request r;
+    char path[128];
+
+    (void)state;
+    agent_setup(&f);
+    snprintf(path, sizeof path, "%s/fills.log", f.state);
+    (void)mkdir(f.state, 0700);
+    write_file(path, log, strlen(log));
+    agent_start(&f);
+    prepare_push(&r, store);
+    export_status *s = await_export(&f, &r, PHASE(SUCCEEDED));
+    assert_true(s->tree && s->size == 10240 && s->stored_bytes == 99);
+    Decant__V1alpha1__FillStatus *released = ask_as_released(&f, &r, s);
+    assert_int_equal(released->image_bytes, 0);
+    free_status(released);
+    free_export(s);
+
+    released = call_list_one(&f, "gone");
+    assert_int_equal(released->error->http_status, 410);
+    assert_string_equal(released->error->remedy, "CorrectSource");
+    free_status(released);
+    r.msg.export_id = text("gone"); /* the end of a fill is not that of an export */
+    expect_refusal(&f, &r, DC_EXISTS);
+    agent_teardown(&f);
+    t_server_stop(store);
+}
+
+static void wrong_requests(void **state)
+{
+    Decant__V1alpha1__RegistrySource image = DECANT__V1ALPHA1__REGISTRY_SOURCE__INIT;
+    Decant__V1alpha1__ChainExport chain = DECANT__V1ALPHA1__CHAIN_EXPORT__INIT;
+    struct t_server *store = t_server_start(&(struct t_reply){.status = 500}, 1);
+    struct agent_fixture f;
+    struct request r;
+
+    (void)state;
+    agent_setup(&f);
+    agent_start(&f);
+    prepare_serve(&r);
+    r.msg.volume = NULL;
+    expect_refusal(&f, &r, DC_BAD_INPUT);
+    prepare_serve(&r);
+    r.msg.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION__NOT_SET;
+    expect_refusal(&f, &r, DC_BAD_INPUT);
+    prepare_push(&r, store);
+    r.push.destination = NULL;
+    expect_refusal(&f, &r, DC_BAD_INPUT);
+
+    prepare_push(&r, store); /* only a bucket is read back, or has a chain */
+    image.image = text("docker://127.0.0.1:1/disk:1");
+    r.to.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_REGISTRY;
+    r.to.registry = &image;
+    r.push.read_back = true;
+    expect_refusal(&f, &r, DC_BAD_INPUT);
+    chain.destination = &r.to;
+    r.msg.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN;
+    r.msg.chain = &chain;
+    expect_refusal(&f, &r, DC_BAD_INPUT);
+    assert_int_equal(f.plugin.stages, 0);
+    agent_teardown(&f);
+    t_server_stop(store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +531,12 @@ int main(void)
         cmocka_unit_test(empty_token),
         cmocka_unit_test(written),
         cmocka_unit_test(stopped),
+        cmocka_unit_test(both_calls_mean_one_export),
+        cmocka_unit_test(a_worker_serves),
+        cmocka_unit_test(a_push_reports_its_result),
+        cmocka_unit_test(a_refused_push_has_the_fields_of_its_error),
+        cmocka_unit_test(the_released_log_is_read),
+        cmocka_unit_test(wrong_requests),
     };
 
     dc_rpc_init();

@@ -258,7 +258,7 @@ static void a_writer_hangs(void **state)
     (void)state;
     up(&f);
     agent_start(&f);
-    dc_loop_post(dc_writers_next(f.agent->writers), &jam.work);
+    dc_loop_post(dc_loop_threads_next(f.agent->writers), &jam.work);
     while (!jam.in)
         nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);
     assert_int_equal(get_until(&f, "/healthz", 503), 503);
@@ -276,9 +276,9 @@ static void the_table_hangs(void **state)
     (void)state;
     up(&f);
     agent_start(&f);
-    pthread_mutex_lock(&f.agent->table->lock);
+    dc_monitor_lock(&f.agent->table->monitor);
     int health = get_until(&f, "/healthz", 503), metrics = get(&f, "/metrics")->status;
-    pthread_mutex_unlock(&f.agent->table->lock);
+    dc_monitor_unlock(&f.agent->table->monitor);
     assert_int_equal(health, 503);
     assert_int_equal(metrics, 500);
     assert_non_null(strstr(page.text, "\r\n\r\nthe table of fills does not answer\n"));

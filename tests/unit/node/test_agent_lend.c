@@ -201,7 +201,7 @@ static void answers(void **state)
     assert_non_null(a);
     assert_true(a->ready && !a->last && a->zeros == 0);
     assert_int_equal(a->total, SIZE);
-    assert_int_equal(a->data.len, DC_LEND_DATA_MAX);
+    assert_int_equal(a->data.len, DC_READ_VOLUME_MAX);
     protobuf_c_message_free_unpacked(&a->base, NULL);
     a = read_at(f.client, "fill-1", 2, 1 << 20, &err); /* in the hole */
     assert_non_null(a);

@@ -12,8 +12,8 @@
 #include "fill/journal.h"
 #include "fill/written_map.h"
 #include "lib/image.h"
-#include "node/journal.h"
-#include "node/worker_checkpoint.h"
+#include "node/service/service.h"
+#include "node/state/journal.h"
 
 #define UPLOAD "ns/up"
 
@@ -282,13 +282,13 @@ static void scattered(void **state)
     assert_non_null(mkdtemp(dir));
     snprintf(path, sizeof path, "%s/f" DC_PROGRESS_SUFFIX, dir);
     dc_checkpoint_write(dir, "f", false, journal);
-    char *told = dc_checkpoint_tell(&agent, job);
+    char *told = dc_checkpoint_report(&agent, job);
     assert_non_null(told);
     assert_string_equal(told, journal);
-    assert_null(dc_checkpoint_tell(&agent, job)); /* a moment ago */
+    assert_null(dc_checkpoint_report(&agent, job)); /* a moment ago */
     agent.checkpoint_ns = dc_clock_ns() - DC_CHECKPOINT_LARGE_MS * DC_NS_PER_MS;
     free(told);
-    told = dc_checkpoint_tell(&agent, job);
+    told = dc_checkpoint_report(&agent, job);
     assert_non_null(told);
     free(told);
     free(journal);

@@ -138,6 +138,8 @@ static void ended(void **state)
     assert_string_equal(after->error->reason, "SourceCorrupt");
     assert_string_equal(after->error->message, before->error->message);
     assert_false(after->error->retryable);
+    assert_true(before->error->checksum_differs && after->error->checksum_differs);
+    assert_string_equal(after->error->remedy, "CorrectContent");
     free_status(before);
     free_status(after);
     after = call_list_one(&w.f, "fill-1");

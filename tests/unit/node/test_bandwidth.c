@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "node/bandwidth.h"
+#include "node/fill/fill.h"
 
 static const struct {
     uint64_t total;
@@ -36,7 +36,7 @@ static void levels(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        uint64_t level = dc_limits_level(cases[i].total, cases[i].own, cases[i].n);
+        uint64_t level = dc_bandwidth_level(cases[i].total, cases[i].own, cases[i].n);
 
         if (level != cases[i].level)
             fail_msg("case %zu: %llu", i, (unsigned long long)level);
@@ -45,41 +45,41 @@ static void levels(void **state)
 
 static void come_and_go(void **state)
 {
-    struct dc_limited a = {0}, b = {.own = 10}, c = {0};
-    struct dc_limits l;
+    struct dc_bandwidth_share a = {0}, b = {.own = 10}, c = {0};
+    struct dc_bandwidth l;
 
     (void)state;
-    dc_limits_init(&l, 100);
-    dc_limits_join(&l, &a);
-    assert_int_equal(dc_limits_of(&l, &a), 100);
-    dc_limits_join(&l, &b);
-    dc_limits_join(&l, &c);
-    assert_int_equal(dc_limits_of(&l, &a), 45);
-    assert_int_equal(dc_limits_of(&l, &b), 10);
-    dc_limits_leave(&l, &b); /* from the middle */
-    assert_int_equal(dc_limits_of(&l, &a), 50);
-    dc_limits_leave(&l, &c); /* from the front */
-    assert_int_equal(dc_limits_of(&l, &a), 100);
-    dc_limits_join(&l, &c);
-    dc_limits_leave(&l, &a); /* from the end */
-    assert_int_equal(dc_limits_of(&l, &c), 100);
-    dc_limits_leave(&l, &c);
+    dc_bandwidth_init(&l, 100);
+    dc_bandwidth_join(&l, &a);
+    assert_int_equal(dc_bandwidth_get_share(&l, &a), 100);
+    dc_bandwidth_join(&l, &b);
+    dc_bandwidth_join(&l, &c);
+    assert_int_equal(dc_bandwidth_get_share(&l, &a), 45);
+    assert_int_equal(dc_bandwidth_get_share(&l, &b), 10);
+    dc_bandwidth_leave(&l, &b); /* from the middle */
+    assert_int_equal(dc_bandwidth_get_share(&l, &a), 50);
+    dc_bandwidth_leave(&l, &c); /* from the front */
+    assert_int_equal(dc_bandwidth_get_share(&l, &a), 100);
+    dc_bandwidth_join(&l, &c);
+    dc_bandwidth_leave(&l, &a); /* from the end */
+    assert_int_equal(dc_bandwidth_get_share(&l, &c), 100);
+    dc_bandwidth_leave(&l, &c);
     assert_null(l.first);
-    dc_limits_done(&l);
+    dc_bandwidth_done(&l);
 }
 
 static void without_a_limit(void **state)
 {
-    struct dc_limited a = {0}, b = {.own = 10};
-    struct dc_limits l;
+    struct dc_bandwidth_share a = {0}, b = {.own = 10};
+    struct dc_bandwidth l;
 
     (void)state;
-    dc_limits_init(&l, 0);
-    dc_limits_join(&l, &a);
-    dc_limits_join(&l, &b);
-    assert_int_equal(dc_limits_of(&l, &a), 0);
-    assert_int_equal(dc_limits_of(&l, &b), 10);
-    dc_limits_done(&l);
+    dc_bandwidth_init(&l, 0);
+    dc_bandwidth_join(&l, &a);
+    dc_bandwidth_join(&l, &b);
+    assert_int_equal(dc_bandwidth_get_share(&l, &a), 0);
+    assert_int_equal(dc_bandwidth_get_share(&l, &b), 10);
+    dc_bandwidth_done(&l);
 }
 
 int main(void)

@@ -40,7 +40,7 @@ static void no_disk(const char *dir, const char *why)
     struct dc_err err = {0};
     char *path = NULL;
 
-    assert_int_equal(dc_origin_disk(dir, &path, &err), -1);
+    assert_int_equal(dc_source_volume_find_disk(dir, &path, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(err.msg, why));
     assert_null(path);
@@ -57,14 +57,14 @@ static void one_disk(void **state)
     no_disk(dir, "has no disk.img");
     make_dir(dir, "lost+found");
     put(dir, "disk.img");
-    assert_int_equal(dc_origin_disk(dir, &path, &err), 0);
+    assert_int_equal(dc_source_volume_find_disk(dir, &path, &err), 0);
     (void)snprintf(want, sizeof want, "%s/disk.img", dir);
     assert_string_equal(path, want);
     free(path);
     put(dir, "readme");
     no_disk(dir, "also has readme");
     fixture_remove(dir);
-    assert_int_equal(dc_origin_disk(dir, &path, &err), -1);
+    assert_int_equal(dc_source_volume_find_disk(dir, &path, &err), -1);
 
     err = (struct dc_err){0};
     fixture_dir(dir);
@@ -78,43 +78,43 @@ static void users(void **state)
 {
     static struct dc_agent agent;
     struct dc_journal_record record = {.fill_id = "f-1",
-                                       .origin = {.driver = "d", .volume_id = "v"}};
+                                       .source_volume = {.driver = "d", .volume_id = "v"}};
     struct dc_job a = {.record = record}, b = {.record = record}, none = {0};
-    struct dc_origin x = {.device = -1}, y = {.device = -1}, z = {.device = -1};
+    struct dc_source_volume x = {.device = -1}, y = {.device = -1}, z = {.device = -1};
     struct dc_err err = {0};
 
     (void)state;
-    dc_origins_init(&agent.origins);
-    b.record.origin.reach.step = DC_CSI_PUBLISHED; /* of before a crash */
-    assert_int_equal(dc_origin_begin(&x, &agent, &a, &err), 0);
-    assert_int_equal(dc_origin_begin(&y, &agent, &b, &err), 0);
-    assert_int_equal(dc_origin_begin(&z, &agent, &none, &err), 0);
+    dc_source_volumes_init(&agent.source_volumes);
+    b.record.source_volume.reach.step = DC_CSI_PUBLISHED; /* of before a crash */
+    assert_int_equal(dc_source_volume_begin(&x, &agent, &a, &err), 0);
+    assert_int_equal(dc_source_volume_begin(&y, &agent, &b, &err), 0);
+    assert_int_equal(dc_source_volume_begin(&z, &agent, &none, &err), 0);
     assert_ptr_equal(x.use, y.use);
     assert_false(x.up);
     assert_true(y.up);
     assert_null(z.use);
-    assert_int_equal(dc_origin_detach(&z, &err), 0); /* it has none */
-    dc_origin_end(&x);
-    assert_non_null(agent.origins.first);
-    dc_origin_end(&y);
-    assert_null(agent.origins.first);
-    dc_origin_end(&z);
-    dc_origins_done(&agent.origins);
+    assert_int_equal(dc_source_volume_detach(&z, &err), 0); /* it has none */
+    dc_source_volume_end(&x);
+    assert_non_null(agent.source_volumes.first);
+    dc_source_volume_end(&y);
+    assert_null(agent.source_volumes.first);
+    dc_source_volume_end(&z);
+    dc_source_volumes_done(&agent.source_volumes);
 }
 
 /* Nothing is said of a device that tells nothing; a count that is another one was a write. */
 static void written(void **state)
 {
-    struct dc_job job = {.record.origin = {.driver = "d", .volume_id = "v"}};
-    struct dc_origin o = {.job = &job, .device = -1, .written = UINT64_MAX};
+    struct dc_job job = {.record.source_volume = {.driver = "d", .volume_id = "v"}};
+    struct dc_source_volume o = {.job = &job, .device = -1, .written = UINT64_MAX};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_origin_check(&o, &err), 0);
-    o.use = (struct dc_origin_use *)&o; /* any: it is not looked into */
-    assert_int_equal(dc_origin_check(&o, &err), 0);
+    assert_int_equal(dc_source_volume_check(&o, &err), 0);
+    o.use = (struct dc_source_volume_use *)&o; /* any: it is not looked into */
+    assert_int_equal(dc_source_volume_check(&o, &err), 0);
     o.written = 7;
-    assert_int_equal(dc_origin_check(&o, &err), -1);
+    assert_int_equal(dc_source_volume_check(&o, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
     assert_non_null(strstr(err.msg, "somebody wrote volume v"));
 }

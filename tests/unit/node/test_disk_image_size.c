@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "node/disk_image_size.h"
+#include "node/volume.h"
 
 static void offers(void **state)
 {
@@ -28,7 +28,7 @@ static void offers(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        struct dc_space s = dc_space_of(cases[i].available, cases[i].capacity);
+        struct dc_image_size s = dc_image_size_of(cases[i].available, cases[i].capacity);
 
         assert_true(s.file == cases[i].file);
         assert_true(s.max == cases[i].max);
@@ -57,8 +57,8 @@ static void needs(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
-        assert_true(dc_space_needed(cases[i].image, cases[i].block, cases[i].capacity,
-                                    cases[i].max) == cases[i].needed);
+        assert_true(dc_image_claim_needed(cases[i].image, cases[i].block, cases[i].capacity,
+                                          cases[i].max) == cases[i].needed);
 }
 
 int main(void)

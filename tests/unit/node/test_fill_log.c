@@ -17,16 +17,16 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "node/fill_log_line.h"
+#include "node/state/fill_log.h"
 
 static char dir[64], path[96];
 
 struct seen {
-    struct dc_ledger_entry v[16];
+    struct dc_fill_log_entry v[16];
     size_t n;
 };
 
-static void note(void *arg, const struct dc_ledger_entry *e)
+static void note(void *arg, const struct dc_fill_log_entry *e)
 {
     struct seen *s = arg;
 
@@ -35,23 +35,23 @@ static void note(void *arg, const struct dc_ledger_entry *e)
     s->n++;
 }
 
-static struct dc_ledger *reopen(struct dc_ledger *l, struct seen *s)
+static struct dc_fill_log *reopen(struct dc_fill_log *l, struct seen *s)
 {
-    struct dc_ledger *made = NULL;
+    struct dc_fill_log *made = NULL;
     struct dc_err err = {0};
 
-    dc_ledger_free(l);
+    dc_fill_log_free(l);
     *s = (struct seen){0};
-    if (dc_ledger_open(dir, note, s, &made, &err) != 0)
+    if (dc_fill_log_open(dir, note, s, &made, &err) != 0)
         fail_msg("%s", err.msg);
     return made;
 }
 
-static void add(struct dc_ledger *l, const struct dc_ledger_entry *e)
+static void add(struct dc_fill_log *l, const struct dc_fill_log_entry *e)
 {
     struct dc_err err = {0};
 
-    if (dc_ledger_add(l, e, &err) != 0)
+    if (dc_fill_log_add(l, e, &err) != 0)
         fail_msg("%s", err.msg);
 }
 
@@ -66,18 +66,29 @@ static void write_text(const char *text)
 
 static void all_of_it_comes_back(void **state)
 {
-    const struct dc_ledger_entry e = {.fill_id = "a",
-                                      .seen = 3,
-                                      .cancelled = 1,
-                                      .closed = 2,
-                                      .ended = 3,
-                                      .claim = "ns/c",
-                                      .driver = "d",
-                                      .volume_id = "v \"quoted\" \\ \xc3\xa9",
-                                      .outcome = {"SourceCorrupt", "two\nlines", "sha256:00", 1,
-                                                  2, 3, 4, 5, INT64_MAX, 1, 0, ""}};
+    const struct dc_fill_log_entry e = {.fill_id = "a",
+                                        .seen = 3,
+                                        .cancelled = 1,
+                                        .closed = 2,
+                                        .ended = 3,
+                                        .claim = "ns/c",
+                                        .driver = "d",
+                                        .volume_id = "v \"quoted\" \\ \xc3\xa9",
+                                        .outcome = {.reason = "SourceCorrupt",
+                                                    .message = "two\nlines",
+                                                    .remedy = "CorrectContent",
+                                                    .http_status = 404,
+                                                    .checksum_differs = 1,
+                                                    .digest = "sha256:00",
+                                                    .total = 1,
+                                                    .image = 2,
+                                                    .pulled = 3,
+                                                    .durable = 4,
+                                                    .zero = 5,
+                                                    .resumed = INT64_MAX,
+                                                    .passes = 1}};
     struct seen s;
-    struct dc_ledger *l = reopen(NULL, &s);
+    struct dc_fill_log *l = reopen(NULL, &s);
 
     (void)state;
     assert_int_equal(s.n, 0);
@@ -87,13 +98,13 @@ static void all_of_it_comes_back(void **state)
         assert_int_equal(s.n, 1);
         assert_memory_equal(&s.v[0], &e, sizeof e);
     }
-    dc_ledger_free(l);
+    dc_fill_log_free(l);
 }
 
 /* Threads write in whatever order. */
 static void order_does_not_matter(void **state)
 {
-    static const struct dc_ledger_entry lines[] = {
+    static const struct dc_fill_log_entry lines[] = {
         {.fill_id = "a", .seen = 1, .claim = "one"},
         {.fill_id = "a", .ended = 1, .outcome.reason = "Busy"},
         {.fill_id = "a", .seen = 2, .claim = "two"},
@@ -105,16 +116,16 @@ static void order_does_not_matter(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(orders); i++) {
-        struct dc_ledger_entry e = {0};
+        struct dc_fill_log_entry e = {0};
 
         for (size_t k = 0; k < DC_LEN(lines); k++)
-            dc_ledger_merge(&e, &lines[orders[i][k]]);
+            dc_fill_log_merge(&e, &lines[orders[i][k]]);
         assert_int_equal(e.seen, 2);
         assert_int_equal(e.ended, 2);
         assert_int_equal(e.cancelled, 1);
         assert_string_equal(e.claim, "two");
         assert_string_equal(e.outcome.reason, "Timeout");
-        assert_true(dc_ledger_is_open(&e));
+        assert_true(dc_fill_log_is_open(&e));
     }
 }
 
@@ -128,10 +139,10 @@ static void open_or_not(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        const struct dc_ledger_entry e = {
+        const struct dc_fill_log_entry e = {
             .seen = cases[i].seen, .cancelled = cases[i].cancelled, .closed = cases[i].closed};
 
-        assert_int_equal(dc_ledger_is_open(&e), cases[i].open);
+        assert_int_equal(dc_fill_log_is_open(&e), cases[i].open);
     }
 }
 
@@ -152,21 +163,21 @@ static void damaged_lines(void **state)
                "[]\n"
                "{\"fill\":\"c\",\"seen\":2,\"other\":1}\n"
                "{\"fill\":\"a\",\"seen\":9}");
-    struct dc_ledger *l = reopen(NULL, &s);
+    struct dc_fill_log *l = reopen(NULL, &s);
     assert_int_equal(s.n, 2);
     assert_string_equal(s.v[0].fill_id, "a");
     assert_int_equal(s.v[0].seen, 1);
     assert_string_equal(s.v[1].fill_id, "c"); /* a newer agent may say more */
-    add(l, &(struct dc_ledger_entry){.fill_id = "b", .seen = 5});
+    add(l, &(struct dc_fill_log_entry){.fill_id = "b", .seen = 5});
     l = reopen(l, &s);
     assert_int_equal(s.n, 3);
-    dc_ledger_free(l);
+    dc_fill_log_free(l);
 }
 
 /* The latest are kept, and the file does not grow for ever. */
 static void bounded(void **state)
 {
-    struct dc_ledger_entry e = {.fill_id = "kept", .seen = 7};
+    struct dc_fill_log_entry e = {.fill_id = "kept", .seen = 7};
     struct seen s;
     struct stat st;
     FILE *f = fopen(path, "we");
@@ -174,33 +185,33 @@ static void bounded(void **state)
     (void)state;
     assert_non_null(f);
     fprintf(f, "{\"fill\":\"kept\",\"seen\":6}\n");
-    for (int i = 0; i < DC_LEDGER_FILLS_MAX + 100; i++)
+    for (int i = 0; i < DC_FILL_LOG_FILLS_MAX + 100; i++)
         fprintf(f, "{\"fill\":\"f%d\",\"seen\":1}\n{\"fill\":\"kept\",\"closed\":%d}\n", i, i);
     assert_int_equal(fclose(f), 0);
-    struct dc_ledger *l = reopen(NULL, &s);
-    assert_int_equal(s.n, DC_LEDGER_FILLS_MAX);
+    struct dc_fill_log *l = reopen(NULL, &s);
+    assert_int_equal(s.n, DC_FILL_LOG_FILLS_MAX);
     assert_string_equal(s.v[0].fill_id, "f101"); /* the oldest are gone */
-    for (int i = 0; i < DC_LEDGER_LINES_MAX - DC_LEDGER_FILLS_MAX; i++) {
+    for (int i = 0; i < DC_FILL_LOG_LINES_MAX - DC_FILL_LOG_FILLS_MAX; i++) {
         e.seen++;
         add(l, &e);
     }
     assert_int_equal(stat(path, &st), 0);
     assert_true(st.st_size < 200 * 1024); /* has been written anew */
     l = reopen(l, &s);
-    assert_int_equal(s.n, DC_LEDGER_FILLS_MAX);
-    dc_ledger_free(l);
+    assert_int_equal(s.n, DC_FILL_LOG_FILLS_MAX);
+    dc_fill_log_free(l);
 }
 
 /* A full disk: the call fails, nothing of the line is left, and later ones are well. */
 static void no_room(void **state)
 {
-    const struct dc_ledger_entry first = {.fill_id = "a", .seen = 1};
-    const struct dc_ledger_entry more = {.fill_id = "a", .seen = 2, .claim = "a longer one"};
+    const struct dc_fill_log_entry first = {.fill_id = "a", .seen = 1};
+    const struct dc_fill_log_entry more = {.fill_id = "a", .seen = 2, .claim = "a longer one"};
     struct rlimit old, small;
     struct seen s;
     struct stat st;
     struct dc_err err = {0};
-    struct dc_ledger *l = reopen(NULL, &s);
+    struct dc_fill_log *l = reopen(NULL, &s);
 
     (void)state;
     add(l, &first);
@@ -209,32 +220,32 @@ static void no_room(void **state)
     small = (struct rlimit){(rlim_t)st.st_size + 10, old.rlim_max};
     (void)signal(SIGXFSZ, SIG_IGN);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &small), 0);
-    int rc = dc_ledger_add(l, &more, &err);
+    int rc = dc_fill_log_add(l, &more, &err);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &old), 0);
     assert_int_equal(rc, -1);
     assert_int_equal(err.kind, DC_EXHAUSTED);
     assert_non_null(strstr(err.msg, "fill a"));
-    add(l, &(struct dc_ledger_entry){.fill_id = "b", .seen = 1});
+    add(l, &(struct dc_fill_log_entry){.fill_id = "b", .seen = 1});
     l = reopen(l, &s);
     assert_int_equal(s.n, 2);
     assert_int_equal(s.v[0].seen, 1);
-    dc_ledger_free(l);
+    dc_fill_log_free(l);
 }
 
 static void not_a_ledger(void **state)
 {
-    struct dc_ledger *l = NULL;
+    struct dc_fill_log *l = NULL;
     struct dc_err err = {0};
     struct seen s = {0};
 
     (void)state;
     assert_int_equal(mkdir(path, 0700), 0);
-    assert_int_equal(dc_ledger_open(dir, note, &s, &l, &err), -1);
+    assert_int_equal(dc_fill_log_open(dir, note, &s, &l, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);
     assert_non_null(strstr(err.msg, "fills.log"));
     assert_int_equal(rmdir(path), 0);
     dc_err_clear(&err);
-    assert_int_equal(dc_ledger_open("/nowhere", note, &s, &l, &err), -1);
+    assert_int_equal(dc_fill_log_open("/nowhere", note, &s, &l, &err), -1);
     assert_int_equal(err.kind, DC_DEVICE);
     assert_null(l);
 }
@@ -244,14 +255,14 @@ static void not_a_ledger(void **state)
 
 static void *write_many(void *arg)
 {
-    struct dc_ledger_entry e = {.fill_id = "x"};
-    struct dc_ledger *l = arg;
+    struct dc_fill_log_entry e = {.fill_id = "x"};
+    struct dc_fill_log *l = arg;
 
     for (int i = 1; i <= EACH; i++) {
         struct dc_err err = {0};
 
         e.seen = i;
-        if (dc_ledger_add(l, &e, &err) != 0)
+        if (dc_fill_log_add(l, &e, &err) != 0)
             return arg;
     }
     return NULL;
@@ -261,7 +272,7 @@ static void many_at_once(void **state)
 {
     pthread_t threads[WRITERS];
     struct seen s;
-    struct dc_ledger *l = reopen(NULL, &s);
+    struct dc_fill_log *l = reopen(NULL, &s);
 
     (void)state;
     for (int i = 0; i < WRITERS; i++)
@@ -275,7 +286,7 @@ static void many_at_once(void **state)
     l = reopen(l, &s);
     assert_int_equal(s.n, 1);
     assert_int_equal(s.v[0].seen, EACH);
-    dc_ledger_free(l);
+    dc_fill_log_free(l);
 }
 
 static int setup(void **state)

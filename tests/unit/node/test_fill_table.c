@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "node/recover.h"
+#include "node/jobs/table.h"
 
 static struct dc_job *job_of(const char *ns, const char *fill, int64_t generation,
                              const char *volume)
@@ -326,9 +326,9 @@ static void released_is_not_shown(void **state)
 /* One that the controller has not released is told of, first while it is taken off its volume. */
 static void restarted_is_shown(void **state)
 {
-    const struct dc_job_view ended = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};
+    const struct dc_job_status ended = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};
     struct dc_err err = {0};
-    struct dc_job_view v;
+    struct dc_job_status v;
     struct dc_table *t;
 
     (void)state;
@@ -388,18 +388,23 @@ static void drivers_are_apart(void **state)
 
 static void fences_are_bounded(void **state)
 {
-    struct dc_fences f = {0};
+    struct dc_err err = {0};
+    struct dc_table *t;
+    struct dc_job *none;
     char name[16];
 
     (void)state;
-    dc_fence_get(&f, "kept")->seen = 7;
+    assert_int_equal(dc_table_new(&t, &err), 0);
+    dc_table_remember(t, "kept", 7, 0);
     for (int i = 0; i < DC_FENCES_MAX + 10; i++) {
         snprintf(name, sizeof name, "f%d", i);
-        assert_non_null(dc_fence_get(&f, name));
-        assert_int_equal(dc_fence_get(&f, "kept")->seen, 7); /* used, so not forgotten */
+        dc_table_remember(t, name, 1, 0);
+        assert_int_equal(dc_table_last_generation(t, name), 1);
+        assert_int_equal(dc_table_cancel(t, "kept", 1, &none, &err), 0);
+        assert_int_equal(dc_table_last_generation(t, "kept"), 7); /* used, so not forgotten */
     }
-    assert_int_equal(f.n, DC_FENCES_MAX);
-    dc_fences_free(&f);
+    assert_int_equal(t->fences.n, DC_FENCES_MAX);
+    dc_table_free(t);
 }
 
 static void views(void **state)
@@ -407,7 +412,7 @@ static void views(void **state)
     const struct dc_fill_progress p = {.state = DC_FILL_FLUSHING, .durable = 5};
     const struct dc_err ok = {0};
     struct dc_err err = {0};
-    struct dc_job_view v;
+    struct dc_job_status v;
     struct dc_table *t;
 
     (void)state;
@@ -433,7 +438,7 @@ static void views(void **state)
 /* What a restart has ended says no more than an unknown fill: it makes room for those that are done. */
 static void restarted_go_first(void **state)
 {
-    const struct dc_job_view done = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};
+    const struct dc_job_status done = {.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED};
     struct dc_err err = {0};
     struct dc_job *found;
     struct dc_table *t;

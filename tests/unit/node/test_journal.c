@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "node/journal.h"
+#include "node/state/journal.h"
 
 struct found {
     unsigned n;
@@ -120,10 +120,10 @@ static void copied(void **state)
     struct dc_err err = {0};
     struct found f = {0};
 
-    r.origin = (struct dc_journal_origin){.driver = "other.example",
-                                          .volume_id = "vol/0",
-                                          .paths = {"/k/decant-o", "/k/decant-o/f"},
-                                          .reach = {DC_CSI_STAGED, DC_CSI_STAGING_NO}};
+    r.source_volume = (struct dc_journal_source){.driver = "other.example",
+                                                 .volume_id = "vol/0",
+                                                 .paths = {"/k/decant-o", "/k/decant-o/f"},
+                                                 .reach = {DC_CSI_STAGED, DC_CSI_STAGING_NO}};
     assert_int_equal(dc_journal_save(*state, &r, &err), 0);
     assert_int_equal(dc_journal_load(*state, take, &f, &err), 0);
     assert_int_equal(f.n, 1);

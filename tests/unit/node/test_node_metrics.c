@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "lib/fault.h"
-#include "node/fill_table.h"
+#include "node/jobs/table.h"
 #include "node/metrics.h"
 
 struct counted {

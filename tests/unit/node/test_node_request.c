@@ -212,8 +212,8 @@ static void copies(void **state)
     assert_int_equal(dc_request_new(&c.msg, false, &r, &err), 0);
     assert_string_equal(r->volume.volume_id, "to");
     assert_false(r->volume.read_only);
-    assert_string_equal(r->origin.volume_id, "from");
-    assert_true(r->origin.read_only);
+    assert_string_equal(r->source_volume.volume_id, "from");
+    assert_true(r->source_volume.read_only);
     assert_int_equal(r->source.kind, DC_SOURCE_VOLUME);
     dc_request_free(r);
 

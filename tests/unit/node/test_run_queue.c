@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "node/run_queue.h"
+#include "node/jobs/run_queue.h"
 
 /* A StartFill of generation 1 whose volume has the fill's name. */
 static void admit(struct dc_table *t, const char *fill, enum dc_admit answer)
@@ -60,7 +60,7 @@ static void expect_turn(struct dc_table *t, enum dc_turn turn, const char *fill)
     assert_int_equal(dc_table_turn(t, &next), turn);
     if (turn != DC_TURN_NONE) {
         assert_string_equal(next->record.fill_id, fill);
-        assert_false(next->view.waiting);
+        assert_false(next->status.waiting);
     }
     dc_job_unref(t, next);
 }
@@ -71,7 +71,7 @@ static void in_their_order(void **state)
     static const char *const queued[] = {"b", "a", "c", "d", "e"};
     const struct dc_err ok = {0};
     struct dc_err err = {0};
-    struct dc_job_view v;
+    struct dc_job_status v;
     struct dc_job *next;
     struct dc_table *t;
 

@@ -8,11 +8,11 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "node/shared_downloads.h"
+#include "node/fill/fill.h"
 
 struct scene {
-    struct dc_shares shares;
-    struct dc_writers *writers;
+    struct dc_shared_downloads shares;
+    struct dc_loop_threads *writers;
 };
 
 static int open_scene(void **state)
@@ -20,8 +20,8 @@ static int open_scene(void **state)
     static struct scene s;
     struct dc_err err = {0};
 
-    dc_shares_init(&s.shares);
-    assert_int_equal(dc_writers_new(2, &s.writers, &err), 0);
+    dc_shared_downloads_init(&s.shares);
+    assert_int_equal(dc_loop_threads_new(2, &s.writers, &err), 0);
     *state = &s;
     return 0;
 }
@@ -30,19 +30,19 @@ static int close_scene(void **state)
 {
     struct scene *s = *state;
 
-    dc_shares_done(&s->shares);
-    dc_writers_free(s->writers);
+    dc_shared_downloads_done(&s->shares);
+    dc_loop_threads_free(s->writers);
     return 0;
 }
 
-static struct dc_share *enter(struct scene *s, const struct dc_fill_spec *spec)
+static struct dc_shared_download *enter(struct scene *s, const struct dc_fill_spec *spec)
 {
-    struct dc_share *share = NULL;
+    struct dc_shared_download *share = NULL;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_share_enter(&s->shares, spec, s->writers, &share, &err), 0);
-    assert_non_null(dc_share_group(share));
-    assert_non_null(dc_share_loop(share));
+    assert_int_equal(dc_shared_download_enter(&s->shares, spec, s->writers, &share, &err), 0);
+    assert_non_null(dc_shared_download_group(share));
+    assert_non_null(dc_shared_download_loop(share));
     return share;
 }
 
@@ -68,7 +68,7 @@ static void same_and_others(void **state)
         {.source = {.url = "http://a/x"}, .validator = "sha256:00"},
         {.source = {.url = "http://a/x"}, .format = "raw"},
     };
-    struct dc_share *first[DC_LEN(specs)], *again[DC_LEN(specs)];
+    struct dc_shared_download *first[DC_LEN(specs)], *again[DC_LEN(specs)];
     struct scene *s = *state;
 
     for (size_t i = 0; i < DC_LEN(specs); i++) {
@@ -83,14 +83,14 @@ static void same_and_others(void **state)
             assert_ptr_not_equal(first[i], first[j]);
     }
     for (size_t i = 0; i < DC_LEN(specs); i++) {
-        dc_share_leave(first[i]);
-        struct dc_share *third = enter(s, &specs[i]); /* one is still there */
+        dc_shared_download_leave(first[i]);
+        struct dc_shared_download *third = enter(s, &specs[i]); /* one is still there */
         assert_ptr_equal(third, again[i]);
-        dc_share_leave(third);
-        dc_share_leave(again[i]);
+        dc_shared_download_leave(third);
+        dc_shared_download_leave(again[i]);
     }
     assert_null(s->shares.first);
-    dc_share_leave(NULL);
+    dc_shared_download_leave(NULL);
 }
 
 int main(void)

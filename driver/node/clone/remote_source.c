@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/clone/remote_source.c - reads the source of a clone from another node's agent, and passes it to the engine. */
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "decant/cleanup.h"
+#include "decant/log.h"
+#include "node/agent.h"
+#include "node/clone/clone.h"
+#include "source/push_source.h"
+
+/* The name in the certificates of agents; a worker has one of its own. */
+#define AGENT "decant-node"
+
+/* Of what has come and the disk has not taken yet. */
+#define BUFFER_BYTES (2u << 20)
+/* How long one answer is waited for; that bounds how long a cancelled fill takes to end. */
+#define CALL_MS 10000u
+/* How long an agent may be away before this try is given up, and how often it is asked. */
+#define AWAY_NS  (10 * DC_NS_PER_S)
+#define AGAIN_NS (200 * DC_NS_PER_MS)
+#define IDLE_NS  (10 * DC_NS_PER_MS)
+#define READY_MS 200u
+
+struct dc_remote_source {
+    struct dc_agent *agent;
+    struct dc_job *job;
+    struct dc_rpc_client *client;
+    struct dc_rpc_identity *identity;
+    uint64_t total;
+    char validator[256];
+    struct dc_inlet *inlet;
+    pthread_t thread;
+    _Atomic bool over; /* the engine has ended */
+};
+
+typedef Decant__V1alpha1__ReadVolumeResponse response;
+
+static void sleep_ns(uint64_t ns)
+{
+    const struct timespec ts = {.tv_nsec = (long)ns}; /* less than a second */
+
+    (void)nanosleep(&ts, NULL);
+}
+
+/* --- One answer --- */
+
+static int request_range(struct dc_remote_source *r, uint64_t offset, response **ret,
+                         struct dc_err *err)
+{
+    Decant__V1alpha1__ReadVolumeRequest req = DECANT__V1ALPHA1__READ_VOLUME_REQUEST__INIT;
+    ProtobufCMessage *reply = NULL;
+
+    req.fill_id = r->job->record.fill_id;
+    req.generation = r->job->record.generation;
+    req.offset = offset;
+    if (dc_rpc_call(r->client, &decant__v1alpha1__volumes__descriptor, "ReadVolume", &req.base,
+                    CALL_MS, &reply, NULL, err) != 0)
+        return -1;
+    *ret = (response *)reply;
+    return 0;
+}
+
+/* The agent may be about to come back; anything else that it says is its answer. */
+static bool is_away(const struct dc_err *err)
+{
+    return err->kind == DC_UNAVAILABLE || err->kind == DC_TIMEOUT || err->kind == DC_BUSY;
+}
+
+static bool given_up(struct dc_remote_source *r)
+{
+    struct dc_inlet_state s = {0};
+
+    if (r->inlet)
+        dc_inlet_get_state(r->inlet, &s);
+    return s.closed || atomic_load(&r->over) || dc_job_cancelled(r->agent->table, r->job);
+}
+
+/* Until it is attached there, and through a short absence of that agent. NULL: failed. */
+static response *ask_until(struct dc_remote_source *r, uint64_t offset, struct dc_err *err)
+{
+    uint64_t heard = dc_clock_ns();
+
+    while (!given_up(r)) {
+        response *got = NULL;
+
+        if (request_range(r, offset, &got, err) == 0 && got->ready)
+            return got;
+        if (got) {
+            protobuf_c_message_free_unpacked(&got->base, NULL);
+            heard = dc_clock_ns();
+            continue; /* that agent has waited with its answer */
+        }
+        if (!is_away(err) || dc_clock_ns() - heard > AWAY_NS) {
+            (void)dc_wrap(err, "read the volume from the agent on its node");
+            return NULL;
+        }
+        dc_err_clear(err);
+        sleep_ns(AGAIN_NS);
+    }
+    (void)dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
+    return NULL;
+}
+
+/* --- The thread --- */
+
+static int check_same(const struct dc_remote_source *r, const response *got, struct dc_err *err)
+{
+    if (got->total == r->total && strcmp(got->validator, r->validator) == 0)
+        return 0;
+    return dc_fail(err, DC_CHANGED, 0,
+                   "the volume that is copied is not the one that it was at the start");
+}
+
+/* Data behind the zeros, for as long as it is still wanted there. */
+static int put_data(struct dc_remote_source *r, uint64_t offset,
+                    const ProtobufCBinaryData *data, struct dc_err *err)
+{
+    struct dc_inlet_state s;
+    size_t done = 0;
+
+    dc_inlet_get_state(r->inlet, &s);
+    while (done < data->len && !s.closed && s.wanted == offset + done) {
+        if (dc_inlet_put(r->inlet, offset + done, data->data + done, data->len - done, READY_MS,
+                         &s, err) != 0)
+            return -1;
+        if (s.wanted >= offset + done && s.wanted <= offset + data->len)
+            done = (size_t)(s.wanted - offset);
+    }
+    return 0;
+}
+
+/* A fill that seeks meanwhile wants another byte than this: that is no failure. */
+static int put_range(struct dc_remote_source *r, uint64_t offset, const response *got,
+                     struct dc_err *err)
+{
+    uint64_t end = offset + got->zeros + got->data.len;
+    struct dc_inlet_state s;
+
+    if (got->zeros > INT64_MAX - offset)
+        return dc_fail(err, DC_INTERNAL, 0, "more zeros than a volume can have");
+    if (dc_inlet_zeros(r->inlet, offset, got->zeros, err) != 0 ||
+        put_data(r, offset + got->zeros, &got->data, err) != 0)
+        return -1;
+    dc_inlet_get_state(r->inlet, &s);
+    return got->last && s.wanted == end ? dc_inlet_end(r->inlet, err) : 0;
+}
+
+static int copy_range(struct dc_remote_source *r, uint64_t offset, struct dc_err *err)
+{
+    response *got = ask_until(r, offset, err);
+
+    if (!got)
+        return -1;
+    int rc = check_same(r, got, err) == 0 ? put_range(r, offset, got, err) : -1;
+    protobuf_c_message_free_unpacked(&got->base, NULL);
+    if (rc == 0 || err->kind != DC_PRECONDITION)
+        return rc;
+    dc_err_clear(err); /* the fill has sought */
+    return 0;
+}
+
+static void *run_reader(void *arg)
+{
+    struct dc_remote_source *r = arg;
+    struct dc_err err = {0};
+    struct dc_inlet_state s;
+
+    do {
+        dc_inlet_wait_ready(r->inlet, READY_MS);
+        dc_inlet_get_state(r->inlet, &s);
+        if (s.closed || atomic_load(&r->over))
+            break;
+        if (s.ended)
+            sleep_ns(IDLE_NS);
+    } while (!s.ready || s.ended || copy_range(r, s.wanted, &err) == 0);
+    if (err.kind != DC_OK)
+        dc_inlet_fail(r->inlet, &err);
+    return NULL;
+}
+
+/* --- Open and close --- */
+
+static int connect_to(struct dc_remote_source *r, const Decant__V1alpha1__RemoteSource *from,
+                      struct dc_err *err)
+{
+    struct dc_rpc_tls tls = {.peer_name = from->name[0] ? from->name : AGENT};
+
+    if (from->certificate[0]) {
+        if (dc_rpc_identity_new(&r->identity, err) != 0 ||
+            dc_rpc_identity_set(r->identity, from->ca, from->certificate, from->private_key,
+                                err) != 0)
+            return dc_wrap(err, "the certificate for reading the volume");
+        tls.identity = r->identity;
+    }
+    return dc_rpc_client_new(from->endpoint, tls.identity ? &tls : NULL, &r->client, err);
+}
+
+static int read_volume_info(struct dc_remote_source *r, struct dc_err *err)
+{
+    response *got = ask_until(r, 0, err);
+
+    if (!got)
+        return -1;
+    r->total = got->total;
+    (void)snprintf(r->validator, sizeof r->validator, "%s", got->validator);
+    protobuf_c_message_free_unpacked(&got->base, NULL);
+    return 0;
+}
+
+static void close_at(struct dc_remote_source **r)
+{
+    dc_remote_source_close(*r);
+}
+
+int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
+                          const Decant__V1alpha1__RemoteSource *from,
+                          struct dc_remote_source **ret, struct dc_err *err)
+{
+    DC_AUTO(close_at) struct dc_remote_source *r = calloc(1, sizeof *r);
+
+    if (!r)
+        return dc_fail(err, DC_NO_MEMORY, 0, "the volume on another node");
+    r->agent = agent;
+    r->job = job;
+    if (connect_to(r, from, err) != 0 || read_volume_info(r, err) != 0)
+        return -1;
+    dc_log(DC_LOG_INFO, "node", "copying from another node", {"fill", job->record.fill_id},
+           {"claim", job->record.claim}, {"from", from->endpoint});
+    *ret = dc_steal(r);
+    return 0;
+}
+
+void dc_remote_source_close(struct dc_remote_source *r)
+{
+    if (!r)
+        return;
+    dc_rpc_client_free(r->client);
+    dc_rpc_identity_free(r->identity);
+    free(r);
+}
+
+int dc_remote_source_begin(struct dc_remote_source *r, struct dc_inlet **ret,
+                           struct dc_err *err)
+{
+    const struct dc_inlet_start start = {
+        .buffer_bytes = BUFFER_BYTES, .total = r->total, .validator = r->validator};
+
+    if (dc_inlet_new(&start, &r->inlet, err) != 0)
+        return -1;
+    atomic_store(&r->over, false);
+    int rc = pthread_create(&r->thread, NULL, run_reader, r);
+    if (rc != 0) {
+        dc_inlet_free(dc_steal(r->inlet));
+        return dc_fail(err, DC_NO_MEMORY, rc, "thread that reads a volume");
+    }
+    *ret = r->inlet;
+    return 0;
+}
+
+void dc_remote_source_end(struct dc_remote_source *r)
+{
+    atomic_store(&r->over, true);
+    pthread_join(r->thread, NULL);
+    dc_inlet_free(dc_steal(r->inlet));
+}

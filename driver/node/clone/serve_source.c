@@ -1,0 +1,354 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/clone/serve_source.c - ReadVolume: serves the source of a clone to the agent that fills it on another node. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "archive/pack.h"
+#include "base/clock.h"
+#include "base/err.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decant/stage.h"
+#include "node/agent.h"
+#include "node/clone/clone.h"
+#include "source/source.h"
+
+/* How long one call waits until the volume is attached. */
+#define WAIT_MS 1000u
+/* How long one call looks for data: less than its caller waits. */
+#define LOOK_NS (DC_NS_PER_S / 2)
+/* Zeros are told apart in pieces of this size. */
+#define PIECE   ((size_t)64 * 1024)
+#define IDLE_MS 60000u
+
+struct dc_clone_source {
+    struct dc_job *job;
+    const struct dc_source_volume *source_volume;
+    const char *dir;       /* of a tree; NULL: a device or disk */
+    struct dc_source *src; /* of these                          */
+    struct dc_pack *pack;  /* of a tree, while it is read       */
+    uint64_t packed;       /* so much of it has been read       */
+    bool ended;            /* ... and that is all               */
+    struct dc_err failure; /* nothing can be read any more      */
+    bool busy;             /* under the lock: a call is at it   */
+    struct dc_clone_source *next;
+};
+
+void dc_clone_sources_init(struct dc_clone_sources *all)
+{
+    dc_monitor_init(&all->monitor);
+    all->first = NULL;
+}
+
+void dc_clone_sources_done(struct dc_clone_sources *all)
+{
+    dc_monitor_done(&all->monitor);
+}
+
+/* --- The job --- */
+
+static void no_wake(void *arg)
+{
+    (void)arg; /* a file never answers WAIT */
+}
+
+static int open_disk(struct dc_clone_source *l, const struct dc_request *req,
+                     struct dc_err *err)
+{
+    const char *target = l->job->record.source_volume.paths.target;
+    struct dc_source_spec spec = {.kind = DC_SOURCE_VOLUME, .url = target};
+    dc_autofree char *disk = NULL;
+    struct dc_source_ways ways;
+
+    if (!req->source_volume.block && dc_source_volume_find_disk(target, &disk, err) != 0)
+        return -1;
+    if (disk)
+        spec.url = disk;
+    dc_source_ways_default(&ways);
+    return dc_source_open(NULL, &spec, &ways, (struct dc_waker){no_wake, NULL}, &l->src, err);
+}
+
+static void add_source(struct dc_clone_sources *all, struct dc_clone_source *l)
+{
+    dc_monitor_lock(&all->monitor);
+    l->next = all->first;
+    all->first = l;
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* No call finds it any more, or is at it. */
+static void remove_source(struct dc_clone_sources *all, struct dc_clone_source *l)
+{
+    struct dc_clone_source **at = &all->first;
+
+    dc_monitor_lock(&all->monitor);
+    while (*at != l)
+        at = &(*at)->next;
+    *at = l->next;
+    while (l->busy)
+        dc_monitor_wait(&all->monitor);
+    dc_monitor_unlock(&all->monitor);
+}
+
+int dc_clone_source_serve(struct dc_agent *agent, struct dc_job *job,
+                          const struct dc_request *req,
+                          const struct dc_source_volume *source_volume, struct dc_err *err)
+{
+    bool tree = !req->source_volume.block &&
+                req->msg->lend->mode == DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
+    struct dc_clone_source l = {.job = job, .source_volume = source_volume};
+    struct dc_err ignored = {0};
+
+    if (tree)
+        l.dir = job->record.source_volume.paths.target;
+    else if (open_disk(&l, req, err) != 0)
+        return -1;
+    add_source(&agent->clone_sources, &l);
+    dc_job_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    while (!dc_job_sleep(agent->table, job, IDLE_MS))
+        continue;
+    remove_source(&agent->clone_sources, &l);
+    (void)dc_pack_end(l.pack, &ignored); /* nobody wants the rest */
+    if (l.src)
+        dc_stage_close(&l.src->st);
+    return dc_fail(err, DC_CANCELLED, 0, "the volume is not served any more");
+}
+
+/* --- A call: of a device or disk --- */
+
+/* Data is put behind what there is; what comes behind it is for the next call. */
+static enum dc_pull read_piece(struct dc_clone_source *l,
+                               Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
+{
+    size_t room = DC_READ_VOLUME_MAX - r->data.len;
+    struct dc_span span = {.buf = r->data.data + r->data.len, .cap = DC_MIN(room, PIECE)};
+    enum dc_pull got = dc_stage_pull(&l->src->st, &span, err);
+
+    if (got != DC_PULL_SPAN)
+        return got;
+    if (span.kind == DC_SPAN_DATA && !dc_all_zero(span.buf, span.len))
+        r->data.len += span.len;
+    else if (r->data.len == 0)
+        r->zeros += span.len;
+    else
+        return DC_PULL_WAIT;
+    return r->data.len < DC_READ_VOLUME_MAX ? DC_PULL_SPAN : DC_PULL_WAIT;
+}
+
+static int read_disk(struct dc_clone_source *l, uint64_t offset,
+                     Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
+{
+    uint64_t until = dc_clock_ns() + LOOK_NS;
+    enum dc_pull got;
+
+    r->total = l->src->info.served_bytes;
+    r->validator = strdup(l->src->info.validator);
+    if (!r->validator)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    if (dc_stage_seek(&l->src->st, offset, UINT64_MAX, err) != 0)
+        return -1;
+    do
+        got = read_piece(l, r, err);
+    while (got == DC_PULL_SPAN && (r->data.len > 0 || dc_clock_ns() < until));
+    r->last = got == DC_PULL_END;
+    if (got != DC_PULL_FAIL)
+        return 0;
+    l->failure = *err;
+    return -1;
+}
+
+/* --- ... and of a tree --- */
+
+static int pack_end(struct dc_clone_source *l, struct dc_err *err)
+{
+    struct dc_pack *pack = dc_steal(l->pack);
+
+    l->ended = true;
+    return dc_pack_end(pack, err) == 0 ? 0 : dc_wrap(err, "read the volume that is copied");
+}
+
+/* An archive is read in order; its beginning may be read again. */
+static int pack_seek(struct dc_clone_source *l, uint64_t offset, struct dc_err *err)
+{
+    struct dc_err ignored = {0};
+
+    if (offset == l->packed && (l->pack || l->ended))
+        return 0;
+    if (offset != 0)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "byte %" PRIu64
+                       " of the archive is not at hand, which is read in order: "
+                       "start over",
+                       offset);
+    (void)dc_pack_end(dc_steal(l->pack), &ignored);
+    l->packed = 0;
+    l->ended = false;
+    return dc_pack_start(l->dir, &l->pack, err);
+}
+
+static int read_tree(struct dc_clone_source *l, uint64_t offset,
+                     Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
+{
+    ssize_t n = 1;
+
+    if (pack_seek(l, offset, err) != 0)
+        return -1;
+    while (!l->ended && n > 0 && r->data.len < DC_READ_VOLUME_MAX) {
+        n = read(dc_pack_fd(l->pack), r->data.data + r->data.len,
+                 DC_READ_VOLUME_MAX - r->data.len);
+        if (n < 0 && errno != EINTR)
+            return dc_fail(err, DC_REMOTE, errno, "read the archive of the volume");
+        r->data.len += n > 0 ? (size_t)n : 0;
+        l->packed += n > 0 ? (size_t)n : 0;
+        n = n < 0 ? 1 : n;
+    }
+    if (n == 0 && pack_end(l, err) != 0)
+        return -1;
+    r->last = l->ended;
+    return 0;
+}
+
+/* --- ... and of either --- */
+
+static int read_source(struct dc_clone_source *l, uint64_t offset,
+                       Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
+{
+    if (l->failure.kind != DC_OK) {
+        *err = l->failure;
+        return -1;
+    }
+    r->data.data = malloc(DC_READ_VOLUME_MAX);
+    if (!r->data.data)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    r->ready = true;
+    if ((l->dir ? read_tree(l, offset, r, err) : read_disk(l, offset, r, err)) != 0)
+        return -1;
+    return r->last ? dc_source_volume_check(l->source_volume, err) : 0;
+}
+
+/* *ret NULL: it is not served yet. */
+static int take_source(struct dc_clone_sources *all, const struct dc_job *job,
+                       struct dc_clone_source **ret, struct dc_err *err)
+{
+    struct dc_clone_source *l;
+    int rc = 0;
+
+    dc_monitor_lock(&all->monitor);
+    for (l = all->first; l && l->job != job;)
+        l = l->next;
+    if (l && l->busy)
+        rc = dc_fail(err, DC_BUSY, 0, "another call reads this volume; one at a time");
+    else if (l)
+        l->busy = true;
+    *ret = rc == 0 ? l : NULL;
+    dc_monitor_unlock(&all->monitor);
+    return rc;
+}
+
+static void give_back_source(struct dc_clone_sources *all, struct dc_clone_source *l)
+{
+    dc_monitor_lock(&all->monitor);
+    l->busy = false;
+    dc_monitor_wake_all(&all->monitor);
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* Not for good: the controller serves it again with the next try. */
+static int fail_not_served(const char *fill_id, struct dc_err *err)
+{
+    return dc_fail(
+        err, DC_RESTARTED, 0,
+        "the agent on the source's node serves nothing to fill %s, or not any more: it "
+        "was restarted, or the next try is under way, which goes on with it",
+        fill_id);
+}
+
+/* Whether the job is what is asked for and may yet serve; waits until it does. */
+static int await_source(struct dc_agent *agent, const struct dc_job *job,
+                        const Decant__V1alpha1__ReadVolumeRequest *req, struct dc_err *err)
+{
+    struct dc_job_status v;
+
+    if (job->record.generation != req->generation)
+        return dc_fail(err, DC_FENCED, 0,
+                       "fill %s: generation %lld is asked for, and %lld is here", req->fill_id,
+                       (long long)req->generation, (long long)job->record.generation);
+    if (strcmp(job->record.driver, DC_NO_TARGET_DRIVER) != 0)
+        return fail_not_served(req->fill_id, err);
+    dc_job_get_status(agent->table, job, &v);
+    if (v.phase == DECANT__V1ALPHA1__FILL_PHASE__ATTACHING) {
+        dc_job_wait(agent->table, job, v.version, WAIT_MS);
+        dc_job_get_status(agent->table, job, &v);
+    }
+    if (job->recovering)
+        return fail_not_served(req->fill_id, err);
+    if (v.err.kind != DC_OK && v.err.kind != DC_CANCELLED) {
+        *err = v.err;
+        if (dc_err_is_temporary(err) && !dc_err_retryable(err->kind))
+            err->kind = DC_DEVICE; /* the driver's word, not the reader's source */
+        return -1;
+    }
+    return v.phase > DECANT__V1ALPHA1__FILL_PHASE__WRITING ? fail_not_served(req->fill_id, err)
+                                                           : 0;
+}
+
+static int read_of(struct dc_agent *agent, const struct dc_job *job,
+                   const Decant__V1alpha1__ReadVolumeRequest *req,
+                   Decant__V1alpha1__ReadVolumeResponse *reply, struct dc_err *err)
+{
+    struct dc_clone_source *l = NULL;
+
+    if (await_source(agent, job, req, err) != 0 ||
+        take_source(&agent->clone_sources, job, &l, err) != 0)
+        return -1;
+    if (!l)
+        return 0;
+    int rc = read_source(l, req->offset, reply, err);
+    give_back_source(&agent->clone_sources, l);
+    return rc;
+}
+
+/* Before anything is told of it: is this certificate for this fill and generation? */
+static int check_reader(struct dc_rpc_call *call,
+                        const Decant__V1alpha1__ReadVolumeRequest *req, struct dc_err *err)
+{
+    char name[sizeof DC_READER_PREFIX + DC_FILL_ID_MAX + 24];
+
+    if (!dc_fill_id_valid(req->fill_id) || req->generation < 1)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "ReadVolume: expected the id and the generation of a fill");
+    (void)snprintf(name, sizeof name, DC_READER_PREFIX "%s-%lld", req->fill_id,
+                   (long long)req->generation);
+    return dc_rpc_check_caller(call, name, err);
+}
+
+static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                   ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__ReadVolumeRequest *req =
+        (const Decant__V1alpha1__ReadVolumeRequest *)msg;
+    struct dc_agent *agent = service;
+
+    if (check_reader(call, req, err) != 0)
+        return -1;
+    struct dc_job *job = dc_table_find(agent->table, req->fill_id);
+    if (!job)
+        return fail_not_served(req->fill_id, err);
+    int rc = read_of(agent, job, req, (Decant__V1alpha1__ReadVolumeResponse *)reply, err);
+    dc_job_unref(agent->table, job);
+    return rc;
+}
+
+const struct dc_rpc_method *dc_clone_source_methods(void)
+{
+    static const struct dc_rpc_method methods[] = {
+        {.name = "ReadVolume", .unary = on_read},
+        {0},
+    };
+
+    return methods;
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/export/push.c - stores a volume of this node in a bucket or a container registry.
+ *
+ * What another agent, or this one before it was restarted, has sent to a bucket is not sent again.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decant/log.h"
+#include "node/agent.h"
+#include "node/export/export.h"
+#include "node/volume.h"
+#include "push/push.h"
+
+/* How often it looks whether the export has ended, while nothing comes from the server. */
+#define LOOK_MS 500u
+/* Pushes of one agent at once, and what each may have: an agent has little memory. */
+#define PUSHES_MAX 2u
+#define MEMORY     (32 * DC_MIB)
+#define MAX_TRIES  10u
+
+struct push_run {
+    struct dc_agent *agent;
+    struct dc_job *job;
+    const struct dc_source_volume *source_volume;
+    struct dc_loop *loop;
+    struct dc_loop_timer look;
+    struct dc_export_progress progress;
+    bool verifies;
+    struct dc_volume_content content; /* not known: the push finds it out */
+    char *image;                      /* path of a disk.img that is stored alone; owned */
+};
+
+static void look_again(struct dc_loop_timer *t)
+{
+    struct push_run *p = dc_container_of(t, struct push_run, look);
+
+    dc_loop_timer_arm(p->loop, t, LOOK_MS); /* the loop has turned, which is all */
+}
+
+static bool is_stopped(void *arg)
+{
+    const struct push_run *p = arg;
+
+    return dc_job_cancelled(p->agent->table, p->job);
+}
+
+static int check_source_volume(void *arg, struct dc_err *err)
+{
+    const struct push_run *p = arg;
+
+    return dc_source_volume_check(p->source_volume, err);
+}
+
+static void on_progress(void *arg, const struct dc_push_progress *now)
+{
+    struct push_run *p = arg;
+    struct dc_export_progress *to = &p->progress;
+
+    if ((now->checked > 0) != p->verifies) {
+        p->verifies = now->checked > 0;
+        dc_job_phase(p->agent->table, p->job,
+                     p->verifies ? DECANT__V1ALPHA1__FILL_PHASE__FLUSHING
+                                 : DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    }
+    if (to->size == now->disk_size && to->stored == now->sent && to->read == now->disk &&
+        strcmp(to->waits, now->waits) == 0)
+        return;
+    to->size = now->disk_size;
+    to->read = now->disk;
+    to->stored = now->sent;
+    to->resumed = now->resumed;
+    to->retries = now->retries;
+    (void)snprintf(to->waits, sizeof to->waits, "%s", now->waits);
+    dc_job_export_progress(p->agent->table, p->job, to);
+}
+
+/* --- One at a time, or two --- */
+
+static int take_turn(struct push_run *p, struct dc_err *err)
+{
+    struct dc_table *t = p->agent->table;
+
+    dc_monitor_lock(&t->monitor);
+    while (t->n_pushing == PUSHES_MAX && !p->job->cancel)
+        dc_monitor_wait(&t->monitor);
+    bool cancelled = p->job->cancel;
+    t->n_pushing += !cancelled;
+    dc_monitor_unlock(&t->monitor);
+    return cancelled ? dc_fail(err, DC_CANCELLED, 0, "the export has ended") : 0;
+}
+
+static void end_turn(struct dc_table *t)
+{
+    dc_monitor_lock(&t->monitor);
+    t->n_pushing--;
+    dc_monitor_wake_all(&t->monitor);
+    dc_monitor_unlock(&t->monitor);
+}
+
+/* A qcow2 file or a container image holds a disk and no files: those beside disk.img are named as left out. */
+static int choose_disk(struct push_run *p, struct dc_push_spec *spec, struct dc_err *err)
+{
+    dc_autoclose int dir = open(spec->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct dc_export_image found;
+
+    if (dir < 0) {
+        p->content.known = true;
+        return errno == ENOTDIR ? 0 : dc_fail(err, DC_DEVICE, errno, "open the volume");
+    }
+    if (dc_export_image_find(dir, &found, err) != 0)
+        return -1;
+    if (!found.content.known)
+        return 0; /* the push refuses it */
+    p->content = found.content;
+    spec->path = p->image = dc_asprintf("%s/" DC_IMAGE_NAME, spec->path);
+    return p->image ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "path of " DC_IMAGE_NAME);
+}
+
+static int run_push(struct push_run *p, const struct dc_request *req, struct dc_err *err)
+{
+    const Decant__V1alpha1__StartExportRequest *export = req->export;
+    const bool chain =
+        export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN;
+    const char *asked = chain ? export->chain->format : export->push->format;
+    const char *since = chain ? export->chain->changes_since : "";
+    bool image = req->destination.kind == DC_SOURCE_REGISTRY, tree;
+    const char *format = asked[0] ? asked : image ? "qcow2" : "zstd";
+    struct dc_push_spec spec = {.loop = p->loop,
+                                .path = p->job->record.source_volume.paths.target,
+                                .format = dc_export_format_of(format, &tree),
+                                .content = DC_PUSH_ANY,
+                                .changes_since = since[0] ? since : NULL,
+                                .memory_bytes = MEMORY,
+                                .to = req->destination,
+                                .read_back = chain || export->push->read_back,
+                                .max_tries = MAX_TRIES,
+                                .stopped = is_stopped,
+                                .check = check_source_volume,
+                                .progress = on_progress,
+                                .arg = p};
+    struct dc_push_result result;
+
+    if (spec.format == DC_EXPORT_FORMATS)
+        return dc_fail(err, DC_BAD_INPUT, 0, "format %.20s: expected raw, qcow2, gzip or zstd",
+                       format);
+    if (image && spec.format != DC_EXPORT_RAW && spec.format != DC_EXPORT_QCOW2)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "format %s: a container image has a raw or qcow2 disk", format);
+    spec.disk_name = spec.format == DC_EXPORT_RAW ? "disk.img" : "disk.qcow2";
+    if ((image || spec.format == DC_EXPORT_QCOW2) && choose_disk(p, &spec, err) != 0)
+        return -1;
+    dc_address_policy_apply(&p->agent->policy, &spec.to);
+    if ((image ? dc_push_to_registry : dc_push_to_bucket)(&spec, &result, err) != 0)
+        return -1;
+    if (result.new_chain.kind != DC_OK)
+        dc_log(DC_LOG_WARN, "node", "all blocks were stored, as the chain cannot be continued",
+               {"fill", p->job->record.fill_id}, {"since", since},
+               {"error", result.new_chain.msg});
+    p->progress.tree = result.tree;
+    memcpy(p->progress.digest, result.digest, sizeof result.digest);
+    dc_job_export_progress(p->agent->table, p->job, &p->progress);
+    return dc_job_set_content(p->agent->table, p->job,
+                              p->content.known ? &p->content : &result.content, err);
+}
+
+int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
+                   const struct dc_source_volume *volume, struct dc_err *err)
+{
+    struct push_run p = {
+        .agent = agent, .job = job, .source_volume = volume, .look.fire = look_again};
+
+    dc_job_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    if (take_turn(&p, err) != 0)
+        return -1;
+    if (dc_loop_new(&p.loop, err) == 0) {
+        dc_loop_timer_arm(p.loop, &p.look, LOOK_MS);
+        (void)run_push(&p, req, err);
+        dc_loop_timer_disarm(p.loop, &p.look);
+        dc_loop_free(p.loop);
+    }
+    free(p.image);
+    end_turn(agent->table);
+    return err->kind == DC_OK ? 0 : -1;
+}

@@ -1,0 +1,414 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/export/serve.c - volumes that people download through decant-gateway: the job, and ReadExport.
+ *
+ * Any number of calls read one at once. The job's thread meanwhile reads the disk once itself: for its digest, and
+ * to know where its data are.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "export/digest_file.h"
+#include "export/exported_file.h"
+#include "export/tree_file.h"
+#include "node/agent.h"
+#include "node/export/export.h"
+
+/* How often it looks whether somebody writes the disk, or wants another digest. */
+#define LOOK_MS 1000u
+
+struct dc_served_export {
+    struct dc_agent *agent;
+    struct dc_job *job;
+    const struct dc_source_volume *volume;
+    const Decant__V1alpha1__ServeExport *serve;
+    struct dc_exported_disk exported;
+    char etag[DC_SHA256_HEX]; /* but for the format */
+
+    /* Under the monitor of all. */
+    char digest[DC_EXPORT_FORMATS][DC_DIGEST_TEXT]; /* "": not known yet         */
+    bool wanted[DC_EXPORT_FORMATS];                 /* somebody reads it, or may */
+    unsigned readers;                               /* calls that are at it      */
+    struct dc_served_export *next;
+};
+
+void dc_served_exports_init(struct dc_served_exports *all)
+{
+    dc_monitor_init(&all->monitor);
+    all->first = NULL;
+}
+
+void dc_served_exports_done(struct dc_served_exports *all)
+{
+    dc_monitor_done(&all->monitor);
+}
+
+/* --- Those that can be read --- */
+
+static void add_export(struct dc_served_exports *all, struct dc_served_export *e)
+{
+    dc_monitor_lock(&all->monitor);
+    e->next = all->first;
+    all->first = e;
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* No call finds it any more, or is at it. */
+static void remove_export(struct dc_served_exports *all, const struct dc_served_export *e)
+{
+    struct dc_served_export **at = &all->first;
+
+    dc_monitor_lock(&all->monitor);
+    while (*at != e)
+        at = &(*at)->next;
+    *at = e->next;
+    while (e->readers > 0)
+        dc_monitor_wait(&all->monitor);
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* To be read until it is given back; NULL: it cannot be, or not yet. */
+static struct dc_served_export *take_export(struct dc_served_exports *all, const char *fill_id)
+{
+    struct dc_served_export *e;
+
+    dc_monitor_lock(&all->monitor);
+    for (e = all->first; e && strcmp(e->job->record.fill_id, fill_id) != 0;)
+        e = e->next;
+    if (e)
+        e->readers++;
+    dc_monitor_unlock(&all->monitor);
+    return e;
+}
+
+static void give_back_export(struct dc_served_exports *all, struct dc_served_export *e)
+{
+    dc_monitor_lock(&all->monitor);
+    e->readers--;
+    dc_monitor_wake_all(&all->monitor);
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* --- The job --- */
+
+/* DC_CHANGED: somebody has written the disk since it was attached. */
+static int check_unchanged(const struct dc_served_export *e, struct dc_err *err)
+{
+    if (dc_source_volume_check(e->volume, err) != 0)
+        return -1;
+    return dc_export_disk_check(&e->exported.disk, err);
+}
+
+static bool is_stopped(void *arg, struct dc_err *err)
+{
+    const struct dc_served_export *e = arg;
+
+    return dc_job_cancelled(e->agent->table, e->job) || check_unchanged(e, err) != 0;
+}
+
+/* Only the job's thread writes the digests, so it reads them without the lock. */
+static void report_state(const struct dc_served_export *e)
+{
+    struct dc_export_progress now = {.size = e->exported.disk.size,
+                                     .tree = e->exported.disk.tar != NULL};
+
+    (void)snprintf(now.token_digest, sizeof now.token_digest, "%s", e->serve->token_digest);
+    memcpy(now.digest, e->digest[DC_EXPORT_RAW], sizeof now.digest);
+    dc_job_export_progress(e->agent->table, e->job, &now);
+}
+
+/* The next file whose digest is wanted; DC_EXPORT_FORMATS: none. */
+static enum dc_export_format find_wanted(struct dc_served_exports *all,
+                                         const struct dc_served_export *e)
+{
+    unsigned i = 0;
+
+    dc_monitor_lock(&all->monitor);
+    while (i < DC_EXPORT_FORMATS && (!e->wanted[i] || e->digest[i][0]))
+        i++;
+    dc_monitor_unlock(&all->monitor);
+    return (enum dc_export_format)i;
+}
+
+static int compute_digest(struct dc_served_export *e, enum dc_export_format format,
+                          struct dc_err *err)
+{
+    const struct dc_export_watch watch = {is_stopped, e};
+    struct dc_served_exports *all = &e->agent->served_exports;
+    char digest[DC_DIGEST_TEXT];
+
+    if (dc_exported_digest(&e->exported, format, &watch, digest, err) != 0)
+        return -1;
+    dc_monitor_lock(&all->monitor);
+    memcpy(e->digest[format], digest, sizeof digest);
+    dc_monitor_unlock(&all->monitor);
+    report_state(e);
+    return 0;
+}
+
+static int serve_until_stopped(struct dc_served_export *e, struct dc_err *err)
+{
+    while (!is_stopped(e, err)) {
+        enum dc_export_format format = find_wanted(&e->agent->served_exports, e);
+
+        if (format == DC_EXPORT_FORMATS)
+            (void)dc_job_sleep(e->agent->table, e->job, LOOK_MS);
+        else if (compute_digest(e, format, err) != 0)
+            return -1;
+    }
+    return err->kind != DC_OK ? -1 : dc_fail(err, DC_CANCELLED, 0, "the export has ended");
+}
+
+/* Another one for another export, or after anybody may have written the disk. */
+static int make_etag(struct dc_served_export *e, struct dc_err *err)
+{
+    const struct dc_export_disk *disk = &e->exported.disk;
+    dc_autofree char *text = dc_asprintf("%s %s %" PRIu64 " %" PRId64 ".%ld",
+                                         e->job->record.fill_id, e->serve->version, disk->size,
+                                         disk->regular ? (int64_t)disk->changed.tv_sec : 0,
+                                         disk->regular ? disk->changed.tv_nsec : 0);
+
+    if (!text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an export");
+    return dc_sha256_hex(text, strlen(text), e->etag, err);
+}
+
+int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
+                    const struct dc_source_volume *volume, struct dc_err *err)
+{
+    struct dc_served_export e = {
+        .agent = agent, .job = job, .volume = volume, .serve = req->export->serve};
+    const struct dc_export_watch watch = {is_stopped, &e};
+
+    e.wanted[DC_EXPORT_RAW] = true;
+    if (dc_exported_open(job->record.source_volume.paths.target, &watch, &e.exported, err) != 0)
+        return -1;
+    if (make_etag(&e, err) == 0 &&
+        dc_job_set_content(agent->table, job, &e.exported.disk.content, err) == 0) {
+        add_export(&agent->served_exports, &e);
+        report_state(&e);
+        dc_job_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+        (void)serve_until_stopped(&e, err);
+        remove_export(&agent->served_exports, &e);
+    }
+    dc_exported_close(&e.exported);
+    return -1;
+}
+
+/* --- ReadExport --- */
+
+/* Of data in one answer: half of what a message may have. */
+#define DATA_MAX (512u * 1024)
+
+#define DATA_FIELD 6u /* of ReadExportResponse */
+
+#define DIGEST_PREFIX "sha256:"
+
+/* In the same time, whatever the two have in common. */
+static bool is_same(const char *a, const char *b, size_t len)
+{
+    unsigned char differs = 0;
+
+    for (size_t i = 0; i < len; i++)
+        differs |= (unsigned char)(a[i] ^ b[i]);
+    return differs == 0;
+}
+
+static int check_token(const struct dc_served_export *e, const char *token, struct dc_err *err)
+{
+    const char *wanted = e->serve->token_digest + strlen(DIGEST_PREFIX);
+    char hex[DC_SHA256_HEX];
+
+    if (dc_sha256_hex(token, strlen(token), hex, err) != 0)
+        return -1;
+    if (token[0] && is_same(hex, wanted, DC_SHA256_HEX - 1))
+        return 0;
+    return dc_fail(err, DC_DENIED, 0, "the export has another token");
+}
+
+/* --- What is read --- */
+
+struct export_read {
+    struct dc_served_exports *all;
+    struct dc_served_export *e;
+    enum dc_export_format format;
+    const Decant__V1alpha1__ReadExportRequest *req;
+};
+
+static int describe_file(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+                         struct dc_err *err)
+{
+    r->etag = dc_asprintf("%.32s-%s%s", a->e->etag, dc_export_format_name(a->format),
+                          dc_export_format_version(a->format));
+    dc_monitor_lock(&a->all->monitor);
+    r->digest = strdup(a->e->digest[a->format]);
+    dc_monitor_unlock(&a->all->monitor);
+    return r->etag && r->digest ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+}
+
+static int read_file(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+                     struct dc_err *err)
+{
+    size_t cap = (size_t)DC_MIN(a->req->length, DATA_MAX);
+    struct dc_export_piece p;
+
+    r->data.data = malloc(cap);
+    if (!r->data.data)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    if (dc_exported_read(&a->e->exported, a->format, a->req->offset, a->req->length,
+                         r->data.data, cap, &p, err) != 0)
+        return -1;
+    r->zeros = p.zeros;
+    r->data.len = p.len;
+    return check_unchanged(a->e, err); /* after it was read */
+}
+
+static int read_piece(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+                      struct dc_err *err)
+{
+    if (a->req->piece > r->pieces)
+        return dc_fail(err, DC_BAD_INPUT, 0, "the file has fewer pieces");
+    r->data.data = malloc(DC_PACKING_MAX);
+    if (!r->data.data)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    if (dc_exported_read_piece(&a->e->exported, a->format, a->req->piece - 1, r->data.data,
+                               &r->data.len, err) != 0)
+        return -1;
+    return check_unchanged(a->e, err); /* after it was read */
+}
+
+static int answer_file(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+                       struct dc_err *err)
+{
+    if (check_token(a->e, a->req->token, err) != 0)
+        return -1;
+    dc_monitor_lock(&a->all->monitor);
+    a->e->wanted[a->format] = true;
+    dc_monitor_unlock(&a->all->monitor);
+    r->pieces = dc_exported_pieces(&a->e->exported, a->format);
+    r->ready = dc_exported_ready(&a->e->exported, a->format);
+    if (describe_file(a, r, err) != 0)
+        return -1;
+    if (a->req->piece > 0)
+        return read_piece(a, r, err);
+    if (!r->ready)
+        return 0;
+    r->total = dc_exported_size(&a->e->exported, a->format);
+    return a->req->length > 0 ? read_file(a, r, err) : 0;
+}
+
+/* --- One file of a tree --- */
+
+static int read_path(const struct export_read *a, struct dc_tree_file *f,
+                     Decant__V1alpha1__ReadExportResponse *r, struct dc_err *err)
+{
+    r->ready = true;
+    r->total = f->size;
+    r->page = f->page != NULL;
+    r->etag = dc_asprintf("%.16s-%s", a->e->etag, f->version);
+    if (!r->etag)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    if (a->req->length == 0)
+        return 0;
+    size_t cap = (size_t)DC_MIN(a->req->length, DATA_MAX);
+    r->data.data = malloc(cap);
+    if (!r->data.data)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    if (dc_tree_file_read(f, a->req->offset, r->data.data, cap, &r->data.len, err) != 0)
+        return -1;
+    return check_unchanged(a->e, err);
+}
+
+static int answer_path(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+                       struct dc_err *err)
+{
+    dc_autofree char *path = calloc(1, a->req->path.len + 1);
+    struct dc_tree_file f;
+
+    if (!path)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    memcpy(path, a->req->path.data, a->req->path.len);
+    if (check_token(a->e, a->req->token, err) != 0 ||
+        dc_tree_file_open(&a->e->exported.disk, path + strspn(path, "/"), &f, err) != 0)
+        return -1;
+    int rc = read_path(a, &f, r, err);
+    dc_tree_file_close(&f);
+    return rc;
+}
+
+/* It may be attached yet, or there is none. */
+static int check_awaited(struct dc_agent *agent, const char *fill_id, struct dc_err *err)
+{
+    struct dc_job *job = dc_table_find(agent->table, fill_id);
+    struct dc_job_status v = {0};
+
+    if (job) {
+        dc_job_get_status(agent->table, job, &v);
+        dc_job_unref(agent->table, job);
+        if (v.phase <= DECANT__V1ALPHA1__FILL_PHASE__WRITING)
+            return 0;
+    }
+    return dc_fail(err, DC_NOT_FOUND, 0, "no export %s on this node", fill_id);
+}
+
+/* Disks and trees have other files. */
+static int answer_kind(struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+                       struct dc_err *err)
+{
+    bool tree = true;
+
+    if (a->req->path.len == 0)
+        a->format = dc_export_format_of(a->req->format, &tree);
+    if (a->format == DC_EXPORT_FORMATS)
+        return dc_fail(err, DC_BAD_INPUT, 0, "ReadExport: expected a format or a path");
+    if ((a->e->exported.disk.tar != NULL) != tree)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the volume has %s; status.links has its URLs",
+                       tree ? "a disk, and no other files" : "files, and no disk");
+    return a->req->path.len > 0 ? answer_path(a, r, err) : answer_file(a, r, err);
+}
+
+/* The field `data`, which is not copied again. */
+static void send_data(struct dc_rpc_call *call, ProtobufCBinaryData *data)
+{
+    dc_rpc_reply_bulk(call, &(struct dc_rpc_bulk){.field = DATA_FIELD,
+                                                  .data = data->data,
+                                                  .len = data->len,
+                                                  .release = free,
+                                                  .arg = data->data});
+    *data = (ProtobufCBinaryData){0};
+}
+
+static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                   ProtobufCMessage *reply, struct dc_err *err)
+{
+    struct dc_agent *agent = service;
+    struct export_read a = {.all = &agent->served_exports,
+                            .req = (const Decant__V1alpha1__ReadExportRequest *)msg};
+
+    if (!dc_fill_id_valid(a.req->fill_id))
+        return dc_fail(err, DC_BAD_INPUT, 0, "ReadExport: expected the id of an export");
+    a.e = take_export(a.all, a.req->fill_id);
+    if (!a.e)
+        return check_awaited(agent, a.req->fill_id, err);
+    Decant__V1alpha1__ReadExportResponse *r = (Decant__V1alpha1__ReadExportResponse *)reply;
+    int rc = answer_kind(&a, r, err);
+    give_back_export(a.all, a.e);
+    if (rc == 0 && r->data.len > 0)
+        send_data(call, &r->data);
+    return rc;
+}
+
+const struct dc_rpc_method *dc_export_methods(void)
+{
+    static const struct dc_rpc_method methods[] = {
+        {.name = "ReadExport", .unary = on_read},
+        {0},
+    };
+
+    return methods;
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/fill/bandwidth.c - divides the bandwidth of the agent among its downloads. */
+#include "base/num.h"
+#include "node/fill/fill.h"
+
+/* Fills that run at once are fewer: the rest of a longer list counts as without own limits. */
+#define MEMBERS_MAX 256
+
+void dc_bandwidth_init(struct dc_bandwidth *l, uint64_t total)
+{
+    *l = (struct dc_bandwidth){.total = total};
+    pthread_mutex_init(&l->lock, NULL);
+}
+
+void dc_bandwidth_done(struct dc_bandwidth *l)
+{
+    pthread_mutex_destroy(&l->lock);
+}
+
+void dc_bandwidth_join(struct dc_bandwidth *l, struct dc_bandwidth_share *m)
+{
+    pthread_mutex_lock(&l->lock);
+    m->prev = NULL;
+    m->next = l->first;
+    if (m->next)
+        m->next->prev = m;
+    l->first = m;
+    pthread_mutex_unlock(&l->lock);
+}
+
+void dc_bandwidth_leave(struct dc_bandwidth *l, struct dc_bandwidth_share *m)
+{
+    pthread_mutex_lock(&l->lock);
+    if (m->next)
+        m->next->prev = m->prev;
+    if (m->prev)
+        m->prev->next = m->next;
+    else
+        l->first = m->next;
+    pthread_mutex_unlock(&l->lock);
+}
+
+/* How many of them stay below level, and what they leave of the total. */
+static size_t below_of(uint64_t level, const uint64_t *own, size_t n, uint64_t *left)
+{
+    size_t below = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        if (own[i] == 0 || own[i] >= level)
+            continue;
+        *left -= DC_MIN(own[i], *left);
+        below++;
+    }
+    return below;
+}
+
+uint64_t dc_bandwidth_level(uint64_t total, const uint64_t *own, size_t n)
+{
+    uint64_t level = total / DC_MAX(n, (size_t)1);
+
+    /* The level only rises, and with it the number of those below: n rounds at most. */
+    for (size_t round = 0; round < n; round++) {
+        uint64_t left = total;
+        size_t below = below_of(level, own, n, &left);
+        uint64_t next = below < n ? left / (n - below) : level;
+
+        if (next <= level)
+            break;
+        level = next;
+    }
+    return DC_MAX(level, (uint64_t)1);
+}
+
+uint64_t dc_bandwidth_get_share(struct dc_bandwidth *l, const struct dc_bandwidth_share *m)
+{
+    uint64_t own[MEMBERS_MAX];
+    size_t n = 0;
+
+    if (l->total == 0)
+        return m->own;
+    pthread_mutex_lock(&l->lock);
+    for (const struct dc_bandwidth_share *at = l->first; at && n < MEMBERS_MAX; at = at->next)
+        own[n++] = at->own;
+    pthread_mutex_unlock(&l->lock);
+    uint64_t level = dc_bandwidth_level(l->total, own, n);
+    return m->own > 0 ? DC_MIN(m->own, level) : level;
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/fill/checksum_file.c - downloads a list of checksums and finds that of an image in it. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decant/loop.h"
+#include "net/url.h"
+#include "node/fill/fill.h"
+#include "source/source.h"
+
+#define LIST_MAX        ((size_t)DC_MIB) /* 5,000 lines of sha512sum */
+#define LOOK_MS         200
+#define MAX_TRIES       2u /* whoever asks tries again */
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
+
+struct place {
+    char *url;        /* of the list */
+    char *image_name; /* as it is in the list */
+};
+
+static void free_place(struct place *p)
+{
+    free(p->url);
+    free(p->image_name);
+}
+
+/* The query is the image's own, such as its version or its signature. Behind "#" is the region of a bucket. */
+static int find_place(const struct dc_checksum_file *f, struct place *ret, struct dc_err *err)
+{
+    const char *url = f->image->kind == DC_SOURCE_HTTP ? f->image->url : "";
+    const char *host = strstr(url, "://");
+    size_t end = strcspn(url, "?#");
+    const char *slash = memrchr(url, '/', end);
+
+    if (!host || !slash || slash < host + 3)
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "expected an image that is a file of a web server or an object in a bucket");
+    if (!f->name[0] || f->name[0] == '.' || f->name[strspn(f->name, NAME_CHARACTERS)])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "expected the name of a file in the folder of the image");
+    while (strchr(" \t\r\n", url[end - 1])) /* pasted with it */
+        end--;
+    dc_autofree char *escaped = strndup(slash + 1, end - (size_t)(slash + 1 - url));
+
+    ret->url =
+        dc_asprintf("%.*s/%s%s", (int)(slash - url), url, f->name, url + strcspn(url, "#"));
+    ret->image_name = escaped ? dc_url_unescape(escaped) : NULL;
+    return ret->url && ret->image_name ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
+}
+
+static void wake_nobody(void *arg)
+{
+    (void)arg; /* that the loop has turned is enough */
+}
+
+/* text has LIST_MAX + 1 bytes. */
+static int pull_all(const struct dc_checksum_file *f, struct dc_loop *loop,
+                    struct dc_source *src, char *text, size_t *ret, struct dc_err *err)
+{
+    for (*ret = 0; *ret <= LIST_MAX;) {
+        struct dc_span span = {.buf = text + *ret, .cap = LIST_MAX + 1 - *ret};
+        enum dc_pull got = dc_stage_pull(&src->st, &span, err);
+
+        if (got == DC_PULL_END || got == DC_PULL_FAIL)
+            return got == DC_PULL_END ? 0 : -1;
+        if (f->stopped(f->arg))
+            return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+        if (got == DC_PULL_SPAN)
+            *ret += (size_t)span.len;
+        else if (dc_loop_step(loop, LOOK_MS, err) != 0)
+            return -1;
+    }
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "it has more than 1 MiB; expected a list of checksums");
+}
+
+static int read_list(const struct dc_checksum_file *f, const char *url, char *text, size_t *ret,
+                     struct dc_err *err)
+{
+    struct dc_source_spec spec = *f->image;
+    struct dc_source_ways ways;
+    struct dc_source *src = NULL;
+    struct dc_loop *loop;
+
+    spec.url = url;
+    spec.disk = NULL;
+    dc_source_ways_default(&ways);
+    ways.max_tries = MAX_TRIES;
+    if (dc_loop_new(&loop, err) != 0)
+        return -1;
+    int rc =
+        dc_source_open(loop, &spec, &ways, (struct dc_waker){wake_nobody, NULL}, &src, err);
+    if (rc == 0) {
+        rc = pull_all(f, loop, src, text, ret, err);
+        dc_stage_close(&src->st);
+    }
+    dc_loop_free(loop);
+    return rc;
+}
+
+int dc_checksum_file_read(const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
+                          struct dc_err *err)
+{
+    DC_AUTO(free_place) struct place place = {0};
+    dc_autofree char *text = calloc(1, LIST_MAX + 1);
+    size_t len = 0;
+
+    if (!text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "checksum file");
+    if (find_place(f, &place, err) != 0 || read_list(f, place.url, text, &len, err) != 0 ||
+        dc_checksum_list_find(text, len, place.image_name, ret, err) != 0)
+        return dc_wrap(err, "checksum file %.255s", f->name);
+    return 0;
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/fill/image_root.c - opens the root directory of a container image that the node's runtime has pulled. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "decant/cleanup.h"
+#include "node/fill/fill.h"
+
+/* It listens as soon as it runs, and runs before the worker is started. */
+#define WAIT_S  10
+#define LOOK_NS 20000000L
+
+static int dial(const char *path)
+{
+    struct sockaddr_un to = {.sun_family = AF_UNIX};
+    dc_autoclose int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    (void)snprintf(to.sun_path, sizeof to.sun_path, "%s", path);
+    if (fd < 0 || connect(fd, (struct sockaddr *)&to, sizeof to) != 0)
+        return -1;
+    return dc_steal_fd(&fd);
+}
+
+/* unix(7), SCM_RIGHTS; -1: none came. */
+static int receive_fd(int from)
+{
+    union {
+        struct cmsghdr head;
+        char room[CMSG_SPACE(sizeof(int))];
+    } control;
+    char byte;
+    struct iovec data = {&byte, 1};
+    struct msghdr msg = {.msg_iov = &data,
+                         .msg_iovlen = 1,
+                         .msg_control = &control,
+                         .msg_controllen = sizeof control};
+    const struct timeval patience = {.tv_sec = WAIT_S};
+    int fd = -1;
+
+    (void)setsockopt(from, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    if (recvmsg(from, &msg, MSG_CMSG_CLOEXEC) != 1)
+        return -1;
+    const struct cmsghdr *part = CMSG_FIRSTHDR(&msg);
+    if (part && part->cmsg_level == SOL_SOCKET && part->cmsg_type == SCM_RIGHTS &&
+        part->cmsg_len == CMSG_LEN(sizeof fd))
+        memcpy(&fd, CMSG_DATA(part), sizeof fd);
+    return fd;
+}
+
+static int ask_container(const char *path, int *ret, struct dc_err *err)
+{
+    const struct timespec look = {.tv_nsec = LOOK_NS};
+    uint64_t until = dc_clock_ns() + WAIT_S * DC_NS_PER_S;
+
+    for (;;) {
+        dc_autoclose int peer = dial(path);
+        int sys = errno;
+        int fd = peer >= 0 ? receive_fd(peer) : -1;
+
+        if (fd >= 0) {
+            *ret = fd;
+            return 0;
+        }
+        if (dc_clock_ns() >= until)
+            return dc_fail(err, DC_UNAVAILABLE, peer < 0 ? sys : 0,
+                           "the container of the image does not hand over its files at %s",
+                           path);
+        (void)nanosleep(&look, NULL);
+    }
+}
+
+int dc_image_root_open(const char *path, int *ret, struct dc_err *err)
+{
+    struct stat st;
+
+    if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode))
+        return ask_container(path, ret, err);
+    int fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return dc_fail(err, DC_UNAVAILABLE, errno, "open the image at %s", path);
+    *ret = fd;
+    return 0;
+}

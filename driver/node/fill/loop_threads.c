@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/fill/loop_threads.c - threads that each own a loop and the fills on it. */
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "decant/log.h"
+#include "node/fill/fill.h"
+
+struct writer {
+    struct dc_loop *loop;
+    pthread_t thread;
+    bool runs;
+};
+
+struct dc_loop_threads {
+    unsigned n;
+    _Atomic unsigned turn;
+    struct writer v[DC_LOOP_THREADS_MAX];
+};
+
+static void *writer_main(void *arg)
+{
+    struct writer *w = arg;
+    struct dc_err err = {0};
+
+    /* Fills wait on this thread for ever when it is gone; better that all begin again. */
+    if (dc_loop_run(w->loop, &err) != 0) {
+        dc_log_err(DC_LOG_ERROR, "node", "a writer thread cannot go on; ending the agent", &err,
+                   NULL);
+        abort();
+    }
+    return NULL;
+}
+
+static int writer_start(struct writer *w, struct dc_err *err)
+{
+    if (dc_loop_new(&w->loop, err) != 0)
+        return -1;
+    int rc = pthread_create(&w->thread, NULL, writer_main, w);
+    if (rc != 0)
+        return dc_fail(err, DC_NO_MEMORY, rc, "writer thread");
+    w->runs = true;
+    return 0;
+}
+
+int dc_loop_threads_new(unsigned n, struct dc_loop_threads **ret, struct dc_err *err)
+{
+    struct dc_loop_threads *w = calloc(1, sizeof *w);
+
+    if (!w)
+        return dc_fail(err, DC_NO_MEMORY, 0, "writers");
+    w->n = n < 1 ? 1 : n > DC_LOOP_THREADS_MAX ? DC_LOOP_THREADS_MAX : n;
+    for (unsigned i = 0; i < w->n; i++) {
+        if (writer_start(&w->v[i], err) != 0) {
+            dc_loop_threads_free(w);
+            return -1;
+        }
+    }
+    *ret = w;
+    return 0;
+}
+
+void dc_loop_threads_free(struct dc_loop_threads *w)
+{
+    if (!w)
+        return;
+    for (unsigned i = 0; i < w->n; i++) {
+        if (w->v[i].runs) {
+            dc_loop_stop(w->v[i].loop);
+            pthread_join(w->v[i].thread, NULL);
+        }
+        dc_loop_free(w->v[i].loop);
+    }
+    free(w);
+}
+
+struct dc_loop_threads_hang dc_loop_threads_find_hang(const struct dc_loop_threads *w,
+                                                      uint32_t hang_ms)
+{
+    struct dc_loop_threads_hang hang = {.n = w->n};
+
+    for (unsigned i = 0; i < w->n; i++) {
+        uint64_t ms = dc_loop_busy_ms(w->v[i].loop);
+
+        hang.silent += ms >= hang_ms;
+        hang.longest_ms = DC_MAX(hang.longest_ms, ms);
+    }
+    return hang;
+}
+
+struct dc_loop *dc_loop_threads_next(struct dc_loop_threads *w)
+{
+    return w->v[atomic_fetch_add(&w->turn, 1) % w->n].loop;
+}
+
+/* --- Work that another thread waits for --- */
+
+static void set_flag(struct dc_monitor *monitor, bool *flag)
+{
+    dc_monitor_lock(monitor);
+    *flag = true;
+    dc_monitor_wake_all(monitor);
+    dc_monitor_unlock(monitor);
+}
+
+static void run_start(struct dc_loop_work *work)
+{
+    struct dc_loop_task *task = dc_container_of(work, struct dc_loop_task, start_work);
+
+    task->start(task);
+}
+
+static void run_cancel(struct dc_loop_work *work)
+{
+    struct dc_loop_task *task = dc_container_of(work, struct dc_loop_task, cancel_work);
+
+    task->cancel(task);
+    set_flag(task->monitor, &task->cancel_ran);
+}
+
+void dc_loop_task_post(struct dc_loop_task *task)
+{
+    task->over = task->cancel_posted = task->cancel_ran = false; /* nobody else has it yet */
+    task->start_work.run = run_start;
+    task->cancel_work.run = run_cancel;
+    dc_loop_post(task->loop, &task->start_work);
+}
+
+void dc_loop_task_end(struct dc_loop_task *task)
+{
+    set_flag(task->monitor, &task->over);
+}
+
+bool dc_loop_task_is_done(struct dc_loop_task *task, bool cancel)
+{
+    if (cancel && !task->cancel_posted && !task->over) {
+        task->cancel_posted = true;
+        dc_monitor_unlock(task->monitor);
+        dc_loop_post(task->loop, &task->cancel_work);
+        dc_monitor_lock(task->monitor);
+    }
+    return task->over && task->cancel_posted == task->cancel_ran;
+}

@@ -1,0 +1,682 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/fill/run_fill.c - one fill: from what to what, and with what an earlier try has left.
+ *
+ * A fill keeps a journal in the state directory, and one that is started again goes on with it. A
+ * journal that is damaged, or of another source or target, is removed, and the fill starts over.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "archive/pack.h"
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/files.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decant/fill.h"
+#include "decant/log.h"
+#include "node/agent.h"
+#include "node/clone/clone.h"
+#include "node/fill/fill.h"
+#include "node/state/journal.h"
+#include "node/volume.h"
+
+/* What a journal keeps of a target's name is cut behind 255 bytes. */
+#define TARGET_NAME_SIZE 256
+
+struct fill_run {
+    struct dc_agent *agent;
+    struct dc_job *job;
+    struct dc_loop_task task;
+    struct dc_fill_spec spec;
+    uint64_t capacity; /* of the claim */
+    bool block, archive;
+    const Decant__V1alpha1__Exact
+        *exact;       /* what the export of the source has recorded; NULL: nothing */
+    const char *tree; /* of a volume that is copied, as it is mounted; NULL: none */
+    struct dc_remote_source
+        *remote;              /* the volume that is copied is elsewhere; NULL: it is not */
+    bool remote_tree;         /* ... and its whole tree is                                */
+    struct dc_upload *upload; /* the source is sent here; NULL: it is not                 */
+    struct dc_shared_download *download; /* whom it may share a download with */
+    struct dc_bandwidth_share bandwidth; /* its part of the bandwidth */
+    char target[TARGET_NAME_SIZE];
+
+    /* The loop's thread only. */
+    struct dc_fill *fill;
+    struct dc_loop_timer share; /* looks at what its part is now */
+    bool resume_logged, shares;
+
+    /* The loop's thread while the fill is there, else the job's. */
+    bool joined; /* it has a part of the bandwidth */
+
+    uint64_t check_ns; /* upload: when to look for its sender; the job's thread */
+
+    struct dc_err err; /* of a run, once its task is done */
+};
+
+/* --- One run of the engine on a loop, waited for by the job's thread --- */
+
+#define SHARE_MS 200u
+
+static void log_resumed(struct fill_run *r, const struct dc_fill_progress *p)
+{
+    char bytes[24];
+
+    if (r->resume_logged || (p->resumed == 0 && !p->restarted))
+        return;
+    r->resume_logged = true;
+    (void)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)p->resumed);
+    dc_log(DC_LOG_INFO, "node",
+           p->restarted ? "the source or a size is not what it was: the fill starts over"
+                        : "the fill goes on where it was stopped",
+           {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
+           {"resumed", bytes});
+}
+
+/* Who uses another's download needs no part of the bandwidth, until that one fails. */
+static void note_shared(struct fill_run *r, const struct dc_fill_progress *p)
+{
+    bool shares = p->shared_with[0];
+
+    if (shares == r->shares)
+        return;
+    r->shares = shares;
+    if (shares && r->joined)
+        dc_bandwidth_leave(&r->agent->bandwidth, &r->bandwidth);
+    else if (!shares && !r->joined)
+        dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
+    r->joined = !shares;
+    dc_log(DC_LOG_INFO, "node",
+           shares ? "the fill shares the download of another one"
+                  : "the fill goes on with a download of its own",
+           {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
+           {"with", shares ? p->shared_with : NULL});
+}
+
+static void log_note(const struct fill_run *r, const struct dc_fill_progress *p)
+{
+    if (p->note[0])
+        dc_log(DC_LOG_WARN, "node", "something of the source was left out",
+               {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
+               {"what", p->note});
+}
+
+static void log_wait(const struct fill_run *r, const struct dc_fill_progress *p)
+{
+    const struct dc_fill_progress *before = &r->job->status.progress;
+
+    if (p->waits[0] && strcmp(p->waits, before->waits) != 0)
+        dc_log(DC_LOG_WARN, "node", "the download waits", {"fill", r->job->record.fill_id},
+               {"claim", r->job->record.claim}, {"for", p->waits});
+}
+
+static void on_progress(void *arg, const struct dc_fill_progress *progress)
+{
+    struct fill_run *r = arg;
+
+    log_resumed(r, progress);
+    note_shared(r, progress);
+    log_wait(r, progress);
+    dc_job_progress(r->agent->table, r->job, progress);
+}
+
+static void on_done(void *arg, const struct dc_fill_progress *progress,
+                    const struct dc_err *err)
+{
+    struct fill_run *r = arg;
+
+    r->fill = NULL;
+    dc_loop_timer_disarm(r->task.loop, &r->share);
+    log_resumed(r, progress);
+    note_shared(r, progress);
+    log_note(r, progress);
+    dc_job_progress(r->agent->table, r->job, progress);
+    r->err = *err;
+    dc_loop_task_end(&r->task);
+}
+
+/* Fills come and go, and the shares of the others with them. */
+static void share_fire(struct dc_loop_timer *timer)
+{
+    struct fill_run *r = dc_container_of(timer, struct fill_run, share);
+
+    dc_fill_limit(r->fill, dc_bandwidth_get_share(&r->agent->bandwidth, &r->bandwidth));
+    dc_loop_timer_arm(r->task.loop, timer, SHARE_MS);
+}
+
+static void start_engine(struct dc_loop_task *task)
+{
+    struct fill_run *r = dc_container_of(task, struct fill_run, task);
+    const struct dc_fill_events events = {on_progress, on_done, r};
+
+    if (dc_fill_start(r->task.loop, &r->spec, &events, &r->fill, &r->err) != 0) {
+        dc_loop_task_end(task);
+        return;
+    }
+    dc_fill_limit(r->fill, dc_bandwidth_get_share(&r->agent->bandwidth, &r->bandwidth));
+    if (r->agent->bandwidth.total > 0)
+        dc_loop_timer_arm(r->task.loop, &r->share, SHARE_MS);
+}
+
+static void cancel_engine(struct dc_loop_task *task)
+{
+    struct fill_run *r = dc_container_of(task, struct fill_run, task);
+
+    if (r->fill)
+        dc_fill_cancel(r->fill);
+}
+
+/* Under the table's lock, which it lets go of. */
+static void wait_upload(struct fill_run *r)
+{
+    struct dc_table *t = r->agent->table;
+    uint64_t now = dc_clock_ns();
+
+    if (now < r->check_ns) {
+        (void)dc_monitor_wait_until(&t->monitor, r->check_ns);
+        return;
+    }
+    r->check_ns = now + DC_UPLOAD_LOOK_MS * DC_NS_PER_MS;
+    dc_monitor_unlock(&t->monitor);
+    if (dc_upload_check_idle(r->upload))
+        dc_jobs_turn(r->agent);
+    dc_monitor_lock(&t->monitor);
+}
+
+static int run_and_wait(struct fill_run *r, struct dc_err *err)
+{
+    struct dc_table *t = r->agent->table;
+
+    r->err = (struct dc_err){0};
+    r->task.monitor = &t->monitor;
+    r->task.start = start_engine;
+    r->task.cancel = cancel_engine;
+    r->share.fire = share_fire;
+    dc_loop_task_post(&r->task);
+    dc_monitor_lock(&t->monitor);
+    while (!dc_loop_task_is_done(&r->task, r->job->cancel)) {
+        if (r->upload)
+            wait_upload(r);
+        else
+            dc_monitor_wait(&t->monitor);
+    }
+    dc_monitor_unlock(&t->monitor);
+    *err = r->err;
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+static int run_remote(struct fill_run *r, struct dc_err *err)
+{
+    if (dc_remote_source_begin(r->remote, &r->spec.source.inlet, err) != 0)
+        return -1;
+    int rc = run_and_wait(r, err);
+    dc_remote_source_end(r->remote);
+    return rc;
+}
+
+/* Its source comes over the network, from a server that others ask as well. */
+static bool is_download(const struct fill_run *r)
+{
+    return r->spec.source.kind == DC_SOURCE_HTTP || r->spec.source.kind == DC_SOURCE_REGISTRY;
+}
+
+/* Run the spec and wait for the end. Only downloads have a share of the bandwidth. */
+static int run_engine(struct fill_run *r, struct dc_err *err)
+{
+    if (r->remote)
+        return run_remote(r, err);
+
+    bool downloads = is_download(r);
+
+    if (downloads)
+        dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
+    r->joined = downloads;
+    r->shares = false;
+    int rc = run_and_wait(r, err);
+    if (r->joined)
+        dc_bandwidth_leave(&r->agent->bandwidth, &r->bandwidth);
+    return rc;
+}
+
+/* The engine knows the image and the file; what the claim must ask for is more than either. */
+static void explain_no_space(struct fill_run *r, struct dc_err *err)
+{
+    char image[DC_SIZE_TEXT], room[DC_SIZE_TEXT], needed[DC_SIZE_TEXT];
+    uint64_t max = r->spec.max_bytes;
+    struct dc_job_status status;
+
+    dc_job_get_status(r->agent->table, r->job, &status);
+    if (err->kind != DC_NO_SPACE || status.progress.image <= max)
+        return;
+    uint64_t bytes = dc_image_claim_needed(status.progress.image, false, r->capacity, max);
+    dc_err_clear(err);
+    dc_fail(err, DC_NO_SPACE, 0,
+            "the image needs %llu bytes (%s) and the volume's file system has room for %s; use "
+            "a claim of at least %llu bytes (%s)",
+            (unsigned long long)status.progress.image,
+            dc_size_text(status.progress.image, image), dc_size_text(max, room),
+            (unsigned long long)bytes, dc_size_text(bytes, needed));
+}
+
+/* --- The target and its name in the journal --- */
+
+/*
+ * The volume as its driver calls it, and what of it is written. A worker's is that of its fill, wherever
+ * the next worker finds it.
+ */
+static int name_target(struct fill_run *r, const char *part, struct dc_err *err)
+{
+    const struct dc_journal_record *rec = &r->job->record;
+    const char *volume = r->agent->local ? rec->fill_id : rec->volume_id;
+    dc_autofree char *name = dc_asprintf("%s %s%s", rec->driver, volume, part);
+
+    if (!name)
+        return dc_fail(err, DC_NO_MEMORY, 0, "name of the target");
+    r->spec.journal_target = r->target;
+    if ((size_t)snprintf(r->target, sizeof r->target, "%s", name) < sizeof r->target)
+        return 0;
+    return dc_sha256_hex(name, strlen(name), r->target, err);
+}
+
+/*
+ * By inode and birth, not by the file system: what that tells of itself changes with the number of
+ * the device below it (XFS), or with each mount (NFS). The volume's name stands for it.
+ */
+static int name_file(struct fill_run *r, const char *path, struct dc_err *err)
+{
+    dc_autoclose int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, DC_IMAGE_MODE);
+    struct statx x = {0};
+    char part[80];
+
+    if (fd < 0 || statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &x) != 0)
+        return dc_fail(err, dc_file_kind(errno), errno, "open %s", path);
+    (void)snprintf(part, sizeof part, " %s %llu %lld.%09u", DC_IMAGE_NAME,
+                   (unsigned long long)x.stx_ino, (long long)x.stx_btime.tv_sec,
+                   x.stx_btime.tv_nsec);
+    return name_target(r, part, err);
+}
+
+static bool is_blank(const struct fill_run *r)
+{
+    return r->spec.source.kind == DC_SOURCE_BLANK;
+}
+
+/* A qcow2 file has whole sectors. */
+#define SECTOR 512u
+
+/* Without a checksum, this is what tells a backup that was cut, or is another one. */
+static int check_size(const struct fill_run *r, struct dc_err *err)
+{
+    uint64_t size = r->exact ? r->exact->size : 0;
+    struct dc_job_status v;
+
+    dc_job_get_status(r->agent->table, r->job, &v);
+    if (size == 0 || v.progress.image == size ||
+        (r->spec.format && v.progress.image == dc_align_up(size, SECTOR)))
+        return 0;
+    return dc_fail(
+        err, DC_CORRUPT, 0,
+        "the disk has %llu bytes, and exact.size says %llu; check that the source is "
+        "the backup that was recorded",
+        (unsigned long long)v.progress.image, (unsigned long long)size);
+}
+
+/* A worker pod that may not run as root. */
+static void note_lost_owners(struct fill_run *r)
+{
+    struct dc_job_status v;
+
+    dc_job_get_status(r->agent->table, r->job, &v);
+    (void)snprintf(
+        v.progress.note, sizeof v.progress.note,
+        "the files belong to user %u, not to their recorded owners: the worker pod does "
+        "not run as root",
+        (unsigned)geteuid());
+    dc_job_progress(r->agent->table, r->job, &v.progress);
+}
+
+static int finish_file(struct fill_run *r, const char *dir, const char *path,
+                       struct dc_err *err)
+{
+    const Decant__V1alpha1__DiskFile *file = r->exact ? r->exact->disk_file : NULL;
+
+    if (check_size(r, err) != 0)
+        return -1;
+    if (r->exact && r->exact->size > 0 && truncate(path, (off_t)r->exact->size) != 0)
+        return dc_fail(err, dc_file_kind(errno), errno, "set the size of %s", path);
+    if (file && geteuid() == 0)
+        return dc_image_restore(path, file->file, err) == 0
+                   ? dc_image_restore(dir, file->directory, err)
+                   : -1;
+    if (file && file->file->uid == geteuid() && file->file->gid == getegid())
+        return dc_image_restore(path, file->file, err);
+    if (file)
+        note_lost_owners(r);
+    return dc_image_finish(path, err);
+}
+
+static int fill_block(struct fill_run *r, struct dc_err *err)
+{
+    const char *path = r->job->record.paths.target;
+
+    if (is_blank(r) && dc_volume_bytes(path, &r->spec.source.blank_bytes, err) != 0)
+        return -1;
+    r->spec.target = DC_TARGET_DEVICE;
+    r->spec.target_path = path;
+    r->spec.preallocate = false; /* a device has its space, or takes it as it likes */
+    if (name_target(r, "", err) != 0 || run_engine(r, err) != 0)
+        return -1;
+    return check_size(r, err);
+}
+
+static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
+{
+    const char *dir = r->job->record.paths.target;
+    dc_autofree char *path = dc_asprintf("%s/%s", dir, DC_IMAGE_NAME);
+    struct dc_image_size space;
+
+    if (!path)
+        return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", DC_IMAGE_NAME);
+    if (dc_image_prepare(path, dir, r->capacity, resume, &space, err) != 0)
+        return -1;
+    if (space.max == 0)
+        return dc_fail(err, DC_NO_SPACE, 0, "the file system at %s is full", dir);
+    if (name_file(r, path, err) != 0)
+        return -1;
+    r->spec.target = DC_TARGET_FILE;
+    r->spec.target_path = path;
+    r->spec.file_bytes = space.file;
+    r->spec.max_bytes = space.max;
+    if (r->exact && r->exact->size > 0)
+        r->spec.file_bytes = r->exact->size;
+    if (r->exact &&
+        r->exact->disk_file) /* it may have holes that the file system has no room for */
+        r->spec.max_bytes = DC_MAX(space.max, dc_align_up(r->exact->size, SECTOR));
+    if (is_blank(r) && space.file == 0)
+        return dc_fail(err, DC_NO_SPACE, 0,
+                       "the file system at %s has no room for a disk; use a larger claim", dir);
+    if (is_blank(r))
+        r->spec.source.blank_bytes = space.file;
+    if (run_engine(r, err) == 0)
+        return finish_file(r, dir, path, err);
+    explain_no_space(r, err);
+    return -1;
+}
+
+/* What went before is removed: an archive has no journal. */
+static int fill_tree(struct fill_run *r, int lock, struct dc_err *err)
+{
+    r->spec.target = DC_TARGET_DIRECTORY;
+    r->spec.target_path = r->job->record.paths.target;
+    r->spec.journal_path = NULL;
+    r->spec.preallocate = false;
+    if (dc_volume_unpack_begin(lock, err) != 0 || run_engine(r, err) != 0)
+        return -1;
+    if (r->exact && geteuid() != 0)
+        note_lost_owners(r);
+    return dc_volume_unpack_end(lock, err);
+}
+
+/* All that is below a directory, by way of an archive. */
+static int copy_tree(struct fill_run *r, int lock, struct dc_err *err)
+{
+    struct dc_pack *pack = NULL;
+    struct dc_err own = {0};
+
+    if (dc_pack_start(r->tree, &pack, err) != 0)
+        return -1;
+    r->spec.source = (struct dc_source_spec){.kind = DC_SOURCE_STREAM,
+                                             .url = "the volume",
+                                             .fd = dc_pack_fd(pack),
+                                             .compression = "none"};
+    r->spec.device_nodes = r->spec.outside_links = true;
+    int rc = fill_tree(r, lock, err);
+    if (dc_pack_end(pack, &own) == 0)
+        return rc;
+    *err = own; /* why the archive was cut */
+    return dc_wrap(err, "read the volume that is copied");
+}
+
+/* The same from another node, where it is made into an archive. */
+static int copy_remote_tree(struct fill_run *r, int lock, struct dc_err *err)
+{
+    r->spec.source.compression = "none";
+    r->spec.device_nodes = r->spec.outside_links = true;
+    return fill_tree(r, lock, err);
+}
+
+/* --- With what an earlier try has left, or without --- */
+
+static int fill_volume(struct fill_run *r, bool resume, struct dc_err *err)
+{
+    dc_autoclose int lock = -1;
+
+    if (r->block)
+        return fill_block(r, err);
+    if (dc_volume_lock(r->job->record.paths.target, &lock, err) != 0)
+        return -1;
+    if (r->tree)
+        return copy_tree(r, lock, err);
+    if (r->remote_tree)
+        return copy_remote_tree(r, lock, err);
+    return r->archive ? fill_tree(r, lock, err) : fill_file(r, resume, err);
+}
+
+/*
+ * Whether the journal may be what was wrong. The same kinds come of sources too, which cost one
+ * more look then.
+ */
+static bool is_journal_wrong(const struct fill_run *r, const struct dc_err *err)
+{
+    struct dc_job_status v;
+
+    dc_job_get_status(r->agent->table, r->job, &v);
+    return (err->kind == DC_PRECONDITION || err->kind == DC_CORRUPT) &&
+           v.progress.written == v.progress.resumed;
+}
+
+static int start_over(struct fill_run *r, struct dc_err *err)
+{
+    const struct dc_journal_record *rec = &r->job->record;
+    const struct dc_field fields[] = {
+        {"fill", rec->fill_id}, {"claim", rec->claim}, {NULL, NULL}};
+
+    dc_log_err(DC_LOG_WARN, "node", "what an earlier try has left is of no use: starting over",
+               err, fields);
+    dc_err_clear(err);
+    if (dc_progress_remove(r->agent->state_dir, rec->fill_id, err) != 0)
+        return -1;
+    dc_job_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    return fill_volume(r, false, err);
+}
+
+/* The rate that was asked for tells sources apart; the agent's own limit changes all the time. */
+static int choose_loop(struct fill_run *r, struct dc_err *err)
+{
+    struct dc_agent *agent = r->agent;
+
+    r->spec.source.bytes_per_s = r->bandwidth.own;
+    if (!is_download(r) || r->archive) {
+        r->task.loop = dc_loop_threads_next(agent->writers);
+        return 0;
+    }
+    if (dc_shared_download_enter(&agent->shared_downloads, &r->spec, agent->writers,
+                                 &r->download, err) != 0)
+        return -1;
+    r->task.loop = dc_shared_download_loop(r->download);
+    r->spec.group = dc_shared_download_group(r->download);
+    return 0;
+}
+
+static int run_fill(struct fill_run *r, struct dc_err *err)
+{
+    bool resume = r->spec.journal_path && access(r->spec.journal_path, F_OK) == 0;
+
+    /* Who watches an upload's fill sees from now on that it waits for bytes. */
+    dc_job_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    if (fill_volume(r, resume, err) == 0)
+        return 0;
+    return resume && is_journal_wrong(r, err) ? start_over(r, err) : -1;
+}
+
+/* Until one upload is what it should be; job->parks: another one is awaited. */
+static int fill_uploads(struct fill_run *r, const Decant__V1alpha1__StartFillRequest *msg,
+                        struct dc_err *err)
+{
+    enum dc_upload_next next;
+    struct dc_job_status v;
+    int rc;
+
+    if (dc_upload_open(r->agent, r->job, msg, &r->upload, err) != 0)
+        return -1;
+    do {
+        rc =
+            dc_upload_begin(r->upload, &r->spec.source.inlet, err) == 0 ? run_fill(r, err) : -1;
+        next = dc_upload_over(r->upload, err);
+    } while (next == DC_UPLOAD_AGAIN);
+    r->job->parks = next == DC_UPLOAD_AWAITS;
+    if (r->job->parks)
+        return dc_fail(err, DC_CANCELLED, 0, "another upload is awaited");
+    dc_job_get_status(r->agent->table, r->job, &v);
+    dc_upload_close(r->upload, rc == 0 ? v.progress.digest : NULL);
+    return rc;
+}
+
+static int fill_remote(struct fill_run *r, const Decant__V1alpha1__StartFillRequest *msg,
+                       struct dc_err *err)
+{
+    const Decant__V1alpha1__RemoteSource *from = msg->source->remote;
+
+    r->remote_tree = !r->block && from->mode == DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
+    if (dc_remote_source_open(r->agent, r->job, from, &r->remote, err) != 0)
+        return -1;
+    int rc = run_fill(r, err);
+    dc_remote_source_close(r->remote);
+    return rc;
+}
+
+/* Where the volume that is copied was published, and what of it is the source. */
+static int find_source_volume(struct fill_run *r, const struct dc_request *req, char **ret_disk,
+                              struct dc_err *err)
+{
+    const char *target = r->job->record.source_volume.paths.target;
+
+    r->spec.source.url = target;
+    if (req->source_volume.block)
+        return 0;
+    if (!r->block) {
+        r->tree = target;
+        return 0;
+    }
+    if (dc_source_volume_find_disk(target, ret_disk, err) != 0)
+        return -1;
+    r->spec.source.url = *ret_disk;
+    return 0;
+}
+
+/* The container runtime has pulled it for this worker. */
+static int find_image(struct fill_run *r, int *ret, struct dc_err *err)
+{
+    struct dc_source_spec *source = &r->spec.source;
+
+    if (!r->agent->local_image || source->kind != DC_SOURCE_REGISTRY)
+        return 0;
+    if (dc_image_root_open(r->agent->local_image, ret, err) != 0)
+        return -1;
+    source->kind = DC_SOURCE_MOUNTED_IMAGE;
+    source->fd = *ret;
+    return 0;
+}
+
+static bool is_cancelled(void *arg)
+{
+    const struct fill_run *r = arg;
+
+    return dc_job_cancelled(r->agent->table, r->job);
+}
+
+/* Each try reads it: what is resumed is verified as a whole. */
+static int find_checksum(struct fill_run *r, const struct dc_request *req,
+                         char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    struct dc_source_spec image = req->source;
+    const struct dc_checksum_file file = {&image, dc_request_checksum_file(req->msg),
+                                          is_cancelled, r};
+
+    if (!file.name)
+        return 0;
+    dc_address_policy_apply(&r->agent->policy, &image);
+    r->spec.checksum = ret;
+    return dc_checksum_file_read(&file, ret, err);
+}
+
+/*
+ * Several keep the processors busy anyway, each within its usual memory. Those of a worker with several volumes come
+ * together, and its limit has no room for more.
+ */
+static bool is_alone(struct dc_agent *agent)
+{
+    if (agent->local_many)
+        return false;
+    dc_monitor_lock(&agent->table->monitor);
+    unsigned n = agent->table->n_running;
+    dc_monitor_unlock(&agent->table->monitor);
+    return n <= 1;
+}
+
+int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
+                struct dc_err *err)
+{
+    const Decant__V1alpha1__StartFillRequest *msg = req->msg;
+    bool blank =
+        req->source.kind == DC_SOURCE_BLANK; /* is not read twice: it is over at once */
+    dc_autofree char *journal = dc_progress_path(agent->state_dir, job->record.fill_id);
+    struct fill_run r = {
+        .agent = agent,
+        .job = job,
+        .spec = {.id = job->record.fill_id,
+                 .source = req->source,
+                 .checksum = msg->checksum[0] ? msg->checksum : NULL,
+                 .validator = msg->validator[0] ? msg->validator : NULL,
+                 .journal_path = blank ? NULL : journal,
+                 .preallocate = msg->preallocate,
+                 .device_nodes = msg->device_nodes,
+                 .memory_bytes = agent->fill_memory,
+                 .fast_unpack = is_alone(agent),
+                 .spill_dir = agent->spill_dir},
+        .bandwidth.own = msg->bytes_per_s,
+        .archive = dc_request_is_archive(msg->content_type),
+        .exact = msg->source->exact,
+        .capacity = msg->volume->capacity_bytes,
+        .block = req->volume.block,
+    };
+
+    char checksum[DC_DIGEST_TEXT];
+    dc_autofree char *disk = NULL;
+    dc_autoclose int image = -1;
+
+    if (!journal)
+        return dc_fail(err, DC_NO_MEMORY, 0, "path of the fill's journal");
+    if (r.exact && !req->source.compression)
+        r.spec.format = r.exact->format;
+    if (agent->local && msg->checkpoint[0] && req->source.kind != DC_SOURCE_INLET)
+        dc_checkpoint_write(agent->state_dir, job->record.fill_id, false, msg->checkpoint);
+    if (req->source_volume.driver && find_source_volume(&r, req, &disk, err) != 0)
+        return -1;
+    if (find_checksum(&r, req, checksum, err) != 0 || find_image(&r, &image, err) != 0 ||
+        choose_loop(&r, err) != 0)
+        return -1;
+    int rc = req->source.kind == DC_SOURCE_INLET    ? fill_uploads(&r, msg, err)
+             : req->source.kind == DC_SOURCE_REMOTE ? fill_remote(&r, msg, err)
+                                                    : run_fill(&r, err);
+    dc_shared_download_leave(r.download);
+    return rc;
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/fill/shared_downloads.c - groups the fills that may share a download. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/digest.h"
+#include "decant/cleanup.h"
+#include "node/fill/fill.h"
+
+struct dc_shared_download {
+    struct dc_shared_downloads *all;
+    struct dc_shared_download *next;
+    char key[DC_DIGEST_TEXT];
+    struct dc_fill_group *group;
+    struct dc_loop *loop;
+    unsigned refs; /* under all->lock */
+};
+
+void dc_shared_downloads_init(struct dc_shared_downloads *s)
+{
+    *s = (struct dc_shared_downloads){0};
+    pthread_mutex_init(&s->lock, NULL);
+}
+
+void dc_shared_downloads_done(struct dc_shared_downloads *s)
+{
+    assert(!s->first);
+    pthread_mutex_destroy(&s->lock);
+}
+
+/* --- What is the same --- */
+
+static void digest_free_at(struct dc_digest **d)
+{
+    dc_digest_free(*d);
+}
+
+/* With its length, so that no two fields can be taken for others; NULL is not "". */
+static int add_text(struct dc_digest *d, const char *text, struct dc_err *err)
+{
+    int64_t len = text ? (int64_t)strlen(text) : -1;
+
+    if (dc_digest_add(d, &len, sizeof len, err) != 0)
+        return -1;
+    return text ? dc_digest_add(d, text, (size_t)len, err) : 0;
+}
+
+static int add_source(struct dc_digest *d, const struct dc_source_spec *s, struct dc_err *err)
+{
+    const uint64_t numbers[] = {(uint64_t)s->kind, s->blank_bytes, s->bytes_per_s, s->insecure};
+
+    if (dc_digest_add(d, numbers, sizeof numbers, err) != 0 || add_text(d, s->url, err) != 0 ||
+        add_text(d, s->user, err) != 0 || add_text(d, s->password, err) != 0 ||
+        add_text(d, s->ca_pem, err) != 0)
+        return -1;
+    for (size_t i = 0; s->headers && s->headers[i]; i++) {
+        if (add_text(d, s->headers[i], err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* The group looks again: what is wrongly put together here reads for itself there. */
+static int key_of(const struct dc_fill_spec *spec, char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    DC_AUTO(digest_free_at) struct dc_digest *d = NULL;
+
+    if (dc_digest_new("sha256", &d, err) != 0 || add_source(d, &spec->source, err) != 0 ||
+        add_text(d, spec->checksum, err) != 0 || add_text(d, spec->validator, err) != 0 ||
+        add_text(d, spec->format, err) != 0)
+        return -1;
+    return dc_digest_finish(d, ret, err);
+}
+
+/* --- Who is there --- */
+
+static struct dc_shared_download *find_download(const struct dc_shared_downloads *s,
+                                                const char *key)
+{
+    struct dc_shared_download *at = s->first;
+
+    while (at && strcmp(at->key, key) != 0)
+        at = at->next;
+    return at;
+}
+
+static struct dc_shared_download *add_download(struct dc_shared_downloads *s, const char *key,
+                                               struct dc_loop_threads *w, struct dc_err *err)
+{
+    dc_autofree struct dc_shared_download *share = calloc(1, sizeof *share);
+
+    if (!share) {
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "fills that share a download");
+        return NULL;
+    }
+    if (dc_fill_group_new(&share->group, err) != 0)
+        return NULL;
+    (void)snprintf(share->key, sizeof share->key, "%s", key);
+    share->all = s;
+    share->loop = dc_loop_threads_next(w);
+    share->next = s->first;
+    s->first = share;
+    return dc_steal(share);
+}
+
+int dc_shared_download_enter(struct dc_shared_downloads *s, const struct dc_fill_spec *spec,
+                             struct dc_loop_threads *w, struct dc_shared_download **ret,
+                             struct dc_err *err)
+{
+    char key[DC_DIGEST_TEXT];
+
+    if (key_of(spec, key, err) != 0)
+        return -1;
+    pthread_mutex_lock(&s->lock);
+    struct dc_shared_download *share = find_download(s, key);
+    if (!share)
+        share = add_download(s, key, w, err);
+    if (share)
+        share->refs++;
+    pthread_mutex_unlock(&s->lock);
+    if (!share)
+        return -1;
+    *ret = share;
+    return 0;
+}
+
+struct dc_loop *dc_shared_download_loop(const struct dc_shared_download *share)
+{
+    return share->loop;
+}
+
+struct dc_fill_group *dc_shared_download_group(const struct dc_shared_download *share)
+{
+    return share->group;
+}
+
+/* The last one's fill has ended on the loop, and its thread has seen that: nobody has the group. */
+void dc_shared_download_leave(struct dc_shared_download *share)
+{
+    if (!share)
+        return;
+    struct dc_shared_downloads *s = share->all;
+    pthread_mutex_lock(&s->lock);
+    bool last = --share->refs == 0;
+    struct dc_shared_download **at = &s->first;
+    while (last && *at != share)
+        at = &(*at)->next;
+    if (last)
+        *at = share->next;
+    pthread_mutex_unlock(&s->lock);
+    if (!last)
+        return;
+    dc_fill_group_free(share->group);
+    free(share);
+}

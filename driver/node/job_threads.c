@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/job_threads.c - the threads of fills: one for each that has its turn, none for those that wait.
+ *
+ * A thread that has ended its fill takes the next one that waits, or is gone: when nothing waits,
+ * the agent may be, too.
+ */
+#include <stdlib.h>
+
+#include "decant/log.h"
+#include "node/agent.h"
+
+/* CSI calls and logging need little of it; sanitizers triple that. */
+#define STACK_BYTES (1u << 20)
+
+struct task {
+    struct dc_agent *agent;
+    struct dc_job *job;
+    struct dc_request *req;
+};
+
+static void *task_main(void *arg)
+{
+    struct task t = *(struct task *)arg;
+
+    free(arg);
+    while (t.job) {
+        t.job = t.agent->run_job(t.agent, t.job, t.req);
+        t.req = t.job ? t.job->req : NULL;
+        if (t.job)
+            t.job->req = NULL; /* ours, since the turn is */
+    }
+    return NULL;
+}
+
+static int thread_new(struct task *task, struct dc_err *err)
+{
+    pthread_attr_t attr;
+    pthread_t thread;
+
+    pthread_attr_init(&attr);
+    pthread_attr_setstacksize(&attr, STACK_BYTES);
+    pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
+    int rc = pthread_create(&thread, &attr, task_main, task);
+    pthread_attr_destroy(&attr);
+    return rc == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, rc, "thread for a fill");
+}
+
+static int task_start(struct dc_agent *agent, struct dc_job *job, struct dc_request *req,
+                      struct dc_err *err)
+{
+    struct task *task = malloc(sizeof *task);
+
+    if (!task)
+        return dc_fail(err, DC_NO_MEMORY, 0, "fill");
+    *task = (struct task){agent, job, req};
+    if (thread_new(task, err) == 0)
+        return 0;
+    free(task);
+    return -1;
+}
+
+/* A fill that ends without having begun. */
+static void task_end(struct dc_agent *agent, struct dc_job *job, const struct dc_err *err)
+{
+    const struct dc_field fields[] = {
+        {"fill", job->record.fill_id}, {"claim", job->record.claim}, {NULL, NULL}};
+
+    if (job->upload)
+        dc_upload_forget(agent, job);
+    dc_request_free(job->req);
+    job->req = NULL;
+    if (err->kind == DC_CANCELLED)
+        dc_log_fields(DC_LOG_INFO, "node", "fill ends before its turn: cancelled", fields);
+    else
+        dc_log_err(DC_LOG_ERROR, "node", "fill cannot begin", err, fields);
+    dc_job_end(agent->table, job, err);
+}
+
+void dc_jobs_turn(struct dc_agent *agent)
+{
+    struct dc_job *job = NULL;
+    enum dc_turn turn;
+
+    while ((turn = dc_table_turn(agent->table, &job)) != DC_TURN_NONE) {
+        struct dc_request *req = job->req;
+        struct dc_err err = {0};
+
+        if (turn == DC_TURN_END) {
+            dc_fail(&err, DC_CANCELLED, 0, "the fill was cancelled before its turn");
+            task_end(agent, job, &err);
+            continue;
+        }
+        job->req = NULL;
+        if (task_start(agent, job, req, &err) != 0) {
+            job->req = req;
+            task_end(agent, job, &err);
+        }
+    }
+}
+
+static void start_on_thread(struct dc_agent *agent, struct dc_job *job, struct dc_request *req)
+{
+    struct dc_err err = {0};
+
+    dc_table_begin(agent->table, job);
+    if (task_start(agent, job, req, &err) == 0)
+        return;
+    job->req = req;
+    task_end(agent, job, &err);
+}
+
+void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request *req)
+{
+    if (job->kind != DC_JOB_FILL) {
+        start_on_thread(agent, job, req);
+        return;
+    }
+    if (!job->upload || !dc_upload_await(agent, job, req))
+        dc_table_queue(agent->table, job, req);
+    dc_jobs_turn(agent); /* also for one that was told to end before it was parked */
+}
+
+int dc_job_detach(struct dc_agent *agent, struct dc_job *job, struct dc_err *err)
+{
+    (void)dc_job_ref(agent->table, job);
+    if (task_start(agent, job, NULL, err) == 0)
+        return 0;
+    dc_job_end(agent->table, job, err);
+    return -1;
+}

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/jobs/run_queue.c - so many fills run at once; the others wait, and namespaces have their turns in turn.
+ *
+ * Each fill that waits has a round: the present one, or that after the last one of its namespace. The
+ * lowest goes first, so a namespace with one fill does not wait for all those of another one.
+ *
+ * One that waits has no thread. Whoever tells it to end, or ends a fill that ran, asks
+ * dc_table_turn() afterwards and does what it says.
+ */
+#include "node/jobs/run_queue.h"
+
+#include "base/clock.h"
+#include "base/fair.h"
+#include "base/num.h"
+#include "node/jobs/table.h"
+
+void dc_table_queue(struct dc_table *t, struct dc_job *job, struct dc_request *req)
+{
+    dc_monitor_lock(&t->monitor);
+    job->req = req;
+    dc_monitor_unlock(&t->monitor);
+}
+
+void dc_turn_queue(struct dc_table *t, struct dc_job *job)
+{
+    job->round = t->round;
+    for (const struct dc_job *other = t->jobs; other; other = other->next)
+        if (other != job && other->round >= job->round &&
+            dc_same_namespace(other->record.claim, job->record.claim))
+            job->round = other->round + 1;
+}
+
+void dc_turn_leave(const struct dc_table *t, struct dc_job *job)
+{
+    if (job->round > t->round)
+        job->round = 0;
+}
+
+static bool may_end(const struct dc_job *job)
+{
+    return (job->status.waiting || job->parked) && job->req && job->cancel;
+}
+
+static bool may_run(const struct dc_job *job)
+{
+    return job->wants_turn || (job->status.waiting && job->req && !job->cancel);
+}
+
+/* The list is newest first, so the last of a round has waited longest. */
+static struct dc_job *find_next(const struct dc_table *t, bool (*may)(const struct dc_job *))
+{
+    struct dc_job *found = NULL;
+
+    for (struct dc_job *job = t->jobs; job; job = job->next)
+        if (may(job) && (!found || job->round <= found->round))
+            found = job;
+    return found;
+}
+
+/* All that want a turn get one as soon as they ask. */
+static bool has_room(const struct dc_table *t)
+{
+    unsigned wanted = t->n_running;
+
+    for (const struct dc_job *job = t->jobs; job; job = job->next)
+        wanted += job->wants_turn || job->status.waiting;
+    return wanted <= t->running_max;
+}
+
+bool dc_table_lacks_turn(struct dc_table *t, const struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    bool lacks = job->status.waiting && !has_room(t);
+    dc_monitor_unlock(&t->monitor);
+    return lacks;
+}
+
+static void wait_over(struct dc_table *t, struct dc_job *job)
+{
+    job->refs++;
+    t->n_waiting -= job->status.waiting;
+    job->status.waiting = job->parked = false;
+    dc_job_changed(t, job, true);
+}
+
+static void take_turn(struct dc_table *t, struct dc_job *job)
+{
+    job->turn = true;
+    job->wants_turn = false;
+    t->n_running++;
+    t->round = DC_MAX(t->round, job->round);
+    dc_monitor_wake_all(&t->monitor);
+}
+
+struct dc_job *dc_turn_give(struct dc_table *t)
+{
+    struct dc_job *job;
+
+    while (t->n_running < t->running_max && (job = find_next(t, may_run)) != NULL) {
+        bool has_thread = job->wants_turn;
+
+        take_turn(t, job);
+        if (has_thread)
+            continue;
+        wait_over(t, job);
+        return job;
+    }
+    return NULL;
+}
+
+enum dc_turn dc_table_turn(struct dc_table *t, struct dc_job **ret)
+{
+    enum dc_turn turn = DC_TURN_NONE;
+
+    dc_monitor_lock(&t->monitor);
+    struct dc_job *job = find_next(t, may_end);
+    if (job) {
+        wait_over(t, job);
+        turn = DC_TURN_END;
+    } else {
+        job = dc_turn_give(t);
+        turn = job ? DC_TURN_RUN : DC_TURN_NONE;
+    }
+    if (job)
+        *ret = job;
+    dc_monitor_unlock(&t->monitor);
+    return turn;
+}
+
+/* --- Those that wait for a person --- */
+
+void dc_table_rest(struct dc_table *t, struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    t->n_running -= job->turn;
+    job->turn = job->wants_turn = false;
+    dc_turn_leave(t, job);
+    dc_monitor_unlock(&t->monitor);
+}
+
+int dc_table_resume(struct dc_table *t, struct dc_job *job, uint32_t timeout_ms,
+                    struct dc_err *err)
+{
+    uint64_t until = dc_clock_ns() + timeout_ms * DC_NS_PER_MS;
+    int rc = 0;
+
+    dc_monitor_lock(&t->monitor);
+    if (!job->turn && !job->wants_turn) {
+        dc_turn_queue(t, job);
+        job->wants_turn = true;
+    }
+    if (!job->turn && t->n_running < t->running_max &&
+        (has_room(t) || find_next(t, may_run) == job))
+        take_turn(t, job);
+    while (!job->turn && !job->cancel && dc_monitor_wait_until(&t->monitor, until))
+        continue;
+    if (!job->turn)
+        rc = dc_fail(err, DC_EXHAUSTED, 0, DC_TURNS_TAKEN, t->n_running);
+    dc_monitor_unlock(&t->monitor);
+    return rc;
+}
+
+/* Under the lock. */
+static bool park_job(struct dc_table *t, struct dc_job *job, struct dc_request *req)
+{
+    if (job->cancel)
+        return false;
+    t->n_waiting -= job->status.waiting;
+    t->n_running -= job->turn;
+    job->turn = job->wants_turn = job->status.waiting = false;
+    dc_turn_leave(t, job);
+    job->parked = true;
+    job->req = req;
+    /* Who watches it sees that it waits for bytes. */
+    job->status.phase = DECANT__V1ALPHA1__FILL_PHASE__WRITING;
+    job->status.progress = (struct dc_fill_progress){0};
+    dc_job_changed(t, job, true);
+    return true;
+}
+
+bool dc_table_park(struct dc_table *t, struct dc_job *job, struct dc_request *req)
+{
+    dc_monitor_lock(&t->monitor);
+    bool parks = park_job(t, job, req);
+    dc_monitor_unlock(&t->monitor);
+    return parks;
+}
+
+bool dc_table_park_next(struct dc_table *t, struct dc_job *job, struct dc_request *req,
+                        struct dc_job **ret)
+{
+    dc_monitor_lock(&t->monitor);
+    bool parks = park_job(t, job, req);
+    if (parks) {
+        *ret = dc_turn_give(t);
+        job->refs--; /* the table has its own */
+    }
+    dc_monitor_unlock(&t->monitor);
+    return parks;
+}
+
+bool dc_table_unpark(struct dc_table *t, struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    bool was = job->parked;
+    if (was) {
+        job->parked = false;
+        job->status.waiting = true;
+        t->n_waiting++;
+        dc_turn_queue(t, job);
+        dc_job_changed(t, job, true);
+    }
+    dc_monitor_unlock(&t->monitor);
+    return was;
+}
+
+bool dc_table_parked(struct dc_table *t, const struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    bool parked = job->parked;
+    dc_monitor_unlock(&t->monitor);
+    return parked;
+}
+
+bool dc_table_unbegun(struct dc_table *t, const struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    bool unbegun = may_end(job);
+    dc_monitor_unlock(&t->monitor);
+    return unbegun;
+}
+
+void dc_table_report(struct dc_table *t, struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    dc_job_changed(t, job, true);
+    dc_monitor_unlock(&t->monitor);
+}
+
+void dc_table_begin(struct dc_table *t, struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    wait_over(t, job);
+    dc_monitor_unlock(&t->monitor);
+}

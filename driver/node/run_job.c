@@ -1,0 +1,385 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/run_job.c - one job (a fill, an export, the source of a clone) from its turn to its end, on a thread of its own.
+ *
+ *   stage, publish -> fill, serve or push -> unpublish, unstage -> journal removed
+ *
+ * Each CSI call is in the journal before it is made, so that after a crash what may have happened
+ * is undone, and no more.
+ *
+ * The thread blocks in CSI calls and else sleeps. The volume counts as written until the journal's
+ * record is gone, so nobody else can begin with it while anything of ours may still be attached:
+ * a detach that fails is tried again until it succeeds or the agent stops, and then the next agent
+ * finds the record.
+ *
+ * How far the fill is stays behind when another try may go on from there: after a failure that may
+ * pass, when the agent stops, when a newer generation takes over, and when the agent is killed.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/err.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decant/log.h"
+#include "node/agent.h"
+
+#define DETACH_RETRY_MS     500u
+#define DETACH_RETRY_MAX_MS 8000u
+
+struct job_run {
+    struct dc_agent *agent;
+    struct dc_job *job;
+    struct dc_request *req;
+    struct dc_csi_node *node;
+    struct dc_csi_trail trail;
+    struct dc_source_volume source_volume;
+    int device;      /* held open while the fill runs, or -1 */
+    bool journalled; /* there may be a record                */
+};
+
+static const char *format_decimal(char text[24], uint64_t n)
+{
+    (void)snprintf(text, 24, "%llu", (unsigned long long)n);
+    return text;
+}
+
+static void log_begin(const struct job_run *r)
+{
+    const struct dc_journal_record *rec = &r->job->record;
+    char generation[24];
+
+    dc_log(DC_LOG_INFO, "node",
+           r->job->recovering                    ? "detaching what a crash left"
+           : r->job->kind == DC_JOB_EXPORT       ? "export begins"
+           : r->job->kind == DC_JOB_CLONE_SOURCE ? "serving the source of a clone begins"
+                                                 : "fill begins",
+           {"fill", rec->fill_id}, {"claim", rec->claim},
+           {"generation", format_decimal(generation, (uint64_t)rec->generation)},
+           {"driver", rec->driver}, {"volume", rec->volume_id});
+}
+
+static void log_end(const struct job_run *r, const struct dc_err *err)
+{
+    const struct dc_journal_record *rec = &r->job->record;
+    struct dc_job_status v;
+    char bytes[24], resumed[24], ms[24];
+
+    dc_job_get_status(r->agent->table, r->job, &v);
+    const bool export = r->job->kind == DC_JOB_EXPORT;
+    const char *digest = export ? v.export.digest : v.progress.digest;
+    const struct dc_field fields[] = {
+        {"fill", rec->fill_id},
+        {"claim", rec->claim},
+        {"bytes", format_decimal(bytes, export ? v.export.stored : v.progress.durable)},
+        {"resumed", format_decimal(resumed, export ? v.export.resumed : v.progress.resumed)},
+        {"ms", format_decimal(ms, v.elapsed_ms)},
+        {"digest", digest[0] ? digest : NULL},
+        {NULL, NULL},
+    };
+    if (r->job->recovering && err->kind == DC_RESTARTED)
+        dc_log_fields(DC_LOG_INFO, "node", "detached what a crash left", fields);
+    else if (err->kind == DC_OK)
+        dc_log_fields(DC_LOG_INFO, "node", "fill ends: succeeded", fields);
+    else if (err->kind == DC_CANCELLED)
+        dc_log_fields(DC_LOG_INFO, "node", "fill ends: cancelled", fields);
+    else
+        dc_log_err(DC_LOG_ERROR, "node", "fill ends: failed", err, fields);
+}
+
+static int check_cancelled(const struct job_run *r, struct dc_err *err)
+{
+    if (!dc_job_cancelled(r->agent->table, r->job))
+        return 0;
+    return dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
+}
+
+static int write_first(struct job_run *r, struct dc_err *err)
+{
+    const struct dc_journal_record *rec = &r->job->record;
+    struct dc_err ignored = {0}; /* nothing is attached: a record that stays does no harm */
+
+    if (dc_journal_save(r->agent->state_dir, rec, err) != 0) {
+        (void)dc_journal_remove(r->agent->state_dir, rec->fill_id, &ignored);
+        return -1;
+    }
+    r->journalled = true;
+    return 0;
+}
+
+static int write_down(void *arg, const struct dc_csi_reach *reach, struct dc_err *err)
+{
+    struct job_run *r = arg;
+
+    r->job->record.reach = *reach;
+    if (reach->step < DC_CSI_UNPUBLISHING && !r->journalled)
+        return write_first(r, err);
+    return dc_journal_step(r->agent->state_dir, &r->job->record, reach->step, err);
+}
+
+static int driver_open(struct job_run *r, bool *ret_new, struct dc_err *err)
+{
+    const struct dc_journal_record *rec = &r->job->record;
+
+    return dc_driver_cache_take(r->agent, rec->fill_id, rec->driver, &r->node, ret_new, err);
+}
+
+/* Whatever it says is for people; the volume is looked for by its own id. */
+static void log_driver(const struct job_run *r)
+{
+    const struct dc_journal_record *rec = &r->job->record;
+    const struct dc_field fields[] = {
+        {"fill", rec->fill_id}, {"claim", rec->claim}, {NULL, NULL}};
+    char max[24];
+    struct dc_csi_info info;
+    struct dc_err err = {0};
+
+    if (dc_csi_node_info(r->node, &info, &err) != 0) {
+        dc_log_err(DC_LOG_WARN, "node", "ignoring what the driver says of its node", &err,
+                   fields);
+        return;
+    }
+    dc_log(DC_LOG_DEBUG, "node", "the driver answers", {"fill", rec->fill_id},
+           {"claim", rec->claim}, {"driver", rec->driver}, {"node_id", info.node_id},
+           {"volumes_max", format_decimal(max, (uint64_t)info.volumes_max)});
+}
+
+static int write_volume(struct job_run *r, struct dc_err *err)
+{
+    if (check_cancelled(r, err) != 0)
+        return -1;
+    if (dc_run_fill(r->agent, r->job, r->req, err) != 0)
+        return -1;
+    return dc_source_volume_check(&r->source_volume, err);
+}
+
+/* All volumes of the job are attached. */
+static int do_work(struct job_run *r, struct dc_err *err)
+{
+    if (r->job->kind == DC_JOB_FILL)
+        return write_volume(r, err);
+    if (r->job->kind == DC_JOB_CLONE_SOURCE)
+        return dc_clone_source_serve(r->agent, r->job, r->req, &r->source_volume, err);
+    if (r->req->export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE)
+        return dc_export_serve(r->agent, r->job, r->req, &r->source_volume, err);
+    return dc_export_push(r->agent, r->job, r->req, &r->source_volume, err);
+}
+
+/* Of a job that fills none. */
+static int attach_source(struct job_run *r, struct dc_err *err)
+{
+    if (write_first(r, err) != 0)
+        return -1;
+    return dc_source_volume_attach(&r->source_volume, &r->req->source_volume, err);
+}
+
+static int attach_for_fill(struct job_run *r, struct dc_err *err)
+{
+    struct dc_journal_record *rec = &r->job->record;
+    bool is_new;
+
+    r->job->refused_by = rec->driver;
+    if (driver_open(r, &is_new, err) != 0)
+        return dc_wrap(err, "reach the CSI driver %s", rec->driver);
+    if (is_new)
+        log_driver(r);
+    if (dc_csi_attach(r->node, &r->req->volume, &rec->paths, &r->trail, &r->device, err) != 0)
+        return dc_wrap(err, "attach volume %s", rec->volume_id);
+    r->job->refused_by = rec->source_volume.driver;
+    if (rec->source_volume.driver[0] &&
+        dc_source_volume_attach(&r->source_volume, &r->req->source_volume, err) != 0)
+        return -1;
+    r->job->refused_by = NULL;
+    return 0;
+}
+
+static int attach_volumes(struct job_run *r, struct dc_err *err)
+{
+    const struct dc_csi_volume *source = &r->req->source_volume;
+
+    if (r->agent->local)
+        return source->driver
+                   ? dc_source_volume_open_local(&r->source_volume, r->job, source, err)
+                   : 0;
+    /*
+     * What a driver refuses it may accept a moment later, when its backend is up or somebody has set it
+     * right: kubelet tries for ever, whatever the answer is.
+     */
+    if ((r->job->kind == DC_JOB_FILL ? attach_for_fill : attach_source)(r, err) != 0)
+        return dc_err_set_remedy(err, DC_REMEDY_RETRY);
+    return 0;
+}
+
+static int attach_and_work(struct job_run *r, struct dc_err *err)
+{
+    if (check_cancelled(r, err) != 0)
+        return -1;
+    if (r->job->later) /* it would wait without a turn */
+        return dc_fail(err, DC_NO_MEMORY, 0, "no memory to wait for an upload");
+    return attach_volumes(r, err) == 0 ? do_work(r, err) : -1;
+}
+
+/* The storage behind the volume is full, which is no matter of the volume's size: room may be made. */
+static bool is_full(const struct dc_err *err)
+{
+    return err->kind == DC_NO_SPACE && (err->sys == ENOSPC || err->sys == EDQUOT);
+}
+
+/* A driver that was restarted may be elsewhere, or be another: look for it again each time. */
+static int detach_once(struct job_run *r, struct dc_err *err)
+{
+    const struct dc_journal_record *rec = &r->job->record;
+    bool ignored;
+
+    if (dc_source_volume_detach(&r->source_volume, err) != 0)
+        return -1;
+    if (!r->node && dc_csi_needs_driver(&r->trail.reach) && driver_open(r, &ignored, err) != 0)
+        return -1;
+    if (dc_csi_detach(r->node, rec->volume_id, &rec->paths, &r->trail, err) != 0) {
+        dc_csi_node_free(r->node);
+        r->node = NULL;
+        return -1;
+    }
+    return dc_journal_remove(r->agent->state_dir, rec->fill_id, err);
+}
+
+/* Sleep, but not while the agent wants to stop. */
+static void sleep_unless_stopping(struct dc_table *t, uint32_t ms)
+{
+    uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
+
+    dc_monitor_lock(&t->monitor);
+    while (!t->stopping && dc_monitor_wait_until(&t->monitor, until))
+        continue;
+    dc_monitor_unlock(&t->monitor);
+}
+
+/* False: the agent stops first; the record stays for the next one. */
+static bool detach_volumes(struct job_run *r)
+{
+    struct dc_table *t = r->agent->table;
+
+    for (uint32_t delay = DETACH_RETRY_MS;; delay = DC_MIN(2 * delay, DETACH_RETRY_MAX_MS)) {
+        const struct dc_field fields[] = {{"fill", r->job->record.fill_id},
+                                          {"claim", r->job->record.claim},
+                                          {"volume", r->job->record.volume_id},
+                                          {NULL, NULL}};
+        struct dc_err err = {0};
+
+        if (detach_once(r, &err) == 0)
+            return true;
+        (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
+        dc_job_trouble(t, r->job, &err);
+        dc_log_err(DC_LOG_WARN, "node", "cannot detach, trying again", &err, fields);
+        if (dc_table_stopping(t))
+            return false;
+        sleep_unless_stopping(t, delay);
+    }
+}
+
+/* No other try of this fill can go on where this one ended. A newer one takes over what is fenced. */
+static bool is_final(const struct dc_err *err)
+{
+    if (err->kind == DC_OK || err->kind == DC_CANCELLED || err->kind == DC_FENCED ||
+        err->kind == DC_EXISTS)
+        return false; /* the engine has cleared up; who cancels it for good says so */
+    return !dc_err_is_temporary(err) || err->kind == DC_CHANGED;
+}
+
+/*
+ * What a next agent tells of this fill, should nobody have asked for it until then. What the stop
+ * of this one has ended goes on there.
+ */
+static void write_end(const struct job_run *r, const struct dc_err *err)
+{
+    bool cut = err->kind == DC_CANCELLED || err->kind == DC_UNAVAILABLE;
+    struct dc_err own = {0};
+
+    if (r->job->recovering || (cut && dc_table_stopping(r->agent->table)))
+        return;
+    if (dc_record_ended(r->agent, r->job, err, &own) != 0)
+        dc_log_err(DC_LOG_WARN, "node", "ignoring that a fill's end is not written down", &own,
+                   NULL);
+}
+
+/* Only detach: without memory it is tried again until there is some. */
+static void begin_detach(struct job_run *r)
+{
+    struct dc_err err = {0};
+
+    while (dc_source_volume_begin(&r->source_volume, r->agent, r->job, &err) != 0 &&
+           !dc_table_stopping(r->agent->table)) {
+        dc_err_clear(&err);
+        sleep_unless_stopping(r->agent->table, DETACH_RETRY_MS);
+    }
+}
+
+/*
+ * Nothing of it is left on the node, and all can be done again. True: it waits, and r->req is gone. One that was
+ * begun for a sender ends, as others need its volume's place.
+ */
+static bool park_job(struct job_run *r, struct dc_job **ret, struct dc_err *err)
+{
+    if (!r->job->parks)
+        return false;
+    if (r->req->msg->upload_begun) {
+        dc_upload_stay(r->agent, r->job);
+        (void)dc_err_set_remedy(err, DC_REMEDY_RETRY);
+        return false;
+    }
+    r->job->parks = false;
+    r->job->record.reach = (struct dc_csi_reach){0};
+    return dc_table_park_next(r->agent->table, r->job, r->req, ret);
+}
+
+static struct dc_job *job_run(struct job_run *r)
+{
+    struct dc_job *next = NULL;
+    struct dc_err err = {0};
+
+    r->trail =
+        (struct dc_csi_trail){.reach = r->job->record.reach, .write = write_down, .arg = r};
+    log_begin(r);
+    if (r->req) {
+        if (dc_source_volume_begin(&r->source_volume, r->agent, r->job, &err) == 0)
+            (void)attach_and_work(r, &err); /* err says all */
+        if (is_full(&err))
+            (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
+        if (is_final(&err))
+            dc_progress_forget(r->agent->state_dir, r->job->record.fill_id);
+        if (!r->job->parks)
+            dc_request_free(dc_steal(r->req));
+    } else {
+        r->journalled = true;
+        begin_detach(r);
+        dc_fail(&err, DC_RESTARTED, 0, DC_RESTARTED_TEXT);
+    }
+    dc_job_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__RELEASING);
+    dc_close_at(&r->device);
+    if (r->journalled && !detach_volumes(r)) {
+        r->job->parks = false;
+        dc_err_clear(&err);
+        dc_fail(&err, DC_UNAVAILABLE, 0, "the agent stopped before it could detach the volume");
+    }
+    dc_driver_cache_put(r->agent, r->job->record.driver, r->node);
+    dc_source_volume_end(&r->source_volume);
+    if (park_job(r, &next, &err))
+        return next;
+    dc_request_free(dc_steal(r->req));
+    if (r->job->upload)
+        dc_upload_forget(r->agent, r->job);
+    log_end(r, &err);
+    write_end(r, &err);
+    return dc_job_end_next(r->agent->table, r->job, &err);
+}
+
+struct dc_job *dc_job_run(struct dc_agent *agent, struct dc_job *job, struct dc_request *req)
+{
+    struct job_run r = {
+        .agent = agent, .job = job, .req = req, .device = -1, .source_volume.device = -1};
+
+    return job_run(&r);
+}

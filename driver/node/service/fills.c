@@ -1,0 +1,439 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/service/fills.c - StartFill, StartExport, CancelFill, ListFills, ReleaseFill. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "decant/cleanup.h"
+#include "node/jobs/table.h"
+#include "node/service/service.h"
+#include "node/volume.h"
+#include "rpc/fill_error.h"
+#include "rpc/released_export.h"
+
+#define FILL_ID_IS "expected 1 to %d letters, digits, '-', '_' or '.', not first"
+
+/* How long StartFill waits for an older fill to be gone: less than its caller's deadline. */
+#define START_WAIT_MS 10000u
+/* Of a job that has no volume yet, as DC_NO_TARGET_DRIVER. */
+#define LATER_DRIVER "later"
+/* How often a waiting handler looks whether its caller is still there. */
+#define LOOK_MS 200u
+
+/* reply: a FillStatus or an ExportStatus, still empty. */
+static int reply_status(struct dc_agent *agent, const struct dc_job *job,
+                        ProtobufCMessage *reply, struct dc_err *err)
+{
+    const bool export = reply->descriptor == &decant__v1alpha1__export_status__descriptor;
+
+    if (export && job->kind != DC_JOB_EXPORT)
+        return dc_fail(err, DC_EXISTS, 0,
+                       "%s is the id of a fill on this node; use another one",
+                       job->record.fill_id);
+    void *status =
+        export ? (void *)dc_export_status_new(agent, job) : dc_fill_status_new(agent, job);
+    if (!status)
+        return dc_fail(err, DC_NO_MEMORY, 0, "status");
+    memcpy(reply, status, reply->descriptor->sizeof_message);
+    free(status); /* what it points to is the reply's */
+    return 0;
+}
+
+/*
+ * Wait for a job's end; false when until_ns came first, the caller left or the agent stops. At once, too,
+ * when so many calls of its namespace wait already that others might not get through: ask again.
+ */
+static bool wait_ended(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_job *job,
+                       uint64_t until_ns, struct dc_job_status *ret)
+{
+    bool waits = false;
+
+    for (;;) {
+        dc_job_get_status(agent->table, job, ret);
+        if (dc_phase_ended(ret->phase) || dc_rpc_cancelled(call) || dc_clock_ns() >= until_ns ||
+            dc_table_stopping(agent->table))
+            break;
+        if (!waits && !dc_job_await(agent->table, job))
+            break;
+        waits = true;
+        dc_job_wait(agent->table, job, ret->version, LOOK_MS);
+    }
+    if (waits)
+        dc_job_awaited(agent->table, job);
+    return dc_phase_ended(ret->phase);
+}
+
+/* What stands in the way of a StartFill must be gone first. */
+static int wait_other(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_job *other,
+                      uint64_t until_ns, struct dc_err *err)
+{
+    struct dc_job_status v;
+    bool gone = wait_ended(agent, call, other, until_ns, &v);
+    int rc = 0;
+
+    if (!gone)
+        rc = dc_fail(
+            err, DC_BUSY, 0,
+            "generation %lld of fill %s is still being taken off volume %s; ask again%s%s",
+            (long long)other->record.generation, other->record.fill_id, other->record.volume_id,
+            v.err.msg[0] ? ": " : "", v.err.msg);
+    dc_job_unref(agent->table, other);
+    return rc;
+}
+
+/* Nothing of it happens before a next agent would know of it. Takes req. */
+static int accept_job(struct dc_agent *agent, struct dc_job *fresh, struct dc_request *req,
+                      ProtobufCMessage *reply, struct dc_err *err)
+{
+    if (dc_record_started(agent, fresh, err) != 0) {
+        dc_request_free(req);
+        dc_job_end(agent->table, dc_job_ref(agent->table, fresh), err);
+        return -1;
+    }
+    dc_job_start(agent, fresh, req);
+    return reply_status(agent, fresh, reply, err);
+}
+
+/* Takes req, also on failure. */
+static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_job *fresh,
+                     struct dc_request *req, ProtobufCMessage *reply, struct dc_err *err)
+{
+    uint64_t until = dc_clock_ns() + START_WAIT_MS * DC_NS_PER_MS;
+    struct dc_job *other;
+    enum dc_admit answer;
+    int rc = 0;
+
+    while ((answer = dc_table_admit(agent->table, fresh, &other, err)) == DC_ADMIT_WAIT) {
+        if (dc_table_unbegun(agent->table, other))
+            dc_upload_stay(agent, other);
+        dc_jobs_turn(agent); /* the other one may wait for its turn itself */
+        if (wait_other(agent, call, other, until, err) != 0) {
+            dc_request_free(req);
+            return -1;
+        }
+    }
+    if (answer == DC_ADMIT_NEW)
+        return accept_job(agent, fresh, req, reply, err);
+    dc_request_free(req);
+    if (answer == DC_ADMIT_FAIL)
+        return -1;
+    rc = reply_status(agent, other, reply, err);
+    dc_job_unref(agent->table, other);
+    return rc;
+}
+
+static int check_mode(const char *which, bool asked, bool is, struct dc_err *err)
+{
+    if (asked == is)
+        return 0;
+    return dc_fail(err, DC_BAD_INPUT, 0, "%s.mode %s: that volume of this worker is a %s",
+                   which, asked ? "BLOCK" : "FILESYSTEM", is ? "block device" : "directory");
+}
+
+/* What is copied is there as well, so that nothing has to be detached. */
+static int record_local_source(const struct dc_agent *agent, const struct dc_request *req,
+                               struct dc_journal_source *ret, struct dc_err *err)
+{
+    if (!agent->local_source != !req->source_volume.driver)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       agent->local_source
+                           ? "this worker copies a volume, and takes no other source"
+                           : "source.volume: this worker was given no volume to copy");
+    if (!agent->local_source)
+        return 0;
+    (void)snprintf(ret->volume_id, sizeof ret->volume_id, "%s", agent->local_source);
+    (void)snprintf(ret->paths.target, sizeof ret->paths.target, "%s", agent->local_source);
+    return check_mode("source.volume.volume", req->source_volume.block,
+                      agent->local_source_block, err);
+}
+
+/* As on a node whose drivers we may call, but that nothing has to be attached. */
+static int record_served(const struct dc_agent *agent, const struct dc_request *req,
+                         struct dc_journal_record *ret, struct dc_err *err)
+{
+    (void)snprintf(ret->driver, sizeof ret->driver, "%s", DC_NO_TARGET_DRIVER);
+    (void)snprintf(ret->volume_id, sizeof ret->volume_id, "%s", ret->fill_id);
+    (void)snprintf(ret->source_volume.volume_id, sizeof ret->source_volume.volume_id, "%s",
+                   agent->local);
+    (void)snprintf(ret->source_volume.paths.target, sizeof ret->source_volume.paths.target,
+                   "%s", agent->local);
+    return check_mode("source.volume.volume", req->source_volume.block, agent->local_block,
+                      err);
+}
+
+/* The worker's only volume, or that of this fill. */
+static int find_local(const struct dc_agent *agent, struct dc_journal_record *ret,
+                      bool *ret_block, struct dc_err *err)
+{
+    char *path = ret->volume_id;
+    int n = agent->local_many
+                ? snprintf(path, sizeof ret->volume_id, "%s/%s", agent->local, ret->fill_id)
+                : snprintf(path, sizeof ret->volume_id, "%s", agent->local);
+
+    if (n < 0 || (size_t)n >= sizeof ret->volume_id)
+        return dc_fail(err, DC_BAD_INPUT, 0, "volume %s: expected a path of at most %zu bytes",
+                       path, sizeof ret->volume_id - 1);
+    (void)snprintf(ret->paths.target, sizeof ret->paths.target, "%s", path);
+    *ret_block = agent->local_block;
+    if (!agent->local_many)
+        return 0;
+    if (access(path, F_OK) != 0)
+        return dc_fail(err, DC_EXISTS, 0, "this worker has volumes of other fills, none for %s",
+                       ret->fill_id);
+    return dc_volume_inspect(path, ret_block, err);
+}
+
+static int record_local(const struct dc_agent *agent, const struct dc_request *req,
+                        struct dc_journal_record *ret, struct dc_err *err)
+{
+    bool block;
+
+    /* An address may have been another worker's when it was looked up. */
+    if (agent->local_fill && strcmp(agent->local_fill, ret->fill_id) != 0)
+        return dc_fail(err, DC_EXISTS, 0, "this worker is for fill %s alone, not for %s",
+                       agent->local_fill, ret->fill_id);
+    if (agent->local_serves == (req->kind == DC_JOB_FILL))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       agent->local_serves ? "this worker serves its volume, and fills none"
+                                           : "this worker fills its volume, and serves none");
+    if (agent->local_serves)
+        return record_served(agent, req, ret, err);
+    (void)snprintf(ret->driver, sizeof ret->driver, "local");
+    if (find_local(agent, ret, &block, err) != 0 ||
+        check_mode("volume", req->volume.block, block, err) != 0)
+        return -1;
+    return record_local_source(agent, req, &ret->source_volume, err);
+}
+
+static int record_of(const struct dc_agent *agent, const struct dc_request *req,
+                     struct dc_journal_record *ret, struct dc_err *err)
+{
+    *ret = (struct dc_journal_record){.generation = req->generation};
+    (void)snprintf(ret->fill_id, sizeof ret->fill_id, "%s", req->id);
+    (void)snprintf(ret->claim, sizeof ret->claim, "%s", req->claim);
+    if (agent->local)
+        return record_local(agent, req, ret, err);
+    /* Nothing is written of what is only read, or comes later: the job has a volume of its own, which is none. */
+    const struct dc_csi_volume none = {.driver = req->kind == DC_JOB_FILL ? LATER_DRIVER
+                                                                          : DC_NO_TARGET_DRIVER,
+                                       .volume_id = req->id,
+                                       .pv_name = req->id};
+    const struct dc_csi_volume *volume = req->volume.driver ? &req->volume : &none;
+    (void)snprintf(ret->driver, sizeof ret->driver, "%s", volume->driver);
+    (void)snprintf(ret->volume_id, sizeof ret->volume_id, "%s", volume->volume_id);
+    if (req->source_volume.driver) {
+        struct dc_journal_source *o = &ret->source_volume;
+
+        (void)snprintf(o->driver, sizeof o->driver, "%s", req->source_volume.driver);
+        (void)snprintf(o->volume_id, sizeof o->volume_id, "%s", req->source_volume.volume_id);
+        if (dc_csi_paths(agent->kubelet_dir, &req->source_volume, req->id, &o->paths, err) != 0)
+            return -1;
+    }
+    return dc_csi_paths(agent->kubelet_dir, volume, req->id, &ret->paths, err);
+}
+
+/* Takes req, also on failure. */
+static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_request *req,
+                     ProtobufCMessage *reply, struct dc_err *err)
+{
+    struct dc_journal_record record;
+    struct dc_job *fresh =
+        record_of(agent, req, &record, err) == 0 ? dc_job_new(&record) : NULL;
+
+    if (!fresh) {
+        dc_request_free(req);
+        return err->kind != DC_OK ? -1 : dc_fail(err, DC_NO_MEMORY, 0, "fill");
+    }
+    fresh->kind = req->kind;
+    fresh->upload = req->kind == DC_JOB_FILL && req->source.kind == DC_SOURCE_INLET;
+    fresh->later = req->kind == DC_JOB_FILL && req->msg->attach_later;
+    int rc = admit_job(agent, call, fresh, req, reply, err);
+    dc_job_unref(agent->table, fresh);
+    return rc;
+}
+
+static int start_export(struct dc_agent *agent, struct dc_rpc_call *call,
+                        const Decant__V1alpha1__StartExportRequest *msg,
+                        ProtobufCMessage *reply, struct dc_err *err)
+{
+    struct dc_request *req;
+
+    if (dc_request_new_export(msg, agent->local, &req, err) != 0)
+        return -1;
+    return start_job(agent, call, req, reply, err);
+}
+
+static int on_start_export(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                           ProtobufCMessage *reply, struct dc_err *err)
+{
+    if (start_export(service, call, (const Decant__V1alpha1__StartExportRequest *)msg, reply,
+                     err) != 0)
+        return dc_fail_known_method(err);
+    return 0;
+}
+
+static int on_start_fill(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                         ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__StartFillRequest *fill =
+        (const Decant__V1alpha1__StartFillRequest *)msg;
+    struct dc_agent *agent = service;
+    struct dc_export_request_view export;
+    struct dc_request *req;
+
+    if (fill->lend && fill->lend->export) {
+        if (dc_export_request_from_released(fill, &export, err) != 0)
+            return dc_wrap(err, "StartFill");
+        return start_export(agent, call, &export.request, reply, err);
+    }
+    if (dc_request_new(fill, agent->local, &req, err) != 0)
+        return -1;
+    dc_address_policy_apply(&agent->policy, &req->source);
+    return start_job(agent, call, req, reply, err);
+}
+
+/* Nothing of it is on this node, nor will be by this generation. */
+static int reply_unknown(const Decant__V1alpha1__CancelFillRequest *req,
+                         ProtobufCMessage *reply, struct dc_err *err)
+{
+    Decant__V1alpha1__FillStatus *status = (Decant__V1alpha1__FillStatus *)reply;
+    struct dc_err why = {0};
+
+    dc_fail(&why, DC_CANCELLED, 0, "no such fill on this node");
+    status->fill_id = strdup(req->fill_id);
+    status->generation = req->generation;
+    status->phase = DECANT__V1ALPHA1__FILL_PHASE__FAILED;
+    status->error = dc_fill_error_new(&why);
+    if (!status->fill_id || !status->error)
+        return dc_fail(err, DC_NO_MEMORY, 0, "status");
+    return 0;
+}
+
+static int on_cancel(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                     ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__CancelFillRequest *req =
+        (const Decant__V1alpha1__CancelFillRequest *)msg;
+    struct dc_agent *agent = service;
+    struct dc_job *job;
+    struct dc_job_status v;
+
+    if (!dc_fill_id_valid(req->fill_id))
+        return dc_fail(err, DC_BAD_INPUT, 0, "CancelFill: fill_id is none: " FILL_ID_IS,
+                       DC_FILL_ID_MAX);
+    if (dc_table_cancel(agent->table, req->fill_id, req->generation, &job, err) != 0)
+        return -1;
+    dc_jobs_turn(agent);
+    if (dc_record_cancelled(agent, req->fill_id, req->generation, err) != 0) {
+        dc_job_unref(agent->table, job);
+        return -1;
+    }
+    if (!job) {
+        dc_upload_drop(agent, req->fill_id);
+        dc_progress_forget(agent->state_dir, req->fill_id);
+        return reply_unknown(req, reply, err);
+    }
+    bool ended = wait_ended(agent, call, job, UINT64_MAX, &v);
+    if (ended) {
+        dc_upload_drop(agent, req->fill_id);
+        dc_progress_forget(agent->state_dir, req->fill_id);
+    }
+    int rc = ended ? reply_status(agent, job, reply, err)
+                   : dc_fail(err, DC_UNAVAILABLE, 0,
+                             "fill %s is not off volume %s yet; ask again%s%s", req->fill_id,
+                             job->record.volume_id, v.err.msg[0] ? ": " : "", v.err.msg);
+    dc_job_unref(agent->table, job);
+    return rc;
+}
+
+static int on_release(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                      ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__ReleaseFillRequest *req =
+        (const Decant__V1alpha1__ReleaseFillRequest *)msg;
+    struct dc_agent *agent = service;
+
+    (void)call, (void)reply;
+    if (!dc_fill_id_valid(req->fill_id))
+        return dc_fail(err, DC_BAD_INPUT, 0, "ReleaseFill: fill_id is none: " FILL_ID_IS,
+                       DC_FILL_ID_MAX);
+    int64_t seen = dc_table_last_generation(agent->table, req->fill_id);
+    if (dc_table_release(agent->table, req->fill_id, err) != 0)
+        return -1;
+    dc_upload_drop(agent, req->fill_id);
+    if (seen > 0 && dc_record_released(agent, req->fill_id, seen, err) != 0)
+        return -1;
+    dc_progress_forget(agent->state_dir, req->fill_id);
+    return 0;
+}
+
+/* What a message has no room for: who needs it asks for the one fill. */
+static void trim_list(Decant__V1alpha1__ListFillsResponse *r)
+{
+    if (protobuf_c_message_get_packed_size(&r->base) <= DC_RPC_MAX_MESSAGE)
+        return;
+    for (size_t i = 0; i < r->n_fills; i++) {
+        Decant__V1alpha1__FillStatus *fill = r->fills[i];
+
+        if (fill->upload)
+            decant__v1alpha1__upload_state__free_unpacked(fill->upload, NULL);
+        fill->upload = NULL;
+        if (fill->error && fill->error->message[0]) /* an empty one is shared */
+            fill->error->message[0] = '\0';
+    }
+}
+
+static int list_jobs(struct dc_agent *agent, struct dc_job *const *jobs, size_t n,
+                     Decant__V1alpha1__ListFillsResponse *r, struct dc_err *err)
+{
+    r->fills = calloc(n + 1, sizeof *r->fills);
+    for (size_t i = 0; r->fills && i < n; i++) {
+        r->fills[i] = dc_fill_status_new(agent, jobs[i]);
+        if (!r->fills[i])
+            return dc_fail(err, DC_NO_MEMORY, 0, "list");
+        r->n_fills++; /* what is counted is freed with the reply */
+    }
+    if (!r->fills)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list");
+    trim_list(r);
+    return 0;
+}
+
+static int on_list(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                   ProtobufCMessage *reply, struct dc_err *err)
+{
+    struct dc_agent *agent = service;
+    dc_autofree struct dc_job **jobs = calloc(DC_TABLE_MAX, sizeof *jobs);
+
+    (void)call, (void)msg;
+    if (!jobs)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list");
+    size_t n = dc_table_list(agent->table, jobs, DC_TABLE_MAX);
+    int rc = list_jobs(agent, jobs, n, (Decant__V1alpha1__ListFillsResponse *)reply, err);
+    for (size_t i = 0; i < n; i++)
+        dc_job_unref(agent->table, jobs[i]);
+    return rc;
+}
+
+const struct dc_rpc_method *dc_node_methods(void)
+{
+    static const struct dc_rpc_method methods[] = {
+        {.name = "StartFill", .unary = on_start_fill},
+        {.name = "StartExport", .unary = on_start_export},
+        {.name = "WatchFill", .stream = dc_node_watch},
+        {.name = "WatchFills", .stream = dc_node_watch_all},
+        {.name = "ListFills", .unary = on_list},
+        {.name = "CancelFill", .unary = on_cancel},
+        {.name = "ReleaseFill", .unary = on_release},
+        {.name = "ProbeSource", .unary = dc_node_probe},
+        {.name = "StoreObject", .unary = dc_node_store_object},
+        {.name = "RemoveObjects", .unary = dc_node_remove_objects},
+        {.name = "ReserveFolder", .unary = dc_node_reserve_folder},
+        {.name = "RemoveBackup", .unary = dc_node_remove_backup},
+        {0},
+    };
+
+    return methods;
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/service/objects.c - StoreObject, RemoveObjects, ReserveFolder and RemoveBackup: what belongs to exported volumes in a bucket. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "node/service/service.h"
+#include "push/push.h"
+#include "rpc/msg.h"
+
+/* How often it looks whether the caller is gone, while nothing comes from the server. */
+#define LOOK_MS   500u
+#define MAX_TRIES 5u
+
+struct asked {
+    struct dc_agent *agent;
+    struct dc_rpc_call *call;
+    struct dc_push_object object;
+    struct dc_loop_timer look;
+    const char **headers; /* the object points to it */
+};
+
+static void look_again(struct dc_loop_timer *t)
+{
+    struct asked *a = dc_container_of(t, struct asked, look);
+
+    dc_loop_timer_arm(a->object.loop, t, LOOK_MS); /* the loop has turned, which is all */
+}
+
+static bool is_stopped(void *arg)
+{
+    const struct asked *a = arg;
+
+    return dc_rpc_cancelled(a->call) || a->agent->table->stopping;
+}
+
+static int begin(struct asked *a, const Decant__V1alpha1__Source *to, struct dc_err *err)
+{
+    if (!to || to->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP)
+        return dc_fail(err, DC_BAD_INPUT, 0, "expected the url of an object in http.url");
+    if (dc_request_source(to, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT, &a->object.to,
+                          &a->headers, err) != 0)
+        return -1;
+    dc_address_policy_apply(&a->agent->policy, &a->object.to);
+    a->object.max_tries = MAX_TRIES;
+    a->object.stopped = is_stopped;
+    a->object.arg = a;
+    if (dc_loop_new(&a->object.loop, err) != 0)
+        return -1;
+    a->look.fire = look_again;
+    dc_loop_timer_arm(a->object.loop, &a->look, LOOK_MS);
+    return 0;
+}
+
+static void end(struct asked *a)
+{
+    if (a->object.loop)
+        dc_loop_timer_disarm(a->object.loop, &a->look);
+    dc_loop_free(a->object.loop);
+    free(a->headers);
+}
+
+int dc_node_store_object(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                         ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__StoreObjectRequest *req =
+        (const Decant__V1alpha1__StoreObjectRequest *)msg;
+    struct asked a = {.agent = service, .call = call};
+    char digest[DC_DIGEST_TEXT] = "";
+
+    if (req->data.len == 0)
+        return dc_fail(err, DC_BAD_INPUT, 0, "data: expected what the object is to hold");
+    int rc = begin(&a, req->to, err) == 0
+                 ? (req->create_only ? dc_push_new_text : dc_push_text)(
+                       &a.object, req->data.data, req->data.len, digest, err)
+                 : -1;
+    end(&a);
+    if (rc != 0)
+        return -1;
+    char *text = strdup(digest);
+    if (!text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    ((Decant__V1alpha1__StoreObjectResponse *)reply)->digest = text;
+    return 0;
+}
+
+int dc_node_remove_objects(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                           ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__RemoveObjectsRequest *req =
+        (const Decant__V1alpha1__RemoveObjectsRequest *)msg;
+    struct asked a = {.agent = service, .call = call};
+    unsigned removed = 0;
+    int rc =
+        begin(&a, req->folder, err) == 0 ? dc_push_remove_folder(&a.object, &removed, err) : -1;
+
+    end(&a);
+    ((Decant__V1alpha1__RemoveObjectsResponse *)reply)->removed = removed;
+    return rc;
+}
+
+int dc_node_reserve_folder(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                           ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__ReserveFolderRequest *req =
+        (const Decant__V1alpha1__ReserveFolderRequest *)msg;
+    Decant__V1alpha1__ReserveFolderResponse *to =
+        (Decant__V1alpha1__ReserveFolderResponse *)reply;
+    const struct dc_reservation wanted = {.owner = req->owner,
+                                          .owner_name = req->owner_name,
+                                          .objects = (const char *const *)req->objects,
+                                          .n_objects = req->n_objects,
+                                          .absent = (const char *const *)req->absent,
+                                          .n_absent = req->n_absent,
+                                          .replaces = req->replaces};
+    struct asked a = {.agent = service, .call = call};
+    struct dc_folder_owner found;
+    int rc = begin(&a, req->mark, err) == 0
+                 ? dc_push_reserve_folder(&a.object, &wanted, &found, err)
+                 : -1;
+
+    end(&a);
+    if (rc != 0)
+        return dc_fail_known_method(err);
+    if (dc_msg_text(&to->owner, found.owner, err) != 0 ||
+        dc_msg_text(&to->owner_name, found.owner_name, err) != 0)
+        return -1;
+    return dc_msg_text(&to->obstacle, found.obstacle, err);
+}
+
+int dc_node_remove_backup(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                          ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__RemoveBackupRequest *req =
+        (const Decant__V1alpha1__RemoveBackupRequest *)msg;
+    Decant__V1alpha1__RemoveBackupResponse *to =
+        (Decant__V1alpha1__RemoveBackupResponse *)reply;
+    const struct dc_removal wanted = {
+        .owner = req->owner, .unmarked = req->unmarked, .unmarked_bytes = req->unmarked_bytes};
+    struct asked a = {.agent = service, .call = call};
+    struct dc_removed removed;
+    int rc = begin(&a, req->mark, err) == 0
+                 ? dc_push_remove_backup(&a.object, &wanted, &removed, err)
+                 : -1;
+
+    end(&a);
+    if (rc != 0)
+        return dc_fail_known_method(err);
+    to->removed = removed.count;
+    return dc_msg_text(&to->kept, removed.kept, err);
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/service/probe.c - ProbeSource: reads the head of a source, on one of the loops. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "node/fill/fill.h"
+#include "node/service/service.h"
+#include "rpc/fill_error.h"
+
+#define LOOK_MS 200u
+
+struct probe_run {
+    struct dc_loop_task task;
+    struct dc_source_spec spec;
+    struct dc_probe *probe; /* the loop's thread only */
+
+    /* The loop's thread until the task is done. */
+    bool cancelled, has_info;
+    struct dc_source_info info;
+    struct dc_err err;
+};
+
+static void on_done(void *arg, const struct dc_source_info *info, const struct dc_err *err)
+{
+    struct probe_run *p = arg;
+
+    p->probe = NULL;
+    p->has_info = info && (err->kind == DC_OK || err->kind == DC_UNSUPPORTED);
+    if (info)
+        p->info = *info;
+    p->err = *err;
+    dc_loop_task_end(&p->task);
+}
+
+static void start_probe(struct dc_loop_task *task)
+{
+    struct probe_run *p = dc_container_of(task, struct probe_run, task);
+    const struct dc_probe_events events = {on_done, p};
+
+    if (dc_probe_start(task->loop, &p->spec, &events, &p->probe, &p->err) != 0)
+        dc_loop_task_end(task);
+}
+
+static void cancel_probe(struct dc_loop_task *task)
+{
+    struct probe_run *p = dc_container_of(task, struct probe_run, task);
+
+    if (!p->probe)
+        return;
+    dc_probe_cancel(p->probe);
+    p->cancelled = true;
+    dc_loop_task_end(task);
+}
+
+/* It is cancelled once the caller is gone. */
+static void run_probe(struct probe_run *p, struct dc_table *t, struct dc_rpc_call *call)
+{
+    dc_loop_task_post(&p->task);
+    dc_monitor_lock(&t->monitor);
+    while (!dc_loop_task_is_done(&p->task, dc_rpc_cancelled(call) || t->stopping))
+        (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + LOOK_MS * DC_NS_PER_MS);
+    dc_monitor_unlock(&t->monitor);
+}
+
+static bool list_labels(const char *text, Decant__V1alpha1__ProbeSourceResponse *r)
+{
+    size_t n = 0, len;
+
+    for (const char *at = text; *at; at++)
+        n += *at == '\n';
+    r->labels = n > 0 ? calloc(n, sizeof *r->labels) : NULL;
+    if (n > 0 && !r->labels)
+        return false;
+    for (size_t i = 0; i < n; i++, text += len + 1) {
+        len = strcspn(text, "\n");
+        r->labels[i] = strndup(text, len);
+        if (!r->labels[i])
+            return false;
+        r->n_labels++;
+    }
+    return true;
+}
+
+static int fill_response(const struct probe_run *p, Decant__V1alpha1__ProbeSourceResponse *r,
+                         struct dc_err *err)
+{
+    if (p->has_info) {
+        r->format = strdup(p->info.format);
+        r->validator = strdup(p->info.validator);
+        r->digest = strdup(p->info.digest);
+        r->served_bytes = p->info.served_bytes;
+        r->virtual_bytes = p->info.virtual_bytes;
+        r->seekable = p->info.seekable;
+    }
+    if (p->err.kind != DC_OK)
+        r->refusal = dc_fill_error_new(&p->err);
+    if ((p->has_info &&
+         (!r->format || !r->validator || !r->digest || !list_labels(p->info.labels, r))) ||
+        (p->err.kind != DC_OK && !r->refusal))
+        return dc_fail(err, DC_NO_MEMORY, 0, "probe");
+    return 0;
+}
+
+/* It has any size, and fits into every volume. */
+static int answer_blank(Decant__V1alpha1__ProbeSourceResponse *r, struct dc_err *err)
+{
+    r->format = strdup("blank");
+    r->validator = strdup("");
+    r->seekable = true;
+    return r->format && r->validator ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "probe");
+}
+
+/* The probe went into a tar in search of a disk. What it has found there, or missed, does not count for an archive of files. */
+static bool is_tar(const struct probe_run *p)
+{
+    const enum dc_err_kind kind = p->err.kind;
+
+    if (kind != DC_OK && kind != DC_UNSUPPORTED && kind != DC_CORRUPT && kind != DC_BAD_INPUT)
+        return false;
+    if (p->info.disk[0])
+        return strcmp(p->info.format, "zip") != 0;
+    return strcmp(p->info.inner[0] ? p->info.inner : p->info.format, "tar") == 0;
+}
+
+/* A tar is refused as a disk image, and a disk image as an archive. */
+static void probe_as_archive(struct probe_run *p)
+{
+    const char *what = p->info.inner[0] ? p->info.inner : p->info.format;
+    bool image = strcmp(what, "raw") == 0 || p->info.image.version > 0;
+
+    if (is_tar(p)) {
+        p->has_info = true;
+        dc_err_clear(&p->err);
+    } else if (p->err.kind == DC_OK && image) {
+        dc_fail(&p->err, DC_UNSUPPORTED, 0,
+                "the source is %s, and contentType archive expects a tar archive, compressed "
+                "or not; use contentType kubevirt for disk images",
+                what);
+    }
+    p->info.virtual_bytes = 0; /* what is in it shows as it comes */
+}
+
+/* A disk.img had room in a claim of the size that its export has recorded, also with less than the usual reserve. */
+static void probe_as_exact(struct probe_run *p, const Decant__V1alpha1__Exact *exact,
+                           bool archive)
+{
+    if (archive || exact->disk_file)
+        p->info.virtual_bytes = 0;
+    else if (exact->size > 0)
+        p->info.virtual_bytes = exact->size;
+}
+
+static bool is_given_up(void *arg)
+{
+    return dc_rpc_cancelled(arg);
+}
+
+static void probe_checksum(struct probe_run *p, struct dc_rpc_call *call, const char *name)
+{
+    const struct dc_checksum_file file = {&p->spec, name, is_given_up, call};
+
+    if (name[0] && p->err.kind == DC_OK)
+        (void)dc_checksum_file_read(&file, p->info.digest, &p->err);
+}
+
+int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                  ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__ProbeSourceRequest *req =
+        (const Decant__V1alpha1__ProbeSourceRequest *)msg;
+    struct dc_agent *agent = service;
+    struct probe_run p = {.task = {.loop = dc_loop_threads_next(agent->writers),
+                                   .monitor = &agent->table->monitor,
+                                   .start = start_probe,
+                                   .cancel = cancel_probe}};
+    const char **made = NULL;
+
+    if (dc_request_source(req->source, req->content_type, &p.spec, &made, &p.err) != 0)
+        return fill_response(&p, (Decant__V1alpha1__ProbeSourceResponse *)reply, err);
+    dc_autofree const char **headers = made; /* p.spec points to it */
+    (void)headers;
+    if (p.spec.kind == DC_SOURCE_INLET)
+        return dc_fail(err, DC_BAD_INPUT, 0, "an upload is looked at when it comes");
+    if (p.spec.kind == DC_SOURCE_VOLUME || p.spec.kind == DC_SOURCE_REMOTE)
+        return dc_fail(err, DC_BAD_INPUT, 0, "a volume is looked at when it is attached");
+    if (p.spec.kind == DC_SOURCE_BLANK)
+        return answer_blank((Decant__V1alpha1__ProbeSourceResponse *)reply, err);
+    dc_address_policy_apply(&agent->policy, &p.spec);
+    run_probe(&p, agent->table, call);
+    if (p.cancelled)
+        return dc_fail(err, DC_CANCELLED, 0, "the look at the source was given up");
+    if (req->source->exact)
+        probe_as_exact(&p, req->source->exact, dc_request_is_archive(req->content_type));
+    else if (dc_request_is_archive(req->content_type))
+        probe_as_archive(&p);
+    probe_checksum(&p, call, req->checksum_file);
+    return fill_response(&p, (Decant__V1alpha1__ProbeSourceResponse *)reply, err);
+}

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/service/status.c - a job as the message that the controller gets: a FillStatus, or an ExportStatus.
+ *
+ * A message is put together from borrowed parts, and copied to the heap as a whole.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "node/service/service.h"
+#include "rpc/fill_error.h"
+#include "rpc/msg.h"
+#include "rpc/released_export.h"
+
+#define FILL(name)   DECANT__V1ALPHA1__FILL_PHASE__##name
+#define EXPORT(name) DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_##name
+
+/* What a message points to. */
+struct parts {
+    struct dc_agent *agent;
+    const struct dc_job *job;
+    struct dc_job_status now;
+    struct dc_volume_content content;
+    Decant__V1alpha1__VolumeContent content_message;
+    Decant__V1alpha1__DiskFile disk_file;
+    Decant__V1alpha1__FileStat file, directory;
+    /* Owned. */
+    Decant__V1alpha1__FillError *error;
+    Decant__V1alpha1__UploadState *upload;
+    char *checkpoint;
+};
+
+static char *borrow_text(const char *text)
+{
+    return (char *)(uintptr_t)text; /* messages do not know const; these are only read */
+}
+
+static void free_parts(struct parts *p)
+{
+    if (p->error)
+        decant__v1alpha1__fill_error__free_unpacked(p->error, NULL);
+    if (p->upload)
+        decant__v1alpha1__upload_state__free_unpacked(p->upload, NULL);
+    free(p->checkpoint);
+}
+
+/* False: out of memory. */
+static bool read_job(struct parts *p)
+{
+    struct dc_err ignored = {0}; /* no memory: the only way to fail */
+
+    dc_job_get_status(p->agent->table, p->job, &p->now);
+    if (p->now.phase != FILL(FAILED))
+        return true;
+    p->error = dc_fill_error_new(&p->now.err);
+    return p->error && dc_msg_text(&p->error->refused_by, p->job->refused_by, &ignored) == 0;
+}
+
+/* --- What there is to know of a volume beside its bytes --- */
+
+static Decant__V1alpha1__FileStat *describe_stat(const struct dc_file_stat *s,
+                                                 Decant__V1alpha1__FileStat *ret)
+{
+    decant__v1alpha1__file_stat__init(ret);
+    ret->uid = s->uid;
+    ret->gid = s->gid;
+    ret->mode = s->mode;
+    ret->mtime = s->mtime_s;
+    ret->mtime_nanoseconds = s->mtime_ns;
+    return ret;
+}
+
+/* note: what a fill has left out. NULL: there is nothing to say. */
+static Decant__V1alpha1__VolumeContent *describe_content(struct parts *p, const char *note)
+{
+    struct dc_volume_content *content = &p->content;
+
+    dc_job_get_content(p->agent->table, p->job, content);
+    if (!content->known && !note[0])
+        return NULL;
+    if (!content->known)
+        (void)snprintf(content->left_out, sizeof content->left_out, "%s", note);
+    /* Names are any bytes, and messages have UTF-8. */
+    for (char *at = content->left_out; *at; at++)
+        if ((unsigned char)*at > 0x7f)
+            *at = '?';
+    decant__v1alpha1__volume_content__init(&p->content_message);
+    p->content_message.left_out = content->left_out;
+    if (content->has_disk_file) {
+        decant__v1alpha1__disk_file__init(&p->disk_file);
+        p->disk_file.file = describe_stat(&content->file, &p->file);
+        p->disk_file.directory = describe_stat(&content->directory, &p->directory);
+        p->content_message.disk_file = &p->disk_file;
+    }
+    return &p->content_message;
+}
+
+/* --- An export --- */
+
+static void describe_export(struct parts *p, Decant__V1alpha1__ExportStatus *ret)
+{
+    static const Decant__V1alpha1__ExportPhase phases[] = {
+        [FILL(ATTACHING)] = EXPORT(ATTACHING), [FILL(WRITING)] = EXPORT(PUSHING),
+        [FILL(FLUSHING)] = EXPORT(VERIFYING),  [FILL(RELEASING)] = EXPORT(DETACHING),
+        [FILL(SUCCEEDED)] = EXPORT(SUCCEEDED), [FILL(FAILED)] = EXPORT(FAILED),
+    };
+    struct dc_export_progress *now = &p->now.export;
+    const bool serves = p->now.phase == FILL(WRITING) && now->token_digest[0];
+
+    decant__v1alpha1__export_status__init(ret);
+    ret->export_id = borrow_text(p->job->record.fill_id);
+    ret->generation = p->job->record.generation;
+    ret->phase = serves ? EXPORT(SERVING) : phases[p->now.phase];
+    ret->error = p->error;
+    ret->size = now->size;
+    ret->read_bytes = now->read;
+    ret->stored_bytes = now->stored;
+    ret->resumed_bytes = now->resumed;
+    ret->retries = now->retries;
+    if (!dc_phase_ended(p->now.phase))
+        ret->waits_for = now->waits;
+    if (!serves && ret->phase != EXPORT(SUCCEEDED))
+        return;
+    ret->tree = now->tree;
+    ret->content = describe_content(p, "");
+    ret->digest = now->digest;
+    ret->token_digest = now->token_digest;
+}
+
+Decant__V1alpha1__ExportStatus *dc_export_status_new(struct dc_agent *agent,
+                                                     const struct dc_job *job)
+{
+    DC_AUTO(free_parts) struct parts p = {.agent = agent, .job = job};
+    Decant__V1alpha1__ExportStatus status;
+
+    if (!read_job(&p))
+        return NULL;
+    describe_export(&p, &status);
+    return dc_msg_copy(&status.base);
+}
+
+/* --- A fill --- */
+
+/* Of a worker's one fill. */
+static bool is_large_due(struct dc_agent *agent)
+{
+    uint64_t last = atomic_load(&agent->checkpoint_ns), now = dc_clock_ns();
+
+    return (last == 0 || now - last >= DC_CHECKPOINT_LARGE_MS * DC_NS_PER_MS) &&
+           atomic_compare_exchange_strong(&agent->checkpoint_ns, &last, now);
+}
+
+char *dc_checkpoint_report(struct dc_agent *agent, const struct dc_job *job)
+{
+    const char *id = job->record.fill_id;
+    dc_autofree char *text = job->upload ? dc_upload_checkpoint(agent, job)
+                                         : dc_checkpoint_read(agent->state_dir, id, false);
+
+    if (text && strlen(text) > DC_CHECKPOINT_SMALL && !is_large_due(agent))
+        return NULL;
+    return dc_steal(text);
+}
+
+/* False: out of memory. */
+static bool describe_fill(struct parts *p, Decant__V1alpha1__FillStatus *ret)
+{
+    struct dc_fill_progress *now = &p->now.progress;
+    const struct dc_job *job = p->job;
+    struct dc_err ignored = {0}; /* no memory: the only way to fail */
+
+    decant__v1alpha1__fill_status__init(ret);
+    ret->fill_id = borrow_text(job->record.fill_id);
+    ret->generation = job->record.generation;
+    ret->phase = p->now.phase;
+    ret->error = p->error;
+    ret->total_bytes = now->total;
+    ret->image_bytes = now->image;
+    ret->pulled_bytes = now->pulled;
+    ret->durable_bytes = now->durable;
+    ret->zero_bytes = DC_MIN(now->zero, now->durable);
+    ret->resumed_bytes = now->resumed;
+    ret->retries = now->retries;
+    ret->shared_with = now->shared_with;
+    ret->format = now->format;
+    if (ret->phase == FILL(SUCCEEDED)) {
+        ret->digest = now->digest;
+        ret->content = describe_content(p, now->note);
+        return true;
+    }
+    if (dc_upload_status(p->agent, job->record.fill_id, &p->upload, &ignored) != 0)
+        return false;
+    ret->upload = p->upload;
+    if (ret->phase == FILL(FAILED)) {
+        /* An upload that has begun over: see dc_upload_checkpoint(). */
+        bool unused = p->upload && p->upload->volume == DECANT__V1ALPHA1__VOLUME_USE__UNUSED;
+
+        ret->starts_over =
+            p->agent->local && job->upload && (unused || p->now.err.kind == DC_RESTARTED);
+        return true;
+    }
+    ret->download_waits = now->waits;
+    p->checkpoint = p->agent->local ? dc_checkpoint_report(p->agent, job) : NULL;
+    if (p->checkpoint)
+        ret->checkpoint = p->checkpoint;
+    return true;
+}
+
+Decant__V1alpha1__FillStatus *dc_fill_status_new(struct dc_agent *agent,
+                                                 const struct dc_job *job)
+{
+    DC_AUTO(free_parts) struct parts p = {.agent = agent, .job = job};
+    Decant__V1alpha1__ExportStatus export;
+    struct dc_released_status_view view;
+
+    if (!read_job(&p))
+        return NULL;
+    if (job->kind == DC_JOB_EXPORT) {
+        describe_export(&p, &export);
+        dc_export_status_to_released(&export, &view);
+    } else if (!describe_fill(&p, &view.status)) {
+        return NULL;
+    }
+    view.status.waiting = p.now.waiting;
+    view.status.change = p.now.change;
+    view.status.elapsed_ms = (uint32_t)DC_MIN(p.now.elapsed_ms, UINT32_MAX);
+    return dc_msg_copy(&view.status.base);
+}

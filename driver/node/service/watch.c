@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/service/watch.c - WatchFill and WatchFills: streams of the status of one job, and of all. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "node/jobs/table.h"
+#include "node/service/service.h"
+
+/* --- One job: its status now and after each change, until it has ended --- */
+
+/* Five a second; a change of phase is told at once. */
+#define PACE_MS 200u
+/*
+ * Each watch keeps a worker of the server, and a stream of the controller's one connection, which has 128:
+ * a quarter is left for the calls that decide. Controllers that have WatchFills do not need this.
+ */
+#define FILL_WATCHERS_MAX 96
+
+static int send_status(struct dc_agent *agent, struct dc_rpc_call *call,
+                       const struct dc_job *job, struct dc_err *err)
+{
+    Decant__V1alpha1__FillStatus *status = dc_fill_status_new(agent, job);
+
+    if (!status)
+        return dc_fail(err, DC_NO_MEMORY, 0, "status");
+    int rc = dc_rpc_send(call, &status->base, err);
+    decant__v1alpha1__fill_status__free_unpacked(status, NULL);
+    return rc;
+}
+
+/* Sleep until the phase is another, or PACE_MS have passed and something else has changed. */
+static void await_fill_change(struct dc_agent *agent, struct dc_rpc_call *call,
+                              const struct dc_job *job, const struct dc_job_status *told)
+{
+    uint64_t earliest = dc_clock_ns() + PACE_MS * DC_NS_PER_MS;
+    struct dc_job_status v = *told;
+
+    while (v.phase == told->phase && !dc_rpc_cancelled(call) &&
+           !dc_table_stopping(agent->table)) {
+        if (v.version != told->version && dc_clock_ns() >= earliest)
+            return;
+        dc_job_wait(agent->table, job, v.version, PACE_MS);
+        dc_job_get_status(agent->table, job, &v);
+    }
+}
+
+static int watch_fill(struct dc_agent *agent, struct dc_rpc_call *call,
+                      const struct dc_job *job, struct dc_err *err)
+{
+    struct dc_job_status v;
+
+    for (;;) {
+        dc_job_get_status(agent->table, job, &v);
+        if (send_status(agent, call, job, err) != 0)
+            return -1;
+        if (dc_phase_ended(v.phase))
+            return 0;
+        await_fill_change(agent, call, job, &v);
+        if (dc_rpc_cancelled(call))
+            return dc_fail(err, DC_CANCELLED, 0, "the watcher is gone");
+        if (dc_table_stopping(agent->table))
+            return dc_fail(err, DC_UNAVAILABLE, 0, "the agent is stopping");
+    }
+}
+
+int dc_node_watch(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                  struct dc_err *err)
+{
+    const Decant__V1alpha1__WatchFillRequest *req =
+        (const Decant__V1alpha1__WatchFillRequest *)msg;
+    struct dc_agent *agent = service;
+    struct dc_job *job = dc_table_find(agent->table, req->fill_id);
+    int rc;
+
+    if (!job)
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "no fill %s on this node: it was never started here, or is released",
+                       req->fill_id);
+    if (atomic_fetch_add(&agent->watchers, 1) < FILL_WATCHERS_MAX)
+        rc = watch_fill(agent, call, job, err);
+    else
+        rc = dc_fail(err, DC_UNAVAILABLE, 0, "%d fills are being watched already",
+                     FILL_WATCHERS_MAX);
+    atomic_fetch_sub(&agent->watchers, 1);
+    dc_job_unref(agent->table, job);
+    return rc;
+}
+
+/* --- All jobs in one stream --- */
+
+/*
+ * News (a fill that begins, ends, is in another phase or gone) are told at once, but in one message when
+ * many come together; progress waits for its time. Two marks in the table's count of changes say what was
+ * told of either.
+ */
+
+#define NEWS_MS     20u  /* between two messages with news */
+#define PROGRESS_MS 200u /* ... with progress             */
+/* How often a handler looks whether its caller is still there. */
+#define LOOK_MS 1000u
+/* Of a message: with an error and an upload's problem in each it stays far below 1 MiB. */
+#define FILLS_MAX 256u
+/* Each keeps a worker of the server. A controller has one; another one comes before the last is gone. */
+#define WATCHERS_MAX 8
+
+typedef Decant__V1alpha1__FillsUpdate fills_update;
+
+struct watch {
+    struct dc_agent *agent;
+    struct dc_rpc_call *call;
+    struct dc_job **jobs; /* DC_TABLE_MAX places */
+    bool begun;           /* all that there was has been told */
+    uint64_t news, all;   /* changes that were told */
+    uint64_t news_ns, all_ns;
+};
+
+static int send_update(struct watch *w, fills_update *update, struct dc_err *err)
+{
+    return dc_rpc_send(w->call, &update->base, err);
+}
+
+static int add_status(struct watch *w, const struct dc_job *job, fills_update *update,
+                      struct dc_err *err)
+{
+    if (!update->fills)
+        update->fills = calloc(FILLS_MAX, sizeof *update->fills);
+    Decant__V1alpha1__FillStatus *status =
+        update->fills ? dc_fill_status_new(w->agent, job) : NULL;
+    if (!status)
+        return dc_fail(err, DC_NO_MEMORY, 0, "status");
+    update->fills[update->n_fills++] = status;
+    return 0;
+}
+
+/* The last message stays in *update. */
+static int add_all(struct watch *w, size_t n, fills_update *update, struct dc_err *err)
+{
+    int rc = 0;
+
+    for (size_t i = 0; i < n && rc == 0; i++) {
+        if (update->n_fills == FILLS_MAX) {
+            rc = send_update(w, update, err);
+            while (update->n_fills > 0)
+                decant__v1alpha1__fill_status__free_unpacked(update->fills[--update->n_fills],
+                                                             NULL);
+        }
+        if (rc == 0)
+            rc = add_status(w, w->jobs[i], update, err);
+    }
+    for (size_t i = 0; i < n; i++)
+        dc_job_unref(w->agent->table, w->jobs[i]);
+    return rc;
+}
+
+static fills_update *update_new(void)
+{
+    fills_update *update = malloc(sizeof *update);
+
+    if (update)
+        decant__v1alpha1__fills_update__init(update);
+    return update;
+}
+
+static void update_free(fills_update **update)
+{
+    if (*update)
+        decant__v1alpha1__fills_update__free_unpacked(*update, NULL);
+}
+
+/* What has changed; news: only what is to be told at once. */
+static int send_changes(struct watch *w, bool news, struct dc_err *err)
+{
+    DC_AUTO(update_free) fills_update *update = update_new();
+    struct dc_table *t = w->agent->table;
+    bool first = !w->begun;
+    uint64_t told = w->news;
+
+    if (!update)
+        return dc_fail(err, DC_NO_MEMORY, 0, "update");
+    w->news_ns = dc_clock_ns();
+    size_t n = dc_table_changed(t, news, news ? &w->news : &w->all, w->jobs, DC_TABLE_MAX);
+    if (!news) {
+        w->news = w->all;
+        w->all_ns = w->news_ns;
+    }
+    if (add_all(w, n, update, err) != 0)
+        return -1;
+    /* After them: one that has gone meanwhile is told as gone. */
+    if (!first && !dc_table_gone(t, told, &update->gone, &update->n_gone))
+        return dc_fail(err, DC_NO_MEMORY, 0, "update");
+    w->begun = true;
+    update->complete = first;
+    return first || update->n_fills + update->n_gone > 0 ? send_update(w, update, err) : 0;
+}
+
+/* Until something is to be told. *ret_news: no more than news. */
+static bool await_change(struct watch *w, bool *ret_news)
+{
+    struct dc_table *t = w->agent->table;
+    bool due = false;
+
+    dc_monitor_lock(&t->monitor);
+    while (!due && !t->stopping && !dc_rpc_cancelled(w->call)) {
+        uint64_t now = dc_clock_ns(), until = now + LOOK_MS * DC_NS_PER_MS;
+        uint64_t news = w->news_ns + NEWS_MS * DC_NS_PER_MS;
+        uint64_t all = w->all_ns + PROGRESS_MS * DC_NS_PER_MS;
+
+        if (t->news > w->news)
+            until = DC_MIN(until, news);
+        if (t->change > w->all)
+            until = DC_MIN(until, all);
+        due = until <= now;
+        *ret_news = t->change <= w->all || all > now;
+        if (!due)
+            (void)dc_monitor_wait_until(&t->monitor, until);
+    }
+    dc_monitor_unlock(&t->monitor);
+    return due;
+}
+
+static int watch_fills(struct watch *w, struct dc_err *err)
+{
+    bool news = false;
+
+    do {
+        if (send_changes(w, news, err) != 0)
+            return -1;
+    } while (await_change(w, &news));
+    if (dc_table_stopping(w->agent->table))
+        return dc_fail(err, DC_UNAVAILABLE, 0, "the agent is stopping");
+    return dc_fail(err, DC_CANCELLED, 0, "the watcher is gone");
+}
+
+int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                      struct dc_err *err)
+{
+    struct dc_agent *agent = service;
+    dc_autofree struct dc_job **jobs = calloc(DC_TABLE_MAX, sizeof(struct dc_job *));
+    struct watch w = {.agent = agent, .call = call, .jobs = jobs};
+    int rc;
+
+    (void)msg;
+    if (!jobs)
+        return dc_fail(err, DC_NO_MEMORY, 0, "watch of all fills");
+    if (atomic_fetch_add(&agent->all_watchers, 1) < WATCHERS_MAX)
+        rc = watch_fills(&w, err);
+    else
+        rc = dc_fail(err, DC_UNAVAILABLE, 0, "%d watch all fills already", WATCHERS_MAX);
+    atomic_fetch_sub(&agent->all_watchers, 1);
+    return rc;
+}

@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/source_volume.c - attaches a volume for reading, once for all jobs that read it, and notices when somebody writes it. */
+#include "node/source_volume.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "attach/fs_journal.h"
+#include "base/buf.h"
+#include "base/files.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decant/log.h"
+#include "node/agent.h"
+#include "node/metrics.h"
+#include "node/volume.h"
+
+struct dc_source_volume_use {
+    char driver[DC_NODE_STR_MAX], volume_id[DC_NODE_STR_MAX];
+    unsigned jobs; /* that name it */
+    unsigned up;   /* of these may have it staged */
+    bool replayed; /* its journal, for one of these */
+    bool busy;     /* a call is being made for it */
+    struct dc_source_volume_use *next;
+};
+
+void dc_source_volumes_init(struct dc_source_volumes *o)
+{
+    dc_monitor_init(&o->monitor);
+    o->first = NULL;
+}
+
+void dc_source_volumes_done(struct dc_source_volumes *o)
+{
+    dc_monitor_done(&o->monitor);
+}
+
+/* --- Who has it --- */
+
+/* Under the lock. NULL: no memory. */
+static struct dc_source_volume_use *use_of(struct dc_source_volumes *all,
+                                           const struct dc_journal_source *rec)
+{
+    struct dc_source_volume_use *u;
+
+    for (u = all->first; u; u = u->next)
+        if (strcmp(u->driver, rec->driver) == 0 && strcmp(u->volume_id, rec->volume_id) == 0)
+            return u;
+    u = calloc(1, sizeof *u);
+    if (!u)
+        return NULL;
+    memcpy(u->driver, rec->driver, sizeof u->driver);
+    memcpy(u->volume_id, rec->volume_id, sizeof u->volume_id);
+    u->next = all->first;
+    all->first = u;
+    return u;
+}
+
+static void use_lock(struct dc_source_volume *o)
+{
+    struct dc_source_volumes *all = &o->agent->source_volumes;
+
+    dc_monitor_lock(&all->monitor);
+    while (o->use->busy)
+        dc_monitor_wait(&all->monitor);
+    o->use->busy = true;
+    o->trail.shared = o->use->up > (o->up ? 1u : 0u);
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* up: whether it may be staged for this job from now on. */
+static void use_unlock(struct dc_source_volume *o, bool up)
+{
+    struct dc_source_volumes *all = &o->agent->source_volumes;
+
+    dc_monitor_lock(&all->monitor);
+    o->use->up += up ? 1u : 0u;
+    o->use->up -= o->up ? 1u : 0u;
+    o->up = up;
+    o->use->busy = false;
+    dc_monitor_wake_all(&all->monitor);
+    dc_monitor_unlock(&all->monitor);
+}
+
+int dc_source_volume_begin(struct dc_source_volume *o, struct dc_agent *agent,
+                           struct dc_job *job, struct dc_err *err)
+{
+    const struct dc_journal_source *rec = &job->record.source_volume;
+    struct dc_source_volumes *all = &agent->source_volumes;
+
+    if (!rec->driver[0])
+        return 0;
+    dc_monitor_lock(&all->monitor);
+    struct dc_source_volume_use *use = use_of(all, rec);
+    if (use)
+        use->jobs++;
+    dc_monitor_unlock(&all->monitor);
+    if (!use)
+        return dc_fail(err, DC_NO_MEMORY, 0, "the volume that is copied");
+    *o = (struct dc_source_volume){
+        .agent = agent, .job = job, .use = use, .device = -1, .written = UINT64_MAX};
+    o->trail.reach = rec->reach;
+    use_lock(o);
+    use_unlock(o, dc_csi_needs_driver(&rec->reach)); /* of before a crash */
+    return 0;
+}
+
+void dc_source_volume_end(struct dc_source_volume *o)
+{
+    struct dc_source_volumes *all = o->use ? &o->agent->source_volumes : NULL;
+
+    dc_close_at(&o->device);
+    if (!all)
+        return;
+    dc_monitor_lock(&all->monitor);
+    if (o->up) /* the agent stops before it could be detached */
+        o->use->up--;
+    if (--o->use->jobs == 0) {
+        struct dc_source_volume_use **at = &all->first;
+
+        while (*at != o->use)
+            at = &(*at)->next;
+        *at = o->use->next;
+        free(o->use);
+    }
+    dc_monitor_unlock(&all->monitor);
+    dc_driver_cache_put(o->agent, o->job->record.source_volume.driver, o->node);
+    *o = (struct dc_source_volume){.device = -1};
+}
+
+/* --- Up and down --- */
+
+static int write_down(void *arg, const struct dc_csi_reach *reach, struct dc_err *err)
+{
+    struct dc_source_volume *o = arg;
+
+    o->job->record.source_volume.reach = *reach;
+    return dc_journal_step(o->agent->state_dir, &o->job->record, reach->step, err);
+}
+
+static int driver_open(struct dc_source_volume *o, struct dc_err *err)
+{
+    const struct dc_journal_record *rec = &o->job->record;
+    bool ignored;
+
+    return dc_driver_cache_take(o->agent, rec->fill_id, rec->source_volume.driver, &o->node,
+                                &ignored, err);
+}
+
+/* Documentation/block/stat.rst: the seventh number, in sectors of 512 bytes. */
+static bool parse_written(const char *line, uint64_t *ret)
+{
+    char word[24];
+    size_t len;
+
+    for (int i = 0; i < 6; i++) {
+        line += strspn(line, " ");
+        line += strcspn(line, " \n");
+    }
+    line += strspn(line, " ");
+    len = strcspn(line, " \n");
+    if (len == 0 || len >= sizeof word)
+        return false;
+    memcpy(word, line, len);
+    word[len] = '\0';
+    return dc_parse_u64(word, ret);
+}
+
+static uint64_t sectors_written(int device)
+{
+    char path[64], line[256] = "";
+    uint64_t n;
+    struct stat st;
+
+    if (device < 0 || fstat(device, &st) != 0)
+        return UINT64_MAX;
+    (void)snprintf(path, sizeof path, "/sys/dev/block/%u:%u/stat", major(st.st_rdev),
+                   minor(st.st_rdev));
+    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || read(fd, line, sizeof line - 1) <= 0 || !parse_written(line, &n))
+        return UINT64_MAX;
+    return n;
+}
+
+int dc_source_volume_attach(struct dc_source_volume *o, const struct dc_csi_volume *volume,
+                            struct dc_err *err)
+{
+    const struct dc_journal_source *rec = &o->job->record.source_volume;
+
+    o->trail.write = write_down;
+    o->trail.arg = o;
+    if (driver_open(o, err) != 0)
+        return dc_wrap(err, "reach the CSI driver %s of the volume that is copied",
+                       rec->driver);
+    use_lock(o);
+    o->use->replayed = o->use->replayed && o->trail.shared;
+    int rc = dc_csi_attach_source(o->node, volume, &rec->paths, &o->trail, &o->use->replayed,
+                                  &o->device, err);
+    use_unlock(o, dc_csi_needs_driver(&o->trail.reach));
+    if (rc != 0)
+        return dc_wrap(err, "attach volume %s, which is to be copied", rec->volume_id);
+    o->written = sectors_written(o->device);
+    return 0;
+}
+
+int dc_source_volume_open_local(struct dc_source_volume *o, struct dc_job *job,
+                                const struct dc_csi_volume *volume, struct dc_err *err)
+{
+    const char *path = job->record.source_volume.paths.target;
+
+    o->job = job;
+    o->written = UINT64_MAX;
+    if (!volume->block)
+        return dc_csi_check_journal(volume, path, err);
+    o->device = open(path, O_RDONLY | O_CLOEXEC);
+    if (o->device < 0)
+        return dc_fail(err, DC_DEVICE, errno, "open %s, which is to be copied", path);
+    o->written = sectors_written(o->device);
+    return 0;
+}
+
+int dc_source_volume_check(const struct dc_source_volume *o, struct dc_err *err)
+{
+    if (!o->job || o->written == UINT64_MAX || o->written == sectors_written(o->device))
+        return 0;
+    if (o->job->kind == DC_JOB_EXPORT)
+        return dc_fail(err, DC_CHANGED, 0, "somebody wrote volume %s while it was exported",
+                       o->job->record.source_volume.volume_id);
+    return dc_fail(
+        err, DC_CHANGED, 0,
+        "somebody wrote volume %s while it was copied: stop what uses it, or clone a "
+        "snapshot of it",
+        o->job->record.source_volume.volume_id);
+}
+
+int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err)
+{
+    const struct dc_journal_source *rec = o->use ? &o->job->record.source_volume : NULL;
+
+    if (!rec)
+        return 0;
+    dc_close_at(&o->device);
+    o->trail.write = write_down;
+    o->trail.arg = o;
+    if (!o->node && dc_csi_needs_driver(&o->trail.reach) && driver_open(o, err) != 0)
+        return -1;
+    use_lock(o);
+    int rc = dc_csi_detach(o->node, rec->volume_id, &rec->paths, &o->trail, err);
+    use_unlock(o, rc != 0 && o->up);
+    if (rc == 0)
+        return 0;
+    dc_csi_node_free(o->node); /* it may be elsewhere, or another, the next time */
+    o->node = NULL;
+    return -1;
+}
+
+/* --- A disk in a file system --- */
+
+static int no_disk(const char *what, const char *name, struct dc_err *err)
+{
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "the file system that is to be copied to a device %s%.64s: only one that "
+                   "holds a %s and nothing else has a meaning there; use a claim with "
+                   "volumeMode Filesystem",
+                   what, name, DC_IMAGE_NAME);
+}
+
+static int check_name(int dir, const char *name, bool *found, struct dc_err *err)
+{
+    struct stat st;
+
+    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0)
+        return 0;
+    if (strcmp(name, DC_IMAGE_NAME) != 0)
+        return no_disk("also has ", name, err);
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode))
+        return no_disk("has no regular file ", name, err);
+    *found = true;
+    return 0;
+}
+
+int dc_source_volume_find_disk(const char *dir, char **ret, struct dc_err *err)
+{
+    DC_AUTO(dc_dir_close_at) DIR *d = opendir(dir);
+    bool found = false;
+
+    if (!d)
+        return dc_fail(err, DC_DEVICE, errno, "open the volume at %s", dir);
+    for (const struct dirent *e; (e = readdir(d)) != NULL;)
+        if (check_name(dirfd(d), e->d_name, &found, err) != 0)
+            return -1;
+    if (!found)
+        return no_disk("has no ", DC_IMAGE_NAME, err);
+    *ret = dc_asprintf("%s/%s", dir, DC_IMAGE_NAME);
+    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "path of %s", DC_IMAGE_NAME);
+}

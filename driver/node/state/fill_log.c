@@ -1,0 +1,445 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/state/fill_log.c - fills across restarts: one file that grows by lines and is written anew at times.
+ *
+ * Two locks: `flush` is taken before `write`. Who flushes does it for all that was written until
+ * then. A line that a crash cuts off has no end of line, and was never promised to anybody.
+ */
+#include "node/state/fill_log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/files.h"
+#include "base/json.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decant/log.h"
+
+#define NAME "fills.log"
+/* Lines are far shorter than they could be; one that grows beyond is no file of ours. */
+#define FILE_MAX (32 * DC_MIB)
+
+struct dc_fill_log {
+    int dir, fd;
+    pthread_mutex_t flush, write;
+    uint64_t written, flushed; /* lines, since the start                    */
+    uint64_t bytes;            /* of the file                               */
+    unsigned lines;            /* of the file                               */
+    bool flush_failed;         /* under `flush`                             */
+};
+
+/* --- Reading --- */
+
+struct known {
+    struct dc_fill_log_entry entry;
+    uint64_t line; /* the last one that names it */
+};
+
+struct fills {
+    struct known *v;
+    size_t n, cap;
+    uint64_t lines;
+    unsigned bad; /* lines */
+};
+
+static void fills_done(struct fills *f)
+{
+    free(f->v);
+}
+
+static struct known *fills_find(const struct fills *f, const char *fill_id)
+{
+    for (size_t i = f->n; i > 0; i--)
+        if (strcmp(f->v[i - 1].entry.fill_id, fill_id) == 0)
+            return &f->v[i - 1];
+    return NULL;
+}
+
+/* A place for one more, if need be that of the one that was named longest ago. */
+static struct known *fills_room(struct fills *f)
+{
+    if (f->n == DC_FILL_LOG_FILLS_MAX) {
+        struct known *oldest = f->v;
+
+        for (size_t i = 1; i < f->n; i++)
+            oldest = f->v[i].line < oldest->line ? &f->v[i] : oldest;
+        return oldest;
+    }
+    if (f->n == f->cap) {
+        size_t cap = f->cap ? 2 * f->cap : 64;
+        struct known *v = realloc(f->v, cap * sizeof *v);
+
+        if (!v)
+            return NULL;
+        f->v = v;
+        f->cap = cap;
+    }
+    return &f->v[f->n++];
+}
+
+static int fills_add(struct fills *f, const struct dc_fill_log_entry *line, struct dc_err *err)
+{
+    struct known *known = fills_find(f, line->fill_id);
+
+    if (!known) {
+        known = fills_room(f);
+        if (!known)
+            return dc_fail(err, DC_NO_MEMORY, 0, "fills of before");
+        *known = (struct known){0};
+    }
+    dc_fill_log_merge(&known->entry, line);
+    known->line = ++f->lines;
+    return 0;
+}
+
+static int by_line(const void *a, const void *b)
+{
+    const struct known *x = a, *y = b;
+
+    return (x->line > y->line) - (x->line < y->line);
+}
+
+static int fills_parse(struct fills *f, char *text, struct dc_err *err)
+{
+    for (char *line = text, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        struct dc_fill_log_entry entry;
+        struct dc_err why = {0};
+
+        *end = '\0';
+        if (dc_fill_log_line_read(line, &entry, &why) != 0)
+            f->bad++;
+        else if (fills_add(f, &entry, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int fills_load(int dir, struct fills *ret, struct dc_err *err)
+{
+    dc_autofree char *text = NULL;
+
+    if (dc_file_read(dir, NAME, FILE_MAX, &text, err) != 0)
+        return dc_wrap(err,
+                       "read " NAME ", which says what fills there were; if it is damaged, "
+                       "remove it while no fill of this node is under way");
+    if (text && fills_parse(ret, text, err) != 0)
+        return -1;
+    if (ret->n > 0)
+        qsort(ret->v, ret->n, sizeof *ret->v, by_line);
+    return 0;
+}
+
+/* --- Writing --- */
+
+static int open_end(struct dc_fill_log *l, struct dc_err *err)
+{
+    int fd = openat(l->dir, NAME, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW);
+
+    if (fd < 0)
+        return dc_fail(err, dc_file_kind(errno), errno, "open " NAME);
+    dc_close_at(&l->fd);
+    l->fd = fd;
+    return 0;
+}
+
+/* One line a fill. Both locks, or nobody else has l yet. */
+static int write_anew(struct dc_fill_log *l, const struct fills *f, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf text = DC_BUF(FILE_MAX);
+
+    for (size_t i = 0; i < f->n; i++) {
+        dc_autofree char *line = dc_fill_log_line(&f->v[i].entry);
+
+        if (!line || !dc_buf_adds(&text, line))
+            return dc_fail(err, DC_NO_MEMORY, 0, NAME);
+    }
+    if (dc_file_write(l->dir, NAME, text.data ? text.data : "", err) != 0 ||
+        open_end(l, err) != 0)
+        return -1;
+    l->bytes = text.len;
+    l->lines = (unsigned)f->n;
+    return 0;
+}
+
+static int rewrite_log(struct dc_fill_log *l, struct dc_err *err)
+{
+    DC_AUTO(fills_done) struct fills f = {0};
+
+    return fills_load(l->dir, &f, err) == 0 ? write_anew(l, &f, err) : -1;
+}
+
+/* A line that does not fit as a whole must not stand before the next one. */
+static int append_line(struct dc_fill_log *l, const char *line, uint64_t *ret_number,
+                       struct dc_err *err)
+{
+    size_t len = strlen(line);
+    ssize_t n = write(l->fd, line, len);
+
+    if (n == (ssize_t)len) {
+        l->bytes += len;
+        l->lines++;
+        *ret_number = ++l->written;
+        return 0;
+    }
+    int sys = n < 0 ? errno : ENOSPC;
+    if (n > 0 && ftruncate(l->fd, (off_t)l->bytes) != 0)
+        l->lines =
+            DC_FILL_LOG_LINES_MAX; /* what stands there is skipped, and goes with the rest */
+    return dc_fail(err, dc_file_kind(sys), sys, "write " NAME);
+}
+
+static int flush_lines(struct dc_fill_log *l, uint64_t number, struct dc_err *err)
+{
+    int rc = 0;
+
+    pthread_mutex_lock(&l->flush);
+    pthread_mutex_lock(&l->write);
+    uint64_t all = l->written;
+    bool done = l->flushed >= number;
+    if (!done && (l->flush_failed || l->lines >= DC_FILL_LOG_LINES_MAX)) {
+        rc = rewrite_log(l, err);
+        l->flush_failed = rc != 0;
+        done = true;
+    }
+    pthread_mutex_unlock(&l->write);
+    if (!done && fdatasync(l->fd) != 0) {
+        rc = dc_fail(err, dc_file_kind(errno), errno, "flush " NAME);
+        l->flush_failed = true; /* a second try would not tell: the kernel forgets */
+    }
+    if (rc == 0)
+        l->flushed = DC_MAX(l->flushed, all);
+    pthread_mutex_unlock(&l->flush);
+    return rc;
+}
+
+int dc_fill_log_add(struct dc_fill_log *l, const struct dc_fill_log_entry *entry,
+                    struct dc_err *err)
+{
+    dc_autofree char *line = dc_fill_log_line(entry);
+    uint64_t number = 0;
+
+    if (!line)
+        return dc_fail(err, DC_NO_MEMORY, 0, "write down fill %s", entry->fill_id);
+    pthread_mutex_lock(&l->write);
+    int rc = append_line(l, line, &number, err);
+    pthread_mutex_unlock(&l->write);
+    if (rc == 0)
+        rc = flush_lines(l, number, err);
+    return rc == 0 ? 0
+                   : dc_wrap(err, "write down fill %s in the state directory", entry->fill_id);
+}
+
+/* --- Up and down --- */
+
+static void ledger_free_at(struct dc_fill_log **l)
+{
+    dc_fill_log_free(*l);
+}
+
+int dc_fill_log_open(const char *dir,
+                     void (*found)(void *arg, const struct dc_fill_log_entry *entry), void *arg,
+                     struct dc_fill_log **ret, struct dc_err *err)
+{
+    DC_AUTO(fills_done) struct fills f = {0};
+    DC_AUTO(ledger_free_at) struct dc_fill_log *l = calloc(1, sizeof *l);
+    char bad[16];
+
+    if (!l)
+        return dc_fail(err, DC_NO_MEMORY, 0, NAME);
+    pthread_mutex_init(&l->flush, NULL);
+    pthread_mutex_init(&l->write, NULL);
+    l->fd = -1;
+    l->dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (l->dir < 0)
+        return dc_fail(err, DC_DEVICE, errno, "open the state directory %s", dir);
+    if (fills_load(l->dir, &f, err) != 0 || write_anew(l, &f, err) != 0)
+        return dc_wrap(err, "%s", dir);
+    if (f.bad > 0) {
+        (void)snprintf(bad, sizeof bad, "%u", f.bad);
+        dc_log(DC_LOG_WARN, "node", "ignoring damaged lines of " NAME, {"lines", bad});
+    }
+    for (size_t i = 0; i < f.n; i++)
+        found(arg, &f.v[i].entry);
+    *ret = dc_steal(l);
+    return 0;
+}
+
+void dc_fill_log_free(struct dc_fill_log *l)
+{
+    if (!l)
+        return;
+    dc_close_at(&l->fd);
+    dc_close_at(&l->dir);
+    pthread_mutex_destroy(&l->flush);
+    pthread_mutex_destroy(&l->write);
+    free(l);
+}
+
+/* --- One line --- */
+
+#define TEXT(key, field)                                   \
+    {                                                      \
+        key, offsetof(struct dc_fill_log_entry, field),    \
+            sizeof(((struct dc_fill_log_entry *)0)->field) \
+    }
+#define NUMBER(key, field)                                \
+    {                                                     \
+        key, offsetof(struct dc_fill_log_entry, field), 0 \
+    }
+
+/* size 0: a 64-bit number. */
+static const struct {
+    const char *key;
+    size_t at, size;
+} fields[] = {
+    TEXT("fill", fill_id),
+    NUMBER("seen", seen),
+    NUMBER("cancelled", cancelled),
+    NUMBER("closed", closed),
+    NUMBER("ended", ended),
+    TEXT("claim", claim),
+    TEXT("driver", driver),
+    TEXT("volume", volume_id),
+    TEXT("reason", outcome.reason),
+    TEXT("message", outcome.message),
+    TEXT("remedy", outcome.remedy),
+    NUMBER("httpStatus", outcome.http_status),
+    NUMBER("checksumDiffers", outcome.checksum_differs),
+    TEXT("digest", outcome.digest),
+    NUMBER("total", outcome.total),
+    NUMBER("image", outcome.image),
+    NUMBER("pulled", outcome.pulled),
+    NUMBER("durable", outcome.durable),
+    NUMBER("zero", outcome.zero),
+    NUMBER("resumed", outcome.resumed),
+    NUMBER("passes", outcome.passes),
+    NUMBER("content", outcome.content),
+    TEXT("diskFile", outcome.disk_file),
+};
+
+char *dc_fill_log_line(const struct dc_fill_log_entry *entry)
+{
+    dc_autojson json_t *j = json_object();
+
+    for (size_t i = 0; j && i < DC_LEN(fields); i++) {
+        const char *at = (const char *)entry + fields[i].at;
+        int64_t n = 0;
+
+        if (fields[i].size == 0)
+            memcpy(&n, at, sizeof n);
+        if (fields[i].size == 0 ? n == 0 : at[0] == '\0')
+            continue;
+        if (json_object_set_new(j, fields[i].key,
+                                fields[i].size ? json_string(at) : json_integer(n)) != 0)
+            return NULL;
+    }
+    dc_autofree char *text = j ? dc_json_text(j) : NULL;
+    return text ? dc_asprintf("%s\n", text) : NULL;
+}
+
+static bool take_text(const json_t *j, const char *key, char *ret, size_t size)
+{
+    const char *text = json_string_value(json_object_get(j, key));
+
+    if (!text || strlen(text) >= size)
+        return false;
+    memcpy(ret, text, strlen(text) + 1);
+    return true;
+}
+
+static bool take_number(const json_t *j, const char *key, char *ret)
+{
+    const json_t *value = json_object_get(j, key);
+    int64_t n = json_integer_value(value);
+
+    memcpy(ret, &n, sizeof n);
+    return json_is_integer(value) && n >= 0;
+}
+
+int dc_fill_log_line_read(const char *line, struct dc_fill_log_entry *ret, struct dc_err *err)
+{
+    dc_autojson json_t *j = NULL;
+    struct dc_fill_log_entry e = {0};
+
+    if (dc_json_parse(line, strlen(line), &j, err) != 0)
+        return -1;
+    for (size_t i = 0; i < DC_LEN(fields); i++) {
+        char *at = (char *)&e + fields[i].at;
+        const char *key = fields[i].key;
+
+        if (json_object_get(j, key) &&
+            !(fields[i].size ? take_text(j, key, at, fields[i].size) : take_number(j, key, at)))
+            return dc_fail(err, DC_CORRUPT, 0, "%s is none", key);
+    }
+    if (!dc_fill_id_valid(e.fill_id))
+        return dc_fail(err, DC_CORRUPT, 0, "it names no fill");
+    *ret = e;
+    return 0;
+}
+
+void dc_fill_log_merge(struct dc_fill_log_entry *into, const struct dc_fill_log_entry *line)
+{
+    memcpy(into->fill_id, line->fill_id, sizeof into->fill_id);
+    if (line->claim[0] && line->seen >= into->seen) {
+        memcpy(into->claim, line->claim, sizeof into->claim);
+        memcpy(into->driver, line->driver, sizeof into->driver);
+        memcpy(into->volume_id, line->volume_id, sizeof into->volume_id);
+    }
+    if (line->ended >= into->ended && line->ended > 0)
+        into->outcome = line->outcome;
+    into->seen = DC_MAX(into->seen, line->seen);
+    into->cancelled = DC_MAX(into->cancelled, line->cancelled);
+    into->closed = DC_MAX(into->closed, line->closed);
+    into->ended = DC_MAX(into->ended, line->ended);
+}
+
+bool dc_fill_log_is_open(const struct dc_fill_log_entry *e)
+{
+    return e->seen > e->closed && e->seen > e->cancelled;
+}
+
+#define STAT_FORMAT "%" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRId64 " %" PRIu32
+
+void dc_disk_file_text(const struct dc_volume_content *content, char ret[DC_DISK_FILE_TEXT])
+{
+    const struct dc_file_stat *f = &content->file, *d = &content->directory;
+
+    ret[0] = '\0';
+    if (content->has_disk_file)
+        (void)snprintf(ret, DC_DISK_FILE_TEXT, STAT_FORMAT " " STAT_FORMAT, f->uid, f->gid,
+                       f->mode, f->mtime_s, f->mtime_ns, d->uid, d->gid, d->mode, d->mtime_s,
+                       d->mtime_ns);
+}
+
+static bool parse_stat(const char **at, struct dc_file_stat *ret)
+{
+    long long n[5];
+
+    for (size_t i = 0; i < 5; i++) {
+        char *end;
+
+        n[i] = strtoll(*at, &end, 10);
+        if (end == *at)
+            return false;
+        *at = end;
+    }
+    *ret = (struct dc_file_stat){.uid = (uint32_t)n[0],
+                                 .gid = (uint32_t)n[1],
+                                 .mode = (uint32_t)n[2],
+                                 .mtime_s = n[3],
+                                 .mtime_ns = (uint32_t)n[4]};
+    return true;
+}
+
+void dc_disk_file_parse(const char *text, struct dc_volume_content *ret)
+{
+    ret->has_disk_file = parse_stat(&text, &ret->file) && parse_stat(&text, &ret->directory);
+}

@@ -1,0 +1,432 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/upload/service.c - FindUpload and PutUpload: uploads from the gateway's side. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/fair.h"
+#include "base/num.h"
+#include "node/upload/upload_priv.h"
+
+/* How long one call waits: for the fill to be ready, for room, for the end. */
+#define WAIT_MS 10000u
+/* ... and of that for a turn, when as many fills run as may. */
+#define TURN_MS 5000u
+/* Calls that may wait for that: half of the streams of a gateway's connection. */
+#define WAITING_MAX 64
+/* How often it looks whether the fill waits for the first bytes again. */
+#define LOOK_NS (100 * DC_NS_PER_MS)
+static int reply_state(struct dc_upload *u, ProtobufCMessage *reply, struct dc_err *err)
+{
+    return dc_upload_state(u, (Decant__V1alpha1__UploadState *)reply)
+               ? 0
+               : dc_fail(err, DC_NO_MEMORY, 0, "state of an upload");
+}
+
+/* --- Finding --- */
+
+static struct dc_upload *find_upload(struct dc_agent *agent, const char *name,
+                                     const char *fill_id, struct dc_err *err)
+{
+    struct dc_upload *u = dc_upload_get(&agent->uploads, name, fill_id);
+
+    if (!u)
+        (void)dc_fail(err, DC_NOT_FOUND, 0, "no fill on this node waits for Upload %s", name);
+    return u;
+}
+
+static int on_find(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                   ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__FindUploadRequest *req =
+        (const Decant__V1alpha1__FindUploadRequest *)msg;
+    struct dc_agent *agent = service;
+    struct dc_upload *u = find_upload(agent, req->upload, req->fill_id, err);
+
+    (void)call;
+    if (!u)
+        return -1;
+    int rc = reply_state(u, reply, err);
+    dc_upload_unref(&agent->uploads, u);
+    return rc;
+}
+
+/* --- Putting --- */
+
+/* The field data of PutUploadRequest, which stays where gRPC has received it. */
+#define BULK   6u
+#define PIECES 64
+
+struct put {
+    struct dc_agent *agent;
+    struct dc_rpc_call *call;
+    const Decant__V1alpha1__PutUploadRequest *req;
+    size_t len; /* of data */
+    struct dc_upload *u;
+    uint64_t until_ns;
+    unsigned run; /* the run that it is about */
+};
+
+static int check_put(const struct put *p, struct dc_err *err)
+{
+    const Decant__V1alpha1__PutUploadRequest *req = p->req;
+    size_t len = strlen(req->sender);
+
+    if (len < 1 || len > DC_UPLOAD_SENDER_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0, "sender: expected 1 to %d bytes",
+                       DC_UPLOAD_SENDER_MAX);
+    if (req->data.len > 0 || p->len > DC_UPLOAD_DATA_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "data: expected at most %u bytes, once, and little behind them",
+                       DC_UPLOAD_DATA_MAX);
+    if (req->total > INT64_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0, "total: expected at most 2^63 - 1 bytes");
+    return 0;
+}
+
+/* Under the lock. Is this sender the one? Nobody else is from then on. */
+static int take_hold(struct put *p, struct dc_err *err)
+{
+    struct dc_upload *u = p->u;
+
+    if (dc_upload_busy(u) && strcmp(u->sender, p->req->sender) != 0)
+        return dc_fail(err, DC_BUSY, 0,
+                       "somebody else is sending to this upload; try again when that is over");
+    memcpy(u->sender, p->req->sender, strlen(p->req->sender) + 1);
+    u->heard_ns = dc_clock_ns();
+    if (p->req->begin || p->req->discard || p->req->total > 0)
+        u->announced = p->req->total;
+    return 0;
+}
+
+static bool is_over(const struct put *p)
+{
+    return p->u->done || p->u->gone || p->u->run != p->run;
+}
+
+/* Under the lock: let the engine fail, so that it is run again. */
+static void restart_fill(struct dc_upload *u)
+{
+    struct dc_err why = {0};
+
+    dc_fail(&why, DC_CHANGED, 0, "the sender starts over");
+    u->restart = true;
+    dc_inlet_fail(u->inlet, &why);
+    dc_monitor_wake_all(&u->agent->uploads.monitor);
+}
+
+static bool has_bytes(struct dc_upload *u)
+{
+    struct dc_inlet_state s;
+
+    dc_inlet_get_state(u->inlet, &s);
+    return s.wanted > 0 || s.ended || s.total > 0; /* also what was announced and never sent */
+}
+
+static bool has_data(const struct put *p)
+{
+    return p->len > 0 || p->req->last;
+}
+
+/* Under the lock: nobody's half-sent uploads keep others out. */
+static int check_open(const struct put *p, struct dc_err *err)
+{
+    unsigned all = 0, own = 0;
+
+    for (const struct dc_upload *u = p->agent->uploads.first; u; u = u->next) {
+        all += u->open;
+        own += u->open && dc_same_namespace(u->claim, p->u->claim);
+    }
+    if (dc_fair_room(own, all, DC_UPLOADS_OPEN_MAX))
+        return 0;
+    return dc_fail(err, DC_EXHAUSTED, 0,
+                   "%u uploads on this node were begun and not finished, %u of them of this "
+                   "namespace; finish some of them",
+                   all, own);
+}
+
+/*
+ * Under the lock, which it lets go of: the first bytes make it a fill like others, that needs its turn; and
+ * before that its volume, if it has none.
+ */
+static int wake_fill(struct put *p, struct dc_err *err)
+{
+    struct dc_uploads *all = &p->agent->uploads;
+
+    if (check_open(p, err) != 0)
+        return -1;
+    if (p->u->job->later) {
+        p->u->wanted = true;
+        dc_table_report(p->agent->table, p->u->job);
+        return 0;
+    }
+    (void)dc_table_unpark(p->agent->table, p->u->job);
+    dc_monitor_unlock(&all->monitor);
+    dc_jobs_turn(p->agent);
+    dc_monitor_lock(&all->monitor);
+    return 0;
+}
+
+/* Under the lock. */
+static bool lacks_turn(const struct put *p)
+{
+    return p->u->job && dc_table_lacks_turn(p->agent->table, p->u->job);
+}
+
+/* Under the lock. */
+static int fail_unready(const struct put *p, struct dc_err *err)
+{
+    if (p->u->gone)
+        return dc_fail(err, DC_NOT_FOUND, 0, "the fill has ended: look at the claim's events");
+    if (lacks_turn(p))
+        return dc_fail(err, DC_EXHAUSTED, 0,
+                       "as many fills run on this node as may at once, and this one has its "
+                       "place behind them; try again soon");
+    return dc_fail(err, DC_UNAVAILABLE, 0, "the fill is not ready yet; try again");
+}
+
+/* Under the lock: do so many calls wait that those of others might not get through? */
+static bool is_crowded(const struct put *p)
+{
+    unsigned all = 0, own = 0;
+
+    for (const struct dc_upload *u = p->agent->uploads.first; u; u = u->next) {
+        all += u->waiting;
+        own += u->waiting > 0 && dc_same_namespace(u->claim, p->u->claim) ? u->waiting : 0;
+    }
+    return !dc_fair_room(own, all, WAITING_MAX);
+}
+
+static bool is_patient(const struct put *p)
+{
+    uint64_t left_ns = p->until_ns - DC_MIN(p->until_ns, dc_clock_ns());
+
+    return left_ns > (lacks_turn(p) ? (WAIT_MS - TURN_MS) * DC_NS_PER_MS : 0);
+}
+
+static int wait_a_while(struct put *p, struct dc_err *err)
+{
+    if (is_crowded(p))
+        return fail_unready(p, err);
+    p->u->waiting++;
+    (void)dc_monitor_wait_until(&p->agent->uploads.monitor, dc_clock_ns() + LOOK_NS);
+    p->u->waiting--;
+    return 0;
+}
+
+/*
+ * Under the lock: an inlet that is not about to go. *ret NULL: the fill waits for the first bytes, which
+ * these are not, or it is done.
+ */
+static int await_inlet(struct put *p, struct dc_inlet **ret, struct dc_err *err)
+{
+    struct dc_upload *u = p->u;
+
+    *ret = NULL;
+    while ((!u->inlet || u->restart) && !u->done) {
+        bool parked = dc_upload_parked(u);
+
+        bool first = has_data(p) && p->req->offset == 0;
+
+        /* Another one may not be promised while a checkpoint of the last one is kept. */
+        if (parked && !first && !(u->kept && (p->req->begin || p->req->discard)))
+            return 0;
+        if (u->gone || !is_patient(p))
+            return fail_unready(p, err);
+        if (parked && !u->wanted ? wake_fill(p, err) != 0 : wait_a_while(p, err) != 0)
+            return -1;
+    }
+    *ret = u->done ? NULL : u->inlet;
+    return 0;
+}
+
+/* Under the lock. The inlet, to be used until let_go(); NULL: see await_inlet(). */
+static int use_inlet(struct put *p, struct dc_inlet **ret, struct dc_err *err)
+{
+    struct dc_upload *u = p->u;
+
+    if (take_hold(p, err) != 0 || await_inlet(p, ret, err) != 0)
+        return -1;
+    if (*ret && (p->req->begin || p->req->discard) && has_bytes(u)) {
+        restart_fill(u);
+        if (await_inlet(p, ret, err) != 0)
+            return -1;
+    }
+    p->run = u->run;
+    u->users += *ret != NULL;
+    return 0;
+}
+
+static void let_go(struct put *p)
+{
+    struct dc_uploads *all = &p->agent->uploads;
+
+    dc_monitor_lock(&all->monitor);
+    p->u->users--;
+    dc_monitor_wake_all(&all->monitor);
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* Who sends needs a turn, also after a pause. */
+static int activate_fill(struct put *p, struct dc_err *err)
+{
+    struct dc_uploads *all = &p->agent->uploads;
+
+    if (!has_data(p))
+        return 0;
+    /* The job stays, as the inlet is used; only its one sender sets `active`. */
+    dc_monitor_lock(&all->monitor);
+    uint32_t ms = is_crowded(p) ? 0 : TURN_MS;
+    dc_monitor_unlock(&all->monitor);
+    if (!p->u->active && dc_table_resume(p->agent->table, p->u->job, ms, err) != 0)
+        return -1;
+    dc_monitor_lock(&all->monitor);
+    p->u->active = true;
+    dc_err_clear(&p->u->problem);
+    dc_monitor_unlock(&all->monitor);
+    return 0;
+}
+
+/* As many as there is room for in time. *ret: how it stands then. */
+static int put_data(struct put *p, struct dc_inlet *in, struct dc_inlet_state *ret,
+                    struct dc_err *err)
+{
+    uint64_t from = p->req->offset;
+    struct iovec pieces[PIECES];
+    size_t at = 0, n;
+
+    do {
+        dc_rpc_bulk(p->call, at, pieces, PIECES, &n);
+        if (dc_inlet_put_pieces(in, from + at, pieces, n, WAIT_MS, ret, err) != 0)
+            return -1;
+        for (size_t i = 0; i < n; i++)
+            at += pieces[i].iov_len;
+    } while (at < p->len && !ret->closed && ret->wanted == from + at);
+    return 0;
+}
+
+/* Until the piece before this one, which is on its way, is in; somebody else may send by then. */
+static int await_turn(struct put *p, struct dc_inlet *in, struct dc_err *err)
+{
+    struct dc_uploads *all = &p->agent->uploads;
+    struct dc_inlet_state s;
+
+    dc_monitor_lock(&all->monitor);
+    dc_inlet_get_state(in, &s);
+    bool early = p->len > 0 && s.wanted < p->req->offset && dc_upload_takes_ahead(p->u, &s);
+    dc_monitor_unlock(&all->monitor);
+    if (!early)
+        return 0;
+    dc_inlet_wait_wanted(in, p->req->offset, WAIT_MS);
+    dc_monitor_lock(&all->monitor);
+    int rc = take_hold(p, err);
+    dc_monitor_unlock(&all->monitor);
+    return rc;
+}
+
+static int put_bytes(struct put *p, struct dc_inlet *in, struct dc_err *err)
+{
+    const Decant__V1alpha1__PutUploadRequest *req = p->req;
+    struct dc_inlet_state s;
+    bool first = req->offset == 0 && has_data(p);
+    uint64_t total = first && req->total == 0 ? p->u->announced : req->total;
+
+    dc_inlet_wait_ready(in, WAIT_MS);
+    if (await_turn(p, in, err) != 0)
+        return -1;
+    dc_inlet_get_state(in, &s);
+    if (s.closed || s.wanted != req->offset)
+        return 0; /* the state says which byte is wanted */
+    if (!s.ready)
+        return dc_fail(err, DC_UNAVAILABLE, 0, "the fill is not ready yet; try again");
+    if ((first || total > 0) && dc_inlet_total(in, total, err) != 0)
+        return -1;
+    if (activate_fill(p, err) != 0)
+        return -1;
+    if (put_data(p, in, &s, err) != 0)
+        return -1;
+    if (!p->u->noted) /* set by senders alone, of which there is one */
+        dc_upload_note(p->u, in);
+    if (req->last && s.wanted == req->offset + p->len && !s.closed)
+        return dc_inlet_end(in, err);
+    return 0;
+}
+
+/* All has come: the answer is how the fill ends, or that it has not ended yet. */
+static void await_end(struct put *p)
+{
+    struct dc_uploads *all = &p->agent->uploads;
+
+    dc_monitor_lock(&all->monitor);
+    while (!is_over(p) && !dc_rpc_cancelled(p->call) &&
+           dc_monitor_wait_until(&all->monitor, p->until_ns))
+        continue;
+    dc_monitor_unlock(&all->monitor);
+}
+
+static int receive_data(struct put *p, struct dc_err *err)
+{
+    struct dc_uploads *all = &p->agent->uploads;
+    struct dc_inlet_state s = {0};
+
+    struct dc_inlet *in = NULL;
+    dc_monitor_lock(&all->monitor);
+    int rc = p->u->done ? 0 : use_inlet(p, &in, err);
+    dc_monitor_unlock(&all->monitor);
+    if (!in)
+        return rc;
+    rc = put_bytes(p, in, err);
+    dc_inlet_get_state(in, &s);
+    let_go(p);
+    if (rc == 0 && (s.closed || (p->req->last && s.ended)))
+        await_end(p);
+    return rc;
+}
+
+static void leave_upload(struct put *p)
+{
+    struct dc_uploads *all = &p->agent->uploads;
+
+    dc_monitor_lock(&all->monitor);
+    if (strcmp(p->u->sender, p->req->sender) == 0)
+        p->u->sender[0] = '\0';
+    dc_monitor_unlock(&all->monitor);
+}
+
+static int on_put(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                  ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Decant__V1alpha1__PutUploadRequest *req =
+        (const Decant__V1alpha1__PutUploadRequest *)msg;
+    struct put p = {.agent = service,
+                    .call = call,
+                    .req = req,
+                    .len = dc_rpc_bulk_len(call),
+                    .until_ns = dc_clock_ns() + WAIT_MS * DC_NS_PER_MS};
+    int rc = -1;
+
+    if (check_put(&p, err) != 0)
+        return -1;
+    p.u = find_upload(p.agent, req->upload, req->fill_id, err);
+    if (!p.u)
+        return -1;
+    rc = req->leave && !req->discard ? 0 : receive_data(&p, err);
+    if (req->leave)
+        leave_upload(&p);
+    if (rc == 0)
+        rc = reply_state(p.u, reply, err);
+    dc_upload_unref(&p.agent->uploads, p.u);
+    return rc;
+}
+
+const struct dc_rpc_method *dc_upload_methods(void)
+{
+    static const struct dc_rpc_method methods[] = {
+        {.name = "FindUpload", .unary = on_find},
+        {.name = "PutUpload", .unary = on_put, .bulk = BULK},
+        {0},
+    };
+
+    return methods;
+}

@@ -1,0 +1,597 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/upload/upload.c - fills that wait for what people send: from the fill's side. */
+#include "node/upload/upload.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/files.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decant/log.h"
+#include "node/state/journal.h"
+#include "node/upload/upload_priv.h"
+#include "rpc/fill_error.h"
+
+/* A sender that has said nothing for so long needs no turn. */
+#define LEFT_NS      (15 * DC_NS_PER_S)
+#define BUFFER_BYTES (1u << 20)
+#define NOTE_MAX     (4 * DC_INLET_HEAD_BYTES)
+
+void dc_uploads_init(struct dc_uploads *all)
+{
+    *all = (struct dc_uploads){0};
+    dc_monitor_init(&all->monitor);
+}
+
+static void unref_upload(struct dc_upload *u)
+{
+    if (--u->refs == 0)
+        free(u);
+}
+
+void dc_uploads_done(struct dc_uploads *all)
+{
+    while (all->first) {
+        struct dc_upload *u = all->first;
+
+        all->first = u->next;
+        u->refs -= u->stays; /* there is no job that has the other one */
+        unref_upload(u);
+    }
+    dc_monitor_done(&all->monitor);
+}
+
+/* --- The list; under the lock --- */
+
+static void drop_upload(struct dc_uploads *all, struct dc_upload *u)
+{
+    struct dc_upload **at = &all->first;
+
+    while (*at != u)
+        at = &(*at)->next;
+    *at = u->next;
+    u->gone = true;
+    all->n_done -= u->done;
+    unref_upload(u);
+}
+
+/* Newest first, so the last one that is done is the oldest. */
+static void drop_oldest_done(struct dc_uploads *all)
+{
+    struct dc_upload *oldest = NULL;
+
+    for (struct dc_upload *u = all->first; u; u = u->next)
+        if (u->done)
+            oldest = u;
+    if (oldest)
+        drop_upload(all, oldest);
+}
+
+static bool is_of(const struct dc_upload *u, const char *name, const char *fill_id)
+{
+    return strcmp(u->name, name) == 0 && (!fill_id[0] || strcmp(u->fill_id, fill_id) == 0);
+}
+
+struct dc_upload *dc_upload_get(struct dc_uploads *all, const char *name, const char *fill_id)
+{
+    struct dc_upload *found = NULL;
+
+    dc_monitor_lock(&all->monitor);
+    for (struct dc_upload *u = all->first; u; u = u->next)
+        if (is_of(u, name, fill_id) && (!found || (found->done && !u->done)))
+            found = u;
+    if (found)
+        found->refs++;
+    dc_monitor_unlock(&all->monitor);
+    return found;
+}
+
+void dc_upload_unref(struct dc_uploads *all, struct dc_upload *u)
+{
+    dc_monitor_lock(&all->monitor);
+    unref_upload(u);
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* --- What is known of the first bytes, across a crash: "TOTAL HEX" --- */
+
+static void note_name(const struct dc_upload *u, char ret[DC_FILL_ID_MAX + 16])
+{
+    (void)snprintf(ret, DC_FILL_ID_MAX + 16, "%s" DC_UPLOAD_SUFFIX, u->fill_id);
+}
+
+static int state_dir(const struct dc_upload *u, struct dc_err *err)
+{
+    int fd = open(u->agent->state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    return fd >= 0 ? fd : dc_fail(err, DC_DEVICE, errno, "open %s", u->agent->state_dir);
+}
+
+static char *note_text(struct dc_inlet *in)
+{
+    dc_autobuf struct dc_buf text = DC_BUF(NOTE_MAX);
+    uint8_t head[DC_INLET_HEAD_BYTES];
+    struct dc_inlet_state s;
+    size_t n = dc_inlet_head(in, head, sizeof head);
+
+    dc_inlet_get_state(in, &s);
+    if (n == 0 || s.total == 0)
+        return NULL; /* not yet, or nothing that could be gone on with */
+    dc_buf_addf(&text, "%llu ", (unsigned long long)s.total);
+    for (size_t i = 0; i < n; i++)
+        dc_buf_addf(&text, "%02x", head[i]);
+    return dc_buf_steal(&text);
+}
+
+void dc_upload_note(struct dc_upload *u, struct dc_inlet *in)
+{
+    const struct dc_field fields[] = {{"fill", u->fill_id}, {NULL, NULL}};
+    dc_autofree char *text = note_text(in);
+    char name[DC_FILL_ID_MAX + 16];
+    struct dc_err err = {0};
+
+    if (!text)
+        return;
+    note_name(u, name);
+    dc_autoclose int dir = state_dir(u, &err);
+    if (dir < 0 || dc_file_write(dir, name, text, &err) != 0)
+        dc_log_err(DC_LOG_WARN, "node",
+                   "ignoring: after a restart this upload would begin anew", &err, fields);
+    dc_monitor_lock(&u->agent->uploads.monitor);
+    u->noted = true;
+    dc_monitor_unlock(&u->agent->uploads.monitor);
+}
+
+static int hex_digit(char c)
+{
+    return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
+
+static bool note_parse(const char *text, uint64_t *ret_total, uint8_t *ret_head)
+{
+    char *hex;
+
+    *ret_total = strtoull(text, &hex, 10);
+    if (*hex != ' ' || strlen(hex + 1) != (size_t)2 * DC_INLET_HEAD_BYTES)
+        return false;
+    hex++;
+    for (size_t i = 0; i < DC_INLET_HEAD_BYTES; i++) {
+        int high = hex_digit(hex[2 * i]), low = hex_digit(hex[2 * i + 1]);
+
+        if (high < 0 || low < 0)
+            return false;
+        ret_head[i] = (uint8_t)(high << 4 | low);
+    }
+    return *ret_total >= DC_INLET_HEAD_BYTES;
+}
+
+/* What an earlier agent has left; nothing of it when anything is wrong with it. */
+static size_t note_load(const struct dc_upload *u, uint64_t *ret_total, uint8_t *ret_head)
+{
+    char name[DC_FILL_ID_MAX + 16];
+    dc_autofree char *text = NULL;
+    struct dc_err ignored = {0};
+
+    note_name(u, name);
+    dc_autoclose int dir = state_dir(u, &ignored);
+    if (dir < 0 || dc_file_read(dir, name, NOTE_MAX, &text, &ignored) != 0 || !text ||
+        !note_parse(text, ret_total, ret_head)) {
+        *ret_total = 0;
+        return 0;
+    }
+    return DC_INLET_HEAD_BYTES;
+}
+
+/* --- The fill's own thread --- */
+
+/* Under the lock. */
+static struct dc_upload *find_job(const struct dc_uploads *all, const struct dc_job *job)
+{
+    struct dc_upload *u = all->first;
+
+    while (u && u->job != job)
+        u = u->next;
+    return u;
+}
+
+static struct dc_upload *upload_new(struct dc_agent *agent, struct dc_job *job,
+                                    const Decant__V1alpha1__StartFillRequest *msg)
+{
+    struct dc_uploads *all = &agent->uploads;
+    struct dc_upload *u = calloc(1, sizeof *u);
+
+    if (!u)
+        return NULL;
+    u->agent = agent;
+    u->job = job;
+    u->refs = 2;
+    u->content_type = msg->content_type;
+    u->kept = agent->local && msg->checkpoint[0];
+    (void)snprintf(u->name, sizeof u->name, "%s", msg->source->upload->upload);
+    (void)snprintf(u->fill_id, sizeof u->fill_id, "%s", job->record.fill_id);
+    (void)snprintf(u->claim, sizeof u->claim, "%s", job->record.claim);
+    (void)snprintf(u->checksum, sizeof u->checksum, "%s", msg->checksum);
+    dc_monitor_lock(&all->monitor);
+    u->next = all->first;
+    all->first = u;
+    dc_monitor_unlock(&all->monitor);
+    return u;
+}
+
+bool dc_upload_await(struct dc_agent *agent, struct dc_job *job, struct dc_request *req)
+{
+    const char *checkpoint = agent->local ? req->msg->checkpoint : "";
+    struct dc_uploads *all = &agent->uploads;
+    uint8_t head[DC_INLET_HEAD_BYTES];
+    struct dc_upload *u;
+    struct dc_err ignored = {0};
+    uint64_t total;
+
+    if (dc_upload_open(agent, job, req->msg, &u, &ignored) != 0)
+        return false; /* its own thread tries again */
+    if (checkpoint[0])
+        dc_checkpoint_write(agent->state_dir, u->fill_id, true, checkpoint);
+    bool resumes = note_load(u, &total, head) > 0;
+    dc_monitor_lock(&all->monitor);
+    bool begun = resumes || u->wanted || req->msg->upload_begun;
+    u->resumes = job->later && resumes;
+    u->wanted = job->later && u->wanted;
+    dc_monitor_unlock(&all->monitor);
+    return (job->later || !begun) && dc_table_park(agent->table, job, req);
+}
+
+void dc_upload_stay(struct dc_agent *agent, const struct dc_job *job)
+{
+    struct dc_uploads *all = &agent->uploads;
+
+    dc_monitor_lock(&all->monitor);
+    struct dc_upload *u = find_job(all, job);
+    if (u) {
+        u->job = NULL;
+        u->stays = true;
+    }
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* Under the lock: what has stayed of an earlier job of this fill. */
+static struct dc_upload *find_stay(const struct dc_uploads *all, const char *fill_id)
+{
+    struct dc_upload *u = all->first;
+
+    while (u && !(u->stays && strcmp(u->fill_id, fill_id) == 0))
+        u = u->next;
+    return u;
+}
+
+void dc_upload_drop(struct dc_agent *agent, const char *fill_id)
+{
+    dc_monitor_lock(&agent->uploads.monitor);
+    struct dc_upload *u = find_stay(&agent->uploads, fill_id);
+    if (u)
+        u->stays = false; /* nobody else closes it */
+    dc_monitor_unlock(&agent->uploads.monitor);
+    if (u)
+        dc_upload_close(u, NULL);
+}
+
+void dc_upload_forget(struct dc_agent *agent, const struct dc_job *job)
+{
+    dc_monitor_lock(&agent->uploads.monitor);
+    struct dc_upload *u = find_job(&agent->uploads, job);
+    dc_monitor_unlock(&agent->uploads.monitor);
+    if (u) /* nobody else closes it */
+        dc_upload_close(u, NULL);
+}
+
+int dc_upload_open(struct dc_agent *agent, struct dc_job *job,
+                   const Decant__V1alpha1__StartFillRequest *msg, struct dc_upload **ret,
+                   struct dc_err *err)
+{
+    dc_monitor_lock(&agent->uploads.monitor);
+    struct dc_upload *u = find_job(&agent->uploads, job);
+    if (!u) {
+        u = find_stay(&agent->uploads, job->record.fill_id);
+        if (u) {
+            u->job = job;
+            u->kept = agent->local && msg->checkpoint[0];
+        }
+    }
+    if (u)
+        u->stays = false;
+    dc_monitor_unlock(&agent->uploads.monitor);
+    if (!u)
+        u = upload_new(agent, job, msg);
+    if (!u)
+        return dc_fail(err, DC_NO_MEMORY, 0, "upload");
+    *ret = u;
+    return 0;
+}
+
+/*
+ * The next worker would go on with an upload that is over, and put the rest of this one behind it: the
+ * controller has to forget that first.
+ */
+static int check_kept(struct dc_upload *u, bool goes_on, struct dc_err *err)
+{
+    struct dc_uploads *all = &u->agent->uploads;
+
+    dc_monitor_lock(&all->monitor);
+    bool outdated = u->kept && !goes_on;
+    if (outdated)
+        u->restart = false;
+    dc_monitor_unlock(&all->monitor);
+    return outdated ? dc_fail(err, DC_RESTARTED, 0, "another upload begins") : 0;
+}
+
+int dc_upload_begin(struct dc_upload *u, struct dc_inlet **ret, struct dc_err *err)
+{
+    struct dc_uploads *all = &u->agent->uploads;
+    uint8_t head[DC_INLET_HEAD_BYTES];
+    char validator[DC_FILL_ID_MAX + 32];
+    struct dc_inlet_start start = {
+        .buffer_bytes = BUFFER_BYTES, .head = head, .validator = validator};
+    struct dc_inlet *in;
+
+    (void)snprintf(validator, sizeof validator, "upload %s", u->fill_id);
+    start.head_len = note_load(u, &start.total, head);
+    if (check_kept(u, start.head_len > 0, err) != 0 || dc_inlet_new(&start, &in, err) != 0)
+        return -1;
+    dc_monitor_lock(&all->monitor);
+    u->inlet = in;
+    u->run++;
+    u->open = true;
+    u->active = u->restart = u->left = u->wanted = u->resumes = false;
+    u->heard_ns = dc_clock_ns(); /* who has sent the first bytes is at it still */
+    u->noted = start.head_len > 0;
+    dc_monitor_wake_all(&all->monitor);
+    dc_monitor_unlock(&all->monitor);
+    *ret = in;
+    return 0;
+}
+
+/* Is it the upload that was wrong? Without one it cannot be. */
+static bool is_content(const struct dc_err *err)
+{
+    switch ((int)err->kind) {
+    case DC_BAD_INPUT:
+    case DC_NO_SPACE:
+    case DC_UNSUPPORTED:
+    case DC_CORRUPT:
+    case DC_CHANGED:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static void log_again(const struct dc_upload *u, const struct dc_err *err)
+{
+    const struct dc_field fields[] = {
+        {"fill", u->fill_id}, {"claim", u->claim}, {"upload", u->name}, {NULL, NULL}};
+
+    if (u->left)
+        dc_log_fields(DC_LOG_INFO, "node", "nobody sends anything: waiting for an upload",
+                      fields);
+    else if (err->kind == DC_CHANGED)
+        dc_log_fields(DC_LOG_INFO, "node", "the sender starts over", fields);
+    else
+        dc_log_err(DC_LOG_WARN, "node", "the upload was of no use: waiting for another one",
+                   err, fields);
+}
+
+/* Under the lock. */
+static enum dc_upload_next next_of(const struct dc_upload *u, const struct dc_err *err)
+{
+    if (err->kind == DC_OK || dc_job_cancelled(u->agent->table, u->job))
+        return DC_UPLOAD_ENDS;
+    if (u->restart)
+        return u->left ? DC_UPLOAD_AWAITS : DC_UPLOAD_AGAIN;
+    return u->active && is_content(err) ? DC_UPLOAD_AWAITS : DC_UPLOAD_ENDS;
+}
+
+enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
+{
+    struct dc_uploads *all = &u->agent->uploads;
+
+    dc_monitor_lock(&all->monitor);
+    while (u->users > 0)
+        (void)dc_monitor_wait_until(&all->monitor, dc_clock_ns() + DC_NS_PER_S);
+    struct dc_inlet *in = u->inlet;
+    u->inlet = NULL;
+    enum dc_upload_next next = next_of(u, err);
+    u->noted = u->noted && next == DC_UPLOAD_ENDS;
+    if (next == DC_UPLOAD_AWAITS && !u->left) {
+        u->problem = *err;
+        u->sender[0] = '\0';
+        u->run++; /* the next one begins with the next upload: who waits for this one's end is told */
+        dc_monitor_wake_all(&all->monitor);
+    }
+    u->open = next == DC_UPLOAD_AGAIN;
+    if (err->kind == DC_OK) {
+        struct dc_inlet_state last;
+
+        dc_inlet_get_state(in, &last);
+        u->total = last.total > 0 ? last.total : last.wanted;
+        dc_err_clear(&u->problem);
+    }
+    dc_monitor_unlock(&all->monitor);
+    dc_inlet_free(in);
+    if (next == DC_UPLOAD_ENDS)
+        return next;
+    log_again(u, err);
+    dc_err_clear(err);
+    dc_progress_forget(u->agent->state_dir, u->fill_id);
+    return next;
+}
+
+bool dc_upload_check_idle(struct dc_upload *u)
+{
+    struct dc_uploads *all = &u->agent->uploads;
+    struct dc_inlet_state s;
+    struct dc_err why = {0};
+    bool rests = false;
+
+    dc_monitor_lock(&all->monitor);
+    dc_inlet_get_state(u->inlet, &s);
+    if (u->users == 0 && !u->restart && !s.ended && !s.closed &&
+        dc_clock_ns() - u->heard_ns > LEFT_NS) {
+        rests = s.wanted > 0;
+        if (rests) { /* under the lock: who sends now takes a turn again */
+            dc_table_rest(u->agent->table, u->job);
+            u->active = false;
+        } else {
+            dc_fail(&why, DC_CHANGED, 0, "nobody sends anything");
+            u->restart = u->left = true;
+            dc_inlet_fail(u->inlet, &why);
+        }
+    }
+    dc_monitor_unlock(&all->monitor);
+    return rests;
+}
+
+void dc_upload_close(struct dc_upload *u, const char *digest)
+{
+    struct dc_uploads *all = &u->agent->uploads;
+
+    dc_monitor_lock(&all->monitor);
+    u->job = NULL;
+    if (digest) {
+        (void)snprintf(u->digest, sizeof u->digest, "%s", digest);
+        u->done = true;
+        if (++all->n_done > DC_UPLOADS_DONE_MAX)
+            drop_oldest_done(all);
+    } else {
+        drop_upload(all, u);
+    }
+    dc_monitor_wake_all(&all->monitor);
+    unref_upload(u);
+    dc_monitor_unlock(&all->monitor);
+}
+
+/* --- What is reported of an upload: to its sender, and with the status of its fill --- */
+
+/* A sender that has said nothing for so long is gone. */
+#define SILENT_NS (5 * DC_NS_PER_S)
+
+bool dc_upload_busy(const struct dc_upload *u)
+{
+    return u->sender[0] && dc_clock_ns() - u->heard_ns < SILENT_NS;
+}
+
+bool dc_upload_takes_ahead(const struct dc_upload *u, const struct dc_inlet_state *s)
+{
+    return s->ready && s->wanted >= DC_INLET_HEAD_BYTES && (u->noted || s->total == 0);
+}
+
+/* Under the lock. */
+static Decant__V1alpha1__VolumeUse volume_use(const struct dc_upload *u)
+{
+    if (u->stays)
+        return DECANT__V1ALPHA1__VOLUME_USE__UNUSED;
+    if (!u->job || !u->job->later || !dc_table_parked(u->agent->table, u->job))
+        return DECANT__V1ALPHA1__VOLUME_USE__IN_USE;
+    return u->wanted || u->resumes ? DECANT__V1ALPHA1__VOLUME_USE__WANTED
+                                   : DECANT__V1ALPHA1__VOLUME_USE__NOT_YET;
+}
+
+/* Under the lock, but for the texts. */
+static void state_take(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
+{
+    struct dc_inlet_state s = {0};
+
+    if (u->inlet)
+        dc_inlet_get_state(u->inlet, &s);
+    ret->offset = u->done ? u->total : s.wanted;
+    ret->total = u->done ? u->total : s.total > 0 ? s.total : u->announced;
+    ret->ready = (s.ready && !u->restart) || dc_upload_parked(u);
+    ret->done = u->done;
+    ret->busy = dc_upload_busy(u);
+    ret->ahead = dc_upload_takes_ahead(u, &s);
+    ret->content_type = u->content_type;
+    ret->volume = volume_use(u);
+    if (u->problem.kind != DC_OK)
+        ret->problem = dc_fill_error_new(&u->problem);
+}
+
+bool dc_upload_parked(const struct dc_upload *u)
+{
+    return u->job && !u->resumes && dc_table_parked(u->agent->table, u->job);
+}
+
+bool dc_upload_state(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
+{
+    struct dc_uploads *all = &u->agent->uploads;
+
+    dc_monitor_lock(&all->monitor);
+    state_take(u, ret);
+    ret->fill_id = strdup(u->fill_id);
+    ret->claim = strdup(u->claim);
+    ret->digest = strdup(u->digest);
+    ret->checksum = strdup(u->checksum);
+    bool ok = (u->problem.kind == DC_OK || ret->problem) && ret->fill_id && ret->claim &&
+              ret->digest && ret->checksum;
+    dc_monitor_unlock(&all->monitor);
+    return ok;
+}
+
+int dc_upload_status(struct dc_agent *agent, const char *fill_id,
+                     Decant__V1alpha1__UploadState **ret, struct dc_err *err)
+{
+    struct dc_uploads *all = &agent->uploads;
+    struct dc_upload *u;
+
+    *ret = NULL;
+    dc_monitor_lock(&all->monitor);
+    for (u = all->first; u && (u->done || strcmp(u->fill_id, fill_id) != 0);)
+        u = u->next;
+    if (u)
+        u->refs++;
+    dc_monitor_unlock(&all->monitor);
+    if (!u)
+        return 0;
+    Decant__V1alpha1__UploadState *s = malloc(sizeof *s);
+    bool ok = false;
+    if (s) {
+        decant__v1alpha1__upload_state__init(s);
+        ok = dc_upload_state(u, s);
+    }
+    dc_upload_unref(all, u);
+    if (ok)
+        *ret = s;
+    else if (s)
+        decant__v1alpha1__upload_state__free_unpacked(s, NULL);
+    return ok ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "state of an upload");
+}
+
+char *dc_upload_checkpoint(struct dc_agent *agent, const struct dc_job *job)
+{
+    struct dc_uploads *all = &agent->uploads;
+    struct dc_upload *u;
+
+    dc_monitor_lock(&all->monitor);
+    for (u = all->first; u && u->job != job;)
+        u = u->next;
+    unsigned run = u ? u->run : 0;
+    bool noted = u && u->noted;
+    if (noted)
+        u->refs++;
+    dc_monitor_unlock(&all->monitor);
+    if (!noted)
+        return NULL;
+    dc_autofree char *text = dc_checkpoint_read(agent->state_dir, job->record.fill_id, true);
+    dc_monitor_lock(&all->monitor);
+    /* Else the two files may be of two uploads. */
+    bool same = u->run == run && u->noted && !u->restart;
+    u->kept |= same && text;
+    dc_monitor_unlock(&all->monitor);
+    dc_upload_unref(all, u);
+    return same ? dc_steal(text) : NULL;
+}
