@@ -82,8 +82,7 @@ int dc_gw_sender_open(struct dc_gw_sender *s, const struct dc_gw_wanted *wanted,
     s->call.sender = s;
     for (size_t i = 0; i < DC_GW_PIECES; i++)
         s->piece[i].sender = s;
-    pthread_mutex_init(&s->lock, NULL);
-    pthread_cond_init(&s->changed, NULL);
+    dc_monitor_init(&s->monitor);
     if (getrandom(id, sizeof id, 0) != (ssize_t)sizeof id)
         return dc_fail(err, DC_INTERNAL, 0, "no random bytes");
     for (size_t i = 0; i < sizeof id; i++)
@@ -310,6 +309,5 @@ void dc_gw_sender_close(struct dc_gw_sender *s)
     if (s->state)
         decant__v1alpha1__upload_state__free_unpacked(s->state, NULL);
     dc_gw_pieces_free(s);
-    pthread_cond_destroy(&s->changed);
-    pthread_mutex_destroy(&s->lock);
+    dc_monitor_done(&s->monitor);
 }

@@ -9,11 +9,11 @@
  * can send it again.
  */
 #pragma once
-#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/thread.h"
 #include "gateway/locate.h"
 
 /*
@@ -58,8 +58,7 @@ struct dc_gw_sender {
     unsigned filling;  /* the one of `piece` that the client fills                           */
 
     /* Between the threads of gRPC and the request's: all below is under the lock. */
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
+    struct dc_monitor monitor;
     struct dc_gw_piece call;                /* without bytes: nothing else is on its way   */
     struct dc_gw_piece piece[DC_GW_PIECES]; /* a ring: n from `first` on, and one is filled */
     unsigned first, n, flying;

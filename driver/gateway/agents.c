@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/signed_token.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 #include "gateway/resolve.h"
 
@@ -41,8 +42,7 @@ struct dc_gw_agents {
 
 /* One question to all; freed by the last who has it. */
 struct question {
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
+    struct dc_monitor monitor;
     unsigned pending, refs, unheard;
     struct dc_gw_agent *found;
     Decant__V1alpha1__UploadState *state;
@@ -296,30 +296,24 @@ int dc_gw_agents_at(struct dc_gw_agents *all, const char *target, const char *wo
 
 static void question_unref(struct question *q)
 {
-    pthread_mutex_lock(&q->lock);
+    dc_monitor_lock(&q->monitor);
     bool last = --q->refs == 0;
-    pthread_mutex_unlock(&q->lock);
+    dc_monitor_unlock(&q->monitor);
     if (!last)
         return;
     if (q->state)
         decant__v1alpha1__upload_state__free_unpacked(q->state, NULL);
-    pthread_cond_destroy(&q->changed);
-    pthread_mutex_destroy(&q->lock);
+    dc_monitor_done(&q->monitor);
     free(q);
 }
 
 static struct question *question_new(void)
 {
     struct question *q = calloc(1, sizeof *q);
-    pthread_condattr_t monotonic;
 
     if (!q)
         return NULL;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_mutex_init(&q->lock, NULL);
-    pthread_cond_init(&q->changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    dc_monitor_init(&q->monitor);
     q->refs = 1;
     return q;
 }
@@ -330,7 +324,7 @@ static void on_state(void *arg, ProtobufCMessage *msg)
     Decant__V1alpha1__UploadState *state = (Decant__V1alpha1__UploadState *)msg;
     struct asked *a = arg;
 
-    pthread_mutex_lock(&a->q->lock);
+    dc_monitor_lock(&a->q->monitor);
     if (!a->q->state || (a->q->state->done && !state->done)) {
         Decant__V1alpha1__UploadState *before = a->q->state;
 
@@ -338,7 +332,7 @@ static void on_state(void *arg, ProtobufCMessage *msg)
         a->q->found = a->agent;
         state = before;
     }
-    pthread_mutex_unlock(&a->q->lock);
+    dc_monitor_unlock(&a->q->monitor);
     if (state)
         decant__v1alpha1__upload_state__free_unpacked(state, NULL);
 }
@@ -348,11 +342,11 @@ static void on_done(void *arg, const struct dc_err *err)
     struct asked *a = arg;
     struct question *q = a->q;
 
-    pthread_mutex_lock(&q->lock);
+    dc_monitor_lock(&q->monitor);
     q->pending--;
     q->unheard += err->kind != DC_OK && err->kind != DC_NOT_FOUND;
-    pthread_cond_signal(&q->changed);
-    pthread_mutex_unlock(&q->lock);
+    dc_monitor_wake_one(&q->monitor);
+    dc_monitor_unlock(&q->monitor);
     free(a);
     question_unref(q);
 }
@@ -366,11 +360,11 @@ static void ask_agent(struct question *q, struct dc_gw_agent *agent,
     struct dc_rpc_async *call = NULL;
     struct dc_err err = {0};
 
-    pthread_mutex_lock(&q->lock);
+    dc_monitor_lock(&q->monitor);
     q->pending += a != NULL;
     q->refs += a != NULL;
     q->unheard += a == NULL;
-    pthread_mutex_unlock(&q->lock);
+    dc_monitor_unlock(&q->monitor);
     if (!a)
         return;
     *a = (struct asked){.q = q, .agent = agent};
@@ -386,14 +380,12 @@ static void ask_agent(struct question *q, struct dc_gw_agent *agent,
 static void await_answers(struct question *q)
 {
     uint64_t until = dc_clock_ns() + 2 * FIND_MS * DC_NS_PER_MS;
-    struct timespec ts = {.tv_sec = (time_t)(until / DC_NS_PER_S),
-                          .tv_nsec = (long)(until % DC_NS_PER_S)};
-    int rc = 0;
 
-    pthread_mutex_lock(&q->lock);
-    while (q->pending > 0 && !(q->state && !q->state->done) && rc == 0)
-        rc = pthread_cond_timedwait(&q->changed, &q->lock, &ts);
-    pthread_mutex_unlock(&q->lock);
+    dc_monitor_lock(&q->monitor);
+    while (q->pending > 0 && !(q->state && !q->state->done) &&
+           dc_monitor_wait_until(&q->monitor, until))
+        continue;
+    dc_monitor_unlock(&q->monitor);
 }
 
 static int take_answer(struct question *q, const char *upload, struct dc_gw_agent **ret,
@@ -401,7 +393,7 @@ static int take_answer(struct question *q, const char *upload, struct dc_gw_agen
 {
     int rc = 0;
 
-    pthread_mutex_lock(&q->lock);
+    dc_monitor_lock(&q->monitor);
     if (q->state) {
         *ret = q->found;
         *ret_state = q->state;
@@ -417,7 +409,7 @@ static int take_answer(struct question *q, const char *upload, struct dc_gw_agen
                      "kubectl describe upload says which",
                      upload);
     }
-    pthread_mutex_unlock(&q->lock);
+    dc_monitor_unlock(&q->monitor);
     return rc;
 }
 

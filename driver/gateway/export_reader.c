@@ -144,8 +144,7 @@ int dc_gw_export_open(struct dc_gw_export_reader *r, struct dc_gw *gw,
                       struct dc_err *err)
 {
     *r = (struct dc_gw_export_reader){.gw = gw, .file = file, .token = token};
-    pthread_mutex_init(&r->lock, NULL);
-    pthread_cond_init(&r->changed, NULL);
+    dc_monitor_init(&r->monitor);
     return locate_server(r, ret_status, err) == 0 ? describe_file(r, ret_status, err) : -1;
 }
 
@@ -163,11 +162,11 @@ static void on_done(void *arg, const struct dc_err *err)
     struct dc_gw_export_piece *p = arg;
     struct dc_gw_export_reader *r = p->reader;
 
-    pthread_mutex_lock(&r->lock);
+    dc_monitor_lock(&r->monitor);
     p->err = *err;
     p->over = true;
-    pthread_cond_broadcast(&r->changed);
-    pthread_mutex_unlock(&r->lock);
+    dc_monitor_wake_all(&r->monitor);
+    dc_monitor_unlock(&r->monitor);
 }
 
 static void ask_for(struct dc_gw_export_reader *r, struct dc_gw_export_piece *p)
@@ -204,10 +203,10 @@ static void drop_piece(struct dc_gw_export_piece *p)
 
     if (!p->asked)
         return;
-    pthread_mutex_lock(&r->lock);
+    dc_monitor_lock(&r->monitor);
     while (!p->over)
-        pthread_cond_wait(&r->changed, &r->lock);
-    pthread_mutex_unlock(&r->lock);
+        dc_monitor_wait(&r->monitor);
+    dc_monitor_unlock(&r->monitor);
     if (p->got)
         protobuf_c_message_free_unpacked(&p->got->base, NULL);
     *p = (struct dc_gw_export_piece){0};
@@ -247,11 +246,11 @@ static int await_piece(struct dc_gw_export_piece *p, struct dc_err *err)
 {
     struct dc_gw_export_reader *r = p->reader;
 
-    pthread_mutex_lock(&r->lock);
+    dc_monitor_lock(&r->monitor);
     while (!p->over)
-        pthread_cond_wait(&r->changed, &r->lock);
+        dc_monitor_wait(&r->monitor);
     *err = p->err;
-    pthread_mutex_unlock(&r->lock);
+    dc_monitor_unlock(&r->monitor);
     if (err->kind != DC_OK)
         return -1;
     if (!p->got || (!p->got->ready && !r->by_piece))
@@ -320,6 +319,5 @@ void dc_gw_export_close(struct dc_gw_export_reader *r)
     for (unsigned i = 0; i < DC_GW_AHEAD; i++)
         drop_piece(&r->piece[i]);
     dc_gw_agent_unref(r->gw->agents, r->agent);
-    pthread_cond_destroy(&r->changed);
-    pthread_mutex_destroy(&r->lock);
+    dc_monitor_done(&r->monitor);
 }

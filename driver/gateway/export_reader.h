@@ -7,11 +7,11 @@
  * in the same place while the file is the same.
  */
 #pragma once
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/json.h"
+#include "base/thread.h"
 #include "decant/err.h"
 #include "gateway/download_request.h"
 #include "proto/decant.pb-c.h"
@@ -42,8 +42,7 @@ struct dc_gw_export_reader {
     uint64_t next, end; /* what is to be asked for                                      */
     unsigned turn;      /* the piece that comes next                                    */
     struct dc_gw_export_piece piece[DC_GW_AHEAD];
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
+    struct dc_monitor monitor;
 };
 
 /* The VolumeExport "namespace/name"; *ret is a new reference. *ret_status: of HTTP, on failure. */

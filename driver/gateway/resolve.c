@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 
 /* As often as kubelet asks whether the gateway is ready. */
@@ -49,8 +49,7 @@ int dc_gw_resolve(const char *option, const char *below, const char *name,
 struct dc_gw_lookout {
     struct dc_opt_list names; /* the texts are argv's, which outlives all threads */
     bool workers;
-    pthread_mutex_t lock; /* of all below */
-    pthread_cond_t changed;
+    struct dc_monitor monitor; /* of all below */
     unsigned refs;
     bool ending, ready;
     bool resolving;    /* which may take a minute */
@@ -60,13 +59,12 @@ struct dc_gw_lookout {
 
 static void unref_lookout(struct dc_gw_lookout *l)
 {
-    pthread_mutex_lock(&l->lock);
+    dc_monitor_lock(&l->monitor);
     bool last = --l->refs == 0;
-    pthread_mutex_unlock(&l->lock);
+    dc_monitor_unlock(&l->monitor);
     if (!last)
         return;
-    pthread_cond_destroy(&l->changed);
-    pthread_mutex_destroy(&l->lock);
+    dc_monitor_done(&l->monitor);
     free(l);
 }
 
@@ -101,24 +99,21 @@ static void *lookout_main(void *arg)
 {
     struct dc_gw_lookout *l = arg;
 
-    pthread_mutex_lock(&l->lock);
+    dc_monitor_lock(&l->monitor);
     while (!l->ending) {
         struct dc_err found = {0};
-        struct timespec next;
 
         l->resolving = true;
-        pthread_mutex_unlock(&l->lock);
+        dc_monitor_unlock(&l->monitor);
         resolve_names(l, &found);
-        uint64_t ns = dc_clock_ns() + LOOK_EVERY_NS;
-        next = (struct timespec){.tv_sec = (time_t)(ns / DC_NS_PER_S),
-                                 .tv_nsec = (long)(ns % DC_NS_PER_S)};
-        pthread_mutex_lock(&l->lock);
+        const uint64_t next_ns = dc_clock_ns() + LOOK_EVERY_NS;
+        dc_monitor_lock(&l->monitor);
         l->resolving = false;
         update_readiness(l, &found);
-        while (!l->ending && pthread_cond_timedwait(&l->changed, &l->lock, &next) == 0)
+        while (!l->ending && dc_monitor_wait_until(&l->monitor, next_ns))
             continue;
     }
-    pthread_mutex_unlock(&l->lock);
+    dc_monitor_unlock(&l->monitor);
     unref_lookout(l);
     return NULL;
 }
@@ -127,17 +122,12 @@ int dc_gw_lookout_new(const struct dc_opt_list *names, bool workers, struct dc_g
                       struct dc_err *err)
 {
     struct dc_gw_lookout *l = calloc(1, sizeof *l);
-    pthread_condattr_t monotonic;
 
     if (!l)
         return dc_fail(err, DC_NO_MEMORY, 0, "lookout");
     *l = (struct dc_gw_lookout){.names = *names, .workers = workers, .refs = 2};
     (void)dc_fail(&l->why, DC_UNAVAILABLE, 0, "the agents' names are being looked up");
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_mutex_init(&l->lock, NULL);
-    pthread_cond_init(&l->changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    dc_monitor_init(&l->monitor);
     int rc = pthread_create(&l->thread, NULL, lookout_main, l);
     if (rc != 0) {
         l->refs = 1;
@@ -152,11 +142,11 @@ void dc_gw_lookout_free(struct dc_gw_lookout *l)
 {
     if (!l)
         return;
-    pthread_mutex_lock(&l->lock);
+    dc_monitor_lock(&l->monitor);
     l->ending = true;
     bool busy = l->resolving;
-    pthread_cond_broadcast(&l->changed);
-    pthread_mutex_unlock(&l->lock);
+    dc_monitor_wake_all(&l->monitor);
+    dc_monitor_unlock(&l->monitor);
     if (busy)
         (void)pthread_detach(l->thread);
     else
@@ -166,10 +156,10 @@ void dc_gw_lookout_free(struct dc_gw_lookout *l)
 
 bool dc_gw_lookout_ready(struct dc_gw_lookout *l, struct dc_err *err)
 {
-    pthread_mutex_lock(&l->lock);
+    dc_monitor_lock(&l->monitor);
     bool ready = l->ready;
     if (!ready)
         *err = l->why;
-    pthread_mutex_unlock(&l->lock);
+    dc_monitor_unlock(&l->monitor);
     return ready;
 }

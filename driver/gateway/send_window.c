@@ -121,14 +121,14 @@ static struct dc_gw_piece *finish_piece(struct dc_gw_piece *p, const struct dc_e
 {
     struct dc_gw_sender *s = p->sender;
 
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     p->err = *err;
     p->is = DC_GW_ANSWERED;
     s->flying--;
     pop_taken(s);
     struct dc_gw_piece *more = take_next_piece(s);
-    pthread_cond_signal(&s->changed);
-    pthread_mutex_unlock(&s->lock);
+    dc_monitor_wake_one(&s->monitor);
+    dc_monitor_unlock(&s->monitor);
     return more;
 }
 
@@ -203,18 +203,18 @@ int dc_gw_call(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest *req,
 {
     struct dc_gw_piece *p = &s->call;
 
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     p->is = DC_GW_FLYING;
     s->flying++;
-    pthread_mutex_unlock(&s->lock);
+    dc_monitor_unlock(&s->monitor);
     if (start_put(p, req, NULL, err) != 0) {
         (void)finish_piece(p, err);
         return -1;
     }
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     while (p->is != DC_GW_ANSWERED)
-        pthread_cond_wait(&s->changed, &s->lock);
-    pthread_mutex_unlock(&s->lock);
+        dc_monitor_wait(&s->monitor);
+    dc_monitor_unlock(&s->monitor);
     return take_answer(p, ret, err);
 }
 
@@ -222,9 +222,9 @@ int dc_gw_call(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest *req,
 
 static void go_on(struct dc_gw_sender *s)
 {
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     struct dc_gw_piece *p = take_next_piece(s);
-    pthread_mutex_unlock(&s->lock);
+    dc_monitor_unlock(&s->monitor);
     if (p)
         send_piece(p);
 }
@@ -237,9 +237,9 @@ void dc_gw_pieces_add(struct dc_gw_sender *s)
     p->off = s->at - p->len;
     p->is = DC_GW_QUEUED;
     s->filling = (s->filling + 1) % DC_GW_PIECES;
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     s->n++;
-    pthread_mutex_unlock(&s->lock);
+    dc_monitor_unlock(&s->monitor);
     go_on(s);
 }
 
@@ -248,16 +248,16 @@ bool dc_gw_pieces_await(struct dc_gw_sender *s, unsigned left,
 {
     bool trouble;
 
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     for (;;) {
         trouble = in_trouble(s);
         if (trouble ? s->flying == 0 : s->n <= left)
             break;
-        pthread_cond_wait(&s->changed, &s->lock);
+        dc_monitor_wait(&s->monitor);
     }
     *ret_heard = s->heard;
     s->heard = NULL;
-    pthread_mutex_unlock(&s->lock);
+    dc_monitor_unlock(&s->monitor);
     return trouble;
 }
 
@@ -269,7 +269,7 @@ int dc_gw_pieces_take(struct dc_gw_sender *s, Decant__V1alpha1__UploadState **re
 
 void dc_gw_pieces_again(struct dc_gw_sender *s, uint64_t wanted)
 {
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     while (s->n > 0 && wanted >= end_of(get_piece(s, 0)))
         drop_first(s);
     for (unsigned i = 0; i < s->n; i++) {
@@ -284,20 +284,20 @@ void dc_gw_pieces_again(struct dc_gw_sender *s, uint64_t wanted)
         }
     }
     s->ahead = false; /* until it is told again */
-    pthread_mutex_unlock(&s->lock);
+    dc_monitor_unlock(&s->monitor);
     go_on(s);
 }
 
 void dc_gw_pieces_drop(struct dc_gw_sender *s)
 {
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     s->over = true;
     while (s->flying > 0)
-        pthread_cond_wait(&s->changed, &s->lock);
+        dc_monitor_wait(&s->monitor);
     while (s->n > 0)
         drop_first(s);
     s->over = false;
-    pthread_mutex_unlock(&s->lock);
+    dc_monitor_unlock(&s->monitor);
 }
 
 void dc_gw_pieces_free(struct dc_gw_sender *s)

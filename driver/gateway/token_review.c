@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "kube/client.h"
@@ -19,8 +20,7 @@ struct dc_gw_reviews {
     struct dc_kube *kube;
     pthread_t thread;
     bool runs;
-    pthread_mutex_t lock; /* of the questions' over */
-    pthread_cond_t changed;
+    struct dc_monitor monitor; /* of the questions' over */
 };
 
 /* On the stack of the one who asks, until it is over. */
@@ -52,8 +52,7 @@ int dc_gw_reviews_new(const char *kubeconfig, struct dc_gw_reviews **ret, struct
 
     if (!r)
         return dc_fail(err, DC_NO_MEMORY, 0, "client of the API server");
-    pthread_mutex_init(&r->lock, NULL);
-    pthread_cond_init(&r->changed, NULL);
+    dc_monitor_init(&r->monitor);
     if (dc_kube_config_load(kubeconfig, NULL, &r->config, err) != 0 ||
         dc_loop_new(&r->loop, err) != 0 ||
         dc_kube_new(r->loop, &r->config, "decant-gateway", &r->kube, err) != 0) {
@@ -81,8 +80,7 @@ void dc_gw_reviews_free(struct dc_gw_reviews *r)
     dc_kube_free(r->kube);
     dc_loop_free(r->loop);
     dc_kube_config_done(&r->config);
-    pthread_cond_destroy(&r->changed);
-    pthread_mutex_destroy(&r->lock);
+    dc_monitor_done(&r->monitor);
     free(r);
 }
 
@@ -90,10 +88,10 @@ static void finish_ask(struct ask *a)
 {
     struct dc_gw_reviews *r = a->r;
 
-    pthread_mutex_lock(&r->lock);
+    dc_monitor_lock(&r->monitor);
     a->over = true;
-    pthread_cond_broadcast(&r->changed);
-    pthread_mutex_unlock(&r->lock);
+    dc_monitor_wake_all(&r->monitor);
+    dc_monitor_unlock(&r->monitor);
 }
 
 static void on_reply(void *arg, const struct dc_kube_reply *reply)
@@ -121,10 +119,10 @@ static void await_answer(struct ask *a)
     struct dc_gw_reviews *r = a->r;
 
     dc_loop_post(r->loop, &a->work);
-    pthread_mutex_lock(&r->lock);
+    dc_monitor_lock(&r->monitor);
     while (!a->over)
-        pthread_cond_wait(&r->changed, &r->lock);
-    pthread_mutex_unlock(&r->lock);
+        dc_monitor_wait(&r->monitor);
+    dc_monitor_unlock(&r->monitor);
 }
 
 /* Steals body. The answer, or NULL with *err. */

@@ -12,7 +12,6 @@
  */
 #include <inttypes.h>
 #include <openssl/evp.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>

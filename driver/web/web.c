@@ -4,7 +4,7 @@
  *
  *   poll: the listening socket, libmicrohttpd's epoll, the bell of stop, the next deadline
  *     -> accept -> libmicrohttpd reads the request -> reply.c -> libmicrohttpd writes and closes
- *                                                  -> background.c -> the same, later
+ *                                                  -> the background thread -> the same, later
  *
  * The library's own timeout begins again with each byte that comes, and one byte in a while would
  * keep a connection for ever. So connections have their deadline here, and are shut down by it.
@@ -21,8 +21,8 @@
 
 #include "base/clock.h"
 #include "base/num.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
-#include "web/background.h"
 #include "web/listen.h"
 #include "web/reply.h"
 
@@ -48,7 +48,8 @@ struct dc_web {
     int bell;    /* rings once, to stop            */
     int done_fd; /* rings for each answer of background */
     struct MHD_Daemon *daemon;
-    struct dc_web_background *background;
+    struct dc_threads background;
+    struct dc_channel tasks;
     pthread_t thread;
     bool runs;
 
@@ -57,6 +58,34 @@ struct dc_web {
     unsigned n_visitors;
     uint64_t pause_until_ns; /* 0: none */
 };
+
+/* --- Answers that may have to wait are made in the background, so that nobody waits behind them --- */
+
+/* A request whose connection is suspended until its answer is there; the library asks for it once more then. */
+struct task {
+    struct dc_link link;
+    struct MHD_Connection *conn;
+    const char *path, *method;     /* the connection's */
+    struct MHD_Response *response; /* NULL: none could be made, or the server stops */
+    unsigned status;
+};
+
+static void answer_tasks(void *arg, unsigned index)
+{
+    struct dc_web *web = arg;
+    struct dc_link *link;
+
+    (void)index;
+    while ((link = dc_channel_take(&web->tasks))) {
+        struct task *task = dc_container_of(link, struct task, link);
+
+        if (dc_channel_get_state(&web->tasks) == DC_CHANNEL_OPEN)
+            task->response =
+                dc_web_answer(web->routes, task->path, task->method, &task->status);
+        MHD_resume_connection(task->conn);
+        (void)eventfd_write(web->done_fd, 1); /* cannot be full */
+    }
+}
 
 /* --- Visitors --- */
 
@@ -118,13 +147,14 @@ static enum MHD_Result queue_answer(struct MHD_Connection *conn, unsigned status
 static enum MHD_Result answer_later(struct dc_web *web, struct MHD_Connection *conn,
                                     const char *path, const char *method, void **state)
 {
-    struct dc_web_task *task = calloc(1, sizeof *task);
+    struct task *task = calloc(1, sizeof *task);
 
     if (!task)
         return MHD_NO;
-    *task = (struct dc_web_task){.conn = conn, .path = path, .method = method};
+    *task = (struct task){.conn = conn, .path = path, .method = method};
     *state = task;
-    dc_web_background_add(web->background, task);
+    MHD_suspend_connection(conn);
+    (void)dc_channel_put(&web->tasks, &task->link);
     return MHD_YES;
 }
 
@@ -132,7 +162,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const 
                                   const char *method, const char *version, const char *upload,
                                   size_t *upload_len, void **state)
 {
-    const struct dc_web_task *task = *state;
+    const struct task *task = *state;
     struct dc_web *web = arg;
     unsigned status = 0;
 
@@ -152,7 +182,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const 
 static void on_completed(void *arg, struct MHD_Connection *conn, void **state,
                          enum MHD_RequestTerminationCode why)
 {
-    struct dc_web_task *task = *state;
+    struct task *task = *state;
 
     (void)arg, (void)conn, (void)why;
     if (task && task->response)
@@ -253,6 +283,7 @@ int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct
     if (!web)
         return dc_fail(err, DC_NO_MEMORY, 0, "HTTP endpoint");
     web->routes = routes;
+    dc_channel_init(&web->tasks);
     web->listen_fd = -1;
     for (unsigned i = 0; i < VISITORS_MAX; i++)
         web->visitors[i].fd = -1;
@@ -271,8 +302,11 @@ int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct
         MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL, MHD_OPTION_END);
     if (!web->daemon)
         return dc_fail(err, DC_NO_MEMORY, 0, "HTTP server at %s", endpoint);
-    if (dc_web_background_new(routes, web->done_fd, &web->background, err) != 0 ||
-        thread_start(web, err) != 0)
+    web->background = (struct dc_threads){.run = answer_tasks, .arg = web};
+    int rc = dc_threads_start(&web->background, 1);
+    if (rc != 0)
+        return dc_fail(err, DC_NO_MEMORY, rc, "thread of the HTTP endpoint");
+    if (thread_start(web, err) != 0)
         return -1;
     *ret = dc_steal(web);
     return 0;
@@ -291,7 +325,9 @@ void dc_web_stop(struct dc_web *web)
         (void)eventfd_write(web->bell, 1); /* cannot be full */
         pthread_join(web->thread, NULL);
     }
-    dc_web_background_free(web->background); /* the library stops without suspended ones only */
+    dc_channel_end(&web->tasks); /* the library stops only when no connection is suspended */
+    dc_threads_join(&web->background);
+    dc_channel_done(&web->tasks);
     if (web->daemon)
         MHD_stop_daemon(web->daemon);
     dc_close_at(&web->listen_fd);

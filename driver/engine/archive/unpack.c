@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/unpack.c - read a tar archive from a inbox and make what it names. */
+/* archive/unpack.c - read a tar archive and make what it names. */
 #include "archive/unpack.h"
 
 #include <archive.h>
@@ -32,7 +32,7 @@ enum { BLOCK = 512 };
 #define WRITE_BEHIND (8 * DC_MIB)
 
 struct unpack {
-    struct inbox *inbox;
+    const struct unpack_input *input;
     struct tree *tree;
     const struct dc_archive_ways *ways;
     struct unpack_counts *counts;
@@ -43,7 +43,7 @@ struct unpack {
     uint64_t header_from;  /* what was given when the header at hand began             */
     uint64_t header_lines; /* that it has                                              */
     la_int64_t entry_at;   /* where the header begins that was read last               */
-    bool in_header, ended; /* the inbox has no more                                     */
+    bool in_header, ended; /* the input has no more                                     */
     struct dc_err cause;   /* why reading stopped, when it was not the archive's fault */
 };
 
@@ -71,15 +71,10 @@ static int bytes_next(struct unpack *u, const char **ret, size_t *ret_len, struc
     const char *p = NULL;
     size_t len = 0;
 
-    switch (inbox_next(u->inbox, &p, &len)) {
-    case INBOX_DROPPED:
-        return dc_fail(err, DC_CANCELLED, 0, "unpacking was stopped");
-    case INBOX_END:
+    if (u->input->next(u->input->arg, &p, &len, err) != 0)
+        return -1;
+    if (len == 0)
         u->ended = true;
-        break;
-    case INBOX_DATA:
-        break;
-    }
     size_t filled = filled_len(p, len);
     if (filled > 0)
         u->filled = u->given + filled;
@@ -431,11 +426,12 @@ static int archive_unpack(struct unpack *u, struct dc_err *err)
     return later_apply(&u->later, u->tree, err);
 }
 
-int unpack_run(struct inbox *inbox, struct tree *t, const struct dc_archive_ways *ways,
-               struct unpack_counts *counts, struct dc_err *err)
+int unpack_run(const struct unpack_input *input, struct tree *t,
+               const struct dc_archive_ways *ways, struct unpack_counts *counts,
+               struct dc_err *err)
 {
     struct unpack u = {
-        .inbox = inbox, .tree = t, .ways = ways, .counts = counts, .later.root = t->root};
+        .input = input, .tree = t, .ways = ways, .counts = counts, .later.root = t->root};
     /* The library converts names to the locale: in this one they stay as they are. */
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;

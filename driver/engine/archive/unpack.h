@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/unpack.h - read a tar archive from a inbox and make what it names; blocks. */
+/* archive/unpack.h - read a tar archive and make what it names; blocks. */
 #pragma once
 #include <stdint.h>
 
-#include "archive/buffer_queue.h"
 #include "archive/confined_tree.h"
 #include "archive/meta.h"
 #include "archive/untar_sink.h"
@@ -14,9 +13,13 @@ struct unpack_counts {
     struct meta_left left;
 };
 
-/*
- * Unpack all of it below t. 0: everything is made, not yet durable. CANCELLED when the inbox was
- * dropped. The inbox may have more bytes afterwards.
- */
-int unpack_run(struct inbox *inbox, struct tree *t, const struct dc_archive_ways *ways,
-               struct unpack_counts *counts, struct dc_err *err);
+struct unpack_input {
+    /* Waits for the next bytes, which are valid until the next call. *ret_len 0: there are no more. */
+    int (*next)(void *arg, const char **ret, size_t *ret_len, struct dc_err *err);
+    void *arg;
+};
+
+/* Unpack all of it below t. 0: everything is made, not yet durable. The input may have more bytes afterwards. */
+int unpack_run(const struct unpack_input *input, struct tree *t,
+               const struct dc_archive_ways *ways, struct unpack_counts *counts,
+               struct dc_err *err);

@@ -1,38 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/untar_sink.c - a sink that reads a tar archive and unpacks it below a directory. */
+/*
+ * archive/untar_sink.c - a sink that reads a tar archive and unpacks it below a directory.
+ *
+ * Filled buffers go to a thread, and come back when it has read them. Nothing is copied.
+ */
 #include "archive/untar_sink.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "archive/buffer_queue.h"
 #include "archive/confined_tree.h"
 #include "archive/unpack.h"
 #include "base/num.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 
 enum { SLOTS_MAX = 64 };
 
 enum work { WORK_RUNS, WORK_DONE, WORK_FAILED };
 
+struct slot {
+    struct dc_link link; /* on its way to the thread, and back */
+    struct slot *next;   /* while it is free */
+    char *buf;
+    size_t len; /* bytes in it, > 0, while it is on its way */
+};
+
 struct sink_archive {
-    struct dc_sink k;
+    struct dc_sink k; /* its fd is an eventfd: a buffer is back, or the work has ended */
     struct dc_archive_ways ways;
     char *mem;
-    struct inbox_slot slots[SLOTS_MAX], *free;
-    bool told, ended; /* a failure through reap(); dc_sink_end() was called */
-    pthread_t thread;
-    bool running, fed; /* the thread is to be joined; inbox is to be done with */
+    struct slot slots[SLOTS_MAX], *free;
+    bool reported, ended; /* a failure through reap(); dc_sink_end() was called */
 
-    struct inbox inbox;
-    struct tree tree; /* the thread's, while it runs */
+    struct dc_threads thread;
+    struct dc_channel filled, read;
     struct unpack_counts counts;
 
-    pthread_mutex_t lock; /* both below; never with the inbox's */
-    enum work work;
-    struct dc_err err;
+    /* The thread's, while it runs. */
+    struct tree tree;
+    struct dc_link *held; /* the buffer that it reads */
+    struct dc_err err;    /* anybody's once the work has failed */
+    _Atomic enum work work;
 };
 
 static struct sink_archive *archive_of(struct dc_sink *k)
@@ -42,41 +54,58 @@ static struct sink_archive *archive_of(struct dc_sink *k)
 
 /* --- The thread --- */
 
+static void wake_owner(const struct sink_archive *s)
+{
+    (void)eventfd_write(s->k.fd, 1); /* only fails when it is full, and then it is readable */
+}
+
+static int read_next(void *arg, const char **ret, size_t *ret_len, struct dc_err *err)
+{
+    struct sink_archive *s = arg;
+
+    if (s->held && dc_channel_put(&s->read, s->held))
+        wake_owner(s);
+    s->held = dc_channel_take(&s->filled);
+    if (!s->held && dc_channel_get_state(&s->filled) == DC_CHANNEL_CANCELLED)
+        return dc_fail(err, DC_CANCELLED, 0, "unpacking was stopped");
+    const struct slot *slot = s->held ? dc_container_of(s->held, struct slot, link) : NULL;
+    *ret = slot ? slot->buf : NULL;
+    *ret_len = slot ? slot->len : 0;
+    return 0;
+}
+
 static int work_all(struct sink_archive *s, struct dc_err *err)
 {
-    if (unpack_run(&s->inbox, &s->tree, &s->ways, &s->counts, err) != 0)
+    const struct unpack_input input = {.next = read_next, .arg = s};
+
+    if (unpack_run(&input, &s->tree, &s->ways, &s->counts, err) != 0)
         return -1;
     if (syncfs(s->tree.root) != 0)
         return dc_fail(err, tree_kind(errno), errno, "flush what was unpacked");
     return 0;
 }
 
-static void *archive_run(void *arg)
+static void run_thread(void *arg, unsigned index)
 {
     struct sink_archive *s = arg;
-    struct dc_err err = {0};
+    struct dc_err cancelled = {0};
     const char *p = NULL;
     size_t len = 0;
 
-    int rc = work_all(s, &err);
-    pthread_mutex_lock(&s->lock);
-    s->work = rc == 0 ? WORK_DONE : WORK_FAILED;
-    s->err = err;
-    pthread_mutex_unlock(&s->lock);
-    inbox_ring(&s->inbox);
-    /* The rest is only counted home. */
-    while (inbox_next(&s->inbox, &p, &len) == INBOX_DATA)
-        ;
-    return NULL;
+    (void)index;
+    s->work = work_all(s, &s->err) == 0 ? WORK_DONE : WORK_FAILED;
+    wake_owner(s);
+    /* The rest is only given back. */
+    while (read_next(s, &p, &len, &cancelled) == 0 && len > 0)
+        continue;
 }
 
 static enum work get_work_state(struct sink_archive *s, struct dc_err *err)
 {
-    pthread_mutex_lock(&s->lock);
-    enum work at = s->work;
+    const enum work at = s->work;
+
     if (at == WORK_FAILED)
         *err = s->err;
-    pthread_mutex_unlock(&s->lock);
     return at;
 }
 
@@ -85,7 +114,7 @@ static enum work get_work_state(struct sink_archive *s, struct dc_err *err)
 static bool archive_lend(struct dc_sink *k, struct dc_span *span)
 {
     struct sink_archive *s = archive_of(k);
-    struct inbox_slot *slot = s->free;
+    struct slot *slot = s->free;
 
     if (!slot)
         return false;
@@ -95,7 +124,7 @@ static bool archive_lend(struct dc_sink *k, struct dc_span *span)
     return true;
 }
 
-static struct inbox_slot *slot_of(struct sink_archive *s, const struct dc_span *span)
+static struct slot *slot_of(struct sink_archive *s, const struct dc_span *span)
 {
     size_t nth = (size_t)((char *)span->buf - s->mem) / s->ways.slot_bytes;
 
@@ -103,7 +132,7 @@ static struct inbox_slot *slot_of(struct sink_archive *s, const struct dc_span *
     return &s->slots[nth];
 }
 
-static void slot_free(struct sink_archive *s, struct inbox_slot *slot)
+static void slot_free(struct sink_archive *s, struct slot *slot)
 {
     slot->next = s->free;
     s->free = slot;
@@ -117,13 +146,13 @@ static void archive_give_back(struct dc_sink *k, struct dc_span *span)
 static int archive_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
 {
     struct sink_archive *s = archive_of(k);
-    struct inbox_slot *slot = slot_of(s, span);
+    struct slot *slot = slot_of(s, span);
 
     (void)err;
     assert(span->kind == DC_SPAN_DATA && span->off == k->submitted && !s->ended);
     slot->len = span->len;
     k->in_flight++;
-    inbox_put(&s->inbox, slot);
+    (void)dc_channel_put(&s->filled, &slot->link);
     return 0;
 }
 
@@ -134,12 +163,16 @@ static int archive_submit(struct dc_sink *k, struct dc_err *err)
     return 0;
 }
 
-static void home_take(struct sink_archive *s)
+static void take_read_slots(struct sink_archive *s)
 {
-    struct inbox_slot *slot = inbox_home(&s->inbox), *next;
+    struct dc_link *link;
+    eventfd_t count;
 
-    for (; slot; slot = next) {
-        next = slot->next;
+    (void)eventfd_read(s->k.fd,
+                       &count); /* first: it is written when the queue stops being empty */
+    while ((link = dc_channel_poll(&s->read))) {
+        struct slot *slot = dc_container_of(link, struct slot, link);
+
         s->k.written += slot->len;
         s->k.in_flight--;
         slot_free(s, slot);
@@ -150,17 +183,17 @@ static int archive_reap(struct dc_sink *k, struct dc_err *err)
 {
     struct sink_archive *s = archive_of(k);
 
-    home_take(s);
-    if (s->told || get_work_state(s, err) != WORK_FAILED)
+    take_read_slots(s);
+    if (s->reported || get_work_state(s, err) != WORK_FAILED)
         return 0;
-    s->told = true;
+    s->reported = true;
     return -1;
 }
 
 static void archive_end(struct dc_sink *k)
 {
     archive_of(k)->ended = true;
-    inbox_end(&archive_of(k)->inbox);
+    dc_channel_end(&archive_of(k)->filled);
 }
 
 static enum dc_sync archive_sync(struct dc_sink *k, struct dc_err *err)
@@ -168,7 +201,7 @@ static enum dc_sync archive_sync(struct dc_sink *k, struct dc_err *err)
     struct sink_archive *s = archive_of(k);
 
     assert(s->ended);
-    home_take(s);
+    take_read_slots(s);
     switch (get_work_state(s, err)) {
     case WORK_DONE:
         return DC_SYNC_DONE;
@@ -184,14 +217,11 @@ static void archive_close(struct dc_sink *k)
 {
     struct sink_archive *s = archive_of(k);
 
-    if (s->running) {
-        inbox_drop(&s->inbox);
-        pthread_join(s->thread, NULL);
-    }
-    if (s->fed) {
-        inbox_done(&s->inbox);
-        pthread_mutex_destroy(&s->lock);
-    }
+    dc_channel_cancel(&s->filled);
+    dc_threads_join(&s->thread);
+    dc_channel_done(&s->filled);
+    dc_channel_done(&s->read);
+    dc_close_at(&k->fd);
     tree_close(&s->tree);
     free(s->mem);
     free(s);
@@ -248,16 +278,17 @@ int dc_sink_archive_open(const char *directory, const struct dc_archive_ways *wa
         .ops = &archive_ops, .size = UINT64_MAX, .block = 1, .fd = -1, .stream = true};
     s->ways = *ways;
     s->tree.root = s->tree.held = -1;
-    if (slots_make(s, err) != 0 || tree_open(directory, &s->tree, err) != 0 ||
-        inbox_init(&s->inbox, err) != 0)
+    s->thread = (struct dc_threads){.run = run_thread, .arg = s};
+    dc_channel_init(&s->filled);
+    dc_channel_init(&s->read);
+    if (slots_make(s, err) != 0 || tree_open(directory, &s->tree, err) != 0)
         return -1;
-    pthread_mutex_init(&s->lock, NULL);
-    s->fed = true;
-    s->k.fd = s->inbox.event;
-    int rc = pthread_create(&s->thread, NULL, archive_run, s);
+    s->k.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (s->k.fd < 0)
+        return dc_fail(err, DC_EXHAUSTED, errno, "make an eventfd");
+    int rc = dc_threads_start(&s->thread, 1);
     if (rc != 0)
         return dc_fail(err, DC_NO_MEMORY, rc, "start a thread for the archive");
-    s->running = true;
     *ret = &dc_steal(s)->k;
     return 0;
 }

@@ -52,8 +52,7 @@ struct decode {
     struct dc_stage st;
     const struct dc_codec *codec;
     struct dc_bell bell;
-    pthread_t thread;
-    bool running; /* the thread is to be joined    */
+    struct dc_threads thread;
     uint64_t out; /* bytes handed down             */
 
     /* Of the codec's user. */
@@ -167,9 +166,9 @@ static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
                              .out_left = out->span.cap - out->have,
                              .last = feed_is_last(&d->feed)};
     size_t before = io.in_left;
-    pthread_mutex_unlock(&d->feed.lock);
+    dc_monitor_unlock(&d->feed.monitor);
     d->where = run_codec(d, &io, err);
-    pthread_mutex_lock(&d->feed.lock);
+    dc_monitor_lock(&d->feed.monitor);
     out->have = out->span.cap - io.out_left;
     return feed_use(&d->feed, before - io.in_left);
 }
@@ -198,18 +197,18 @@ static void unpack_ahead(struct decode *d)
     }
 }
 
-static void *decode_run(void *arg)
+static void run_decoder(void *arg, unsigned index)
 {
     struct decode *d = arg;
 
-    pthread_mutex_lock(&d->feed.lock);
+    (void)index;
+    dc_monitor_lock(&d->feed.monitor);
     while (!d->quit) {
         unpack_ahead(d);
         if (!d->quit)
-            pthread_cond_wait(&d->feed.more, &d->feed.lock);
+            dc_monitor_wait(&d->feed.monitor);
     }
-    pthread_mutex_unlock(&d->feed.lock);
-    return NULL;
+    dc_monitor_unlock(&d->feed.monitor);
 }
 
 static void handed_down(struct decode *d, struct dc_span *span, size_t len)
@@ -226,7 +225,7 @@ static bool out_add(struct decode *d, const struct dc_span *span)
     if (d->n_outs == KEEPS)
         return false;
     *out_at(d, d->n_outs++) = (struct out){.span = *span};
-    pthread_cond_signal(&d->feed.more);
+    dc_monitor_wake_one(&d->feed.monitor);
     return true;
 }
 
@@ -260,21 +259,21 @@ static enum dc_pull return_unpacked(struct decode *d, struct dc_span *span, bool
 
 static enum dc_pull pull_kept(struct decode *d, struct dc_span *span, struct dc_err *err)
 {
-    pthread_mutex_lock(&d->feed.lock);
+    dc_monitor_lock(&d->feed.monitor);
     bool kept = out_add(d, span);
-    pthread_mutex_unlock(&d->feed.lock);
+    dc_monitor_unlock(&d->feed.monitor);
 
     enum dc_pull fed = feed_fill(&d->feed, err);
     if (fed == DC_PULL_FAIL)
         return DC_PULL_FAIL;
 
-    pthread_mutex_lock(&d->feed.lock);
+    dc_monitor_lock(&d->feed.monitor);
     enum dc_pull got = return_unpacked(d, span, kept, err);
     d->ring_idle = fed == DC_PULL_SPAN;
     d->ring = got == DC_PULL_WAIT;
     if (d->ring && d->ring_idle && d->feed.n_idle > 0) /* since the thread has gone on */
         dc_bell_ring(&d->bell);
-    pthread_mutex_unlock(&d->feed.lock);
+    dc_monitor_unlock(&d->feed.monitor);
     return got;
 }
 
@@ -292,9 +291,9 @@ static enum dc_pull pull_now(struct decode *d, struct dc_span *span, struct dc_e
 
     assert(d->n_outs == 0); /* so the thread leaves all to us */
     while (fed == DC_PULL_SPAN && out.have < span->cap && err->kind == DC_OK && !d->over) {
-        pthread_mutex_lock(&d->feed.lock);
+        dc_monitor_lock(&d->feed.monitor);
         unpack_now(d, &out, err);
-        pthread_mutex_unlock(&d->feed.lock);
+        dc_monitor_unlock(&d->feed.monitor);
         if (out.have < span->cap && err->kind == DC_OK && !d->over && !d->feed.ended)
             fed = feed_fill(&d->feed, err);
         if (fed == DC_PULL_END)
@@ -319,12 +318,12 @@ void dc_decode_close(struct dc_stage *st)
 {
     struct decode *d = (struct decode *)st;
 
-    if (d->running) {
-        pthread_mutex_lock(&d->feed.lock);
+    if (d->thread.n > 0) {
+        dc_monitor_lock(&d->feed.monitor);
         d->quit = true;
-        pthread_cond_signal(&d->feed.more);
-        pthread_mutex_unlock(&d->feed.lock);
-        pthread_join(d->thread, NULL); /* a step takes milliseconds */
+        dc_monitor_wake_one(&d->feed.monitor);
+        dc_monitor_unlock(&d->feed.monitor);
+        dc_threads_join(&d->thread); /* a step takes milliseconds */
     }
     dc_bell_close(&d->bell);
     d->codec->close(d->state);
@@ -389,10 +388,10 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
                                        .threads = threads_of(ways)};
     if (codec->open(&room, &d->state, err) != 0)
         return -1;
-    int rc = pthread_create(&d->thread, NULL, decode_run, d);
+    d->thread = (struct dc_threads){.run = run_decoder, .arg = d};
+    int rc = dc_threads_start(&d->thread, 1);
     if (rc != 0)
         return dc_fail(err, DC_NO_MEMORY, rc, "start a thread for the decoder");
-    d->running = true;
     *ret = &dc_steal(d)->st;
     return 0;
 }

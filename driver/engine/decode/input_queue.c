@@ -25,8 +25,7 @@ int feed_init(struct feed *f, struct dc_stage *up, uint64_t memory, uint64_t *re
     uint64_t most = DC_MIN(memory / SHARE, BYTES_MOST);
 
     *f = (struct feed){.up = up, .n = up->keeps + MORE, .keep = up->keeps > 0};
-    pthread_mutex_init(&f->lock, NULL);
-    pthread_cond_init(&f->more, NULL);
+    dc_monitor_init(&f->monitor);
     if (most / f->n < PIECE_TO_KEEP) {
         f->n = MORE;
         f->keep = false;
@@ -52,26 +51,25 @@ void feed_done(struct feed *f)
     free(f->queue);
     free(f->idle);
     free(f->bytes);
-    pthread_cond_destroy(&f->more);
-    pthread_mutex_destroy(&f->lock);
+    dc_monitor_done(&f->monitor);
 }
 
 static uint8_t *idle_take(struct feed *f)
 {
-    pthread_mutex_lock(&f->lock);
+    dc_monitor_lock(&f->monitor);
     uint8_t *buf = f->n_idle > 0 && !f->ended ? f->idle[--f->n_idle] : NULL;
-    pthread_mutex_unlock(&f->lock);
+    dc_monitor_unlock(&f->monitor);
     return buf;
 }
 
 static void idle_give(struct feed *f, uint8_t *buf, bool ended)
 {
-    pthread_mutex_lock(&f->lock);
+    dc_monitor_lock(&f->monitor);
     f->idle[f->n_idle++] = buf;
     f->ended = ended;
     if (ended)
-        pthread_cond_signal(&f->more);
-    pthread_mutex_unlock(&f->lock);
+        dc_monitor_wake_one(&f->monitor);
+    dc_monitor_unlock(&f->monitor);
 }
 
 static void queue_add(struct feed *f, const struct dc_span *span)
@@ -79,12 +77,12 @@ static void queue_add(struct feed *f, const struct dc_span *span)
     assert(span->len <= span->cap);
     if (span->kind == DC_SPAN_ZERO) /* a file with holes that claims to be compressed */
         memset(span->buf, 0, (size_t)span->len);
-    pthread_mutex_lock(&f->lock);
+    dc_monitor_lock(&f->monitor);
     f->queue[(f->at + f->len) % f->n] =
         (struct feed_piece){.data = span->buf, .buf = span->buf, .len = (size_t)span->len};
     f->len++;
-    pthread_cond_signal(&f->more);
-    pthread_mutex_unlock(&f->lock);
+    dc_monitor_wake_one(&f->monitor);
+    dc_monitor_unlock(&f->monitor);
 }
 
 enum dc_pull feed_fill(struct feed *f, struct dc_err *err)

@@ -3,21 +3,21 @@
  * decode/input_queue.h - compressed bytes between the stage above and the one that unpacks them.
  *
  * A few buffers: idle, lent to the stage above, or full and in the queue. The loop's thread fills
- * the queue, whoever unpacks uses it up; feed->lock stands between the two.
+ * the queue, whoever unpacks uses it up; its monitor stands between the two.
  */
 #pragma once
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/thread.h"
 #include "decant/stage.h"
 
 struct feed {
     struct dc_stage *up;
-    pthread_mutex_t lock; /* of all below, and of the decoder's own; held for counting alone */
-    pthread_cond_t more;  /* signalled when something has come */
-    uint8_t *bytes;       /* all buffers */
-    size_t size;          /* of one, bytes */
+    struct dc_monitor
+        monitor;    /* of all below, and of the decoder's own; held for counting alone */
+    uint8_t *bytes; /* all buffers */
+    size_t size;    /* of one, bytes */
     uint8_t **idle;
     struct feed_piece {
         const uint8_t *data;

@@ -3,10 +3,10 @@
 #include "filter/digest_thread.h"
 
 #include <assert.h>
-#include <pthread.h>
 #include <stdlib.h>
 
 #include "base/num.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 
 /* Between two looks at whether to go on: 0.2 to 0.5 ms. */
@@ -24,8 +24,7 @@ struct piece {
 struct hasher {
     /* The owner's. */
     struct dc_bell *bell;
-    pthread_t thread;
-    bool running;            /* the thread is to be joined */
+    struct dc_threads thread;
     uint64_t pos;            /* bytes hashed once all that was added is */
     struct dc_digest *taken; /* the state behind what was taken         */
 
@@ -35,8 +34,8 @@ struct hasher {
     struct piece *pieces;
     unsigned slots;
 
-    pthread_mutex_t lock; /* all below; held for counting, never for bytes */
-    pthread_cond_t more, idle;
+    struct dc_monitor
+        monitor; /* of all below; held for counting, never for bytes. Only one of the two waits. */
     /* Counts of pieces ever, each modulo slots; taken_n <= hashed_n <= added_n. */
     uint64_t taken_n, hashed_n, added_n;
     bool busy, stop, quit;
@@ -51,9 +50,9 @@ static struct piece *piece_at(const struct hasher *h, uint64_t n)
 
 static bool is_stopped(struct hasher *h)
 {
-    pthread_mutex_lock(&h->lock);
+    dc_monitor_lock(&h->monitor);
     bool stop = h->stop;
-    pthread_mutex_unlock(&h->lock);
+    dc_monitor_unlock(&h->monitor);
     return stop;
 }
 
@@ -80,39 +79,39 @@ static const struct piece *piece_wait(struct hasher *h)
 {
     const struct piece *p = NULL;
 
-    pthread_mutex_lock(&h->lock);
+    dc_monitor_lock(&h->monitor);
     h->busy = false;
-    pthread_cond_signal(&h->idle);
+    dc_monitor_wake_one(&h->monitor);
     while (!h->quit && (h->hashed_n == h->added_n || h->stop || h->err.kind != DC_OK))
-        pthread_cond_wait(&h->more, &h->lock);
+        dc_monitor_wait(&h->monitor);
     if (!h->quit) {
         h->busy = true;
         p = piece_at(h, h->hashed_n);
     }
-    pthread_mutex_unlock(&h->lock);
+    dc_monitor_unlock(&h->monitor);
     return p;
 }
 
-static void *hasher_run(void *arg)
+static void hash_pieces(void *arg, unsigned index)
 {
     struct hasher *h = arg;
     const struct piece *p;
 
+    (void)index;
     while ((p = piece_wait(h))) {
         struct dc_err err = {0};
         bool done = piece_hash(h, p, &err);
 
-        pthread_mutex_lock(&h->lock);
+        dc_monitor_lock(&h->monitor);
         h->err = err;
         if (done && !h->stop)
             h->hashed_n++;
         bool ring = h->ring;
         h->ring = false;
-        pthread_mutex_unlock(&h->lock);
+        dc_monitor_unlock(&h->monitor);
         if (ring)
             dc_bell_ring(h->bell);
     }
-    return NULL;
 }
 
 static void hasher_free_at(struct hasher **h)
@@ -128,10 +127,9 @@ int hasher_new(const char *algorithm, unsigned slots, struct dc_bell *bell, stru
     assert(slots > 0);
     if (!h)
         return dc_fail(err, DC_NO_MEMORY, 0, "digest");
-    *h = (struct hasher){.bell = bell, .slots = slots};
-    pthread_mutex_init(&h->lock, NULL);
-    pthread_cond_init(&h->more, NULL);
-    pthread_cond_init(&h->idle, NULL);
+    *h =
+        (struct hasher){.bell = bell, .thread = {.run = hash_pieces, .arg = h}, .slots = slots};
+    dc_monitor_init(&h->monitor);
     h->pieces = calloc(slots, sizeof *h->pieces);
     if (!h->pieces)
         return dc_fail(err, DC_NO_MEMORY, 0, "digest");
@@ -142,10 +140,9 @@ int hasher_new(const char *algorithm, unsigned slots, struct dc_bell *bell, stru
         if (dc_digest_new(algorithm, &h->pieces[i].after, err) != 0)
             return -1;
     }
-    int rc = pthread_create(&h->thread, NULL, hasher_run, h);
+    int rc = dc_threads_start(&h->thread, 1);
     if (rc != 0)
         return dc_fail(err, DC_NO_MEMORY, rc, "start a thread for the digest");
-    h->running = true;
     *ret = dc_steal(h);
     return 0;
 }
@@ -154,21 +151,17 @@ void hasher_free(struct hasher *h)
 {
     if (!h)
         return;
-    if (h->running) {
-        pthread_mutex_lock(&h->lock);
-        h->stop = h->quit = true;
-        pthread_cond_signal(&h->more);
-        pthread_mutex_unlock(&h->lock);
-        pthread_join(h->thread, NULL);
-    }
+    dc_monitor_lock(&h->monitor);
+    h->stop = h->quit = true;
+    dc_monitor_wake_one(&h->monitor);
+    dc_monitor_unlock(&h->monitor);
+    dc_threads_join(&h->thread);
     for (unsigned i = 0; h->pieces && i < h->slots; i++)
         dc_digest_free(h->pieces[i].after);
     free(h->pieces);
     dc_digest_free(h->taken);
     dc_digest_free(h->digest);
-    pthread_cond_destroy(&h->idle);
-    pthread_cond_destroy(&h->more);
-    pthread_mutex_destroy(&h->lock);
+    dc_monitor_done(&h->monitor);
     free(h);
 }
 
@@ -203,10 +196,10 @@ void hasher_add(struct hasher *h, const struct dc_span *span)
     assert(hasher_room(h) > 0);
     p->span = *span; /* free until it is counted: the thread does not look there */
     piece_cut(h, p);
-    pthread_mutex_lock(&h->lock);
+    dc_monitor_lock(&h->monitor);
     h->added_n++;
-    pthread_cond_signal(&h->more);
-    pthread_mutex_unlock(&h->lock);
+    dc_monitor_wake_one(&h->monitor);
+    dc_monitor_unlock(&h->monitor);
 }
 
 int hasher_pass(struct hasher *h, const struct dc_span *span, struct dc_err *err)
@@ -226,12 +219,12 @@ const struct dc_span *hasher_ready(struct hasher *h)
 {
     const struct piece *p = NULL;
 
-    pthread_mutex_lock(&h->lock);
+    dc_monitor_lock(&h->monitor);
     if (h->taken_n != h->hashed_n || h->err.kind != DC_OK)
         p = piece_at(h, h->taken_n);
     else
         h->ring = !hasher_empty(h);
-    pthread_mutex_unlock(&h->lock);
+    dc_monitor_unlock(&h->monitor);
     return p ? &p->span : NULL;
 }
 
@@ -239,11 +232,11 @@ int hasher_take(struct hasher *h, struct dc_span *ret, struct dc_err *err)
 {
     struct piece *p = piece_at(h, h->taken_n);
 
-    pthread_mutex_lock(&h->lock);
+    dc_monitor_lock(&h->monitor);
     bool hashed = h->taken_n != h->hashed_n;
     struct dc_err failed = h->err;
     h->taken_n += hashed;
-    pthread_mutex_unlock(&h->lock);
+    dc_monitor_unlock(&h->monitor);
 
     if (!hashed) {
         *err = failed;
@@ -256,13 +249,13 @@ int hasher_take(struct hasher *h, struct dc_span *ret, struct dc_err *err)
 
 void hasher_drop(struct hasher *h)
 {
-    pthread_mutex_lock(&h->lock);
+    dc_monitor_lock(&h->monitor);
     h->stop = true;
     while (h->busy)
-        pthread_cond_wait(&h->idle, &h->lock);
+        dc_monitor_wait(&h->monitor);
     h->stop = h->ring = false;
     h->added_n = h->hashed_n = h->taken_n;
-    pthread_mutex_unlock(&h->lock);
+    dc_monitor_unlock(&h->monitor);
     dc_digest_copy(h->digest, h->taken);
     h->pos = dc_digest_bytes(h->taken);
 }

@@ -4,7 +4,6 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -13,54 +12,22 @@
 #include "decode/block_decoder.h"
 #include "net/wakeup.h"
 
-enum { THREADS_MAX = 4 };
-
-struct worker {
-    struct image_pool *pool;
-    struct dc_block_decoder *decoder; /* the thread's alone while it runs */
-    pthread_t thread;
-};
-
-struct queue {
-    struct image_task *first, *last;
-};
-
 struct image_pool {
     struct image_pool_spec spec;
-    struct worker workers[THREADS_MAX];
-    unsigned running; /* workers to be joined */
+    struct dc_threads threads;
+    struct dc_block_decoder *decoders[DC_THREADS_MAX]; /* one for each thread */
+    struct dc_channel todo, done;
+
+    /* The owner's. */
     struct image_task *tasks, *idle;
-    unsigned busy;        /* tasks that are put and not released; the owner's */
-    pthread_mutex_t lock; /* all below; never held while something is unpacked */
-    pthread_cond_t more;
-    struct queue todo, done;
-    bool stop;
+    unsigned busy; /* tasks that are put and not released */
 };
 
 unsigned image_pool_threads(unsigned asked)
 {
     long n = asked > 0 ? (long)asked : sysconf(_SC_NPROCESSORS_ONLN);
 
-    return n < 1 ? 1 : n > THREADS_MAX ? THREADS_MAX : (unsigned)n;
-}
-
-static void queue_push(struct queue *q, struct image_task *t)
-{
-    t->next = NULL;
-    *(q->last ? &q->last->next : &q->first) = t;
-    q->last = t;
-}
-
-static struct image_task *queue_pop(struct queue *q)
-{
-    struct image_task *t = q->first;
-
-    if (!t)
-        return NULL;
-    q->first = t->next;
-    if (!q->first)
-        q->last = NULL;
-    return t;
+    return n < 1 ? 1 : n > DC_THREADS_MAX ? DC_THREADS_MAX : (unsigned)n;
 }
 
 int image_decoder_new(const struct dc_image_head *h, struct dc_block_decoder **ret,
@@ -81,39 +48,40 @@ int image_unpack(struct dc_block_decoder *d, const struct dc_image_head *h,
                    run->guest, run->host);
 }
 
-static void task_unpack(struct worker *w, struct image_task *t)
+static void unpack_task(const struct image_pool *p, struct dc_block_decoder *decoder,
+                        struct image_task *t)
 {
     for (size_t i = 0; i < t->runs; i++) {
         const struct dc_image_run *run = &t->run[i];
         const uint8_t *in = t->in + (run->host - t->run->host);
         char *out = (char *)t->out + (run->guest - t->guest);
 
-        if (image_unpack(w->decoder, w->pool->spec.head, run, in, out, &t->err) != 0)
+        if (image_unpack(decoder, p->spec.head, run, in, out, &t->err) != 0)
             return;
     }
 }
 
-static void *worker_run(void *arg)
+static void unpack_tasks(void *arg, unsigned index)
 {
-    struct worker *w = arg;
-    struct image_pool *p = w->pool;
+    struct image_pool *p = arg;
+    struct dc_link *link;
 
-    pthread_mutex_lock(&p->lock);
-    while (!p->stop) {
-        struct image_task *t = queue_pop(&p->todo);
-
-        if (!t) {
-            pthread_cond_wait(&p->more, &p->lock);
-            continue;
-        }
-        pthread_mutex_unlock(&p->lock);
-        task_unpack(w, t);
-        pthread_mutex_lock(&p->lock);
-        queue_push(&p->done, t);
+    while ((link = dc_channel_take(&p->todo))) {
+        unpack_task(p, p->decoders[index], dc_container_of(link, struct image_task, link));
+        (void)dc_channel_put(&p->done, link);
         dc_bell_ring(p->spec.bell);
     }
-    pthread_mutex_unlock(&p->lock);
-    return NULL;
+}
+
+static int start_threads(struct image_pool *p, struct dc_err *err)
+{
+    for (unsigned i = 0; i < p->spec.threads; i++) {
+        if (image_decoder_new(p->spec.head, &p->decoders[i], err) != 0)
+            return -1;
+    }
+    p->threads = (struct dc_threads){.run = unpack_tasks, .arg = p};
+    int rc = p->spec.threads > 0 ? dc_threads_start(&p->threads, p->spec.threads) : 0;
+    return rc == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, rc, "start a thread to unpack an image");
 }
 
 static int tasks_new(struct image_pool *p, struct dc_err *err)
@@ -130,34 +98,18 @@ static int tasks_new(struct image_pool *p, struct dc_err *err)
     return 0;
 }
 
-static int workers_start(struct image_pool *p, struct dc_err *err)
-{
-    while (p->running < p->spec.threads) {
-        struct worker *w = &p->workers[p->running];
-
-        w->pool = p;
-        if (image_decoder_new(p->spec.head, &w->decoder, err) != 0)
-            return -1;
-        int rc = pthread_create(&w->thread, NULL, worker_run, w);
-        if (rc != 0)
-            return dc_fail(err, DC_NO_MEMORY, rc, "start a thread to unpack an image");
-        p->running++;
-    }
-    return 0;
-}
-
 int image_pool_new(const struct image_pool_spec *spec, struct image_pool **ret,
                    struct dc_err *err)
 {
     struct image_pool *p = calloc(1, sizeof *p);
 
-    assert(spec->threads <= THREADS_MAX);
+    assert(spec->threads <= DC_THREADS_MAX);
     if (!p)
         return dc_fail(err, DC_NO_MEMORY, 0, "unpack an image");
     p->spec = *spec;
-    pthread_mutex_init(&p->lock, NULL);
-    pthread_cond_init(&p->more, NULL);
-    if (tasks_new(p, err) != 0 || workers_start(p, err) != 0) {
+    dc_channel_init(&p->todo);
+    dc_channel_init(&p->done);
+    if (tasks_new(p, err) != 0 || start_threads(p, err) != 0) {
         image_pool_free(p);
         return -1;
     }
@@ -169,21 +121,17 @@ void image_pool_free(struct image_pool *p)
 {
     if (!p)
         return;
-    pthread_mutex_lock(&p->lock);
-    p->stop = true;
-    pthread_cond_broadcast(&p->more);
-    pthread_mutex_unlock(&p->lock);
-    for (unsigned i = 0; i < p->running; i++)
-        pthread_join(p->workers[i].thread, NULL);
-    for (unsigned i = 0; i < THREADS_MAX; i++)
-        dc_block_decoder_free(p->workers[i].decoder);
+    dc_channel_cancel(&p->todo);
+    dc_threads_join(&p->threads);
+    for (unsigned i = 0; i < DC_THREADS_MAX; i++)
+        dc_block_decoder_free(p->decoders[i]);
     for (unsigned i = 0; p->tasks && i < p->spec.tasks; i++) {
         free(p->tasks[i].in);
         free(p->tasks[i].own);
     }
     free(p->tasks);
-    pthread_cond_destroy(&p->more);
-    pthread_mutex_destroy(&p->lock);
+    dc_channel_done(&p->todo);
+    dc_channel_done(&p->done);
     free(p);
 }
 
@@ -217,18 +165,14 @@ void image_pool_untake(struct image_pool *p, struct image_task *t)
 void image_pool_put(struct image_pool *p, struct image_task *t)
 {
     p->busy++;
-    pthread_mutex_lock(&p->lock);
-    queue_push(&p->todo, t);
-    pthread_cond_signal(&p->more);
-    pthread_mutex_unlock(&p->lock);
+    (void)dc_channel_put(&p->todo, &t->link);
 }
 
 struct image_task *image_pool_done(struct image_pool *p)
 {
-    pthread_mutex_lock(&p->lock);
-    struct image_task *t = queue_pop(&p->done);
-    pthread_mutex_unlock(&p->lock);
-    return t;
+    struct dc_link *link = dc_channel_poll(&p->done);
+
+    return link ? dc_container_of(link, struct image_task, link) : NULL;
 }
 
 void image_pool_release(struct image_pool *p, struct image_task *t)

@@ -6,13 +6,15 @@
  * and released. All but the unpacking is the owner's thread.
  */
 #pragma once
+#include "base/thread.h"
 #include "format/image_map.h"
 
 struct dc_bell;
 struct image_pool;
 
 struct image_task {
-    struct image_task *next;
+    struct image_task *next;        /* while it is idle */
+    struct dc_link link;            /* on its way to a thread, and back */
     const struct dc_image_run *run; /* so many runs that lie together, in any order     */
     size_t runs;                    /* of the guest                                     */
     uint64_t guest;                 /* of the lowest of them                            */

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/thread.h"
 #include "decant/err.h"
 
 /* How zeros are made: the first way that the target knows. In this order. */
@@ -24,6 +25,7 @@ enum slot_how {
 
 struct slot {
     struct slot *next;
+    struct dc_link link; /* on its way to a thread, and back */
     void *buf;
     unsigned index; /* of buf among the registered ones    */
     bool lent;      /* the buffer is with the fill          */

@@ -10,6 +10,7 @@
 #include <stdatomic.h>
 
 #include "base/num.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 
 enum { THREADS = 4, ALIGN = 4096 }; /* O_DIRECT wants the address aligned as well */
@@ -27,18 +28,16 @@ struct dc_readback {
     uint64_t bytes;
     char *mem;
     size_t buffer;
-    pthread_t thread[THREADS];
-    unsigned n_threads;
+    struct dc_threads threads;
 
     atomic_uint_fast64_t read;
     atomic_bool cancelled;
 
     pthread_mutex_t lock; /* all below */
-    unsigned started, running;
-    bool prepared;    /* the page cache has been dropped                     */
-    bool no_map;      /* the file system does not tell where the holes are   */
-    uint64_t next;    /* to be read, a multiple of block                     */
-    uint64_t data_to; /* no hole before it                                   */
+    bool prepared;        /* the page cache has been dropped                     */
+    bool no_map;          /* the file system does not tell where the holes are   */
+    uint64_t next;        /* to be read, a multiple of block                     */
+    uint64_t data_to;     /* no hole before it                                   */
     struct dc_sum sum;
     struct dc_err err; /* the first failure ends all threads */
 };
@@ -130,47 +129,46 @@ static int piece_read(const struct dc_readback *rb, char *buf, uint64_t off, siz
     return 0;
 }
 
-/* The last one tells the loop. */
-static void thread_ends(struct dc_readback *rb, const struct dc_sum *sum,
-                        const struct dc_err *err)
+static void add_result(struct dc_readback *rb, const struct dc_sum *sum,
+                       const struct dc_err *err)
 {
     pthread_mutex_lock(&rb->lock);
     dc_sum_merge(&rb->sum, sum);
     if (rb->err.kind == DC_OK)
         rb->err = *err;
-    bool last = --rb->running == 0;
     pthread_mutex_unlock(&rb->lock);
-    if (last)
-        dc_loop_post(rb->loop, &rb->ended);
 }
 
-static void *thread_run(void *arg)
+static void report_end(void *arg)
+{
+    struct dc_readback *rb = arg;
+
+    dc_loop_post(rb->loop, &rb->ended);
+}
+
+static void run_thread(void *arg, unsigned index)
 {
     struct dc_readback *rb = arg;
     struct dc_sum sum = {0};
     struct dc_err err = {0};
     uint64_t off = 0;
     size_t len, got = 0;
+    char *buf = rb->mem + (size_t)index * rb->buffer;
 
-    pthread_mutex_lock(&rb->lock);
-    char *buf = rb->mem + rb->started++ * rb->buffer;
-    pthread_mutex_unlock(&rb->lock);
     while (err.kind == DC_OK && (len = piece_take(rb, &off)) > 0) {
         if (piece_read(rb, buf, off, len, &got, &err) != 0)
             break;
         dc_sum_add(&sum, off, buf, got, rb->block);
         atomic_fetch_add(&rb->read, len);
     }
-    thread_ends(rb, &sum, &err);
-    return NULL;
+    add_result(rb, &sum, &err);
 }
 
 /* --- In the loop --- */
 
 static void readback_free(struct dc_readback *rb)
 {
-    for (unsigned i = 0; i < rb->n_threads; i++)
-        pthread_join(rb->thread[i], NULL);
+    dc_threads_join(&rb->threads);
     pthread_mutex_destroy(&rb->lock);
     free(rb->mem);
     free(rb);
@@ -210,22 +208,6 @@ static void readback_ended(struct dc_loop_work *work)
     ev.done(ev.arg, &err);
 }
 
-/* Fewer than wanted will do. The lock keeps those that have begun from ending all alone. */
-static int threads_start(struct dc_readback *rb, struct dc_err *err)
-{
-    int rc = 0;
-
-    pthread_mutex_lock(&rb->lock);
-    while (rb->n_threads < THREADS && rc == 0) {
-        rc = pthread_create(&rb->thread[rb->n_threads], NULL, thread_run, rb);
-        rb->n_threads += rc == 0;
-    }
-    rb->running = rb->n_threads;
-    pthread_mutex_unlock(&rb->lock);
-    return rb->n_threads > 0 ? 0
-                             : dc_fail(err, DC_EXHAUSTED, rc, "start a thread that reads back");
-}
-
 int dc_readback_start(struct dc_loop *loop, const struct dc_target *target, uint64_t bytes,
                       uint64_t memory_bytes, const struct dc_sum *want,
                       const struct dc_readback_events *events, struct dc_readback **ret,
@@ -252,8 +234,10 @@ int dc_readback_start(struct dc_loop *loop, const struct dc_target *target, uint
     rb->mem = aligned_alloc(ALIGN, THREADS * rb->buffer);
     if (!rb->mem)
         return dc_fail(err, DC_NO_MEMORY, 0, "buffers to read back");
-    if (threads_start(rb, err) != 0)
-        return -1;
+    rb->threads = (struct dc_threads){.run = run_thread, .ended = report_end, .arg = rb};
+    int rc = dc_threads_start(&rb->threads, THREADS);
+    if (rc != 0)
+        return dc_fail(err, DC_EXHAUSTED, rc, "start a thread that reads back");
     *ret = dc_steal(rb);
     return 0;
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 #include "sink/io_request.h"
 
@@ -26,15 +27,13 @@ struct dc_relay {
     struct dc_relay_range range[DC_RELAY_RANGES];
     size_t n;
     char *mem;
-    pthread_t thread[THREADS];
-    unsigned n_threads;
+    struct dc_threads threads;
     atomic_bool cancelled;
     atomic_bool no_range; /* `to` does not know how to zero a range */
 
     pthread_mutex_t lock; /* all below */
-    unsigned started, running;
-    size_t at;     /* the range that is being given out */
-    uint64_t done; /* bytes of it that have been       */
+    size_t at;            /* the range that is being given out */
+    uint64_t done;        /* bytes of it that have been       */
     struct dc_relay_end end;
 };
 
@@ -179,8 +178,7 @@ static int piece_copy(struct dc_relay *r, char *buf, uint64_t off, uint64_t len,
     return put_zeros(r, &zeros, &end->err);
 }
 
-/* The last one tells the loop. */
-static void thread_ends(struct dc_relay *r, const struct dc_relay_end *end)
+static void add_result(struct dc_relay *r, const struct dc_relay_end *end)
 {
     pthread_mutex_lock(&r->lock);
     r->end.zeros += end->zeros;
@@ -188,33 +186,33 @@ static void thread_ends(struct dc_relay *r, const struct dc_relay_end *end)
         r->end.err = end->err;
         r->end.from_failed = end->from_failed;
     }
-    bool last = --r->running == 0;
     pthread_mutex_unlock(&r->lock);
-    if (last)
-        dc_loop_post(r->loop, &r->ended);
 }
 
-static void *thread_run(void *arg)
+static void report_end(void *arg)
+{
+    struct dc_relay *r = arg;
+
+    dc_loop_post(r->loop, &r->ended);
+}
+
+static void run_thread(void *arg, unsigned index)
 {
     struct dc_relay *r = arg;
     struct dc_relay_end end = {0};
     uint64_t off = 0, len;
+    char *buf = r->mem + (size_t)index * THREAD_BYTES;
 
-    pthread_mutex_lock(&r->lock);
-    char *buf = r->mem + (size_t)r->started++ * THREAD_BYTES;
-    pthread_mutex_unlock(&r->lock);
     while (end.err.kind == DC_OK && (len = piece_take(r, &off)) > 0)
         (void)piece_copy(r, buf, off, len, &end);
-    thread_ends(r, &end);
-    return NULL;
+    add_result(r, &end);
 }
 
 /* --- In the loop --- */
 
 static void relay_free(struct dc_relay *r)
 {
-    for (unsigned i = 0; i < r->n_threads; i++)
-        pthread_join(r->thread[i], NULL);
+    dc_threads_join(&r->threads);
     pthread_mutex_destroy(&r->lock);
     free(r->mem);
     free(r);
@@ -239,21 +237,6 @@ static void relay_ended(struct dc_loop_work *work)
     ev.done(ev.arg, &end);
 }
 
-/* Fewer than wanted will do. The lock keeps those that have begun from ending all alone. */
-static int threads_start(struct dc_relay *r, struct dc_err *err)
-{
-    int rc = 0;
-
-    pthread_mutex_lock(&r->lock);
-    while (r->n_threads < THREADS && rc == 0) {
-        rc = pthread_create(&r->thread[r->n_threads], NULL, thread_run, r);
-        r->n_threads += rc == 0;
-    }
-    r->running = r->n_threads;
-    pthread_mutex_unlock(&r->lock);
-    return r->n_threads > 0 ? 0 : dc_fail(err, DC_EXHAUSTED, rc, "start a thread that copies");
-}
-
 int dc_relay_start(struct dc_loop *loop, const struct dc_target *from,
                    const struct dc_target *to, const struct dc_relay_range *ranges, size_t n,
                    const struct dc_relay_events *events, struct dc_relay **ret,
@@ -276,8 +259,10 @@ int dc_relay_start(struct dc_loop *loop, const struct dc_target *from,
     r->mem = aligned_alloc(ALIGN, (size_t)THREADS * THREAD_BYTES);
     if (!r->mem)
         return dc_fail(err, DC_NO_MEMORY, 0, "buffers to copy");
-    if (threads_start(r, err) != 0)
-        return -1;
+    r->threads = (struct dc_threads){.run = run_thread, .ended = report_end, .arg = r};
+    int rc = dc_threads_start(&r->threads, THREADS);
+    if (rc != 0)
+        return dc_fail(err, DC_EXHAUSTED, rc, "start a thread that copies");
     *ret = dc_steal(r);
     return 0;
 }

@@ -12,21 +12,21 @@
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
 #include "base/num.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 #include "net/wakeup.h"
 #include "source/ring.h"
 #include "source/source.h"
 
 struct dc_inlet {
-    pthread_mutex_t lock; /* of all below; the bell is rung under it, nothing else is taken */
-    pthread_cond_t changed;
+    struct dc_monitor
+        monitor; /* of all below; the bell is rung under it, nothing else is taken */
     struct source_ring ring;
     uint64_t zeros;     /* that follow what is in the ring                              */
     uint64_t base, end; /* end: where the window of a seek ends                         */
@@ -48,17 +48,12 @@ struct source_inlet {
 
 int dc_inlet_new(const struct dc_inlet_start *start, struct dc_inlet **ret, struct dc_err *err)
 {
-    pthread_condattr_t monotonic;
     dc_autofree struct dc_inlet *in = calloc(1, sizeof *in);
 
     assert(start->head_len <= DC_INLET_HEAD_BYTES && start->buffer_bytes > start->head_len);
     if (!in || source_ring_init(&in->ring, start->buffer_bytes) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "inlet of an upload");
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_mutex_init(&in->lock, NULL);
-    pthread_cond_init(&in->changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    dc_monitor_init(&in->monitor);
     in->total = start->total;
     in->end = UINT64_MAX;
     (void)snprintf(in->validator, sizeof in->validator, "%s", start->validator);
@@ -78,8 +73,7 @@ void dc_inlet_free(struct dc_inlet *in)
         return;
     assert(!in->stage);
     source_ring_done(&in->ring);
-    pthread_cond_destroy(&in->changed);
-    pthread_mutex_destroy(&in->lock);
+    dc_monitor_done(&in->monitor);
     free(in);
 }
 
@@ -147,49 +141,41 @@ static int check_put(const struct dc_inlet *in, uint64_t off, uint64_t len, stru
     return 0;
 }
 
-/* False: until_ns has come. */
-static bool wait_changed(struct dc_inlet *in, uint64_t until_ns)
-{
-    struct timespec ts = {.tv_sec = (time_t)(until_ns / DC_NS_PER_S),
-                          .tv_nsec = (long)(until_ns % DC_NS_PER_S)};
-
-    return pthread_cond_timedwait(&in->changed, &in->lock, &ts) != ETIMEDOUT;
-}
-
 /* --- For those who put --- */
 
 void dc_inlet_get_state(struct dc_inlet *in, struct dc_inlet_state *ret)
 {
-    pthread_mutex_lock(&in->lock);
+    dc_monitor_lock(&in->monitor);
     state_take(in, ret);
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_unlock(&in->monitor);
 }
 
 void dc_inlet_wait_ready(struct dc_inlet *in, uint32_t ms)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
 
-    pthread_mutex_lock(&in->lock);
-    while (!in->ready && !in->closed && wait_changed(in, until))
+    dc_monitor_lock(&in->monitor);
+    while (!in->ready && !in->closed && dc_monitor_wait_until(&in->monitor, until))
         continue;
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_unlock(&in->monitor);
 }
 
 void dc_inlet_wait_wanted(struct dc_inlet *in, uint64_t off, uint32_t ms)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
 
-    pthread_mutex_lock(&in->lock);
-    while (get_wanted_offset(in) < off && !in->closed && wait_changed(in, until))
+    dc_monitor_lock(&in->monitor);
+    while (get_wanted_offset(in) < off && !in->closed &&
+           dc_monitor_wait_until(&in->monitor, until))
         continue;
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_unlock(&in->monitor);
 }
 
 int dc_inlet_total(struct dc_inlet *in, uint64_t total, struct dc_err *err)
 {
     int rc = 0;
 
-    pthread_mutex_lock(&in->lock);
+    dc_monitor_lock(&in->monitor);
     if (!in->begun && in->total == 0)
         in->total = total;
     else if (in->total != total)
@@ -197,7 +183,7 @@ int dc_inlet_total(struct dc_inlet *in, uint64_t total, struct dc_err *err)
                      "the upload was begun with %" PRIu64 " bytes in all (0: not known), and "
                      "now %" PRIu64 " are announced; go on with the same data, or start over",
                      in->total, total);
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_unlock(&in->monitor);
     return rc;
 }
 
@@ -212,7 +198,8 @@ static bool put_piece(struct dc_inlet *in, const struct iovec *piece, uint64_t u
         size_t n = put_some(in, (const char *)piece->iov_base + done, piece->iov_len - done);
 
         done += n;
-        more = n > 0 || (wait_changed(in, until) && get_wanted_offset(in) == at);
+        more = n > 0 ||
+               (dc_monitor_wait_until(&in->monitor, until) && get_wanted_offset(in) == at);
     }
     return done == piece->iov_len;
 }
@@ -225,14 +212,14 @@ int dc_inlet_put_pieces(struct dc_inlet *in, uint64_t off, const struct iovec *p
 
     for (size_t i = 0; i < n; i++)
         len += pieces[i].iov_len;
-    pthread_mutex_lock(&in->lock);
+    dc_monitor_lock(&in->monitor);
     int rc = check_put(in, off, len, err);
     for (size_t i = 0; rc == 0 && i < n && put_piece(in, &pieces[i], until);)
         i++;
     if (rc == 0)
         state_take(in, ret);
-    pthread_cond_broadcast(&in->changed); /* others may wait to go on from here */
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_wake_all(&in->monitor); /* others may wait to go on from here */
+    dc_monitor_unlock(&in->monitor);
     return rc;
 }
 
@@ -246,14 +233,14 @@ int dc_inlet_put(struct dc_inlet *in, uint64_t off, const void *data, size_t len
 
 int dc_inlet_zeros(struct dc_inlet *in, uint64_t off, uint64_t len, struct dc_err *err)
 {
-    pthread_mutex_lock(&in->lock);
+    dc_monitor_lock(&in->monitor);
     int rc = check_put(in, off, len, err);
     if (rc == 0 && len > 0) {
         in->zeros += len;
         in->begun = true;
         wake_fill(in);
     }
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_unlock(&in->monitor);
     return rc;
 }
 
@@ -261,7 +248,7 @@ int dc_inlet_end(struct dc_inlet *in, struct dc_err *err)
 {
     int rc = 0;
 
-    pthread_mutex_lock(&in->lock);
+    dc_monitor_lock(&in->monitor);
     if (in->total > 0 && get_wanted_offset(in) < in->total)
         rc = dc_fail(err, DC_BAD_INPUT, 0,
                      "the upload ended at byte %" PRIu64 " and %" PRIu64
@@ -271,25 +258,25 @@ int dc_inlet_end(struct dc_inlet *in, struct dc_err *err)
         in->ended = true;
         wake_fill(in);
     }
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_unlock(&in->monitor);
     return rc;
 }
 
 void dc_inlet_fail(struct dc_inlet *in, const struct dc_err *why)
 {
-    pthread_mutex_lock(&in->lock);
+    dc_monitor_lock(&in->monitor);
     in->failed = *why;
     wake_fill(in);
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_unlock(&in->monitor);
 }
 
 size_t dc_inlet_head(struct dc_inlet *in, void *to, size_t cap)
 {
-    pthread_mutex_lock(&in->lock);
+    dc_monitor_lock(&in->monitor);
     bool all = in->head_len == sizeof in->head;
     size_t n = all ? DC_MIN(cap, in->head_len) : 0;
     memcpy(to, in->head, n);
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_unlock(&in->monitor);
     return n;
 }
 
@@ -317,7 +304,7 @@ static enum dc_pull pull_nothing(struct source_inlet *s)
     }
     in->asleep = true;
     if (!in->ready)
-        pthread_cond_broadcast(&in->changed);
+        dc_monitor_wake_all(&in->monitor);
     in->ready = true;
     return DC_PULL_WAIT;
 }
@@ -345,7 +332,7 @@ static enum dc_pull pull_locked(struct source_inlet *s, struct dc_span *span,
     span->len = n;
     in->base += n;
     s->src.pulled += n;
-    pthread_cond_broadcast(&in->changed);
+    dc_monitor_wake_all(&in->monitor);
     return DC_PULL_SPAN;
 }
 
@@ -353,9 +340,9 @@ static enum dc_pull inlet_pull(struct dc_stage *st, struct dc_span *span, struct
 {
     struct source_inlet *s = (struct source_inlet *)st;
 
-    pthread_mutex_lock(&s->in->lock);
+    dc_monitor_lock(&s->in->monitor);
     enum dc_pull got = pull_locked(s, span, err);
-    pthread_mutex_unlock(&s->in->lock);
+    dc_monitor_unlock(&s->in->monitor);
     return got;
 }
 
@@ -366,7 +353,7 @@ static int inlet_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc
     struct dc_inlet *in = s->in;
 
     (void)err;
-    pthread_mutex_lock(&in->lock);
+    dc_monitor_lock(&in->monitor);
     if (off >= in->base && off <= get_wanted_offset(in)) {
         uint64_t skip = off - in->base;
         size_t kept = (size_t)DC_MIN(skip, in->ring.len);
@@ -381,8 +368,8 @@ static int inlet_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc
     }
     in->base = off;
     in->end = len > UINT64_MAX - off ? UINT64_MAX : off + len;
-    pthread_cond_broadcast(&in->changed);
-    pthread_mutex_unlock(&in->lock);
+    dc_monitor_wake_all(&in->monitor);
+    dc_monitor_unlock(&in->monitor);
     return 0;
 }
 
@@ -390,11 +377,11 @@ static void inlet_close(struct dc_stage *st)
 {
     struct source_inlet *s = (struct source_inlet *)st;
 
-    pthread_mutex_lock(&s->in->lock);
+    dc_monitor_lock(&s->in->monitor);
     s->in->stage = NULL;
     s->in->closed = true;
-    pthread_cond_broadcast(&s->in->changed);
-    pthread_mutex_unlock(&s->in->lock);
+    dc_monitor_wake_all(&s->in->monitor);
+    dc_monitor_unlock(&s->in->monitor);
     dc_bell_close(&s->bell);
     free(s);
 }
@@ -423,10 +410,10 @@ int dc_source_inlet_open(struct dc_loop *loop, const struct dc_source_spec *spec
         free(s);
         return -1;
     }
-    pthread_mutex_lock(&s->in->lock);
+    dc_monitor_lock(&s->in->monitor);
     assert(!s->in->stage && !s->in->closed);
     s->in->stage = s;
-    pthread_mutex_unlock(&s->in->lock);
+    dc_monitor_unlock(&s->in->monitor);
     *ret = &s->src;
     return 0;
 }

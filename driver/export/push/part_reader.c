@@ -2,7 +2,6 @@
 /* push/part_reader.c - see part_reader.h. */
 #include "push/part_reader.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,18 +13,14 @@ struct dc_part_reader {
     struct dc_part_file file;
     size_t part_bytes;
     struct dc_bell bell;
-    pthread_t thread;
+    struct dc_threads thread;
+    struct dc_channel idle, full;
     struct dc_part **all; /* every buffer, for the end */
     unsigned buffers;
 
-    /* The thread's until it has ended. */
+    /* The thread's until it has ended `full`. */
     struct dc_digest *whole;
     char digest[DC_DIGEST_TEXT];
-
-    pthread_mutex_t lock; /* all below */
-    pthread_cond_t room;
-    struct dc_part *idle, *first, **last; /* read, in their order */
-    bool ended, quit;
     struct dc_err err;
 };
 
@@ -39,27 +34,7 @@ static bool is_stopped(void *arg, struct dc_err *err)
     struct dc_part_reader *r = arg;
 
     (void)err;
-    pthread_mutex_lock(&r->lock);
-    bool quit = r->quit;
-    pthread_mutex_unlock(&r->lock);
-    return quit;
-}
-
-/* NULL: no more are wanted. */
-static struct dc_part *take_idle(struct dc_part_reader *r)
-{
-    struct dc_part *p = NULL;
-
-    pthread_mutex_lock(&r->lock);
-    while (!r->quit && !r->idle)
-        pthread_cond_wait(&r->room, &r->lock);
-    if (!r->quit) {
-        p = r->idle;
-        r->idle = p->next;
-        p->next = NULL;
-    }
-    pthread_mutex_unlock(&r->lock);
-    return p;
+    return dc_channel_get_state(&r->idle) == DC_CHANNEL_CANCELLED;
 }
 
 /* len 0: the file has ended. */
@@ -87,37 +62,29 @@ static int fill_part(struct dc_part_reader *r, struct dc_part *p, struct dc_err 
     return dc_digest_finish(own, p->digest, err);
 }
 
-static void add_part(struct dc_part_reader *r, struct dc_part *p, const struct dc_err *err)
-{
-    pthread_mutex_lock(&r->lock);
-    r->err = *err;
-    r->ended = err->kind != DC_OK || p->len < r->part_bytes;
-    if (err->kind == DC_OK && p->len > 0) {
-        *r->last = p;
-        r->last = &p->next;
-    }
-    pthread_mutex_unlock(&r->lock);
-    dc_bell_ring(&r->bell);
-}
-
-static void *read_parts(void *arg)
+static void read_parts(void *arg, unsigned index)
 {
     struct dc_part_reader *r = arg;
-    struct dc_err err = {0};
-    struct dc_part *p;
+    struct dc_link *link;
     bool more = true;
 
-    for (unsigned number = 1; more && (p = take_idle(r)); number++) {
+    (void)index;
+    for (unsigned number = 1; more && (link = dc_channel_take(&r->idle)); number++) {
+        struct dc_part *p = dc_container_of(link, struct dc_part, link);
+
         p->number = number;
-        more = fill_part(r, p, &err) == 0 && p->len == r->part_bytes;
-        if (!more && err.kind == DC_OK)
-            (void)dc_digest_finish(r->whole, r->digest, &err);
-        add_part(r, p, &err);
+        more = fill_part(r, p, &r->err) == 0 && p->len == r->part_bytes;
+        if (!more && r->err.kind == DC_OK)
+            (void)dc_digest_finish(r->whole, r->digest, &r->err);
+        if (r->err.kind == DC_OK && p->len > 0)
+            (void)dc_channel_put(&r->full, link);
+        if (!more)
+            dc_channel_end(&r->full);
+        dc_bell_ring(&r->bell);
     }
-    return NULL;
 }
 
-static void wake(void *arg)
+static void wake_nobody(void *arg)
 {
     (void)arg; /* that the loop has turned is enough: its owner looks */
 }
@@ -130,25 +97,13 @@ static int make_buffers(struct dc_part_reader *r, unsigned buffers, struct dc_er
 
         if (!p)
             break;
-        p->next = r->idle;
-        r->idle = r->all[r->buffers] = p;
+        r->all[r->buffers] = p;
+        dc_part_reader_put_back(r, p);
     }
     if (r->buffers == buffers)
         return 0;
     return dc_fail(err, DC_NO_MEMORY, 0, "buffers for %u parts of %zu MiB", buffers,
                    r->part_bytes / (size_t)DC_MIB);
-}
-
-static void free_reader(struct dc_part_reader *r)
-{
-    for (unsigned i = 0; i < r->buffers; i++)
-        free(r->all[i]);
-    free(r->all);
-    dc_digest_free(r->whole);
-    dc_bell_close(&r->bell);
-    pthread_cond_destroy(&r->room);
-    pthread_mutex_destroy(&r->lock);
-    free(r);
 }
 
 int dc_part_reader_new(struct dc_loop *loop, const struct dc_part_file *file, size_t part_bytes,
@@ -160,17 +115,17 @@ int dc_part_reader_new(struct dc_loop *loop, const struct dc_part_file *file, si
         return dc_fail(err, DC_NO_MEMORY, 0, "reader of parts");
     r->file = *file;
     r->part_bytes = part_bytes;
-    r->last = &r->first;
-    pthread_mutex_init(&r->lock, NULL);
-    pthread_cond_init(&r->room, NULL);
-    if (dc_bell_open(&r->bell, loop, (struct dc_waker){.wake = wake}, err) != 0 ||
+    r->thread = (struct dc_threads){.run = read_parts, .arg = r};
+    dc_channel_init(&r->idle);
+    dc_channel_init(&r->full);
+    if (dc_bell_open(&r->bell, loop, (struct dc_waker){.wake = wake_nobody}, err) != 0 ||
         make_buffers(r, buffers, err) != 0 || dc_digest_new("sha256", &r->whole, err) != 0) {
-        free_reader(r);
+        dc_part_reader_free(r);
         return -1;
     }
-    int rc = pthread_create(&r->thread, NULL, read_parts, r);
+    int rc = dc_threads_start(&r->thread, 1);
     if (rc != 0) {
-        free_reader(r);
+        dc_part_reader_free(r);
         return dc_fail(err, DC_INTERNAL, rc, "start a thread that reads");
     }
     *ret = r;
@@ -180,29 +135,19 @@ int dc_part_reader_new(struct dc_loop *loop, const struct dc_part_file *file, si
 struct dc_part *dc_part_reader_take(struct dc_part_reader *r, bool *ret_ended,
                                     struct dc_err *err)
 {
-    struct dc_part *p;
+    /* In this order: no part comes after the end. */
+    const bool has_ended = dc_channel_get_state(&r->full) == DC_CHANNEL_ENDED;
+    struct dc_link *link = dc_channel_poll(&r->full);
 
-    pthread_mutex_lock(&r->lock);
-    p = r->first;
-    if (p) {
-        r->first = p->next;
-        r->last = r->first ? r->last : &r->first;
-        p->next = NULL;
-    } else if (r->err.kind != DC_OK) {
+    *ret_ended = !link && has_ended;
+    if (*ret_ended && r->err.kind != DC_OK)
         *err = r->err;
-    }
-    *ret_ended = !p && r->ended;
-    pthread_mutex_unlock(&r->lock);
-    return p;
+    return link ? dc_container_of(link, struct dc_part, link) : NULL;
 }
 
 void dc_part_reader_put_back(struct dc_part_reader *r, struct dc_part *part)
 {
-    pthread_mutex_lock(&r->lock);
-    part->next = r->idle;
-    r->idle = part;
-    pthread_cond_signal(&r->room);
-    pthread_mutex_unlock(&r->lock);
+    (void)dc_channel_put(&r->idle, &part->link);
 }
 
 const char *dc_part_reader_digest(const struct dc_part_reader *r)
@@ -214,10 +159,14 @@ void dc_part_reader_free(struct dc_part_reader *r)
 {
     if (!r)
         return;
-    pthread_mutex_lock(&r->lock);
-    r->quit = true;
-    pthread_cond_signal(&r->room);
-    pthread_mutex_unlock(&r->lock);
-    pthread_join(r->thread, NULL);
-    free_reader(r);
+    dc_channel_cancel(&r->idle);
+    dc_threads_join(&r->thread);
+    for (unsigned i = 0; i < r->buffers; i++)
+        free(r->all[i]);
+    free(r->all);
+    dc_digest_free(r->whole);
+    dc_bell_close(&r->bell);
+    dc_channel_done(&r->idle);
+    dc_channel_done(&r->full);
+    free(r);
 }

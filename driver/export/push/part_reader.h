@@ -10,15 +10,16 @@
 #include <stdint.h>
 
 #include "base/digest.h"
+#include "base/thread.h"
 #include "decant/err.h"
 #include "export/disk.h"
 #include "net/loop.h"
 
 struct dc_part {
-    struct dc_part *next; /* the reader's */
-    unsigned number;      /* from 1 on    */
-    size_t len;           /* only the last one is shorter; never 0 */
-    uint64_t disk;        /* bytes of the disk that the file has up to its end */
+    struct dc_link link; /* the reader's */
+    unsigned number;     /* from 1 on    */
+    size_t len;          /* only the last one is shorter; never 0 */
+    uint64_t disk;       /* bytes of the disk that the file has up to its end */
     char digest[DC_DIGEST_TEXT];
     char data[];
 };
