@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(gateway CONVERSION
-    SOURCES admit_claim.c agent_upload.c agents.c api_server.c auth.c claim_token.c download.c download_request.c
-        export_access.c export_reader.c front_proxy.c gateway.c http_put.c listener.c locate.c manifests.c metrics.c
-        multipart.c request.c resolve.c send_window.c token_review.c tus.c virtctl.c
-    LINK decant_base decant_web decant_net decant_kube decant_rpc CIVETWEB::CIVETWEB)
+    SOURCES agent_upload.c agents.c download.c download_request.c
+        export_reader.c http_put.c listener.c locate.c metrics.c
+        request.c resolve.c tus.c virtctl.c
+    LINK decant_base decant_web decant_net decant_rpc CIVETWEB::CIVETWEB)
 
 # What CivetWeb loads for TLS: see tls/libssl.c. In the build tree and installed it is at the same
 # place, seen from the program. No RUNPATH, for that is not asked when a library that has none loads
@@ -18,7 +18,3 @@ foreach(name ssl crypto)
     install(TARGETS gateway_${name} LIBRARY DESTINATION lib/decant)
 endforeach()
 target_link_options(decant_gateway INTERFACE LINKER:--disable-new-dtags)
-
-decant_program(decant-gateway gateway SOURCES main.c)
-set_target_properties(decant-gateway PROPERTIES
-    BUILD_RPATH "$ORIGIN/../lib/decant" INSTALL_RPATH "$ORIGIN/../lib/decant")

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/agent_upload.c - see agent_upload.h. */
+/* gateway/agent_upload.c - one client's bytes on their way to the agent. */
 #include "gateway/agent_upload.h"
 
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,8 +11,329 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "gateway/send_window.h"
+#include "base/num.h"
 #include "rpc/fill_error.h"
+
+/*
+ * Between agent_upload.c and agent_upload.c: the ring of buffers, and the calls that take them.
+ *
+ * queued -> flying -> answered -> free, or queued once more
+ *
+ * What is answered as it should be makes way by itself, on gRPC's thread, and the next one flies from
+ * there. Anything else stops the ring until nothing flies, and is for the request's thread to judge.
+ */
+
+#define PUT_MS 40000u /* an agent answers sooner, whatever is the matter */
+
+/* The field data of PutUploadRequest, which is sent from where the client's bytes have come to. */
+#define BULK 6u
+
+/* --- Buffers --- */
+
+/* Who fills it has one reference, and gRPC one as long as it sends from it. */
+struct dc_gw_chunk {
+    _Atomic unsigned refs;
+    char data[DC_GW_CHUNK];
+};
+
+static void chunk_unref(void *arg)
+{
+    struct dc_gw_chunk *c = arg;
+
+    if (c && atomic_fetch_sub(&c->refs, 1) == 1)
+        free(c);
+}
+
+/* A buffer for p that nobody sends from; false: no memory. */
+static bool piece_renew(struct dc_gw_piece *p)
+{
+    if (p->chunk && atomic_load(&p->chunk->refs) == 1)
+        return true;
+    chunk_unref(p->chunk);
+    p->chunk = malloc(sizeof *p->chunk);
+    if (p->chunk)
+        atomic_init(&p->chunk->refs, 1);
+    return p->chunk;
+}
+
+static char *piece_data(struct dc_gw_piece *p)
+{
+    return p->chunk->data;
+}
+
+static uint64_t end_of(const struct dc_gw_piece *p)
+{
+    return p->off + (p->len - p->from);
+}
+
+/* --- The ring; under the lock --- */
+
+static struct dc_gw_piece *get_piece(struct dc_gw_sender *s, unsigned i)
+{
+    return &s->piece[(s->first + i) % DC_GW_PIECES];
+}
+
+static void state_free(Decant__V1alpha1__UploadState *state)
+{
+    if (state)
+        decant__v1alpha1__upload_state__free_unpacked(state, NULL);
+}
+
+static void drop_first(struct dc_gw_sender *s)
+{
+    state_free(get_piece(s, 0)->answer);
+    get_piece(s, 0)->answer = NULL;
+    s->first = (s->first + 1) % DC_GW_PIECES;
+    s->n--;
+}
+
+/* Has all of it been taken, as it should? */
+static bool is_taken(const struct dc_gw_piece *p)
+{
+    const Decant__V1alpha1__UploadState *a = p->answer;
+
+    return p->err.kind == DC_OK && a && !a->done && !a->problem && a->offset >= end_of(p);
+}
+
+static bool in_trouble(struct dc_gw_sender *s)
+{
+    for (unsigned i = 0; i < s->n; i++)
+        if (get_piece(s, i)->is == DC_GW_ANSWERED && !is_taken(get_piece(s, i)))
+            return true;
+    return false;
+}
+
+static void pop_taken(struct dc_gw_sender *s)
+{
+    while (s->n > 0 && get_piece(s, 0)->is == DC_GW_ANSWERED && is_taken(get_piece(s, 0))) {
+        state_free(s->heard);
+        s->heard = get_piece(s, 0)->answer;
+        s->ahead = s->heard->ahead;
+        get_piece(s, 0)->answer = NULL;
+        drop_first(s);
+    }
+}
+
+/* The next that may be sent, which flies from then on, or NULL. */
+static struct dc_gw_piece *take_next_piece(struct dc_gw_sender *s)
+{
+    if (s->over || s->flying > (s->ahead ? 1 : 0) || in_trouble(s))
+        return NULL;
+    for (unsigned i = 0; i < s->n; i++)
+        if (get_piece(s, i)->is == DC_GW_QUEUED) {
+            get_piece(s, i)->is = DC_GW_FLYING;
+            s->flying++;
+            return get_piece(s, i);
+        }
+    return NULL;
+}
+
+/* --- Calls --- */
+
+/*
+ * p is answered. What is to be sent then, which keeps the sender from being closed; without such a one
+ * it may be gone by now.
+ */
+static struct dc_gw_piece *finish_piece(struct dc_gw_piece *p, const struct dc_err *err)
+{
+    struct dc_gw_sender *s = p->sender;
+
+    dc_monitor_lock(&s->monitor);
+    p->err = *err;
+    p->is = DC_GW_ANSWERED;
+    s->flying--;
+    pop_taken(s);
+    struct dc_gw_piece *more = take_next_piece(s);
+    dc_monitor_wake_one(&s->monitor);
+    dc_monitor_unlock(&s->monitor);
+    return more;
+}
+
+static void on_state(void *arg, ProtobufCMessage *msg)
+{
+    struct dc_gw_piece *p = arg;
+
+    p->answer = (Decant__V1alpha1__UploadState *)msg; /* nobody looks before it has landed */
+}
+
+static void on_done(void *arg, const struct dc_err *err);
+
+/* It may land, and the sender be gone, before this returns. */
+static int start_put(struct dc_gw_piece *p, Decant__V1alpha1__PutUploadRequest *req,
+                     const struct dc_rpc_bulk *bulk, struct dc_err *err)
+{
+    const struct dc_rpc_events events = {
+        .message = on_state, .done = on_done, .arg = p, .bulk = bulk, .unary = true};
+    const struct dc_gw_sender *s = p->sender;
+    struct dc_rpc_async *call;
+
+    req->upload = (char *)(uintptr_t)s->locator.wanted.upload;
+    req->fill_id = (char *)(uintptr_t)s->locator.wanted.fill_id;
+    req->sender = (char *)(uintptr_t)s->id;
+    req->total = s->total;
+    if (dc_rpc_async_start(dc_gw_agent_client(s->agent), &decant__v1alpha1__uploads__descriptor,
+                           "PutUpload", &req->base, PUT_MS, &events, &call, err) != 0)
+        return -1;
+    dc_rpc_async_free(call);
+    return 0;
+}
+
+static void send_piece(struct dc_gw_piece *p)
+{
+    Decant__V1alpha1__PutUploadRequest req = DECANT__V1ALPHA1__PUT_UPLOAD_REQUEST__INIT;
+    struct dc_gw_chunk *c = p->chunk;
+    const struct dc_rpc_bulk bulk = {BULK, c->data + p->from, p->len - p->from, chunk_unref, c};
+    struct dc_err err = {0};
+
+    req.offset = p->off;
+    atomic_fetch_add(&c->refs, 1);
+    if (start_put(p, &req, &bulk, &err) != 0)
+        (void)finish_piece(p, &err); /* nothing follows what has failed */
+}
+
+/* On gRPC's thread, while the request's own reads what the client sends. */
+static void on_done(void *arg, const struct dc_err *err)
+{
+    struct dc_gw_piece *more = finish_piece(arg, err);
+
+    if (more)
+        send_piece(more);
+}
+
+static int take_answer(struct dc_gw_piece *p, Decant__V1alpha1__UploadState **ret,
+                       struct dc_err *err)
+{
+    Decant__V1alpha1__UploadState *answer = p->answer;
+
+    p->answer = NULL;
+    if (p->err.kind == DC_OK && answer) {
+        *ret = answer;
+        return 0;
+    }
+    state_free(answer);
+    *err = p->err;
+    return err->kind != DC_OK ? -1 : dc_fail(err, DC_UNAVAILABLE, 0, "no answer of the agent");
+}
+
+/* One call without bytes, while the ring is empty or over. *ret is the caller's. */
+static int call_without_bytes(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest *req,
+                              Decant__V1alpha1__UploadState **ret, struct dc_err *err)
+{
+    struct dc_gw_piece *p = &s->call;
+
+    dc_monitor_lock(&s->monitor);
+    p->is = DC_GW_FLYING;
+    s->flying++;
+    dc_monitor_unlock(&s->monitor);
+    if (start_put(p, req, NULL, err) != 0) {
+        (void)finish_piece(p, err);
+        return -1;
+    }
+    dc_monitor_lock(&s->monitor);
+    while (p->is != DC_GW_ANSWERED)
+        dc_monitor_wait(&s->monitor);
+    dc_monitor_unlock(&s->monitor);
+    return take_answer(p, ret, err);
+}
+
+/* --- For the request's thread --- */
+
+static void go_on(struct dc_gw_sender *s)
+{
+    dc_monitor_lock(&s->monitor);
+    struct dc_gw_piece *p = take_next_piece(s);
+    dc_monitor_unlock(&s->monitor);
+    if (p)
+        send_piece(p);
+}
+
+/* The one that the client has filled follows the others; the next one is s->filling then. */
+static void pieces_add(struct dc_gw_sender *s)
+{
+    struct dc_gw_piece *p = &s->piece[s->filling];
+
+    p->from = 0;
+    p->off = s->at - p->len;
+    p->is = DC_GW_QUEUED;
+    s->filling = (s->filling + 1) % DC_GW_PIECES;
+    dc_monitor_lock(&s->monitor);
+    s->n++;
+    dc_monitor_unlock(&s->monitor);
+    go_on(s);
+}
+
+/*
+ * Until at most so many are left in the ring; or true: the first one was not answered as it should be,
+ * and nothing flies. *ret_heard: what was said last to those that were taken, the caller's, or NULL.
+ */
+static bool pieces_await(struct dc_gw_sender *s, unsigned left,
+                         Decant__V1alpha1__UploadState **ret_heard)
+{
+    bool trouble;
+
+    dc_monitor_lock(&s->monitor);
+    for (;;) {
+        trouble = in_trouble(s);
+        if (trouble ? s->flying == 0 : s->n <= left)
+            break;
+        dc_monitor_wait(&s->monitor);
+    }
+    *ret_heard = s->heard;
+    s->heard = NULL;
+    dc_monitor_unlock(&s->monitor);
+    return trouble;
+}
+
+/* The answer to the first one, which is the caller's then. */
+static int pieces_take(struct dc_gw_sender *s, Decant__V1alpha1__UploadState **ret,
+                       struct dc_err *err)
+{
+    return take_answer(get_piece(s, 0), ret, err);
+}
+
+/* Send all from byte `wanted` on, which is not before the first one, once more. */
+static void pieces_again(struct dc_gw_sender *s, uint64_t wanted)
+{
+    dc_monitor_lock(&s->monitor);
+    while (s->n > 0 && wanted >= end_of(get_piece(s, 0)))
+        drop_first(s);
+    for (unsigned i = 0; i < s->n; i++) {
+        struct dc_gw_piece *p = get_piece(s, i);
+
+        state_free(p->answer);
+        p->answer = NULL;
+        p->is = DC_GW_QUEUED;
+        if (wanted > p->off) {
+            p->from += (size_t)(wanted - p->off);
+            p->off = wanted;
+        }
+    }
+    s->ahead = false; /* until it is told again */
+    dc_monitor_unlock(&s->monitor);
+    go_on(s);
+}
+
+/* Forget them; waits until nothing flies. */
+static void pieces_drop(struct dc_gw_sender *s)
+{
+    dc_monitor_lock(&s->monitor);
+    s->over = true;
+    while (s->flying > 0)
+        dc_monitor_wait(&s->monitor);
+    while (s->n > 0)
+        drop_first(s);
+    s->over = false;
+    dc_monitor_unlock(&s->monitor);
+}
+
+static void pieces_free(struct dc_gw_sender *s)
+{
+    state_free(s->heard);
+    for (size_t i = 0; i < DC_LEN(s->piece); i++)
+        chunk_unref(s->piece[i].chunk);
+}
+
+/* --- The upload --- */
 
 #define RETRY_NS   (200 * DC_NS_PER_MS)
 #define PATIENT_NS (30 * DC_NS_PER_S) /* an agent is started again within that          */
@@ -97,7 +419,7 @@ static int call_agent(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest
 {
     Decant__V1alpha1__UploadState *state;
 
-    if (dc_gw_call(s, req, &state, err) != 0)
+    if (call_without_bytes(s, req, &state, err) != 0)
         return -1;
     state_set(s, state);
     return 0;
@@ -152,7 +474,7 @@ static int sort_out(struct dc_gw_sender *s, struct dc_err *err)
     uint64_t off = s->piece[s->first].off;
     Decant__V1alpha1__UploadState *state;
 
-    if (dc_gw_pieces_take(s, &state, err) == 0) {
+    if (pieces_take(s, &state, err) == 0) {
         state_set(s, state);
         /* Also of the first byte: the next upload begins there. */
         if (!s->done && state->problem)
@@ -163,9 +485,9 @@ static int sort_out(struct dc_gw_sender *s, struct dc_err *err)
         return -1;
     }
     if (s->done)
-        dc_gw_pieces_drop(s);
+        pieces_drop(s);
     else
-        dc_gw_pieces_again(s, s->wanted);
+        pieces_again(s, s->wanted);
     return 0;
 }
 
@@ -177,11 +499,11 @@ static int await_pieces(struct dc_gw_sender *s, unsigned left, struct dc_err *er
     do {
         Decant__V1alpha1__UploadState *heard;
 
-        trouble = dc_gw_pieces_await(s, left, &heard);
+        trouble = pieces_await(s, left, &heard);
         if (heard)
             state_set(s, heard);
         if (trouble && sort_out(s, err) != 0) {
-            dc_gw_pieces_drop(s);
+            pieces_drop(s);
             return -1;
         }
     } while (trouble);
@@ -190,7 +512,7 @@ static int await_pieces(struct dc_gw_sender *s, unsigned left, struct dc_err *er
 
 static int send_filled(struct dc_gw_sender *s, unsigned left, struct dc_err *err)
 {
-    dc_gw_pieces_add(s);
+    pieces_add(s);
     int rc = await_pieces(s, left, err);
     s->piece[s->filling].len = 0;
     return rc;
@@ -201,7 +523,7 @@ char *dc_gw_sender_room(struct dc_gw_sender *s, size_t *ret)
     struct dc_gw_piece *p = &s->piece[s->filling];
 
     *ret = DC_GW_CHUNK - p->len;
-    return p->len > 0 || dc_gw_piece_renew(p) ? dc_gw_piece_data(p) + p->len : NULL;
+    return p->len > 0 || piece_renew(p) ? piece_data(p) + p->len : NULL;
 }
 
 int dc_gw_sender_filled(struct dc_gw_sender *s, size_t len, bool soon, struct dc_err *err)
@@ -302,12 +624,12 @@ static void leave_upload(struct dc_gw_sender *s)
 
 void dc_gw_sender_close(struct dc_gw_sender *s)
 {
-    dc_gw_pieces_drop(s);
+    pieces_drop(s);
     if (s->agent && !s->done)
         leave_upload(s);
     dc_gw_agent_unref(s->locator.wanted.agents, s->agent);
     if (s->state)
         decant__v1alpha1__upload_state__free_unpacked(s->state, NULL);
-    dc_gw_pieces_free(s);
+    pieces_free(s);
     dc_monitor_done(&s->monitor);
 }

@@ -187,14 +187,14 @@ static int know_addresses(struct dc_gw_agents *all, const struct dc_gw_addresses
     return 0;
 }
 
-/* Is it to be asked? place: NULL: all agents are, and the pod for `host`. */
-static bool is_asked(const struct dc_gw_agent *a, const struct dc_gw_place *place,
+/* Is it to be asked? location: NULL: all agents are, and the pod for `host`. */
+static bool is_asked(const struct dc_gw_agent *a, const struct dc_gw_location *location,
                      const char *host)
 {
     if (a->host[0])
-        return (!place || !place->agent[0]) && strcmp(a->host, host) == 0 &&
+        return (!location || !location->agent[0]) && strcmp(a->host, host) == 0 &&
                a->until_ns > dc_clock_ns();
-    return place ? strcmp(a->target, place->agent) == 0 : a->named;
+    return location ? strcmp(a->target, location->agent) == 0 : a->named;
 }
 
 static void agents_free(struct dc_gw_agent *gone)
@@ -254,19 +254,20 @@ static int resolve_all_agents(struct dc_gw_agents *all, const char *host, struct
 }
 
 /* The one that the controller names, or the pod that has this name. */
-static int resolve_one_agent(struct dc_gw_agents *all, const struct dc_gw_place *place,
+static int resolve_one_agent(struct dc_gw_agents *all, const struct dc_gw_location *location,
                              const char *host, struct dc_err *err)
 {
     DC_AUTO(dc_gw_addresses_done) struct dc_gw_addresses worker = {0};
 
-    if (!place->agent[0] && !all->workers)
+    if (!location->agent[0] && !all->workers)
         return dc_fail(err, DC_UNAVAILABLE, 0,
                        "a pod takes this upload: decant-gateway needs --workers to find it");
-    if (!place->agent[0] && dc_gw_resolve("--workers", host, all->workers, &worker, err) != 0)
+    if (!location->agent[0] &&
+        dc_gw_resolve("--workers", host, all->workers, &worker, err) != 0)
         return -1;
     pthread_mutex_lock(&all->lock);
-    int rc = place->agent[0] ? add_agent(all, place->agent, "", err)
-                             : know_addresses(all, &worker, host, err);
+    int rc = location->agent[0] ? add_agent(all, location->agent, "", err)
+                                : know_addresses(all, &worker, host, err);
     pthread_mutex_unlock(&all->lock);
     return rc;
 }
@@ -414,7 +415,7 @@ static int take_answer(struct question *q, const char *upload, struct dc_gw_agen
 }
 
 /* Whoever is to be asked is, with a reference until the answers are in. The number of them. */
-static size_t ask_all(struct dc_gw_agents *all, const struct dc_gw_place *place,
+static size_t ask_all(struct dc_gw_agents *all, const struct dc_gw_location *location,
                       const char *host, const Decant__V1alpha1__FindUploadRequest *req,
                       struct question *q, struct dc_gw_agent ***ret)
 {
@@ -423,7 +424,7 @@ static size_t ask_all(struct dc_gw_agents *all, const struct dc_gw_place *place,
     pthread_mutex_lock(&all->lock);
     struct dc_gw_agent **asked = calloc(all->n + 1, sizeof(struct dc_gw_agent *));
     for (struct dc_gw_agent *a = all->first; a && asked; a = a->next)
-        if (is_asked(a, place, host)) {
+        if (is_asked(a, location, host)) {
             a->refs++;
             asked[n++] = a;
             ask_agent(q, a, req);
@@ -435,7 +436,7 @@ static size_t ask_all(struct dc_gw_agents *all, const struct dc_gw_place *place,
     return n;
 }
 
-int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_place *place,
+int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_location *location,
                       const char *upload, const char *fill_id, struct dc_gw_agent **ret,
                       Decant__V1alpha1__UploadState **ret_state, struct dc_err *err)
 {
@@ -446,13 +447,13 @@ int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_place *place,
     req.upload = (char *)(uintptr_t)upload;
     req.fill_id = (char *)(uintptr_t)fill_id;
     if (dc_upload_host(upload, host, err) != 0 ||
-        (place ? resolve_one_agent(all, place, host, err)
-               : resolve_all_agents(all, host, err)) != 0)
+        (location ? resolve_one_agent(all, location, host, err)
+                  : resolve_all_agents(all, host, err)) != 0)
         return -1;
     struct question *q = question_new();
     if (!q)
         return dc_fail(err, DC_NO_MEMORY, 0, "question");
-    size_t n = ask_all(all, place, host, &req, q, &asked);
+    size_t n = ask_all(all, location, host, &req, q, &asked);
     await_answers(q);
     int rc = asked ? take_answer(q, upload, ret, ret_state, err)
                    : dc_fail(err, DC_NO_MEMORY, 0, "agents to ask");

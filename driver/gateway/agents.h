@@ -13,9 +13,14 @@
 
 #include "base/opts.h"
 #include "decant/err.h"
-#include "gateway/place.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc_client.h"
+
+struct dc_gw_location {
+    char node[256];    /* "": not said                                               */
+    uint64_t capacity; /* bytes of the volume; 0: not said                             */
+    char agent[128];   /* ADDRESS:PORT; "": a pod there, which has a name of its own */
+};
 
 struct dc_gw_agents;
 struct dc_gw_agent; /* one address */
@@ -26,11 +31,11 @@ int dc_gw_agents_new(const struct dc_opt_list *names, const char *workers, const
 void dc_gw_agents_free(struct dc_gw_agents *all); /* NULL is allowed */
 
 /*
- * Ask for a fill that waits for this upload; fill_id "": whichever; place NULL: wherever. *ret is a reference, *ret_state the
+ * Ask for a fill that waits for this upload; fill_id "": whichever; location NULL: wherever. *ret is a reference, *ret_state the
  * caller's to free. Any thread. DC_NOT_FOUND: all have answered and none has it; DC_UNAVAILABLE: some
  * have not.
  */
-int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_place *place,
+int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_location *location,
                       const char *upload, const char *fill_id, struct dc_gw_agent **ret,
                       Decant__V1alpha1__UploadState **ret_state, struct dc_err *err);
 /* The agent at "ADDRESS:PORT". worker: the name in its certificate; "": a node agent. *ret is a reference. Any thread. */

@@ -10,13 +10,12 @@
 #include <strings.h>
 
 #include "base/buf.h"
+#include "base/digest.h"
 #include "base/num.h"
 #include "decant/log.h"
 #include "gateway/download_request.h"
-#include "gateway/export_access.h"
 #include "gateway/export_reader.h"
 #include "gateway/metrics.h"
-#include "kube/base64.h"
 
 #define HEAD_MAX 4096
 /* A range that begins with the file. */
@@ -66,21 +65,15 @@ static bool check_conditions(struct dc_gw_request *r, const struct download *d)
 /* RFC 9530: the digest of the whole file, also with a part of it. */
 static void add_digest(struct dc_buf *b, const char *digest)
 {
-    const char *hex = strchr(digest, ':');
-    unsigned char bytes[32];
+    uint8_t bytes[DC_SHA256_BYTES];
+    char coded[DC_SHA256_BASE64];
 
-    if (!hex || strlen(hex + 1) != 2 * sizeof bytes)
+    if (strncmp(digest, "sha256:", strlen("sha256:")) != 0 ||
+        strlen(digest) != strlen("sha256:") + 2 * sizeof bytes)
         return;
-    for (size_t i = 0; i < sizeof bytes; i++) {
-        const char pair[3] = {hex[1 + 2 * i], hex[2 + 2 * i]};
-        unsigned value = 0;
-
-        (void)sscanf(pair, "%2x", &value); /* NOLINT(cert-err34-c): two hex digits */
-        bytes[i] = (unsigned char)value;
-    }
-    dc_autofree char *coded = dc_kube_base64_encode((const char *)bytes, sizeof bytes);
-    if (coded)
-        dc_buf_addf(b, "Repr-Digest: sha-256=:%s:\r\n", coded);
+    dc_sha256_bytes(digest, bytes);
+    dc_sha256_to_base64(bytes, coded);
+    dc_buf_addf(b, "Repr-Digest: sha-256=:%s:\r\n", coded);
 }
 
 /* length: the headers that say how long the answer is. */
@@ -268,7 +261,7 @@ bool dc_gw_download(struct dc_gw_request *r)
 
     if (!dc_gw_file_parse(r->info->local_uri, &d.file))
         return false;
-    r->door = DC_GW_EXPORT;
+    r->protocol = DC_GW_EXPORT;
     (void)snprintf(r->upload, sizeof r->upload, "%s", d.file.export);
     if (strcmp(r->method, "GET") != 0 && strcmp(r->method, "HEAD") != 0)
         dc_gw_reply(r, 405, "BadInput", "Allow: GET, HEAD\r\n", "expected GET or HEAD");

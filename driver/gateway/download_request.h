@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/download_request.h - which file of an export is asked for, and which part of it. Pure. */
+/*
+ * gateway/download_request.h - which file of an export is asked for, which part of it, and with which token.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -42,3 +44,13 @@ enum dc_gw_part dc_gw_range_parse(const char *range, uint64_t total, uint64_t *r
 
 /* Whether a header of entity tags names this one, which has no quotes, or any. Strong comparison. */
 bool dc_gw_etag_listed(const char *header, const char *etag);
+
+/* --- The token of a request for an export, and the answer when it may not or cannot have it --- */
+
+/* pkg/storage/export/virt-exportserver of KubeVirt: header and query have one name. */
+#define DC_GW_EXPORT_TOKEN     "x-kubevirt-export-token"
+#define DC_GW_EXPORT_TOKEN_MAX 4096
+
+/* From that header, the query, or a bearer token. False: there is none, and that was answered. */
+bool dc_gw_export_token(struct dc_gw_request *r, char ret[DC_GW_EXPORT_TOKEN_MAX]);
+void dc_gw_export_refuse(struct dc_gw_request *r, int status, const struct dc_err *err);

@@ -10,7 +10,6 @@
 #include "base/json.h"
 #include "base/num.h"
 #include "decant/log.h"
-#include "gateway/token_review.h"
 
 /* What an agent gives at most: each piece costs a call. */
 #define PIECE_BYTES (512u * 1024)
@@ -61,15 +60,13 @@ int dc_gw_export_get(struct dc_gw *gw, const char *export, json_t **ret, int *re
                      struct dc_err *err)
 {
     *ret_status = UNAVAILABLE;
-    if (!gw->reviews)
+    if (!gw->objects)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "exports need the API server, and decant-gateway runs with --no-reviews");
-    enum dc_kube_answer got =
-        dc_gw_object_get(gw->reviews, DC_KUBE_VOLUMEEXPORT, export, ret, err);
-    if (got == DC_KUBE_DONE)
+    if (gw->objects->get(gw->objects->arg, DC_GW_KIND_EXPORT, export, ret, err) == 0)
         return 0;
-    if (got != DC_KUBE_NOT_FOUND)
+    if (err->kind != DC_NOT_FOUND)
         return -1;
     *ret_status = NOT_FOUND;
     dc_err_clear(err);

@@ -7,18 +7,17 @@
 
 #include "base/clock.h"
 #include "base/json.h"
-#include "gateway/token_review.h"
 
 /* Clients that wait for an agent do not ask the API server more often than that. */
 #define LOOK_EVERY_NS DC_NS_PER_S
 
 void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_wanted *wanted)
 {
-    bool named = wanted->place.node[0];
+    bool named = wanted->location.node[0];
 
     *l = (struct dc_gw_locator){.wanted = *wanted,
                                 .where = named ? DC_GW_THERE : DC_GW_EVERYWHERE,
-                                .place = wanted->place,
+                                .location = wanted->location,
                                 .outdated = !named};
 }
 
@@ -32,7 +31,7 @@ static int fail_moved(struct dc_gw_locator *l, const json_t *upload, struct dc_e
                    "read the new one from key token of Secret %s (status.tokenSecret of the "
                    "Upload), then send from the byte that HEAD says",
                    l->wanted.upload, dc_json_text_or_empty(upload, "status.node"),
-                   l->wanted.place.node, secret);
+                   l->wanted.location.node, secret);
 }
 
 /*
@@ -50,9 +49,9 @@ static int take_location(struct dc_gw_locator *l, const json_t *upload, struct d
 {
     const char *node = dc_json_str(upload, "status.node");
     int64_t capacity = dc_json_int(upload, "status.capacity");
-    bool bound = l->wanted.place.node[0];
+    bool bound = l->wanted.location.node[0];
 
-    if (bound && (!node || strcmp(node, l->wanted.place.node) != 0))
+    if (bound && (!node || strcmp(node, l->wanted.location.node) != 0))
         return node && node[0] && dc_json_has_condition(upload, "Ready")
                    ? fail_moved(l, upload, err)
                    : 0;
@@ -61,9 +60,9 @@ static int take_location(struct dc_gw_locator *l, const json_t *upload, struct d
         return 0;
     }
     l->where = node[0] ? DC_GW_THERE : DC_GW_NOWHERE;
-    l->place.capacity = capacity > 0 ? (uint64_t)capacity : 0;
-    (void)snprintf(l->place.node, sizeof l->place.node, "%s", node);
-    (void)snprintf(l->place.agent, sizeof l->place.agent, "%s",
+    l->location.capacity = capacity > 0 ? (uint64_t)capacity : 0;
+    (void)snprintf(l->location.node, sizeof l->location.node, "%s", node);
+    (void)snprintf(l->location.agent, sizeof l->location.agent, "%s",
                    dc_json_text_or_empty(upload, "status.agent"));
     return 0;
 }
@@ -72,15 +71,14 @@ static int take_location(struct dc_gw_locator *l, const json_t *upload, struct d
 static int read_upload(struct dc_gw_locator *l, struct dc_err *err)
 {
     dc_autojson json_t *upload = NULL;
-    struct dc_err ignored = {0};
+    const struct dc_gw_objects *objects = l->wanted.objects;
+    struct dc_err why = {0};
 
     l->looked_ns = dc_clock_ns();
     l->outdated = false;
-    enum dc_kube_answer got = dc_gw_object_get(l->wanted.reviews, DC_KUBE_UPLOAD,
-                                               l->wanted.upload, &upload, &ignored);
-    if (got == DC_KUBE_DONE)
+    if (objects->get(objects->arg, DC_GW_KIND_UPLOAD, l->wanted.upload, &upload, &why) == 0)
         return take_location(l, upload, err);
-    if (got == DC_KUBE_NOT_FOUND && !l->wanted.fill_id[0])
+    if (why.kind == DC_NOT_FOUND && !l->wanted.fill_id[0])
         l->where = DC_GW_NOWHERE;
     return 0;
 }
@@ -91,13 +89,13 @@ int dc_gw_locate(struct dc_gw_locator *l, struct dc_gw_agent **ret,
     const struct dc_gw_wanted *w = &l->wanted;
     bool due = l->looked_ns == 0 || dc_clock_ns() - l->looked_ns >= LOOK_EVERY_NS;
 
-    if (l->outdated && due && w->reviews && read_upload(l, err) != 0)
+    if (l->outdated && due && w->objects && read_upload(l, err) != 0)
         return -1;
     int rc = l->where == DC_GW_NOWHERE
                  ? dc_fail(err, DC_NOT_FOUND, 0,
                            "no claim waits for Upload %s; kubectl describe upload says why",
                            w->upload)
-                 : dc_gw_agents_find(w->agents, l->where == DC_GW_THERE ? &l->place : NULL,
+                 : dc_gw_agents_find(w->agents, l->where == DC_GW_THERE ? &l->location : NULL,
                                      w->upload, w->fill_id, ret, ret_state, err);
     l->outdated = rc != 0;
     return rc;

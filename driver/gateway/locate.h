@@ -11,24 +11,34 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/json.h"
 #include "gateway/agents.h"
 
-struct dc_gw_reviews;
+enum dc_gw_kind { DC_GW_KIND_UPLOAD, DC_GW_KIND_EXPORT };
+
+/* All that the data path needs of Kubernetes: the objects whose status names an agent. */
+struct dc_gw_objects {
+    /* "namespace/name" as it is; *ret is a new reference. Any thread; blocks. DC_NOT_FOUND: it does not exist. */
+    int (*get)(void *arg, enum dc_gw_kind kind, const char *name, json_t **ret,
+               struct dc_err *err);
+    void *arg;
+};
 
 /* What is looked for. All is borrowed. */
 struct dc_gw_wanted {
     struct dc_gw_agents *agents;
-    struct dc_gw_reviews *reviews; /* NULL: no API server                                     */
-    const char *upload, *fill_id;  /* fill_id "": whichever, for a token of Kubernetes        */
-    struct dc_gw_place place;      /* as the token says it; node "": it does not              */
+    const struct dc_gw_objects *objects; /* NULL: no API server */
+    const char *upload, *fill_id; /* fill_id "": whichever, for a token of Kubernetes        */
+    struct dc_gw_location
+        location; /* as the token says it; node "": it does not              */
 };
 
 struct dc_gw_locator {
     struct dc_gw_wanted wanted;
     enum dc_gw_where { DC_GW_EVERYWHERE, DC_GW_THERE, DC_GW_NOWHERE } where;
-    struct dc_gw_place place; /* THERE                                         */
-    bool outdated;            /* the Upload's status has to be looked at       */
-    bool moved;               /* the fill has, and the token is for the old node */
+    struct dc_gw_location location; /* THERE                                         */
+    bool outdated;                  /* the Upload's status has to be looked at       */
+    bool moved;                     /* the fill has, and the token is for the old node */
     uint64_t looked_ns;
 };
 

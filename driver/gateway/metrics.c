@@ -21,7 +21,7 @@ struct dc_gw_metrics {
     struct dc_family *family[N_FAMILIES];
     struct dc_process_metrics process;
     _Atomic uint64_t n_running;
-    struct dc_gw_lookout *lookout;
+    struct dc_gw_resolver *resolver;
     struct dc_web *web;
     struct dc_web_route routes[4];
 };
@@ -66,13 +66,13 @@ static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
     struct dc_err why = {0};
 
     (void)err;
-    if (dc_gw_lookout_ready(m->lookout, &why))
+    if (dc_gw_resolver_ready(m->resolver, &why))
         return answer_healthz(arg, ret, err);
     dc_buf_addf(ret, "%s\n", why.msg);
     return UNAVAILABLE;
 }
 
-int dc_gw_metrics_new(const char *endpoint, struct dc_gw_lookout *lookout,
+int dc_gw_metrics_new(const char *endpoint, struct dc_gw_resolver *resolver,
                       struct dc_gw_metrics **ret, struct dc_err *err)
 {
     struct dc_gw_metrics *m = calloc(1, sizeof *m);
@@ -80,7 +80,7 @@ int dc_gw_metrics_new(const char *endpoint, struct dc_gw_lookout *lookout,
     if (!m)
         return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
     *m = (struct dc_gw_metrics){
-        .lookout = lookout,
+        .resolver = resolver,
         .routes = {{"/metrics", "numbers for Prometheus", DC_METRICS_TYPE, write_metrics, m,
                     false},
                    {"/healthz", "200 while it runs", NULL, answer_healthz, m, false},
@@ -121,11 +121,11 @@ void dc_gw_metrics_begun(struct dc_gw_metrics *m)
     atomic_fetch_add(&m->n_running, 1);
 }
 
-void dc_gw_metrics_ended(struct dc_gw_metrics *m, const char *door, int status)
+void dc_gw_metrics_ended(struct dc_gw_metrics *m, const char *protocol, int status)
 {
     char code[16];
 
     (void)snprintf(code, sizeof code, "%d", status);
     atomic_fetch_sub(&m->n_running, 1);
-    dc_series_add(dc_series_of(m->family[REQUESTS], door, code), 1);
+    dc_series_add(dc_series_of(m->family[REQUESTS], protocol, code), 1);
 }

@@ -79,10 +79,10 @@ int dc_gw_body(struct dc_gw_request *r, void *to, size_t cap)
 int dc_gw_open(const struct dc_gw_request *r, struct dc_gw_sender *s, struct dc_err *err)
 {
     const struct dc_gw_wanted wanted = {.agents = r->gw->agents,
-                                        .reviews = r->gw->reviews,
+                                        .objects = r->gw->objects,
                                         .upload = r->upload,
                                         .fill_id = r->fill_id,
-                                        .place = r->place};
+                                        .location = r->location};
 
     return dc_gw_sender_open(s, &wanted, err);
 }
@@ -136,9 +136,9 @@ static const char *status_text(int status)
 /* CDI's upload proxy lets all pages send. They need its token for that, which no browser adds by itself. */
 static const char *allowed_origin(const struct dc_gw_request *r)
 {
-    const char *given = r->gw->config->allow_origin;
+    const char *given = r->gw->allow_origin;
 
-    return !given && r->door == DC_GW_VIRTCTL ? "*" : given;
+    return !given && r->protocol == DC_GW_VIRTCTL ? "*" : given;
 }
 
 static void add_cors(const struct dc_gw_request *r, struct dc_buf *b)
@@ -163,7 +163,7 @@ static void write_head(struct dc_gw_request *r, int status, const char *headers,
         dc_buf_addf(b, "Content-Length: %zu\r\n", len);
     dc_buf_adds(b, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
                    "Connection: close\r\n");
-    if (r->door == DC_GW_TUS)
+    if (r->protocol == DC_GW_TUS)
         dc_buf_adds(b, "Tus-Resumable: 1.0.0\r\n");
     add_cors(r, b);
     if (headers)
@@ -193,7 +193,7 @@ static void send_all(struct dc_gw_request *r, const struct dc_buf *b, int status
     r->status = status;
     if (!b->failed)
         (void)mg_write(r->conn, b->data, b->len);
-    if ((status >= 400 || r->door == DC_GW_TUS) && !r->body_over && !waits_to_be_asked(r))
+    if ((status >= 400 || r->protocol == DC_GW_TUS) && !r->body_over && !waits_to_be_asked(r))
         drain_body(r);
     mg_disable_connection_keep_alive(r->conn);
 }

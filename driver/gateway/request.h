@@ -7,21 +7,28 @@
 
 #include "base/json.h"
 #include "gateway/agent_upload.h"
-#include "gateway/gateway.h"
 
 #define DC_GW_NAME_MAX 512
 
-enum dc_gw_door { DC_GW_PLAIN, DC_GW_TUS, DC_GW_VIRTCTL, DC_GW_EXPORT, DC_GW_API };
+/* What all requests share. */
+struct dc_gw {
+    struct dc_gw_agents *agents;
+    struct dc_gw_metrics *metrics;
+    const struct dc_gw_objects *objects; /* NULL: no API server */
+    const char *allow_origin;            /* CORS; NULL: pages of others may not send */
+};
+
+enum dc_gw_protocol { DC_GW_PLAIN, DC_GW_TUS, DC_GW_VIRTCTL, DC_GW_EXPORT, DC_GW_API };
 
 struct dc_gw_request {
     struct dc_gw *gw;
     struct mg_connection *conn;
     const struct mg_request_info *info;
     const char *method;
-    enum dc_gw_door door;
-    char upload[DC_GW_NAME_MAX]; /* "namespace/name"                                    */
-    char fill_id[128];           /* that the token is for; "": whichever                */
-    struct dc_gw_place place;    /* where that is, as the token says it                 */
+    enum dc_gw_protocol protocol;
+    char upload[DC_GW_NAME_MAX];    /* "namespace/name"                                    */
+    char fill_id[128];              /* that the token is for; "": whichever                */
+    struct dc_gw_location location; /* where that is, as the token says it                 */
     bool replied;
     uint64_t body_read; /* bytes of the body so far          */
     uint64_t sent;      /* of an exported file               */
@@ -64,14 +71,10 @@ void dc_gw_reply_document(struct dc_gw_request *r, const char *type, const char 
 /* Answer without a body. */
 void dc_gw_reply_empty(struct dc_gw_request *r, int status, const char *headers);
 
-/* auth.c: may this client send to r->upload? Sets upload (virtctl's doors) and fill_id. */
-int dc_gw_authorize(struct dc_gw_request *r, struct dc_err *err, int *ret_status);
-
-/* The doors. The request is authorized. */
+/* The protocols. The request is authorized. */
 void dc_gw_plain(struct dc_gw_request *r);
 /* The token is looked at there. False: the path is none of an export. */
 bool dc_gw_download(struct dc_gw_request *r);
-bool dc_gw_manifests(struct dc_gw_request *r);
 void dc_gw_tus(struct dc_gw_request *r);
 void dc_gw_tus_options(struct dc_gw_request *r); /* needs no authorization */
 void dc_gw_virtctl(struct dc_gw_request *r, bool async, bool form);

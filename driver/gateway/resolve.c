@@ -43,10 +43,10 @@ int dc_gw_resolve(const char *option, const char *below, const char *name,
                    "%s %s: %s", option, name, gai_strerror(rc));
 }
 
-/* --- The lookout --- */
+/* --- The resolver --- */
 
 /* Of the process's thread and of its owner; the last one frees it. */
-struct dc_gw_lookout {
+struct dc_gw_resolver {
     struct dc_opt_list names; /* the texts are argv's, which outlives all threads */
     bool workers;
     struct dc_monitor monitor; /* of all below */
@@ -57,7 +57,7 @@ struct dc_gw_lookout {
     pthread_t thread;  /* of the owner, without the lock */
 };
 
-static void unref_lookout(struct dc_gw_lookout *l)
+static void unref_resolver(struct dc_gw_resolver *l)
 {
     dc_monitor_lock(&l->monitor);
     bool last = --l->refs == 0;
@@ -69,7 +69,7 @@ static void unref_lookout(struct dc_gw_lookout *l)
 }
 
 /* What the names lead to: DC_OK: some address; else the last failure. */
-static void resolve_names(const struct dc_gw_lookout *l, struct dc_err *ret)
+static void resolve_names(const struct dc_gw_resolver *l, struct dc_err *ret)
 {
     bool found = false;
 
@@ -85,7 +85,7 @@ static void resolve_names(const struct dc_gw_lookout *l, struct dc_err *ret)
 }
 
 /* Under the lock. */
-static void update_readiness(struct dc_gw_lookout *l, const struct dc_err *found)
+static void update_readiness(struct dc_gw_resolver *l, const struct dc_err *found)
 {
     if (found->kind == DC_OK)
         l->ready = true;
@@ -95,9 +95,9 @@ static void update_readiness(struct dc_gw_lookout *l, const struct dc_err *found
         l->why = *found;
 }
 
-static void *lookout_main(void *arg)
+static void *resolver_main(void *arg)
 {
-    struct dc_gw_lookout *l = arg;
+    struct dc_gw_resolver *l = arg;
 
     dc_monitor_lock(&l->monitor);
     while (!l->ending) {
@@ -114,31 +114,31 @@ static void *lookout_main(void *arg)
             continue;
     }
     dc_monitor_unlock(&l->monitor);
-    unref_lookout(l);
+    unref_resolver(l);
     return NULL;
 }
 
-int dc_gw_lookout_new(const struct dc_opt_list *names, bool workers, struct dc_gw_lookout **ret,
-                      struct dc_err *err)
+int dc_gw_resolver_new(const struct dc_opt_list *names, bool workers,
+                       struct dc_gw_resolver **ret, struct dc_err *err)
 {
-    struct dc_gw_lookout *l = calloc(1, sizeof *l);
+    struct dc_gw_resolver *l = calloc(1, sizeof *l);
 
     if (!l)
         return dc_fail(err, DC_NO_MEMORY, 0, "lookout");
-    *l = (struct dc_gw_lookout){.names = *names, .workers = workers, .refs = 2};
+    *l = (struct dc_gw_resolver){.names = *names, .workers = workers, .refs = 2};
     (void)dc_fail(&l->why, DC_UNAVAILABLE, 0, "the agents' names are being looked up");
     dc_monitor_init(&l->monitor);
-    int rc = pthread_create(&l->thread, NULL, lookout_main, l);
+    int rc = pthread_create(&l->thread, NULL, resolver_main, l);
     if (rc != 0) {
         l->refs = 1;
-        unref_lookout(l);
+        unref_resolver(l);
         return dc_fail(err, DC_NO_MEMORY, rc, "thread for the agents' names");
     }
     *ret = l;
     return 0;
 }
 
-void dc_gw_lookout_free(struct dc_gw_lookout *l)
+void dc_gw_resolver_free(struct dc_gw_resolver *l)
 {
     if (!l)
         return;
@@ -151,10 +151,10 @@ void dc_gw_lookout_free(struct dc_gw_lookout *l)
         (void)pthread_detach(l->thread);
     else
         (void)pthread_join(l->thread, NULL);
-    unref_lookout(l);
+    unref_resolver(l);
 }
 
-bool dc_gw_lookout_ready(struct dc_gw_lookout *l, struct dc_err *err)
+bool dc_gw_resolver_ready(struct dc_gw_resolver *l, struct dc_err *err)
 {
     dc_monitor_lock(&l->monitor);
     bool ready = l->ready;

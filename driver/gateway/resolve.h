@@ -24,17 +24,17 @@ int dc_gw_resolve(const char *option, const char *below, const char *name,
                   struct dc_gw_addresses *ret, struct dc_err *err);
 void dc_gw_addresses_done(struct dc_gw_addresses *a);
 
-struct dc_gw_lookout;
+struct dc_gw_resolver;
 
 /*
  * Look the agents' names up again and again. workers: there may be pods instead, so no agent need be
- * known. The names' texts are borrowed until the process ends, for a lookup may outlive the lookout.
+ * known. The names' texts are borrowed until the process ends, for a lookup may outlive the resolver.
  */
-int dc_gw_lookout_new(const struct dc_opt_list *names, bool workers, struct dc_gw_lookout **ret,
-                      struct dc_err *err);
-void dc_gw_lookout_free(struct dc_gw_lookout *l); /* NULL is allowed; never waits */
+int dc_gw_resolver_new(const struct dc_opt_list *names, bool workers,
+                       struct dc_gw_resolver **ret, struct dc_err *err);
+void dc_gw_resolver_free(struct dc_gw_resolver *l); /* NULL is allowed; never waits */
 /*
  * Is any agent known, or may there be pods? As the last lookup that was answered has found; one that
  * was not changes nothing. Never waits. False: *err says why.
  */
-bool dc_gw_lookout_ready(struct dc_gw_lookout *l, struct dc_err *err);
+bool dc_gw_resolver_ready(struct dc_gw_resolver *l, struct dc_err *err);

@@ -70,7 +70,7 @@ static void reply_created(struct dc_gw_request *r)
  */
 static bool is_too_large(const struct dc_gw_sender *s, uint64_t total)
 {
-    uint64_t capacity = s->locator.place.capacity;
+    uint64_t capacity = s->locator.location.capacity;
 
     return capacity > 0 && total > capacity + capacity / 1024 + DC_MIB;
 }
@@ -95,7 +95,7 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
         dc_gw_reply(r, 413, "VolumeTooSmall", NULL,
                     "Upload-Length is %" PRIu64 ", and the volume of claim %s has %" PRIu64
                     " bytes: make a claim with more",
-                    total, s->state->claim, s->locator.place.capacity);
+                    total, s->state->claim, s->locator.location.capacity);
     else if (dc_gw_sender_begin(s, true, 0, total, &err) != 0)
         dc_gw_refuse(r, s, &err);
     else

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "gateway/admit_claim.h"
+#include "frontend/admit_claim.h"
 #include "kube/base64.h"
 
 #define NOTES "\"annotations\":{\"cdi.kubevirt.io/storage.upload.target\":\"\"}"

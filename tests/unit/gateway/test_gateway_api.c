@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/num.h"
-#include "gateway/gateway.h"
+#include "frontend/server.h"
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
 #include "lib/rpc_certs.h"
@@ -56,7 +56,7 @@ struct api {
     struct t_reply replies[DC_LEN(answers)];
     char *config;
     struct dc_gw_config settings;
-    struct dc_gw *gw;
+    struct dc_gw_server *gw;
 };
 
 static struct t_reply json_reply(const char *body)

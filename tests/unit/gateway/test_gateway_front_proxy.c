@@ -11,7 +11,7 @@
 
 #include "base/num.h"
 #include "base/pem.h"
-#include "gateway/front_proxy.h"
+#include "frontend/front_proxy.h"
 #include "lib/dir_fixture.h"
 #include "lib/rpc_certs.h"
 

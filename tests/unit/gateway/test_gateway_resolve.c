@@ -60,14 +60,14 @@ static void await_question(void)
     pthread_mutex_unlock(&dns.lock);
 }
 
-static bool becomes(struct dc_gw_lookout *l, bool ready, const char *why)
+static bool becomes(struct dc_gw_resolver *l, bool ready, const char *why)
 {
     uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
 
     while (dc_clock_ns() < until) {
         struct dc_err err = {0};
 
-        if (dc_gw_lookout_ready(l, &err) == ready && strstr(err.msg, why))
+        if (dc_gw_resolver_ready(l, &err) == ready && strstr(err.msg, why))
             return true;
         (void)poll(NULL, 0, 1);
     }
@@ -77,17 +77,17 @@ static bool becomes(struct dc_gw_lookout *l, bool ready, const char *why)
 static void test_silent(void **state)
 {
     static const struct dc_opt_list names = {.item = {"agents.example:9443"}, .n = 1};
-    struct dc_gw_lookout *l;
+    struct dc_gw_resolver *l;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_gw_lookout_new(&names, false, &l, &err), 0);
+    assert_int_equal(dc_gw_resolver_new(&names, false, &l, &err), 0);
     await_question();
-    assert_false(dc_gw_lookout_ready(l, &err)); /* while nobody answers */
+    assert_false(dc_gw_resolver_ready(l, &err)); /* while nobody answers */
     assert_non_null(strstr(err.msg, "looked up"));
     let_answer(0);
     assert_true(becomes(l, true, ""));
-    dc_gw_lookout_free(l);
+    dc_gw_resolver_free(l);
 }
 
 /* Pods may have what no agent has; and it ends while a lookup goes on. */
@@ -98,18 +98,18 @@ static void test_nobody(void **state)
 
     (void)state;
     for (int workers = 0; workers <= 1; workers++) {
-        struct dc_gw_lookout *l;
+        struct dc_gw_resolver *l;
 
-        assert_int_equal(dc_gw_lookout_new(&names, workers, &l, &err), 0);
+        assert_int_equal(dc_gw_resolver_new(&names, workers, &l, &err), 0);
         await_question();
         let_answer(EAI_NONAME);
         assert_true(becomes(l, workers, workers ? "" : "agents.example"));
-        dc_gw_lookout_free(l);
+        dc_gw_resolver_free(l);
     }
-    struct dc_gw_lookout *l;
-    assert_int_equal(dc_gw_lookout_new(&names, false, &l, &err), 0);
+    struct dc_gw_resolver *l;
+    assert_int_equal(dc_gw_resolver_new(&names, false, &l, &err), 0);
     await_question();
-    dc_gw_lookout_free(l);
+    dc_gw_resolver_free(l);
     let_answer(EAI_AGAIN);
 }
 

@@ -18,10 +18,10 @@ decant_test(unit gateway_resolve LINK decant_gateway)
 target_link_options(test_gateway_resolve PRIVATE -Wl,--wrap=getaddrinfo)
 
 # It runs a gateway itself, which finds its libraries from here as the program does.
-target_link_libraries(test_gateway_api PRIVATE decant_gateway)
+target_link_libraries(test_gateway_api PRIVATE decant_frontend)
 set_target_properties(test_gateway_api PROPERTIES BUILD_RPATH "$ORIGIN/../lib/decant")
-decant_test(unit gateway_front_proxy LINK decant_gateway PkgConfig::OPENSSL
+decant_test(unit gateway_front_proxy LINK decant_frontend PkgConfig::OPENSSL
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c)
-decant_test(unit gateway_admit_claim LINK decant_gateway)
+decant_test(unit gateway_admit_claim LINK decant_frontend)
 decant_test(unit gateway_download_request LINK decant_gateway)
 decant_test(unit gateway_lacks_volume LINK decant_gateway)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/front_proxy.h - who a request is from that the API server forwards, as to any aggregated API.
+ * frontend/front_proxy.h - who a request is from that the API server forwards, as to any aggregated API.
  *
  * The API server shows a client certificate and puts user and groups into headers. Which authority, names
  * and headers these are is in ConfigMap kube-system/extension-apiserver-authentication. Source: Kubernetes,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/gateway.c - the server, its certificate, and which request goes where. */
-#include "gateway/gateway.h"
+/* frontend/server.c - the server, its certificate, and which request goes where. */
+#include "frontend/server.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -12,11 +12,10 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
-#include "gateway/api_server.h"
+#include "frontend/api_client.h"
 #include "gateway/metrics.h"
 #include "gateway/request.h"
 #include "gateway/resolve.h"
-#include "gateway/token_review.h"
 
 /* --- Where a path leads --- */
 
@@ -108,7 +107,7 @@ static void route_request(struct dc_gw_request *r)
     if (dc_gw_download(r) || dc_gw_manifests(r))
         return;
     if (v) {
-        r->door = DC_GW_VIRTCTL;
+        r->protocol = DC_GW_VIRTCTL;
         take_query(r);
         if (strcmp(r->method, "OPTIONS") == 0)
             dc_gw_tus_options(r);
@@ -120,34 +119,34 @@ static void route_request(struct dc_gw_request *r)
         reply_unknown_path(r);
         return;
     }
-    r->door = is_tus(r) ? DC_GW_TUS : DC_GW_PLAIN;
+    r->protocol = is_tus(r) ? DC_GW_TUS : DC_GW_PLAIN;
     if (strcmp(r->method, "OPTIONS") == 0) {
-        r->door = DC_GW_TUS;
+        r->protocol = DC_GW_TUS;
         dc_gw_tus_options(r);
         return;
     }
     if (!is_authorized(r))
         return;
-    if (r->door == DC_GW_TUS)
+    if (r->protocol == DC_GW_TUS)
         dc_gw_tus(r);
     else
         dc_gw_plain(r);
 }
 
-static void log_request(const struct dc_gw_request *r, const char *door)
+static void log_request(const struct dc_gw_request *r, const char *protocol)
 {
     char status[16], bytes[24];
 
     (void)snprintf(status, sizeof status, "%d", r->status);
     (void)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)(r->body_read + r->sent));
     dc_log(DC_LOG_INFO, "gateway", r->replied ? "request answered" : "the client went away",
-           {"door", door}, {"method", r->method}, {"upload", r->upload},
+           {"door", protocol}, {"method", r->method}, {"upload", r->upload},
            {"from", r->info->remote_addr}, {"status", status}, {"bytes", bytes});
 }
 
 static int on_request(struct mg_connection *conn)
 {
-    static const char *const doors[] = {"plain", "tus", "virtctl", "export"};
+    static const char *const protocols[] = {"plain", "tus", "virtctl", "export"};
     const struct mg_request_info *info = mg_get_request_info(conn);
     struct dc_gw_request r = {
         .gw = info->user_data, .conn = conn, .info = info, .method = info->request_method};
@@ -158,8 +157,8 @@ static int on_request(struct mg_connection *conn)
     }
     dc_gw_metrics_begun(r.gw->metrics);
     route_request(&r);
-    dc_gw_metrics_ended(r.gw->metrics, doors[r.door], r.status);
-    log_request(&r, doors[r.door]);
+    dc_gw_metrics_ended(r.gw->metrics, protocols[r.protocol], r.status);
+    log_request(&r, protocols[r.protocol]);
     return r.replied ? r.status : 500;
 }
 
@@ -177,52 +176,60 @@ static const char *cert_dir(const struct dc_gw_config *config)
     return config->certs.item[0];
 }
 
-int dc_gw_refresh_certs(struct dc_gw *gw, struct dc_err *err)
+int dc_gw_refresh_certs(struct dc_gw_server *server, struct dc_err *err)
 {
-    const struct dc_opt_list *certs = &gw->config->certs;
+    const struct dc_opt_list *certs = &server->config->certs;
 
-    if (gw->api.server && dc_gw_listener_refresh(&gw->api, certs->item[certs->n - 1], err) != 0)
+    if (server->api.server &&
+        dc_gw_listener_refresh(&server->api, certs->item[certs->n - 1], err) != 0)
         return -1;
-    return dc_gw_listener_refresh(&gw->people, cert_dir(gw->config), err);
+    return dc_gw_listener_refresh(&server->people, cert_dir(server->config), err);
 }
 
-static int listen_to_people(struct dc_gw *gw, struct dc_err *err)
+static int listen_to_people(struct dc_gw_server *server, struct dc_err *err)
 {
     static const struct mg_callbacks callbacks = {.begin_request = on_request,
                                                   .log_message = dc_gw_log_message};
-    const struct dc_gw_listener_spec spec = {.address = gw->config->listen,
-                                             .cert_dir = cert_dir(gw->config),
-                                             .threads = gw->config->requests,
+    const struct dc_gw_listener_spec spec = {.address = server->config->listen,
+                                             .cert_dir = cert_dir(server->config),
+                                             .threads = server->config->requests,
                                              .callbacks = &callbacks,
-                                             .user_data = gw};
+                                             .user_data = &server->gw};
 
-    return dc_gw_listen(&gw->people, &spec, err);
+    return dc_gw_listen(&server->people, &spec, err);
 }
 
-static int start_reviews(struct dc_gw *gw, struct dc_err *err)
+static int start_api_client(struct dc_gw_server *server, struct dc_err *err)
 {
-    if (gw->config->no_reviews)
+    if (server->config->no_reviews)
         return 0;
-    return dc_gw_reviews_new(gw->config->kubeconfig, &gw->reviews, err);
+    if (dc_gw_api_client_new(server->config->kubeconfig, &server->api_client, err) != 0)
+        return -1;
+    server->objects =
+        (struct dc_gw_objects){.get = dc_gw_get_located, .arg = server->api_client};
+    server->gw.objects = &server->objects;
+    return 0;
 }
 
-int dc_gw_start(const struct dc_gw_config *config, struct dc_gw **ret, struct dc_err *err)
+int dc_gw_start(const struct dc_gw_config *config, struct dc_gw_server **ret,
+                struct dc_err *err)
 {
-    struct dc_gw *gw = calloc(1, sizeof *gw);
+    struct dc_gw_server *server = calloc(1, sizeof *server);
 
-    if (!gw)
+    if (!server)
         return dc_fail(err, DC_NO_MEMORY, 0, "gateway");
-    gw->config = config;
-    if (dc_gw_agents_new(&config->agents, config->workers, config->tls_dir, &gw->agents, err) !=
-            0 ||
-        dc_gw_lookout_new(&config->agents, config->workers, &gw->lookout, err) != 0 ||
-        dc_gw_metrics_new(config->http, gw->lookout, &gw->metrics, err) != 0 ||
-        start_reviews(gw, err) != 0 || listen_to_people(gw, err) != 0 ||
-        (config->api_listen && dc_gw_api_start(gw, err) != 0)) {
-        dc_gw_stop(gw);
+    server->config = config;
+    server->gw.allow_origin = config->allow_origin;
+    if (dc_gw_agents_new(&config->agents, config->workers, config->tls_dir, &server->gw.agents,
+                         err) != 0 ||
+        dc_gw_resolver_new(&config->agents, config->workers, &server->resolver, err) != 0 ||
+        dc_gw_metrics_new(config->http, server->resolver, &server->gw.metrics, err) != 0 ||
+        start_api_client(server, err) != 0 || listen_to_people(server, err) != 0 ||
+        (config->api_listen && dc_gw_api_start(server, err) != 0)) {
+        dc_gw_stop(server);
         return -1;
     }
-    *ret = gw;
+    *ret = server;
     return 0;
 }
 
@@ -233,31 +240,32 @@ static void *stop_api(void *arg)
 }
 
 /* Each looks every two seconds whether it is to end. */
-static void stop_listeners(struct dc_gw *gw)
+static void stop_listeners(struct dc_gw_server *server)
 {
     pthread_t thread;
-    bool beside = gw->api.server && pthread_create(&thread, NULL, stop_api, &gw->api) == 0;
+    bool beside =
+        server->api.server && pthread_create(&thread, NULL, stop_api, &server->api) == 0;
 
-    dc_gw_listener_stop(&gw->people);
+    dc_gw_listener_stop(&server->people);
     if (beside)
         pthread_join(thread, NULL);
     else
-        dc_gw_listener_stop(&gw->api);
+        dc_gw_listener_stop(&server->api);
 }
 
-void dc_gw_stop(struct dc_gw *gw)
+void dc_gw_stop(struct dc_gw_server *server)
 {
-    if (!gw)
+    if (!server)
         return;
-    stop_listeners(gw);
-    dc_gw_metrics_free(gw->metrics);
-    dc_gw_lookout_free(gw->lookout);
-    dc_gw_reviews_free(gw->reviews);
-    dc_gw_agents_free(gw->agents);
-    free(gw);
+    stop_listeners(server);
+    dc_gw_metrics_free(server->gw.metrics);
+    dc_gw_resolver_free(server->resolver);
+    dc_gw_api_client_free(server->api_client);
+    dc_gw_agents_free(server->gw.agents);
+    free(server);
 }
 
-int dc_gw_port(const struct dc_gw *gw)
+int dc_gw_port(const struct dc_gw_server *server)
 {
-    return dc_gw_listener_port(&gw->people);
+    return dc_gw_listener_port(&server->people);
 }

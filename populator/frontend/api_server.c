@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/api_server.c - see api_server.h. Source: Kubernetes API conventions; CDI, pkg/apiserver. */
-#include "gateway/api_server.h"
+/* frontend/api_server.c - see server.h. Source: Kubernetes API conventions; CDI, pkg/apiserver. */
+#include "frontend/server.h"
 
 #include <openssl/ssl.h>
 #include <stdio.h>
@@ -9,11 +9,10 @@
 #include "base/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
-#include "gateway/admit_claim.h"
-#include "gateway/claim_token.h"
-#include "gateway/front_proxy.h"
+#include "frontend/admit_claim.h"
+#include "frontend/api_client.h"
+#include "frontend/front_proxy.h"
 #include "gateway/request.h"
-#include "gateway/token_review.h"
 
 #define GROUP      "upload.cdi.kubevirt.io"
 #define VERSION    "v1beta1"
@@ -77,8 +76,8 @@ static json_t *find_user(struct dc_gw_request *r)
     struct dc_err err = {0};
     json_t *user = NULL;
 
-    if (dc_gw_object_get(r->gw->reviews, DC_KUBE_CONFIGMAP, AUTH_MAP, &config, &err) !=
-        DC_KUBE_DONE) {
+    if (dc_gw_object_get(dc_gw_server_of(r)->api_client, DC_KUBE_CONFIGMAP, AUTH_MAP, &config,
+                         &err) != DC_KUBE_DONE) {
         reply_status(r, 500, "InternalError", err.msg);
         return NULL;
     }
@@ -104,7 +103,7 @@ static bool may_create(struct dc_gw_request *r, const json_t *user, const char *
                     dc_json_text_or_empty(user, "username"), ns);
     struct dc_err err = {0};
 
-    switch (dc_gw_review_right(r->gw->reviews, user, &right, &err)) {
+    switch (dc_gw_review_right(dc_gw_server_of(r)->api_client, user, &right, &err)) {
     case DC_GW_REVIEW_YES:
         return true;
     case DC_GW_REVIEW_NO:
@@ -123,7 +122,7 @@ static void reply_token(struct dc_gw_request *r, json_t *request, const char *cl
     dc_autofree char *token = NULL;
     struct dc_err err = {0};
 
-    if (dc_gw_claim_token_make(r->gw->config->tls_dir, claim, &token, &err) != 0) {
+    if (dc_gw_claim_token_make(dc_gw_server_of(r)->config->tls_dir, claim, &token, &err) != 0) {
         dc_log_err(DC_LOG_ERROR, "gateway", "no token can be made", &err, NULL);
         reply_status(r, 500, "InternalError", err.msg);
         return;
@@ -134,10 +133,10 @@ static void reply_token(struct dc_gw_request *r, json_t *request, const char *cl
 
 static void create_token(struct dc_gw_request *r, const char *ns)
 {
-    dc_autojson json_t *user = r->gw->reviews ? find_user(r) : NULL;
+    dc_autojson json_t *user = dc_gw_server_of(r)->api_client ? find_user(r) : NULL;
     dc_autojson json_t *request = NULL;
 
-    if (!r->gw->reviews)
+    if (!dc_gw_server_of(r)->api_client)
         reply_status(r, 500, "InternalError", "decant-gateway runs with --no-reviews");
     if (!user || !may_create(r, user, ns))
         return;
@@ -188,7 +187,7 @@ static int on_api_request(struct mg_connection *conn)
                               .conn = conn,
                               .info = info,
                               .method = info->request_method,
-                              .door = DC_GW_API};
+                              .protocol = DC_GW_API};
     bool posts = strcmp(r.method, "POST") == 0;
     char ns[DC_GW_NAME_MAX];
 
@@ -218,17 +217,17 @@ static int ask_for_cert(void *ssl_ctx, void *user_data)
     return 0;
 }
 
-int dc_gw_api_start(struct dc_gw *gw, struct dc_err *err)
+int dc_gw_api_start(struct dc_gw_server *server, struct dc_err *err)
 {
     static const struct mg_callbacks callbacks = {.begin_request = on_api_request,
                                                   .log_message = dc_gw_log_message,
                                                   .init_ssl = ask_for_cert};
-    const struct dc_opt_list *certs = &gw->config->certs;
-    const struct dc_gw_listener_spec spec = {.address = gw->config->api_listen,
+    const struct dc_opt_list *certs = &server->config->certs;
+    const struct dc_gw_listener_spec spec = {.address = server->config->api_listen,
                                              .cert_dir = certs->item[certs->n - 1],
                                              .threads = THREADS,
                                              .callbacks = &callbacks,
-                                             .user_data = gw};
+                                             .user_data = &server->gw};
 
-    return dc_gw_listen(&gw->api, &spec, err);
+    return dc_gw_listen(&server->api, &spec, err);
 }

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/token_review.h - what the API server is asked: whose a token is, what that one may do, and objects. */
+/* frontend/api_client.h - what the API server is asked: whose a token is, what that one may do, and objects. */
 #pragma once
 #include "base/json.h"
 #include "decant/err.h"
+#include "gateway/locate.h"
 #include "kube/client.h"
 
-struct dc_gw_reviews;
+struct dc_gw_api_client;
 
 /* kubeconfig as in kube/config.h; DC_NOT_FOUND: there is no API server. */
-int dc_gw_reviews_new(const char *kubeconfig, struct dc_gw_reviews **ret, struct dc_err *err);
-void dc_gw_reviews_free(struct dc_gw_reviews *r); /* nobody asks any more; NULL is allowed */
+int dc_gw_api_client_new(const char *kubeconfig, struct dc_gw_api_client **ret,
+                         struct dc_err *err);
+void dc_gw_api_client_free(
+    struct dc_gw_api_client *r); /* nobody asks any more; NULL is allowed */
 
 enum dc_gw_review {
     DC_GW_REVIEW_YES,
@@ -21,17 +24,20 @@ enum dc_gw_review {
  * May the bearer update the Upload "namespace/name"? A TokenReview and a SubjectAccessReview. Blocks.
  * For NO and UNKNOWN *err has a text, too.
  */
-enum dc_gw_review dc_gw_review(struct dc_gw_reviews *r, const char *token, const char *upload,
-                               struct dc_err *err);
+enum dc_gw_review dc_gw_review(struct dc_gw_api_client *r, const char *token,
+                               const char *upload, struct dc_err *err);
 
 /* What somebody may do; version and name may be NULL. */
 struct dc_gw_right {
     const char *verb, *group, *version, *resource, *ns, *name;
 };
 /* A SubjectAccessReview for a user as the status of a TokenReview has it. Blocks. *err only for FAILED. */
-enum dc_gw_review dc_gw_review_right(struct dc_gw_reviews *r, const json_t *user,
+enum dc_gw_review dc_gw_review_right(struct dc_gw_api_client *r, const json_t *user,
                                      const struct dc_gw_right *right, struct dc_err *err);
 
 /* The object "namespace/name" as it is; *ret is a new reference, or NULL with *err. Blocks. */
-enum dc_kube_answer dc_gw_object_get(struct dc_gw_reviews *r, enum dc_kube_kind kind,
+enum dc_kube_answer dc_gw_object_get(struct dc_gw_api_client *r, enum dc_kube_kind kind,
                                      const char *object, json_t **ret, struct dc_err *err);
+/* The same as get() of struct dc_gw_objects. */
+int dc_gw_get_located(void *client, enum dc_gw_kind kind, const char *name, json_t **ret,
+                      struct dc_err *err);

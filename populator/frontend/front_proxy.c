@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/front_proxy.c - see front_proxy.h. */
-#include "gateway/front_proxy.h"
+/* frontend/front_proxy.c - see front_proxy.h. */
+#include "frontend/front_proxy.h"
 
 #include <ctype.h>
 #include <string.h>

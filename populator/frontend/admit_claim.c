@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/admit_claim.c - see admit_claim.h. Annotations: CDI, doc/annotations.md, pkg/controller/common/util.go. */
-#include "gateway/admit_claim.h"
+/* frontend/admit_claim.c - see admit_claim.h. Annotations: CDI, doc/annotations.md, pkg/controller/common/util.go. */
+#include "frontend/admit_claim.h"
 
 #include <string.h>
 

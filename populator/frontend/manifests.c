@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/manifests.c - one document that, applied on another cluster, imports all volumes of a VolumeExport.
+ * frontend/manifests.c - one document that, applied on another cluster, imports all volumes of a VolumeExport.
  *
  *     the agents check the token and tell the digest of each file -> Imports of these files -> what the controller has
  *         defined: claims and the workload
@@ -14,8 +14,8 @@
 #include "base/buf.h"
 #include "base/claim_size.h"
 #include "base/secret_text.h"
+#include "frontend/server.h"
 #include "gateway/download_request.h"
-#include "gateway/export_access.h"
 #include "gateway/export_reader.h"
 #include "kube/resource.h"
 #include "kube/yaml_write.h"
@@ -267,7 +267,7 @@ bool dc_gw_manifests(struct dc_gw_request *r)
 
     if (!dc_gw_manifest_parse(r->info->local_uri, &m.path))
         return false;
-    r->door = DC_GW_EXPORT;
+    r->protocol = DC_GW_EXPORT;
     (void)snprintf(r->upload, sizeof r->upload, "%s", m.path.export);
     m.items = json_array();
     if (strcmp(r->method, "GET") != 0 && strcmp(r->method, "HEAD") != 0)

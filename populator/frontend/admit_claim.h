@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/admit_claim.h - claims for which clients of CDI name no source, but mark them with annotations: those that virtctl
+ * frontend/admit_claim.h - claims for which clients of CDI name no source, but mark them with annotations: those that virtctl
  * image-upload creates or takes, and those that import an image or clone a claim. Pure.
  *
  * Nobody can name a source later: the API server asks here while such a claim is created. The source becomes an Upload of

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/main.c - decant-gateway: settings, signals. Exit codes: 0 ended, 1 cannot start, 2 wrong options. */
+/* frontend/main.c - decant-gateway: settings, signals. Exit codes: 0 ended, 1 cannot start, 2 wrong options. */
 #include <signal.h>
 #include <stdio.h>
 #include <time.h>
@@ -7,7 +7,7 @@
 #include "base/opts.h"
 #include "base/startup.h"
 #include "decant/log.h"
-#include "gateway/gateway.h"
+#include "frontend/server.h"
 #include "rpc/rpc.h"
 
 /* How soon a certificate that was renewed is shown. */
@@ -130,14 +130,14 @@ static enum dc_opts_answer parse_options(struct settings *s, int argc, char **ar
     return dc_opts_parse(&program, argc, argv);
 }
 
-static void wait_end(struct dc_gw *gw, const sigset_t *signals)
+static void wait_end(struct dc_gw_server *server, const sigset_t *signals)
 {
     const struct timespec look = {.tv_sec = LOOK_S};
     struct dc_err err = {0};
 
     while (sigtimedwait(signals, NULL, &look) < 0) {
         dc_err_clear(&err);
-        if (dc_gw_refresh_certs(gw, &err) != 0)
+        if (dc_gw_refresh_certs(server, &err) != 0)
             dc_log_err(DC_LOG_WARN, "gateway", "ignoring: the certificate stays as it was",
                        &err, NULL);
     }
@@ -146,19 +146,19 @@ static void wait_end(struct dc_gw *gw, const sigset_t *signals)
 static int run_gateway(const struct settings *s, const sigset_t *signals)
 {
     struct dc_err err = {0};
-    struct dc_gw *gw;
+    struct dc_gw_server *server;
     char port[16];
 
-    if (dc_gw_start(&s->gw, &gw, &err) != 0) {
+    if (dc_gw_start(&s->gw, &server, &err) != 0) {
         dc_log_err(DC_LOG_ERROR, "gateway", "cannot start", &err, NULL);
         return EXIT_FAILED;
     }
-    (void)snprintf(port, sizeof port, "%d", dc_gw_port(gw));
+    (void)snprintf(port, sizeof port, "%d", dc_gw_port(server));
     dc_log(DC_LOG_INFO, "gateway", "serving", {"port", port}, {"http", s->gw.http},
            {"version", DECANT_VERSION});
-    wait_end(gw, signals);
+    wait_end(server, signals);
     dc_log(DC_LOG_INFO, "gateway", "stopping");
-    dc_gw_stop(gw);
+    dc_gw_stop(server);
     return 0;
 }
 

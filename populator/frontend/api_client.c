@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/token_review.c - a thread with a loop for the API server, and those who wait for it. */
-#include "gateway/token_review.h"
+/* frontend/api_client.c - a thread with a loop for the API server, and those who wait for it. */
+#include "frontend/api_client.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 
 #define ASK_MS 10000u
 
-struct dc_gw_reviews {
+struct dc_gw_api_client {
     struct dc_kube_config config;
     struct dc_loop *loop;
     struct dc_kube *kube;
@@ -25,7 +25,7 @@ struct dc_gw_reviews {
 
 /* On the stack of the one who asks, until it is over. */
 struct ask {
-    struct dc_gw_reviews *r;
+    struct dc_gw_api_client *r;
     struct dc_loop_work work;
     struct dc_kube_request request;
     json_t *body; /* of the answer, or NULL */
@@ -36,7 +36,7 @@ struct ask {
 
 static void *loop_main(void *arg)
 {
-    struct dc_gw_reviews *r = arg;
+    struct dc_gw_api_client *r = arg;
     struct dc_err err = {0};
 
     if (dc_loop_run(r->loop, &err) != 0) {
@@ -46,9 +46,10 @@ static void *loop_main(void *arg)
     return NULL;
 }
 
-int dc_gw_reviews_new(const char *kubeconfig, struct dc_gw_reviews **ret, struct dc_err *err)
+int dc_gw_api_client_new(const char *kubeconfig, struct dc_gw_api_client **ret,
+                         struct dc_err *err)
 {
-    struct dc_gw_reviews *r = calloc(1, sizeof *r);
+    struct dc_gw_api_client *r = calloc(1, sizeof *r);
 
     if (!r)
         return dc_fail(err, DC_NO_MEMORY, 0, "client of the API server");
@@ -56,12 +57,12 @@ int dc_gw_reviews_new(const char *kubeconfig, struct dc_gw_reviews **ret, struct
     if (dc_kube_config_load(kubeconfig, NULL, &r->config, err) != 0 ||
         dc_loop_new(&r->loop, err) != 0 ||
         dc_kube_new(r->loop, &r->config, "decant-gateway", &r->kube, err) != 0) {
-        dc_gw_reviews_free(r);
+        dc_gw_api_client_free(r);
         return -1;
     }
     int rc = pthread_create(&r->thread, NULL, loop_main, r);
     if (rc != 0) {
-        dc_gw_reviews_free(r);
+        dc_gw_api_client_free(r);
         return dc_fail(err, DC_NO_MEMORY, rc, "thread for the API server");
     }
     r->runs = true;
@@ -69,7 +70,7 @@ int dc_gw_reviews_new(const char *kubeconfig, struct dc_gw_reviews **ret, struct
     return 0;
 }
 
-void dc_gw_reviews_free(struct dc_gw_reviews *r)
+void dc_gw_api_client_free(struct dc_gw_api_client *r)
 {
     if (!r)
         return;
@@ -86,7 +87,7 @@ void dc_gw_reviews_free(struct dc_gw_reviews *r)
 
 static void finish_ask(struct ask *a)
 {
-    struct dc_gw_reviews *r = a->r;
+    struct dc_gw_api_client *r = a->r;
 
     dc_monitor_lock(&r->monitor);
     a->over = true;
@@ -116,7 +117,7 @@ static void do_ask(struct dc_loop_work *w)
 /* Until it is answered. */
 static void await_answer(struct ask *a)
 {
-    struct dc_gw_reviews *r = a->r;
+    struct dc_gw_api_client *r = a->r;
 
     dc_loop_post(r->loop, &a->work);
     dc_monitor_lock(&r->monitor);
@@ -126,7 +127,7 @@ static void await_answer(struct ask *a)
 }
 
 /* Steals body. The answer, or NULL with *err. */
-static json_t *post_review(struct dc_gw_reviews *r, enum dc_kube_kind kind, json_t *body,
+static json_t *post_review(struct dc_gw_api_client *r, enum dc_kube_kind kind, json_t *body,
                            struct dc_err *err)
 {
     dc_autojson json_t *question = body;
@@ -176,7 +177,7 @@ static json_t *access_review(const json_t *user, const struct dc_gw_right *right
                      "SubjectAccessReview", "spec", spec);
 }
 
-enum dc_gw_review dc_gw_review_right(struct dc_gw_reviews *r, const json_t *user,
+enum dc_gw_review dc_gw_review_right(struct dc_gw_api_client *r, const json_t *user,
                                      const struct dc_gw_right *right, struct dc_err *err)
 {
     dc_autojson json_t *may =
@@ -187,8 +188,8 @@ enum dc_gw_review dc_gw_review_right(struct dc_gw_reviews *r, const json_t *user
     return dc_json_bool(may, "status.allowed") ? DC_GW_REVIEW_YES : DC_GW_REVIEW_NO;
 }
 
-enum dc_gw_review dc_gw_review(struct dc_gw_reviews *r, const char *token, const char *upload,
-                               struct dc_err *err)
+enum dc_gw_review dc_gw_review(struct dc_gw_api_client *r, const char *token,
+                               const char *upload, struct dc_err *err)
 {
     const char *slash = strchr(upload, '/');
     dc_autofree char *ns = slash ? strndup(upload, (size_t)(slash - upload)) : NULL;
@@ -218,7 +219,7 @@ enum dc_gw_review dc_gw_review(struct dc_gw_reviews *r, const char *token, const
     return answer;
 }
 
-enum dc_kube_answer dc_gw_object_get(struct dc_gw_reviews *r, enum dc_kube_kind kind,
+enum dc_kube_answer dc_gw_object_get(struct dc_gw_api_client *r, enum dc_kube_kind kind,
                                      const char *object, json_t **ret, struct dc_err *err)
 {
     const char *slash = strchr(object, '/');
@@ -238,4 +239,21 @@ enum dc_kube_answer dc_gw_object_get(struct dc_gw_reviews *r, enum dc_kube_kind 
     *ret = a.body;
     *err = a.err;
     return a.body || a.answer != DC_KUBE_DONE ? a.answer : DC_KUBE_UNKNOWN;
+}
+
+int dc_gw_get_located(void *client, enum dc_gw_kind kind, const char *name, json_t **ret,
+                      struct dc_err *err)
+{
+    enum dc_kube_answer got = dc_gw_object_get(
+        client, kind == DC_GW_KIND_UPLOAD ? DC_KUBE_UPLOAD : DC_KUBE_VOLUMEEXPORT, name, ret,
+        err);
+
+    if (got == DC_KUBE_DONE)
+        return 0;
+    /* Only the API server's own word tells that an object is gone. */
+    if (got == DC_KUBE_NOT_FOUND)
+        err->kind = DC_NOT_FOUND;
+    else if (err->kind == DC_NOT_FOUND || err->kind == DC_OK)
+        err->kind = DC_UNAVAILABLE;
+    return -1;
 }

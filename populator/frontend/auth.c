@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * frontend/auth.c - may this client send to this upload?
+ *
+ * Three sorts of bearer tokens: the controller's own, out of the Secret that the Upload names, which is
+ * for one fill and needs no API server; those of Kubernetes, by which people act; and, for virtctl, the
+ * gateways' own, see below.
+ */
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/json.h"
+#include "base/num.h"
+#include "base/signed_token.h"
+#include "decant/cleanup.h"
+#include "frontend/api_client.h"
+#include "frontend/server.h"
+#include "gateway/request.h"
+
+/*
+ * Tokens as virtctl and other clients of CDI use them: for a claim, whatever Upload it names.
+ *
+ * Any gateway makes them, with the key for its calls to the agents, and any takes them. They are valid for five
+ * minutes, in which an upload has to begin.
+ */
+
+#define GATEWAY   "decant-gateway" /* the common name in its certificate */
+#define LIFE_S    300
+#define LEEWAY_MS 10000 /* for clocks that differ */
+
+/* CDI's upload proxy has 503 for every claim that takes no data, also for one that is filled. */
+enum { BAD_REQUEST = 400, UNAUTHORIZED = 401, UNAVAILABLE = 503 };
+
+#define NOTE_CONTENT "cdi.kubevirt.io/storage.contentType" /* as in runtime/names.h */
+#define CONTENT_MAX  64                                    /* bytes of it that are shown */
+
+int dc_gw_claim_token_make(const char *tls_dir, const char *claim, char **ret,
+                           struct dc_err *err)
+{
+    json_int_t expires = dc_clock_wall_ms() / 1000 + LIFE_S;
+    dc_autojson json_t *claims =
+        json_pack("{ss ss sI}", "use", "claim", "claim", claim, "expires", expires);
+    dc_autofree char *text = dc_json_text(claims);
+
+    if (!text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "token");
+    return dc_pass_make_from(tls_dir, text, ret, err);
+}
+
+/* Whether a gateway has signed it; *ret_claims is a new reference then. */
+static bool is_claim_token(const char *tls_dir, const char *token, json_t **ret_claims)
+{
+    dc_autofree char *text = NULL;
+    dc_autojson json_t *claims = NULL;
+    struct dc_err ignored = {0}; /* it may be the controller's */
+
+    if (dc_pass_check(tls_dir, GATEWAY, token, &text, &ignored) != 0 ||
+        dc_json_parse(text, strlen(text), &claims, &ignored) != 0 ||
+        !dc_json_text_is(claims, "use", "claim"))
+        return false;
+    *ret_claims = dc_steal(claims);
+    return true;
+}
+
+static int take_upload(struct dc_gw_request *r, const json_t *pvc, const char *claim,
+                       struct dc_err *err)
+{
+    const json_t *ref = dc_json_at(pvc, "spec.dataSourceRef");
+
+    if (!dc_json_text_is(ref, "apiGroup", DC_KUBE_GROUP) ||
+        !dc_json_text_is(ref, "kind", "Upload"))
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "claim %s takes no upload: its dataSourceRef names no Upload", claim);
+    /* Both are names of the API server: at most 63 and 253 bytes. */
+    (void)snprintf(r->upload, sizeof r->upload, "%.*s/%s", (int)strcspn(claim, "/"), claim,
+                   dc_json_text_or_empty(ref, "name"));
+    return 0;
+}
+
+/* Of text, as HTML has it. */
+static void write_html(const char *text, size_t max, struct dc_buf *b)
+{
+    static const char *const entities[] = {
+        ['<'] = "&lt;", ['>'] = "&gt;", ['&'] = "&amp;", ['"'] = "&#34;", ['\''] = "&#39;"};
+
+    for (size_t i = 0; i < max && text[i]; i++) {
+        unsigned char c = (unsigned char)text[i];
+
+        if (c < DC_LEN(entities) && entities[c])
+            dc_buf_adds(b, entities[c]);
+        else
+            dc_buf_add(b, &text[i], 1);
+    }
+}
+
+/* Whoever may change the claim has written it, and clients may show the answer on a page. */
+static int check_content(const json_t *pvc, const char *claim, struct dc_err *err)
+{
+    const char *content = dc_json_annotation(pvc, NOTE_CONTENT);
+    dc_autobuf struct dc_buf shown = DC_BUF(CONTENT_MAX * 8);
+
+    if (!content || !content[0] || strcmp(content, "kubevirt") == 0 ||
+        strcmp(content, "archive") == 0)
+        return 0;
+    write_html(content, CONTENT_MAX, &shown);
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "claim %s takes no upload: its annotation " NOTE_CONTENT
+                   " is %.*s; expected kubevirt or archive",
+                   claim, (int)shown.len, shown.data ? shown.data : "");
+}
+
+/* Sets r->upload to the one that the token's claim names. */
+static int use_claim_token(struct dc_gw_request *r, const json_t *claims, struct dc_err *err,
+                           int *ret_status)
+{
+    const char *claim = dc_json_text_or_empty(claims, "claim");
+    dc_autojson json_t *pvc = NULL;
+
+    *ret_status = UNAUTHORIZED;
+    if (dc_clock_wall_ms() > dc_json_int(claims, "expires") * 1000 + LEEWAY_MS)
+        return dc_fail(err, DC_DENIED, 0,
+                       "the token has expired: create another UploadTokenRequest");
+    *ret_status = UNAVAILABLE;
+    if (!dc_gw_server_of(r)->api_client)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "tokens for claims need the API server, and decant-gateway runs with "
+                       "--no-reviews");
+    if (dc_gw_object_get(dc_gw_server_of(r)->api_client, DC_KUBE_PVC, claim, &pvc, err) !=
+        DC_KUBE_DONE)
+        return -1;
+    if (take_upload(r, pvc, claim, err) != 0)
+        return -1;
+    if (dc_json_text_is(pvc, "status.phase", "Bound"))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "claim %s is filled already; a claim takes one upload", claim);
+    *ret_status = BAD_REQUEST;
+    return check_content(pvc, claim, err);
+}
+
+/* --- Any token --- */
+
+#define CONTROLLER "decant-controller" /* the common name in its certificate */
+#define BEARER     "Bearer "
+
+static bool copy_member(char *to, size_t size, const json_t *claims, const char *key)
+{
+    const char *text = dc_json_text_or_empty(claims, key);
+
+    return text[0] && (size_t)snprintf(to, size, "%s", text) < size;
+}
+
+/* A controller of an earlier version has named no node. */
+static bool take_location(struct dc_gw_request *r, const json_t *claims)
+{
+    struct dc_gw_location *p = &r->location;
+    int64_t capacity = dc_json_int(claims, "capacity");
+
+    p->capacity = capacity > 0 ? (uint64_t)capacity : 0;
+    return (!dc_json_str(claims, "node") ||
+            copy_member(p->node, sizeof p->node, claims, "node")) &&
+           (!dc_json_str(claims, "agent") ||
+            copy_member(p->agent, sizeof p->agent, claims, "agent"));
+}
+
+/* Ours: signed, for this upload, not expired. */
+static int check_pass(struct dc_gw_request *r, const char *pass, struct dc_err *err)
+{
+    dc_autofree char *text = NULL;
+    dc_autojson json_t *claims = NULL;
+    char upload[DC_GW_NAME_MAX];
+
+    if (dc_pass_check(dc_gw_server_of(r)->config->tls_dir, CONTROLLER, pass, &text, err) != 0)
+        return -1;
+    if (dc_json_parse(text, strlen(text), &claims, err) != 0 ||
+        !dc_json_text_is(claims, "use", "upload") ||
+        !copy_member(upload, sizeof upload, claims, "upload") ||
+        !copy_member(r->fill_id, sizeof r->fill_id, claims, "fill") ||
+        !take_location(r, claims)) {
+        dc_err_clear(err);
+        return dc_fail(err, DC_DENIED, 0, "the token is not for uploads");
+    }
+    if (dc_clock_wall_ms() > dc_json_int(claims, "expires") * 1000 + LEEWAY_MS)
+        return dc_fail(err, DC_DENIED, 0,
+                       "the token has expired: read the Secret again that status.tokenSecret "
+                       "of the Upload names; it is renewed while the claim waits");
+    if (!r->upload[0])
+        memcpy(r->upload, upload, sizeof r->upload);
+    if (strcmp(r->upload, upload) != 0)
+        return dc_fail(err, DC_DENIED, 0, "the token is for Upload %s, and not for %s", upload,
+                       r->upload);
+    return 0;
+}
+
+static int check_person(struct dc_gw_request *r, const char *token, struct dc_err *err,
+                        int *ret_status)
+{
+    if (!dc_gw_server_of(r)->api_client) {
+        *ret_status = 401;
+        return dc_fail(err, DC_DENIED, 0,
+                       "the token is none of the controller's: use the one in the Secret that "
+                       "status.tokenSecret of the Upload names");
+    }
+    /* Clients of CDI's upload proxy know no other tokens, and fetch another one after a 401. */
+    if (!r->upload[0] && r->protocol == DC_GW_VIRTCTL)
+        return dc_fail(err, DC_DENIED, 0,
+                       "the token is not valid: create another UploadTokenRequest, or name the "
+                       "Upload with ?upload=NAMESPACE/NAME");
+    if (!r->upload[0]) {
+        *ret_status = 400;
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "which upload? Add ?upload=NAMESPACE/NAME, or use /v1/upload/NAMESPACE/"
+                       "NAME");
+    }
+    switch (dc_gw_review(dc_gw_server_of(r)->api_client, token, r->upload, err)) {
+    case DC_GW_REVIEW_YES:
+        return 0;
+    case DC_GW_REVIEW_UNKNOWN:
+        *ret_status = 401;
+        return -1;
+    case DC_GW_REVIEW_NO:
+        *ret_status = 403;
+        return -1;
+    case DC_GW_REVIEW_FAILED:
+        *ret_status = 503;
+        return -1;
+    }
+    return -1;
+}
+
+int dc_gw_authorize(struct dc_gw_request *r, struct dc_err *err, int *ret_status)
+{
+    const char *header = dc_gw_header(r, "Authorization");
+
+    *ret_status = 401;
+    if (!header)
+        return dc_fail(err, DC_DENIED, 0,
+                       "no token: send \"Authorization: Bearer TOKEN\" with that of the Secret "
+                       "that status.tokenSecret of the Upload names, or with your own for the "
+                       "cluster");
+    if (strncasecmp(header, BEARER, strlen(BEARER)) != 0) {
+        *ret_status = r->protocol == DC_GW_VIRTCTL ? 400 : 401;
+        return dc_fail(err, DC_DENIED, 0, "Authorization: expected \"Bearer TOKEN\"");
+    }
+    const char *token = header + strlen(BEARER);
+    token += strspn(token, " ");
+    dc_autojson json_t *claims = NULL;
+    if (r->protocol == DC_GW_VIRTCTL &&
+        is_claim_token(dc_gw_server_of(r)->config->tls_dir, token, &claims))
+        return use_claim_token(r, claims, err, ret_status);
+    return dc_pass_is(token) ? check_pass(r, token, err)
+                             : check_person(r, token, err, ret_status);
+}
