@@ -94,6 +94,13 @@ skip_python_wrapper()
     [[ $real -ef $(command -v python3) ]] || PATH=${real%/*}:$PATH
 }
 
+# use_compiler_cache: for builds that are configured from here on. Paths in it are relative, so that it serves every checkout.
+use_compiler_cache()
+{
+    export CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=$REPO CCACHE_NOHASHDIR=1 CCACHE_MAXSIZE=2G
+    export CCACHE_DIR=${DECANT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/decant}/ccache
+}
+
 # build PRESET [TARGET...]: configure once, then compile what changed of these targets, or of all.
 build()
 {

@@ -12,7 +12,13 @@ $tool --version | grep -q 'version 14\.' || {
     echo "$tool: is not version 14; apt-get install clang-format-14"
     exit 1
 }
-sources '*.[ch]' | xargs -rd '\n' $tool --dry-run -Werror 2>&1 |
-    awk -F: '/code should be clang-formatted/ && !seen[$1]++ {
+
+unformatted() # TOOL FILE...
+{
+    "$1" --dry-run -Werror "${@:2}" 2>&1 | awk -F: '/code should be clang-formatted/ && !seen[$1]++ {
         print $1 ":" $2 ": is not formatted; run: clang-format -i " $1; bad = 1 }
         END { exit bad }'
+}
+export -f unformatted
+# shellcheck disable=SC2016 # for the inner shell
+sources '*.[ch]' | once "$(judge $tool .clang-format)" bash -c 'unformatted "$@"' unformatted $tool

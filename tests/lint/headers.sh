@@ -42,4 +42,4 @@ alone()
 export -f alone
 export flags
 # shellcheck disable=SC2016 # for the inner shell
-never_first | awk -v flags="$flags" '{ print $0 "\t" flags }' | once headers bash -c 'alone "$@"' alone
+never_first | awk -v flags="$flags" '{ print $0 "\t" flags }' | once "$(judge clang)" bash -c 'alone "$@"' alone

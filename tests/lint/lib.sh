@@ -9,7 +9,7 @@ cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.." || exit 2
 
 # Where the compile commands are, and what passed before (see once).
 BUILD=${DECANT_BUILD:-build/debug}
-STAMPS=$BUILD/lint
+STAMPS=${DECANT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/decant}/lint
 
 # sources PATTERN...: our files, tracked or not yet, of these names.
 sources()
@@ -44,8 +44,12 @@ compile_flags()
         | "\($f)\t\($flags)"' "$BUILD/compile_commands.json" | sort -u -k1,1
 }
 
-# once [--together] NAME COMMAND...: COMMAND for the files of standard input, unless they have passed as they are.
+# once [--together] NAME COMMAND...: COMMAND for the files of standard input, unless they have passed as they are. NAME
+# has all else that the verdict depends on: see judge.
 once() { STAMPS=$STAMPS python3 tests/lint/once.py "$@"; }
+
+# judge TOOL [FILE...]: a NAME for once, of the tool's version, this gate and these files.
+judge() { "$1" --version | grep -i version && cat "tests/lint/${0##*/}" "${@:2}"; }
 
 # faults: of what a compiler says, the lines that name one; fails if there are any.
 faults()

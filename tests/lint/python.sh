@@ -11,6 +11,6 @@ bad=0
 "$tools/bin/ruff" check --isolated --no-cache --quiet --output-format concise --target-version py311 \
     --select E4,E7,E9,F,W,B "${files[@]}" || bad=1
 for file in "${files[@]}"; do
-    [[ $file == tests/* ]] || mypy --strict --ignore-missing-imports --no-error-summary --cache-dir "$STAMPS/mypy" "$file" || bad=1
+    [[ $file == tests/* ]] || mypy --strict --ignore-missing-imports --no-error-summary --cache-dir "$BUILD/mypy" "$file" || bad=1
 done
 exit $bad

@@ -34,4 +34,4 @@ export declared
 export -f check_scripts
 scripts | declare_scripts
 # shellcheck disable=SC2016 # for the inner shell
-scripts | once --together shellcheck bash -o pipefail -c 'check_scripts "$@"' check_scripts
+scripts | once --together "$(judge shellcheck tests/lint/declared.awk)" bash -o pipefail -c 'check_scripts "$@"' check_scripts

@@ -13,4 +13,4 @@ options=(--extra-arg=-Xclang --extra-arg=-analyzer-config --extra-arg=-Xclang --
 tidy() { clang-tidy -p "$BUILD" --quiet "$@" 2>/dev/null | faults; }
 export -f tidy
 # shellcheck disable=SC2016 # for the inner shell
-compile_flags | once "tidy ${options[*]} $(<.clang-tidy)" bash -o pipefail -c 'tidy "$@"' tidy "${options[@]}"
+compile_flags | once "${options[*]} $(judge clang-tidy .clang-tidy)" bash -o pipefail -c 'tidy "$@"' tidy "${options[@]}"
