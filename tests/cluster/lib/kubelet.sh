@@ -40,6 +40,7 @@ network_config() # NODE
 }
 
 # cgroupsPerQOS: the control groups are this node's, but what it may use of the machine is not its own to divide.
+# The allowlist: what is loaded stays usable, also after a case has had the same image pulled under another name.
 kubelet_config() # NODE
 {
     cat <<EOF
@@ -71,6 +72,8 @@ imageGCHighThresholdPercent: 100
 kubeAPIQPS: 200
 kubeAPIBurst: 400
 serializeImagePulls: false
+imagePullCredentialsVerificationPolicy: NeverVerifyAllowlistedImages
+preloadedImagesVerificationAllowlist: [registry.decant.dev/*, registry.k8s.io/*]
 EOF
 }
 

@@ -35,10 +35,32 @@ install_decant()
     rolled_out
 }
 
+is_installed() { kubectl get -n decant-system daemonset/decant-node >/dev/null 2>&1; }
+
+# node_begin_empty: a case that installs Decant itself begins with nothing of it, whatever the last one has left.
+node_begin_empty()
+{
+    local node
+    trap case_failed ERR
+    if is_installed; then
+        (cd "$CLUSTER_DIR" && "$REPO/deploy/uninstall" --with-csi --yes) >"$CLUSTER_DIR/log/uninstall.log" 2>&1 ||
+            die "uninstall failed: $(<"$CLUSTER_DIR/log/uninstall.log")"
+    fi
+    kubectl delete namespace decant-system decant-volumes --ignore-not-found --timeout=200s >/dev/null
+    kubectl delete crd,clusterrole,clusterrolebinding,priorityclass -l app.kubernetes.io/part-of=decant --timeout=100s >/dev/null
+    while read -r node; do
+        rm -rf "${CLUSTER_DIR:?}/$node/lib/decant"
+    done <"$CLUSTER_DIR/nodes"
+}
+
+# node_begin: any other begins with Decant installed, and a namespace.
 node_begin()
 {
     trap case_failed ERR
-    kubectl get -n decant-system daemonset/decant-node >/dev/null 2>&1 || install_decant
+    if ! is_installed; then
+        node_begin_empty
+        install_decant
+    fi
     kubectl create namespace "$NS" >/dev/null
     eventually 10 kubectl -n "$NS" get serviceaccount default
 }

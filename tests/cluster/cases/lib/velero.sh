@@ -105,8 +105,8 @@ remove_velero()
     # It removes its finalizers itself.
     kubectl delete restores.velero.io --all -n velero --timeout=60s >/dev/null
     stop_velero
-    kubectl delete namespace/velero clusterrolebinding/velero --wait=false --ignore-not-found >/dev/null
-    kubectl delete crd -l component=velero --wait=false >/dev/null
+    kubectl delete namespace/velero clusterrolebinding/velero --timeout=100s --ignore-not-found >/dev/null
+    kubectl delete crd -l component=velero --timeout=100s >/dev/null
     kubectl delete volumesnapshotcontents -l velero.io/restore-name --wait=false >/dev/null
 }
 
@@ -141,7 +141,7 @@ add_datavolumes()
 
 remove_datavolumes()
 {
-    kubectl delete -k "$REPO/deploy/cdi" --wait=false >/dev/null 2>&1
+    kubectl delete -k "$REPO/deploy/cdi" --timeout=100s >/dev/null 2>&1
     cluster stop decant-controller >/dev/null
     cluster start decant-controller >/dev/null
 }
