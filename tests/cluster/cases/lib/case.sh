@@ -182,7 +182,7 @@ population_is() # CLAIM PHASE [TEXT-IN-STATUS]: the text as in compact JSON, or 
 # told CLAIM REASON TEXT PHASE: within 2 s, by an Event on the claim and by its Population.
 told()
 {
-    eventually 2 has_event "$1" "$2" "$3"
+    eventually 2 has_event "$1" "$2" "$3" || return
     eventually 2 population_is "$1" "$4" "\"reason\":\"$2\""
 }
 
