@@ -30,6 +30,12 @@ function(decant_sim name)
 endfunction()
 
 decant_sim(example LINK decant_datasources)
+decant_sim(explorer)
+
+# Also for tests/cluster/kube, whose program then takes only values.c and objects.c of the simulation.
+add_library(simulation_rules STATIC server_rules.c neighbour_rules.c)
+target_link_libraries(simulation_rules PUBLIC simulation)
+decant_sim(rules LINK simulation_rules)
 
 file(GLOB programs CONFIGURE_DEPENDS *.cmake)
 foreach(program IN LISTS programs)

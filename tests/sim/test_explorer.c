@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/test_explorer.c - the simulation fails when it should. A small controller keeps a hidden claim for each claim, and
+ * has one flaw at a time: each must be found, for its own reason, and in the kind of run that it takes.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "runtime/reconciler.h"
+#include "sim/sim.h"
+
+#define HIDDEN_NS "decant-volumes"
+#define FINALIZER "example.org/hidden"
+#define SPEC      "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}"
+
+static enum flaw {
+    NO_FLAW,
+    TRUSTS_MEMORY, /* deletes only what this process has made */
+    NEVER_RETRIES, /* takes a request that was sent for done  */
+    TRUSTS_CACHE,  /* takes a volume that it does not see for absent */
+    DELETES_BLINDLY,
+    OVERSTEPS,
+    WRITES_NONSENSE,
+    SPINS,
+    POLLS,
+} flaw;
+
+struct state {
+    bool sent, seen_absent;
+};
+
+static bool is_of_user(const struct dc_runtime_config *config, const json_t *claim)
+{
+    (void)config;
+    return dc_json_text_is(claim, "metadata.namespace", "app");
+}
+
+static void clean_up(const json_t *hidden, const struct state *state, struct dc_outcome *out)
+{
+    const struct dc_kube_request blind = {.verb = DC_KUBE_DELETE,
+                                          .ref = {DC_KUBE_PVC, HIDDEN_NS, "data", NULL}};
+
+    if (!hidden || dc_json_is_deleting(hidden) || (flaw == TRUSTS_MEMORY && !state->sent))
+        out->finalizer = DC_FINALIZER_REMOVE;
+    else if (flaw == DELETES_BLINDLY)
+        dc_add_request(out, &blind, NULL);
+    else
+        dc_delete(out, DC_KUBE_PVC, hidden);
+}
+
+static void misbehave(struct dc_view *view, struct dc_outcome *out)
+{
+    const struct dc_kube_request list = {.verb = DC_KUBE_LIST, .ref.kind = DC_KUBE_PV};
+
+    if (flaw == OVERSTEPS)
+        dc_create(out, DC_KUBE_NODE, json_incref(sim_yaml("{metadata: {name: n}}")));
+    if (flaw == SPINS || (flaw == POLLS && view->step == 0)) {
+        dc_add_request(out, &list, NULL);
+        out->step = 1;
+    }
+    dc_wake_in(out, SIM_MINUTE);
+}
+
+static void reconcile(struct dc_view *view, const json_t *claim, void *arg,
+                      struct dc_outcome *out)
+{
+    const json_t *hidden = dc_view_get(view, DC_KUBE_PVC, HIDDEN_NS, "data");
+    struct state *state = arg;
+
+    if (dc_json_is_deleting(claim)) {
+        clean_up(hidden, state, out);
+        return;
+    }
+    if (!sim_has_finalizer(claim, FINALIZER)) {
+        out->finalizer = DC_FINALIZER_ADD;
+        state->seen_absent |= !dc_view_get(view, DC_KUBE_PV, NULL, "volume");
+    } else if (hidden) {
+        misbehave(view, out);
+    } else if (!(flaw == NEVER_RETRIES && state->sent)) {
+        dc_create(
+            out, DC_KUBE_PVC,
+            json_incref(sim_yaml("{metadata: {namespace: " HIDDEN_NS
+                                 ", name: data, labels: {mode: %s}}, " SPEC "}",
+                                 flaw == WRITES_NONSENSE                      ? "a b"
+                                 : flaw == TRUSTS_CACHE && state->seen_absent ? "wrong"
+                                                                              : "right")));
+        state->sent = true;
+    }
+}
+
+static void run(void)
+{
+    sim_settle();
+    sim_create("{kind: PersistentVolume, metadata: {name: volume}, "
+               "spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}}}");
+    sim_run_for(SIM_SECOND);
+    sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: app, name: data}, " SPEC
+               "}");
+    sim_await(sim_get(DC_KUBE_PVC, HIDDEN_NS, "data"));
+}
+
+static void check(const struct sim_change *change)
+{
+    sim_require(!dc_json_text_is(change->after, "metadata.labels.mode", "wrong"),
+                "a wrong decision");
+}
+
+static int explore(char *program)
+{
+    static const struct dc_reconciler reconciler = {.kind = DC_KUBE_PVC,
+                                                    .selects = is_of_user,
+                                                    .finalizer = FINALIZER,
+                                                    .log_key = "claim",
+                                                    .state_size = sizeof(struct state),
+                                                    .reconcile = reconcile};
+    static const struct dc_reconciler *const reconcilers[] = {&reconciler};
+    static const struct dc_watch watches[] = {{.kind = DC_KUBE_PV}};
+    static const struct dc_controller controller = {.name = "flawed",
+                                                    .reconcilers = reconcilers,
+                                                    .n_reconcilers = 1,
+                                                    .watches = watches,
+                                                    .n_watches = 1};
+    static const struct dc_controller_entry controllers[] = {{&controller, NULL}, {0}};
+    static const struct sim_scenario scenario = {
+        .name = "flawed", .controllers = controllers, .run = run, .check = check};
+
+    return sim_main(&scenario, 1, 1, &program);
+}
+
+/* failed_run NULL: all runs pass. */
+static void expect(enum flaw which, const char *failed_run, const char *reason)
+{
+    static char said[256 * 1024];
+    FILE *output = tmpfile();
+    int status = -1;
+
+    assert_non_null(output);
+    (void)fflush(NULL);
+    pid_t child = fork();
+    if (child == 0) {
+        flaw = which;
+        if (dup2(fileno(output), STDOUT_FILENO) < 0 || dup2(fileno(output), STDERR_FILENO) < 0)
+            _exit(3);
+        status = explore((char[]){"sim"});
+        (void)fflush(NULL);
+        _exit(status);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(fseek(output, 0, SEEK_SET), 0);
+    said[fread(said, 1, sizeof said - 1, output)] = '\0';
+    (void)fclose(output);
+    if (!WIFEXITED(status) || WEXITSTATUS(status) != (failed_run != NULL) ||
+        !strstr(said, reason) || (failed_run && !strstr(said, failed_run)) ||
+        strstr(said, "Alone this run passes")) {
+        (void)fputs(said, stderr);
+        fail_msg("expected %s with \"%s\"", failed_run ? failed_run : "success", reason);
+    }
+}
+
+static void a_sound_controller_passes(void **state)
+{
+    (void)state;
+    expect(NO_FLAW, NULL, "ok     flawed");
+}
+
+static void flaws_that_take_a_fault_are_found(void **state)
+{
+    (void)state;
+    expect(TRUSTS_MEMORY, "SIM_REPLAY=flawed:crash-2 ", "this is left");
+    expect(NEVER_RETRIES, "SIM_REPLAY=flawed:request-2 ", "has not come in time");
+    expect(TRUSTS_CACHE, "SIM_REPLAY=flawed:stale-persistentvolumes ", "a wrong decision");
+}
+
+static void the_general_invariants_are_checked(void **state)
+{
+    (void)state;
+    expect(DELETES_BLINDLY, "SIM_REPLAY=flawed:calm ", "names no UID");
+    expect(OVERSTEPS, "SIM_REPLAY=flawed:calm ", "roles do not allow: create nodes");
+    expect(WRITES_NONSENSE, "SIM_REPLAY=flawed:calm ", "metadata.labels: invalid value");
+    expect(SPINS, "SIM_REPLAY=flawed:calm ", "a hot loop");
+    expect(POLLS, "SIM_REPLAY=flawed:calm ", "repeats: list persistentvolumes");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_sound_controller_passes),
+        cmocka_unit_test(flaws_that_take_a_fault_are_found),
+        cmocka_unit_test(the_general_invariants_are_checked),
+    };
+
+    (void)unsetenv("SIM_REPLAY");
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
