@@ -9,9 +9,6 @@
 
 #define DC_DIGEST_TEXT 160 /* "sha512:" and 128 hex digits and the NUL, rounded up */
 
-/* In the error of a source that has another checksum than the one that was given: who reads errors tells it by that. */
-#define DC_CHECKSUM_DIFFERS "the checksum of the source is "
-
 struct dc_digest;
 
 /* algorithm: "md5", "sha1", "sha256" or "sha512"; anything else is DC_BAD_INPUT. */

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* controller/main.c - decant-controller: which controllers it consists of. */
 #include "claims/controller.h"
-#include "datasources/controller.h"
+#include "datasources/datasources.h"
 #include "datavolumes/controller.h"
-#include "datavolumes/kept_claims.h"
 #include "exports/controller.h"
 #include "importcrons/controller.h"
 #include "profiles/profiles.h"

@@ -1,26 +1,86 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datasources/controller.c - see controller.h. */
-#include "datasources/controller.h"
+/* datasources/controller.c - the controller of DataSources: each gets a status, and the labels of what it leads to. */
+#include <string.h>
 
 #include "base/num.h"
-#include "datasources/control.h"
+#include "datasources/datasources.h"
+#include "runtime/condition.h"
+#include "runtime/names.h"
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+static json_t *make_source(const struct dc_ds_ref *origin)
 {
-    struct dc_ds_control *c;
-
-    (void)settings;
-    if (dc_ds_control_new(rt, &c, err) != 0)
-        return -1;
-    *ret = c;
-    return 0;
+    if (origin->kind == DC_DS_NOTHING)
+        return json_object();
+    return json_pack("{s{ss ss}}", origin->kind == DC_DS_CLAIM ? "pvc" : "snapshot",
+                     "namespace", origin->ns, "name", origin->name);
 }
 
-static void stop(void *controller)
+json_t *dc_ds_status_make(const struct dc_ds_plan *plan, const json_t *previous,
+                          const char *now)
 {
-    dc_ds_control_free(controller);
+    return json_pack("{so s[o]}", "source", make_source(&plan->origin), "conditions",
+                     dc_condition_make("Ready", plan->ready, plan->reason, plan->message,
+                                       json_object_get(previous, "conditions"), now));
 }
 
+bool dc_ds_is_for_clients(const char *label)
+{
+    static const char domain[] = "kubevirt.io";
+    const size_t length = strlen(domain), prefix = strcspn(label, "/");
+
+    if (label[prefix] != '/' || prefix < length ||
+        strncmp(label + prefix - length, domain, length) != 0)
+        return false;
+    return (prefix == length || label[prefix - length - 1] == '.') &&
+           strcmp(label, DC_DS_LABEL_CRON) != 0 &&
+           strncmp(label, DC_PREFIX, strlen(DC_PREFIX)) != 0;
+}
+
+json_t *dc_ds_labels_make(const json_t *datasource, const json_t *origin)
+{
+    dc_autojson json_t *missing = json_object();
+    const char *label;
+    json_t *value;
+
+    json_object_foreach (dc_json_at(origin, "metadata.labels"), label, value) {
+        const char *has = dc_json_label(datasource, label);
+
+        if (dc_ds_is_for_clients(label) && (!has || strcmp(has, json_string_value(value)) != 0))
+            (void)json_object_set(missing, label, value);
+    }
+    return json_object_size(missing) > 0 ? json_incref(missing) : NULL;
+}
+
+static void reconcile_datasource(struct dc_view *v, const json_t *datasource, void *state,
+                                 struct dc_outcome *out)
+{
+    struct dc_ds_observation s;
+    struct dc_ds_plan plan;
+
+    (void)state;
+    if (dc_json_is_deleting(datasource))
+        return;
+    dc_ds_observe(v, datasource, &s);
+    dc_ds_plan_next(&s.observed, &plan);
+    dc_set_status(out, dc_ds_status_make(&plan, json_object_get(datasource, "status"), v->now));
+
+    json_t *labels = dc_ds_labels_make(datasource, s.origin);
+    if (labels)
+        dc_merge(out, DC_KUBE_DATASOURCE, datasource,
+                 json_pack("{s{so}}", "metadata", "labels", labels));
+}
+
+static const struct dc_reconciler datasources = {
+    .kind = DC_KUBE_DATASOURCE,
+    .log_key = "datasource",
+    .reconcile = reconcile_datasource,
+};
+
+static const struct dc_reconciler *const reconcilers[] = {&datasources};
+static const struct dc_watch watches[] = {{.kind = DC_KUBE_PVC},
+                                          {.kind = DC_KUBE_PV},
+                                          {.kind = DC_KUBE_SNAPSHOT},
+                                          {.kind = DC_KUBE_DATAVOLUME}};
 static const enum dc_kube_kind kinds[] = {DC_KUBE_DATASOURCE};
 
 const struct dc_controller dc_datasources_controller = {
@@ -29,7 +89,8 @@ const struct dc_controller dc_datasources_controller = {
     .n_kinds = DC_LEN(kinds),
     .optional = true,
     .role_kind = DC_KUBE_DATASOURCE,
-    .start = start,
-    .report_unready = dc_work_loop_report_unready,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
 };

@@ -1,25 +1,160 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/controller.c - see controller.h. */
+/*
+ * datavolumes/controller.c - the controller of DataVolumes: observe, plan, then the status and at most one request.
+ */
 #include "datavolumes/controller.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "base/num.h"
-#include "datavolumes/control.h"
+#include "datavolumes/observe.h"
+#include "profiles/profiles.h"
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+/* Why the API server has refused the last request goes into the status, until it accepts one. */
+static void note_answer(const struct dc_answer *a, struct dc_dv_state *state)
 {
-    struct dc_dv_control *c;
-
-    (void)settings;
-    if (dc_dv_control_new(rt, &c, err) != 0)
-        return -1;
-    *ret = c;
-    return 0;
+    if (a->answer == DC_KUBE_UNKNOWN)
+        return;
+    state->refusal = DC_DV_ACCEPTED;
+    if (a->answer != DC_KUBE_DENIED && a->answer != DC_KUBE_INVALID)
+        return;
+    /* Not our text: the quota plugin has no reason of its own (apiserver, plugin/resourcequota). */
+    bool quota = strstr(dc_json_text_or_empty(a->body, "message"), "exceeded quota") != NULL;
+    state->refusal = quota ? DC_DV_QUOTA : DC_DV_INVALID;
+    (void)snprintf(state->refused, sizeof state->refused, "%s", a->err.msg);
 }
 
-static void stop(void *controller)
+/* Each reason once, as long as no other one comes; and nothing that an earlier process has reported. */
+static void add_events(const struct dc_dv_plan *plan, struct dc_dv_state *state,
+                       struct dc_outcome *out)
 {
-    dc_dv_control_free(controller);
+    const char *const reasons[] = {plan->event, plan->cdi_events[0], plan->cdi_events[1]};
+
+    if (!plan->event || strcmp(state->event, plan->event) == 0)
+        return;
+    (void)snprintf(state->event, sizeof state->event, "%s", plan->event);
+    for (size_t i = 0; state->reported && i < DC_LEN(reasons); i++)
+        if (reasons[i])
+            dc_add_event(out, plan->warning ? DC_KUBE_WARNING : DC_KUBE_NORMAL, reasons[i],
+                         "%s", plan->event_message);
 }
+
+/* The other strategies of a StorageProfile are what a Clone does in any case, if the driver can. */
+static void create_source(const struct dc_dv_observation *s, struct dc_outcome *out)
+{
+    const struct dc_dv_storage *storage = &s->defaults.storage;
+    const char *strategy = dc_profile_strategy(storage->class, storage->profile);
+    json_t *source = dc_dv_source_make(s->dv, &s->origin);
+
+    if (s->observed.source == DC_DV_CLONE && strategy && strcmp(strategy, "copy") == 0)
+        (void)dc_json_put(json_object_get(source, "spec"), "strategy", json_string("copy"));
+    dc_create(out, dc_dv_source_kind(s->observed.source), source);
+}
+
+static void adopt_claim(const struct dc_dv_observation *s, struct dc_outcome *out)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+    json_t *owner = dc_owner_ref(DC_KUBE_DATAVOLUME, s->dv, false);
+
+    dc_kube_patch_test_identity(&p, s->claim, true);
+    if (dc_json_at(s->claim, "metadata.ownerReferences"))
+        dc_kube_patch_add(&p, owner, "metadata", "ownerReferences", "-");
+    else
+        dc_kube_patch_add(&p, json_pack("[o]", owner), "metadata", "ownerReferences");
+    dc_patch(out, DC_KUBE_PVC, s->claim, &p);
+}
+
+/* Without a claim only the Import was probed, and a new one will be. */
+static void retry_source(const struct dc_dv_observation *s, const struct dc_dv_plan *plan,
+                         struct dc_dv_state *state, struct dc_outcome *out)
+{
+    state->retries = plan->restarts + 1;
+    state->failed_since_ms = 0;
+    if (s->claim)
+        dc_merge(out, DC_KUBE_PVC, s->claim, dc_dv_retry_make(state->retries));
+    else
+        dc_delete(out, DC_KUBE_IMPORT, s->source);
+}
+
+static void add_action(const struct dc_dv_observation *s, const struct dc_dv_plan *plan,
+                       struct dc_dv_state *state, struct dc_outcome *out)
+{
+    switch (plan->action) {
+    case DC_DV_REST:
+        out->finished = true;
+        break;
+    case DC_DV_PAUSE:
+        dc_wake_in(out, plan->wait_ms);
+        break;
+    case DC_DV_CREATE_SOURCE:
+        create_source(s, out);
+        break;
+    case DC_DV_CREATE_CLAIM:
+        dc_create(out, DC_KUBE_PVC, dc_dv_claim_make(s->dv, &s->defaults));
+        break;
+    case DC_DV_ADD_FINALIZER:
+        dc_merge(out, DC_KUBE_DATAVOLUME, s->dv, dc_dv_hold_make(s->dv));
+        break;
+    case DC_DV_ADOPT_CLAIM:
+        adopt_claim(s, out);
+        break;
+    case DC_DV_RETRY:
+        retry_source(s, plan, state, out);
+        break;
+    case DC_DV_ANNOTATE:
+        dc_merge(out, DC_KUBE_DATAVOLUME, s->dv,
+                 json_pack("{s{so* so*}}", "metadata", "annotations",
+                           dc_dv_notes_make(s->dv, s->claim, s->clone_type), "labels",
+                           dc_dv_labels_make(s->dv, s->claim, s->cloned)));
+        break;
+    case DC_DV_DELETE_SOURCE:
+        dc_delete(out, dc_dv_source_kind(s->observed.source), s->source);
+        break;
+    }
+}
+
+static void reconcile_datavolume(struct dc_view *v, const json_t *dv, void *memory,
+                                 struct dc_outcome *out)
+{
+    const json_t *stored = json_object_get(dv, "status");
+    struct dc_dv_state *state = memory;
+    struct dc_dv_observation s;
+    struct dc_dv_plan plan;
+
+    if (dc_json_is_deleting(dv)) /* Kubernetes deletes what it owns */
+        return;
+    if (v->n_answers > 0)
+        note_answer(&v->answers[0], state);
+    dc_dv_observe(v, dv, state, &s);
+    dc_dv_plan_next(&s.observed, &plan);
+    state->before = plan.step;
+    dc_set_status(out, dc_dv_status_make(&s.observed, &plan, stored, v->now));
+    /* A changed status brings another reconcile, so no event is lost with a write that fails. */
+    if (json_equal(out->status, stored))
+        add_events(&plan, state, out);
+    else
+        state->reported = true;
+    add_action(&s, &plan, state, out);
+}
+
+static const struct dc_reconciler datavolumes = {
+    .kind = DC_KUBE_DATAVOLUME,
+    .log_key = "datavolume",
+    .state_size = sizeof(struct dc_dv_state),
+    .reconcile = reconcile_datavolume,
+};
+
+static const struct dc_reconciler *const reconcilers[] = {&datavolumes};
+
+static const struct dc_watch watches[] = {
+    {.kind = DC_KUBE_PVC},          {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_POPULATION},   {.kind = DC_KUBE_IMPORT},
+    {.kind = DC_KUBE_CLONE},        {.kind = DC_KUBE_UPLOAD},
+    {.kind = DC_KUBE_STORAGECLASS}, {.kind = DC_KUBE_STORAGEPROFILE},
+    {.kind = DC_KUBE_CDICONFIG},    {.kind = DC_KUBE_SNAPSHOT},
+    {.kind = DC_KUBE_DATASOURCE},
+};
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_DATAVOLUME,     DC_KUBE_IMPORT,
                                           DC_KUBE_CLONE,          DC_KUBE_UPLOAD,
@@ -31,7 +166,8 @@ const struct dc_controller dc_datavolumes_controller = {
     .n_kinds = DC_LEN(kinds),
     .optional = true,
     .role_kind = DC_KUBE_DATASOURCE,
-    .start = start,
-    .report_unready = dc_work_loop_report_unready,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
 };

@@ -62,16 +62,8 @@ enum dc_kube_kind dc_dv_source_kind(enum dc_dv_source source)
 const char *dc_dv_source_name(const json_t *dv, char ret[DC_DV_SOURCE_NAME_SIZE])
 {
     (void)snprintf(ret, DC_DV_SOURCE_NAME_SIZE, DC_DV_SOURCE_PREFIX "%.*s", DC_UID_SIZE - 1,
-                   dc_json_text_or_empty(dv, "metadata.uid"));
+                   dc_uid(dv));
     return ret;
-}
-
-json_t *dc_dv_owner_make(const json_t *dv)
-{
-    return json_pack("{ss ss ss ss sb}", "apiVersion",
-                     dc_kube_resource(DC_KUBE_DATAVOLUME)->api_version, "kind", "DataVolume",
-                     "name", dc_json_text_or_empty(dv, "metadata.name"), "uid",
-                     dc_json_text_or_empty(dv, "metadata.uid"), "controller", 1);
 }
 
 #define ORPHAN "orphan"
@@ -146,13 +138,13 @@ static json_t *make_source_spec(const json_t *dv, const struct dc_ds_ref *origin
 
 json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin)
 {
-    const struct dc_kube_resource *r = dc_kube_resource(dc_dv_source_kind(dc_dv_source(dv)));
     char name[DC_DV_SOURCE_NAME_SIZE];
 
-    return json_pack("{ss ss s{ss ss s[o]} so}", "apiVersion", r->api_version, "kind", r->kind,
-                     "metadata", "name", dc_dv_source_name(dv, name), "namespace",
-                     dc_json_text_or_empty(dv, "metadata.namespace"), "ownerReferences",
-                     dc_dv_owner_make(dv), "spec", make_source_spec(dv, origin));
+    return dc_object_new(dc_dv_source_kind(dc_dv_source(dv)), dc_namespace(dv),
+                         dc_dv_source_name(dv, name),
+                         json_pack("{s{s[o]} so}", "metadata", "ownerReferences",
+                                   dc_owner_ref(DC_KUBE_DATAVOLUME, dv, false), "spec",
+                                   make_source_spec(dv, origin)));
 }
 
 /* --- The claim --- */
@@ -279,8 +271,7 @@ static json_t *make_annotations(const json_t *dv)
     (void)json_object_del(notes, DC_NOTE_CDI_POPULATED_FOR);
     (void)json_object_set_new(notes, DC_NOTE_CDI_CONTENT,
                               json_string(content ? content : "kubevirt"));
-    (void)json_object_set_new(notes, DC_DV_NOTE_CREATED_FOR,
-                              json_string(dc_json_text_or_empty(dv, "metadata.uid")));
+    (void)json_object_set_new(notes, DC_DV_NOTE_CREATED_FOR, json_string(dc_uid(dv)));
     (void)json_object_set_new(notes, DC_DV_NOTE_POPULATOR, json_string("true"));
     (void)json_object_set_new(notes, DC_DV_NOTE_RESTARTS, json_string("0"));
     if (dc_json_bool(dv, "spec.preallocation"))
@@ -333,22 +324,20 @@ json_t *dc_dv_claim_make(const json_t *dv, const struct dc_dv_defaults *defaults
         return NULL;
     }
     (void)json_object_del(spec, "dataSource");
-    return json_pack("{ss ss s{ss ss so so s[o]} so}", "apiVersion", "v1", "kind",
-                     "PersistentVolumeClaim", "metadata", "name",
-                     dc_json_text_or_empty(dv, "metadata.name"), "namespace",
-                     dc_json_text_or_empty(dv, "metadata.namespace"), "labels",
-                     make_labels(dv, spec), "annotations", make_annotations(dv),
-                     "ownerReferences", dc_dv_owner_make(dv), "spec", spec);
+    return dc_object_new(DC_KUBE_PVC, dc_namespace(dv), dc_name(dv),
+                         json_pack("{s{so so s[o]} so}", "metadata", "labels",
+                                   make_labels(dv, spec), "annotations", make_annotations(dv),
+                                   "ownerReferences",
+                                   dc_owner_ref(DC_KUBE_DATAVOLUME, dv, false), "spec", spec));
 }
 
 /* --- Retries --- */
 
 #define RETRY_PREFIX "datavolume-"
 
-json_t *dc_dv_retry_make(const json_t *claim, int64_t retries)
+json_t *dc_dv_retry_make(int64_t retries)
 {
-    return json_pack("{s{ss s{so so}}}", "metadata", "uid",
-                     dc_json_text_or_empty(claim, "metadata.uid"), "annotations", DC_NOTE_RETRY,
+    return json_pack("{s{s{so so}}}", "metadata", "annotations", DC_NOTE_RETRY,
                      json_sprintf(RETRY_PREFIX "%lld", (long long)retries), DC_DV_NOTE_RESTARTS,
                      json_sprintf("%lld", (long long)retries));
 }
@@ -371,7 +360,7 @@ static bool clones_from_elsewhere(const json_t *dv)
     static const char *const named[] = {"spec.source.pvc.namespace",
                                         "spec.source.snapshot.namespace",
                                         "spec.sourceRef.namespace"};
-    const char *own = dc_json_text_or_empty(dv, "metadata.namespace");
+    const char *own = dc_namespace(dv);
 
     for (size_t i = 0; i < DC_LEN(named); i++) {
         const char *ns = dc_json_text_or_empty(dv, named[i]);
@@ -384,7 +373,7 @@ static bool clones_from_elsewhere(const json_t *dv)
 
 json_t *dc_dv_notes_make(const json_t *dv, const json_t *claim, const char *clone_type)
 {
-    const char *name = dc_json_text_or_empty(dv, "metadata.name");
+    const char *name = dc_name(dv);
     const char *restored = dc_json_annotation(claim, DC_NOTE_CDI_POPULATED_FOR);
     dc_autojson json_t *notes = json_object();
 

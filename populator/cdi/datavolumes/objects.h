@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 #include "base/json.h"
-#include "datasources/plan.h"
+#include "datasources/datasources.h"
 #include "datavolumes/plan.h"
 #include "kube/patch.h"
 #include "kube/resource.h"
@@ -37,7 +37,7 @@ json_t *dc_dv_notes_make(const json_t *dv, const json_t *claim, const char *clon
 json_t *dc_dv_labels_make(const json_t *dv, const json_t *claim, const json_t *origin);
 
 /* How often this controller has had the source tried again, in the annotation for that on the claim. */
-json_t *dc_dv_retry_make(const json_t *claim, int64_t retries);
+json_t *dc_dv_retry_make(int64_t retries);
 int64_t dc_dv_retries(const json_t *claim); /* 0: none, or a person has asked for it */
 
 /* On a claim whose file system a disk fills from the start: the alerts of OpenShift leave it out. */
@@ -67,13 +67,11 @@ bool dc_dv_lacks_class(const json_t *dv, const struct dc_dv_defaults *defaults);
 /* The claim, which names the source. NULL: out of memory. */
 json_t *dc_dv_claim_make(const json_t *dv, const struct dc_dv_defaults *defaults);
 
-/* As an owner: {"apiVersion", "kind", "name", "uid", "controller": true}. */
-json_t *dc_dv_owner_make(const json_t *dv);
 /* On a DataVolume: its finalizer "orphan" stands in for ours, and was not set by its owner. */
 #define DC_DV_NOTE_ORPHAN DC_PREFIX "added-orphan"
 /*
  * Merge patches that put our finalizer on a DataVolume, and that leave Kubernetes' "orphan" in its place for the time
- * without Decant: see kept_claims.h. NULL: out of memory.
+ * without Decant: see kept_claims.c. NULL: out of memory.
  */
 json_t *dc_dv_hold_make(const json_t *dv);
 json_t *dc_dv_leave_make(const json_t *dv);

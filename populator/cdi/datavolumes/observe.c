@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/observe.c - see observe.h. */
+/* datavolumes/observe.c - from the objects around a DataVolume to the facts that its plan needs. */
 #include "datavolumes/observe.h"
 
 #include <stdio.h>
@@ -36,8 +36,8 @@ static bool has_note(const json_t *object, const char *key, const char *value)
  */
 static bool is_adoptable(const json_t *dv, const json_t *claim)
 {
-    const char *uid = dc_json_text_or_empty(dv, "metadata.uid");
-    const char *name = dc_json_text_or_empty(dv, "metadata.name");
+    const char *uid = dc_uid(dv);
+    const char *name = dc_name(dv);
 
     if (has_note(claim, DC_NOTE_CDI_POPULATED_FOR, name))
         return true;
@@ -53,9 +53,7 @@ static enum dc_dv_owner find_owner(const json_t *dv, const json_t *claim)
         return DC_DV_NO_CLAIM;
     if (!owner)
         return is_adoptable(dv, claim) ? DC_DV_ADOPTABLE : DC_DV_FOREIGN;
-    return dc_json_text_is(owner, "uid", dc_json_text_or_empty(dv, "metadata.uid"))
-               ? DC_DV_OWN
-               : DC_DV_FOREIGN;
+    return dc_json_text_is(owner, "uid", dc_uid(dv)) ? DC_DV_OWN : DC_DV_FOREIGN;
 }
 
 static void observe_claim(const json_t *dv, const json_t *claim, struct dc_dv_observed *o)
@@ -68,6 +66,33 @@ static void observe_claim(const json_t *dv, const json_t *claim, struct dc_dv_ob
     o->claim.provided = claim && !dc_is_our_claim(claim);
 }
 
+/*
+ * error: status.error of a Population or an Import. Version 0.1 wrote none, and an old CRD drops it: then the fields are
+ * recovered from the condition, whose message keeps its own advice.
+ */
+static void observe_error(const json_t *error, const json_t *condition,
+                          struct dc_dv_observed *o)
+{
+    const json_t *said = error ? error : condition;
+    const struct dc_err_record record = {
+        .reason = dc_json_text_or_empty(said, "reason"),
+        .message = dc_json_text_or_empty(said, "message"),
+        .remedy = dc_json_text_or_empty(error, "remedy"),
+        .http_status = (int)dc_json_int(error, "httpStatus"),
+        .checksum_differs = dc_json_bool(error, "checksumDiffers"),
+    };
+    struct dc_err err;
+
+    dc_err_from_record(&record, &err);
+    o->population.reason = dc_json_text_or_empty(condition, "reason");
+    o->population.message = dc_json_text_or_empty(condition, "message");
+    o->population.cause = record.message;
+    o->population.remedy = strcmp(record.reason, "ClaimTooSmall") == 0 ? DC_REMEDY_LARGER_VOLUME
+                                                                       : dc_err_remedy(&err);
+    o->population.http_status = dc_err_http_status(&err);
+    o->population.checksum_differs = dc_err_checksum_differs(&err);
+}
+
 static void observe_population(const json_t *population, struct dc_dv_observed *o)
 {
     const json_t *status = dc_json_at(population, "status");
@@ -78,17 +103,16 @@ static void observe_population(const json_t *population, struct dc_dv_observed *
     for (unsigned i = DC_PHASE_Pending; i <= DC_PHASE_Failed; i++)
         if (strcmp(phase, dc_phase_name((enum dc_phase)i)) == 0)
             o->population.phase = (enum dc_phase)i;
-    o->population.reason = dc_json_text_or_empty(condition, "reason");
-    o->population.message = dc_json_text_or_empty(condition, "message");
+    observe_error(json_object_get(status, "error"), condition, o);
     o->population.progress = dc_json_text_or_empty(status, "progress");
     o->population.last_error = dc_json_text_or_empty(status, "lastError");
     o->population.attempt = dc_json_int(status, "attempt");
 }
 
 /* Whatever the Population says, which may be behind or gone. */
-static void observe_data(const struct dc_dv_caches *caches, struct dc_dv_observation *s)
+static void observe_data(struct dc_view *v, struct dc_dv_observation *s)
 {
-    enum dc_claim_data data = dc_claim_data_find(caches->volumes, s->claim);
+    enum dc_claim_data data = dc_claim_data_see(v, s->claim);
     const char *volume = dc_json_text_or_empty(s->claim, "spec.volumeName");
     struct dc_dv_observed *o = &s->observed;
 
@@ -104,22 +128,18 @@ static void observe_data(const struct dc_dv_caches *caches, struct dc_dv_observa
                    volume, volume);
     o->population.phase = DC_PHASE_Failed;
     o->population.reason = "ClaimBoundElsewhere";
-    o->population.message = o->population.last_error = s->why;
+    o->population.message = o->population.last_error = o->population.cause = s->why;
+    o->population.remedy = DC_REMEDY_NONE;
+    o->population.checksum_differs = false;
 }
 
 /* The Population has the name of its claim, and that of an older one may still be there. */
-static const json_t *find_population(const struct dc_dv_caches *caches, const json_t *claim)
+static const json_t *find_population(struct dc_view *v, const json_t *claim)
 {
     const json_t *population =
-        claim ? dc_kube_cache_get(caches->populations,
-                                  dc_json_text_or_empty(claim, "metadata.namespace"),
-                                  dc_json_text_or_empty(claim, "metadata.name"))
-              : NULL;
-    const json_t *owner = json_array_get(dc_json_at(population, "metadata.ownerReferences"), 0);
+        claim ? dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(claim), dc_name(claim)) : NULL;
 
-    return dc_json_text_is(owner, "uid", dc_json_text_or_empty(claim, "metadata.uid"))
-               ? population
-               : NULL;
+    return dc_is_owned_by(population, claim) ? population : NULL;
 }
 
 /* In the words of a StorageProfile: the driver has cloned as that says, if it could. */
@@ -150,10 +170,9 @@ static struct dc_ds_ref read_clone(const json_t *clone)
     const json_t *source = dc_json_at(clone, "spec.source");
     const char *ns = dc_json_str(source, "namespace");
 
-    return (struct dc_ds_ref){dc_json_text_is(source, "kind", "VolumeSnapshot") ? DC_DS_SNAPSHOT
-                                                                                : DC_DS_CLAIM,
-                              ns ? ns : dc_json_text_or_empty(clone, "metadata.namespace"),
-                              dc_json_text_or_empty(source, "name")};
+    return (struct dc_ds_ref){
+        dc_json_text_is(source, "kind", "VolumeSnapshot") ? DC_DS_SNAPSHOT : DC_DS_CLAIM,
+        ns ? ns : dc_namespace(clone), dc_json_text_or_empty(source, "name")};
 }
 
 static bool is_same(const struct dc_ds_ref *a, const struct dc_ds_ref *b)
@@ -165,17 +184,14 @@ static bool is_same(const struct dc_ds_ref *a, const struct dc_ds_ref *b)
  * The API server has asked whether this user may clone from the namespace of the DataSource (deploy/cdi/admission.yaml).
  * Nobody has asked for a third one, to which whoever writes the DataSource could lead.
  */
-static enum dc_dv_reference resolve_reference(const struct dc_dv_caches *caches,
-                                              struct dc_dv_observation *s,
+static enum dc_dv_reference resolve_reference(struct dc_view *v, struct dc_dv_observation *s,
                                               struct dc_ds_ref *ret)
 {
-    const struct dc_ds_caches all = {caches->datasources, caches->claims, caches->snapshots,
-                                     caches->datavolumes, caches->volumes};
-    const char *own = dc_json_text_or_empty(s->dv, "metadata.namespace");
+    const char *own = dc_namespace(s->dv);
     const char *given = dc_json_text_or_empty(s->dv, "spec.sourceRef.namespace");
     const char *ns = given[0] ? given : own;
     const char *name = dc_json_text_or_empty(s->dv, "spec.sourceRef.name");
-    const json_t *datasource = dc_kube_cache_get(caches->datasources, ns, name);
+    const json_t *datasource = dc_view_get(v, DC_KUBE_DATASOURCE, ns, name);
     struct dc_ds_observation o;
     struct dc_ds_plan plan;
 
@@ -184,7 +200,7 @@ static enum dc_dv_reference resolve_reference(const struct dc_dv_caches *caches,
                        "waiting for DataSource %s/%s, which does not exist", ns, name);
         return DC_DV_REFERENCE_WAITS;
     }
-    dc_ds_observe(&all, datasource, &o);
+    dc_ds_observe(v, datasource, &o);
     dc_ds_plan_next(&o.observed, &plan);
     *ret = plan.origin;
     if (ret->kind != DC_DS_NOTHING && strcmp(ret->ns, ns) != 0 && strcmp(ret->ns, own) != 0) {
@@ -201,8 +217,8 @@ static enum dc_dv_reference resolve_reference(const struct dc_dv_caches *caches,
     return plan.ready ? DC_DV_REFERENCE_KNOWN : DC_DV_REFERENCE_WAITS;
 }
 
-/* NULL: it does not exist, and observed.missing has its name, borrowed from the caches; or ref is none. */
-static const json_t *find_cloned(const struct dc_dv_caches *caches, const struct dc_ds_ref *ref,
+/* NULL: it does not exist, and observed.missing has its name, borrowed from the view; or ref is none. */
+static const json_t *find_cloned(struct dc_view *v, const struct dc_ds_ref *ref,
                                  struct dc_dv_observed *o)
 {
     bool snapshot = ref->kind == DC_DS_SNAPSHOT;
@@ -210,15 +226,14 @@ static const json_t *find_cloned(const struct dc_dv_caches *caches, const struct
 
     if ((!snapshot && ref->kind != DC_DS_CLAIM) || !ref->name[0])
         return NULL;
-    object =
-        dc_kube_cache_get(snapshot ? caches->snapshots : caches->claims, ref->ns, ref->name);
+    object = dc_view_get(v, snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, ref->ns, ref->name);
     o->missing = object ? NULL : ref->name;
     o->missing_snapshot = snapshot;
     return object;
 }
 
 /* Of a claim that exists it does not matter any more. */
-static void observe_source(const struct dc_dv_caches *caches, struct dc_dv_observation *s)
+static void observe_source(struct dc_view *v, struct dc_dv_observation *s)
 {
     struct dc_dv_observed *o = &s->observed;
     struct dc_ds_ref now = {DC_DS_NOTHING, "", ""};
@@ -229,17 +244,16 @@ static void observe_source(const struct dc_dv_caches *caches, struct dc_dv_obser
         return;
     if (s->claim) {
         now = read_clone(s->source);
-        s->cloned = find_cloned(caches, &now, o);
+        s->cloned = find_cloned(v, &now, o);
         return;
     }
     if (!dc_json_at(s->dv, "spec.sourceRef")) {
-        s->origin = dc_ds_read_source(dc_json_at(s->dv, "spec.source"),
-                                      dc_json_text_or_empty(s->dv, "metadata.namespace"));
-        (void)find_cloned(caches, &s->origin, o);
+        s->origin = dc_ds_read_source(dc_json_at(s->dv, "spec.source"), dc_namespace(s->dv));
+        (void)find_cloned(v, &s->origin, o);
         return;
     }
-    o->reference.state = resolve_reference(caches, s, &now);
-    (void)find_cloned(caches, &now, o);
+    o->reference.state = resolve_reference(v, s, &now);
+    (void)find_cloned(v, &now, o);
     if (!s->source) {
         if (o->reference.state == DC_DV_REFERENCE_KNOWN)
             s->origin = now;
@@ -255,7 +269,7 @@ static void observe_source(const struct dc_dv_caches *caches, struct dc_dv_obser
 /* --- What the spec leaves open --- */
 
 /* Where the driver does not tell it: that of the claim of which it was taken, which may have grown since. */
-static uint64_t find_snapshot_size(const struct dc_kube_cache *claims, const json_t *snapshot)
+static uint64_t find_snapshot_size(struct dc_view *v, const json_t *snapshot)
 {
     static const char made[] = "metadata.creationTimestamp"; /* RFC 3339, UTC */
     const char *noted = dc_json_annotation(snapshot, DC_DV_NOTE_SOURCE_SIZE);
@@ -263,9 +277,9 @@ static uint64_t find_snapshot_size(const struct dc_kube_cache *claims, const jso
 
     if (noted && dc_parse_quantity(noted, &bytes) && bytes > 0)
         return bytes;
-    const json_t *claim = dc_kube_cache_get(
-        claims, dc_json_text_or_empty(snapshot, "metadata.namespace"),
-        dc_json_text_or_empty(snapshot, "spec.source.persistentVolumeClaimName"));
+    const json_t *claim =
+        dc_view_get(v, DC_KUBE_PVC, dc_namespace(snapshot),
+                    dc_json_text_or_empty(snapshot, "spec.source.persistentVolumeClaimName"));
     return strcmp(dc_json_text_or_empty(claim, made), dc_json_text_or_empty(snapshot, made)) <=
                    0
                ? dc_json_quantity(claim, "status.capacity.storage")
@@ -273,17 +287,17 @@ static uint64_t find_snapshot_size(const struct dc_kube_cache *claims, const jso
 }
 
 /* A clone is as large as what it is made from. */
-static void observe_origin(const struct dc_dv_caches *caches, const struct dc_ds_ref *ref,
+static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
                            struct dc_dv_defaults *ret)
 {
     bool snapshot = ref->kind == DC_DS_SNAPSHOT;
     const json_t *origin =
-        dc_kube_cache_get(snapshot ? caches->snapshots : caches->claims, ref->ns, ref->name);
+        dc_view_get(v, snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, ref->ns, ref->name);
 
     ret->bytes =
         dc_json_quantity(origin, snapshot ? "status.restoreSize" : "status.capacity.storage");
     if (ret->bytes == 0 && snapshot)
-        ret->bytes = find_snapshot_size(caches->claims, origin);
+        ret->bytes = find_snapshot_size(v, origin);
     ret->untold = ret->bytes == 0 && snapshot && dc_json_bool(origin, "status.readyToUse");
     const char *mode = snapshot ? dc_json_annotation(origin, DC_DV_NOTE_SOURCE_MODE)
                                 : dc_json_str(origin, "spec.volumeMode");
@@ -305,13 +319,12 @@ static enum dc_dv_size observe_image(const json_t *import, struct dc_dv_defaults
     return dc_json_text_is(probed, "status", "True") ? DC_DV_SIZE_UNTOLD : DC_DV_SIZE_ASKED;
 }
 
-static enum dc_dv_size observe_size(const struct dc_dv_caches *caches,
-                                    struct dc_dv_observation *s)
+static enum dc_dv_size observe_size(struct dc_view *v, struct dc_dv_observation *s)
 {
     bool clones = dc_dv_source(s->dv) == DC_DV_CLONE;
 
     if (s->origin.kind != DC_DS_NOTHING)
-        observe_origin(caches, &s->origin, &s->defaults);
+        observe_origin(v, &s->origin, &s->defaults);
     if (s->claim || dc_dv_has_size(s->dv))
         return DC_DV_SIZE_KNOWN;
     if (clones && s->defaults.untold)
@@ -326,46 +339,56 @@ static void observe_problem(const json_t *import, struct dc_dv_observed *o)
 {
     const json_t *probed =
         dc_json_find(dc_json_at(import, "status.conditions"), "type", "Probed");
-    const char *reason = dc_json_text_or_empty(probed, "reason");
 
     if (o->size != DC_DV_SIZE_ASKED || !dc_json_text_is(probed, "status", "False"))
         return;
-    o->population.phase = dc_plan_passes(reason, false) ? DC_PHASE_Resolving : DC_PHASE_Failed;
-    o->population.reason = reason;
-    o->population.message = o->population.last_error = dc_json_text_or_empty(probed, "message");
+    observe_error(dc_json_at(import, "status.error"), probed, o);
+    o->population.phase =
+        o->population.remedy == DC_REMEDY_RETRY ? DC_PHASE_Resolving : DC_PHASE_Failed;
+    o->population.last_error = o->population.message;
 }
 
 /* --- All of it --- */
 
 /* What was reported for an earlier claim says nothing about this one; what was without any does. */
-static void note_claim(struct dc_dv_entry *e, const json_t *dv, const json_t *claim)
+static void note_claim(const json_t *dv, const json_t *claim, struct dc_dv_state *state)
 {
-    const char *uid = dc_json_text_or_empty(claim, "metadata.uid");
-
-    if (dc_dv_retries(claim) > e->retries)
-        e->retries = dc_dv_retries(claim);
-    if (strcmp(e->claim_uid, uid) == 0)
-        return;
-    if (e->claim_uid[0]) {
-        e->before = DC_DV_PENDING;
-        e->retries = dc_dv_retries(claim);
-    } else if (!e->reported) /* the first look of a new controller */
-        e->before = dc_dv_step_of(dc_json_text_or_empty(dv, "status.phase"));
-    (void)snprintf(e->claim_uid, sizeof e->claim_uid, "%s", uid);
+    if (!state->observed)
+        state->before = dc_dv_step_of(dc_json_text_or_empty(dv, "status.phase"));
+    if (state->claim_uid[0] && strcmp(state->claim_uid, dc_uid(claim)) != 0) {
+        state->before = DC_DV_PENDING;
+        state->retries = 0;
+    }
+    state->observed = true;
+    state->retries = DC_MAX(state->retries, dc_dv_retries(claim));
+    (void)snprintf(state->claim_uid, sizeof state->claim_uid, "%s", dc_uid(claim));
 }
 
-void dc_dv_observe(const struct dc_dv_caches *caches, struct dc_dv_entry *e,
+/* A new process begins with a whole pause. */
+static void observe_state(const struct dc_view *v, struct dc_dv_state *state,
+                          struct dc_dv_observed *o)
+{
+    if (o->population.phase != DC_PHASE_Failed)
+        state->failed_since_ms = 0;
+    else if (state->failed_since_ms == 0)
+        state->failed_since_ms = v->now_ms;
+    else
+        o->failed_ms = v->now_ms - state->failed_since_ms;
+    o->before = state->before;
+    o->retries = state->retries;
+    o->refusal.kind = state->refusal;
+    o->refusal.message = state->refused;
+}
+
+void dc_dv_observe(struct dc_view *v, const json_t *dv, struct dc_dv_state *state,
                    struct dc_dv_observation *ret)
 {
-    const json_t *dv = dc_kube_cache_by_uid(caches->datavolumes, e->uid);
-    const char *ns = dc_json_text_or_empty(dv, "metadata.namespace");
+    struct dc_dv_observed *o = &ret->observed;
+    const char *ns = dc_namespace(dv);
     char name[DC_DV_SOURCE_NAME_SIZE];
 
     *ret = (struct dc_dv_observation){.dv = dv};
-    if (!dv)
-        return;
-    struct dc_dv_observed *o = &ret->observed;
-    o->name = dc_json_text_or_empty(dv, "metadata.name");
+    o->name = dc_name(dv);
     o->source = dc_dv_source(dv);
     o->member = dc_dv_import_member(dv);
     o->deleting = dc_json_is_deleting(dv);
@@ -374,23 +397,22 @@ void dc_dv_observe(const struct dc_dv_caches *caches, struct dc_dv_entry *e,
     o->source_given = dc_dv_given_source(dv) != NULL;
     if (!o->source_given)
         ret->source =
-            dc_kube_cache_get(caches->sources[o->source], ns, dc_dv_source_name(dv, name));
+            dc_view_get(v, dc_dv_source_kind(o->source), ns, dc_dv_source_name(dv, name));
     o->source_exists = ret->source != NULL;
-    /* A given one is not watched for this DataVolume: it takes data when its claim is being filled. */
+    /* A given one is not read: it takes data when its claim is being filled. */
     o->upload_ready = o->source_given || dc_json_has_condition(ret->source, "Ready");
-    ret->defaults.storage = dc_dv_choose_storage(&caches->of_class, dv);
-    ret->claim = dc_kube_cache_get(caches->claims, ns, o->name);
-    observe_source(caches, ret);
-    o->size = observe_size(caches, ret);
+    ret->defaults.storage = dc_dv_choose_storage(v, dv);
+    ret->claim = dc_view_get(v, DC_KUBE_PVC, ns, o->name);
+    observe_source(v, ret);
+    o->size = observe_size(v, ret);
     o->lacks_class = dc_dv_lacks_class(dv, &ret->defaults);
     observe_claim(dv, ret->claim, o);
-    observe_population(find_population(caches, ret->claim), o);
-    observe_data(caches, ret);
-    observe_notes(find_population(caches, ret->claim), ret);
+
+    const json_t *population = find_population(v, ret->claim);
+    observe_population(population, o);
+    observe_data(v, ret);
+    observe_notes(population, ret);
     observe_problem(ret->source, o);
-    note_claim(e, dv, ret->claim);
-    o->before = e->before;
-    o->retries = e->retries;
-    o->refusal.kind = e->refusal;
-    o->refusal.message = e->refused;
+    note_claim(dv, ret->claim, state);
+    observe_state(v, state, o);
 }

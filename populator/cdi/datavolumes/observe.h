@@ -1,23 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/observe.h - what is there of a DataVolume, its claim and its source. Only reads. */
+/* datavolumes/observe.h - what there is of a DataVolume, its claim and its source. */
 #pragma once
-#include "datasources/observe.h"
-#include "datavolumes/entry.h"
 #include "datavolumes/objects.h"
-#include "kube/cache.h"
-#include "spec/spec.h"
+#include "runtime/view.h"
 
-struct dc_dv_caches {
-    const struct dc_kube_cache *datavolumes, *claims, *populations, *snapshots, *datasources;
-    const struct dc_kube_cache *volumes;
-    struct dc_dv_class_caches of_class;
-    const struct dc_kube_cache *sources[DC_DV_UPLOAD + 1]; /* by enum dc_dv_source */
+/* What the controller remembers of one DataVolume. Nothing here is needed to be right: a new process starts with zeros. */
+struct dc_dv_state {
+    bool observed;               /* at least once */
+    bool reported;               /* this process has changed the status */
+    char claim_uid[DC_UID_SIZE]; /* of the claim that `before` and `retries` are about */
+    enum dc_dv_step before;
+    int64_t retries;          /* of a source that could not be used */
+    uint64_t failed_since_ms; /* 0: it has not failed               */
+    enum dc_dv_refusal refusal;
+    char refused[DC_DV_TEXT_SIZE]; /* why                      */
+    char event[64];                /* reason of the last Event */
 };
 
-/* Borrowed from the caches, until the loop runs again. */
+/* Borrowed from the view and the state. */
 struct dc_dv_observation {
     struct dc_dv_observed observed;
-    const json_t *dv;        /* NULL: it is gone */
+    const json_t *dv;
     const json_t *claim;     /* NULL: there is none */
     const json_t *source;    /* the same */
     struct dc_ds_ref origin; /* what a new Clone is to be of; NOTHING: that is not known */
@@ -27,5 +30,5 @@ struct dc_dv_observation {
     char why[2 * DC_DS_TEXT_SIZE]; /* for observed.reference.message, or that of population */
 };
 
-void dc_dv_observe(const struct dc_dv_caches *caches, struct dc_dv_entry *e,
+void dc_dv_observe(struct dc_view *v, const json_t *dv, struct dc_dv_state *state,
                    struct dc_dv_observation *ret);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/plan.c - see plan.h. */
+/* datavolumes/plan.c - the next action of a DataVolume, its phase, its conditions and its events. */
 #include "datavolumes/plan.h"
 
 #include <stdarg.h>
@@ -7,9 +7,6 @@
 #include <string.h>
 
 #include "datavolumes/failure.h"
-
-/* What is cloned may get its size at any time. */
-#define LOOK_AGAIN_MS 2000
 
 /* --- Phases --- */
 
@@ -30,6 +27,10 @@ static const char *const events[][DC_DV_STEPS] = {
     [DC_DV_UPLOAD] = {NULL, "PendingPopulation", "UploadScheduled", "UploadReady",
                       "UploadSucceeded", "UploadFailed"},
 };
+
+static const char *const completed[] = {[DC_DV_IMPORT] = "Import Complete",
+                                        [DC_DV_CLONE] = "Clone Complete",
+                                        [DC_DV_UPLOAD] = "Upload Complete"};
 
 const char *dc_dv_phase(enum dc_dv_source source, enum dc_dv_step step)
 {
@@ -75,12 +76,9 @@ static enum dc_dv_action plan_new_claim(const struct dc_dv_observed *o)
     /* A claim that was refused may wait for days, and what it was to be cloned from be gone. */
     if (o->reference.state == DC_DV_REFERENCE_CHANGED && o->refusal.kind != DC_DV_ACCEPTED)
         return DC_DV_DELETE_SOURCE;
-    if (lacks_origin(o) || o->size == DC_DV_SIZE_OF_ORIGIN)
-        return DC_DV_LOOK_AGAIN;
-    if (o->size == DC_DV_SIZE_UNTOLD)
+    if (lacks_origin(o) || o->size == DC_DV_SIZE_OF_ORIGIN || o->size == DC_DV_SIZE_UNTOLD ||
+        o->lacks_class)
         return DC_DV_REST;
-    if (o->lacks_class)
-        return DC_DV_LOOK_AGAIN;
     if (!o->source_exists && !o->source_given)
         return DC_DV_CREATE_SOURCE;
     return o->size == DC_DV_SIZE_KNOWN ? DC_DV_CREATE_CLAIM : DC_DV_REST;
@@ -91,7 +89,7 @@ static enum dc_dv_action plan_action(const struct dc_dv_observed *o)
     if (o->deleting || o->claim.deleting)
         return DC_DV_REST;
     if (is_mirrored(o) && !o->claim.bound && !o->claim.lost && dc_dv_is_retried(o))
-        return dc_dv_retry_wait_ms(o) > 0 ? DC_DV_LOOK_AGAIN : DC_DV_RETRY;
+        return dc_dv_retry_wait_ms(o) > 0 ? DC_DV_PAUSE : DC_DV_RETRY;
     switch (o->claim.owner) {
     case DC_DV_NO_CLAIM:
         return plan_new_claim(o);
@@ -284,7 +282,7 @@ static void plan_running(const struct dc_dv_observed *o, enum dc_dv_step step,
 
     dc_dv_describe_failure(o, failure);
     if (step == DC_DV_SUCCEEDED)
-        set_condition(c, false, "Completed", "%s", dc_dv_completed(o->source));
+        set_condition(c, false, "Completed", "%s", completed[o->source]);
     else if (!is_mirrored(o))
         set_condition(c, false, "", "%s", "");
     else if (has_problem(o) && !waits_for_source(o) && !is_source_in_use(o))
@@ -293,11 +291,6 @@ static void plan_running(const struct dc_dv_observed *o, enum dc_dv_step step,
         set_condition(c, true, "Pod is running", "the volume is being filled");
     else
         set_condition(c, false, o->population.reason, "%s", o->population.message);
-}
-
-static bool is_small_clone(const struct dc_dv_observed *o)
-{
-    return o->source == DC_DV_CLONE && strcmp(o->population.reason, "ClaimTooSmall") == 0;
 }
 
 /* Ready has a reason only where CDI gives it one. */
@@ -334,7 +327,7 @@ static void plan_event(const struct dc_dv_observed *o, struct dc_dv_plan *p)
             p->cdi_events[0] = waits_for_source(o) ? DC_DV_WITHOUT_SOURCE : p->running.reason;
         if (p->step == DC_DV_FAILED)
             p->cdi_events[1] =
-                is_small_clone(o) ? "CloneValidationFailed" : events[o->source][p->step];
+                dc_dv_is_small_clone(o) ? "CloneValidationFailed" : events[o->source][p->step];
     } else {
         p->event = events[o->source][p->step];
         p->warning = false;
@@ -346,8 +339,8 @@ void dc_dv_plan_next(const struct dc_dv_observed *o, struct dc_dv_plan *ret)
     const char *progress = o->population.progress;
 
     *ret = (struct dc_dv_plan){.action = plan_action(o), .step = plan_step(o)};
-    if (ret->action == DC_DV_LOOK_AGAIN)
-        ret->wait_ms = dc_dv_is_retried(o) ? dc_dv_retry_wait_ms(o) : LOOK_AGAIN_MS;
+    if (ret->action == DC_DV_PAUSE)
+        ret->wait_ms = dc_dv_retry_wait_ms(o);
     ret->progress = ret->step == DC_DV_SUCCEEDED ? (o->pre_populated ? "N/A" : "100.0%")
                     : ret->step == DC_DV_RUNNING && progress[0] ? progress
                                                                 : "N/A";

@@ -16,6 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/err.h"
 #include "plan/plan.h"
 
 enum dc_dv_source { DC_DV_IMPORT, DC_DV_CLONE, DC_DV_UPLOAD };
@@ -72,7 +73,7 @@ struct dc_dv_observed {
         *missing; /* name of the claim or snapshot to clone, if it does not exist; NULL */
     bool missing_snapshot; /* which of the two it is                                       */
     bool lacks_notes;      /* that clients look for on the DataVolume                      */
-    bool lacks_finalizer;  /* see kept_claims.h                                            */
+    bool lacks_finalizer;  /* see kept_claims.c                                            */
     bool lacks_class;      /* which is to tell the modes of a new claim                    */
     struct {
         enum dc_dv_reference state;
@@ -92,6 +93,11 @@ struct dc_dv_observed {
             phase; /* NONE: there is no Population yet, and no problem with the image */
         const char *reason, *message, *progress, *last_error;
         int64_t attempt;
+        /* Of the problem that it reports. */
+        const char *cause; /* the message, without advice about a claim and its Import */
+        enum dc_remedy remedy;
+        int http_status; /* 0: none */
+        bool checksum_differs;
     } population;
     int64_t retries;    /* that the controller of DataVolumes has asked for */
     uint64_t failed_ms; /* since when the Population is Failed */
@@ -102,8 +108,8 @@ struct dc_dv_observed {
 };
 
 enum dc_dv_action {
-    DC_DV_REST,
-    DC_DV_LOOK_AGAIN, /* in a while: what it waits for is not watched */
+    DC_DV_REST,  /* what it waits for is reported, and up to a person or another controller */
+    DC_DV_PAUSE, /* before the next retry */
     DC_DV_CREATE_SOURCE,
     DC_DV_CREATE_CLAIM,
     DC_DV_ADD_FINALIZER,
@@ -120,13 +126,13 @@ enum dc_dv_action {
 struct dc_dv_condition {
     bool is;
     bool unknown;       /* neither True nor False */
-    const char *reason; /* borrowed from the snapshot, or static */
+    const char *reason; /* borrowed from what was observed, or static */
     char message[DC_DV_TEXT_SIZE];
 };
 
 struct dc_dv_plan {
     enum dc_dv_action action;
-    uint64_t wait_ms; /* of LOOK_AGAIN */
+    uint64_t wait_ms; /* of PAUSE */
     enum dc_dv_step step;
     const char *progress;
     int64_t restarts;

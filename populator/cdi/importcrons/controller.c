@@ -1,42 +1,313 @@
 // SPDX-License-Identifier: Apache-2.0
-/* importcrons/controller.c - see controller.h. */
+/*
+ * importcrons/controller.c - the controller of DataImportCrons: observe, plan, then the status and one action.
+ */
 #include "importcrons/controller.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "base/num.h"
-#include "importcrons/control.h"
+#include "importcrons/observe.h"
+#include "runtime/runtime.h"
 
-static void measure_crons(const struct dc_ic_control *c)
+/* For the API server to create a poll. */
+#define POLL_SEEN_MS 2000
+/* RBAC is not watched: a right that was lacking is asked for again after that time. */
+#define RIGHT_AGAIN_MS 30000
+
+/* The step of an outcome is its enum dc_ic_action, or this. */
+#define ASK_RIGHTS (-1)
+
+struct context {
+    struct dc_family *outdated;
+    json_t *polls;      /* that were just begun: by their source, {"cron": UID, "ms"} */
+    uint64_t polled_ms; /* the latest of them */
+};
+
+struct state {
+    struct dc_ic_memory memory;
+    char image[254];  /* that the last request was about */
+    char warning[64]; /* reason of the last Event that warned; "": all is well since */
+    struct dc_series *outdated;
+};
+
+/* --- What came of the last outcome --- */
+
+/* What the users of images want to know. */
+static void announce_action(int action, const char *image, struct dc_outcome *out)
 {
-    for (const struct dc_ic_entry *e = dc_ic_entry_of(c->entries.first); e;
-         e = dc_ic_entry_of(e->in_list.next)) {
-        const json_t *cron = dc_kube_cache_by_uid(c->caches.crons, e->uid);
+    if (action == DC_IC_CREATE_IMAGE)
+        dc_add_event(out, DC_KUBE_NORMAL, "ImportStarted",
+                     "image %s: a new version is imported", image);
+    else if (action == DC_IC_MOVE_DATASOURCE)
+        dc_add_event(out, DC_KUBE_NORMAL, "DataSourceUpdated",
+                     "image %s: the DataSource names this image from now on", image);
+    else if (action == DC_IC_REMOVE_IMAGE)
+        dc_add_event(out, DC_KUBE_NORMAL, "ImageRemoved", "image %s: it is outdated", image);
+}
 
-        dc_series_set(dc_series_of(c->outdated, e->ns,
-                                   dc_json_text_or_empty(cron, "metadata.name"), "false"),
-                      e->outdated);
+/* Where the status gets the refusal of an action from. NULL: it is only logged. */
+static char *find_refusal(int action, struct dc_ic_memory *m)
+{
+    if (action == DC_IC_START_POLL)
+        return m->poll_problem;
+    if (action == DC_IC_CREATE_IMAGE || action == DC_IC_CREATE_SNAPSHOT)
+        return m->refusal;
+    if (action == DC_IC_CREATE_DATASOURCE || action == DC_IC_TOUCH_IMAGE ||
+        action == DC_IC_MOVE_DATASOURCE)
+        return m->datasource_refusal;
+    return NULL;
+}
+
+static void note_answer(const struct dc_view *v, struct state *state, struct dc_outcome *out)
+{
+    const struct dc_answer *a = &v->answers[0];
+    char *refusal = find_refusal(v->step, &state->memory);
+
+    if (a->answer == DC_KUBE_DONE) {
+        announce_action(v->step, state->image, out);
+        if (refusal == state->memory.datasource_refusal)
+            refusal[0] = '\0';
+    } else if (refusal && (a->answer == DC_KUBE_DENIED || a->answer == DC_KUBE_INVALID)) {
+        (void)snprintf(refusal, DC_IC_TEXT_SIZE, "%s", a->err.msg);
     }
 }
 
-static void measure(void *controller)
+/* An answer holds for the one image that is created right after it. */
+enum right { RIGHT_UNKNOWN, RIGHT_GRANTED, RIGHT_LACKING };
+
+static enum right read_right(const struct dc_view *v, const json_t *cron)
 {
-    measure_crons(controller);
+    size_t lacking = 0;
+
+    if (!dc_ic_foreign_namespace(cron))
+        return RIGHT_GRANTED;
+    for (size_t i = 0; v->step == ASK_RIGHTS && i < v->n_answers; i++) {
+        if (v->answers[i].answer != DC_KUBE_DONE)
+            continue;
+        if (dc_json_bool(v->answers[i].body, "status.allowed"))
+            return RIGHT_GRANTED;
+        lacking++;
+    }
+    return lacking == DC_IC_RIGHTS ? RIGHT_LACKING : RIGHT_UNKNOWN;
 }
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+/* --- Actions --- */
+
+/* Not while another cron has just asked for a poll of the same source, which this one can share when it is there. */
+static void start_poll(const struct dc_view *v, const struct dc_ic_observation *s,
+                       struct dc_ic_memory *memory, struct dc_outcome *out)
 {
-    struct dc_ic_control *c;
+    struct context *c = v->context;
+
+    if (v->now_ms - c->polled_ms >= POLL_SEEN_MS)
+        (void)json_object_clear(c->polls);
+    const json_t *other = json_object_get(c->polls, s->source);
+    if (other && !dc_json_text_is(other, "cron", v->key) &&
+        v->now_ms - (uint64_t)dc_json_int(other, "ms") < POLL_SEEN_MS) {
+        dc_wake_in(out, POLL_SEEN_MS);
+        return;
+    }
+    /* Without memory the source is read twice. */
+    (void)dc_json_put(c->polls, s->source,
+                      json_pack("{ss sI}", "cron", v->key, "ms", (json_int_t)v->now_ms));
+    c->polled_ms = v->now_ms;
+    memory->polled_s = s->observed.now_s;
+    dc_create(out, DC_KUBE_IMPORT, dc_ic_poll_make(s->cron));
+}
+
+static void create_image(const struct dc_view *v, const struct dc_ic_observation *s,
+                         const char *now, struct dc_outcome *out)
+{
+    switch (read_right(v, s->cron)) {
+    case RIGHT_UNKNOWN:
+        out->step = ASK_RIGHTS;
+        for (enum dc_ic_right right = 0; right < DC_IC_RIGHTS; right++)
+            dc_create(out, DC_KUBE_SUBJECTACCESSREVIEW, dc_ic_right_make(s->cron, right));
+        break;
+    case RIGHT_LACKING:
+        dc_wake_in(out, RIGHT_AGAIN_MS);
+        break;
+    case RIGHT_GRANTED:
+        dc_create(out, DC_KUBE_DATAVOLUME, dc_ic_image_make(s->cron, s->image, s->digest, now));
+        break;
+    }
+}
+
+/* Only the version that was judged: somebody may have taken it over, or its label off, since. */
+static void delete_image(enum dc_kube_kind kind, const json_t *image, struct dc_outcome *out)
+{
+    const struct dc_kube_request request = {.verb = DC_KUBE_DELETE,
+                                            .ref = dc_ref_of(kind, image),
+                                            .uid = dc_uid(image),
+                                            .resource_version =
+                                                dc_json_str(image, "metadata.resourceVersion")};
+
+    dc_add_request(out, &request, NULL);
+}
+
+static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
+                       const struct dc_ic_plan *plan, struct state *state,
+                       struct dc_outcome *out)
+{
+    static const struct dc_ic_image nothing = {.name = ""};
+    const struct dc_ic_observed *o = &s->observed;
+    const char *ns = dc_namespace(s->cron), *name = plan->victim ? plan->victim : s->image;
+    char now[DC_RFC3339_SIZE];
+    enum dc_kube_kind kind;
+    const json_t *image = dc_ic_find_image(v, ns, name, &kind);
+
+    dc_clock_rfc3339(v->wall_ms, true, now);
+    (void)snprintf(state->image, sizeof state->image, "%s", name);
+    out->step = (int)plan->action;
+    switch (plan->action) {
+    case DC_IC_REST:
+        break;
+    case DC_IC_START_POLL:
+        start_poll(v, s, &state->memory, out);
+        break;
+    case DC_IC_WRITE_DIGEST:
+        dc_merge(out, DC_KUBE_IMPORTCRON, s->cron,
+                 dc_ic_note_patch(s->found, plan->next_poll_s));
+        break;
+    case DC_IC_END_POLL:
+        dc_delete(out, DC_KUBE_IMPORT, s->poll);
+        break;
+    case DC_IC_CREATE_DATASOURCE:
+        dc_create(out, DC_KUBE_DATASOURCE,
+                  dc_ic_datasource_make(s->cron, o->has_image && o->image.step == DC_IC_COMPLETE
+                                                     ? &o->image
+                                                     : &nothing));
+        break;
+    case DC_IC_CREATE_IMAGE:
+        create_image(v, s, now, out);
+        break;
+    case DC_IC_CREATE_SNAPSHOT:
+        dc_create(out, DC_KUBE_SNAPSHOT,
+                  dc_ic_snapshot_make(
+                      s->cron, name, dc_view_get(v, DC_KUBE_PVC, ns, name),
+                      dc_json_text_or_empty(s->storage.profile, "status.snapshotClass"), now));
+        break;
+    case DC_IC_TOUCH_IMAGE:
+        dc_merge(out, kind, image,
+                 json_pack("{s{s{ss}}}", "metadata", "annotations", DC_IC_NOTE_USED, now));
+        break;
+    case DC_IC_MOVE_DATASOURCE:
+        dc_merge(out, DC_KUBE_DATASOURCE, s->datasource,
+                 dc_ic_datasource_patch(s->cron, s->datasource, &o->image));
+        break;
+    case DC_IC_REMOVE_IMAGE:
+        delete_image(kind, image, out);
+        break;
+    case DC_IC_REMOVE_CLAIM:
+        delete_image(DC_KUBE_DATAVOLUME, dc_view_get(v, DC_KUBE_DATAVOLUME, ns, name), out);
+        break;
+    }
+}
+
+/* --- One cron --- */
+
+/* Each reason once, until all is well again. */
+static void add_warning(const struct dc_ic_plan *plan, struct state *state,
+                        struct dc_outcome *out)
+{
+    const char *reason = plan->warning ? plan->warning : "";
+
+    if (reason[0] && strcmp(state->warning, reason) != 0)
+        dc_add_event(out, DC_KUBE_WARNING, reason, "%s", plan->event);
+    (void)snprintf(state->warning, sizeof state->warning, "%s", reason);
+}
+
+static void reconcile_cron(struct dc_view *v, const json_t *cron, void *memory,
+                           struct dc_outcome *out)
+{
+    const struct context *c = v->context;
+    struct state *state = memory;
+    struct dc_ic_observation s;
+    struct dc_ic_plan plan;
+
+    if (dc_json_is_deleting(cron)) /* Kubernetes deletes what it owns */
+        return;
+    if (v->n_answers > 0)
+        note_answer(v, state, out);
+    if (read_right(v, cron) == RIGHT_LACKING)
+        dc_ic_right_describe(cron, state->memory.refusal, sizeof state->memory.refusal);
+    dc_ic_observe(v, cron, &state->memory, &s);
+    dc_ic_plan_next(&s.observed, &plan);
+
+    state->outdated = dc_series_of(c->outdated, dc_namespace(cron), dc_name(cron), "false");
+    dc_series_set(state->outdated, !plan.up_to_date.is);
+    dc_set_status(out, dc_ic_status_make(&s.observed, &plan, cron, v->now));
+    /* A changed status brings another reconcile, so no warning is lost with a write that fails. */
+    if (json_equal(out->status, json_object_get(cron, "status")))
+        add_warning(&plan, state, out);
+    add_action(v, &s, &plan, state, out);
+    /* At least a second: what is due is so by whole seconds. */
+    if (plan.action == DC_IC_REST && plan.wake_s != DC_SCHEDULE_NEVER)
+        dc_wake_in(out, (uint64_t)DC_MAX(plan.wake_s - s.observed.now_s, 1) * 1000);
+}
+
+static void clear_state(void *context, void *memory)
+{
+    const struct state *state = memory;
+
+    (void)context;
+    if (state->outdated)
+        dc_series_set(state->outdated, 0);
+}
+
+/* --- The table --- */
+
+static int open_context(void *context, struct dc_work *work, const void *settings,
+                        struct dc_err *err)
+{
+    /* As CDI has it, for its alerts and dashboards (pkg/monitoring/metrics/cdi-controller/dataimportcron.go). */
+    static const struct dc_metric outdated = {
+        .name = "kubevirt_cdi_dataimportcron_outdated",
+        .help = "Whether a DataImportCron lacks the latest version of its source.",
+        .kind = DC_METRIC_GAUGE,
+        .labels = {"ns", "cron_name", "pending"},
+        .series_max = 1024,
+    };
+    struct context *c = context;
 
     (void)settings;
-    if (dc_ic_control_new(rt, &c, err) != 0)
-        return -1;
-    *ret = c;
-    return 0;
+    c->polls = json_object();
+    if (!c->polls)
+        return dc_fail(err, DC_NO_MEMORY, 0, "controller");
+    return dc_metrics_add(dc_work_runtime(work)->metrics->all, &outdated, &c->outdated, err);
 }
 
-static void stop(void *controller)
+static void close_context(void *context)
 {
-    dc_ic_control_free(controller);
+    const struct context *c = context;
+
+    json_decref(c->polls);
 }
+
+static const struct dc_reconciler crons = {
+    .kind = DC_KUBE_IMPORTCRON,
+    .log_key = "dataimportcron",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_cron,
+};
+
+static const struct dc_reconciler *const reconcilers[] = {&crons};
+
+static const struct dc_watch watches[] = {
+    {.kind = DC_KUBE_DATASOURCE},
+    {.kind = DC_KUBE_DATAVOLUME},
+    {.kind = DC_KUBE_IMPORT},
+    {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_PVC},
+    {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_SNAPSHOT},
+    {.kind = DC_KUBE_STORAGECLASS},
+    {.kind = DC_KUBE_STORAGEPROFILE},
+    {.kind = DC_KUBE_CDICONFIG},
+};
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORTCRON};
 
@@ -46,8 +317,11 @@ const struct dc_controller dc_importcrons_controller = {
     .n_kinds = DC_LEN(kinds),
     .optional = true,
     .role_kind = DC_KUBE_IMPORTCRON,
-    .start = start,
-    .report_unready = dc_work_loop_report_unready,
-    .measure = measure,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
+    .context_size = sizeof(struct context),
+    .open = open_context,
+    .close = close_context,
 };

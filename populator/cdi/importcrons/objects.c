@@ -12,22 +12,28 @@
 #include "registry/reference.h"
 #include "runtime/condition.h"
 
-static const char *name_of(const json_t *object)
+int64_t dc_ic_parse_time(const char *text)
 {
-    return dc_json_text_or_empty(object, "metadata.name");
+    int64_t ms;
+
+    return text && dc_clock_parse(text, &ms) ? ms / 1000 : 0;
+}
+
+int64_t dc_ic_created_s(const json_t *object)
+{
+    return dc_ic_parse_time(dc_json_str(object, "metadata.creationTimestamp"));
 }
 
 static json_t *make_labels(const json_t *cron)
 {
-    return json_pack("{ss}", DC_DS_LABEL_CRON, name_of(cron));
+    return json_pack("{ss}", DC_DS_LABEL_CRON, dc_name(cron));
 }
 
 static json_t *make_owner(const json_t *cron)
 {
     return json_pack("[{ss ss ss ss}]", "apiVersion",
                      dc_kube_resource(DC_KUBE_IMPORTCRON)->api_version, "kind",
-                     "DataImportCron", "name", name_of(cron), "uid",
-                     dc_json_text_or_empty(cron, "metadata.uid"));
+                     "DataImportCron", "name", dc_name(cron), "uid", dc_uid(cron));
 }
 
 /* Kubernetes deletes them with the cron; NULL: they stay. */
@@ -41,7 +47,7 @@ static json_t *make_owner_of_kept(const json_t *cron)
 const char *dc_ic_poll_name(const json_t *cron, char ret[DC_IC_POLL_NAME_SIZE])
 {
     (void)snprintf(ret, DC_IC_POLL_NAME_SIZE, DC_IC_POLL_PREFIX "%.*s", DC_UID_SIZE - 1,
-                   dc_json_text_or_empty(cron, "metadata.uid"));
+                   dc_uid(cron));
     return ret;
 }
 
@@ -57,11 +63,9 @@ json_t *dc_ic_poll_make(const json_t *cron)
         return NULL;
     /* A node that pulls an image by itself does so for a volume; a poll has none. */
     (void)json_object_del(json_object_get(spec, "registry"), "pullMethod");
-    return json_pack("{ss ss s{ss ss so so} sO}", "apiVersion",
-                     dc_kube_resource(DC_KUBE_IMPORT)->api_version, "kind", "Import",
-                     "metadata", "name", dc_ic_poll_name(cron, name), "namespace",
-                     dc_json_text_or_empty(cron, "metadata.namespace"), "labels",
-                     make_labels(cron), "ownerReferences", make_owner(cron), "spec", spec);
+    return dc_object_new(DC_KUBE_IMPORT, dc_namespace(cron), dc_ic_poll_name(cron, name),
+                         json_pack("{s{so so} sO}", "metadata", "labels", make_labels(cron),
+                                   "ownerReferences", make_owner(cron), "spec", spec));
 }
 
 /* --- Digests --- */
@@ -115,7 +119,7 @@ void dc_ic_digest_of(const json_t *import, char ret[DC_DIGEST_TEXT])
 
 void dc_ic_digest_of_claim(const json_t *claim, char ret[DC_DIGEST_TEXT])
 {
-    hash_text(dc_json_text_or_empty(claim, "metadata.uid"), ret);
+    hash_text(dc_uid(claim), ret);
 }
 
 /* --- Images --- */
@@ -171,7 +175,6 @@ static bool pin_source(json_t *spec, const char *digest)
 json_t *dc_ic_image_make(const json_t *cron, const char *name, const char *digest,
                          const char *now)
 {
-    const char *ns = dc_json_text_or_empty(cron, "metadata.namespace");
     dc_autojson json_t *spec = json_deep_copy(dc_json_at(cron, "spec.template.spec"));
     dc_autojson json_t *labels = copy_notes(cron, "spec.template.metadata.labels");
     dc_autojson json_t *notes = copy_notes(cron, "spec.template.metadata.annotations");
@@ -180,17 +183,17 @@ json_t *dc_ic_image_make(const json_t *cron, const char *name, const char *diges
     if (!pin_source(spec, digest) ||
         (dc_json_annotation(cron, DC_NOTE_CHECKSUM_FILE) &&
          !dc_json_put(notes, DC_NOTE_CHECKSUM, json_string(digest))) ||
-        !dc_json_put(labels, DC_DS_LABEL_CRON, json_string(name_of(cron))) ||
+        !dc_json_put(labels, DC_DS_LABEL_CRON, json_string(dc_name(cron))) ||
         !dc_json_put(notes, DC_NOTE_CDI_IMMEDIATE, json_string("true")) ||
         /* Its claim may just have lost its DataVolume. For one without the label, none is created. */
         !dc_json_put(notes, DC_DV_NOTE_ADOPTION, json_string("true")) ||
         !dc_json_put(notes, DC_IC_NOTE_DIGEST, json_string(digest)) ||
         !dc_json_put(notes, DC_IC_NOTE_USED, json_string(now)))
         return NULL;
-    return json_pack("{ss ss s{ss ss sO sO so*} sO}", "apiVersion",
-                     dc_kube_resource(DC_KUBE_DATAVOLUME)->api_version, "kind", "DataVolume",
-                     "metadata", "name", name, "namespace", ns, "labels", labels, "annotations",
-                     notes, "ownerReferences", make_owner_of_kept(cron), "spec", spec);
+    return dc_object_new(DC_KUBE_DATAVOLUME, dc_namespace(cron), name,
+                         json_pack("{s{sO sO so*} sO}", "metadata", "labels", labels,
+                                   "annotations", notes, "ownerReferences",
+                                   make_owner_of_kept(cron), "spec", spec));
 }
 
 /* Labels that the claim has from a container image go with it: clients look for them at the DataSource. */
@@ -198,18 +201,18 @@ json_t *dc_ic_snapshot_make(const json_t *cron, const char *image, const json_t 
                             const char *class, const char *now)
 {
     dc_autojson json_t *labels = make_labels(cron);
+    json_t *notes =
+        json_pack("{ss ss* ss* ss*}", DC_IC_NOTE_USED, now, DC_DV_NOTE_SOURCE_MODE,
+                  dc_json_str(claim, "spec.volumeMode"), DC_IC_NOTE_CLASS,
+                  dc_json_str(claim, "spec.storageClassName"), DC_DV_NOTE_SOURCE_SIZE,
+                  dc_json_str(claim, "status.capacity.storage"));
 
     copy_labels(claim, labels);
-    return json_pack("{ss ss s{ss ss sO s{ss ss* ss* ss*} so*} s{ss s{ss}}}", "apiVersion",
-                     dc_kube_resource(DC_KUBE_SNAPSHOT)->api_version, "kind", "VolumeSnapshot",
-                     "metadata", "name", image, "namespace",
-                     dc_json_text_or_empty(cron, "metadata.namespace"), "labels", labels,
-                     "annotations", DC_IC_NOTE_USED, now, DC_DV_NOTE_SOURCE_MODE,
-                     dc_json_str(claim, "spec.volumeMode"), DC_IC_NOTE_CLASS,
-                     dc_json_str(claim, "spec.storageClassName"), DC_DV_NOTE_SOURCE_SIZE,
-                     dc_json_str(claim, "status.capacity.storage"), "ownerReferences",
-                     make_owner_of_kept(cron), "spec", "volumeSnapshotClassName", class,
-                     "source", "persistentVolumeClaimName", image);
+    return dc_object_new(DC_KUBE_SNAPSHOT, dc_namespace(cron), image,
+                         json_pack("{s{sO so so*} s{ss s{ss}}}", "metadata", "labels", labels,
+                                   "annotations", notes, "ownerReferences",
+                                   make_owner_of_kept(cron), "spec", "volumeSnapshotClassName",
+                                   class, "source", "persistentVolumeClaimName", image));
 }
 
 /* --- The DataSource --- */
@@ -221,8 +224,7 @@ static const char *member_of(const struct dc_ic_image *image)
 
 static json_t *make_reference(const json_t *cron, const struct dc_ic_image *image)
 {
-    return json_pack("{ss ss}", "namespace", dc_json_text_or_empty(cron, "metadata.namespace"),
-                     "name", image->name);
+    return json_pack("{ss ss}", "namespace", dc_namespace(cron), "name", image->name);
 }
 
 json_t *dc_ic_datasource_make(const json_t *cron, const struct dc_ic_image *image)
@@ -230,20 +232,20 @@ json_t *dc_ic_datasource_make(const json_t *cron, const struct dc_ic_image *imag
     dc_autojson json_t *labels = make_labels(cron);
 
     copy_labels(cron, labels);
-    return json_pack("{ss ss s{ss ss sO so*} s{s{so*}}}", "apiVersion",
-                     dc_kube_resource(DC_KUBE_DATASOURCE)->api_version, "kind", "DataSource",
-                     "metadata", "name", dc_json_text_or_empty(cron, "spec.managedDataSource"),
-                     "namespace", dc_json_text_or_empty(cron, "metadata.namespace"), "labels",
-                     labels, "ownerReferences", make_owner_of_kept(cron), "spec", "source",
-                     member_of(image), image->name[0] ? make_reference(cron, image) : NULL);
+    return dc_object_new(DC_KUBE_DATASOURCE, dc_namespace(cron),
+                         dc_json_text_or_empty(cron, "spec.managedDataSource"),
+                         json_pack("{s{sO so*} s{s{so*}}}", "metadata", "labels", labels,
+                                   "ownerReferences", make_owner_of_kept(cron), "spec",
+                                   "source", member_of(image),
+                                   image->name[0] ? make_reference(cron, image) : NULL));
 }
 
-/* The UID holds the patch back from another object of that name. */
+/* The version holds the patch back if the label has gone since, or names another cron. */
 json_t *dc_ic_datasource_patch(const json_t *cron, const json_t *datasource,
                                const struct dc_ic_image *image)
 {
-    return json_pack("{s{ss so} s{s{so sn sn}}}", "metadata", "uid",
-                     dc_json_text_or_empty(datasource, "metadata.uid"), "labels",
+    return json_pack("{s{ss so} s{s{so sn sn}}}", "metadata", "resourceVersion",
+                     dc_json_text_or_empty(datasource, "metadata.resourceVersion"), "labels",
                      make_labels(cron), "spec", "source", member_of(image),
                      make_reference(cron, image), image->snapshot ? "pvc" : "snapshot",
                      "dataSource");
@@ -273,7 +275,7 @@ json_t *dc_ic_right_make(const json_t *cron, enum dc_ic_right right)
         const char *group, *resource, *subresource;
     } rights[] = {[DC_IC_MAY_CLONE] = {"cdi.kubevirt.io", "datavolumes", "source"},
                   [DC_IC_MAY_RUN_PODS] = {"", "pods", NULL}};
-    const char *ns = dc_json_text_or_empty(cron, "metadata.namespace");
+    const char *ns = dc_namespace(cron);
     json_t *user = json_sprintf("system:serviceaccount:%s:%s", ns, account_of(cron));
     json_t *group = json_sprintf("system:serviceaccounts:%s", ns);
 
@@ -299,7 +301,7 @@ void dc_ic_right_describe(const json_t *cron, char *ret, size_t size)
 
 /* --- The cron --- */
 
-json_t *dc_ic_note_patch(const json_t *cron, const char *digest, int64_t next_s)
+json_t *dc_ic_note_patch(const char *digest, int64_t next_s)
 {
     char next[DC_RFC3339_SIZE];
     json_t *when = json_null();
@@ -308,9 +310,8 @@ json_t *dc_ic_note_patch(const json_t *cron, const char *digest, int64_t next_s)
         dc_clock_rfc3339(next_s * 1000, false, next);
         when = json_string(next);
     }
-    return json_pack("{s{ss s{ss so}}}", "metadata", "uid",
-                     dc_json_text_or_empty(cron, "metadata.uid"), "annotations",
-                     DC_IC_NOTE_DIGEST, digest, DC_IC_NOTE_NEXT, when);
+    return json_pack("{s{s{ss so}}}", "metadata", "annotations", DC_IC_NOTE_DIGEST, digest,
+                     DC_IC_NOTE_NEXT, when);
 }
 
 static json_t *make_time(int64_t s)
@@ -336,7 +337,7 @@ static void put_last_import(json_t *status, const struct dc_ic_observed *o, cons
 {
     json_t *last = json_object_get(previous, "lastImportedPVC");
     json_t *since = json_object_get(previous, "lastImportTimestamp");
-    const char *ns = dc_json_text_or_empty(cron, "metadata.namespace");
+    const char *ns = dc_namespace(cron);
 
     if (o->has_image && o->image.step == DC_IC_COMPLETE &&
         !dc_json_text_is(last, "name", o->image.name)) {

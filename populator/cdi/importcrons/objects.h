@@ -3,7 +3,7 @@
 #pragma once
 #include "base/digest.h"
 #include "base/json.h"
-#include "datasources/objects.h"
+#include "datasources/datasources.h"
 #include "importcrons/plan.h"
 #include "spec/spec.h"
 
@@ -14,6 +14,10 @@
 #define DC_IC_NOTE_USED "cdi.kubevirt.io/storage.import.lastUseTime"
 /* On a snapshot: the storage class of its claim. */
 #define DC_IC_NOTE_CLASS "cdi.kubevirt.io/storage.import.storageClass"
+
+/* RFC 3339 as seconds since 1970. 0: it is NULL, or no time. */
+int64_t dc_ic_parse_time(const char *text);
+int64_t dc_ic_created_s(const json_t *object);
 
 /* "dataimportcron-UID": the Import of a poll. */
 #define DC_IC_POLL_PREFIX    "dataimportcron-"
@@ -68,7 +72,7 @@ json_t *dc_ic_right_make(const json_t *cron, enum dc_ic_right right);
 void dc_ic_right_describe(const json_t *cron, char *ret, size_t size);
 
 /* A merge patch of the cron after a poll. */
-json_t *dc_ic_note_patch(const json_t *cron, const char *digest, int64_t next_s);
+json_t *dc_ic_note_patch(const char *digest, int64_t next_s);
 
 /* The status; previous may be NULL. NULL: out of memory. */
 json_t *dc_ic_status_make(const struct dc_ic_observed *o, const struct dc_ic_plan *plan,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* importcrons/plan.c - see plan.h. */
+/* importcrons/plan.c - when a DataImportCron polls, which image it makes, names or removes, and its conditions. */
 #include "importcrons/plan.h"
 
 #include <stdarg.h>
@@ -10,8 +10,6 @@
 
 /* Crons of one schedule do not ask all at once: within a tenth of the interval, and a minute at most. */
 #define SPREAD_S 60
-/* Whether what is being cloned can go is looked at again after that time. */
-#define CLONED_S 60
 /* A poll that has not found anything is begun anew after that time, or when the next one is due. */
 #define PATIENCE_S 600
 /* One that is shared is begun anew by its own cron, unless that has not done so by then. */
@@ -23,8 +21,7 @@
 
 static int64_t next_time(const struct dc_ic_observed *o, int64_t after_s)
 {
-    int64_t next =
-        o->schedule_problem[0] ? DC_SCHEDULE_NEVER : dc_schedule_next(&o->schedule, after_s);
+    int64_t next = dc_schedule_next(&o->schedule, after_s);
 
     return next == DC_SCHEDULE_NEVER
                ? next
@@ -152,23 +149,21 @@ static enum dc_ic_action plan_image(const struct dc_ic_observed *o)
 /* It is neither what the DataSource names nor what it will, and nobody reads it. */
 static bool is_removable(const struct dc_ic_observed *o, const struct dc_ic_image *image)
 {
-    return !image->deleting && !image->cloned && !image->may_have_data &&
+    return !image->deleting && !image->needed && !image->may_have_data &&
            strcmp(image->name, o->datasource.image) != 0 &&
            !(o->has_image && strcmp(image->name, o->image.name) == 0);
 }
 
 /* An unfinished one that is outdated, or the one that has not been used for longest of too many; never the last. */
-static const char *find_victim(const struct dc_ic_observed *o, struct dc_ic_plan *p)
+static const char *find_victim(const struct dc_ic_observed *o)
 {
     const struct dc_ic_image *oldest = NULL;
     unsigned complete = 0;
-    bool cloned = false;
 
     for (size_t i = 0; i < o->n_images; i++) {
         const struct dc_ic_image *image = &o->images[i];
 
         complete += image->step == DC_IC_COMPLETE && !image->deleting;
-        cloned = cloned || image->cloned;
         if (!is_removable(o, image))
             continue;
         if (image->step != DC_IC_COMPLETE)
@@ -178,23 +173,18 @@ static const char *find_victim(const struct dc_ic_observed *o, struct dc_ic_plan
     }
     if (o->keeps_all || complete <= DC_MAX(o->keep, 1u))
         return NULL;
-    if (!oldest && cloned)
-        wake_at(p, o->now_s + CLONED_S);
     return oldest ? oldest->name : NULL;
 }
 
 /* The claim of a snapshot, when nobody needs it any more. */
-static const char *find_claim(const struct dc_ic_observed *o, struct dc_ic_plan *p)
+static const char *find_claim(const struct dc_ic_observed *o)
 {
     for (size_t i = 0; i < o->n_images; i++) {
         const struct dc_ic_image *image = &o->images[i];
 
-        if (!image->has_claim || image->step != DC_IC_COMPLETE || image->deleting ||
-            is_named(o, image->name, false))
-            continue;
-        if (!image->cloned)
+        if (image->has_claim && image->step == DC_IC_COMPLETE && !image->deleting &&
+            !image->needed && !is_named(o, image->name, false))
             return image->name;
-        wake_at(p, o->now_s + CLONED_S);
     }
     return NULL;
 }
@@ -209,12 +199,10 @@ static bool is_worth_another_try(const struct dc_ic_observed *o)
 /* What is old may be all that there is until the new image is in use. */
 static enum dc_ic_action plan_removal(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 {
-    p->victim = find_claim(o, p);
+    p->victim = find_claim(o);
     if (p->victim)
         return DC_IC_REMOVE_CLAIM;
-    p->victim = is_worth_another_try(o) ? o->image.name
-                : o->has_image          ? find_victim(o, p)
-                                        : NULL;
+    p->victim = is_worth_another_try(o) ? o->image.name : o->has_image ? find_victim(o) : NULL;
     return p->victim ? DC_IC_REMOVE_IMAGE : DC_IC_REST;
 }
 
@@ -346,6 +334,6 @@ void dc_ic_plan_next(const struct dc_ic_observed *o, struct dc_ic_plan *ret)
         ret->action = plan_image(o);
     if (ret->action == DC_IC_REST)
         ret->action = plan_removal(o, ret);
-    if (ret->action == DC_IC_REST && lacks_snapshot(o))
+    if (ret->action == DC_IC_REST && lacks_snapshot(o) && !o->name_taken)
         ret->action = DC_IC_CREATE_SNAPSHOT;
 }

@@ -21,14 +21,14 @@
 
 enum dc_ic_step { DC_IC_WAITING, DC_IC_RUNNING, DC_IC_FAILED, DC_IC_COMPLETE };
 
-/* A DataVolume of the cron (own_images.h), or a VolumeSnapshot, which has the name of its DataVolume. Texts are borrowed. */
+/* A DataVolume of the cron (images.h), or a VolumeSnapshot, which has the name of its DataVolume. Texts are borrowed. */
 struct dc_ic_image {
     const char *name;
     const char *used; /* when it became the current one; RFC 3339, so later times are greater */
     const char *problem; /* FAILED: why */
     enum dc_ic_step step;
     bool deleting;
-    bool cloned; /* somebody is reading it, waits to, or names it in another DataSource */
+    bool needed; /* somebody is reading it, waits to, or names it in another DataSource */
     bool
         may_have_data; /* although it is not COMPLETE: it is restored, or its status is behind */
     bool snapshot;
@@ -81,8 +81,8 @@ struct dc_ic_observed {
     struct dc_ic_image image;
     const struct dc_ic_image *images; /* all, that one too */
     size_t n_images;
-    bool name_taken;     /* by somebody's claim, which the image would adopt; refusal says so */
-    const char *refusal; /* what the API server said to the image that was to be created */
+    bool name_taken;      /* by somebody else's object; refusal says so */
+    const char *refusal;  /* what the API server said to the image that was to be created */
     bool wants_snapshots; /* the StorageProfile would have images kept as such */
     bool lacks_class;     /* ... but there is no VolumeSnapshotClass           */
     bool keeps_all;       /* garbageCollect: Never */

@@ -2,7 +2,6 @@
 /* spec/spec.c - from the spec of a DataVolume to an Import and a storage class. Field names: deploy/cdi/datavolumes.yaml. */
 #include "spec/spec.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
@@ -69,54 +68,41 @@ json_t *dc_dv_import_spec_make(const json_t *dv)
 #define NOTE_DEFAULT_VIRT_CLASS "storageclass.kubevirt.io/is-default-virt-class"
 #define NOTE_DEFAULT_CLASS      "storageclass.kubernetes.io/is-default-class"
 
-#define NAME_SIZE 254 /* of an object, RFC 1123 */
-#define TIME_SIZE 32
-
 /*
  * The newest one with this annotation, and of those the first by name, as Kubernetes chooses
- * (pkg/volume/util/storageclass.go, GetDefaultClass). False: there is none.
+ * (pkg/volume/util/storageclass.go, GetDefaultClass). NULL: there is none.
  */
-static bool find_default(const struct dc_kube_cache *classes, const char *note,
-                         char ret[NAME_SIZE])
+static const json_t *find_default(struct dc_view *v, const char *note)
 {
-    char since[TIME_SIZE] = "";
+    static const char created[] = "metadata.creationTimestamp";
+    const json_t *classes = dc_view_all(v, DC_KUBE_STORAGECLASS), *class, *newest = NULL;
+    size_t i;
 
-    ret[0] = '\0';
-    for (void *it = dc_kube_cache_first(classes); it; it = dc_kube_cache_next(classes, it)) {
-        const json_t *class = dc_kube_cache_object(it);
+    json_array_foreach (classes, i, class) {
         const char *value = dc_json_annotation(class, note);
-        const char *name = dc_json_text_or_empty(class, "metadata.name");
-        const char *created = dc_json_text_or_empty(class, "metadata.creationTimestamp");
-        int newer = strcmp(created, since);
 
-        if (!value || strcmp(value, "true") != 0)
-            continue;
-        if (ret[0] && (newer < 0 || (newer == 0 && strcmp(name, ret) > 0)))
-            continue;
-        (void)snprintf(ret, NAME_SIZE, "%s", name);
-        (void)snprintf(since, sizeof since, "%s", created);
+        if (value && strcmp(value, "true") == 0 &&
+            (!newest || strcmp(dc_json_text_or_empty(class, created),
+                               dc_json_text_or_empty(newest, created)) > 0))
+            newest = class;
     }
-    return ret[0];
+    return newest;
 }
 
-struct dc_dv_storage dc_dv_choose_storage(const struct dc_dv_class_caches *caches,
-                                          const json_t *dv)
+struct dc_dv_storage dc_dv_choose_storage(struct dc_view *v, const json_t *dv)
 {
     const json_t *pvc = dc_json_at(dv, "spec.pvc");
-    const char *given =
+    const char *name =
         dc_json_str(pvc ? pvc : dc_json_at(dv, "spec.storage"), "storageClassName");
-    char found[NAME_SIZE];
-    bool virt = !given && !pvc && find_default(caches->classes, NOTE_DEFAULT_VIRT_CLASS, found);
+    const json_t *virt = name || pvc ? NULL : find_default(v, NOTE_DEFAULT_VIRT_CLASS);
 
-    if (!given && !virt)
-        (void)find_default(caches->classes, NOTE_DEFAULT_CLASS, found);
-    const char *name = given ? given : found;
-    const json_t *class = dc_kube_cache_get(caches->classes, NULL, name);
+    if (!name)
+        name = dc_name(virt ? virt : find_default(v, NOTE_DEFAULT_CLASS));
     return (struct dc_dv_storage){
-        .class_name = virt ? dc_json_text_or_empty(class, "metadata.name") : "",
-        .class = class,
-        .profile = dc_kube_cache_get(caches->profiles, NULL, name),
+        .class_name = dc_name(virt),
+        .class = dc_view_get(v, DC_KUBE_STORAGECLASS, NULL, name),
+        .profile = dc_view_get(v, DC_KUBE_STORAGEPROFILE, NULL, name),
         .overhead =
-            dc_cdi_overhead(dc_kube_cache_get(caches->configs, NULL, DC_CDI_CONFIG_NAME), name),
+            dc_cdi_overhead(dc_view_get(v, DC_KUBE_CDICONFIG, NULL, DC_CDI_CONFIG_NAME), name),
     };
 }

@@ -5,8 +5,8 @@
  */
 #pragma once
 #include "base/json.h"
-#include "kube/cache.h"
 #include "runtime/names.h"
+#include "runtime/view.h"
 
 #define DC_DV_PREFIX "cdi.kubevirt.io/"
 
@@ -23,11 +23,7 @@ const char *dc_dv_import_member(const json_t *dv);
 /* The spec of the Import that reads it. NULL: out of memory. */
 json_t *dc_dv_import_spec_make(const json_t *dv);
 
-struct dc_dv_class_caches {
-    const struct dc_kube_cache *classes, *profiles, *configs;
-};
-
-/* The storage class of a new claim. Borrowed. */
+/* The storage class of a new claim. Borrowed from the view, which has classes, StorageProfiles and CDIConfigs. */
 struct dc_dv_storage {
     const char
         *class_name; /* for the claim's spec; "": leave it to the DataVolume and Kubernetes */
@@ -35,5 +31,4 @@ struct dc_dv_storage {
     const json_t *profile; /* its StorageProfile; NULL */
     unsigned overhead;     /* of its file systems, in thousandths */
 };
-struct dc_dv_storage dc_dv_choose_storage(const struct dc_dv_class_caches *caches,
-                                          const json_t *dv);
+struct dc_dv_storage dc_dv_choose_storage(struct dc_view *v, const json_t *dv);

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "datasources/objects.h"
+#include "datasources/datasources.h"
 
 static void expect_json(const json_t *got, const char *want)
 {

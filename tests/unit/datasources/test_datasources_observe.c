@@ -9,7 +9,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "datasources/observe.h"
+#include "datasources/datasources.h"
+#include "lib/view_fixture.h"
 
 #define OBJECT(name, more) \
     "{\"metadata\":{\"name\":\"" name "\",\"namespace\":\"n\",\"uid\":\"" name "\"" more "}}"
@@ -26,20 +27,11 @@
 #define BOUND    STATUS("disk", "\"phase\":\"Bound\"")
 #define DELETED  ",\"deletionTimestamp\":\"2026-01-01T00:00:00Z\""
 
-static struct dc_kube_cache *make_cache(enum dc_kube_kind kind, const char *object)
+/* NULL: there is none. */
+static void put_object(struct dc_view *v, enum dc_kube_kind kind, const char *object)
 {
-    static const struct dc_kube_cache_events nobody;
-    struct dc_kube_cache *cache;
-    struct dc_err err = {0};
-
-    assert_int_equal(dc_kube_cache_new(kind, NULL, &nobody, &cache, &err), 0);
-    if (object) {
-        dc_autojson json_t *parsed = json_loads(object, 0, NULL);
-
-        assert_non_null(parsed);
-        assert_int_equal(dc_kube_cache_put(cache, parsed, &err), 0);
-    }
-    return cache;
+    if (object)
+        view_put(v, kind, json_loads(object, 0, NULL));
 }
 
 static void what_is_there(void **state)
@@ -68,11 +60,7 @@ static void what_is_there(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_kube_cache *all[] = {make_cache(DC_KUBE_DATASOURCE, rows[i].other),
-                                       make_cache(DC_KUBE_PVC, rows[i].claim),
-                                       make_cache(DC_KUBE_SNAPSHOT, rows[i].snapshot),
-                                       make_cache(DC_KUBE_DATAVOLUME, rows[i].dv)};
-        const struct dc_ds_caches caches = {all[0], all[1], all[2], all[3], NULL};
+        struct dc_view *v = view_begin();
         dc_autojson json_t *ds = json_loads(SOURCE("self", ""), 0, NULL);
         char source[128], origin[64];
         struct dc_ds_observation s;
@@ -81,13 +69,16 @@ static void what_is_there(void **state)
         (void)snprintf(source, sizeof source, "{%s}", rows[i].source);
         (void)json_object_set_new(dc_json_at(ds, "spec"), "source",
                                   json_loads(source, 0, NULL));
-        dc_ds_observe(&caches, ds, &s);
+        put_object(v, DC_KUBE_DATASOURCE, rows[i].other);
+        put_object(v, DC_KUBE_PVC, rows[i].claim);
+        put_object(v, DC_KUBE_SNAPSHOT, rows[i].snapshot);
+        put_object(v, DC_KUBE_DATAVOLUME, rows[i].dv);
+        dc_ds_observe(v, ds, &s);
         dc_ds_plan_next(&s.observed, &p);
         (void)snprintf(origin, sizeof origin, "%s/%s", p.origin.ns, p.origin.name);
         if (strcmp(p.reason, rows[i].reason) != 0 || strcmp(origin, rows[i].origin) != 0)
             fail_msg("row %zu: %s, %s", i, p.reason, origin);
-        for (size_t c = 0; c < DC_LEN(all); c++)
-            dc_kube_cache_free(all[c]);
+        view_end(v);
     }
 }
 

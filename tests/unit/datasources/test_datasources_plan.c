@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "datasources/plan.h"
+#include "datasources/datasources.h"
 
 #define CLAIM                    \
     {                            \

@@ -7,45 +7,47 @@
 
 #include <cmocka.h>
 
-#include "base/digest.h"
 #include "base/num.h"
 #include "datavolumes/failure.h"
 
-#define WRONG_CHECKSUM DC_CHECKSUM_DIFFERS "md5:0, expected md5:1"
+#define RETRIED                                                                       \
+    "; correct the source, or create the DataVolume again with another one. Retried " \
+    "automatically"
 
 /* An Import can be corrected, a DataVolume cannot; and it creates a deleted claim again. */
 static void advice_is_for_a_datavolume(void **state)
 {
     static const struct {
-        const char *reason, *message, *expected;
+        const char *reason;
+        enum dc_remedy remedy;
+        int http_status;
+        bool checksum_differs;
+        const char *expected;
     } all[] = {
-        {"SourceNotFound",
-         "h/a answers 404 (not found); correct the file, or its url of Import x",
+        {"SourceNotFound", DC_REMEDY_SOURCE, 404, false,
          "Unable to connect to http data source: expected status code 200, got 404. Status: "
-         "404 Not Found: h/a answers 404 (not found); correct the source, or create the "
-         "DataVolume "
-         "again with another one. Retried automatically"},
-        {"SourceUnreachable", "no such host",
-         "Unable to connect to http data source: no such host"},
-        {"Unsupported", "it is no tar",
-         "Unable to process data: it is no tar; correct the source, "
-         "or create the DataVolume again with another one. Retried automatically"},
-        {"SourceCorrupt", WRONG_CHECKSUM "; correct the file, or spec.checksum of Import x",
-         "Unable to process data: checksum mismatch: " WRONG_CHECKSUM
-         "; create the DataVolume again"},
-        {"VolumeTooSmall", "the image needs 8 MiB" DC_PLAN_REMEDY_SIZE,
-         "DataVolume too small to contain image: the image needs 8 MiB; create the DataVolume "
-         "again with a larger size"},
-        {"Other", "it is said", "it is said"},
+         "404 Not Found: why" RETRIED},
+        {"SourceUnreachable", DC_REMEDY_RETRY, 0, false,
+         "Unable to connect to http data source: why"},
+        {"Unsupported", DC_REMEDY_SPEC, 0, false, "Unable to process data: why" RETRIED},
+        {"SourceCorrupt", DC_REMEDY_CONTENT, 0, true,
+         "Unable to process data: checksum mismatch: why; create the DataVolume again"},
+        {"VolumeTooSmall", DC_REMEDY_LARGER_VOLUME, 0, false,
+         "DataVolume too small to contain image: why; create the DataVolume again with a "
+         "larger size"},
+        {"Other", DC_REMEDY_RETRY, 0, false, "why"},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(all); i++) {
-        const struct dc_dv_observed o = {.member = "http",
-                                         .population = {.phase = DC_PHASE_Failed,
-                                                        .reason = all[i].reason,
-                                                        .message = all[i].message,
-                                                        .last_error = all[i].message}};
+        const struct dc_dv_observed o = {
+            .member = "http",
+            .population = {.phase = DC_PHASE_Failed,
+                           .reason = all[i].reason,
+                           .cause = "why",
+                           .remedy = all[i].remedy,
+                           .http_status = all[i].http_status,
+                           .checksum_differs = all[i].checksum_differs}};
         char text[DC_DV_TEXT_SIZE];
 
         dc_dv_describe_failure(&o, text);
@@ -57,21 +59,24 @@ static void advice_is_for_a_datavolume(void **state)
 static void reasons(void **state)
 {
     static const struct {
-        const char *member, *reason, *message, *expected;
+        const char *member, *reason;
+        bool checksum_differs;
+        const char *expected;
     } all[] = {
-        {"http", "SourceNotFound", "m", "Error"},
-        {"registry", "SourceNotFound", "m", "ImagePullFailed"},
-        {"registry", "Unsupported", "m", "Error"},
-        {"blank", "WorkerImageNotPulled", "m", "ImagePullFailed"},
-        {"http", "SourceCorrupt", "m", "Error"},
-        {"http", "SourceCorrupt", WRONG_CHECKSUM, "ChecksumError"},
+        {"http", "SourceNotFound", false, "Error"},
+        {"registry", "SourceNotFound", false, "ImagePullFailed"},
+        {"registry", "Unsupported", false, "Error"},
+        {"blank", "WorkerImageNotPulled", false, "ImagePullFailed"},
+        {"http", "SourceCorrupt", false, "Error"},
+        {"http", "SourceCorrupt", true, "ChecksumError"},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(all); i++) {
         const struct dc_dv_observed o = {
             .member = all[i].member,
-            .population = {.reason = all[i].reason, .message = all[i].message}};
+            .population = {.reason = all[i].reason,
+                           .checksum_differs = all[i].checksum_differs}};
 
         assert_string_equal(dc_dv_failure_reason(&o), all[i].expected);
     }
@@ -102,9 +107,10 @@ static void pauses_grow(void **state)
 /* More than three restarts are what clients take for a failure, and each may cost a download. */
 static void a_size_is_tried_four_times(void **state)
 {
-    struct dc_dv_observed o = {
-        .member = "http",
-        .population = {.phase = DC_PHASE_Failed, .reason = "VolumeTooSmall", .message = "m"}};
+    struct dc_dv_observed o = {.member = "http",
+                               .population = {.phase = DC_PHASE_Failed,
+                                              .reason = "VolumeTooSmall",
+                                              .remedy = DC_REMEDY_LARGER_VOLUME}};
 
     (void)state;
     for (o.retries = 0; o.retries < 4; o.retries++)

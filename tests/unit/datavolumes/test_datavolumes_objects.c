@@ -9,7 +9,6 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "datasources/observe.h"
 #include "datavolumes/objects.h"
 
 #define META "\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"u-1\"}"
@@ -301,7 +300,7 @@ static void retries_are_kept_on_the_claim(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(others); i++) {
         dc_autojson json_t *claim = json_loads(others[i], 0, NULL);
-        dc_autojson json_t *patch = dc_dv_retry_make(claim, 3);
+        dc_autojson json_t *patch = dc_dv_retry_make(3);
 
         assert_int_equal(dc_dv_retries(claim), 0);
         assert_int_equal(dc_dv_retries(patch), 3);

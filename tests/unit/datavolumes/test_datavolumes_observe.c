@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "datavolumes/observe.h"
+#include "lib/view_fixture.h"
 
 #define DV(annotations, spec)                                                            \
     "{\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"u-1\",\"annotations\":" \
@@ -29,66 +30,31 @@
     "\",\"message\":\"why\"}]"
 
 struct world {
-    struct dc_kube_cache *datavolumes, *claims, *imports, *clones, *datasources, *others;
-    struct dc_dv_caches caches;
-    struct dc_dv_entry entry;
+    struct dc_view *view;
+    struct dc_dv_state state;
     struct dc_dv_observation seen;
 };
 
-static struct dc_kube_cache *make_cache(enum dc_kube_kind kind)
+/* NULL: there is none. */
+static void put_object(struct world *w, enum dc_kube_kind kind, const char *text)
 {
-    static const struct dc_kube_cache_events nobody;
-    struct dc_kube_cache *cache;
-    struct dc_err err = {0};
-
-    assert_int_equal(dc_kube_cache_new(kind, NULL, &nobody, &cache, &err), 0);
-    return cache;
+    if (text)
+        view_put(w->view, kind, json_loads(text, 0, NULL));
 }
 
-/* NULL: there is none. */
-static void put_object(struct dc_kube_cache *cache, const char *text)
+static void observe_world(struct world *w)
 {
-    struct dc_err err = {0};
-
-    if (!text)
-        return;
-    dc_autojson json_t *object = json_loads(text, 0, NULL);
-    assert_non_null(object);
-    assert_int_equal(dc_kube_cache_put(cache, object, &err), 0);
+    dc_dv_observe(w->view, dc_view_get(w->view, DC_KUBE_DATAVOLUME, "n", "d"), &w->state,
+                  &w->seen);
 }
 
 static void begin_world(struct world *w, const char *dv, const char *claim, const char *import)
 {
-    *w = (struct world){.datavolumes = make_cache(DC_KUBE_DATAVOLUME),
-                        .claims = make_cache(DC_KUBE_PVC),
-                        .imports = make_cache(DC_KUBE_IMPORT),
-                        .clones = make_cache(DC_KUBE_CLONE),
-                        .datasources = make_cache(DC_KUBE_DATASOURCE),
-                        .others = make_cache(DC_KUBE_STORAGECLASS),
-                        .entry = {.uid = "u-1"}};
-    w->caches = (struct dc_dv_caches){
-        .datavolumes = w->datavolumes,
-        .claims = w->claims,
-        .populations = w->others,
-        .of_class = {w->others, w->others, w->others},
-        .snapshots = w->others,
-        .datasources = w->datasources,
-        .sources = {w->imports, w->clones, w->others},
-    };
-    put_object(w->datavolumes, dv);
-    put_object(w->claims, claim);
-    put_object(w->imports, import);
-    dc_dv_observe(&w->caches, &w->entry, &w->seen);
-}
-
-static void end_world(struct world *w)
-{
-    dc_kube_cache_free(w->datavolumes);
-    dc_kube_cache_free(w->claims);
-    dc_kube_cache_free(w->imports);
-    dc_kube_cache_free(w->clones);
-    dc_kube_cache_free(w->datasources);
-    dc_kube_cache_free(w->others);
+    *w = (struct world){.view = view_begin()};
+    put_object(w, DC_KUBE_DATAVOLUME, dv);
+    put_object(w, DC_KUBE_PVC, claim);
+    put_object(w, DC_KUBE_IMPORT, import);
+    observe_world(w);
 }
 
 static void whose_a_claim_is(void **state)
@@ -119,7 +85,7 @@ static void whose_a_claim_is(void **state)
         begin_world(&w, rows[i].dv, rows[i].claim, NULL);
         if (w.seen.observed.claim.owner != rows[i].owner)
             fail_msg("row %zu: %d", i, (int)w.seen.observed.claim.owner);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -143,7 +109,7 @@ static void size_of_an_image(void **state)
         begin_world(&w, DV("", HTTP), NULL, rows[i].import);
         assert_int_equal(w.seen.observed.size, rows[i].size);
         assert_int_equal(w.seen.defaults.bytes, rows[i].bytes);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -185,9 +151,9 @@ static void size_of_a_snapshot(void **state)
 
         begin_world(&w, DV("", "\"source\":{\"snapshot\":{\"name\":\"s\"}},\"storage\":{}"),
                     NULL, NULL);
-        put_object(w.others, rows[i].snapshot);
-        put_object(w.claims, rows[i].claim);
-        dc_dv_observe(&w.caches, &w.entry, &w.seen);
+        put_object(&w, DC_KUBE_SNAPSHOT, rows[i].snapshot);
+        put_object(&w, DC_KUBE_PVC, rows[i].claim);
+        observe_world(&w);
         if (w.seen.observed.size != rows[i].size || w.seen.defaults.bytes != rows[i].bytes)
             fail_msg("row %zu: %d, %llu", i, w.seen.observed.size,
                      (unsigned long long)w.seen.defaults.bytes);
@@ -195,7 +161,7 @@ static void size_of_a_snapshot(void **state)
         assert_int_equal(plan.step == DC_DV_FAILED, rows[i].size == DC_DV_SIZE_UNTOLD);
         assert_int_equal(strstr(plan.bound.message, "VolumeSnapshot does not tell") != NULL,
                          rows[i].size == DC_DV_SIZE_UNTOLD);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -220,25 +186,80 @@ static void problem_of_an_image(void **state)
         assert_int_equal(w.seen.observed.population.phase, rows[i].phase);
         assert_string_equal(w.seen.observed.population.last_error,
                             rows[i].phase == DC_PHASE_NONE ? "" : "why");
-        end_world(&w);
+        view_end(w.view);
+    }
+}
+
+/* By status.error, whatever the words; and by the condition where version 0.1 wrote none. */
+static void fields_of_an_error(void **state)
+{
+#define FAILED(reason, message, more)                                                        \
+    "{\"metadata\":{\"name\":\"d\",\"namespace\":\"n\",\"uid\":\"p\",\"ownerReferences\":[{" \
+    "\"uid\":\"c\"}]},\"status\":{\"phase\":\"Failed\",\"conditions\":[{\"type\":"           \
+    "\"Populated\","                                                                         \
+    "\"reason\":\"" reason "\",\"message\":\"" message "\"}]" more "}}"
+#define ERROR(reason, more) \
+    ",\"error\":{\"reason\":\"" reason "\",\"message\":\"why\"," more "}"
+#define OLD_CHECKSUM "the checksum of the source is md5:0, expected md5:1"
+    static const struct {
+        const char *population, *reason, *message; /* of Running; the message begins so */
+        enum dc_dv_action action;
+    } rows[] = {
+        {FAILED("SourceNotFound", "why; advice",
+                ERROR("SourceNotFound", "\"remedy\":\"CorrectSource\",\"httpStatus\":410")),
+         "Error",
+         "Unable to connect to http data source: expected status code 200, got 410. Status: "
+         "410 Gone: why; correct the source",
+         DC_DV_PAUSE},
+        {FAILED(
+             "SourceCorrupt", "why; advice",
+             ERROR("SourceCorrupt", "\"remedy\":\"CorrectContent\",\"checksumDiffers\":true")),
+         "ChecksumError",
+         "Unable to process data: checksum mismatch: why; create the DataVolume again",
+         DC_DV_REST},
+        {FAILED("SourceCorrupt", OLD_CHECKSUM,
+                ERROR("SourceCorrupt", "\"remedy\":\"CorrectContent\"")),
+         "Error", "Unable to process data: why; correct the source", DC_DV_PAUSE},
+        {FAILED("SourceNotFound", "h/a answers 404 (not found); check the url", ""), "Error",
+         "Unable to connect to http data source: expected status code 200, got 404. Status: "
+         "404 Not Found: h/a answers 404",
+         DC_DV_PAUSE},
+        {FAILED("SourceCorrupt", OLD_CHECKSUM, ""), "ChecksumError",
+         "Unable to process data: checksum mismatch: " OLD_CHECKSUM, DC_DV_REST},
+        {FAILED("ClaimTooSmall", "why", ""), "Error",
+         "DataVolume too small to contain image: why; create the DataVolume again with a "
+         "larger size",
+         DC_DV_PAUSE},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_dv_plan plan;
+        struct world w;
+
+        begin_world(&w, DV("", HTTP), CLAIM("c", OWNER("u-1")), NULL);
+        put_object(&w, DC_KUBE_POPULATION, rows[i].population);
+        observe_world(&w);
+        dc_dv_plan_next(&w.seen.observed, &plan);
+        assert_string_equal(plan.running.reason, rows[i].reason);
+        assert_memory_equal(plan.running.message, rows[i].message, strlen(rows[i].message));
+        assert_int_equal(plan.action, rows[i].action);
+        view_end(w.view);
     }
 }
 
 /* A new controller goes on from the phase that is there; a new claim begins anew. */
 static void what_was_reported(void **state)
 {
-    struct dc_err err = {0};
     struct world w;
 
     (void)state;
     begin_world(&w, DV("", BLANK), CLAIM("c-1", OWNER("u-1")), NULL);
     assert_int_equal(w.seen.observed.before, DC_DV_RUNNING);
-    dc_autojson json_t *gone = json_loads(CLAIM("c-1", ""), 0, NULL);
-    assert_int_equal(dc_kube_cache_drop(w.claims, gone, &err), 0);
-    put_object(w.claims, CLAIM("c-2", OWNER("u-1")));
-    dc_dv_observe(&w.caches, &w.entry, &w.seen);
+    put_object(&w, DC_KUBE_PVC, CLAIM("c-2", OWNER("u-1")));
+    observe_world(&w);
     assert_int_equal(w.seen.observed.before, DC_DV_PENDING);
-    end_world(&w);
+    view_end(w.view);
 }
 
 #define REFERENCE(ns) \
@@ -286,10 +307,10 @@ static void references(void **state)
         struct world w;
 
         begin_world(&w, rows[i].dv, ORIGIN("g", "a", "4Ki"), NULL);
-        put_object(w.claims, ORIGIN("n", "b", "8Ki"));
-        put_object(w.datasources, rows[i].datasource);
-        put_object(w.clones, rows[i].clone);
-        dc_dv_observe(&w.caches, &w.entry, &w.seen);
+        put_object(&w, DC_KUBE_PVC, ORIGIN("n", "b", "8Ki"));
+        put_object(&w, DC_KUBE_DATASOURCE, rows[i].datasource);
+        put_object(&w, DC_KUBE_CLONE, rows[i].clone);
+        observe_world(&w);
         if (w.seen.origin.kind != DC_DS_NOTHING)
             (void)snprintf(origin, sizeof origin, "%s/%s", w.seen.origin.ns,
                            w.seen.origin.name);
@@ -297,7 +318,7 @@ static void references(void **state)
             strcmp(origin, rows[i].origin) != 0 || w.seen.defaults.bytes != rows[i].bytes)
             fail_msg("row %zu: %d, %s, %s", i, (int)w.seen.observed.reference.state, origin,
                      w.seen.why);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -328,11 +349,11 @@ static void how_it_was_cloned(void **state)
                     DV("", "\"source\":{\"pvc\":{\"name\":\"a\"}},"
                            "\"pvc\":{\"storageClassName\":\"sc\"}"),
                     CLAIM("c", OWNER("u-1")), NULL);
-        put_object(w.others, rows[i].class);
-        put_object(w.others, rows[i].population);
-        dc_dv_observe(&w.caches, &w.entry, &w.seen);
+        put_object(&w, DC_KUBE_STORAGECLASS, rows[i].class);
+        put_object(&w, DC_KUBE_POPULATION, rows[i].population);
+        observe_world(&w);
         assert_string_equal(w.seen.clone_type, rows[i].clone_type);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -342,7 +363,7 @@ int main(void)
         cmocka_unit_test(whose_a_claim_is),    cmocka_unit_test(size_of_an_image),
         cmocka_unit_test(problem_of_an_image), cmocka_unit_test(what_was_reported),
         cmocka_unit_test(references),          cmocka_unit_test(size_of_a_snapshot),
-        cmocka_unit_test(how_it_was_cloned),
+        cmocka_unit_test(how_it_was_cloned),   cmocka_unit_test(fields_of_an_error),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,13 +9,11 @@
 
 #include <cmocka.h>
 
-#include "base/digest.h"
 #include "base/num.h"
 #include "datavolumes/plan.h"
 
-#define WAITS          "waiting for a pod"
-#define WRONG_CHECKSUM DC_CHECKSUM_DIFFERS "md5:0, expected md5:1"
-#define OWN            .claim.owner = DC_DV_OWN
+#define WAITS "waiting for a pod"
+#define OWN   .claim.owner = DC_DV_OWN
 /* A Population: its texts are never NULL. */
 #define POPULATION(phase_, reason_, message_, error_) \
     .population = {.phase = DC_PHASE_##phase_,        \
@@ -60,14 +58,14 @@ static const struct row rows[] = {
      "-"},
     {"a clone without a size waits for what is cloned",
      {.source = DC_DV_CLONE, .size = DC_DV_SIZE_OF_ORIGIN},
-     DC_DV_LOOK_AGAIN,
+     DC_DV_REST,
      "Pending",
      "N/A",
      "CloneSourceNotBound,,",
      "!CloneSourceNotBound"},
     {"a DataSource is waited for, whatever the size",
      {.source = DC_DV_CLONE, .reference = {DC_DV_REFERENCE_WAITS, "w"}},
-     DC_DV_LOOK_AGAIN,
+     DC_DV_REST,
      "Pending",
      "N/A",
      "DataSourceNotReady,,",
@@ -76,7 +74,7 @@ static const struct row rows[] = {
      {.source = DC_DV_CLONE,
       .size = DC_DV_SIZE_OF_ORIGIN,
       .reference = {DC_DV_REFERENCE_FORBIDDEN, "f"}},
-     DC_DV_LOOK_AGAIN,
+     DC_DV_REST,
      "Pending",
      "N/A",
      "DataSourceNotAllowed,,",
@@ -125,7 +123,7 @@ static const struct row rows[] = {
      {.size = DC_DV_SIZE_ASKED,
       .source_exists = true,
       POPULATION(Failed, "SourceNotFound", "404", "404")},
-     DC_DV_LOOK_AGAIN,
+     DC_DV_PAUSE,
      "ImportInProgress",
      "42.00%",
      "NotFound,Error,",
@@ -262,7 +260,9 @@ static const struct row rows[] = {
      "Pending,+Pod is running,TransferRunning",
      "ImportInProgress"},
     {"a wrong checksum is final",
-     {OWN, POPULATION(Failed, "SourceCorrupt", WRONG_CHECKSUM, WRONG_CHECKSUM)},
+     {OWN, .population = {.phase = DC_PHASE_Failed,
+                          .reason = "SourceCorrupt",
+                          .checksum_differs = true}},
      DC_DV_REST,
      "Failed",
      "N/A",
@@ -270,7 +270,7 @@ static const struct row rows[] = {
      "!SourceCorrupt+ChecksumError+ImportFailed"},
     {"... but not other damage, which may be repaired on the server",
      {OWN, POPULATION(Failed, "SourceCorrupt", "bad gzip", "bad gzip")},
-     DC_DV_LOOK_AGAIN,
+     DC_DV_PAUSE,
      "ImportInProgress",
      "42.00%",
      "Pending,Error,",
@@ -291,14 +291,14 @@ static const struct row rows[] = {
      "!ClaimTooSmall+Error+CloneValidationFailed"},
     {"a clone of what does not exist",
      {.source = DC_DV_CLONE, .size = DC_DV_SIZE_OF_ORIGIN, .missing = "golden"},
-     DC_DV_LOOK_AGAIN,
+     DC_DV_REST,
      "Pending",
      "N/A",
      "?CloneWithoutSource,,CloneWithoutSource",
      "!CloneSourceNotBound+CloneWithoutSource"},
     {"... also through a DataSource",
      {.source = DC_DV_CLONE, .missing = "golden", .reference = {DC_DV_REFERENCE_WAITS, "w"}},
-     DC_DV_LOOK_AGAIN,
+     DC_DV_REST,
      "Pending",
      "N/A",
      "?CloneWithoutSource,,CloneWithoutSource",
@@ -320,7 +320,7 @@ static const struct row rows[] = {
      "ImportSucceeded"},
     {"a wrong source may be corrected: it is tried again after a pause",
      {OWN, .failed_ms = 9999, POPULATION(Failed, "SourceNotFound", "404", "404")},
-     DC_DV_LOOK_AGAIN,
+     DC_DV_PAUSE,
      "ImportInProgress",
      "42.00%",
      "Pending,Error,",
@@ -427,7 +427,7 @@ static const struct row rows[] = {
      "PendingPopulation"},
     {"modes are not guessed without a class",
      {.lacks_class = true},
-     DC_DV_LOOK_AGAIN,
+     DC_DV_REST,
      "Pending",
      "N/A",
      "ErrClaimNotValid,,",
@@ -472,13 +472,10 @@ static const struct row rows[] = {
 
 static void fill_texts(struct dc_dv_observed *o)
 {
-    const char **texts[] = {&o->population.reason,
-                            &o->population.message,
-                            &o->population.progress,
-                            &o->population.last_error,
-                            &o->refusal.message,
-                            &o->reference.message,
-                            &o->member};
+    const char **texts[] = {&o->population.reason,     &o->population.message,
+                            &o->population.progress,   &o->population.cause,
+                            &o->population.last_error, &o->refusal.message,
+                            &o->reference.message,     &o->member};
 
     o->name = "disk";
     for (size_t i = 0; i < DC_LEN(texts); i++)

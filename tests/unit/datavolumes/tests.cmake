@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach(module datavolumes_plan datavolumes_choose_class datavolumes_failure datavolumes_objects
         datavolumes_observe)
-    decant_test(unit ${module} LINK decant_datavolumes)
+    decant_test(unit ${module} SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c
+        LINK decant_datavolumes)
 endforeach()

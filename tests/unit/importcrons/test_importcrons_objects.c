@@ -157,9 +157,10 @@ static void a_status(void **state)
 static void patches(void **state)
 {
     dc_autojson json_t *cron = make_cron("{}", "{}");
-    dc_autojson json_t *noted = dc_ic_note_patch(cron, DIGEST, 86400);
-    dc_autojson json_t *never = dc_ic_note_patch(cron, DIGEST, DC_SCHEDULE_NEVER);
-    dc_autojson json_t *datasource = json_loads("{\"metadata\":{\"uid\":\"d\"}}", 0, NULL);
+    dc_autojson json_t *noted = dc_ic_note_patch(DIGEST, 86400);
+    dc_autojson json_t *never = dc_ic_note_patch(DIGEST, DC_SCHEDULE_NEVER);
+    dc_autojson json_t *datasource =
+        json_loads("{\"metadata\":{\"resourceVersion\":\"7\"}}", 0, NULL);
     struct dc_ic_image image = {.name = "os-1"};
     dc_autojson json_t *moved = dc_ic_datasource_patch(cron, datasource, &image);
 
@@ -171,7 +172,7 @@ static void patches(void **state)
     assert_string_equal(dc_json_annotation(noted, DC_IC_NOTE_NEXT), "1970-01-02T00:00:00Z");
     assert_true(json_is_null(
         json_object_get(dc_json_at(never, "metadata.annotations"), DC_IC_NOTE_NEXT)));
-    assert_string_equal(dc_json_str(moved, "metadata.uid"), "d");
+    assert_string_equal(dc_json_str(moved, "metadata.resourceVersion"), "7");
     assert_string_equal(dc_json_str(moved, "spec.source.pvc.name"), "os-1");
     assert_true(json_is_null(dc_json_at(moved, "spec.source.snapshot")));
     assert_string_equal(dc_json_str(to_snapshot, "spec.source.snapshot.name"), "os-1");

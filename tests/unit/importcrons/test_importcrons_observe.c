@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "importcrons/observe.h"
+#include "lib/view_fixture.h"
 
 #define DIGEST "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define META(name, more) \
@@ -23,58 +24,26 @@
 #define WANTS    ",\"annotations\":{\"" DC_IC_NOTE_DIGEST "\":\"" DIGEST "\"}"
 #define REGISTRY "\"registry\":{\"url\":\"docker://h/a:1\"}"
 
-enum { CRONS, DATASOURCES, IMAGES, POLLS, CLAIMS, CLONES, SNAPSHOTS, LABELLED, CACHES };
-
 struct world {
-    struct dc_kube_cache *cache[CACHES + 1]; /* and an empty one */
-    struct dc_ic_caches caches;
+    struct dc_view *view;
     struct dc_ic_memory memory;
 };
 
 static void begin_world(struct world *w)
 {
-    static const enum dc_kube_kind kinds[] = {
-        DC_KUBE_IMPORTCRON, DC_KUBE_DATASOURCE, DC_KUBE_DATAVOLUME,
-        DC_KUBE_IMPORT,     DC_KUBE_PVC,        DC_KUBE_CLONE,
-        DC_KUBE_SNAPSHOT,   DC_KUBE_PVC,        DC_KUBE_STORAGECLASS};
-    static const struct dc_kube_cache_events nobody;
-    struct dc_err err = {0};
-
-    *w = (struct world){0};
-    for (size_t i = 0; i < DC_LEN(kinds); i++)
-        assert_int_equal(dc_kube_cache_new(kinds[i], NULL, &nobody, &w->cache[i], &err), 0);
-    w->caches = (struct dc_ic_caches){w->cache[CRONS],
-                                      w->cache[DATASOURCES],
-                                      w->cache[IMAGES],
-                                      w->cache[POLLS],
-                                      w->cache[CLAIMS],
-                                      w->cache[CLONES],
-                                      w->cache[SNAPSHOTS],
-                                      w->cache[LABELLED],
-                                      {w->cache[CACHES], w->cache[CACHES], w->cache[CACHES]},
-                                      w->cache[IMAGES],
-                                      w->cache[CACHES]};
+    *w = (struct world){.view = view_begin()};
+    w->view->wall_ms = INT64_C(1000000) * 1000;
 }
 
-static void end_world(struct world *w)
+static void put_object(const struct world *w, enum dc_kube_kind kind, const char *object)
 {
-    for (size_t i = 0; i < DC_LEN(w->cache); i++)
-        dc_kube_cache_free(w->cache[i]);
+    view_put(w->view, kind, json_loads(object, 0, NULL));
 }
 
-static void put(const struct world *w, int which, const char *object)
+static void observe_cron(struct world *w, struct dc_ic_observation *ret)
 {
-    dc_autojson json_t *parsed = json_loads(object, 0, NULL);
-    struct dc_err err = {0};
-
-    assert_non_null(parsed);
-    assert_int_equal(dc_kube_cache_put(w->cache[which], parsed, &err), 0);
-}
-
-static void look(struct world *w, struct dc_ic_observation *ret)
-{
-    dc_ic_observe(&w->caches, dc_kube_cache_get(w->cache[CRONS], "n", "cron"), 1000000,
-                  &w->memory, ret);
+    dc_ic_observe(w->view, dc_view_get(w->view, DC_KUBE_IMPORTCRON, "n", "cron"), &w->memory,
+                  ret);
 }
 
 static void polls(void **state)
@@ -102,19 +71,19 @@ static void polls(void **state)
         char text[512];
 
         begin_world(&w);
-        put(&w, CRONS, CRON("cron", "", REGISTRY, ""));
+        put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", "", REGISTRY, ""));
         if (rows[i].import) {
             (void)snprintf(text, sizeof text,
                            "{" META("dataimportcron-cron", "") ",\"status\":%s}",
                            rows[i].import);
-            put(&w, POLLS, text);
+            put_object(&w, DC_KUBE_IMPORT, text);
         }
-        look(&w, &s);
+        observe_cron(&w, &s);
         assert_int_equal(s.observed.poll.state, rows[i].state);
         if (rows[i].problem[0] ? !strstr(s.observed.poll.problem, rows[i].problem)
                                : s.observed.poll.problem[0])
             fail_msg("row %zu: %s", i, s.observed.poll.problem);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -151,27 +120,24 @@ static void shared_polls(void **state)
                        CRON("cron", WANTS, "\"registry\":{%s}",
                             "\"lastExecutionTimestamp\":\"1970-01-12T12:00:00Z\""),
                        rows[i].read);
-        put(&w, CRONS, text);
-        {
-            dc_autojson json_t *poll =
-                dc_ic_poll_make(dc_kube_cache_get(w.cache[CRONS], "n", "cron"));
-
-            dc_ic_poll_key(poll, w.memory.source);
-        }
+        put_object(&w, DC_KUBE_IMPORTCRON, text);
         (void)snprintf(
             text, sizeof text,
             "{\"metadata\":{\"name\":\"dataimportcron-b\",\"namespace\":\"%s\",\"uid\":\"b\","
-            "\"generation\":2,\"creationTimestamp\":\"1970-01-12T%sZ\"},"
-            "\"spec\":{\"contentType\":\"kubevirt\",\"registry\":{%s}},\"status\":{\"digest\":"
-            "\"" DIGEST "\",\"conditions\":[{\"type\":\"%s\",%s\"status\":\"True\"}]}}",
+            "\"generation\":2,\"creationTimestamp\":\"1970-01-12T%sZ\"" LABEL(
+                "b") "},"
+                     "\"spec\":{\"contentType\":\"kubevirt\",\"registry\":{%s}},\"status\":{"
+                     "\"digest\":"
+                     "\"" DIGEST
+                     "\",\"conditions\":[{\"type\":\"%s\",%s\"status\":\"True\"}]}}",
             rows[i].ns, rows[i].begun, rows[i].spec, rows[i].status[0] ? "Probed" : "None",
             rows[i].status);
-        put(&w, POLLS, text);
-        look(&w, &s);
+        put_object(&w, DC_KUBE_IMPORT, text);
+        observe_cron(&w, &s);
         if (s.observed.poll.shared != rows[i].shared || s.observed.poll.state != rows[i].state)
             fail_msg("row %zu: shared %d, state %d", i, s.observed.poll.shared,
                      s.observed.poll.state);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -185,24 +151,26 @@ static void images(void **state)
 
     (void)state;
     begin_world(&w);
-    put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
-    look(&w, &s);
+    put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
+    observe_cron(&w, &s);
     assert_false(s.observed.has_image);
-    put(&w, IMAGES, WANTED("", "\"phase\":\"ImportInProgress\""));
-    put(&w, IMAGES,
+    put_object(&w, DC_KUBE_DATAVOLUME, WANTED("", "\"phase\":\"ImportInProgress\""));
+    put_object(
+        &w, DC_KUBE_DATAVOLUME,
         "{" META("os-ba9876543210", LABEL("cron")) ",\"status\":{\"phase\":\"Succeeded\"}}");
-    put(&w, IMAGES, "{" META("b", LABEL("other")) "}");
-    look(&w, &s);
+    put_object(&w, DC_KUBE_DATAVOLUME, "{" META("b", LABEL("other")) "}");
+    observe_cron(&w, &s);
     assert_true(s.observed.has_image);
     assert_int_equal(s.observed.image.step, DC_IC_RUNNING);
     assert_int_equal(s.observed.n_images, 2);
-    put(&w, IMAGES,
-        WANTED(LATER, "\"phase\":\"ImportScheduled\",\"conditions\":[{\"type\":\"Running\","
+    put_object(&w, DC_KUBE_DATAVOLUME,
+               WANTED(LATER,
+                      "\"phase\":\"ImportScheduled\",\"conditions\":[{\"type\":\"Running\","
                       "\"reason\":\"Error\",\"message\":\"bad\"}]"));
-    look(&w, &s);
+    observe_cron(&w, &s);
     assert_int_equal(s.observed.image.step, DC_IC_FAILED);
     assert_string_equal(s.observed.image.problem, "bad");
-    end_world(&w);
+    view_end(w.view);
 }
 
 /* Earlier releases of CDI deleted the DataVolumes of images. */
@@ -213,26 +181,26 @@ static void claims_alone(void **state)
 
     (void)state;
     begin_world(&w);
-    put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
-    put(&w, LABELLED,
-        "{" META("os-0123456789ab", LABEL("cron") ",\"annotations\":{\"" DC_IC_NOTE_USED
-                                                  "\":\"t\"}") ",\"status\":{\"phase\":"
-                                                               "\"Bound\"}}");
-    put(&w, LABELLED, "{" META("pending", LABEL("cron")) "}");
-    put(&w, LABELLED, "{" META("other", LABEL("other")) "}");
-    put(&w, LABELLED,
-        "{" META("going",
-                 LABEL("cron") ",\"ownerReferences\":[{\"kind\":\"DataVolume\"}]") "}");
-    look(&w, &s);
+    put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
+    put_object(&w, DC_KUBE_PVC,
+               "{" META("os-0123456789ab", LABEL("cron") ",\"annotations\":{\"" DC_IC_NOTE_USED
+                                                         "\":\"t\"}") ",\"status\":{\"phase\":"
+                                                                      "\"Bound\"}}");
+    put_object(&w, DC_KUBE_PVC, "{" META("pending", LABEL("cron")) "}");
+    put_object(&w, DC_KUBE_PVC, "{" META("other", LABEL("other")) "}");
+    put_object(&w, DC_KUBE_PVC,
+               "{" META("going",
+                        LABEL("cron") ",\"ownerReferences\":[{\"kind\":\"DataVolume\"}]") "}");
+    observe_cron(&w, &s);
     assert_true(s.observed.has_image);
     assert_int_equal(s.observed.image.step, DC_IC_COMPLETE);
     assert_string_equal(s.observed.image.used, "t");
     assert_int_equal(s.observed.n_images, 2);
-    put(&w, IMAGES, WANTED("", "\"phase\":\"ImportInProgress\""));
-    look(&w, &s);
+    put_object(&w, DC_KUBE_DATAVOLUME, WANTED("", "\"phase\":\"ImportInProgress\""));
+    observe_cron(&w, &s);
     assert_int_equal(s.observed.image.step, DC_IC_RUNNING);
     assert_int_equal(s.observed.n_images, 2);
-    end_world(&w);
+    view_end(w.view);
 }
 
 /* One that is ready stands for the DataVolume of its name, and outlives it. */
@@ -243,30 +211,31 @@ static void snapshots(void **state)
 
     (void)state;
     begin_world(&w);
-    put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
-    put(&w, SNAPSHOTS, WANTED("", ""));
-    look(&w, &s);
+    put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
+    put_object(&w, DC_KUBE_SNAPSHOT, WANTED("", ""));
+    observe_cron(&w, &s);
     assert_true(s.observed.has_image && s.observed.image.snapshot);
     assert_int_equal(s.observed.image.step, DC_IC_RUNNING);
     assert_false(s.observed.image.has_claim);
-    put(&w, IMAGES, WANTED("", "\"phase\":\"Succeeded\""));
-    look(&w, &s);
+    put_object(&w, DC_KUBE_DATAVOLUME, WANTED("", "\"phase\":\"Succeeded\""));
+    observe_cron(&w, &s);
     assert_true(s.observed.image.has_snapshot && !s.observed.image.snapshot);
     assert_int_equal(s.observed.image.step, DC_IC_COMPLETE);
-    put(&w, SNAPSHOTS, WANTED(LATER, "\"readyToUse\":true"));
-    put(&w, CLONES,
+    put_object(&w, DC_KUBE_SNAPSHOT, WANTED(LATER, "\"readyToUse\":true"));
+    put_object(
+        &w, DC_KUBE_CLONE,
         "{" META(
             "c",
             ",\"ownerReferences\":[{\"kind\":\"DataVolume\"}]") ",\"spec\":{\"source\":{"
                                                                 "\"kind\":\"VolumeSnapshot\","
                                                                 "\"name\":\"os-0123456789ab\"}}"
                                                                 "}");
-    look(&w, &s);
+    observe_cron(&w, &s);
     assert_int_equal(s.observed.image.step, DC_IC_COMPLETE);
     assert_true(s.observed.image.has_claim);
     assert_int_equal(s.observed.n_images, 1);
-    assert_true(s.observed.images[0].cloned);
-    end_world(&w);
+    assert_true(s.observed.images[0].needed);
+    view_end(w.view);
 }
 
 /* It is imported again, beside the other one; when the class changes back, that is used once more. */
@@ -281,31 +250,33 @@ static void another_default_class(void **state)
 
     (void)state;
     begin_world(&w);
-    put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
-    put(&w, CACHES, CLASS("slow", "1", "true"));
-    put(&w, IMAGES, WANTED("", "\"phase\":\"Succeeded\""));
-    put(&w, CLAIMS,
-        "{" META("os-0123456789ab", "") ",\"spec\":{\"storageClassName\":\"slow\"}}");
-    look(&w, &s);
+    put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
+    put_object(&w, DC_KUBE_STORAGECLASS, CLASS("slow", "1", "true"));
+    put_object(&w, DC_KUBE_DATAVOLUME, WANTED("", "\"phase\":\"Succeeded\""));
+    put_object(&w, DC_KUBE_PVC,
+               "{" META("os-0123456789ab", "") ",\"spec\":{\"storageClassName\":\"slow\"}}");
+    observe_cron(&w, &s);
     assert_true(s.observed.has_image);
-    put(&w, CACHES, CLASS("slow", "2", "false"));
-    put(&w, CACHES, CLASS("fast", "3", "true"));
-    look(&w, &s);
+    put_object(&w, DC_KUBE_STORAGECLASS, CLASS("slow", "2", "false"));
+    put_object(&w, DC_KUBE_STORAGECLASS, CLASS("fast", "3", "true"));
+    observe_cron(&w, &s);
     assert_false(s.observed.has_image);
     assert_memory_equal(s.image, "os-0123456789ab-", 16);
     assert_int_equal(strlen(s.image), 22);
     (void)snprintf(other, sizeof other, "%s", s.image);
-    (void)snprintf(text, sizeof text,
-                   "{\"metadata\":{\"name\":\"%s\",\"namespace\":\"n\",\"uid\":\"o\"}}", other);
-    put(&w, IMAGES, text);
-    look(&w, &s);
+    (void)snprintf(
+        text, sizeof text,
+        "{\"metadata\":{\"name\":\"%s\",\"namespace\":\"n\",\"uid\":\"o\"" LABEL("cron") "}}",
+        other);
+    put_object(&w, DC_KUBE_DATAVOLUME, text);
+    observe_cron(&w, &s);
     assert_true(s.observed.has_image);
     assert_string_equal(s.observed.image.name, other);
-    put(&w, CACHES, CLASS("fast", "4", "false"));
-    put(&w, CACHES, CLASS("slow", "5", "true"));
-    look(&w, &s);
+    put_object(&w, DC_KUBE_STORAGECLASS, CLASS("fast", "4", "false"));
+    put_object(&w, DC_KUBE_STORAGECLASS, CLASS("slow", "5", "true"));
+    observe_cron(&w, &s);
     assert_string_equal(s.observed.image.name, "os-0123456789ab");
-    end_world(&w);
+    view_end(w.view);
 }
 
 static void who_reads_an_image(void **state)
@@ -318,7 +289,7 @@ static void who_reads_an_image(void **state)
                       "\"}},\"status\":{\"phase\":\"" phase "\"}}"
     static const struct {
         const char *clone, *claim;
-        bool cloned;
+        bool needed;
     } rows[] = {
         {NULL, NULL, false},
         {CLONE(""), NULL, false},
@@ -336,19 +307,20 @@ static void who_reads_an_image(void **state)
         struct world w;
 
         begin_world(&w);
-        put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
-        put(&w, IMAGES, "{" META("os-ba9876543210", LABEL("cron") LATER) "}");
-        put(&w, IMAGES, "{" META("os-0123456789ab", LABEL("cron")) "}");
+        put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
+        put_object(&w, DC_KUBE_DATAVOLUME,
+                   "{" META("os-ba9876543210", LABEL("cron") LATER) "}");
+        put_object(&w, DC_KUBE_DATAVOLUME, "{" META("os-0123456789ab", LABEL("cron")) "}");
         if (rows[i].clone)
-            put(&w, CLONES, rows[i].clone);
+            put_object(&w, DC_KUBE_CLONE, rows[i].clone);
         if (rows[i].claim)
-            put(&w, CLAIMS, rows[i].claim);
-        look(&w, &s);
+            put_object(&w, DC_KUBE_PVC, rows[i].claim);
+        observe_cron(&w, &s);
         for (size_t k = 0; k < s.observed.n_images; k++)
-            if (s.images[k].cloned !=
-                (rows[i].cloned && strcmp(s.images[k].name, "os-ba9876543210") == 0))
+            if (s.images[k].needed !=
+                (rows[i].needed && strcmp(s.images[k].name, "os-ba9876543210") == 0))
                 fail_msg("row %zu: %s", i, s.images[k].name);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -360,16 +332,16 @@ static void what_must_stay(void **state)
 {
     static const struct {
         const char *object;
-        int cache;
+        enum dc_kube_kind kind;
         bool stays;
     } rows[] = {
-        {"{" META("os", LABEL("cron")) "}", DATASOURCES, false},
-        {"{" META("pinned", "") "," NAMES_OLD "}", DATASOURCES, true},
-        {"{" META("vm", "") "," NAMES_OLD "}", IMAGES, true},
-        {"{" META("vm", "") "," NAMES_OLD ",\"status\":{\"phase\":\"Succeeded\"}}", IMAGES,
-         false},
-        {"{" META(OLD, "") ",\"status\":{\"phase\":\"Bound\"}}", CLAIMS, true},
-        {"{" META("copy", LABEL("cron") WANTS) "}", LABELLED, false}, /* which is no image */
+        {"{" META("os", LABEL("cron")) "}", DC_KUBE_DATASOURCE, false},
+        {"{" META("pinned", "") "," NAMES_OLD "}", DC_KUBE_DATASOURCE, true},
+        {"{" META("vm", "") "," NAMES_OLD "}", DC_KUBE_DATAVOLUME, true},
+        {"{" META("vm", "") "," NAMES_OLD ",\"status\":{\"phase\":\"Succeeded\"}}",
+         DC_KUBE_DATAVOLUME, false},
+        {"{" META(OLD, "") ",\"status\":{\"phase\":\"Bound\"}}", DC_KUBE_PVC, true},
+        {"{" META("copy", LABEL("cron") WANTS) "}", DC_KUBE_PVC, false}, /* which is no image */
     };
 
     (void)state;
@@ -378,14 +350,14 @@ static void what_must_stay(void **state)
         struct world w;
 
         begin_world(&w);
-        put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
-        put(&w, IMAGES, "{" META(OLD, LABEL("cron")) "}");
-        put(&w, rows[i].cache, rows[i].object);
-        look(&w, &s);
+        put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
+        put_object(&w, DC_KUBE_DATAVOLUME, "{" META(OLD, LABEL("cron")) "}");
+        put_object(&w, rows[i].kind, rows[i].object);
+        observe_cron(&w, &s);
         assert_int_equal(s.observed.n_images, 1);
-        if ((s.images[0].cloned || s.images[0].may_have_data) != rows[i].stays)
+        if ((s.images[0].needed || s.images[0].may_have_data) != rows[i].stays)
             fail_msg("row %zu", i);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -396,12 +368,12 @@ static void claim_with_the_name_of_an_image(void **state)
 
     (void)state;
     begin_world(&w);
-    put(&w, CRONS, CRON("cron", WANTS, REGISTRY, ""));
-    put(&w, CLAIMS, "{" META("os-0123456789ab", "") "}");
-    look(&w, &s);
+    put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
+    put_object(&w, DC_KUBE_PVC, "{" META("os-0123456789ab", "") "}");
+    observe_cron(&w, &s);
     assert_true(s.observed.name_taken);
     assert_non_null(strstr(s.observed.refusal, "claim os-0123456789ab exists"));
-    end_world(&w);
+    view_end(w.view);
 }
 
 static void whose_datasource(void **state)
@@ -423,14 +395,14 @@ static void whose_datasource(void **state)
         struct world w;
 
         begin_world(&w);
-        put(&w, CRONS, CRON("cron", "", REGISTRY, ""));
+        put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", "", REGISTRY, ""));
         if (rows[i].datasource)
-            put(&w, DATASOURCES, rows[i].datasource);
+            put_object(&w, DC_KUBE_DATASOURCE, rows[i].datasource);
         if (rows[i].other)
-            put(&w, CRONS, rows[i].other);
-        look(&w, &s);
+            put_object(&w, DC_KUBE_IMPORTCRON, rows[i].other);
+        observe_cron(&w, &s);
         assert_int_equal(s.observed.datasource.state, rows[i].state);
-        end_world(&w);
+        view_end(w.view);
     }
 }
 
@@ -441,21 +413,22 @@ static void a_claim_as_the_source(void **state)
 
     (void)state;
     begin_world(&w);
-    put(&w, CRONS, CRON("cron", "", "\"pvc\":{\"name\":\"disk\"}", ""));
-    look(&w, &s);
+    put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", "", "\"pvc\":{\"name\":\"disk\"}", ""));
+    observe_cron(&w, &s);
     assert_true(s.observed.follows_claim);
     assert_string_equal(s.observed.digest, "");
-    put(&w, CLAIMS, "{" META("disk", "") "}");
-    look(&w, &s);
+    put_object(&w, DC_KUBE_PVC, "{" META("disk", "") "}");
+    observe_cron(&w, &s);
     assert_int_equal(strlen(s.observed.digest), 71);
-    put(&w, CRONS, CRON("cron", LATER, "\"pvc\":{\"name\":\"disk\",\"namespace\":\"m\"}", ""));
-    look(&w, &s);
+    put_object(&w, DC_KUBE_IMPORTCRON,
+               CRON("cron", LATER, "\"pvc\":{\"name\":\"disk\",\"namespace\":\"m\"}", ""));
+    observe_cron(&w, &s);
     assert_string_equal(s.observed.digest, ""); /* that namespace has none */
-    put(&w, CLAIMS,
-        "{\"metadata\":{\"name\":\"disk\",\"namespace\":\"m\",\"uid\":\"m-disk\"}}");
-    look(&w, &s);
+    put_object(&w, DC_KUBE_PVC,
+               "{\"metadata\":{\"name\":\"disk\",\"namespace\":\"m\",\"uid\":\"m-disk\"}}");
+    observe_cron(&w, &s);
     assert_int_equal(strlen(s.observed.digest), 71);
-    end_world(&w);
+    view_end(w.view);
 }
 
 static void a_day_that_never_comes(void **state)
@@ -465,10 +438,11 @@ static void a_day_that_never_comes(void **state)
 
     (void)state;
     begin_world(&w);
-    put(&w, CRONS, "{" META("cron", "") ",\"spec\":{\"schedule\":\"0 0 30 2 *\"}}");
-    look(&w, &s);
+    put_object(&w, DC_KUBE_IMPORTCRON,
+               "{" META("cron", "") ",\"spec\":{\"schedule\":\"0 0 30 2 *\"}}");
+    observe_cron(&w, &s);
     assert_non_null(strstr(s.observed.schedule_problem, "spec.schedule"));
-    end_world(&w);
+    view_end(w.view);
 }
 
 static void times(void **state)
@@ -478,14 +452,15 @@ static void times(void **state)
 
     (void)state;
     begin_world(&w);
-    put(&w, CRONS,
-        CRON("cron", ",\"annotations\":{\"" DC_IC_NOTE_NEXT "\":\"1970-01-03T00:00:00Z\"}",
-             REGISTRY, "\"lastExecutionTimestamp\":\"1970-01-02T00:00:00Z\""));
-    look(&w, &s);
+    put_object(&w, DC_KUBE_IMPORTCRON,
+               CRON("cron",
+                    ",\"annotations\":{\"" DC_IC_NOTE_NEXT "\":\"1970-01-03T00:00:00Z\"}",
+                    REGISTRY, "\"lastExecutionTimestamp\":\"1970-01-02T00:00:00Z\""));
+    observe_cron(&w, &s);
     assert_int_equal(s.observed.last_poll_s, 86400);
     assert_int_equal(s.observed.asked_s, 2 * 86400);
     assert_int_equal(s.observed.keep, 3);
-    end_world(&w);
+    view_end(w.view);
 }
 
 int main(void)

@@ -8,8 +8,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "importcrons/objects.h"
-#include "importcrons/own_images.h"
+#include "importcrons/images.h"
 
 #define IMAGE     "os-0123456789ab"
 #define NOTED     "\"annotations\":{\"" DC_IC_NOTE_DIGEST "\":\"sha256:0123456789abcdef\"}"

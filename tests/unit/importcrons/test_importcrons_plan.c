@@ -14,10 +14,10 @@
 #define HOUR 3600
 #define NOON (1000 * 24 * HOUR + 12 * HOUR) /* of some day */
 
-#define IMAGE(name_, used_, step_, deleting_, cloned_)                    \
+#define IMAGE(name_, used_, step_, deleting_, needed_)                    \
     {                                                                     \
         .name = (name_), .used = (used_), .problem = "", .step = (step_), \
-        .deleting = (deleting_), .cloned = (cloned_)                      \
+        .deleting = (deleting_), .needed = (needed_)                      \
     }
 
 static const char *const actions[] = {
@@ -433,7 +433,7 @@ static void what_is_used_stays(void **state)
         o.wants_snapshots = bits >> 14 & 1;
         dc_ic_plan_next(&o, &p);
         if (p.action == DC_IC_REMOVE_CLAIM) {
-            assert_true(images[0].snapshot && !images[0].cloned);
+            assert_true(images[0].snapshot && !images[0].needed);
             assert_false(strcmp(o.datasource.image, "a") == 0 && !o.datasource.snapshot);
         }
         if (p.action != DC_IC_REMOVE_IMAGE)
@@ -441,7 +441,7 @@ static void what_is_used_stays(void **state)
         removals++;
         assert_string_not_equal(p.victim, o.datasource.image);
         assert_string_not_equal(p.victim, o.image.name);
-        assert_false(images[p.victim[0] - 'a'].cloned);
+        assert_false(images[p.victim[0] - 'a'].needed);
     }
     assert_true(removals > 1000);
 }
@@ -510,9 +510,9 @@ static void images_as_snapshots(void **state)
     o.image = images[0];
     expect(&o, "move datasource", "UpToDate");
     o.datasource.snapshot = true;
-    images[0].cloned = true;
+    images[0].needed = true;
     expect(&o, "rest", "UpToDate");
-    images[0].cloned = false;
+    images[0].needed = false;
     expect(&o, "remove claim", "UpToDate");
     images[0].has_claim = false;
     expect(&o, "rest", "UpToDate");

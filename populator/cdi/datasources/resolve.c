@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datasources/plan.c - see plan.h. */
-#include "datasources/plan.h"
+/* datasources/resolve.c - follow a DataSource to its claim or snapshot, and say whether that is ready. */
+#include "datasources/datasources.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "base/num.h"
+#include "runtime/claim_data.h"
+
+/* --- What it leads to --- */
 
 static const struct dc_ds_ref nothing = {DC_DS_NOTHING, "", ""};
 
@@ -13,7 +18,7 @@ static bool is_origin(const struct dc_ds_ref *ref)
     return ref->kind == DC_DS_CLAIM || ref->kind == DC_DS_SNAPSHOT;
 }
 
-struct dc_ds_ref dc_ds_find_origin(const struct dc_ds_observed *o)
+static struct dc_ds_ref find_origin(const struct dc_ds_observed *o)
 {
     if (is_origin(&o->named))
         return o->named;
@@ -22,6 +27,82 @@ struct dc_ds_ref dc_ds_find_origin(const struct dc_ds_observed *o)
         return o->next;
     return nothing;
 }
+
+struct dc_ds_ref dc_ds_read_source(const json_t *source, const char *ns)
+{
+    static const struct {
+        const char *member;
+        enum dc_ds_kind kind;
+    } members[] = {
+        {"pvc", DC_DS_CLAIM}, {"snapshot", DC_DS_SNAPSHOT}, {"dataSource", DC_DS_DATASOURCE}};
+
+    for (size_t i = 0; i < DC_LEN(members); i++) {
+        const json_t *named = json_object_get(source, members[i].member);
+        const char *its = dc_json_text_or_empty(named, "namespace");
+
+        if (named)
+            return (struct dc_ds_ref){members[i].kind, its[0] ? its : ns,
+                                      dc_json_text_or_empty(named, "name")};
+    }
+    return (struct dc_ds_ref){DC_DS_NOTHING, "", ""};
+}
+
+/* What is being deleted is not for new clones. */
+static const json_t *find_object(struct dc_view *v, enum dc_kube_kind kind,
+                                 const struct dc_ds_ref *ref)
+{
+    const json_t *object = dc_view_get(v, kind, ref->ns, ref->name);
+
+    return dc_json_is_deleting(object) ? NULL : object;
+}
+
+static void observe_next(struct dc_view *v, struct dc_ds_observed *o)
+{
+    const json_t *next = o->named.kind == DC_DS_DATASOURCE
+                             ? find_object(v, DC_KUBE_DATASOURCE, &o->named)
+                             : NULL;
+
+    o->next_exists = next != NULL;
+    o->next = dc_ds_read_source(dc_json_at(next, "spec.source"), o->named.ns);
+}
+
+static void observe_origin(struct dc_view *v, struct dc_ds_observation *s)
+{
+    struct dc_ds_observed *o = &s->observed;
+    const struct dc_ds_ref origin = find_origin(o);
+
+    o->origin.phase = "";
+    if (origin.kind == DC_DS_CLAIM) {
+        const json_t *dv = find_object(v, DC_KUBE_DATAVOLUME, &origin);
+
+        s->origin = find_object(v, DC_KUBE_PVC, &origin);
+        enum dc_claim_data data = dc_claim_data_see(v, s->origin);
+        o->origin.ready = data == DC_DATA_THERE;
+        o->origin.unfilled = data == DC_DATA_MISSING;
+        if (dv)
+            o->origin.phase = dc_json_text_is(dv, "status.phase", "")
+                                  ? "Pending"
+                                  : dc_json_text_or_empty(dv, "status.phase");
+    } else if (origin.kind == DC_DS_SNAPSHOT) {
+        s->origin = find_object(v, DC_KUBE_SNAPSHOT, &origin);
+        o->origin.ready = dc_json_bool(s->origin, "status.readyToUse");
+    }
+    o->origin.exists = s->origin != NULL;
+}
+
+void dc_ds_observe(struct dc_view *v, const json_t *datasource, struct dc_ds_observation *ret)
+{
+    const char *ns = dc_namespace(datasource);
+
+    *ret = (struct dc_ds_observation){
+        .observed = {.self = {DC_DS_DATASOURCE, ns, dc_name(datasource)},
+                     .named = dc_ds_read_source(dc_json_at(datasource, "spec.source"), ns)},
+    };
+    observe_next(v, &ret->observed);
+    observe_origin(v, ret);
+}
+
+/* --- Whether that is ready --- */
 
 __attribute__((format(printf, 3, 4))) static void set_reason(struct dc_ds_plan *p,
                                                              const char *reason,
@@ -92,7 +173,7 @@ static void plan_snapshot(const struct dc_ds_observed *o, struct dc_ds_plan *p)
 
 void dc_ds_plan_next(const struct dc_ds_observed *o, struct dc_ds_plan *ret)
 {
-    *ret = (struct dc_ds_plan){.origin = dc_ds_find_origin(o)};
+    *ret = (struct dc_ds_plan){.origin = find_origin(o)};
     if (ret->origin.kind == DC_DS_NOTHING) {
         plan_unresolved(o, ret);
     } else if (o->origin.exists && o->origin.ready) {

@@ -1,0 +1,368 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * importcrons/images.c - the images of a DataImportCron. What is deleted is chosen among those that this file calls its own
+ * and not needed.
+ */
+#include "importcrons/images.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "runtime/claim_data.h"
+
+/* --- Whose it is --- */
+
+/* What follows "DATASOURCE-" in a name; NULL: it begins otherwise. */
+static const char *find_digits(const json_t *cron, const char *name)
+{
+    const char *datasource = dc_json_text_or_empty(cron, "spec.managedDataSource");
+    size_t length = strlen(datasource);
+
+    return strncmp(name, datasource, length) == 0 && name[length] == '-' ? name + length + 1
+                                                                         : NULL;
+}
+
+/* Snapshots, and images of CDI, do not note their digest. CDI takes the digits of a UID, with its dash. */
+static bool has_image_name(const json_t *cron, const json_t *object, const char *class)
+{
+    const char *name = dc_name(object);
+    const char *noted = dc_json_annotation(object, DC_IC_NOTE_DIGEST);
+    const char *digits = find_digits(cron, name);
+    char plain[DC_IC_IMAGE_NAME_SIZE], of_class[DC_IC_IMAGE_NAME_SIZE];
+
+    if (!digits || strspn(digits, "0123456789abcdef-") < DC_IC_DIGITS)
+        return false;
+    (void)dc_ic_image_name(cron, noted ? noted : digits, "", plain);
+    (void)dc_ic_image_name(cron, noted ? noted : digits, class, of_class);
+    if (strcmp(name, plain) == 0 || strcmp(name, of_class) == 0)
+        return true;
+    /* Without a claim it has no class, and nothing to lose. */
+    return !class[0] && noted && strncmp(name, plain, strlen(plain)) == 0 &&
+           strlen(name) == strlen(plain) + 1 + DC_IC_CLASS_DIGITS;
+}
+
+/* Such as a virtual machine, or a WorkloadSnapshot. */
+static bool has_other_owner(const json_t *object)
+{
+    const json_t *owner;
+    size_t i;
+
+    json_array_foreach (dc_json_at(object, "metadata.ownerReferences"), i, owner)
+        if (!dc_json_text_is(owner, "kind", "DataImportCron"))
+            return true;
+    return false;
+}
+
+static bool may_be_copy(const json_t *cron, const json_t *object, enum dc_kube_kind kind)
+{
+    const char *taken_of = dc_json_str(object, "spec.source.persistentVolumeClaimName");
+
+    if (kind == DC_KUBE_DATAVOLUME || dc_json_annotation(object, DC_IC_NOTE_DIGEST))
+        return true;
+    if (kind == DC_KUBE_SNAPSHOT)
+        return !taken_of || find_digits(cron, taken_of) ||
+               dc_json_annotation(object, DC_DV_NOTE_SOURCE_SIZE);
+    return dc_json_at(object, "spec.dataSource") || dc_json_at(object, "spec.dataSourceRef") ||
+           dc_json_annotation(object, DC_DV_NOTE_CREATED_FOR);
+}
+
+bool dc_ic_is_own_image(const json_t *cron, const json_t *object, enum dc_kube_kind kind,
+                        const char *class)
+{
+    const char *label = dc_json_label(object, DC_DS_LABEL_CRON);
+
+    if (!label || !dc_json_text_is(cron, "metadata.name", label) ||
+        !dc_json_text_is(cron, "metadata.namespace", dc_namespace(object)) ||
+        has_other_owner(object))
+        return false;
+    return has_image_name(cron, object, class) || !may_be_copy(cron, object, kind);
+}
+
+/* --- How far it is --- */
+
+static void observe_datavolume(struct dc_view *v, const json_t *image, struct dc_ic_image *ret)
+{
+    const json_t *claim = dc_view_get(v, DC_KUBE_PVC, dc_namespace(image), dc_name(image));
+    const char *phase = dc_json_text_or_empty(image, "status.phase");
+    const json_t *running =
+        dc_json_find(dc_json_at(image, "status.conditions"), "type", "Running");
+    const char *reason = dc_json_text_or_empty(running, "reason");
+    const char *used = dc_json_annotation(image, DC_IC_NOTE_USED);
+
+    *ret = (struct dc_ic_image){.name = dc_name(image),
+                                .used = used ? used : "",
+                                .problem = "",
+                                .deleting = dc_json_is_deleting(image)};
+    if (strcmp(phase, "Succeeded") == 0 && dc_claim_data_see(v, claim) != DC_DATA_MISSING) {
+        ret->step = DC_IC_COMPLETE;
+        return;
+    }
+    ret->may_have_data = dc_json_text_is(claim, "status.phase", "Bound") ||
+                         dc_json_annotation(image, DC_NOTE_CDI_PRE_POPULATED);
+    if (strcmp(phase, "Failed") == 0 || strcmp(reason, "Error") == 0 ||
+        strcmp(reason, "ImagePullFailed") == 0) {
+        ret->step = DC_IC_FAILED;
+        if (strcmp(phase, "Failed") == 0 && dc_json_annotation(image, DC_NOTE_CHECKSUM))
+            ret->rejected_s = dc_ic_created_s(image);
+        ret->problem = dc_json_text_or_empty(running, "message");
+    } else if (strstr(phase, "InProgress")) {
+        ret->step = DC_IC_RUNNING;
+    }
+}
+
+static void observe_snapshot(const json_t *snapshot, struct dc_ic_image *ret)
+{
+    const char *used = dc_json_annotation(snapshot, DC_IC_NOTE_USED);
+    bool ready = dc_json_bool(snapshot, "status.readyToUse");
+
+    *ret =
+        (struct dc_ic_image){.name = dc_name(snapshot),
+                             .used = used ? used : "",
+                             .problem = "",
+                             .step = ready ? DC_IC_COMPLETE : DC_IC_RUNNING,
+                             .deleting = dc_json_is_deleting(snapshot),
+                             .may_have_data = !ready && !dc_json_at(snapshot, "status.error"),
+                             .snapshot = true};
+}
+
+static void observe_lone_claim(struct dc_view *v, const json_t *claim, struct dc_ic_image *ret)
+{
+    const char *used = dc_json_annotation(claim, DC_IC_NOTE_USED);
+    enum dc_claim_data data = dc_claim_data_see(v, claim);
+
+    *ret = (struct dc_ic_image){
+        .name = dc_name(claim),
+        .used = used ? used : "",
+        .problem = data == DC_DATA_MISSING
+                       ? "the claim is bound to a volume that was not filled from its source"
+                       : "",
+        .step = data == DC_DATA_THERE     ? DC_IC_COMPLETE
+                : data == DC_DATA_MISSING ? DC_IC_FAILED
+                                          : DC_IC_WAITING,
+        .may_have_data = data != DC_DATA_THERE && dc_json_str(claim, "spec.volumeName"),
+        .deleting = dc_json_is_deleting(claim)};
+}
+
+static const json_t *get_labelled(struct dc_view *v, enum dc_kube_kind kind, const char *ns,
+                                  const char *name)
+{
+    const json_t *object = dc_view_get(v, kind, ns, name);
+
+    return dc_json_label(object, DC_DS_LABEL_CRON) ? object : NULL;
+}
+
+static bool has_datavolume(const json_t *object)
+{
+    return dc_json_find(dc_json_at(object, "metadata.ownerReferences"), "kind", "DataVolume") !=
+           NULL;
+}
+
+/* Kubernetes deletes the others with their DataVolume. */
+static const json_t *find_lone_claim(struct dc_view *v, const char *ns, const char *name)
+{
+    const json_t *claim = get_labelled(v, DC_KUBE_PVC, ns, name);
+
+    return has_datavolume(claim) ? NULL : claim;
+}
+
+const json_t *dc_ic_find_image(struct dc_view *v, const char *ns, const char *name,
+                               enum dc_kube_kind *ret_kind)
+{
+    const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
+    const json_t *dv = get_labelled(v, DC_KUBE_DATAVOLUME, ns, name);
+    bool is_snapshot = snapshot && (!dv || dc_json_bool(snapshot, "status.readyToUse"));
+
+    *ret_kind = is_snapshot ? DC_KUBE_SNAPSHOT : dv ? DC_KUBE_DATAVOLUME : DC_KUBE_PVC;
+    return is_snapshot ? snapshot : dv ? dv : find_lone_claim(v, ns, name);
+}
+
+/* Not of an earlier DataVolume of that name. Times are RFC 3339, UTC. */
+static bool is_taken_of(const json_t *snapshot, const json_t *dv)
+{
+    const char *of = dc_json_str(snapshot, "spec.source.persistentVolumeClaimName");
+
+    return (!of || strcmp(of, dc_name(dv)) == 0) &&
+           dc_ic_created_s(dv) <= dc_ic_created_s(snapshot);
+}
+
+bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
+                         struct dc_ic_image *ret)
+{
+    const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
+    const json_t *dv = get_labelled(v, DC_KUBE_DATAVOLUME, ns, name);
+    enum dc_kube_kind kind;
+    const json_t *image = dc_ic_find_image(v, ns, name, &kind);
+
+    if (!image)
+        return false;
+    if (kind == DC_KUBE_SNAPSHOT) {
+        observe_snapshot(image, ret);
+        /* Only then does the snapshot stand for its data. */
+        ret->has_claim = dv && !dc_json_is_deleting(dv) && is_taken_of(snapshot, dv);
+        return true;
+    }
+    if (kind == DC_KUBE_PVC) {
+        observe_lone_claim(v, image, ret);
+        return true;
+    }
+    observe_datavolume(v, image, ret);
+    ret->has_snapshot = snapshot != NULL;
+    if (snapshot && ret->step == DC_IC_COMPLETE) /* the driver tries again by itself */
+        ret->problem = dc_json_text_or_empty(snapshot, "status.error.message");
+    return true;
+}
+
+/* Of an image; "": not known. */
+static const char *class_of(struct dc_view *v, const char *ns, const char *name)
+{
+    const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
+    const char *noted = dc_json_annotation(snapshot, DC_IC_NOTE_CLASS);
+
+    return noted ? noted
+                 : dc_json_text_or_empty(dc_view_get(v, DC_KUBE_PVC, ns, name),
+                                         "spec.storageClassName");
+}
+
+/* When the default class changes, the image is imported again there. The one of the other class is used until then. */
+void dc_ic_choose_image_name(struct dc_view *v, const json_t *cron, const char *digest,
+                             const char *class, char ret[DC_IC_IMAGE_NAME_SIZE])
+{
+    const char *ns = dc_namespace(cron);
+    char other[DC_IC_IMAGE_NAME_SIZE];
+    enum dc_kube_kind kind;
+
+    (void)dc_ic_image_name(cron, digest, "", ret);
+    if (!class[0])
+        return;
+    (void)dc_ic_image_name(cron, digest, class, other);
+    const char *has = class_of(v, ns, ret);
+    if (dc_ic_find_image(v, ns, ret, &kind) ? has[0] && strcmp(has, class) != 0
+                                            : dc_ic_find_image(v, ns, other, &kind) != NULL)
+        memcpy(ret, other, sizeof other);
+}
+
+/* --- Who needs one --- */
+
+#define KEY_SIZE 320 /* a kind and a name */
+
+static const char *make_key(const char *kind, const char *name, char ret[KEY_SIZE])
+{
+    (void)snprintf(ret, KEY_SIZE, "%s/%s", kind, name);
+    return ret;
+}
+
+/* ref: {kind, name, namespace}, in object. */
+static void add_reference(const json_t *object, const json_t *ref, struct dc_keys *ret)
+{
+    const char *ns = dc_json_text_or_empty(ref, "namespace");
+    char key[KEY_SIZE];
+
+    if (ref)
+        dc_keys_add(ret, ns[0] ? ns : dc_namespace(object),
+                    make_key(dc_json_text_or_empty(ref, "kind"),
+                             dc_json_text_or_empty(ref, "name"), key));
+}
+
+static void add_clone_key(const json_t *clone, struct dc_keys *ret)
+{
+    add_reference(clone, dc_json_at(clone, "spec.source"), ret);
+}
+
+static void add_claim_key(const json_t *claim, struct dc_keys *ret)
+{
+    if (!dc_json_text_is(claim, "status.phase", "Bound"))
+        add_reference(claim, dc_json_at(claim, "spec.dataSourceRef"), ret);
+}
+
+/* Of a DataSource, or of a DataVolume that may not have its Clone yet. */
+static void add_source_key(const json_t *object, struct dc_keys *ret)
+{
+    const struct dc_ds_ref ref =
+        dc_ds_read_source(dc_json_at(object, "spec.source"), dc_namespace(object));
+    char key[KEY_SIZE];
+
+    if ((ref.kind == DC_DS_CLAIM || ref.kind == DC_DS_SNAPSHOT) &&
+        !dc_json_text_is(object, "status.phase", "Succeeded"))
+        dc_keys_add(
+            ret, ref.ns,
+            make_key(ref.kind == DC_DS_CLAIM ? "PersistentVolumeClaim" : "VolumeSnapshot",
+                     ref.name, key));
+}
+
+/* By the namespace and make_key() of what they read. */
+static const struct dc_index clones = {DC_KUBE_CLONE, add_clone_key};
+static const struct dc_index unbound_claims = {DC_KUBE_PVC, add_claim_key};
+static const struct dc_index datavolumes = {DC_KUBE_DATAVOLUME, add_source_key};
+static const struct dc_index datasources = {DC_KUBE_DATASOURCE, add_source_key};
+
+/* A DataVolume deletes its Clone when it is done; other Clones stay, and their claims are bound then. */
+static bool is_unfinished(struct dc_view *v, const json_t *clone)
+{
+    char key[KEY_SIZE];
+
+    return has_datavolume(clone) || dc_view_count(v, &unbound_claims, dc_namespace(clone),
+                                                  make_key("Clone", dc_name(clone), key)) > 0;
+}
+
+/* By anybody but the cron's own DataSource. A claim may also name the image itself, for the CSI driver. */
+static bool is_needed(struct dc_view *v, const json_t *cron, const char *kind, const char *name)
+{
+    const char *ns = dc_namespace(cron);
+    char key[KEY_SIZE];
+    const json_t *found = dc_view_find(v, &datasources, ns, make_key(kind, name, key)), *object;
+    size_t i;
+
+    json_array_foreach (found, i, object)
+        if (strcmp(dc_namespace(object), ns) != 0 ||
+            !dc_json_text_is(cron, "spec.managedDataSource", dc_name(object)))
+            return true;
+    if (dc_view_count(v, &datavolumes, ns, key) > 0 ||
+        dc_view_count(v, &unbound_claims, ns, key) > 0)
+        return true;
+    found = dc_view_find(v, &clones, ns, key);
+    json_array_foreach (found, i, object)
+        if (is_unfinished(v, object))
+            return true;
+    return false;
+}
+
+static bool is_image_needed(struct dc_view *v, const json_t *cron,
+                            const struct dc_ic_image *image)
+{
+    return ((image->snapshot || image->has_snapshot) &&
+            is_needed(v, cron, "VolumeSnapshot", image->name)) ||
+           ((!image->snapshot || image->has_claim) &&
+            is_needed(v, cron, "PersistentVolumeClaim", image->name));
+}
+
+/* --- All of them --- */
+
+size_t dc_ic_list_images(struct dc_view *v, const json_t *cron,
+                         struct dc_ic_image ret[DC_IC_IMAGES])
+{
+    static const enum dc_kube_kind kinds[] = {DC_KUBE_SNAPSHOT, DC_KUBE_DATAVOLUME,
+                                              DC_KUBE_PVC};
+    const char *ns = dc_namespace(cron);
+    size_t n = 0;
+
+    for (size_t k = 0; k < DC_LEN(kinds); k++) {
+        const json_t *labelled =
+            dc_view_labelled(v, kinds[k], ns, DC_DS_LABEL_CRON, dc_name(cron));
+
+        for (size_t i = 0; i < json_array_size(labelled) && n < DC_IC_IMAGES; i++) {
+            const char *name = dc_name(json_array_get(labelled, i));
+            enum dc_kube_kind kind;
+            const json_t *image = dc_ic_find_image(v, ns, name, &kind);
+
+            /* Each name counts once, for the kind that stands for the image. */
+            if (kind != kinds[k] ||
+                !dc_ic_is_own_image(cron, image, kind, class_of(v, ns, name)))
+                continue;
+            (void)dc_ic_observe_image(v, ns, name, &ret[n]);
+            ret[n].needed = is_image_needed(v, cron, &ret[n]);
+            n++;
+        }
+    }
+    return n;
+}
