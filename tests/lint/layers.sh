@@ -132,11 +132,12 @@ one_way()
             bad = 1
         }
         exit bad
-    }' "$1"/*.c | sort -t: -k1,1 -k2,2n
+    }' "${files[@]}" | sort -t: -k1,1 -k2,2n
     return "${PIPESTATUS[0]}"
 }
 
 while read -r folder; do
-    ! compgen -G "$folder/*.c" >/dev/null || one_way "$folder" || ladder=1
+    mapfile -t files < <(find "$folder" -name '*.c' 2>/dev/null | sort)
+    ((${#files[@]} == 0)) || one_way || ladder=1
 done < <(awk '$1 == "one-way" { for (i = 2; i <= NF; i++) print $i }' $table)
 exit "$ladder"
