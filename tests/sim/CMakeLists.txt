@@ -2,7 +2,7 @@
 # Controllers against a simulated API server: see sim.h. Each *.cmake here adds the program of some controllers.
 
 add_library(simulation STATIC
-    core/explore.c core/install.c core/invariants.c core/objects.c core/patch.c core/process.c core/rights.c
+    core/cel.c core/explore.c core/install.c core/invariants.c core/objects.c core/patch.c core/process.c core/rights.c
     core/rules.c core/schema.c core/server.c core/store.c core/values.c core/wire.c
     neighbours/collector.c neighbours/pods.c neighbours/volume_snapshots.c neighbours/volumes.c)
 target_include_directories(simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)

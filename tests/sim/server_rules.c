@@ -222,6 +222,43 @@ static void check_schemas(const struct rule_place *at)
     sim_set_finalizer(grant, "a/a", false);
 }
 
+static void check_cel(const struct rule_place *at)
+{
+    static const struct {
+        const char *spec;
+        int status;
+    } imports[] = {
+        {"{}", 422},
+        {"{blank: {}, http: {url: 'http://a/b'}}", 422},
+        {"{http: {url: ' HTTPS://[::1]:8/b '}}", 201},
+        {"{http: {url: 'ftp://a/b'}}", 422},
+        {"{http: {url: 'http:///b'}}", 422},
+        {"{http: {url: 'http://a b/c'}}", 422},
+        {"{http: {url: 'a/b'}}", 422},
+        {"{http: {url: 'http://u:p@a/b'}}", 422},
+        {"{http: {url: 'http://a/b', extraHeaders: ['Accept: a']}}", 201},
+        {"{http: {url: 'http://a/b', extraHeaders: ['RANGE: a']}}", 422},
+        {"{http: {url: 'http://a/b', extraHeaders: ['a b: c']}}", 422},
+        {"{registry: {url: 'docker://a/b'}}", 201},
+        {"{registry: {url: 'docker:// a'}}", 422},
+        {"{blank: {}, deviceNodes: true}", 422},
+    };
+
+    for (size_t i = 0; i < sizeof imports / sizeof *imports; i++) {
+        struct sim_reply reply = sim_send(&(struct sim_request){
+            .verb = DC_KUBE_CREATE,
+            .kind = DC_KUBE_IMPORT,
+            .ns = at->ns,
+            .dry_run = true,
+            .body = sim_yaml("{apiVersion: " DC_KUBE_GROUP
+                             "/v1alpha1, kind: Import, metadata: {name: i}, spec: %s}",
+                             imports[i].spec)});
+
+        sim_require(reply.status == imports[i].status, "%s: %s", imports[i].spec,
+                    sim_dump(reply.body));
+    }
+}
+
 static void check_deleting(const struct rule_place *at)
 {
     const json_t *map = create_map(at, "name: a, finalizers: [a/a, orphan]");
@@ -439,6 +476,50 @@ static void check_rights(const struct rule_place *at)
     assert_false(is_allowed(at->ns, "verb: patch, group: apps, resource: statefulsets"));
 }
 
+static int create_as(const char *user, const char *text)
+{
+    const json_t *object = sim_yaml("%s", text);
+
+    return sim_send(&(struct sim_request){.user = user,
+                                          .verb = DC_KUBE_CREATE,
+                                          .kind = sim_kind(object),
+                                          .ns = sim_namespace(object),
+                                          .body = object,
+                                          .dry_run = true})
+        .status;
+}
+
+static void check_policies(const struct rule_place *at)
+{
+    const char *export = sim_text(
+        "{apiVersion: " DC_PROTECTION_GROUP "/v1alpha1, kind: VolumeExport, metadata: "
+        "{namespace: %s, name: e}, spec: {source: {kind: PersistentVolumeClaim, name: a}}}",
+        at->ns);
+    const char *secret =
+        sim_text("apiVersion: v1, kind: Secret, metadata: {namespace: %s, ownerReferences: "
+                 "[{apiVersion: " DC_KUBE_GROUP "/v1alpha1, kind: Upload, name: a, uid: a}]",
+                 at->ns);
+
+    assert_int_equal(create_as(SIM_CONTROLLER, sim_text("{%s, name: upload-a}}", secret)), 201);
+    assert_int_equal(create_as(SIM_CONTROLLER, sim_text("{%s, name: other}}", secret)), 403);
+    assert_int_equal(
+        create_as(SIM_CONTROLLER, sim_text("{%s, name: upload-a}, type: other}", secret)), 403);
+
+    const json_t *role =
+        sim_create("{kind: RoleBinding, metadata: {namespace: %s, name: r}, roleRef: {kind: "
+                   "Role, name: r}, subjects: [{kind: User, name: ann}]}\n---\n"
+                   "{kind: Role, metadata: {namespace: %s, name: r}, rules: [{apiGroups: "
+                   "['*'], resources: [volumeexports], verbs: [create]}]}",
+                   at->ns, at->ns);
+    sim_await(is_allowed(at->ns, "verb: create, group: " DC_PROTECTION_GROUP
+                                 ", resource: volumeexports"));
+    assert_int_equal(create_as("ann", export), 403);
+    sim_patch(
+        role,
+        "{rules: [{apiGroups: ['*'], resources: [volumeexports, pods], verbs: [create]}]}");
+    sim_await(create_as("ann", export) == 201);
+}
+
 const struct rule server_rules[] = {
     {"creating", check_creating}, {"metadata", check_metadata},
     {"versions", check_versions}, {"json_patch", check_json_patch},
@@ -446,5 +527,6 @@ const struct rule server_rules[] = {
     {"deleting", check_deleting}, {"lists", check_lists},
     {"watches", check_watches},   {"claims", check_claims},
     {"volumes", check_volumes},   {"scale", check_scale},
-    {"rights", check_rights},     {0},
+    {"rights", check_rights},     {"cel", check_cel},
+    {"policies", check_policies}, {0},
 };

@@ -89,7 +89,7 @@ bool sim_matches(const json_t *label_selector, const json_t *object);
 /* --- Requests: for what may be refused, and to see or answer the controller's --- */
 
 struct sim_request {
-    const char *user; /* NULL: the administrator */
+    const char *user; /* NULL: the administrator, whom no admission policy holds back */
     enum dc_kube_verb verb;
     int kind;
     const char *ns, *name, *subresource;
@@ -198,7 +198,7 @@ void sim_wake(const struct sim_neighbour *neighbour, uint64_t ms);  /* act() the
 
 /* What holds for every controller, unless a scenario allows otherwise. */
 enum sim_allowance {
-    SIM_FORBIDDEN = 1 << 0, /* it sends nothing that its roles forbid                         */
+    SIM_FORBIDDEN = 1 << 0, /* it sends nothing that its roles or policies forbid             */
     SIM_INVALID = 1 << 1,   /* nor anything invalid, nor a field that a schema drops          */
     SIM_BLIND_DELETE =
         1 << 2,             /* each delete names a UID                                        */

@@ -4,6 +4,7 @@
  *
  * What they use of sim.h is made of real requests here. Each rule has a process and a namespace, and all run at once.
  */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -94,6 +95,8 @@ struct sim_reply sim_send(const struct sim_request *r)
         [DC_KUBE_MERGE_PATCH] = {"PATCH", "application/merge-patch+json"},
         [DC_KUBE_DELETE] = {"DELETE", "application/json"},
     };
+    const char *const as_user[] = {r->user ? sim_text("Impersonate-User: %s", r->user) : NULL,
+                                   NULL};
     struct exchange x = {.body = DC_BUF(16 * DC_MIB)};
     const struct dc_http_events events = {.body = take_body, .done = take_end, .arg = &x};
     const struct dc_kube_send send = {
@@ -103,6 +106,7 @@ struct sim_reply sim_send(const struct sim_request *r)
         .content_type = verbs[r->verb][1],
         .body = r->body ? sim_dump(r->body) : NULL,
         .total_timeout_ms = AWAIT_MS,
+        .upgrade = r->user ? as_user : NULL, /* any lines of the header */
     };
     struct dc_http_req *req;
     struct dc_err err = {0};
@@ -157,8 +161,31 @@ void sim_step(uint64_t deadline, const char *awaited, const char *file, int line
 
 /* --- The rules --- */
 
+static bool has_volumes(const char *ns)
+{
+    const json_t *list =
+        sim_send(&(struct sim_request){.verb = DC_KUBE_LIST, .kind = DC_KUBE_PV}).body;
+
+    return dc_json_find(json_object_get(list, "items"), "spec.claimRef.namespace", ns);
+}
+
+/* Of what others would act on or count. To delete the namespace would cost more than most rules do. */
+static void empty_namespace(const char *ns)
+{
+    static const int kinds[] = {DC_KUBE_STATEFULSET, DC_KUBE_DEPLOYMENT, DC_KUBE_SNAPSHOT,
+                                DC_KUBE_PVC,         DC_KUBE_IMPORT,     DC_KUBE_POPULATION};
+
+    for (size_t i = 0; i < DC_LEN(kinds); i++)
+        sim_each (object, kinds[i], ns)
+            sim_send(&(struct sim_request){
+                .verb = DC_KUBE_DELETE, .kind = kinds[i], .ns = ns, .name = sim_name(object)});
+    sim_await(!has_volumes(ns));
+}
+
 static void check_rule(const struct rule *rule)
 {
+    uint64_t began = dc_clock_ms();
+
     rule_name = rule->name;
     sim_require(live_set_up(NULL) == 0, "no API server");
     const json_t *ns = sim_create("{kind: Namespace, metadata: {generateName: rules-}}");
@@ -166,7 +193,9 @@ static void check_rule(const struct rule *rule)
     sim_await(sim_get(DC_KUBE_SERVICEACCOUNT, sim_name(ns), "default")); /* pods need it */
     rule->check(
         &(struct rule_place){sim_name(ns), "decant", "decant-wffc", "decant", live_kube});
-    sim_delete(ns);
+    printf("ok %s: %" PRIu64 " ms\n", rule->name, dc_clock_ms() - began);
+    (void)fflush(stdout);
+    empty_namespace(sim_name(ns));
     _exit(0);
 }
 

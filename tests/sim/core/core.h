@@ -2,7 +2,7 @@
 /*
  * sim/core/core.h - what the parts of the simulation know of each other. A request of the controller goes
  *
- *     process.c (its loop) -> wire.c -> rights.c -> server.c (patch.c, rules.c, schema.c) -> store.c
+ *     process.c (its loop) -> wire.c -> rights.c -> server.c (patch.c, rules.c, schema.c, cel.c) -> store.c
  *
  * and each change goes from store.c to the watches of wire.c, and through explore.c to neighbours and checks.
  */
@@ -68,7 +68,19 @@ const char *sim_validate(int kind, const json_t *object, const json_t *old);
 const char *sim_fit_schema(const json_t *crd, json_t *object);
 const char *sim_check_schema(const json_t *crd, const json_t *object, const json_t *old);
 
+/* --- cel.c --- */
+
+/* variables: an object, by name. NULL: the expression ends in an error. */
+json_t *sim_evaluate(const char *expression, json_t *variables);
+bool sim_matches_pattern(const char *pattern, const char *text);
+
 /* --- rights.c --- */
+
+/* A ValidatingAdmissionPolicy or its binding, which is in force without being in the store. */
+void sim_add_policy(const json_t *object);
+/* The policy that refuses it; NULL: none. */
+const json_t *sim_admit(const struct sim_request *request, const json_t *object,
+                        const json_t *old);
 
 bool sim_may(const struct sim_request *request, const char *verb);
 const char *sim_verb_name(enum dc_kube_verb verb);

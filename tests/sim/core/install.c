@@ -10,7 +10,11 @@ static void install_object(const json_t *object)
 {
     int kind = sim_find_kind(object);
 
-    if (kind < 0 || kind == DC_KUBE_ADMISSIONPOLICY || kind == DC_KUBE_ADMISSIONBINDING)
+    if (kind == DC_KUBE_ADMISSIONPOLICY || kind == DC_KUBE_ADMISSIONBINDING) {
+        sim_add_policy(object);
+        return;
+    }
+    if (kind < 0)
         return;
     if (kind == DC_KUBE_CRD && sim_kind_of_crd(object) >= 0)
         crds[sim_kind_of_crd(object)] = object;

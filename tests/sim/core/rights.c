@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/core/rights.c - who may do what, by the roles and bindings in the store: plugin/pkg/auth/authorizer/rbac. */
+/*
+ * sim/core/rights.c - who may do what: by the roles and bindings in the store, and by the admission policies of deploy/.
+ * After plugin/pkg/auth/authorizer/rbac of Kubernetes, and k8s.io/apiserver, pkg/admission/plugin/policy/validating.
+ */
 #include <string.h>
 
 #include "sim/core/core.h"
@@ -130,4 +133,90 @@ struct sim_reply sim_review_access(const json_t *review)
 
     sim_put(answer, "status.allowed", json_boolean(is_allowed(&q)));
     return (struct sim_reply){.status = 201, .body = answer};
+}
+
+/* --- Admission policies --- */
+
+static json_t *policies; /* and their bindings, which have no selectors */
+
+void sim_add_policy(const json_t *object)
+{
+    if (!policies)
+        policies = json_array();
+    json_array_append(policies, (json_t *)object);
+}
+
+static bool is_in_force(const json_t *policy, const struct sim_request *r,
+                        const char *operation)
+{
+    const struct sim_kind *kind = sim_kind_info(r->kind);
+    const json_t *binding = dc_json_find(policies, "spec.policyName", sim_name(policy));
+    json_t *rule;
+    size_t i;
+
+    json_array_foreach (dc_json_at(policy, "spec.matchConstraints.resourceRules"), i, rule)
+        if (covers(rule, "resources", kind->plural) && covers(rule, "apiGroups", kind->group) &&
+            covers(rule, "operations", operation))
+            return sim_contains(dc_json_at(binding, "spec.validationActions"), "Deny");
+    return false;
+}
+
+static bool is_refused(const json_t *policy, json_t *variables)
+{
+    bool strict = !dc_json_text_is(policy, "spec.failurePolicy", "Ignore");
+    json_t *item, *own = json_object();
+    size_t i;
+
+    json_object_set_new(variables, "variables", own);
+    json_array_foreach (dc_json_at(policy, "spec.matchConditions"), i, item) {
+        const json_t *value = sim_evaluate(dc_json_str(item, "expression"), variables);
+
+        if (!json_is_true(value))
+            return !value && strict;
+    }
+    json_array_foreach (dc_json_at(policy, "spec.variables"), i, item)
+        json_object_set(own, dc_json_str(item, "name"),
+                        sim_evaluate(dc_json_str(item, "expression"), variables));
+    json_array_foreach (dc_json_at(policy, "spec.validations"), i, item) {
+        const json_t *value = sim_evaluate(dc_json_str(item, "expression"), variables);
+
+        if (value ? !json_is_true(value) : strict)
+            return true;
+    }
+    return false;
+}
+
+static bool is_refused_for_any_params(const json_t *policy, const char *ns, json_t *variables)
+{
+    if (!dc_json_at(policy, "spec.paramKind"))
+        return is_refused(policy, variables);
+    sim_each (params, sim_kind(dc_json_at(policy, "spec.paramKind")), ns) {
+        json_object_set(variables, "params", (json_t *)params);
+        if (is_refused(policy, variables))
+            return true;
+    }
+    return false;
+}
+
+const json_t *sim_admit(const struct sim_request *r, const json_t *object, const json_t *old)
+{
+    const char *operation = old ? "UPDATE" : "CREATE";
+    json_t *policy;
+    size_t i;
+
+    if (!r->user || r->subresource)
+        return NULL;
+    json_array_foreach (policies, i, policy) {
+        if (!is_in_force(policy, r, operation))
+            continue;
+        dc_autojson json_t *variables = json_pack(
+            "{sO sO? s{ss ss s{ss} s{ss}} s{ss s[s]}}", "object", object, "oldObject", old,
+            "request", "operation", operation, "namespace", r->ns ? r->ns : "", "userInfo",
+            "username", r->user, "resource", "resource", sim_kind_info(r->kind)->plural,
+            "authorizer", "user", r->user, "groups", "system:authenticated");
+
+        if (is_refused_for_any_params(policy, r->ns, variables))
+            return policy;
+    }
+    return NULL;
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * sim/core/schema.c - a custom resource is pruned, defaulted and validated by its CRD's schema, as in
- * apiextensions-apiserver, pkg/apiserver/schema. Of the rules in CEL only "self == oldSelf" is known here.
+ * apiextensions-apiserver, pkg/apiserver/schema.
  */
-#include <regex.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -108,7 +107,6 @@ static const char *check_text(const json_t *schema, const char *text)
     const char *pattern = json_string_value(json_object_get(schema, "pattern"));
     size_t characters = 0;
     int64_t ms;
-    regex_t compiled;
 
     for (const char *c = text; *c; c++)
         characters += (*c & 0xc0) != 0x80;
@@ -116,13 +114,8 @@ static const char *check_text(const json_t *schema, const char *text)
         return ": too short or too long";
     if (dc_json_text_is(schema, "format", "date-time") && !dc_clock_parse(text, &ms))
         return ": must be of type date-time";
-    if (!pattern)
-        return NULL;
-    sim_require(regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB) == 0,
-                "the pattern %s is not POSIX", pattern);
-    bool matches = regexec(&compiled, text, 0, NULL, 0) == 0;
-    regfree(&compiled);
-    return matches ? NULL : ": does not match its pattern";
+    return !pattern || sim_matches_pattern(pattern, text) ? NULL
+                                                          : ": does not match its pattern";
 }
 
 static bool is_listed(const json_t *list, const json_t *value)
@@ -186,15 +179,28 @@ static const char *check_object(const json_t *schema, const json_t *object, cons
     return NULL;
 }
 
+static const char *check_rules(const json_t *schema, const json_t *value, const json_t *old)
+{
+    json_t *validation;
+    size_t i;
+
+    json_array_foreach (json_object_get(schema, "x-kubernetes-validations"), i, validation) {
+        dc_autojson json_t *variables = json_pack("{sO sO*}", "self", value, "oldSelf", old);
+        const char *rule = dc_json_str(validation, "rule"),
+                   *message = dc_json_str(validation, "message");
+
+        if ((old || !strstr(rule, "oldSelf")) && !json_is_true(sim_evaluate(rule, variables)))
+            return sim_text(": %s", message ? message : rule);
+    }
+    return NULL;
+}
+
 static const char *check_value(const json_t *schema, const json_t *value, const json_t *old)
 {
     const json_t *choices = json_object_get(schema, "enum");
 
     if (!schema || json_equal(value, old)) /* what stays as it was is not looked at */
         return NULL;
-    if (old && dc_json_find(json_object_get(schema, "x-kubernetes-validations"), "rule",
-                            "self == oldSelf"))
-        return ": is immutable";
     if (!has_type(schema, value))
         return ": has the wrong type";
     if (choices && !is_listed(choices, value))
@@ -202,16 +208,16 @@ static const char *check_value(const json_t *schema, const json_t *value, const 
     if (json_is_number(value) &&
         !is_within(schema, "minimum", "maximum", json_number_value(value)))
         return ": out of range";
-    if (json_is_string(value))
-        return check_text(schema, json_string_value(value));
-    if (json_is_array(value))
-        return check_array(schema, value);
-    return json_is_object(value) ? check_object(schema, value, old) : NULL;
+    const char *wrong = json_is_string(value)   ? check_text(schema, json_string_value(value))
+                        : json_is_array(value)  ? check_array(schema, value)
+                        : json_is_object(value) ? check_object(schema, value, old)
+                                                : NULL;
+    return wrong ? wrong : check_rules(schema, value, old);
 }
 
 const char *sim_check_schema(const json_t *crd, const json_t *object, const json_t *old)
 {
     const char *wrong = check_value(get_schema(crd), object, old);
 
-    return wrong ? wrong + 1 : NULL;
+    return !wrong || wrong[0] == ':' ? wrong : wrong + 1;
 }

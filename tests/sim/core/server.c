@@ -214,6 +214,16 @@ static struct sim_reply refuse_terminating(const struct sim_request *r, const js
     return reply;
 }
 
+/* A policy with parameters refuses because of another object; one without says what the controller must never do. */
+static struct sim_reply refuse_by_policy(const struct sim_request *r, const json_t *policy)
+{
+    if (strcmp(sim_run.actor, "controller") == 0 && !dc_json_at(policy, "spec.paramKind"))
+        sim_violate(SIM_FORBIDDEN, "the admission policy %s refuses: %s", sim_name(policy),
+                    sim_describe(r));
+    return sim_refusal(403, "Forbidden", "ValidatingAdmissionPolicy '%s' denied request",
+                       sim_name(policy));
+}
+
 static struct sim_reply store_object(const struct sim_request *r, int status, const json_t *old,
                                      json_t *object)
 {
@@ -256,6 +266,9 @@ static struct sim_reply create_object(const struct sim_request *r, const char **
     const char *wrong = sim_validate(r->kind, object, NULL);
     if (wrong)
         return refuse_invalid(r->kind, object, wrong);
+    const json_t *policy = sim_admit(r, object, NULL);
+    if (policy)
+        return refuse_by_policy(r, policy);
     if (!dc_json_text_is(object, VERSION, "") && !r->dry_run)
         return sim_refusal(500, "",
                            "resourceVersion should not be set on objects to be created");
@@ -341,6 +354,9 @@ static struct sim_reply update_object(const struct sim_request *r, json_t *wante
     const char *wrong = sim_validate(r->kind, object, old);
     if (wrong)
         return refuse_invalid(r->kind, object, wrong);
+    const json_t *policy = sim_admit(r, object, old);
+    if (policy)
+        return refuse_by_policy(r, policy);
     if (!r->subresource && differs_beside_metadata(object, old))
         count_generation(object, old);
     if (json_equal(object, old))
@@ -401,7 +417,7 @@ static struct sim_reply serve_scale(const struct sim_request *r, const json_t *o
         return refuse_conflict(r, "the precondition on the UID failed");
     sim_put(wanted, "spec.replicas", json_integer(dc_json_int(scale, "spec.replicas")));
     copy_field(wanted, scale, VERSION);
-    whole.subresource = NULL;
+    whole.subresource = whole.user = NULL; /* no policy is about the scale */
     struct sim_reply reply = update_object(&whole, wanted, old, &dropped);
     return reply.status == 200 ? answer(200, as_scale(reply.body)) : reply;
 }

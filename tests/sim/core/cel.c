@@ -1,0 +1,448 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/core/cel.c - as much of the Common Expression Language as the manifests in deploy/ use; anything else fails the run.
+ *
+ * An expression is evaluated while it is read. Values are JSON, and NULL is an error, as a member that is absent. An
+ * optional is its value or NULL. After cel-spec, doc/langdef.md, and k8s.io/apiserver, pkg/cel/library.
+ */
+#include <ctype.h>
+#include <regex.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/num.h"
+#include "sim/core/core.h"
+
+#define NAME_SIZE    64
+#define PATTERNS_MAX 64
+
+struct reader {
+    const char *whole, *at;
+    json_t *variables;
+    json_t *made;         /* an array: what is freed at the end */
+    const json_t *parent; /* of the latest selection, for has() */
+    bool skipping;        /* the value is not needed            */
+};
+
+static const json_t *read_expression(struct reader *r);
+
+static json_t *hold(struct reader *r, json_t *value)
+{
+    if (value)
+        json_array_append_new(r->made, value);
+    return value;
+}
+
+static bool take(struct reader *r, const char *token)
+{
+    size_t len = strlen(token);
+
+    while (isspace((unsigned char)*r->at))
+        r->at++;
+    if (strncmp(r->at, token, len) != 0)
+        return false;
+    r->at += len;
+    return true;
+}
+
+static _Noreturn void give_up(const struct reader *r)
+{
+    sim_fail("this CEL is not simulated, before \"%.20s\": %s", r->at, r->whole);
+}
+
+static void expect(struct reader *r, const char *token)
+{
+    if (!take(r, token))
+        give_up(r);
+}
+
+static void read_name(struct reader *r, char ret[NAME_SIZE])
+{
+    size_t len = 0;
+
+    take(r, "");
+    while ((isalnum((unsigned char)*r->at) || *r->at == '_') && len < NAME_SIZE - 1)
+        ret[len++] = *r->at++;
+    ret[len] = '\0';
+    if (len == 0)
+        give_up(r);
+}
+
+/* --- Regular expressions --- */
+
+/* RE2 as POSIX has it. */
+static void translate_pattern(const char *from, struct dc_buf *to)
+{
+    for (bool in_set = false; *from; from++) {
+        const char *plain = from[0] == '\\' && from[1] ? strchr("t\tr\rn\n", from[1]) : NULL;
+
+        if (from[0] != '\\') {
+            in_set = from[0] == '[' || (in_set && from[0] != ']');
+            dc_buf_add(to, from, 1);
+        } else if (*++from == 's') {
+            dc_buf_adds(to, in_set ? "[:space:]" : "[[:space:]]");
+        } else if (plain) {
+            dc_buf_add(to, plain + 1, 1);
+        } else {
+            sim_require(ispunct((unsigned char)*from) && !in_set,
+                        "\\%c in a pattern is not simulated", *from);
+            dc_buf_add(to, from - 1, 2);
+        }
+    }
+}
+
+bool sim_matches_pattern(const char *pattern, const char *text)
+{
+    static struct {
+        char *pattern;
+        regex_t compiled;
+    } known[PATTERNS_MAX];
+    size_t i = 0;
+
+    while (known[i].pattern && strcmp(known[i].pattern, pattern) != 0)
+        sim_require(++i < PATTERNS_MAX, "too many patterns");
+    if (!known[i].pattern) {
+        dc_autobuf struct dc_buf posix = DC_BUF(4 * DC_KIB);
+        bool any_case = strncmp(pattern, "(?i)", 4) == 0;
+
+        translate_pattern(pattern + (any_case ? 4 : 0), &posix);
+        sim_require(regcomp(&known[i].compiled, posix.data,
+                            REG_EXTENDED | REG_NOSUB | (any_case ? REG_ICASE : 0)) == 0,
+                    "this pattern is not simulated: %s", pattern);
+        known[i].pattern = strdup(pattern);
+    }
+    return regexec(&known[i].compiled, text, 0, NULL, 0) == 0;
+}
+
+/* --- Functions --- */
+
+static bool is(const char *name, const char *wanted)
+{
+    return strcmp(name, wanted) == 0;
+}
+
+static json_t *trim_text(const char *text)
+{
+    size_t len = strlen(text);
+
+    while (len > 0 && isspace((unsigned char)text[len - 1]))
+        len--;
+    for (; len > 0 && isspace((unsigned char)*text); len--)
+        text++;
+    return json_stringn(text, len);
+}
+
+static json_t *lower_text(const char *text)
+{
+    dc_autofree char *lower = strdup(text);
+
+    for (char *c = lower; *c; c++)
+        *c = (char)tolower((unsigned char)*c);
+    return json_string(lower);
+}
+
+static json_t *find_host(const char *url)
+{
+    const char *host = strstr(url, "://") ? strstr(url, "://") + 3 : "";
+    const char *user_end = memrchr(host, '@', strcspn(host, "/?#"));
+
+    host = user_end ? user_end + 1 : host;
+    return host[0] == '[' ? json_stringn(host + 1, strcspn(host + 1, "]"))
+                          : json_stringn(host, strcspn(host, ":/?#"));
+}
+
+/* A URL is its text, and a quantity its number. False: there is no such function. */
+static bool call_on_text(const char *name, const char *text, const char *argument, json_t **ret)
+{
+    uint64_t n;
+
+    if (is(name, "matches") && argument)
+        *ret = json_boolean(sim_matches_pattern(argument, text));
+    else if (is(name, "startsWith") && argument)
+        *ret = json_boolean(strncmp(text, argument, strlen(argument)) == 0);
+    else if (is(name, "trim"))
+        *ret = trim_text(text);
+    else if (is(name, "lowerAscii"))
+        *ret = lower_text(text);
+    else if (is(name, "isURL"))
+        *ret = json_boolean(sim_matches_pattern(
+            "^([A-Za-z][A-Za-z0-9+.-]*:(//[^/?# ]*([/?#].*)?|[^/].*|/[^/].*)|/.*)$", text));
+    else if (is(name, "url") || is(name, "string"))
+        *ret = json_string(text);
+    else if (is(name, "getScheme"))
+        *ret = lower_text(sim_text("%.*s", (int)strcspn(text, ":/"), text));
+    else if (is(name, "getHostname"))
+        *ret = find_host(text);
+    else if (is(name, "isQuantity"))
+        *ret = json_boolean(dc_parse_quantity(text, &n));
+    else if (is(name, "quantity"))
+        *ret = dc_parse_quantity(text, &n) ? json_integer((json_int_t)n) : NULL;
+    else
+        return false;
+    return true;
+}
+
+/* The authorizer is the spec of a SubjectAccessReview, which its functions fill in. */
+static json_t *call_on_authorizer(const char *name, const json_t *spec, const json_t *arguments)
+{
+    json_t *first = json_array_get(arguments, 0);
+
+    if (is(name, "allowed"))
+        return json_incref(
+            dc_json_at(sim_review_access(sim_keep(json_pack("{sO}", "spec", spec))).body,
+                       "status.allowed"));
+    if (is(name, "serviceAccount"))
+        return json_pack("{ss s[s]}", "user",
+                         sim_text("system:serviceaccount:%s:%s", json_string_value(first),
+                                  json_string_value(json_array_get(arguments, 1))),
+                         "groups", "system:authenticated");
+    json_t *more = json_deep_copy(spec);
+    sim_put(more, sim_text("resourceAttributes.%s", is(name, "check") ? "verb" : name),
+            json_incref(first));
+    return more;
+}
+
+static int compare_numbers(const json_t *a, const json_t *b)
+{
+    return (json_number_value(a) > json_number_value(b)) -
+           (json_number_value(a) < json_number_value(b));
+}
+
+static const json_t *call_function(struct reader *r, const char *name, const json_t *target,
+                                   const json_t *arguments)
+{
+    const json_t *first = json_array_get(arguments, 0);
+    json_t *value = NULL;
+
+    if (is(name, "orValue"))
+        return target ? target : first;
+    if (!target || !arguments || r->skipping)
+        return NULL;
+    if (is(name, "size"))
+        value = json_integer((json_int_t)(json_string_length(target) + json_array_size(target) +
+                                          json_object_size(target)));
+    else if (is(name, "compareTo"))
+        value = json_integer(compare_numbers(target, first));
+    else if (is(name, "isGreaterThan"))
+        value = json_boolean(compare_numbers(target, first) > 0);
+    else if (is(name, "string") && json_is_integer(target))
+        value = json_string(sim_dump(target));
+    else if (json_object_get(target, "groups"))
+        value = call_on_authorizer(name, target, arguments);
+    else if (!json_is_string(target) ||
+             !call_on_text(name, json_string_value(target), json_string_value(first), &value))
+        give_up(r);
+    return hold(r, value);
+}
+
+/* Up to the closing bracket. NULL: one is an error. */
+static const json_t *read_list(struct reader *r, const char *end)
+{
+    json_t *list = hold(r, json_array());
+    bool whole = true;
+
+    for (bool first = true; !take(r, end); first = false) {
+        if (!first)
+            expect(r, ",");
+        whole &= json_array_append(list, (json_t *)read_expression(r)) == 0;
+    }
+    return whole ? list : NULL;
+}
+
+static const json_t *read_unless(struct reader *r, bool skip,
+                                 const json_t *(*read)(struct reader *r))
+{
+    bool before = r->skipping;
+
+    r->skipping |= skip;
+    const json_t *value = read(r);
+    r->skipping = before;
+    return value;
+}
+
+/* filter(), exists() and all(): the predicate is read once for each item, and once to get past it. */
+static const json_t *read_macro(struct reader *r, const char *macro, const json_t *list)
+{
+    json_t *passed = hold(r, json_array()), *item;
+    size_t i, errors = 0;
+    char name[NAME_SIZE];
+
+    read_name(r, name);
+    expect(r, ",");
+    const char *predicate = r->at;
+    json_array_foreach (list, i, item) {
+        json_object_set(r->variables, name, item);
+        const json_t *value = read_expression(r);
+
+        if (json_is_true(value))
+            json_array_append(passed, item);
+        errors += !value;
+        r->at = predicate;
+    }
+    read_unless(r, true, read_expression);
+    expect(r, ")");
+    if (is(macro, "exists") && json_array_size(passed) > 0)
+        return json_true();
+    if (is(macro, "all") && json_array_size(passed) + errors < json_array_size(list))
+        return json_false();
+    if (!list || errors > 0)
+        return NULL;
+    return is(macro, "filter") ? passed : json_boolean(is(macro, "all"));
+}
+
+/* --- Expressions, from the tightest binding --- */
+
+static const json_t *read_text(struct reader *r, bool raw)
+{
+    const char *begin = r->at + 1, *end = strchr(begin, r->at[0]);
+
+    if (!end || (!raw && memchr(begin, '\\', (size_t)(end - begin))))
+        give_up(r);
+    r->at = end + 1;
+    return r->skipping ? NULL : hold(r, json_stringn(begin, (size_t)(end - begin)));
+}
+
+static const json_t *read_primary(struct reader *r)
+{
+    char name[NAME_SIZE];
+
+    if (take(r, "["))
+        return read_list(r, "]");
+    if (take(r, "("))
+        return json_array_get(read_list(r, ")"), 0);
+    if (r->at[0] == '\'' || r->at[0] == '"')
+        return read_text(r, false);
+    read_name(r, name);
+    if (is(name, "r") && (r->at[0] == '\'' || r->at[0] == '"'))
+        return read_text(r, true);
+    if (isdigit((unsigned char)name[0]) || is(name, "true") || is(name, "false") ||
+        is(name, "null"))
+        return hold(r, json_loads(name, JSON_DECODE_ANY, NULL));
+    if (!take(r, "("))
+        return json_object_get(r->variables, name);
+    const json_t *argument = read_expression(r);
+    expect(r, ")");
+    if (is(name, "has"))
+        return json_is_object(r->parent) ? json_boolean(argument) : NULL;
+    return call_function(r, name, argument, r->made);
+}
+
+static const json_t *read_member(struct reader *r)
+{
+    const json_t *value = read_primary(r);
+    char name[NAME_SIZE];
+
+    for (;;) {
+        if (take(r, "[?") || take(r, "[")) {
+            const char *key = json_string_value(json_array_get(read_list(r, "]"), 0));
+
+            value = key ? json_object_get(value, key) : NULL;
+            continue;
+        }
+        if (!take(r, ".?") && !take(r, "."))
+            return value;
+        read_name(r, name);
+        r->parent = value;
+        if (!take(r, "("))
+            value = json_object_get(value, is(name, "__namespace__") ? "namespace" : name);
+        else if (is(name, "filter") || is(name, "exists") || is(name, "all"))
+            value = read_macro(r, name, value);
+        else
+            value = call_function(r, name, value, read_list(r, ")"));
+    }
+}
+
+static const json_t *read_unary(struct reader *r)
+{
+    if (!take(r, "!"))
+        return read_member(r);
+    const json_t *value = read_unary(r);
+    return json_is_boolean(value) ? json_boolean(json_is_false(value)) : NULL;
+}
+
+static const json_t *read_sum(struct reader *r)
+{
+    const json_t *a = read_unary(r);
+
+    while (take(r, "+")) {
+        const json_t *b = read_unary(r);
+
+        if (a && !json_is_string(a))
+            give_up(r);
+        a = a && b ? hold(r, json_sprintf("%s%s", json_string_value(a), json_string_value(b)))
+                   : NULL;
+    }
+    return a;
+}
+
+static bool is_in(const json_t *value, const json_t *all)
+{
+    for (size_t i = 0; i < json_array_size(all); i++)
+        if (json_equal(json_array_get(all, i), value))
+            return true;
+    return json_is_string(value) && json_object_get(all, json_string_value(value));
+}
+
+static const json_t *read_relation(struct reader *r)
+{
+    static const char *const operators[] = {"==", "!=", "<=", ">=", "<", ">", "in "};
+    const json_t *a = read_sum(r);
+    size_t i = 0;
+
+    while (i < DC_LEN(operators) && !take(r, operators[i]))
+        i++;
+    if (i == DC_LEN(operators))
+        return a;
+    const json_t *b = read_sum(r);
+    int order = compare_numbers(a, b);
+    bool equal = json_equal(a, b);
+    const bool results[] = {equal,      !equal, order <= 0, order >= 0, order<0, order> 0,
+                            is_in(a, b)};
+    return a && b ? json_boolean(results[i]) : NULL;
+}
+
+/* An operand that decides wins over an error in another. */
+static const json_t *read_chain(struct reader *r, const char *operator, const json_t * deciding,
+                                const json_t *(*read)(struct reader *r))
+{
+    const json_t *a = read(r);
+
+    while (take(r, operator)) {
+        const json_t *b = read_unless(r, a == deciding, read);
+
+        if (a != deciding && (a || b == deciding))
+            a = b;
+    }
+    return a;
+}
+
+static const json_t *read_and(struct reader *r)
+{
+    return read_chain(r, "&&", json_false(), read_relation);
+}
+
+static const json_t *read_expression(struct reader *r)
+{
+    const json_t *condition = read_chain(r, "||", json_true(), read_and);
+
+    if (!take(r, "?"))
+        return condition;
+    const json_t *yes = read_unless(r, !json_is_true(condition), read_expression);
+    expect(r, ":");
+    const json_t *no = read_unless(r, !json_is_false(condition), read_expression);
+    return !condition ? NULL : json_is_true(condition) ? yes : no;
+}
+
+json_t *sim_evaluate(const char *expression, json_t *variables)
+{
+    dc_autojson json_t *made = json_array();
+    struct reader r = {
+        .whole = expression, .at = expression, .variables = variables, .made = made};
+    const json_t *value = read_expression(&r);
+
+    take(&r, "");
+    if (r.at[0])
+        give_up(&r);
+    return json_is_boolean(value) ? (json_t *)value : sim_keep(json_incref((json_t *)value));
+}
