@@ -420,14 +420,15 @@ static void check_volumes(const struct rule_place *at)
     assert_int_equal(
         MERGE(volume, "{spec: {storageClassName: other, accessModes: [ReadWriteMany]}}"), 200);
     sim_delete(volume);
+    sim_await(!sim_latest(volume));
 }
 
 static void check_scale(const struct rule_place *at)
 {
     const json_t *set = sim_create("{kind: StatefulSet, metadata: {namespace: %s, name: s}, "
                                    "spec: {replicas: 0, selector: {matchLabels: {k: v}}, "
-                                   "template: {metadata: {labels: {k: v}}, spec: {containers: "
-                                   "[{name: c, image: none}]}}}}",
+                                   "template: {metadata: {labels: {k: v}}, spec: {nodeSelector: {k: none}, "
+                                   "containers: [{name: c, image: none}]}}}}",
                                    at->ns);
 
     assert_text(set, "spec.persistentVolumeClaimRetentionPolicy.whenScaled", "Retain");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * sim/core/server.c - the verbs of the API server, in the order of checks that the real one has: k8s.io/apiserver,
- * pkg/registry/generic/registry/store.go and pkg/registry/rest. test_rules.c holds both to the same answers.
+ * pkg/registry/generic/registry/store.go and pkg/registry/rest. server_rules.c holds both to the same answers.
  */
 #include <inttypes.h>
 #include <stdlib.h>
