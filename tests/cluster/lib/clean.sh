@@ -8,7 +8,7 @@ stop_images()
     local pid
     pid=$(cat "$DIR/images/nginx.pid" 2>/dev/null) || return 0
     kill "$pid" 2>/dev/null || return 0
-    within 10 test ! -e "$DIR/images/nginx.pid" || die "the web server of $DIR (pid $pid) does not end"
+    within 30 test ! -e "$DIR/images/nginx.pid" || die "the web server of $DIR (pid $pid) does not end"
 }
 
 # Mount points below DIR, the innermost first. mountinfo writes a space as \040.
@@ -71,4 +71,4 @@ no_loops()
     [[ -z $left ]]
 }
 
-detach_loops() { within 5 no_loops || die "these loop devices are still in use: $(loops_below | tr '\n' ' ')"; }
+detach_loops() { within 30 no_loops || die "these loop devices are still in use: $(loops_below | tr '\n' ' ')"; }

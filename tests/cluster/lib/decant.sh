@@ -147,17 +147,17 @@ start_decant()
     done
     make_agent_pods "$@"
     for name in node gateway upload; do
-        within 10 take_certificates "$name" || die "the controller has made no certificates for $name"
+        within "$START_SECONDS" take_certificates "$name" || die "the controller has made no certificates for $name"
     done
     for node in "$@"; do
-        await "decant-csi.$node" 10
-        await "decant-node.$node" 10
+        await "decant-csi.$node"
+        await "decant-node.$node"
         launch "csi-provisioner.$node"
     done
     define_gateway "$bin" "$@"
     launch decant-gateway
     [[ $BASIC ]] || start_further_sidecars "$@"
     for name in $(process_names); do
-        await "$name" 10
+        await "$name"
     done
 }

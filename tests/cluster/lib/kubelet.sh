@@ -135,11 +135,11 @@ start_kubelets()
         launch "containerd.$node"
     done
     for node in "$@"; do
-        await "containerd.$node" 20
+        await "containerd.$node"
         load "$node" "$DIR/tools.tar"
         launch "kubelet.$node"
     done
     for node in "$@"; do
-        await "kubelet.$node" 60
+        await "kubelet.$node"
     done
 }

@@ -151,7 +151,7 @@ make_machines()
         launch "machine.$node"
     done
     for node in "$@"; do
-        within 10 machine_is_ready "$node" || { explain "machine.$node" && die "the machine of $node does not start"; }
+        within "$START_SECONDS" machine_is_ready "$node" || { explain "machine.$node" && die "the machine of $node does not start"; }
         connect "$node"
     done
 }
@@ -190,9 +190,9 @@ remove_machines()
 {
     local group
     has_machines || return 0
-    within 10 kill_machines || die "these processes cannot be killed: $(machine_pids | tr '\n' ' ')"
+    within 30 kill_machines || die "these processes cannot be killed: $(machine_pids | tr '\n' ' ')"
     while read -r group; do
-        within 5 remove_group "$group" || die "cannot remove the control group $group"
+        within 30 remove_group "$group" || die "cannot remove the control group $group"
     done < <(groups)
     [[ ! -d /sys/class/net/$(bridge) ]] || ip link delete "$(bridge)"
 }

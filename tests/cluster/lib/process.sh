@@ -6,6 +6,8 @@
 
 # What every process we start has in its environment; its children inherit it.
 readonly MARK=DECANT_CLUSTER_PROCESS
+# What is not ready by then hangs, also where five clusters start at once on two processors.
+readonly START_SECONDS=180
 
 # define NAME [VARIABLE=VALUE...] PROGRAM ARGUMENT...: say how NAME is started. GOGC: most are in Go, and collecting
 # garbage less often takes a tenth of their processor time for some memory.
@@ -118,13 +120,13 @@ explain()
     tail -n 12 "$DIR/log/$1.log" >&2 || true
 }
 
-# await NAME SECONDS: until it is ready; stop with the reason if it dies or takes too long.
+# await NAME: until it is ready; stop with the reason if it dies or takes too long.
 await()
 {
     local name=$1
-    if ! within "$2" ready_or_dead "$name"; then
+    if ! within "$START_SECONDS" ready_or_dead "$name"; then
         explain "$name"
-        die "$name is not ready after $2 s"
+        die "$name is not ready after $START_SECONDS s"
     fi
     if dead "$name"; then
         explain "$name"
@@ -184,6 +186,6 @@ stop_all()
     for pid in $(marked_pids); do
         kill -s KILL "$pid" 2>/dev/null || true
     done
-    within 10 none_marked || die "these processes cannot be killed: $(marked_pids | tr '\n' ' ')"
+    within 30 none_marked || die "these processes cannot be killed: $(marked_pids | tr '\n' ' ')"
     rm -f "$DIR"/run/*.pid
 }

@@ -67,7 +67,7 @@ enforce_policies()
 {
     local node words=()
     for node in "$@"; do
-        await "kube-proxy.$node" 40
+        await "kube-proxy.$node"
         mapfile -t words < <(enter_words "$node")
         define "network-policies.$node" "${words[@]}" "$PROGRAMS/network-policies" \
             --kubeconfig="$DIR/kubeconfig" --hostname-override="$node" --service-cluster-ip-range="$SERVICE_RANGE"
