@@ -107,6 +107,35 @@ eventually()
     done
 }
 
+# busy_ms: for how long the threads of the cluster's processes have run or waited for a processor, all added up.
+busy_ms()
+{
+    local file pid threads=()
+    for file in "$CLUSTER_DIR"/run/*.pid; do
+        read -r pid _ <"$file" && threads+=("/proc/$pid"/task/*/schedstat)
+    done
+    { cat "${threads[@]}" 2>/dev/null || true; } | awk '{ns += $1 + $2} END {printf "%.0f\n", ns / 1e6}'
+}
+
+# promptly COMMAND...: it succeeds within the 2 s in which a claim is told what it waits for. They are counted so that a
+# busy machine cannot use them up: only time counts in which the cluster's processes neither ran nor waited for a
+# processor, and of a stall of the whole machine one step. What is left is what timers, back-off and polling take.
+promptly()
+{
+    local idle=0 begun=$SECONDS before now step
+    before=$((${EPOCHREALTIME/[.,]/} / 1000 - $(busy_ms)))
+    until "$@" >/dev/null 2>&1; do
+        if ((idle > 2000 || SECONDS - begun > 60)); then
+            echo "not so within 2 s: $*"
+            return 1
+        fi
+        sleep 0.1
+        now=$((${EPOCHREALTIME/[.,]/} / 1000 - $(busy_ms)))
+        step=$((now - before)) before=$now
+        idle=$((idle + (step < 0 ? 0 : step > 200 ? 200 : step)))
+    done
+}
+
 apply() { kubectl apply -f - >/dev/null; }
 
 # import_yaml NAME URL [EXTRA-YAML-LINE...]: extra lines stand below spec (two spaces deep).
@@ -180,11 +209,8 @@ population_is() # CLAIM PHASE [TEXT-IN-STATUS]: the text as in compact JSON, or 
 }
 
 # told CLAIM REASON TEXT PHASE: within 2 s, by an Event on the claim and by its Population.
-told()
-{
-    eventually 2 has_event "$1" "$2" "$3" || return
-    eventually 2 population_is "$1" "$4" "\"reason\":\"$2\""
-}
+told() { promptly is_told_so "$@"; }
+is_told_so() { has_event "$1" "$2" "$3" && population_is "$1" "$4" "\"reason\":\"$2\""; }
 
 volume_of() { field "pvc/$1" .spec.volumeName; }
 
