@@ -218,6 +218,8 @@ struct sim_scenario {
     /* Optional, until the namespaces are deleted: the invariants, after each change; and as for a neighbour. */
     void (*check)(const struct sim_change *change);
     bool (*serve)(const struct sim_request *request, struct sim_reply *ret);
+    /* Optional. False: this write gets no faults, such as that of a controller with scenarios of its own. */
+    bool (*explores)(const struct sim_request *request);
     unsigned allows;   /* enum sim_allowance                                              */
     unsigned max_runs; /* so many, spread over all that there are; 0: all; 1: the calm one */
     bool certificates; /* the controller makes its own; else it has a --tls-dir           */
@@ -226,7 +228,8 @@ struct sim_scenario {
 /*
  * The cluster has the CRDs, namespaces and roles of deploy/, and the CRDs of snapshots and KubeVirt. Arguments
  * name the scenarios to run; none: all. In the environment, SIM_REPLAY=SCENARIO:RUN repeats one run with its
- * whole trace and the controller's log, and SIM_SEEDS=N asks for N seeded runs and lifts max_runs.
+ * whole trace and the controller's log; SIM_SEEDS=N asks for N seeded runs and lifts max_runs; SIM_RUNS=N allows
+ * at most N beside the calm one.
  */
 int sim_main(const struct sim_scenario *scenarios, size_t n, int argc, char **argv);
 #define SIM_MAIN(scenarios)                                                              \

@@ -2,7 +2,7 @@
 /* sim/test_example.c - the shortest simulation, to begin another from: a DataSource follows its claim. */
 #include <string.h>
 
-#include "datasources/controller.h"
+#include "datasources/datasources.h"
 #include "sim/neighbours/neighbours.h"
 #include "sim/sim.h"
 

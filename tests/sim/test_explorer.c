@@ -193,5 +193,6 @@ int main(void)
     };
 
     (void)unsetenv("SIM_REPLAY");
+    (void)unsetenv("SIM_RUNS");
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -352,7 +352,7 @@ static void run_once(const struct sim_scenario *scenario, struct plan plan)
 
 static void explore(const struct sim_scenario *scenario)
 {
-    const char *asked = getenv("SIM_SEEDS");
+    const char *asked = getenv("SIM_SEEDS"), *most = getenv("SIM_RUNS");
     unsigned seeds = asked ? (unsigned)strtoul(asked, NULL, 10) : SEEDS;
 
     run_once(scenario, (struct plan){CALM, 0});
@@ -370,6 +370,8 @@ static void explore(const struct sim_scenario *scenario)
     for (unsigned seed = 1; seed <= seeds; seed++)
         plans[n++] = (struct plan){SEED, seed};
     size_t runs = scenario->max_runs && !asked ? DC_MIN(n, scenario->max_runs - 1) : n;
+    if (most)
+        runs = DC_MIN(runs, strtoul(most, NULL, 10));
     for (size_t i = 1; i <= runs; i++)
         run_once(scenario, plans[i * n / runs - 1]);
 }

@@ -262,8 +262,10 @@ static struct sim_reply serve_request(const struct dc_http_req *req)
 
 static bool can_fail(const struct sim_request *r)
 {
+    const struct sim_scenario *scenario = sim_run.scenario;
+
     return r->verb != DC_KUBE_GET && r->verb != DC_KUBE_LIST && r->kind != DC_KUBE_LEASE &&
-           r->kind != DC_KUBE_EVENT;
+           r->kind != DC_KUBE_EVENT && (!scenario->explores || scenario->explores(r));
 }
 
 static void arrive(void *arg)
