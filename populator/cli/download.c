@@ -22,36 +22,26 @@
 #include "cli/locate.h"
 #include "cli/text.h"
 #include "copy/progress.h"
-#include "net/http.h"
+#include "net/call.h"
 
 #define AGAIN_MS 1000u
 #define STALL_S  60
-#define TEXT_MAX 1024
 
 struct download {
     const struct cli_settings *s;
     struct cli_session session;
-    struct dc_http *http;
     struct cli_export export;
     struct cli_target target;
     struct cli_forward *forward;
     struct copy_display display;
     struct dc_fill_progress progress;
-    char etag[128]; /* of what this run has written */
+    struct dc_call_server server;
+    struct dc_call_range range; /* of the file; its ETag is that of what this run has written */
+    const char *url, *const *headers; /* of the request that runs */
+    bool unwritten;                   /* it has ended because the file could not be written */
     bool by_forward;
     uint64_t moved_ns, begun_ns, resumed;
     enum copy_exit code;
-};
-
-/* One request and its answer. */
-struct exchange {
-    struct download *d;
-    bool file; /* the body goes to the target, else to text */
-    int status;
-    char text[TEXT_MAX];
-    size_t len;
-    bool over;
-    struct dc_err end, own; /* of the connection; of this side */
 };
 
 static void show_progress(struct download *d, enum dc_fill_state state, uint64_t done)
@@ -66,81 +56,50 @@ static void show_progress(struct download *d, enum dc_fill_state state, uint64_t
 
 /* --- A request --- */
 
-static bool on_head(void *arg, const struct dc_http_head *head)
+static int address_gateway(struct dc_call *c, struct dc_http_spec *spec, struct dc_err *err)
 {
-    struct exchange *v = arg;
-    struct download *d = v->d;
+    const struct download *d = c->server->arg;
 
-    v->status = head->status;
-    if (!v->file || head->status >= 300)
-        return true;
-    if (head->status == 200 && d->target.size > 0 && cli_target_reset(&d->target, &v->own) != 0)
-        return false; /* it is another disk than the one that was begun */
-    d->progress.image = d->progress.total =
-        head->has_range ? head->range_total : (uint64_t)DC_MAX(head->content_length, 0);
-    (void)snprintf(d->etag, sizeof d->etag, "%s", head->etag ? head->etag : "");
-    return true;
+    (void)err;
+    spec->url = d->url;
+    spec->headers = d->headers;
+    spec->bearer = d->export.token;
+    spec->ca_file = d->s->ca_file;
+    spec->ca_pem = d->s->ca_file ? NULL : d->export.ca;
+    spec->connect_to = d->forward ? cli_forward_to(d->forward) : NULL;
+    spec->stall_timeout_s = STALL_S;
+    if (d->range.at == 0) /* a disk that is being compressed for the first time has no ranges */
+        spec->plain_headers = NULL;
+    return 0;
 }
 
-static enum dc_http_take on_body(void *arg, const void *data, size_t len)
+static bool on_refused(struct dc_call *c, struct dc_err *err)
 {
-    struct exchange *v = arg;
-    struct download *d = v->d;
+    const char *text = dc_call_text(c);
 
-    if (!v->file || v->status >= 300) {
-        size_t n = DC_MIN(len, sizeof v->text - 1 - v->len);
-
-        memcpy(v->text + v->len, data, n);
-        v->len += n;
-        return DC_HTTP_TAKEN;
-    }
-    if (cli_target_write(&d->target, data, len, &v->own) != 0)
-        return DC_HTTP_STOP;
-    d->moved_ns = dc_clock_ns();
-    show_progress(d, DC_FILL_WRITING, d->target.size);
-    return DC_HTTP_TAKEN;
+    (void)dc_fail(err, c->status == 401 ? DC_DENIED : DC_PRECONDITION, 0, "%.*s",
+                  (int)strcspn(text, "\n"), text);
+    return false;
 }
 
-static void on_done(void *arg, int status, const struct dc_err *err)
+static bool is_interrupted(void *arg)
 {
-    struct exchange *v = arg;
+    const struct download *d = arg;
 
-    v->over = true;
-    v->status = status;
-    v->end = *err;
+    return d->session.interrupted;
 }
 
-/* Fails with what is wrong on this side; the rest is in *v. */
-static int run_request(struct exchange *v, const char *url, const char *const *headers,
-                       struct dc_err *err)
+static int take_bytes(struct dc_call_range *r, const void *data, size_t len, struct dc_err *err)
 {
-    struct download *d = v->d;
-    const struct dc_http_events events = {
-        .head = on_head, .body = on_body, .done = on_done, .arg = v};
-    const struct dc_http_spec spec = {.url = url,
-                                      .headers = headers,
-                                      .bearer = d->export.token,
-                                      .ca_file = d->s->ca_file,
-                                      .ca_pem = d->s->ca_file ? NULL : d->export.ca,
-                                      .insecure = d->s->insecure,
-                                      .connect_to =
-                                          d->forward ? cli_forward_to(d->forward) : NULL,
-                                      .stall_timeout_s = STALL_S,
-                                      .use_proxy_env = true,
-                                      .large_body = true};
-    struct dc_http_req *req;
+    struct download *d = dc_container_of(r, struct download, range);
 
-    if (dc_http_start(d->http, &spec, &events, &req, err) != 0)
+    d->unwritten = cli_target_write(&d->target, data, len, err) != 0;
+    if (d->unwritten)
         return -1;
-    while (!v->over && !d->session.interrupted && err->kind == DC_OK)
-        (void)dc_loop_step(d->session.loop, -1, err);
-    if (!v->over)
-        dc_http_cancel(req);
-    if (err->kind == DC_OK && d->session.interrupted)
-        return dc_fail(err, DC_CANCELLED, 0, "interrupted");
-    if (err->kind == DC_OK)
-        *err = v->own;
-    return err->kind == DC_OK ? 0 : -1;
+    d->moved_ns = dc_clock_ns();
+    d->progress.image = d->progress.total = r->total;
+    show_progress(d, DC_FILL_WRITING, d->target.size);
+    return 0;
 }
 
 /* --- The route to the gateway --- */
@@ -161,58 +120,67 @@ static int choose_route(struct download *d, struct dc_err *err)
 
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
 
-static enum step judge_answer(struct download *d, const struct exchange *v, struct dc_err *err)
+/* One try: repeat() makes the next. */
+static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *err)
 {
-    bool nothing = v->status == 0 || v->end.kind != DC_OK;
-    bool unreachable =
-        nothing && v->end.kind == DC_REMOTE && !d->by_forward && d->target.size == d->resumed;
+    struct dc_err why = {0};
 
-    if (unreachable) {
-        fprintf(stderr, "decant download: going through kubectl port-forward: %s\n",
-                v->end.msg);
-        d->by_forward = true;
-        return STEP_AGAIN;
-    }
-    if (nothing && v->end.kind == DC_DENIED) {
-        (void)dc_fail(err, DC_DENIED, 0, "%s (--ca-file)", v->end.msg);
+    c->server = &d->server;
+    if (dc_call_run(c, &why) == 0)
+        return STEP_DONE;
+    if (!c->over || d->unwritten || why.kind == DC_BAD_INPUT ||
+        (c->status >= 300 && c->status < 500)) {
+        *err = why;
         return STEP_FAILED;
     }
-    if (nothing || v->status >= 500)
-        return STEP_AGAIN;
-    (void)dc_fail(err, v->status == 401 ? DC_DENIED : DC_PRECONDITION, 0, "%.*s",
-                  (int)strcspn(v->text, "\n"), v->text);
-    return STEP_FAILED;
+    if (why.kind == DC_DENIED) {
+        (void)dc_fail(err, DC_DENIED, 0, "%s (--ca-file)", why.msg);
+        return STEP_FAILED;
+    }
+    if (why.kind == DC_REMOTE && !d->by_forward && d->target.size == d->resumed) {
+        fprintf(stderr, "decant download: going through kubectl port-forward: %s\n", why.msg);
+        d->by_forward = true;
+    }
+    return STEP_AGAIN;
 }
 
 /* --- The steps --- */
 
-static enum step get_manifests(struct download *d, struct dc_err *err)
+static int restart_file(struct download *d, struct dc_err *err)
 {
-    static const char *const headers[] = {"Accept: application/yaml", NULL};
-    struct exchange v = {.d = d, .file = true};
-
-    d->export.made = false; /* it stays: the other cluster reads from it */
-    if (run_request(&v, d->export.url, headers, err) != 0)
-        return STEP_FAILED;
-    return v.end.kind == DC_OK && v.status == 200 ? STEP_DONE : judge_answer(d, &v, err);
+    d->range.etag[0] = '\0';
+    return cli_target_reset(&d->target, err);
 }
 
+/* What is missing of it. If nothing is, the checksum says whether the rest is right. */
+static enum step read_rest(struct download *d, const char *header, struct dc_err *err)
+{
+    DC_AUTO(dc_call_end) struct dc_call call = {.read = &d->range};
+    const char *const headers[] = {header, NULL};
+
+    d->url = d->export.url;
+    d->headers = headers;
+    d->range.at = d->target.size;
+    const enum step step = run_call(d, &call, err);
+    d->headers = NULL;
+    /* It is another disk than the one that was begun. */
+    return call.err.kind == DC_CHANGED && restart_file(d, err) != 0 ? STEP_FAILED : step;
+}
+
+static enum step get_manifests(struct download *d, struct dc_err *err)
+{
+    d->export.made = false; /* it stays: the other cluster reads from it */
+    return restart_file(d, err) == 0 ? read_rest(d, "Accept: application/yaml", err)
+                                     : STEP_FAILED;
+}
+
+/* With If-Range, another disk that is shorter does not pass for one that is complete. */
 static enum step get_file(struct download *d, struct dc_err *err)
 {
-    struct exchange v = {.d = d, .file = true};
-    char range[48], since[160];
-    const char *headers[] = {d->target.size > 0 ? range : NULL, d->etag[0] ? since : NULL,
-                             NULL};
+    char since[sizeof "If-Range: " + DC_ETAG_SIZE];
 
-    (void)snprintf(range, sizeof range, "Range: bytes=%" PRIu64 "-", d->target.size);
-    (void)snprintf(since, sizeof since, "If-Range: %s", d->etag);
-    if (run_request(&v, d->export.url, headers, err) != 0)
-        return STEP_FAILED;
-    if (v.status == 416) /* all is there; the checksum says whether it is right */
-        return STEP_DONE;
-    if (v.end.kind == DC_OK && (v.status == 200 || v.status == 206))
-        return STEP_DONE;
-    return judge_answer(d, &v, err);
+    (void)snprintf(since, sizeof since, "If-Range: %s", d->range.etag);
+    return read_rest(d, d->range.etag[0] ? since : NULL, err);
 }
 
 static bool on_digest(void *arg, uint64_t done)
@@ -228,7 +196,7 @@ static bool on_digest(void *arg, uint64_t done)
 
 static enum step check_file(struct download *d, struct dc_err *err)
 {
-    struct exchange v = {.d = d};
+    DC_AUTO(dc_call_end) struct dc_call call = {0};
     dc_autofree char *url = dc_asprintf("%s.sha256", d->export.url);
     char digest[DC_DIGEST_TEXT], wanted[DC_DIGEST_TEXT];
 
@@ -236,11 +204,11 @@ static enum step check_file(struct download *d, struct dc_err *err)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "download");
         return STEP_FAILED;
     }
-    if (run_request(&v, url, NULL, err) != 0)
-        return STEP_FAILED;
-    if (v.end.kind != DC_OK || v.status != 200)
-        return judge_answer(d, &v, err);
-    if (dc_checksum_parse(v.text, wanted, err) != 0 ||
+    d->url = url;
+    const enum step step = run_call(d, &call, err);
+    if (step != STEP_DONE)
+        return step;
+    if (dc_checksum_parse(dc_call_text(&call), wanted, err) != 0 ||
         cli_target_digest(&d->target, on_digest, d, digest, err) != 0)
         return STEP_FAILED;
     if (strcmp(digest, wanted) == 0)
@@ -312,8 +280,9 @@ static int run_download(struct download *d, struct dc_err *err)
         return dc_fail(err, DC_DEVICE, errno, "chmod %s", d->target.part);
     d->code = COPY_EXIT_OK;
     if (cli_session_open(&d->session, d->s, err) != 0 ||
-        dc_http_new(d->session.loop, &d->http, err) != 0)
+        dc_http_new(d->session.loop, &d->server.http, err) != 0)
         return -1;
+    d->server.loop = d->session.loop;
     d->export = (struct cli_export){.session = &d->session,
                                     .settings = d->s,
                                     .ns = d->s->ns ? d->s->ns : d->session.config.ns,
@@ -340,7 +309,17 @@ static enum copy_exit exit_of(const struct download *d, const struct dc_err *err
 
 enum copy_exit cli_download(const struct cli_settings *s)
 {
-    struct download d = {.s = s, .target.fd = -1, .by_forward = s->forward};
+    struct download d = {
+        .s = s,
+        .target.fd = -1,
+        .server = {.insecure = s->insecure,
+                   .address = address_gateway,
+                   .refused = on_refused,
+                   .stopped = is_interrupted,
+                   .arg = &d},
+        .range = {.end = UINT64_MAX, .take = take_bytes},
+        .by_forward = s->forward,
+    };
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
 
@@ -349,7 +328,7 @@ enum copy_exit cli_download(const struct cli_settings *s)
     if (d.export.session && !d.session.interrupted)
         cli_export_end(&d.export);
     cli_forward_close(d.forward);
-    dc_http_free(d.http);
+    dc_http_free(d.server.http);
     cli_target_close(&d.target);
     cli_session_close(&d.session);
     if (err.kind != DC_OK)
