@@ -101,6 +101,17 @@ static struct dc_ws_taken *observe_members(struct dc_view *v, const char *ns,
     return taken;
 }
 
+void dc_ws_delete_snapshot(struct dc_outcome *out, const json_t *snapshot)
+{
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_DELETE,
+        .ref = dc_ref_of(DC_KUBE_WORKLOADSNAPSHOT, snapshot),
+        .uid = dc_uid(snapshot),
+        .resource_version = dc_json_str(snapshot, "metadata.resourceVersion")};
+
+    dc_add_request(out, &request, NULL);
+}
+
 /* --- Time to live --- */
 
 /*

@@ -430,17 +430,6 @@ static void label_claims(const json_t *snapshot, bool add, struct dc_outcome *ou
     }
 }
 
-void dc_ws_delete_snapshot(struct dc_outcome *out, const json_t *snapshot)
-{
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_DELETE,
-        .ref = dc_ref_of(DC_KUBE_WORKLOADSNAPSHOT, snapshot),
-        .uid = dc_uid(snapshot),
-        .resource_version = dc_json_str(snapshot, "metadata.resourceVersion")};
-
-    dc_add_request(out, &request, NULL);
-}
-
 /* Of one whose stored status says that it is complete or has failed. */
 static void delete_if_expired(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out)
 {
