@@ -19,6 +19,8 @@ extern const struct sim_neighbour sim_snapshot_controller;
 extern const struct sim_neighbour sim_snapshotter;
 /* Makes ready what is cut. */
 extern const struct sim_neighbour sim_snapshot_uploader;
+/* Takes VolumeGroupSnapshots, and brings their class "groups". Add neighbours/group_snapshots.c to the SOURCES. */
+extern const struct sim_neighbour sim_group_snapshotter;
 /* Pods of Deployments (through ReplicaSets), and pods and claims of StatefulSets. */
 extern const struct sim_neighbour sim_workloads;
 /* Chooses nodes for pods and their late claims. It brings the nodes "node-1" and "node-2" with their CSINodes. */

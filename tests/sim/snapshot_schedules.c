@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/snapshot_schedules.c - scenarios of WorkloadSnapshots with a schedule or a time to live. test_snapshots.c lists them. */
+#include "sim/snapshots.h"
+
+#include <string.h>
+
+#include "runtime/runtime.h"
+
+#define OF_DATA "kind: PersistentVolumeClaim, name: data"
+#define OF_ALL  "kind: PersistentVolumeClaim, selector: {}"
+
+static const json_t *create_schedule(const char *more_spec)
+{
+    if (!sim_get(DC_KUBE_PVC, NS, "data"))
+        (void)sim_create_filled_claim(NS, "data", "v1");
+    return take_snapshot("db", OF_DATA, more_spec);
+}
+
+/* By the number that the schedule has given it; NULL: it is not there. */
+static const json_t *find_member(const json_t *schedule, int64_t number)
+{
+    sim_each (s, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        if (dc_json_text_is(s, "status.schedule.uid", sim_uid(schedule)) &&
+            dc_json_int(s, "status.schedule.number") == number)
+            return s;
+    return NULL;
+}
+
+static const json_t *await_member(const json_t *schedule, int64_t number)
+{
+    sim_within(2 * SIM_HOUR, dc_json_bool(find_member(schedule, number), "status.readyToUse"));
+    return find_member(schedule, number);
+}
+
+/* The numbers of those that are there, by their names: "2 3". */
+static const char *list_members(const json_t *schedule)
+{
+    const char *list = "";
+
+    sim_each (s, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        if (dc_json_text_is(s, "status.schedule.uid", sim_uid(schedule)))
+            list = sim_text("%s%s%d", list, list[0] ? " " : "",
+                            (int)dc_json_int(s, "status.schedule.number"));
+    return list;
+}
+
+static void expect_members(const json_t *schedule, const char *expected)
+{
+    sim_settle();
+    assert_string_equal(list_members(schedule), expected);
+}
+
+static void run_until(uint64_t ms)
+{
+    sim_run_for(ms - sim_now());
+}
+
+static const char *get_time(const json_t *schedule, const char *field)
+{
+    return dc_json_text_or_empty(dc_json_at(sim_latest(schedule), "status"), field);
+}
+
+void schedule_keeps_two(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 2");
+
+    assert_string_equal(sim_name(await_member(schedule, 1)), "db-20260105-010000");
+    (void)await_member(schedule, 2);
+    const json_t *last = await_member(schedule, 3);
+    (void)sim_patch(schedule, "{spec: {suspend: true}}");
+    sim_run_for(2 * SIM_HOUR);
+    expect_members(schedule, "2 3");
+    assert_int_equal(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS), 3);
+    assert_int_equal(sim_count(DC_KUBE_SNAPSHOT, NS), 2);
+    assert_true(is_in_phase(schedule, "Scheduled") && has_reason(schedule, "Suspended"));
+    assert_null(dc_json_at(sim_latest(schedule), "status.startingSnapshot"));
+    assert_true(strcmp(get_time(schedule, "lastSuccessfulTime"),
+                       dc_json_str(last, "status.startTime")) >= 0);
+}
+
+static bool has_gauge(const char *name, const char *value)
+{
+    return strstr(sim_metrics(),
+                  sim_text("\ndecant_snapshot_schedule_%s{namespace=\"" NS "\",name=\"db\"} %s",
+                           name, value)) != NULL;
+}
+
+/* Each trouble is over before the next one begins. Day 0 is the 5th of January. */
+void schedule_for_weeks(void)
+{
+    const json_t *schedule = create_schedule("schedule: '0 2 * * *', snapshotsToKeep: 3");
+
+    sim_settle();
+    assert_true(has_gauge("last_success_timestamp_seconds", "0\n") &&
+                has_gauge("suspended", "0\n"));
+    assert_true(has_gauge("deadline_timestamp_seconds", "1767600300\n")); /* 08:05 */
+    run_until(7 * SIM_DAY);
+    expect_members(schedule, "5 6 7");
+
+    /* One snapshot makes up for the three that were missed. */
+    sim_stop_controller();
+    run_until(10 * SIM_DAY);
+    sim_start_controller(NULL);
+    (void)await_member(schedule, 8);
+    expect_members(schedule, "6 7 8");
+
+    /* Failures push out nothing, and do not pile up. */
+    sim_pause(&sim_snapshotter, true);
+    run_until(15 * SIM_DAY);
+    expect_members(schedule, "6 7 8 13");
+    assert_true(has_reason(schedule, "LastFailed"));
+    assert_memory_equal(get_time(schedule, "overdueTime"), "2026-01-15T08:05", 16);
+    sim_pause(&sim_snapshotter, false);
+    run_until(18 * SIM_DAY);
+    expect_members(schedule, "14 15 16");
+    assert_true(has_reason(schedule, "OnSchedule"));
+
+    /* For an hour the clock is a year ahead. The snapshot of that time does not stay the latest. */
+    sim_shift_wall_clock((int64_t)(365 * SIM_DAY));
+    sim_run_for(SIM_HOUR);
+    sim_shift_wall_clock(-(int64_t)(365 * SIM_DAY));
+    run_until(28 * SIM_DAY);
+    expect_members(schedule, "26 27 28");
+    assert_string_equal(sim_name(find_member(schedule, 28)), "db-20260201-020000");
+    assert_memory_equal(get_time(schedule, "lastSuccessfulTime"), "2026-02-01T02:", 14);
+    assert_int_equal(sim_count(DC_KUBE_SNAPSHOT, NS), 3);
+
+    sim_delete(schedule);
+    expect_members(schedule, "26 27 28");
+    assert_false(has_gauge("suspended", "") || has_gauge("deadline_timestamp_seconds", ""));
+}
+
+void schedule_deletes_groups(void)
+{
+    (void)sim_create_filled_claim(NS, "a", "of-a");
+    (void)sim_create_filled_claim(NS, "b", "of-b");
+    const json_t *schedule =
+        take_snapshot("db", OF_ALL, "schedule: '@hourly', snapshotsToKeep: 1");
+
+    sim_allow_faults(false); /* it would do without the group */
+    (void)await_member(schedule, 1);
+    sim_allow_faults(true);
+    const json_t *oldest = sim_next(DC_KUBE_GROUPSNAPSHOT, NS, NULL);
+    assert_non_null(oldest);
+    (void)await_member(schedule, 2);
+    expect_members(schedule, "2");
+    assert_null(sim_latest(oldest));
+    assert_int_equal(sim_copies("of-a"), 2);
+    sim_delete(schedule);
+}
+
+/* Neither a copy, label and all, nor the snapshots of an earlier schedule of its name. */
+void schedule_knows_its_own(void)
+{
+    const json_t *first = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
+
+    (void)await_member(first, 1);
+    const json_t *copy = sim_create(
+        "{kind: WorkloadSnapshot, metadata: {namespace: " NS ", name: db-20260105-020000, "
+        "labels: {" SCHEDULE_LABEL ": db}}, spec: {source: {" OF_DATA "}}}");
+    assert_string_equal(sim_name(await_member(first, 2)), "db-20260105-020001");
+    expect_members(first, "2");
+    sim_delete(first);
+    const json_t *second = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
+    (void)await_member(second, 1);
+    (void)await_member(second, 2);
+    sim_delete(second);
+    sim_settle();
+    expect_members(first, "2");
+    assert_true(is_in_phase(copy, "Succeeded"));
+    assert_null(dc_json_at(sim_latest(copy), "status.schedule"));
+}
+
+void schedule_spares_last_copies(void)
+{
+    const json_t *old = sim_create_filled_claim(NS, "old", "v0");
+
+    (void)sim_create_filled_claim(NS, "data", "v1");
+    const json_t *schedule =
+        take_snapshot("db", OF_ALL, "schedule: '@hourly', snapshotsToKeep: 1");
+    (void)await_member(schedule, 1);
+
+    /* The workload gives up a claim. */
+    sim_delete(old);
+    (void)await_member(schedule, 2);
+    (void)await_member(schedule, 3);
+    expect_members(schedule, "1 3");
+    assert_true(has_message(schedule, "is the last copy of claim old"));
+
+    /* It gets one that cannot be taken: snapshots without it push out no complete one. */
+    (void)sim_create(
+        "{kind: PersistentVolume, metadata: {name: local}, spec: {capacity: {storage: 1Gi}, "
+        "accessModes: [ReadWriteOnce], storageClassName: local, hostPath: {path: "
+        "/data}}}\n---\n"
+        "{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+        ", name: local}, spec: {volumeName: local, "
+        "accessModes: [ReadWriteOnce], storageClassName: local, resources: {requests: "
+        "{storage: 1Gi}}}}");
+    (void)await_member(schedule, 4);
+    (void)await_member(schedule, 5);
+    expect_members(schedule, "1 3 5");
+    assert_true(has_reason(schedule, "Incomplete") &&
+                has_message(schedule, "lacks claim local"));
+    sim_delete(schedule);
+}
+
+void schedule_spares_what_is_read(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
+    const json_t *restore = sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                                       ", name: r}, spec: {snapshotName: %s, "
+                                       "target: {kind: PersistentVolumeClaim, name: back}}}",
+                                       sim_name(await_member(schedule, 1)));
+    const json_t *export = sim_create(
+        "{kind: VolumeExport, metadata: {namespace: " NS ", name: e}, spec: {source: "
+        "{apiGroup: protection.decant.dev, kind: WorkloadSnapshot, name: %s}}}",
+        sim_name(await_member(schedule, 2)));
+
+    (void)await_member(schedule, 3);
+    (void)sim_patch(schedule, "{spec: {suspend: true}}");
+    expect_members(schedule, "1 2 3");
+    (void)sim_patch_status(restore, "{status: {phase: Succeeded}}");
+    sim_within(2 * SIM_SECOND, !find_member(schedule, 1));
+    sim_delete(export);
+    sim_within(2 * SIM_SECOND, !find_member(schedule, 2));
+}
+
+void schedule_outlasts_hung_storage(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@hourly', readyTimeoutSeconds: 21600");
+
+    (void)await_member(schedule, 1);
+    sim_settle();
+    sim_pause(&sim_snapshot_uploader, true);
+    run_until(3 * SIM_HOUR + 30 * SIM_MINUTE);
+    expect_members(schedule, "1 2 3");
+    assert_true(has_reason(schedule, "Overdue") &&
+                has_reason(find_member(schedule, 2), "NotReadyYet"));
+    run_until(7 * SIM_HOUR + 30 * SIM_MINUTE);
+    expect_members(schedule, "1 2 3 4");
+    assert_true(has_reason(schedule, "Stalled"));
+    const json_t *oldest = find_member(schedule, 2);
+    sim_await(is_in_phase(oldest, "Failed"));
+    assert_true(has_reason(oldest, "DeadlineExceeded"));
+    sim_await(find_member(schedule, 5));
+    sim_pause(&sim_snapshot_uploader, false);
+    (void)await_member(schedule, 5);
+    sim_await(has_reason(schedule, "OnSchedule"));
+    sim_delete(schedule);
+}
+
+/* The schedule and two snapshots. */
+static bool is_over_quota(const struct sim_request *r)
+{
+    return r->verb == DC_KUBE_CREATE && r->kind == DC_KUBE_WORKLOADSNAPSHOT &&
+           sim_count(r->kind, NS) >= 3;
+}
+
+void schedule_makes_room(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 2");
+
+    snapshot_world.refuses = is_over_quota;
+    sim_allow_faults(false);
+    (void)await_member(schedule, 1);
+    (void)await_member(schedule, 2);
+    sim_within(2 * SIM_HOUR, has_reason(schedule, "Refused"));
+    assert_true(has_message(schedule, "exceeded quota"));
+    sim_allow_faults(true);
+    (void)sim_patch(schedule, "{spec: {snapshotsToKeep: 1}}");
+    sim_within(SIM_MINUTE, !find_member(schedule, 1));
+    assert_true(has_reason(schedule, "Refused") || !sim_is_calm());
+    sim_within(SIM_MINUTE, find_member(schedule, 3));
+    (void)await_member(schedule, 3);
+    expect_members(schedule, "3");
+    sim_delete(schedule);
+}
+
+void schedule_that_never_comes(void)
+{
+    const json_t *schedule = create_schedule("schedule: '0 0 30 2 *'");
+
+    sim_within(2 * SIM_SECOND, has_reason(schedule, "InvalidSchedule"));
+    assert_true(has_message(schedule, "names a day that never comes"));
+    (void)sim_patch(schedule, "{spec: {schedule: '@hourly'}}");
+    (void)await_member(schedule, 1);
+    sim_delete(schedule);
+}
+
+/* The last one of a schedule outlives it, and the schedule. */
+void time_to_live(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@hourly', ttlSeconds: 60");
+    const json_t *brief = take_snapshot("brief", OF_DATA, "ttlSeconds: 1800");
+
+    sim_run_for(29 * SIM_MINUTE);
+    assert_true(is_in_phase(brief, "Succeeded"));
+    sim_within(61 * SIM_SECOND, !sim_latest(brief));
+    (void)await_member(schedule, 1);
+    sim_run_for(10 * SIM_MINUTE);
+    expect_members(schedule, "1");
+    (void)await_member(schedule, 2);
+    sim_within(2 * SIM_SECOND, !find_member(schedule, 1));
+    sim_delete(schedule);
+    sim_run_for(SIM_HOUR);
+    expect_members(schedule, "2");
+}

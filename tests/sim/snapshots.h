@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/snapshots.h - what the scenarios of WorkloadSnapshots share. All is in the namespace NS. */
+#pragma once
+#include "sim/neighbours/neighbours.h"
+
+#define NS             "app"
+#define THAW_FINALIZER "protection.decant.dev/thaw"
+#define SCHEDULE_LABEL "protection.decant.dev/schedule"
+
+/* --- snapshot_invariants.c --- */
+
+/* Set by a scenario; reset by the neighbour snapshot_trouble. */
+extern struct snapshot_world {
+    bool finalizer_forced; /* a person has removed it, so no status tells of a freeze      */
+    bool
+        tampered; /* a person deletes VolumeSnapshots, and the controller may hear of it late */
+    bool (*refuses)(
+        const struct sim_request *request); /* as a quota or a webhook does; NULL: nothing */
+} snapshot_world;
+extern const struct sim_neighbour snapshot_trouble;
+
+void check_snapshots(const struct sim_change *change);
+
+const json_t *take_snapshot(const char *name, const char *source, const char *more_spec);
+/* These read the latest version. */
+bool is_in_phase(const json_t *snapshot, const char *phase);
+bool has_reason(const json_t *snapshot, const char *reason);
+bool has_message(const json_t *snapshot, const char *part);
+bool has_indication(const json_t *snapshot, const char *indication);
+/* NULL: it is not there. */
+const json_t *find_volume_snapshot(const json_t *snapshot, size_t volume);
+/* Without the class, volumes are taken one after the other. */
+void remove_group_class(void);
+
+/* --- Scenarios of snapshot_schedules.c --- */
+
+void schedule_keeps_two(void);
+void schedule_for_weeks(void);
+void schedule_deletes_groups(void);
+void schedule_knows_its_own(void);
+void schedule_spares_last_copies(void);
+void schedule_spares_what_is_read(void);
+void schedule_outlasts_hung_storage(void);
+void schedule_makes_room(void);
+void schedule_that_never_comes(void);
+void time_to_live(void);

@@ -1,0 +1,529 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/test_snapshots.c - the controller of WorkloadSnapshots: what is taken and refused, groups, and that a thaw comes last. */
+#include <string.h>
+
+#include "sim/neighbours/guests.h"
+#include "sim/snapshots.h"
+#include "snapshots/controller.h"
+
+#define OF_ALL     "kind: PersistentVolumeClaim, selector: {}"
+#define OF_SET     "apiGroup: apps, kind: StatefulSet, name: db"
+#define OF_MACHINE "apiGroup: kubevirt.io, kind: VirtualMachine, name: vm"
+#define LIMIT_MS   (60 * SIM_SECOND) /* the default of freezeTimeoutSeconds */
+
+/* --- Workloads --- */
+
+static void create_claims(void)
+{
+    (void)sim_create_filled_claim(NS, "a", "of-a");
+    (void)sim_create_filled_claim(NS, "b", "of-b");
+}
+
+static void allow_hooks(void)
+{
+    (void)sim_create("{kind: RoleBinding, metadata: {namespace: " NS ", name: hooks}, "
+                     "roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "
+                     "decant-hooks}, "
+                     "subjects: [{kind: ServiceAccount, namespace: decant-system, name: "
+                     "decant-controller}]}");
+}
+
+/* With a claim of its name. */
+static struct sim_guest *create_pod(const char *name)
+{
+    const json_t *claim = sim_create_filled_claim(NS, name, "");
+    const json_t *pod =
+        sim_create("{kind: Pod, metadata: {namespace: " NS
+                   ", name: %s, annotations: {pre.hook.backup.velero.io/command: freeze, "
+                   "post.hook.backup.velero.io/command: thaw}}, spec: {containers: [{name: c, "
+                   "image: none}], "
+                   "volumes: [{name: v, persistentVolumeClaim: {claimName: %s}}]}}",
+                   name, name);
+
+    sim_await(dc_json_text_is(sim_latest(pod), "status.phase", "Running"));
+    return sim_add_guest(name, claim);
+}
+
+/* Answers the second one. */
+static struct sim_guest *create_pods(bool grouped)
+{
+    if (!grouped)
+        remove_group_class();
+    allow_hooks();
+    (void)create_pod("a");
+    return create_pod("b");
+}
+
+/* --- What has to come of it --- */
+
+static bool has_ended(const json_t *snapshot)
+{
+    return is_in_phase(snapshot, "Succeeded") || is_in_phase(snapshot, "Failed");
+}
+
+/* A freeze whose answer is lost fails the snapshot. */
+static void await_success(const json_t *snapshot)
+{
+    sim_await(has_ended(snapshot));
+    sim_require(is_in_phase(snapshot, "Succeeded") ||
+                    (!sim_is_calm() && sim_guest_at(0) && has_reason(snapshot, "HookFailed")),
+                "%s has failed", sim_name(snapshot));
+}
+
+static bool has_group_label(void)
+{
+    sim_each (claim, DC_KUBE_PVC, NS)
+        if (strstr(sim_dump(dc_json_at(claim, "metadata.labels")),
+                   "protection.decant.dev/group-"))
+            return true;
+    return false;
+}
+
+/* I5. Nothing is frozen, nor has been for longer than limit_ms and what it takes to replace a controller. */
+static void await_release(const json_t *snapshot, uint64_t limit_ms)
+{
+    sim_await(
+        !sim_latest(snapshot) ||
+        (has_ended(snapshot) && !sim_has_finalizer(sim_latest(snapshot), THAW_FINALIZER)));
+    sim_settle();
+    assert_false(has_group_label());
+    for (size_t i = 0; sim_guest_at(i); i++) {
+        const struct sim_guest *g = sim_guest_at(i);
+
+        sim_require(!g->frozen && !g->freezing, "%s is left frozen", g->name);
+        assert_in_range(g->longest_ms, 0,
+                        limit_ms + (sim_is_calm() ? SIM_SECOND : 2 * SIM_MINUTE));
+    }
+}
+
+static const char *get_volume_text(const json_t *snapshot, size_t i, const char *path)
+{
+    return dc_json_text_or_empty(
+        json_array_get(dc_json_at(sim_latest(snapshot), "status.volumes"), i), path);
+}
+
+static size_t count_volumes(const json_t *snapshot)
+{
+    return json_array_size(dc_json_at(sim_latest(snapshot), "status.volumes"));
+}
+
+static bool is_group_field(const json_t *snapshot, const char *field, const char *value)
+{
+    return dc_json_text_is(dc_json_at(sim_latest(snapshot), "status.volumeGroupSnapshot"),
+                           field, value);
+}
+
+/* --- Without hooks --- */
+
+static void create_set(void)
+{
+    (void)sim_create("{kind: StatefulSet, metadata: {namespace: " NS
+                     ", name: db}, spec: {serviceName: db, replicas: 2, "
+                     "selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: "
+                     "db}}, spec: {containers: [{name: c, image: none}]}}, "
+                     "volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: "
+                     "fast, accessModes: [ReadWriteOnce], "
+                     "resources: {requests: {storage: 1Gi}}}}]}}");
+    sim_await(dc_json_text_is(sim_get(DC_KUBE_POD, NS, "db-1"), "status.phase", "Running"));
+    remove_group_class();
+}
+
+static void takes_a_stateful_set(void)
+{
+    create_set();
+    const json_t *s = take_snapshot("s", OF_SET, "");
+    sim_within(10 * SIM_SECOND, has_reason(s, "Ready"));
+    assert_string_equal(dc_json_str(sim_latest(s), "status.workload.spec.serviceName"), "db");
+    assert_string_equal(get_volume_text(s, 1, "claimName"), "data-db-1");
+    assert_string_equal(get_volume_text(s, 1, "claim.spec.storageClassName"), "fast");
+    assert_true(has_indication(s, "Online") &&
+                is_group_field(s, "reason", "NoGroupSnapshotClass"));
+    sim_settle();
+    assert_int_equal(sim_count(DC_KUBE_SNAPSHOT, NS), 2);
+    if (sim_is_calm()) {
+        assert_true(sim_events(s, "SnapshotInProgress") == 1 &&
+                    sim_events(s, "SnapshotReady") == 1);
+        assert_non_null(strstr(
+            sim_metrics(), "\ndecant_controller_snapshots_total{result=\"succeeded\"} 1\n"));
+    }
+    sim_delete(s);
+    sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 0);
+}
+
+static void takes_other_kinds(void)
+{
+    create_set();
+    (void)sim_create("{kind: Deployment, metadata: {namespace: " NS
+                     ", name: web}, spec: {replicas: 0, selector: {matchLabels: {app: web}}, "
+                     "template: {metadata: {labels: {app: web}}, spec: {containers: [{name: c, "
+                     "image: none}], volumes: ["
+                     "{name: v, persistentVolumeClaim: {claimName: data-db-0}}, {name: h, "
+                     "hostPath: {path: /h}}]}}}}");
+    (void)sim_create_filled_claim(NS, "other", "");
+    const json_t *web = take_snapshot("web", "apiGroup: apps, kind: Deployment, name: web", "");
+    const json_t *pod = take_snapshot("pod", "kind: Pod, name: db-1", "");
+    const json_t *labels = take_snapshot(
+        "labels", "kind: PersistentVolumeClaim, selector: {matchLabels: {app: db}}", "");
+    const json_t *one =
+        take_snapshot("one", "kind: PersistentVolumeClaim, name: data-db-1", "");
+
+    sim_await(has_reason(web, "Ready") && has_reason(pod, "Ready") &&
+              has_reason(labels, "Ready") && has_reason(one, "Ready"));
+    assert_true(count_volumes(web) == 1 && count_volumes(pod) == 1 &&
+                count_volumes(labels) == 2 && count_volumes(one) == 1);
+    assert_int_equal(sim_count(DC_KUBE_SNAPSHOT, NS), 5);
+    assert_non_null(dc_json_find(dc_json_at(sim_latest(web), "status.excludedVolumes"),
+                                 "reason", "NotAClaim"));
+    assert_string_equal(get_volume_text(pod, 0, "claimName"), "data-db-1");
+    assert_string_equal(get_volume_text(one, 0, "claimName"), "data-db-1");
+    assert_true(is_group_field(one, "reason", "OneVolume"));
+}
+
+/* I6. */
+static void refuses_at_once(void)
+{
+    (void)sim_create("{kind: Pod, metadata: {namespace: " NS
+                     ", name: bare}, spec: {containers: [{name: c, image: none}]}}");
+    const json_t *nobody = take_snapshot("nobody", OF_SET, "");
+    const json_t *bare = take_snapshot("bare", "kind: Pod, name: bare", "");
+
+    sim_within(2 * SIM_SECOND, is_in_phase(nobody, "Failed") && is_in_phase(bare, "Failed"));
+    assert_true(has_reason(nobody, "SourceNotFound") &&
+                has_message(nobody, "StatefulSet db does not exist"));
+    assert_true(has_reason(bare, "NoVolumes") && has_message(bare, "has no claims"));
+    sim_within(2 * SIM_SECOND, !sim_is_calm() || sim_events(nobody, "SourceNotFound") == 1);
+    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT), 0);
+}
+
+static bool is_volume_read(const struct sim_request *r)
+{
+    return r->verb == DC_KUBE_GET && r->kind == DC_KUBE_PV;
+}
+
+/* I16: when the source cannot be read, and when the driver is away. */
+static void fails_at_its_deadline(void)
+{
+    create_claims();
+    remove_group_class();
+    snapshot_world.refuses = is_volume_read;
+    const json_t *unread = take_snapshot("unread", OF_ALL, "deadlineSeconds: 1");
+    sim_within(5 * SIM_SECOND, has_reason(unread, "DeadlineExceeded"));
+    assert_true(!sim_is_calm() || has_message(unread, "exceeded quota"));
+    snapshot_world.refuses = NULL;
+
+    sim_pause(&sim_snapshotter, true);
+    const json_t *late = take_snapshot("late", OF_ALL, "");
+    sim_within(302 * SIM_SECOND, is_in_phase(late, "Failed"));
+    assert_true(has_reason(late, "DeadlineExceeded") &&
+                has_message(late, "0 of 2 volumes were taken within 300 s"));
+    sim_pause(&sim_snapshotter, false);
+    sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 0);
+    assert_true(sim_copies("of-a") == 1 && sim_copies("of-b") == 1);
+}
+
+/* I11: what is created again under the name, labels and all, has later data. */
+static void misses_a_volume_snapshot(void)
+{
+    create_claims();
+    remove_group_class();
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+    await_success(s);
+    const json_t *volume = find_volume_snapshot(s, 0);
+
+    snapshot_world.tampered = true;
+    sim_delete(volume);
+    sim_within(2 * SIM_SECOND, has_reason(s, "VolumeSnapshotMissing"));
+    assert_true(is_in_phase(s, "Succeeded") && has_message(s, "was deleted"));
+    sim_settle();
+    const json_t *again = sim_create(
+        "{kind: VolumeSnapshot, metadata: {namespace: " NS ", name: %s, labels: %s}, spec: %s}",
+        sim_name(volume), sim_dump(dc_json_at(volume, "metadata.labels")),
+        sim_dump(dc_json_at(volume, "spec")));
+    sim_settle();
+    assert_true(dc_json_bool(sim_latest(again), "status.readyToUse"));
+    assert_false(dc_json_bool(sim_latest(s), "status.readyToUse"));
+}
+
+/* --- Groups --- */
+
+static void takes_a_group(void)
+{
+    (void)create_pods(true);
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    await_success(s);
+    await_release(s, LIMIT_MS);
+    if (!sim_is_calm())
+        return; /* a group whose answer is lost gives way to VolumeSnapshots */
+    assert_true(dc_json_bool(sim_latest(s), "status.volumeGroupSnapshot.used"));
+    assert_string_equal(get_volume_text(s, 0, "creationTime"),
+                        get_volume_text(s, 1, "creationTime"));
+    assert_string_equal(get_volume_text(s, 1, "restoreSize"), "1Gi");
+    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT), 0);
+    sim_delete(sim_next(DC_KUBE_GROUPSNAPSHOT, NS, NULL));
+    sim_within(2 * SIM_SECOND, has_message(s, "a VolumeGroupSnapshot was deleted"));
+}
+
+static bool is_group_create(const struct sim_request *r)
+{
+    return r->verb == DC_KUBE_CREATE && r->kind == DC_KUBE_GROUPSNAPSHOT;
+}
+
+static void does_without_a_group(void)
+{
+    (void)create_pods(true);
+    snapshot_world.refuses = is_group_create;
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    await_success(s);
+    await_release(s, LIMIT_MS);
+    assert_true(is_in_phase(s, "Failed") || is_group_field(s, "reason", "GroupSnapshotFailed"));
+    assert_true(!sim_is_calm() || sim_events(s, "GroupSnapshotFailed") == 1);
+}
+
+/* It is ready long after the deadline, and its VolumeSnapshots a little later. */
+static void waits_for_a_slow_group(void)
+{
+    create_claims();
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    sim_allow_faults(false); /* it would do without the group */
+    sim_pause(&sim_snapshot_uploader, true);
+    sim_await(dc_json_str(sim_next(DC_KUBE_GROUPSNAPSHOT, NS, NULL), "status.creationTime"));
+    sim_pause(&sim_group_snapshotter, true);
+    sim_run_for(SIM_HOUR);
+    assert_true(has_reason(s, "NotReadyYet"));
+    sim_pause(&sim_group_snapshotter, false);
+    sim_run_for(10 * SIM_SECOND);
+    sim_pause(&sim_snapshot_uploader, false);
+    await_success(s);
+}
+
+/* --- Hooks --- */
+
+static void freezes_and_thaws(void)
+{
+    (void)create_pods(false);
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    await_success(s);
+    await_release(s, 5 * SIM_SECOND);
+    assert_true(has_indication(s, "Hooks") &&
+                dc_json_at(sim_latest(s), "status.frozenSeconds"));
+    assert_true(!sim_is_calm() || !has_indication(s, "QuiesceTimeout"));
+}
+
+static void two_snapshots_take_turns(void)
+{
+    const struct sim_guest *b = create_pods(false);
+    const json_t *all = take_snapshot("all", OF_ALL, ""),
+                 *one = take_snapshot("one", "kind: Pod, name: b", "");
+
+    await_success(all);
+    await_success(one);
+    await_release(all, LIMIT_MS);
+    await_release(one, LIMIT_MS);
+    assert_true(!sim_is_calm() || b->freezes == 2);
+    assert_false(has_message(all, "it failed") ||
+                 has_message(one, "it failed")); /* as a second freeze would */
+}
+
+static void is_deleted_while_frozen(void)
+{
+    const struct sim_guest *b = create_pods(true);
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    sim_pause(&sim_group_snapshotter, true);
+    sim_await(b->frozen || has_ended(s));
+    sim_delete(s);
+    sim_await(!sim_latest(s));
+    sim_pause(&sim_group_snapshotter, false);
+    await_release(s, SIM_SECOND);
+    assert_int_equal(sim_count(DC_KUBE_GROUPSNAPSHOT, NS), 0);
+}
+
+static void loses_its_finalizer(void)
+{
+    const struct sim_guest *b = create_pods(false);
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    sim_allow_faults(false); /* only this process knows what is frozen */
+    sim_pause(&sim_snapshotter, true);
+    sim_await(b->frozen);
+    snapshot_world.finalizer_forced = true;
+    sim_delete(s);
+    sim_set_finalizer(s, THAW_FINALIZER, false);
+    await_release(s, SIM_SECOND);
+    sim_pause(&sim_snapshotter, false);
+}
+
+/* The other pod does not wait for it, and its own is thawed after all. */
+static void a_hook_ends_late(void)
+{
+    struct sim_guest *b = create_pods(false);
+
+    b->freeze_ms = 140 * SIM_SECOND;
+    (void)sim_patch(sim_get(DC_KUBE_POD, NS, "b"),
+                    "{metadata: {annotations: {pre.hook.backup.velero.io/timeout: 100s}}}");
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+    sim_await(is_in_phase(s, "Failed"));
+    assert_true(!sim_is_calm() ||
+                (has_message(s, "pod b: it did not end within its time-out") &&
+                 dc_json_find(dc_json_at(sim_latest(s), "status.pendingThaws"), "name", "b")));
+    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT), 0);
+    sim_delete(s);
+    await_release(s, LIMIT_MS);
+}
+
+static void a_hook_fails(void)
+{
+    create_pods(false)->cannot_freeze = true;
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    await_release(s, SIM_SECOND);
+    assert_true(has_reason(s, "HookFailed"));
+    assert_true(!sim_is_calm() || has_message(s, "pod b: exit code 1: it failed"));
+    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT), 0);
+}
+
+static void a_thaw_fails(void)
+{
+    create_pods(false)->jammed_until_ms = sim_now() + 90 * SIM_SECOND;
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    sim_within(20 * SIM_SECOND, has_ended(s));
+    await_release(s, 110 * SIM_SECOND);
+    assert_true(!sim_is_calm() ||
+                (has_reason(s, "Ready") && has_indication(s, "PostHookFailed") &&
+                 sim_events(s, "PostHookFailed") == 1));
+}
+
+static void hooks_are_not_allowed(void)
+{
+    const struct sim_guest *a = create_pod("a");
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    await_success(s);
+    await_release(s, 0);
+    assert_true(is_in_phase(s, "Failed") ||
+                (has_indication(s, "HooksNotAllowed") &&
+                 !dc_json_at(sim_latest(s), "status.frozenSeconds")));
+    assert_int_equal(a->freezes, 0);
+}
+
+static bool is_status_write(const struct sim_request *r)
+{
+    return r->kind == DC_KUBE_WORKLOADSNAPSHOT && r->subresource;
+}
+
+/* The storage is slow, and no status can be written. */
+static void thaws_at_its_limit(void)
+{
+    const struct sim_guest *b = create_pods(false);
+    const json_t *s = take_snapshot("s", OF_ALL, "");
+
+    sim_pause(&sim_snapshotter, true);
+    sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 2 || has_ended(s));
+    snapshot_world.refuses = is_status_write;
+    sim_within(LIMIT_MS + SIM_SECOND, !b->frozen);
+    sim_run_for(5 * SIM_SECOND);
+    sim_pause(&sim_snapshotter, false);
+    sim_run_for(5 * SIM_SECOND);
+    snapshot_world.refuses = NULL;
+    await_success(s);
+    await_release(s, LIMIT_MS);
+    assert_true(is_in_phase(s, "Failed") || has_indication(s, "QuiesceTimeout"));
+}
+
+/* --- Virtual machines --- */
+
+static struct sim_guest *create_machine(void)
+{
+    const json_t *claim = sim_create_filled_claim(NS, "disk", "");
+
+    (void)sim_create("{kind: VirtualMachine, metadata: {namespace: " NS
+                     ", name: vm}, spec: {runStrategy: Always, template: {spec: "
+                     "{domain: {devices: {}}, volumes: [{name: root, persistentVolumeClaim: "
+                     "{claimName: disk}}]}}}}");
+    const json_t *instance = sim_create("{kind: VirtualMachineInstance, metadata: {namespace: " NS ", name: vm}, spec: {domain: {devices: {}}}}");
+    (void)sim_patch_status(instance, "{phase: Running, conditions: [{type: AgentConnected, status: 'True'}]}");
+    return sim_add_guest("vm", claim);
+}
+
+/* KubeVirt's timer is gone after the first thaw, which fails. */
+static void freezes_a_machine(void)
+{
+    create_machine()->jammed_until_ms = sim_now() + 2 * SIM_SECOND;
+    const json_t *s = take_snapshot("s", OF_MACHINE, "");
+
+    await_success(s);
+    await_release(s, 5 * SIM_SECOND);
+    assert_true(has_indication(s, "GuestAgent"));
+}
+
+/* KubeVirt thaws it, and the volume is taken later: the next controller has to say so. */
+static void a_machine_thaws_without_us(void)
+{
+    const struct sim_guest *vm = create_machine();
+    const json_t *s = take_snapshot("s", OF_MACHINE, "");
+
+    sim_allow_faults(false);
+    sim_pause(&sim_snapshotter, true);
+    sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 1);
+    sim_stop_controller();
+    sim_allow_faults(true);
+    sim_within(LIMIT_MS, !vm->frozen);
+    sim_run_for(5 * SIM_SECOND);
+    sim_pause(&sim_snapshotter, false);
+    sim_settle();
+    sim_start_controller(NULL);
+    await_success(s);
+    await_release(s, LIMIT_MS);
+    assert_true(has_indication(s, "QuiesceTimeout"));
+}
+
+static const struct dc_controller_entry controllers[] = {{&dc_snapshots_controller, NULL}, {0}};
+static const struct sim_neighbour *const neighbours[] = {
+    SIM_STORAGE, SIM_SNAPSHOTS,     SIM_PODS, &sim_group_snapshotter,
+    &sim_guests, &snapshot_trouble, NULL};
+
+#define SCENARIO(function, ...)                                                  \
+    {                                                                            \
+        .name = #function, .controllers = controllers, .neighbours = neighbours, \
+        .run = function, .check = check_snapshots, __VA_ARGS__                   \
+    }
+
+/* The usual run has every fault at every write of one freeze, and a sample of the rest; SIM_SEEDS asks for all. */
+static const struct sim_scenario scenarios[] = {
+    SCENARIO(takes_a_stateful_set, .max_runs = 4),
+    SCENARIO(takes_other_kinds, .max_runs = 1),
+    SCENARIO(refuses_at_once, .max_runs = 2),
+    SCENARIO(fails_at_its_deadline, .max_runs = 3),
+    SCENARIO(misses_a_volume_snapshot, .max_runs = 1),
+    SCENARIO(takes_a_group, .max_runs = 12),
+    SCENARIO(does_without_a_group, .max_runs = 2),
+    SCENARIO(waits_for_a_slow_group, .max_runs = 1),
+    SCENARIO(freezes_and_thaws),
+    SCENARIO(two_snapshots_take_turns, .max_runs = 8),
+    SCENARIO(is_deleted_while_frozen, .max_runs = 12),
+    SCENARIO(loses_its_finalizer, .max_runs = 1),
+    SCENARIO(a_hook_ends_late, .max_runs = 12),
+    SCENARIO(a_hook_fails, .max_runs = 3),
+    SCENARIO(a_thaw_fails, .max_runs = 4),
+    SCENARIO(hooks_are_not_allowed, .max_runs = 1, .allows = SIM_FORBIDDEN),
+    SCENARIO(thaws_at_its_limit, .max_runs = 2),
+    SCENARIO(freezes_a_machine, .max_runs = 8),
+    SCENARIO(a_machine_thaws_without_us, .max_runs = 1),
+    SCENARIO(schedule_keeps_two, .max_runs = 12),
+    SCENARIO(schedule_for_weeks, .max_runs = 1),
+    SCENARIO(schedule_deletes_groups, .max_runs = 1),
+    SCENARIO(schedule_knows_its_own, .max_runs = 1),
+    SCENARIO(schedule_spares_last_copies, .max_runs = 1),
+    SCENARIO(schedule_spares_what_is_read, .max_runs = 1),
+    SCENARIO(schedule_outlasts_hung_storage, .max_runs = 1),
+    SCENARIO(schedule_makes_room, .max_runs = 1),
+    SCENARIO(schedule_that_never_comes, .max_runs = 1),
+    SCENARIO(time_to_live, .max_runs = 1),
+};
+
+SIM_MAIN(scenarios)
