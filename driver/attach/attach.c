@@ -5,19 +5,22 @@
  *   attach: make staging -> NodeStageVolume -> make the target's parent -> NodePublishVolume
  *   detach: NodeUnpublishVolume -> remove target -> NodeUnstageVolume -> remove staging
  *
- * Before each call the trail says that it may happen; behind it, what is known then. A call that
+ * Before each call the attach state says that it may happen; behind it, what is known then. A call that
  * fails for good has left nothing. After any other failure its opposite is called before the
- * failure is told. Whoever detaches later, in this process or after a crash, does what the trail
+ * failure is told. Whoever detaches later, in this process or after a crash, does what the attach state
  * asks for and no more.
  */
 #include "attach/attach.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/stat.h>
 
+#include "attach/attach.h"
 #include "attach/node_plugin.h"
 #include "attach/paths.h"
+#include "base/num.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "rpc/msg.h"
@@ -34,18 +37,19 @@ static void free_message_at(ProtobufCMessage **msg)
  * What a call's answer says about the step that was written down before it. Not every driver keeps
  * to what a final failure means: what is to be seen of it counts more.
  */
-static void record_outcome(struct dc_csi_trail *trail, enum dc_csi_outcome outcome, bool seen,
-                           enum dc_csi_step done, enum dc_csi_step nothing)
+static void record_outcome(struct dc_csi_attach_state *attach_state,
+                           enum dc_csi_outcome outcome, bool seen, enum dc_csi_step done,
+                           enum dc_csi_step nothing)
 {
     if (outcome == DC_CSI_DONE)
-        trail->reach.step = done;
+        attach_state->reach.step = done;
     else if (outcome != DC_CSI_UNCERTAIN && !seen)
-        trail->reach.step = nothing;
+        attach_state->reach.step = nothing;
 }
 
 static int stage_volume(struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                        const struct dc_csi_paths *paths, struct dc_csi_trail *trail,
-                        struct dc_err *err)
+                        const struct dc_csi_paths *paths,
+                        struct dc_csi_attach_state *attach_state, struct dc_err *err)
 {
     automessage ProtobufCMessage *req = NULL;
     enum dc_csi_outcome outcome;
@@ -54,30 +58,31 @@ static int stage_volume(struct dc_csi_node *node, const struct dc_csi_volume *vo
         return 0;
     if (dc_csi_stage_request(node, volume, paths, &req, err) != 0 ||
         dc_paths_make(paths->staging, err) != 0 ||
-        dc_csi_trail_to(trail, DC_CSI_STAGING, err) != 0)
+        dc_csi_attach_state_to(attach_state, DC_CSI_STAGING, err) != 0)
         return -1;
     int rc = dc_csi_call(node, "NodeStageVolume", req, node->attach_patience_ms, &outcome, err);
-    record_outcome(trail, outcome, dc_paths_is_mount(paths->staging), DC_CSI_STAGED,
+    record_outcome(attach_state, outcome, dc_paths_is_mount(paths->staging), DC_CSI_STAGED,
                    DC_CSI_OPENED);
     return rc;
 }
 
 static int publish_volume(struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                          const struct dc_csi_paths *paths, struct dc_csi_trail *trail,
-                          struct dc_err *err)
+                          const struct dc_csi_paths *paths,
+                          struct dc_csi_attach_state *attach_state, struct dc_err *err)
 {
     automessage ProtobufCMessage *req = NULL;
-    enum dc_csi_step before = trail->reach.step;
+    enum dc_csi_step before = attach_state->reach.step;
     enum dc_csi_outcome outcome;
 
     if (dc_csi_publish_request(node, volume, paths, &req, err) != 0 ||
         dc_paths_make_parent(paths->target, err) != 0 ||
-        dc_csi_trail_to(trail, DC_CSI_PUBLISHING, err) != 0)
+        dc_csi_attach_state_to(attach_state, DC_CSI_PUBLISHING, err) != 0)
         return -1;
     int rc =
         dc_csi_call(node, "NodePublishVolume", req, node->attach_patience_ms, &outcome, err);
-    record_outcome(trail, outcome, dc_paths_is_there(paths->target), DC_CSI_PUBLISHED, before);
-    return rc == 0 ? dc_csi_trail_to(trail, DC_CSI_PUBLISHED, err) : -1;
+    record_outcome(attach_state, outcome, dc_paths_is_there(paths->target), DC_CSI_PUBLISHED,
+                   before);
+    return rc == 0 ? dc_csi_attach_state_to(attach_state, DC_CSI_PUBLISHED, err) : -1;
 }
 
 static int wrong_target(const struct dc_csi_volume *volume, const char *target,
@@ -142,30 +147,30 @@ static int undo_call(struct dc_csi_node *node, const char *method, const Protobu
 }
 
 static int unpublish_volume(struct dc_csi_node *node, const char *volume_id, const char *target,
-                            struct dc_csi_trail *trail, struct dc_err *err)
+                            struct dc_csi_attach_state *attach_state, struct dc_err *err)
 {
     Csi__V1__NodeUnpublishVolumeRequest req = CSI__V1__NODE_UNPUBLISH_VOLUME_REQUEST__INIT;
 
-    if (trail->reach.step != DC_CSI_UNPUBLISHING &&
-        dc_csi_trail_to(trail, DC_CSI_UNPUBLISHING, err) != 0)
+    if (attach_state->reach.step != DC_CSI_UNPUBLISHING &&
+        dc_csi_attach_state_to(attach_state, DC_CSI_UNPUBLISHING, err) != 0)
         return -1;
     req.volume_id = (char *)(uintptr_t)volume_id; /* only read */
     req.target_path = (char *)(uintptr_t)target;
     if (undo_call(node, "NodeUnpublishVolume", &req.base, false, err) != 0)
         return dc_wrap(err, "still published at %s", target);
-    trail->reach.step = DC_CSI_UNPUBLISHED;
+    attach_state->reach.step = DC_CSI_UNPUBLISHED;
     return 0;
 }
 
 static int unstage_volume(struct dc_csi_node *node, const char *volume_id, const char *staging,
-                          struct dc_csi_trail *trail, struct dc_err *err)
+                          struct dc_csi_attach_state *attach_state, struct dc_err *err)
 {
     Csi__V1__NodeUnstageVolumeRequest req = CSI__V1__NODE_UNSTAGE_VOLUME_REQUEST__INIT;
 
-    if (trail->reach.staging == DC_CSI_STAGING_UNKNOWN && !node->stages)
+    if (attach_state->reach.staging == DC_CSI_STAGING_UNKNOWN && !node->stages)
         return 0;
-    if (trail->reach.step != DC_CSI_UNSTAGING &&
-        dc_csi_trail_to(trail, DC_CSI_UNSTAGING, err) != 0)
+    if (attach_state->reach.step != DC_CSI_UNSTAGING &&
+        dc_csi_attach_state_to(attach_state, DC_CSI_UNSTAGING, err) != 0)
         return -1;
     req.volume_id = (char *)(uintptr_t)volume_id; /* only read */
     req.staging_target_path = (char *)(uintptr_t)staging;
@@ -176,48 +181,101 @@ static int unstage_volume(struct dc_csi_node *node, const char *volume_id, const
 }
 
 static int undo_attachment(struct dc_csi_node *node, const char *volume_id,
-                           const struct dc_csi_paths *paths, struct dc_csi_trail *trail,
-                           struct dc_err *err)
+                           const struct dc_csi_paths *paths,
+                           struct dc_csi_attach_state *attach_state, struct dc_err *err)
 {
-    if (dc_csi_maybe_published(&trail->reach) &&
-        unpublish_volume(node, volume_id, paths->target, trail, err) != 0)
+    if (dc_csi_maybe_published(&attach_state->reach) &&
+        unpublish_volume(node, volume_id, paths->target, attach_state, err) != 0)
         return -1;
     if (dc_paths_remove(paths->target, err) != 0)
         return -1;
-    if (trail->shared) {
-        trail->reach.step = DC_CSI_UNSTAGED;
+    if (attach_state->shared) {
+        attach_state->reach.step = DC_CSI_UNSTAGED;
         return 0;
     }
-    if (dc_csi_maybe_staged(&trail->reach) &&
-        unstage_volume(node, volume_id, paths->staging, trail, err) != 0)
+    if (dc_csi_maybe_staged(&attach_state->reach) &&
+        unstage_volume(node, volume_id, paths->staging, attach_state, err) != 0)
         return -1;
-    trail->reach.step = DC_CSI_UNSTAGED;
+    attach_state->reach.step = DC_CSI_UNSTAGED;
     return dc_paths_remove(paths->staging, err);
 }
 
 int dc_csi_attach(struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                  const struct dc_csi_paths *paths, struct dc_csi_trail *trail, int *ret_fd,
-                  struct dc_err *err)
+                  const struct dc_csi_paths *paths, struct dc_csi_attach_state *attach_state,
+                  int *ret_fd, struct dc_err *err)
 {
     struct dc_err left = {0};
 
-    trail->reach = (struct dc_csi_reach){DC_CSI_OPENED,
-                                         node->stages ? DC_CSI_STAGING_YES : DC_CSI_STAGING_NO};
-    if (dc_csi_trail_to(trail, DC_CSI_OPENED, err) == 0 &&
-        stage_volume(node, volume, paths, trail, err) == 0 &&
-        publish_volume(node, volume, paths, trail, err) == 0 &&
+    attach_state->reach = (struct dc_csi_reach){
+        DC_CSI_OPENED, node->stages ? DC_CSI_STAGING_YES : DC_CSI_STAGING_NO};
+    if (dc_csi_attach_state_to(attach_state, DC_CSI_OPENED, err) == 0 &&
+        stage_volume(node, volume, paths, attach_state, err) == 0 &&
+        publish_volume(node, volume, paths, attach_state, err) == 0 &&
         check_target(volume, paths->target, ret_fd, err) == 0)
         return 0;
-    if (undo_attachment(node, volume->volume_id, paths, trail, &left) != 0)
+    if (undo_attachment(node, volume->volume_id, paths, attach_state, &left) != 0)
         return dc_wrap(err, "not undone (%.200s)", left.msg);
     return -1;
 }
 
 int dc_csi_detach(struct dc_csi_node *node, const char *volume_id,
-                  const struct dc_csi_paths *paths, struct dc_csi_trail *trail,
+                  const struct dc_csi_paths *paths, struct dc_csi_attach_state *attach_state,
                   struct dc_err *err)
 {
-    if (undo_attachment(node, volume_id, paths, trail, err) != 0)
+    if (undo_attachment(node, volume_id, paths, attach_state, err) != 0)
         return dc_wrap(err, "detach volume %s", volume_id);
+    return 0;
+}
+
+/* --- How far a volume has come --- */
+
+static const char *const names[] = {
+    [DC_CSI_OPENED] = "opened",           [DC_CSI_STAGING] = "staging",
+    [DC_CSI_STAGED] = "staged",           [DC_CSI_PUBLISHING] = "publishing",
+    [DC_CSI_PUBLISHED] = "published",     [DC_CSI_UNPUBLISHING] = "unpublishing",
+    [DC_CSI_UNPUBLISHED] = "unpublished", [DC_CSI_UNSTAGING] = "unstaging",
+    [DC_CSI_UNSTAGED] = "unstaged",
+};
+
+const char *dc_csi_step_name(enum dc_csi_step step)
+{
+    return names[step];
+}
+
+bool dc_csi_step_parse(const char *name, enum dc_csi_step *ret)
+{
+    for (size_t i = 0; i < DC_LEN(names); i++) {
+        if (strcmp(names[i], name) != 0)
+            continue;
+        *ret = (enum dc_csi_step)i;
+        return true;
+    }
+    return false;
+}
+
+bool dc_csi_maybe_published(const struct dc_csi_reach *r)
+{
+    return r->step >= DC_CSI_PUBLISHING && r->step <= DC_CSI_UNPUBLISHING;
+}
+
+bool dc_csi_maybe_staged(const struct dc_csi_reach *r)
+{
+    return r->staging != DC_CSI_STAGING_NO && r->step >= DC_CSI_STAGING &&
+           r->step <= DC_CSI_UNSTAGING;
+}
+
+bool dc_csi_needs_driver(const struct dc_csi_reach *reach)
+{
+    return dc_csi_maybe_published(reach) || dc_csi_maybe_staged(reach);
+}
+
+int dc_csi_attach_state_to(struct dc_csi_attach_state *attach_state, enum dc_csi_step step,
+                           struct dc_err *err)
+{
+    const struct dc_csi_reach next = {step, attach_state->reach.staging};
+
+    if (attach_state->write && attach_state->write(attach_state->arg, &next, err) != 0)
+        return -1;
+    attach_state->reach = next;
     return 0;
 }

@@ -72,7 +72,7 @@ struct dc_csi_reach {
  * storage before the call that it allows for; when it fails, that call is not made. A step that
  * only takes back what was written is kept in memory. NULL: nothing is written.
  */
-struct dc_csi_trail {
+struct dc_csi_attach_state {
     struct dc_csi_reach reach;
     int (*write)(void *arg, const struct dc_csi_reach *reach, struct dc_err *err);
     void *arg;
@@ -94,7 +94,7 @@ int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_
 void dc_csi_node_free(struct dc_csi_node *node); /* NULL is allowed */
 /*
  * Whether the driver that was found then answers there still, as far as can be seen without asking it. If
- * not, it may be elsewhere, or be able to do something else: open it anew.
+ * not, it may be elsewhere, or be able to do something else: open it again.
  */
 bool dc_csi_node_same(const struct dc_csi_node *node);
 
@@ -128,16 +128,16 @@ bool dc_csi_paths_ok(const struct dc_csi_paths *paths);
  * Stage (when the driver has STAGE_UNSTAGE_VOLUME) and publish, making the directories that are
  * the caller's duty by the spec. *ret_fd, for a block volume: an open descriptor of the device, so
  * that it cannot go away; close it before the detach. Else -1. On failure everything that may have
- * happened has been undone, or *err says what was left and the trail where a detach goes on.
+ * happened has been undone, or *err says what was left and the attach state where a detach goes on.
  */
 int dc_csi_attach(struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                  const struct dc_csi_paths *paths, struct dc_csi_trail *trail, int *ret_fd,
-                  struct dc_err *err);
+                  const struct dc_csi_paths *paths, struct dc_csi_attach_state *attach_state,
+                  int *ret_fd, struct dc_err *err);
 
 /*
- * Undo what the trail says may have happened, the last first, and remove our directories. May be
+ * Undo what the attach state says may have happened, the last first, and remove our directories. May be
  * repeated. node may be NULL when dc_csi_needs_driver() says so.
  */
 int dc_csi_detach(struct dc_csi_node *node, const char *volume_id,
-                  const struct dc_csi_paths *paths, struct dc_csi_trail *trail,
+                  const struct dc_csi_paths *paths, struct dc_csi_attach_state *attach_state,
                   struct dc_err *err);

@@ -100,32 +100,34 @@ int dc_csi_check_journal(const struct dc_csi_volume *volume, const char *path,
 }
 
 static int attach_checked(struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                          const struct dc_csi_paths *paths, struct dc_csi_trail *trail,
-                          int *ret_fd, struct dc_err *err)
+                          const struct dc_csi_paths *paths,
+                          struct dc_csi_attach_state *attach_state, int *ret_fd,
+                          struct dc_err *err)
 {
-    if (dc_csi_attach(node, volume, paths, trail, ret_fd, err) != 0)
+    if (dc_csi_attach(node, volume, paths, attach_state, ret_fd, err) != 0)
         return -1;
     return dc_csi_check_journal(volume, paths->target, err);
 }
 
 int dc_csi_attach_source(struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                         const struct dc_csi_paths *paths, struct dc_csi_trail *trail,
-                         bool *replayed, int *ret_fd, struct dc_err *err)
+                         const struct dc_csi_paths *paths,
+                         struct dc_csi_attach_state *attach_state, bool *replayed, int *ret_fd,
+                         struct dc_err *err)
 {
     struct dc_csi_volume writable = *volume;
 
     if (*replayed)
-        return dc_csi_attach(node, volume, paths, trail, ret_fd, err);
-    if (attach_checked(node, volume, paths, trail, ret_fd, err) == 0)
+        return dc_csi_attach(node, volume, paths, attach_state, ret_fd, err);
+    if (attach_checked(node, volume, paths, attach_state, ret_fd, err) == 0)
         return 0;
     if (err->kind != DC_NOT_REPLAYED || !volume->read_only)
         return -1;
     dc_err_clear(err);
     writable.read_only = false;
-    if (dc_csi_detach(node, volume->volume_id, paths, trail, err) != 0 ||
-        attach_checked(node, &writable, paths, trail, ret_fd, err) != 0 ||
-        dc_csi_detach(node, volume->volume_id, paths, trail, err) != 0)
+    if (dc_csi_detach(node, volume->volume_id, paths, attach_state, err) != 0 ||
+        attach_checked(node, &writable, paths, attach_state, ret_fd, err) != 0 ||
+        dc_csi_detach(node, volume->volume_id, paths, attach_state, err) != 0)
         return dc_wrap(err, "replay its journal");
     *replayed = true;
-    return dc_csi_attach(node, volume, paths, trail, ret_fd, err);
+    return dc_csi_attach(node, volume, paths, attach_state, ret_fd, err);
 }

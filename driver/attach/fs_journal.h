@@ -24,5 +24,6 @@ int dc_csi_check_journal(const struct dc_csi_volume *volume, const char *path,
  * volume has been attached here ever since; set when it is done. After a failure the caller detaches.
  */
 int dc_csi_attach_source(struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                         const struct dc_csi_paths *paths, struct dc_csi_trail *trail,
-                         bool *replayed, int *ret_fd, struct dc_err *err);
+                         const struct dc_csi_paths *paths,
+                         struct dc_csi_attach_state *attach_state, bool *replayed, int *ret_fd,
+                         struct dc_err *err);

@@ -43,9 +43,10 @@ bool dc_csi_maybe_published(const struct dc_csi_reach *reach);
 bool dc_csi_maybe_staged(const struct dc_csi_reach *reach);
 
 /* Write the step down, then count it as reached. */
-int dc_csi_trail_to(struct dc_csi_trail *trail, enum dc_csi_step step, struct dc_err *err);
+int dc_csi_attach_state_to(struct dc_csi_attach_state *attach_state, enum dc_csi_step step,
+                           struct dc_err *err);
 
-/* The kind that a failed call is told as. Pure. */
+/* The kind that a failed call is reported as. Pure. */
 enum dc_err_kind dc_csi_kind(int status);
 
 /*
@@ -64,7 +65,7 @@ int dc_csi_publish_request(const struct dc_csi_node *node, const struct dc_csi_v
                            const struct dc_csi_paths *paths, ProtobufCMessage **ret,
                            struct dc_err *err);
 
-/* Connect anew: a connection that has failed waits ever longer before it tries again. */
+/* Connect again: a connection that has failed waits ever longer before it tries again. */
 void dc_csi_redial(struct dc_csi_node *node);
 
 /*

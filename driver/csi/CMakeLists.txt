@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(csi
-    SOURCES attachment.c capability.c capacity.c controller.c copy_jobs.c crash_cleanup.c
-        disk_space.c driver.c expand.c expandservice.c format.c freeze.c groupservice.c
-        grow_restored_fs.c growfs.c identity.c listing.c loop_device.c mkfs.c mount.c nodeservice.c
-        object_dir.c publish.c publish_unstaged.c publishservice.c reflink.c register.c
-        request_checks.c snapshot.c snapshot_copy.c snapshotservice.c stage.c store.c volume.c
-        volume_health.c volume_lock.c volume_record.c volume_session.c
+    SOURCES driver.c request.c
+        copy/copy_jobs.c copy/freeze.c copy/reflink.c copy/snapshot_copy.c
+        service/attachments.c service/controller.c service/groups.c service/identity.c service/node.c service/snapshots.c service/volumes.c
+        stage/crash_cleanup.c stage/expand.c stage/prepare_fs.c stage/publish.c stage/stage.c stage/volume_health.c stage/volume_session.c
+        store/attachment.c store/object_dir.c store/snapshot.c store/store.c store/volume_lock.c store/volume_record.c
+        system/filesystem.c system/loop_device.c system/mount.c
     LINK decant_rpc)
 decant_program(decant-csi csi SOURCES main.c)

@@ -44,15 +44,15 @@ int dc_csi_driver_init(struct dc_csi_driver *d, const char *name, const char *no
             node_id, TOPOLOGY_TEXT_MAX);
     *d = (struct dc_csi_driver){.name = name, .node_id = node_id, .default_fs = "ext4"};
     (void)snprintf(d->topology_key, sizeof d->topology_key, "topology.%s/node", name);
-    dc_busy_init(&d->busy);
-    dc_copies_init(&d->copies);
+    dc_volume_locks_init(&d->locks);
+    dc_copy_jobs_init(&d->copies);
     return 0;
 }
 
 void dc_csi_driver_done(struct dc_csi_driver *d)
 {
-    dc_copies_done(&d->copies);
-    dc_busy_done(&d->busy);
+    dc_copy_jobs_done(&d->copies);
+    dc_volume_locks_done(&d->locks);
     free(d->private);
 }
 

@@ -3,10 +3,10 @@
 #pragma once
 #include "base/opts.h"
 #include "base/text.h"
-#include "csi/capability.h"
-#include "csi/copy_jobs.h"
-#include "csi/store.h"
-#include "csi/volume_lock.h"
+#include "csi/copy/copy_jobs.h"
+#include "csi/request.h"
+#include "csi/store/store.h"
+#include "csi/store/volume_lock.h"
 #include "proto/csi.pb-c.h"
 #include "rpc/rpc.h"
 
@@ -19,8 +19,8 @@ struct dc_csi_driver {
     char topology_key[DC_TOPOLOGY_KEY_SIZE]; /* "topology.NAME/node"          */
     const char *socket;                      /* path, as kubelet is told it   */
     struct dc_store *store;
-    struct dc_busy busy;
-    struct dc_copies copies;
+    struct dc_volume_locks locks;
+    struct dc_copy_jobs copies;
 
     bool attach_required;           /* PUBLISH_UNPUBLISH_VOLUME is claimed           */
     bool no_stage;                  /* STAGE_UNSTAGE_VOLUME is not                   */
@@ -70,5 +70,5 @@ struct dc_condition;
 int dc_csi_condition_message(const struct dc_condition *condition,
                              Csi__V1__VolumeCondition **ret, struct dc_err *err);
 
-/* What kubelet asks on a socket of its own: csi/register.c. */
+/* What kubelet asks on a socket of its own: service/identity.c. */
 struct dc_rpc_service dc_csi_registration_service(struct dc_csi_driver *d);

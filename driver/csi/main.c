@@ -9,9 +9,9 @@
 #include "base/num.h"
 #include "base/opts.h"
 #include "base/startup.h"
-#include "csi/crash_cleanup.h"
+#include "csi/copy/snapshot_copy.h"
 #include "csi/driver.h"
-#include "csi/freeze.h"
+#include "csi/stage/stage.h"
 #include "decant/log.h"
 
 #define WORKERS  128
@@ -124,14 +124,14 @@ static int run_driver(const struct settings *s, const sigset_t *stop, struct dc_
     d.default_fs = file_systems[s->default_fs];
     d.max_volumes = s->max_volumes;
     d.other_nodes = s->other_nodes;
-    d.busy.delay_ms = s->delay_ms;
+    d.locks.delay_ms = s->delay_ms;
     if (dc_store_open(s->data_dir, &d.store, err) != 0)
         return -1;
     int rc = dc_csi_driver_private(&d, err);
     if (rc == 0)
-        rc = dc_still_recover(d.store, err); /* before anything flushes what is frozen */
+        rc = dc_freeze_recover(d.store, err); /* before anything flushes what is frozen */
     if (rc == 0)
-        rc = dc_sweep_node(d.store, d.private, err);
+        rc = dc_clean_after_crash(d.store, d.private, err);
     if (rc == 0)
         rc = serve_until_signal(s, &d, stop, err);
     dc_csi_driver_done(&d); /* copies work on the store until here */

@@ -71,7 +71,7 @@ struct dc_agent {
 void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request *req);
 /* Only detach a recovering job, at once. It is ended on failure. The caller keeps its reference. */
 int dc_job_detach(struct dc_agent *agent, struct dc_job *job, struct dc_err *err);
-/* After waiting jobs were told to end: end them, and begin those whose turn has come. */
+/* After waiting jobs were asked to end: end them, and begin those whose turn has come. */
 void dc_jobs_turn(struct dc_agent *agent);
 
 /*

@@ -3,7 +3,7 @@
  * node/driver_cache.c - CSI drivers, found once and not for each fill.
  *
  * To find one costs two connections and four calls, which is more than a small volume's own four. Who
- * has ended with a driver leaves it for the next fill; one that was restarted meanwhile is found anew.
+ * has ended with a driver leaves it for the next fill; one that was restarted meanwhile is found again.
  */
 #include <stdio.h>
 #include <string.h>

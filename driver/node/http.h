@@ -2,7 +2,7 @@
 /*
  * node/http.h - the agent's /metrics, /healthz and /readyz.
  *
- * /healthz asks whether starting the agent anew would help: 200 unless a writer or its table has
+ * /healthz asks whether starting the agent again would help: 200 unless a writer or its table has
  * hung for a second, else 503. /readyz asks whether to send it fills: 200 while it serves, else 503. Each says
  * why, a line a reason.
  */

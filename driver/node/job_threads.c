@@ -118,7 +118,7 @@ void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request 
     }
     if (!job->upload || !dc_upload_await(agent, job, req))
         dc_table_queue(agent->table, job, req);
-    dc_jobs_turn(agent); /* also for one that was told to end before it was parked */
+    dc_jobs_turn(agent); /* also for one that was asked to end before it was parked */
 }
 
 int dc_job_detach(struct dc_agent *agent, struct dc_job *job, struct dc_err *err)

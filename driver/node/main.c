@@ -266,7 +266,7 @@ static bool check_options(struct settings *s)
     if (s->agent.local_lends && s->agent.local_source) {
         (void)fprintf(stderr,
                       "decant-node: --lend and --source-volume do not go together: what "
-                      "is lent is the --volume\n");
+                      "is served is the --volume\n");
         return false;
     }
     return true;

@@ -173,7 +173,7 @@ void dc_node_metrics_free(struct dc_node_metrics *m)
 
 /* --- Counting --- */
 
-/* How much more it is; all of it when it is less: it has begun anew. */
+/* How much more it is; all of it when it is less: it has started over. */
 static uint64_t count_increase(uint64_t before, uint64_t now)
 {
     return now >= before ? now - before : now;

@@ -35,7 +35,7 @@ struct job_run {
     struct dc_job *job;
     struct dc_request *req;
     struct dc_csi_node *node;
-    struct dc_csi_trail trail;
+    struct dc_csi_attach_state attach_state;
     struct dc_source_volume source_volume;
     int device;      /* held open while the fill runs, or -1 */
     bool journalled; /* there may be a record                */
@@ -186,7 +186,8 @@ static int attach_for_fill(struct job_run *r, struct dc_err *err)
         return dc_wrap(err, "reach the CSI driver %s", rec->driver);
     if (is_new)
         log_driver(r);
-    if (dc_csi_attach(r->node, &r->req->volume, &rec->paths, &r->trail, &r->device, err) != 0)
+    if (dc_csi_attach(r->node, &r->req->volume, &rec->paths, &r->attach_state, &r->device,
+                      err) != 0)
         return dc_wrap(err, "attach volume %s", rec->volume_id);
     r->job->refused_by = rec->source_volume.driver;
     if (rec->source_volume.driver[0] &&
@@ -236,9 +237,10 @@ static int detach_once(struct job_run *r, struct dc_err *err)
 
     if (dc_source_volume_detach(&r->source_volume, err) != 0)
         return -1;
-    if (!r->node && dc_csi_needs_driver(&r->trail.reach) && driver_open(r, &ignored, err) != 0)
+    if (!r->node && dc_csi_needs_driver(&r->attach_state.reach) &&
+        driver_open(r, &ignored, err) != 0)
         return -1;
-    if (dc_csi_detach(r->node, rec->volume_id, &rec->paths, &r->trail, err) != 0) {
+    if (dc_csi_detach(r->node, rec->volume_id, &rec->paths, &r->attach_state, err) != 0) {
         dc_csi_node_free(r->node);
         r->node = NULL;
         return -1;
@@ -340,8 +342,8 @@ static struct dc_job *job_run(struct job_run *r)
     struct dc_job *next = NULL;
     struct dc_err err = {0};
 
-    r->trail =
-        (struct dc_csi_trail){.reach = r->job->record.reach, .write = write_down, .arg = r};
+    r->attach_state = (struct dc_csi_attach_state){
+        .reach = r->job->record.reach, .write = write_down, .arg = r};
     log_begin(r);
     if (r->req) {
         if (dc_source_volume_begin(&r->source_volume, r->agent, r->job, &err) == 0)

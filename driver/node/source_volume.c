@@ -71,7 +71,7 @@ static void use_lock(struct dc_source_volume *o)
     while (o->use->busy)
         dc_monitor_wait(&all->monitor);
     o->use->busy = true;
-    o->trail.shared = o->use->up > (o->up ? 1u : 0u);
+    o->attach_state.shared = o->use->up > (o->up ? 1u : 0u);
     dc_monitor_unlock(&all->monitor);
 }
 
@@ -106,7 +106,7 @@ int dc_source_volume_begin(struct dc_source_volume *o, struct dc_agent *agent,
         return dc_fail(err, DC_NO_MEMORY, 0, "the volume that is copied");
     *o = (struct dc_source_volume){
         .agent = agent, .job = job, .use = use, .device = -1, .written = UINT64_MAX};
-    o->trail.reach = rec->reach;
+    o->attach_state.reach = rec->reach;
     use_lock(o);
     use_unlock(o, dc_csi_needs_driver(&rec->reach)); /* of before a crash */
     return 0;
@@ -194,16 +194,16 @@ int dc_source_volume_attach(struct dc_source_volume *o, const struct dc_csi_volu
 {
     const struct dc_journal_source *rec = &o->job->record.source_volume;
 
-    o->trail.write = write_down;
-    o->trail.arg = o;
+    o->attach_state.write = write_down;
+    o->attach_state.arg = o;
     if (driver_open(o, err) != 0)
         return dc_wrap(err, "reach the CSI driver %s of the volume that is copied",
                        rec->driver);
     use_lock(o);
-    o->use->replayed = o->use->replayed && o->trail.shared;
-    int rc = dc_csi_attach_source(o->node, volume, &rec->paths, &o->trail, &o->use->replayed,
-                                  &o->device, err);
-    use_unlock(o, dc_csi_needs_driver(&o->trail.reach));
+    o->use->replayed = o->use->replayed && o->attach_state.shared;
+    int rc = dc_csi_attach_source(o->node, volume, &rec->paths, &o->attach_state,
+                                  &o->use->replayed, &o->device, err);
+    use_unlock(o, dc_csi_needs_driver(&o->attach_state.reach));
     if (rc != 0)
         return dc_wrap(err, "attach volume %s, which is to be copied", rec->volume_id);
     o->written = sectors_written(o->device);
@@ -247,12 +247,12 @@ int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err)
     if (!rec)
         return 0;
     dc_close_at(&o->device);
-    o->trail.write = write_down;
-    o->trail.arg = o;
-    if (!o->node && dc_csi_needs_driver(&o->trail.reach) && driver_open(o, err) != 0)
+    o->attach_state.write = write_down;
+    o->attach_state.arg = o;
+    if (!o->node && dc_csi_needs_driver(&o->attach_state.reach) && driver_open(o, err) != 0)
         return -1;
     use_lock(o);
-    int rc = dc_csi_detach(o->node, rec->volume_id, &rec->paths, &o->trail, err);
+    int rc = dc_csi_detach(o->node, rec->volume_id, &rec->paths, &o->attach_state, err);
     use_unlock(o, rc != 0 && o->up);
     if (rc == 0)
         return 0;

@@ -28,14 +28,14 @@ struct dc_source_volume {
     struct dc_job *job;
     struct dc_source_volume_use *use;
     struct dc_csi_node *node;
-    struct dc_csi_trail trail;
+    struct dc_csi_attach_state attach_state;
     int device; /* held open, or -1 */
     bool up;    /* it may be staged for this job */
     uint64_t
         written; /* sectors of the device that anybody has written; UINT64_MAX: not known */
 };
 
-/* A job begins whose record names an origin, also one that only detaches. DC_NO_MEMORY. */
+/* A job begins whose record names a source volume, also one that only detaches. DC_NO_MEMORY. */
 int dc_source_volume_begin(struct dc_source_volume *o, struct dc_agent *agent,
                            struct dc_job *job, struct dc_err *err);
 /* The job's record must be written down already; what happens is added to it. */

@@ -25,7 +25,7 @@ struct dc_rpc_async {
     unsigned pending;                  /* batches not yet home; client's thread only */
     struct dc_rpc_async *next, **prev; /* in client->running, under its lock */
 
-    pthread_mutex_t lock;  /* guards call; after client->lock when both are taken */
+    pthread_mutex_t lock;  /* guards call; after the client's when both are taken */
     grpc_call *call;       /* NULL once done */
     _Atomic unsigned refs; /* the call's and the caller's */
 };
@@ -80,12 +80,12 @@ static void async_done(struct dc_rpc_async *a)
     dc_rpc_channel_put(client, a->channel);
 
     a->events.done(a->events.arg, &a->err);
-    pthread_mutex_lock(&client->lock);
+    dc_monitor_lock(&client->monitor);
     *a->prev = a->next;
     if (a->next)
         a->next->prev = a->prev;
-    pthread_cond_signal(&client->changed);
-    pthread_mutex_unlock(&client->lock);
+    dc_monitor_wake_one(&client->monitor);
+    dc_monitor_unlock(&client->monitor);
     async_unref(a);
 }
 
@@ -215,7 +215,7 @@ static int async_enlist(struct dc_rpc_async *a, const ProtobufCServiceDescriptor
 {
     struct dc_rpc_client *client = a->client;
 
-    pthread_mutex_lock(&client->lock);
+    dc_monitor_lock(&client->monitor);
     int rc = thread_start(client, err);
     if (rc == 0)
         a->call = dc_rpc_call_new(a->channel, client->cq, service, a->method->name, timeout_ms);
@@ -226,7 +226,7 @@ static int async_enlist(struct dc_rpc_async *a, const ProtobufCServiceDescriptor
             a->next->prev = &a->next;
         client->running = a;
     }
-    pthread_mutex_unlock(&client->lock);
+    dc_monitor_unlock(&client->monitor);
     if (rc == 0 && !a->call)
         return dc_fail(err, DC_NO_MEMORY, 0, "call");
     return rc;
@@ -280,12 +280,12 @@ void dc_rpc_async_stop(struct dc_rpc_client *client)
 {
     if (!client->cq)
         return;
-    pthread_mutex_lock(&client->lock);
+    dc_monitor_lock(&client->monitor);
     for (struct dc_rpc_async *a = client->running; a; a = a->next)
         dc_rpc_async_cancel(a);
     while (client->running)
-        pthread_cond_wait(&client->changed, &client->lock);
-    pthread_mutex_unlock(&client->lock);
+        dc_monitor_wait(&client->monitor);
+    dc_monitor_unlock(&client->monitor);
 
     grpc_completion_queue_shutdown(client->cq);
     pthread_join(client->thread, NULL);

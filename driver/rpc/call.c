@@ -44,8 +44,7 @@ static void call_unref(struct dc_rpc_call *c)
     bool counted = c->counted;
     if (c->call)
         grpc_call_unref(c->call);
-    pthread_cond_destroy(&c->changed);
-    pthread_mutex_destroy(&c->lock);
+    dc_monitor_done(&c->monitor);
     free(c);
     if (counted)
         dc_rpc_server_count(server, -1);
@@ -351,10 +350,10 @@ static void on_sent(struct dc_rpc_tag *tag, bool ok)
         dc_rpc_health_sent(c->server->health, c, ok);
         return;
     }
-    pthread_mutex_lock(&c->lock);
+    dc_monitor_lock(&c->monitor);
     c->send = ok ? DC_RPC_SEND_OK : DC_RPC_SEND_FAILED;
-    pthread_cond_signal(&c->changed);
-    pthread_mutex_unlock(&c->lock);
+    dc_monitor_wake_one(&c->monitor);
+    dc_monitor_unlock(&c->monitor);
 }
 
 static bool call_send(struct dc_rpc_call *c, grpc_byte_buffer *bytes)
@@ -370,11 +369,11 @@ static bool call_send(struct dc_rpc_call *c, grpc_byte_buffer *bytes)
 
     c->send = DC_RPC_SEND_RUNNING; /* no lock: nothing of ours is under way */
     dc_rpc_batch(c->call, ops, n, &c->sent);
-    pthread_mutex_lock(&c->lock);
+    dc_monitor_lock(&c->monitor);
     while (c->send == DC_RPC_SEND_RUNNING)
-        pthread_cond_wait(&c->changed, &c->lock);
+        dc_monitor_wait(&c->monitor);
     bool ok = c->send == DC_RPC_SEND_OK;
-    pthread_mutex_unlock(&c->lock);
+    dc_monitor_unlock(&c->monitor);
     return ok;
 }
 
@@ -411,8 +410,7 @@ bool dc_rpc_call_expect(struct dc_rpc_server *server)
         .refs = 2, /* the batches closed and finished */
     };
     dc_rpc_server_hold(server, +1);
-    pthread_mutex_init(&c->lock, NULL);
-    pthread_cond_init(&c->changed, NULL);
+    dc_monitor_init(&c->monitor);
     grpc_call_details_init(&c->details);
     grpc_metadata_array_init(&c->metadata);
     dc_rpc_tag_hand(&c->requested);

@@ -25,9 +25,8 @@ struct dc_rpc_server {
     _Atomic bool closing; /* no new calls         */
     _Atomic bool cut;     /* the grace is over    */
     struct dc_rpc_tag down_tag;
-    pthread_mutex_t lock; /* guards all below */
-    pthread_cond_t changed;
-    bool down;      /* the library has let go of every connection */
+    struct dc_monitor monitor; /* guards all below */
+    bool down;                 /* the library has let go of every connection */
     unsigned live;  /* calls that have come and are not yet freed; without watches of health */
     unsigned calls; /* in memory, with those that are expected: each may start a batch       */
 };
@@ -79,8 +78,7 @@ struct dc_rpc_call {
     _Atomic bool cancelled;
     _Atomic unsigned refs;
 
-    pthread_mutex_t lock; /* guards send */
-    pthread_cond_t changed;
+    struct dc_monitor monitor; /* guards send */
     enum dc_rpc_send send;
 };
 

@@ -97,7 +97,7 @@ int dc_rpc_channel_get(struct dc_rpc_client *client, struct dc_rpc_channel **ret
 {
     int rc = 0;
 
-    pthread_mutex_lock(&client->lock);
+    dc_monitor_lock(&client->monitor);
     if (client->channel)
         channel_refresh(client);
     else
@@ -106,15 +106,15 @@ int dc_rpc_channel_get(struct dc_rpc_client *client, struct dc_rpc_channel **ret
         client->channel->refs++;
         *ret = client->channel;
     }
-    pthread_mutex_unlock(&client->lock);
+    dc_monitor_unlock(&client->monitor);
     return rc;
 }
 
 void dc_rpc_channel_put(struct dc_rpc_client *client, struct dc_rpc_channel *channel)
 {
-    pthread_mutex_lock(&client->lock);
+    dc_monitor_lock(&client->monitor);
     channel_unref(channel);
-    pthread_mutex_unlock(&client->lock);
+    dc_monitor_unlock(&client->monitor);
 }
 
 static void client_free_at(struct dc_rpc_client **client)
@@ -142,9 +142,8 @@ int dc_rpc_client_new(const char *target, const struct dc_rpc_tls *tls,
     DC_AUTO(client_free_at) struct dc_rpc_client *client = calloc(1, sizeof *client);
     if (!client)
         return dc_fail(err, DC_NO_MEMORY, 0, "client");
-    pthread_mutex_init(&client->lock, NULL);
+    dc_monitor_init(&client->monitor);
     pthread_mutex_init(&client->why_lock, NULL);
-    pthread_cond_init(&client->changed, NULL);
     if (copy_text(target, &client->target, err) != 0 ||
         copy_text(tls ? tls->dir : NULL, &client->tls_dir, err) != 0 ||
         copy_text(tls ? tls->peer_name : NULL, &client->peer_name, err) != 0)
@@ -163,9 +162,8 @@ void dc_rpc_client_free(struct dc_rpc_client *client)
         return;
     dc_rpc_async_stop(client);
     channel_unref(client->channel);
-    pthread_cond_destroy(&client->changed);
     pthread_mutex_destroy(&client->why_lock);
-    pthread_mutex_destroy(&client->lock);
+    dc_monitor_done(&client->monitor);
     free(client->target);
     free(client->tls_dir);
     free(client->peer_name);
@@ -174,10 +172,10 @@ void dc_rpc_client_free(struct dc_rpc_client *client)
 
 bool dc_rpc_client_connected(struct dc_rpc_client *client)
 {
-    pthread_mutex_lock(&client->lock);
+    dc_monitor_lock(&client->monitor);
     bool ret = client->channel && grpc_channel_check_connectivity_state(
                                       client->channel->grpc, 0) == GRPC_CHANNEL_READY;
-    pthread_mutex_unlock(&client->lock);
+    dc_monitor_unlock(&client->monitor);
     return ret;
 }
 

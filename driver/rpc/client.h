@@ -15,8 +15,7 @@ struct dc_rpc_channel {
 struct dc_rpc_client {
     char *target, *tls_dir, *peer_name; /* the last two may be NULL */
     struct dc_rpc_tls tls;              /* of them */
-    pthread_mutex_t lock;               /* guards all below and every channel's refs */
-    pthread_cond_t changed;
+    struct dc_monitor monitor;          /* guards all below and every channel's refs */
     struct dc_rpc_channel *channel;
     uint64_t looked_ns; /* when its certificates were last compared with the files */
 

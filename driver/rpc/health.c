@@ -24,7 +24,7 @@
 #define NOT_KNOWN   GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVICE_UNKNOWN
 
 struct dc_rpc_health {
-    pthread_mutex_t lock; /* guards all below and each call's watch; before server->lock */
+    pthread_mutex_t lock; /* guards all below and each call's watch; before the server's */
     const struct dc_rpc_service *services;
     unsigned n_services;
     bool stopping, over;

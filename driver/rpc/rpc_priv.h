@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/thread.h"
 #include "rpc/rpc.h"
 
 /* What a completion queue hands back. Embedded in the call it belongs to. */
@@ -93,7 +94,7 @@ void dc_rpc_end_done(struct dc_rpc_end *end);
 int dc_rpc_end_read(const struct dc_rpc_end *end, const char *method,
                     struct dc_rpc_status *ret_status, struct dc_err *err);
 
-/* --- error_details.c: google.rpc.Status with one ErrorInfo, as it travels --- */
+/* --- status.c, too: google.rpc.Status with one ErrorInfo, as it travels --- */
 
 #define DC_RPC_DETAILS_KEY "grpc-status-details-bin"
 /* In the domain of this runtime a reason may be a kind's. */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "rpc/call.h"
@@ -25,10 +26,10 @@ static void on_down(struct dc_rpc_tag *tag, bool ok)
     struct dc_rpc_server *s = dc_container_of(tag, struct dc_rpc_server, down_tag);
 
     (void)ok;
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     s->down = true;
-    pthread_cond_signal(&s->changed);
-    pthread_mutex_unlock(&s->lock);
+    dc_monitor_wake_one(&s->monitor);
+    dc_monitor_unlock(&s->monitor);
 }
 
 static void *server_main(void *arg)
@@ -90,7 +91,6 @@ static void free_workers(struct dc_rpc_server *s)
 static int server_init(struct dc_rpc_server *s, const struct dc_rpc_server_config *config,
                        struct dc_err *err)
 {
-    pthread_condattr_t monotonic;
     grpc_arg list[DC_RPC_COMMON_ARGS + 4];
     size_t n = 0;
 
@@ -98,11 +98,7 @@ static int server_init(struct dc_rpc_server *s, const struct dc_rpc_server_confi
         list[n++] =
             dc_rpc_int_arg(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, (int)config->max_request);
     n += dc_rpc_common_args(list + n, config->tls.dir != NULL);
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_mutex_init(&s->lock, NULL);
-    pthread_cond_init(&s->changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    dc_monitor_init(&s->monitor);
 
     list[n++] = dc_rpc_int_arg(GRPC_ARG_MAX_CONCURRENT_STREAMS, STREAMS_MAX);
     list[n++] = dc_rpc_int_arg(GRPC_ARG_ALLOW_REUSEPORT, 0); /* a port taken is an error */
@@ -171,20 +167,20 @@ static int server_run(struct dc_rpc_server *s, struct dc_err *err)
 
 void dc_rpc_server_count(struct dc_rpc_server *s, int change)
 {
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     s->live += (unsigned)change;
     if (s->live == 0)
-        pthread_cond_signal(&s->changed);
-    pthread_mutex_unlock(&s->lock);
+        dc_monitor_wake_one(&s->monitor);
+    dc_monitor_unlock(&s->monitor);
 }
 
 void dc_rpc_server_hold(struct dc_rpc_server *s, int change)
 {
-    pthread_mutex_lock(&s->lock);
+    dc_monitor_lock(&s->monitor);
     s->calls += (unsigned)change;
     if (s->calls == 0)
-        pthread_cond_signal(&s->changed);
-    pthread_mutex_unlock(&s->lock);
+        dc_monitor_wake_one(&s->monitor);
+    dc_monitor_unlock(&s->monitor);
 }
 
 /*
@@ -205,21 +201,13 @@ static bool is_quiet(const struct dc_rpc_server *s)
 static bool wait_until(struct dc_rpc_server *s, bool (*what)(const struct dc_rpc_server *s),
                        uint32_t timeout_ms)
 {
-    struct timespec until;
-    int rc = 0;
+    uint64_t until = dc_clock_ns() + timeout_ms * DC_NS_PER_MS;
 
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += timeout_ms / 1000;
-    until.tv_nsec += (long)(timeout_ms % 1000) * 1000000;
-    if (until.tv_nsec >= 1000000000) {
-        until.tv_sec++;
-        until.tv_nsec -= 1000000000;
-    }
-    pthread_mutex_lock(&s->lock);
-    while (!what(s) && rc != ETIMEDOUT)
-        rc = pthread_cond_timedwait(&s->changed, &s->lock, &until);
+    dc_monitor_lock(&s->monitor);
+    while (!what(s) && dc_monitor_wait_until(&s->monitor, until))
+        continue;
     bool holds = what(s);
-    pthread_mutex_unlock(&s->lock);
+    dc_monitor_unlock(&s->monitor);
     return holds;
 }
 
@@ -271,8 +259,7 @@ void dc_rpc_server_stop(struct dc_rpc_server *s, uint32_t grace_ms)
     dc_rpc_server_tls_free(s->tls);
     dc_rpc_health_free(s->health);
     dc_rpc_unix_free(s->listener);
-    pthread_cond_destroy(&s->changed);
-    pthread_mutex_destroy(&s->lock);
+    dc_monitor_done(&s->monitor);
     free(s->peer_name);
     free(s);
 }

@@ -68,7 +68,7 @@ void dc_rpc_settle(void)
 
 /*
  * Messages come and go in slices of 8 KiB, all of one at once, and in one piece where they are packed and unpacked. By
- * default the C library gives back what is more than 128 KiB at the end of a heap, and maps each block of that size anew:
+ * default the C library gives back what is more than 128 KiB at the end of a heap, and maps each block of that size again:
  * the pages of every message would be cleared and mapped by the kernel again.
  */
 #define KEEP  (4 << 20)

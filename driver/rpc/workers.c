@@ -8,8 +8,7 @@
 #define THREADS_MAX 256
 
 struct dc_rpc_workers {
-    pthread_mutex_t lock; /* guards all below; nothing else is taken under it */
-    pthread_cond_t work;
+    struct dc_monitor monitor; /* guards all below; nothing else is taken under it */
     struct dc_rpc_job *first, **last;
     unsigned n_queued, queue_max;
     unsigned n_running, n_threads, threads_max;
@@ -31,8 +30,7 @@ int dc_rpc_workers_new(unsigned threads, unsigned queue, struct dc_rpc_workers *
     w->threads_max = threads;
     w->queue_max = queue;
     w->last = &w->first;
-    pthread_mutex_init(&w->lock, NULL);
-    pthread_cond_init(&w->work, NULL);
+    dc_monitor_init(&w->monitor);
     *ret = dc_steal(w);
     return 0;
 }
@@ -40,7 +38,7 @@ int dc_rpc_workers_new(unsigned threads, unsigned queue, struct dc_rpc_workers *
 static void wait_for_work(struct dc_rpc_workers *w)
 {
     w->n_idle++;
-    pthread_cond_wait(&w->work, &w->lock);
+    dc_monitor_wait(&w->monitor);
     w->n_idle--;
     w->n_woken -= w->n_woken > 0; /* some wake by themselves */
 }
@@ -49,7 +47,7 @@ static void *worker_main(void *arg)
 {
     struct dc_rpc_workers *w = arg;
 
-    pthread_mutex_lock(&w->lock);
+    dc_monitor_lock(&w->monitor);
     for (;;) {
         while (!w->first && !w->stopping)
             wait_for_work(w);
@@ -62,13 +60,13 @@ static void *worker_main(void *arg)
             w->last = &w->first;
         w->n_queued--;
         w->n_running++;
-        pthread_mutex_unlock(&w->lock);
+        dc_monitor_unlock(&w->monitor);
         job->run(job);
         dc_rpc_forget_stack();
-        pthread_mutex_lock(&w->lock);
+        dc_monitor_lock(&w->monitor);
         w->n_running--;
     }
-    pthread_mutex_unlock(&w->lock);
+    dc_monitor_unlock(&w->monitor);
     return NULL;
 }
 
@@ -101,7 +99,7 @@ bool dc_rpc_workers_submit(struct dc_rpc_workers *w, struct dc_rpc_job *job)
 {
     bool wakes = false;
 
-    pthread_mutex_lock(&w->lock);
+    dc_monitor_lock(&w->monitor);
     bool room = workers_room(w);
     if (room) {
         job->next = NULL;
@@ -110,18 +108,18 @@ bool dc_rpc_workers_submit(struct dc_rpc_workers *w, struct dc_rpc_job *job)
         w->n_queued++;
         wakes = take_waking(w);
     }
-    pthread_mutex_unlock(&w->lock);
+    dc_monitor_unlock(&w->monitor);
     if (wakes) /* not under the lock, which is the first thing that it wants */
-        pthread_cond_signal(&w->work);
+        dc_monitor_wake_one(&w->monitor);
     return room;
 }
 
 void dc_rpc_workers_stop(struct dc_rpc_workers *w)
 {
-    pthread_mutex_lock(&w->lock);
+    dc_monitor_lock(&w->monitor);
     w->stopping = true;
-    pthread_cond_broadcast(&w->work);
-    pthread_mutex_unlock(&w->lock);
+    dc_monitor_wake_all(&w->monitor);
+    dc_monitor_unlock(&w->monitor);
     for (; w->n_threads > 0; w->n_threads--)
         pthread_join(w->threads[w->n_threads - 1], NULL);
 }
@@ -131,7 +129,6 @@ void dc_rpc_workers_free(struct dc_rpc_workers *w)
     if (!w)
         return;
     dc_rpc_workers_stop(w);
-    pthread_cond_destroy(&w->work);
-    pthread_mutex_destroy(&w->lock);
+    dc_monitor_done(&w->monitor);
     free(w);
 }

@@ -72,14 +72,14 @@ static void assert_zero(const char *path, off_t off)
 static void attach(struct driver *d, const struct dc_csi_volume *v, const char *fill,
                    struct dc_csi_paths *ret)
 {
-    struct dc_csi_trail trail = {0};
+    struct dc_csi_attach_state attach_state = {0};
     struct dc_csi_node *node;
     struct dc_err err = {0};
     int fd;
 
     assert_int_equal(dc_csi_node_open(d->kubelet, DRIVER, &node, &err), 0);
     assert_int_equal(dc_csi_paths(d->kubelet, v, fill, ret, &err), 0);
-    if (dc_csi_attach(node, v, ret, &trail, &fd, &err) != 0)
+    if (dc_csi_attach(node, v, ret, &attach_state, &fd, &err) != 0)
         fail_msg("%s", err.msg);
     assert_int_equal(fd >= 0, v->block);
     if (fd >= 0)
@@ -90,12 +90,12 @@ static void attach(struct driver *d, const struct dc_csi_volume *v, const char *
 static void detach(struct driver *d, const struct dc_csi_volume *v,
                    const struct dc_csi_paths *paths)
 {
-    struct dc_csi_trail trail = {.reach = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
+    struct dc_csi_attach_state attach_state = {.reach = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
     struct dc_csi_node *node;
     struct dc_err err = {0};
 
     assert_int_equal(dc_csi_node_open(d->kubelet, DRIVER, &node, &err), 0);
-    if (dc_csi_detach(node, v->volume_id, paths, &trail, &err) != 0)
+    if (dc_csi_detach(node, v->volume_id, paths, &attach_state, &err) != 0)
         fail_msg("%s", err.msg);
     dc_csi_node_free(node);
     assert_int_not_equal(access(paths->target, F_OK), 0);

@@ -82,7 +82,7 @@ static void compare(struct driver *d, const struct order *o, const char *image)
                                     .pv_name = "pv-1",
                                     .block = o->block,
                                     .fs_type = o->fs};
-    struct dc_csi_trail trail = {0};
+    struct dc_csi_attach_state attach_state = {0};
     struct dc_csi_paths paths;
     struct dc_csi_node *node;
     struct dc_err err = {0};
@@ -92,14 +92,14 @@ static void compare(struct driver *d, const struct order *o, const char *image)
 
     assert_int_equal(dc_csi_node_open(d->kubelet, DRIVER, &node, &err), 0);
     assert_int_equal(dc_csi_paths(d->kubelet, &v, "look", &paths, &err), 0);
-    if (dc_csi_attach(node, &v, &paths, &trail, &fd, &err) != 0)
+    if (dc_csi_attach(node, &v, &paths, &attach_state, &fd, &err) != 0)
         fail_msg("%s", err.msg);
     (void)snprintf(file, sizeof file, "%s%s", paths.target, o->block ? "" : "/disk.img");
     assert_int_equal(stat(file, &st), 0);
     assert_true(t_same(file, image, IMAGE, o->block ? o->capacity : (size_t)st.st_size));
     if (fd >= 0)
         assert_int_equal(close(fd), 0);
-    assert_int_equal(dc_csi_detach(node, o->volume_id, &paths, &trail, &err), 0);
+    assert_int_equal(dc_csi_detach(node, o->volume_id, &paths, &attach_state, &err), 0);
     dc_csi_node_free(node);
 }
 

@@ -29,7 +29,7 @@ struct bench {
     struct fake fake;
     struct dc_csi_node *node;
     struct dc_csi_paths paths;
-    struct dc_csi_trail trail;
+    struct dc_csi_attach_state attach_state;
     struct dc_err err;
     int fd;
 };
@@ -55,7 +55,7 @@ static void bench_close(struct bench *b)
 
 static int bench_attach(struct bench *b, const struct dc_csi_volume *v)
 {
-    return dc_csi_attach(b->node, v, &b->paths, &b->trail, &b->fd, &b->err);
+    return dc_csi_attach(b->node, v, &b->paths, &b->attach_state, &b->fd, &b->err);
 }
 
 static int bench_detach(struct bench *b)
@@ -63,7 +63,7 @@ static int bench_detach(struct bench *b)
     if (b->fd >= 0)
         assert_int_equal(close(b->fd), 0);
     b->fd = -1;
-    return dc_csi_detach(b->node, mounted.volume_id, &b->paths, &b->trail, &b->err);
+    return dc_csi_detach(b->node, mounted.volume_id, &b->paths, &b->attach_state, &b->err);
 }
 
 static void assert_calls(struct bench *b, const char *script, const char *want)

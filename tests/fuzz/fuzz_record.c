@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_record.c - what the CSI driver has written down: volumes and places. */
-#include "csi/volume_record.h"
+#include "csi/store/volume_record.h"
 #include "fuzz/fuzz.h"
 
 #define BOOT "6f3e0b3c-5a1d-4e55-9d3e-0d8a6c0f1a2b"
@@ -20,15 +20,15 @@ static void volume(const char *text)
 
 static void places(const char *text)
 {
-    dc_autoplaces struct dc_places p = {0}, same = {0};
+    dc_autolocations struct dc_locations p = {0}, same = {0};
     struct dc_err err = {0};
 
-    if (dc_places_decode(text, BOOT, &p, &err) != 0)
+    if (dc_locations_decode(text, BOOT, &p, &err) != 0)
         return;
-    assert(p.n <= DC_PLACES_MAX);
-    dc_autofree char *once = dc_places_encode(&p, BOOT);
-    assert(once && dc_places_decode(once, BOOT, &same, &err) == 0);
-    dc_autofree char *twice = dc_places_encode(&same, BOOT);
+    assert(p.n <= DC_LOCATIONS_MAX);
+    dc_autofree char *once = dc_locations_encode(&p, BOOT);
+    assert(once && dc_locations_decode(once, BOOT, &same, &err) == 0);
+    dc_autofree char *twice = dc_locations_encode(&same, BOOT);
     assert(twice && strcmp(once, twice) == 0);
 }
 

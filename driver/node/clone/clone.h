@@ -42,7 +42,7 @@ const struct dc_rpc_method *dc_clone_source_methods(void);
  *   open -> (begin -> the engine runs -> end)... -> close
  *
  * A thread asks for one answer after the other, from the byte that the engine wants, and puts each
- * into an inlet: so the network is no faster than the disk, and a fill that goes on where an earlier
+ * into a push source: so the network is no faster than the disk, and a fill that goes on where an earlier
  * try was stopped asks for the rest alone. An agent that does not answer is asked again for some
  * seconds; then this try has failed, and the controller makes the next.
  */
@@ -57,7 +57,7 @@ int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
                           struct dc_remote_source **ret, struct dc_err *err);
 void dc_remote_source_close(struct dc_remote_source *r); /* NULL is allowed */
 
-/* An inlet for the next run of the engine, until dc_remote_source_end(). */
+/* A push source for the next run of the engine, until dc_remote_source_end(). */
 int dc_remote_source_begin(struct dc_remote_source *r, struct dc_inlet **ret,
                            struct dc_err *err);
 void dc_remote_source_end(struct dc_remote_source *r);

@@ -25,7 +25,7 @@ void dc_table_queue(struct dc_table *t, struct dc_job *job, struct dc_request *r
 enum dc_turn {
     DC_TURN_NONE,
     DC_TURN_RUN, /* it is the job's turn                             */
-    DC_TURN_END, /* it was told to end while it waited: end it so    */
+    DC_TURN_END, /* it was asked to end while it waited: end it so    */
 };
 /* *ret: a reference to the job whose turn it is; its req is the caller's. */
 enum dc_turn dc_table_turn(struct dc_table *t, struct dc_job **ret);
@@ -43,7 +43,7 @@ int dc_table_resume(struct dc_table *t, struct dc_job *job, uint32_t timeout_ms,
 
 /*
  * An admitted job, or one whose thread is done with it, waits for a person: req is the table's. False: it
- * was told to end, and nothing has happened.
+ * was asked to end, and nothing has happened.
  */
 bool dc_table_park(struct dc_table *t, struct dc_job *job, struct dc_request *req);
 /* The same by the job's thread; *ret as of dc_job_end_next(), after which t may be gone. Drops the reference. */
@@ -52,9 +52,9 @@ bool dc_table_park_next(struct dc_table *t, struct dc_job *job, struct dc_reques
 /* It waits for its turn from now on; ask dc_table_turn(). False: it is not parked. */
 bool dc_table_unpark(struct dc_table *t, struct dc_job *job);
 bool dc_table_parked(struct dc_table *t, const struct dc_job *job);
-/* It was told to end, and will do so without having begun. */
+/* It was asked to end, and will do so without having begun. */
 bool dc_table_unbegun(struct dc_table *t, const struct dc_job *job);
-/* Who watches the job is told at once of what has changed of its upload. */
+/* Who watches the job is reported at once of what has changed of its upload. */
 void dc_table_report(struct dc_table *t, struct dc_job *job);
 
 /* An admitted job begins at once, without a turn: it only reads a volume. The caller gets a reference. */

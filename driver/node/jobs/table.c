@@ -370,7 +370,7 @@ void dc_table_recover(struct dc_table *t, struct dc_job *fresh)
     dc_monitor_lock(&t->monitor);
     struct dc_fence *fence = get_fence(&t->fences, fresh->record.fill_id);
     struct dc_job *told = find_job(t, fresh->record.fill_id);
-    /* No ledger knows it, so nobody has released it. No memory: told once too often. */
+    /* No log knows it, so nobody has released it. No memory: told once too often. */
     fresh->shown = told || !fence || fence->seen == 0;
     if (fence)
         fence->seen = DC_MAX(fence->seen, fresh->record.generation);

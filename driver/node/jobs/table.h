@@ -104,7 +104,7 @@ struct dc_job {
     bool wants_turn;        /* it has a thread, which waits for one           */
     bool parked;            /* nobody has sent anything: no turn is wanted    */
     uint64_t round;         /* run_queue.c: in which its namespace has its turn    */
-    uint64_t news;          /* the last change that is to be told at once     */
+    uint64_t news;          /* the last change that is to be reported at once     */
     struct dc_request *req; /* while it waits; then its thread's              */
     unsigned refs, awaited; /* awaited: by so many calls                      */
     struct dc_job *next;
@@ -119,9 +119,9 @@ struct dc_table {
     bool begun;           /* single: there has been a fill                        */
     unsigned n_live;      /* not ended: waiting, running or being detached        */
     unsigned n_running, n_waiting, n_ended, n_pushing;
-    _Atomic bool stopping;           /* changed under the lock, read without it, too */
-    uint64_t round;                  /* of the last turn                                    */
-    uint64_t change, news;           /* numbers changes; the last that is to be told at once */
+    _Atomic bool stopping; /* changed under the lock, read without it, too */
+    uint64_t round;        /* of the last turn                                    */
+    uint64_t change, news; /* numbers changes; the last that is to be reported at once */
     struct dc_node_metrics *metrics; /* counts; NULL: nobody does; set before the first job */
 };
 
@@ -205,7 +205,7 @@ bool dc_table_lock_soon(struct dc_table *t);
 
 /*
  * What has changed after change number *since, which is set to the present one: references, at most max;
- * how many. news: only what is to be told at once.
+ * how many. news: only what is to be reported at once.
  */
 size_t dc_table_changed(struct dc_table *t, bool news, uint64_t *since, struct dc_job **ret,
                         size_t max);
@@ -214,7 +214,7 @@ bool dc_table_gone(struct dc_table *t, uint64_t since, Decant__V1alpha1__GoneFil
                    size_t *ret_n);
 
 /*
- * Under the table's lock: the job is another one to those who look, who are woken. news: it is to be told at once.
+ * Under the table's lock: the job is another one to those who look, who are woken. news: it is to be reported at once.
  */
 void dc_job_changed(struct dc_table *t, struct dc_job *job, bool news);
 /* Under the table's lock: whether the controller is told of it. */

@@ -11,7 +11,7 @@
 
 /* --- One job: its status now and after each change, until it has ended --- */
 
-/* Five a second; a change of phase is told at once. */
+/* Five a second; a change of phase is reported at once. */
 #define PACE_MS 200u
 /*
  * Each watch keeps a worker of the server, and a stream of the controller's one connection, which has 128:
@@ -92,7 +92,7 @@ int dc_node_watch(void *service, struct dc_rpc_call *call, const ProtobufCMessag
 /* --- All jobs in one stream --- */
 
 /*
- * News (a fill that begins, ends, is in another phase or gone) are told at once, but in one message when
+ * News (a fill that begins, ends, is in another phase or gone) are reported at once, but in one message when
  * many come together; progress waits for its time. Two marks in the table's count of changes say what was
  * told of either.
  */
@@ -170,7 +170,7 @@ static void update_free(fills_update **update)
         decant__v1alpha1__fills_update__free_unpacked(*update, NULL);
 }
 
-/* What has changed; news: only what is to be told at once. */
+/* What has changed; news: only what is to be reported at once. */
 static int send_changes(struct watch *w, bool news, struct dc_err *err)
 {
     DC_AUTO(update_free) fills_update *update = update_new();
@@ -188,7 +188,7 @@ static int send_changes(struct watch *w, bool news, struct dc_err *err)
     }
     if (add_all(w, n, update, err) != 0)
         return -1;
-    /* After them: one that has gone meanwhile is told as gone. */
+    /* After them: one that has gone meanwhile is reported as gone. */
     if (!first && !dc_table_gone(t, told, &update->gone, &update->n_gone))
         return dc_fail(err, DC_NO_MEMORY, 0, "update");
     w->begun = true;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/state/fill_log.c - fills across restarts: one file that grows by lines and is written anew at times.
+ * node/state/fill_log.c - fills across restarts: one file that grows by lines and is rewritten at times.
  *
  * Two locks: `flush` is taken before `write`. Who flushes does it for all that was written until
  * then. A line that a crash cuts off has no end of line, and was never promised to anybody.

@@ -17,8 +17,7 @@
 struct dc_fill_log;
 
 #define DC_FILL_LOG_FILLS_MAX 4096
-#define DC_FILL_LOG_LINES_MAX \
-    (2 * DC_FILL_LOG_FILLS_MAX) /* then it is written anew, one a fill */
+#define DC_FILL_LOG_LINES_MAX (2 * DC_FILL_LOG_FILLS_MAX) /* then it is rewritten, one a fill */
 
 /* "uid gid mode seconds nanoseconds" of disk.img and its directory, for fills.log; "": no such file. */
 #define DC_DISK_FILE_TEXT 128

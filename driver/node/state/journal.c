@@ -68,13 +68,6 @@ static void name_of(const char *fill_id, char ret[NAME_SIZE])
     (void)snprintf(ret, NAME_SIZE, "%s" SUFFIX, fill_id);
 }
 
-static bool ends_with(const char *name, const char *suffix)
-{
-    size_t len = strlen(name), tail = strlen(suffix);
-
-    return len > tail && strcmp(name + len - tail, suffix) == 0;
-}
-
 static int remove_name(const char *dir, const char *name, struct dc_err *err)
 {
     dc_autoclose int fd = open_dir(dir, err);
@@ -275,7 +268,7 @@ static int load_one(void *arg, const char *name, struct dc_err *err)
     struct dc_err own = {0};
 
     (void)err;
-    if (!ends_with(name, SUFFIX))
+    if (!dc_ends_with(name, SUFFIX))
         return 0; /* half-written ones have another end: their CSI calls never began */
     if (read_record(l->dir, name, &record, &own) == 0)
         l->found(l->arg, &record);
@@ -332,9 +325,9 @@ static bool is_stale(const struct sweep *s, const char *name)
 {
     struct stat st;
 
-    if (ends_with(name, TMP))
+    if (dc_ends_with(name, TMP))
         return true;
-    return (ends_with(name, DC_PROGRESS_SUFFIX) || ends_with(name, DC_UPLOAD_SUFFIX)) &&
+    return (dc_ends_with(name, DC_PROGRESS_SUFFIX) || dc_ends_with(name, DC_UPLOAD_SUFFIX)) &&
            fstatat(s->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_mtime < s->oldest;
 }
 

@@ -77,7 +77,7 @@ int dc_journal_load(const char *dir,
 #define DC_PROGRESS_SUFFIX ".progress"
 /* From malloc; NULL: no memory. */
 char *dc_progress_path(const char *dir, const char *fill_id);
-/* On success the removal is on stable storage, and the fill begins anew. Absent is no error. */
+/* On success the removal is on stable storage, and the fill starts over. Absent is no error. */
 int dc_progress_remove(const char *dir, const char *fill_id, struct dc_err *err);
 /* The same for a fill that nobody goes on with: what cannot be removed now is logged. */
 void dc_progress_forget(const char *dir, const char *fill_id);
@@ -104,11 +104,11 @@ int dc_progress_sweep(const char *dir, struct dc_err *err);
  * object's annotations may have 256 KiB together (Kubernetes, ValidateAnnotationsSize).
  */
 #define DC_CHECKPOINT_MAX (144u * 1024)
-/* What is larger, of images scattered over a thousand places, is told every DC_CHECKPOINT_LARGE_MS. */
+/* What is larger, of images scattered over a thousand places, is reported every DC_CHECKPOINT_LARGE_MS. */
 #define DC_CHECKPOINT_SMALL    (32u * 1024)
 #define DC_CHECKPOINT_LARGE_MS 30000u
 
 /* From malloc; NULL: there is none, or no memory. The last one that was told is as good then. */
 char *dc_checkpoint_read(const char *dir, const char *fill_id, bool upload);
-/* Unless there is one. What cannot be written is logged, and the fill begins anew. */
+/* Unless there is one. What cannot be written is logged, and the fill starts over. */
 void dc_checkpoint_write(const char *dir, const char *fill_id, bool upload, const char *text);

@@ -112,7 +112,7 @@ static void restart_fill(struct dc_upload *u)
 
     dc_fail(&why, DC_CHANGED, 0, "the sender starts over");
     u->restart = true;
-    dc_inlet_fail(u->inlet, &why);
+    dc_inlet_fail(u->push_source, &why);
     dc_monitor_wake_all(&u->agent->uploads.monitor);
 }
 
@@ -120,7 +120,7 @@ static bool has_bytes(struct dc_upload *u)
 {
     struct dc_inlet_state s;
 
-    dc_inlet_get_state(u->inlet, &s);
+    dc_inlet_get_state(u->push_source, &s);
     return s.wanted > 0 || s.ended || s.total > 0; /* also what was announced and never sent */
 }
 
@@ -216,15 +216,15 @@ static int wait_a_while(struct put *p, struct dc_err *err)
 }
 
 /*
- * Under the lock: an inlet that is not about to go. *ret NULL: the fill waits for the first bytes, which
+ * Under the lock: a push source that is not about to go. *ret NULL: the fill waits for the first bytes, which
  * these are not, or it is done.
  */
-static int await_inlet(struct put *p, struct dc_inlet **ret, struct dc_err *err)
+static int await_push_source(struct put *p, struct dc_inlet **ret, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
     *ret = NULL;
-    while ((!u->inlet || u->restart) && !u->done) {
+    while ((!u->push_source || u->restart) && !u->done) {
         bool parked = dc_upload_parked(u);
 
         bool first = has_data(p) && p->req->offset == 0;
@@ -237,20 +237,20 @@ static int await_inlet(struct put *p, struct dc_inlet **ret, struct dc_err *err)
         if (parked && !u->wanted ? wake_fill(p, err) != 0 : wait_a_while(p, err) != 0)
             return -1;
     }
-    *ret = u->done ? NULL : u->inlet;
+    *ret = u->done ? NULL : u->push_source;
     return 0;
 }
 
-/* Under the lock. The inlet, to be used until let_go(); NULL: see await_inlet(). */
+/* Under the lock. The push source, to be used until let_go(); NULL: see await_push_source(). */
 static int use_inlet(struct put *p, struct dc_inlet **ret, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
-    if (take_hold(p, err) != 0 || await_inlet(p, ret, err) != 0)
+    if (take_hold(p, err) != 0 || await_push_source(p, ret, err) != 0)
         return -1;
     if (*ret && (p->req->begin || p->req->discard) && has_bytes(u)) {
         restart_fill(u);
-        if (await_inlet(p, ret, err) != 0)
+        if (await_push_source(p, ret, err) != 0)
             return -1;
     }
     p->run = u->run;
@@ -275,7 +275,7 @@ static int activate_fill(struct put *p, struct dc_err *err)
 
     if (!has_data(p))
         return 0;
-    /* The job stays, as the inlet is used; only its one sender sets `active`. */
+    /* The job stays, as the push source is used; only its one sender sets `active`. */
     dc_monitor_lock(&all->monitor);
     uint32_t ms = is_crowded(p) ? 0 : TURN_MS;
     dc_monitor_unlock(&all->monitor);

@@ -345,7 +345,7 @@ int dc_upload_begin(struct dc_upload *u, struct dc_inlet **ret, struct dc_err *e
     if (check_kept(u, start.head_len > 0, err) != 0 || dc_inlet_new(&start, &in, err) != 0)
         return -1;
     dc_monitor_lock(&all->monitor);
-    u->inlet = in;
+    u->push_source = in;
     u->run++;
     u->open = true;
     u->active = u->restart = u->left = u->wanted = u->resumes = false;
@@ -404,8 +404,8 @@ enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
     dc_monitor_lock(&all->monitor);
     while (u->users > 0)
         (void)dc_monitor_wait_until(&all->monitor, dc_clock_ns() + DC_NS_PER_S);
-    struct dc_inlet *in = u->inlet;
-    u->inlet = NULL;
+    struct dc_inlet *in = u->push_source;
+    u->push_source = NULL;
     enum dc_upload_next next = next_of(u, err);
     u->noted = u->noted && next == DC_UPLOAD_ENDS;
     if (next == DC_UPLOAD_AWAITS && !u->left) {
@@ -440,7 +440,7 @@ bool dc_upload_check_idle(struct dc_upload *u)
     bool rests = false;
 
     dc_monitor_lock(&all->monitor);
-    dc_inlet_get_state(u->inlet, &s);
+    dc_inlet_get_state(u->push_source, &s);
     if (u->users == 0 && !u->restart && !s.ended && !s.closed &&
         dc_clock_ns() - u->heard_ns > LEFT_NS) {
         rests = s.wanted > 0;
@@ -450,7 +450,7 @@ bool dc_upload_check_idle(struct dc_upload *u)
         } else {
             dc_fail(&why, DC_CHANGED, 0, "nobody sends anything");
             u->restart = u->left = true;
-            dc_inlet_fail(u->inlet, &why);
+            dc_inlet_fail(u->push_source, &why);
         }
     }
     dc_monitor_unlock(&all->monitor);
@@ -507,8 +507,8 @@ static void state_take(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
 {
     struct dc_inlet_state s = {0};
 
-    if (u->inlet)
-        dc_inlet_get_state(u->inlet, &s);
+    if (u->push_source)
+        dc_inlet_get_state(u->push_source, &s);
     ret->offset = u->done ? u->total : s.wanted;
     ret->total = u->done ? u->total : s.total > 0 ? s.total : u->announced;
     ret->ready = (s.ready && !u->restart) || dc_upload_parked(u);

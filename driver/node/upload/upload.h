@@ -33,7 +33,7 @@ struct dc_upload;
 #define DC_UPLOAD_DATA_MAX  (960u * 1024)
 
 struct dc_uploads {
-    struct dc_monitor monitor; /* the inlets' are taken under it, and the table's */
+    struct dc_monitor monitor; /* the push sources' are taken under it, and the table's */
     struct dc_upload *first;
     unsigned n_done;
 };
@@ -43,7 +43,7 @@ void dc_uploads_done(struct dc_uploads *all); /* no fill runs any more */
 
 /*
  * An admitted fill waits for the first bytes. False: it needs its turn at once, as an earlier agent has
- * left some, or as it was told to end. On success req is taken.
+ * left some, or as it was asked to end. On success req is taken.
  */
 bool dc_upload_await(struct dc_agent *agent, struct dc_job *job, struct dc_request *req);
 /* The job ends, and its upload, with its sender, waits for the next one of this fill. */
@@ -59,7 +59,7 @@ void dc_upload_forget(struct dc_agent *agent, const struct dc_job *job);
 int dc_upload_open(struct dc_agent *agent, struct dc_job *job,
                    const Decant__V1alpha1__StartFillRequest *msg, struct dc_upload **ret,
                    struct dc_err *err);
-/* An inlet for the next run, until dc_upload_over(). */
+/* A push source for the next run, until dc_upload_over(). */
 int dc_upload_begin(struct dc_upload *u, struct dc_inlet **ret, struct dc_err *err);
 enum dc_upload_next {
     DC_UPLOAD_ENDS,

@@ -50,8 +50,8 @@ void bench_open(struct bench *b)
     fake_start(&b->plugin, b->dir);
     assert_int_equal(dc_csi_node_open(b->dir, "fake.test", &b->node, &b->err), 0);
     assert_int_equal(dc_csi_paths(b->dir, &bench_volume, "fill-1", &b->paths, &b->err), 0);
-    b->trail.write = write_step;
-    b->trail.arg = b;
+    b->attach_state.write = write_step;
+    b->attach_state.arg = b;
 }
 
 void bench_close(struct bench *b)
@@ -64,7 +64,7 @@ void bench_close(struct bench *b)
 int bench_attach(struct bench *b, const struct dc_csi_volume *v)
 {
     fake_sync(&b->plugin);
-    int rc = dc_csi_attach(b->node, v, &b->paths, &b->trail, &b->fd, &b->err);
+    int rc = dc_csi_attach(b->node, v, &b->paths, &b->attach_state, &b->fd, &b->err);
     fake_sync(&b->plugin);
     return rc;
 }
@@ -72,7 +72,8 @@ int bench_attach(struct bench *b, const struct dc_csi_volume *v)
 int bench_detach(struct bench *b)
 {
     fake_sync(&b->plugin);
-    int rc = dc_csi_detach(b->node, bench_volume.volume_id, &b->paths, &b->trail, &b->err);
+    int rc =
+        dc_csi_detach(b->node, bench_volume.volume_id, &b->paths, &b->attach_state, &b->err);
     fake_sync(&b->plugin);
     return rc;
 }

@@ -14,7 +14,7 @@ struct bench {
     struct fake_plugin plugin;
     struct dc_csi_node *node;
     struct dc_csi_paths paths;
-    struct dc_csi_trail trail;
+    struct dc_csi_attach_state attach_state;
     char steps[256]; /* as written down, each with a blank behind it */
     int refuse_at;   /* a step that cannot be written down, or 0     */
     int fd;

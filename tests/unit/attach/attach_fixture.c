@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "attach/paths.h"
-#include "csi/request_checks.h"
+#include "csi/request.h"
 #include "decant/cleanup.h"
 #include "proto/csi.pb-c.h"
 #include "proto/pluginregistration.pb-c.h"

@@ -18,8 +18,8 @@ void snap_open(struct snap_bench *b)
 {
     dc_err_clear(&b->err);
     assert_int_equal(dc_store_open(b->dir, &b->store, &b->err), 0);
-    dc_busy_init(&b->busy);
-    dc_copies_init(&b->copies);
+    dc_volume_locks_init(&b->locks);
+    dc_copy_jobs_init(&b->copies);
     b->gone = false;
 }
 
@@ -27,9 +27,9 @@ void snap_close(struct snap_bench *b)
 {
     if (!b->store) /* a failed test's teardown */
         return;
-    dc_copies_done(&b->copies);
-    assert_null(b->busy.entries);
-    dc_busy_done(&b->busy);
+    dc_copy_jobs_done(&b->copies);
+    assert_null(b->locks.entries);
+    dc_volume_locks_done(&b->locks);
     dc_store_close(b->store);
     b->store = NULL;
 }
@@ -77,10 +77,10 @@ static int run(struct snap_bench *b, const char *id, const char *args,
 {
     const struct dc_copy_caller caller = {is_gone, b};
     const struct dc_copy_plan plan = {
-        .store = b->store, .busy = &b->busy, .id = id, .args = args, .items = items, .n = n};
+        .store = b->store, .locks = &b->locks, .id = id, .args = args, .items = items, .n = n};
 
     dc_err_clear(&b->err);
-    return dc_copies_run(&b->copies, &plan, &caller, was, ret_taken_ns, &b->err);
+    return dc_copy_jobs_run(&b->copies, &plan, &caller, was, ret_taken_ns, &b->err);
 }
 
 int snap_take(struct snap_bench *b, const char *name, const char *volume,

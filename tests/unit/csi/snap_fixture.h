@@ -4,8 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "csi/copy_jobs.h"
-#include "csi/snapshot.h"
+#include "csi/copy/copy_jobs.h"
+#include "csi/store/store.h"
 #include "lib/dir_fixture.h"
 
 #define SNAP_SIZE (2u << 20) /* of the volumes */
@@ -13,8 +13,8 @@
 struct snap_bench {
     char dir[FIXTURE_DIR];
     struct dc_store *store;
-    struct dc_busy busy;
-    struct dc_copies copies;
+    struct dc_volume_locks locks;
+    struct dc_copy_jobs copies;
     bool gone; /* the caller is */
     struct dc_err err;
 };

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "csi/attachment.h"
+#include "csi/store/store.h"
 
 static void add(struct dc_attachments *a, const char *node, bool readonly)
 {

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "csi/capacity.h"
+#include "csi/request.h"
 
 #define GI  (1LL << 30)
 #define MI  (1LL << 20)

@@ -130,12 +130,12 @@ static void *call_thread(void *arg)
     memcpy(item.id, c->id, sizeof item.id);
     memcpy(item.source, c->t->volume, sizeof item.source);
     const struct dc_copy_plan plan = {.store = c->t->b.store,
-                                      .busy = &c->t->b.busy,
+                                      .locks = &c->t->b.locks,
                                       .id = c->id,
                                       .args = c->t->volume,
                                       .items = &item,
                                       .n = 1};
-    c->rc = dc_copies_run(&c->t->b.copies, &plan, &caller, &was, &taken_ns, &c->b.err);
+    c->rc = dc_copy_jobs_run(&c->t->b.copies, &plan, &caller, &was, &taken_ns, &c->b.err);
     return NULL;
 }
 
@@ -170,9 +170,9 @@ static bool undone(struct bench *t, const char *id)
     bool there = true;
 
     while (there && dc_clock_ns() - since < 10 * DC_NS_PER_S) {
-        pthread_mutex_lock(&t->b.copies.lock);
+        dc_monitor_lock(&t->b.copies.monitor);
         there = t->b.copies.first != NULL;
-        pthread_mutex_unlock(&t->b.copies.lock);
+        dc_monitor_unlock(&t->b.copies.monitor);
         (void)nanosleep(&nap, NULL);
     }
     return !there && !snap_there(&t->b, "snapshots", id, ".new") &&
@@ -182,16 +182,16 @@ static bool undone(struct bench *t, const char *id)
 static void test_source_in_use(void **state)
 {
     struct bench *t = *state;
-    struct dc_busy_entry held = {0}, shared = {0};
+    struct dc_volume_lock held = {0}, shared = {0};
     char snap[DC_VOLUME_ID];
 
-    assert_int_equal(dc_busy_enter(&t->b.busy, t->volume, &held, &t->b.err), 0);
+    assert_int_equal(dc_volume_lock_take(&t->b.locks, t->volume, &held, &t->b.err), 0);
     assert_int_equal(snap_take(&t->b, "s", t->volume, snap), -1);
     assert_int_equal(t->b.err.kind, DC_BUSY);
-    dc_busy_leave(&held);
-    assert_int_equal(dc_busy_share(&t->b.busy, t->volume, &shared, &t->b.err), 0);
+    dc_volume_lock_release(&held);
+    assert_int_equal(dc_volume_lock_share(&t->b.locks, t->volume, &shared, &t->b.err), 0);
     assert_int_equal(snap_take(&t->b, "s", t->volume, snap), 0);
-    dc_busy_leave(&shared);
+    dc_volume_lock_release(&shared);
 }
 
 static void test_source_missing(void **state)
@@ -213,21 +213,21 @@ static void test_source_missing(void **state)
 static void test_held_while_it_runs(void **state)
 {
     struct bench *t = *state;
-    struct dc_busy_entry held = {0};
+    struct dc_volume_lock held = {0};
     struct call one, two;
 
     gate_set(true, 0);
     call_begin(&one, t, "one");
     call_begin(&two, t, "two");
     gate_await(2);
-    assert_int_equal(dc_busy_enter(&t->b.busy, t->volume, &held, &t->b.err), -1);
+    assert_int_equal(dc_volume_lock_take(&t->b.locks, t->volume, &held, &t->b.err), -1);
     assert_int_equal(t->b.err.kind, DC_BUSY);
     gate_set(false, 0);
     assert_int_equal(call_end(&one), 0);
     assert_int_equal(call_end(&two), 0);
     dc_err_clear(&t->b.err);
-    assert_int_equal(dc_busy_enter(&t->b.busy, t->volume, &held, &t->b.err), 0);
-    dc_busy_leave(&held);
+    assert_int_equal(dc_volume_lock_take(&t->b.locks, t->volume, &held, &t->b.err), 0);
+    dc_volume_lock_release(&held);
 }
 
 /* A caller with too short a deadline comes again, and has what was begun for it. */
@@ -266,7 +266,7 @@ static void test_other_arguments(void **state)
 static void test_nobody_comes_back(void **state)
 {
     struct bench *t = *state;
-    struct dc_busy_entry held = {0};
+    struct dc_volume_lock held = {0};
     struct call c;
 
     t->b.copies.linger_ns = 20 * DC_NS_PER_MS;
@@ -279,8 +279,8 @@ static void test_nobody_comes_back(void **state)
             (void)nanosleep(&(struct timespec){.tv_nsec = 30 * 1000 * 1000}, NULL);
         gate_set(false, 0);
         assert_true(undone(t, c.id));
-        assert_int_equal(dc_busy_enter(&t->b.busy, t->volume, &held, &t->b.err), 0);
-        dc_busy_leave(&held);
+        assert_int_equal(dc_volume_lock_take(&t->b.locks, t->volume, &held, &t->b.err), 0);
+        dc_volume_lock_release(&held);
     }
 }
 
@@ -292,9 +292,9 @@ static void test_dropped(void **state)
     gate_set(true, 0);
     call_begin(&c, t, "s");
     gate_await(1);
-    dc_copies_drop(&t->b.copies, c.id); /* not while a call waits for it */
+    dc_copy_jobs_drop(&t->b.copies, c.id); /* not while a call waits for it */
     call_leave(&c);
-    dc_copies_drop(&t->b.copies, c.id);
+    dc_copy_jobs_drop(&t->b.copies, c.id);
     gate_set(false, 0);
     assert_true(undone(t, c.id));
 }
@@ -317,19 +317,19 @@ static void test_stop(void **state)
 
 static void await_queued(struct bench *t, unsigned n)
 {
-    pthread_mutex_lock(&t->b.copies.lock);
+    dc_monitor_lock(&t->b.copies.monitor);
     while (t->b.copies.queued != n) {
-        pthread_mutex_unlock(&t->b.copies.lock);
+        dc_monitor_unlock(&t->b.copies.monitor);
         (void)sched_yield();
-        pthread_mutex_lock(&t->b.copies.lock);
+        dc_monitor_lock(&t->b.copies.monitor);
     }
-    pthread_mutex_unlock(&t->b.copies.lock);
+    dc_monitor_unlock(&t->b.copies.monitor);
 }
 
 /* So many run, more wait for their turn, and only then some are refused. */
 static void test_many(void **state)
 {
-    enum { ALL = DC_COPIES_MAX + DC_COPIES_QUEUE };
+    enum { ALL = DC_COPY_JOBS_MAX + DC_COPY_JOBS_QUEUE };
     static struct call calls[ALL], more;
     struct bench *t = *state;
     char name[16];
@@ -338,10 +338,10 @@ static void test_many(void **state)
     for (int i = 0; i < ALL; i++) {
         (void)snprintf(name, sizeof name, "s%d", i);
         call_begin(&calls[i], t, name);
-        if (i == DC_COPIES_MAX - 1)
-            gate_await(DC_COPIES_MAX);
+        if (i == DC_COPY_JOBS_MAX - 1)
+            gate_await(DC_COPY_JOBS_MAX);
     }
-    await_queued(t, DC_COPIES_QUEUE);
+    await_queued(t, DC_COPY_JOBS_QUEUE);
     call_begin(&more, t, "more");
     assert_int_equal(call_end(&more), -1);
     assert_int_equal(more.b.err.kind, DC_BUSY);

@@ -13,8 +13,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "csi/format.h"
-#include "csi/mkfs.h"
+#include "csi/stage/prepare_fs.h"
+#include "csi/system/filesystem.h"
 #include "lib/dir_fixture.h"
 
 /* A volume whose image file stands for its device: mkfs writes into files as well. */

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "csi/mount.h"
+#include "csi/system/mount.h"
 
 static void test_options(void **state)
 {
@@ -99,23 +99,23 @@ static void test_options_are_bounded(void **state)
 
 static void test_look(void **state)
 {
-    struct dc_path_look look;
+    struct dc_path_info info;
     struct dc_err err = {0};
     struct stat st;
 
     (void)state;
-    assert_int_equal(dc_path_inspect("/proc", &look, &err), 0);
-    assert_true(look.exists && look.mounted && look.is_dir && !look.is_block);
-    assert_int_equal(dc_path_inspect("/proc/sys", &look, &err), 0);
-    assert_true(look.exists && look.is_dir);
-    assert_int_equal(dc_path_inspect("/dev/null", &look, &err), 0);
+    assert_int_equal(dc_path_inspect("/proc", &info, &err), 0);
+    assert_true(info.exists && info.mounted && info.is_dir && !info.is_block);
+    assert_int_equal(dc_path_inspect("/proc/sys", &info, &err), 0);
+    assert_true(info.exists && info.is_dir);
+    assert_int_equal(dc_path_inspect("/dev/null", &info, &err), 0);
     assert_int_equal(stat("/dev/null", &st), 0);
-    assert_int_equal(look.rdev, st.st_rdev);
-    assert_false(look.is_block);
-    assert_int_equal(dc_path_inspect("/nowhere/at/all", &look, &err), 0);
-    assert_false(look.exists);
-    assert_int_equal(dc_path_inspect("/dev/null/x", &look, &err), 0);
-    assert_false(look.exists);
+    assert_int_equal(info.rdev, st.st_rdev);
+    assert_false(info.is_block);
+    assert_int_equal(dc_path_inspect("/nowhere/at/all", &info, &err), 0);
+    assert_false(info.exists);
+    assert_int_equal(dc_path_inspect("/dev/null/x", &info, &err), 0);
+    assert_false(info.exists);
 }
 
 static void test_unmount_of_no_mount(void **state)

@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "csi/reflink.h"
+#include "csi/copy/snapshot_copy.h"
 #include "lib/dir_fixture.h"
 
 /* What the calls below answer instead of working; 0: they work. */

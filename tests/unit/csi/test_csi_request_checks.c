@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "csi/request_checks.h"
+#include "csi/request.h"
 #include "proto/csi.pb-c.h"
 
 static void text_of(size_t len, char *ret)
@@ -25,17 +25,17 @@ static void test_text(void **state)
     char text[256];
 
     (void)state;
-    assert_int_equal(dc_field_text("volume_id", "a", &err), 0);
+    assert_int_equal(dc_check_text_field("volume_id", "a", &err), 0);
     text_of(DC_CSI_TEXT_MAX, text);
-    assert_int_equal(dc_field_text("volume_id", text, &err), 0);
+    assert_int_equal(dc_check_text_field("volume_id", text, &err), 0);
 
     text_of(DC_CSI_TEXT_MAX + 1, text);
-    assert_int_equal(dc_field_text("volume_id", text, &err), -1);
+    assert_int_equal(dc_check_text_field("volume_id", text, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_non_null(strstr(err.msg, "volume_id"));
 
     dc_err_clear(&err);
-    assert_int_equal(dc_field_text("name", "", &err), -1);
+    assert_int_equal(dc_check_text_field("name", "", &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 
@@ -62,7 +62,7 @@ static void test_name(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
-        assert_int_equal(dc_field_name("name", cases[i].name, &err) == 0, cases[i].ok);
+        assert_int_equal(dc_check_name_field("name", cases[i].name, &err) == 0, cases[i].ok);
     }
 }
 
@@ -80,17 +80,18 @@ static void test_path(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {0};
-        assert_int_equal(dc_field_path("target_path", cases[i].path, &err) == 0, cases[i].ok);
+        assert_int_equal(dc_check_path_field("target_path", cases[i].path, &err) == 0,
+                         cases[i].ok);
     }
 
     /* Longer than the 128 bytes of other strings: kubelet's are. */
     struct dc_err err = {0};
     text_of(4000, path);
     path[0] = '/';
-    assert_int_equal(dc_field_path("target_path", path, &err), 0);
+    assert_int_equal(dc_check_path_field("target_path", path, &err), 0);
     text_of(4096, path);
     path[0] = '/';
-    assert_int_equal(dc_field_path("target_path", path, &err), -1);
+    assert_int_equal(dc_check_path_field("target_path", path, &err), -1);
 }
 
 static void test_map(void **state)
@@ -107,8 +108,8 @@ static void test_map(void **state)
     two.value = (char[]){"last"};
     text_of(DC_CSI_MAP_MAX - 3, big);
     one.value = big;
-    assert_int_equal(dc_field_map("secrets", 1, list, &err), 0);
-    assert_int_equal(dc_field_map("secrets", 2, list, &err), -1);
+    assert_int_equal(dc_check_map_field("secrets", 1, list, &err), 0);
+    assert_int_equal(dc_check_map_field("secrets", 2, list, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_null(strstr(err.msg, "xxx")); /* never the values */
 }

@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "csi/store.h"
+#include "csi/store/store.h"
 #include "lib/dir_fixture.h"
 
 struct bench {
@@ -186,16 +186,16 @@ static void test_places_are_kept(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("staged", DC_MIB);
-    struct dc_place place = {.path = (char[]){"/stage"}, .cap = "aa"};
-    dc_autoplaces struct dc_places p = {0};
-    dc_autoplaces struct dc_places got = {0};
+    struct dc_location place = {.path = (char[]){"/stage"}, .cap = "aa"};
+    dc_autolocations struct dc_locations p = {0};
+    dc_autolocations struct dc_locations got = {0};
 
     assert_int_equal(dc_store_create(b->store, &v, &b->err), 0);
-    assert_int_equal(dc_store_places(b->store, v.id, &got, &b->err), 0);
+    assert_int_equal(dc_store_locations(b->store, v.id, &got, &b->err), 0);
     assert_null(got.staged.path);
-    assert_int_equal(dc_places_stage(&p, &place, &b->err), 0);
-    assert_int_equal(dc_store_save_places(b->store, v.id, &p, &b->err), 0);
-    assert_int_equal(dc_store_places(b->store, v.id, &got, &b->err), 0);
+    assert_int_equal(dc_locations_stage(&p, &place, &b->err), 0);
+    assert_int_equal(dc_store_save_locations(b->store, v.id, &p, &b->err), 0);
+    assert_int_equal(dc_store_locations(b->store, v.id, &got, &b->err), 0);
     assert_string_equal(got.staged.path, "/stage");
 }
 
@@ -204,13 +204,13 @@ static void test_empty_places(void **state)
 {
     struct bench *b = *state;
     struct dc_volume v = volume_of("a", DC_MIB);
-    dc_autoplaces struct dc_places got = {0};
+    dc_autolocations struct dc_locations got = {0};
     char path[256];
 
     assert_int_equal(dc_store_create(b->store, &v, &b->err), 0);
     (void)snprintf(path, sizeof path, "%s/volumes/%s/places.json", b->dir, v.id);
     assert_int_equal(close(creat(path, 0600)), 0);
-    assert_int_equal(dc_store_places(b->store, v.id, &got, &b->err), 0);
+    assert_int_equal(dc_store_locations(b->store, v.id, &got, &b->err), 0);
     assert_true(!got.staged.path && got.n == 0);
 }
 

@@ -7,54 +7,54 @@
 
 #include <cmocka.h>
 
-#include "csi/volume_lock.h"
+#include "csi/store/volume_lock.h"
 
 static void test_one_at_a_time(void **state)
 {
-    struct dc_busy_entry a = {0}, b = {0}, again = {0};
-    struct dc_busy busy;
+    struct dc_volume_lock a = {0}, b = {0}, again = {0};
+    struct dc_volume_locks locks;
     struct dc_err err = {0};
 
     (void)state;
-    dc_busy_init(&busy);
-    assert_int_equal(dc_busy_enter(&busy, "a", &a, &err), 0);
-    assert_int_equal(dc_busy_enter(&busy, "b", &b, &err), 0);
-    assert_int_equal(dc_busy_enter(&busy, "a", &again, &err), -1);
+    dc_volume_locks_init(&locks);
+    assert_int_equal(dc_volume_lock_take(&locks, "a", &a, &err), 0);
+    assert_int_equal(dc_volume_lock_take(&locks, "b", &b, &err), 0);
+    assert_int_equal(dc_volume_lock_take(&locks, "a", &again, &err), -1);
     assert_int_equal(err.kind, DC_BUSY);
-    dc_busy_leave(&again); /* holds nothing: must not free the other's */
+    dc_volume_lock_release(&again); /* holds nothing: must not free the other's */
 
     dc_err_clear(&err);
-    dc_busy_leave(&a);
-    assert_int_equal(dc_busy_enter(&busy, "a", &again, &err), 0);
-    dc_busy_leave(&b);
-    dc_busy_leave(&again);
-    assert_null(busy.entries);
-    dc_busy_done(&busy);
+    dc_volume_lock_release(&a);
+    assert_int_equal(dc_volume_lock_take(&locks, "a", &again, &err), 0);
+    dc_volume_lock_release(&b);
+    dc_volume_lock_release(&again);
+    assert_null(locks.entries);
+    dc_volume_locks_done(&locks);
 }
 
 /* Who only reads keeps out who changes, and the other way round. */
 static void test_shared(void **state)
 {
-    struct dc_busy_entry a = {0}, b = {0}, alone = {0};
-    struct dc_busy busy;
+    struct dc_volume_lock a = {0}, b = {0}, alone = {0};
+    struct dc_volume_locks locks;
     struct dc_err err = {0};
 
     (void)state;
-    dc_busy_init(&busy);
-    assert_int_equal(dc_busy_share(&busy, "a", &a, &err), 0);
-    assert_int_equal(dc_busy_share(&busy, "a", &b, &err), 0);
-    dc_busy_leave(&a);
-    assert_int_equal(dc_busy_enter(&busy, "a", &alone, &err), -1);
+    dc_volume_locks_init(&locks);
+    assert_int_equal(dc_volume_lock_share(&locks, "a", &a, &err), 0);
+    assert_int_equal(dc_volume_lock_share(&locks, "a", &b, &err), 0);
+    dc_volume_lock_release(&a);
+    assert_int_equal(dc_volume_lock_take(&locks, "a", &alone, &err), -1);
     assert_int_equal(err.kind, DC_BUSY);
 
     dc_err_clear(&err);
-    dc_busy_leave(&b);
-    assert_int_equal(dc_busy_enter(&busy, "a", &alone, &err), 0);
-    assert_int_equal(dc_busy_share(&busy, "a", &a, &err), -1);
+    dc_volume_lock_release(&b);
+    assert_int_equal(dc_volume_lock_take(&locks, "a", &alone, &err), 0);
+    assert_int_equal(dc_volume_lock_share(&locks, "a", &a, &err), -1);
     assert_int_equal(err.kind, DC_BUSY);
-    dc_busy_leave(&alone);
-    assert_null(busy.entries);
-    dc_busy_done(&busy);
+    dc_volume_lock_release(&alone);
+    assert_null(locks.entries);
+    dc_volume_locks_done(&locks);
 }
 
 int main(void)

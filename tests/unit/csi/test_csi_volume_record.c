@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "csi/volume_record.h"
+#include "csi/store/volume_record.h"
 
 static void test_id(void **state)
 {
@@ -206,67 +206,68 @@ static void test_damaged_volumes(void **state)
 
 static void test_places(void **state)
 {
-    struct dc_place staged = {.path = (char[]){"/s"}, .block = true, .cap = "aa"};
-    struct dc_place one = {.path = (char[]){"/one"}, .readonly = true, .cap = "bb"};
-    struct dc_place two = {.path = (char[]){"/two"}, .many_targets = true, .cap = "cc"};
-    dc_autoplaces struct dc_places p = {0};
-    dc_autoplaces struct dc_places got = {0};
+    struct dc_location staged = {.path = (char[]){"/s"}, .block = true, .cap = "aa"};
+    struct dc_location one = {.path = (char[]){"/one"}, .readonly = true, .cap = "bb"};
+    struct dc_location two = {.path = (char[]){"/two"}, .many_targets = true, .cap = "cc"};
+    dc_autolocations struct dc_locations p = {0};
+    dc_autolocations struct dc_locations got = {0};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_places_stage(&p, &staged, &err), 0);
-    assert_int_equal(dc_places_add(&p, &one, &err), 0);
-    assert_int_equal(dc_places_add(&p, &two, &err), 0);
-    dc_autofree char *text = dc_places_encode(&p, "boot-1");
+    assert_int_equal(dc_locations_stage(&p, &staged, &err), 0);
+    assert_int_equal(dc_locations_add(&p, &one, &err), 0);
+    assert_int_equal(dc_locations_add(&p, &two, &err), 0);
+    dc_autofree char *text = dc_locations_encode(&p, "boot-1");
     assert_non_null(text);
-    assert_int_equal(dc_places_decode(text, "boot-1", &got, &err), 0);
+    assert_int_equal(dc_locations_decode(text, "boot-1", &got, &err), 0);
 
     assert_string_equal(got.staged.path, "/s");
     assert_true(got.staged.block);
     assert_string_equal(got.staged.cap, "aa");
     assert_int_equal(got.n, 2);
-    assert_true(dc_places_at(&got, "/one")->readonly);
-    assert_true(dc_places_at(&got, "/two")->many_targets);
+    assert_true(dc_locations_at(&got, "/one")->readonly);
+    assert_true(dc_locations_at(&got, "/two")->many_targets);
 
-    dc_places_drop(&got, "/one");
-    dc_places_drop(&got, "/none");
+    dc_locations_drop(&got, "/one");
+    dc_locations_drop(&got, "/none");
     assert_int_equal(got.n, 1);
-    assert_null(dc_places_at(&got, "/one"));
-    assert_int_equal(dc_places_stage(&got, NULL, &err), 0);
+    assert_null(dc_locations_at(&got, "/one"));
+    assert_int_equal(dc_locations_stage(&got, NULL, &err), 0);
     assert_null(got.staged.path);
 }
 
 static void test_places_of_another_boot_are_over(void **state)
 {
-    struct dc_place staged = {.path = (char[]){"/s"}, .cap = "aa"};
-    dc_autoplaces struct dc_places p = {0};
-    dc_autoplaces struct dc_places got = {0};
+    struct dc_location staged = {.path = (char[]){"/s"}, .cap = "aa"};
+    dc_autolocations struct dc_locations p = {0};
+    dc_autolocations struct dc_locations got = {0};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_places_stage(&p, &staged, &err), 0);
-    dc_autofree char *text = dc_places_encode(&p, "boot-1");
-    assert_int_equal(dc_places_decode(text, "boot-2", &got, &err), 0);
+    assert_int_equal(dc_locations_stage(&p, &staged, &err), 0);
+    dc_autofree char *text = dc_locations_encode(&p, "boot-1");
+    assert_int_equal(dc_locations_decode(text, "boot-2", &got, &err), 0);
     assert_null(got.staged.path);
 
-    assert_int_equal(
-        dc_places_decode("{\"version\":1,\"boot\":\"b\",\"published\":[{}]}", "b", &got, &err),
-        -1);
+    assert_int_equal(dc_locations_decode("{\"version\":1,\"boot\":\"b\",\"published\":[{}]}",
+                                         "b", &got, &err),
+                     -1);
     assert_int_equal(err.kind, DC_CORRUPT);
 }
 
 static void test_places_are_bounded(void **state)
 {
-    dc_autoplaces struct dc_places p = {0};
+    dc_autolocations struct dc_locations p = {0};
     struct dc_err err = {0};
     char path[32];
 
     (void)state;
-    for (int i = 0; i < DC_PLACES_MAX; i++) {
+    for (int i = 0; i < DC_LOCATIONS_MAX; i++) {
         (void)snprintf(path, sizeof path, "/%d", i);
-        assert_int_equal(dc_places_add(&p, &(struct dc_place){.path = path}, &err), 0);
+        assert_int_equal(dc_locations_add(&p, &(struct dc_location){.path = path}, &err), 0);
     }
-    assert_int_equal(dc_places_add(&p, &(struct dc_place){.path = (char[]){"/x"}}, &err), -1);
+    assert_int_equal(dc_locations_add(&p, &(struct dc_location){.path = (char[]){"/x"}}, &err),
+                     -1);
     assert_int_equal(err.kind, DC_EXHAUSTED);
 }
 

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+/* csi/copy/copy_jobs.c - images that are made from others, in threads of their own. */
+#include "csi/copy/copy_jobs.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "csi/copy/snapshot_copy.h"
+#include "decant/log.h"
+
+/* csi-provisioner and csi-snapshotter pause for at most 5 minutes between two tries. */
+#define LINGER_NS (10ull * 60 * DC_NS_PER_S)
+/* How often a waiting call looks whether its caller is still there. */
+#define LOOK_NS (50ull * 1000 * 1000)
+/* The same of the calls that wait for their turn, which are many. */
+#define LOOK_QUEUED_NS (10 * LOOK_NS)
+
+enum state { RUNNING, READY, FAILED };
+
+struct dc_copy {
+    struct dc_copy_jobs *copies;
+    struct dc_copy *next;
+    struct dc_snapshot_copy work;
+    char id[DC_VOLUME_ID];
+    char *args;
+    enum state state;
+    bool waited;      /* a call waits for it                                          */
+    bool taken;       /* a call has the result: ID.new is no business of ours any more */
+    bool drop;        /* to be undone                                                 */
+    uint64_t left_ns; /* when the last call went away, or it was ready           */
+    struct dc_err err;
+};
+
+void dc_copy_jobs_init(struct dc_copy_jobs *c)
+{
+    *c = (struct dc_copy_jobs){.linger_ns = LINGER_NS};
+    dc_monitor_init(&c->monitor);
+}
+
+void dc_copy_jobs_done(struct dc_copy_jobs *c)
+{
+    dc_monitor_lock(&c->monitor);
+    c->stopping = true;
+    dc_monitor_wake_all(&c->monitor);
+    while (c->first)
+        dc_monitor_wait(&c->monitor);
+    dc_monitor_unlock(&c->monitor);
+    dc_monitor_done(&c->monitor);
+}
+
+static void wait_ns(struct dc_copy_jobs *c, uint64_t ns)
+{
+    (void)dc_monitor_wait_until(&c->monitor, dc_clock_ns() + ns);
+}
+
+/* --- The copy's thread --- */
+
+static bool is_abandoned(const struct dc_copy *copy)
+{
+    return copy->copies->stopping || copy->drop ||
+           (!copy->waited && dc_clock_ns() - copy->left_ns > copy->copies->linger_ns);
+}
+
+static bool must_stop(void *arg)
+{
+    struct dc_copy *copy = arg;
+
+    dc_monitor_lock(&copy->copies->monitor);
+    bool stop = is_abandoned(copy);
+    dc_monitor_unlock(&copy->copies->monitor);
+    return stop;
+}
+
+static void copy_free(struct dc_copy *copy)
+{
+    dc_snapshot_copy_done(&copy->work);
+    free(copy->args);
+    free(copy);
+}
+
+static void unlink_copy(struct dc_copy_jobs *c, const struct dc_copy *copy)
+{
+    struct dc_copy **at = &c->first;
+
+    while (*at != copy)
+        at = &(*at)->next;
+    *at = copy->next;
+}
+
+/* Wait for a call that takes the result; false when none comes. With the lock held. */
+static bool await_taker(struct dc_copy_jobs *c, const struct dc_copy *copy)
+{
+    while (!copy->taken && !is_abandoned(copy))
+        wait_ns(c, copy->waited ? c->linger_ns : c->linger_ns / 8 + 1);
+    return copy->taken;
+}
+
+static void *copy_thread(void *arg)
+{
+    struct dc_copy *copy = arg;
+    struct dc_copy_jobs *c = copy->copies;
+    const struct dc_copy_watch watch = {must_stop, copy};
+    struct dc_err failed = {0};
+
+    int rc = dc_snapshot_copy_run(&copy->work, &watch, &failed);
+    if (rc != 0)
+        dc_snapshot_copy_undo(&copy->work);
+
+    dc_monitor_lock(&c->monitor);
+    copy->state = rc == 0 ? READY : FAILED;
+    copy->err = failed;
+    copy->left_ns = dc_clock_ns();
+    c->running--;
+    dc_monitor_wake_all(&c->monitor);
+    /* A failure is told to the call that waits; a later one tries again by itself. */
+    bool taken = rc == 0 || copy->waited ? await_taker(c, copy) : true;
+    dc_monitor_unlock(&c->monitor);
+
+    if (rc == 0 && !taken) {
+        dc_snapshot_copy_undo(&copy->work);
+        dc_log(DC_LOG_INFO, "csi", "a copy that nobody came back for is undone",
+               {"id", copy->id});
+    }
+    dc_monitor_lock(&c->monitor);
+    unlink_copy(c, copy);
+    /* Freed before the lock is left: dc_copy_jobs_done() may be all that waits for it. */
+    copy_free(copy);
+    dc_monitor_wake_all(&c->monitor);
+    dc_monitor_unlock(&c->monitor);
+    return NULL;
+}
+
+/* --- The calls --- */
+
+static struct dc_copy *find_copy(struct dc_copy_jobs *c, const char *id)
+{
+    struct dc_copy *copy = c->first;
+
+    while (copy && (copy->taken || strcmp(copy->id, id) != 0))
+        copy = copy->next;
+    return copy;
+}
+
+static void copy_free_at(struct dc_copy **copy)
+{
+    if (*copy)
+        copy_free(*copy);
+}
+
+/* A thread of its own that no signal of the process goes to. */
+static int start_copy_thread(struct dc_copy *copy, struct dc_err *err)
+{
+    sigset_t all, old;
+    pthread_t thread;
+
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &old);
+    int rc = pthread_create(&thread, NULL, copy_thread, copy);
+    (void)pthread_sigmask(SIG_SETMASK, &old, NULL);
+    if (rc != 0)
+        return dc_fail(err, DC_NO_MEMORY, rc, "start a copy");
+    (void)pthread_detach(thread);
+    return 0;
+}
+
+/* With the lock held. */
+static int start_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
+                      struct dc_copy **ret, struct dc_err *err)
+{
+    if (c->stopping)
+        return dc_fail(err, DC_UNAVAILABLE, 0, "the driver is stopping");
+
+    DC_AUTO(copy_free_at) struct dc_copy *copy = calloc(1, sizeof *copy);
+    if (copy)
+        copy->args = strdup(plan->args);
+    if (!copy || !copy->args)
+        return dc_fail(err, DC_NO_MEMORY, 0, "start a copy");
+    copy->copies = c;
+    copy->waited = true;
+    (void)snprintf(copy->id, sizeof copy->id, "%s", plan->id);
+    if (dc_snapshot_copy_init(&copy->work, plan, err) != 0)
+        return -1;
+
+    copy->next = c->first;
+    c->first = copy;
+    c->running++;
+    if (start_copy_thread(copy, err) != 0) {
+        unlink_copy(c, copy);
+        c->running--;
+        return -1;
+    }
+    *ret = dc_steal(copy);
+    return 0;
+}
+
+/* Until the copy is there, or may be started. With the lock held. */
+static int await_turn(struct dc_copy_jobs *c, const char *id,
+                      const struct dc_copy_caller *caller, struct dc_err *err)
+{
+    bool gone = false;
+
+    if (c->running >= DC_COPY_JOBS_MAX && !find_copy(c, id) && c->queued >= DC_COPY_JOBS_QUEUE)
+        return dc_fail(err, DC_BUSY, 0, "%u copies run or wait already: repeat later",
+                       c->running + c->queued);
+    c->queued++;
+    while (c->running >= DC_COPY_JOBS_MAX && !c->stopping && !gone && !find_copy(c, id)) {
+        wait_ns(c, LOOK_QUEUED_NS);
+        gone = caller->gone(caller->arg);
+    }
+    c->queued--;
+    return gone ? dc_fail(err, DC_CANCELLED, 0, "the caller is gone; its copy had not begun")
+                : 0;
+}
+
+/* With the lock held. */
+static int join_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
+                     struct dc_copy **ret, struct dc_err *err)
+{
+    struct dc_copy *copy = find_copy(c, plan->id);
+
+    if (!copy)
+        return start_copy(c, plan, ret, err);
+    if (is_abandoned(copy) || copy->state == FAILED)
+        return dc_fail(err, DC_BUSY, 0, "a copy of that name is being undone: repeat later");
+    if (strcmp(copy->args, plan->args) != 0)
+        return dc_fail(err, DC_EXISTS, 0,
+                       "a copy of that name, but of another source or size, is being made");
+    copy->waited = true;
+    *ret = copy;
+    return 0;
+}
+
+/* Until it is ready or has failed. With the lock held. */
+static int await_end(struct dc_copy_jobs *c, struct dc_copy *copy,
+                     const struct dc_copy_caller *caller, struct dc_err *err)
+{
+    while (copy->state == RUNNING) {
+        wait_ns(c, LOOK_NS);
+        if (copy->state != RUNNING || !caller->gone(caller->arg))
+            continue;
+        copy->waited = false;
+        copy->left_ns = dc_clock_ns();
+        return dc_fail(err, DC_CANCELLED, 0, "the caller is gone; repeat to have the copy");
+    }
+    copy->taken = true;
+    dc_monitor_wake_all(&c->monitor);
+    if (copy->state == READY)
+        return 0;
+    *err = copy->err;
+    return -1;
+}
+
+int dc_copy_jobs_run(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
+                     const struct dc_copy_caller *caller, struct dc_copied *ret,
+                     int64_t *ret_taken_ns, struct dc_err *err)
+{
+    struct dc_copy *copy;
+
+    dc_monitor_lock(&c->monitor);
+    int rc = await_turn(c, plan->id, caller, err);
+    if (rc == 0)
+        rc = join_copy(c, plan, &copy, err);
+    if (rc == 0)
+        rc = await_end(c, copy, caller, err);
+    if (rc == 0) {
+        *ret_taken_ns = copy->work.taken_ns;
+        for (size_t i = 0; i < plan->n; i++)
+            ret[i] = copy->work.parts[i].was;
+    }
+    dc_monitor_unlock(&c->monitor);
+    return rc;
+}
+
+void dc_copy_jobs_drop(struct dc_copy_jobs *c, const char *id)
+{
+    dc_monitor_lock(&c->monitor);
+    struct dc_copy *copy = find_copy(c, id);
+    if (copy && !copy->waited)
+        copy->drop = true;
+    dc_monitor_wake_all(&c->monitor);
+    dc_monitor_unlock(&c->monitor);
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+/* csi/copy/reflink.c - the bytes of one image as another one's: shared, or copied with its holes. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/num.h"
+#include "csi/copy/snapshot_copy.h"
+#include "decant/cleanup.h"
+
+/* Between two looks at the watch; at 100 MB/s a sixth of a second. */
+#define STEP (16 * DC_MIB)
+/* For file systems without copy_file_range(2). */
+#define BUFFER (256 * DC_KIB)
+
+int dc_copy_reflink(int src, int dst, bool *ret_done, struct dc_err *err)
+{
+    if (ioctl(dst, FICLONE, src) == 0) {
+        *ret_done = true;
+        return 0;
+    }
+    switch (errno) {
+    case EOPNOTSUPP: /* ext4, tmpfs; xfs made with reflink=0 */
+    case ENOTTY:
+    case EINVAL: /* xfs with a real-time part */
+    case EXDEV:
+    case ENOSYS:
+    case EPERM: /* a seccomp profile */
+        *ret_done = false;
+        return 0;
+    default:
+        return dc_fail(err, dc_file_kind(errno), errno, "share the bytes of an image");
+    }
+}
+
+/* What copy_file_range(2) answers, by hand. */
+static ssize_t through_memory(int src, int dst, uint64_t off, size_t len)
+{
+    dc_autofree char *buf = malloc(BUFFER);
+
+    if (!buf) {
+        errno = ENOMEM;
+        return -1;
+    }
+    ssize_t n = pread(src, buf, DC_MIN(len, BUFFER), (off_t)off);
+    if (n > 0 && dc_file_write_at(dst, buf, (size_t)n, off) < (size_t)n)
+        return -1;
+    return n;
+}
+
+static ssize_t copy_some(int src, int dst, uint64_t off, size_t len)
+{
+    off_t in = (off_t)off, out = (off_t)off;
+    ssize_t n = copy_file_range(src, &in, dst, &out, len, 0);
+
+    if (n < 0 && (errno == EOPNOTSUPP || errno == ENOSYS || errno == EXDEV || errno == EINVAL ||
+                  errno == EPERM))
+        return through_memory(src, dst, off, len);
+    return n;
+}
+
+/* [off, end) is data. */
+static int copy_data(int src, int dst, uint64_t off, uint64_t end,
+                     const struct dc_copy_watch *watch, struct dc_err *err)
+{
+    while (off < end) {
+        uint64_t left = end - off;
+
+        if (watch->stop(watch->arg))
+            return dc_fail(err, DC_CANCELLED, 0, "nobody waits for the copy any more");
+        ssize_t n = copy_some(src, dst, off, DC_MIN(left, STEP));
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n < 0)
+            return dc_fail(err, dc_file_kind(errno), errno, "copy an image at byte %llu",
+                           (unsigned long long)off);
+        if (n == 0)
+            return dc_fail(err, DC_CORRUPT, 0, "an image ends at byte %llu, in mid-copy",
+                           (unsigned long long)off);
+        /* Start to write it out, so that the flush at the end has little left to do. */
+        (void)sync_file_range(dst, (off_t)off, n, SYNC_FILE_RANGE_WRITE);
+        off += (uint64_t)n;
+    }
+    return 0;
+}
+
+int dc_copy_sparse(int src, int dst, uint64_t size, const struct dc_copy_watch *watch,
+                   struct dc_err *err)
+{
+    uint64_t off = 0;
+
+    while (off < size) {
+        off_t data = lseek(src, (off_t)off, SEEK_DATA);
+        if (data < 0 && errno == ENXIO)
+            return 0; /* a hole to the end */
+        off_t hole = data < 0 ? -1 : lseek(src, data, SEEK_HOLE);
+        if (hole < 0)
+            return dc_fail(err, DC_DEVICE, errno, "look for data in an image");
+        if ((uint64_t)data >= size)
+            return 0;
+        uint64_t end = DC_MIN((uint64_t)hole, size);
+        if (copy_data(src, dst, (uint64_t)data, end, watch, err) != 0)
+            return -1;
+        off = end;
+    }
+    return 0;
+}
+
+int dc_copy_allocated(int fd, uint64_t *ret, struct dc_err *err)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "stat of an image");
+    *ret = (uint64_t)st.st_blocks * 512;
+    return 0;
+}

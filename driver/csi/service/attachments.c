@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * csi/service/attachments.c - attaching a volume to a node. CSI spec v1.12.0,
+ * "ControllerPublishVolume", "ControllerUnpublishVolume". Only with --attach-required.
+ *
+ * There is nothing to attach: the bytes are on the node already. What a caller gets is a token,
+ * without which the node service does not stage; so it is as strict as storage on a network.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "csi/service/service.h"
+#include "csi/stage/stage.h"
+#include "csi/store/store.h"
+#include "decant/log.h"
+#include "rpc/msg.h"
+
+#define autorelease DC_AUTO(dc_volume_lock_release)
+
+#define TOKEN_KEY "attachment" /* of publish_context */
+
+static int check_claimed(const struct dc_csi_driver *d, struct dc_err *err)
+{
+    if (d->attach_required)
+        return 0;
+    return dc_fail(err, DC_UNSUPPORTED, 0, "the driver has no PUBLISH_UNPUBLISH_VOLUME");
+}
+
+static int check_node(const struct dc_csi_driver *d, const char *node, struct dc_err *err)
+{
+    if (strcmp(node, d->node_id) == 0)
+        return 0;
+    for (size_t i = 0; i < d->other_nodes.n; i++)
+        if (strcmp(node, d->other_nodes.item[i]) == 0)
+            return 0;
+    return dc_fail(err, DC_NOT_FOUND, 0,
+                   "node %.*s is not known: this is the driver of node %s", DC_CSI_NODE_MAX,
+                   node, d->node_id);
+}
+
+static int check_node_field(const char *node, bool required, struct dc_err *err)
+{
+    size_t len = strlen(node);
+
+    if (len == 0 && required)
+        return dc_fail(err, DC_BAD_INPUT, 0, "node_id is missing");
+    if (len > DC_CSI_NODE_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0, "node_id has %zu bytes, at most %d are allowed",
+                       len, DC_CSI_NODE_MAX);
+    return 0;
+}
+
+/* One more volume on that node. Volumes that cannot be read do not count. */
+static int check_room(const struct dc_csi_driver *d, const char *node, struct dc_err *err)
+{
+    dc_autoids struct dc_ids ids = {0};
+    struct dc_attachments a;
+    uint64_t n = 0;
+
+    if (d->max_volumes == 0)
+        return 0;
+    if (dc_store_list(d->store, &ids, err) != 0)
+        return -1;
+    for (size_t i = 0; i < ids.n; i++) {
+        struct dc_err ignored = {0};
+
+        if (dc_attachments_load(d->store, ids.id[i], &a, &ignored) == 0 &&
+            dc_attachment_of(&a, node))
+            n++;
+    }
+    if (n >= d->max_volumes)
+        return dc_fail(err, DC_EXHAUSTED, 0,
+                       "%llu volumes are attached to node %s, and --max-volumes is %llu",
+                       (unsigned long long)n, node, (unsigned long long)d->max_volumes);
+    return 0;
+}
+
+/* CSI spec, ControllerPublishVolume, the table of errors: elsewhere, and not meant for two. */
+static int check_others(const struct dc_attachments *a, const struct dc_attachment *want,
+                        const char *id, struct dc_err *err)
+{
+    for (size_t i = 0; i < a->n; i++)
+        if (!a->at[i].many_nodes || !want->many_nodes)
+            return dc_fail(err, DC_PRECONDITION, 0,
+                           "volume %s is attached to node %s: detach it there first", id,
+                           a->at[i].node);
+    return 0;
+}
+
+static int attach_volume(struct dc_csi_driver *d, const char *id,
+                         const struct dc_attachment *want, struct dc_attachments *a,
+                         struct dc_err *err)
+{
+    const struct dc_attachment *old = dc_attachment_of(a, want->node);
+
+    if (old && strcmp(old->cap, want->cap) == 0 && old->readonly == want->readonly)
+        return 0;
+    if (old)
+        return dc_fail(err, DC_EXISTS, 0,
+                       "volume %s is attached to node %s with another capability or readonly",
+                       id, want->node);
+    if (check_others(a, want, id, err) != 0 || check_room(d, want->node, err) != 0 ||
+        dc_attachments_add(a, want, err) != 0 || dc_attachments_save(d->store, id, a, err) != 0)
+        return -1;
+    dc_log(DC_LOG_INFO, "csi", "volume attached", {"volume", id}, {"node", want->node});
+    return 0;
+}
+
+static int check_publish(const struct dc_csi_driver *d,
+                         const Csi__V1__ControllerPublishVolumeRequest *req, struct dc_cap *ret,
+                         struct dc_err *err)
+{
+    if (check_claimed(d, err) != 0 ||
+        dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
+        check_node_field(req->node_id, true, err) != 0 ||
+        dc_csi_cap(d, req->volume_capability, ret, err) != 0 ||
+        dc_check_map_field("volume_context", req->n_volume_context, req->volume_context, err) !=
+            0)
+        return -1;
+    return dc_check_map_field("secrets", req->n_secrets, req->secrets, err);
+}
+
+int dc_csi_controller_publish(void *service, struct dc_rpc_call *call,
+                              const ProtobufCMessage *msg, ProtobufCMessage *reply,
+                              struct dc_err *err)
+{
+    const Csi__V1__ControllerPublishVolumeRequest *req =
+        (const Csi__V1__ControllerPublishVolumeRequest *)msg;
+    Csi__V1__ControllerPublishVolumeResponse *r =
+        (Csi__V1__ControllerPublishVolumeResponse *)reply;
+    autorelease struct dc_volume_lock busy = {0};
+    struct dc_csi_driver *d = service;
+    struct dc_attachment want = {.readonly = req->readonly != 0};
+    struct dc_attachments a;
+    struct dc_volume v;
+    struct dc_cap cap;
+
+    (void)call;
+    if (check_publish(d, req, &cap, err) != 0 ||
+        dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
+        dc_store_load(d->store, req->volume_id, &v, err) != 0 ||
+        check_node(d, req->node_id, err) != 0 ||
+        dc_attachments_load(d->store, req->volume_id, &a, err) != 0)
+        return -1;
+    want.many_nodes = cap.many_nodes;
+    (void)snprintf(want.node, sizeof want.node, "%s", req->node_id);
+    memcpy(want.cap, cap.digest, sizeof want.cap);
+    if (attach_volume(d, v.id, &want, &a, err) != 0)
+        return -1;
+    const struct dc_kv token = {TOKEN_KEY, dc_attachment_of(&a, want.node)->token};
+    return dc_msg_map(
+        &csi__v1__controller_publish_volume_response__publish_context_entry__descriptor,
+        (struct dc_kvs){&token, 1}, &r->n_publish_context, &r->publish_context, err);
+}
+
+/* A volume that is staged here is in use here, whatever the caller has forgotten. */
+static int detach_volume(struct dc_csi_driver *d, const char *id, const char *node,
+                         struct dc_err *err)
+{
+    struct dc_attachments a;
+
+    if (dc_attachments_load(d->store, id, &a, err) != 0)
+        return -1;
+    if (a.n == 0 || (node[0] != '\0' && !dc_attachment_of(&a, node)))
+        return 0;
+    if ((node[0] == '\0' || strcmp(node, d->node_id) == 0) &&
+        dc_attachment_of(&a, d->node_id) && dc_check_unused(d->store, id, err) != 0)
+        return -1;
+    if (node[0] == '\0')
+        a.n = 0;
+    else
+        dc_attachments_drop(&a, node);
+    if (dc_attachments_save(d->store, id, &a, err) != 0)
+        return -1;
+    dc_log(DC_LOG_INFO, "csi", "volume detached", {"volume", id},
+           {"node", node[0] != '\0' ? node : "every node"});
+    return 0;
+}
+
+/* A volume or a node that is not known is attached to nothing: that is what was asked for. */
+int dc_csi_controller_unpublish(void *service, struct dc_rpc_call *call,
+                                const ProtobufCMessage *msg, ProtobufCMessage *reply,
+                                struct dc_err *err)
+{
+    const Csi__V1__ControllerUnpublishVolumeRequest *req =
+        (const Csi__V1__ControllerUnpublishVolumeRequest *)msg;
+    autorelease struct dc_volume_lock busy = {0};
+    struct dc_csi_driver *d = service;
+    struct dc_err own = {0};
+
+    (void)call;
+    (void)reply;
+    if (check_claimed(d, err) != 0 ||
+        dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
+        check_node_field(req->node_id, false, err) != 0 ||
+        dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||
+        dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0)
+        return -1;
+    if (detach_volume(d, req->volume_id, req->node_id, &own) == 0 || own.kind == DC_NOT_FOUND)
+        return 0;
+    *err = own;
+    return -1;
+}
+
+/* --- For the other services --- */
+
+int dc_csi_check_attached(const struct dc_csi_driver *d, const char *id, size_t n,
+                          const void *publish_context, bool *ret_readonly, struct dc_err *err)
+{
+    const char *token = dc_map_get(n, publish_context, TOKEN_KEY);
+    const struct dc_attachment *here;
+    struct dc_attachments a;
+
+    if (!d->attach_required) {
+        *ret_readonly = false;
+        return 0;
+    }
+    if (dc_attachments_load(d->store, id, &a, err) != 0)
+        return -1;
+    if (!token)
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "publish_context has no '" TOKEN_KEY
+            "': the driver requires attachment, pass on what ControllerPublishVolume "
+            "has answered");
+    here = dc_attachment_of(&a, d->node_id);
+    if (!here)
+        return dc_fail(err, DC_PRECONDITION, 0, "volume %s is not attached to node %s", id,
+                       d->node_id);
+    if (strcmp(here->token, token) != 0)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "publish_context is of another attachment of volume %s", id);
+    *ret_readonly = here->readonly;
+    return 0;
+}
+
+int dc_csi_check_detached(const struct dc_csi_driver *d, const char *id, struct dc_err *err)
+{
+    struct dc_attachments a;
+
+    if (!d->attach_required)
+        return 0;
+    if (dc_attachments_load(d->store, id, &a, err) != 0)
+        return -1;
+    if (a.n > 0)
+        return dc_fail(err, DC_PRECONDITION, 0, "volume %s is in use: attached to node %s", id,
+                       a.at[0].node);
+    return 0;
+}
+
+int dc_csi_attached_nodes(const struct dc_csi_driver *d, const char *id, size_t *n, char ***ret,
+                          struct dc_err *err)
+{
+    const char *nodes[DC_ATTACHED_MAX];
+    struct dc_attachments a;
+    struct dc_err own = {0};
+
+    if (!d->attach_required)
+        return 0;
+    if (dc_attachments_load(d->store, id, &a, &own) != 0) {
+        if (own.kind == DC_NOT_FOUND)
+            return 0; /* deleted meanwhile */
+        *err = own;
+        return -1;
+    }
+    for (size_t i = 0; i < a.n; i++)
+        nodes[i] = a.at[i].node;
+    return dc_msg_texts(nodes, a.n, n, ret, err);
+}

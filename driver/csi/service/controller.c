@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * csi/service/controller.c - the controller service: its table, and the calls that list and expand volumes.
+ *
+ * CSI spec v1.12.0, "Controller Service RPC".
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "csi/request.h"
+#include "csi/service/service.h"
+#include "csi/stage/stage.h"
+#include "csi/system/filesystem.h"
+#include "decant/log.h"
+#include "rpc/msg.h"
+
+static int confirm_capabilities(const Csi__V1__ValidateVolumeCapabilitiesRequest *req,
+                                Csi__V1__ValidateVolumeCapabilitiesResponse *r,
+                                struct dc_err *err)
+{
+    Csi__V1__ValidateVolumeCapabilitiesResponse__Confirmed *c =
+        dc_msg_new(&csi__v1__validate_volume_capabilities_response__confirmed__descriptor);
+
+    if (!c)
+        return dc_fail(err, DC_NO_MEMORY, 0, "answer of ValidateVolumeCapabilities");
+    r->confirmed = c;
+    if (dc_msg_list(req->n_volume_capabilities, &c->volume_capabilities, err) != 0)
+        return -1;
+    for (size_t i = 0; i < req->n_volume_capabilities; i++) {
+        void *copy = dc_msg_copy(&req->volume_capabilities[i]->base);
+        if (!copy)
+            return dc_fail(err, DC_NO_MEMORY, 0, "answer of ValidateVolumeCapabilities");
+        c->volume_capabilities[c->n_volume_capabilities++] = copy;
+    }
+    return 0;
+}
+
+/* The volume exists; what it cannot do is an answer, not an error. */
+static int validate_capabilities(void *service, struct dc_rpc_call *call,
+                                 const ProtobufCMessage *msg, ProtobufCMessage *reply,
+                                 struct dc_err *err)
+{
+    const Csi__V1__ValidateVolumeCapabilitiesRequest *req =
+        (const Csi__V1__ValidateVolumeCapabilitiesRequest *)msg;
+    Csi__V1__ValidateVolumeCapabilitiesResponse *r =
+        (Csi__V1__ValidateVolumeCapabilitiesResponse *)reply;
+    const struct dc_csi_driver *d = service;
+    struct dc_err why = {0};
+    struct dc_volume v;
+    bool xfs;
+
+    (void)call;
+    if (dc_check_text_field("volume_id", req->volume_id, err) != 0)
+        return -1;
+    if (req->n_volume_capabilities == 0)
+        return dc_fail(err, DC_BAD_INPUT, 0, "volume_capabilities is missing");
+    if (dc_store_load(d->store, req->volume_id, &v, err) != 0)
+        return -1;
+    if (dc_csi_caps(d, req->n_volume_capabilities, req->volume_capabilities, &xfs, &why) != 0)
+        return dc_msg_text(&r->message, why.msg, err);
+    if (req->n_volume_context > 0 || req->n_mutable_parameters > 0)
+        return dc_msg_text(&r->message, "the volume has no context and no mutable parameters",
+                           err);
+    return confirm_capabilities(req, r, err);
+}
+
+static int get_capabilities(void *service, struct dc_rpc_call *call,
+                            const ProtobufCMessage *msg, ProtobufCMessage *reply,
+                            struct dc_err *err)
+{
+#define RPC(name) CSI__V1__CONTROLLER_SERVICE_CAPABILITY__RPC__TYPE__##name
+    static const struct {
+        Csi__V1__ControllerServiceCapability__RPC__Type type;
+        bool attach; /* only with --attach-required */
+    } claims[] = {
+        {RPC(CREATE_DELETE_VOLUME), false},
+        {RPC(LIST_VOLUMES), false},
+        {RPC(CREATE_DELETE_SNAPSHOT), false},
+        {RPC(LIST_SNAPSHOTS), false},
+        {RPC(GET_SNAPSHOT), false},
+        {RPC(CLONE_VOLUME), false},
+        {RPC(GET_CAPACITY), false},
+        {RPC(GET_VOLUME), false},
+        {RPC(VOLUME_CONDITION), false},
+        {RPC(EXPAND_VOLUME), false},
+        {RPC(SINGLE_NODE_MULTI_WRITER), false},
+        {RPC(PUBLISH_UNPUBLISH_VOLUME), true},
+        {RPC(PUBLISH_READONLY), true},
+        {RPC(LIST_VOLUMES_PUBLISHED_NODES), true},
+    };
+#undef RPC
+    const struct dc_csi_driver *d = service;
+    Csi__V1__ControllerGetCapabilitiesResponse *r =
+        (Csi__V1__ControllerGetCapabilitiesResponse *)reply;
+    Csi__V1__ControllerServiceCapability cap = CSI__V1__CONTROLLER_SERVICE_CAPABILITY__INIT;
+    Csi__V1__ControllerServiceCapability__RPC rpc =
+        CSI__V1__CONTROLLER_SERVICE_CAPABILITY__RPC__INIT;
+
+    (void)call;
+    (void)msg;
+    if (dc_msg_list(DC_LEN(claims), &r->capabilities, err) != 0)
+        return -1;
+    cap.type_case = CSI__V1__CONTROLLER_SERVICE_CAPABILITY__TYPE_RPC;
+    cap.rpc = &rpc;
+    for (size_t i = 0; i < DC_LEN(claims); i++) {
+        if (claims[i].attach && !d->attach_required)
+            continue;
+        rpc.type = claims[i].type;
+        r->capabilities[r->n_capabilities] = dc_msg_copy(&cap.base);
+        if (!r->capabilities[r->n_capabilities])
+            return dc_fail(err, DC_NO_MEMORY, 0, "capabilities");
+        r->n_capabilities++;
+    }
+    return 0;
+}
+
+const struct dc_rpc_method dc_csi_controller_methods[] = {
+    {.name = "CreateVolume", .unary = dc_csi_create_volume},
+    {.name = "DeleteVolume", .unary = dc_csi_delete_volume},
+    {.name = "ValidateVolumeCapabilities", .unary = validate_capabilities},
+    {.name = "ControllerPublishVolume", .unary = dc_csi_controller_publish},
+    {.name = "ControllerUnpublishVolume", .unary = dc_csi_controller_unpublish},
+    {.name = "ControllerExpandVolume", .unary = dc_csi_controller_expand},
+    {.name = "ControllerGetVolume", .unary = dc_csi_get_volume},
+    {.name = "ListVolumes", .unary = dc_csi_list_volumes},
+    {.name = "CreateSnapshot", .unary = dc_csi_create_snapshot},
+    {.name = "DeleteSnapshot", .unary = dc_csi_delete_snapshot},
+    {.name = "ListSnapshots", .unary = dc_csi_list_snapshots},
+    {.name = "GetSnapshot", .unary = dc_csi_get_snapshot},
+    {.name = "GetCapacity", .unary = dc_csi_get_capacity},
+    {.name = "ControllerGetCapabilities", .unary = get_capabilities, .quick = true},
+    {0},
+};
+
+/* --- ListVolumes, ControllerGetVolume, GetCapacity --- */
+
+int dc_csi_condition_message(const struct dc_condition *condition,
+                             Csi__V1__VolumeCondition **ret, struct dc_err *err)
+{
+    Csi__V1__VolumeCondition *c = dc_msg_new(&csi__v1__volume_condition__descriptor);
+
+    if (!c)
+        return dc_fail(err, DC_NO_MEMORY, 0, "volume condition");
+    *ret = c;
+    c->abnormal = condition->abnormal;
+    return dc_msg_text(&c->message, condition->text, err);
+}
+
+/* A volume of which not even the condition can be found out is a bad one. */
+static int get_condition(const struct dc_csi_driver *d, const char *id,
+                         Csi__V1__VolumeCondition **ret, struct dc_err *err)
+{
+    struct dc_condition condition;
+    struct dc_err own = {0};
+
+    if (dc_volume_health(d->store, id, &condition, &own) != 0) {
+        condition.abnormal = true;
+        (void)snprintf(condition.text, sizeof condition.text, "%.*s",
+                       (int)sizeof condition.text - 1, own.msg);
+    }
+    return dc_csi_condition_message(&condition, ret, err);
+}
+
+static int fill_entry(const struct dc_csi_driver *d, const struct dc_volume *v,
+                      Csi__V1__ListVolumesResponse__Entry *e, struct dc_err *err)
+{
+    e->volume = dc_csi_volume_message(d, v);
+    e->status = dc_msg_new(&csi__v1__list_volumes_response__volume_status__descriptor);
+    if (!e->volume || !e->status)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list volumes");
+    if (get_condition(d, v->id, &e->status->volume_condition, err) != 0)
+        return -1;
+    return dc_csi_attached_nodes(d, v->id, &e->status->n_published_node_ids,
+                                 &e->status->published_node_ids, err);
+}
+
+/* The volumes from `first` on, at most max (0: all); *r takes them. */
+static int add_entries(const struct dc_csi_driver *d, const struct dc_ids *ids, size_t first,
+                       size_t max, Csi__V1__ListVolumesResponse *r, struct dc_err *err)
+{
+    size_t end = max == 0 || ids->n - first < max ? ids->n : first + max;
+
+    if (dc_msg_list(end - first, &r->entries, err) != 0)
+        return -1;
+    for (size_t i = first; i < end; i++) {
+        Csi__V1__ListVolumesResponse__Entry *e;
+        struct dc_err own = {0};
+        struct dc_volume v;
+
+        if (dc_store_load(d->store, ids->id[i], &v, &own) != 0) {
+            if (own.kind != DC_NOT_FOUND) /* deleted meanwhile */
+                dc_log_err(DC_LOG_WARN, "csi", "ignoring: a volume is not listed", &own, NULL);
+            continue;
+        }
+        e = dc_msg_new(&csi__v1__list_volumes_response__entry__descriptor);
+        if (!e)
+            return dc_fail(err, DC_NO_MEMORY, 0, "list volumes");
+        r->entries[r->n_entries++] = e;
+        if (fill_entry(d, &v, e, err) != 0)
+            return -1;
+    }
+    return end < ids->n ? dc_msg_text(&r->next_token, ids->id[end], err) : 0;
+}
+
+/* A token is the id of the next volume; if that one is gone, what follows it. */
+int dc_csi_list_volumes(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                        ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Csi__V1__ListVolumesRequest *req = (const Csi__V1__ListVolumesRequest *)msg;
+    const struct dc_csi_driver *d = service;
+    DC_AUTO(dc_ids_free) struct dc_ids ids = {0};
+    size_t first = 0;
+
+    (void)call;
+    if (req->max_entries < 0)
+        return dc_fail(err, DC_BAD_INPUT, 0, "max_entries is %d", req->max_entries);
+    if (req->starting_token[0] != '\0' && !dc_volume_id_ok(req->starting_token))
+        return dc_fail(err, DC_BUSY, 0, "starting_token is none of ours: list from the start");
+    if (dc_store_list(d->store, &ids, err) != 0)
+        return -1;
+    while (first < ids.n && strcmp(ids.id[first], req->starting_token) < 0)
+        first++;
+    return add_entries(d, &ids, first, (size_t)req->max_entries,
+                       (Csi__V1__ListVolumesResponse *)reply, err);
+}
+
+int dc_csi_get_volume(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                      ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Csi__V1__ControllerGetVolumeRequest *req =
+        (const Csi__V1__ControllerGetVolumeRequest *)msg;
+    Csi__V1__ControllerGetVolumeResponse *r = (Csi__V1__ControllerGetVolumeResponse *)reply;
+    const struct dc_csi_driver *d = service;
+    struct dc_volume v;
+
+    (void)call;
+    if (dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
+        dc_store_load(d->store, req->volume_id, &v, err) != 0)
+        return -1;
+    r->volume = dc_csi_volume_message(d, &v);
+    r->status = dc_msg_new(&csi__v1__controller_get_volume_response__volume_status__descriptor);
+    if (!r->volume || !r->status)
+        return dc_fail(err, DC_NO_MEMORY, 0, "answer of ControllerGetVolume");
+    if (get_condition(d, v.id, &r->status->volume_condition, err) != 0)
+        return -1;
+    return dc_csi_attached_nodes(d, v.id, &r->status->n_published_node_ids,
+                                 &r->status->published_node_ids, err);
+}
+
+/* Whether CreateVolume would make such a volume here. */
+static bool could_make(const struct dc_csi_driver *d, const Csi__V1__GetCapacityRequest *req,
+                       bool *ret_xfs)
+{
+    struct dc_err ignored = {0}; /* what cannot be made has a capacity of 0 */
+
+    *ret_xfs = false;
+    if ((req->accessible_topology && !dc_csi_is_here(d, req->accessible_topology)) ||
+        dc_csi_snapshot_parameters(req->n_parameters, req->parameters, &ignored) != 0)
+        return false;
+    return req->n_volume_capabilities == 0 ||
+           dc_csi_caps(d, req->n_volume_capabilities, req->volume_capabilities, ret_xfs,
+                       &ignored) == 0;
+}
+
+/* Volumes are sparse, so that free space is a hint: more than it can be promised. */
+int dc_csi_get_capacity(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                        ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Csi__V1__GetCapacityRequest *req = (const Csi__V1__GetCapacityRequest *)msg;
+    Csi__V1__GetCapacityResponse *r = (Csi__V1__GetCapacityResponse *)reply;
+    const struct dc_csi_driver *d = service;
+    uint64_t bytes;
+    bool xfs;
+
+    (void)call;
+    if (dc_store_alive(d->store, err) != 0 || dc_store_free_bytes(d->store, &bytes, err) != 0)
+        return -1;
+    if (!could_make(d, req, &xfs))
+        return 0;
+    r->available_capacity =
+        (int64_t)(bytes > DC_CSI_RESERVE_BYTES ? bytes - DC_CSI_RESERVE_BYTES : 0);
+    if (!xfs)
+        return 0;
+    r->minimum_volume_size = dc_msg_new(&google__protobuf__int64_value__descriptor);
+    if (!r->minimum_volume_size)
+        return dc_fail(err, DC_NO_MEMORY, 0, "answer of GetCapacity");
+    r->minimum_volume_size->value = (int64_t)DC_XFS_MIN_BYTES;
+    return 0;
+}
+
+/* --- ControllerExpandVolume --- */
+
+#define autorelease DC_AUTO(dc_volume_lock_release)
+
+int dc_csi_controller_expand(void *service, struct dc_rpc_call *call,
+                             const ProtobufCMessage *msg, ProtobufCMessage *reply,
+                             struct dc_err *err)
+{
+    const Csi__V1__ControllerExpandVolumeRequest *req =
+        (const Csi__V1__ControllerExpandVolumeRequest *)msg;
+    Csi__V1__ControllerExpandVolumeResponse *r =
+        (Csi__V1__ControllerExpandVolumeResponse *)reply;
+    autorelease struct dc_volume_lock busy = {0};
+    struct dc_csi_driver *d = service;
+    struct dc_cap cap;
+    uint64_t capacity;
+
+    (void)call;
+    if (dc_check_text_field("volume_id", req->volume_id, err) != 0)
+        return -1;
+    if (!req->capacity_range)
+        return dc_fail(err, DC_BAD_INPUT, 0, "capacity_range is missing");
+    if ((req->volume_capability && dc_csi_cap(d, req->volume_capability, &cap, err) != 0) ||
+        dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||
+        dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
+        dc_expand_image(d->store, req->volume_id, req->capacity_range, &capacity, err) != 0)
+        return -1;
+    r->capacity_bytes = (int64_t)capacity;
+    r->node_expansion_required = 1; /* a loop device does not see its file grow */
+    return 0;
+}

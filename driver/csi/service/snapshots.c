@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+/* csi/service/snapshots.c - snapshots. CSI spec v1.12.0, "CreateSnapshot" and what follows it. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/clock.h"
+#include "csi/service/service.h"
+#include "decant/log.h"
+#include "rpc/msg.h"
+
+/* Keys with this prefix are csi-snapshotter's: names of the objects it works for. */
+#define SIDECAR_PREFIX "csi.storage.k8s.io/"
+
+bool dc_csi_call_gone(const void *call)
+{
+    return dc_rpc_cancelled(call);
+}
+
+Google__Protobuf__Timestamp *dc_csi_time_message(int64_t ns)
+{
+    Google__Protobuf__Timestamp *m = dc_msg_new(&google__protobuf__timestamp__descriptor);
+
+    if (m) {
+        m->seconds = ns / (int64_t)DC_NS_PER_S;
+        m->nanos = (int32_t)(ns % (int64_t)DC_NS_PER_S);
+    }
+    return m;
+}
+
+Csi__V1__Snapshot *dc_csi_snapshot_message(const struct dc_snapshot *s)
+{
+    struct dc_err ignored = {0}; /* it can only be memory */
+    Csi__V1__Snapshot *m = dc_msg_new(&csi__v1__snapshot__descriptor);
+
+    if (!m)
+        return NULL;
+    m->size_bytes = (int64_t)s->capacity;
+    m->ready_to_use = 1;
+    m->creation_time = dc_csi_time_message(s->taken_ns);
+    if (m->creation_time && dc_msg_text(&m->snapshot_id, s->id, &ignored) == 0 &&
+        dc_msg_text(&m->source_volume_id, s->volume, &ignored) == 0 &&
+        dc_msg_text(&m->group_snapshot_id, s->group, &ignored) == 0)
+        return m;
+    protobuf_c_message_free_unpacked(&m->base, NULL);
+    return NULL;
+}
+
+int dc_csi_snapshot_parameters(size_t n, void *entries, struct dc_err *err)
+{
+    const struct dc_msg_entry *const *e = entries;
+
+    for (size_t i = 0; i < n; i++)
+        if (strncmp(e[i]->key, SIDECAR_PREFIX, strlen(SIDECAR_PREFIX)) != 0)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "parameter '%.100s' is not known; the driver has none of its own",
+                           e[i]->key);
+    return dc_check_map_field("parameters", n, entries, err);
+}
+
+/* Take it, or find it in the making. */
+static int take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
+                         struct dc_snapshot *s, struct dc_err *err)
+{
+    const struct dc_copy_caller caller = {dc_csi_call_gone, call};
+    struct dc_copy_item item = {.objects = dc_store_snapshots(d->store)};
+    struct dc_err ignored = {0};
+    struct dc_copied was;
+    struct dc_volume v;
+
+    if (dc_store_load(d->store, s->volume, &v, err) != 0)
+        return dc_wrap(err, "source_volume_id");
+    if (dc_disk_space_check(d->store, 0, err) != 0)
+        return -1;
+    memcpy(item.id, s->id, sizeof item.id);
+    memcpy(item.source, v.id, sizeof item.source);
+    item.size = v.size;
+
+    const struct dc_copy_plan plan = {.store = d->store,
+                                      .locks = &d->locks,
+                                      .id = s->id,
+                                      .args = v.id,
+                                      .items = &item,
+                                      .n = 1};
+    if (dc_copy_jobs_run(&d->copies, &plan, &caller, &was, &s->taken_ns, err) != 0)
+        return -1;
+    s->size = was.size;
+    s->capacity = was.capacity;
+    memcpy(s->fs, was.fs, sizeof s->fs);
+    memcpy(s->formatting, was.formatting, sizeof s->formatting);
+    if (dc_snapshot_commit(d->store, s, err) != 0) {
+        (void)dc_object_dir_abandon(item.objects, s->id,
+                                    &ignored); /* the first failure counts */
+        return -1;
+    }
+    dc_log(DC_LOG_INFO, "csi", "snapshot taken", {"snapshot", s->id}, {"volume", s->volume},
+           {"name", s->name});
+    return 0;
+}
+
+static int find_or_take(struct dc_csi_driver *d, struct dc_rpc_call *call,
+                        struct dc_snapshot *s, struct dc_err *err)
+{
+    struct dc_err absent = {0};
+    struct dc_snapshot old;
+
+    if (dc_snapshot_load(d->store, s->id, &old, &absent) == 0) {
+        if (strcmp(old.name, s->name) != 0 || strcmp(old.volume, s->volume) != 0)
+            return dc_fail(err, DC_EXISTS, 0, "a snapshot of that name exists, of volume %s",
+                           old.volume);
+        *s = old;
+        return 0;
+    }
+    if (absent.kind == DC_NOT_FOUND)
+        return take_snapshot(d, call, s, err);
+    *err = absent;
+    return -1;
+}
+
+int dc_csi_create_snapshot(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                           ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Csi__V1__CreateSnapshotRequest *req = (const Csi__V1__CreateSnapshotRequest *)msg;
+    Csi__V1__CreateSnapshotResponse *r = (Csi__V1__CreateSnapshotResponse *)reply;
+    struct dc_csi_driver *d = service;
+    struct dc_snapshot s = {0};
+    char id[DC_VOLUME_ID];
+    autorelease struct dc_volume_lock busy = {0};
+
+    if (dc_check_text_field("source_volume_id", req->source_volume_id, err) != 0 ||
+        dc_check_name_field("name", req->name, err) != 0 ||
+        dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||
+        dc_csi_snapshot_parameters(req->n_parameters, req->parameters, err) != 0 ||
+        dc_snapshot_id(req->name, id, err) != 0)
+        return -1;
+    if (!dc_volume_id_ok(req->source_volume_id))
+        return dc_fail(err, DC_NOT_FOUND, 0, "source_volume_id: volume %s is not on this node",
+                       req->source_volume_id);
+    memcpy(s.id, id, sizeof s.id);
+    (void)snprintf(s.name, sizeof s.name, "%s", req->name);
+    (void)snprintf(s.volume, sizeof s.volume, "%s", req->source_volume_id);
+    if (dc_volume_lock_take(&d->locks, id, &busy, err) != 0 ||
+        find_or_take(d, call, &s, err) != 0)
+        return -1;
+    r->snapshot = dc_csi_snapshot_message(&s);
+    return r->snapshot ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "answer of CreateSnapshot");
+}
+
+int dc_csi_delete_snapshot(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                           ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Csi__V1__DeleteSnapshotRequest *req = (const Csi__V1__DeleteSnapshotRequest *)msg;
+    struct dc_csi_driver *d = service;
+    autorelease struct dc_volume_lock busy = {0};
+
+    (void)call;
+    (void)reply;
+    if (dc_check_text_field("snapshot_id", req->snapshot_id, err) != 0 ||
+        dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||
+        dc_volume_lock_take(&d->locks, req->snapshot_id, &busy, err) != 0)
+        return -1;
+    dc_copy_jobs_drop(&d->copies, req->snapshot_id);
+    if (dc_snapshot_remove(d->store, req->snapshot_id, err) != 0)
+        return -1;
+    dc_log(DC_LOG_INFO, "csi", "snapshot deleted", {"snapshot", req->snapshot_id});
+    return 0;
+}
+
+int dc_csi_get_snapshot(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                        ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Csi__V1__GetSnapshotRequest *req = (const Csi__V1__GetSnapshotRequest *)msg;
+    Csi__V1__GetSnapshotResponse *r = (Csi__V1__GetSnapshotResponse *)reply;
+    const struct dc_csi_driver *d = service;
+    struct dc_snapshot s;
+
+    (void)call;
+    if (dc_check_text_field("snapshot_id", req->snapshot_id, err) != 0 ||
+        dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||
+        dc_snapshot_load(d->store, req->snapshot_id, &s, err) != 0)
+        return -1;
+    r->snapshot = dc_csi_snapshot_message(&s);
+    return r->snapshot ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "answer of GetSnapshot");
+}
+
+/* --- Listing --- */
+
+/* Whether it is there and is asked for; one that cannot be read is logged and left out. */
+static bool is_requested(const struct dc_csi_driver *d,
+                         const Csi__V1__ListSnapshotsRequest *req, const char *id,
+                         struct dc_snapshot *ret)
+{
+    struct dc_err own = {0};
+
+    if (req->snapshot_id[0] != '\0' && strcmp(req->snapshot_id, id) != 0)
+        return false;
+    if (dc_snapshot_load(d->store, id, ret, &own) != 0) {
+        if (own.kind != DC_NOT_FOUND) /* deleted meanwhile */
+            dc_log_err(DC_LOG_WARN, "csi", "ignoring: a snapshot is not listed", &own, NULL);
+        return false;
+    }
+    return req->source_volume_id[0] == '\0' || strcmp(req->source_volume_id, ret->volume) == 0;
+}
+
+static int add_entry(Csi__V1__ListSnapshotsResponse *r, const struct dc_snapshot *s,
+                     struct dc_err *err)
+{
+    Csi__V1__ListSnapshotsResponse__Entry *e =
+        dc_msg_new(&csi__v1__list_snapshots_response__entry__descriptor);
+
+    if (!e)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list snapshots");
+    r->entries[r->n_entries++] = e;
+    e->snapshot = dc_csi_snapshot_message(s);
+    return e->snapshot ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list snapshots");
+}
+
+/* Filters come before pages: a page is full unless it is the last one. */
+static int add_entries(const struct dc_csi_driver *d, const Csi__V1__ListSnapshotsRequest *req,
+                       const struct dc_ids *ids, Csi__V1__ListSnapshotsResponse *r,
+                       struct dc_err *err)
+{
+    size_t max = req->max_entries > 0 ? (size_t)req->max_entries : SIZE_MAX;
+
+    if (dc_msg_list(ids->n < max ? ids->n : max, &r->entries, err) != 0)
+        return -1;
+    for (size_t i = 0; i < ids->n; i++) {
+        struct dc_snapshot s;
+
+        if (strcmp(ids->id[i], req->starting_token) < 0 ||
+            !is_requested(d, req, ids->id[i], &s))
+            continue;
+        if (r->n_entries == max)
+            return dc_msg_text(&r->next_token, s.id, err);
+        if (add_entry(r, &s, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* A token is the id of the next snapshot; if that one is gone, what follows it. */
+int dc_csi_list_snapshots(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                          ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Csi__V1__ListSnapshotsRequest *req = (const Csi__V1__ListSnapshotsRequest *)msg;
+    const struct dc_csi_driver *d = service;
+    dc_autoids struct dc_ids ids = {0};
+
+    (void)call;
+    if (req->max_entries < 0)
+        return dc_fail(err, DC_BAD_INPUT, 0, "max_entries is %d", req->max_entries);
+    if (req->starting_token[0] != '\0' && !dc_id_ok(DC_SNAPSHOT_PREFIX, req->starting_token))
+        return dc_fail(err, DC_BUSY, 0, "starting_token is none of ours: list from the start");
+    if (dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||
+        dc_snapshot_list(d->store, &ids, err) != 0)
+        return -1;
+    return add_entries(d, req, &ids, (Csi__V1__ListSnapshotsResponse *)reply, err);
+}

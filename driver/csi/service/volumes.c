@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: Apache-2.0
+/* csi/service/volumes.c - volumes come and go. CSI spec v1.12.0, "CreateVolume", "DeleteVolume". */
+#include <stdio.h>
+#include <string.h>
+
+#include "csi/request.h"
+#include "csi/service/service.h"
+#include "csi/stage/stage.h"
+#include "csi/system/filesystem.h"
+#include "decant/log.h"
+#include "rpc/msg.h"
+
+/* Keys with this prefix are csi-provisioner's: names of claims, and settings of its own. */
+#define SIDECAR_PREFIX "csi.storage.k8s.io/"
+
+static int check_parameters(const Csi__V1__CreateVolumeRequest *req, struct dc_err *err)
+{
+    for (size_t i = 0; i < req->n_parameters; i++)
+        if (strncmp(req->parameters[i]->key, SIDECAR_PREFIX, strlen(SIDECAR_PREFIX)) != 0)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "parameter '%.100s' is not known; the driver has none of its own",
+                           req->parameters[i]->key);
+    if (req->n_mutable_parameters > 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "mutable_parameters: the driver has no MODIFY_VOLUME");
+    return dc_check_map_field("secrets", req->n_secrets, req->secrets, err);
+}
+
+static int check_topology(const struct dc_csi_driver *d, const Csi__V1__TopologyRequirement *t,
+                          struct dc_err *err)
+{
+    if (!t || t->n_requisite == 0)
+        return 0;
+    for (size_t i = 0; i < t->n_requisite; i++)
+        if (dc_csi_is_here(d, t->requisite[i]))
+            return 0;
+    return dc_fail(err, DC_EXHAUSTED, 0,
+                   "accessibility_requirements: volumes of this driver are on node %s (%s)",
+                   d->node_id, d->topology_key);
+}
+
+/* --- What a new volume starts with --- */
+
+/* The id of the source, "" for none. */
+static int check_source(const Csi__V1__VolumeContentSource *source, char ret[DC_VOLUME_ID],
+                        struct dc_err *err)
+{
+    const char *field, *id, *prefix;
+
+    ret[0] = '\0';
+    if (!source)
+        return 0;
+    if (source->type_case == CSI__V1__VOLUME_CONTENT_SOURCE__TYPE_SNAPSHOT) {
+        field = "volume_content_source.snapshot.snapshot_id";
+        id = source->snapshot->snapshot_id;
+        prefix = DC_SNAPSHOT_PREFIX;
+    } else if (source->type_case == CSI__V1__VOLUME_CONTENT_SOURCE__TYPE_VOLUME) {
+        field = "volume_content_source.volume.volume_id";
+        id = source->volume->volume_id;
+        prefix = DC_VOLUME_PREFIX;
+    } else {
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "volume_content_source is of no kind that the driver knows: expected a "
+                       "snapshot or a volume");
+    }
+    if (dc_check_text_field(field, id, err) != 0)
+        return -1;
+    if (!dc_id_ok(prefix, id))
+        return dc_fail(err, DC_NOT_FOUND, 0, "%s: %s is not on this node", field, id);
+    (void)snprintf(ret, DC_VOLUME_ID, "%s", id);
+    return 0;
+}
+
+/* What the source has now; it is read again when it is copied. */
+static int inspect_source(const struct dc_csi_driver *d, const char *id, struct dc_copied *ret,
+                          struct dc_err *err)
+{
+    struct dc_snapshot s;
+    struct dc_volume v;
+
+    *ret = (struct dc_copied){0};
+    if (dc_volume_id_ok(id)) {
+        if (dc_store_load(d->store, id, &v, err) != 0)
+            return dc_wrap(err, "volume_content_source");
+        ret->size = v.size;
+        ret->capacity = v.capacity;
+        memcpy(ret->fs, v.fs, sizeof ret->fs);
+        return 0;
+    }
+    if (dc_snapshot_load(d->store, id, &s, err) != 0)
+        return dc_wrap(err, "volume_content_source");
+    ret->size = s.size;
+    ret->capacity = s.capacity;
+    memcpy(ret->fs, s.fs, sizeof ret->fs);
+    return 0;
+}
+
+/* As large as is asked for, but no smaller than the source, and of its size when it may be. */
+static int choose_size(const Csi__V1__CapacityRange *asked, const struct dc_copied *source,
+                       struct dc_capacity *ret, struct dc_err *err)
+{
+    Csi__V1__CapacityRange range = CSI__V1__CAPACITY_RANGE__INIT;
+
+    if (asked && (asked->required_bytes < 0 || asked->limit_bytes < 0))
+        return dc_capacity_choose(asked, 0, ret, err); /* which says what is wrong */
+    if (asked)
+        range = *asked;
+    if ((uint64_t)range.required_bytes < source->capacity)
+        range.required_bytes = (int64_t)source->capacity;
+    if (range.limit_bytes != 0 && range.limit_bytes < range.required_bytes)
+        return dc_fail(err, DC_NO_SPACE, 0,
+                       "capacity_range: limit_bytes is %lld, and what the volume is made from "
+                       "has %llu bytes",
+                       (long long)range.limit_bytes, (unsigned long long)source->capacity);
+    return dc_capacity_choose(&range, source->capacity, ret, err);
+}
+
+/* Make the volume from its source, or find it in the making. */
+static int create_from(struct dc_csi_driver *d, struct dc_rpc_call *call, struct dc_volume *v,
+                       struct dc_err *err)
+{
+    const struct dc_copy_caller caller = {dc_csi_call_gone, call};
+    struct dc_copy_item item = {.objects = dc_store_volumes(d->store), .size = v->size};
+    char args[DC_VOLUME_ID + 24];
+    struct dc_err ignored = {0};
+    struct dc_copied was;
+    int64_t taken_ns;
+
+    memcpy(item.id, v->id, sizeof item.id);
+    memcpy(item.source, v->source, sizeof item.source);
+    (void)snprintf(args, sizeof args, "%s %llu", v->source, (unsigned long long)v->size);
+    const struct dc_copy_plan plan = {.store = d->store,
+                                      .locks = &d->locks,
+                                      .id = v->id,
+                                      .args = args,
+                                      .items = &item,
+                                      .n = 1};
+    if (dc_copy_jobs_run(&d->copies, &plan, &caller, &was, &taken_ns, err) != 0)
+        return -1;
+    memcpy(v->fs, was.fs, sizeof v->fs);
+    memcpy(v->formatting, was.formatting, sizeof v->formatting);
+    v->grow = v->size > was.size;
+    if (dc_store_commit(d->store, v, err) == 0)
+        return 0;
+    (void)dc_object_dir_abandon(item.objects, v->id, &ignored); /* the first failure counts */
+    return -1;
+}
+
+/* --- CreateVolume --- */
+
+static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
+                         const Csi__V1__CreateVolumeRequest *req, bool xfs, struct dc_volume *v,
+                         struct dc_err *err)
+{
+    struct dc_capacity capacity;
+    struct dc_copied source;
+    int rc;
+
+    if (v->source[0] != '\0') {
+        if (inspect_source(d, v->source, &source, err) != 0 ||
+            choose_size(req->capacity_range, &source, &capacity, err) != 0)
+            return -1;
+        if (xfs && source.fs[0] != '\0' && strcmp(source.fs, "xfs") != 0)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "volume_capabilities ask for xfs, and what the volume is made from "
+                           "has %s on it",
+                           source.fs);
+    } else if (dc_capacity_choose(req->capacity_range, xfs ? DC_XFS_MIN_BYTES : 0, &capacity,
+                                  err) != 0) {
+        return -1;
+    }
+    v->size = capacity.size;
+    v->capacity = capacity.capacity;
+    if (dc_disk_space_check(d->store, 0, err) != 0)
+        return -1;
+    rc =
+        v->source[0] != '\0' ? create_from(d, call, v, err) : dc_store_create(d->store, v, err);
+    if (rc != 0)
+        return -1;
+    dc_log(DC_LOG_INFO, "csi", "volume created", {"volume", v->id}, {"name", v->name},
+           {"source", v->source[0] != '\0' ? v->source : NULL});
+    return 0;
+}
+
+/* Find the volume of that name, or make it. */
+static int find_or_create(struct dc_csi_driver *d, struct dc_rpc_call *call,
+                          const Csi__V1__CreateVolumeRequest *req, bool xfs,
+                          struct dc_volume *v, struct dc_err *err)
+{
+    struct dc_err absent = {0};
+    struct dc_volume old;
+
+    if (dc_store_load(d->store, v->id, &old, &absent) == 0) {
+        if (strcmp(old.name, v->name) != 0 || strcmp(old.source, v->source) != 0 ||
+            !dc_capacity_fits(req->capacity_range, old.capacity))
+            return dc_fail(err, DC_EXISTS, 0,
+                           "a volume of that name exists with %llu bytes, made from %s, which "
+                           "is not what is asked for",
+                           (unsigned long long)old.capacity,
+                           old.source[0] != '\0' ? old.source : "nothing");
+        *v = old;
+        return 0;
+    }
+    if (absent.kind == DC_NOT_FOUND)
+        return create_volume(d, call, req, xfs, v, err);
+    *err = absent;
+    return -1;
+}
+
+static Csi__V1__VolumeContentSource *source_message(const char *id)
+{
+    Csi__V1__VolumeContentSource source = CSI__V1__VOLUME_CONTENT_SOURCE__INIT;
+    Csi__V1__VolumeContentSource__SnapshotSource snapshot =
+        CSI__V1__VOLUME_CONTENT_SOURCE__SNAPSHOT_SOURCE__INIT;
+    Csi__V1__VolumeContentSource__VolumeSource volume =
+        CSI__V1__VOLUME_CONTENT_SOURCE__VOLUME_SOURCE__INIT;
+
+    if (dc_volume_id_ok(id)) {
+        volume.volume_id = (char *)(uintptr_t)id; /* only read */
+        source.type_case = CSI__V1__VOLUME_CONTENT_SOURCE__TYPE_VOLUME;
+        source.volume = &volume;
+    } else {
+        snapshot.snapshot_id = (char *)(uintptr_t)id; /* only read */
+        source.type_case = CSI__V1__VOLUME_CONTENT_SOURCE__TYPE_SNAPSHOT;
+        source.snapshot = &snapshot;
+    }
+    return dc_msg_copy(&source.base);
+}
+
+Csi__V1__Volume *dc_csi_volume_message(const struct dc_csi_driver *d, const struct dc_volume *v)
+{
+    struct dc_err ignored = {0}; /* it can only be memory */
+    Csi__V1__Volume *m = dc_msg_new(&csi__v1__volume__descriptor);
+
+    if (!m)
+        return NULL;
+    m->capacity_bytes = (int64_t)v->capacity;
+    if (dc_msg_text(&m->volume_id, v->id, &ignored) == 0 &&
+        dc_msg_list(1, &m->accessible_topology, &ignored) == 0) {
+        m->accessible_topology[0] = dc_csi_topology(d);
+        m->n_accessible_topology = m->accessible_topology[0] ? 1 : 0;
+    }
+    if (v->source[0] != '\0')
+        m->content_source = source_message(v->source);
+    if (m->n_accessible_topology == 1 && (v->source[0] == '\0' || m->content_source))
+        return m;
+    protobuf_c_message_free_unpacked(&m->base, NULL);
+    return NULL;
+}
+
+int dc_csi_create_volume(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                         ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Csi__V1__CreateVolumeRequest *req = (const Csi__V1__CreateVolumeRequest *)msg;
+    Csi__V1__CreateVolumeResponse *r = (Csi__V1__CreateVolumeResponse *)reply;
+    struct dc_csi_driver *d = service;
+    struct dc_volume v = {0};
+    bool xfs;
+
+    if (dc_check_name_field("name", req->name, err) != 0 ||
+        dc_csi_caps(d, req->n_volume_capabilities, req->volume_capabilities, &xfs, err) != 0 ||
+        check_parameters(req, err) != 0 ||
+        check_source(req->volume_content_source, v.source, err) != 0 ||
+        check_topology(d, req->accessibility_requirements, err) != 0 ||
+        dc_volume_id(req->name, v.id, err) != 0)
+        return -1;
+
+    char id[DC_VOLUME_ID];
+    autorelease struct dc_volume_lock busy = {0};
+    memcpy(id, v.id, sizeof id);
+    (void)snprintf(v.name, sizeof v.name, "%s", req->name);
+    if (dc_volume_lock_take(&d->locks, id, &busy, err) != 0 ||
+        find_or_create(d, call, req, xfs, &v, err) != 0)
+        return -1;
+    r->volume = dc_csi_volume_message(d, &v);
+    return r->volume ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "answer of CreateVolume");
+}
+
+int dc_csi_delete_volume(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                         ProtobufCMessage *reply, struct dc_err *err)
+{
+    const Csi__V1__DeleteVolumeRequest *req = (const Csi__V1__DeleteVolumeRequest *)msg;
+    struct dc_csi_driver *d = service;
+    struct dc_err used = {0};
+    autorelease struct dc_volume_lock busy = {0};
+
+    (void)call;
+    (void)reply;
+    if (dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
+        dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0)
+        return -1;
+    if (dc_check_unused(d->store, req->volume_id, &used) != 0 && used.kind != DC_NOT_FOUND &&
+        used.kind != DC_CORRUPT) { /* a damaged record must not keep a volume for ever */
+        *err = used;
+        return -1;
+    }
+    if (used.kind == DC_OK && dc_csi_check_detached(d, req->volume_id, err) != 0)
+        return -1;
+    dc_copy_jobs_drop(&d->copies, req->volume_id);
+    if (dc_store_remove(d->store, req->volume_id, err) != 0)
+        return -1;
+    if (used.kind != DC_NOT_FOUND)
+        dc_log(DC_LOG_INFO, "csi", "volume deleted", {"volume", req->volume_id});
+    return 0;
+}

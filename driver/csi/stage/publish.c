@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: Apache-2.0
+/* csi/stage/publish.c - publish and unpublish: what the node service does, without its messages. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/buf.h"
+#include "csi/stage/stage.h"
+#include "csi/stage/volume_session.h"
+#include "csi/system/loop_device.h"
+#include "decant/log.h"
+
+static int check_staging(const struct dc_session *session, const char *staging,
+                         const struct dc_cap *cap, struct dc_err *err)
+{
+    const struct dc_location *staged = &session->locations.staged;
+
+    if (staging[0] == '\0')
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "staging_target_path is missing, and the driver has STAGE_UNSTAGE_VOLUME");
+    if (!staged->path || strcmp(staged->path, staging) != 0)
+        return dc_fail(err, DC_PRECONDITION, 0, "volume %s is not staged at %s", session->v.id,
+                       staging);
+    if (staged->block != cap->block)
+        return dc_fail(err, DC_PRECONDITION, 0, "volume %s is staged as a %s volume",
+                       session->v.id, staged->block ? "block" : "mounted");
+    return 0;
+}
+
+/* CSI spec, NodePublishVolume, the table of a second publish on one node. */
+static int check_targets(const struct dc_session *session, const struct dc_location *want,
+                         struct dc_err *err)
+{
+    for (size_t i = 0; i < session->locations.n; i++) {
+        const struct dc_location *p = &session->locations.published[i];
+        bool same = strcmp(p->cap, want->cap) == 0;
+
+        if (strcmp(p->path, want->path) == 0) {
+            if (!same || p->readonly != want->readonly)
+                return dc_fail(err, DC_EXISTS, 0,
+                               "volume %s is published at %s with other arguments",
+                               session->v.id, p->path);
+        } else if (!same || !p->many_targets) {
+            return dc_fail(err, DC_PRECONDITION, 0, "volume %s is published at %s, and %s",
+                           session->v.id, p->path,
+                           same ? "its access mode allows one target"
+                                : "with another capability");
+        }
+    }
+    return 0;
+}
+
+/* What to bind: the device node, read-only ones of their own, or the staged directory. */
+static int find_source(struct dc_session *session, const struct dc_location *want, char *ret,
+                       size_t size, dev_t *ret_dev, struct dc_err *err)
+{
+    struct dc_path_info info;
+    struct dc_loop_device lo;
+
+    if (dc_loop_device_attach(session->image, session->v.id, want->block && want->readonly, &lo,
+                              err) != 0)
+        return -1;
+    if (!want->block) {
+        if (dc_path_inspect(session->locations.staged.path, &info, err) != 0)
+            return -1;
+        if (!info.mounted || info.dev != lo.rdev)
+            return dc_fail(err, DC_PRECONDITION, 0,
+                           "volume %s is not mounted at %s: stage it again", session->v.id,
+                           session->locations.staged.path);
+    }
+    (void)snprintf(ret, size, "%s", want->block ? lo.path : session->locations.staged.path);
+    *ret_dev = lo.rdev;
+    return 0;
+}
+
+static int make_target(const struct dc_location *want, struct dc_err *err)
+{
+    if (!want->block) {
+        if (mkdir(want->path, 0750) != 0 && errno != EEXIST)
+            return dc_fail(err, errno == ENOENT ? DC_PRECONDITION : DC_DEVICE, errno,
+                           "make the target directory %s", want->path);
+        return 0;
+    }
+    dc_autoclose int fd =
+        open(want->path, O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    if (fd < 0)
+        return dc_fail(err, errno == ENOENT ? DC_PRECONDITION : DC_DEVICE, errno,
+                       "make the target file %s", want->path);
+    return 0;
+}
+
+static int bind_target(struct dc_session *session, const struct dc_location *want,
+                       struct dc_err *err)
+{
+    struct dc_path_info info;
+    char source[PATH_MAX];
+    dev_t dev;
+
+    if (find_source(session, want, source, sizeof source, &dev, err) != 0 ||
+        dc_path_inspect(want->path, &info, err) != 0)
+        return -1;
+    if (info.mounted && (info.is_block ? info.rdev : info.dev) == dev)
+        return 0;
+    if (info.mounted)
+        return dc_fail(err, DC_PRECONDITION, 0, "%s is a mount point of something else",
+                       want->path);
+    if (make_target(want, err) != 0)
+        return -1;
+    return dc_mount_bind(source, want->path, want->readonly, err);
+}
+
+/* The target goes, but only what a target can be: an empty directory or an empty file. */
+static int remove_target(const char *path, struct dc_err *err)
+{
+    struct stat st;
+
+    if (lstat(path, &st) != 0) {
+        if (errno == ENOENT || errno == ENOTDIR)
+            return 0;
+        return dc_fail(err, DC_DEVICE, errno, "look at %s", path);
+    }
+    if (S_ISREG(st.st_mode) && st.st_size > 0)
+        return dc_fail(err, DC_PRECONDITION, 0, "%s is a file with content, and no target",
+                       path);
+    int rc = S_ISREG(st.st_mode) ? unlink(path) : rmdir(path);
+    if (rc != 0 && errno != ENOENT)
+        return dc_fail(err, errno == ENOTEMPTY ? DC_PRECONDITION : DC_DEVICE, errno,
+                       "remove %s", path);
+    return 0;
+}
+
+/* A read-only device serves read-only targets alone. */
+static int drop_readonly_device(struct dc_session *session, struct dc_err *err)
+{
+    for (size_t i = 0; i < session->locations.n; i++)
+        if (session->locations.published[i].block && session->locations.published[i].readonly)
+            return 0;
+    return session->image < 0 ? 0 : dc_loop_device_detach(session->image, true, err);
+}
+
+/* On a full disk the record stays as it was: one target too many in it, which is seen later. */
+static int forget_target(struct dc_session *session, const char *target, struct dc_err *err)
+{
+    struct dc_err own = {0};
+
+    dc_locations_drop(&session->locations, target);
+    if (dc_session_save(session, &own) == 0)
+        return 0;
+    if (own.kind != DC_EXHAUSTED) {
+        *err = own;
+        return -1;
+    }
+    dc_log_err(DC_LOG_WARN, "csi", "ignoring: a target that has gone stays in the record", &own,
+               (const struct dc_field[]){{"volume", session->v.id}, {NULL, NULL}});
+    return 0;
+}
+
+static int leave_target(struct dc_session *session, const char *target, struct dc_err *err)
+{
+    if (dc_session_unmount(session, target, err) != 0 || remove_target(target, err) != 0)
+        return -1;
+    struct dc_location *place = dc_locations_at(&session->locations, target);
+    if (place)
+        place->readonly = false; /* needs the read-only device no more */
+    if (drop_readonly_device(session, err) != 0)
+        return -1;
+    return place ? forget_target(session, target, err) : 0;
+}
+
+int dc_publish_volume(struct dc_store *store, const char *id, const char *staging,
+                      const char *target, const struct dc_cap *cap, bool readonly,
+                      struct dc_err *err)
+{
+    dc_autosession struct dc_session session = {.image = -1};
+    struct dc_location want = {.path = (char *)(uintptr_t)target, /* copied */
+                               .block = cap->block,
+                               .readonly = readonly || cap->reader_only,
+                               .many_targets = cap->many_targets};
+    struct dc_err ignored = {0};
+
+    memcpy(want.cap, cap->digest, sizeof want.cap);
+    if (dc_session_init(&session, store, id, err) != 0 ||
+        check_staging(&session, staging, cap, err) != 0)
+        return -1;
+    want.readonly = want.readonly || session.locations.staged.readonly;
+    if (dc_session_drop_stale(&session, err) != 0 || check_targets(&session, &want, err) != 0)
+        return -1;
+    if (!dc_locations_at(&session.locations, target) &&
+        (dc_locations_add(&session.locations, &want, err) != 0 ||
+         dc_session_save(&session, err) != 0))
+        return -1;
+
+    if (bind_target(&session, &want, err) == 0)
+        return 0;
+    (void)leave_target(&session, target,
+                       &ignored); /* what stays, unpublish finds by the record */
+    return -1;
+}
+
+int dc_unpublish_volume(struct dc_store *store, const char *id, const char *target,
+                        struct dc_err *err)
+{
+    dc_autosession struct dc_session session = {.image = -1};
+
+    if (dc_session_init_damaged(&session, store, id, err) != 0)
+        return -1;
+    return leave_target(&session, target, err);
+}
+
+/* --- Without a stage call before it: we stage where nobody else looks --- */
+
+/* private/ID. */
+static int own_path(const char *private, const char *id, char **ret, struct dc_err *err)
+{
+    char *path = dc_asprintf("%s/%s", private, id);
+
+    if (!path)
+        return dc_fail(err, DC_NO_MEMORY, 0, "staging path of volume %s", id);
+    *ret = path;
+    return 0;
+}
+
+/* What there is of a volume, seen from its staging path of our own. */
+struct look {
+    bool staged;             /* there              */
+    bool readonly;           /* so */
+    char cap[DC_SHA256_HEX]; /* with this          */
+    size_t n;                /* targets, anywhere  */
+};
+
+static int read_staging(struct dc_store *store, const char *id, const char *path,
+                        struct look *ret, struct dc_err *err)
+{
+    dc_autosession struct dc_session session = {.image = -1};
+
+    if (dc_session_init_damaged(&session, store, id, err) != 0 ||
+        dc_session_drop_stale(&session, err) != 0)
+        return -1;
+    ret->staged =
+        session.locations.staged.path && strcmp(session.locations.staged.path, path) == 0;
+    memcpy(ret->cap, session.locations.staged.cap, sizeof ret->cap);
+    ret->readonly = session.locations.staged.readonly;
+    ret->n = session.locations.n;
+    return 0;
+}
+
+/* Without a target there is no reason to be staged at a path of our own. */
+static int unstage_unused(struct dc_store *store, const char *id, const char *path,
+                          struct dc_err *err)
+{
+    struct look now;
+
+    if (read_staging(store, id, path, &now, err) != 0)
+        return -1;
+    if (now.n > 0)
+        return 0;
+    if (now.staged && dc_unstage_volume(store, id, path, err) != 0)
+        return -1;
+    if (rmdir(path) != 0 && errno != ENOENT)
+        return dc_fail(err, DC_DEVICE, errno, "remove %s", path);
+    return 0;
+}
+
+int dc_publish_unstaged(struct dc_store *store, const char *private, const char *id,
+                        const char *target, const struct dc_stage_request *want, bool readonly,
+                        struct dc_err *err)
+{
+    dc_autofree char *path = NULL;
+    struct dc_stage_request own = *want;
+    struct dc_err ignored = {0};
+    struct look now;
+
+    if (own_path(private, id, &path, err) != 0 || read_staging(store, id, path, &now, err) != 0)
+        return -1;
+    if (now.n == 0 && now.staged && strcmp(now.cap, want->cap->digest) != 0 &&
+        unstage_unused(store, id, path, err) != 0)
+        return -1;
+    /* One device cannot be mounted in both ways. */
+    if (now.n > 0 && want->no_recovery && !now.readonly)
+        return dc_fail(err, DC_PRECONDITION, 0, "volume %s is mounted for writing", id);
+    if (mkdir(path, 0700) != 0 && errno != EEXIST)
+        return dc_fail(err, DC_DEVICE, errno, "make %s", path);
+    own.path = path;
+    int rc = now.n == 0 ? dc_stage_volume(store, id, &own, err) : 0;
+    if (rc == 0)
+        rc = dc_publish_volume(store, id, path, target, want->cap, readonly, err);
+    if (rc != 0 && err->kind != DC_BUSY)
+        (void)unstage_unused(store, id, path,
+                             &ignored); /* the start-up sweep does what is left */
+    return rc;
+}
+
+int dc_unpublish_unstaged(struct dc_store *store, const char *private, const char *id,
+                          const char *target, struct dc_err *err)
+{
+    dc_autofree char *path = NULL;
+    struct look now;
+
+    if (dc_unpublish_volume(store, id, target, err) != 0 ||
+        own_path(private, id, &path, err) != 0 || read_staging(store, id, path, &now, err) != 0)
+        return -1;
+    return now.staged ? unstage_unused(store, id, path, err) : 0;
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+/* csi/stage/volume_session.c - one volume, its record and its image, while a call works on it. */
+#include "csi/stage/volume_session.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "csi/system/loop_device.h"
+
+void dc_session_done(struct dc_session *session)
+{
+    dc_locations_free(&session->locations);
+    if (session->image >= 0)
+        (void)close(session->image);
+}
+
+int dc_session_init(struct dc_session *session, struct dc_store *store, const char *id,
+                    struct dc_err *err)
+{
+    session->store = store;
+    if (dc_store_load(store, id, &session->v, err) != 0 ||
+        dc_store_image(store, id, &session->image, err) != 0)
+        return -1;
+    return dc_store_locations(store, id, &session->locations, err);
+}
+
+int dc_session_init_damaged(struct dc_session *session, struct dc_store *store, const char *id,
+                            struct dc_err *err)
+{
+    struct dc_err lost = {0};
+
+    session->store = store;
+    if (dc_store_load(store, id, &session->v, err) != 0)
+        return -1;
+    if (dc_store_image(store, id, &session->image, &lost) != 0 && lost.sys != ENOENT) {
+        *err = lost;
+        return -1;
+    }
+    return dc_store_locations(store, id, &session->locations, err);
+}
+
+/* Without a place there is no record: what takes no room can be done on a full disk. */
+static int erase_record(struct dc_session *session, struct dc_err *err)
+{
+    dc_autoclose int dir = -1;
+
+    if (dc_object_dir_find(dc_store_volumes(session->store), session->v.id, &dir, err) != 0)
+        return -1;
+    if (unlinkat(dir, "places.json", 0) == 0 || errno == ENOENT)
+        return 0;
+    return dc_fail(err, DC_DEVICE, errno, "remove places.json");
+}
+
+int dc_session_save(struct dc_session *session, struct dc_err *err)
+{
+    if (!session->locations.staged.path && session->locations.n == 0)
+        return erase_record(session, err);
+    return dc_store_save_locations(session->store, session->v.id, &session->locations, err);
+}
+
+int dc_session_is_ours(struct dc_session *session, const char *path,
+                       const struct dc_path_info *info, bool *ret, struct dc_err *err)
+{
+    dev_t dev = info->is_block ? info->rdev : info->dev;
+    struct dc_loop_device rw, ro;
+    bool have_rw, have_ro;
+
+    if (!info->mounted) {
+        *ret = false;
+        return 0;
+    }
+    if (session->image < 0) {
+        const char *staged = session->locations.staged.path;
+
+        *ret = dc_is_loop_device(dev) && (dc_locations_at(&session->locations, path) ||
+                                          (staged && strcmp(staged, path) == 0));
+        return 0;
+    }
+    if (dc_loop_device_find(session->image, false, &rw, &have_rw, err) != 0 ||
+        dc_loop_device_find(session->image, true, &ro, &have_ro, err) != 0)
+        return -1;
+    *ret = (have_rw && dev == rw.rdev) || (have_ro && dev == ro.rdev);
+    return 0;
+}
+
+int dc_session_unmount(struct dc_session *session, const char *path, struct dc_err *err)
+{
+    struct dc_path_info info;
+    bool ours;
+
+    if (dc_path_inspect(path, &info, err) != 0)
+        return -1;
+    if (!info.mounted)
+        return 0;
+    if (dc_session_is_ours(session, path, &info, &ours, err) != 0)
+        return -1;
+    if (!ours)
+        return dc_fail(err, DC_PRECONDITION, 0, "%s is a mount point of something else", path);
+    return dc_unmount_path(path, err);
+}
+
+int dc_session_drop_stale(struct dc_session *session, struct dc_err *err)
+{
+    for (size_t i = session->locations.n; i-- > 0;) {
+        const char *path = session->locations.published[i].path;
+        struct dc_path_info info;
+        bool ours;
+
+        if (dc_path_inspect(path, &info, err) != 0 ||
+            dc_session_is_ours(session, path, &info, &ours, err) != 0)
+            return -1;
+        if (!ours)
+            dc_locations_drop(&session->locations, path);
+    }
+    return 0;
+}
+
+static int take_down_devices(struct dc_session *session, struct dc_err *err)
+{
+    if (session->image < 0) {
+        dc_loop_device_sweep_deleted(dc_store_volumes(session->store)->path);
+        return 0;
+    }
+    if (fsync(session->image) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "flush the image of volume %s", session->v.id);
+    if (dc_loop_device_detach(session->image, true, err) != 0)
+        return -1;
+    return dc_loop_device_detach(session->image, false, err);
+}
+
+int dc_session_take_down(struct dc_session *session, struct dc_err *err)
+{
+    if (session->locations.staged.path && !session->locations.staged.block &&
+        dc_session_unmount(session, session->locations.staged.path, err) != 0)
+        return -1;
+    if (take_down_devices(session, err) != 0 ||
+        dc_locations_stage(&session->locations, NULL, err) != 0)
+        return -1;
+    return dc_session_save(session, err);
+}

@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: Apache-2.0
+/* csi/store/volume_record.c - what the driver writes down about a volume: two small JSON documents. */
+#include "csi/store/volume_record.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/json.h"
+
+#define VERSION 1
+#define DIGITS  32 /* of an id: half a SHA-256 */
+
+/* The id says nothing of the name: that may hold '/', "..", or 128 bytes of anything. */
+static int make_id(const char *prefix, const void *name, size_t len, char ret[DC_VOLUME_ID],
+                   struct dc_err *err)
+{
+    char hex[DC_SHA256_HEX];
+
+    if (dc_sha256_hex(name, len, hex, err) != 0)
+        return -1;
+    (void)snprintf(ret, DC_VOLUME_ID, "%s%.*s", prefix, DIGITS, hex);
+    return 0;
+}
+
+int dc_volume_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err)
+{
+    return make_id(DC_VOLUME_PREFIX, name, strlen(name), ret, err);
+}
+
+int dc_snapshot_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err)
+{
+    return make_id(DC_SNAPSHOT_PREFIX, name, strlen(name), ret, err);
+}
+
+int dc_group_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err)
+{
+    return make_id(DC_GROUP_PREFIX, name, strlen(name), ret, err);
+}
+
+/* With the NUL between the two it is the id of no name. */
+int dc_member_id(const char *group, const char *volume, char ret[DC_VOLUME_ID],
+                 struct dc_err *err)
+{
+    char both[2 * DC_VOLUME_ID] = "";
+
+    (void)snprintf(both, DC_VOLUME_ID, "%s", group);
+    (void)snprintf(both + DC_VOLUME_ID, DC_VOLUME_ID, "%s", volume);
+    return make_id(DC_SNAPSHOT_PREFIX, both, sizeof both, ret, err);
+}
+
+bool dc_id_ok(const char *prefix, const char *id)
+{
+    size_t len = strlen(prefix);
+
+    return strncmp(id, prefix, len) == 0 && strlen(id + len) == DIGITS &&
+           strspn(id + len, "0123456789abcdef") == DIGITS;
+}
+
+bool dc_volume_id_ok(const char *id)
+{
+    return dc_id_ok(DC_VOLUME_PREFIX, id);
+}
+
+char *dc_volume_encode(const struct dc_volume *v)
+{
+    dc_autojson json_t *j = json_pack(
+        "{si ss ss sI sI ss ss ss sb}", "version", VERSION, "id", v->id, "name", v->name,
+        "size", (json_int_t)v->size, "capacity", (json_int_t)v->capacity, "fs", v->fs,
+        "formatting", v->formatting, "source", v->source, "grow", v->grow);
+
+    return j ? dc_json_text(j) : NULL;
+}
+
+/* A string member into a fixed field; false when it is absent or too long. */
+static bool read_text_member(const json_t *j, const char *key, char *ret, size_t size)
+{
+    const char *s = dc_json_str(j, key);
+
+    return s && (size_t)snprintf(ret, size, "%s", s) < size;
+}
+
+static int parse_record(const char *text, json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *j = NULL;
+
+    if (dc_json_parse(text, strlen(text), &j, err) != 0)
+        return -1;
+    if (dc_json_int(j, "version") != VERSION)
+        return dc_fail(err, DC_CORRUPT, 0, "version is %lld, expected %d",
+                       (long long)dc_json_int(j, "version"), VERSION);
+    *ret = dc_steal(j);
+    return 0;
+}
+
+int dc_volume_decode(const char *text, struct dc_volume *ret, struct dc_err *err)
+{
+    dc_autojson json_t *j = NULL;
+    struct dc_volume v = {0};
+
+    if (parse_record(text, &j, err) != 0)
+        return dc_wrap(err, "meta.json");
+    int64_t size = dc_json_int(j, "size"), capacity = dc_json_int(j, "capacity");
+    if (!read_text_member(j, "id", v.id, sizeof v.id) ||
+        !read_text_member(j, "name", v.name, sizeof v.name) ||
+        !read_text_member(j, "fs", v.fs, sizeof v.fs) ||
+        !read_text_member(j, "formatting", v.formatting, sizeof v.formatting) || size <= 0 ||
+        capacity <= 0)
+        return dc_fail(err, DC_CORRUPT, 0, "meta.json: a member is missing or out of range");
+    v.size = (uint64_t)size;
+    v.capacity = (uint64_t)capacity;
+    /* Volumes of a driver that had no snapshots say nothing of it. */
+    (void)snprintf(v.source, sizeof v.source, "%s", dc_json_text_or_empty(j, "source"));
+    v.grow = dc_json_bool(j, "grow");
+    *ret = v;
+    return 0;
+}
+
+/* --- Snapshots --- */
+
+char *dc_snapshot_encode(const struct dc_snapshot *s)
+{
+    dc_autojson json_t *j =
+        json_pack("{si ss ss ss ss sI sI sI ss ss}", "version", VERSION, "id", s->id, "name",
+                  s->name, "volume", s->volume, "group", s->group, "size", (json_int_t)s->size,
+                  "capacity", (json_int_t)s->capacity, "takenNs", (json_int_t)s->taken_ns, "fs",
+                  s->fs, "formatting", s->formatting);
+
+    return j ? dc_json_text(j) : NULL;
+}
+
+int dc_snapshot_decode(const char *text, struct dc_snapshot *ret, struct dc_err *err)
+{
+    dc_autojson json_t *j = NULL;
+    struct dc_snapshot s = {0};
+
+    if (parse_record(text, &j, err) != 0)
+        return dc_wrap(err, "meta.json");
+    int64_t size = dc_json_int(j, "size"), capacity = dc_json_int(j, "capacity");
+    s.taken_ns = dc_json_int(j, "takenNs");
+    if (!read_text_member(j, "id", s.id, sizeof s.id) ||
+        !read_text_member(j, "name", s.name, sizeof s.name) ||
+        !read_text_member(j, "volume", s.volume, sizeof s.volume) ||
+        !read_text_member(j, "group", s.group, sizeof s.group) ||
+        !read_text_member(j, "fs", s.fs, sizeof s.fs) ||
+        !read_text_member(j, "formatting", s.formatting, sizeof s.formatting) || size <= 0 ||
+        capacity <= 0 || s.taken_ns <= 0)
+        return dc_fail(err, DC_CORRUPT, 0, "meta.json: a member is missing or out of range");
+    s.size = (uint64_t)size;
+    s.capacity = (uint64_t)capacity;
+    *ret = s;
+    return 0;
+}
+
+char *dc_group_encode(const struct dc_group *g)
+{
+    dc_autojson json_t *j =
+        json_pack("{si ss ss sI s[]}", "version", VERSION, "id", g->id, "name", g->name,
+                  "takenNs", (json_int_t)g->taken_ns, "members");
+
+    if (!j)
+        return NULL;
+    for (size_t i = 0; i < g->n; i++)
+        if (json_array_append_new(
+                json_object_get(j, "members"),
+                json_pack("{ss ss}", "volume", g->volumes[i], "snapshot", g->members[i])) != 0)
+            return NULL;
+    return dc_json_text(j);
+}
+
+int dc_group_decode(const char *text, struct dc_group *ret, struct dc_err *err)
+{
+    dc_autojson json_t *j = NULL;
+    struct dc_group g = {0};
+    const json_t *item;
+    size_t i;
+
+    if (parse_record(text, &j, err) != 0)
+        return dc_wrap(err, "meta.json");
+    g.taken_ns = dc_json_int(j, "takenNs");
+    g.n = json_array_size(json_object_get(j, "members"));
+    if (!read_text_member(j, "id", g.id, sizeof g.id) ||
+        !read_text_member(j, "name", g.name, sizeof g.name) || g.taken_ns <= 0 || g.n == 0 ||
+        g.n > DC_GROUP_MAX)
+        return dc_fail(err, DC_CORRUPT, 0, "meta.json: a member is missing or out of range");
+    json_array_foreach (json_object_get(j, "members"), i, item)
+        if (!read_text_member(item, "volume", g.volumes[i], sizeof g.volumes[i]) ||
+            !read_text_member(item, "snapshot", g.members[i], sizeof g.members[i]))
+            return dc_fail(err, DC_CORRUPT, 0, "meta.json: a snapshot of a group is missing");
+    *ret = g;
+    return 0;
+}
+
+/* --- Places --- */
+
+static void place_clear(struct dc_location *place)
+{
+    free(place->path);
+    *place = (struct dc_location){0};
+}
+
+void dc_locations_free(struct dc_locations *p)
+{
+    place_clear(&p->staged);
+    for (size_t i = 0; i < p->n; i++)
+        place_clear(&p->published[i]);
+    free(p->published);
+    *p = (struct dc_locations){0};
+}
+
+struct dc_location *dc_locations_at(const struct dc_locations *p, const char *path)
+{
+    for (size_t i = 0; i < p->n; i++)
+        if (strcmp(p->published[i].path, path) == 0)
+            return &p->published[i];
+    return NULL;
+}
+
+int dc_locations_add(struct dc_locations *p, const struct dc_location *place,
+                     struct dc_err *err)
+{
+    if (p->n >= DC_LOCATIONS_MAX)
+        return dc_fail(err, DC_EXHAUSTED, 0, "the volume has %d targets on this node already",
+                       DC_LOCATIONS_MAX);
+    struct dc_location *grown = realloc(p->published, (p->n + 1) * sizeof *grown);
+    if (!grown)
+        return dc_fail(err, DC_NO_MEMORY, 0, "record a target");
+    p->published = grown;
+    grown[p->n] = *place;
+    grown[p->n].path = strdup(place->path);
+    if (!grown[p->n].path)
+        return dc_fail(err, DC_NO_MEMORY, 0, "record a target");
+    p->n++;
+    return 0;
+}
+
+void dc_locations_drop(struct dc_locations *p, const char *path)
+{
+    struct dc_location *place = dc_locations_at(p, path);
+
+    if (!place)
+        return;
+    place_clear(place);
+    *place = p->published[--p->n];
+}
+
+int dc_locations_stage(struct dc_locations *p, const struct dc_location *place,
+                       struct dc_err *err)
+{
+    struct dc_location copy = {0};
+
+    if (place) {
+        copy = *place;
+        copy.path = strdup(place->path);
+        if (!copy.path)
+            return dc_fail(err, DC_NO_MEMORY, 0, "record a staging path");
+    }
+    place_clear(&p->staged);
+    p->staged = copy;
+    return 0;
+}
+
+static json_t *place_json(const struct dc_location *place)
+{
+    return json_pack("{ss sb sb sb ss}", "path", place->path, "block", place->block, "readonly",
+                     place->readonly, "manyTargets", place->many_targets, "capability",
+                     place->cap);
+}
+
+char *dc_locations_encode(const struct dc_locations *p, const char *boot_id)
+{
+    dc_autojson json_t *j =
+        json_pack("{si ss s[]}", "version", VERSION, "boot", boot_id, "published");
+
+    if (!j)
+        return NULL;
+    if (p->staged.path && json_object_set_new(j, "staged", place_json(&p->staged)) != 0)
+        return NULL;
+    for (size_t i = 0; i < p->n; i++)
+        if (json_array_append_new(json_object_get(j, "published"),
+                                  place_json(&p->published[i])) != 0)
+            return NULL;
+    return dc_json_text(j);
+}
+
+/* A view of one location; path is borrowed from j. */
+static int place_read(const json_t *j, struct dc_location *ret, struct dc_err *err)
+{
+    struct dc_location place = {
+        .path = (char *)(uintptr_t)dc_json_str(j, "path"), /* only read, then copied */
+        .block = dc_json_bool(j, "block"),
+        .readonly = dc_json_bool(j, "readonly"),
+        .many_targets = dc_json_bool(j, "manyTargets"),
+    };
+
+    if (!place.path || !read_text_member(j, "capability", place.cap, sizeof place.cap))
+        return dc_fail(err, DC_CORRUPT, 0, "places.json: a member is missing");
+    *ret = place;
+    return 0;
+}
+
+static int places_read(const json_t *j, struct dc_locations *p, struct dc_err *err)
+{
+    const json_t *staged = json_object_get(j, "staged"), *item;
+    struct dc_location place;
+    size_t i;
+
+    if (staged &&
+        (place_read(staged, &place, err) != 0 || dc_locations_stage(p, &place, err) != 0))
+        return -1;
+    json_array_foreach (json_object_get(j, "published"), i, item)
+        if (place_read(item, &place, err) != 0 || dc_locations_add(p, &place, err) != 0)
+            return -1;
+    return 0;
+}
+
+int dc_locations_decode(const char *text, const char *boot_id, struct dc_locations *ret,
+                        struct dc_err *err)
+{
+    dc_autojson json_t *j = NULL;
+    struct dc_locations p = {0};
+
+    if (parse_record(text, &j, err) != 0)
+        return dc_wrap(err, "places.json");
+    if (dc_json_text_is(j, "boot", boot_id) && places_read(j, &p, err) != 0) {
+        dc_locations_free(&p);
+        return -1;
+    }
+    *ret = p;
+    return 0;
+}

@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: Apache-2.0
+/* csi/system/filesystem.c - what an image holds; making a file system on it, and growing one. */
+#include "csi/system/filesystem.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/ioctl.h>
+#include <sys/statfs.h>
+#include <sys/syscall.h>
+#include <sys/types.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "decant/cleanup.h"
+
+/* linux/magic.h and Documentation/filesystems/ext4/super.rst: s_magic, little endian. */
+#define EXT_MAGIC_OFF 1080
+/* XFS Algorithms and Data Structures, "Superblocks": sb_magicnum, big endian "XFSB". */
+#define XFS_MAGIC "XFSB"
+
+#define WORDS_MAX 240 /* of what mkfs said: the end, where the reason is */
+
+int dc_content_probe(int fd, enum dc_content *ret, struct dc_err *err)
+{
+    unsigned char head[2048] = {0};
+
+    if (lseek(fd, 0, SEEK_DATA) < 0) {
+        if (errno != ENXIO)
+            return dc_fail(err, DC_DEVICE, errno, "look for data in an image");
+        *ret = DC_CONTENT_EMPTY;
+        return 0;
+    }
+    if (pread(fd, head, sizeof head, 0) < 0)
+        return dc_fail(err, DC_DEVICE, errno, "read the head of an image");
+
+    if (memcmp(head, XFS_MAGIC, 4) == 0)
+        *ret = DC_CONTENT_XFS;
+    else if (head[EXT_MAGIC_OFF] == 0x53 && head[EXT_MAGIC_OFF + 1] == 0xef)
+        *ret = DC_CONTENT_EXT;
+    else
+        *ret = DC_CONTENT_OTHER;
+    return 0;
+}
+
+/* Keep the end of what comes out of fd, on one line. */
+static void read_words(int fd, char words[WORDS_MAX])
+{
+    char part[512];
+    size_t len = 0;
+
+    for (;;) {
+        ssize_t got = read(fd, part, sizeof part);
+        if (got < 0 && errno == EINTR)
+            continue;
+        if (got <= 0)
+            break;
+        for (ssize_t i = 0; i < got; i++) {
+            if (len == WORDS_MAX - 1) {
+                memmove(words, words + 1, --len);
+            }
+            words[len++] = part[i] >= ' ' && part[i] < 0x7f ? part[i] : ' ';
+        }
+    }
+    while (len > 0 && words[len - 1] == ' ')
+        len--;
+    words[len] = '\0';
+}
+
+/* What a child keeps open for as long as it lives. */
+#define HELD_FD 3
+
+/*
+ * Signals as a program expects them, its output into our pipe. The device and the lock are given
+ * to it for nothing but to hold them.
+ */
+static int spawn_program(char *const argv[], int out, int device, int lock, pid_t *ret,
+                         struct dc_err *err)
+{
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attr;
+    sigset_t none, all;
+    char *const env[] = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", NULL};
+
+    (void)sigemptyset(&none);
+    (void)sigfillset(&all);
+    if (posix_spawn_file_actions_init(&files) != 0 || posix_spawnattr_init(&attr) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "start %s", argv[0]);
+    int rc = posix_spawn_file_actions_adddup2(&files, device, 0);
+    if (rc == 0)
+        rc = posix_spawn_file_actions_adddup2(&files, out, 1);
+    if (rc == 0)
+        rc = posix_spawn_file_actions_adddup2(&files, out, 2);
+    if (rc == 0) /* last: the number may be one of the others */
+        rc = posix_spawn_file_actions_adddup2(&files, lock, HELD_FD);
+    if (rc == 0)
+        rc = posix_spawnattr_setsigmask(&attr, &none);
+    if (rc == 0)
+        rc = posix_spawnattr_setsigdefault(&attr, &all);
+    if (rc == 0)
+        rc = posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    if (rc == 0)
+        rc = posix_spawnp(ret, argv[0], &files, &attr, argv, env);
+    (void)posix_spawn_file_actions_destroy(&files);
+    (void)posix_spawnattr_destroy(&attr);
+    if (rc == ENOENT)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "%s is not installed on this node", argv[0]);
+    return rc == 0 ? 0 : dc_fail(err, DC_INTERNAL, rc, "start %s", argv[0]);
+}
+
+static int run_program(char *const argv[], int device, int lock, int worst, struct dc_err *err)
+{
+    int ends[2], status;
+    char words[WORDS_MAX] = "";
+    pid_t pid;
+
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return dc_fail(err, DC_NO_MEMORY, errno, "pipe for %s", argv[0]);
+    dc_autoclose int in = ends[0];
+    int rc = spawn_program(argv, ends[1], device, lock, &pid, err);
+    (void)close(ends[1]);
+    if (rc != 0)
+        return -1;
+
+    read_words(in, words);
+    while (waitpid(pid, &status, 0) < 0)
+        if (errno != EINTR)
+            return dc_fail(err, DC_INTERNAL, errno, "wait for %s", argv[0]);
+    if (!WIFEXITED(status))
+        return dc_fail(err, DC_DEVICE, 0, "%s was killed by signal %d", argv[0],
+                       WTERMSIG(status));
+    if (WEXITSTATUS(status) > worst)
+        return dc_fail(err, DC_DEVICE, 0, "%s: exit %d: %s", argv[0], WEXITSTATUS(status),
+                       words);
+    return 0;
+}
+
+/*
+ * A lock belongs to what open(2) made. The loop device has taken the image as it was opened, and
+ * would keep its lock when driver and mkfs are long gone.
+ */
+static int open_again(int fd)
+{
+    char path[40];
+
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    return open(path, O_RDONLY | O_CLOEXEC);
+}
+
+/* Run it on the device, at most `worst` as its answer, with device and image held. */
+static int run_on(char *const argv[], const char *device, int image, int worst,
+                  struct dc_err *err)
+{
+    dc_autoclose int held = open(device, O_RDONLY | O_CLOEXEC);
+
+    if (held < 0)
+        return dc_fail(err, DC_DEVICE, errno, "open %s", device);
+    dc_autoclose int lock = open_again(image);
+    if (lock < 0)
+        return dc_fail(err, DC_DEVICE, errno, "open the image behind %s again", device);
+    if (flock(lock, LOCK_EX | LOCK_NB) != 0)
+        return dc_fail(err, DC_BUSY, 0,
+                       "%s of a former run of the driver is still at work on %s: repeat the "
+                       "call when it has ended",
+                       argv[0], device);
+    return run_program(argv, held, lock, worst, err);
+}
+
+static int copy_path(const char *device, char *ret, size_t size, struct dc_err *err)
+{
+    if ((size_t)snprintf(ret, size, "%s", device) >= size)
+        return dc_fail(err, DC_INTERNAL, 0, "device path %s is too long", device);
+    return 0;
+}
+
+int dc_make_fs(const char *fs, const char *device, int image, struct dc_err *err)
+{
+    char path[64];
+
+    if (copy_path(device, path, sizeof path, err) != 0)
+        return -1;
+
+    /* No discard: the image is a hole already. No reserve for root: it is no system disk. */
+    char *const ext4[] = {"mkfs.ext4", "-q", "-F", "-m", "0", "-E", "nodiscard", path, NULL};
+    char *const xfs[] = {"mkfs.xfs", "-q", "-f", "-K", path, NULL};
+
+    return run_on(strcmp(fs, "xfs") == 0 ? xfs : ext4, device, image, 0, err);
+}
+
+int dc_enlarge_ext4(const char *device, int image, struct dc_err *err)
+{
+    char path[64];
+
+    if (copy_path(device, path, sizeof path, err) != 0)
+        return -1;
+    char *const check[] = {"e2fsck", "-f", "-p", path, NULL};
+    char *const resize[] = {"resize2fs", path, NULL};
+
+    /* e2fsck(8), "EXIT CODE": 1 is that errors were found and corrected. */
+    if (run_on(check, device, image, 1, err) != 0)
+        return -1;
+    return run_on(resize, device, image, 0, err);
+}
+
+/* --- A mounted file system takes the room that its device has got --- */
+
+/* include/uapi/linux/ext4.h, Linux 5.17 and later; the number is as old as ext4. */
+#define EXT4_RESIZE_FS _IOW('f', 16, uint64_t)
+
+/* fs/xfs/libxfs/xfs_fs.h: struct xfs_fsop_geom_v1 and struct xfs_growfs_data. */
+struct xfs_geometry {
+    uint32_t block_bytes, rt_extent, ag_blocks, ag_count, log_blocks, sector, inode;
+    uint32_t inode_percent;
+    uint64_t blocks, rt_blocks, rt_extents, log_start;
+    unsigned char uuid[16];
+    uint32_t rest[7];
+};
+struct xfs_grow {
+    uint64_t blocks;
+    uint32_t inode_percent;
+};
+#define XFS_GEOMETRY _IOR('X', 100, struct xfs_geometry)
+#define XFS_GROW     _IOW('X', 110, struct xfs_grow)
+
+_Static_assert(sizeof(struct xfs_geometry) == 112 && sizeof(struct xfs_grow) == 16,
+               "the sizes are part of the kernel's numbers");
+
+static int grow_ext4(int fd, uint64_t bytes)
+{
+    struct statfs sfs;
+
+    if (fstatfs(fd, &sfs) != 0)
+        return -1;
+    uint64_t blocks = bytes / (uint64_t)sfs.f_bsize;
+    return ioctl(fd, EXT4_RESIZE_FS, &blocks);
+}
+
+static int grow_xfs(int fd, uint64_t bytes)
+{
+    struct xfs_geometry geo = {0};
+
+    if (ioctl(fd, XFS_GEOMETRY, &geo) != 0)
+        return -1;
+    if (geo.block_bytes == 0) {
+        errno = EINVAL;
+        return -1;
+    }
+    struct xfs_grow grow = {bytes / geo.block_bytes, geo.inode_percent};
+    return grow.blocks <= geo.blocks ? 0 : ioctl(fd, XFS_GROW, &grow);
+}
+
+/* Asked only when the kernel has said no: capabilities(7), CAP_SYS_RESOURCE. */
+static bool may_grow(void)
+{
+    struct __user_cap_header_struct head = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
+
+    return syscall(SYS_capget, &head, sets) == 0 &&
+           (sets[CAP_TO_INDEX(CAP_SYS_RESOURCE)].effective & CAP_TO_MASK(CAP_SYS_RESOURCE)) !=
+               0;
+}
+
+int dc_grow_fs(const char *path, const char *fs, uint64_t bytes, struct dc_err *err)
+{
+    dc_autoclose int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd < 0)
+        return dc_fail(err, DC_DEVICE, errno, "open %s", path);
+    int rc = strcmp(fs, "xfs") == 0 ? grow_xfs(fd, bytes) : grow_ext4(fd, bytes);
+    if (rc == 0)
+        return 0;
+    if (errno == EROFS)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "%s is mounted read-only: the file system can grow when it is writable",
+                       path);
+    if (errno == EPERM && !may_grow())
+        return dc_fail(
+            err, DC_DENIED, 0,
+            "the kernel lets only processes with CAP_SYS_RESOURCE grow the %s at %s: "
+            "give it to the driver, then repeat",
+            fs, path);
+    if (errno == EPERM)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the file system at %s has errors and does not grow: unmount and check "
+                       "it first",
+                       path);
+    return dc_fail(err, errno == ENOSPC ? DC_EXHAUSTED : DC_DEVICE, errno,
+                   "grow the %s at %s to %llu bytes", fs, path, (unsigned long long)bytes);
+}
