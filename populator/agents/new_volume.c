@@ -71,7 +71,6 @@ void dc_new_volume_ask(const json_t *claim, const char *provisioner, struct dc_o
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    dc_kube_patch_test_identity(&patch, claim, false);
     dc_kube_patch_add(&patch, json_string(provisioner), "metadata", "annotations",
                       DC_NOTE_PROVISIONER);
     dc_kube_patch_add(&patch, json_string(provisioner), "metadata", "annotations",
@@ -107,7 +106,6 @@ void dc_new_volume_bind(const json_t *claim, const json_t *volume, struct dc_out
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
     const char *mark = dc_json_annotation(claim, DC_NOTE_BIND_COMPLETED);
 
-    dc_kube_patch_test_identity(&patch, claim, false);
     dc_kube_patch_test(&patch, json_string(mark ? mark : ""), "metadata", "annotations",
                        DC_NOTE_BIND_COMPLETED);
     dc_kube_patch_remove(&patch, "metadata", "annotations", DC_NOTE_BIND_COMPLETED);
@@ -160,7 +158,6 @@ void dc_volume_return(const json_t *volume, const json_t *claim, const char *uid
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    dc_kube_patch_test_identity(&patch, volume, false);
     dc_kube_patch_test(&patch, json_string(dc_json_text_or_empty(claim, "metadata.uid")),
                        "spec", "claimRef", "uid");
     /* Without a UID: a claim that is not there yet, and so no reason to reclaim the volume. */
@@ -177,7 +174,6 @@ void dc_volume_free(const json_t *volume, struct dc_outcome *out)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    dc_kube_patch_test_identity(&patch, volume, false);
     dc_kube_patch_test(&patch, json_string(dc_json_text_or_empty(volume, "spec.claimRef.name")),
                        "spec", "claimRef", "name");
     dc_kube_patch_remove(&patch, "spec", "claimRef");

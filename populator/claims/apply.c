@@ -1,151 +1,350 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/apply.c - begin what the plan says, and end what is being done. */
+/* claims/apply.c - takes the answers to the last action, and begins the next one. Actions that are one write are here. */
 #include "claims/apply.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-#include "base/json.h"
+#include "agents/new_volume.h"
+#include "base/hash.h"
+#include "base/num.h"
+#include "claims/hidden_claim.h"
+#include "claims/probe.h"
+#include "claims/worker_share.h"
+#include "observe/clone.h"
 
-static struct dc_action_run *run_new(struct dc_control *c, struct dc_entry *e,
-                                     const struct dc_observation *s, const struct dc_action *a)
+/* Volumes that are lost more seldom than this are no series of losses, and the next one is made at once. */
+#define CALM_MS 600000u
+
+/* --- Answers --- */
+
+/* What lasts is for the claim's owner to hear of. */
+static void note_failure(struct dc_action_run *run, const struct dc_err *err)
 {
-    struct dc_action_run *run = calloc(1, sizeof *run);
+    struct dc_last_action *last = &run->entry->last;
+    bool creates = last->kind == DC_ACT_CREATE_HIDDEN_CLAIM || last->kind == DC_ACT_CREATE_WORKER;
+    bool no_namespace = creates && err->kind == DC_NOT_FOUND;
+    char text[DC_TEXT_SIZE];
 
-    if (!run)
-        return NULL;
-    *run = (struct dc_action_run){
-        .control = c,
-        .entry = e,
-        .kind = a->kind,
-        .phase = a->report.phase,
-        .generation = a->generation,
-        .worker = s->observed.hidden.worker && !a->later && a->kind != DC_ACT_END_LENDING,
-        .two_pods = s->observed.hidden.two_pods,
-        .attaches = s->observed.attachment.needed && !s->observed.hidden.worker,
-        .discards = a->discards,
-        .rejects = a->rejects,
-        .by_pod = a->by_pod,
-        .later = a->later,
-        .claim = json_incref(s->claim),
-        .hidden = json_incref(s->hidden),
-        .volume = json_incref(s->volume),
-        .copied = json_incref(s->copied),
-        .attachment = json_incref(s->attachment),
-        .spec = json_incref((json_t *)(uintptr_t)dc_observation_source_spec(s)),
-        .source = s->hidden ? NULL : json_incref(s->source),
+    dc_control_metrics_action(run->claims->metrics, last->kind, false);
+    dc_control_metrics_retry(run->claims->metrics, DC_CONTROL_RETRY_ACTION);
+    if (err->kind != DC_DENIED && err->kind != DC_BAD_INPUT && !no_namespace)
+        return;
+    (void)snprintf(text, sizeof text, "trying again by itself%s: %.500s",
+                   no_namespace ? "; an administrator has to make the hidden namespace again" : "", err->msg);
+    (void)dc_text_set(&last->refusal, text);
+}
+
+/* What is there already, or gone already, is no failure. NULL: there is none. */
+static const struct dc_err *find_failure(const struct dc_view *view, enum dc_action_kind kind)
+{
+    bool creates = view->step != DC_STEP_AUTHORITY && (kind == DC_ACT_CREATE_HIDDEN_CLAIM || kind == DC_ACT_CREATE_WORKER);
+
+    for (const struct dc_answer *a = view->answers; a < view->answers + view->n_answers; a++)
+        if (a->answer != DC_KUBE_DONE && a->answer != DC_KUBE_EXISTS && (a->answer != DC_KUBE_NOT_FOUND || creates))
+            return &a->err;
+    return NULL;
+}
+
+/* What the end of a hidden claim means for the next one. */
+static void learn_from_deletion(struct dc_action_run *run)
+{
+    struct dc_entry *e = run->entry;
+    uint64_t now_ms = run->view->now_ms;
+
+    dc_probe_forget(&e->probe); /* the next one is made for the source as it is then */
+    e->by_pod = e->by_pod || e->last.by_pod;
+    if (e->last.refused_by) /* other claims need not find that out for themselves */
+        dc_refusals_add(&run->claims->observer.refusals, e->last.refused_by, now_ms);
+    if (e->last.rejected)
+        dc_entry_reject(e, e->last.rejected, now_ms);
+    if (!e->last.discards)
+        return;
+    dc_control_metrics_retry(run->claims->metrics, DC_CONTROL_RETRY_VOLUME);
+    e->restarts = now_ms - e->discarded_ms > CALM_MS ? 1 : e->restarts + 1;
+    e->discarded_ms = now_ms;
+}
+
+static void finish_action(struct dc_action_run *run)
+{
+    const struct dc_view *view = run->view;
+    struct dc_entry *e = run->entry;
+    bool written = view->n_answers > 0 && view->answers[0].answer == DC_KUBE_DONE;
+
+    dc_control_metrics_action(run->claims->metrics, e->last.kind, true);
+    free(dc_steal(e->last.refusal));
+    json_decref(dc_steal(e->last.others));
+    if (written && e->last.kind == DC_ACT_DELETE_HIDDEN_CLAIM)
+        learn_from_deletion(run);
+    if (written && e->last.kind == DC_ACT_DROP_FINALIZER && e->last.phase == DC_PHASE_Succeeded)
+        dc_control_metrics_claim(run->claims->metrics, view->answers[0].body, dc_backlog_deferred_ms(&e->backlog, view->now_ms));
+}
+
+bool dc_take_answers(struct dc_action_run *run)
+{
+    enum dc_step step = (enum dc_step)run->view->step;
+    const struct dc_agent_answer *answer = dc_agent_answer(run->view);
+    /* Their actions judge what was refused. */
+    bool tolerant = step == DC_STEP_SECRETS || step == DC_STEP_CERTIFICATE || step == DC_STEP_LABELS;
+    const struct dc_err *failure = step && !tolerant ? find_failure(run->view, run->entry->last.kind) : NULL;
+
+    run->entry->fill.starting = false;
+    if (failure) {
+        note_failure(run, failure);
+    } else if (step == DC_STEP_LAST) {
+        finish_action(run);
+        if (answer)
+            dc_take_agent_answer(run, answer);
+        return answer && run->entry->last.kind == DC_ACT_PROBE;
+    } else {
+        run->step = step;
+    }
+    return false;
+}
+
+/* --- Actions that are one write --- */
+
+static int make_hidden_patch(const struct dc_action_run *run, json_t **ret, struct dc_err *err)
+{
+    const struct dc_action *a = run->action;
+    const json_t *hidden = run->s->hidden;
+    struct dc_fill_findings *f = &run->entry->fill;
+
+    if (a->kind == DC_ACT_RECORD_FILL)
+        return dc_hidden_claim_record_fill(hidden, a, f->starts_over, ret, err);
+    if (a->kind == DC_ACT_RECORD_DONE)
+        return dc_hidden_claim_record_done(hidden, dc_text(f->digest), a->releases, ret, err);
+    if (a->kind == DC_ACT_RECORD_FAILED)
+        return dc_hidden_claim_record_failed(hidden, &a->report, ret, err);
+    f->unsaved = false;
+    f->saved_ms = run->view->now_ms;
+    return dc_hidden_claim_record_checkpoint(hidden, dc_text(f->checkpoint), ret, err);
+}
+
+static void record_on_hidden_claim(struct dc_action_run *run)
+{
+    json_t *ops = NULL;
+
+    dc_secrets_forget(&run->entry->secrets); /* an attempt is over, or has not begun */
+    if (make_hidden_patch(run, &ops, &run->out->failure) == 0)
+        dc_add_patch(run->out, DC_KUBE_PVC, run->s->hidden, ops);
+}
+
+static void ask_for_volume(struct dc_action_run *run)
+{
+    dc_secrets_forget(&run->entry->secrets);
+    dc_new_volume_ask(run->s->hidden, run->action->provisioner, run->out);
+}
+
+static void patch_claim(struct dc_action_run *run)
+{
+    const json_t *claim = run->s->claim;
+    enum dc_action_kind kind = run->action->kind;
+    struct dc_err *err = &run->out->failure;
+    json_t *ops = NULL;
+    int rc = kind == DC_ACT_ADD_FINALIZER    ? dc_claim_mark(claim, &ops, err)
+             : kind == DC_ACT_DROP_FINALIZER ? dc_claim_release(claim, run->action->unused, &ops, err)
+                                             : dc_claim_strip_node(claim, run->s->observed.claim.selected_node, &ops, err);
+
+    if (rc == 0)
+        dc_add_patch(run->out, DC_KUBE_PVC, claim, ops);
+}
+
+static void reclaim_volume(struct dc_action_run *run)
+{
+    json_t *ops = NULL;
+
+    if (dc_volume_reclaim(run->s->volume, run->s->hidden, &ops, &run->out->failure) == 0)
+        dc_add_patch(run->out, DC_KUBE_PV, run->s->volume, ops);
+}
+
+static void release_fill_later(struct dc_action_run *run)
+{
+    const struct dc_obs_hidden_claim *hidden = &run->s->observed.hidden;
+
+    if (!hidden->worker && (hidden->volume_name[0] || hidden->awaits))
+        (void)dc_text_set(&run->entry->last.release_on, hidden->node);
+}
+
+static void release_hidden_claim(struct dc_action_run *run)
+{
+    json_t *ops = NULL;
+
+    release_fill_later(run);
+    if (dc_hidden_claim_release(run->s->hidden, run->action->unused, &ops, &run->out->failure) == 0)
+        dc_add_patch(run->out, DC_KUBE_PVC, run->s->hidden, ops);
+}
+
+static void delete_hidden_claim(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_action *a = run->action;
+    struct dc_entry *e = run->entry;
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_DELETE,
+        .ref = dc_ref_of(DC_KUBE_PVC, s->hidden),
+        .uid = dc_uid(s->hidden),
+        .resource_version = dc_json_str(s->hidden, "metadata.resourceVersion"),
     };
-    e->run = run;
-    return run;
+    const char *driver = e->fill.refused_by;
+
+    if (!driver && e->secrets.state == DC_SECRETS_MISSING)
+        driver = dc_json_str(s->volume, "spec.csi.driver");
+    e->last.discards = a->discards;
+    e->last.by_pod = a->by_pod;
+    (void)dc_text_set(&e->last.refused_by, a->by_pod ? dc_text(driver) : "");
+    (void)dc_text_set(&e->last.rejected, a->rejects ? s->observed.hidden.node : "");
+    if (!s->observed.hidden.finalizer)
+        release_fill_later(run); /* no later action will */
+    dc_add_request(run->out, &request, NULL);
 }
 
-/* What is copied, and that a hidden claim has the volume that was made for it. */
-static void prepare_volume(struct dc_action_run *run, const struct dc_observation *s,
-                           const char *node)
+static void attach_volume(struct dc_action_run *run)
 {
-    if (run->kind == DC_ACT_HAND_OVER)
-        dc_run_share_snapshot(run, s);
-    else if (run->kind == DC_ACT_DROP_HANDOVER)
-        dc_run_delete_snapshot(run, s);
-    else if (run->kind == DC_ACT_BIND_HIDDEN || run->kind == DC_ACT_RETURN_VOLUME ||
-             run->kind == DC_ACT_FREE_VOLUME)
-        dc_run_patch_binding(run, s);
+    json_t *attachment = NULL;
+
+    if (dc_attachment_make(run->s->hidden, run->s->volume, run->action->node, &attachment, &run->out->failure) == 0)
+        dc_create(run->out, DC_KUBE_VOLUMEATTACHMENT, attachment);
+}
+
+static void detach_volume(struct dc_action_run *run)
+{
+    dc_delete(run->out, DC_KUBE_VOLUMEATTACHMENT, run->s->attachment);
+}
+
+static void clone_device(struct dc_action_run *run)
+{
+    const struct dc_device_clone_spec spec = dc_device_clone_of_copy(run->view, run->s);
+
+    dc_device_clone_advance(&spec, run->out);
+}
+
+static void delete_worker(struct dc_action_run *run)
+{
+    if (run->s->worker)
+        dc_delete(run->out, DC_KUBE_POD, run->s->worker);
+    if (run->s->export_pod)
+        dc_delete(run->out, DC_KUBE_POD, run->s->export_pod);
+}
+
+/* A second PersistentVolume goes first, so that it is never bound again. Kubernetes keeps it until its claim is gone. */
+static void delete_copy_source(struct dc_action_run *run)
+{
+    if (run->s->second_volume && !dc_json_is_deleting(run->s->second_volume))
+        dc_delete(run->out, DC_KUBE_PV, run->s->second_volume);
     else
-        dc_run_copy_source(run, s, node);
+        dc_delete(run->out, DC_KUBE_PVC, run->s->copy_source);
 }
 
-void dc_apply_action(struct dc_control *c, struct dc_entry *e,
-                     const struct dc_observation *observation, const struct dc_action *a)
+static void delete_snapshot(struct dc_action_run *run)
 {
-    struct dc_action_run *run = run_new(c, e, observation, a);
+    if (run->s->snapshot)
+        dc_delete(run->out, DC_KUBE_SNAPSHOT, run->s->snapshot);
+    else
+        dc_delete(run->out, DC_KUBE_SNAPSHOTCONTENT, run->s->content);
+}
 
-    if (!run) {
-        dc_control_failed(c, e);
+/* --- Any action --- */
+
+static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
+    [DC_ACT_ADD_FINALIZER] = patch_claim,
+    [DC_ACT_READ_SECRETS] = dc_run_read_secrets,
+    [DC_ACT_PROBE] = dc_run_probe,
+    [DC_ACT_SHARE_SNAPSHOT] = dc_run_share_snapshot,
+    [DC_ACT_CREATE_COPY_SOURCE] = dc_run_create_copy_source,
+    [DC_ACT_CREATE_SECOND_VOLUME] = dc_run_create_second_volume,
+    [DC_ACT_CLONE_DEVICE] = clone_device,
+    [DC_ACT_CREATE_HIDDEN_CLAIM] = dc_run_create_hidden_claim,
+    [DC_ACT_ASK_VOLUME] = ask_for_volume,
+    [DC_ACT_BIND_HIDDEN] = dc_run_patch_binding,
+    [DC_ACT_RETURN_VOLUME] = dc_run_patch_binding,
+    [DC_ACT_FREE_VOLUME] = dc_run_patch_binding,
+    [DC_ACT_STRIP_NODE] = patch_claim,
+    [DC_ACT_RECORD_FILL] = record_on_hidden_claim,
+    [DC_ACT_ATTACH] = attach_volume,
+    [DC_ACT_CREATE_WORKER] = dc_run_create_worker,
+    [DC_ACT_START_FILL] = dc_run_start_fill,
+    [DC_ACT_RECORD_CHECKPOINT] = record_on_hidden_claim,
+    [DC_ACT_RECORD_DONE] = record_on_hidden_claim,
+    [DC_ACT_RECORD_FAILED] = record_on_hidden_claim,
+    [DC_ACT_REBIND] = dc_run_rebind,
+    [DC_ACT_END_EXPORT] = dc_run_cancel_fill,
+    [DC_ACT_CANCEL_FILL] = dc_run_cancel_fill,
+    [DC_ACT_DELETE_WORKER] = delete_worker,
+    [DC_ACT_DETACH] = detach_volume,
+    [DC_ACT_RECLAIM_DELETE] = reclaim_volume,
+    [DC_ACT_DELETE_HIDDEN_CLAIM] = delete_hidden_claim,
+    [DC_ACT_RELEASE_HIDDEN_CLAIM] = release_hidden_claim,
+    [DC_ACT_DELETE_COPY_SOURCE] = delete_copy_source,
+    [DC_ACT_DELETE_SNAPSHOT] = delete_snapshot,
+    [DC_ACT_DROP_FINALIZER] = patch_claim,
+};
+
+/* Of all that decides which requests a step has. */
+static uint64_t hash_basis(const struct dc_observation *s, const struct dc_action *a)
+{
+    const json_t *const objects[] = {s->source, s->hidden, s->volume, s->copied, s->origin, s->grant};
+    const struct dc_observed *o = &s->observed;
+    char text[96];
+
+    (void)snprintf(text, sizeof text, "%d %" PRId64 " %" PRId64 " %d", (int)a->kind, o->hidden.generation,
+                   dc_json_int(s->source, "metadata.generation"), o->attachment.needed);
+    uint64_t hash = dc_hash_text(text);
+    for (size_t i = 0; i < DC_LEN(objects); i++)
+        hash = dc_hash_add_field(hash, dc_uid(objects[i]));
+    return hash;
+}
+
+static void drop_steps(struct dc_action_run *run)
+{
+    struct dc_last_action *last = &run->entry->last;
+
+    dc_worker_share_failed(run->claims, last->others);
+    json_decref(dc_steal(last->others));
+    json_decref(dc_steal(last->reader));
+}
+
+void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
+{
+    struct dc_last_action *last = &run->entry->last;
+    struct dc_outcome *out = run->out;
+
+    out->forget = a->kind == DC_ACT_FORGET;
+    if (!actions[a->kind]) {
+        dc_wake_in(out, a->wait_ms);
         return;
     }
-    switch (a->kind) {
-    case DC_ACT_ADD_FINALIZER:
-    case DC_ACT_DROP_FINALIZER:
-    case DC_ACT_STRIP_NODE:
-        dc_run_patch(run, DC_KUBE_PVC, run->claim, a);
-        break;
-    case DC_ACT_RELEASE_PRIME:
-        dc_run_release_fill(run);
-        dc_run_patch(run, DC_KUBE_PVC, run->hidden, a);
-        break;
-    case DC_ACT_ASK_VOLUME:
-    case DC_ACT_RECORD_FILL:
-    case DC_ACT_RECORD_DONE:
-    case DC_ACT_RECORD_FAILED:
-    case DC_ACT_RECORD_CHECKPOINT:
-        dc_secrets_forget(&e->secrets); /* an attempt is over, or has not begun */
-        dc_run_patch(run, DC_KUBE_PVC, run->hidden, a);
-        break;
-    case DC_ACT_RECLAIM_DELETE:
-        dc_run_patch(run, DC_KUBE_PV, run->volume, a);
-        break;
-    case DC_ACT_CREATE_PRIME:
-        dc_run_create_hidden_claim(run, observation, a);
-        break;
-    case DC_ACT_DELETE_PRIME:
-        dc_run_delete_hidden_claim(run);
-        break;
-    case DC_ACT_REBIND:
-        dc_run_check_and_rebind(run, observation);
-        break;
-    case DC_ACT_READ_SECRETS:
-        dc_run_read_secrets(run);
-        break;
-    case DC_ACT_PROBE:
-        dc_run_probe(run, a->node);
-        break;
-    case DC_ACT_HAND_OVER:
-    case DC_ACT_DROP_HANDOVER:
-    case DC_ACT_CREATE_STAND:
-    case DC_ACT_CREATE_TWIN:
-    case DC_ACT_CLONE_DEVICE:
-    case DC_ACT_DROP_STAND:
-    case DC_ACT_BIND_HIDDEN:
-    case DC_ACT_RETURN_VOLUME:
-    case DC_ACT_FREE_VOLUME:
-        prepare_volume(run, observation, a->node);
-        break;
-    case DC_ACT_ATTACH:
-        dc_run_attach(run, a->node);
-        break;
-    case DC_ACT_DETACH:
-        dc_run_detach(run, observation->attachment);
-        break;
-    case DC_ACT_CREATE_WORKER:
-        dc_run_create_worker(run, observation);
-        break;
-    case DC_ACT_DELETE_WORKER:
-        dc_run_delete_worker(run, observation);
-        break;
-    case DC_ACT_START_FILL:
-        dc_run_start_fill(run, observation, a->node);
-        break;
-    case DC_ACT_END_LENDING:
-    case DC_ACT_CANCEL_FILL:
-        dc_run_cancel_fill(run, a->node);
-        break;
-    case DC_ACT_REST:
-    case DC_ACT_FORGET:
-    case DC_ACT_COUNT:
-        dc_run_end(run, true);
-        break;
-    }
+    uint64_t basis = hash_basis(run->s, a);
+    if (basis != last->basis)
+        run->step = DC_STEP_NONE;
+    if (run->step == DC_STEP_NONE)
+        drop_steps(run);
+    if (a->kind != last->kind)
+        free(dc_steal(last->refusal));
+    last->kind = a->kind;
+    last->phase = a->report.phase;
+    last->basis = basis;
+
+    run->action = a;
+    actions[a->kind](run);
+    run->action = NULL;
+    if (out->failure.kind != DC_OK)
+        note_failure(run, &out->failure);
+    else if (!out->step && (out->n_requests > 0 || out->job))
+        out->step = DC_STEP_LAST;
 }
 
-void dc_apply_abandon(struct dc_entry *e)
+void dc_end_reconcile(struct dc_action_run *run)
 {
-    if (e->run)
-        dc_run_free(e->run);
-}
+    struct dc_probes *probes = run->entry->import ? &run->claims->import_probes : &run->claims->probes;
+    bool frees = !run->probes && run->entry->probe_turn == DC_TURN_GIVEN;
+    const struct dc_entry *next;
 
-void dc_apply_interrupt(struct dc_control *c, struct dc_entry *e)
-{
-    if (!e->run || (e->run->kind != DC_ACT_PROBE && e->run->kind != DC_ACT_READ_SECRETS))
-        return;
-    dc_run_free(e->run);
-    dc_control_progress(c, e);
+    if (!run->out->step)
+        drop_steps(run);
+    if (!run->probes)
+        dc_probes_leave(probes, run->entry);
+    while (frees && (next = dc_probes_next(probes)))
+        dc_wake(run->claims->work, run->reconciler, next->uid);
 }

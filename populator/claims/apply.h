@@ -1,144 +1,88 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/apply.h - one action under way, between the files that do actions. */
+/*
+ * claims/apply.h - from the action that the plan has chosen to an outcome, and from its answers to the entry.
+ *
+ * Every write carries the identity of what was planned on, so that a stale cache costs a round trip and never an object.
+ *
+ * An action may take several steps, such as reading the authority, creating a Secret, creating a pod. The plan is asked again
+ * before each, and the action goes on only if the plan still wants the same of the same objects. Otherwise, and after a
+ * crash, it begins again, and finds what is there.
+ */
 #pragma once
-#include "claims/control.h"
-#include "runtime/ca.h"
+#include "claims/context.h"
+#include "runtime/cert_rotation.h"
 
-struct dc_volume_message;
-
-/* Objects are those that were planned on, kept alive. Ends with dc_run_end(). */
-struct dc_action_run {
-    struct dc_control *control;
-    struct dc_entry *entry;
-    enum dc_action_kind kind;
-    enum dc_phase phase;
-    int64_t generation;
-    bool discards, rejects;
-    bool later;                      /* START_FILL: without V */
-    json_t *claim, *hidden, *volume; /* owned; NULL where there is none */
-    json_t *copied;                  /* what is copied to V; owned      */
-    json_t *attachment;              /* our VolumeAttachment of V; owned */
-    /* START_FILL of what is lent elsewhere: the reader's certificate, and whom it may trust; owned. */
-    struct dc_key_pair reader;
-    char *bundle;
-    struct dc_err refused; /* the lending itself is */
-    bool stays_refused;    /* ... and that is no matter of time */
-    json_t *spec;          /* of S; owned                     */
-    json_t *source;        /* PROBE: S itself; owned          */
-    json_t
-        *basis[3]; /* REBIND: S, what it names, and the grant for that, as planned on; owned */
-    struct dc_kube_call *call[6];
-    struct dc_agent_call *agent_call;
-    struct dc_action_run *next_probe; /* PROBE: see probes.h */
-    char node
-        [256]; /* START_FILL; HAND_OVER: our snapshot; CREATE_WORKER: the claim that it reads, "": the usual one */
-    json_t *body; /* the second object that is made, or deleted; CREATE_WORKER: for which
-                     other hidden claims the pod is; owned */
-    enum dc_kube_kind second; /* HAND_OVER: its kind                          */
-    unsigned step;            /* READ_SECRETS: which need; REBIND: answers still to come;
-                                 CREATE_WORKER: which pod */
-    bool stale;               /* REBIND: something is not as planned */
-    bool attaches;            /* REBIND: V's driver needs a VolumeAttachment */
-    bool by_pod;   /* DELETE_PRIME: agents cannot fill it, and the next one is for a pod */
-    bool worker;   /* a pod of ours fills                          */
-    bool replays;  /* CREATE_WORKER: what is copied is to be writable */
-    bool two_pods; /* ... and another one lends it what is copied  */
-    struct dc_credentials found;
+/* What an outcome asks for. */
+enum dc_step {
+    DC_STEP_NONE,
+    DC_STEP_LAST,        /* the action's last step, or its only one */
+    DC_STEP_SECRETS,     /* the Secrets and ConfigMaps of source and volumes */
+    DC_STEP_AUTHORITY,   /* the Secret of the authority */
+    DC_STEP_CERTIFICATE, /* that of a worker pod is created */
+    DC_STEP_EXPORT,      /* what is copied is exported on another node */
+    DC_STEP_CHECKS,      /* before the rebind: what the caches say is read again */
+    DC_STEP_LABELS,      /* ... and the claim gets the labels of its image */
 };
 
-/*
- * Do what the plan says (apply.c). The entry is RUNNING in the queue; it leaves that state at
- * once or when an answer comes.
- */
-void dc_apply_action(struct dc_control *c, struct dc_entry *e,
-                     const struct dc_observation *observation, const struct dc_action *action);
-/* End what is being done for e without waiting for it. */
-void dc_apply_abandon(struct dc_entry *e);
-/* The claim is going: end what only looks, so that its deletion need not wait for an answer. */
-void dc_apply_interrupt(struct dc_control *c, struct dc_entry *e);
+/* One reconcile of a claim or an Import. */
+struct dc_action_run {
+    struct dc_claims *claims;
+    const struct dc_reconciler *reconciler;
+    struct dc_view *view;
+    struct dc_entry *entry;
+    const struct dc_observation *s;
+    const struct dc_action *action; /* during dc_apply_action() */
+    struct dc_outcome *out;
+    enum dc_step step; /* that was just answered, if the action goes on from it */
+    bool probes;       /* it needs its turn to probe */
+};
 
-/* --- action_run.c: how an action ends --- */
+/* --- apply.c, in this order --- */
 
-/* Free it and look at the entry again: at once, or after a back-off. */
-void dc_run_end(struct dc_action_run *run, bool ok);
-void dc_run_free(struct dc_action_run *run);
-/* Log why it failed, and tell the claim's owner where that is worth it. */
-void dc_run_refused(struct dc_action_run *run, const struct dc_err *err);
-/* Start a request; when it cannot be started the run has ended. */
-void dc_run_send(struct dc_action_run *run, unsigned slot,
-                 const struct dc_kube_request *request, dc_kube_done_fn *done);
-/* What was asked for is there, or gone: the watch brings it. Uncounted; frees run. */
-void dc_run_await(struct dc_action_run *run);
-/* It cannot be done now, and err tells why. Frees run. */
-void dc_run_fail(struct dc_action_run *run, const struct dc_err *err);
-/* Answers to the last request of an action: the object is there, or was; it is gone, or goes. */
-void dc_run_on_made(void *arg, const struct dc_kube_reply *reply);
-void dc_run_on_dropped(void *arg, const struct dc_kube_reply *reply);
+/* Before observing. True: a probe has ended. */
+bool dc_take_answers(struct dc_action_run *run);
+/* Of every kind, REST and FORGET too. */
+void dc_apply_action(struct dc_action_run *run, const struct dc_action *action);
+/* Let go of what the last action held, unless it goes on. */
+void dc_end_reconcile(struct dc_action_run *run);
 
-/* --- apply_agent.c: the agent on node, or the worker pod that there is --- */
+/* The entry has changed: plan again at once. */
+static inline void dc_plan_again(const struct dc_action_run *run)
+{
+    dc_wake(run->claims->work, run->reconciler, run->entry->uid);
+}
 
-bool dc_run_find_pod(const struct dc_action_run *run, const char *node,
-                     struct dc_agent_pod *ret);
-/* The pod of ours of this name, in the hidden namespace; false: it does not run. */
-bool dc_run_worker_pod(const struct dc_action_run *run, const char *name,
-                       struct dc_agent_pod *ret);
-/* Call it; false: it could not be called, *err says why, and nothing is pending. */
-bool dc_run_call(struct dc_action_run *run, const char *node, const char *method,
-                 const ProtobufCMessage *req, uint32_t timeout_ms,
-                 const struct dc_agent_events *events, struct dc_err *err);
-/* What the claim is filled from, as agents have to know it; borrowed from the run. */
-void dc_run_source(const struct dc_action_run *run, struct dc_source_message *ret);
-/* A volume as the agent on that node has to know it. */
-int dc_run_describe(const struct dc_action_run *run, const json_t *volume, const char *node,
-                    struct dc_volume_message *ret, struct dc_err *err);
+/* --- apply_fill.c: calls to agents --- */
 
-/* --- apply_start.c --- */
-
-/* Have the volume filled where run->node is. remote NULL: what is copied, if anything is, is there too. */
-void dc_run_start_here(struct dc_action_run *run, const struct dc_observation *s,
-                       Decant__V1alpha1__RemoteSource *remote);
-/* Told, and watched where it runs. Frees run. */
-void dc_run_started(struct dc_action_run *run, const struct dc_err *err);
-
-/* --- apply_remote_copy.c --- */
-
-/* Have it exported, and then dc_run_start_here(). */
-void dc_run_remote_copy(struct dc_action_run *run);
-void dc_run_end_export(struct dc_action_run *run, const char *node);
-/* From where the hidden claim is copied; "": from where it is filled. */
-const char *dc_run_source_node(const struct dc_action_run *run);
-
-/* --- What apply.c chooses from, a file each --- */
-
-void dc_run_probe(struct dc_action_run *run, const char *node);
-
-void dc_run_start_fill(struct dc_action_run *run, const struct dc_observation *s,
-                       const char *node);
-void dc_run_cancel_fill(struct dc_action_run *run, const char *node);
-/* Let the agent forget an ended fill; not waited for. */
-void dc_run_release_fill(struct dc_action_run *run);
-
-/* Patch object as the plan says. */
-void dc_run_patch(struct dc_action_run *run, enum dc_kube_kind kind, const json_t *object,
-                  const struct dc_action *a);
-void dc_run_rebind(struct dc_action_run *run, json_t *body); /* steals body */
-void dc_run_create_hidden_claim(struct dc_action_run *run, const struct dc_observation *s,
-                                const struct dc_action *a);
-void dc_run_delete_hidden_claim(struct dc_action_run *run);
-
-void dc_run_check_and_rebind(struct dc_action_run *run, const struct dc_observation *s);
 void dc_run_read_secrets(struct dc_action_run *run);
+void dc_run_probe(struct dc_action_run *run);
+void dc_run_start_fill(struct dc_action_run *run);
+/* CANCEL_FILL and END_EXPORT. */
+void dc_run_cancel_fill(struct dc_action_run *run);
+/* The answer to the last step of one of these. */
+void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answer *answer);
+/* After a reconcile: have an agent forget an ended fill, if that is due. Not waited for. */
+void dc_release_fill(struct dc_claims *c, struct dc_entry *e);
+/* First step of an action that needs a certificate. Once it is answered, *ret has the authority, if there is one. */
+void dc_run_read_authority(struct dc_action_run *run);
+void dc_run_take_authority(const struct dc_action_run *run, struct dc_rotation *ret);
 
-void dc_run_attach(struct dc_action_run *run, const char *node);
-void dc_run_detach(struct dc_action_run *run, const json_t *attachment);
+/* --- apply_volumes.c: what a volume is made from, and the pod that fills it --- */
 
-void dc_run_create_worker(struct dc_action_run *run, const struct dc_observation *s);
-void dc_run_delete_worker(struct dc_action_run *run, const struct dc_observation *s);
+void dc_run_create_hidden_claim(struct dc_action_run *run);
+/* BIND_HIDDEN, RETURN_VOLUME and FREE_VOLUME. */
+void dc_run_patch_binding(struct dc_action_run *run);
+void dc_run_share_snapshot(struct dc_action_run *run);
+void dc_run_create_copy_source(struct dc_action_run *run);
+void dc_run_create_second_volume(struct dc_action_run *run);
+void dc_run_create_worker(struct dc_action_run *run);
 
-void dc_run_share_snapshot(struct dc_action_run *run, const struct dc_observation *s);
-void dc_run_delete_snapshot(struct dc_action_run *run, const struct dc_observation *s);
-/* CREATE_STAND (for node), CREATE_TWIN, CLONE_DEVICE, DROP_STAND */
-void dc_run_copy_source(struct dc_action_run *run, const struct dc_observation *s,
-                        const char *node);
-/* BIND_HIDDEN, RETURN_VOLUME, FREE_VOLUME */
-void dc_run_patch_binding(struct dc_action_run *run, const struct dc_observation *s);
+/* --- rebind.c --- */
+
+void dc_run_rebind(struct dc_action_run *run);
+
+/* Add a JSON Patch of object, whose operations are taken. */
+static inline void dc_add_patch(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object, json_t *ops)
+{
+    dc_add_request(out, &(struct dc_kube_request){.verb = DC_KUBE_JSON_PATCH, .ref = dc_ref_of(kind, object)}, ops);
+}

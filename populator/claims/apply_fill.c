@@ -1,97 +1,522 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/apply_fill.c - have a volume filled, have that cancelled, have it forgotten. */
+/*
+ * claims/apply_fill.c - actions that call an agent or a worker pod: probe, start, cancel; and the Secrets for those calls.
+ *
+ * A copy from one node to another takes three steps:
+ *
+ *     read the authority -> with a certificate for one reader, the agent on the source's node exports
+ *         -> the agent on the claim's node fills, with that certificate
+ *
+ * Where pods fill, two pods of ours take the agents' places. The certificate names the fill and its generation, and is good
+ * for reading that one volume. The authority's key is in memory for as long as one signature takes. After a crash all of it
+ * is asked for again: agents find that they export and fill already.
+ */
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
-#include "agents/new_volume.h"
-#include "base/json.h"
+#include "agents/copy_source.h"
+#include "agents/errors.h"
+#include "agents/source.h"
+#include "agents/volume_message.h"
+#include "agents/worker.h"
+#include "base/checksum_list.h"
+#include "base/num.h"
 #include "claims/apply.h"
-#include "claims/fill_status.h"
-#include "claims/fill_stream.h"
-#include "claims/upload.h"
+#include "claims/fills.h"
+#include "claims/probe.h"
+#include "rpc/fill_error.h"
+#include "runtime/cert_secrets.h"
+#include "runtime/certs.h"
 
+#define PROBE_MS 30000u
+#define START_MS 15000u
 /* Unpublish and unstage may take two minutes each at a driver that is slow. */
-#define CANCEL_MS  300000u
-#define RELEASE_MS 5000u
+#define CANCEL_MS     300000u
+#define RELEASE_MS    5000u
+#define CHECKSUM_SIZE (sizeof DC_CHECKSUM_IN_FILE + 255) /* as the CRD limits a name */
 
-/* --- Start --- */
+/* The agents know it: node/volume_export.h. */
+#define READER_PREFIX "decant-copy-"
+/* A try that goes on for longer than a certificate is given another one by the next try. */
+#define READER_LIFE_S (24u * 3600u)
 
-void dc_run_start_fill(struct dc_action_run *run, const struct dc_observation *s,
-                       const char *node)
+/* protobuf-c has no const; messages are only packed. */
+static char *borrow_text(const char *text)
 {
-    struct dc_err err = {0};
-
-    if (run->generation > 1 && run->entry->fill.generation != run->generation &&
-        run->entry->fill.state != DC_FILL_RUNNING)
-        dc_control_metrics_retry(run->control->metrics, DC_CONTROL_RETRY_FILL);
-    dc_fill_begin(run->entry, s->observed.hidden.uid, run->generation);
-    (void)snprintf(run->node, sizeof run->node, "%s", node);
-    if (!run->spec)
-        dc_fail(&err, DC_CORRUPT, 0, "hidden claim %s has no readable note of its source",
-                dc_json_text_or_empty(run->hidden, "metadata.name"));
-    else if (s->observed.hidden.way == DC_WAY_COPY && !run->copied)
-        dc_fail(&err, DC_UNAVAILABLE, 0, "volume %s, which is to be copied, is gone",
-                s->observed.hidden.copied);
-    else if (!dc_upload_is(s) && (run->two_pods || dc_run_source_node(run)[0]))
-        dc_run_remote_copy(run);
-    else
-        dc_run_start_here(run, s, NULL);
-    if (err.kind != DC_OK)
-        dc_run_started(run, &err);
+    return (char *)(uintptr_t)text;
 }
 
-/* --- Cancel --- */
+/* --- Secrets --- */
 
-static void on_cancel_done(void *arg, const struct dc_err *err)
+static size_t list_needs(const struct dc_observation *s, struct dc_need ret[DC_MAX_NEEDS])
 {
-    struct dc_action_run *run = arg;
-    struct dc_entry *e = run->entry;
+    size_t n = dc_source_needs(dc_observation_source_spec(s), ret);
 
-    run->agent_call = NULL;
+    if (s->observed.hidden.worker) /* its volumes are kubelet's to attach and mount */
+        return n;
+    n = dc_volume_needs(s->volume, false, ret, n);
+    return dc_volume_needs(s->copied, true, ret, n);
+}
+
+static int take_secret(struct dc_credentials *found, const struct dc_need *need, const char *ns, const struct dc_answer *a, struct dc_err *err)
+{
+    if (a->answer == DC_KUBE_DONE)
+        return dc_credentials_take(found, need, a->body, err);
+    return dc_fail(err, DC_NOT_FOUND, 0, "waiting for %s %s in namespace %s, which %s",
+                   need->kind == DC_NEEDS_CA ? "ConfigMap" : "Secret", need->name, need->ns ? need->ns : ns,
+                   a->answer == DC_KUBE_NOT_FOUND ? "does not exist" : "may not be read");
+}
+
+static void take_secrets(struct dc_action_run *run, const struct dc_need *needs, size_t n)
+{
+    DC_AUTO(dc_credentials_done) struct dc_credentials found = {0};
+    struct dc_secrets_findings *s = &run->entry->secrets;
+    struct dc_err err = {0};
+
+    for (size_t i = 0; i < n; i++) {
+        if (take_secret(&found, &needs[i], run->entry->ns, &run->view->answers[i], &err) == 0)
+            continue;
+        s->state = DC_SECRETS_MISSING;
+        s->of_volume = needs[i].ns != NULL;
+        s->tries++;
+        s->at_ms = run->view->now_ms;
+        (void)dc_text_set(&s->problem, err.msg); /* else it is reported without */
+        return;
+    }
+    dc_secrets_forget(s);
+    s->have = found;
+    s->state = DC_SECRETS_READY;
+    (void)snprintf(s->volume, sizeof s->volume, "%s", dc_uid(run->s->volume));
+    found = (struct dc_credentials){0};
+}
+
+void dc_run_read_secrets(struct dc_action_run *run)
+{
+    struct dc_need needs[DC_MAX_NEEDS];
+    size_t n = list_needs(run->s, needs);
+    bool answered = run->step == DC_STEP_SECRETS && run->view->n_answers == n;
+
+    for (size_t i = 0; answered && i < n; i++)
+        answered = run->view->answers[i].answer != DC_KUBE_UNKNOWN;
+    if (answered) {
+        take_secrets(run, needs, n);
+        dc_control_metrics_action(run->claims->metrics, DC_ACT_READ_SECRETS, true);
+        dc_plan_again(run);
+        return;
+    }
+    for (size_t i = 0; i < n; i++)
+        dc_read(run->out, needs[i].kind == DC_NEEDS_CA ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
+                needs[i].ns ? needs[i].ns : run->entry->ns, needs[i].name);
+    run->out->step = DC_STEP_SECRETS;
+    run->out->tolerant = true;
+}
+
+void dc_run_read_authority(struct dc_action_run *run)
+{
+    dc_read(run->out, DC_KUBE_SECRET, run->view->config->ns, DC_CA_SECRET);
+    run->out->step = DC_STEP_AUTHORITY;
+}
+
+void dc_run_take_authority(const struct dc_action_run *run, struct dc_rotation *ret)
+{
+    const struct dc_answer *a = &run->view->answers[0];
+
+    if (a->answer != DC_KUBE_DONE)
+        return;
+    dc_secret_read_ca(ret, a->body);
+    dc_secret_wipe(a->body);
+}
+
+/* --- Answers --- */
+
+static void take_cancellation(struct dc_entry *e, const struct dc_err *err)
+{
+    struct dc_err contact = *err;
+
     if (err->kind == DC_OK) {
         dc_fill_stream_leave(e);
         e->fill.state = DC_FILL_CANCELLED;
         e->fill.lost = 0;
-    } else {
-        struct dc_err contact = *err;
-
-        contact.kind = DC_UNAVAILABLE; /* only the agent's word that it has let go will do */
-        dc_fill_trouble(e, &contact);
+        return;
     }
-    dc_run_end(run, true);
+    contact.kind = DC_UNAVAILABLE; /* only the agent's word that it has let go will do */
+    dc_fill_trouble(e, &contact);
 }
 
-void dc_run_cancel_fill(struct dc_action_run *run, const char *node)
+static void take_export_end(struct dc_entry *e, const struct dc_err *err, uint64_t now_ms)
 {
-    Decant__V1alpha1__CancelFillRequest req = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
-    const struct dc_agent_events events = {.done = on_cancel_done, .arg = run};
+    struct dc_fill_findings *f = &e->fill;
+
+    if (err->kind == DC_OK) {
+        f->export_over = true;
+        f->export_lost = 0;
+        free(e->last.release_on);
+        e->last.release_on = dc_steal(e->last.export_node);
+        return;
+    }
+    f->export_lost++;
+    f->export_ms = now_ms;
+    (void)dc_text_set(&f->export_message, err->msg); /* else it is reported without */
+}
+
+void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answer *answer)
+{
+    struct dc_entry *e = run->entry;
+
+    if (e->last.kind == DC_ACT_PROBE) {
+        dc_probe_take(&e->probe, answer, run->view->now_ms);
+    } else if (e->last.kind == DC_ACT_CANCEL_FILL) {
+        take_cancellation(e, &answer->err);
+    } else if (e->last.kind == DC_ACT_END_EXPORT) {
+        take_export_end(e, &answer->err, run->view->now_ms);
+    } else {
+        if (answer->reply)
+            dc_fill_on_status(run->claims, e, (const void *)answer->reply);
+        /* An agent of an older version misses the volume; if something else is wrong, it says so again. */
+        if (e->last.later && answer->err.kind == DC_BAD_INPUT)
+            e->fill.use = DC_USE_WANTS;
+        dc_secrets_forget(&e->secrets);
+        dc_fill_started(e, &answer->err);
+    }
+}
+
+/* A call that cannot be made ends as one that has failed. */
+static void fail_call(struct dc_action_run *run, const struct dc_err *err)
+{
+    dc_take_agent_answer(run, &(struct dc_agent_answer){.err = *err});
+    dc_plan_again(run);
+}
+
+/* --- Whom to call, and what to say of source and volumes --- */
+
+static bool is_for_worker(const struct dc_action_run *run)
+{
+    return run->s->observed.hidden.worker && !run->action->later && run->action->kind != DC_ACT_END_EXPORT;
+}
+
+static int find_callee(const struct dc_action_run *run, struct dc_agent_pod *ret, struct dc_err *err)
+{
+    const char *node = run->action->node;
+    bool worker = is_for_worker(run);
+
+    if (worker ? dc_worker_pod_runs(run->s->worker, ret) : dc_agent_pod_on(run->view, node, ret))
+        return 0;
+    return dc_fail(err, DC_UNAVAILABLE, 0, "no %s is ready on node %s", worker ? "worker pod" : "decant-node agent", node);
+}
+
+static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *ret, struct dc_err *err)
+{
+    const char *from = run->s->observed.export.node;
+    char name[DC_EXPORT_POD_NAME_SIZE];
+
+    if (!run->s->observed.hidden.two_pods)
+        return dc_agent_pod_on(run->view, from, ret) ? 0 : dc_fail(err, DC_UNAVAILABLE, 0, "no decant-node agent is ready on node %s", from);
+    if (dc_worker_pod_runs(run->s->export_pod, ret))
+        return 0;
+    return dc_fail(err, DC_UNAVAILABLE, 0, "pod %s does not run", dc_export_pod_name(run->entry->uid, name));
+}
+
+static void describe_source(const struct dc_action_run *run, struct dc_source_message *ret)
+{
+    const struct dc_plain_registries plain = {&run->claims->settings->agents.plain_registries,
+                                              dc_view_get(run->view, DC_KUBE_CDICONFIG, NULL, "config")};
+
+    dc_source_message(dc_observation_source_spec(run->s), &run->entry->secrets.have, &plain, ret);
+}
+
+static int describe_volume(const struct dc_action_run *run, const json_t *volume, const struct dc_agent_pod *callee,
+                           struct dc_volume_message *ret, struct dc_err *err)
+{
+    const struct dc_credentials *secrets = &run->entry->secrets.have;
+    bool copied = volume == run->s->copied;
+    struct dc_volume_objects objects = {
+        .volume = volume,
+        .claim = run->s->claim,
+        .temporary = copied && dc_copy_source_is_temporary(volume, run->view->config->volumes_ns),
+        .attachment = copied ? NULL : run->s->attachment,
+        .driver = dc_view_get(run->view, DC_KUBE_CSIDRIVER, NULL, dc_json_str(volume, "spec.csi.driver")),
+        .pod = callee->pod,
+    };
+
+    if (!is_for_worker(run)) {
+        objects.stage = copied ? secrets->copied_stage : secrets->stage;
+        objects.publish = copied ? secrets->copied_publish : secrets->publish;
+    }
+    return dc_volume_message(&objects, ret, err);
+}
+
+/* --- Probe --- */
+
+void dc_run_probe(struct dc_action_run *run)
+{
+    Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
+    struct dc_entry *e = run->entry;
+    struct dc_source_message source = {0};
+    struct dc_agent_pod pod;
     struct dc_err err = {0};
 
-    if (run->kind == DC_ACT_END_LENDING) {
-        dc_run_end_export(run, node);
+    run->probes = true;
+    if (!dc_probes_enter(e->import ? &run->claims->import_probes : &run->claims->probes, e))
+        return;
+    if (e->probe.tries > 0)
+        dc_control_metrics_retry(run->claims->metrics, DC_CONTROL_RETRY_PROBE);
+    if (find_callee(run, &pod, &err) != 0) {
+        fail_call(run, &err);
         return;
     }
-    dc_fill_begin(run->entry, dc_json_text_or_empty(run->hidden, "metadata.uid"),
-                  run->generation);
-    req.fill_id = run->entry->fill.hidden_uid;
-    req.generation = run->generation;
-    if (!dc_run_call(run, node, "CancelFill", &req.base, CANCEL_MS, &events, &err))
-        on_cancel_done(run, &err);
+    describe_source(run, &source);
+    req.source = &source.source;
+    req.content_type = source.content;
+    req.checksum_file = borrow_text(dc_json_text_or_empty(dc_observation_source_spec(run->s), "checksumFile"));
+    dc_call_agent(run->out, run->claims->agents, &pod, "ProbeSource", &req.base, PROBE_MS);
+    if (run->out->job) /* the deletion of a claim does not wait for it */
+        run->out->job->interruptible = true;
 }
 
-/* --- Release --- */
+/* --- Start --- */
 
-void dc_run_release_fill(struct dc_action_run *run)
+/* The checksum, or where the agent finds it. */
+static char *checksum_of(const struct dc_action_run *run, char ret[CHECKSUM_SIZE])
 {
-    Decant__V1alpha1__ReleaseFillRequest req = DECANT__V1ALPHA1__RELEASE_FILL_REQUEST__INIT;
-    const char *node = dc_json_annotation(run->hidden, DC_NOTE_NODE);
-    struct dc_control *c = run->control;
+    const char *file = dc_json_str(dc_observation_source_spec(run->s), "checksumFile");
+
+    if (!file)
+        return (char *)(uintptr_t)dc_json_text_or_empty(dc_observation_source_spec(run->s), "checksum");
+    (void)snprintf(ret, CHECKSUM_SIZE, DC_CHECKSUM_IN_FILE "%s", file);
+    return ret;
+}
+
+/* An earlier worker's: as it has reported it, or as an earlier controller has noted it. */
+static char *checkpoint_of(const struct dc_action_run *run)
+{
+    const char *reported = run->entry->fill.checkpoint;
+    const char *noted = dc_json_annotation(run->s->hidden, DC_NOTE_CHECKPOINT);
+
+    return (char *)(uintptr_t)(reported ? reported : noted ? noted : "");
+}
+
+/* What StartFill has for a fill and for an export alike. */
+static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_run *run, char claim[DC_CLAIM_TEXT_SIZE])
+{
+    Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
+
+    req.fill_id = run->entry->fill.hidden_uid;
+    req.generation = run->action->generation;
+    req.claim = borrow_text(dc_claim_text(run->entry->ns, run->entry->name, claim));
+    return req;
+}
+
+/* remote NULL: what is copied, if anything is, is on the same node. */
+static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource *remote, struct dc_err *err)
+{
+    const struct dc_observation *s = run->s;
+    const json_t *spec = dc_observation_source_spec(s);
+    char claim[DC_CLAIM_TEXT_SIZE], checksum[CHECKSUM_SIZE], name[512];
+    Decant__V1alpha1__StartFillRequest req = make_request(run, claim);
+    Decant__V1alpha1__UploadSource upload = DECANT__V1ALPHA1__UPLOAD_SOURCE__INIT;
+    DC_AUTO(dc_volume_message_done) struct dc_volume_message volume = {0};
+    DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
+    struct dc_source_message source = {0};
     struct dc_agent_pod pod;
 
-    bool begun = dc_json_str(run->hidden, "spec.volumeName") ||
-                 dc_new_volume_is_awaited(run->hidden); /* it has waited for who sends */
-    if (run->worker || !node || !begun || !dc_agent_pod_on(c->caches.pods, node, &pod))
+    if (find_callee(run, &pod, err) != 0 || (!run->action->later && describe_volume(run, s->volume, &pod, &volume, err) != 0))
+        return -1;
+    describe_source(run, &source);
+    if (remote) {
+        dc_source_message_remote(remote, &source);
+    } else if (s->copied) {
+        if (describe_volume(run, s->copied, &pod, &copied, err) != 0)
+            return -1;
+        dc_source_message_copy(&copied.volume, &source);
+    } else if (dc_upload_is(s)) {
+        (void)snprintf(name, sizeof name, "%s/%s", run->entry->ns, dc_json_text_or_empty(s->used, "name"));
+        upload.upload = name;
+        source.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD;
+        source.source.upload = &upload;
+    }
+    req.volume = run->action->later ? NULL : &volume.volume;
+    req.attach_later = run->action->later;
+    req.upload_begun = s->observed.hidden.sends;
+    req.source = &source.source;
+    req.content_type = source.content;
+    req.device_nodes = source.device_nodes;
+    req.checksum = checksum_of(run, checksum);
+    req.validator = borrow_text(dc_json_text_or_empty(s->used, "validator"));
+    req.preallocate = dc_json_bool(spec, "preallocation");
+    if (is_for_worker(run))
+        req.checkpoint = checkpoint_of(run);
+
+    if (!dc_fill_stream_join(run->claims, run->entry, &pod))
+        return dc_fail(err, DC_UNAVAILABLE, 0, "out of memory");
+    run->entry->fill.change = 0; /* the agent may be another one */
+    run->entry->fill.starting = true;
+    dc_call_agent(run->out, run->claims->agents, &pod, "StartFill", &req.base, START_MS);
+    return 0;
+}
+
+/* --- A copy from another node --- */
+
+static Decant__V1alpha1__VolumeMode mode_of(const json_t *volume)
+{
+    return dc_json_text_is(volume, "spec.volumeMode", "Block")
+               ? DECANT__V1ALPHA1__VOLUME_MODE__BLOCK
+               : DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
+}
+
+static int make_reader(struct dc_action_run *run, struct dc_err *err)
+{
+    DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
+    DC_AUTO(dc_key_pair_done) struct dc_key_pair pair = {0};
+    char name[sizeof READER_PREFIX + DC_UID_SIZE + 24];
+    const struct dc_leaf_spec leaf = {.name = name, .life_s = DC_MIN(run->view->config->lifetimes.leaf_s, (uint64_t)READER_LIFE_S)};
+
+    dc_run_take_authority(run, &ca);
+    (void)snprintf(name, sizeof name, READER_PREFIX "%s-%" PRId64, run->entry->fill.hidden_uid, run->action->generation);
+    if (!ca.ca.now.crt || !ca.ca.now.key || dc_ca_issue(&ca.ca.now, &leaf, run->view->wall_ms / 1000, &pair, err) != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "no certificate can be made for a copy from one node to another: "
+                       "Secret " DC_CA_SECRET
+                       " has no valid authority with its key in tls.crt and tls.key");
+    dc_autofree char *bundle = dc_rotation_bundle(&ca);
+    run->entry->last.reader = json_pack("{ss ss ss}", "certificate", pair.crt, "key", pair.key, "ca", bundle);
+    return run->entry->last.reader ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificate of a copy");
+}
+
+static int start_export(struct dc_action_run *run, struct dc_err *err)
+{
+    char claim[DC_CLAIM_TEXT_SIZE];
+    Decant__V1alpha1__StartFillRequest req = make_request(run, claim);
+    Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
+    Decant__V1alpha1__VolumeSource volume = DECANT__V1ALPHA1__VOLUME_SOURCE__INIT;
+    Decant__V1alpha1__Lend to = DECANT__V1ALPHA1__LEND__INIT;
+    DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
+    struct dc_agent_pod pod;
+
+    if (find_exporter(run, &pod, err) != 0 || describe_volume(run, run->s->copied, &pod, &copied, err) != 0)
+        return -1;
+    to.mode = mode_of(run->s->volume);
+    volume.volume = &copied.volume;
+    source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
+    source.volume = &volume;
+    req.source = &source;
+    req.lend = &to;
+    dc_call_agent(run->out, run->claims->agents, &pod, "StartFill", &req.base, START_MS);
+    run->out->step = DC_STEP_EXPORT;
+    return 0;
+}
+
+static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
+{
+    Decant__V1alpha1__RemoteSource remote = DECANT__V1ALPHA1__REMOTE_SOURCE__INIT;
+    dc_autojson json_t *reader = dc_steal(run->entry->last.reader);
+    char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
+    struct dc_agent_pod pod;
+
+    if (find_exporter(run, &pod, err) != 0)
+        return -1;
+    dc_agent_target(&pod, target);
+    if (pod.hidden_uid)
+        remote.name = borrow_text(dc_worker_name(pod.hidden_uid, name));
+    remote.endpoint = target;
+    remote.ca = borrow_text(dc_json_text_or_empty(reader, "ca"));
+    remote.certificate = borrow_text(dc_json_text_or_empty(reader, "certificate"));
+    remote.private_key = borrow_text(dc_json_text_or_empty(reader, "key"));
+    remote.mode = mode_of(run->s->copied);
+    return start_fill(run, &remote, err);
+}
+
+static void fail_export(struct dc_action_run *run, struct dc_err *err)
+{
+    if (run->s->observed.hidden.two_pods)
+        (void)dc_wrap(err, "lend volume %s", dc_name(run->s->copied));
+    else
+        (void)dc_wrap(err, "lend volume %s on node %s", dc_name(run->s->copied), run->s->observed.export.node);
+    fail_call(run, err);
+}
+
+static void copy_from_elsewhere(struct dc_action_run *run)
+{
+    const struct dc_agent_answer *answer = run->step == DC_STEP_EXPORT ? dc_agent_answer(run->view) : NULL;
+    const Decant__V1alpha1__FillStatus *status = answer ? (const void *)answer->reply : NULL;
+    struct dc_err err = answer ? answer->err : (struct dc_err){0};
+
+    if (run->step == DC_STEP_AUTHORITY) {
+        if (make_reader(run, &run->out->failure) != 0)
+            dc_secrets_forget(&run->entry->secrets);
+        else if (start_export(run, &err) != 0)
+            fail_export(run, &err);
+    } else if (!answer) {
+        dc_run_read_authority(run);
+    } else if (!status) {
+        fail_export(run, &err);
+    } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED && status->error) {
+        dc_fill_error_read(status->error, &err);
+        fail_export(run, &err);
+        if (!status->error->retryable) { /* the export itself is refused, and that is no matter of time */
+            run->entry->fill.retryable = false;
+            run->entry->fill.cause = dc_cause_of(&err);
+        }
+    } else if (start_remote_fill(run, &err) != 0) {
+        fail_call(run, &err);
+    }
+}
+
+void dc_run_start_fill(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_obs_hidden_claim *hidden = &s->observed.hidden;
+    struct dc_entry *e = run->entry;
+    int64_t generation = run->action->generation;
+    struct dc_err err = {0};
+
+    if (generation > 1 && e->fill.generation != generation && e->fill.state != DC_FILL_RUNNING)
+        dc_control_metrics_retry(run->claims->metrics, DC_CONTROL_RETRY_FILL);
+    dc_fill_begin(e, hidden->uid, generation);
+    e->last.later = run->action->later;
+    if (!dc_observation_source_spec(s))
+        dc_fail(&err, DC_CORRUPT, 0, "hidden claim %s has no readable note of its source", dc_name(s->hidden));
+    else if (hidden->way == DC_WAY_COPY && !s->copied)
+        dc_fail(&err, DC_UNAVAILABLE, 0, "volume %s, which is to be copied, is gone", hidden->copied);
+    else if (!dc_upload_is(s) && (hidden->two_pods || s->observed.export.node[0]))
+        copy_from_elsewhere(run);
+    else
+        (void)start_fill(run, NULL, &err);
+    if (err.kind != DC_OK)
+        fail_call(run, &err);
+}
+
+/* --- Cancel and release --- */
+
+void dc_run_cancel_fill(struct dc_action_run *run)
+{
+    Decant__V1alpha1__CancelFillRequest req = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
+    struct dc_entry *e = run->entry;
+    struct dc_agent_pod pod;
+    struct dc_err err = {0};
+
+    dc_fill_begin(e, run->s->observed.hidden.uid, run->action->generation);
+    if (run->action->kind == DC_ACT_END_EXPORT)
+        (void)dc_text_set(&e->last.export_node, run->s->observed.export.node);
+    req.fill_id = e->fill.hidden_uid;
+    req.generation = run->action->generation;
+    if (find_callee(run, &pod, &err) == 0)
+        dc_call_agent(run->out, run->claims->agents, &pod, "CancelFill", &req.base, CANCEL_MS);
+    else
+        fail_call(run, &err);
+}
+
+/* An agent also forgets by itself. */
+void dc_release_fill(struct dc_claims *c, struct dc_entry *e)
+{
+    Decant__V1alpha1__ReleaseFillRequest req = DECANT__V1ALPHA1__RELEASE_FILL_REQUEST__INIT;
+    dc_autofree char *node = dc_steal(e->last.release_on);
+    struct dc_agent_pod pod;
+
+    if (!node)
         return;
-    req.fill_id = (char *)(uintptr_t)dc_json_text_or_empty(run->hidden, "metadata.uid");
-    /* Best effort: an agent also forgets by itself. */
-    dc_agents_notify(c->agents, &pod, "ReleaseFill", &req.base, RELEASE_MS);
+    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
+    req.fill_id = e->fill_id;
+    if (dc_agent_pod_on(&view, node, &pod))
+        dc_agents_notify(c->agents, &pod, "ReleaseFill", &req.base, RELEASE_MS);
 }

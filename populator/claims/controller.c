@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/controller.c - see controller.h. */
+/* claims/controller.c - the options of the volume populator, what it watches, and its reconcilers: see context.h. */
 #include "claims/controller.h"
 
-#include "base/clock.h"
 #include "base/num.h"
-#include "claims/control.h"
+#include "claims/fills.h"
 #include "claims/hidden_claim.h"
+#include "claims/imports.h"
+#include "claims/leftovers.h"
+#include "claims/population.h"
+#include "claims/probe.h"
+#include "claims/reconcile.h"
+#include "claims/uploads.h"
+#include "observe/placement.h"
 #include "runtime/runtime.h"
 
 /* --- Options --- */
@@ -80,70 +86,115 @@ static int check_options(const void *settings, struct dc_err *err)
     return check_copied("--copy-annotation", &s->copy_annotations, err);
 }
 
-/* --- What is told of it --- */
+/* --- Watches --- */
 
-static void count_queue(const struct dc_queue *q, struct dc_control_state *s)
+static void note_claim(void *context, const json_t *old, const json_t *now)
 {
-    uint64_t now_ms = dc_clock_ms();
+    struct dc_claims *c = context;
 
-    for (const struct dc_queue_item *i = q->ready.first; i; i = i->next)
-        s->ready++;
-    for (const struct dc_queue_item *i = q->delayed.first; i; i = i->next)
-        s->delayed++;
-    if (q->ready.first)
-        s->oldest_ms = now_ms - DC_MIN(now_ms, q->ready.first->since_ms);
+    if (!c->placed)
+        return;
+    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
+    dc_placements_note(&c->observer, &view, now ? now : old, !now);
 }
 
-static void count_agents(const struct dc_kube_cache *pods, struct dc_control_state *s)
+static void note_pod(void *context, const json_t *old, const json_t *now)
 {
-    struct dc_agent_pod pod;
+    const struct dc_claims *c = context;
+    const struct dc_runtime_config *config = dc_work_runtime(c->work)->config;
 
-    for (void *it = dc_kube_cache_first(pods); it; it = dc_kube_cache_next(pods, it)) {
-        s->agents++;
-        s->agents_ready += dc_agent_pod_ready(dc_kube_cache_object(it), &pod);
-    }
+    (void)now;
+    if (!dc_is_agent(config, old) && !dc_is_worker(config, old))
+        return;
+    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
+    dc_agents_sweep(c->agents, &view);
 }
 
-static void measure(void *controller)
-{
-    struct dc_control *c = controller;
-    struct dc_control_state s = {0};
+static const struct dc_watch watches[] = {
+    {DC_KUBE_PVC, .changed = note_claim},
+    {DC_KUBE_POD, .changed = note_pod},
+    {DC_KUBE_NODE, .matters = dc_node_matters},
+    {.kind = DC_KUBE_CSINODE},
+    {.kind = DC_KUBE_CSIDRIVER},
+    {.kind = DC_KUBE_STORAGECLASS},
+    {.kind = DC_KUBE_PODTEMPLATE},
+    {DC_KUBE_EVENT, .incidental = true},
+    {.kind = DC_KUBE_CDICONFIG},
+    /* For Clones. */
+    {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_SNAPSHOTCLASS},
+    {.kind = DC_KUBE_REFERENCEGRANT},
+    {.kind = DC_KUBE_DATAVOLUME},
+    {.kind = DC_KUBE_ADMISSIONPOLICY},
+    {.kind = DC_KUBE_ADMISSIONBINDING},
+};
 
-    for (const struct dc_entry *e = dc_entry_first(&c->entries); e; e = dc_entry_next(e))
-        s.claims[dc_status_phase(e)]++;
-    count_queue(&c->queue, &s);
-    count_agents(c->caches.pods, &s);
+/* --- The context --- */
+
+static int open_context(void *context, struct dc_work *work, const void *settings,
+                        struct dc_err *err)
+{
+    struct dc_runtime *rt = dc_work_runtime(work);
+    const struct dc_rpc_tls tls = dc_runtime_tls(rt);
+    struct dc_claims *c = context;
+
+    c->work = work;
+    c->reconciler = &dc_claim_reconciler;
+    c->settings = settings;
+    c->observer.agents = &c->settings->agents;
+    c->backlog_timer.fire = dc_continue_backlog;
+    c->release_timer.fire = dc_release_give_up;
+    dc_probes_init(&c->probes, DC_PROBES_MAX);
+    dc_probes_init(&c->import_probes, DC_IMPORT_PROBES_MAX);
+    TAILQ_INIT(&c->populations.waiting);
+    if (rt->config->release)
+        dc_loop_timer_arm(rt->loop, &c->release_timer, DC_RELEASE_MS);
+    if (dc_control_metrics_new(rt->metrics, &c->metrics, err) != 0)
+        return -1;
+    return dc_agents_new(rt->loop, &tls, &c->agents, err);
+}
+
+static void close_context(void *context)
+{
+    struct dc_claims *c = context;
+    struct dc_loop *loop = dc_work_runtime(c->work)->loop;
+
+    dc_loop_timer_disarm(loop, &c->backlog_timer);
+    dc_loop_timer_disarm(loop, &c->release_timer);
+    dc_fill_streams_free(c);
+    dc_agents_free(c->agents);
+    dc_observer_done(&c->observer);
+    dc_control_metrics_free(c->metrics);
+}
+
+static bool has_certificates(void *context)
+{
+    const struct dc_claims *c = context;
+    const struct dc_certs *certs = dc_work_runtime(c->work)->certs;
+
+    return !certs || dc_certs_settled(certs);
+}
+
+static void measure_claims(void *context)
+{
+    const struct dc_claims *c = context;
+    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
+    const struct dc_work_stats queue = dc_work_stats(c->work, c->reconciler);
+    struct dc_control_state s = {.ready = queue.ready,
+                                 .delayed = queue.delayed,
+                                 .oldest_ms = queue.oldest_ms,
+                                 .agents = dc_count_agents(&view, DC_ANY_NODE, false),
+                                 .agents_ready = dc_count_agents(&view, DC_ANY_NODE, true)};
+
+    for (const void *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));)
+        s.claims[dc_population_phase(c, dc_work_key(e))]++;
     dc_control_metrics_state(c->metrics, &s);
 }
 
-static void report_unready(const void *controller, struct dc_buf *ret)
-{
-    const struct dc_control *c = controller;
-    unsigned synced = c->synced;
-
-    if (synced < DC_WATCHES_NEEDED)
-        dc_buf_addf(ret, "%u of %d watches have their first list\n", synced,
-                    (int)DC_WATCHES_NEEDED);
-}
-
-/* --- Started and stopped --- */
-
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
-{
-    struct dc_control *c;
-
-    if (dc_control_new(rt, settings, &c, err) != 0)
-        return -1;
-    *ret = c;
-    return 0;
-}
-
-static void stop(void *controller)
-{
-    dc_control_free(controller);
-}
-
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_CLONE, DC_KUBE_UPLOAD};
+static const struct dc_reconciler *const reconcilers[] = {
+    &dc_claim_reconciler,  &dc_upload_reconciler, &dc_population_reconciler,
+    &dc_import_reconciler, &dc_orphan_reconciler, &dc_release_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",
@@ -152,8 +203,13 @@ const struct dc_controller dc_claims_controller = {
     .releases = true,
     .add_options = add_options,
     .check_options = check_options,
-    .start = start,
-    .report_unready = report_unready,
-    .measure = measure,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
+    .context_size = sizeof(struct dc_claims),
+    .open = open_context,
+    .close = close_context,
+    .is_ready = has_certificates,
+    .measure = measure_claims,
 };

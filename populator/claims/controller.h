@@ -3,7 +3,7 @@
 #pragma once
 #include <stdint.h>
 
-#include "agents/cluster.h"
+#include "agents/settings.h"
 #include "runtime/controller.h"
 
 struct dc_claims_settings {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/hidden_claim.c - see hidden_claim.h. */
+/* claims/hidden_claim.c - builds the hidden claim, its VolumeAttachment, and the patches of claims and volumes. */
 #include "claims/hidden_claim.h"
 
 #include <inttypes.h>
@@ -11,9 +11,11 @@
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/num.h"
-#include "claims/clone.h"
+#include "observe/clone.h"
 #include "kube/patch.h"
 #include "runtime/names.h"
+#include "agents/errors.h"
+#include "base/digest.h"
 
 /* A copy of what `from` has there; nothing when it has nothing. */
 static bool copy_member(json_t *to, const json_t *from, const char *key)
@@ -295,14 +297,14 @@ int dc_hidden_claim_record_done(const json_t *hidden, const char *digest, bool r
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-int dc_hidden_claim_record_failed(const json_t *hidden, const char *reason, const char *message,
+int dc_hidden_claim_record_failed(const json_t *hidden, const struct dc_report *report,
                                   json_t **ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     test_attempt(&patch, hidden);
     set_annotation(&patch, DC_NOTE_FAILED,
-                   text_of(json_pack("{ss ss}", "reason", reason, "message", message)));
+                   text_of(dc_failure_make(report)));
     return dc_kube_patch_take(&patch, ret, err);
 }
 
@@ -421,4 +423,46 @@ int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret, str
                        DC_NOTE_SELECTED_NODE);
     dc_kube_patch_remove(&patch, "metadata", "annotations", DC_NOTE_SELECTED_NODE);
     return dc_kube_patch_take(&patch, ret, err);
+}
+
+/* --- Our VolumeAttachment: storage.k8s.io/v1, Kubernetes API reference v1.36 --- */
+
+const char *dc_attachment_name(const char *hidden_uid, const char *node,
+                               char ret[DC_ATTACHMENT_NAME_SIZE])
+{
+    dc_autofree char *of = dc_asprintf("%s/%s", hidden_uid, node);
+    char hex[DC_SHA256_HEX];
+    struct dc_err ignored = {0};
+
+    ret[0] = '\0';
+    if (of && dc_sha256_hex(of, strlen(of), hex, &ignored) == 0)
+        (void)snprintf(ret, DC_ATTACHMENT_NAME_SIZE, "decant-%s", hex);
+    return ret;
+}
+
+int dc_attachment_make(const json_t *hidden, const json_t *volume, const char *node,
+                       json_t **ret, struct dc_err *err)
+{
+    const char *driver = dc_json_str(volume, "spec.csi.driver");
+    const char *pv = dc_json_text_or_empty(volume, "metadata.name");
+    const char *claim = dc_json_annotation(hidden, DC_NOTE_CLAIM);
+    const char *of = dc_json_label(hidden, DC_LABEL_CLAIM_UID);
+    char name[DC_ATTACHMENT_NAME_SIZE];
+
+    dc_attachment_name(dc_json_text_or_empty(hidden, "metadata.uid"), node, name);
+    if (!driver || !of)
+        return dc_fail(err, DC_BAD_INPUT, 0, "volume %s cannot be attached: it is %s", pv,
+                       driver ? "of a hidden claim without our labels" : "no CSI volume");
+    json_t *made = json_pack(
+        "{s:s, s:s, s:{s:s, s:{s:s, s:s, s:s}, s:{s:s}}, s:{s:s, s:s, s:{s:s}}}", "apiVersion",
+        "storage.k8s.io/v1", "kind", "VolumeAttachment", "metadata", "name", name, "labels",
+        DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_CLAIM_UID, of, DC_LABEL_NO_BACKUP, "true",
+        "annotations", DC_NOTE_CLAIM, claim ? claim : "", "spec", "attacher", driver,
+        "nodeName", node, "source", "persistentVolumeName", pv);
+    if (!made || !name[0]) {
+        json_decref(made);
+        return dc_fail(err, DC_NO_MEMORY, 0, "VolumeAttachment of %s", pv);
+    }
+    *ret = made;
+    return 0;
 }

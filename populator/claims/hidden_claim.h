@@ -69,7 +69,7 @@ int dc_hidden_claim_record_checkpoint(const json_t *hidden, const char *text, js
 int dc_hidden_claim_record_done(const json_t *hidden, const char *digest, bool releases,
                                 json_t **ret,
                                 struct dc_err *err); /* releases: our finalizer off P with it */
-int dc_hidden_claim_record_failed(const json_t *hidden, const char *reason, const char *message,
+int dc_hidden_claim_record_failed(const json_t *hidden, const struct dc_report *report,
                                   json_t **ret, struct dc_err *err);
 /*
  * Our finalizer off P. unused: Kubernetes' own as well, so that P is gone at once: kube-controller-manager
@@ -92,3 +92,17 @@ int dc_volume_reclaim(const json_t *volume, const json_t *hidden, json_t **ret,
 /* The selected node off U; holds only while it is this node. */
 int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret,
                         struct dc_err *err);
+
+/*
+ * Our VolumeAttachment of the volume, for drivers that attach (attachRequired). Its name is not the one that kubelet and the
+ * attach/detach controller compute: that controller deletes objects of its own name that no pod asks for, whoever made them.
+ */
+#define DC_ATTACHMENT_NAME_SIZE 80
+
+/* "decant-" and 64 hex digits, of P's UID and the node: the same for each try there. "": failed. */
+const char *dc_attachment_name(const char *hidden_uid, const char *node,
+                               char ret[DC_ATTACHMENT_NAME_SIZE]);
+
+/* The object to create. volume is the PersistentVolume. DC_BAD_INPUT: it is no CSI volume. */
+int dc_attachment_make(const json_t *hidden, const json_t *volume, const char *node,
+                       json_t **ret, struct dc_err *err);

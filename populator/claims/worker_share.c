@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/worker_share.c - see worker_share.h. */
+/* claims/worker_share.c - gathers claims for one worker pod, keeps the pod for them, and splits it when one is held up. */
 #include "claims/worker_share.h"
 
 #include <stdio.h>
@@ -9,8 +9,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "claims/clone.h"
-#include "claims/control.h"
+#include "agents/source.h"
 #include "plan/shared_worker.h"
 
 /* A fill of more may take longer than others should wait. */
@@ -37,17 +36,17 @@ struct sharer {
     char pod[DC_HIDDEN_CLAIM_NAME_SIZE]; /* of its last one, if that was shared      */
 };
 
-static struct sharer *find_sharer(const struct dc_worker_shares *shares, const char *uid)
+static struct sharer *find_sharer(const struct dc_key_list *sharers, const char *uid)
 {
-    struct dc_key_item *item = dc_key_list_find(&shares->all, uid);
+    struct dc_key_item *item = dc_key_list_find(sharers, uid);
 
     return item ? dc_container_of(item, struct sharer, in_list) : NULL;
 }
 
 /* NULL: no memory, and so it shares nothing. */
-static struct sharer *get_sharer(struct dc_worker_shares *shares, const char *uid)
+static struct sharer *get_sharer(struct dc_key_list *sharers, const char *uid)
 {
-    struct sharer *x = find_sharer(shares, uid);
+    struct sharer *x = find_sharer(sharers, uid);
 
     if (x)
         return x;
@@ -55,7 +54,7 @@ static struct sharer *get_sharer(struct dc_worker_shares *shares, const char *ui
     if (!x)
         return NULL;
     (void)snprintf(x->uid, sizeof x->uid, "%s", uid);
-    if (dc_key_list_add(&shares->all, &x->in_list, x->uid))
+    if (dc_key_list_add(sharers, &x->in_list, x->uid))
         return x;
     free(x);
     return NULL;
@@ -69,13 +68,13 @@ static void stop_waiting(struct sharer *x)
     x->since_ms = x->coming_ms = 0;
 }
 
-void dc_worker_share_forget(struct dc_worker_shares *shares, const char *uid)
+void dc_worker_share_forget(struct dc_key_list *sharers, const char *uid)
 {
-    struct sharer *x = find_sharer(shares, uid);
+    struct sharer *x = find_sharer(sharers, uid);
 
     if (!x)
         return;
-    dc_key_list_remove(&shares->all, &x->in_list);
+    dc_key_list_remove(sharers, &x->in_list);
     stop_waiting(x);
     free(x->alike);
     free(x);
@@ -140,23 +139,23 @@ static struct sharer *next_waiting(const struct sharer *with, struct dc_key_item
 }
 
 /* How long others may follow: their volumes are being made, or they have only just been created. */
-static uint64_t more_ms(const struct dc_control *c, const struct sharer *with, uint64_t now_ms)
+static uint64_t more_ms(const struct dc_claims *c, const struct sharer *with, uint64_t now_ms)
 {
     uint64_t begun_ms = now_ms - c->beginnings.last_ms;
 
-    for (struct dc_key_item *item = c->shares.all.first; item; item = item->next) {
+    for (struct dc_key_item *item = c->sharers.first; item; item = item->next) {
         const struct sharer *x = dc_container_of(item, struct sharer, in_list);
 
         if (x->coming_ms && now_ms - x->coming_ms < COMING_MS &&
             strcmp(x->alike, with->alike) == 0)
             return COMING_MS;
     }
-    if (c->queue.ready.first) /* after a restart, all that wait for pods are there at once */
+    if (dc_work_stats(c->work, c->reconciler).ready > 0) /* after a restart, all that wait for pods are there at once */
         return BEGIN_MS;
     return c->beginnings.row > 1 && begun_ms < BEGIN_MS ? BEGIN_MS - begun_ms : 0;
 }
 
-static uint64_t gather_ms(const struct dc_control *c, const struct sharer *with,
+static uint64_t gather_ms(const struct dc_claims *c, const struct sharer *with,
                           uint64_t now_ms)
 {
     struct dc_worker_crowd crowd = {.now_ms = now_ms,
@@ -164,7 +163,7 @@ static uint64_t gather_ms(const struct dc_control *c, const struct sharer *with,
                                     .last_ms = with->since_ms,
                                     .n = 1,
                                     .more_ms = more_ms(c, with, now_ms)};
-    struct sharer *x = next_waiting(with, c->shares.all.first);
+    struct sharer *x = next_waiting(with, c->sharers.first);
 
     for (; x; x = next_waiting(with, x->in_list.next)) {
         crowd.first_ms = DC_MIN(crowd.first_ms, x->since_ms);
@@ -193,7 +192,7 @@ static void note_coming(struct sharer *x, const struct dc_observation *s)
 }
 
 /* How long the claim waits before it has a pod made. */
-static uint64_t wait_for_others(struct dc_control *c, struct sharer *x,
+static uint64_t wait_for_others(struct dc_claims *c, struct sharer *x,
                                 const struct dc_observation *s)
 {
     uint64_t now_ms = s->observed.now_ms;
@@ -207,21 +206,21 @@ static uint64_t wait_for_others(struct dc_control *c, struct sharer *x,
         !learn_alike(x, s->hidden))
         return 0;
     x->since_ms = since_ms;
-    x->hidden = json_incref(s->hidden);
-    x->volume = json_incref(s->volume);
+    x->hidden = json_incref((json_t *)(uintptr_t)s->hidden);
+    x->volume = json_incref((json_t *)(uintptr_t)s->volume);
     return gather_ms(c, x, now_ms);
 }
 
-json_t *dc_worker_share_take(struct dc_control *c, const struct dc_entry *e)
+json_t *dc_worker_share_take(struct dc_claims *c, const struct dc_entry *e)
 {
-    struct sharer *own = find_sharer(&c->shares, e->uid), *x;
+    struct sharer *own = find_sharer(&c->sharers, e->uid), *x;
     dc_autojson json_t *others = json_array();
     uint64_t now_ms = dc_clock_ms();
 
     if (!own || !own->since_ms || !others)
         return NULL;
     while (json_array_size(others) + 1 < DC_SHARED_WORKER_MAX &&
-           (x = next_waiting(own, c->shares.all.first)) != NULL) {
+           (x = next_waiting(own, c->sharers.first)) != NULL) {
         if (json_array_append(others, x->hidden) != 0)
             break;
         x->taken_ms = now_ms;
@@ -236,51 +235,44 @@ json_t *dc_worker_share_take(struct dc_control *c, const struct dc_entry *e)
     return dc_steal(others);
 }
 
-void dc_worker_share_failed(struct dc_control *c, const json_t *others)
+void dc_worker_share_failed(struct dc_claims *c, const json_t *others)
 {
     const json_t *hidden;
     size_t i;
 
     json_array_foreach (others, i, hidden) {
         const char *uid = dc_json_label(hidden, DC_LABEL_CLAIM_UID);
-        struct sharer *x = uid ? find_sharer(&c->shares, uid) : NULL;
-        struct dc_entry *e = uid ? dc_entry_find(&c->entries, uid) : NULL;
+        struct sharer *x = uid ? find_sharer(&c->sharers, uid) : NULL;
 
         if (x)
             x->taken_ms = 0;
-        if (x && e)
-            dc_control_enqueue(c, e);
+        dc_wake_claim(c, uid);
     }
 }
 
 /* --- Who has one --- */
 
 /* Its fill is not over, and nobody has given it up. */
-static bool is_busy(const struct dc_control *c, const char *uid)
+static bool is_busy(const struct dc_claims *c, const char *uid)
 {
-    const struct dc_entry *e = dc_entry_find(&c->entries, uid);
-    const json_t *claim = dc_kube_cache_by_uid(c->caches.claims, uid);
+    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
     char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    const json_t *claim = dc_view_by_uid(&view, DC_KUBE_PVC, uid);
+    const json_t *hidden = dc_view_get(&view, DC_KUBE_PVC, view.config->volumes_ns, dc_hidden_claim_name(uid, name));
 
-    if (!e || !claim || dc_json_is_deleting(claim))
-        return false;
-    const json_t *hidden =
-        dc_entry_newest(e, DC_OWN_HIDDEN,
-                        dc_kube_cache_get(c->caches.claims, c->config->volumes_ns,
-                                          dc_hidden_claim_name(uid, name)));
-    return hidden && !dc_json_annotation(hidden, DC_NOTE_POPULATED) &&
-           !dc_json_annotation(hidden, DC_NOTE_FAILED);
+    return dc_find_claim(c, uid) && claim && !dc_json_is_deleting(claim) && hidden &&
+           !dc_json_annotation(hidden, DC_NOTE_POPULATED) && !dc_json_annotation(hidden, DC_NOTE_FAILED);
 }
 
 /* When the last claim of the pod was done with it; 0: none is. */
-static uint64_t last_done_ms(const struct dc_control *c, const json_t *pod)
+static uint64_t last_done_ms(const struct dc_claims *c, const json_t *pod)
 {
     uint64_t last_ms = 0;
     char uid[DC_UID_SIZE];
     const char *at = NULL;
 
-    while (dc_shared_snapshot_next_claim(pod, &at, uid)) {
-        const struct sharer *x = find_sharer(&c->shares, uid);
+    while (dc_next_member(pod, &at, uid)) {
+        const struct sharer *x = find_sharer(&c->sharers, uid);
 
         last_ms = x ? DC_MAX(last_ms, x->done_ms) : last_ms;
     }
@@ -288,7 +280,7 @@ static uint64_t last_done_ms(const struct dc_control *c, const json_t *pod)
 }
 
 /* How long the pod stays that the claim has no use for. */
-static uint64_t keep_for_others(const struct dc_control *c, struct sharer *x,
+static uint64_t keep_for_others(const struct dc_claims *c, struct sharer *x,
                                 const struct dc_observation *s, struct dc_report *report)
 {
     uint64_t now_ms = s->observed.now_ms;
@@ -301,7 +293,7 @@ static uint64_t keep_for_others(const struct dc_control *c, struct sharer *x,
                                     .done_ms = x->done_ms,
                                     .last_ms = last_done_ms(c, s->worker),
                                     .runs = s->observed.worker.state == DC_WORKER_RUNS};
-    while (dc_shared_snapshot_next_claim(s->worker, &at, uid))
+    while (dc_next_member(s->worker, &at, uid))
         users.busy += strcmp(uid, x->uid) != 0 && is_busy(c, uid);
     uint64_t wait_ms = dc_shared_worker_keep_ms(&users);
     if (wait_ms > 0 && strcmp(report->reason, "WaitingForWorker") == 0)
@@ -315,7 +307,7 @@ static uint64_t keep_for_others(const struct dc_control *c, struct sharer *x,
  * It does not start, it has crashed, or slow sources keep the claim from its turn. Whose volume, image or source is
  * to blame shows when each has a pod of its own.
  */
-static bool must_split(const struct dc_control *c, struct sharer *x,
+static bool must_split(const struct dc_claims *c, struct sharer *x,
                        const struct dc_observation *s, struct dc_action *a)
 {
     const struct dc_observed *o = &s->observed;
@@ -337,13 +329,13 @@ static bool must_split(const struct dc_control *c, struct sharer *x,
     return wait_ms == 0;
 }
 
-void dc_worker_share_observe(struct dc_control *c, const struct dc_entry *e,
+void dc_worker_share_observe(struct dc_claims *c, const struct dc_entry *e,
                              struct dc_observation *s)
 {
     bool shared = s->worker && dc_json_annotation(s->worker, DC_NOTE_FOR);
     const char *name = s->observed.worker.name;
     struct sharer *x =
-        shared ? get_sharer(&c->shares, e->uid) : find_sharer(&c->shares, e->uid);
+        shared ? get_sharer(&c->sharers, e->uid) : find_sharer(&c->sharers, e->uid);
 
     if (!x)
         return;
@@ -358,7 +350,7 @@ void dc_worker_share_observe(struct dc_control *c, const struct dc_entry *e,
     s->observed.worker.shared = x->pod[0] != '\0';
 }
 
-void dc_worker_share_adjust(struct dc_control *c, struct dc_entry *e,
+void dc_worker_share_adjust(struct dc_claims *c, struct dc_entry *e,
                             const struct dc_observation *s, struct dc_action *a)
 {
     bool shared = s->worker && s->observed.worker.shared;
@@ -366,7 +358,7 @@ void dc_worker_share_adjust(struct dc_control *c, struct dc_entry *e,
     bool rests = a->kind == DC_ACT_REST || a->kind == DC_ACT_START_FILL;
     bool comes = a->kind == DC_ACT_REST && is_coming(s);
     struct sharer *x =
-        creates || comes ? get_sharer(&c->shares, e->uid) : find_sharer(&c->shares, e->uid);
+        creates || comes ? get_sharer(&c->sharers, e->uid) : find_sharer(&c->sharers, e->uid);
     uint64_t wait_ms = 0;
 
     if (!x)
@@ -387,38 +379,9 @@ void dc_worker_share_adjust(struct dc_control *c, struct dc_entry *e,
     }
 }
 
-const char *dc_worker_share_pod(const struct dc_control *c, const struct dc_entry *e)
+const char *dc_worker_share_pod(const struct dc_claims *c, const struct dc_entry *e)
 {
-    const struct sharer *x = find_sharer(&c->shares, e->uid);
+    const struct sharer *x = find_sharer(&c->sharers, e->uid);
 
     return x ? x->pod : "";
-}
-
-/* --- Changes of worker pods --- */
-
-static void enqueue_of_worker(struct dc_control *c, const char *uid, bool gone)
-{
-    struct dc_entry *e = dc_entry_get(&c->entries, uid);
-
-    if (!e)
-        return;
-    if (gone)
-        e->worker.ended_ms = dc_clock_ms();
-    dc_control_enqueue(c, e);
-}
-
-void dc_worker_share_on_pod(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
-{
-    const json_t *pod = now ? now : old;
-    struct dc_control *c = arg;
-    const char *of, *at = NULL;
-    char uid[DC_UID_SIZE];
-
-    dc_agents_sweep(c->agents, c->caches.pods, c->caches.workers);
-    if (!dc_is_ours(pod, &of))
-        return;
-    enqueue_of_worker(c, of, change == DC_KUBE_DELETED);
-    while (dc_shared_snapshot_next_claim(pod, &at, uid))
-        if (strcmp(uid, of) != 0)
-            enqueue_of_worker(c, uid, change == DC_KUBE_DELETED);
 }

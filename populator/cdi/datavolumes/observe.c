@@ -305,7 +305,7 @@ static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
     ret->files = mode && strcmp(mode, "Filesystem") == 0;
 }
 
-/* What Decant found in the header of the image: see claims/source_status.c. */
+/* What Decant found in the header of the image: see claims/probe.c. */
 static enum dc_dv_size observe_image(const json_t *import, struct dc_dv_defaults *ret)
 {
     const json_t *probed =

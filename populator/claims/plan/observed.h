@@ -73,6 +73,10 @@ struct dc_obs_hidden_claim {
     const char *populated;    /* completion marker: the digest                        */
     const char *problem;      /* the provisioner's, in its own words                  */
     const char *failed_reason, *failed_message; /* the fill ended for good         */
+    const char *failed_error; /* failed_message without its advice; NULL: no error of the source or the size */
+    struct dc_cause failed_cause;
+    bool failed_passes; /* an older controller ran out of tries: what was wrong then may have passed */
+    bool snapshot_gone; /* the snapshot that its volume is to be made from is gone, or going */
 };
 
 /* The agents. Nodes are "" where there is none. */
@@ -120,6 +124,7 @@ struct dc_obs_fill {
     const char *reason, *message; /* FAILED; SUCCEEDED: message is what was left out */
     const char
         *refused_by; /* FAILED: the CSI driver that did not let the agent have a volume; "" */
+    struct dc_cause cause; /* FAILED */
     bool retryable, waits;  /* waits: RUNNING, for an upload of which nothing has come    */
     const char *rejected;   /* ... and why the last one was of no use; NULL: it was not    */
     enum dc_volume_use use; /* RUNNING; FAILED and not WRITES: for no other reason   */

@@ -4,7 +4,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct dc_obs_source { /* S */
+#include "base/err.h"
+
+/* What an error says beside its reason and its message. Zeros: nothing. */
+struct dc_cause {
+    enum dc_remedy remedy; /* DC_REMEDY_NONE: the one that goes with the reason */
+    int http_status;
+    bool checksum_differs;
+};
+
+struct dc_obs_source {
     bool exists;
     const char *uid;
     int64_t generation;
@@ -28,6 +37,7 @@ struct dc_obs_probe {          /* the look at the source's head */
     uint64_t virtual_bytes;    /* 0: not known                                    */
     const char *reason, *message;
     bool retryable;
+    struct dc_cause cause;
     unsigned tries; /* FAILED: failures in a row                       */
     uint64_t at_ms; /* FAILED: when                                    */
 };

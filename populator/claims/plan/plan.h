@@ -18,11 +18,11 @@
     X(ADD_FINALIZER, "our finalizer on U")                                                   \
     X(READ_SECRETS, "read what the source names from U's namespace")                         \
     X(PROBE, "look at the source's head from node")                                          \
-    X(HAND_OVER, "make the snapshot in the hidden namespace, or what of it is missing")      \
-    X(CREATE_STAND, "a volume from that snapshot, to be copied; for node when not empty")    \
-    X(CREATE_TWIN, "the source's volume under a second name, to be copied by a pod")         \
+    X(SHARE_SNAPSHOT, "make the snapshot in the hidden namespace, or what of it is missing")      \
+    X(CREATE_COPY_SOURCE, "a volume from that snapshot, to be copied; for node when not empty")    \
+    X(CREATE_SECOND_VOLUME, "the source's volume under a second name, to be copied by a pod")         \
     X(CLONE_DEVICE, "have the driver clone that twin, or name the volume that it has made")  \
-    X(CREATE_PRIME, "make P, whole; for node when that is not empty")                        \
+    X(CREATE_HIDDEN_CLAIM, "make P, whole; for node when that is not empty")                        \
     X(ASK_VOLUME, "have a volume made for P, which has waited for somebody who sends")       \
     X(BIND_HIDDEN, "name the volume that was made for a hidden claim in that claim")         \
     X(RETURN_VOLUME, "take a volume that was not made for it from a hidden claim")           \
@@ -36,15 +36,15 @@
     X(RECORD_DONE, "the completion marker on P")                                             \
     X(RECORD_FAILED, "reason and message on P: ended for good")                              \
     X(REBIND, "give V to U")                                                                 \
-    X(END_LENDING, "have the agent on node let go of what the fill takes from there")        \
+    X(END_EXPORT, "have the agent on node let go of what the fill takes from there")        \
     X(CANCEL_FILL, "have the agent on node stop and let go of V")                            \
     X(DELETE_WORKER, "delete the pod that fills V, and one that lends to it")                \
     X(DETACH, "delete our VolumeAttachment of V")                                            \
     X(RECLAIM_DELETE, "V's reclaim policy to Delete: it dies with P")                        \
-    X(DELETE_PRIME, "delete P")                                                              \
-    X(RELEASE_PRIME, "our finalizer off P")                                                  \
-    X(DROP_STAND, "delete the hidden claim from which was copied, and a twin")               \
-    X(DROP_HANDOVER, "delete the snapshot in the hidden namespace")                          \
+    X(DELETE_HIDDEN_CLAIM, "delete P")                                                              \
+    X(RELEASE_HIDDEN_CLAIM, "our finalizer off P")                                                  \
+    X(DELETE_COPY_SOURCE, "delete the hidden claim from which was copied, and a twin")               \
+    X(DELETE_SNAPSHOT, "delete the snapshot in the hidden namespace")                          \
     X(DROP_FINALIZER, "our finalizer off U")
 
 enum dc_action_kind {
@@ -68,33 +68,38 @@ enum dc_phase {
 /* PASSING: a Normal one, unless it has passed before the Population says so too. */
 enum dc_event_type { DC_EVENT_NONE, DC_EVENT_NORMAL, DC_EVENT_WARNING, DC_EVENT_PASSING };
 
+#define DC_REPORT_SIZE 640
+
 /* For U's owner: goes to the Population's condition and, with an event type, to an Event on U. */
 struct dc_report {
     enum dc_phase phase;
     enum dc_event_type event;
     const char *reason; /* CamelCase; static, or borrowed from the snapshot */
-    char message[640];
+    char message[DC_REPORT_SIZE];
+    /* The error that the message tells of, without advice; borrowed from the observation, or static. NULL: none. */
+    const char *error; /* "": it is the whole message */
+    struct dc_cause cause;
 };
 
 struct dc_action {
     enum dc_action_kind kind;
     uint64_t wait_ms; /* REST: plan again after so long; 0: only when something changes  */
     const char *node; /* borrowed from the snapshot; "" where the action needs none      */
-    const char *from; /* CREATE_PRIME, RECORD_FILL: see struct dc_obs_export; "": there */
+    const char *from; /* CREATE_HIDDEN_CLAIM, RECORD_FILL: see struct dc_obs_export; "": there */
     const char *provisioner; /* ASK_VOLUME: who makes it; borrowed                     */
     int64_t generation; /* RECORD_FILL, *_FILL, CREATE_WORKER: fencing number              */
     bool later;         /* START_FILL: without V, until somebody sends an upload           */
     bool sends;         /* RECORD_FILL: somebody sends an upload, and V is attached for it */
-    bool defers;        /* CREATE_PRIME: no volume is made before somebody sends an upload */
-    bool worker;        /* CREATE_PRIME: a pod is to fill it                               */
+    bool defers;        /* CREATE_HIDDEN_CLAIM: no volume is made before somebody sends an upload */
+    bool worker;        /* CREATE_HIDDEN_CLAIM: a pod is to fill it                               */
     bool two_pods;      /* ... and another one to read what is copied, where that is       */
     bool releases;      /* RECORD_DONE: our finalizer off P with it                        */
     bool
-        unused; /* RELEASE_PRIME, DROP_FINALIZER: and Kubernetes' own, which is for pods: none has it */
-    bool discards;   /* DELETE_PRIME: something went wrong and P will be made anew      */
-    bool rejects;    /* DELETE_PRIME: no volume could be made for the node of our choice */
-    bool by_pod;     /* DELETE_PRIME: the next one is for a pod, as agents cannot fill it */
-    enum dc_way way; /* CREATE_PRIME of a Clone                                         */
+        unused; /* RELEASE_HIDDEN_CLAIM, DROP_FINALIZER: and Kubernetes' own, which is for pods: none has it */
+    bool discards;   /* DELETE_HIDDEN_CLAIM: something went wrong and P will be made anew      */
+    bool rejects;    /* DELETE_HIDDEN_CLAIM: no volume could be made for the node of our choice */
+    bool by_pod;     /* DELETE_HIDDEN_CLAIM: the next one is for a pod, as agents cannot fill it */
+    enum dc_way way; /* CREATE_HIDDEN_CLAIM of a Clone                                         */
     const char *why; /* that way; static                                                */
     struct dc_report report;
 };
@@ -118,7 +123,7 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret);
  */
 void dc_plan_import(const struct dc_observed *o, struct dc_action *ret);
 
-const char *dc_action_name(enum dc_action_kind kind); /* "CREATE_PRIME" */
+const char *dc_action_name(enum dc_action_kind kind); /* for logs and metrics: "ATTACH" */
 const char *dc_phase_name(enum dc_phase phase);       /* "Filling"; NONE: "" */
 
 /* Does a failure with this reason get better by itself? retryable: who told it says so. */

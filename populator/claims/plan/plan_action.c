@@ -15,8 +15,20 @@ const char *dc_action_name(enum dc_action_kind kind)
         DC_ACTIONS(X)
 #undef X
     };
+    /* Logs and metrics have these under the names that they were released with. */
+    static const char *const released[DC_ACT_COUNT] = {
+        [DC_ACT_SHARE_SNAPSHOT] = "HAND_OVER",
+        [DC_ACT_CREATE_COPY_SOURCE] = "CREATE_STAND",
+        [DC_ACT_CREATE_SECOND_VOLUME] = "CREATE_TWIN",
+        [DC_ACT_CREATE_HIDDEN_CLAIM] = "CREATE_PRIME",
+        [DC_ACT_END_EXPORT] = "END_LENDING",
+        [DC_ACT_DELETE_HIDDEN_CLAIM] = "DELETE_PRIME",
+        [DC_ACT_RELEASE_HIDDEN_CLAIM] = "RELEASE_PRIME",
+        [DC_ACT_DELETE_COPY_SOURCE] = "DROP_STAND",
+        [DC_ACT_DELETE_SNAPSHOT] = "DROP_HANDOVER",
+    };
 
-    return names[kind];
+    return released[kind] ? released[kind] : names[kind];
 }
 
 const char *dc_phase_name(enum dc_phase phase)
@@ -76,6 +88,7 @@ void plan_report(struct dc_action *a, enum dc_phase phase, enum dc_event_type ev
     a->report.phase = phase;
     a->report.event = event;
     a->report.reason = reason;
+    a->report.error = NULL;
     va_start(ap, fmt);
     if (vsnprintf(text, sizeof text, fmt, ap) < 0)
         text[0] = '\0';

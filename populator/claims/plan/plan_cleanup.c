@@ -37,7 +37,7 @@ bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (o->copy_source.foreign)
         return plan_do(a, DC_ACT_RETURN_VOLUME);
-    return plan_do(a, o->copy_source.deleting ? DC_ACT_REST : DC_ACT_DROP_STAND);
+    return plan_do(a, o->copy_source.deleting ? DC_ACT_REST : DC_ACT_DELETE_COPY_SOURCE);
 }
 
 /* V still belongs to P, so it dies with it. */
@@ -109,12 +109,12 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
         return plan_do(a, DC_ACT_RECLAIM_DELETE);
     if (!p->deleting) {
         a->discards = true;
-        return plan_do(a, DC_ACT_DELETE_PRIME);
+        return plan_do(a, DC_ACT_DELETE_HIDDEN_CLAIM);
     }
     if (!p->finalizer)
         return plan_do(a, DC_ACT_REST); /* until it is gone */
     a->unused = !p->worker && !p->used;
-    return plan_do(a, DC_ACT_RELEASE_PRIME);
+    return plan_do(a, DC_ACT_RELEASE_HIDDEN_CLAIM);
 }
 
 bool plan_start_over(const struct dc_observed *o, struct dc_action *a)

@@ -143,6 +143,7 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
                 "%llu bytes",
                 dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,
                 dc_size_text(s->bytes, holds), (unsigned long long)needed);
+    plan_add_error(a, "", PLAN_TOO_SMALL);
     return plan_do(a, DC_ACT_REST);
 }
 

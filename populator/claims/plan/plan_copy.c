@@ -13,7 +13,7 @@
  */
 #include "plan/steps.h"
 
-/* Nothing wakes U when the driver's clone of a twin changes. */
+/* The wait for the driver's clone of a device has a deadline, which nothing announces. */
 #define CLONE_POLL_MS 1000u
 
 /* --- By whom --- */
@@ -130,7 +130,7 @@ static void await_restore(const struct dc_observed *o, struct dc_action *a)
     if (t->exists)
         (void)plan_do(a, t->made ? DC_ACT_BIND_HIDDEN : DC_ACT_REST);
     else
-        (void)plan_do(a, DC_ACT_CREATE_STAND);
+        (void)plan_do(a, DC_ACT_CREATE_COPY_SOURCE);
 }
 
 static bool in_use(const struct dc_observed *o, struct dc_action *a)
@@ -157,7 +157,7 @@ static void await_second_volume(const struct dc_observed *o, struct dc_action *a
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
                 "waiting for a hidden claim by which a pod can read volume %s",
                 o->origin.volume);
-    (void)plan_do(a, t->exists && !t->half ? DC_ACT_REST : DC_ACT_CREATE_TWIN);
+    (void)plan_do(a, t->exists && !t->half ? DC_ACT_REST : DC_ACT_CREATE_SECOND_VOLUME);
 }
 
 /* False: a pod can begin. */

@@ -254,7 +254,7 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
     if (f->changed)
         return source_changed(o, a);
     if (!dc_plan_passes(f->reason, f->retryable)) {
-        plan_report_remedy(o, f->reason, f->message, a);
+        plan_report_remedy(o, f->reason, f->message, f->cause, a);
         return plan_do(a, DC_ACT_RECORD_FAILED);
     }
     if (is_upload_cut(o))
@@ -263,6 +263,7 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
     else
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, f->reason,
                     "the fill goes on by itself after this: %s", f->message);
+    plan_add_error(a, f->message, f->cause);
     if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->idle + 1, o->jitter), a))
         return true;
     a->from = o->export.node;

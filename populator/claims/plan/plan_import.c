@@ -17,6 +17,7 @@ void dc_plan_import(const struct dc_observed *o, struct dc_action *ret)
     if (plan_set(o->source.refusal)) {
         plan_report(ret, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource", "%s",
                     o->source.refusal);
+        plan_add_error(ret, "", (struct dc_cause){.remedy = DC_REMEDY_SPEC});
         return;
     }
     if (!plan_set(o->agents.any_node)) {

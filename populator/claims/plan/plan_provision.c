@@ -16,7 +16,7 @@ static bool next_node(const struct dc_observed *o, struct dc_action *a)
                 o->hidden.node);
     bool more = plan_start_over(o, a);
 
-    a->rejects = a->kind == DC_ACT_DELETE_PRIME;
+    a->rejects = a->kind == DC_ACT_DELETE_HIDDEN_CLAIM;
     return more;
 }
 
@@ -78,6 +78,11 @@ static bool await_volume(const struct dc_observed *o, struct dc_action *a)
                     "waiting for the volume that was made to be bound");
         return plan_do(a, DC_ACT_BIND_HIDDEN);
     }
+    if (p->snapshot_gone) {
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartingOver",
+                    "starting over, as the snapshot that the volume was to be made from was deleted");
+        return plan_start_over(o, a);
+    }
     if (o->agents.fill_node_gone) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
                     "node %s, for which a volume was to be made, is gone; starting over",
@@ -99,27 +104,21 @@ static bool await_volume(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* An older controller ends a fill after some tries: what was wrong then may have passed. */
-static bool gave_up(const struct dc_obs_hidden_claim *p)
-{
-    static const char said[] = "given up after ";
-
-    return strncmp(p->failed_message, said, sizeof said - 1) == 0;
-}
-
 /* A failed fill is taken up again for a person's word; that of another source: plan_outdated.c. */
 static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
 
-    if (!plan_same(o->claim.retry, p->retry) || gave_up(p)) {
+    if (!plan_same(o->claim.retry, p->retry) || p->failed_passes) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
-                    gave_up(p) ? "starting over, as what was wrong may have passed"
+                    p->failed_passes ? "starting over, as what was wrong may have passed"
                                : "starting over, as a retry was asked for");
         return plan_start_over(o, a);
     }
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, p->failed_reason, "%s",
                 p->failed_message);
+    if (p->failed_error)
+        plan_add_error(a, p->failed_error, p->failed_cause);
     if (plan_drop_worker(o, a) || plan_detach(o, a))
         return true;
     return plan_let_go(o, a);

@@ -15,9 +15,9 @@ static bool tidy_up(const struct dc_observed *o, struct dc_action *a)
     if (plan_drop_worker(o, a) || plan_detach(o, a))
         return true;
     if (p->finalizer)
-        return plan_do(a, DC_ACT_RELEASE_PRIME);
+        return plan_do(a, DC_ACT_RELEASE_HIDDEN_CLAIM);
     if (!p->deleting)
-        return plan_do(a, DC_ACT_DELETE_PRIME);
+        return plan_do(a, DC_ACT_DELETE_HIDDEN_CLAIM);
     return plan_do(a, DC_ACT_REST);
 }
 

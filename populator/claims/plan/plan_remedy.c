@@ -2,7 +2,7 @@
 /*
  * plan/plan_remedy.c - which failures end a fill, and what a person has to change after one.
  *
- * Only what a person alone can put right is in the table: the source, its credentials, the size. All
+ * Only what a person alone can correct ends a fill: the source, its credentials, the size. All
  * else gets better by itself, however long it takes (a driver that is away, a server that is down, a
  * full node), and is tried for ever, as kubelet does. So is a reason that nobody has heard of.
  */
@@ -10,38 +10,40 @@
 #include "plan/plan.h"
 #include "plan/steps.h"
 
-/* Reasons of DC_ERR_KINDS, as agents tell them. */
-static const struct {
-    const char *reason;
-    const char *import; /* what of an Import is to be corrected; NULL: the claim's size */
-} remedies[] = {
-    {"InvalidSource", "the file, or its url"},
-    {"SourceNotFound", "the file, or its url"},
-    {"AccessDenied", "its url, or the Secret in secretRef, or the ConfigMap in certConfigMap"},
-    {"Unsupported", "the file, or the spec"},
-    {"SourceCorrupt", "the file, or spec.checksum"},
-    {"VolumeTooSmall", NULL},
-};
-
-static int find_remedy(const char *reason)
+static enum dc_remedy find_remedy(const char *reason, bool retryable)
 {
-    for (size_t i = 0; i < DC_LEN(remedies); i++) {
-        if (plan_same(remedies[i].reason, reason))
-            return (int)i;
-    }
-    return -1;
+    struct dc_err err;
+
+    dc_err_from_record(&(struct dc_err_record){reason, "", "", .temporary = retryable}, &err);
+    return dc_err_remedy(&err);
 }
 
 bool dc_plan_passes(const char *reason, bool retryable)
 {
-    return retryable || find_remedy(reason) < 0;
+    return find_remedy(reason, retryable) == DC_REMEDY_RETRY;
+}
+
+void plan_add_error(struct dc_action *a, const char *error, struct dc_cause cause)
+{
+    if (cause.remedy == DC_REMEDY_NONE)
+        cause.remedy = find_remedy(a->report.reason, a->report.phase != DC_PHASE_Failed);
+    a->report.error = error;
+    a->report.cause = cause;
 }
 
 void plan_report_remedy(const struct dc_observed *o, const char *reason, const char *message,
-                        struct dc_action *a)
+                        struct dc_cause cause, struct dc_action *a)
 {
+    /* What of an Import is to be corrected; NULL: the claim's size. */
+    static const char *const advice[] = {
+        [DC_REMEDY_SOURCE] = "the file, or its url",
+        [DC_REMEDY_ACCESS] = "its url, or the Secret in secretRef, or the ConfigMap in certConfigMap",
+        [DC_REMEDY_SPEC] = "the file, or the spec",
+        [DC_REMEDY_CONTENT] = "the file, or spec.checksum",
+        [DC_REMEDY_LARGER_VOLUME] = NULL,
+    };
     const char *kind = o->claim.source_kind, *name = o->claim.source_name;
-    const char *what = remedies[find_remedy(reason)].import;
+    const char *what = advice[find_remedy(reason, false)];
     bool import = plan_same(kind, "Import");
 
     if (!what)
@@ -54,4 +56,5 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
                     "claim with populator.cdi.kubevirt.io/retry",
                     message, import ? what : "", import ? " of Import" : kind, name,
                     import ? "" : " or what it brings", kind);
+    plan_add_error(a, message, cause);
 }

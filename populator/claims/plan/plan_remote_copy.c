@@ -60,7 +60,7 @@ static bool end_waiting(const struct dc_observed *o, struct dc_action *a)
     }
     a->node = l->node;
     a->generation = o->hidden.generation;
-    return plan_do(a, DC_ACT_END_LENDING);
+    return plan_do(a, DC_ACT_END_EXPORT);
 }
 
 bool plan_end_export(const struct dc_observed *o, struct dc_action *a)
@@ -90,5 +90,5 @@ bool plan_end_export(const struct dc_observed *o, struct dc_action *a)
     }
     a->node = l->node;
     a->generation = o->hidden.generation;
-    return plan_do(a, DC_ACT_END_LENDING);
+    return plan_do(a, DC_ACT_END_EXPORT);
 }

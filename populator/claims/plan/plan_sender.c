@@ -2,7 +2,7 @@
 /*
  * plan/plan_sender.c - where pods fill: there is none for an upload that nobody sends.
  *
- *     an agent waits -> somebody sends -> RECORD -> a pod fills -> END_LENDING: the sender goes on there
+ *     an agent waits -> somebody sends -> RECORD -> a pod fills -> END_EXPORT: the sender goes on there
  *                                                -> nobody sends -> RECORD -> an agent waits, and the pod goes
  *
  * Any agent will do, as it has no volume: the node is on P before it hears of the fill. Where there is none, the

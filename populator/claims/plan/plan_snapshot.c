@@ -20,7 +20,7 @@ bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a)
         return plan_do(a, DC_ACT_REST);
     }
     if (!h->exists || (!h->complete && !h->deleting))
-        return plan_do(a, DC_ACT_HAND_OVER);
+        return plan_do(a, DC_ACT_SHARE_SNAPSHOT);
     if (h->ready && !h->deleting)
         return false;
     if (plan_set(h->error))
@@ -41,5 +41,5 @@ bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a)
 
     if (!h->exists || h->shared)
         return false;
-    return plan_do(a, h->deleting || h->taking ? DC_ACT_REST : DC_ACT_DROP_HANDOVER);
+    return plan_do(a, h->deleting || h->taking ? DC_ACT_REST : DC_ACT_DELETE_SNAPSHOT);
 }

@@ -123,6 +123,7 @@ static bool wrong_source(const struct dc_observed *o, struct dc_action *a)
     if (plan_set(o->source.refusal)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource", "%s %s: %s",
                     u->source_kind, u->source_name, o->source.refusal);
+        plan_add_error(a, "", (struct dc_cause){.remedy = DC_REMEDY_SPEC});
         return plan_do(a, DC_ACT_REST);
     }
     return false;
@@ -203,11 +204,12 @@ static bool probe_failed(const struct dc_observed *o, struct dc_action *a)
     if (can_pull_unseen(o))
         return false;
     if (!dc_plan_passes(p->reason, p->retryable)) {
-        plan_report_remedy(o, p->reason, p->message, a);
+        plan_report_remedy(o, p->reason, p->message, p->cause, a);
         return plan_do(a, DC_ACT_REST);
     }
     plan_report(a, DC_PHASE_Resolving, DC_EVENT_WARNING, p->reason,
                 "the source cannot be looked at, trying again by itself: %s", p->message);
+    plan_add_error(a, p->message, p->cause);
     if (plan_must_wait(o, p->at_ms, dc_plan_backoff_ms(p->tries, o->jitter), a))
         return true;
     return start_probe(o, a);
@@ -247,6 +249,7 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
         dc_size_text(o->claim.request_bytes, has), dc_size_text(image, holds),
         dc_size_text(needed, wants), o->claim.block ? "" : " with the file system itself",
         (unsigned long long)(needed / DC_MIB));
+    plan_add_error(a, "", PLAN_TOO_SMALL);
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -295,7 +298,7 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
     a->worker = a->worker || !o->class.direct;
     if (plan_same(o->claim.source_kind, "Upload"))
         defer_volume(o, a);
-    return plan_do(a, DC_ACT_CREATE_PRIME);
+    return plan_do(a, DC_ACT_CREATE_HIDDEN_CLAIM);
 }
 
 /*

@@ -130,9 +130,12 @@ void plan_report(struct dc_action *a, enum dc_phase phase, enum dc_event_type ev
                  const char *reason, const char *fmt, ...)
     __attribute__((format(printf, 5, 6)));
 
-/* It does not: name what a person has to change. */
+/* After plan_report(): it tells of this error. */
+void plan_add_error(struct dc_action *a, const char *error, struct dc_cause cause);
+#define PLAN_TOO_SMALL ((struct dc_cause){.remedy = DC_REMEDY_LARGER_VOLUME})
+/* Report a failure that does not pass, and what a person has to change. */
 void plan_report_remedy(const struct dc_observed *o, const char *reason, const char *message,
-                        struct dc_action *a);
+                        struct dc_cause cause, struct dc_action *a);
 
 /* Put node, generation and a->from on P. */
 bool plan_record(const char *node, int64_t generation, struct dc_action *a);

@@ -61,6 +61,7 @@ static struct {
     json_t *uploads; /* "namespace/name" -> what is sent */
     struct dc_rpc_async *calls;
     bool (*serve)(struct sim_call *call);
+    json_t *probes; /* node -> how many have begun there */
     bool released;
     uint64_t changes;
 } world;
@@ -144,7 +145,6 @@ static void probe_source(struct sim_call *call)
     struct sim_source *source = find_source(req->source);
     struct dc_err err = {0};
 
-    source->probes++;
     if (request_source(source, &err) == 0) {
         reply.format = (char *)(uintptr_t) "raw";
         reply.served_bytes = reply.virtual_bytes = source->bytes;
@@ -461,6 +461,24 @@ static void serve_call(struct sim_call *call)
     (void)dc_fail(&call->err, DC_UNSUPPORTED, 0, "unknown method %s", call->method);
 }
 
+unsigned sim_probes_on(const char *node)
+{
+    return (unsigned)json_integer_value(json_object_get(world.probes, node));
+}
+
+/* How long the source lets the call wait. */
+static uint64_t begin_probe(const struct dc_rpc_async *call)
+{
+    const char *node = dc_json_str(find_server(call->client), "spec.nodeName");
+
+    if (!node || !is_same(call->method, "ProbeSource"))
+        return 0;
+    struct sim_source *source = find_source(((const Decant__V1alpha1__ProbeSourceRequest *)call->request)->source);
+    source->probes++;
+    assert_true(dc_json_put(world.probes, node, json_integer(sim_probes_on(node) + 1)));
+    return source->probe_ms;
+}
+
 static void begin_watch(struct dc_rpc_async *call)
 {
     call->watches = true;
@@ -550,7 +568,7 @@ int __wrap_dc_rpc_async_start(struct dc_rpc_client *client,
                                   .method = known->name,
                                   .request = copy_message(req),
                                   .next = world.calls};
-    call->timer = sim_after(CALL_MS, deliver_call, call);
+    call->timer = sim_after(CALL_MS + begin_probe(call), deliver_call, call);
     *ret = world.calls = call;
     return 0;
 }
@@ -620,6 +638,7 @@ static void begin_run(void)
 {
     memset(&world, 0, sizeof world);
     world.uploads = sim_keep(json_object());
+    world.probes = sim_keep(json_object());
     for (int i = 1; i <= 2; i++) {
         const json_t *pod =
             sim_create("{kind: Pod, metadata: {namespace: " SYSTEM

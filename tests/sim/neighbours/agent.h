@@ -21,11 +21,14 @@ struct sim_source {
     const char *content; /* also its validator; at first the URL */
     uint64_t bytes;      /* at first 1 MiB                       */
     uint64_t fill_ms;    /* at first 3 s                         */
+    uint64_t probe_ms; /* how long the answer to a probe takes */
     int http_status;     /* not 0: the answer to every request   */
     bool wrong_checksum;
     unsigned probes, fills; /* how many have begun */
 };
 struct sim_source *sim_source(const char *url);
+
+unsigned sim_probes_on(const char *node);
 
 /* Somebody sends this to the Upload, as soon as a fill waits for it. */
 void sim_send_upload(const char *ns, const char *name, const char *content);

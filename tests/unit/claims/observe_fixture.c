@@ -46,7 +46,8 @@ const char observed_csinode[] =
     "{'metadata':{'name':'node-1','uid':'cn-1','resourceVersion':'1'},'spec':{'drivers':["
     "{'name':'other'},{'name':'csi.example'}]}}";
 const char observed_pod[] =
-    "{'metadata':{'namespace':'sys','name':'agent','uid':'a-1','resourceVersion':'1'},'spec':"
+    "{'metadata':{'namespace':'sys','name':'agent','labels':{'app.kubernetes.io/"
+    "name':'decant-node'},'uid':'a-1','resourceVersion':'1'},'spec':"
     "{'nodeName':'node-1','containers':[{'ports':[{'name':'fills','containerPort':7000}]}]},"
     "'status':{'podIP':'10.0.0.1','conditions':[{'type':'Ready','status':'True'}]}}";
 
@@ -65,101 +66,85 @@ json_t *observe_parse(const char *text)
     return j;
 }
 
-static struct dc_kube_cache *cache(enum dc_kube_kind kind)
+void observe_set(struct observe_world *w, enum dc_kube_kind kind, const json_t *object)
 {
-    const struct dc_kube_cache_events nobody = {0};
-    struct dc_kube_cache *made = NULL;
-    struct dc_err err = {0};
+    json_t *copy = json_deep_copy(object);
 
-    assert_int_equal(dc_kube_cache_new(kind, NULL, &nobody, &made, &err), 0);
-    return made;
+    json_object_del(json_object_get(copy, "metadata"), "resourceVersion");
+    view_put(w->view, kind, copy);
 }
 
-/* As the controller has it, but with as few trees as may be. */
-static struct dc_kube_cache *packed(enum dc_kube_kind kind)
-{
-    struct dc_kube_cache *made = cache(kind);
-    struct dc_err err = {0};
-
-    assert_int_equal(dc_kube_cache_pack(made, 4, &err), 0);
-    return made;
-}
-
-void observe_put(struct dc_kube_cache *c, const char *text)
+void observe_put(struct observe_world *w, enum dc_kube_kind kind, const char *text)
 {
     dc_autojson json_t *object = observe_parse(text);
-    struct dc_err err = {0};
 
-    assert_int_equal(dc_kube_cache_put(c, object, &err), 0);
+    observe_set(w, kind, object);
+}
+
+void observe_drop(struct observe_world *w, enum dc_kube_kind kind, const json_t *object)
+{
+    view_drop(w->view, kind, dc_json_str(object, "metadata.namespace"), dc_name(object));
+}
+
+void observe_problem(struct observe_world *w, const char *uid, const char *message)
+{
+    view_put_text(w->view, DC_KUBE_EVENT,
+                  "{'metadata':{'namespace':'hidden','name':'%s'},'reason':'FailedMount',"
+                  "'message':'%s','involvedObject':{'uid':'%s'}}",
+                  uid, message, uid);
+}
+
+void observe_select(struct observe_world *w, const char *uid)
+{
+    for (w->e = w->entries; w->e->uid[0] && strcmp(w->e->uid, uid) != 0; w->e++)
+        assert_true(w->e + 1 < w->entries + OBSERVED_ENTRIES);
+    (void)snprintf(w->e->uid, sizeof w->e->uid, "%s", uid);
 }
 
 int observe_setup(void **state)
 {
+    static const struct dc_runtime_config config = {.ns = "sys", .volumes_ns = "hidden"};
+    static const struct dc_agent_settings agents = {
+        .direct_drivers = {.item = {"other", "csi.example"}, .n = 2}};
     struct observe_world *w = calloc(1, sizeof *w);
 
-    w->caches.claims = w->claims = packed(DC_KUBE_PVC);
-    w->caches.volumes = w->volumes = packed(DC_KUBE_PV);
-    w->caches.classes = w->classes = cache(DC_KUBE_STORAGECLASS);
-    w->caches.drivers = w->drivers = cache(DC_KUBE_CSIDRIVER);
-    w->caches.imports = w->imports = packed(DC_KUBE_IMPORT);
-    w->caches.clones = w->caches.uploads = w->clones = packed(DC_KUBE_CLONE);
-    w->caches.attachments = w->attachments = packed(DC_KUBE_VOLUMEATTACHMENT);
-    w->caches.nodes = w->nodes = cache(DC_KUBE_NODE);
-    w->caches.csinodes = w->csinodes = cache(DC_KUBE_CSINODE);
-    w->caches.cdi_configs = w->cdi_configs = cache(DC_KUBE_CDICONFIG);
-    w->caches.pods = w->pods = cache(DC_KUBE_POD);
-    w->caches.workers = w->workers = cache(DC_KUBE_POD);
-    w->caches.templates = w->templates = cache(DC_KUBE_PODTEMPLATE);
-    w->caches.users = w->users = cache(DC_KUBE_POD);
-    w->caches.placements = &w->placements;
-    w->e = dc_entry_get(&w->entries, "u-1");
+    w->view = view_begin();
+    w->view->config = &config;
+    w->view->now_ms = 1000;
+    w->observer.agents = &agents;
+    observe_select(w, "u-1");
     *state = w;
     return 0;
 }
 
 void observed_fill(struct observe_world *w)
 {
-    observe_put(w->claims, observed_claim);
-    observe_put(w->claims, observed_hidden);
-    observe_put(w->volumes, observed_volume);
-    observe_put(w->classes, observed_class);
-    observe_put(w->drivers, observed_driver);
-    observe_put(w->imports, observed_import);
-    observe_put(w->nodes, observed_node);
-    observe_put(w->csinodes, observed_csinode);
-    observe_put(w->pods, observed_pod);
+    observe_put(w, DC_KUBE_PVC, observed_claim);
+    observe_put(w, DC_KUBE_PVC, observed_hidden);
+    observe_put(w, DC_KUBE_PV, observed_volume);
+    observe_put(w, DC_KUBE_STORAGECLASS, observed_class);
+    observe_put(w, DC_KUBE_CSIDRIVER, observed_driver);
+    observe_put(w, DC_KUBE_IMPORT, observed_import);
+    observe_put(w, DC_KUBE_NODE, observed_node);
+    observe_put(w, DC_KUBE_CSINODE, observed_csinode);
+    observe_put(w, DC_KUBE_POD, observed_pod);
 }
 
 int observe_teardown(void **state)
 {
     struct observe_world *w = *state;
 
-    dc_entry_free(&w->entries, w->e);
-    dc_placements_done(&w->placements);
-    dc_kube_cache_free(w->claims);
-    dc_kube_cache_free(w->volumes);
-    dc_kube_cache_free(w->classes);
-    dc_kube_cache_free(w->drivers);
-    dc_kube_cache_free(w->imports);
-    dc_kube_cache_free(w->clones);
-    dc_kube_cache_free(w->attachments);
-    dc_kube_cache_free(w->nodes);
-    dc_kube_cache_free(w->csinodes);
-    dc_kube_cache_free(w->cdi_configs);
-    dc_kube_cache_free(w->pods);
-    dc_kube_cache_free(w->workers);
-    dc_kube_cache_free(w->templates);
-    dc_kube_cache_free(w->users);
+    for (size_t i = 0; i < OBSERVED_ENTRIES; i++)
+        dc_entry_done(&w->entries[i]);
+    dc_observer_done(&w->observer);
+    view_end(w->view);
     free(w);
     return 0;
 }
 
 void observe_entry(struct observe_world *w, struct dc_observation *s)
 {
-    static const struct dc_opt_list drivers = {.item = {"other", "csi.example"}, .n = 2};
-    const struct dc_agent_settings agents = {.direct_drivers = drivers};
-    const struct dc_observe_config config = {.volumes_ns = "hidden", .agents = &agents};
     struct dc_err err = {0};
 
-    assert_int_equal(dc_observe_claim(&config, &w->caches, w->e, 1000, 7, s, &err), 0);
+    assert_int_equal(dc_observe_claim(&w->observer, w->view, w->e, s, &err), 0);
 }

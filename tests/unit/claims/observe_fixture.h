@@ -10,8 +10,11 @@
 
 #include <cmocka.h>
 
+#include "agents/pods.h"
 #include "base/num.h"
-#include "claims/observe.h"
+#include "lib/view_fixture.h"
+#include "observe/observe.h"
+#include "observe/placement.h"
 
 #define OBSERVED_HIDDEN_UID "p-1" /* UID */
 
@@ -25,21 +28,28 @@ extern const char observed_node[];
 extern const char observed_csinode[];
 extern const char observed_pod[];
 
+#define OBSERVED_ENTRIES 512
+
+/* Our namespaces are "sys" and "hidden". Its clock stands at 1 s. */
 struct observe_world {
-    struct dc_kube_cache *claims, *volumes, *classes, *drivers, *imports, *clones, *attachments,
-        *nodes, *csinodes, *cdi_configs, *pods, *workers, *templates, *users;
-    struct dc_placements placements;
-    struct dc_caches caches;
-    struct dc_key_list entries;
-    struct dc_entry *e;
+    struct dc_view *view;
+    struct dc_observer observer;
+    struct dc_entry entries[OBSERVED_ENTRIES];
+    struct dc_entry *e; /* the one that is observed; at first that of the claim "u-1" */
 };
 
 /* JSON with ' for " */
 json_t *observe_parse(const char *text);
-void observe_put(struct dc_kube_cache *c, const char *text);
+/* They replace the object of that name. */
+void observe_put(struct observe_world *w, enum dc_kube_kind kind, const char *text);
+void observe_set(struct observe_world *w, enum dc_kube_kind kind, const json_t *object);
+void observe_drop(struct observe_world *w, enum dc_kube_kind kind, const json_t *object);
+/* An Event that says why the object with this UID waits. */
+void observe_problem(struct observe_world *w, const char *uid, const char *message);
 
-/* Of cmocka: *state is a struct observe_world with empty caches and the entry of U. */
+/* Of cmocka: *state is a struct observe_world without objects. */
 int observe_setup(void **state);
 int observe_teardown(void **state);
-void observed_fill(struct observe_world *w); /* all objects into the caches */
+void observed_fill(struct observe_world *w); /* with all of the objects above */
+void observe_select(struct observe_world *w, const char *uid);
 void observe_entry(struct observe_world *w, struct dc_observation *s);

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "claims/backlog.h"
+#include "observe/backlog.h"
 
 #define NOW_MS  100000u
 #define OVER_MS (NOW_MS + DC_BACKLOG_PAUSE_MS)

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "claims/burst.h"
+#include "observe/backlog.h"
 
 #define NOW_MS  100000u
 #define MOST_MS 60000u

@@ -9,8 +9,11 @@
 
 #include <cmocka.h>
 
+#include "agents/pods.h"
 #include "base/num.h"
-#include "claims/observe.h"
+#include "lib/view_fixture.h"
+#include "observe/observe.h"
+#include "observe/placement.h"
 
 struct row {
     const char *what;
@@ -57,27 +60,6 @@ static const struct row rows[] = {
     {"no slot is needed", .full = "abc", .node = "a"},
 };
 
-static struct dc_kube_cache *cache(enum dc_kube_kind kind)
-{
-    const struct dc_kube_cache_events nobody = {0};
-    struct dc_kube_cache *made = NULL;
-    struct dc_err err = {0};
-
-    assert_int_equal(dc_kube_cache_new(kind, NULL, &nobody, &made, &err), 0);
-    return made;
-}
-
-static void put(struct dc_kube_cache *c, json_t *stolen)
-{
-    dc_autojson json_t *object = stolen;
-    struct dc_err err = {0};
-
-    assert_non_null(object);
-    json_object_set_new(json_object_get(object, "metadata"), "resourceVersion",
-                        json_string("1"));
-    assert_int_equal(dc_kube_cache_put(c, object, &err), 0);
-}
-
 static bool has(const char *names, const char *name)
 {
     return names && strstr(names, name);
@@ -93,8 +75,9 @@ static json_t *csinode(const struct row *r, const char *name)
 
 static json_t *agent(const char *name)
 {
-    return json_pack("{s{ss ss ss} s{ss s[{s[{ss si}]}]} s{ss s[{ss ss}]}}", "metadata",
-                     "namespace", "sys", "name", name, "uid", name, "spec", "nodeName", name,
+    return json_pack("{s{ss ss ss s{ss}} s{ss s[{s[{ss si}]}]} s{ss s[{ss ss}]}}", "metadata",
+                     "namespace", "decant-system", "name", name, "uid", name, "labels",
+                     "app.kubernetes.io/name", "decant-node", "spec", "nodeName", name,
                      "containers", "ports", "name", "fills", "containerPort", 7000, "status",
                      "podIP", "10.0.0.1", "conditions", "type", "Ready", "status", "True");
 }
@@ -107,26 +90,24 @@ static json_t *attachment(const char *node, const char *driver, int i)
                      "attacher", driver, "nodeName", node);
 }
 
-struct caches {
-    struct dc_kube_cache *nodes, *csinodes, *pods, *attachments;
-};
-
-static void fill_up(const struct row *r, const struct caches *c)
+static void fill_up(const struct row *r, struct dc_view *view)
 {
     static const char *const names[] = {"c", "a", "b"};
 
     for (size_t i = 0; i < DC_LEN(names); i++) {
         const char *n = names[i];
 
-        put(c->nodes,
-            json_pack("{s{ss ss s{ss ss}} s{sb}}", "metadata", "name", n, "uid", n, "labels",
-                      "host", n, "zone", "z", "spec", "unschedulable", has(r->cordoned, n)));
-        put(c->csinodes, csinode(r, n));
-        put(c->pods, agent(n));
-        put(c->attachments, attachment(n, "other", 0)); /* of others, which do not count */
-        put(c->attachments, attachment(n, "csi", 1));
+        view_put(view, DC_KUBE_NODE,
+                 json_pack("{s{ss ss s{ss ss}} s{sb}}", "metadata", "name", n, "uid", n,
+                           "labels", "host", n, "zone", "z", "spec", "unschedulable",
+                           has(r->cordoned, n)));
+        view_put(view, DC_KUBE_CSINODE, csinode(r, n));
+        view_put(view, DC_KUBE_POD, agent(n));
+        view_put(view, DC_KUBE_VOLUMEATTACHMENT,
+                 attachment(n, "other", 0)); /* of others, which do not count */
+        view_put(view, DC_KUBE_VOLUMEATTACHMENT, attachment(n, "csi", 1));
         if (has(r->full, n))
-            put(c->attachments, attachment(n, "csi", 2));
+            view_put(view, DC_KUBE_VOLUMEATTACHMENT, attachment(n, "csi", 2));
     }
 }
 
@@ -140,10 +121,7 @@ static json_t *parse(const char *text)
 
 static void choose(const struct row *r)
 {
-    const struct caches c = {cache(DC_KUBE_NODE), cache(DC_KUBE_CSINODE), cache(DC_KUBE_POD),
-                             cache(DC_KUBE_VOLUMEATTACHMENT)};
-    const struct dc_caches caches = {
-        .nodes = c.nodes, .csinodes = c.csinodes, .pods = c.pods, .attachments = c.attachments};
+    struct dc_view *view = view_begin();
     dc_autojson json_t *class = parse(r->class), *volume = parse(r->volume);
     const struct dc_node_needs needs = {.driver = "csi",
                                         .class = class,
@@ -151,15 +129,12 @@ static void choose(const struct row *r)
                                         .attaches = r->attaches,
                                         .after = r->after ? r->after : ""};
 
-    fill_up(r, &c);
-    const char *node = dc_choose_node(&caches, &needs);
+    fill_up(r, view);
+    const char *node = dc_choose_node(view, &needs);
     if (strcmp(node, r->node) != 0)
         fail_msg("%s: '%s', expected '%s'", r->what, node, r->node);
-    assert_int_equal(volume && dc_volume_stranded(&caches, volume), r->stranded);
-    dc_kube_cache_free(c.nodes);
-    dc_kube_cache_free(c.csinodes);
-    dc_kube_cache_free(c.pods);
-    dc_kube_cache_free(c.attachments);
+    assert_int_equal(volume && dc_volume_stranded(view, volume), r->stranded);
+    view_end(view);
 }
 
 static void test_rows(void **state)
@@ -172,30 +147,24 @@ static void test_rows(void **state)
 /* Each claim has its own order of nodes, and keeps it. */
 static void test_spread(void **state)
 {
-    const struct caches c = {cache(DC_KUBE_NODE), cache(DC_KUBE_CSINODE), cache(DC_KUBE_POD),
-                             cache(DC_KUBE_VOLUMEATTACHMENT)};
-    const struct dc_caches caches = {
-        .nodes = c.nodes, .csinodes = c.csinodes, .pods = c.pods, .attachments = c.attachments};
+    struct dc_view *view = view_begin();
     const struct row anything = {0};
     unsigned count[3] = {0};
 
     (void)state;
-    fill_up(&anything, &c);
+    fill_up(&anything, view);
     for (int i = 0; i < 300; i++) {
         char uid[16];
         const struct dc_node_needs needs = {.driver = "csi", .after = "", .spread = uid};
 
         (void)snprintf(uid, sizeof uid, "u-%d", i);
-        const char *node = dc_choose_node(&caches, &needs);
-        assert_string_equal(dc_choose_node(&caches, &needs), node);
+        const char *node = dc_choose_node(view, &needs);
+        assert_string_equal(dc_choose_node(view, &needs), node);
         count[node[0] - 'a']++;
     }
     for (size_t i = 0; i < DC_LEN(count); i++)
         assert_in_range(count[i], 60, 140);
-    dc_kube_cache_free(c.nodes);
-    dc_kube_cache_free(c.csinodes);
-    dc_kube_cache_free(c.pods);
-    dc_kube_cache_free(c.attachments);
+    view_end(view);
 }
 
 int main(void)

@@ -10,8 +10,12 @@
 #include <cmocka.h>
 
 #include "agents/copy_source.h"
+#include "agents/pods.h"
 #include "base/num.h"
-#include "claims/clone.h"
+#include "lib/view_fixture.h"
+#include "observe/clone.h"
+#include "observe/grants.h"
+#include "observe/snapshot.h"
 
 /* JSON with ' for " */
 static json_t *parse(const char *text)
@@ -59,26 +63,22 @@ static void grants(void **state)
         {"", "{" TO_CLAIM "}", "theirs", false, false},
         {CLAIMS("mine"), "", "theirs", false, false},
     };
-    const struct dc_kube_cache_events nobody = {0};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_kube_cache *all = NULL;
-        struct dc_err err = {0};
+        const struct dc_clone_wish wish = {"mine", "copy", "theirs", "golden",
+                                           rows[i].snapshot};
+        struct dc_view *view = view_begin();
         char text[1024];
 
         (void)snprintf(text, sizeof text,
                        "{'metadata':{'namespace':'%s','name':'g','uid':'1','resourceVersion':"
                        "'1'},'spec':{'from':[%s],'to':[%s]}}",
                        rows[i].ns, rows[i].from, rows[i].to);
-        dc_autojson json_t *grant = parse(text);
-        assert_int_equal(dc_kube_cache_new(DC_KUBE_REFERENCEGRANT, NULL, &nobody, &all, &err),
-                         0);
-        assert_int_equal(dc_kube_cache_put(all, grant, &err), 0);
-        if ((dc_clone_grant(all, "mine", "theirs", rows[i].snapshot, "golden") != NULL) !=
-            rows[i].granted)
+        view_put(view, DC_KUBE_REFERENCEGRANT, parse(text));
+        if ((dc_clone_permit(view, &wish, NULL) != NULL) != rows[i].granted)
             fail_msg("row %zu", i);
-        dc_kube_cache_free(all);
+        view_end(view);
     }
 }
 
@@ -157,7 +157,7 @@ static void of_snapshot(void **state)
 }
 
 /* One for another source of the same Clone has another name. */
-static void handover_names(void **state)
+static void snapshot_names(void **state)
 {
     const char *uid = "3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b";
     char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
@@ -187,11 +187,11 @@ static void members(void **state)
     assert_false(dc_shared_snapshot_is_ours(content, "other", &name));
     assert_true(dc_shared_snapshot_is_ours(content, "hidden", &name));
     assert_string_equal(name, "clone-u-1");
-    assert_true(dc_shared_snapshot_next_claim(content, &at, uid));
+    assert_true(dc_next_member(content, &at, uid));
     assert_string_equal(uid, "u-1");
-    assert_true(dc_shared_snapshot_next_claim(content, &at, uid));
+    assert_true(dc_next_member(content, &at, uid));
     assert_string_equal(uid, "u-2");
-    assert_false(dc_shared_snapshot_next_claim(content, &at, uid));
+    assert_false(dc_next_member(content, &at, uid));
     json_decref(snapshot);
     json_decref(content);
 }
@@ -314,6 +314,17 @@ static void secret_templates(void **state)
 }
 
 /* Of a pod only what it uses is kept, and only one that is on a node and has not ended counts. */
+/* As the controller keeps it; a new reference. */
+static json_t *cache_pod(const char *text)
+{
+    struct dc_view *view = view_begin();
+
+    view_put(view, DC_KUBE_POD, parse(text));
+    json_t *pod = json_deep_copy(dc_view_get(view, DC_KUBE_POD, "ns", "web"));
+    view_end(view);
+    return pod;
+}
+
 static void pods(void **state)
 {
     static const struct {
@@ -334,8 +345,7 @@ static void pods(void **state)
             "{'name':'d','persistentVolumeClaim':{'claimName':'disk'}},{'name':'tmp',"
             "'ephemeral':{}}]},'status':{'phase':'%s','podIP':'1'}}",
             rows[i].node, rows[i].phase);
-        dc_autojson json_t *pod = parse(text);
-        dc_pod_trim(pod);
+        dc_autojson json_t *pod = cache_pod(text);
         assert_null(dc_json_at(pod, "spec.containers"));
         assert_null(dc_json_at(pod, "metadata.labels"));
         assert_int_equal(dc_pod_runs(pod), rows[i].runs);
@@ -364,11 +374,11 @@ static void pods_that_write(void **state)
         char text[640];
 
         (void)snprintf(text, sizeof text,
-                       "{'spec':{'containers':[{%s}],'volumes':[{'name':'d',"
+                       "{'metadata':{'name':'web','namespace':'ns'},'spec':{'containers':[{%s}]"
+                       ",'volumes':[{'name':'d',"
                        "'persistentVolumeClaim':{'claimName':'disk'%s}}]}}",
                        rows[i].container, rows[i].volume);
-        dc_autojson json_t *pod = parse(text);
-        dc_pod_trim(pod);
+        dc_autojson json_t *pod = cache_pod(text);
         assert_int_equal(json_array_size(dc_json_at(pod, "spec.written")), rows[i].writes);
     }
 }
@@ -377,7 +387,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(grants),        cmocka_unit_test(of_claim),
-        cmocka_unit_test(of_snapshot),   cmocka_unit_test(handover_names),
+        cmocka_unit_test(of_snapshot),   cmocka_unit_test(snapshot_names),
         cmocka_unit_test(members),       cmocka_unit_test(copy_source),
         cmocka_unit_test(second_volume), cmocka_unit_test(secret_templates),
         cmocka_unit_test(pods),          cmocka_unit_test(pods_that_write)};

@@ -4,7 +4,8 @@
 
 #include "agents/new_volume.h"
 #include "base/clock.h"
-#include "claims/clone.h"
+#include "observe/clone.h"
+#include "observe/snapshot.h"
 #include "observe_fixture.h"
 
 #define CREATED "2026-01-01T00:00:00Z"
@@ -31,13 +32,11 @@ static int setup(void **state)
     f = (struct fixture){.w = *state,
                          .claim = observe_parse(second_claim),
                          .volume = observe_parse(observed_volume)};
-    f.spec = (struct dc_device_clone_spec){.caches = &f.w->caches,
-                                           .problems = f.w->cdi_configs, /* any empty cache */
-                                           .claim = f.claim,
-                                           .volume = f.volume};
+    f.spec =
+        (struct dc_device_clone_spec){.view = f.w->view, .claim = f.claim, .volume = f.volume};
     observed_fill(f.w);
     *state = &f;
-    return dc_clock_parse(CREATED, &f.spec.now_ms) ? 0 : -1;
+    return dc_clock_parse(CREATED, &f.w->view->wall_ms) ? 0 : -1;
 }
 
 static int teardown(void **state)
@@ -50,41 +49,41 @@ static int teardown(void **state)
     return observe_teardown(state);
 }
 
-static void test_way(void **state)
+static void test_steps(void **state)
 {
     struct fixture *f = *state;
     char name[DC_DEVICE_CLONE_NAME_SIZE];
-    dc_autojson json_t *clone = NULL, *patch = NULL;
-    struct dc_kube_request request;
-    struct dc_err err = {0};
+    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
 
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_CREATE);
-    assert_int_equal(dc_device_clone_request(&f->spec, name, &clone, &request, &err), 0);
+    dc_device_clone_advance(&f->spec, &out);
+    const json_t *clone = out.requests[0].body;
     assert_string_equal(dc_json_str(clone, "spec.dataSource.name"), "source-u-1");
     assert_string_equal(dc_json_annotation(clone, DC_NOTE_SELECTED_NODE), "node-1");
     assert_non_null(dc_json_find(dc_json_at(clone, "metadata.ownerReferences"), "uid", "t-1"));
     assert_true(dc_new_volume_is_awaited(clone));
 
-    observe_put(f->w->claims, awaited);
+    observe_put(f->w, DC_KUBE_PVC, awaited);
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_WAIT);
     observe_put(
-        f->w->volumes,
+        f->w, DC_KUBE_PV,
         "{'metadata':{'name':'c','uid':'c','resourceVersion':'1','annotations':{"
         "'pv.kubernetes.io/provisioned-by':'csi.example'}},'spec':{'claimRef':{'uid':'d-1'}}}");
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_BIND);
-    assert_int_equal(dc_device_clone_request(&f->spec, name, &patch, &request, &err), 0);
-    assert_int_equal(request.verb, DC_KUBE_JSON_PATCH);
-    assert_string_equal(request.ref.name, "device-t-1");
+    dc_device_clone_advance(&f->spec, &out);
+    assert_int_equal(out.requests[1].verb, DC_KUBE_JSON_PATCH);
+    assert_string_equal(out.requests[1].ref.name, "device-t-1");
 
     observe_put(
-        f->w->claims,
+        f->w, DC_KUBE_PVC,
         "{'metadata':{'namespace':'hidden','name':'device-t-1','uid':'d-1','resourceVersion':"
         "'2'},'spec':{'volumeName':'c'},'status':{'phase':'Bound'}}");
     assert_string_equal(dc_device_clone_choose(&f->spec, name), "device-t-1");
 
     /* A volume that no provisioner has made for it has other data. */
-    observe_put(f->w->volumes, "{'metadata':{'name':'c','uid':'c','resourceVersion':'2'},'spec'"
-                               ":{'claimRef':{'uid':'d-1'}}}");
+    observe_put(f->w, DC_KUBE_PV,
+                "{'metadata':{'name':'c','uid':'c','resourceVersion':'2'},'spec'"
+                ":{'claimRef':{'uid':'d-1'}}}");
     assert_string_equal(dc_device_clone_choose(&f->spec, name), "source-u-1");
 }
 
@@ -106,16 +105,17 @@ static void test_refused(void **state)
 {
     struct fixture *f = *state;
 
-    observe_put(f->w->claims, awaited);
-    observe_put(f->w->cdi_configs,
-                "{'metadata':{'name':'e','uid':'e','resourceVersion':'1'},'count':4,"
+    observe_put(f->w, DC_KUBE_PVC, awaited);
+    observe_put(f->w, DC_KUBE_EVENT,
+                "{'metadata':{'namespace':'hidden','name':'e','uid':'e','resourceVersion':'1'},"
+                "'count':4,"
                 "'reason':'ProvisioningFailed','involvedObject':{'uid':'d-1'}}");
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_WAIT);
-    f->spec.now_ms += 3600000;
+    f->w->view->wall_ms += 3600000;
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_REFUSED);
-    f->spec.now_ms -= 3600000;
-    observe_put(f->w->cdi_configs,
-                "{'metadata':{'name':'f','uid':'f','resourceVersion':'1'},"
+    f->w->view->wall_ms -= 3600000;
+    observe_put(f->w, DC_KUBE_EVENT,
+                "{'metadata':{'namespace':'hidden','name':'f','uid':'f','resourceVersion':'1'},"
                 "'reason':'ProvisioningFailed','involvedObject':{'uid':'d-1'}}");
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_REFUSED);
 }
@@ -124,7 +124,7 @@ static void test_refused(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(way), TEST(not_needed), TEST(refused)};
+    const struct CMUnitTest tests[] = {TEST(steps), TEST(not_needed), TEST(refused)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_direct_mode.c - which drivers agents call, and for how long they do not. */
-#include "claims/direct_mode.h"
+#include "observe/observation.h"
 
 #include "observe_fixture.h"
 
@@ -16,34 +16,35 @@ static void test_agents(void **state)
 {
     struct observe_world *w = *state;
     struct dc_agent_settings agents = listed;
-    const struct dc_observe_config config = {.agents = &agents};
+    struct dc_observer observer = {.agents = &agents};
 
-    assert_true(dc_is_direct(&config, &w->caches, "csi.example", "", LATER));
-    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "", LATER));
-    observe_put(w->pods, observed_pod);
-    assert_true(dc_is_direct(&config, &w->caches, KNOWN, "", LATER));
-    assert_true(dc_is_direct(&config, &w->caches, KNOWN, "node-1", LATER));
-    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "node-2", LATER));
-    assert_false(dc_is_direct(&config, &w->caches, "csi.unknown", "node-1", LATER));
+    assert_true(dc_is_direct(&observer, w->view, "csi.example", ""));
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, ""));
+    observe_put(w, DC_KUBE_POD, observed_pod);
+    assert_true(dc_is_direct(&observer, w->view, KNOWN, ""));
+    assert_true(dc_is_direct(&observer, w->view, KNOWN, "node-1"));
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, "node-2"));
+    assert_false(dc_is_direct(&observer, w->view, "csi.unknown", "node-1"));
     agents.listed_only = true;
-    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "node-1", LATER));
-    assert_true(dc_is_direct(&config, &w->caches, "csi.example", "node-1", LATER));
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, "node-1"));
+    assert_true(dc_is_direct(&observer, w->view, "csi.example", "node-1"));
 }
 
 static void test_refusals(void **state)
 {
     struct observe_world *w = *state;
-    struct dc_refusals refusals = {0};
-    const struct dc_observe_config config = {.agents = &listed, .refusals = &refusals};
+    struct dc_observer observer = {.agents = &listed};
 
-    observe_put(w->pods, observed_pod);
-    dc_refusals_add(&refusals, KNOWN, LATER);
-    dc_refusals_add(&refusals, "csi.example", LATER);
-    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "", LATER));
-    assert_true(dc_is_direct(&config, &w->caches, "csi.example", "", LATER)); /* it is listed */
-    assert_true(dc_is_direct(&config, &w->caches, "ebs.csi.aws.com", "", LATER));
-    assert_false(dc_is_direct(&config, &w->caches, KNOWN, "", LATER + TEN_MIN - 1));
-    assert_true(dc_is_direct(&config, &w->caches, KNOWN, "", LATER + TEN_MIN));
+    observe_put(w, DC_KUBE_POD, observed_pod);
+    dc_refusals_add(&observer.refusals, KNOWN, LATER);
+    dc_refusals_add(&observer.refusals, "csi.example", LATER);
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, ""));
+    assert_true(dc_is_direct(&observer, w->view, "csi.example", "")); /* it is listed */
+    assert_true(dc_is_direct(&observer, w->view, "ebs.csi.aws.com", ""));
+    w->view->now_ms = LATER + TEN_MIN - 1;
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, ""));
+    w->view->now_ms = LATER + TEN_MIN;
+    assert_true(dc_is_direct(&observer, w->view, KNOWN, ""));
 }
 
 /* The same driver has one place; when all are taken, the oldest one's is. */

@@ -13,31 +13,28 @@
 
 #include "base/buf.h"
 #include "base/num.h"
-#include "claims/claim_entry.h"
 #include "lib/fault.h"
+#include "observe/entry.h"
 
 /* Thousands of claims that wait for their volumes, as after a night without a provisioner. */
 static void test_size(void **state)
 {
     enum { MANY = 2000, MOST = 2048 };
-    struct dc_key_list all = {0};
+    static struct dc_entry *all[MANY];
     (void)state;
 
     size_t before = mallinfo2().uordblks;
     for (int i = 0; i < MANY; i++) {
-        dc_autofree char *uid = dc_asprintf("7c9d0a9e-3f6c-4b1e-9a55-%012d", i);
-        dc_autofree char *basis = dc_asprintf("0f8fad5b-d9cb-469f-a165-%012d/1/", i);
-        struct dc_entry *e = dc_entry_get(&all, uid);
-
-        assert_non_null(e);
-        assert_true(dc_entry_learn(e, "shop", "data-db-0", "fedora-import"));
-        assert_true(dc_entry_rebase(e, basis));
-        assert_true(dc_text_set(&e->probe.validator, "\"5d8c72a5edda8d6a-100000\""));
+        all[i] = calloc(1, sizeof **all);
+        assert_true(dc_entry_learn(all[i], "shop", "data-db-0", "fedora-import"));
+        assert_true(dc_text_set(&all[i]->probe.validator, "\"5d8c72a5edda8d6a-100000\""));
     }
     size_t each = (mallinfo2().uordblks - before) / MANY; /* 0 under a sanitizer */
     print_message("%zu bytes a claim\n", each);
-    while (all.first)
-        dc_entry_free(&all, dc_entry_first(&all));
+    for (int i = 0; i < MANY; i++) {
+        dc_entry_done(all[i]);
+        free(all[i]);
+    }
     assert_in_range(each, 0, MOST);
 }
 
@@ -68,17 +65,16 @@ static void test_text(void **state)
     assert_string_equal(dc_text(text), "");
 }
 
-static bool live(struct dc_key_list *all)
+static bool live(struct dc_entry *e, const json_t *source)
 {
-    struct dc_entry *e = dc_entry_get(all, "u-1");
-
-    if (!e || !dc_entry_learn(e, "ns", "disk", "image") || !dc_entry_rebase(e, "s-1/1/") ||
+    dc_entry_rebase(e, source, "");
+    if (!dc_entry_learn(e, "ns", "disk", "image") ||
         !dc_text_set(&e->probe.message, "cannot connect") ||
         !dc_text_set(&e->fill.digest, "sha256:ab"))
         return false;
-    dc_entry_problem(e, "p-1", "no space left"); /* without memory it stays unsaid */
     dc_fill_forget(&e->fill);
-    return dc_entry_rebase(e, "s-1/2/") && !e->probe.message;
+    dc_entry_rebase(e, source, "again");
+    return !e->probe.message;
 }
 
 /* Whatever there was no memory for is there when it is asked for again. */
@@ -88,14 +84,14 @@ static void test_no_memory(void **state)
     (void)state;
 
     for (long nth = 0; more; nth++) {
-        struct dc_key_list all = {0};
+        dc_autojson json_t *source = json_pack("{s{ss}}", "metadata", "uid", "s-1");
+        struct dc_entry e = {0};
 
         t_fault_arm(nth);
-        (void)live(&all);
+        (void)live(&e, source);
         more = t_fault_disarm();
-        assert_true(live(&all));
-        assert_int_equal(all.count, 1);
-        dc_entry_free(&all, dc_entry_first(&all));
+        assert_true(live(&e, source));
+        dc_entry_done(&e);
     }
 }
 
@@ -127,36 +123,12 @@ static void idle_tries(void **state)
     dc_fill_forget(&f);
 }
 
-/* The watch says that it is gone before the answer to its deletion is read, which still has it. */
-static void detached(void **state)
-{
-    dc_autojson json_t *first =
-        json_pack("{s{ss ss ss}}", "metadata", "name", "a", "uid", "1", "resourceVersion", "7");
-    dc_autojson json_t *second =
-        json_pack("{s{ss ss ss}}", "metadata", "name", "a", "uid", "2", "resourceVersion", "9");
-    struct dc_key_list all = {0};
-    struct dc_entry *e = dc_entry_get(&all, "7c9d0a9e-3f6c-4b1e-9a55-000000000000");
-    (void)state;
-
-    dc_entry_attached(e, first, false);
-    assert_string_equal(e->attachment, "a");
-    dc_entry_attached(e, first, true);
-    dc_entry_keep(e, DC_OWN_ATTACHMENT, first);
-    dc_entry_attached(e, first, false);
-    assert_null(dc_entry_newest(e, DC_OWN_ATTACHMENT, NULL));
-    assert_string_equal(e->attachment, "");
-    dc_entry_attached(e, second, false);
-    dc_entry_keep(e, DC_OWN_ATTACHMENT, second);
-    assert_ptr_equal(dc_entry_newest(e, DC_OWN_ATTACHMENT, NULL), second);
-    assert_string_equal(e->attachment, "a");
-    dc_entry_free(&all, e);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(idle_tries),     cmocka_unit_test(test_size),
-        cmocka_unit_test(test_text),      cmocka_unit_test(detached),
+        cmocka_unit_test(idle_tries),
+        cmocka_unit_test(test_size),
+        cmocka_unit_test(test_text),
         cmocka_unit_test(test_no_memory),
     };
 

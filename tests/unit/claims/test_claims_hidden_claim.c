@@ -304,7 +304,8 @@ static void test_records(void **state)
     assert_int_equal(dc_hidden_claim_record_done(p, "sha256:ab", true, &freed, &err), 0);
     assert_string_equal(dc_json_str(op(freed, "test", NOTE("generation")), "value"), "1");
     assert_non_null(op(freed, "remove", "/metadata/finalizers/0"));
-    assert_int_equal(dc_hidden_claim_record_failed(p, "Why", "so \"it\" is", &failed, &err), 0);
+    const struct dc_report report = {.reason = "Why", .message = "so \"it\" is"};
+    assert_int_equal(dc_hidden_claim_record_failed(p, &report, &failed, &err), 0);
     assert_string_equal(dc_json_str(op(failed, "test", NOTE("generation")), "value"), "1");
     assert_int_equal(dc_hidden_claim_release(p, false, &release, &err), 0);
     assert_string_equal(dc_json_str(op(release, "test", NOTE("generation")), "value"), "1");

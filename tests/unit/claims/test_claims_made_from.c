@@ -5,7 +5,8 @@
  */
 #include "observe_fixture.h"
 
-#include "claims/clone.h"
+#include "observe/clone.h"
+#include "observe/snapshot.h"
 
 #define GROUP "populator.cdi.kubevirt.io/"
 #define OURS  "'labels':{'" GROUP "managed-by':'decant-controller'}"
@@ -29,52 +30,18 @@ static const char theirs[] =
     "{'metadata':{'name':'theirs-1','uid':'v-9','resourceVersion':'1'},'spec':{'csi':{'driver':"
     "'csi.example'},'claimRef':{'uid':'g-2'}}}";
 
-struct clone_world {
-    struct observe_world *w;
-    struct dc_kube_cache *extra[5];
-};
-
 static int setup(void **state)
 {
-    static const enum dc_kube_kind kinds[] = {DC_KUBE_SNAPSHOT, DC_KUBE_SNAPSHOTCONTENT,
-                                              DC_KUBE_SNAPSHOTCLASS, DC_KUBE_REFERENCEGRANT,
-                                              DC_KUBE_POD};
-    const struct dc_kube_cache_events nobody = {0};
-    struct clone_world *c = calloc(1, sizeof *c);
-    struct dc_err err = {0};
-    void *world = NULL;
-
-    assert_int_equal(observe_setup(&world), 0);
-    c->w = world;
-    for (size_t i = 0; i < DC_LEN(kinds); i++)
-        assert_int_equal(dc_kube_cache_new(kinds[i], NULL, &nobody, &c->extra[i], &err), 0);
-    c->w->caches.snapshots = c->extra[0];
-    c->w->caches.contents = c->extra[1];
-    c->w->caches.snapshot_classes = c->extra[2];
-    c->w->caches.grants = c->extra[3];
-    c->w->caches.users = c->extra[4];
-    c->w->caches.snapshots_known = c->w->caches.grants_known = true;
-    observe_put(c->w->claims, user);
-    observe_put(c->w->claims, golden);
-    observe_put(c->w->clones, clone);
-    observe_put(c->w->volumes, theirs);
-    *state = c;
+    assert_int_equal(observe_setup(state), 0);
+    struct observe_world *w = *state;
+    observe_put(w, DC_KUBE_PVC, user);
+    observe_put(w, DC_KUBE_PVC, golden);
+    observe_put(w, DC_KUBE_CLONE, clone);
+    observe_put(w, DC_KUBE_PV, theirs);
     return 0;
 }
 
-static int teardown(void **state)
-{
-    struct clone_world *c = *state;
-    void *world = c->w;
-
-    (void)observe_teardown(&world);
-    for (size_t i = 0; i < DC_LEN(c->extra); i++)
-        dc_kube_cache_free(c->extra[i]);
-    free(c);
-    return 0;
-}
-
-static void grant(struct clone_world *c, const char *name, const char *since)
+static void grant(struct observe_world *w, const char *name, const char *since)
 {
     char text[640];
 
@@ -84,11 +51,11 @@ static void grant(struct clone_world *c, const char *name, const char *since)
                    "'PersistentVolumeClaim','namespace':'ns'}],'to':[{'group':'','kind':"
                    "'PersistentVolumeClaim'}]}}",
                    name, name, since);
-    observe_put(c->extra[3], text);
+    observe_put(w, DC_KUBE_REFERENCEGRANT, text);
 }
 
 /* Our snapshot, for U and u-2, of the claim with that UID; its content has no handle yet. */
-static void snapshot(struct clone_world *c, const char *name, const char *origin, bool taken)
+static void snapshot(struct observe_world *w, const char *name, const char *origin, bool taken)
 {
     char text[640];
 
@@ -97,17 +64,17 @@ static void snapshot(struct clone_world *c, const char *name, const char *origin
                    "'1'," OURS ",'annotations':{'" GROUP "for':'u-1 u-2','" GROUP
                    "origin':'%s'}},'spec':{'source':{'persistentVolumeClaimName':'x'}}}",
                    name, name, origin);
-    observe_put(c->extra[0], text);
+    observe_put(w, DC_KUBE_SNAPSHOT, text);
     (void)snprintf(
         text, sizeof text,
         "{'metadata':{'name':'snapcontent-%s','uid':'c-%s','resourceVersion':'1'," OURS
         "},'spec':{'source':{'volumeHandle':'h'}},'status':{%s}}",
         name, name, taken ? "'snapshotHandle':'s'" : "");
-    observe_put(c->extra[1], text);
+    observe_put(w, DC_KUBE_SNAPSHOTCONTENT, text);
 }
 
 /* P with this in its note of S and in its spec. */
-static void hidden(struct clone_world *c, const char *how, const char *spec)
+static void hidden(struct observe_world *w, const char *how, const char *spec)
 {
     char text[1024];
 
@@ -121,16 +88,16 @@ static void hidden(struct clone_world *c, const char *how, const char *spec)
         "\\\"PersistentVolumeClaim\\\",\\\"name\\\":\\\"golden\\\",\\\"namespace\\\":"
         "\\\"theirs\\\"}}}'}},'spec':{%s},'status':{'phase':'Pending'}}",
         how, spec);
-    observe_put(c->w->claims, text);
+    observe_put(w, DC_KUBE_PVC, text);
 }
 
 #define NOTE(key, value) "\\\"" key "\\\":\\\"" value "\\\""
 
-static void assert_origin(struct clone_world *c, const char *expected)
+static void assert_origin(struct observe_world *w, const char *expected)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
 
-    observe_entry(c->w, &s);
+    observe_entry(w, &s);
     assert_string_equal(s.observed.hidden.origin, expected);
 }
 
@@ -157,52 +124,51 @@ static void traced_by_volume(void **state)
     assert_origin(*state, "g-2");
 }
 
-static void traced_by_twin(void **state)
+static void traced_by_second_volume(void **state)
 {
-    struct clone_world *c = *state;
+    struct observe_world *w = *state;
 
     observe_put(
-        c->w->volumes,
+        w, DC_KUBE_PV,
         "{'metadata':{'name':'decant-source-u-1','uid':'t','resourceVersion':'1','labels':{"
         "'" GROUP "managed-by':'decant-controller','" GROUP "claim-uid':'u-1'},"
         "'annotations':{'" GROUP "twin-of':'theirs-1'}},'spec':{'claimRef':{'uid':'x'}}}");
-    hidden(c, NOTE("way", "copy") "," NOTE("volume", "decant-source-u-1"), "");
-    assert_origin(c, "g-2");
+    hidden(w, NOTE("way", "copy") "," NOTE("volume", "decant-source-u-1"), "");
+    assert_origin(w, "g-2");
 }
 
 /* Copied from a volume that was made from a snapshot of the claim before this one. */
 static void traced_by_restored(void **state)
 {
-    struct clone_world *c = *state;
+    struct observe_world *w = *state;
 
-    observe_put(c->w->claims, "{'metadata':{'namespace':'hidden','name':'source-u-1','uid':'t',"
-                              "'resourceVersion':'1'," OURS "},'spec':{'volumeName':'restored',"
-                              "'dataSource':{'name':'clone-u-1'}}}");
-    observe_put(c->w->volumes,
+    observe_put(w, DC_KUBE_PVC,
+                "{'metadata':{'namespace':'hidden','name':'source-u-1','uid':'t',"
+                "'resourceVersion':'1'," OURS "},'spec':{'volumeName':'restored',"
+                "'dataSource':{'name':'clone-u-1'}}}");
+    observe_put(w, DC_KUBE_PV,
                 "{'metadata':{'name':'restored','uid':'r','resourceVersion':'1'},"
                 "'spec':{'claimRef':{'uid':'t'}}}");
-    snapshot(c, "clone-u-1", "g-1", true);
-    hidden(c, NOTE("way", "copy") "," NOTE("volume", "restored"), "");
-    assert_origin(c, "g-1");
+    snapshot(w, "clone-u-1", "g-1", true);
+    hidden(w, NOTE("way", "copy") "," NOTE("volume", "restored"), "");
+    assert_origin(w, "g-1");
 }
 
 /* Only a grant from before P can have been for what P has, when that is gone. */
 static void covered(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-    struct clone_world *c = *state;
+    struct dc_observation s = {0};
+    struct observe_world *w = *state;
 
-    hidden(c, NOTE("way", "csi"), "");
-    observe_entry(c->w, &s);
+    hidden(w, NOTE("way", "csi"), "");
+    observe_entry(w, &s);
     assert_false(s.observed.origin.granted || s.observed.origin.covered);
     assert_string_equal(s.observed.origin.uid, "g-2");
-    dc_observation_done(&s);
-    grant(c, "late", "2026-01-01T00:00:06Z");
-    observe_entry(c->w, &s);
+    grant(w, "late", "2026-01-01T00:00:06Z");
+    observe_entry(w, &s);
     assert_true(s.observed.origin.granted && !s.observed.origin.covered);
-    dc_observation_done(&s);
-    grant(c, "early", "2026-01-01T00:00:05Z");
-    observe_entry(c->w, &s);
+    grant(w, "early", "2026-01-01T00:00:05Z");
+    observe_entry(w, &s);
     assert_true(s.observed.origin.granted && s.observed.origin.covered);
     assert_string_equal(dc_json_str(s.grant, "metadata.name"), "early");
 }
@@ -210,28 +176,26 @@ static void covered(void **state)
 /* The snapshot is of the claim that was called golden before. */
 static void of_earlier_source(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-    struct clone_world *c = *state;
+    struct dc_observation s = {0};
+    struct observe_world *w = *state;
 
-    grant(c, "all", "2026-01-01T00:00:00Z");
-    snapshot(c, "old", "g-1", true);
-    (void)snprintf(c->w->e->shared_snapshot, sizeof c->w->e->shared_snapshot, "old");
-    observe_entry(c->w, &s);
+    grant(w, "all", "2026-01-01T00:00:00Z");
+    snapshot(w, "old", "g-1", true);
+    (void)snprintf(w->e->snapshot.name, sizeof w->e->snapshot.name, "old");
+    observe_entry(w, &s);
     assert_true(s.observed.shared_snapshot.exists && s.observed.shared_snapshot.other &&
                 !s.observed.shared_snapshot.shared);
 
     /* While the driver takes it, it cannot be deleted: U goes on with its own. */
-    dc_observation_done(&s);
-    snapshot(c, "slow", "g-1", false);
-    (void)snprintf(c->w->e->shared_snapshot, sizeof c->w->e->shared_snapshot, "slow");
-    observe_entry(c->w, &s);
+    snapshot(w, "slow", "g-1", false);
+    (void)snprintf(w->e->snapshot.name, sizeof w->e->snapshot.name, "slow");
+    observe_entry(w, &s);
     assert_false(s.observed.shared_snapshot.exists || s.observed.shared_snapshot.other);
-    assert_string_equal(c->w->e->shared_snapshot, "");
-    dc_observation_done(&s);
-    snapshot(c, "new", "g-2", false);
-    (void)snprintf(c->w->e->shared_snapshot, sizeof c->w->e->shared_snapshot, "slow");
-    observe_entry(c->w, &s);
-    assert_string_equal(c->w->e->shared_snapshot, "new");
+    assert_string_equal(w->e->snapshot.name, "");
+    snapshot(w, "new", "g-2", false);
+    (void)snprintf(w->e->snapshot.name, sizeof w->e->snapshot.name, "slow");
+    observe_entry(w, &s);
+    assert_string_equal(w->e->snapshot.name, "new");
     assert_true(s.observed.shared_snapshot.exists && !s.observed.shared_snapshot.other);
 }
 
@@ -245,17 +209,17 @@ static void shared(void **state)
                 {"'name':'silver','namespace':'theirs'", false},
                 {"'name':'golden','namespace':'secret'", false},
                 {"'name':'golden'", false}};
-    struct clone_world *c = *state;
+    struct observe_world *w = *state;
 
-    grant(c, "all", "2026-01-01T00:00:00Z");
-    observe_put(c->w->claims, other_user);
-    observe_put(c->w->claims, "{'metadata':{'namespace':'secret','name':'golden','uid':'g-2',"
-                              "'resourceVersion':'1'}}");
-    observe_put(c->w->claims, golden);
-    snapshot(c, "both", "g-2", true);
-    (void)snprintf(c->w->e->shared_snapshot, sizeof c->w->e->shared_snapshot, "both");
+    grant(w, "all", "2026-01-01T00:00:00Z");
+    observe_put(w, DC_KUBE_PVC, other_user);
+    observe_put(w, DC_KUBE_PVC,
+                "{'metadata':{'namespace':'secret','name':'golden','uid':'g-3',"
+                "'resourceVersion':'1'}}");
+    snapshot(w, "both", "g-2", true);
+    (void)snprintf(w->e->snapshot.name, sizeof w->e->snapshot.name, "both");
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+        struct dc_observation s = {0};
         char text[512];
 
         (void)snprintf(
@@ -264,8 +228,8 @@ static void shared(void **state)
             "'resourceVersion':'%zu'},'spec':{'source':{'kind':"
             "'PersistentVolumeClaim',%s}}}",
             i + 2, rows[i].source);
-        observe_put(c->w->clones, text);
-        observe_entry(c->w, &s);
+        observe_put(w, DC_KUBE_CLONE, text);
+        observe_entry(w, &s);
         if (s.observed.shared_snapshot.shared != rows[i].shared)
             fail_msg("row %zu", i);
     }
@@ -274,26 +238,25 @@ static void shared(void **state)
 /* Another claim's turn makes one for U as well: its second half is left to that, too. */
 static void left_to_another(void **state)
 {
-    struct clone_world *c = *state;
-    struct dc_entry *e = c->w->e;
+    struct observe_world *w = *state;
+    struct dc_entry *e = w->e;
     struct dc_observation s = {0};
 
-    (void)snprintf(e->shared_snapshot, sizeof e->shared_snapshot, "both");
+    (void)snprintf(e->snapshot.name, sizeof e->snapshot.name, "both");
     for (int i = 0; i < 3; i++) {
         if (i == 1)
-            observe_put(c->extra[0], "{'metadata':{'namespace':'hidden','name':'both','uid':"
-                                     "'both','resourceVersion':'1'," OURS "}}");
+            observe_put(w, DC_KUBE_SNAPSHOT,
+                        "{'metadata':{'namespace':'hidden','name':'both','uid':"
+                        "'both','resourceVersion':'1'," OURS "}}");
         if (i == 2)
-            snapshot(c, "both", "g-2", true);
-        e->shared_ms = 1;
-        observe_entry(c->w, &s);
+            snapshot(w, "both", "g-2", true);
+        e->snapshot.promised_ms = 1;
+        observe_entry(w, &s);
         assert_int_equal(s.observed.shared_snapshot.exists, i > 0);
         assert_int_equal(s.observed.shared_snapshot.busy, i < 2);
-        dc_observation_done(&s);
-        e->shared_ms = 0;
-        observe_entry(c->w, &s);
+        e->snapshot.promised_ms = 0;
+        observe_entry(w, &s);
         assert_false(s.observed.shared_snapshot.busy);
-        dc_observation_done(&s);
     }
 }
 
@@ -311,33 +274,33 @@ static void snapshot_classes(void **state)
         {"d", defaults, "{'pool':'y'}", "d", ""},
         {"e", defaults, "{'pool':'z'}", "", "several VolumeSnapshotClasses"},
     };
-    struct clone_world *c = *state;
+    struct observe_world *w = *state;
 
-    grant(c, "all", "2026-01-01T00:00:00Z");
+    grant(w, "all", "2026-01-01T00:00:00Z");
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+        struct dc_observation s = {0};
         char text[512];
 
         (void)snprintf(text, sizeof text,
                        "{'metadata':{'name':'%s','uid':'%s','resourceVersion':'1'%s},'driver':"
                        "'csi.example','parameters':%s}",
                        rows[i].name, rows[i].name, rows[i].notes, rows[i].parameters);
-        observe_put(c->extra[2], text);
-        observe_entry(c->w, &s);
+        observe_put(w, DC_KUBE_SNAPSHOTCLASS, text);
+        observe_entry(w, &s);
         assert_string_equal(s.observed.origin.snapshot_class, rows[i].chosen);
         if (!strstr(s.observed.origin.classless, rows[i].classless))
             fail_msg("row %zu: %s", i, s.observed.origin.classless);
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, observe_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(noted),
                                        TEST(traced_by_snapshot),
                                        TEST(traced_by_volume),
-                                       TEST(traced_by_twin),
+                                       TEST(traced_by_second_volume),
                                        TEST(traced_by_restored),
                                        TEST(covered),
                                        TEST(of_earlier_source),

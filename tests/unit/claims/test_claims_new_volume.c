@@ -5,8 +5,9 @@
 #include "agents/copy_source.h"
 #include "agents/new_volume.h"
 #include "base/json.h"
-#include "claims/clone.h"
 #include "claims/hidden_claim.h"
+#include "observe/clone.h"
+#include "observe/snapshot.h"
 #include "observe_fixture.h"
 
 #define FAST "{'metadata':{'name':'now','uid':'c-2'},'volumeBindingMode':'Immediate'}"
@@ -21,20 +22,14 @@ static void put_volume(struct observe_world *w, const char *name, const char *sp
                    "{'metadata':{'name':'%s','uid':'u-%s','resourceVersion':'1'},'spec':{%s},"
                    "'status':{'phase':'%s'}}",
                    name, name, spec, phase);
-    observe_put(w->volumes, text);
+    observe_put(w, DC_KUBE_PV, text);
 }
 
-/* As a watch brings it after a change. */
-static void put_newer(struct dc_kube_cache *cache, json_t *object)
+/* The operations of the one patch in *out. */
+static const json_t *patch_of(const struct dc_outcome *out)
 {
-    dc_autojson json_t *copy = NULL;
-    struct dc_err err = {0};
-    json_t *meta = json_object_get(object, "metadata");
-    long long version = strtoll(dc_json_text_or_empty(meta, "resourceVersion"), NULL, 10);
-
-    json_object_set_new(meta, "resourceVersion", json_sprintf("%lld", version + 1));
-    copy = json_deep_copy(object);
-    assert_int_equal(dc_kube_cache_put(cache, copy, &err), 0);
+    assert_int_equal(out->n_requests, 1);
+    return out->requests[0].body;
 }
 
 static void test_at_risk(void **state)
@@ -42,15 +37,15 @@ static void test_at_risk(void **state)
     struct observe_world *w = *state;
 
     observed_fill(w);
-    observe_put(w->classes, FAST);
+    observe_put(w, DC_KUBE_STORAGECLASS, FAST);
     put_volume(w, "a", "'storageClassName':'other'", "Available");
     put_volume(w, "b", "'storageClassName':'now','claimRef':{'name':'x'}", "Available");
     put_volume(w, "c", "'storageClassName':'now','claimRef':{'name':'x','uid':'y'}", "Bound");
-    assert_false(dc_new_volume_at_risk(&w->caches, "now"));
+    assert_false(dc_new_volume_at_risk(w->view, "now"));
     put_volume(w, "d", "'storageClassName':'fast'", "Available");
-    assert_false(dc_new_volume_at_risk(&w->caches, "fast")); /* waits for a consumer */
+    assert_false(dc_new_volume_at_risk(w->view, "fast")); /* waits for a consumer */
     put_volume(w, "e", "'storageClassName':'now'", "Available");
-    assert_true(dc_new_volume_at_risk(&w->caches, "now"));
+    assert_true(dc_new_volume_at_risk(w->view, "now"));
 }
 
 /* Who makes the volume is named at once; only where another one could be taken does P look bound as well. */
@@ -93,32 +88,31 @@ static void test_retained(void **state)
 {
     struct observe_world *w = *state;
 
-    observe_put(w->classes,
+    observe_put(w, DC_KUBE_STORAGECLASS,
                 "{'metadata':{'name':'gone','uid':'c-3'},'reclaimPolicy':'Delete'}");
-    observe_put(w->classes,
+    observe_put(w, DC_KUBE_STORAGECLASS,
                 "{'metadata':{'name':'kept','uid':'c-4'},'reclaimPolicy':'Retain'}");
-    assert_false(dc_new_volume_is_retained(&w->caches, "gone"));
-    assert_true(dc_new_volume_is_retained(&w->caches, "kept"));
+    assert_false(dc_new_volume_is_retained(w->view, "gone"));
+    assert_true(dc_new_volume_is_retained(w->view, "kept"));
 }
 
 /* P with the marks: it is Lost to Kubernetes, and to us waits for its own volume. */
 static void test_awaits(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation before = {0}, after = {0}, bound = {0};
+    struct dc_observation before = {0}, after = {0}, bound = {0};
     struct observe_world *w = *state;
     dc_autojson json_t *p = observe_parse(observed_hidden), *v = observe_parse(observed_volume);
-    dc_autojson json_t *ops = NULL;
+    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
     json_t *notes = dc_json_at(p, "metadata.annotations");
-    struct dc_err err = {0};
 
     observed_fill(w);
     json_object_del(json_object_get(p, "spec"), "volumeName");
     json_object_set_new(json_object_get(p, "status"), "phase", json_string("Lost"));
     assert_true(dc_new_volume_mark(notes, "csi.example"));
     assert_string_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER), "csi.example");
-    put_newer(w->claims, p);
+    observe_set(w, DC_KUBE_PVC, p);
     json_object_set_new(dc_json_at(v, "spec.claimRef"), "uid", json_string("another"));
-    put_newer(w->volumes, v);
+    observe_set(w, DC_KUBE_PV, v);
     observe_entry(w, &before);
     assert_true(before.observed.hidden.awaits);
     assert_int_equal(before.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
@@ -126,10 +120,11 @@ static void test_awaits(void **state)
 
     json_object_set_new(dc_json_at(v, "spec.claimRef"), "uid",
                         json_string(OBSERVED_HIDDEN_UID));
-    put_newer(w->volumes, v);
+    observe_set(w, DC_KUBE_PV, v);
     observe_entry(w, &after);
     assert_true(after.observed.volume.exists && !after.observed.volume.foreign);
-    assert_int_equal(dc_new_volume_bind(after.hidden, after.volume, &ops, &err), 0);
+    dc_new_volume_bind(after.hidden, after.volume, &out);
+    const json_t *ops = patch_of(&out);
     assert_string_equal(dc_json_text_or_empty(json_array_get(ops, 3), "path"),
                         "/spec/volumeName");
     assert_string_equal(dc_json_text_or_empty(json_array_get(ops, 3), "value"), "v");
@@ -137,19 +132,17 @@ static void test_awaits(void **state)
     /* Kubernetes has yet to find that it is not Lost. */
     json_object_set_new(json_object_get(p, "spec"), "volumeName", json_string("v"));
     json_object_del(dc_json_at(p, "metadata.annotations"), DC_NOTE_BIND_COMPLETED);
-    put_newer(w->claims, p);
+    observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &bound);
     assert_false(bound.observed.hidden.awaits);
     assert_int_equal(bound.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
 
     /* It writes the binding, and then the phase. */
-    dc_observation_done(&bound);
     json_object_set_new(notes, DC_NOTE_BIND_COMPLETED, json_string("yes"));
-    put_newer(w->claims, p);
+    observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &bound);
     assert_int_equal(bound.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
-    dc_observation_done(&bound);
-    assert_int_equal(dc_kube_cache_drop(w->volumes, v, &err), 0);
+    observe_drop(w, DC_KUBE_PV, v);
     observe_entry(w, &bound);
     assert_int_equal(bound.observed.hidden.phase, DC_HIDDEN_CLAIM_LOST);
 }
@@ -157,12 +150,11 @@ static void test_awaits(void **state)
 /* For who sends an upload a volume is made, and for nobody before. */
 static void test_deferred(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation before = {0}, after = {0};
+    struct dc_observation before = {0}, after = {0};
     struct observe_world *w = *state;
     dc_autojson json_t *p = observe_parse(observed_hidden);
-    dc_autojson json_t *ops = NULL;
+    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
     json_t *notes = dc_json_at(p, "metadata.annotations"), *op;
-    struct dc_err err = {0};
     size_t i;
 
     observed_fill(w);
@@ -170,12 +162,13 @@ static void test_deferred(void **state)
     json_object_set_new(json_object_get(p, "status"), "phase", json_string("Lost"));
     assert_true(dc_new_volume_mark(notes, NULL));
     assert_null(dc_json_annotation(p, DC_NOTE_PROVISIONER));
-    put_newer(w->claims, p);
+    observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &before);
     assert_true(before.observed.hidden.awaits && before.observed.hidden.deferred);
     assert_int_equal(before.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
 
-    assert_int_equal(dc_new_volume_ask(before.hidden, "csi.example", &ops, &err), 0);
+    dc_new_volume_ask(before.hidden, "csi.example", &out);
+    const json_t *ops = patch_of(&out);
     json_array_foreach (ops, i, op) {
         const char *path = dc_json_text_or_empty(op, "path");
 
@@ -186,7 +179,7 @@ static void test_deferred(void **state)
     }
     assert_string_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER), "csi.example");
     assert_string_equal(dc_json_annotation(p, DC_NOTE_BETA_PROVISIONER), "csi.example");
-    put_newer(w->claims, p);
+    observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &after);
     assert_true(after.observed.hidden.awaits && !after.observed.hidden.deferred);
 }
@@ -228,44 +221,45 @@ static void test_foreign(void **state)
 /* Given back, and free only when the hidden claim is gone. */
 static void test_returned(void **state)
 {
-    DC_AUTO(dc_observation_done)
     struct dc_observation s = {0}, held = {0}, unheld = {0}, over = {0};
     struct observe_world *w = *state;
-    dc_autojson json_t *ops = NULL, *more = NULL, *v = observe_parse(observed_volume);
-    struct dc_err err = {0};
+    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0}, more = {0};
+    dc_autojson json_t *v = observe_parse(observed_volume);
 
     observed_fill(w);
     json_object_set_new(dc_json_at(v, "metadata.annotations"), DC_NOTE_BOUND_BY_CONTROLLER,
                         json_string("yes"));
-    put_newer(w->volumes, v);
+    observe_set(w, DC_KUBE_PV, v);
     observe_entry(w, &s);
     assert_true(s.observed.volume.foreign);
-    assert_int_equal(dc_volume_return(s.volume, s.hidden, "u-1", &ops, &err), 0);
+    dc_volume_return(s.volume, s.hidden, "u-1", &out);
+    const json_t *ops = patch_of(&out);
     json_t *ref = json_object_get(json_array_get(ops, 2), "value");
     assert_string_equal(dc_json_text_or_empty(ref, "name"), "returned-u-1");
     assert_null(json_object_get(ref, "uid")); /* nothing is reclaimed for a claim to come */
 
     json_object_set(json_object_get(v, "spec"), "claimRef", ref);
-    put_newer(w->volumes, v);
-    assert_ptr_equal(dc_returned_note(&w->entries, "hidden", v), w->e);
-    assert_null(dc_returned_note(&w->entries, "elsewhere", v));
+    observe_set(w, DC_KUBE_PV, v);
+    const char *uid = NULL;
+    assert_false(dc_volume_is_returned(v, "elsewhere", &uid));
+    assert_true(dc_volume_is_returned(v, "hidden", &uid));
+    assert_string_equal(uid, "u-1");
     observe_entry(w, &held);
     assert_true(held.observed.volume.returned && !held.observed.volume.foreign);
     assert_int_equal(held.observed.returned.unheld_ms, 0);
 
     dc_autojson json_t *p = observe_parse(observed_hidden);
-    assert_int_equal(dc_kube_cache_drop(w->claims, p, &err), 0);
+    observe_drop(w, DC_KUBE_PVC, p);
     observe_entry(w, &unheld);
     assert_string_equal(unheld.observed.returned.volume, "v");
     assert_int_equal(unheld.observed.returned.unheld_ms, 1000);
-    assert_int_equal(dc_volume_free(unheld.returned, &more, &err), 0);
-    assert_int_equal(json_array_size(more), 4);
+    dc_volume_free(unheld.returned, &more);
+    assert_int_equal(json_array_size(patch_of(&more)), 4);
 
     json_object_del(json_object_get(v, "spec"), "claimRef");
-    put_newer(w->volumes, v);
+    observe_set(w, DC_KUBE_PV, v);
     observe_entry(w, &over);
     assert_string_equal(over.observed.returned.volume, "");
-    assert_false(w->e->returned);
 }
 
 /* Nobody uses the volume that a copy is read from before it is there. */
@@ -276,13 +270,13 @@ static void test_copy_source_node(void **state)
                             .copy_source = {.class = "fast"}};
 
     observed_fill(w);
-    observe_put(w->classes, FAST);
-    assert_string_equal(dc_copy_source_node(&w->caches, &o, ""), "node-1");
-    assert_string_equal(dc_copy_source_node(&w->caches, &o, "node-2"), "node-2");
+    observe_put(w, DC_KUBE_STORAGECLASS, FAST);
+    assert_string_equal(dc_copy_source_node(w->view, &o, ""), "node-1");
+    assert_string_equal(dc_copy_source_node(w->view, &o, "node-2"), "node-2");
     o.copy_source.class = "now";
-    assert_string_equal(dc_copy_source_node(&w->caches, &o, ""), "");
+    assert_string_equal(dc_copy_source_node(w->view, &o, ""), "");
     o.origin.node = "node-3";
-    assert_string_equal(dc_copy_source_node(&w->caches, &o, ""), "node-3");
+    assert_string_equal(dc_copy_source_node(w->view, &o, ""), "node-3");
 }
 
 int main(void)

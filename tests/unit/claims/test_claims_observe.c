@@ -4,7 +4,7 @@
 
 static void test_all(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     const struct dc_observed *o = &s.observed;
 
     observed_fill(*state);
@@ -38,7 +38,7 @@ static void test_all(void **state)
 
 static void test_nothing(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
 
     observe_entry(*state, &s);
     assert_false(s.observed.claim.exists || s.observed.hidden.exists ||
@@ -51,10 +51,10 @@ static void test_nothing(void **state)
 /* U is gone, by whatever force: P still says whose it was. */
 static void test_orphan(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     struct observe_world *w = *state;
 
-    observe_put(w->claims, observed_hidden);
+    observe_put(w, DC_KUBE_PVC, observed_hidden);
     observe_entry(w, &s);
     assert_false(s.observed.claim.exists);
     assert_true(s.observed.hidden.ours);
@@ -63,92 +63,26 @@ static void test_orphan(void **state)
     assert_true(s.observed.agents.fill_node_gone);
 }
 
-static void test_foreign_prime(void **state)
+static void test_foreign_hidden_claim(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     struct observe_world *w = *state;
 
-    observe_put(w->claims, "{'metadata':{'namespace':'hidden','name':'prime-u-1','uid':'x',"
-                           "'resourceVersion':'1'}}");
+    observe_put(w, DC_KUBE_PVC,
+                "{'metadata':{'namespace':'hidden','name':'prime-u-1','uid':'x',"
+                "'resourceVersion':'1'}}");
     observe_entry(w, &s);
     assert_true(s.observed.hidden.exists);
     assert_false(s.observed.hidden.ours);
 }
 
-/* An answer to our own write counts until the watch has caught up with it. */
-static void test_own_writes(void **state)
-{
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-    dc_autojson json_t *own = observe_parse(observed_claim);
-    struct observe_world *w = *state;
-
-    observed_fill(w);
-    json_t *meta = json_object_get(own, "metadata");
-    json_object_del(meta, "finalizers");
-    json_object_set_new(meta, "resourceVersion", json_string("11"));
-    dc_entry_keep(w->e, DC_OWN_CLAIM, own);
-    observe_entry(w, &s);
-    assert_false(s.observed.claim.finalizer);
-
-    dc_observation_done(&s);
-    dc_autojson json_t *older = observe_parse(observed_claim);
-    dc_entry_drop_older(w->e, DC_OWN_CLAIM, older, false);
-    observe_entry(w, &s);
-    assert_false(s.observed.claim.finalizer); /* what the watch said was older */
-
-    dc_observation_done(&s);
-    dc_entry_drop_older(w->e, DC_OWN_CLAIM, older, true);
-    observe_entry(w, &s);
-    assert_true(s.observed.claim.finalizer); /* gone: only the cache counts */
-}
-
-/* Of a P that we made we may know before the cache does. U and V are there when the cache says so. */
-static void test_own_before_cache(void **state)
-{
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-    dc_autojson json_t *u = observe_parse(observed_claim), *p = observe_parse(observed_hidden),
-                       *v = observe_parse(observed_volume);
-    struct observe_world *w = *state;
-
-    dc_entry_keep(w->e, DC_OWN_CLAIM, u);
-    dc_entry_keep(w->e, DC_OWN_HIDDEN, p);
-    dc_entry_keep(w->e, DC_OWN_VOLUME, v);
-    observe_entry(w, &s);
-    assert_true(s.observed.hidden.exists);
-    assert_false(s.observed.claim.exists || s.observed.volume.exists);
-}
-
-static void test_gone_prime(void **state)
-{
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-    struct observe_world *w = *state;
-
-    observed_fill(w);
-    (void)snprintf(w->e->gone, sizeof w->e->gone, OBSERVED_HIDDEN_UID);
-    observe_entry(w, &s);
-    assert_false(s.observed.hidden.exists);
-}
-
-/* The answer to our last write of U may come before the watch tells of its end. */
-static void test_ended(void **state)
-{
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-    struct observe_world *w = *state;
-
-    observed_fill(w);
-    w->e->ended = true;
-    observe_entry(w, &s);
-    assert_false(s.observed.claim.exists);
-    assert_true(s.observed.hidden.ours);
-}
-
-static void delete_claim(struct dc_entry *e, enum dc_own which, const char *text)
+static void delete_claim(struct observe_world *w, const char *text)
 {
     dc_autojson json_t *claim = observe_parse(text);
 
     json_object_set_new(json_object_get(claim, "metadata"), "deletionTimestamp",
                         json_string("now"));
-    dc_entry_keep(e, which, claim);
+    observe_set(w, DC_KUBE_PVC, claim);
 }
 
 /* A claim that goes is somebody's while a pod on a node names it: kubelet may have it mounted. */
@@ -166,18 +100,22 @@ static void test_used(void **state)
 
     observed_fill(w);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-        char pod[320];
+        struct dc_observation s = {0};
+        char pod[512];
 
-        (void)snprintf(pod, sizeof pod,
-                       "{'metadata':{'name':'debug','namespace':'%s','uid':'d-1',"
-                       "'resourceVersion':'%zu'},'spec':{'nodeName':'%s','claims':["
-                       "'prime-u-1','disk']},'status':{'phase':'%s'}}",
-                       rows[i].ns, i + 1, rows[i].node, rows[i].phase);
-        observe_put(w->users, pod);
+        view_drop(w->view, DC_KUBE_POD, "hidden", "debug");
+
+        (void)snprintf(
+            pod, sizeof pod,
+            "{'metadata':{'name':'debug','namespace':'%s','uid':'d-1',"
+            "'resourceVersion':'%zu'},'spec':{'nodeName':'%s','volumes':["
+            "{'persistentVolumeClaim':{'claimName':'prime-u-1'}},{'persistentVolumeClaim':{'"
+            "claimName':'disk'}}]},'status':{'phase':'%s'}}",
+            rows[i].ns, i + 1, rows[i].node, rows[i].phase);
+        observe_put(w, DC_KUBE_POD, pod);
         if (rows[i].deleting) {
-            delete_claim(w->e, DC_OWN_CLAIM, observed_claim);
-            delete_claim(w->e, DC_OWN_HIDDEN, observed_hidden);
+            delete_claim(w, observed_claim);
+            delete_claim(w, observed_hidden);
         }
         observe_entry(w, &s);
         assert_int_equal(s.observed.claim.used, rows[i].claim);
@@ -185,62 +123,27 @@ static void test_used(void **state)
     }
 }
 
-/* The watch may tell of a deletion before the answer to the DELETE is read. */
-static void test_gone_before_answer(void **state)
-{
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-    dc_autojson json_t *p = observe_parse(observed_hidden);
-    struct observe_world *w = *state;
-
-    observe_put(w->claims, observed_claim);
-    dc_entry_drop_older(w->e, DC_OWN_HIDDEN, p, true);
-    dc_entry_keep(w->e, DC_OWN_HIDDEN, p);
-    observe_entry(w, &s);
-    assert_false(s.observed.hidden.exists);
-}
-
-/* What was answered about a P that is gone does not come back when the next one goes. */
-static void test_gone_one_by_one(void **state)
-{
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-    dc_autojson json_t *first = observe_parse(observed_hidden),
-                       *second = observe_parse(observed_hidden);
-    json_t *meta = json_object_get(second, "metadata");
-    struct observe_world *w = *state;
-
-    json_object_set_new(meta, "uid", json_string("00000000-0000-4000-8000-000000000002"));
-    json_object_set_new(meta, "resourceVersion", json_string("99"));
-    observe_put(w->claims, observed_claim);
-    dc_entry_drop_older(w->e, DC_OWN_HIDDEN, first, true);
-    dc_entry_keep(w->e, DC_OWN_HIDDEN, first);
-    dc_entry_drop_older(w->e, DC_OWN_HIDDEN, second, false);
-    dc_entry_drop_older(w->e, DC_OWN_HIDDEN, second, true);
-    observe_entry(w, &s);
-    assert_false(s.observed.hidden.exists);
-}
-
 static void test_attached(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     struct observe_world *w = *state;
 
     observed_fill(w);
-    observe_put(w->attachments,
+    observe_put(w, DC_KUBE_VOLUMEATTACHMENT,
                 "{'metadata':{'name':'va','uid':'va-1','resourceVersion':'1'},'spec':"
                 "{'source':{'persistentVolumeName':'v'}}}");
     observe_entry(w, &s);
     assert_false(s.observed.volume.attached); /* who cares, before it is filled */
-    dc_observation_done(&s);
     dc_autojson json_t *filled = observe_parse(observed_hidden);
     json_object_set_new(dc_json_at(filled, "metadata.annotations"),
                         "populator.cdi.kubevirt.io/populated", json_string("none"));
-    dc_entry_keep(w->e, DC_OWN_HIDDEN, filled);
+    observe_set(w, DC_KUBE_PVC, filled);
     observe_entry(w, &s);
     assert_true(s.observed.volume.attached);
     assert_false(s.observed.attachment.exists); /* it is not ours */
 }
 
-/* Ours is found by its name, which the watch or our own write has told. */
+/* Ours is found by its labels. */
 static void test_attachment(void **state)
 {
     static const char ours[] =
@@ -249,52 +152,50 @@ static void test_attachment(void **state)
         "'populator.cdi.kubevirt.io/claim-uid':'u-1'}},'spec':{'nodeName':'node-1','source':{"
         "'persistentVolumeName':'v'}},'status':{'attached':false,'attachError':{'message':'no'}"
         "}}";
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     const struct dc_obs_attachment *t = &s.observed.attachment;
     dc_autojson json_t *own = observe_parse(ours);
     struct observe_world *w = *state;
 
     observed_fill(w);
-    dc_entry_keep(w->e, DC_OWN_ATTACHMENT, own);
+    observe_set(w, DC_KUBE_VOLUMEATTACHMENT, own);
     observe_entry(w, &s);
     assert_true(t->exists && !t->attached && !t->deleting);
     assert_string_equal(t->node, "node-1");
     assert_string_equal(t->error, "no");
-    dc_observation_done(&s);
 
-    observe_put(w->attachments, ours);
     json_object_set_new(own, "status", json_pack("{s:b}", "attached", 1));
-    json_object_set_new(json_object_get(own, "metadata"), "resourceVersion", json_string("8"));
-    dc_entry_attached(w->e, own, false);
+    observe_set(w, DC_KUBE_VOLUMEATTACHMENT, own);
     observe_entry(w, &s);
-    assert_false(t->attached); /* the watch has not brought it yet */
-    dc_observation_done(&s);
+    assert_true(t->attached);
 
-    dc_entry_attached(w->e, own, true);
+    observe_drop(w, DC_KUBE_VOLUMEATTACHMENT, own);
     observe_entry(w, &s);
     assert_false(t->exists);
 }
 
-/* What the provisioner says counts for the P that it was said of. */
+/* What the provisioner says counts for the hidden claim that it was said of. */
 static void test_problem(void **state)
 {
+    dc_autojson json_t *hidden = observe_parse(observed_hidden);
     struct observe_world *w = *state;
+    struct dc_observation s;
 
     observed_fill(w);
-    dc_entry_problem(w->e, OBSERVED_HIDDEN_UID, "no room");
-    for (int i = 0; i < 2; i++) {
-        DC_AUTO(dc_observation_done) struct dc_observation s = {0};
-
-        observe_entry(w, &s);
-        assert_string_equal(s.observed.hidden.problem, i == 0 ? "no room" : "");
-        dc_entry_problem(w->e, "p-0", "no room");
-    }
+    json_object_del(json_object_get(hidden, "spec"), "volumeName");
+    observe_set(w, DC_KUBE_PVC, hidden);
+    observe_problem(w, "p-0", "of an earlier one");
+    observe_entry(w, &s);
+    assert_string_equal(s.observed.hidden.problem, "");
+    observe_problem(w, OBSERVED_HIDDEN_UID, "no room");
+    observe_entry(w, &s);
+    assert_string_equal(s.observed.hidden.problem, "no room");
 }
 
 /* A fill counts for its P and its generation only. */
 static void test_fill_state(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     struct observe_world *w = *state;
 
     observed_fill(w);
@@ -305,11 +206,9 @@ static void test_fill_state(void **state)
     observe_entry(w, &s);
     assert_int_equal(s.observed.fill.state, DC_FILL_FAILED);
     assert_true(s.observed.fill.changed && !s.observed.fill.restarted);
-    dc_observation_done(&s);
     (void)snprintf(w->e->fill.reason, sizeof w->e->fill.reason, "AgentRestarted");
     observe_entry(w, &s);
     assert_true(s.observed.fill.restarted && !s.observed.fill.changed);
-    dc_observation_done(&s);
     w->e->fill.generation = 2;
     observe_entry(w, &s);
     assert_int_equal(s.observed.fill.state, DC_FILL_UNKNOWN);
@@ -318,18 +217,16 @@ static void test_fill_state(void **state)
 /* Another generation of S makes what was found out about it void. */
 static void test_basis(void **state)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     struct observe_world *w = *state;
 
     observed_fill(w);
     observe_entry(w, &s);
     w->e->probe.state = DC_PROBE_FAILED;
     w->e->restarts = 3;
-    dc_observation_done(&s);
     observe_entry(w, &s);
     assert_int_equal(s.observed.probe.state, DC_PROBE_FAILED);
-    dc_observation_done(&s);
-    observe_put(w->imports,
+    observe_put(w, DC_KUBE_IMPORT,
                 "{'kind':'Import','metadata':{'namespace':'ns','name':'image','uid':'s-1',"
                 "'generation':6,'resourceVersion':'2'},'spec':{'nbd':{}}}");
     observe_entry(w, &s);
@@ -413,12 +310,12 @@ static void test_kept_volume(void **state)
 
     observed_fill(w);
     for (size_t i = 0; i < DC_LEN(sources); i++) {
-        DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+        struct dc_observation s = {0};
         dc_autojson json_t *volume = observe_parse(observed_volume);
 
         json_object_set_new(dc_json_at(volume, "metadata.annotations"), DC_NOTE_POPULATED_FROM,
                             json_string(sources[i]));
-        dc_entry_keep(w->e, DC_OWN_VOLUME, volume);
+        observe_set(w, DC_KUBE_PV, volume);
         observe_entry(w, &s);
         assert_int_equal(s.observed.volume.populated, i == 0);
     }
@@ -433,14 +330,8 @@ int main(void)
         TEST(all),
         TEST(nothing),
         TEST(orphan),
-        TEST(foreign_prime),
-        TEST(own_writes),
-        TEST(own_before_cache),
-        TEST(gone_prime),
-        TEST(ended),
+        TEST(foreign_hidden_claim),
         TEST(used),
-        TEST(gone_before_answer),
-        TEST(gone_one_by_one),
         TEST(attached),
         TEST(attachment),
         TEST(problem),

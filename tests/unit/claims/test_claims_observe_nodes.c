@@ -11,7 +11,8 @@ static void test_nodes(void **state)
         "{'metadata':{'name':'node-0','uid':'cn-0','resourceVersion':'1'},'spec':{'drivers':["
         "{'name':'csi.example'}]}}";
     static const char pod[] =
-        "{'metadata':{'namespace':'sys','name':'agent-0','uid':'a-0','resourceVersion':'1'},'"
+        "{'metadata':{'namespace':'sys','name':'agent-0','labels':{'app.kubernetes.io/"
+        "name':'decant-node'},'uid':'a-0','resourceVersion':'1'},'"
         "spec':"
         "{'nodeName':'node-0','containers':[{'ports':[{'name':'fills','containerPort':7000}]}]}"
         ","
@@ -24,23 +25,21 @@ static void test_nodes(void **state)
         "{'metadata':{'name':'node-1','uid':'n-1','resourceVersion':'3','labels':{'host':'one'}"
         "},"
         "'spec':{'taints':[{'key':'node.kubernetes.io/out-of-service','effect':'NoExecute'}]}}";
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     struct observe_world *w = *state;
 
     observed_fill(w);
-    observe_put(w->nodes, other);
-    observe_put(w->csinodes, csinode);
-    observe_put(w->pods, pod);
+    observe_put(w, DC_KUBE_NODE, other);
+    observe_put(w, DC_KUBE_CSINODE, csinode);
+    observe_put(w, DC_KUBE_POD, pod);
     observe_entry(w, &s);
     assert_string_equal(s.observed.agents.fit_node, "node-1"); /* node-0 is cordoned */
     assert_false(s.observed.agents.fill_node_gone || s.observed.agents.selected_node_gone);
     assert_false(s.observed.agents.fill_node_down);
-    dc_observation_done(&s);
-    observe_put(w->nodes, down);
+    observe_put(w, DC_KUBE_NODE, down);
     observe_entry(w, &s);
     assert_true(s.observed.agents.fill_node_down && !s.observed.agents.fill_node_gone);
-    dc_observation_done(&s);
-    observe_put(w->nodes, out);
+    observe_put(w, DC_KUBE_NODE, out);
     observe_entry(w, &s);
     assert_string_equal(s.observed.agents.fit_node, "node-0"); /* there is no other */
     assert_string_equal(s.observed.agents.any_node, "node-0");
@@ -62,14 +61,15 @@ static void test_new_node(void **state)
 
     observed_fill(w);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+        struct dc_observation s = {0};
         dc_autojson json_t *claim = observe_parse(observed_claim);
 
         json_object_set_new(json_object_get(claim, "metadata"), "annotations",
                             json_pack("{s:s}", rows[i].note, rows[i].value));
-        dc_entry_keep(w->e, DC_OWN_CLAIM, claim);
-        (void)snprintf(w->e->gone, sizeof w->e->gone,
-                       rows[i].hidden ? "" : OBSERVED_HIDDEN_UID);
+        observe_set(w, DC_KUBE_PVC, claim);
+        view_drop(w->view, DC_KUBE_PVC, "hidden", "prime-u-1");
+        if (rows[i].hidden)
+            observe_put(w, DC_KUBE_PVC, observed_hidden);
         observe_entry(w, &s);
         assert_string_equal(s.observed.agents.new_node, rows[i].chosen ? "node-1" : "");
     }
@@ -86,20 +86,19 @@ static void test_full_node(void **state)
     static const char taken[] =
         "{'metadata':{'name':'va','uid':'va-1','resourceVersion':'1'},'spec':{'attacher':"
         "'csi.example','nodeName':'node-1','source':{'persistentVolumeName':'other'}}}";
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     dc_autojson json_t *hidden = observe_parse(observed_hidden);
     struct observe_world *w = *state;
 
     observed_fill(w);
-    observe_put(w->drivers, attaches);
-    observe_put(w->csinodes, limited);
+    observe_put(w, DC_KUBE_CSIDRIVER, attaches);
+    observe_put(w, DC_KUBE_CSINODE, limited);
     json_object_del(dc_json_at(hidden, "metadata.annotations"), DC_NOTE_NODE);
-    dc_entry_keep(w->e, DC_OWN_HIDDEN, hidden);
+    observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
     assert_string_equal(s.observed.agents.fit_node, "node-1");
     assert_string_equal(s.observed.agents.full_node, "");
-    dc_observation_done(&s);
-    observe_put(w->attachments, taken);
+    observe_put(w, DC_KUBE_VOLUMEATTACHMENT, taken);
     observe_entry(w, &s);
     assert_string_equal(s.observed.agents.fit_node, "");
     assert_string_equal(s.observed.agents.full_node, "node-1");
@@ -116,28 +115,28 @@ static void test_upload(void **state)
     static const char taken[] =
         "{'metadata':{'name':'va','uid':'va-1','resourceVersion':'1'},'spec':{'attacher':"
         "'csi.example','nodeName':'node-1','source':{'persistentVolumeName':'other'}}}";
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     dc_autojson json_t *hidden = observe_parse(observed_hidden);
     json_t *notes = dc_json_at(hidden, "metadata.annotations");
     struct observe_world *w = *state;
 
     observed_fill(w);
-    observe_put(w->drivers, attaches);
-    observe_put(w->csinodes, limited);
-    observe_put(w->attachments, taken);
+    observe_put(w, DC_KUBE_CSIDRIVER, attaches);
+    observe_put(w, DC_KUBE_CSINODE, limited);
+    observe_put(w, DC_KUBE_VOLUMEATTACHMENT, taken);
     json_object_set_new(notes, DC_NOTE_SOURCE, json_string("{\"kind\":\"Upload\"}"));
-    dc_entry_keep(w->e, DC_OWN_HIDDEN, hidden);
+    observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
     assert_true(s.observed.attachment.needed && s.observed.attachment.later);
     assert_string_equal(s.observed.agents.fit_node, "node-1");
     assert_string_equal(s.observed.agents.full_node, "");
-    dc_observation_done(&s);
     json_object_set(notes, DC_NOTE_SENDS, json_object_get(notes, DC_NOTE_GENERATION));
+    observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
     assert_true(s.observed.hidden.sends && !s.observed.attachment.later);
     assert_string_equal(s.observed.agents.full_node, "node-1");
-    dc_observation_done(&s);
     json_object_set_new(notes, DC_NOTE_GENERATION, json_string("9"));
+    observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
     assert_true(!s.observed.hidden.sends && s.observed.attachment.later);
 }
@@ -151,31 +150,27 @@ static void test_upload_node(void **state)
     static const char moved[] =
         "{'metadata':{'name':'node-1','uid':'n-1','resourceVersion':'2',"
         "'labels':{'host':'another'}},'spec':{}}";
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
     dc_autojson json_t *claim = observe_parse(observed_claim);
     dc_autojson json_t *hidden = observe_parse(observed_hidden);
     struct observe_world *w = *state;
 
     observed_fill(w);
-    observe_put(w->classes, immediate);
-    (void)snprintf(w->e->gone, sizeof w->e->gone, OBSERVED_HIDDEN_UID);
+    observe_put(w, DC_KUBE_STORAGECLASS, immediate);
+    observe_drop(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
     assert_string_equal(s.observed.agents.new_node, "");
-    dc_observation_done(&s);
     json_object_set_new(dc_json_at(claim, "spec.dataSourceRef"), "kind", json_string("Upload"));
-    dc_entry_keep(w->e, DC_OWN_CLAIM, claim);
+    observe_set(w, DC_KUBE_PVC, claim);
     observe_entry(w, &s);
     assert_string_equal(s.observed.agents.new_node, "node-1");
-    dc_observation_done(&s);
 
-    w->e->gone[0] = '\0';
     json_object_set_new(dc_json_at(hidden, "metadata.annotations"), DC_NOTE_SOURCE,
                         json_string("{\"kind\":\"Upload\"}"));
-    dc_entry_keep(w->e, DC_OWN_HIDDEN, hidden);
+    observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
     assert_false(s.observed.agents.astray);
-    dc_observation_done(&s);
-    observe_put(w->nodes, moved);
+    observe_put(w, DC_KUBE_NODE, moved);
     observe_entry(w, &s);
     assert_true(s.observed.agents.astray);
 }

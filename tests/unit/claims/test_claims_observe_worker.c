@@ -2,6 +2,7 @@
 /* unit/claims/test_claims_observe_worker.c - what the pod that fills a volume tells, and one that lends to it. */
 #include "agents/worker.h"
 #include "base/num.h"
+#include "observe/fillers.h"
 #include "observe_fixture.h"
 
 static const char template[] =
@@ -92,13 +93,12 @@ static void test_seen(void **state)
 
     observed_fill(w);
     for (size_t i = 0; i < DC_LEN(pods); i++) {
-        DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+        struct dc_observation s = {0};
         dc_autojson json_t *object = observe_parse(pods[i].pod);
 
         json_object_set_new(json_object_get(object, "metadata"), "resourceVersion",
                             json_sprintf("%zu", i + 1));
-        struct dc_err err = {0};
-        assert_int_equal(dc_kube_cache_put(w->workers, object, &err), 0);
+        observe_set(w, DC_KUBE_POD, object);
         observe_entry(w, &s);
         const struct dc_obs_worker *o = &s.observed.worker;
         print_message("%s\n", pods[i].name);
@@ -147,15 +147,14 @@ static void set_pod(struct observe_world *w, const char *text, const char *name,
 {
     dc_autojson json_t *object = observe_parse(text ? text : META("") RUNS);
     json_t *meta = json_object_get(object, "metadata");
-    struct dc_err err = {0};
 
     json_object_set_new(meta, "name", json_string(name));
     json_object_set_new(meta, "uid", json_string(name));
     json_object_set_new(meta, "resourceVersion", json_sprintf("%zu", version));
     if (text)
-        assert_int_equal(dc_kube_cache_put(w->workers, object, &err), 0);
-    else if (dc_kube_cache_by_uid(w->workers, name))
-        assert_int_equal(dc_kube_cache_drop(w->workers, object, &err), 0);
+        observe_set(w, DC_KUBE_POD, object);
+    else
+        observe_drop(w, DC_KUBE_POD, object);
 }
 
 static void test_pair(void **state)
@@ -164,13 +163,13 @@ static void test_pair(void **state)
 
     observed_fill(w);
     for (size_t i = 0; i < DC_LEN(pairs); i++) {
-        DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+        struct dc_observation s = {0};
 
         set_pod(w, pairs[i].worker, "prime-u-1", i + 1);
         set_pod(w, pairs[i].export_pod, "lend-u-1", i + 1);
         observe_entry(w, &s);
         s.observed.hidden.two_pods = true;
-        dc_observe_worker(&s, w->e);
+        dc_observe_worker(w->view, w->e, &s);
         const struct dc_obs_worker *o = &s.observed.worker;
         print_message("%s\n", pairs[i].name);
         assert_int_equal(o->state, pairs[i].state);
@@ -183,10 +182,10 @@ static void test_pair(void **state)
 static void test_none(void **state)
 {
     struct observe_world *w = *state;
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
 
     observed_fill(w);
-    observe_put(w->templates, template);
+    observe_put(w, DC_KUBE_PODTEMPLATE, template);
     w->e->worker.ended_ms = 77;
     observe_entry(w, &s);
     assert_int_equal(s.observed.worker.state, DC_WORKER_NONE);
@@ -201,16 +200,14 @@ static void test_problem(void **state)
     struct dc_observation s = {0};
 
     observed_fill(w);
-    observe_put(w->workers, WAITING("ContainerCreating", ""));
-    dc_entry_problem(w->e, "w-0", "of another");
+    observe_put(w, DC_KUBE_POD, WAITING("ContainerCreating", ""));
+    observe_problem(w, "w-0", "of another");
     observe_entry(w, &s);
     assert_string_equal(s.observed.worker.reason, "");
-    dc_observation_done(&s);
-    dc_entry_problem(w->e, "w-1", "MountVolume failed");
+    observe_problem(w, "w-1", "MountVolume failed");
     observe_entry(w, &s);
     assert_string_equal(s.observed.worker.reason, "WorkerNotStarted");
     assert_string_equal(s.observed.worker.message, "MountVolume failed");
-    dc_observation_done(&s);
 }
 
 /* Counted from the first look on, with its grace. */
@@ -220,17 +217,15 @@ static void test_going(void **state)
     struct dc_observation s = {0};
 
     observed_fill(w);
-    observe_put(w->workers,
+    observe_put(w, DC_KUBE_POD,
                 META(",'deletionTimestamp':'2026-01-01T00:00:00Z',"
                      "'deletionGracePeriodSeconds':30") "'status':{'phase':'Running'}}");
     observe_entry(w, &s);
     assert_true(s.observed.worker.deleting);
     assert_int_equal(s.observed.worker.overdue_ms, 1000 + 30000);
-    dc_observation_done(&s);
     w->e->worker.overdue_ms = 5;
     observe_entry(w, &s);
     assert_int_equal(s.observed.worker.overdue_ms, 5);
-    dc_observation_done(&s);
 }
 
 /* One that was made from another template and does not run is of no use. */
@@ -241,7 +236,7 @@ static void test_outdated(void **state)
     struct dc_err err = {0};
 
     observed_fill(w);
-    observe_put(w->templates, template);
+    observe_put(w, DC_KUBE_PODTEMPLATE, template);
     dc_autojson json_t *from = observe_parse(template), *pod = NULL;
     dc_autojson json_t *hidden =
         observe_parse("{'metadata':{'namespace':'hidden','name':'prime-u-1'}}");
@@ -249,19 +244,17 @@ static void test_outdated(void **state)
     assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
     json_object_set_new(json_object_get(pod, "metadata"), "uid", json_string("w-1"));
     json_object_set_new(json_object_get(pod, "metadata"), "resourceVersion", json_string("1"));
-    assert_int_equal(dc_kube_cache_put(w->workers, pod, &err), 0);
+    observe_set(w, DC_KUBE_POD, pod);
     observe_entry(w, &s);
     assert_int_equal(s.observed.worker.state, DC_WORKER_WAITS);
     assert_false(s.observed.worker.outdated);
-    dc_observation_done(&s);
     dc_autojson json_t *other = observe_parse(template);
     json_object_set_new(json_object_get(other, "metadata"), "resourceVersion",
                         json_string("2"));
     json_object_set_new(dc_json_at(other, "template.spec"), "nodeSelector", json_object());
-    assert_int_equal(dc_kube_cache_put(w->templates, other, &err), 0);
+    observe_set(w, DC_KUBE_PODTEMPLATE, other);
     observe_entry(w, &s);
     assert_true(s.observed.worker.outdated);
-    dc_observation_done(&s);
 }
 
 #define SEEN(f) cmocka_unit_test_setup_teardown(f, observe_setup, observe_teardown)

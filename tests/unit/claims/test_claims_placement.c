@@ -11,28 +11,13 @@
 #define CONTROL_PLANE      TAINT("node-role.kubernetes.io/control-plane", "NoSchedule")
 #define ZONE               "topology.kubernetes.io/zone"
 
-static void put(struct dc_kube_cache *cache, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
-static void put(struct dc_kube_cache *cache, const char *fmt, ...)
-{
-    static unsigned version;
-    struct dc_err err = {0};
-    char text[1024];
-    va_list ap;
-
-    va_start(ap, fmt);
-    assert_in_range(vsnprintf(text, sizeof text, fmt, ap), 1, sizeof text - 1);
-    va_end(ap);
-    dc_autojson json_t *object = observe_parse(text);
-    json_object_set_new(json_object_get(object, "metadata"), "resourceVersion",
-                        json_sprintf("%u", ++version));
-    assert_int_equal(dc_kube_cache_put(cache, object, &err), 0);
-}
+#define put(w, ...) view_put_text((w)->view, __VA_ARGS__)
 
 static void put_agent(struct observe_world *w, const char *node, bool ready)
 {
-    put(w->pods,
-        "{'metadata':{'namespace':'sys','name':'%s','uid':'%s'},'spec':{'nodeName':'%s',"
+    put(w, DC_KUBE_POD,
+        "{'metadata':{'namespace':'sys','name':'%s','labels':{'app.kubernetes.io/"
+        "name':'decant-node'},'uid':'%s'},'spec':{'nodeName':'%s',"
         "'containers':[{'ports':[{'name':'fills','containerPort':7000}]}]},'status':{"
         "'podIP':'10.0.0.1','conditions':[{'type':'Ready','status':'%s'}]}}",
         node, node, node, ready ? "True" : "False");
@@ -41,11 +26,11 @@ static void put_agent(struct observe_world *w, const char *node, bool ready)
 /* Its zone is the first letter of its name. */
 static void put_node(struct observe_world *w, const char *name, const char *spec)
 {
-    put(w->nodes,
+    put(w, DC_KUBE_NODE,
         "{'metadata':{'name':'%s','uid':'%s','labels':{'host':'%s','" ZONE
         "':'%.1s'}},'spec':{%s}}",
         name, name, name, name, spec);
-    put(w->csinodes,
+    put(w, DC_KUBE_CSINODE,
         "{'metadata':{'name':'%s','uid':'%s'},'spec':{'drivers':[{'name':'csi.example'}]}}",
         name, name);
     put_agent(w, name, true);
@@ -58,30 +43,18 @@ static int setup(void **state)
 
     observe_setup(state);
     struct observe_world *w = *state;
-    observe_put(w->classes, observed_class);
-    observe_put(w->drivers, observed_driver);
+    observe_put(w, DC_KUBE_STORAGECLASS, observed_class);
+    observe_put(w, DC_KUBE_CSIDRIVER, observed_driver);
     for (size_t i = 0; i < DC_LEN(names); i++)
         put_node(w, names[i], "");
     return 0;
-}
-
-static int teardown(void **state)
-{
-    struct observe_world *w = *state;
-
-    while (w->entries.count > 1) {
-        w->e = dc_entry_first(&w->entries);
-        dc_entry_free(&w->entries, w->e);
-    }
-    w->e = dc_entry_first(&w->entries);
-    return observe_teardown(state);
 }
 
 /* The UID of a claim is its name. */
 static void put_claim(struct observe_world *w, const char *name, const char *kind,
                       const char *metadata, const char *spec)
 {
-    put(w->claims,
+    put(w, DC_KUBE_PVC,
         "{'metadata':{'namespace':'ns','name':'%s','uid':'%s','annotations':{"
         "'" DC_NOTE_IMMEDIATE
         "':'true'}%s},'spec':{'storageClassName':'fast','dataSourceRef':{'apiGroup':"
@@ -96,18 +69,18 @@ static void put_bound(struct observe_world *w, const char *name, const char *key
 
     (void)snprintf(spec, sizeof spec, ",'volumeName':'%s'", name);
     put_claim(w, name, "Import", "", spec);
-    put(w->volumes,
+    put(w, DC_KUBE_PV,
         "{'metadata':{'name':'%s','uid':'%s'},'spec':{'csi':{'driver':'csi.example'},"
         "'claimRef':{'uid':'%s'}," AFFINITY "}}",
         name, name, name, key, value);
 }
 
-/* Its nodes are borrowed from the cache of agents. */
+/* Its nodes are borrowed from the view. */
 static struct dc_obs_agents observe(struct observe_world *w, const char *name)
 {
-    DC_AUTO(dc_observation_done) struct dc_observation s = {0};
+    struct dc_observation s = {0};
 
-    w->e = dc_entry_get(&w->entries, name);
+    observe_select(w, name);
     observe_entry(w, &s);
     return s.observed.agents;
 }
@@ -133,7 +106,7 @@ static void test_taints(void **state)
     struct observe_world *w = *state;
 
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        dc_placements_done(&w->placements);
+        dc_observer_done(&w->observer);
         put_node(w, "a1", rows[i].spec);
         assert_string_equal(place(w, "disk"), rows[i].node);
         assert_false(observe(w, "disk").new_unusable);
@@ -196,7 +169,7 @@ static void test_claims_of_one_pod(void **state)
 static const char *place_noted(struct observe_world *w, const char *name, const char *key,
                                const char *value)
 {
-    put(w->claims,
+    put(w, DC_KUBE_PVC,
         "{'metadata':{'namespace':'ns','name':'%s','uid':'%s','annotations':{"
         "'" DC_NOTE_IMMEDIATE "':'true','%s':'%s'}},'spec':{'storageClassName':'fast'}}",
         name, name, key, value);
@@ -224,14 +197,16 @@ static void test_restart(void **state)
 
     put_bound(w, "data-db-0", "host", "a1");
     put_claim(w, "data-db-1", "Import", "", "");
-    put(w->claims, "{'metadata':{'namespace':'hidden','name':'prime-data-db-1','uid':'p','"
-                   "labels':{'" DC_LABEL_CLAIM_UID
-                   "':'data-db-1'},'annotations':{'" DC_NOTE_SELECTED_NODE "':'b1'}}}");
-    put(w->claims, "{'metadata':{'namespace':'ns','name':'data-db-2','uid':'u','annotations':{"
-                   "'" DC_NOTE_SELECTED_NODE "':'a2'}}}");
-    dc_placements_load(&w->caches, "hidden");
+    put(w, DC_KUBE_PVC,
+        "{'metadata':{'namespace':'hidden','name':'prime-data-db-1','uid':'p','"
+        "labels':{'" DC_LABEL_CLAIM_UID "':'data-db-1'},'annotations':{'" DC_NOTE_SELECTED_NODE
+        "':'b1'}}}");
+    put(w, DC_KUBE_PVC,
+        "{'metadata':{'namespace':'ns','name':'data-db-2','uid':'u','annotations':{"
+        "'" DC_NOTE_SELECTED_NODE "':'a2'}}}");
+    dc_placements_load(&w->observer, w->view);
     assert_string_equal(place(w, "data-db-3"), "a3");
-    dc_placements_note(&w->caches, "hidden", dc_kube_cache_by_uid(w->claims, "u"), true);
+    dc_placements_note(&w->observer, w->view, dc_view_by_uid(w->view, DC_KUBE_PVC, "u"), true);
     assert_string_equal(place(w, "data-db-4"), "a2");
 }
 
@@ -240,7 +215,7 @@ static void test_zonal_volume(void **state)
     struct observe_world *w = *state;
 
     put_bound(w, "data-db-0", ZONE, "a");
-    dc_placements_load(&w->caches, "hidden");
+    dc_placements_load(&w->observer, w->view);
     assert_string_equal(place(w, "data-db-1"), "b1");
 }
 
@@ -270,8 +245,10 @@ static void test_waits(void **state)
     assert_string_equal(observe(w, "data-db-1").new_node, "a2");
     assert_int_equal(observe(w, "data-db-1").new_wait_ms, 0);
 
-    put(w->users, "{'metadata':{'namespace':'ns','name':'db','uid':'db'},'spec':{'nodeName':'',"
-                  "'claims':['data-db-0','data-db-1']}}");
+    put(w, DC_KUBE_POD,
+        "{'metadata':{'namespace':'ns','name':'db','uid':'db'},'spec':{'nodeName':'',"
+        "'volumes':[{'persistentVolumeClaim':{'claimName':'data-db-0'}},"
+        "{'persistentVolumeClaim':{'claimName':'data-db-1'}}]}}");
     assert_true(observe(w, "data-db-0").new_scheduled);
     assert_true(observe(w, "data-db-0").new_wait_ms > 0);
     assert_int_equal(observe(w, "data-db-1").new_wait_ms, 0);
@@ -280,7 +257,7 @@ static void test_waits(void **state)
 static struct dc_obs_agents place_clone(struct observe_world *w, const char *name,
                                         const char *strategy)
 {
-    put(w->clones,
+    put(w, DC_KUBE_CLONE,
         "{'metadata':{'namespace':'ns','name':'it','uid':'it'},'spec':{'source':{'kind':"
         "'PersistentVolumeClaim','name':'golden'}%s}}",
         strategy);
@@ -292,7 +269,6 @@ static void test_clones(void **state)
 {
     struct observe_world *w = *state;
 
-    w->caches.snapshots = w->caches.snapshot_classes = w->cdi_configs; /* none */
     put_bound(w, "golden", "host", "a2");
     assert_string_equal(place_clone(w, "one", "").new_node, "a2");
     assert_string_equal(place_clone(w, "two", "").new_node, "a2");
@@ -312,12 +288,12 @@ static const char *place_fill(struct observe_world *w, unsigned n, const char *u
     char name[16];
 
     (void)snprintf(name, sizeof name, "c%u", n);
-    put(w->claims,
+    put(w, DC_KUBE_PVC,
         "{'metadata':{'namespace':'hidden','name':'prime-%s','uid':'p%s','annotations':{%"
         "s'" DC_NOTE_SOURCE
         "':'{\\'spec\\':{\\'http\\':{\\'url\\':\\'%s\\'}}}'}},'spec':{'volumeName':'v'}}",
         name, name, notes, url);
-    put(w->volumes,
+    put(w, DC_KUBE_PV,
         "{'metadata':{'name':'v','uid':'v'},'spec':{'csi':{'driver':'csi.example'}}}");
     return observe(w, name).fit_node;
 }
@@ -348,7 +324,7 @@ static void test_fills_share_downloads(void **state)
     assert_string_equal(place_fill(w, 201, "x", ""), "c1");
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, setup, teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, setup, observe_teardown)
 
 int main(void)
 {

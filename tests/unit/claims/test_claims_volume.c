@@ -12,7 +12,9 @@
 #include "agents/volume_message.h"
 #include "base/json.h"
 #include "base/num.h"
-#include "claims/attachment.h"
+#include "claims/hidden_claim.h"
+#include "observe/observe.h"
+#include "runtime/names.h"
 
 static json_t *parse(const char *text)
 {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_worker.c - the pod that fills a volume, as it is made. */
 #include "agents/worker.h"
-#include "claims/worker_share.h"
 
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -11,6 +10,7 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "base/signed_token.h"
+#include "observe/fillers.h"
 #include "observe_fixture.h"
 #include "runtime/cert_secrets.h"
 
@@ -376,15 +376,14 @@ static void test_image(void **state)
     assert_int_equal(json_array_size(json_object_get(image, "volumeMounts")), 1);
 }
 
-static void put_node(struct dc_kube_cache *nodes, const char *name, const char *kubelet,
+static void put_node(struct dc_view *nodes, const char *name, const char *kubelet,
                      const char *runtime)
 {
     dc_autojson json_t *node = json_pack(
         "{s{ssssss} s{s{ssss}}}", "metadata", "name", name, "uid", name, "resourceVersion", "1",
         "status", "nodeInfo", "kubeletVersion", kubelet, "containerRuntimeVersion", runtime);
-    struct dc_err err = {0};
 
-    assert_int_equal(dc_kube_cache_put(nodes, node, &err), 0);
+    view_put(nodes, DC_KUBE_NODE, json_incref(node));
 }
 
 /* Every node must be able to, and the template must not forbid it. */
@@ -404,23 +403,20 @@ static void test_mounts_images(void **state)
         {"v1.36.3", "docker://29.0.0", NULL, false},
         {"", "", NULL, false},
     };
-    const struct dc_kube_cache_events no_events = {0};
-    struct dc_err err = {0};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *t = observe_parse(template);
-        struct dc_kube_cache *nodes = NULL;
+        struct dc_view *nodes = view_begin();
 
         if (rows[i].wish)
             json_object_set_new(dc_json_at(t, "template.metadata.annotations"),
                                 DC_NOTE_IMAGE_VOLUMES, json_string(rows[i].wish));
-        assert_int_equal(dc_kube_cache_new(DC_KUBE_NODE, NULL, &no_events, &nodes, &err), 0);
         put_node(nodes, "a", "v1.36.0", "containerd://2.1.0");
         put_node(nodes, "b", rows[i].kubelet, rows[i].runtime);
         if (dc_worker_mounts_images(nodes, t) != rows[i].mounts)
             fail_msg("%s with %s", rows[i].kubelet, rows[i].runtime);
-        dc_kube_cache_free(nodes);
+        view_end(nodes);
     }
 }
 

@@ -269,7 +269,7 @@ static void write_row(FILE *out, const struct plan_case *c, const struct dc_acti
         fprintf(out, " generation=%" PRId64, a->generation);
     if (a->wait_ms)
         fprintf(out, " wait=%" PRIu64, a->wait_ms);
-    if (a->kind == DC_ACT_CREATE_PRIME && a->worker)
+    if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && a->worker)
         fprintf(out, a->two_pods ? " by two pods" : " by a pod");
     if (a->by_pod)
         fprintf(out, " next by a pod");

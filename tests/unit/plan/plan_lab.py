@@ -41,7 +41,7 @@ class Lab:
         self.flags = flags
         base = [
             compile_object(TOP / "driver/base" / name, self.dir / f"base-{name}.o", "-O1")
-            for name in ("backoff.c", "claim_size.c", "err.c", "num.c", "visible.c")
+            for name in ("backoff.c", "claim_size.c", "err.c", "num.c", "text.c")
         ]
         self.objects = {s.name: compile_object(s, self.dir / f"{s.stem}.o", *flags) for s in sources()}
         self.base = base

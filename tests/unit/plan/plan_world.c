@@ -378,7 +378,7 @@ static bool act(struct world *w, struct mind *m)
     case DC_ACT_DROP_FINALIZER:
         write_claim(w, m, a.kind == DC_ACT_ADD_FINALIZER);
         return true;
-    case DC_ACT_CREATE_PRIME:
+    case DC_ACT_CREATE_HIDDEN_CLAIM:
         create_prime(w, m, &a);
         return true;
     case DC_ACT_ASK_VOLUME:
@@ -400,7 +400,7 @@ static bool act(struct world *w, struct mind *m)
     case DC_ACT_CANCEL_FILL:
         cancel_fill(w, m, &a);
         return true;
-    case DC_ACT_END_LENDING:
+    case DC_ACT_END_EXPORT:
         uploads_end(w, m, &a);
         return true;
     case DC_ACT_CREATE_WORKER:
@@ -409,11 +409,11 @@ static bool act(struct world *w, struct mind *m)
     case DC_ACT_DELETE_WORKER:
         works_delete(w, m);
         return true;
-    case DC_ACT_CREATE_TWIN:
+    case DC_ACT_CREATE_SECOND_VOLUME:
     case DC_ACT_CLONE_DEVICE:
         copies_create(w, m);
         return true;
-    case DC_ACT_DROP_STAND:
+    case DC_ACT_DELETE_COPY_SOURCE:
         copies_drop(w, m);
         return true;
     case DC_ACT_ATTACH:
@@ -422,10 +422,10 @@ static bool act(struct world *w, struct mind *m)
     case DC_ACT_DETACH:
         detach(w, m);
         return true;
-    case DC_ACT_DELETE_PRIME:
+    case DC_ACT_DELETE_HIDDEN_CLAIM:
         delete_prime(w, m, &a);
         return true;
-    case DC_ACT_RELEASE_PRIME:
+    case DC_ACT_RELEASE_HIDDEN_CLAIM:
         release_prime(w, m);
         return true;
     default:

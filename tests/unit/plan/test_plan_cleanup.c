@@ -14,14 +14,14 @@
       o->claim.finalizer = false)                                                              \
     X(all_missing, resolve, DROP_FINALIZER, Failed, "ClaimDeleted", GOING;                     \
       o->source.exists = o->class.exists = false; o->agents.any_node = "")                     \
-    X(pending, pending, DELETE_PRIME, Failed, "ClaimDeleted", GOING)                           \
-    X(pending_node_no_agent, pending_node, DELETE_PRIME, Failed, "ClaimDeleted", GOING;        \
+    X(pending, pending, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                    \
+    X(pending_node_no_agent, pending_node, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING; \
       o->agents.on_fill_node = false)                                                          \
-    X(pending_deleting, pending, RELEASE_PRIME, Failed, "ClaimDeleted", GOING;                 \
+    X(pending_deleting, pending, RELEASE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;          \
       o->hidden.deleting = true)                                                               \
-    X(pending_used, pending, RELEASE_PRIME, Failed, "ClaimDeleted", GOING;                     \
+    X(pending_used, pending, RELEASE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;              \
       o->hidden.deleting = o->hidden.used = true)                                              \
-    X(worker_ended, worker, RELEASE_PRIME, Failed, "ClaimDeleted", GOING;                      \
+    X(worker_ended, worker, RELEASE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;               \
       o->worker.state = DC_WORKER_NONE; o->hidden.deleting = true)                             \
     X(held_a_while, running, REST, Failed, "AgentLost", GOING; o->agents.on_fill_node = false; \
       o->claim.deleting_ms = AT_MS - 119000)                                                   \
@@ -35,11 +35,11 @@
       o->hidden.deleting = true; o->hidden.finalizer = false)                                  \
     X(foreign_prime, pending, DROP_FINALIZER, Failed, "ClaimDeleted", GOING;                   \
       o->hidden.ours = false)                                                                  \
-    X(bound_no_fill, bound, DELETE_PRIME, Failed, "ClaimDeleted", GOING)                       \
+    X(bound_no_fill, bound, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                \
     X(running, running, CANCEL_FILL, Failed, "ClaimDeleted", GOING)                            \
     X(not_asked, fill, CANCEL_FILL, Failed, "ClaimDeleted", GOING)                             \
     X(agent_away, running, REST, Failed, "AgentLost", GOING; o->agents.on_fill_node = false)   \
-    X(node_gone, running, DELETE_PRIME, Failed, "ClaimDeleted", GOING;                         \
+    X(node_gone, running, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;                  \
       o->agents.on_fill_node = false; o->agents.fill_node_gone = true)                         \
     X(attached, attached, CANCEL_FILL, Failed, "ClaimDeleted", GOING)                          \
     X(attached_let_go, attached, DETACH, Failed, "ClaimDeleted", GOING;                        \
@@ -52,29 +52,29 @@
       o->fill.at_ms = AT_MS)                                                                   \
     X(agent_silent_for_long, fill, CANCEL_FILL, Failed, "ClaimDeleted", GOING;                 \
       o->fill.lost = 1; o->fill.at_ms = AT_MS - 1000)                                          \
-    X(cancelled, fill, DELETE_PRIME, Failed, "ClaimDeleted", GOING;                            \
+    X(cancelled, fill, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;                     \
       o->fill.state = DC_FILL_CANCELLED)                                                       \
-    X(failed, failed, DELETE_PRIME, Failed, "ClaimDeleted", GOING)                             \
+    X(failed, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                      \
     X(failed_restarted, failed, CANCEL_FILL, Failed, "ClaimDeleted", GOING;                    \
       o->fill.restarted = true)                                                                \
-    X(succeeded, succeeded, DELETE_PRIME, Failed, "ClaimDeleted", GOING)                       \
+    X(succeeded, succeeded, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                \
     X(retained, failed, RECLAIM_DELETE, Failed, "ClaimDeleted", GOING;                         \
       o->volume.retain = true)                                                                 \
-    X(retained_static, failed, DELETE_PRIME, Failed, "ClaimDeleted", GOING;                    \
+    X(retained_static, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;             \
       o->volume.retain = true; o->volume.provisioned = false)                                  \
     X(not_new, failed, RETURN_VOLUME, Failed, "ClaimDeleted", GOING; o->volume.foreign = true) \
     X(retained_dying, failed, RECLAIM_DELETE, Failed, "ClaimDeleted", GOING;                   \
       o->volume.retain = o->volume.deleting = true)                                            \
-    X(retained_rebound, rebound, DELETE_PRIME, Failed, "ClaimDeleted", GOING;                  \
+    X(retained_rebound, rebound, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;           \
       o->volume.retain = true)                                                                 \
-    X(retained_taken, failed, DELETE_PRIME, Failed, "ClaimDeleted", GOING;                     \
+    X(retained_taken, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;              \
       o->volume.retain = true; o->volume.claim_uid = "x")                                      \
-    X(populated, populated, DELETE_PRIME, Failed, "ClaimDeleted", GOING)                       \
-    X(rebound, rebound, DELETE_PRIME, Failed, "ClaimDeleted", GOING)                           \
-    X(done, done, DELETE_PRIME, Failed, "ClaimDeleted", GOING)                                 \
+    X(populated, populated, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                \
+    X(rebound, rebound, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                    \
+    X(done, done, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                          \
     X(done_let_go, done, DROP_FINALIZER, Failed, "ClaimDeleted", GOING;                        \
       o->hidden.exists = o->hidden.ours = false)                                               \
-    X(gone_pending, pending, DELETE_PRIME, Failed, "ClaimDeleted", GONE)                       \
+    X(gone_pending, pending, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GONE)                \
     X(gone_running, running, CANCEL_FILL, Failed, "ClaimDeleted", GONE)                        \
     X(gone_void, resolve, FORGET, Failed, "ClaimDeleted", GONE; o->claim.finalizer = true)     \
     X(gone_nothing, resolve, FORGET, Failed, "ClaimDeleted", GONE)                             \
@@ -88,19 +88,19 @@
       o->fill.state = DC_FILL_CANCELLED)                                                       \
     X(upload_used, fill, DROP_FINALIZER, Failed, "ClaimDeleted", GOING; UPLOAD;                \
       o->fill.state = DC_FILL_CANCELLED; o->claim.used = true)                                 \
-    X(upload_bound, done, DELETE_PRIME, Failed, "ClaimDeleted", GOING; UPLOAD)                 \
-    X(upload_let_go, fill, DELETE_PRIME, Failed, "ClaimDeleted", GOING; UPLOAD;                \
+    X(upload_bound, done, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING; UPLOAD)          \
+    X(upload_let_go, fill, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING; UPLOAD;         \
       o->fill.state = DC_FILL_CANCELLED; o->claim.finalizer = false)                           \
     X(left_nothing, resolve, DROP_FINALIZER, Pending, "Uninstalling", LEFT)                    \
     X(left_free, resolve, FORGET, Pending, "Uninstalling", LEFT; o->claim.finalizer = false)   \
     X(left_running, running, CANCEL_FILL, Pending, "Uninstalling", LEFT)                       \
-    X(left_cancelled, fill, DELETE_PRIME, Pending, "Uninstalling", LEFT;                       \
+    X(left_cancelled, fill, DELETE_HIDDEN_CLAIM, Pending, "Uninstalling", LEFT;                \
       o->fill.state = DC_FILL_CANCELLED)                                                       \
     X(left_deleted, running, CANCEL_FILL, Failed, "ClaimDeleted", LEFT; GOING)                 \
     X(left_filled, populated, REBIND, Rebinding, "Rebinding", LEFT)                            \
     X(left_rebound, rebound, REST, Rebinding, "Rebinding", LEFT)                               \
-    X(left_bound, done, RELEASE_PRIME, Succeeded, "Populated", LEFT)                           \
-    X(left_lost, done, DELETE_PRIME, Failed, "ClaimLost", LEFT; o->claim.lost = true;          \
+    X(left_bound, done, RELEASE_HIDDEN_CLAIM, Succeeded, "Populated", LEFT)                    \
+    X(left_lost, done, DELETE_HIDDEN_CLAIM, Failed, "ClaimLost", LEFT; o->claim.lost = true;   \
       o->claim.volume_name = "")
 
 CASES(PLAN_CHANGE)

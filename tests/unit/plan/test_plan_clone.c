@@ -161,71 +161,71 @@ static void at_gone(struct dc_observed *o)
       (o->origin.user = "pod vm", o->origin.written = true, o->copy_source.class = "slow")) \
     X(written_no_consumer, clone, REST, Pending, "WaitForFirstConsumer", \
       (o->origin.user = "pod vm", o->origin.written = o->class.wait_for_consumer = true)) \
-    X(written_meanwhile, handed, DROP_HANDOVER, Pending, "CloneSourceInUse", \
+    X(written_meanwhile, handed, DELETE_SNAPSHOT, Pending, "CloneSourceInUse", \
       (o->origin.user = "pod vm", o->origin.written = o->shared_snapshot.spoilt = true)) \
-    X(was_written, handed, DROP_HANDOVER, Provisioning, "StartingOver", \
+    X(was_written, handed, DELETE_SNAPSHOT, Provisioning, "StartingOver", \
       o->shared_snapshot.spoilt = true) \
     X(not_ready, snapshot, REST, Pending, "SnapshotNotReady", o->origin.ready = false) \
     X(no_kinds, snapshot, REST, Pending, "NoSnapshots", o->origin.snapshots_known = false) \
-    X(begin, clone, HAND_OVER, Provisioning, "Snapshotting", ) \
-    X(restore, snapshot, HAND_OVER, Provisioning, "Snapshotting", ) \
-    X(not_direct, clone, HAND_OVER, Provisioning, "Snapshotting", o->class.direct = false) \
-    X(no_agent, clone, HAND_OVER, Provisioning, "Snapshotting", o->agents.any_node = "") \
+    X(begin, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", ) \
+    X(restore, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", ) \
+    X(not_direct, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->class.direct = false) \
+    X(no_agent, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->agents.any_node = "") \
     X(busy, clone, REST, Provisioning, "Snapshotting", o->shared_snapshot.busy = true) \
-    X(half, handed, HAND_OVER, Provisioning, "Snapshotting", o->shared_snapshot.complete = false) \
+    X(half, handed, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->shared_snapshot.complete = false) \
     X(half_busy, handed, REST, Provisioning, "Snapshotting", \
       (o->shared_snapshot.complete = false, o->shared_snapshot.busy = true)) \
     X(going, handed, REST, Provisioning, "Snapshotting", o->shared_snapshot.deleting = true) \
     X(taking, handed, REST, Provisioning, "Snapshotting", o->shared_snapshot.ready = false) \
     X(snap_error, handed, REST, Provisioning, "SnapshotFailed", \
       (o->shared_snapshot.ready = false, o->shared_snapshot.error = "full")) \
-    X(ready, handed, CREATE_PRIME, Provisioning, "Provisioning", ) \
-    X(exact, handed, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(ready, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
+    X(exact, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->origin.bytes = o->claim.request_bytes) \
     X(larger, handed, REST, Failed, "ClaimTooSmall", \
       o->origin.bytes = o->claim.request_bytes + 1) \
-    X(no_size, handed, CREATE_PRIME, Provisioning, "Provisioning", o->origin.bytes = 0) \
+    X(no_size, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->origin.bytes = 0) \
     X(consumer, clone, REST, Pending, "WaitForFirstConsumer", o->class.wait_for_consumer = true) \
     X(elsewhere, clone, REST, Pending, "CloneSourceElsewhere", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-2")) \
     X(elsewhere_on, clone, REST, Pending, "CloneSourceElsewhere", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-2", \
        o->origin.node = "node-1")) \
-    X(immediate, clone, HAND_OVER, Provisioning, "Snapshotting", \
+    X(immediate, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->claim.immediate = true)) \
-    X(no_class, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(no_class, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->origin.snapshot_class = "") \
-    X(other_mode, copy, CREATE_PRIME, Provisioning, "Provisioning", ) \
-    X(other_driver, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(other_mode, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
+    X(other_driver, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->origin.driver = "csi.other") \
     X(pin_csi, clone, REST, Failed, "CloneRefused", \
       (o->origin.snapshot_class = "", o->origin.pinned = DC_WAY_CSI)) \
-    X(pin_copy, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(pin_copy, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->origin.pinned = DC_WAY_COPY) \
     X(pin_copy_snap, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_WAY_COPY) \
     X(snap_other, snapshot, REST, Failed, "CloneRefused", o->origin.driver = "csi.other") \
-    X(stand_snapshot, copy_source, HAND_OVER, Provisioning, "Snapshotting", \
+    X(stand_snapshot, copy_source, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       o->shared_snapshot.exists = false) \
     X(stand_snapshot_taken, copy_source, REST, Provisioning, "Snapshotting", \
       o->shared_snapshot.ready = false) \
-    X(stand_begin, copy_source, CREATE_STAND, Provisioning, "Restoring", ) \
+    X(stand_begin, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", ) \
     X(stand_made, copy_source, REST, Provisioning, "Restoring", o->copy_source.exists = true) \
     X(stand_awaits, copy_source, BIND_HIDDEN, Provisioning, "Restoring", \
       o->copy_source.exists = o->copy_source.made = true) \
     X(stand_not_new, copy_source, RETURN_VOLUME, Provisioning, "VolumeNotNew", \
       o->copy_source.exists = o->copy_source.foreign = true) \
-    X(stand_given_back, copy_source, DROP_STAND, Provisioning, "VolumeNotNew", \
+    X(stand_given_back, copy_source, DELETE_COPY_SOURCE, Provisioning, "VolumeNotNew", \
       o->copy_source.exists = o->copy_source.returned = true) \
     X(stand_problem, copy_source, REST, Provisioning, "ProvisioningFailed", \
       (o->copy_source.exists = true, o->copy_source.problem = "full")) \
-    X(stand_ready, copy_source, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(stand_ready, copy_source, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->copy_source.exists = o->copy_source.ready = true) \
-    X(stand_ready_alone, copy_source, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(stand_ready_alone, copy_source, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->copy_source.exists = o->copy_source.ready = true, o->shared_snapshot.exists = false)) \
     X(stand_going, copy_source, REST, Provisioning, "Restoring", \
       o->copy_source.exists = o->copy_source.ready = o->copy_source.deleting = true) \
     X(stand_no_class, copy_source, REST, Failed, "CloneRefused", o->copy_source.class = "") \
-    X(stand_in_use, copy, HAND_OVER, Provisioning, "Snapshotting", \
+    X(stand_in_use, copy, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->origin.user = "pod web-0", o->copy_source.class = "slow")) \
     X(stand_in_use_no_kinds, copy, REST, Pending, "CloneSourceInUse", \
       (o->origin.user = "pod web-0", o->copy_source.class = "slow", \
@@ -240,37 +240,37 @@ static void at_gone(struct dc_observed *o)
       (o->origin.volume = "v-9", o->copy_source.volume = "v-0")) \
     X(stand_other, copying, CANCEL_FILL, Pending, "CloneSourceGone", \
       (o->origin.volume = "v-9", o->copy_source.ready = true, o->copy_source.volume = "v-8")) \
-    X(stand_drop, gone, DROP_STAND, Failed, "ClaimDeleted", o->copy_source.exists = true) \
+    X(stand_drop, gone, DELETE_COPY_SOURCE, Failed, "ClaimDeleted", o->copy_source.exists = true) \
     X(stand_drop_wait, gone, REST, Failed, "ClaimDeleted", \
       o->copy_source.exists = o->copy_source.deleting = true) \
     X(copy_attaches, copy, REST, Pending, "DriverNotDirect", o->origin.attaches = true) \
-    X(pod_attaches, copy, CREATE_TWIN, Provisioning, "Provisioning", \
+    X(pod_attaches, copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
       o->origin.attaches = o->worker.possible = true) \
-    X(pod_of_closed, pod_copy, CREATE_TWIN, Provisioning, "Provisioning", \
+    X(pod_of_closed, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
       (o->class.direct = true, o->origin.direct = false, o->agents.any_node = "")) \
-    X(pod_begin, pod_copy, CREATE_TWIN, Provisioning, "Provisioning", ) \
-    X(pod_half, second_volume, CREATE_TWIN, Provisioning, "Provisioning", \
+    X(pod_begin, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", ) \
+    X(pod_half, second_volume, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
       (o->copy_source.ready = false, o->copy_source.half = true)) \
     X(pod_waits, second_volume, REST, Provisioning, "Provisioning", o->copy_source.ready = false) \
     X(pod_twin_going, second_volume, REST, Provisioning, "Provisioning", o->copy_source.deleting = true) \
-    X(pod_ready, second_volume, CREATE_PRIME, Provisioning, "Provisioning", ) \
-    X(pod_there, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(pod_ready, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
+    X(pod_there, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->origin.on_selected = true, \
        o->claim.selected_node = "node-1")) \
-    X(pod_elsewhere, pod_copy, CREATE_TWIN, Provisioning, "Provisioning", \
+    X(pod_elsewhere, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-1")) \
-    X(pods_apart, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(pods_apart, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-1")) \
-    X(pods_apart_snapshot, copy_source, CREATE_STAND, Provisioning, "Restoring", \
+    X(pods_apart_snapshot, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", \
       (o->class.direct = false, o->worker.possible = o->class.wait_for_consumer = true, \
        o->claim.selected_node = "node-2")) \
     X(pods_start, twinned, START_FILL, Filling, "Filling", \
       (o->fill.state = DC_FILL_UNKNOWN, o->hidden.two_pods = true)) \
     X(pod_in_use, pod_copy, REST, Pending, "CloneSourceInUse", o->origin.user = "pod web-0") \
-    X(pod_in_use_snap, pod_copy, HAND_OVER, Provisioning, "Snapshotting", \
+    X(pod_in_use_snap, pod_copy, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->origin.user = "pod web-0", o->copy_source.class = "slow")) \
-    X(pod_taken, second_volume, DROP_STAND, NONE, "", o->origin.user = "pod web-0") \
-    X(pod_other_volume, second_volume, DROP_STAND, NONE, "", o->origin.volume = "v-9") \
+    X(pod_taken, second_volume, DELETE_COPY_SOURCE, NONE, "", o->origin.user = "pod web-0") \
+    X(pod_other_volume, second_volume, DELETE_COPY_SOURCE, NONE, "", o->origin.volume = "v-9") \
     X(pod_starts, twinned, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
     X(pod_copies, twinned, REST, Filling, "Filling", ) \
     X(pod_used, twinned, DELETE_WORKER, Pending, "CloneSourceInUse", \
@@ -286,23 +286,23 @@ static void at_gone(struct dc_observed *o)
     X(copy_no_agent_there, copy, REST, Pending, "NoAgent", \
       (o->class.wait_for_consumer = o->origin.on_selected = true, \
        o->claim.selected_node = "node-1")) \
-    X(copy_there, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(copy_there, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->origin.on_selected = o->agents.on_selected = true, \
        o->claim.selected_node = "node-1")) \
-    X(copy_immediate, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(copy_immediate, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->claim.immediate = true, o->origin.node = "node-2")) \
-    X(copy_elsewhere, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(copy_elsewhere, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->agents.on_selected = true, \
        o->claim.selected_node = "node-2", o->agents.source_node = "node-1")) \
-    X(stand_elsewhere, copy_source, CREATE_STAND, Provisioning, "Restoring", \
+    X(stand_elsewhere, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", \
       (o->class.wait_for_consumer = o->agents.on_selected = true, \
        o->claim.selected_node = "node-2", o->agents.source_node = "node-1")) \
-    X(copy_selected_for_nothing, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(copy_selected_for_nothing, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->claim.selected_node = "node-2") \
     X(copy_small, copy, REST, Failed, "ClaimTooSmall", o->claim.request_bytes = 68 * DC_MIB) \
-    X(copy_exact, copy, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(copy_exact, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->claim.request_bytes = 69 * DC_MIB) \
-    X(copy_to_block, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(copy_to_block, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->origin.block = false, o->claim.request_bytes = DC_MIB)) \
     X(copy_same_small, clone, REST, Failed, "ClaimTooSmall", \
       (o->origin.pinned = DC_WAY_COPY, o->claim.request_bytes = 63 * DC_MIB)) \
@@ -314,10 +314,10 @@ static void at_gone(struct dc_observed *o)
        o->agents.source_node = "node-2")) \
     X(lend_starts, lent, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
     X(lend_runs, lent, REST, Filling, "Filling", ) \
-    X(lend_done, lent, END_LENDING, Rebinding, "Filled", o->fill.state = DC_FILL_SUCCEEDED) \
+    X(lend_done, lent, END_EXPORT, Rebinding, "Filled", o->fill.state = DC_FILL_SUCCEEDED) \
     X(lend_ended, lent, RECORD_DONE, Rebinding, "Filled", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->export.over = true)) \
-    X(lend_failed, lent, END_LENDING, NONE, "", o->fill.state = DC_FILL_FAILED) \
+    X(lend_failed, lent, END_EXPORT, NONE, "", o->fill.state = DC_FILL_FAILED) \
     X(lend_again, lent, RECORD_FILL, Filling, "Unavailable", \
       (o->fill.state = DC_FILL_FAILED, o->fill.retryable = o->export.over = true, \
        o->fill.reason = "Unavailable", o->fill.message = "no route")) \
@@ -336,18 +336,18 @@ static void at_gone(struct dc_observed *o)
     X(lend_end_lost, lent, REST, Rebinding, "AgentUnreachable", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->export.lost = 1, o->export.at_ms = AT_MS, \
        o->export.message = "no route")) \
-    X(lend_end_tried, lent, END_LENDING, Rebinding, "AgentUnreachable", \
+    X(lend_end_tried, lent, END_EXPORT, Rebinding, "AgentUnreachable", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->export.lost = 1, o->export.message = "no route")) \
     X(lend_deleted, lent, CANCEL_FILL, Failed, "ClaimDeleted", o->claim.deleting = true) \
-    X(lend_deleted_next, lent, END_LENDING, Failed, "ClaimDeleted", \
+    X(lend_deleted_next, lent, END_EXPORT, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED)) \
-    X(lend_deleted_last, lent, DELETE_PRIME, Failed, "ClaimDeleted", \
+    X(lend_deleted_last, lent, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED, o->export.over = true)) \
-    X(lend_deleted_done, lent, DELETE_PRIME, Failed, "ClaimDeleted", \
+    X(lend_deleted_done, lent, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_SUCCEEDED, \
        o->hidden.populated = "none asked")) \
     X(lend_rebind, lent, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
-    X(lend_node_gone, lent, END_LENDING, Filling, "NodeGone", \
+    X(lend_node_gone, lent, END_EXPORT, Filling, "NodeGone", \
       (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, \
        o->agents.fill_node_gone = true)) \
     X(lend_node_moves, lent, RECORD_FILL, Filling, "NodeGone", \
@@ -361,7 +361,7 @@ static void at_gone(struct dc_observed *o)
     X(copy_other, copying, CANCEL_FILL, Pending, "CloneSourceGone", o->origin.volume = "v-9") \
     X(copy_used, copying, CANCEL_FILL, Pending, "CloneSourceInUse", \
       o->origin.user = "pod web-0") \
-    X(copy_used_before, copied, DELETE_PRIME, Pending, "CloneSourceInUse", \
+    X(copy_used_before, copied, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceInUse", \
       o->origin.user = "pod web-0") \
     X(copy_used_too_late, copying, RECORD_DONE, Rebinding, "Filled", \
       (o->origin.user = "pod web-0", o->fill.state = DC_FILL_SUCCEEDED)) \
@@ -369,7 +369,7 @@ static void at_gone(struct dc_observed *o)
       (o->hidden.populated = "none asked", o->origin.granted = false)) \
     X(copy_done, copying, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
     X(cloned, cloned, RECORD_DONE, Rebinding, "Cloned", ) \
-    X(revoked, cloned, DROP_HANDOVER, Rebinding, "CloneNotGranted", \
+    X(revoked, cloned, DELETE_SNAPSHOT, Rebinding, "CloneNotGranted", \
       (o->hidden.populated = "none asked", o->origin.granted = false)) \
     X(revoked_let_go, cloned, REST, Rebinding, "CloneNotGranted", \
       (o->hidden.populated = "none asked", o->origin.granted = o->shared_snapshot.exists = false)) \
@@ -377,73 +377,73 @@ static void at_gone(struct dc_observed *o)
       (o->hidden.populated = "none asked", o->origin.granted = false, o->shared_snapshot.shared = true)) \
     X(revoked_pod, twinned, DELETE_WORKER, Rebinding, "WaitingForWorker", \
       (o->hidden.populated = "none asked", o->origin.granted = false)) \
-    X(revoked_no_pod, twinned, DROP_STAND, Rebinding, "CloneNotGranted", \
+    X(revoked_no_pod, twinned, DELETE_COPY_SOURCE, Rebinding, "CloneNotGranted", \
       (o->hidden.populated = "none asked", o->origin.granted = false, \
        o->worker.state = DC_WORKER_NONE)) \
     X(revoked_midway, copying, CANCEL_FILL, Pending, "CloneNotGranted", \
       o->origin.granted = false) \
     X(revoked_midway_pod, twinned, DELETE_WORKER, Pending, "CloneNotGranted", \
       o->origin.granted = false) \
-    X(revoked_pending, copied, DELETE_PRIME, Pending, "CloneNotGranted", \
+    X(revoked_pending, copied, DELETE_HIDDEN_CLAIM, Pending, "CloneNotGranted", \
       (o->hidden.phase = DC_HIDDEN_CLAIM_PENDING, o->volume.exists = o->origin.granted = false)) \
     X(revoked_copied, copying, RECORD_DONE, Rebinding, "Filled", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->origin.granted = false)) \
     X(revoked_midway_kind, copying, REST, Filling, "Filling", \
       o->origin.granted = o->origin.grants_known = false) \
-    X(revoked_before, handed, DROP_HANDOVER, Pending, "CloneNotGranted", \
+    X(revoked_before, handed, DELETE_SNAPSHOT, Pending, "CloneNotGranted", \
       o->origin.granted = false) \
-    X(revoked_before_stand, copy_source, DROP_STAND, Pending, "CloneNotGranted", \
+    X(revoked_before_stand, copy_source, DELETE_COPY_SOURCE, Pending, "CloneNotGranted", \
       (o->origin.granted = false, o->copy_source.exists = true)) \
-    X(gone_before, handed, DROP_HANDOVER, Pending, "CloneSourceNotFound", \
+    X(gone_before, handed, DELETE_SNAPSHOT, Pending, "CloneSourceNotFound", \
       o->origin.exists = false) \
-    X(again, cloned, DELETE_PRIME, Pending, "CloneSourceGone", \
+    X(again, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceGone", \
       (o->hidden.populated = "none asked", o->origin.uid = "g-2")) \
-    X(again_revoked, cloned, DELETE_PRIME, Pending, "CloneNotGranted", \
+    X(again_revoked, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneNotGranted", \
       (o->hidden.populated = "none asked", o->origin.uid = "g-2", o->origin.granted = false)) \
-    X(again_copied, copying, DELETE_PRIME, Pending, "CloneSourceGone", \
+    X(again_copied, copying, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceGone", \
       (o->hidden.populated = "none asked", o->origin.uid = "g-2")) \
     X(again_copying, copying, CANCEL_FILL, Pending, "CloneSourceGone", o->origin.uid = "g-2") \
     X(again_pod, twinned, DELETE_WORKER, Pending, "CloneSourceGone", o->origin.uid = "g-2") \
     X(again_given, cloned, REST, Rebinding, "Rebinding", \
       (o->hidden.populated = "none asked", o->origin.uid = "g-2", o->volume.claim_uid = "u-1")) \
-    X(of_unknown, cloned, DELETE_PRIME, Pending, "CloneSourceGone", o->hidden.origin = "") \
+    X(of_unknown, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceGone", o->hidden.origin = "") \
     X(gone_covered, cloned, REBIND, Rebinding, "Rebinding", \
       (o->hidden.populated = "none asked", o->origin.uid = "", o->origin.exists = false)) \
-    X(gone_uncovered, cloned, DELETE_PRIME, Pending, "CloneSourceGone", \
+    X(gone_uncovered, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceGone", \
       (o->hidden.populated = "none asked", o->origin.uid = "", \
        o->origin.exists = o->origin.covered = false)) \
-    X(gone_revoked, cloned, DELETE_PRIME, Pending, "CloneNotGranted", \
+    X(gone_revoked, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneNotGranted", \
       (o->hidden.populated = "none asked", o->origin.uid = "", \
        o->origin.granted = o->origin.exists = o->origin.covered = false)) \
-    X(edited, cloned, DELETE_PRIME, Pending, "StartingOver", \
+    X(edited, cloned, DELETE_HIDDEN_CLAIM, Pending, "StartingOver", \
       (o->hidden.populated = "none asked", o->source.generation = 2)) \
-    X(edited_handed, handed, DROP_HANDOVER, Provisioning, "StartingOver", \
+    X(edited_handed, handed, DELETE_SNAPSHOT, Provisioning, "StartingOver", \
       o->shared_snapshot.other = true) \
     X(edited_handed_shared, handed, REST, Provisioning, "StartingOver", \
       o->shared_snapshot.other = o->shared_snapshot.shared = true) \
-    X(edited_stand, copy_source, DROP_STAND, Provisioning, "StartingOver", \
+    X(edited_stand, copy_source, DELETE_COPY_SOURCE, Provisioning, "StartingOver", \
       o->copy_source.exists = o->copy_source.ready = o->copy_source.other = true) \
     X(rebind, cloned, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
-    X(discarded, cloned, DELETE_PRIME, Failed, "ClaimDeleted", \
+    X(discarded, cloned, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->hidden.node = "node-1")) \
     X(over, over, FORGET, NONE, "", ) \
-    X(late_stand, over, DROP_STAND, NONE, "", o->copy_source.exists = true) \
-    X(late_handover, over, DROP_HANDOVER, NONE, "", o->shared_snapshot.exists = true) \
-    X(drop, gone, DROP_HANDOVER, Failed, "ClaimDeleted", ) \
+    X(late_stand, over, DELETE_COPY_SOURCE, NONE, "", o->copy_source.exists = true) \
+    X(late_handover, over, DELETE_SNAPSHOT, NONE, "", o->shared_snapshot.exists = true) \
+    X(drop, gone, DELETE_SNAPSHOT, Failed, "ClaimDeleted", ) \
     X(drop_shared, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.shared = true) \
     X(drop_taken, gone, REST, Failed, "ClaimDeleted", o->shared_snapshot.taking = true) \
     X(drop_wait, gone, REST, Failed, "ClaimDeleted", o->shared_snapshot.deleting = true) \
     X(not_ready_why, snapshot, REST, Pending, "SnapshotNotReady", \
       (o->origin.ready = false, o->origin.problem = "full")) \
-    X(no_kinds_for_claim, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(no_kinds_for_claim, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->origin.snapshots_known = false) \
-    X(consumer_there, clone, HAND_OVER, Provisioning, "Snapshotting", \
+    X(consumer_there, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->origin.on_selected = true, \
        o->claim.selected_node = "node-1")) \
-    X(pinned, clone, HAND_OVER, Provisioning, "Snapshotting", o->origin.pinned = DC_WAY_CSI) \
-    X(immediate_there, clone, HAND_OVER, Provisioning, "Snapshotting", \
+    X(pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.pinned = DC_WAY_CSI) \
+    X(immediate_there, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->claim.immediate = true, o->origin.node = "node-2")) \
-    X(immediate_elsewhere, clone, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(immediate_elsewhere, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->claim.immediate = o->agents.new_elsewhere = true, \
        o->origin.node = o->agents.source_node = "node-2")) \
     X(immediate_no_node, clone, REST, Pending, "NoNode", \
@@ -452,26 +452,26 @@ static void at_gone(struct dc_observed *o)
       o->copy_source.device = DC_DEVICE_CLONE_CREATE) \
     X(device_awaited, second_volume, REST, Provisioning, "CloningDevice", \
       o->copy_source.device = DC_DEVICE_CLONE_WAIT) \
-    X(device_cloned, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(device_cloned, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->copy_source.device = DC_DEVICE_CLONE_READY) \
-    X(device_shared, second_volume, CREATE_PRIME, Provisioning, "DeviceShared", \
+    X(device_shared, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "DeviceShared", \
       o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
     X(journal_skipped, twinned, DELETE_WORKER, Pending, "JournalNotReplayed", \
       (o->origin.skips_journal = true, o->origin.driver = "csi.other")) \
     X(journal_replayed, twinned, REST, Filling, "Filling", \
       o->origin.skips_journal = o->hidden.replays = true) \
-    X(journal_with_group, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(journal_with_group, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->origin.skips_journal = o->worker.regroups = true) \
-    X(journal_without_group, second_volume, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(journal_without_group, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->origin.skips_journal = true) \
     X(half_going, handed, REST, Provisioning, "Snapshotting", \
       (o->shared_snapshot.complete = false, o->shared_snapshot.deleting = true)) \
-    X(chosen_counts, clone, HAND_OVER, Provisioning, "Snapshotting", \
+    X(chosen_counts, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->claim.immediate = o->origin.on_selected = true, \
        o->claim.selected_node = "node-1", o->origin.node = "node-2")) \
-    X(chosen_for_nothing, clone, HAND_OVER, Provisioning, "Snapshotting", \
+    X(chosen_for_nothing, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       o->claim.selected_node = "node-2") \
-    X(ready_and_busy, handed, CREATE_PRIME, Provisioning, "Provisioning", \
+    X(ready_and_busy, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->shared_snapshot.busy = true) \
     X(dropped, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.exists = false)
 /* clang-format on */

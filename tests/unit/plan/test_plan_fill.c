@@ -24,23 +24,23 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->attachment.exists = o->agents.on_fill_node = false)                                   \
     X(running_one_byte, running, REST, Filling, "Filling",                                     \
       o->fill.total_bytes = o->fill.durable_bytes = 1)                                         \
-    X(changed_for_long, failed, DELETE_PRIME, Pending, "SourceChanged",                        \
+    X(changed_for_long, failed, DELETE_HIDDEN_CLAIM, Pending, "SourceChanged",                 \
       o->fill.changed = true;                                                                  \
       o->restarts = 1000)                                                                      \
-    X(stranded, bound, DELETE_PRIME, Pending, "NodeGone", o->agents.fit_node = "";             \
+    X(stranded, bound, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", o->agents.fit_node = "";      \
       o->agents.stranded = true)                                                               \
     X(no_node_fits, bound, REST, Filling, "NoAgent", o->agents.fit_node = "")                  \
     X(no_node_fits_listed, bound, REST, Filling, "NoAgent", o->agents.fit_node = "";           \
       o->class.listed = o->worker.possible = true)                                             \
-    X(no_node_fits_a_pod_does, bound, DELETE_PRIME, Pending, "DirectModeFailed",               \
+    X(no_node_fits_a_pod_does, bound, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed",        \
       o->agents.fit_node = "";                                                                 \
       o->worker.possible = true)                                                               \
     X(refused_once, failed, REST, Filling, "SourceUnreachable", o->worker.possible = true;     \
       o->fill.refused_by = "csi.example"; o->idle = 1)                                         \
-    X(refused_often, failed, DELETE_PRIME, Pending, "DirectModeFailed",                        \
+    X(refused_often, failed, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed",                 \
       o->worker.possible = true;                                                               \
       o->fill.refused_by = "csi.example"; o->idle = 2)                                         \
-    X(refused_others_too, failed, DELETE_PRIME, Pending, "DirectModeFailed",                   \
+    X(refused_others_too, failed, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed",            \
       o->worker.possible = true;                                                               \
       o->fill.refused_by = "csi.example"; o->class.direct = false)                             \
     X(refused_attached, attached, DETACH, Pending, "DirectModeFailed",                         \
@@ -58,7 +58,7 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->class.direct = false)                                                                 \
     X(volume_secret_often, fill, CANCEL_FILL, Pending, "DirectModeFailed",                     \
       miss_secret(o, true, 3))                                                                 \
-    X(volume_secret_cancelled, fill, DELETE_PRIME, Pending, "DirectModeFailed",                \
+    X(volume_secret_cancelled, fill, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed",         \
       miss_secret(o, true, 3);                                                                 \
       o->fill.state = DC_FILL_CANCELLED)                                                       \
     X(source_secret_often, fill, REST, Filling, "SecretNotFound", miss_secret(o, false, 3))    \
@@ -98,7 +98,7 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(deferred, deferred, START_FILL, Filling, "Filling", )                                    \
     X(deferred_agent_away, deferred, REST, Filling, "AgentLost",                               \
       o->agents.on_fill_node = false)                                                          \
-    X(deferred_node_gone, deferred, DELETE_PRIME, Pending, "NodeGone",                         \
+    X(deferred_node_gone, deferred, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",                  \
       o->agents.on_fill_node = false;                                                          \
       o->agents.fill_node_gone = true)                                                         \
     X(deferred_unsent, deferred, REST, Filling, "WaitingForUpload",                            \
@@ -126,7 +126,7 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(node_gone_attached, attached, DETACH, Filling, "NodeGone",                               \
       o->agents.on_fill_node = false;                                                          \
       o->agents.fill_node_gone = true; o->agents.fit_node = "node-2")                          \
-    X(node_gone_with_volume, fill, DELETE_PRIME, Pending, "NodeGone",                          \
+    X(node_gone_with_volume, fill, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",                   \
       o->agents.on_fill_node = false;                                                          \
       o->agents.fill_node_gone = true; o->agents.fit_node = "")                                \
     X(node_gone_others_full, fill, REST, Filling, "VolumeLimitReached",                        \
@@ -204,7 +204,7 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(upload_cut, failed, RECORD_FILL, Filling, "SourceUnreachable",                           \
       o->claim.source_kind = "Upload";                                                         \
       o->fill.restarted = true; o->hidden.generation = 16; o->fill.at_ms = AT_MS - 100000)     \
-    X(changed, failed, DELETE_PRIME, Pending, "SourceChanged", o->fill.changed = true)         \
+    X(changed, failed, DELETE_HIDDEN_CLAIM, Pending, "SourceChanged", o->fill.changed = true)  \
     X(cancelled_in_vain, fill, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED)
 
 CASES(PLAN_CHANGE)
@@ -316,7 +316,7 @@ static void check_decision(const struct dc_observed *o, const char *correct)
     if (ends != (correct != NULL) || (ends && !strstr(a.report.message, correct)))
         fail_msg("%s: %s, %s", a.report.reason, dc_phase_name(a.report.phase),
                  a.report.message);
-    assert_true(ends || a.wait_ms > 0 || a.kind == DC_ACT_DELETE_PRIME);
+    assert_true(ends || a.wait_ms > 0 || a.kind == DC_ACT_DELETE_HIDDEN_CLAIM);
     assert_null(strstr(a.report.message, "given up"));
 }
 

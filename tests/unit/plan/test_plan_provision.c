@@ -5,11 +5,12 @@
 #define CASES(X)                                                                               \
     X(pending, pending, REST, Provisioning, "Provisioning", )                                  \
     X(source_gone, pending, REST, Provisioning, "Provisioning", o->source.exists = false)      \
-    X(source_edited, pending, DELETE_PRIME, Pending, "StartingOver", o->source.generation = 2) \
+    X(source_edited, pending, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",                    \
+      o->source.generation = 2)                                                                \
     X(class_gone, pending, REST, Provisioning, "Provisioning", o->class.exists = false;        \
       o->class.provisioner = "")                                                               \
     X(pending_node, pending_node, REST, Provisioning, "Provisioning", )                        \
-    X(pending_node_gone, pending_node, DELETE_PRIME, Pending, "NodeGone",                      \
+    X(pending_node_gone, pending_node, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",               \
       o->agents.on_fill_node = false;                                                          \
       o->agents.fill_node_gone = true)                                                         \
     X(foreign, pending, REST, Failed, "HiddenClaimForeign", o->hidden.ours = false)            \
@@ -18,34 +19,34 @@
     X(stripped_both, pending_node, REST, Provisioning, "WaitForScheduler",                     \
       o->hidden.selected_node = "";                                                            \
       o->claim.selected_node = "")                                                             \
-    X(stripped_ours, pending_node, DELETE_PRIME, Provisioning, "NodeRejected",                 \
+    X(stripped_ours, pending_node, DELETE_HIDDEN_CLAIM, Provisioning, "NodeRejected",          \
       o->hidden.selected_node = "";                                                            \
       o->claim.selected_node = ""; o->claim.immediate = true)                                  \
-    X(stripped_ours_going, pending_node, RELEASE_PRIME, Pending, "StartingOver",               \
+    X(stripped_ours_going, pending_node, RELEASE_HIDDEN_CLAIM, Pending, "StartingOver",        \
       o->hidden.selected_node = "";                                                            \
       o->claim.selected_node = ""; o->claim.immediate = o->hidden.deleting = true)             \
     X(pending_ours, pending_node, REST, Provisioning, "Provisioning",                          \
       o->claim.selected_node = "";                                                             \
       o->claim.immediate = true)                                                               \
-    X(stripped_ours_chosen, pending_node, DELETE_PRIME, Provisioning, "NodeChanged",           \
+    X(stripped_ours_chosen, pending_node, DELETE_HIDDEN_CLAIM, Provisioning, "NodeChanged",    \
       o->hidden.selected_node = "";                                                            \
       o->claim.selected_node = "node-2"; o->claim.immediate = true)                            \
     X(problem, pending, REST, Provisioning, "ProvisioningFailed",                              \
       o->hidden.problem = "no room")                                                           \
     X(problem_over, bound, RECORD_FILL, NONE, "", o->hidden.problem = "no room")               \
-    X(stripped_and_chosen, pending_node, DELETE_PRIME, Provisioning, "NodeChanged",            \
+    X(stripped_and_chosen, pending_node, DELETE_HIDDEN_CLAIM, Provisioning, "NodeChanged",     \
       o->hidden.selected_node = "";                                                            \
       o->claim.selected_node = "node-2")                                                       \
-    X(chosen_again, pending_node, DELETE_PRIME, Provisioning, "NodeChanged",                   \
+    X(chosen_again, pending_node, DELETE_HIDDEN_CLAIM, Provisioning, "NodeChanged",            \
       o->claim.selected_node = "node-2")                                                       \
     X(unchosen, pending_node, REST, Provisioning, "Provisioning", o->claim.selected_node = "") \
-    X(being_deleted, pending, RELEASE_PRIME, Pending, "StartingOver",                          \
+    X(being_deleted, pending, RELEASE_HIDDEN_CLAIM, Pending, "StartingOver",                   \
       o->hidden.deleting = true)                                                               \
     X(being_deleted_bound, fill, CANCEL_FILL, Pending, "StartingOver",                         \
       o->hidden.deleting = true)                                                               \
     X(lost, fill, CANCEL_FILL, Pending, "VolumeLost", o->hidden.phase = DC_HIDDEN_CLAIM_LOST;  \
       o->volume.exists = false)                                                                \
-    X(lost_cancelled, fill, DELETE_PRIME, Pending, "VolumeLost",                               \
+    X(lost_cancelled, fill, DELETE_HIDDEN_CLAIM, Pending, "VolumeLost",                        \
       o->hidden.phase = DC_HIDDEN_CLAIM_LOST;                                                  \
       o->volume.exists = false; o->fill.state = DC_FILL_CANCELLED)                             \
     X(awaits, pending, REST, Provisioning, "Provisioning", o->hidden.awaits = true)            \
@@ -66,10 +67,10 @@
       o->volume.foreign = true)                                                                \
     X(not_new_filled, populated, RETURN_VOLUME, Provisioning, "VolumeNotNew",                  \
       o->volume.foreign = true)                                                                \
-    X(given_back, bound, DELETE_PRIME, Provisioning, "VolumeNotNew",                           \
+    X(given_back, bound, DELETE_HIDDEN_CLAIM, Provisioning, "VolumeNotNew",                    \
       o->volume.returned = true;                                                               \
       o->volume.claim_uid = "")                                                                \
-    X(given_back_going, bound, RELEASE_PRIME, Provisioning, "VolumeNotNew",                    \
+    X(given_back_going, bound, RELEASE_HIDDEN_CLAIM, Provisioning, "VolumeNotNew",             \
       o->volume.returned = o->hidden.deleting = true;                                          \
       o->volume.claim_uid = "")                                                                \
     X(reserved, resolve, REST, NONE, "", o->returned.volume = "v-0";                           \
@@ -95,13 +96,19 @@
     X(failed_changed, fill, CANCEL_FILL, Pending, "StartingOver",                              \
       o->hidden.failed_reason = "SourceNotFound";                                              \
       o->source.generation = 2)                                                                \
-    X(failed_made_again, failed, DELETE_PRIME, Pending, "StartingOver",                        \
+    X(failed_made_again, failed, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",                 \
       o->hidden.failed_reason = "SourceNotFound";                                              \
       o->source.uid = "s-2")                                                                   \
-    X(failed_too_often, failed, DELETE_PRIME, Pending, "StartingOver",                         \
+    X(failed_too_often, failed, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",                  \
       o->hidden.failed_reason = "Unavailable";                                                 \
-      o->hidden.failed_message = "given up after 8 tries: the driver does not answer")         \
-    X(failed_retry, failed, DELETE_PRIME, Pending, "StartingOver",                             \
+      o->hidden.failed_passes = true)                                                          \
+    X(failed_with_error, failed, REST, Failed, "SourceNotFound",                               \
+      o->hidden.failed_reason = "SourceNotFound";                                              \
+      o->hidden.failed_error = "no such file";                                                 \
+      o->hidden.failed_cause.remedy = DC_REMEDY_SOURCE)                                        \
+    X(snapshot_gone, pending, DELETE_HIDDEN_CLAIM, Provisioning, "StartingOver",               \
+      o->hidden.snapshot_gone = true)                                                          \
+    X(failed_retry, failed, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",                      \
       o->hidden.failed_reason = "SourceNotFound";                                              \
       o->claim.retry = "please")                                                               \
     X(failed_source_gone, failed, REST, Failed, "SourceNotFound",                              \
@@ -128,26 +135,26 @@ static void test_discards(void **state)
     at_failed(&o);
     o.hidden.phase = DC_HIDDEN_CLAIM_LOST;
     dc_plan_next(&o, &a);
-    assert_int_equal(a.kind, DC_ACT_DELETE_PRIME);
+    assert_int_equal(a.kind, DC_ACT_DELETE_HIDDEN_CLAIM);
     assert_true(a.discards);
 
     at_pending(&o);
     o.source.generation = 2;
     dc_plan_next(&o, &a);
-    assert_int_equal(a.kind, DC_ACT_DELETE_PRIME);
+    assert_int_equal(a.kind, DC_ACT_DELETE_HIDDEN_CLAIM);
     assert_false(a.discards);
 
     at_pending_node(&o);
     o.claim.selected_node = "node-2";
     dc_plan_next(&o, &a);
-    assert_int_equal(a.kind, DC_ACT_DELETE_PRIME);
+    assert_int_equal(a.kind, DC_ACT_DELETE_HIDDEN_CLAIM);
     assert_false(a.discards || a.rejects);
 
     at_pending_node(&o);
     o.hidden.selected_node = o.claim.selected_node = "";
     o.claim.immediate = true;
     dc_plan_next(&o, &a);
-    assert_int_equal(a.kind, DC_ACT_DELETE_PRIME);
+    assert_int_equal(a.kind, DC_ACT_DELETE_HIDDEN_CLAIM);
     assert_true(a.rejects && !a.discards);
 }
 

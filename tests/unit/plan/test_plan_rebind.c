@@ -8,15 +8,16 @@
       o->class.exists = false; o->agents.on_fill_node = false; o->agents.any_node = "")        \
     X(populated_deleting, populated, REBIND, Rebinding, "Rebinding",                           \
       o->hidden.deleting = true)                                                               \
-    X(populated_edited, populated, DELETE_PRIME, Pending, "StartingOver",                      \
+    X(populated_edited, populated, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",               \
       o->source.generation = 2)                                                                \
-    X(populated_edited_going, populated, RELEASE_PRIME, Pending, "StartingOver",               \
+    X(populated_edited_going, populated, RELEASE_HIDDEN_CLAIM, Pending, "StartingOver",        \
       o->source.generation = 2;                                                                \
       o->hidden.deleting = true)                                                               \
-    X(populated_made_again, populated, DELETE_PRIME, Pending, "StartingOver",                  \
+    X(populated_made_again, populated, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",           \
       o->source.uid = "s-2")                                                                   \
     X(rebound_edited, rebound, REST, Rebinding, "Rebinding", o->source.generation = 2)         \
-    X(done_edited, done, RELEASE_PRIME, Succeeded, "Populated", o->source.generation = 2)      \
+    X(done_edited, done, RELEASE_HIDDEN_CLAIM, Succeeded, "Populated",                         \
+      o->source.generation = 2)                                                                \
     X(attached, populated, REST, Rebinding, "WaitingForDetach", o->volume.attached = true)     \
     X(detach, attached, DETACH, Rebinding, "WaitingForDetach", o->hidden.populated = "none")   \
     X(detaching, attached, REST, Rebinding, "WaitingForDetach", o->hidden.populated = "none";  \
@@ -24,9 +25,9 @@
     X(detach_stuck, attached, REST, Rebinding, "DetachFailed", o->hidden.populated = "none";   \
       o->attachment.deleting = true; o->attachment.error = "busy")                             \
     X(populated_taken, populated, REST, Failed, "VolumeTaken", o->volume.claim_uid = "x")      \
-    X(populated_dying, populated, DELETE_PRIME, Pending, "VolumeDeleted",                      \
+    X(populated_dying, populated, DELETE_HIDDEN_CLAIM, Pending, "VolumeDeleted",               \
       o->volume.deleting = true)                                                               \
-    X(populated_lost, populated, DELETE_PRIME, Pending, "VolumeLost",                          \
+    X(populated_lost, populated, DELETE_HIDDEN_CLAIM, Pending, "VolumeLost",                   \
       o->volume.exists = false;                                                                \
       o->hidden.phase = DC_HIDDEN_CLAIM_LOST)                                                  \
     X(rebound, rebound, REST, Rebinding, "Rebinding", )                                        \
@@ -34,7 +35,7 @@
     X(rebound_lost, rebound, REST, Rebinding, "Rebinding",                                     \
       o->hidden.phase = DC_HIDDEN_CLAIM_LOST)                                                  \
     X(half_bound, done, REST, Rebinding, "Rebinding", o->claim.bind_completed = false)         \
-    X(done, done, RELEASE_PRIME, Succeeded, "Populated", )                                     \
+    X(done, done, RELEASE_HIDDEN_CLAIM, Succeeded, "Populated", )                              \
     X(done_stale, done, REBIND, Rebinding, "Rebinding", o->volume.claim_uid = "p-1")           \
     X(done_no_volume, done, REST, Rebinding, "Rebinding", o->volume.exists = false;            \
       o->volume.claim_uid = "")                                                                \
@@ -44,8 +45,10 @@
     X(done_taken, done, REST, Failed, "VolumeTaken", o->volume.claim_uid = "x")                \
     X(forged, running, REST, Filling, "Filling", o->claim.volume_name = "v-1";                 \
       o->claim.bind_completed = true)                                                          \
-    X(done_released, done, DELETE_PRIME, Succeeded, "Populated", o->hidden.finalizer = false)  \
-    X(done_lost, done, DELETE_PRIME, Succeeded, "Populated", o->hidden.finalizer = false;      \
+    X(done_released, done, DELETE_HIDDEN_CLAIM, Succeeded, "Populated",                        \
+      o->hidden.finalizer = false)                                                             \
+    X(done_lost, done, DELETE_HIDDEN_CLAIM, Succeeded, "Populated",                            \
+      o->hidden.finalizer = false;                                                             \
       o->hidden.phase = DC_HIDDEN_CLAIM_LOST)                                                  \
     X(done_deleting, done, REST, Succeeded, "Populated", o->hidden.finalizer = false;          \
       o->hidden.phase = DC_HIDDEN_CLAIM_LOST; o->hidden.deleting = true)                       \
@@ -83,7 +86,7 @@
     X(elsewhere, running, CANCEL_FILL, Failed, "ClaimBoundElsewhere",                          \
       o->claim.volume_name = "old";                                                            \
       o->claim.bind_completed = true)                                                          \
-    X(elsewhere_stopped, failed, DELETE_PRIME, Failed, "ClaimBoundElsewhere",                  \
+    X(elsewhere_stopped, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimBoundElsewhere",           \
       o->claim.volume_name = "old";                                                            \
       o->claim.bind_completed = true)                                                          \
     X(elsewhere_not_filled, resolve, DROP_FINALIZER, Failed, "ClaimBoundElsewhere",            \
@@ -95,7 +98,7 @@
     X(lost_claim, resolve, DROP_FINALIZER, Failed, "ClaimLost", o->claim.lost = true)          \
     X(lost_running, running, CANCEL_FILL, Failed, "ClaimLost", o->claim.lost = true;           \
       o->claim.volume_name = "v-1")                                                            \
-    X(lost_done, done, DELETE_PRIME, Failed, "ClaimLost", o->claim.lost = true)                \
+    X(lost_done, done, DELETE_HIDDEN_CLAIM, Failed, "ClaimLost", o->claim.lost = true)         \
     X(lost_claim_foreign, resolve, FORGET, NONE, "", o->claim.lost = true;                     \
       o->claim.finalizer = false)
 

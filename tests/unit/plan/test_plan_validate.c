@@ -4,7 +4,7 @@
 #include "plan_fixture.h"
 
 #define CASES(X)                                                                              \
-    X(all_there, resolve, CREATE_PRIME, Provisioning, "Provisioning", )                       \
+    X(all_there, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                \
     X(finalizer_first, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false)          \
     X(finalizer_before_source, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false;  \
       o->source.exists = false)                                                               \
@@ -15,21 +15,21 @@
     X(not_announced_no_node, consumer, ADD_FINALIZER, NONE, "",                               \
       o->claim.finalizer = o->claim.announced = false;                                        \
       o->claim.selected_node = "")                                                            \
-    X(announcement_gone, resolve, CREATE_PRIME, Provisioning, "Provisioning",                 \
+    X(announcement_gone, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",          \
       o->claim.announced = false)                                                             \
     X(clone, resolve, REST, Failed, "Unsupported", o->claim.source_kind = "Copy")             \
-    X(clone_of_ours, resolve, CREATE_PRIME, Provisioning, "Provisioning",                     \
+    X(clone_of_ours, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
       o->claim.source_kind = "Clone")                                                         \
-    X(upload, resolve, CREATE_PRIME, Provisioning, "Provisioning",                            \
+    X(upload, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                     \
       o->claim.source_kind = "Upload")                                                        \
-    X(upload_no_node, resolve, CREATE_PRIME, Provisioning, "Provisioning",                    \
+    X(upload_no_node, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",             \
       o->claim.source_kind = "Upload";                                                        \
       o->agents.new_node = "")                                                                \
-    X(upload_consumer, consumer, CREATE_PRIME, Provisioning, "Provisioning",                  \
+    X(upload_consumer, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",           \
       o->claim.source_kind = "Upload")                                                        \
     X(other_namespace, resolve, REST, Failed, "CrossNamespaceSource",                         \
       o->claim.source_ns = "elsewhere")                                                       \
-    X(own_namespace, resolve, CREATE_PRIME, Provisioning, "Provisioning",                     \
+    X(own_namespace, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
       o->claim.source_ns = "ns")                                                              \
     X(selector, resolve, REST, Failed, "SelectorUnsupported", o->claim.selector = true)       \
     X(empty_class, resolve, REST, Failed, "NoDynamicProvisioning", o->claim.class_name = "")  \
@@ -48,10 +48,10 @@
     X(no_agent, resolve, REST, Pending, "NoAgent", o->agents.any_node = "")                   \
     X(no_pod_yet, consumer, REST, Pending, "WaitForFirstConsumer",                            \
       o->claim.selected_node = "")                                                            \
-    X(no_pod_wished, consumer, CREATE_PRIME, Provisioning, "Provisioning",                    \
+    X(no_pod_wished, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",             \
       o->claim.selected_node = "";                                                            \
       o->claim.immediate = true; o->agents.on_selected = false)                               \
-    X(no_pod_tainted, consumer, CREATE_PRIME, Provisioning, "NodeTainted",                    \
+    X(no_pod_tainted, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "NodeTainted",             \
       o->claim.selected_node = "";                                                            \
       o->claim.immediate = o->agents.new_unusable = true)                                     \
     X(no_pod_agent_away, consumer, REST, Pending, "NoAgent", o->claim.selected_node = "";     \
@@ -63,10 +63,10 @@
       o->claim.immediate = true; o->agents.new_node = "")                                     \
     X(rejected, consumer, REST, Provisioning, "NodeRejected", o->claim.selected_node = "";    \
       o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS)                   \
-    X(rejected_before, consumer, CREATE_PRIME, Provisioning, "NodeRejected",                  \
+    X(rejected_before, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "NodeRejected",           \
       o->claim.selected_node = "";                                                            \
       o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS - 1000)            \
-    X(rejected_then_chosen, consumer, CREATE_PRIME, Provisioning, "Provisioning",             \
+    X(rejected_then_chosen, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",      \
       o->claim.immediate = true;                                                              \
       o->rejections = 1; o->rejected_ms = AT_MS)                                              \
     X(chosen_counts, consumer, REST, Pending, "NoAgent", o->claim.immediate = true;           \
@@ -79,7 +79,7 @@
     X(misnamed_bound, resolve, FORGET, Failed, "DataSourceIgnored", o->claim.misnamed = true; \
       o->claim.finalizer = false; o->claim.volume_name = "v")                                 \
     X(no_agent_there, consumer, REST, Pending, "NoAgent", o->agents.on_selected = false)      \
-    X(consumer, consumer, CREATE_PRIME, Provisioning, "Provisioning", )                       \
+    X(consumer, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                \
     X(secrets, resolve, READ_SECRETS, NONE, "", o->secrets.state = DC_SECRETS_UNREAD)         \
     X(missing_secret, resolve, REST, Resolving, "SecretNotFound",                             \
       o->secrets.state = DC_SECRETS_MISSING;                                                  \
@@ -101,16 +101,18 @@
       o->probe.at_ms = 0)                                                                     \
     X(too_small, resolve, REST, Failed, "ClaimTooSmall", o->probe.virtual_bytes++)            \
     X(too_small_for_files, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false)    \
-    X(fits_with_overhead, resolve, CREATE_PRIME, Provisioning, "Provisioning",                \
+    X(fits_with_overhead, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",         \
       o->claim.block = false;                                                                 \
       o->claim.request_bytes = 69 * DC_MIB)                                                   \
-    X(size_unknown, resolve, CREATE_PRIME, Provisioning, "Provisioning",                      \
+    X(size_unknown, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",               \
       o->probe.virtual_bytes = 0)                                                             \
     X(lost_one, resolve, REST, Provisioning, "Provisioning", o->restarts = 1;                 \
       o->discarded_ms = AT_MS)                                                                \
-    X(lost_one_before, resolve, CREATE_PRIME, Provisioning, "Provisioning", o->restarts = 1;  \
+    X(lost_one_before, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",            \
+      o->restarts = 1;                                                                        \
       o->discarded_ms = AT_MS - 1000)                                                         \
-    X(forgiven, resolve, CREATE_PRIME, Provisioning, "Provisioning", o->discarded_ms = AT_MS) \
+    X(forgiven, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                   \
+      o->discarded_ms = AT_MS)                                                                \
     X(lost_many, resolve, REST, Provisioning, "Provisioning", o->restarts = 1000;             \
       o->discarded_ms = AT_MS)
 

@@ -19,26 +19,26 @@
 
 #define CASES(X)                                                                               \
     /* No P yet. */                                                                            \
-    X(unlisted, unlisted, CREATE_PRIME, Provisioning, "Provisioning", )                        \
+    X(unlisted, unlisted, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                 \
     X(unlisted_probe, unlisted, PROBE, Resolving, "Probing", o->probe.state = DC_PROBE_NONE)   \
-    X(unlisted_no_agent, unlisted, CREATE_PRIME, Provisioning, "Provisioning",                 \
+    X(unlisted_no_agent, unlisted, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",          \
       o->agents.any_node = "";                                                                 \
       o->probe.state = DC_PROBE_NONE)                                                          \
     X(unlisted_no_template, unlisted, REST, Pending, "DriverNotDirect",                        \
       o->worker.possible = false)                                                              \
-    X(unlisted_upload, unlisted, CREATE_PRIME, Provisioning, "Provisioning",                   \
+    X(unlisted_upload, unlisted, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",            \
       o->claim.source_kind = "Upload")                                                         \
-    X(listed_upload, resolve, CREATE_PRIME, Provisioning, "Provisioning",                      \
+    X(listed_upload, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",               \
       o->claim.source_kind = "Upload";                                                         \
       o->worker.possible = true)                                                               \
-    X(unlisted_selected, unlisted, CREATE_PRIME, Provisioning, "Provisioning",                 \
+    X(unlisted_selected, unlisted, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",          \
       o->class.wait_for_consumer = true;                                                       \
       o->claim.selected_node = "node-2")                                                       \
     X(unlisted_selected_probe, unlisted, PROBE, Resolving, "SourceUnreachable",                \
       o->class.wait_for_consumer = true;                                                       \
       o->claim.selected_node = "node-2"; o->probe.state = DC_PROBE_FAILED;                     \
       o->probe.reason = "SourceUnreachable"; o->probe.retryable = true; o->probe.tries = 1)    \
-    X(unlisted_immediate, unlisted, CREATE_PRIME, Provisioning, "Provisioning",                \
+    X(unlisted_immediate, unlisted, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",         \
       o->class.wait_for_consumer = o->claim.immediate = true)                                  \
     X(unlisted_no_node, unlisted, REST, Pending, "NoNode",                                     \
       o->class.wait_for_consumer = o->claim.immediate = true;                                  \
@@ -49,11 +49,12 @@
     X(pulled_no_template, unlisted, REST, Pending, "WorkerTemplateMissing",                    \
       o->source.node_pulls = true;                                                             \
       o->worker.possible = false)                                                              \
-    X(pulled_denied, unlisted, CREATE_PRIME, Provisioning, "Provisioning", UNSEEN(o);          \
+    X(pulled_denied, unlisted, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", UNSEEN(o);   \
       o->probe.reason = "AccessDenied")                                                        \
     X(pulled_no_answer, unlisted, PROBE, Resolving, "Timeout", UNSEEN(o);                      \
       o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1)              \
-    X(pulled_never_an_answer, unlisted, CREATE_PRIME, Provisioning, "Provisioning", UNSEEN(o); \
+    X(pulled_never_an_answer, unlisted, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",     \
+      UNSEEN(o);                                                                               \
       o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 2)              \
     X(pulled_no_disk, unlisted, REST, Failed, "Unsupported", UNSEEN(o);                        \
       o->probe.reason = "Unsupported")                                                         \
@@ -66,7 +67,7 @@
       o->attachment.needed = true)                                                             \
     X(no_template, worker, REST, Filling, "WorkerTemplateMissing", NO_POD(o);                  \
       o->worker.possible = false)                                                              \
-    X(no_pod_stranded, worker, DELETE_PRIME, Pending, "NodeGone", NO_POD(o);                   \
+    X(no_pod_stranded, worker, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", NO_POD(o);            \
       o->agents.stranded = true)                                                               \
     X(again_soon, worker, REST, Filling, "WorkerStarting", NO_POD(o);                          \
       o->hidden.generation = 2; o->worker.ended_ms = AT_MS)                                    \
@@ -100,7 +101,7 @@
       DEFERRED(o); o->agents.any_node = "")                                                    \
     X(upload_no_volume, worker, START_FILL, NONE, "", UPLOAD(o, "node-2"); NO_POD(o);          \
       DEFERRED(o))                                                                             \
-    X(upload_no_volume_deleted, working, END_LENDING, Failed, "ClaimDeleted",                  \
+    X(upload_no_volume_deleted, working, END_EXPORT, Failed, "ClaimDeleted",                   \
       UPLOAD(o, "node-2");                                                                     \
       NO_POD(o); DEFERRED(o); o->claim.deleting = true)                                        \
     X(upload_pod_there, worker, START_FILL, Filling, "Filling", UPLOAD(o, ""))                 \
@@ -134,7 +135,7 @@
       o->fill.state = DC_FILL_CANCELLED)                                                       \
     X(upload_begun, worker, CREATE_WORKER, Filling, "WorkerStarting", UPLOAD(o, "node-2");     \
       NO_POD(o); o->hidden.sends = true)                                                       \
-    X(upload_taken_over, working, END_LENDING, Filling, "Filling", UPLOAD(o, "node-2");        \
+    X(upload_taken_over, working, END_EXPORT, Filling, "Filling", UPLOAD(o, "node-2");         \
       o->hidden.sends = true)                                                                  \
     X(upload_not_let_go, working, REST, Filling, "AgentUnreachable", UPLOAD(o, "node-2");      \
       o->hidden.sends = true; o->export.lost = 1; o->export.at_ms = AT_MS)                     \
@@ -147,7 +148,7 @@
       UPLOAD(o, "");                                                                           \
       o->hidden.sends = o->fill.retryable = true; o->fill.state = DC_FILL_FAILED;              \
       o->fill.use = DC_USE_IDLE; o->agents.any_node = "")                                      \
-    X(upload_deleted, working, END_LENDING, Failed, "ClaimDeleted", UPLOAD(o, "node-2");       \
+    X(upload_deleted, working, END_EXPORT, Failed, "ClaimDeleted", UPLOAD(o, "node-2");        \
       NO_POD(o); o->claim.deleting = true)                                                     \
     X(upload_deleted_agent_away, working, DROP_FINALIZER, Failed, "ClaimDeleted",              \
       UPLOAD(o, "node-2");                                                                     \
@@ -155,7 +156,7 @@
     X(upload_deleted_no_volume, worker, DROP_FINALIZER, Failed, "ClaimDeleted",                \
       UPLOAD(o, "node-2");                                                                     \
       NO_POD(o); o->claim.deleting = true; o->hidden.volume_name = "")                         \
-    X(upload_let_go_later, working, END_LENDING, Filling, "AgentUnreachable",                  \
+    X(upload_let_go_later, working, END_EXPORT, Filling, "AgentUnreachable",                   \
       UPLOAD(o, "node-2");                                                                     \
       o->hidden.sends = true; o->export.lost = 1)                                              \
     X(upload_silent_again, worker, START_FILL, Filling, "AgentUnreachable",                    \
@@ -278,9 +279,10 @@
       o->worker.deleting = true; o->worker.overdue_ms = AT_MS)                                 \
     X(claim_deleted_stuck, working, REST, Failed, "WorkerStuck", o->claim.deleting = true;     \
       o->worker.deleting = true)                                                               \
-    X(claim_deleted_gone, working, DELETE_PRIME, Failed, "ClaimDeleted", NO_POD(o);            \
+    X(claim_deleted_gone, working, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", NO_POD(o);     \
       o->claim.deleting = true)                                                                \
-    X(claim_deleted_node_noted, working, DELETE_PRIME, Failed, "ClaimDeleted", NO_POD(o);      \
+    X(claim_deleted_node_noted, working, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted",          \
+      NO_POD(o);                                                                               \
       o->claim.deleting = true; o->hidden.node = "node-1")                                     \
     X(orphan, worker, DELETE_WORKER, Failed, "ClaimDeleted", o->claim.exists = false;          \
       o->hidden.exists = o->hidden.ours = false)                                               \

@@ -19,11 +19,13 @@
 
 #include "base/clock.h"
 #include "base/num.h"
-#include "claims/control.h"
+#include "claims/controller.h"
 #include "runtime/http.h"
+#include "runtime/runtime.h"
 #include "unit/kube/kube_fixture.h"
 
 #define PAGE_BYTES (256u << 10)
+#define WATCHES    21 /* kinds that the controller of claims reads */
 
 /* A server that has nothing: the watches try again for ever. */
 static const struct t_reply nothing[] = {{.status = 404, BODY("{}")}};
@@ -35,23 +37,11 @@ struct running {
     struct dc_controller claims; /* asks for no kinds, as the server has none */
     struct dc_controller_entry entries[2];
     struct dc_controllers *controllers;
-    struct dc_control *control, **seen;
+    struct dc_claims_settings settings;
     struct dc_runtime_http *http;
 };
 
 static const struct dc_opt_list none;
-
-/* settings: where to leave what was started. */
-static int start_claims(struct dc_runtime *rt, const void *settings, void **ret,
-                        struct dc_err *err)
-{
-    static const struct dc_claims_settings defaults = {.token_s = 3600};
-    struct dc_control **seen = *(struct dc_control * *const *)settings;
-
-    assert_int_equal(dc_control_new(rt, &defaults, seen, err), 0);
-    *ret = *seen;
-    return 0;
-}
 
 static void begin_with(struct running *r, const struct t_reply *script, size_t n)
 {
@@ -64,9 +54,7 @@ static void begin_with(struct running *r, const struct t_reply *script, size_t n
                                      .instance = "test-control-http"}};
     r->claims = dc_claims_controller;
     r->claims.n_kinds = 0;
-    r->claims.start = start_claims;
-    r->seen = &r->control;
-    r->entries[0] = (struct dc_controller_entry){&r->claims, &r->seen};
+    r->entries[0] = (struct dc_controller_entry){&r->claims, &r->settings};
     kube_begin(&r->fx, script, n);
     assert_int_equal(dc_runtime_new(&r->config, r->fx.loop, r->fx.kube, &r->runtime, &err), 0);
     assert_int_equal(dc_controllers_start(r->runtime, r->entries, &none, &r->controllers, &err),
@@ -96,7 +84,7 @@ static void end(struct running *r)
 /* etcd is restored from a backup: the controller ends, and begins again without what it knew. */
 static void a_cluster_that_goes_back(void **state)
 {
-    struct t_reply script[3 * DC_WATCHES];
+    struct t_reply script[3 * WATCHES];
     uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
     struct dc_err err = {0};
     struct running r;
@@ -110,7 +98,7 @@ static void a_cluster_that_goes_back(void **state)
         assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
     assert_int_equal(err.kind, DC_CHANGED);
     assert_non_null(strstr(err.msg, "restored from a backup"));
-    assert_false(dc_control_knows(r.control));
+    assert_false(dc_runtime_leads(r.runtime));
     end(&r);
 }
 
@@ -176,7 +164,7 @@ static void all_have_asked(struct running *r)
     struct dc_kube_stats stats = {0};
     struct dc_err err = {0};
 
-    for (; stats.calls < DC_WATCHES + 1 && dc_clock_ns() < until;
+    for (; stats.calls < WATCHES + 1 && dc_clock_ns() < until;
          dc_kube_stats(r->fx.kube, &stats))
         assert_int_equal(dc_loop_step(r->fx.loop, 5, &err), 0);
 }
@@ -203,8 +191,13 @@ static void ready_when_all_lists_are_in(void **state)
     assert_int_equal(get(&r, "/healthz", true), 200);
     assert_int_equal(get(&r, "/readyz", true), 503);
     page_says("watches have their first list");
-    r.control->synced = DC_WATCHES; /* it follows: nobody has given it the lease */
-    assert_int_equal(get(&r, "/readyz", true), 200);
+    end(&r);
+
+    static const struct t_reply empty[] = {EMPTY("20")};
+    uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
+    begin_with(&r, empty, DC_LEN(empty));
+    while (get(&r, "/readyz", true) != 200)
+        assert_true(dc_clock_ns() < until);
     dc_runtime_resign(r.runtime);
     assert_int_equal(get(&r, "/readyz", true), 503);
     page_says("the controller is ending");
@@ -218,13 +211,11 @@ static void numbers_of_now(void **state)
 
     (void)state;
     begin(&r);
-    struct dc_entry *e = dc_entry_get(&r.control->entries, "u-1");
-    dc_control_enqueue(r.control, e); /* nobody leads: it stays */
     all_have_asked(&r);
     assert_int_equal(get(&r, "/metrics", true), 200);
     page_says("\ndecant_controller_leading 0\n");
-    page_says("\ndecant_controller_claims{phase=\"New\"} 1\n");
-    page_says("\ndecant_controller_queue_claims{state=\"ready\"} 1\n");
+    page_says("\ndecant_controller_claims{phase=\"New\"} 0\n");
+    page_says("\ndecant_controller_queue_claims{state=\"ready\"} 0\n");
     page_says("\ndecant_controller_watch_connected{resource=\"imports\"} 0\n");
     page_says("resource=\"imports\",code=\"404\"} ");
     end(&r);

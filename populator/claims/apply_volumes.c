@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/apply_volumes.c - actions that create the hidden claim, what its volume is made or copied from, and the pod that fills it.
+ *
+ * All names are of the claim, or of the hidden claim and its generation: who comes after a crash finds what is there and
+ * goes on. Of two objects that belong together, each reconcile creates the one that is missing.
+ */
+#include <string.h>
+
+#include "agents/copy_source.h"
+#include "agents/new_volume.h"
+#include "agents/source.h"
+#include "agents/worker.h"
+#include "base/buf.h"
+#include "claims/apply.h"
+#include "claims/hidden_claim.h"
+#include "claims/worker_share.h"
+#include "observe/clone.h"
+#include "observe/snapshot.h"
+#include "runtime/cert_secrets.h"
+
+#define MEMBERS_BYTES (DC_CLONE_MEMBERS_MAX * (DC_UID_SIZE + 1))
+
+/* --- The hidden claim --- */
+
+void dc_run_create_hidden_claim(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_action *a = run->action;
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const struct dc_hidden_claim_clone clone = {
+        .way = a->way,
+        .why = a->why,
+        .replays = a->worker && o->skips_journal,
+        .snapshot = run->entry->snapshot.name,
+        .volume = s->observed.copy_source.ready && !s->observed.copy_source.deleting
+                      ? s->observed.copy_source.volume
+                      : o->volume,
+        .origin = o->uid,
+        .node = o->node,
+    };
+    const char *class = dc_text(s->observed.claim.class_name);
+    bool at_risk = dc_new_volume_at_risk(run->view, class);
+    bool announces = at_risk || !dc_new_volume_is_retained(run->view, class);
+    const struct dc_hidden_claim_spec spec = {
+        .clone = o->clone ? &clone : NULL,
+        .claim = s->claim,
+        .source = s->source,
+        .volumes_ns = run->view->config->volumes_ns,
+        .copy_labels = &run->claims->settings->copy_labels,
+        .copy_annotations = &run->claims->settings->copy_annotations,
+        .node = a->node,
+        .from = a->from,
+        .validator = dc_text(run->entry->probe.validator),
+        .labels = run->entry->probe.labels,
+        .attempt = run->entry->restarts + 1,
+        .defers = a->defers,
+        .worker = a->worker,
+        .two_pods = a->two_pods,
+        .provisioner = announces ? s->observed.class.provisioner : NULL,
+        .at_risk = at_risk,
+    };
+    json_t *hidden = NULL;
+
+    if (dc_hidden_claim_make(&spec, &hidden, &run->out->failure) == 0)
+        dc_create(run->out, DC_KUBE_PVC, hidden);
+}
+
+/* The claim that is copied from comes before the hidden claim, and is looked at while there is none. */
+void dc_run_patch_binding(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    enum dc_action_kind kind = run->action->kind;
+    bool of_hidden = kind == DC_ACT_BIND_HIDDEN ? s->observed.hidden.awaits : s->observed.volume.foreign;
+    const json_t *claim = of_hidden ? s->hidden : s->copy_source;
+    const json_t *volume = of_hidden ? s->volume : s->copy_source_volume;
+
+    if (kind == DC_ACT_BIND_HIDDEN)
+        dc_new_volume_bind(claim, volume, run->out);
+    else if (kind == DC_ACT_FREE_VOLUME)
+        dc_volume_free(s->returned, run->out);
+    else
+        dc_volume_return(volume, claim, run->entry->uid, run->out);
+}
+
+/* --- Our snapshot --- */
+
+static void add_origin_key(const json_t *clone, struct dc_keys *ret)
+{
+    const char *ns = dc_json_str(clone, "spec.source.namespace");
+
+    dc_keys_add(ret, ns ? ns : dc_namespace(clone), dc_json_str(clone, "spec.source.name"));
+}
+
+/* The snapshot is for this claim too, if it waits for one of the same origin and asks as much of it. */
+static void invite_claim(const struct dc_action_run *run, const json_t *claim, struct dc_buf *members, unsigned *n)
+{
+    const struct dc_entry *own = run->entry;
+    struct dc_entry *e = dc_find_claim(run->claims, dc_uid(claim));
+
+    if (!e || e == own || *n == DC_CLONE_MEMBERS_MAX || !e->origin[0] || strcmp(e->origin, own->origin) != 0 ||
+        e->at_rest != own->at_rest || (e->snapshot.name[0] && strcmp(e->snapshot.name, own->snapshot.name) != 0))
+        return;
+    ++*n;
+    (void)dc_buf_adds(members, " "); /* a failure sticks */
+    (void)dc_buf_adds(members, e->uid);
+    dc_entry_take_snapshot(e, own->snapshot.name);
+    e->snapshot.promised_ms = run->view->now_ms;
+    e->snapshot.watched = true;
+}
+
+/* The UIDs of the claims that a new snapshot is for, from malloc; NULL: out of memory. */
+static char *gather_members(const struct dc_action_run *run)
+{
+    static const struct dc_index by_origin = {DC_KUBE_CLONE, add_origin_key};
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(run->view);
+    dc_autobuf struct dc_buf members = DC_BUF(MEMBERS_BYTES);
+    const json_t *origin = run->s->origin, *clone, *claim;
+    const json_t *clones = dc_view_find(&quiet, &by_origin, dc_namespace(origin), dc_name(origin));
+    unsigned n = 1;
+    size_t i, k;
+
+    (void)dc_buf_adds(&members, run->entry->uid);
+    json_array_foreach (clones, i, clone) {
+        const json_t *claims = dc_claims_of_source(&quiet, DC_KUBE_CLONE, dc_namespace(clone), dc_name(clone));
+
+        json_array_foreach (claims, k, claim)
+            invite_claim(run, claim, &members, &n);
+    }
+    return dc_buf_steal(&members);
+}
+
+/* Which of the two objects comes first: see observe/snapshot.h. */
+void dc_run_share_snapshot(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const json_t *first = s->snapshot ? s->snapshot : s->content;
+    struct dc_entry *e = run->entry;
+    char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
+    struct dc_err *err = &run->out->failure;
+    json_t *object = NULL;
+
+    if (s->snapshot && s->content) /* one of them is going */
+        return;
+    if (!first && !dc_shared_snapshot_is_named(e->snapshot.name, o->uid))
+        dc_entry_take_snapshot(e, dc_shared_snapshot_name(e->uid, o->uid, name));
+    e->snapshot.watched = e->snapshot.watched || !first;
+    dc_autofree char *members = first ? NULL : gather_members(run);
+    const char *class = o->snapshot ? dc_json_str(s->origin_volume, "spec.volumeSnapshotClassName") : o->snapshot_class;
+    const struct dc_shared_snapshot_spec spec = {
+        .volumes_ns = run->view->config->volumes_ns,
+        .name = e->snapshot.name,
+        .members = first ? dc_json_annotation(first, DC_NOTE_FOR) : members,
+        .origin = s->origin,
+        .origin_volume = s->origin_volume,
+        .class = dc_view_get(run->view, DC_KUBE_SNAPSHOTCLASS, NULL, class),
+        .node = dc_clone_node(run->view, s->origin_volume, o->snapshot),
+        .snapshot = o->snapshot,
+    };
+    bool content = !s->content && (o->snapshot || s->snapshot);
+
+    if ((content ? dc_shared_snapshot_make_content(&spec, dc_uid(s->snapshot), &object, err) : dc_shared_snapshot_make(&spec, &object, err)) == 0)
+        dc_create(run->out, content ? DC_KUBE_SNAPSHOTCONTENT : DC_KUBE_SNAPSHOT, object);
+}
+
+/* --- The hidden claim that is copied from --- */
+
+void dc_run_create_copy_source(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const struct dc_copy_source_spec spec = {
+        .volumes_ns = run->view->config->volumes_ns,
+        .uid = run->entry->uid,
+        .snapshot = run->entry->snapshot.name,
+        .origin = o->uid,
+        .class = s->observed.copy_source.class,
+        .provisioner =
+            dc_new_volume_at_risk(run->view, s->observed.copy_source.class)
+                ? o->driver
+                : NULL,
+        .node = dc_copy_source_node(run->view, &s->observed, run->action->node),
+        .block = o->block,
+        .bytes = o->bytes > 0 ? o->bytes : s->observed.claim.request_bytes,
+    };
+    json_t *claim = NULL;
+
+    if (dc_copy_source_make(&spec, &claim, &run->out->failure) == 0)
+        dc_create(run->out, DC_KUBE_PVC, claim);
+}
+
+/* The PersistentVolume first: whatever a crash leaves, its label or the claim's name says for whom it was. */
+void dc_run_create_second_volume(struct dc_action_run *run)
+{
+    const char *uid = run->entry->uid;
+    char claim[DC_SHARED_SNAPSHOT_NAME_SIZE];
+    const struct dc_second_volume_spec spec = {run->s->origin_volume, run->view->config->volumes_ns, dc_copy_source_name(uid, claim), DC_LABEL_CLAIM_UID, uid};
+    bool has_volume = run->s->second_volume;
+    json_t *object = NULL;
+
+    if ((has_volume ? dc_second_volume_make_claim : dc_second_volume_make)(&spec, &object, &run->out->failure) == 0)
+        dc_create(run->out, has_volume ? DC_KUBE_PVC : DC_KUBE_PV, object);
+}
+
+/* --- Worker pods --- */
+
+/* *ret borrows source_claim. */
+static void describe_worker(const struct dc_action_run *run, char source_claim[DC_DEVICE_CLONE_NAME_SIZE], struct dc_worker_spec *ret)
+{
+    const struct dc_observation *s = run->s;
+    const json_t *spec = dc_observation_source_spec(s);
+    const struct dc_device_clone_spec device = dc_device_clone_of_copy(run->view, s);
+    const char *claim = dc_device_clone_choose(&device, source_claim);
+
+    *ret = (struct dc_worker_spec){
+        .template = s->template,
+        .hidden = s->hidden,
+        .block = s->observed.volume.block,
+        .archive = dc_json_text_is(spec, "contentType", "archive") || dc_json_at(spec, "exact.file"),
+        .device_nodes = dc_json_text_is(spec, "deviceNodes", "create"),
+        .generation = run->action->generation,
+        .copied = s->copied,
+        .source_claim = claim[0] ? claim : NULL,
+        .replays = s->observed.hidden.replays || dc_copy_source_is_temporary(s->copied, run->view->config->volumes_ns),
+        .two_pods = s->observed.hidden.two_pods,
+        .exports = s->worker != NULL,
+        .others = run->entry->last.others,
+    };
+    if (!dc_source_node_pulls(spec))
+        return;
+    /* The image that was probed; or what its tag stands for by now, where nobody could probe it. */
+    dc_reference_runtime_name(dc_json_text_or_empty(spec, "registry.url"), dc_json_text_or_empty(s->used, "validator"), ret->image);
+    ret->architecture = dc_json_str(spec, "registry.platform.architecture");
+    ret->mounts_image = dc_worker_mounts_images(run->view, s->template);
+}
+
+static void create_certificate(struct dc_action_run *run, const struct dc_worker_spec *spec)
+{
+    DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
+    json_t *secret = NULL;
+
+    dc_run_take_authority(run, &ca);
+    if (dc_worker_secret(spec, &ca, run->view->config->lifetimes.leaf_s, run->view->wall_ms / 1000, &secret, &run->out->failure) != 0)
+        return;
+    dc_create(run->out, DC_KUBE_SECRET, secret);
+    run->out->step = DC_STEP_CERTIFICATE;
+    run->out->tolerant = true; /* it may be there from an earlier try */
+}
+
+static void create_pod(struct dc_action_run *run, const struct dc_worker_spec *spec)
+{
+    dc_autojson json_t *pod = NULL;
+
+    if (dc_worker_make(spec, &pod, &run->out->failure) != 0)
+        return;
+    if (dc_view_get(run->view, DC_KUBE_POD, dc_namespace(pod), dc_name(pod)))
+        (void)dc_fail(&run->out->failure, DC_BAD_INPUT, 0,
+                      "a pod named %s is in the hidden namespace and is not ours: an "
+                      "administrator has to delete it", dc_name(pod));
+    else
+        dc_create(run->out, DC_KUBE_POD, dc_steal(pod));
+}
+
+/* Read the authority -> a certificate for this hidden claim, in a Secret -> the pod -> the export pod, if it takes two. */
+void dc_run_create_worker(struct dc_action_run *run)
+{
+    char source_claim[DC_DEVICE_CLONE_NAME_SIZE];
+    struct dc_worker_spec spec;
+
+    if (run->step == DC_STEP_NONE) {
+        run->entry->last.others = dc_worker_share_take(run->claims, run->entry);
+        dc_run_read_authority(run);
+        return;
+    }
+    const struct dc_answer *a = &run->view->answers[0];
+    describe_worker(run, source_claim, &spec);
+    if (run->step == DC_STEP_AUTHORITY) {
+        create_certificate(run, &spec);
+        return;
+    }
+    dc_secret_wipe(a->body);
+    if (a->answer == DC_KUBE_DONE || a->answer == DC_KUBE_EXISTS)
+        create_pod(run, &spec);
+    else
+        run->out->failure = a->err;
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+/* claims/imports.c - the reconciler of Imports. */
+#include "claims/imports.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "claims/apply.h"
+#include "claims/probe.h"
+#include "decant/log.h"
+#include "observe/observe.h"
+
+/* What was found serves claims for so long, and then its status has to be there. */
+#define FRESH_MS 10000u
+/* A claim waits for its Import's probe at most: a server that answers does so within that. */
+#define SHARE_MS 2000u
+/* A claim's probe is under way, which brings the status. */
+#define CLAIM_MS 1000u
+
+struct import {
+    struct dc_entry entry;          /* first member */
+    struct dc_probe_findings found; /* for the status: by its own probe, or by a claim */
+    int64_t generation;             /* ... of which spec */
+    char claim[DC_UID_SIZE];        /* the last one that has asked for a probe of its own */
+};
+
+/* How long what its own probe has found still serves claims; 0: not any more, or nothing was found. */
+static uint64_t fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms)
+{
+    bool over = p->state == DC_PROBE_OK || (p->state == DC_PROBE_FAILED && !dc_plan_passes(p->reason, p->retryable));
+
+    return over && now_ms - p->at_ms < FRESH_MS ? p->at_ms + FRESH_MS - now_ms : 0;
+}
+
+/* --- For claims --- */
+
+bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view, struct dc_entry *claim, const json_t *import, struct dc_outcome *out)
+{
+    struct import *i = dc_work_state(c->work, &dc_import_reconciler, dc_uid(import));
+
+    /* Once: a claim that asks again wants to know what the source is by then. */
+    if (claim->share_until_ms == 0)
+        claim->share_until_ms = view->now_ms + SHARE_MS;
+    if (!i)
+        return false;
+    const struct dc_entry *own = &i->entry;
+    bool may = view->now_ms < claim->share_until_ms && own->source_generation == claim->source_generation;
+
+    if (may && own->probe.state == DC_PROBE_OK && fresh_ms(&own->probe, view->now_ms) > 0 && dc_probe_copy(&claim->probe, &own->probe)) {
+        claim->share_until_ms = view->now_ms;
+        dc_wake_claim(c, claim->uid);
+        return true;
+    }
+    if (may && own->probe_turn != DC_TURN_NONE) { /* the status that it brings wakes the claim */
+        dc_wake_in(out, claim->share_until_ms - view->now_ms);
+        return true;
+    }
+    memcpy(i->claim, claim->uid, sizeof i->claim);
+    return false;
+}
+
+static void note_findings(struct dc_claims *c, const char *uid, int64_t generation, const struct dc_probe_findings *found)
+{
+    struct import *i = dc_wake_or_add(c->work, &dc_import_reconciler, uid);
+
+    if (i && generation >= i->generation && dc_probe_copy(&i->found, found))
+        i->generation = generation;
+}
+
+void dc_import_note_probe(struct dc_claims *c, const struct dc_entry *claim)
+{
+    note_findings(c, claim->source_uid, claim->source_generation, &claim->probe);
+}
+
+void dc_import_note_fill(struct dc_claims *c, const struct dc_entry *claim, const struct dc_observation *s)
+{
+    const struct dc_obs_hidden_claim *hidden = &s->observed.hidden;
+    struct dc_probe_findings found = {.state = DC_PROBE_OK};
+
+    if (!dc_import_is_due(s->source) || strcmp(dc_uid(s->source), hidden->source_uid) != 0)
+        return;
+    if (!dc_json_text_is(s->source, "spec.contentType", "archive"))
+        found.virtual_bytes = claim->fill.total_bytes;
+    memcpy(found.format, claim->fill.format, sizeof found.format);
+    note_findings(c, hidden->source_uid, hidden->source_generation, &found);
+}
+
+/* --- The reconciler --- */
+
+/* What keeps it from being probed, as a probe that failed would say it. */
+static void report_problem(const struct dc_view *view, const json_t *import, struct dc_report *report, struct dc_outcome *out)
+{
+    struct dc_probe_findings problem = {
+        .state = DC_PROBE_FAILED,
+        .message = report->message,
+        .retryable = report->phase != DC_PHASE_Failed,
+        .cause = report->error ? report->cause : (struct dc_cause){0},
+    };
+
+    (void)snprintf(problem.reason, sizeof problem.reason, "%s", report->reason);
+    dc_set_status(out, dc_import_make_status(import, &problem, view->now));
+}
+
+/* Whether it is still due with the status that is about to be written. */
+static bool stays_due(const json_t *import, const struct dc_outcome *out)
+{
+    dc_autojson json_t *next = json_copy((json_t *)(uintptr_t)import);
+
+    if (out->status)
+        (void)json_object_set(next, "status", out->status);
+    return dc_import_is_due(next);
+}
+
+static void probe_import(struct dc_action_run *run, const json_t *import, struct import *i)
+{
+    const struct dc_entry *claim = dc_find_claim(run->claims, i->claim);
+    uint64_t rest_ms = fresh_ms(&i->entry.probe, run->view->now_ms);
+    struct dc_action action;
+
+    if (rest_ms > 0) {
+        dc_wake_in(run->out, rest_ms);
+    } else if (run->view->config->release || !stays_due(import, run->out)) {
+        run->out->forget = true;
+    } else if (claim && claim->probe_turn != DC_TURN_NONE) {
+        dc_wake_in(run->out, CLAIM_MS);
+    } else {
+        dc_plan_import(&run->s->observed, &action);
+        if (action.report.reason)
+            report_problem(run->view, import, &action.report, run->out);
+        dc_apply_action(run, &action);
+        if (action.kind != DC_ACT_PROBE || !run->out->job)
+            return;
+        dc_log(DC_LOG_INFO, "control", "probing an Import", {"import", dc_name(import)}, {"ns", dc_namespace(import)}, {"node", action.node});
+        (void)snprintf(run->claims->probed_from, sizeof run->claims->probed_from, "%s", action.node);
+    }
+}
+
+static void reconcile_import(struct dc_view *view, const json_t *import, void *state, struct dc_outcome *out)
+{
+    struct import *i = state;
+    struct dc_entry *e = &i->entry;
+    struct dc_observation s;
+    struct dc_action_run run = {view->context, &dc_import_reconciler, view, e, &s, .out = out};
+
+    e->import = true;
+    (void)snprintf(e->uid, sizeof e->uid, "%s", view->key);
+    if (dc_take_answers(&run)) {
+        if (dc_probe_copy(&i->found, &e->probe))
+            i->generation = e->source_generation;
+        dc_secrets_forget(&e->secrets); /* nothing else needs them */
+    }
+    out->forget = !import;
+    if (import && dc_observe_import(view, e, run.claims->probed_from, &s, &out->failure) == 0) {
+        if (i->found.state != DC_PROBE_NONE && i->generation == e->source_generation)
+            dc_set_status(out, dc_import_make_status(import, &i->found, view->now));
+        probe_import(&run, import, i);
+    }
+    dc_end_reconcile(&run);
+}
+
+static bool select_due(const struct dc_runtime_config *config, const json_t *import)
+{
+    return !config->release && dc_import_is_due(import);
+}
+
+static void clear_import(void *context, void *state)
+{
+    struct dc_claims *c = context;
+    struct import *i = state;
+
+    dc_probes_leave(&c->import_probes, &i->entry);
+    dc_probe_forget(&i->found);
+    dc_entry_done(&i->entry);
+}
+
+const struct dc_reconciler dc_import_reconciler = {
+    .kind = DC_KUBE_IMPORT,
+    .selects = select_due,
+    .outlives = true,
+    .state_size = sizeof(struct import),
+    .clear = clear_import,
+    .reconcile = reconcile_import,
+};

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+/* claims/leftovers.c - cancels fills that nobody waits for, and ends a controller that has let go of all claims. */
+#include "claims/leftovers.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "decant/log.h"
+
+#define LIST_MS   10000u
+#define CANCEL_MS 300000u /* a volume may take long to be taken off */
+
+#define LOOK_MS   500u
+#define SETTLE_MS 1000u /* for the last Events */
+
+/* --- Fills that nobody waits for --- */
+
+struct agent {
+    bool asked;
+    json_t *orphans; /* ID of the fill -> its generation */
+};
+
+static void reconcile_agent(struct dc_view *view, const json_t *pod, void *state, struct dc_outcome *out)
+{
+    const Decant__V1alpha1__ListFillsRequest req = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
+    const struct dc_agent_answer *answer = dc_agent_answer(view);
+    const Decant__V1alpha1__ListFillsResponse *list = answer ? (const void *)answer->reply : NULL;
+    const struct dc_claims *c = view->context;
+    struct agent *a = state;
+    struct dc_agent_pod agent;
+
+    out->finished = true;
+    if (!a->asked && dc_agent_pod_ready(pod, &agent))
+        dc_call_agent(out, c->agents, &agent, "ListFills", &req.base, LIST_MS);
+    a->asked = true;
+    if (answer && !list)
+        dc_log_err(DC_LOG_WARN, "control", "an agent did not tell its fills", &answer->err,
+                   (const struct dc_field[]){{"node", dc_json_str(pod, "spec.nodeName")}, {NULL, NULL}});
+    a->orphans = list ? json_object() : NULL;
+    for (size_t i = 0; list && i < list->n_fills; i++) {
+        const char *id = list->fills[i]->fill_id;
+
+        /* Exports have a controller of their own. */
+        if (strncmp(id, DC_EXPORT_ID_PREFIX, strlen(DC_EXPORT_ID_PREFIX)) != 0 && !dc_view_by_uid(view, DC_KUBE_PVC, id))
+            (void)json_object_set_new(a->orphans, id, json_integer(list->fills[i]->generation));
+    }
+}
+
+static void cancel_orphans(void *context, const json_t *pod, void *state)
+{
+    Decant__V1alpha1__CancelFillRequest req = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
+    dc_autojson json_t *orphans = dc_steal(((struct agent *)state)->orphans);
+    const struct dc_claims *c = context;
+    struct dc_agent_pod agent;
+    const char *id;
+    json_t *generation;
+
+    if (!dc_agent_pod_ready(pod, &agent))
+        return;
+    json_object_foreach (orphans, id, generation) {
+        dc_log(DC_LOG_INFO, "control", "cancelling a fill that nobody waits for", {"fill", id}, {"node", agent.node});
+        req.fill_id = (char *)(uintptr_t)id;
+        req.generation = json_integer_value(generation);
+        dc_agents_notify(c->agents, &agent, "CancelFill", &req.base, CANCEL_MS);
+    }
+}
+
+static bool select_ready_agent(const struct dc_runtime_config *config, const json_t *pod)
+{
+    struct dc_agent_pod agent;
+
+    return dc_is_agent(config, pod) && dc_agent_pod_ready(pod, &agent);
+}
+
+const struct dc_reconciler dc_orphan_reconciler = {
+    .kind = DC_KUBE_POD,
+    .selects = select_ready_agent,
+    .state_size = sizeof(struct agent),
+    .reconcile = reconcile_agent,
+    .act = cancel_orphans,
+};
+
+/* --- Before Decant is uninstalled --- */
+
+struct release {
+    bool namespace_settled; /* the hidden one is not being deleted: such a one has to be gone before it can be made again */
+    uint64_t idle_ms;       /* since when there is nothing to let go of; 0: there is */
+    bool done;
+};
+
+static void add_hidden_key(const json_t *volume, struct dc_keys *ret)
+{
+    const json_t *claim = dc_json_at(volume, "spec.claimRef");
+
+    if (strncmp(dc_json_text_or_empty(claim, "name"), DC_HIDDEN_CLAIM_NAME_PREFIX, strlen(DC_HIDDEN_CLAIM_NAME_PREFIX)) == 0)
+        dc_keys_add(ret, dc_json_str(claim, "namespace"), "");
+}
+
+/* Half-written volumes count until their driver has deleted them: it may be uninstalled next. */
+static bool is_idle(struct dc_view *view)
+{
+    static const struct dc_index half_written = {DC_KUBE_PV, add_hidden_key};
+    const struct dc_claims *c = view->context;
+
+    return dc_work_stats(c->work, c->reconciler).entries == 0 && !dc_work_runtime(c->work)->unreleased &&
+           dc_view_count(view, &half_written, view->config->volumes_ns, "") == 0;
+}
+
+static void reconcile_release(struct dc_view *view, const json_t *object, void *state, struct dc_outcome *out)
+{
+    const struct dc_answer *a = view->step ? view->answers : NULL;
+    struct release *r = state;
+
+    (void)object;
+    out->finished = true;
+    if (!view->config->release)
+        return;
+    if (a)
+        r->namespace_settled = a->answer != DC_KUBE_UNKNOWN && !dc_json_is_deleting(a->body);
+    dc_wake_in(out, LOOK_MS);
+    if (!is_idle(view)) {
+        r->idle_ms = 0;
+    } else if (r->namespace_settled) {
+        r->idle_ms = r->idle_ms ? r->idle_ms : view->now_ms;
+        r->done = view->now_ms - r->idle_ms >= SETTLE_MS;
+    } else if (!a) {
+        dc_read(out, DC_KUBE_NAMESPACE, NULL, view->config->volumes_ns);
+        out->step = 1;
+        out->tolerant = true;
+    }
+}
+
+static void end_release(void *context, const json_t *object, void *state)
+{
+    const struct dc_claims *c = context;
+
+    (void)object;
+    if (!((const struct release *)state)->done)
+        return;
+    dc_log(DC_LOG_INFO, "control", "all claims that were not filled are let go of");
+    dc_loop_stop(dc_work_runtime(c->work)->loop);
+}
+
+const struct dc_reconciler dc_release_reconciler = {
+    .single = true,
+    .state_size = sizeof(struct release),
+    .reconcile = reconcile_release,
+    .act = end_release,
+};
+
+void dc_release_give_up(struct dc_loop_timer *timer)
+{
+    const struct dc_claims *c = dc_container_of(timer, struct dc_claims, release_timer);
+    struct dc_err err = {0};
+
+    (void)dc_fail(&err, DC_UNAVAILABLE, 0, "%zu claims are not let go of: the log above says what they wait for",
+                  dc_work_stats(c->work, c->reconciler).entries);
+    dc_runtime_fail(dc_work_runtime(c->work), &err);
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/backlog.c - notices backlogs and bursts of claims, and gives out turns afterwards. */
+#include "observe/backlog.h"
+
+#include "base/num.h"
+
+/* --- A backlog --- */
+
+bool dc_backlog_is_routine(const struct dc_report *report)
+{
+    bool quiet = report->event == DC_EVENT_NONE || report->event == DC_EVENT_PASSING;
+
+    return quiet && report->phase != DC_PHASE_NONE && report->phase != DC_PHASE_Filling &&
+           report->phase != DC_PHASE_Succeeded && report->phase != DC_PHASE_Failed;
+}
+
+static void set_waiting(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
+                        enum dc_phase phase)
+{
+    backlog->waiting -= claim->waits_in != DC_PHASE_NONE;
+    backlog->waiting += phase != DC_PHASE_NONE;
+    claim->waits_in = phase;
+}
+
+void dc_backlog_note(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
+                     const struct dc_report *report, uint64_t now_ms)
+{
+    enum dc_phase phase = dc_backlog_is_routine(report) ? report->phase : DC_PHASE_NONE;
+
+    if (report->phase == DC_PHASE_NONE || phase == claim->waits_in)
+        return;
+    set_waiting(backlog, claim, phase);
+    if (backlog->waiting >= DC_BACKLOG_MANY)
+        backlog->until_ms = now_ms + DC_BACKLOG_PAUSE_MS;
+}
+
+void dc_backlog_forget(struct dc_backlog *backlog, struct dc_backlog_claim *claim)
+{
+    set_waiting(backlog, claim, DC_PHASE_NONE);
+    backlog->tidying -= claim->turn.state == DC_QUEUE_RUNNING;
+    dc_queue_remove(&backlog->untidy, &claim->turn);
+}
+
+bool dc_backlog_lasts(const struct dc_backlog *backlog, uint64_t now_ms)
+{
+    return now_ms < backlog->until_ms;
+}
+
+uint64_t dc_backlog_deferred_ms(const struct dc_backlog_claim *claim, uint64_t now_ms)
+{
+    return claim->turn.state == DC_QUEUE_IDLE ? 0 : now_ms - claim->turn.since_ms;
+}
+
+uint64_t dc_backlog_defer(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
+                          uint64_t now_ms)
+{
+    struct dc_queue_item *turn = &claim->turn;
+
+    if (turn->state == DC_QUEUE_IDLE && dc_backlog_lasts(backlog, now_ms)) {
+        dc_queue_add(&backlog->untidy, turn);
+        turn->since_ms = now_ms;
+    }
+    if (turn->state != DC_QUEUE_READY)
+        return 0;
+    return DC_BACKLOG_MOST_MS -
+           DC_MIN(dc_backlog_deferred_ms(claim, now_ms), DC_BACKLOG_MOST_MS);
+}
+
+struct dc_backlog_claim *dc_backlog_take(struct dc_backlog *backlog, uint64_t now_ms)
+{
+    if (dc_backlog_wait_ms(backlog, now_ms) > 0)
+        return NULL;
+    backlog->tidying++;
+    return dc_container_of(dc_queue_take(&backlog->untidy, now_ms), struct dc_backlog_claim,
+                           turn);
+}
+
+uint64_t dc_backlog_wait_ms(const struct dc_backlog *backlog, uint64_t now_ms)
+{
+    if (dc_queue_wait_ms(&backlog->untidy, now_ms) > 0 || backlog->tidying >= DC_BACKLOG_MANY)
+        return UINT64_MAX;
+    return backlog->until_ms - DC_MIN(now_ms, backlog->until_ms);
+}
+
+/* --- A burst --- */
+
+/* Fewer are no burden. */
+#define MANY 8
+
+static bool is_over(const struct dc_burst *burst, uint64_t now_ms)
+{
+    return now_ms - burst->last_ms >= DC_BURST_PAUSE_MS;
+}
+
+void dc_burst_note(struct dc_burst *burst, uint64_t now_ms)
+{
+    burst->row = is_over(burst, now_ms) ? 1 : burst->row + 1;
+    burst->last_ms = now_ms;
+}
+
+bool dc_burst_must_wait(const struct dc_burst *burst, uint64_t now_ms, uint64_t most_ms,
+                        uint64_t *since_ms)
+{
+    if (is_over(burst, now_ms) || burst->row < MANY)
+        return false;
+    if (*since_ms == 0)
+        *since_ms = now_ms;
+    return now_ms - *since_ms < most_ms;
+}

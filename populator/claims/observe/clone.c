@@ -1,0 +1,503 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/clone.c - observes what a Clone names, and the hidden claim that is copied from.
+ *
+ * Whose data a hidden object has is noted where the object is made. Those of release 0.1, which noted it on snapshots alone,
+ * are traced back by what they were made from: a snapshot of ours, or the source's own volume.
+ */
+#include "observe/clone.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "agents/copy_source.h"
+#include "agents/device_clone.h"
+#include "agents/new_volume.h"
+#include "agents/nodes.h"
+#include "agents/pods.h"
+#include "base/json.h"
+#include "base/num.h"
+#include "observe/grants.h"
+#include "observe/snapshot.h"
+#include "plan/known_drivers.h"
+#include "runtime/claim_data.h"
+
+enum dc_way dc_clone_way(const char *name)
+{
+    if (strcmp(name, "csi") == 0)
+        return DC_WAY_CSI;
+    return strcmp(name, "copy") == 0 ? DC_WAY_COPY : DC_WAY_NONE;
+}
+
+const char *dc_clone_way_name(enum dc_way way)
+{
+    static const char *const names[] = {
+        [DC_WAY_NONE] = "", [DC_WAY_CSI] = "csi", [DC_WAY_COPY] = "copy"};
+
+    return names[way];
+}
+
+struct dc_device_clone_spec dc_device_clone_of_copy(struct dc_view *view,
+                                                    const struct dc_observation *s)
+{
+    return (struct dc_device_clone_spec){.view = view,
+                                         .claim = s->second_volume ? s->copy_source : NULL,
+                                         .volume = s->origin_volume};
+}
+
+const char *dc_copy_source_node(struct dc_view *view, const struct dc_observed *o,
+                                const char *asked)
+{
+    const json_t *class = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, o->copy_source.class);
+    const struct dc_node_needs needs = {.driver = o->origin.driver,
+                                        .class = class,
+                                        .agentless = !o->class.direct || !o->origin.direct,
+                                        .after = "",
+                                        .spread = o->claim.uid};
+
+    if (asked[0])
+        return asked;
+    if (o->origin.node[0] ||
+        !dc_json_text_is(class, "volumeBindingMode", "WaitForFirstConsumer"))
+        return o->origin.node;
+    return dc_choose_node(view, &needs);
+}
+
+/* --- Whose data a hidden object has --- */
+
+static void set_uid(char ret[DC_UID_SIZE], const char *uid)
+{
+    (void)snprintf(ret, DC_UID_SIZE, "%s", uid ? uid : "");
+}
+
+/* Of a claim that was made from a snapshot of ours. */
+static void trace_snapshot(struct dc_view *view, const json_t *claim, char ret[DC_UID_SIZE])
+{
+    const char *name = dc_json_str(claim, "spec.dataSource.name");
+    const json_t *snapshot =
+        name ? dc_view_get(view, DC_KUBE_SNAPSHOT, view->config->volumes_ns, name) : NULL;
+
+    set_uid(ret, dc_json_annotation(snapshot, DC_NOTE_ORIGIN));
+}
+
+void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source, char ret[DC_UID_SIZE])
+{
+    const char *noted = dc_json_annotation(copy_source, DC_NOTE_ORIGIN);
+
+    if (noted)
+        set_uid(ret, noted);
+    else
+        trace_snapshot(view, copy_source, ret);
+}
+
+/* Of the PersistentVolume that is copied: the source's own, its twin, or one from a snapshot. */
+static void trace_volume(struct dc_view *view, const char *name, char ret[DC_UID_SIZE])
+{
+    const json_t *v = dc_view_get(view, DC_KUBE_PV, NULL, name);
+    const char *second_volume_of = dc_second_volume_of(v), *uid;
+
+    if (second_volume_of[0])
+        v = dc_view_get(view, DC_KUBE_PV, NULL, second_volume_of);
+    const char *claim_uid = dc_json_str(v, "spec.claimRef.uid");
+    const json_t *claim = claim_uid ? dc_view_by_uid(view, DC_KUBE_PVC, claim_uid) : NULL;
+
+    if (dc_copy_source_is_ours(claim, view->config->volumes_ns, &uid))
+        dc_copy_source_origin(view, claim, ret);
+    else
+        set_uid(ret, claim_uid);
+}
+
+void dc_hidden_claim_origin(struct dc_view *view, const struct dc_observation *s, char ret[DC_UID_SIZE])
+{
+    const char *noted = dc_json_str(s->used, "clone.origin");
+
+    if (noted)
+        set_uid(ret, noted);
+    else if (s->observed.hidden.way == DC_WAY_CSI)
+        trace_snapshot(view, s->hidden, ret);
+    else
+        trace_volume(view, s->observed.hidden.copied, ret);
+}
+
+/* --- What a Clone names --- */
+
+#define MANAGED_BY    "snapshot.storage.kubernetes.io/managed-by"
+#define DEFAULT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
+
+static bool is_default(const json_t *class)
+{
+    const char *note = dc_json_annotation(class, DEFAULT_CLASS);
+
+    return note && strcmp(note, "true") == 0;
+}
+
+/* deletionPolicy and labels are nothing to our snapshots. */
+static bool is_alike(const json_t *a, const json_t *b)
+{
+    json_t *of_a = json_object_get(a, "parameters"), *of_b = json_object_get(b, "parameters");
+
+    return (json_object_size(of_a) == 0 && json_object_size(of_b) == 0) ||
+           json_equal(of_a, of_b);
+}
+
+/*
+ * The driver's default one, else the first by name where the choice makes no difference. "": s->classless
+ * says why there is none.
+ */
+static const char *class_of(struct dc_view *view, const char *driver,
+                            struct dc_observation *s)
+{
+    const json_t *classes = dc_view_all(view, DC_KUBE_SNAPSHOTCLASS), *class, *best = NULL;
+    bool differ = false;
+    size_t i;
+
+    json_array_foreach (classes, i, class) {
+        int rank = is_default(class) - (best && is_default(best));
+
+        if (!dc_json_text_is(class, "driver", driver) || (best && rank < 0))
+            continue;
+        differ = best && rank == 0 && (differ || !is_alike(best, class));
+        if (!best || rank > 0 ||
+            strcmp(dc_json_text_or_empty(class, "metadata.name"),
+                   dc_json_text_or_empty(best, "metadata.name")) < 0)
+            best = class;
+    }
+    if (!best)
+        (void)snprintf(s->classless, sizeof s->classless,
+                       "there is no VolumeSnapshotClass of the source's driver");
+    else if (differ)
+        (void)snprintf(s->classless, sizeof s->classless,
+                       "the source's driver has several VolumeSnapshotClasses with different "
+                       "parameters: annotate one of them, and no other, with " DEFAULT_CLASS
+                       "=true");
+    else if (dc_class_names_snapshot(best))
+        (void)snprintf(s->classless, sizeof s->classless,
+                       "VolumeSnapshotClass %.200s names its Secrets by the snapshot, which "
+                       "would be a hidden one",
+                       dc_json_text_or_empty(best, "metadata.name"));
+    return s->classless[0] ? "" : dc_json_text_or_empty(best, "metadata.name");
+}
+
+const char *dc_clone_node(struct dc_view *view, const json_t *origin_volume,
+                          bool snapshot)
+{
+    const char *label = dc_json_label(origin_volume, MANAGED_BY), *best = "";
+
+    if (snapshot)
+        return label ? label : "";
+    if (!dc_json_at(origin_volume, "spec.nodeAffinity.required"))
+        return "";
+    const json_t *nodes = dc_view_all(view, DC_KUBE_NODE);
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+const json_t *node = json_array_get(nodes, i);
+        const char *name = dc_json_text_or_empty(node, "metadata.name");
+
+        if (dc_volume_fits_node(origin_volume, node) && (!best[0] || strcmp(name, best) < 0))
+            best = name;
+    }
+    return best;
+}
+
+static bool is_on(struct dc_view *view, const json_t *v, bool snapshot,
+                  const char *selected)
+{
+    const char *label = dc_json_label(v, MANAGED_BY);
+    const json_t *node = selected[0] ? dc_view_get(view, DC_KUBE_NODE, NULL, selected) : NULL;
+
+    if (snapshot)
+        return !label || strcmp(label, selected) == 0;
+    return node && dc_volume_fits_node(v, node);
+}
+
+static void observe_snapshot(struct dc_view *view, struct dc_observation *s,
+                             struct dc_obs_origin *o)
+{
+    const char *content = dc_json_str(s->origin, "status.boundVolumeSnapshotContentName");
+    const json_t *v = content ? dc_view_get(view, DC_KUBE_SNAPSHOTCONTENT, NULL, content) : NULL;
+
+    /* Both must name each other, or one could have another namespace's content. */
+    if (v && !dc_json_text_is(v, "spec.volumeSnapshotRef.uid",
+                              dc_json_text_or_empty(s->origin, "metadata.uid")))
+        v = NULL;
+    s->origin_volume = v;
+    o->ready = json_is_true(dc_json_at(s->origin, "status.readyToUse")) &&
+               dc_json_str(v, "status.snapshotHandle");
+    o->problem = dc_json_text_or_empty(s->origin, "status.error.message");
+    o->driver = dc_json_text_or_empty(v, "spec.driver");
+    o->block = dc_json_str(v, "spec.sourceVolumeMode")
+                   ? dc_json_text_is(v, "spec.sourceVolumeMode", "Block")
+                   : s->observed.claim.block;
+    o->bytes = dc_json_quantity(s->origin, "status.restoreSize");
+}
+
+static const char *user_node(struct dc_observation *s, const char *node)
+{
+    (void)snprintf(s->user, sizeof s->user, "node %s, to which it is attached", node);
+    return s->user;
+}
+
+/*
+ * Whether the Clone is the one of a DataVolume, or of a claim with CDI's annotations: by the name in the claim's
+ * dataSourceRef, which cannot be changed and ends in a UID.
+ */
+static bool stands_for_cdi(const char *clone)
+{
+    static const char *const prefixes[] = {DC_DATAVOLUME_SOURCE_PREFIX, DC_CLAIM_SOURCE_PREFIX};
+    const size_t uid_length = 36;
+
+    for (size_t i = 0; i < DC_LEN(prefixes); i++) {
+        size_t length = strlen(prefixes[i]);
+
+        if (strncmp(clone, prefixes[i], length) == 0 && strlen(clone + length) == uid_length)
+            return strspn(clone + length, "0123456789abcdef-") == uid_length;
+    }
+    return false;
+}
+
+/*
+ * Who has a claim's volume: what an agent reads must not be written meanwhile. A node that has it without a pod may not
+ * have flushed it yet.
+ */
+static const char *find_user(struct dc_view *view, struct dc_observation *s,
+                             bool *ret_writes)
+{
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const json_t *pod = dc_pod_writing_claim(view, o->ns, o->name);
+    const char *node;
+
+    *ret_writes = pod != NULL;
+    if (!pod)
+        pod = dc_pod_of_claim(view, o->ns, o->name, false);
+    if (pod) {
+        (void)snprintf(s->user, sizeof s->user, "pod %s",
+                       dc_json_text_or_empty(pod, "metadata.name"));
+        return s->user;
+    }
+    node = o->volume[0] ? dc_attached_to(view, o->volume) : NULL;
+    *ret_writes = node != NULL;
+    return node ? user_node(s, node) : "";
+}
+
+static void observe_claim(struct dc_view *view, struct dc_observation *s,
+                          struct dc_obs_origin *o)
+{
+    const char *volume = dc_json_str(s->origin, "spec.volumeName");
+    const json_t *v = volume ? dc_view_get(view, DC_KUBE_PV, NULL, volume) : NULL;
+    bool of_cdi = stands_for_cdi(s->observed.claim.source_name), writes;
+
+    if (v && !dc_json_text_is(v, "spec.claimRef.uid",
+                              dc_json_text_or_empty(s->origin, "metadata.uid")))
+        v = NULL;
+    s->origin_volume = v;
+    o->ready = v && dc_json_text_is(s->origin, "status.phase", "Bound");
+    o->driver = dc_json_text_or_empty(v, "spec.csi.driver");
+    o->volume = dc_json_text_or_empty(v, "metadata.name");
+    o->block = dc_json_text_is(v, "spec.volumeMode", "Block");
+    o->bytes = dc_json_quantity(v, "spec.capacity.storage");
+    o->user = find_user(view, s, &writes);
+    o->written = of_cdi && writes;
+    o->unfilled = dc_claim_data_of(s->origin, v) == DC_DATA_MISSING;
+}
+
+static void observe_grant(struct dc_view *view, struct dc_observation *s,
+                          struct dc_obs_origin *o)
+{
+    bool own = strcmp(o->ns, s->observed.claim.ns) == 0;
+    const char *since, *made = dc_json_text_or_empty(s->hidden, "metadata.creationTimestamp");
+
+    const struct dc_clone_wish wish = {s->observed.claim.ns, s->observed.claim.source_name,
+                                       o->ns, o->name, o->snapshot};
+
+    if (!own)
+        s->grant = dc_clone_permit(view, &wish, &o->ungranted);
+    since = dc_json_text_or_empty(s->grant, "metadata.creationTimestamp"); /* RFC 3339, UTC */
+    o->granted = own || s->grant;
+    o->covered = own || (s->grant && strcmp(since, made) <= 0);
+}
+
+static void observe_origin(struct dc_view *view, struct dc_observation *s,
+                           const json_t *spec)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+    const char *ns = dc_json_str(spec, "source.namespace");
+
+    o->snapshot = dc_json_text_is(spec, "source.kind", "VolumeSnapshot");
+    o->ns = ns ? ns : s->observed.claim.ns;
+    o->name = dc_json_text_or_empty(spec, "source.name");
+    o->pinned = dc_clone_way(dc_json_text_or_empty(spec, "strategy"));
+    o->snapshots_known = dc_view_has_kind(view, DC_KUBE_SNAPSHOT);
+    o->grants_known = dc_view_has_kind(view, DC_KUBE_REFERENCEGRANT);
+    observe_grant(view, s, o);
+    /* With a P it was allowed then, and is looked at to see whether P has its data. */
+    if (!o->granted && !s->hidden)
+        return; /* nothing of it is looked at */
+    s->origin = dc_view_get(view, o->snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, o->ns, o->name);
+    o->uid = dc_json_text_or_empty(s->origin, "metadata.uid");
+    o->exists = s->origin && !dc_json_is_deleting(s->origin);
+    if (!o->exists)
+        return;
+    if (o->snapshot)
+        observe_snapshot(view, s, o);
+    else
+        observe_claim(view, s, o);
+    o->snapshot_class = class_of(view, o->driver, s);
+    o->on_selected =
+        is_on(view, s->origin_volume, o->snapshot, s->observed.claim.selected_node);
+    o->node = s->origin_volume ? dc_clone_node(view, s->origin_volume, o->snapshot) : "";
+    o->direct = dc_is_direct(s->observer, view, o->driver, "");
+    o->attaches = !json_is_false(
+        dc_json_at(dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, o->driver), "spec.attachRequired"));
+}
+
+/*
+ * The source's volume under a second name. One whose claim is gone may be held by a node still, where
+ * a pod of the source's owner has taken the volume over: then that one uses it.
+ */
+static void observe_second_volume(struct dc_view *view, const struct dc_entry *e,
+                                  struct dc_observation *s)
+{
+    struct dc_obs_copy_source *t = &s->observed.copy_source;
+    struct dc_obs_origin *o = &s->observed.origin;
+    char name[DC_SECOND_VOLUME_NAME_SIZE];
+    const json_t *v = dc_view_get(view, DC_KUBE_PV, NULL, dc_second_volume_name(e->uid, name));
+    bool lost = dc_json_text_is(s->copy_source, "status.phase", "Lost");
+
+    if (!dc_second_volume_of(v)[0] && dc_json_text_is(s->copy_source, "spec.volumeName", name))
+        t->second_volume_of =
+            lost ? dc_json_text_or_empty(s->copy_source, "spec.volumeName") : o->volume;
+    if (!dc_second_volume_of(v)[0])
+        return;
+    if (dc_json_is_deleting(v) && !s->copy_source) {
+        const char *node = dc_attached_to(view, name);
+
+        if (node && !o->user[0])
+            o->user = user_node(s, node);
+        return;
+    }
+    s->second_volume = v;
+    t->second_volume_of = dc_second_volume_of(v);
+    t->half = !s->copy_source;
+    t->exists = true;
+    /* The volume is deleted first, and stays until its claim is deleted too. */
+    t->other = dc_json_is_deleting(v) && !t->deleting;
+}
+
+/* Of a twin both are made by us. */
+static void observe_copy_volume(struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_obs_copy_source *t = &s->observed.copy_source;
+    const char *of;
+
+    t->made = dc_new_volume_is_awaited(s->copy_source);
+    if (t->made)
+        s->copy_source_volume = dc_new_volume_find(view, s->copy_source);
+    else if (t->volume[0])
+        s->copy_source_volume = dc_view_get(view, DC_KUBE_PV, NULL, t->volume);
+    t->made = t->made && s->copy_source_volume;
+    t->foreign = !dc_second_volume_of(s->copy_source_volume)[0] &&
+                 dc_volume_is_foreign(s->copy_source_volume, s->copy_source);
+    t->returned = dc_volume_is_returned(s->copy_source_volume, view->config->volumes_ns, &of);
+}
+
+static void observe_copy_source(struct dc_view *view, const struct dc_entry *e,
+                                struct dc_observation *s)
+{
+    struct dc_obs_copy_source *t = &s->observed.copy_source;
+    char name[DC_SHARED_SNAPSHOT_NAME_SIZE], of[DC_UID_SIZE];
+    const char *uid;
+
+    s->copy_source = dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
+                                       dc_copy_source_name(e->uid, name));
+    if (!dc_copy_source_is_ours(s->copy_source, view->config->volumes_ns, &uid))
+        s->copy_source = NULL;
+    t->exists = s->copy_source != NULL;
+    t->deleting = dc_json_is_deleting(s->copy_source);
+    observe_second_volume(view, e, s);
+    t->volume = dc_json_text_or_empty(s->copy_source, "spec.volumeName");
+    observe_copy_volume(view, s);
+    t->ready = dc_json_text_is(s->copy_source, "status.phase", "Bound") &&
+               s->copy_source_volume && !t->foreign && !t->returned;
+    t->problem = dc_latest_problem(view, s->copy_source);
+    dc_copy_source_origin(view, s->copy_source, of);
+    if (s->copy_source && !t->second_volume_of[0] && s->observed.origin.uid[0])
+        t->other = strcmp(of, s->observed.origin.uid) != 0;
+    if (s->observed.origin.driver[0])
+        t->class =
+            dc_copy_source_class(view, s->observed.origin.driver,
+                                 dc_json_text_or_empty(s->origin, "spec.storageClassName"));
+}
+
+/* What a pod needs to read the source safely. */
+static void observe_reading(struct dc_view *view, struct dc_entry *e,
+                            struct dc_observation *s)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+    struct dc_obs_copy_source *t = &s->observed.copy_source;
+    const struct dc_device_clone_spec device = dc_device_clone_of_copy(view, s);
+
+    if (strcmp(e->fill.reason, dc_err_reason(DC_NOT_REPLAYED)) == 0)
+        e->skips_journal = true;
+    o->skips_journal = !o->block && (e->skips_journal || dc_driver_skips_journal(o->driver));
+    if (t->ready && !s->hidden)
+        t->device = dc_device_clone_next(&device);
+}
+
+/* So that one snapshot finds all who wait for one. */
+static void note_origin(struct dc_entry *e, const struct dc_observation *s)
+{
+    const struct dc_obs_origin *o = &s->observed.origin;
+    bool waits = o->exists && o->ready && !s->hidden && !s->observed.shared_snapshot.exists &&
+                 o->pinned != DC_WAY_COPY && o->block == s->observed.claim.block &&
+                 strcmp(o->driver, s->observed.class.provisioner) == 0;
+
+    (void)snprintf(e->origin, sizeof e->origin, "%s",
+                   waits ? dc_json_text_or_empty(s->origin, "metadata.uid") : "");
+}
+
+/* The provisioner makes no volume from a snapshot that is being deleted, and that stays as long as a claim waits for it. */
+static bool is_snapshot_gone(struct dc_view *view, const struct dc_observation *s)
+{
+    const char *name = dc_json_str(s->hidden, "spec.dataSource.name");
+
+    if (!name || s->observed.hidden.volume_name[0] || !dc_view_has_kind(view, DC_KUBE_SNAPSHOT))
+        return false;
+    const json_t *snapshot = dc_view_get(view, DC_KUBE_SNAPSHOT, view->config->volumes_ns, name);
+    return !snapshot || dc_json_is_deleting(snapshot);
+}
+
+void dc_observe_clone(struct dc_view *view,
+                      struct dc_entry *e, struct dc_observation *s)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+    const json_t *spec = dc_observation_source_spec(s);
+
+    *o = (struct dc_obs_origin){.ns = "",
+                                .name = "",
+                                .uid = "",
+                                .problem = "",
+                                .driver = "",
+                                .volume = "",
+                                .snapshot_class = "",
+                                .classless = s->classless,
+                                .ungranted = "",
+                                .node = "",
+                                .user = ""};
+    s->observed.copy_source = (struct dc_obs_copy_source){
+        .volume = "", .second_volume_of = "", .class = "", .problem = ""};
+    o->clone = spec && strcmp(s->observed.claim.source_kind, "Clone") == 0 &&
+               !s->observed.source.refusal[0];
+    if (o->clone)
+        observe_origin(view, s, spec);
+    e->at_rest = !o->snapshot && stands_for_cdi(s->observed.claim.source_name);
+    dc_observe_clone_snapshot(view, e, s);
+    observe_copy_source(view, e, s);
+    observe_reading(view, e, s);
+    if (s->observed.hidden.way == DC_WAY_COPY && s->observed.hidden.copied[0])
+        s->copied = dc_view_get(view, DC_KUBE_PV, NULL, s->observed.hidden.copied);
+    if (o->clone && s->hidden) {
+        dc_hidden_claim_origin(view, s, s->made_from);
+        s->observed.hidden.origin = s->made_from;
+    }
+    s->observed.hidden.snapshot_gone = is_snapshot_gone(view, s);
+    note_origin(e, s);
+}

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/entry.c - sets and frees what an entry remembers. */
+#include "observe/entry.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/hash.h"
+
+bool dc_text_set(char **text, const char *value)
+{
+    size_t len = strnlen(value, DC_TEXT_SIZE - 1);
+
+    if (strncmp(dc_text(*text), value, DC_TEXT_SIZE - 1) == 0)
+        return true;
+    free(*text);
+    *text = len > 0 ? malloc(len + 1) : NULL;
+    if (!*text)
+        return len == 0;
+    memcpy(*text, value, len);
+    (*text)[len] = '\0';
+    return true;
+}
+
+void dc_probe_forget(struct dc_probe_findings *p)
+{
+    free(p->validator);
+    free(p->message);
+    free(p->digest);
+    json_decref(p->labels);
+    *p = (struct dc_probe_findings){0};
+}
+
+bool dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings *from)
+{
+    struct dc_probe_findings copy = *from;
+
+    copy.validator = copy.message = copy.digest = NULL;
+    json_incref(copy.labels);
+    if (!dc_text_set(&copy.validator, dc_text(from->validator)) ||
+        !dc_text_set(&copy.message, dc_text(from->message)) ||
+        !dc_text_set(&copy.digest, dc_text(from->digest))) {
+        dc_probe_forget(&copy);
+        return false;
+    }
+    dc_probe_forget(to);
+    *to = copy;
+    return true;
+}
+
+void dc_secrets_forget(struct dc_secrets_findings *s)
+{
+    dc_credentials_done(&s->have);
+    free(s->problem);
+    *s = (struct dc_secrets_findings){0};
+}
+
+void dc_fill_forget(struct dc_fill_findings *f)
+{
+    assert(!f->stream);
+    free(f->digest);
+    free(f->message);
+    free(f->refused_by);
+    free(f->upload_problem);
+    free(f->download_waits);
+    free(f->export_message);
+    free(f->checkpoint);
+    *f = (struct dc_fill_findings){0};
+}
+
+unsigned dc_fill_idle(const struct dc_fill_findings *f, const char *hidden_uid,
+                      int64_t generation)
+{
+    bool known = strcmp(f->hidden_uid, hidden_uid) == 0;
+    int64_t unseen = generation - 1 - (known ? f->generation : 1);
+    unsigned idle = known && f->durable_bytes <= f->reached ? f->idle : 0;
+
+    return idle + (unsigned)DC_MAX(unseen, (int64_t)0);
+}
+
+void dc_fill_take_checkpoint(struct dc_fill_findings *f, const char *text)
+{
+    char *copy;
+
+    if (!text[0] || (f->checkpoint && strcmp(f->checkpoint, text) == 0))
+        return;
+    copy = strdup(text);
+    if (!copy)
+        return; /* the last one is as good */
+    free(f->checkpoint);
+    f->checkpoint = copy;
+    f->unsaved = true;
+}
+
+void dc_fill_drop_checkpoint(struct dc_fill_findings *f)
+{
+    free(f->checkpoint);
+    f->checkpoint = NULL;
+    f->unsaved = false;
+    f->starts_over = true;
+}
+
+void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t generation)
+{
+    bool same = strcmp(f->hidden_uid, hidden_uid) == 0;
+    /* One that was replaced while it ran has not failed. */
+    bool failed = f->state != DC_FILL_RUNNING;
+    unsigned idle = same ? dc_fill_idle(f, hidden_uid, generation) + failed : 0;
+    uint64_t reached = same ? DC_MAX(f->reached, f->durable_bytes) : 0;
+    char *checkpoint = same ? f->checkpoint : NULL;
+
+    if (same)
+        f->checkpoint = NULL;
+    dc_fill_forget(f);
+    f->checkpoint = checkpoint;
+    f->generation = generation;
+    f->idle = idle;
+    f->reached = reached;
+    (void)snprintf(f->hidden_uid, sizeof f->hidden_uid, "%s", hidden_uid);
+}
+
+/* --- The entry --- */
+
+void dc_entry_done(struct dc_entry *e)
+{
+    char *const texts[] = {e->ns, e->name, e->source_name, e->last.refusal, e->last.rejected, e->last.refused_by, e->last.export_node, e->last.release_on};
+
+    dc_secrets_forget(&e->secrets);
+    dc_probe_forget(&e->probe);
+    dc_fill_forget(&e->fill);
+    for (size_t i = 0; i < DC_LEN(texts); i++)
+        free(texts[i]);
+    json_decref(e->last.others);
+    json_decref(e->last.reader);
+    json_decref(e->rejected);
+}
+
+static bool set_text(char **s, const char *value)
+{
+    if (*s && strcmp(*s, value) == 0)
+        return true;
+    char *copy = strdup(value);
+    if (!copy)
+        return false;
+    free(*s);
+    *s = copy;
+    return true;
+}
+
+bool dc_entry_learn(struct dc_entry *e, const char *ns, const char *name, const char *source)
+{
+    return set_text(&e->ns, ns) && set_text(&e->name, name) &&
+           set_text(&e->source_name, source);
+}
+
+void dc_entry_rebase(struct dc_entry *e, const json_t *source, const char *retry)
+{
+    int64_t generation = dc_json_int(source, "metadata.generation");
+
+    if (strcmp(e->source_uid, dc_uid(source)) == 0 && e->source_generation == generation && e->retry_hash == dc_hash_text(retry))
+        return;
+    (void)snprintf(e->source_uid, sizeof e->source_uid, "%s", dc_uid(source));
+    e->source_generation = generation;
+    e->retry_hash = dc_hash_text(retry);
+    dc_secrets_forget(&e->secrets);
+    dc_probe_forget(&e->probe);
+    e->restarts = e->rejections = 0;
+}
+
+void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms)
+{
+    json_int_t before = json_integer_value(json_object_get(e->rejected, node));
+
+    if (!e->rejected)
+        e->rejected = json_object();
+    (void)json_object_set_new(e->rejected, node, json_integer(before + 1));
+    e->rejections++;
+    e->rejected_ms = now_ms;
+}

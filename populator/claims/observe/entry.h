@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/entry.h - what the controller keeps in memory about one claim, or one Import.
+ *
+ * Nothing here is needed to be right: a new controller starts with empty entries, and comes to the same end from the
+ * objects in the cluster and from what the agents report.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+#include "agents/source.h"
+#include "kube/object.h"
+#include "observe/backlog.h"
+#include "plan/plan.h"
+#include "plan/stall.h"
+#include "runtime/names.h"
+
+/* --- What was found out: by a probe, in Secrets, by the agent that fills --- */
+
+struct dc_entry;
+struct dc_fill_stream;
+
+/*
+ * Texts that most claims have none of, and thousands of claims are under way: they are kept where there
+ * are any, and are NULL elsewhere. Longer ones are cut.
+ */
+#define DC_TEXT_SIZE 640
+/* Keep a copy of value. False: out of memory, and then there is none. */
+bool dc_text_set(char **text, const char *value);
+
+/* As everybody reads it; "": there is none. Borrowed. */
+static inline const char *dc_text(const char *text)
+{
+    return text ? text : "";
+}
+
+struct dc_probe_findings {
+    enum dc_probe_state state;
+    uint64_t virtual_bytes;
+    char format[32]; /* "qcow2"; "": not known */
+    char reason[64];
+    char *validator, *message; /* texts */
+    char *digest;              /* a text: of the bytes as served */
+    json_t *labels;            /* that the source has for the claim; NULL: none */
+    bool retryable;
+    struct dc_cause cause;
+    unsigned tries;
+    uint64_t at_ms; /* when it ended */
+};
+
+struct dc_secrets_findings {
+    enum dc_secrets_state state;
+    struct dc_credentials have;
+    char volume[DC_UID_SIZE]; /* UID of the V whose secrets are in it; "": the source's alone */
+    char *problem;            /* a text */
+    bool of_volume;           /* MISSING: the driver of a volume needs it */
+    unsigned tries;
+    uint64_t at_ms;
+};
+
+/* The fill that was last asked for. Void when P or the generation is another one by now. */
+struct dc_fill_findings {
+    enum dc_obs_fill_state state;
+    char hidden_uid[DC_UID_SIZE];
+    int64_t generation;
+    uint64_t total_bytes, durable_bytes; /* of the volume; total 0: not known  */
+    uint64_t served_bytes, pulled_bytes; /* of the source; served 0: not known */
+    uint64_t rate;                       /* durable bytes a second, over the last seconds */
+    uint64_t rate_bytes, rate_ms;
+    char reason[64], format[32];
+    char *digest, *message; /* texts */
+    char *refused_by;       /* a text: the driver that did not let the agent have a volume */
+    bool retryable;
+    struct dc_cause cause;
+    unsigned lost;
+    uint64_t at_ms;
+    char *checkpoint;  /* of a worker's fill, from malloc; NULL: none */
+    bool unsaved;      /* it is another one than that on P             */
+    bool starts_over;  /* what is there is of no use to the next try   */
+    uint64_t saved_ms; /* when it was last put there; 0: never         */
+    unsigned idle;     /* tries of P in a row before this one that brought nothing new */
+    uint64_t reached;  /* durable bytes, at most, of all tries before this one         */
+    uint64_t begun_ms; /* when it was first asked for, by this controller       */
+    bool upload_ready, upload_empty; /* an upload is awaited or coming; nothing has come */
+    enum dc_volume_use use;
+    char *upload_problem; /* a text: why the last one was of no use       */
+    char *download_waits; /* a text: for what, and until when             */
+    bool export_over;     /* the agent elsewhere has let go of what was copied */
+    unsigned export_lost;
+    uint64_t export_ms;   /* lost: when */
+    char *export_message; /* a text     */
+    /* claims/fills.c: what keeps this up to date, NULL: nothing does; others whose fills it reports */
+    struct dc_fill_stream *stream;
+    struct dc_entry *stream_next, *stream_prev;
+    uint64_t change; /* of what was told last: what is older comes too late */
+    bool starting;   /* StartFill is not answered yet */
+    bool unheard;    /* it has not named this fill since it was asked for all */
+};
+
+/* The pod of U that goes, and the last that has gone. */
+struct dc_worker_findings {
+    bool exists;
+    char going[DC_UID_SIZE]; /* its UID */
+    uint64_t overdue_ms, ended_ms;
+};
+
+/* Forget all of it. The fill is one that nobody watches any more. */
+void dc_probe_forget(struct dc_probe_findings *p);
+/* What one probe has found, for another claim too. False: out of memory, and *to is as it was. */
+bool dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings *from);
+void dc_secrets_forget(struct dc_secrets_findings *s);
+void dc_fill_forget(struct dc_fill_findings *f);
+
+/*
+ * Tries in a row of this P that brought nothing new, before the last one; 0 as soon as that has. Those
+ * of which nothing is known (pods that never ran, another controller's) brought nothing.
+ */
+unsigned dc_fill_idle(const struct dc_fill_findings *f, const char *hidden_uid,
+                      int64_t generation);
+/* A worker tells from where another one can go on; "": it does not. */
+void dc_fill_take_checkpoint(struct dc_fill_findings *f, const char *text);
+/* It is of no use any more, nor to another controller: the hidden claim's goes with the next try's record. */
+void dc_fill_drop_checkpoint(struct dc_fill_findings *f);
+/* Forget the last try, but for what decides how soon the next one may begin, and from where. */
+void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t generation);
+
+/* --- The entry --- */
+
+/* The action that was begun last. */
+struct dc_last_action {
+    enum dc_action_kind kind;
+    enum dc_phase phase;
+    uint64_t basis; /* a hash of what it was begun for: a further step needs the same */
+    bool discards, by_pod, later; /* as in struct dc_action */
+    char *refusal;                /* a text: why the API server refuses it */
+    char *
+        rejected; /* a text: the node for which the hidden claim that it deletes got no volume */
+    char *refused_by;  /* a text: the driver for which that is left to a pod */
+    char *export_node; /* a text: where the export is that it ends */
+    char *release_on;  /* a text: the agent on this node is to forget the fill */
+    json_t *others;    /* the hidden claims for which the pod is made, too */
+    json_t *reader;    /* {certificate, key, ca} for a copy from another node */
+};
+
+/* So many sources are probed at a time: see claims/probe.h. */
+enum dc_probe_turn { DC_TURN_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
+
+struct dc_entry {
+    char uid[DC_UID_SIZE];
+    bool import;     /* of an Import alone: the names are its own, and there is no claim */
+    char *ns, *name; /* of the claim; NULL until it was seen */
+    char *source_name;
+    char fill_id
+        [DC_UID_SIZE]; /* UID of the last hidden claim that was seen: what agents call the fill */
+    /* The findings hold for this source, and this value of the claim's annotation "retry". */
+    char source_uid[DC_UID_SIZE];
+    int64_t source_generation;
+    uint64_t retry_hash;
+    struct dc_last_action last;
+
+    struct dc_probe_findings probe;
+    enum dc_probe_turn probe_turn;
+    TAILQ_ENTRY(dc_entry) probe_link;
+    uint64_t share_until_ms; /* how long it may use the probe of its Import; 0: not asked yet */
+    struct dc_secrets_findings secrets;
+    struct dc_fill_findings fill;
+    struct dc_worker_findings worker;
+
+    /* Of a Clone. */
+    struct {
+        char name[DC_SHARED_SNAPSHOT_NAME_SIZE]; /* our snapshot for it; "": none known */
+        uint64_t
+            promised_ms; /* when another claim began to make it for this one too; 0: it did not */
+        bool seen;       /* it has existed */
+        bool
+            watched; /* this process has asked for it, and so knows who has used the source since */
+        bool spoilt; /* at_rest, and something could write to the source meanwhile */
+    } snapshot;
+    char origin
+        [DC_UID_SIZE]; /* UID of what it names, while it waits for a snapshot of that; else "" */
+    bool at_rest;      /* it takes its origin only while nothing writes to it */
+    bool skips_journal; /* a pod has found what is copied mounted without its journal */
+
+    unsigned restarts, rejections;
+    uint64_t discarded_ms, rejected_ms;
+    json_t *rejected;    /* nodes of our choice, and how often no volume could be made there */
+    bool by_pod;         /* agents could not fill a volume for it */
+    uint64_t placing_ms; /* since when a node is being chosen for its volume; 0: none is */
+    uint64_t
+        unheld_ms; /* since when no hidden claim names the volume that was given back; 0: one does */
+    uint64_t settle_ms;   /* since when success waits to be shown; 0: it does not */
+    uint64_t yield_ms;    /* since when it waits for a burst to end; 0: it does not */
+    uint64_t deleting_ms; /* since when the claim is seen to be deleting; 0: it is not */
+    struct dc_stall stall;
+    struct dc_backlog_claim backlog;
+    char upload_uid[DC_UID_SIZE]; /* of the Upload that people are told to send to; "": none */
+};
+
+/* Frees what it holds. Its fill has left its stream. */
+void dc_entry_done(struct dc_entry *e);
+
+/* Remember the names of the claim and its source. False: out of memory. */
+bool dc_entry_learn(struct dc_entry *e, const char *ns, const char *name, const char *source);
+/* Forget what was found out about the source, unless source and retry are still the same. */
+void dc_entry_rebase(struct dc_entry *e, const json_t *source, const char *retry);
+/* No volume could be made for node. Out of memory: the node is tried again. */
+void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms);

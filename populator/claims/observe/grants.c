@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/grants.c - finds the ReferenceGrant or the DataVolume that permits a Clone, and checks the admission policy. */
+#include "observe/grants.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "runtime/names.h"
+
+/* --- ReferenceGrants --- */
+
+static bool names_namespace(const json_t *from, const char *ns)
+{
+    const char *group = dc_json_text_or_empty(from, "group");
+    const char *kind = dc_json_text_or_empty(from, "kind");
+    bool claims = group[0] == '\0' && strcmp(kind, "PersistentVolumeClaim") == 0;
+    bool clones = strcmp(group, DC_KUBE_GROUP) == 0 && strcmp(kind, "Clone") == 0;
+
+    return (claims || clones) && dc_json_text_is(from, "namespace", ns);
+}
+
+static bool names_object(const json_t *to, bool snapshot, const char *name)
+{
+    const char *only = dc_json_str(to, "name");
+    const char *group = snapshot ? DC_SNAPSHOT_GROUP : "";
+    const char *kind = snapshot ? "VolumeSnapshot" : "PersistentVolumeClaim";
+
+    return dc_json_text_is(to, "group", group) && dc_json_text_is(to, "kind", kind) &&
+           (!only || !only[0] || strcmp(only, name) == 0);
+}
+
+bool dc_clone_grants(const json_t *grant, const char *from, bool snapshot, const char *name)
+{
+    const json_t *entry;
+    bool source = false, target = false;
+    size_t i;
+
+    if (dc_json_is_deleting(grant))
+        return false;
+    json_array_foreach (dc_json_at(grant, "spec.from"), i, entry)
+        source = source || names_namespace(entry, from);
+    json_array_foreach (dc_json_at(grant, "spec.to"), i, entry)
+        target = target || names_object(entry, snapshot, name);
+    return source && target;
+}
+
+/* The oldest one that permits it; NULL: none. */
+static const json_t *find_grant(struct dc_view *view, const struct dc_clone_wish *wish)
+{
+    const json_t *grants = dc_view_in_namespace(view, DC_KUBE_REFERENCEGRANT, wish->origin_ns);
+    const json_t *grant, *oldest = NULL;
+    size_t i;
+
+    json_array_foreach (grants, i, grant) {
+        if (!dc_clone_grants(grant, wish->ns, wish->snapshot, wish->origin))
+            continue;
+        if (!oldest || strcmp(dc_json_text_or_empty(grant, "metadata.creationTimestamp"),
+                              dc_json_text_or_empty(oldest, "metadata.creationTimestamp")) < 0)
+            oldest = grant;
+    }
+    return oldest;
+}
+
+/*
+ * API servers look once a second whether a policy has changed (apiserver/pkg/admission/plugin/policy/generic,
+ * policyRefreshInterval). The rest is for their watches, and for clocks that differ.
+ */
+#define NOTICE_MS 10000
+
+/* Of the spec as JSON with sorted keys, without defaults: test_claims_grants compares it with the manifest. */
+#define POLICY_SHA256 "c540cd85193c722bd403c0ef9d8782580adc38b79e1a2072721344a2a9b892cb"
+
+/* --- The policy --- */
+
+static void drop_default(json_t *object, const char *key, const char *value)
+{
+    const json_t *has = json_object_get(object, key);
+
+    if (value ? dc_json_text_is(object, key, value)
+              : json_is_object(has) && json_object_size(has) == 0)
+        (void)json_object_del(object, key);
+}
+
+/* What the API server adds to the manifest (pkg/apis/admissionregistration/v1/defaults.go). */
+static void drop_defaults(json_t *spec)
+{
+    json_t *constraints = json_object_get(spec, "matchConstraints"), *rule;
+    size_t i;
+
+    drop_default(constraints, "matchPolicy", "Equivalent");
+    drop_default(constraints, "namespaceSelector", NULL);
+    drop_default(constraints, "objectSelector", NULL);
+    json_array_foreach (json_object_get(constraints, "resourceRules"), i, rule)
+        drop_default(rule, "scope", "*");
+}
+
+static bool is_as_created(const json_t *object)
+{
+    return dc_json_int(object, "metadata.generation") == 1 && !dc_json_is_deleting(object);
+}
+
+bool dc_clone_policy_is_ours(const json_t *policy)
+{
+    dc_autojson json_t *spec = json_deep_copy(json_object_get(policy, "spec"));
+    char hash[DC_SHA256_HEX];
+    struct dc_err ignored = {0};
+
+    if (!spec || !is_as_created(policy))
+        return false;
+    drop_defaults(spec);
+    dc_autofree char *text = json_dumps(spec, JSON_SORT_KEYS | JSON_COMPACT);
+    return text && dc_sha256_hex(text, strlen(text), hash, &ignored) == 0 &&
+           strcmp(hash, POLICY_SHA256) == 0;
+}
+
+/* Nothing that would leave out a namespace or a kind of request. */
+bool dc_clone_binding_is_ours(const json_t *binding)
+{
+    dc_autojson json_t *ours =
+        json_pack("{ss s[s]}", "policyName", DC_CLONE_POLICY_NAME, "validationActions", "Deny");
+
+    return ours && is_as_created(binding) && json_equal(json_object_get(binding, "spec"), ours);
+}
+
+/* --- The DataVolume --- */
+
+/* The API server has asked about this DataVolume, if it has about any. */
+static bool is_asked(const json_t *dv)
+{
+    return is_as_created(dv) && !dc_json_annotation(dv, DC_NOTE_CDI_PRE_POPULATED);
+}
+
+/* Through a DataSource, who writes it was asked for the right to all that is in the namespace of that. */
+static bool names_origin(const json_t *dv, const struct dc_clone_wish *wish)
+{
+    const json_t *source = dc_json_at(dv, "spec.source");
+    const json_t *reference = dc_json_at(dv, "spec.sourceRef");
+    const json_t *named = json_object_get(source, wish->snapshot ? "snapshot" : "pvc");
+
+    if (reference)
+        return !source && dc_json_text_is(reference, "namespace", wish->origin_ns);
+    return json_object_size(source) == 1 &&
+           dc_json_text_is(named, "namespace", wish->origin_ns) &&
+           dc_json_text_is(named, "name", wish->origin);
+}
+
+static const json_t *find_datavolume(struct dc_view *view,
+                               const struct dc_clone_wish *wish)
+{
+    const size_t prefix = strlen(DC_DATAVOLUME_SOURCE_PREFIX);
+    const json_t *dv;
+
+    if (strncmp(wish->clone, DC_DATAVOLUME_SOURCE_PREFIX, prefix) != 0)
+        return NULL;
+    dv = dc_view_by_uid(view, DC_KUBE_DATAVOLUME, wish->clone + prefix);
+    return dc_json_text_is(dv, "metadata.namespace", wish->ns) && is_asked(dv) &&
+                   names_origin(dv, wish)
+               ? dv
+               : NULL;
+}
+
+static bool is_before(const json_t *policy, const json_t *dv)
+{
+    static const char made[] = "metadata.creationTimestamp";
+    int64_t since, created;
+
+    return dc_clock_parse(dc_json_text_or_empty(policy, made), &since) &&
+           dc_clock_parse(dc_json_text_or_empty(dv, made), &created) &&
+           created - since > NOTICE_MS;
+}
+
+/* What to do so that it is certain that the API server has asked; "": it is. */
+static const char *find_doubt(struct dc_view *view, const json_t *dv)
+{
+    const json_t *policy = dc_view_get(view, DC_KUBE_ADMISSIONPOLICY, NULL, DC_CLONE_POLICY_NAME);
+    const json_t *binding =
+        dc_view_get(view, DC_KUBE_ADMISSIONBINDING, NULL, DC_CLONE_POLICY_NAME);
+
+    if (!policy || !binding)
+        return "apply deploy/cdi/admission.yaml, which checks who may clone, and then create "
+               "the "
+               "DataVolume again";
+    if (!dc_clone_policy_is_ours(policy) || !dc_clone_binding_is_ours(binding))
+        return "delete the ValidatingAdmissionPolicy " DC_CLONE_POLICY_NAME
+               " and its binding, which somebody has changed, apply deploy/cdi/admission.yaml, "
+               "and then create the DataVolume again";
+    if (!is_before(policy, dv) || !is_before(binding, dv))
+        return "create the DataVolume again, because the policy that checks who may clone is "
+               "not "
+               "older than this one";
+    return "";
+}
+
+const json_t *dc_clone_permit(struct dc_view *view, const struct dc_clone_wish *wish,
+                        const char **ret_lacks)
+{
+    const json_t *grant = find_grant(view, wish);
+    const json_t *dv = grant ? NULL : find_datavolume(view, wish);
+    const char *lacks = dv ? find_doubt(view, dv) : "";
+
+    if (ret_lacks)
+        *ret_lacks = lacks;
+    return grant ? grant : lacks[0] ? NULL : dv;
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/node_tally.c - counts claims by group and node, in two hash tables. */
+#include "observe/node_tally.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "runtime/names.h"
+
+/* 16 hex digits of the group, and the name of a node: 253 bytes at most. */
+#define KEY_SIZE (16 + 254)
+
+/* Of one group on one node. */
+struct count {
+    struct dc_key_item in_list; /* first member */
+    unsigned n;
+    char key[];
+};
+
+struct claim {
+    struct dc_key_item in_list;           /* first member */
+    struct count *count[DC_TALLY_GROUPS]; /* that it is part of; NULL: none */
+    char uid[DC_UID_SIZE];
+    char node[];
+};
+
+/* FNV-1a, 64 bits; the end of each text is hashed with it. */
+uint64_t dc_tally_group(const char *kind, const char *ns, const char *name)
+{
+    const char *const texts[] = {kind, ns, name};
+    uint64_t hash = 14695981039346656037u;
+
+    for (size_t i = 0; i < DC_LEN(texts); i++)
+        for (size_t at = 0, len = strlen(texts[i]); at <= len; at++)
+            hash = (hash ^ (uint8_t)texts[i][at]) * 1099511628211u;
+    return hash | 1;
+}
+
+static struct count *find_count(const struct dc_node_tally *tally, uint64_t group,
+                                const char *node, char ret_key[KEY_SIZE])
+{
+    (void)snprintf(ret_key, KEY_SIZE, "%016" PRIx64 "%s", group, node);
+    return (struct count *)dc_key_list_find(&tally->counts, ret_key);
+}
+
+static struct count *raise_count(struct dc_node_tally *tally, uint64_t group, const char *node)
+{
+    char key[KEY_SIZE];
+    struct count *count = find_count(tally, group, node, key);
+    size_t size = strlen(key) + 1;
+
+    if (count) {
+        count->n++;
+        return count;
+    }
+    count = malloc(sizeof *count + size);
+    if (!count)
+        return NULL;
+    count->n = 1;
+    memcpy(count->key, key, size);
+    if (dc_key_list_add(&tally->counts, &count->in_list, count->key))
+        return count;
+    free(count);
+    return NULL;
+}
+
+static void remove_claim(struct dc_node_tally *tally, struct claim *claim)
+{
+    for (size_t i = 0; i < DC_TALLY_GROUPS; i++) {
+        if (!claim->count[i] || --claim->count[i]->n > 0)
+            continue;
+        dc_key_list_remove(&tally->counts, &claim->count[i]->in_list);
+        free(claim->count[i]);
+    }
+    dc_key_list_remove(&tally->claims, &claim->in_list);
+    free(claim);
+}
+
+static struct claim *find_claim(const struct dc_node_tally *tally, const char *uid)
+{
+    return (struct claim *)dc_key_list_find(&tally->claims, uid);
+}
+
+void dc_tally_remove(struct dc_node_tally *tally, const char *uid)
+{
+    struct claim *claim = find_claim(tally, uid);
+
+    if (claim)
+        remove_claim(tally, claim);
+}
+
+void dc_tally_put(struct dc_node_tally *tally, const char *uid, const char *node,
+                  const struct dc_tally_groups *groups)
+{
+    size_t size = strlen(node) + 1;
+
+    dc_tally_remove(tally, uid);
+    struct claim *claim = strlen(uid) < DC_UID_SIZE ? calloc(1, sizeof *claim + size) : NULL;
+    if (!claim)
+        return;
+    (void)snprintf(claim->uid, sizeof claim->uid, "%s", uid);
+    memcpy(claim->node, node, size);
+    if (!dc_key_list_add(&tally->claims, &claim->in_list, claim->uid)) {
+        free(claim);
+        return;
+    }
+    for (size_t i = 0; i < DC_TALLY_GROUPS; i++)
+        claim->count[i] = groups->id[i] ? raise_count(tally, groups->id[i], node) : NULL;
+}
+
+const char *dc_tally_node(const struct dc_node_tally *tally, const char *uid)
+{
+    const struct claim *claim = find_claim(tally, uid);
+
+    return claim ? claim->node : "";
+}
+
+unsigned dc_tally_count(const struct dc_node_tally *tally, uint64_t group, const char *node)
+{
+    char key[KEY_SIZE];
+    const struct count *count = group ? find_count(tally, group, node, key) : NULL;
+
+    return count ? count->n : 0;
+}
+
+void dc_tally_done(struct dc_node_tally *tally)
+{
+    while (tally->claims.first)
+        remove_claim(tally, (struct claim *)tally->claims.first);
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/observation.c - what all parts of an observation need: who fills, which source a claim names, whom an object is for. */
+#include "observe/observation.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "agents/pods.h"
+#include "base/num.h"
+#include "plan/known_drivers.h"
+
+/* --- Who fills --- */
+
+/* Long beside what a failed try costs, and short beside what it takes to put a driver right. */
+#define REFUSED_MS 600000u
+
+void dc_refusals_add(struct dc_refusals *r, const char *driver, uint64_t now_ms)
+{
+    struct dc_refusal *to = &r->item[0];
+
+    for (size_t i = 0; i < DC_LEN(r->item); i++) {
+        if (strcmp(r->item[i].driver, driver) == 0) {
+            to = &r->item[i];
+            break;
+        }
+        if (r->item[i].until_ms < to->until_ms)
+            to = &r->item[i];
+    }
+    (void)snprintf(to->driver, sizeof to->driver, "%s", driver);
+    to->until_ms = now_ms + REFUSED_MS;
+}
+
+bool dc_refusals_has(const struct dc_refusals *r, const char *driver, uint64_t now_ms)
+{
+    for (size_t i = 0; i < DC_LEN(r->item); i++)
+        if (now_ms < r->item[i].until_ms && strcmp(r->item[i].driver, driver) == 0)
+            return true;
+    return false;
+}
+
+bool dc_is_direct(const struct dc_observer *observer, struct dc_view *view, const char *driver, const char *node)
+{
+    if (dc_is_listed(observer->agents, driver))
+        return true;
+    return !observer->agents->listed_only && dc_driver_is_known(driver) &&
+           !dc_refusals_has(&observer->refusals, driver, view->now_ms) &&
+           dc_count_agents(view, node[0] ? node : DC_ANY_NODE, true) > 0;
+}
+
+void dc_observer_done(struct dc_observer *observer)
+{
+    dc_tally_done(&observer->volumes);
+    dc_tally_done(&observer->fills);
+}
+
+/* --- Sources --- */
+
+const json_t *dc_observation_source_spec(const struct dc_observation *s)
+{
+    if (s->hidden)
+        return json_object_get(s->used, "spec");
+    return json_object_get(s->source, "spec");
+}
+
+bool dc_upload_is(const struct dc_observation *s)
+{
+    return s->used ? dc_json_text_is(s->used, "kind", "Upload")
+                   : dc_json_text_is(s->claim, "spec.dataSourceRef.kind", "Upload");
+}
+
+bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret)
+{
+    static const struct {
+        const char *name;
+        enum dc_kube_kind kind;
+    } kinds[] = {{"Import", DC_KUBE_IMPORT}, {"Clone", DC_KUBE_CLONE}, {"Upload", DC_KUBE_UPLOAD}};
+
+    for (size_t i = 0; i < DC_LEN(kinds); i++) {
+        if (dc_json_text_is(claim, "spec.dataSourceRef.kind", kinds[i].name)) {
+            *ret = kinds[i].kind;
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_source_key(const json_t *claim, const char *kind, struct dc_keys *ret)
+{
+    if (dc_json_text_is(claim, "spec.dataSourceRef.kind", kind) && dc_is_our_claim(claim))
+        dc_keys_add(ret, dc_namespace(claim), dc_json_str(claim, "spec.dataSourceRef.name"));
+}
+
+static void add_clone_key(const json_t *claim, struct dc_keys *ret)
+{
+    add_source_key(claim, "Clone", ret);
+}
+
+static void add_upload_key(const json_t *claim, struct dc_keys *ret)
+{
+    add_source_key(claim, "Upload", ret);
+}
+
+const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, const char *ns, const char *name)
+{
+    static const struct dc_index by_clone = {DC_KUBE_PVC, add_clone_key}, by_upload = {DC_KUBE_PVC, add_upload_key};
+
+    return dc_view_find(view, kind == DC_KUBE_CLONE ? &by_clone : &by_upload, ns, name);
+}
+
+/* --- Objects that are for several claims --- */
+
+bool dc_next_member(const json_t *object, const char **at, char ret[DC_UID_SIZE])
+{
+    const char *all = dc_json_annotation(object, DC_NOTE_FOR);
+    const char *from = *at ? *at : all ? all : "";
+    size_t len;
+
+    from += strspn(from, " ");
+    len = strcspn(from, " ");
+    if (len == 0 || len >= DC_UID_SIZE)
+        return false;
+    memcpy(ret, from, len);
+    ret[len] = '\0';
+    *at = from + len;
+    return true;
+}
+
+void dc_add_member_keys(const json_t *object, const char *ns, struct dc_keys *ret)
+{
+    char uid[DC_UID_SIZE];
+
+    for (const char *at = NULL; dc_next_member(object, &at, uid);)
+        dc_keys_add(ret, ns, uid);
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/observation.h - a claim as the plan sees it, the objects behind that, and what observing remembers across claims.
+ *
+ * Agents fill the volumes of drivers that are listed, and of those that are known to allow it (plan/known_drivers.h)
+ * where there is an agent. A known driver that has refused an agent is left to worker pods for a while.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "agents/settings.h"
+#include "base/text.h"
+#include "observe/entry.h"
+#include "observe/node_tally.h"
+#include "runtime/runtime.h"
+#include "runtime/view.h"
+
+/* Drivers of a cluster that may be refusing agents at a time; a further one takes the place of the oldest. */
+#define DC_REFUSALS_MAX 8
+
+/* In memory alone: a new controller tries again. */
+struct dc_refusals {
+    struct dc_refusal {
+        char driver[DC_CSI_NAME_MAX + 1]; /* "": free */
+        uint64_t until_ms;
+    } item[DC_REFUSALS_MAX];
+};
+
+/* This driver has refused an agent: it is not called by agents for a while. */
+void dc_refusals_add(struct dc_refusals *r, const char *driver, uint64_t now_ms);
+bool dc_refusals_has(const struct dc_refusals *r, const char *driver, uint64_t now_ms);
+
+/* Zero-initialise, and set agents. */
+struct dc_observer {
+    const struct dc_agent_settings *agents;
+    struct dc_refusals refusals;
+    struct dc_node_tally volumes, fills; /* where they are, by the UID of the claim: see placement.h */
+    char last_fill[256];                 /* the node that was last chosen for a fill */
+};
+void dc_observer_done(struct dc_observer *observer);
+
+/* Whether agents are to fill the volumes of this driver. node: where the volume is to be; "": that is open. */
+bool dc_is_direct(const struct dc_observer *observer, struct dc_view *view, const char *driver, const char *node);
+
+/* Valid as long as the view is. Objects are NULL where there is none. */
+struct dc_observation {
+    struct dc_observed observed;
+    struct dc_observer *observer;
+    const json_t *claim, *hidden, *volume, *source;
+    const json_t *attachment;         /* ours, of the volume */
+    const json_t *origin;             /* the claim or snapshot that a Clone names */
+    const json_t *origin_volume;      /* its PersistentVolume, or its content */
+    const json_t *grant;              /* the ReferenceGrant or DataVolume that permits an origin of another namespace */
+    const json_t *snapshot, *content; /* ours, in the hidden namespace */
+    const json_t *worker, *template;  /* the pod that fills; what pods are made from */
+    const json_t *export_pod;         /* the pod that reads for it what is copied */
+    const json_t *copy_source;        /* the hidden claim that is copied from */
+    const json_t *copy_source_volume; /* its PersistentVolume, or the one that was made for it */
+    const json_t *second_volume;      /* the same, if that is a second one of the origin's volume */
+    const json_t *returned;           /* a volume that was given back for the claim */
+    const json_t *copied;             /* the PersistentVolume that is copied */
+    const json_t *used;               /* what the hidden claim has noted of the source */
+    const json_t *failed;             /* ... and of its failure */
+    /* Texts that `observed` borrows. */
+    char drivers[256], refusal[512], user[320], why[512], made_from[DC_UID_SIZE], secret[256], classless[320];
+};
+
+/* The spec of the source to work with: as the hidden claim has noted it, if there is one. NULL: none. */
+const json_t *dc_observation_source_spec(const struct dc_observation *s);
+/* By the claim, or by the hidden claim's note when the claim is gone. */
+bool dc_upload_is(const struct dc_observation *s);
+
+/* The kind that a claim's dataSourceRef names; false: it is none of ours. */
+bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret);
+/* The claims that name this Clone or Upload, an array. */
+const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, const char *ns, const char *name);
+
+/* Snapshots and pods of ours name the claims that they are for. The next UID after *at (NULL: the first); false: no more. */
+bool dc_next_member(const json_t *object, const char **at, char ret[DC_UID_SIZE]);
+/* For an index: each of them, with this namespace. */
+void dc_add_member_keys(const json_t *object, const char *ns, struct dc_keys *ret);
+
+/* A view of the same caches whose reads wake nobody. To be closed. */
+static inline struct dc_view dc_quiet_view(const struct dc_view *view)
+{
+    return dc_view_open(view->caches, view->config);
+}

@@ -1,0 +1,524 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/observe.c - observes a claim, its class, its source, its hidden claim and its volume, and has the other files add their parts. */
+#include "observe/observe.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agents/copy_source.h"
+#include "agents/errors.h"
+#include "agents/new_volume.h"
+#include "agents/nodes.h"
+#include "agents/pods.h"
+#include "agents/worker.h"
+#include "base/buf.h"
+#include "base/json.h"
+#include "base/num.h"
+#include "kube/patch.h"
+#include "observe/clone.h"
+#include "observe/fillers.h"
+#include "runtime/claim_data.h"
+
+static const char *get_annotation(const json_t *object, const char *key)
+{
+    const char *value = dc_json_annotation(object, key);
+
+    return value ? value : "";
+}
+
+static bool has_uid(const json_t *object, const char *uid)
+{
+    return object && dc_json_text_is(object, "metadata.uid", uid);
+}
+
+static int64_t annotation_number(const json_t *object, const char *key, int64_t otherwise)
+{
+    uint64_t n;
+
+    return dc_parse_u64(get_annotation(object, key), &n) && n <= INT32_MAX ? (int64_t)n
+                                                                           : otherwise;
+}
+
+static bool is_requested(const json_t *object, const char *key)
+{
+    const char *value = dc_json_annotation(object, key);
+
+    return value && strcmp(value, "false") != 0;
+}
+
+static void observe_claim(const struct dc_entry *e, const json_t *u, struct dc_obs_claim *ret)
+{
+    const json_t *class = dc_json_at(u, "spec.storageClassName");
+    enum dc_dropped dropped = dc_dropped_source(u);
+
+    *ret = (struct dc_obs_claim){
+        .exists = u != NULL,
+        .deleting = dc_json_is_deleting(u),
+        .deleting_ms = e->deleting_ms,
+        .finalizer = u && dc_kube_has_finalizer(u, DC_CLAIM_FINALIZER),
+        .lost = dc_json_text_is(u, "status.phase", "Lost"),
+        .bind_completed = dc_json_annotation(u, DC_NOTE_BIND_COMPLETED) != NULL,
+        .block = dc_json_text_is(u, "spec.volumeMode", "Block"),
+        .selector = dc_json_at(u, "spec.selector") != NULL,
+        .announced = dc_json_annotation(u, DC_NOTE_PROVISIONER) != NULL,
+        .immediate =
+            is_requested(u, DC_NOTE_IMMEDIATE) || is_requested(u, DC_NOTE_CDI_IMMEDIATE),
+        .misnamed = dropped != DC_DROPPED_NOTHING,
+        .cross_namespace = dropped == DC_DROPPED_NAMESPACE,
+        .ns = e->ns ? e->ns : "",
+        .name = e->name ? e->name : "",
+        .uid = e->uid,
+        .volume_name = dc_json_text_or_empty(u, "spec.volumeName"),
+        .source_kind = dc_json_text_or_empty(u, "spec.dataSourceRef.kind"),
+        .source_name = dc_json_text_or_empty(u, "spec.dataSourceRef.name"),
+        .source_ns = dc_json_text_or_empty(u, "spec.dataSourceRef.namespace"),
+        .class_name = json_string_value(class),
+        .attributes = dc_json_text_or_empty(u, "spec.volumeAttributesClassName"),
+        .selected_node = get_annotation(u, DC_NOTE_SELECTED_NODE),
+        .retry = get_annotation(u, DC_NOTE_RETRY),
+        .request_bytes = dc_json_quantity(u, "spec.resources.requests.storage"),
+    };
+}
+
+static void observe_class(struct dc_view *view, const struct dc_entry *e,
+                          struct dc_observation *s, struct dc_obs_class *ret)
+{
+    const char *name = s->observed.claim.class_name;
+    const json_t *class =
+        name && name[0] ? dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, name) : NULL;
+    const char *provisioner = dc_json_text_or_empty(class, "provisioner");
+    const json_t *driver =
+        provisioner[0] ? dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, provisioner) : NULL;
+
+    *ret = (struct dc_obs_class){
+        .exists = class != NULL,
+        .wait_for_consumer =
+            dc_json_text_is(class, "volumeBindingMode", "WaitForFirstConsumer"),
+        .csi = driver != NULL,
+        .provisioner = provisioner,
+        .secret = s->secret,
+    };
+    (void)dc_class_names_claim(class, s->secret, sizeof s->secret);
+    ret->listed = dc_is_listed(s->observer->agents, provisioner);
+    ret->direct = ret->listed || (!e->by_pod && dc_is_direct(s->observer, view, provisioner,
+                                                             s->observed.claim.selected_node));
+}
+
+/* It is called Lost also from before the volume that was made for it is bound until then, and a moment longer. */
+static enum dc_hidden_claim_phase phase_of(const json_t *p, const json_t *volume)
+{
+    bool has = volume && dc_json_text_is(volume, "spec.claimRef.uid",
+                                         dc_json_text_or_empty(p, "metadata.uid"));
+
+    if (dc_json_text_is(p, "status.phase", "Bound"))
+        return DC_HIDDEN_CLAIM_BOUND;
+    return dc_json_text_is(p, "status.phase", "Lost") &&
+                   dc_json_annotation(p, DC_NOTE_BIND_COMPLETED) && !has &&
+                   !dc_new_volume_is_awaited(p)
+               ? DC_HIDDEN_CLAIM_LOST
+               : DC_HIDDEN_CLAIM_PENDING;
+}
+
+/* Whether a pod has U or P, other than those that we make: asked when it is about to go. */
+static bool is_used(struct dc_view *view, const char *ns, const json_t *claim)
+{
+    return dc_json_is_deleting(claim) &&
+           dc_pod_of_claim(view, ns, dc_json_text_or_empty(claim, "metadata.name"), true);
+}
+
+static void observe_hidden_claim(struct dc_view *view, struct dc_observation *s,
+                                 const struct dc_entry *e, struct dc_obs_hidden_claim *ret)
+{
+    const json_t *p = s->hidden;
+    const char *of = dc_json_label(p, DC_LABEL_CLAIM_UID);
+    bool two_pods = strcmp(get_annotation(p, DC_NOTE_MODE), "workers") == 0;
+
+    *ret = (struct dc_obs_hidden_claim){
+        .exists = p != NULL,
+        .ours = p && dc_is_hidden_claim(p, view->config->volumes_ns) && of &&
+                strcmp(of, e->uid) == 0,
+        .deleting = dc_json_is_deleting(p),
+        .finalizer = p && dc_kube_has_finalizer(p, DC_HIDDEN_CLAIM_FINALIZER),
+        .worker = two_pods || strcmp(get_annotation(p, DC_NOTE_MODE), "worker") == 0,
+        .two_pods = two_pods,
+        .replays = dc_json_bool(s->used, "clone.replays"),
+        .phase = phase_of(p, s->volume),
+        .awaits = dc_new_volume_is_awaited(p),
+        .deferred = dc_new_volume_is_deferred(p),
+        .uid = dc_json_text_or_empty(p, "metadata.uid"),
+        .volume_name = dc_json_text_or_empty(p, "spec.volumeName"),
+        .selected_node = get_annotation(p, DC_NOTE_SELECTED_NODE),
+        .node = get_annotation(p, DC_NOTE_NODE),
+        .generation = annotation_number(p, DC_NOTE_GENERATION, 0),
+        .sends = strcmp(get_annotation(p, DC_NOTE_SENDS), "") != 0 &&
+                 strcmp(get_annotation(p, DC_NOTE_SENDS),
+                        get_annotation(p, DC_NOTE_GENERATION)) == 0,
+        .attempt = annotation_number(p, DC_NOTE_ATTEMPT, 1),
+        .source_uid = dc_json_text_or_empty(s->used, "uid"),
+        .source_generation = dc_json_int(s->used, "generation"),
+        .retry = get_annotation(p, DC_NOTE_RETRY),
+        .populated = get_annotation(p, DC_NOTE_POPULATED),
+        .way = dc_clone_way(dc_json_text_or_empty(s->used, "clone.way")),
+        .why = dc_json_text_or_empty(s->used, "clone.why"),
+        .copied = dc_json_text_or_empty(s->used, "clone.volume"),
+        .origin = "",
+        .failed_reason = dc_json_text_or_empty(s->failed, "reason"),
+        .failed_message = dc_json_text_or_empty(s->failed, "message"),
+        .failed_error = dc_json_str(s->failed, "error.message"),
+        .failed_cause = dc_error_cause(json_object_get(s->failed, "error")),
+        .failed_passes = dc_json_bool(s->failed, "passes"),
+        .problem = dc_json_str(p, "spec.volumeName") ? "" : dc_latest_problem(view, p),
+    };
+}
+
+/* A volume that was kept, and is reserved for a claim of that name, may have the data of another source. */
+static bool is_filled_for(const json_t *volume, const json_t *claim)
+{
+    const char *source = strchr(get_annotation(volume, DC_NOTE_POPULATED_FROM), '/');
+
+    return dc_volume_is_filled(volume) &&
+           (!claim ||
+            (source && dc_json_text_is(claim, "spec.dataSourceRef.name", source + 1)));
+}
+
+/* Whether somebody else has attached it is asked when it is about to change hands. */
+static void observe_volume(struct dc_view *view, const char *ns, const struct dc_observation *s,
+                           struct dc_obs_volume *ret)
+{
+    const json_t *v = s->volume;
+    const char *of;
+    bool asked = v && (s->observed.hidden.populated[0] || s->attachment);
+
+    *ret = (struct dc_obs_volume){
+        .exists = v != NULL,
+        .deleting = dc_json_is_deleting(v),
+        .provisioned = dc_json_annotation(v, DC_NOTE_PROVISIONED_BY) != NULL,
+        .retain = dc_json_text_is(v, "spec.persistentVolumeReclaimPolicy", "Retain"),
+        .foreign = dc_volume_is_foreign(v, s->hidden),
+        .returned = dc_volume_is_returned(v, ns, &of),
+        .attached = asked && dc_attached_to(view, dc_json_text_or_empty(v, "metadata.name")),
+        .populated = is_filled_for(v, s->claim),
+        .block = dc_json_text_is(v, "spec.volumeMode", "Block"),
+        .attributes = dc_json_text_or_empty(v, "spec.volumeAttributesClassName"),
+        .claim_uid = dc_json_text_or_empty(v, "spec.claimRef.uid"),
+        .capacity_bytes = dc_json_quantity(v, "spec.capacity.storage"),
+    };
+}
+
+static void observe_findings(struct dc_entry *e, struct dc_observation *s)
+{
+    const struct dc_fill_findings *f = &e->fill;
+    struct dc_observed *o = &s->observed;
+    struct dc_need needs[DC_MAX_NEEDS];
+    const json_t *spec = dc_observation_source_spec(s);
+    /* A worker's volume is kubelet's to attach and mount. */
+    const json_t *volume = o->hidden.worker ? NULL : s->volume;
+
+    o->secrets = (struct dc_obs_secrets){
+        .state = e->secrets.state,
+        .problem = dc_text(e->secrets.problem),
+        .of_volume = e->secrets.of_volume,
+        .tries = e->secrets.tries,
+        .at_ms = e->secrets.at_ms,
+    };
+    /* A volume that was made since may need more than the source does. */
+    if (o->secrets.state == DC_SECRETS_READY && dc_volume_needs(volume, false, needs, 0) > 0 &&
+        !has_uid(volume, e->secrets.volume))
+        o->secrets.state = DC_SECRETS_UNREAD;
+    size_t n = spec ? dc_source_needs(spec, needs) : 0;
+    n = dc_volume_needs(volume, false, needs, n);
+    if (!spec || dc_volume_needs(o->hidden.worker ? NULL : s->copied, true, needs, n) == 0)
+        o->secrets.state = DC_SECRETS_READY;
+    o->probe = (struct dc_obs_probe){
+        .state = e->probe.state,
+        .virtual_bytes = e->probe.virtual_bytes,
+        .reason = e->probe.reason,
+        .message = dc_text(e->probe.message),
+        .retryable = e->probe.retryable,
+        .cause = e->probe.cause,
+        .tries = e->probe.tries,
+        .at_ms = e->probe.at_ms,
+    };
+    if (dc_upload_is(s))
+        o->probe.state = DC_PROBE_OK; /* there is nothing to look at before it comes */
+    o->idle = dc_fill_idle(f, o->hidden.uid, o->hidden.generation);
+    o->fill = (struct dc_obs_fill){.digest = "", .reason = "", .message = "", .refused_by = ""};
+    if (strcmp(f->hidden_uid, o->hidden.uid) != 0 || f->generation != o->hidden.generation)
+        return;
+    o->fill = (struct dc_obs_fill){
+        .state = f->state,
+        .total_bytes = f->total_bytes,
+        .durable_bytes = f->durable_bytes,
+        .digest = dc_text(f->digest),
+        .reason = f->reason,
+        .message = dc_text(f->message),
+        .refused_by = dc_text(f->refused_by),
+        .retryable = f->retryable,
+        .cause = f->cause,
+        .waits = f->upload_empty,
+        .use = f->use,
+        .rejected = f->upload_problem,
+        .download_waits = f->download_waits,
+        .changed = strcmp(f->reason, dc_err_reason(DC_CHANGED)) == 0,
+        .restarted = strcmp(f->reason, dc_err_reason(DC_RESTARTED)) == 0,
+        .lost = f->lost,
+        .at_ms = f->at_ms,
+    };
+    o->worker.unsaved = f->unsaved;
+    o->worker.saved_ms = f->saved_ms;
+}
+
+static void find_objects(struct dc_view *view, const struct dc_entry *e,
+                         struct dc_observation *s)
+{
+    const json_t *attachments =
+        dc_view_labelled(view, DC_KUBE_VOLUMEATTACHMENT, NULL, DC_LABEL_CLAIM_UID, e->uid);
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    const char *of;
+
+    s->claim = dc_view_by_uid(view, DC_KUBE_PVC, e->uid);
+    s->hidden = dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
+                            dc_hidden_claim_name(e->uid, name));
+    if (dc_is_ours(json_array_get(attachments, 0), &of))
+        s->attachment = json_array_get(attachments, 0);
+    if (dc_new_volume_is_deferred(s->hidden))
+        return;
+    s->volume =
+        dc_new_volume_is_awaited(s->hidden)
+            ? dc_new_volume_find(view, s->hidden)
+            : dc_view_get(view, DC_KUBE_PV, NULL,
+                          dc_json_str(s->hidden ? s->hidden : s->claim, "spec.volumeName"));
+}
+
+void dc_observe_attachment(const json_t *attachment, struct dc_obs_attachment *ret)
+{
+    bool deleting = dc_json_is_deleting(attachment);
+
+    *ret = (struct dc_obs_attachment){
+        .exists = attachment != NULL,
+        .deleting = deleting,
+        .attached = json_is_true(dc_json_at(attachment, "status.attached")),
+        .node = dc_json_text_or_empty(attachment, "spec.nodeName"),
+        .error = dc_json_text_or_empty(attachment, deleting ? "status.detachError.message"
+                                                            : "status.attachError.message"),
+    };
+}
+
+/* "namespace/name" of U, as P remembers it: U itself may be gone. */
+static bool learn_from_hidden_claim(struct dc_entry *e, const json_t *hidden)
+{
+    const char *claim = get_annotation(hidden, DC_NOTE_CLAIM);
+    const char *slash = strchr(claim, '/');
+
+    if (e->ns || !slash)
+        return true;
+    dc_autofree char *ns = strndup(claim, (size_t)(slash - claim));
+    return ns && dc_entry_learn(e, ns, slash + 1, "");
+}
+
+static int learn_names(struct dc_entry *e, struct dc_view *view, struct dc_observation *s,
+                       struct dc_err *err)
+{
+    const char *source = dc_json_text_or_empty(s->claim, "spec.dataSourceRef.name");
+    bool ok;
+
+    if (s->claim)
+        ok = dc_entry_learn(e, dc_json_text_or_empty(s->claim, "metadata.namespace"),
+                            dc_json_text_or_empty(s->claim, "metadata.name"), source);
+    else
+        ok = learn_from_hidden_claim(e, s->hidden);
+    enum dc_kube_kind kind;
+    if (ok && dc_source_kind(s->claim, &kind))
+        s->source = dc_view_get(view, kind, e->ns, source);
+    if (s->source)
+        dc_entry_rebase(e, s->source, get_annotation(s->claim, DC_NOTE_RETRY));
+    if (!ok)
+        return dc_fail(err, DC_NO_MEMORY, 0, "claim %s", e->uid);
+    return 0;
+}
+
+/* The hidden claim's own notes. Those that an administrator has broken count as absent. */
+static void read_notes(struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_err ignored = {0};
+    json_t *note = NULL;
+
+    if (s->hidden && dc_hidden_claim_source(s->hidden, &note, &ignored) == 0)
+        s->used = dc_view_hold(view, note);
+    note = dc_failure_read(s->hidden);
+    if (note)
+        s->failed = dc_view_hold(view, note);
+}
+
+static bool has_hidden_claim(struct dc_view *view, const json_t *claim)
+{
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+
+    return dc_view_get(
+        view, DC_KUBE_PVC, view->config->volumes_ns,
+        dc_hidden_claim_name(dc_json_text_or_empty(claim, "metadata.uid"), name));
+}
+
+/* RFC 3339 in UTC sorts as text; the UID decides within a second. */
+static bool is_before(const json_t *a, const json_t *b)
+{
+    int order = strcmp(dc_json_text_or_empty(a, "metadata.creationTimestamp"),
+                       dc_json_text_or_empty(b, "metadata.creationTimestamp"));
+
+    if (order == 0)
+        order = strcmp(dc_json_text_or_empty(a, "metadata.uid"),
+                       dc_json_text_or_empty(b, "metadata.uid"));
+    return order < 0;
+}
+
+/*
+ * Of several claims that name one Upload, only one gets what is sent to it: the one that has a hidden claim already, else
+ * the oldest. Its name, if that is another one than own; else NULL.
+ */
+static const char *find_upload_owner(struct dc_view *view, const json_t *own,
+                                     const char *upload)
+{
+    const json_t *claims = dc_claims_of_source(view, DC_KUBE_UPLOAD, dc_namespace(own), upload);
+    const json_t *claim, *best = own;
+    bool best_begun = false;
+    size_t i;
+
+    json_array_foreach (claims, i, claim) {
+        bool begun = has_hidden_claim(view, claim);
+
+        if (begun != best_begun ? begun : is_before(claim, best)) {
+            best = claim;
+            best_begun = begun;
+        }
+    }
+    return dc_json_is_same_object(best, own) ? NULL : dc_name(best);
+}
+
+static void observe_source(struct dc_view *view, const struct dc_entry *e,
+                           struct dc_observation *s)
+{
+    struct dc_obs_source *ret = &s->observed.source;
+    char *refusal = s->refusal;
+    size_t size = sizeof s->refusal;
+    struct dc_err why = {0};
+    bool may_compete = s->source && !s->hidden && dc_upload_is(s);
+    const char *other = may_compete ? find_upload_owner(view, s->claim, e->source_name) : NULL;
+
+    refusal[0] = '\0';
+    if (s->source &&
+        dc_source_check(s->observed.claim.source_kind, json_object_get(s->source, "spec"),
+                        s->observed.claim.block, &why) != 0)
+        (void)snprintf(refusal, size, "%s", why.msg);
+    else if (other)
+        (void)snprintf(refusal, size,
+                       "it is used by claim %s already, and what is sent to an Upload fills "
+                       "one claim: make another Upload for this one",
+                       other);
+    *ret = (struct dc_obs_source){
+        .exists = s->source != NULL,
+        .uid = dc_json_text_or_empty(s->source, "metadata.uid"),
+        .generation = dc_json_int(s->source, "metadata.generation"),
+        .refusal = refusal,
+        .node_pulls = dc_source_node_pulls(json_object_get(s->source, "spec")),
+    };
+    if (ret->node_pulls)
+        s->observed.class.direct = false;
+}
+
+static bool names_volume(const json_t *claim, const json_t *volume)
+{
+    return claim && dc_json_text_is(claim, "spec.volumeName",
+                                    dc_json_text_or_empty(volume, "metadata.name"));
+}
+
+/* What was given back for the claim, until it is free. */
+static void observe_returned(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+{
+    const json_t *v = dc_volume_find_returned(view, e->uid);
+
+    s->returned = v;
+    bool held = !v || names_volume(s->hidden, v) || names_volume(s->copy_source, v);
+    if (held)
+        e->unheld_ms = 0;
+    else if (e->unheld_ms == 0)
+        e->unheld_ms = s->observed.now_ms;
+    s->observed.returned = (struct dc_obs_returned){
+        .volume = dc_json_text_or_empty(v, "metadata.name"), .unheld_ms = e->unheld_ms};
+}
+
+static void name_drivers(const struct dc_opt_list *list, char *ret, size_t size)
+{
+    size_t used = 0;
+
+    (void)snprintf(ret, size, "none");
+    for (size_t i = 0; i < list->n && used < size; i++) {
+        int n = snprintf(ret + used, size - used, "%s%s", i ? ", " : "", list->item[i]);
+        used += n > 0 ? (size_t)n : 0;
+    }
+}
+
+int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct dc_entry *e,
+                     struct dc_observation *ret, struct dc_err *err)
+{
+    struct dc_observed *o = &ret->observed;
+
+    *ret = (struct dc_observation){.observed = {.now_ms = view->now_ms,
+                                                .jitter = view->jitter,
+                                                .releasing = view->config->release},
+                                   .observer = observer};
+    find_objects(view, e, ret);
+    if (learn_names(e, view, ret, err) != 0)
+        return -1;
+    read_notes(view, ret);
+    name_drivers(&observer->agents->direct_drivers, ret->drivers, sizeof ret->drivers);
+
+    o->any_direct = ret->drivers;
+    o->restarts = e->restarts;
+    o->discarded_ms = e->discarded_ms;
+    o->rejections = e->rejections;
+    o->rejected_ms = e->rejected_ms;
+    if (e->deleting_ms == 0 && dc_json_is_deleting(ret->claim))
+        e->deleting_ms = view->now_ms;
+    observe_claim(e, ret->claim, &o->claim);
+    observe_class(view, e, ret, &o->class);
+    observe_source(view, e, ret);
+    observe_hidden_claim(view, ret, e, &o->hidden);
+    o->claim.used = is_used(view, o->claim.ns, ret->claim);
+    o->hidden.used = is_used(view, view->config->volumes_ns, ret->hidden);
+    observe_volume(view, view->config->volumes_ns, ret, &o->volume);
+    dc_observe_attachment(ret->attachment, &o->attachment);
+    o->attachment.needed = dc_attach_needed(view, ret->volume);
+    o->attachment.later =
+        o->attachment.needed && !o->hidden.worker && !o->hidden.sends && dc_upload_is(ret);
+    dc_observe_clone(view, e, ret);
+    observe_returned(view, e, ret);
+    dc_observe_worker(view, e, ret);
+    dc_observe_nodes(view, e, ret);
+    observe_findings(e, ret);
+    if (o->hidden.uid[0])
+        (void)snprintf(e->fill_id, sizeof e->fill_id, "%s", o->hidden.uid);
+    return 0;
+}
+
+int dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *after,
+                      struct dc_observation *ret, struct dc_err *err)
+{
+    const struct dc_node_needs any = {.driver = "", .after = after};
+    const json_t *import = dc_view_by_uid(view, DC_KUBE_IMPORT, e->uid);
+    struct dc_err why = {0};
+
+    *ret = (struct dc_observation){
+        .observed = {.now_ms = view->now_ms, .jitter = view->jitter, .hidden.uid = ""}};
+    dc_entry_rebase(e, import, "");
+    if (!dc_entry_learn(e, dc_namespace(import), dc_name(import), dc_name(import)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "Import %s", e->uid);
+    ret->source = import;
+    if (import && dc_source_check("Import", json_object_get(import, "spec"), false, &why) != 0)
+        (void)snprintf(ret->refusal, sizeof ret->refusal, "%s", why.msg);
+    ret->observed.source.exists = import != NULL;
+    ret->observed.source.refusal = ret->refusal;
+    ret->observed.agents.any_node = dc_choose_node(view, &any);
+    observe_findings(e, ret);
+    return 0;
+}

@@ -1,0 +1,389 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/placement.c - ranks nodes for new volumes and for fills, by where those of the same workload and source are. */
+#include "observe/placement.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "agents/pods.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "observe/clone.h"
+
+#define ZONE_LABEL "topology.kubernetes.io/zone"
+/* KubeVirt puts the machine's UID on the DataVolumes that it makes for one, and their claims get their labels. */
+#define MACHINE_LABEL "kubevirt.io/created-by"
+
+/* More claims with names like those of one pod are hardly of one pod. */
+#define POD_CLAIMS_MAX 16u
+/* So long a claim waits for the scheduler, or for the agent of a better node. */
+#define PATIENCE_MS 20000u
+
+/* Fills of one source on one node share a download: so many nodes read it, until each has so many fills of it. */
+#define DOWNLOADS_MAX    4u
+#define SHARED_FILLS_MAX 32u
+
+/* --- Which claims belong together --- */
+
+enum volume_group { OF_POD, OF_SET, OF_NAMESPACE, OF_CLUSTER };
+
+/*
+ * A StatefulSet calls its claims TEMPLATE-SET-ORDINAL, and both names may have dashes: only the last word before the
+ * ordinal is certain to be the set's. NULL: it is no such name; else *ret_len is the length of that word.
+ */
+static const char *find_set(const char *name, size_t *ret_len)
+{
+    const char *dash = strrchr(name, '-'), *word = dash;
+
+    if (!dash || !dash[1] || dash[1 + strspn(dash + 1, "0123456789")])
+        return NULL;
+    while (word > name && word[-1] != '-')
+        word--;
+    if (word == name)
+        return NULL;
+    *ret_len = (size_t)(dash - word);
+    return word;
+}
+
+static struct dc_tally_groups get_volume_groups(const json_t *claim)
+{
+    const char *ns = dc_json_text_or_empty(claim, "metadata.namespace");
+    const char *machine = dc_json_label(claim, MACHINE_LABEL);
+    const char *placement = dc_json_annotation(claim, DC_NOTE_PLACEMENT);
+    struct dc_tally_groups groups = {
+        .id = {[OF_NAMESPACE] = dc_tally_group("namespace", ns, ""),
+               [OF_CLUSTER] = dc_tally_group("cluster", "", "")}};
+    size_t len = 0;
+    const char *word = find_set(dc_name(claim), &len);
+    char set[256];
+
+    if (placement) {
+        (void)snprintf(set, sizeof set, "%.*s", (int)strcspn(placement, "/"), placement);
+        groups.id[OF_POD] = dc_tally_group("replica", ns, placement);
+        groups.id[OF_SET] = dc_tally_group("workload", ns, set);
+    } else if (machine) {
+        groups.id[OF_POD] = dc_tally_group("machine", ns, machine);
+    } else if (word) {
+        (void)snprintf(set, sizeof set, "%.*s", (int)len, word);
+        groups.id[OF_POD] = dc_tally_group("pod", ns, word);
+        groups.id[OF_SET] = dc_tally_group("set", ns, set);
+    }
+    return groups;
+}
+
+/* --- Where volumes are --- */
+
+static void count_volume(struct dc_observer *observer,
+                         const json_t *claim, const char *node)
+{
+    const char *uid = dc_json_text_or_empty(claim, "metadata.uid");
+    struct dc_node_tally *tally = &observer->volumes;
+
+    if (!claim || dc_json_is_deleting(claim) || !node || !node[0] ||
+        strcmp(dc_tally_node(tally, uid), node) == 0)
+        return;
+    const struct dc_tally_groups groups = get_volume_groups(claim);
+    dc_tally_put(tally, uid, node, &groups);
+}
+
+/* Nothing names the node of a claim that we have placed and bound: one that reaches its volume stands for it. */
+static void count_bound(struct dc_observer *observer, struct dc_view *view, const json_t *claim)
+{
+    const char *uid = dc_json_text_or_empty(claim, "metadata.uid");
+    const char *name = dc_json_str(claim, "spec.volumeName");
+    size_t len;
+
+    if (!name || dc_tally_node(&observer->volumes, uid)[0] ||
+        !(dc_is_our_claim(claim) || find_set(dc_name(claim), &len)))
+        return;
+    count_volume(observer, claim,
+                 dc_clone_node(view, dc_view_get(view, DC_KUBE_PV, NULL, name), false));
+}
+
+void dc_placements_note(struct dc_observer *observer, struct dc_view *view, const json_t *claim,
+                        bool gone)
+{
+    const char *selected = dc_json_annotation(claim, DC_NOTE_SELECTED_NODE);
+    const char *of = dc_json_label(claim, DC_LABEL_CLAIM_UID);
+
+    if (dc_json_text_is(claim, "metadata.namespace", view->config->volumes_ns)) {
+        if (selected && of && !gone && !dc_json_is_deleting(claim))
+            count_volume(observer, dc_view_by_uid(view, DC_KUBE_PVC, of), selected);
+    } else if (gone || dc_json_is_deleting(claim)) {
+        dc_tally_remove(&observer->volumes, dc_json_text_or_empty(claim, "metadata.uid"));
+    } else if (selected) {
+        count_volume(observer, claim, selected);
+    } else {
+        count_bound(observer, view, claim);
+    }
+}
+
+struct loading {
+    struct dc_observer *observer;
+    const struct dc_view *view;
+};
+
+static void load_claim(void *arg, const json_t *claim)
+{
+    const struct loading *l = arg;
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(l->view);
+
+    dc_placements_note(l->observer, &quiet, claim, false);
+}
+
+void dc_placements_load(struct dc_observer *observer, struct dc_view *view)
+{
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(view);
+
+    dc_view_each(&quiet, DC_KUBE_PVC, load_claim, &(struct loading){observer, view});
+}
+
+/* --- The node of a new volume --- */
+
+struct volume_choice {
+    const struct dc_observation *s;
+    const json_t *rejected; /* node -> how often no volume could be made there */
+    const json_t *near;     /* the volume of the claim that it is to be near; NULL: none */
+    unsigned pod_max;       /* claims of one pod */
+    struct dc_tally_groups groups;
+    json_t *set_in_zone, *ns_in_zone; /* zone -> claims of that group */
+    bool stays;                       /* a Clone that cannot leave its source's nodes */
+    bool needs_agent;
+    char kept[256]; /* the node that was chosen last time */
+};
+
+static const char *get_zone(const json_t *node)
+{
+    const char *zone = dc_json_label(node, ZONE_LABEL);
+
+    return zone ? zone : "";
+}
+
+static unsigned get_number(const json_t *numbers, const char *key)
+{
+    return (unsigned)json_integer_value(json_object_get(numbers, key));
+}
+
+/* A new reference. NULL, without memory, reads as none anywhere. */
+static json_t *count_by_zone(struct dc_observer *observer, struct dc_view *view, uint64_t group)
+{
+    json_t *counts = json_object();
+
+    const json_t *nodes = dc_view_all(view, DC_KUBE_NODE);
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+        unsigned n = dc_tally_count(&observer->volumes, group, dc_name(node));
+
+        if (n > 0)
+            (void)dc_json_put(counts, get_zone(node),
+                              json_integer(get_number(counts, get_zone(node)) + n));
+    }
+    return counts;
+}
+
+/* True also of what is no Clone, and of a source that every node reaches. */
+static bool reaches_source(const struct dc_observation *s, const json_t *node)
+{
+    const struct dc_obs_origin *o = &s->observed.origin;
+
+    if (!o->node[0])
+        return true;
+    return o->snapshot ? strcmp(o->node, dc_name(node)) == 0
+                       : dc_volume_fits_node(s->origin_volume, node);
+}
+
+/* Another node needs a copy, and so an agent or a worker pod that reads the source where it is. */
+static bool must_stay(struct dc_view *view, const struct dc_observed *o)
+{
+    const struct dc_obs_origin *s = &o->origin;
+    struct dc_agent_pod pod;
+
+    if (!s->node[0])
+        return false;
+    if (s->pinned == DC_WAY_CSI || (s->snapshot && !o->copy_source.class[0]))
+        return true;
+    if (o->class.direct && s->direct && !s->attaches)
+        return !dc_agent_pod_on(view, s->node, &pod);
+    return !o->worker.possible ||
+           dc_node_standing(dc_view_get(view, DC_KUBE_NODE, NULL, s->node)) != DC_NODE_USABLE;
+}
+
+static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, bool has_agent)
+{
+    const struct volume_choice *c = arg;
+    const struct dc_node_tally *tally = &c->s->observer->volumes;
+    const char *name = dc_name(node);
+    unsigned rejections = get_number(c->rejected, name);
+    unsigned of_pod = dc_tally_count(tally, c->groups.id[OF_POD], name);
+    bool joins = of_pod > 0 && of_pod < c->pod_max && rejections == 0;
+    bool is_near =
+        c->near && rejections == 0 && !dc_node_down(node) && dc_volume_fits_node(c->near, node);
+    bool away = !reaches_source(c->s, node);
+
+    return (struct dc_node_rank){{
+        c->stays && away,
+        !is_near, /* whatever its taints: the workload has run there */
+        !joins,   /* a pod runs only where it reaches all of its volumes */
+        dc_node_standing(node),
+        rejections,
+        dc_tally_count(tally, c->groups.id[OF_SET], name),
+        get_number(c->set_in_zone, get_zone(node)),
+        c->needs_agent && !has_agent,
+        away,
+        strcmp(name, c->kept) != 0,
+        dc_tally_count(tally, c->groups.id[OF_NAMESPACE], name),
+        get_number(c->ns_in_zone, get_zone(node)),
+        dc_tally_count(tally, c->groups.id[OF_CLUSTER], name),
+    }};
+}
+
+/* NULL: U names no such claim, or every node reaches its volume. */
+static const json_t *find_near_volume(struct dc_view *view, const struct dc_observation *s)
+{
+    const char *name = dc_json_annotation(s->claim, DC_NOTE_NEAR_CLAIM);
+    const json_t *claim =
+        name ? dc_view_get(view, DC_KUBE_PVC, s->observed.claim.ns, name) : NULL;
+    const char *bound = dc_json_str(claim, "spec.volumeName");
+    const json_t *volume = bound ? dc_view_get(view, DC_KUBE_PV, NULL, bound) : NULL;
+
+    return dc_json_at(volume, "spec.nodeAffinity.required") ? volume : NULL;
+}
+
+static const char *choose_for_volume(struct dc_view *view, const struct dc_entry *e,
+                                     struct dc_node_needs needs, const struct dc_observation *s)
+{
+    struct dc_node_tally *tally = &s->observer->volumes;
+    const json_t *near = find_near_volume(view, s);
+    bool is_declared = dc_json_annotation(s->claim, DC_NOTE_PLACEMENT) ||
+                       dc_json_label(s->claim, MACHINE_LABEL);
+    struct volume_choice choice = {.near = near,
+                                   .pod_max = is_declared ? UINT_MAX : POD_CLAIMS_MAX,
+                                   .s = s,
+                                   .rejected = e->rejected,
+                                   .groups = get_volume_groups(s->claim),
+                                   .stays = must_stay(view, &s->observed),
+                                   .needs_agent = !needs.agentless};
+
+    (void)snprintf(choice.kept, sizeof choice.kept, "%s", dc_tally_node(tally, e->uid));
+    dc_tally_remove(tally, e->uid);
+    choice.set_in_zone = count_by_zone(s->observer, view, choice.groups.id[OF_SET]);
+    choice.ns_in_zone = count_by_zone(s->observer, view, choice.groups.id[OF_NAMESPACE]);
+    needs.rank = rank_for_volume;
+    needs.arg = &choice;
+    const char *node = dc_choose_node(view, &needs);
+    json_decref(choice.set_in_zone);
+    json_decref(choice.ns_in_zone);
+    /* A driver that clones needs no agent there. */
+    if (choice.stays && !reaches_source(s, dc_view_get(view, DC_KUBE_NODE, NULL, node)))
+        node = s->observed.origin.node;
+    count_volume(s->observer, s->claim, node);
+    return node;
+}
+
+void dc_place_volume(struct dc_view *view, struct dc_entry *e,
+                     const struct dc_node_needs *needs, struct dc_observation *s)
+{
+    struct dc_observed *o = &s->observed;
+    struct dc_node_needs wider = *needs;
+    struct dc_agent_pod pod;
+
+    if (e->placing_ms == 0)
+        e->placing_ms = o->now_ms;
+    uint64_t left_ms = PATIENCE_MS - DC_MIN(o->now_ms - e->placing_ms, (uint64_t)PATIENCE_MS);
+    wider.unready = left_ms > 0;
+    const char *name = choose_for_volume(view, e, wider, s);
+    const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, name);
+
+    o->agents.new_node = name;
+    if (!node)
+        return;
+    const json_t *near = find_near_volume(view, s);
+    o->agents.new_unusable =
+        dc_node_standing(node) != DC_NODE_USABLE && !(near && dc_volume_fits_node(near, node));
+    o->agents.new_elsewhere = !reaches_source(s, node);
+    if (o->origin.node[0] && !o->agents.new_elsewhere)
+        o->origin.node = name;
+    o->agents.new_scheduled =
+        left_ms > 0 && dc_pod_awaits_node(view, o->claim.ns, o->claim.name);
+    if (o->agents.new_scheduled || (!needs->agentless && !dc_agent_pod_on(view, name, &pod)))
+        o->agents.new_wait_ms = left_ms;
+}
+
+/* --- The node of a fill --- */
+
+enum fill_group { OF_SOURCE, OF_ALL };
+
+struct fill_choice {
+    const struct dc_node_tally *tally;
+    struct dc_tally_groups groups;
+    unsigned downloads; /* nodes that read its source */
+    char kept[256];
+};
+
+static struct dc_tally_groups get_fill_groups(const struct dc_observation *s)
+{
+    struct dc_tally_groups groups = {.id[OF_ALL] = dc_tally_group("fills", "", "")};
+    const char *kind;
+    json_t *source;
+
+    json_object_foreach (json_object_get(s->used, "spec"), kind, source)
+        if (dc_json_str(source, "url"))
+            groups.id[OF_SOURCE] = dc_tally_group(kind, "", dc_json_str(source, "url"));
+    return groups;
+}
+
+static struct dc_node_rank rank_for_fill(const void *arg, const json_t *node, bool has_agent)
+{
+    const struct fill_choice *c = arg;
+    const char *name = dc_name(node);
+    unsigned same = dc_tally_count(c->tally, c->groups.id[OF_SOURCE], name);
+
+    (void)has_agent;
+    return (struct dc_node_rank){{
+        dc_node_standing(node),
+        strcmp(name, c->kept) != 0,
+        c->downloads >= DOWNLOADS_MAX && (same == 0 || same >= SHARED_FILLS_MAX),
+        dc_tally_count(c->tally, c->groups.id[OF_ALL], name),
+    }};
+}
+
+const char *dc_place_fill(struct dc_view *view, const struct dc_node_needs *needs,
+                          const struct dc_observation *s)
+{
+    struct dc_observer *all = s->observer;
+    const char *uid = s->observed.claim.uid;
+    struct fill_choice choice = {.tally = &all->fills, .groups = get_fill_groups(s)};
+    struct dc_node_needs ranked = *needs;
+
+    (void)snprintf(choice.kept, sizeof choice.kept, "%s", dc_tally_node(&all->fills, uid));
+    const json_t *nodes = dc_view_all(view, DC_KUBE_NODE);
+    for (size_t i = 0; i < json_array_size(nodes); i++)
+        choice.downloads += dc_tally_count(&all->fills, choice.groups.id[OF_SOURCE],
+                                           dc_name(json_array_get(nodes, i))) > 0;
+    ranked.rank = rank_for_fill;
+    ranked.arg = &choice;
+    ranked.after = all->last_fill; /* idle nodes take turns */
+    ranked.spread = NULL;
+    const char *node = dc_choose_node(view, &ranked);
+    if (node[0] && strcmp(node, choice.kept) != 0) {
+        dc_tally_put(&all->fills, uid, node, &choice.groups);
+        (void)snprintf(all->last_fill, sizeof all->last_fill, "%s", node);
+    }
+    return node;
+}
+
+void dc_placements_note_fill(const struct dc_observation *s)
+{
+    const struct dc_obs_hidden_claim *p = &s->observed.hidden;
+    struct dc_node_tally *tally = &s->observer->fills;
+    const char *uid = s->observed.claim.uid;
+
+    if (!s->hidden || !s->volume || p->worker || p->populated[0] || p->failed_reason[0]) {
+        dc_tally_remove(tally, uid);
+    } else if (p->node[0] && strcmp(dc_tally_node(tally, uid), p->node) != 0) {
+        const struct dc_tally_groups groups = get_fill_groups(s);
+
+        dc_tally_put(tally, uid, p->node, &groups);
+    }
+}

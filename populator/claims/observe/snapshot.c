@@ -1,0 +1,390 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/snapshot.c - builds our snapshot and its content, and finds which one is for a claim, how far it is, and who else needs it.
+ *
+ * One that was taken of an earlier source of the Clone is of no use to the claim: it is deleted, or left to those who still
+ * need it, and the claim gets another one.
+ *
+ * The names of Secrets in a class may be templates, which snapshot-controller fills in from the snapshot that it sees: a
+ * hidden one, where we make it. external-snapshotter v8, GetSecretReference().
+ */
+#include "observe/snapshot.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/json.h"
+#include "decant/cleanup.h"
+#include "observe/grants.h"
+
+/* --- Secrets that a VolumeSnapshotClass names --- */
+
+#define SNAPSHOTTER      "csi.storage.k8s.io/snapshotter-secret-"
+#define SNAPSHOTTER_LIST "csi.storage.k8s.io/snapshotter-list-secret-"
+
+static const char *get_parameter(const json_t *class, const char *prefix, const char *what)
+{
+    char key[64];
+
+    (void)snprintf(key, sizeof key, "%s%s", prefix, what);
+    const char *text =
+        json_string_value(json_object_get(json_object_get(class, "parameters"), key));
+    return text ? text : "";
+}
+
+bool dc_class_names_snapshot(const json_t *class)
+{
+    return strstr(get_parameter(class, SNAPSHOTTER, "name"), "${") ||
+           strstr(get_parameter(class, SNAPSHOTTER, "namespace"), "${");
+}
+
+bool dc_class_snapshotter(const json_t *class, const char **ret_name, const char **ret_ns)
+{
+    *ret_name = get_parameter(class, SNAPSHOTTER, "name");
+    *ret_ns = get_parameter(class, SNAPSHOTTER, "namespace");
+    return (*ret_name)[0] && (*ret_ns)[0];
+}
+
+bool dc_class_lists_with_secret(const json_t *class)
+{
+    return get_parameter(class, SNAPSHOTTER_LIST, "name")[0] != '\0';
+}
+
+/* --- The two objects --- */
+
+#define CONTENT_VERSION DC_SNAPSHOT_GROUP "/v1"
+
+/* Which node's csi-snapshotter takes it (--node-deployment); the others do not ask. */
+#define MANAGED_BY "snapshot.storage.kubernetes.io/managed-by"
+/* Of CreateSnapshot too, in spite of their names. external-snapshotter v8, pkg/utils/util.go. */
+#define SECRET_NAME      "snapshot.storage.kubernetes.io/deletion-secret-name"
+#define SECRET_NAMESPACE "snapshot.storage.kubernetes.io/deletion-secret-namespace"
+
+/* The UID is one of 36 characters: the name has room for four more and a dash. */
+const char *dc_shared_snapshot_name(const char *uid, const char *origin,
+                                    char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_SHARED_SNAPSHOT_NAME_SIZE, "clone-%.36s-%.4s", uid, origin);
+    return ret;
+}
+
+bool dc_shared_snapshot_is_named(const char *name, const char *origin)
+{
+    const char *end = strrchr(name, '-');
+
+    return end && strlen(end + 1) == 4 && strncmp(end + 1, origin, 4) == 0;
+}
+
+const char *dc_shared_snapshot_content_name(const char *name, const char *snapshot_uid,
+                                            char ret[DC_CONTENT_NAME_SIZE])
+{
+    if (snapshot_uid)
+        (void)snprintf(ret, DC_CONTENT_NAME_SIZE, "snapcontent-%.*s", DC_UID_SIZE - 1,
+                       snapshot_uid);
+    else
+        (void)snprintf(ret, DC_CONTENT_NAME_SIZE, "decant-%s", name);
+    return ret;
+}
+
+bool dc_shared_snapshot_is_ours(const json_t *object, const char *volumes_ns, const char **ret)
+{
+    const char *by = dc_json_label(object, DC_LABEL_MANAGED_BY);
+    const char *ns = dc_json_str(object, "metadata.namespace");
+    const char *path = ns ? "metadata.name" : "spec.volumeSnapshotRef.name";
+
+    if (!by || strcmp(by, DC_CONTROLLER) != 0 ||
+        !dc_json_text_is(object, ns ? "metadata.namespace" : "spec.volumeSnapshotRef.namespace",
+                         volumes_ns))
+        return false;
+    *ret = dc_json_text_or_empty(object, path);
+    return (*ret)[0] && strlen(*ret) < DC_SHARED_SNAPSHOT_NAME_SIZE;
+}
+
+/* The content of a claim has the Secret by which csi-snapshotter takes and deletes the snapshot. */
+static json_t *make_metadata(const struct dc_shared_snapshot_spec *spec, const char *ns,
+                             const char *name)
+{
+    const char *origin = dc_json_text_or_empty(spec->origin, "metadata.uid");
+    const char *secret, *secret_ns;
+
+    if (ns || spec->snapshot || !dc_class_snapshotter(spec->class, &secret, &secret_ns))
+        secret = secret_ns = NULL;
+    return json_pack("{ss ss* s{ss ss ss*} s{ss ss ss* ss*}}", "name", name, "namespace", ns,
+                     "labels", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true",
+                     MANAGED_BY, ns || !spec->node[0] ? NULL : spec->node, "annotations",
+                     DC_NOTE_FOR, spec->members, DC_NOTE_ORIGIN, origin, SECRET_NAME, secret,
+                     SECRET_NAMESPACE, secret_ns);
+}
+
+int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t **ret,
+                            struct dc_err *err)
+{
+    char content[DC_CONTENT_NAME_SIZE];
+    json_t *body;
+
+    if (spec->snapshot)
+        body = json_pack("{s{ss}}", "source", "volumeSnapshotContentName",
+                         dc_shared_snapshot_content_name(spec->name, NULL, content));
+    else /* there is no such claim, so that nobody else can make the content */
+        body = json_pack("{s{ss} ss}", "source", "persistentVolumeClaimName", spec->name,
+                         "volumeSnapshotClassName",
+                         dc_json_text_or_empty(spec->class, "metadata.name"));
+    json_t *made =
+        json_pack("{ss ss so so}", "apiVersion", CONTENT_VERSION, "kind", "VolumeSnapshot",
+                  "metadata", make_metadata(spec, spec->volumes_ns, spec->name), "spec", body);
+    if (!made)
+        return dc_fail(err, DC_NO_MEMORY, 0, "VolumeSnapshot %s", spec->name);
+    *ret = made;
+    return 0;
+}
+
+static json_t *content_of_snapshot(const struct dc_shared_snapshot_spec *spec, json_t *ref)
+{
+    const json_t *theirs = spec->origin_volume;
+    const char *mode = dc_json_str(theirs, "spec.sourceVolumeMode");
+    /* Without its class, csi-snapshotter would look at the snapshot without credentials. */
+    const char *class = dc_class_lists_with_secret(spec->class)
+                            ? dc_json_str(spec->class, "metadata.name")
+                            : NULL;
+
+    return json_pack("{ss so ss s{ss} ss* ss*}", "deletionPolicy", "Retain",
+                     "volumeSnapshotRef", ref, "driver",
+                     dc_json_text_or_empty(theirs, "spec.driver"), "source", "snapshotHandle",
+                     dc_json_text_or_empty(theirs, "status.snapshotHandle"), "sourceVolumeMode",
+                     mode, "volumeSnapshotClassName", class);
+}
+
+static json_t *content_of_claim(const struct dc_shared_snapshot_spec *spec, json_t *ref)
+{
+    const json_t *pv = spec->origin_volume;
+    const char *mode = dc_json_str(pv, "spec.volumeMode");
+
+    return json_pack("{ss so ss s{ss} ss ss}", "deletionPolicy", "Delete", "volumeSnapshotRef",
+                     ref, "driver", dc_json_text_or_empty(pv, "spec.csi.driver"), "source",
+                     "volumeHandle", dc_json_text_or_empty(pv, "spec.csi.volumeHandle"),
+                     "volumeSnapshotClassName",
+                     dc_json_text_or_empty(spec->class, "metadata.name"), "sourceVolumeMode",
+                     mode ? mode : "Filesystem");
+}
+
+int dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
+                                    const char *snapshot_uid, json_t **ret, struct dc_err *err)
+{
+    char name[DC_CONTENT_NAME_SIZE];
+    json_t *ref = json_pack("{ss ss ss ss ss*}", "apiVersion", CONTENT_VERSION, "kind",
+                            "VolumeSnapshot", "namespace", spec->volumes_ns, "name", spec->name,
+                            "uid", spec->snapshot ? NULL : snapshot_uid);
+    json_t *body =
+        spec->snapshot ? content_of_snapshot(spec, ref) : content_of_claim(spec, ref);
+    json_t *made =
+        json_pack("{ss ss so so}", "apiVersion", CONTENT_VERSION, "kind",
+                  "VolumeSnapshotContent", "metadata",
+                  make_metadata(spec, NULL,
+                                dc_shared_snapshot_content_name(
+                                    spec->name, spec->snapshot ? NULL : snapshot_uid, name)),
+                  "spec", body);
+
+    if (!made)
+        return dc_fail(err, DC_NO_MEMORY, 0, "content of VolumeSnapshot %s", spec->name);
+    *ret = made;
+    return 0;
+}
+
+/* --- As the plan sees it --- */
+
+/* csi-snapshotter has it on a content from before CreateSnapshot until that is answered. */
+#define BEING_CREATED "snapshot.storage.kubernetes.io/volumesnapshot-being-created"
+/* How long who was given a snapshot by another claim waits for it to appear. */
+#define SHARED_MS 10000u
+
+/* Whether it was taken of the claim, or handed on from the snapshot, with this UID. */
+static bool is_of(const json_t *object, const char *uid)
+{
+    const char *of = dc_json_annotation(object, DC_NOTE_ORIGIN);
+
+    return of && strcmp(of, uid) == 0;
+}
+
+/* Whether the Clone of claim u names what has this UID, and may. */
+static bool names_origin(struct dc_view *view, const json_t *u, const char *uid)
+{
+    const char *ns = dc_json_text_or_empty(u, "metadata.namespace");
+    const char *clone = dc_json_text_or_empty(u, "spec.dataSourceRef.name");
+    const json_t *source =
+        dc_json_at(dc_view_get(view, DC_KUBE_CLONE, ns, clone), "spec.source");
+    const char *of = dc_json_str(source, "namespace");
+    const char *name = dc_json_text_or_empty(source, "name");
+    bool snapshot = dc_json_text_is(source, "kind", "VolumeSnapshot");
+
+    const struct dc_clone_wish wish = {ns, clone, of, name, snapshot};
+
+    if (of && strcmp(of, ns) != 0 && !dc_clone_permit(view, &wish, NULL))
+        return false;
+    const json_t *origin =
+        dc_view_get(view, snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, of ? of : ns, name);
+    return origin && !dc_json_is_deleting(origin) &&
+           dc_json_text_is(origin, "metadata.uid", uid);
+}
+
+/* Whether U still needs this snapshot: its volume is being made from it, or is to be, unless it is spoilt. */
+static bool needs_snapshot(struct dc_view *view, const char *uid,
+                           const json_t *object, bool spoilt)
+{
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    const json_t *u = dc_view_by_uid(view, DC_KUBE_PVC, uid);
+    const char *of = dc_json_annotation(object, DC_NOTE_ORIGIN);
+
+    if (!u || dc_json_is_deleting(u) || dc_json_str(u, "spec.volumeName"))
+        return false;
+    const json_t *p =
+        dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns, dc_hidden_claim_name(uid, name));
+    if (p && !dc_json_is_deleting(p))
+        return dc_json_text_is(p, "status.phase", "Pending");
+    return !spoilt && names_origin(view, u, of ? of : "");
+}
+
+/* Each of them looks again when its own need ends, and the last one deletes: so none is woken by the others. */
+static bool is_shared(const struct dc_view *view, const char *uid, const json_t *object, bool spoilt)
+{
+    char member[DC_UID_SIZE];
+
+    for (const char *at = NULL; dc_next_member(object, &at, member);) {
+        DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(view);
+
+        if (strcmp(member, uid) != 0 && needs_snapshot(&quiet, member, object, spoilt))
+            return true;
+    }
+    return false;
+}
+
+/* An index does not know the hidden namespace, so the one that an object names is part of its keys. */
+static const char *namespace_of(const json_t *object)
+{
+    return dc_namespace(object)[0] ? dc_namespace(object) : dc_json_text_or_empty(object, "spec.volumeSnapshotRef.namespace");
+}
+
+static void add_untaken_key(const json_t *snapshot, struct dc_keys *ret)
+{
+    const char *name;
+
+    if (dc_shared_snapshot_is_ours(snapshot, namespace_of(snapshot), &name) && !dc_json_is_deleting(snapshot) &&
+        !dc_json_bool(snapshot, "status.readyToUse"))
+        dc_keys_add(ret, namespace_of(snapshot), dc_json_annotation(snapshot, DC_NOTE_ORIGIN));
+}
+
+/* A snapshot of the same claim that is not yet taken. */
+static bool is_busy(struct dc_view *view, const char *origin)
+{
+    static const struct dc_index untaken = {DC_KUBE_SNAPSHOT, add_untaken_key};
+
+    return dc_view_count(view, &untaken, view->config->volumes_ns, origin) > 0;
+}
+
+static bool is_being_taken(const json_t *content)
+{
+    if (!dc_json_str(content, "spec.source.volumeHandle") || dc_json_is_deleting(content) ||
+        dc_json_at(content, "status.error"))
+        return false;
+    return !dc_json_str(content, "status.snapshotHandle") ||
+           dc_json_annotation(content, BEING_CREATED);
+}
+
+static void observe_snapshot(struct dc_view *view, const struct dc_entry *e,
+                             struct dc_observation *s)
+{
+    struct dc_obs_shared_snapshot *h = &s->observed.shared_snapshot;
+    const char *origin = s->observed.origin.uid;
+    char name[DC_CONTENT_NAME_SIZE];
+
+    *h = (struct dc_obs_shared_snapshot){.error = ""};
+    s->snapshot = s->content = NULL;
+    if (!e->snapshot.name[0])
+        return;
+    s->snapshot = dc_view_get(view, DC_KUBE_SNAPSHOT, view->config->volumes_ns, e->snapshot.name);
+    bool named =
+        dc_json_str(s->snapshot, "spec.source.volumeSnapshotContentName") || !s->snapshot;
+    s->content = dc_view_get(view, DC_KUBE_SNAPSHOTCONTENT, NULL,
+        dc_shared_snapshot_content_name(
+            e->snapshot.name, named ? NULL : dc_json_str(s->snapshot, "metadata.uid"), name));
+    const json_t *known = s->snapshot ? s->snapshot : s->content;
+    h->exists = known != NULL;
+    h->complete = s->snapshot && s->content && !dc_json_is_deleting(s->snapshot) &&
+                  !dc_json_is_deleting(s->content);
+    h->busy = !h->complete && e->snapshot.promised_ms > 0 && s->observed.now_ms - e->snapshot.promised_ms < SHARED_MS;
+    h->deleting = dc_json_is_deleting(known);
+    h->ready = h->complete && json_is_true(dc_json_at(s->snapshot, "status.readyToUse"));
+    h->taking = is_being_taken(s->content);
+    h->spoilt = known && !s->hidden && (e->snapshot.spoilt || s->observed.origin.written || (e->at_rest && !e->snapshot.watched));
+    h->shared = known && is_shared(view, e->uid, known, h->spoilt);
+    h->other = known && origin[0] && !is_of(known, origin);
+    h->error = dc_json_text_or_empty(s->content, "status.error.message");
+}
+
+static void add_member_keys(const json_t *object, struct dc_keys *ret)
+{
+    const char *name;
+
+    /* The content of a claim's snapshot goes with that, and is not looked for by itself. */
+    if (dc_shared_snapshot_is_ours(object, namespace_of(object), &name) && !dc_json_at(object, "spec.source.volumeHandle"))
+        dc_add_member_keys(object, namespace_of(object), ret);
+}
+
+/* The name of a snapshot that is for the claim; "": none. origin: of that alone; NULL: of any. */
+static const char *find_snapshot(struct dc_view *view, const char *uid, const char *origin)
+{
+    static const struct dc_index indexes[] = {{DC_KUBE_SNAPSHOT, add_member_keys}, {DC_KUBE_SNAPSHOTCONTENT, add_member_keys}};
+    const char *ns = view->config->volumes_ns, *name;
+    const json_t *object;
+    size_t i;
+
+    for (size_t k = 0; k < DC_LEN(indexes); k++) {
+        const json_t *found = dc_view_find(view, &indexes[k], ns, uid);
+
+        json_array_foreach (found, i, object)
+            if (dc_shared_snapshot_is_ours(object, ns, &name) && (!origin || is_of(object, origin)))
+                return name;
+    }
+    return "";
+}
+
+void dc_entry_take_snapshot(struct dc_entry *e, const char *name)
+{
+    if (strcmp(e->snapshot.name, name) == 0)
+        return;
+    memset(&e->snapshot, 0, sizeof e->snapshot);
+    (void)snprintf(e->snapshot.name, sizeof e->snapshot.name, "%s", name);
+}
+
+/* One that was asked for is on its way until it is seen. After a crash there may be two: one after the other is taken down. */
+static void follow_snapshot(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+{
+    observe_snapshot(view, e, s);
+    if (s->observed.shared_snapshot.exists || (e->snapshot.name[0] && !e->snapshot.seen && s->observed.shared_snapshot.busy))
+        return;
+    const char *found = find_snapshot(view, e->uid, NULL);
+    if (!found[0] && !e->snapshot.seen)
+        return;
+    dc_entry_take_snapshot(e, found);
+    observe_snapshot(view, e, s);
+}
+
+void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
+                               struct dc_observation *s)
+{
+    struct dc_obs_shared_snapshot *h = &s->observed.shared_snapshot;
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const struct dc_obs_claim *u = &s->observed.claim;
+    bool waits = u->exists && !u->deleting && !u->volume_name[0];
+
+    follow_snapshot(view, e, s);
+    /* That one goes later, and the claim need not wait for it. */
+    if (waits && h->other && (h->shared || h->taking || h->deleting)) {
+        dc_entry_take_snapshot(e, find_snapshot(view, e->uid, o->uid));
+        observe_snapshot(view, e, s);
+    }
+    e->snapshot.seen = h->exists;
+    e->snapshot.spoilt = h->spoilt;
+    if (o->clone && !h->exists && !o->snapshot && !e->snapshot.name[0])
+        h->busy = is_busy(view, o->uid);
+}

@@ -1,0 +1,439 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/population.c - writes the Population of a claim. Field names: deploy/crds/populations.yaml.
+ *
+ *     report -> a moment later: (create it once) -> patch its status -> a second later, or more where many are written,
+ *     again if more was reported
+ *
+ * A claim that is filled within the moment costs two writes and one Event. A Population of that name that belongs to an
+ * older claim is deleted and created again.
+ */
+#include "claims/population.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agents/errors.h"
+#include "base/hash.h"
+#include "base/json.h"
+#include "base/num.h"
+#include "decant/log.h"
+#include "observe/clone.h"
+
+#define FIRST_MS       1000u
+#define GOING_MS       5000u /* a Population goes with its claim: written only when that lasts */
+#define WRITE_EVERY_MS 1000u
+#define RETRY_MS       5000u
+#define AT_ONCE        16u  /* writes under way */
+#define TURN_MS        100u /* between two writes of what was written before, of all together */
+
+enum step { STEP_NONE, STEP_CREATE, STEP_PATCH, STEP_DELETE };
+
+/* The state of an entry, by the UID of the claim. Pointers to char are texts: see observe/entry.h. */
+struct dc_population {
+    char *ns, *name;
+    char fill_id[DC_UID_SIZE];
+    char *wanted;  /* the status as JSON, which takes a fifth of the memory of a tree; NULL: none yet */
+    bool unsent;   /* no request has had it */
+    bool writes;   /* a request is under way */
+    bool created;  /* the Population is there */
+    bool ending;   /* forget it when all is written */
+    bool gone;     /* ... or at once */
+    bool going;    /* the claim is being deleted */
+    bool routine;  /* see dc_backlog_is_routine() */
+    bool has_turn; /* see take_turn() */
+    bool waits;    /* in line for one of AT_ONCE writes */
+    TAILQ_ENTRY(dc_population) link;
+    uint64_t begun_ms, due_ms; /* nothing is written before due_ms */
+    enum dc_phase phase;
+    char *last_error;
+    char since[DC_RFC3339_SIZE];
+    /* The last Event. One that reports progress alone waits, and is dropped if the claim goes on before it is sent. */
+    struct {
+        uint64_t hash;          /* of its reason and message */
+        char *reason, *message; /* only while it waits */
+        bool any_sent;
+    } event;
+};
+
+/* --- The status --- */
+
+static bool is_over(const struct dc_status_fields *f)
+{
+    return f->report->phase == DC_PHASE_Succeeded || f->report->phase == DC_PHASE_Rebinding;
+}
+
+/*
+ * What is not known takes the field off (null in a merge patch), except at the end: a controller
+ * that was started again does not know what the one before has written.
+ */
+static void put_field(json_t *status, const struct dc_status_fields *f, const char *key,
+                      json_t *value)
+{
+    if (!value && is_over(f))
+        return;
+    (void)json_object_set_new(status, key, value ? value : json_null());
+}
+
+static json_t *text_or_null(const char *s)
+{
+    return s[0] ? json_string(s) : NULL;
+}
+
+static json_t *format_progress(const struct dc_status_fields *f)
+{
+    uint64_t total = f->fill->total_bytes, done = f->fill->durable_bytes;
+
+    if (total == 0) { /* a compressed image: only what is served has a known size */
+        total = f->fill->served_bytes;
+        done = f->fill->pulled_bytes;
+    }
+    if (is_over(f))
+        return json_string("100.00%");
+    if (f->report->phase != DC_PHASE_Filling || total == 0)
+        return NULL;
+    /* 100 % is said by those who have verified it. */
+    double percent = 100.0 * (double)DC_MIN(done, total) / (double)total;
+    return json_sprintf("%.2f%%", DC_MIN(percent, 99.99));
+}
+
+static json_t *format_rate(const struct dc_status_fields *f)
+{
+    char size[DC_SIZE_TEXT];
+
+    if (f->report->phase != DC_PHASE_Filling || f->fill->rate == 0)
+        return NULL;
+    return json_sprintf("%s/s", dc_size_text(f->fill->rate, size));
+}
+
+static json_t *number_or_null(uint64_t n)
+{
+    return n > 0 && n <= INT64_MAX ? json_integer((json_int_t)n) : NULL;
+}
+
+/* A merge patch keeps what it does not name. */
+static json_t *make_error(const struct dc_report *report)
+{
+    dc_autojson json_t *unset = json_pack("{sn sn}", "httpStatus", "checksumDiffers");
+    json_t *error = dc_error_of_report(report);
+
+    (void)json_object_update_missing(error, unset);
+    return error ? error : json_null();
+}
+
+json_t *dc_status_make(const struct dc_status_fields *f)
+{
+    const char *done = f->report->phase == DC_PHASE_Succeeded ? "True" : "False";
+    bool clones = f->facts.way != DC_WAY_NONE;
+    json_t *status = json_pack("{ss s[{ss ss ss ss ss}]}", "phase",
+                               dc_phase_name(f->report->phase), "conditions", "type",
+                               "Populated", "status", done, "reason", f->report->reason,
+                               "message", f->report->message, "lastTransitionTime", f->since);
+
+    if (!status)
+        return NULL;
+    put_field(status, f, "progress", format_progress(f));
+    put_field(status, f, "bytesDone", number_or_null(f->fill->durable_bytes));
+    put_field(status, f, "bytesTotal", number_or_null(f->fill->total_bytes));
+    put_field(status, f, "node", text_or_null(f->facts.node));
+    put_field(status, f, "attempt", number_or_null((uint64_t)f->facts.attempt));
+    put_field(status, f, "digest", text_or_null(f->facts.digest));
+    put_field(status, f, "strategy",
+              clones ? json_string(dc_clone_way_name(f->facts.way)) : NULL);
+    put_field(status, f, "strategyReason", clones ? text_or_null(f->facts.why) : NULL);
+    /* These end with the fill, whatever was known. */
+    json_t *gone = format_rate(f);
+    (void)json_object_set_new(status, "rate", gone ? gone : json_null());
+    gone = text_or_null(f->last_error);
+    (void)json_object_set_new(status, "lastError", gone ? gone : json_null());
+    (void)json_object_set_new(status, "error", make_error(f->report));
+    return status;
+}
+
+json_t *dc_population_make(const char *ns, const char *name, const char *uid)
+{
+    return json_pack("{ss ss s{ss ss s{ss} s[{ss ss ss ss}]}}", "apiVersion",
+                     DC_KUBE_GROUP "/v1alpha1", "kind", "Population", "metadata", "name", name,
+                     "namespace", ns, "labels", DC_LABEL_NO_BACKUP, "true", "ownerReferences",
+                     "apiVersion", "v1", "kind", "PersistentVolumeClaim", "name", name, "uid",
+                     uid);
+}
+
+/* --- Events --- */
+
+static void log_failure(const struct dc_population *p, const char *what, const struct dc_err *err)
+{
+    const struct dc_field fields[] = {{"claim", p->name}, {"ns", p->ns}, {"uid", dc_work_key(p)},
+                                      {"fill", p->fill_id[0] ? p->fill_id : NULL}, {NULL, NULL}};
+
+    dc_log_err(DC_LOG_WARN, "control", what, err, fields);
+}
+
+static void drop_waiting_event(struct dc_population *p)
+{
+    free(dc_steal(p->event.reason));
+    free(dc_steal(p->event.message));
+}
+
+static void report_event(struct dc_population *p, const struct dc_report *report, struct dc_outcome *out)
+{
+    uint64_t hash = dc_hash_add_field(dc_hash_text(report->reason), report->message);
+
+    if (p->event.reason && strcmp(p->event.reason, report->reason) != 0) { /* it has passed */
+        drop_waiting_event(p);
+        p->event.hash = 0;
+    }
+    if (report->event == DC_EVENT_NONE || hash == p->event.hash)
+        return;
+    p->event.hash = hash;
+    if (report->event == DC_EVENT_PASSING && dc_text_set(&p->event.reason, report->reason) &&
+        dc_text_set(&p->event.message, report->message))
+        return;
+    drop_waiting_event(p);
+    p->event.any_sent = true;
+    dc_add_event(out, report->event == DC_EVENT_WARNING ? DC_KUBE_WARNING : DC_KUBE_NORMAL, report->reason, "%s", report->message);
+}
+
+static void send_waiting_event(struct dc_population *p, struct dc_outcome *out)
+{
+    if (!p->event.reason)
+        return;
+    dc_add_event(out, DC_KUBE_NORMAL, p->event.reason, "%s", dc_text(p->event.message));
+    drop_waiting_event(p);
+    p->event.any_sent = true;
+}
+
+/* --- Writing --- */
+
+/* The last word, as far as can be seen: it waits for nothing. */
+static bool is_last(const struct dc_population *p)
+{
+    return !p->going && (p->phase == DC_PHASE_Succeeded || p->phase == DC_PHASE_Failed);
+}
+
+static void leave_line(struct dc_claims *c, struct dc_population *p)
+{
+    if (p->waits)
+        TAILQ_REMOVE(&c->populations.waiting, p, link);
+    c->populations.writes -= p->writes;
+    p->waits = p->writes = false;
+}
+
+/* The UID of a Population that the answer shows to be an older claim's; NULL: none. */
+static const char *take_answer(const struct dc_view *view, struct dc_population *p)
+{
+    const struct dc_answer *a = &view->answers[0];
+    const json_t *owner = json_array_get(dc_json_at(a->body, "metadata.ownerReferences"), 0);
+    bool done = a->answer == DC_KUBE_DONE;
+
+    if (view->step == STEP_CREATE && (done || a->answer == DC_KUBE_EXISTS)) {
+        p->created = p->has_turn = true;
+        return NULL;
+    }
+    if (view->step == STEP_PATCH && done && !dc_json_text_is(owner, "uid", view->key)) {
+        p->created = false;
+        p->unsent = true;
+        return dc_uid(a->body);
+    }
+    p->unsent = p->unsent || !done;
+    if (done || (view->step != STEP_CREATE && (a->answer == DC_KUBE_NOT_FOUND || a->answer == DC_KUBE_CONFLICT))) {
+        p->created = p->created && done;
+        p->due_ms = view->now_ms + (is_last(p) ? 0 : WRITE_EVERY_MS);
+        return NULL;
+    }
+    log_failure(p, "ignoring: a Population could not be written", &a->err);
+    p->due_ms = view->now_ms + RETRY_MS;
+    p->gone = p->gone || p->ending; /* for display only: not worth staying for */
+    return NULL;
+}
+
+/*
+ * Whether it may write now. What goes on is written again in turn, so that thousands of claims do not take the API
+ * server's time; those that have nothing to say take no turn.
+ */
+static bool take_turn(struct dc_claims *c, struct dc_population *p, uint64_t now_ms)
+{
+    bool may = !p->created || is_last(p) || p->has_turn;
+
+    p->has_turn = !may;
+    if (may)
+        return true;
+    p->due_ms = DC_MAX(now_ms + 1, c->populations.turn_ms);
+    c->populations.turn_ms = p->due_ms + TURN_MS;
+    return false;
+}
+
+static bool may_write(struct dc_claims *c, struct dc_population *p, uint64_t now_ms, struct dc_outcome *out)
+{
+    if (now_ms < p->due_ms)
+        return false;
+    if (p->routine && !p->created && now_ms - p->begun_ms < DC_BACKLOG_MOST_MS && dc_backlog_lasts(&c->backlog, now_ms)) {
+        if (!p->event.any_sent)
+            send_waiting_event(p, out);
+        p->due_ms = now_ms + WRITE_EVERY_MS;
+        return false;
+    }
+    if (c->populations.writes < AT_ONCE || is_last(p))
+        return take_turn(c, p, now_ms);
+    TAILQ_INSERT_TAIL(&c->populations.waiting, p, link);
+    p->waits = true;
+    return false;
+}
+
+static void write_population(struct dc_population *p, const char *older, struct dc_outcome *out)
+{
+    struct dc_kube_request request = {.ref = {DC_KUBE_POPULATION, p->ns, p->name, NULL}, .uid = older};
+
+    if (older) {
+        out->step = STEP_DELETE;
+        request.verb = DC_KUBE_DELETE;
+        dc_add_request(out, &request, NULL);
+    } else if (!p->created) {
+        out->step = STEP_CREATE;
+        dc_create(out, DC_KUBE_POPULATION, dc_population_make(p->ns, p->name, dc_work_key(p)));
+    } else {
+        out->step = STEP_PATCH;
+        request.verb = DC_KUBE_MERGE_PATCH;
+        request.ref.subresource = "status";
+        dc_add_request(out, &request, json_pack("{so}", "status", json_loads(p->wanted, 0, NULL)));
+        p->unsent = false;
+    }
+    out->tolerant = true;
+    send_waiting_event(p, out);
+}
+
+static void reconcile_population(struct dc_view *view, const json_t *claim, void *state, struct dc_outcome *out)
+{
+    struct dc_claims *c = view->context;
+    struct dc_population *p = state;
+    const struct dc_entry *e = dc_find_claim(c, view->key);
+
+    (void)claim;
+    p->unsent = p->unsent || (p->writes && !view->step); /* it was never sent */
+    leave_line(c, p);
+    const char *older = view->step ? take_answer(view, p) : NULL;
+    out->finished = true;
+    if (p->gone || !p->unsent) {
+        out->forget = p->gone || p->ending;
+        if (view->step && e && e->settle_ms)
+            dc_wake_claim(c, view->key);
+    } else if (older || may_write(c, p, view->now_ms, out)) {
+        write_population(p, older, out);
+        p->writes = true;
+        c->populations.writes++;
+    } else if (!p->waits) {
+        dc_wake_in(out, p->due_ms - view->now_ms);
+    }
+    /* Each that has its turn passes it on if a place is still free. */
+    const struct dc_population *next = TAILQ_FIRST(&c->populations.waiting);
+    if (next && c->populations.writes < AT_ONCE)
+        dc_wake(c->work, &dc_population_reconciler, dc_work_key(next));
+}
+
+static void clear_population(void *context, void *state)
+{
+    struct dc_population *p = state;
+
+    leave_line(context, p);
+    drop_waiting_event(p);
+    free(p->ns);
+    free(p->name);
+    free(p->wanted);
+    free(p->last_error);
+}
+
+/* Entries are made by dc_population_report() alone. */
+static bool select_none(const struct dc_runtime_config *config, const json_t *claim)
+{
+    (void)config, (void)claim;
+    return false;
+}
+
+const struct dc_reconciler dc_population_reconciler = {
+    .kind = DC_KUBE_PVC,
+    .selects = select_none,
+    .outlives = true,
+    .state_size = sizeof(struct dc_population),
+    .clear = clear_population,
+    .reconcile = reconcile_population,
+};
+
+/* --- For the reconciler of claims --- */
+
+static struct dc_population *find_population(const struct dc_claims *c, const char *uid)
+{
+    return dc_work_state(c->work, &dc_population_reconciler, uid);
+}
+
+/* Takes status. What was reported before stays, where nothing newer is known. */
+static void want_status(struct dc_population *p, json_t *status)
+{
+    dc_autojson json_t *wanted = status;
+    dc_autojson json_t *before = p->wanted && p->phase >= DC_PHASE_Rebinding ? json_loads(p->wanted, 0, NULL) : NULL;
+
+    (void)json_object_update_missing(wanted, before);
+    dc_autofree char *text = wanted ? json_dumps(wanted, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
+    if (!text || strcmp(text, dc_text(p->wanted)) == 0)
+        return; /* without memory: when something is reported again */
+    free(p->wanted);
+    p->wanted = dc_steal(text);
+    p->unsent = true;
+}
+
+void dc_population_report(struct dc_claims *c, const struct dc_view *view, const struct dc_entry *e, const json_t *claim,
+                          const struct dc_report *report, const struct dc_status_facts *facts, struct dc_outcome *out)
+{
+    if (report->phase == DC_PHASE_NONE)
+        return;
+    struct dc_population *p = dc_wake_or_add(c->work, &dc_population_reconciler, e->uid);
+    if (!p || !dc_text_set(&p->ns, e->ns) || !dc_text_set(&p->name, e->name))
+        return;
+    bool goes = !p->going && dc_json_is_deleting(claim), was_last = is_last(p);
+
+    p->begun_ms = p->begun_ms ? p->begun_ms : view->now_ms;
+    p->ending = p->gone = false;
+    p->going = p->going || goes;
+    if (report->phase != p->phase || goes) /* a phase that passes at once is not worth a write */
+        p->due_ms = DC_MAX(p->due_ms, view->now_ms + (p->going ? GOING_MS : FIRST_MS));
+    if ((p->phase == DC_PHASE_Succeeded) != (report->phase == DC_PHASE_Succeeded) || !p->since[0])
+        memcpy(p->since, view->now, sizeof p->since);
+    bool ends = !was_last || report->phase != p->phase;
+    p->phase = report->phase;
+    if (ends && is_last(p))
+        p->due_ms = 0;
+
+    memcpy(p->fill_id, e->fill_id, sizeof p->fill_id);
+    if (report->event == DC_EVENT_WARNING || report->phase == DC_PHASE_Succeeded)
+        (void)dc_text_set(&p->last_error, report->phase == DC_PHASE_Succeeded ? "" : report->message);
+    p->routine = dc_backlog_is_routine(report) && !p->last_error;
+    report_event(p, report, out);
+    want_status(p, dc_status_make(&(struct dc_status_fields){.report = report, .fill = &e->fill, .facts = *facts,
+                                                             .last_error = dc_text(p->last_error), .since = p->since}));
+}
+
+void dc_population_end(struct dc_claims *c, const char *uid, bool claim_gone)
+{
+    struct dc_population *p = find_population(c, uid);
+
+    if (!p)
+        return;
+    p->ending = true;
+    p->gone = claim_gone;
+    dc_wake(c->work, &dc_population_reconciler, uid);
+}
+
+enum dc_phase dc_population_phase(const struct dc_claims *c, const char *uid)
+{
+    const struct dc_population *p = find_population(c, uid);
+
+    return p && !p->ending ? p->phase : DC_PHASE_NONE;
+}
+
+bool dc_population_is_written(const struct dc_claims *c, const char *uid)
+{
+    const struct dc_population *p = find_population(c, uid);
+
+    return !p || (!p->unsent && !p->writes);
+}

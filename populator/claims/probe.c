@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+/* claims/probe.c - gives out turns to probe, takes an agent's answer, and words it. Field names: deploy/crds/imports.yaml. */
+#include "claims/probe.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "agents/errors.h"
+#include "base/claim_size.h"
+#include "base/fair.h"
+#include "base/num.h"
+#include "registry/reference.h"
+#include "rpc/fill_error.h"
+
+/* --- Turns --- */
+
+void dc_probes_init(struct dc_probes *p, unsigned max)
+{
+    p->max = max;
+    TAILQ_INIT(&p->running);
+    TAILQ_INIT(&p->waiting);
+}
+
+static bool has_room(const struct dc_probes *p, const struct dc_entry *e)
+{
+    const struct dc_entry *other;
+    unsigned all = 0, own = 0;
+
+    TAILQ_FOREACH (other, &p->running, probe_link) {
+        all++;
+        own += strcmp(other->ns, e->ns) == 0;
+    }
+    return dc_fair_room(own, all, p->max);
+}
+
+void dc_probes_leave(struct dc_probes *p, struct dc_entry *e)
+{
+    if (e->probe_turn == DC_TURN_GIVEN)
+        TAILQ_REMOVE(&p->running, e, probe_link);
+    else if (e->probe_turn == DC_TURN_AWAITED)
+        TAILQ_REMOVE(&p->waiting, e, probe_link);
+    e->probe_turn = DC_TURN_NONE;
+}
+
+static void give_turn(struct dc_probes *p, struct dc_entry *e)
+{
+    dc_probes_leave(p, e);
+    TAILQ_INSERT_TAIL(&p->running, e, probe_link);
+    e->probe_turn = DC_TURN_GIVEN;
+}
+
+bool dc_probes_enter(struct dc_probes *p, struct dc_entry *e)
+{
+    if (e->probe_turn == DC_TURN_NONE && has_room(p, e)) {
+        give_turn(p, e);
+    } else if (e->probe_turn == DC_TURN_NONE) {
+        TAILQ_INSERT_TAIL(&p->waiting, e, probe_link);
+        e->probe_turn = DC_TURN_AWAITED;
+    }
+    return e->probe_turn == DC_TURN_GIVEN;
+}
+
+struct dc_entry *dc_probes_next(struct dc_probes *p)
+{
+    const char *full = ""; /* thousands in a row may be of one namespace */
+    struct dc_entry *e;
+
+    TAILQ_FOREACH (e, &p->waiting, probe_link) {
+        if (strcmp(e->ns, full) != 0 && has_room(p, e)) {
+            give_turn(p, e);
+            return e;
+        }
+        full = e->ns;
+    }
+    return NULL;
+}
+
+/* --- An agent's answer --- */
+
+static void note_failure(struct dc_probe_findings *p, const char *reason, const struct dc_err *err, bool retryable)
+{
+    p->state = DC_PROBE_FAILED;
+    p->tries++;
+    p->retryable = retryable;
+    p->cause = dc_cause_of(err);
+    if (retryable)
+        p->cause.remedy = DC_REMEDY_RETRY;
+    (void)snprintf(p->reason, sizeof p->reason, "%s", reason);
+    (void)dc_text_set(&p->message, err->msg); /* else it is reported without */
+}
+
+/* None of ours: whoever made the image does not say what Decant does with the claim. */
+static json_t *read_labels(const Decant__V1alpha1__ProbeSourceResponse *r)
+{
+    json_t *labels = r->n_labels > 0 ? json_object() : NULL;
+
+    for (size_t i = 0; labels && i < r->n_labels; i++) {
+        size_t key = strcspn(r->labels[i], "=");
+
+        if (r->labels[i][key] && strncmp(r->labels[i], DC_PREFIX, strlen(DC_PREFIX)) != 0)
+            (void)json_object_setn_new(labels, r->labels[i], key,
+                                       json_string(r->labels[i] + key + 1));
+    }
+    return labels;
+}
+
+static void take_source(struct dc_probe_findings *p, const Decant__V1alpha1__ProbeSourceResponse *r)
+{
+    struct dc_err err = {0};
+
+    dc_probe_forget(p);
+    if (!dc_text_set(&p->validator, r->validator)) {
+        /* Without it a source that changes meanwhile would go unnoticed. */
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "out of memory");
+        note_failure(p, dc_err_reason(err.kind), &err, true);
+        return;
+    }
+    p->labels = read_labels(r);
+    p->state = DC_PROBE_OK;
+    p->virtual_bytes = r->virtual_bytes;
+    (void)dc_text_set(&p->digest, r->digest);
+}
+
+void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *answer, uint64_t now_ms)
+{
+    const Decant__V1alpha1__ProbeSourceResponse *r = (const void *)answer->reply;
+    struct dc_err refusal;
+
+    if (!r) {
+        note_failure(p, dc_err_reason(answer->err.kind), &answer->err, dc_call_passes(answer->err.kind));
+    } else if (r->refusal) {
+        dc_fill_error_read(r->refusal, &refusal);
+        note_failure(p, r->refusal->reason[0] ? r->refusal->reason : "SourceRefused", &refusal, r->refusal->retryable);
+    } else {
+        take_source(p, r);
+    }
+    if (r)
+        (void)snprintf(p->format, sizeof p->format, "%s", r->format);
+    p->at_ms = now_ms;
+}
+
+/* --- An Import's status --- */
+
+#define CONDITION "Probed"
+
+static const json_t *condition_of(const json_t *import)
+{
+    return dc_json_find(dc_json_at(import, "status.conditions"), "type", CONDITION);
+}
+
+static bool is_final(const json_t *import)
+{
+    const json_t *probed = condition_of(import);
+
+    return probed &&
+           dc_json_int(probed, "observedGeneration") ==
+               dc_json_int(import, "metadata.generation") &&
+           (dc_json_text_is(probed, "status", "True") ||
+            !dc_plan_passes(dc_json_text_or_empty(probed, "reason"), false));
+}
+
+bool dc_import_is_due(const json_t *import)
+{
+    return dc_json_text_is(import, "kind", "Import") && !dc_json_is_deleting(import) &&
+           !dc_json_at(import, "spec.blank") && !is_final(import);
+}
+
+static void describe_probe(const struct dc_probe_findings *probe, char *ret, size_t size)
+{
+    char image[DC_SIZE_TEXT];
+    const char *format = probe->format[0] ? probe->format : "unknown";
+
+    if (probe->state != DC_PROBE_OK)
+        (void)snprintf(ret, size, "%s", dc_text(probe->message));
+    else if (probe->virtual_bytes == 0)
+        (void)snprintf(ret, size, "format %s; its size shows when it is read", format);
+    else
+        (void)snprintf(
+            ret, size, "format %s, %s; a claim needs %lluMi (Block) or %lluMi (Filesystem)",
+            format, dc_size_text(probe->virtual_bytes, image),
+            (unsigned long long)(dc_claim_needed_bytes(probe->virtual_bytes, true) / DC_MIB),
+            (unsigned long long)(dc_claim_needed_bytes(probe->virtual_bytes, false) / DC_MIB));
+}
+
+/* A problem that goes on is not written again because it took 3 ms instead of 2. */
+static bool differ_in_numbers(const char *a, const char *b)
+{
+    static const char digits[] = "0123456789";
+
+    while (*a && *b) {
+        size_t m = strspn(a, digits), n = strspn(b, digits);
+
+        if ((m == 0) != (n == 0) || (m == 0 && *a != *b))
+            return false;
+        a += m > 0 ? m : 1;
+        b += n > 0 ? n : 1;
+    }
+    return *a == *b;
+}
+
+static json_t *make_condition(const json_t *import, const struct dc_probe_findings *probe,
+                              const char *now)
+{
+    const json_t *before = condition_of(import);
+    const char *status = probe->state == DC_PROBE_OK ? "True" : "False";
+    const char *reason = probe->state == DC_PROBE_OK ? CONDITION : probe->reason;
+    const char *said = dc_json_text_or_empty(before, "message");
+    char message[DC_TEXT_SIZE];
+
+    if (before && dc_json_text_is(before, "status", status))
+        now = dc_json_text_or_empty(before, "lastTransitionTime");
+    describe_probe(probe, message, sizeof message);
+    if (probe->state != DC_PROBE_OK && differ_in_numbers(message, said))
+        (void)snprintf(message, sizeof message, "%s", said);
+    return json_pack("{ss ss ss ss sI ss}", "type", CONDITION, "status", status, "reason",
+                     reason, "message", message, "observedGeneration",
+                     (json_int_t)dc_json_int(import, "metadata.generation"),
+                     "lastTransitionTime", now);
+}
+
+/* What the first bytes have shown. */
+static json_t *make_facts(const struct dc_probe_findings *probe)
+{
+    bool ok = probe->state == DC_PROBE_OK;
+    uint64_t n = ok && probe->virtual_bytes <= INT64_MAX / 2 ? probe->virtual_bytes : 0;
+    /* Of an image in a registry, or what an object store says; what tells versions of other sources apart is no digest. */
+    const char *digest = probe->digest ? probe->digest : dc_text(probe->validator);
+    json_t *status = json_pack("{ss* ss* ss*}", "format", probe->format[0] ? probe->format : NULL, "digest",
+                               ok && dc_oci_digest_valid(digest) ? digest : NULL, "validator", ok ? probe->validator : NULL);
+    char text[DC_SIZE_TEXT];
+
+    if (n > 0)
+        (void)json_object_update_new(status, json_pack("{sI ss s{sI sI}}", "virtualSize", (json_int_t)n, "size", dc_size_text(n, text),
+            "requiredSize", "block", (json_int_t)dc_claim_needed_bytes(n, true), "filesystem", (json_int_t)dc_claim_needed_bytes(n, false)));
+    return status;
+}
+
+json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findings *probe, const char *now)
+{
+    bool fresh = dc_json_int(condition_of(import), "observedGeneration") == dc_json_int(import, "metadata.generation");
+    bool keeps = probe->state != DC_PROBE_OK && probe->retryable && fresh && condition_of(import);
+    dc_autojson json_t *status = keeps ? json_deep_copy(json_object_get(import, "status")) : make_facts(probe);
+    json_t *condition = make_condition(import, probe, now);
+
+    if (!dc_json_put(status, "conditions", json_pack("[o]", condition)))
+        return NULL;
+    (void)json_object_del(status, "error");
+    if (probe->cause.remedy != DC_REMEDY_NONE &&
+        !dc_json_put(status, "error", dc_error_make(probe->reason, dc_json_text_or_empty(condition, "message"), probe->cause)))
+        return NULL;
+    return dc_steal(status);
+}

@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/reconcile.c - one reconcile of a claim, and which claims have an entry.
+ *
+ *     take the answers -> observe -> plan -> report to the Population and the Upload -> apply
+ *
+ * An entry is by the UID of the claim, and outlives it: whatever we have made names that UID, and is taken down after a
+ * crash even if the claim is gone.
+ */
+#include "claims/reconcile.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "agents/copy_source.h"
+#include "agents/new_volume.h"
+#include "base/num.h"
+#include "claims/apply.h"
+#include "claims/fills.h"
+#include "claims/imports.h"
+#include "claims/population.h"
+#include "claims/probe.h"
+#include "claims/uploads.h"
+#include "claims/worker_share.h"
+#include "decant/log.h"
+#include "observe/observe.h"
+#include "observe/placement.h"
+#include "observe/snapshot.h"
+
+/* How long the finalizer of a filled claim waits for its Population. */
+#define SETTLE_MS 2000
+/* How long a claim at most waits for others: to be marked, and for what it leaves behind to be deleted. */
+#define MARK_MS    400
+#define REMAINS_MS 60000
+
+/* --- Reports --- */
+
+/* While the API server refuses the action, its owner hears why nothing moves. */
+static void describe_refusal(const struct dc_last_action *last, struct dc_report *report)
+{
+    report->phase = report->phase == DC_PHASE_NONE ? DC_PHASE_Pending : report->phase;
+    report->event = DC_EVENT_WARNING;
+    report->reason = last->kind == DC_ACT_CREATE_HIDDEN_CLAIM ? "HiddenClaimRefused"
+                     : last->kind == DC_ACT_CREATE_WORKER     ? "WorkerRefused"
+                                                              : "ApiRefused";
+    report->error = NULL;
+    (void)snprintf(report->message, sizeof report->message, "%s", last->refusal);
+}
+
+static void report_status(const struct dc_action_run *run, const struct dc_action *action)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_obs_hidden_claim *p = &s->observed.hidden;
+    const struct dc_entry *e = run->entry;
+    const struct dc_status_facts facts = {
+        .node = p->worker ? s->observed.worker.node : p->node,
+        .digest = p->populated[0] ? p->populated : dc_text(dc_json_annotation(s->volume, DC_NOTE_POPULATED)),
+        .way = p->exists ? p->way : action->way,
+        .why = p->exists ? p->why : action->why,
+        .attempt = p->exists ? p->attempt - 1 + DC_MAX(p->generation, 1) : 0,
+    };
+    struct dc_report report = action->report;
+
+    if (e->last.refusal && e->last.kind == action->kind)
+        describe_refusal(&e->last, &report);
+    if (s->claim)
+        dc_population_report(run->claims, run->view, e, s->claim, &report, &facts, run->out);
+    else /* its Population has gone with it */
+        dc_population_end(run->claims, e->uid, true);
+    dc_upload_report(run->claims, run->view, run->entry, s, &action->report);
+    if (action->kind == DC_ACT_RECORD_DONE && s->observed.fill.state == DC_FILL_SUCCEEDED)
+        dc_import_note_fill(run->claims, e, s);
+}
+
+static void log_action(const struct dc_entry *e, const struct dc_action *action)
+{
+    if (action->kind == DC_ACT_REST || action->kind == DC_ACT_FORGET)
+        return;
+    dc_log(DC_LOG_INFO, "control", dc_action_name(action->kind), {"claim", e->name},
+           {"ns", e->ns}, {"uid", e->uid}, {"fill", e->fill_id[0] ? e->fill_id : NULL},
+           {"node", action->node[0] ? action->node : NULL}, {"reason", action->report.reason});
+}
+
+/* --- Actions that wait for others --- */
+
+/*
+ * Success is shown before U's finalizer goes: nobody comes back to a claim without one, so what
+ * a crash left unwritten then would stay so. Not waited for when the API does not take it.
+ */
+static bool must_settle(const struct dc_claims *c, struct dc_entry *e, uint64_t now_ms, const struct dc_action *action)
+{
+    if (action->kind != DC_ACT_DROP_FINALIZER || action->report.phase != DC_PHASE_Succeeded ||
+        dc_population_is_written(c, e->uid))
+        return false;
+    if (e->settle_ms == 0)
+        e->settle_ms = now_ms;
+    return now_ms - e->settle_ms < SETTLE_MS;
+}
+
+/* Of many claims at once: see observe/backlog.h. */
+static bool must_yield(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
+                       const struct dc_action *action)
+{
+    bool removes = action->kind == DC_ACT_DELETE_HIDDEN_CLAIM || action->kind == DC_ACT_RECLAIM_DELETE;
+    uint64_t now_ms = o->now_ms;
+
+    if (action->kind == DC_ACT_ADD_FINALIZER) {
+        if (e->yield_ms == 0)
+            dc_burst_note(&c->beginnings, now_ms);
+        if (dc_burst_must_wait(&c->beginnings, now_ms, MARK_MS, &e->yield_ms))
+            return true;
+        e->yield_ms = 0;
+    }
+    if (action->kind == DC_ACT_DROP_FINALIZER && o->claim.deleting)
+        dc_burst_note(&c->deletions, now_ms);
+    return removes && !o->claim.exists &&
+           dc_burst_must_wait(&c->deletions, now_ms, REMAINS_MS, &e->yield_ms);
+}
+
+/* How long the action at most waits, as other claims are not bound yet: see observe/backlog.h. 0: it does not. */
+static uint64_t defer_ms(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
+                         const struct dc_action *action)
+{
+    bool tidies = action->kind == DC_ACT_RELEASE_HIDDEN_CLAIM || action->kind == DC_ACT_DELETE_HIDDEN_CLAIM;
+
+    if (!tidies || action->report.phase != DC_PHASE_Succeeded)
+        return 0;
+    /* These go after P, and the owner of what was cloned may wait for that. */
+    if (o->copy_source.exists || o->shared_snapshot.exists)
+        return 0;
+    return dc_backlog_defer(&c->backlog, &e->backlog, o->now_ms);
+}
+
+/* How long to wait before the action; 0: not at all. */
+static uint64_t hold_ms(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
+                        const struct dc_action *action)
+{
+    if (must_settle(c, e, o->now_ms, action))
+        return SETTLE_MS;
+    return must_yield(c, e, o, action) ? MARK_MS : defer_ms(c, e, o, action);
+}
+
+static void arm_backlog(struct dc_claims *c, uint64_t now_ms)
+{
+    uint64_t wait_ms = dc_backlog_wait_ms(&c->backlog, now_ms);
+
+    if (wait_ms != UINT64_MAX && !c->backlog_timer.armed)
+        dc_loop_timer_arm(dc_work_runtime(c->work)->loop, &c->backlog_timer, wait_ms);
+}
+
+void dc_continue_backlog(struct dc_loop_timer *timer)
+{
+    struct dc_claims *c = dc_container_of(timer, struct dc_claims, backlog_timer);
+    uint64_t now_ms = dc_clock_ms();
+
+    for (struct dc_backlog_claim *next; (next = dc_backlog_take(&c->backlog, now_ms));)
+        dc_wake_claim(c, dc_container_of(next, struct dc_entry, backlog)->uid);
+    arm_backlog(c, now_ms);
+}
+
+/* --- The reconciler --- */
+
+static void forget_claim(const struct dc_action_run *run)
+{
+    bool gone = !run->s->claim || run->s->observed.claim.deleting;
+
+    dc_backlog_forget(&run->claims->backlog, &run->entry->backlog);
+    dc_population_end(run->claims, run->entry->uid, gone);
+    dc_upload_end(run->claims, run->entry, !gone, run->view->now_ms);
+}
+
+static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
+{
+    struct dc_claims *c = run->claims;
+    struct dc_entry *e = run->entry;
+    struct dc_action action;
+
+    dc_worker_share_observe(c, e, s);
+    dc_plan_next(&s->observed, &action);
+    dc_worker_share_adjust(c, e, s, &action);
+    dc_stall_check(&e->stall, &s->observed, e->fill.pulled_bytes, &action);
+    dc_backlog_note(&c->backlog, &e->backlog, &action.report, run->view->now_ms);
+    report_status(run, &action);
+
+    uint64_t wait_ms = hold_ms(c, e, &s->observed, &action);
+    if (wait_ms > 0) {
+        dc_wake_in(run->out, wait_ms);
+        return;
+    }
+    if (action.kind == DC_ACT_PROBE && dc_import_share_probe(c, run->view, e, s->source, run->out))
+        return;
+    if (action.kind == DC_ACT_FORGET)
+        forget_claim(run);
+    dc_apply_action(run, &action);
+    if (run->step == DC_STEP_NONE && run->out->step != DC_STEP_NONE)
+        log_action(e, &action);
+}
+
+static void reconcile_claim(struct dc_view *view, const json_t *claim, void *state, struct dc_outcome *out)
+{
+    struct dc_claims *c = view->context;
+    struct dc_entry *e = state;
+    struct dc_observation s;
+    struct dc_action_run run = {c, &dc_claim_reconciler, view, e, &s, .out = out};
+
+    (void)claim;
+    (void)snprintf(e->uid, sizeof e->uid, "%s", view->key);
+    dc_control_metrics_reconciled(c->metrics, view->queued_ms);
+    if (!c->placed)
+        dc_placements_load(&c->observer, view);
+    c->placed = true;
+    if (dc_take_answers(&run))
+        dc_import_note_probe(c, e);
+    out->finished = true; /* every wait has its time in the plan, or is for a person */
+    if (dc_observe_claim(&c->observer, view, e, &s, &out->failure) == 0)
+        plan_claim(&run, &s);
+    dc_end_reconcile(&run);
+}
+
+static void follow_reconcile(void *context, const json_t *claim, void *state)
+{
+    (void)claim;
+    dc_fill_stream_open(state);
+    dc_release_fill(context, state);
+    arm_backlog(context, dc_clock_ms());
+}
+
+static void clear_claim(void *context, void *state)
+{
+    struct dc_claims *c = context;
+    struct dc_entry *e = state;
+
+    dc_backlog_forget(&c->backlog, &e->backlog);
+    dc_probes_leave(&c->probes, e);
+    dc_fill_stream_leave(e);
+    dc_tally_remove(&c->observer.fills, e->uid);
+    dc_worker_share_forget(&c->sharers, e->uid);
+    dc_entry_done(e);
+}
+
+/* Not those that were done before we came, or that we have let go. */
+static bool select_claim(const struct dc_runtime_config *config, const json_t *claim)
+{
+    bool finished = (dc_json_str(claim, "spec.volumeName") || dc_json_is_deleting(claim)) && !dc_kube_has_finalizer(claim, DC_CLAIM_FINALIZER);
+
+    return !finished && !dc_is_hidden_claim(claim, config->volumes_ns) && (dc_is_our_claim(claim) || dc_dropped_source(claim) != DC_DROPPED_NOTHING);
+}
+
+/* Names and labels may hold more than a UID can have. */
+static void add_owner(struct dc_keys *ret, const char *uid)
+{
+    if (uid && uid[0] && strlen(uid) < DC_UID_SIZE)
+        dc_keys_add(ret, NULL, uid);
+}
+
+static void add_claim_owner(const struct dc_runtime_config *config, const json_t *claim, struct dc_keys *ret)
+{
+    const char *uid;
+
+    if (dc_copy_source_is_ours(claim, config->volumes_ns, &uid))
+        add_owner(ret, uid);
+    else if (dc_is_hidden_claim(claim, config->volumes_ns))
+        add_owner(ret, dc_json_label(claim, DC_LABEL_CLAIM_UID));
+}
+
+static void add_volume_owner(const struct dc_runtime_config *config, const json_t *volume, struct dc_keys *ret)
+{
+    const char *uid;
+
+    if (dc_volume_is_returned(volume, config->volumes_ns, &uid) || (dc_second_volume_of(volume)[0] && dc_is_ours(volume, &uid)))
+        add_owner(ret, uid);
+}
+
+static void add_attachment_owner(const struct dc_runtime_config *config, const json_t *attachment, struct dc_keys *ret)
+{
+    const char *uid;
+
+    (void)config;
+    if (dc_is_ours(attachment, &uid))
+        add_owner(ret, uid);
+}
+
+static void add_pod_owners(const struct dc_runtime_config *config, const json_t *pod, struct dc_keys *ret)
+{
+    const char *uid;
+
+    if (!dc_is_worker(config, pod) || !dc_is_ours(pod, &uid))
+        return;
+    add_owner(ret, uid);
+    dc_add_member_keys(pod, NULL, ret);
+}
+
+static void add_snapshot_owners(const struct dc_runtime_config *config, const json_t *object, struct dc_keys *ret)
+{
+    const char *name;
+
+    if (dc_shared_snapshot_is_ours(object, config->volumes_ns, &name))
+        dc_add_member_keys(object, NULL, ret);
+}
+
+static const struct dc_owned owned[] = {
+    {DC_KUBE_PVC, add_claim_owner},
+    {DC_KUBE_PV, add_volume_owner},
+    {DC_KUBE_VOLUMEATTACHMENT, add_attachment_owner},
+    {DC_KUBE_POD, add_pod_owners},
+    {DC_KUBE_SNAPSHOT, add_snapshot_owners},
+    {DC_KUBE_SNAPSHOTCONTENT, add_snapshot_owners},
+};
+
+const struct dc_reconciler dc_claim_reconciler = {
+    .kind = DC_KUBE_PVC,
+    .selects = select_claim,
+    .outlives = true,
+    .owned = owned,
+    .n_owned = DC_LEN(owned),
+    .state_size = sizeof(struct dc_entry),
+    .clear = clear_claim,
+    .reconcile = reconcile_claim,
+    .act = follow_reconcile,
+};

@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/claims_reports.c - scenarios about what people are told, and what that costs: Populations, Imports, Uploads. */
+#include <string.h>
+
+#include "base/num.h"
+#include "sim/claims_world.h"
+
+/* --- Populations --- */
+
+static size_t count_population_writes(void)
+{
+    return sim_requests(DC_KUBE_CREATE, DC_KUBE_POPULATION) +
+           sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_POPULATION);
+}
+
+void show_progress_once(void)
+{
+    const json_t *import = create_import("image", URL), *waiting[60];
+
+    /* Filled in no time: created once, written once, and no Event of a phase that has passed. */
+    sim_source(URL)->fill_ms = 10;
+    const json_t *quick = create_claim("quick", import, "");
+    await_filled(quick, URL);
+    sim_settle();
+    assert_int_equal(count_population_writes(), 2);
+    assert_int_equal(sim_events(quick, "Provisioning"), 0);
+    assert_int_equal(sim_events(quick, "Populated"), 1);
+
+    /* A phase that lasts has its Event with the Population. */
+    sim_pause(&sim_provisioner, true);
+    const json_t *slow = create_claim("slow", import, "");
+    sim_within(2 * SIM_SECOND,
+               is_waiting_for(slow, "Provisioning") && sim_events(slow, "Provisioning") == 1);
+
+    assert_non_null(
+        strstr(sim_metrics(), "\ndecant_controller_claims{phase=\"Provisioning\"} 1\n"));
+    assert_non_null(
+        strstr(sim_metrics(), "\ndecant_controller_queue_claims{state=\"delayed\"} 1\n"));
+
+    /* However many wait and have nothing new to say, the one that has is written soon. */
+    for (size_t i = 0; i < DC_LEN(waiting); i++)
+        waiting[i] = create_claim(sim_text("waits-%zu", i), import, "storageClassName: late");
+    sim_settle();
+    assert_int_equal(count_population_writes(), 2 * (2 + DC_LEN(waiting)));
+    sim_source(URL)->fill_ms = SIM_MINUTE;
+    sim_pause(&sim_provisioner, false);
+    sim_within(2500, is_waiting_for(slow, "Filling"));
+    await_filled(slow, URL);
+}
+
+void replace_older_population(void)
+{
+    const json_t *older =
+        sim_create("{kind: Population, metadata: {namespace: app, name: disk}}");
+    const json_t *claim =
+        create_claim("disk", create_import("image", URL), "storageClassName: late");
+
+    sim_await(!sim_latest(older) && is_waiting_for(claim, "WaitForFirstConsumer"));
+    assert_true(sim_is_owned_by(population_of(claim), claim));
+}
+
+static struct {
+    int kind; /* -1: none */
+    enum dc_kube_verb verb;
+} refused = {.kind = -1};
+
+bool serve_refusals(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->kind != refused.kind || request->verb != refused.verb)
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "exceeded quota");
+    return true;
+}
+
+/* They are for display: the claim is bound all the same, and they are not asked for for ever. A hidden claim is needed. */
+void survive_refused_populations(void)
+{
+    static const enum dc_kube_verb verbs[] = {DC_KUBE_CREATE, DC_KUBE_MERGE_PATCH,
+                                              DC_KUBE_DELETE};
+    const json_t *import = create_import("image", URL);
+
+    sim_create("{kind: Population, metadata: {namespace: app, name: disk-2}}");
+    for (size_t i = 0; i < DC_LEN(verbs); i++) {
+        refused.kind = DC_KUBE_POPULATION;
+        refused.verb = verbs[i];
+        const json_t *claim = create_claim(sim_text("disk-%zu", i), import, "");
+        sim_within(10 * SIM_SECOND, is_bound(claim) && !sim_has_finalizer(sim_latest(claim),
+                                                                          DC_CLAIM_FINALIZER));
+        sim_settle();
+    }
+    refused.kind = DC_KUBE_PVC;
+    refused.verb = DC_KUBE_CREATE;
+    const json_t *claim = create_claim("over-quota", import, "");
+    sim_within(2 * SIM_SECOND, sim_events(claim, "HiddenClaimRefused") > 0 &&
+                                   is_waiting_for(claim, "HiddenClaimRefused"));
+    refused.kind = -1;
+    await_filled(claim, URL);
+}
+
+/* While claims keep coming and wait for the cluster, each gets its Event; and when that is over, its Population. */
+void defer_in_backlog(void)
+{
+    const json_t *import = create_import("image", URL), *claims[20];
+
+    sim_pause(&sim_provisioner, true);
+    for (size_t i = 0; i < DC_LEN(claims); i++) {
+        claims[i] = create_claim(sim_text("disk-%zu", i), import, "");
+        sim_run_for(i < 10 ? 10 : 500);
+    }
+    assert_int_equal(sim_events(claims[0], "Provisioning"), 1);
+    assert_int_equal(sim_count(DC_KUBE_POPULATION, "app"), 0);
+    sim_within(5 * SIM_SECOND, sim_count(DC_KUBE_POPULATION, "app") == DC_LEN(claims));
+    assert_int_equal(sim_events(claims[0], "Provisioning"), 1);
+    sim_pause(&sim_provisioner, false);
+    for (size_t i = 0; i < DC_LEN(claims); i++)
+        await_filled(claims[i], URL);
+}
+
+/* --- Imports --- */
+
+static bool is_probed(const json_t *import)
+{
+    return dc_json_has_condition(sim_latest(import), "Probed");
+}
+
+void probe_imports(void)
+{
+    /* Without an agent it says so, and is probed when one comes. */
+    sim_set_agent_ready("node-1", false);
+    sim_set_agent_ready("node-2", false);
+    const json_t *import = create_import("image", URL);
+    sim_within(2 * SIM_SECOND, strcmp(reason_of(sim_latest(import)), "NoAgent") == 0);
+    sim_set_agent_ready("node-1", true);
+    sim_within(2 * SIM_SECOND, is_probed(import));
+    assert_string_equal(dc_json_str(sim_latest(import), "status.format"), "raw");
+
+    /* What was found serves the claims of the next seconds; a later one asks again. */
+    await_filled(create_claim("soon", import, ""), URL);
+    sim_require(!sim_is_calm() || sim_source(URL)->probes == 1, "the source is probed twice");
+    sim_run_for(SIM_MINUTE);
+    unsigned probes = sim_source(URL)->probes;
+    sim_source(URL)->bytes = 2 * DC_MIB;
+    await_filled(create_claim("later", import, ""), URL);
+    assert_true(sim_source(URL)->probes > probes);
+    sim_require(!sim_is_calm() ||
+                    dc_json_int(sim_latest(import), "status.virtualSize") == 2 * DC_MIB,
+                "the Import has an old size");
+
+    /* A server that is down is asked again, and the error goes. */
+    sim_source(URL "?other")->http_status = 503;
+    const json_t *other = create_import("other", URL "?other");
+    sim_within(2 * SIM_SECOND,
+               dc_json_int(sim_latest(other), "status.error.httpStatus") == 503);
+    assert_string_equal(dc_json_str(sim_latest(other), "status.error.remedy"), "Retry");
+    sim_source(URL "?other")->http_status = 0;
+    sim_await(is_probed(other));
+    assert_null(dc_json_at(sim_latest(other), "status.error"));
+
+    /* A new controller does not ask again what is known. */
+    sim_settle();
+    probes = sim_source(URL)->probes;
+    sim_stop_controller();
+    sim_start_controller(NULL);
+    sim_settle();
+    assert_int_equal(sim_source(URL)->probes, probes);
+}
+
+#define SILENT "http://silent.example.org/disk.img"
+
+/* Servers that do not answer hold so many probes, on all agents, and keep no claim and no other namespace waiting. */
+void probe_fairly(void)
+{
+    sim_source(SILENT)->probe_ms = 20 * SIM_SECOND;
+    for (int i = 0; i < 24; i++)
+        create_import(sim_text("silent-%d", i), SILENT);
+    sim_run_for(SIM_SECOND);
+    assert_int_equal(sim_source(SILENT)->probes, 8);
+    assert_int_equal(sim_probes_on("node-1"), 4);
+
+    const json_t *elsewhere = sim_create(
+        "{kind: Import, metadata: {namespace: other, name: image}, spec: {http: {url: '" URL
+        "'}}}");
+    sim_within(SIM_SECOND, is_probed(elsewhere));
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+    sim_within(8 * SIM_SECOND, is_bound(claim));
+    sim_within(20 * SIM_SECOND, sim_source(SILENT)->probes == 16);
+
+    /* Nor does a claim that is deleted wait for its probe. */
+    const json_t *stuck =
+        create_claim("stuck", sim_get(DC_KUBE_IMPORT, "app", "silent-23"), "");
+    sim_within(5 * SIM_SECOND,
+               is_waiting_for(stuck, "Probing") && sim_source(SILENT)->probes == 17);
+    sim_delete(stuck);
+    sim_within(SIM_SECOND, !sim_latest(stuck));
+    sim_settle();
+}
+
+/* --- Uploads --- */
+
+static bool is_ready(const json_t *upload)
+{
+    return dc_json_has_condition(sim_latest(upload), "Ready");
+}
+
+static bool has_token(const json_t *upload)
+{
+    return dc_json_text_or_empty(
+        sim_get(DC_KUBE_SECRET, "app", sim_text("upload-%s", sim_uid(upload))),
+        "data.token")[0];
+}
+
+static bool is_withdrawn(const json_t *upload, const char *reason)
+{
+    return strcmp(reason_of(sim_latest(upload)), reason) == 0 &&
+           !dc_json_at(sim_latest(upload), "status.url") && !has_token(upload);
+}
+
+/* Nothing is said of the first claim before all have gone, and for as long again as that took. */
+void withdraw_uploads(void)
+{
+    const json_t *uploads[4], *claims[4];
+
+    for (size_t i = 0; i < DC_LEN(uploads); i++) {
+        uploads[i] = create_upload(sim_text("image-%zu", i));
+        claims[i] = create_claim(sim_text("disk-%zu", i), uploads[i], "");
+        sim_await(is_ready(uploads[i]));
+        assert_true(has_token(uploads[i]));
+    }
+    /* One that goes with its Upload costs no request. */
+    size_t secrets = sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_SECRET);
+    sim_delete(claims[3]);
+    sim_delete(uploads[3]);
+    sim_settle();
+    assert_int_equal(sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_SECRET), secrets);
+
+    for (size_t i = 0; i < 3; i++) {
+        sim_delete(claims[i]);
+        sim_run_for(1800);
+    }
+    sim_run_for(1600);
+    assert_true(is_ready(uploads[0]) && has_token(uploads[0]));
+    for (size_t i = 0; i < 3; i++)
+        sim_within(SIM_SECOND, is_withdrawn(uploads[i], "NoClaim"));
+}
+
+/* A controller has ended before it could say that a claim is gone. */
+void recall_uploads(void)
+{
+    const json_t *left = create_upload("left"), *awaited = create_upload("awaited"),
+                 *unnamed = create_upload("new");
+    const json_t *claim = create_claim("of-left", left, "");
+
+    create_claim("of-awaited", awaited, "");
+    sim_await(is_ready(left) && is_ready(awaited));
+    sim_delete(claim);
+    sim_await(!sim_latest(claim));
+    sim_stop_controller();
+    sim_start_controller(NULL);
+    sim_await(is_withdrawn(left, "NoClaim"));
+    sim_settle();
+    assert_true(is_ready(awaited) && has_token(awaited));
+    assert_null(dc_json_at(sim_latest(unnamed), "status"));
+
+    /* Tokens are renewed at half their life, for as long as nobody sends. */
+    size_t secrets = sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_SECRET);
+    sim_run_for(2 * SIM_HOUR);
+    assert_true(sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_SECRET) >= secrets + 4);
+    sim_send_upload("app", "awaited", "sent");
+    sim_await(is_withdrawn(awaited, "Filled"));
+}

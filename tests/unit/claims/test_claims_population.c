@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_status.c - a Population's status. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "claims/population.h"
+
+static json_t *make(enum dc_phase phase, const struct dc_fill_findings *fill,
+                    const char *digest)
+{
+    const struct dc_report report = {.phase = phase, .reason = "Why", .message = "because"};
+    const struct dc_status_fields f = {
+        .report = &report,
+        .fill = fill,
+        .facts = {.node = "node-1", .digest = digest, .attempt = 2},
+        .last_error = "",
+        .since = "2026-01-31T12:00:00Z",
+    };
+    json_t *status = dc_status_make(&f);
+
+    assert_non_null(status);
+    return status;
+}
+
+static void test_filling(void **state)
+{
+    const struct dc_fill_findings fill = {
+        .total_bytes = 3000, .durable_bytes = 1265, .rate = DC_MIB};
+    dc_autojson json_t *s = make(DC_PHASE_Filling, &fill, "");
+    const json_t *condition = json_array_get(json_object_get(s, "conditions"), 0);
+
+    (void)state;
+    assert_string_equal(dc_json_str(s, "phase"), "Filling");
+    assert_string_equal(dc_json_str(s, "progress"), "42.17%");
+    assert_int_equal(dc_json_int(s, "bytesDone"), 1265);
+    assert_int_equal(dc_json_int(s, "bytesTotal"), 3000);
+    assert_string_equal(dc_json_str(s, "rate"), "1.00 MiB/s");
+    assert_string_equal(dc_json_str(s, "node"), "node-1");
+    assert_int_equal(dc_json_int(s, "attempt"), 2);
+    assert_true(json_is_null(json_object_get(s, "digest")));
+    assert_true(json_is_null(json_object_get(s, "lastError")));
+    assert_string_equal(dc_json_str(condition, "type"), "Populated");
+    assert_string_equal(dc_json_str(condition, "status"), "False");
+    assert_string_equal(dc_json_str(condition, "reason"), "Why");
+    assert_string_equal(dc_json_str(condition, "message"), "because");
+}
+
+/* All written is not all verified. */
+static void test_not_yet_all(void **state)
+{
+    const struct dc_fill_findings fill = {.total_bytes = 10, .durable_bytes = 12};
+    dc_autojson json_t *s = make(DC_PHASE_Filling, &fill, "");
+
+    (void)state;
+    assert_string_equal(dc_json_str(s, "progress"), "99.99%");
+}
+
+/* What a compressed image holds is not known: the percentage is that of the download. */
+static void test_size_unknown(void **state)
+{
+    const struct dc_fill_findings fill = {
+        .durable_bytes = 5000, .served_bytes = 400, .pulled_bytes = 100};
+    dc_autojson json_t *s = make(DC_PHASE_Filling, &fill, "");
+
+    (void)state;
+    assert_string_equal(dc_json_str(s, "progress"), "25.00%");
+    assert_int_equal(dc_json_int(s, "bytesDone"), 5000);
+    assert_true(json_is_null(json_object_get(s, "bytesTotal")));
+}
+
+/* A controller that knows nothing of the fill leaves what another one wrote. */
+static void test_succeeded(void **state)
+{
+    const struct dc_fill_findings nothing = {0};
+    dc_autojson json_t *s = make(DC_PHASE_Succeeded, &nothing, "sha256:ab");
+    const json_t *condition = json_array_get(json_object_get(s, "conditions"), 0);
+
+    (void)state;
+    assert_string_equal(dc_json_str(s, "progress"), "100.00%");
+    assert_string_equal(dc_json_str(s, "digest"), "sha256:ab");
+    assert_null(json_object_get(s, "bytesDone"));
+    assert_true(json_is_null(json_object_get(s, "rate")));
+    assert_string_equal(dc_json_str(condition, "status"), "True");
+}
+
+/* How a Clone is made, and why; of anything else there is nothing to tell. */
+static void test_strategy(void **state)
+{
+    const struct dc_report report = {
+        .phase = DC_PHASE_Filling, .reason = "Filling", .message = "copying"};
+    const struct dc_fill_findings nothing = {0};
+    struct dc_status_fields f = {
+        .report = &report,
+        .fill = &nothing,
+        .facts = {.node = "", .digest = "", .way = DC_WAY_COPY, .why = "so it was asked"},
+        .last_error = "",
+        .since = "2026-01-31T12:00:00Z",
+    };
+    dc_autojson json_t *copied = dc_status_make(&f);
+
+    (void)state;
+    assert_string_equal(dc_json_str(copied, "strategy"), "copy");
+    assert_string_equal(dc_json_str(copied, "strategyReason"), "so it was asked");
+    f.facts.way = DC_WAY_NONE;
+    dc_autojson json_t *imported = dc_status_make(&f);
+    assert_true(json_is_null(json_object_get(imported, "strategy")));
+    assert_true(json_is_null(json_object_get(imported, "strategyReason")));
+}
+
+/* Its claim gets a new one when it is restored. */
+static void test_not_in_backups(void **state)
+{
+    dc_autojson json_t *population = dc_population_make("n", "disk", "u-1");
+
+    (void)state;
+    assert_string_equal(dc_json_str(population, "metadata.name"), "disk");
+    assert_string_equal(dc_json_label(population, "velero.io/exclude-from-backup"), "true");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_filling),      cmocka_unit_test(test_not_yet_all),
+        cmocka_unit_test(test_size_unknown), cmocka_unit_test(test_succeeded),
+        cmocka_unit_test(test_strategy),     cmocka_unit_test(test_not_in_backups),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

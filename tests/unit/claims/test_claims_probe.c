@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+/* claims/probe.c: which Imports are probed and in which order, and what their status says then. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/claim_size.h"
+#include "base/num.h"
+#include "claims/probe.h"
+#include "observe_fixture.h"
+
+#define NOW "2026-02-01T10:00:00Z"
+
+static json_t *import_of(int generation)
+{
+    return json_pack("{ss s{ss ss ss si}}", "kind", "Import", "metadata", "name", "i",
+                     "namespace", "n", "uid", "u-1", "generation", generation);
+}
+
+/* The Import as it is after that status is written; NULL: it says so already. A new reference. */
+static json_t *with_status(const json_t *import, const struct dc_probe_findings *probe,
+                           const char *now)
+{
+    dc_autojson json_t *status = dc_import_make_status(import, probe, now);
+
+    if (json_equal(status, json_object_get(import, "status")))
+        return NULL;
+    json_t *after = json_deep_copy(import);
+    assert_int_equal(json_object_set(after, "status", status), 0);
+    return after;
+}
+
+static void merge(json_t *import, json_t *after)
+{
+    assert_int_equal(json_object_update(import, after), 0);
+}
+
+static const char *condition(const json_t *object, const char *key)
+{
+    return dc_json_text_or_empty(json_array_get(dc_json_at(object, "status.conditions"), 0),
+                                 key);
+}
+
+static void sizes_and_format(void **state)
+{
+    const struct dc_probe_findings probe = {
+        .state = DC_PROBE_OK, .format = "qcow2", .virtual_bytes = 10 * DC_GIB};
+    dc_autojson json_t *import = import_of(3);
+    dc_autojson json_t *after = with_status(import, &probe, NOW);
+
+    (void)state;
+    assert_string_equal(dc_json_str(after, "status.format"), "qcow2");
+    assert_true(dc_json_int(after, "status.virtualSize") == (int64_t)(10 * DC_GIB));
+    assert_string_equal(dc_json_str(after, "status.size"), "10.0 GiB");
+    assert_true(dc_json_int(after, "status.requiredSize.block") == (int64_t)(10 * DC_GIB));
+    assert_true(dc_json_int(after, "status.requiredSize.filesystem") ==
+                (int64_t)dc_claim_needed_bytes(10 * DC_GIB, false));
+    assert_string_equal(condition(after, "type"), "Probed");
+    assert_string_equal(condition(after, "status"), "True");
+    assert_string_equal(condition(after, "lastTransitionTime"), NOW);
+    assert_non_null(strstr(condition(after, "message"), "10240Mi (Block)"));
+    assert_int_equal(dc_json_int(json_array_get(dc_json_at(after, "status.conditions"), 0),
+                                 "observedGeneration"),
+                     3);
+}
+
+/* Of an image in a registry; an ETag is none. */
+static void digest_of_an_image(void **state)
+{
+    const struct {
+        char *validator;
+        bool shown;
+    } rows[] = {{(char[]){"sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789"
+                          "abcdef"},
+                 true},
+                {(char[]){"\"5f-1\""}, false}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct dc_probe_findings probe = {
+            .state = DC_PROBE_OK, .format = "raw", .validator = rows[i].validator};
+        dc_autojson json_t *import = import_of(1);
+        dc_autojson json_t *after = with_status(import, &probe, NOW);
+
+        assert_string_equal(dc_json_text_or_empty(after, "status.digest"),
+                            rows[i].shown ? rows[i].validator : "");
+        assert_string_equal(dc_json_text_or_empty(after, "status.validator"),
+                            rows[i].validator);
+    }
+    /* What a store says of an object, which has an ETag as well. */
+    struct dc_probe_findings object = {
+        .state = DC_PROBE_OK, .format = "raw", .validator = rows[1].validator};
+    dc_autojson json_t *import = import_of(1);
+    object.digest = (char *)(uintptr_t)rows[0].validator;
+    dc_autojson json_t *after = with_status(import, &object, NOW);
+    assert_string_equal(dc_json_text_or_empty(after, "status.digest"), rows[0].validator);
+}
+
+/* A thousand claims of one Import write it once. */
+static void nothing_new_is_not_written(void **state)
+{
+    struct dc_probe_findings probe = {
+        .state = DC_PROBE_OK, .format = "raw", .virtual_bytes = DC_MIB};
+    dc_autojson json_t *import = import_of(1);
+    dc_autojson json_t *after = with_status(import, &probe, NOW);
+
+    (void)state;
+    merge(import, after);
+    assert_null(with_status(import, &probe, "2026-02-01T11:00:00Z"));
+    probe.virtual_bytes++;
+    dc_autojson json_t *larger = with_status(import, &probe, "2026-02-01T11:00:00Z");
+    assert_non_null(larger);
+    assert_string_equal(condition(larger, "lastTransitionTime"), NOW); /* still True */
+}
+
+static void unknown_size(void **state)
+{
+    const struct dc_probe_findings probe = {.state = DC_PROBE_OK, .format = "gzip"};
+    dc_autojson json_t *import = import_of(1);
+    dc_autojson json_t *after = with_status(import, &probe, NOW);
+
+    (void)state;
+    assert_string_equal(dc_json_str(after, "status.format"), "gzip");
+    assert_null(dc_json_at(after, "status.virtualSize"));
+    assert_null(dc_json_at(after, "status.size"));
+    assert_null(dc_json_at(after, "status.requiredSize"));
+    assert_non_null(strstr(condition(after, "message"), "gzip"));
+}
+
+/* What was found stays while the server is away, and goes when the source is refused, or another. */
+static void failures(void **state)
+{
+    const struct dc_probe_findings good = {
+        .state = DC_PROBE_OK, .format = "raw", .virtual_bytes = DC_MIB};
+    struct dc_probe_findings bad = {.state = DC_PROBE_FAILED,
+                                    .reason = "SourceUnavailable",
+                                    .message = "cannot connect",
+                                    .retryable = true};
+    dc_autojson json_t *import = import_of(1);
+    dc_autojson json_t *first = with_status(import, &good, NOW);
+
+    (void)state;
+    merge(import, first);
+    dc_autojson json_t *away = with_status(import, &bad, "2026-02-01T11:00:00Z");
+    assert_string_equal(condition(away, "status"), "False");
+    assert_string_equal(condition(away, "reason"), "SourceUnavailable");
+    assert_string_equal(condition(away, "message"), "cannot connect");
+    assert_string_equal(condition(away, "lastTransitionTime"), "2026-02-01T11:00:00Z");
+    merge(import, away);
+    assert_string_equal(dc_json_str(import, "status.format"), "raw");
+    /* It goes on, which is written only when it is for another reason. */
+    bad.message = (char[]){"cannot connect after 12 ms"};
+    dc_autojson json_t *slow = with_status(import, &bad, NOW);
+    merge(import, slow);
+    bad.message = (char[]){"cannot connect after 3 ms"};
+    assert_null(with_status(import, &bad, NOW));
+    bad.message = (char[]){"cannot connect after 3 s"};
+    dc_autojson json_t *slower = with_status(import, &bad, NOW);
+    assert_non_null(slower);
+
+    bad.retryable = false;
+    dc_autojson json_t *refused = with_status(import, &bad, NOW);
+    assert_null(dc_json_at(refused, "status.format"));
+    assert_null(dc_json_at(refused, "status.requiredSize"));
+
+    bad.retryable = true;
+    (void)json_object_set_new(json_object_get(import, "metadata"), "generation",
+                              json_integer(2));
+    dc_autojson json_t *edited = with_status(import, &bad, NOW);
+    assert_null(dc_json_at(edited, "status.format"));
+}
+
+/* What another controller has found out is not asked again; what could not be reached is. */
+static void known_ones(void **state)
+{
+#define PROBED(generation, status, reason)                                      \
+    "'status':{'conditions':[{'type':'Probed','observedGeneration':" generation \
+    ",'status':'" status "','reason':'" reason "'}]}"
+    static const struct {
+        const char *rest;
+        bool probed;
+    } rows[] = {
+        {"'spec':{'blank':{}}", false},
+        {PROBED("5", "True", "Probed"), false},
+        {PROBED("4", "True", "Probed"), true},
+        {PROBED("5", "False", "SourceNotFound"), false},
+        {PROBED("5", "False", "SourceUnreachable"), true},
+        {PROBED("5", "False", "SecretNotFound"), true},
+        {PROBED("5", "False", "NoAgent"), true},
+    };
+    char text[512];
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        (void)snprintf(text, sizeof text, "{'kind':'Import','metadata':{'generation':5},%s}",
+                       rows[i].rest);
+        dc_autojson json_t *import = observe_parse(text);
+
+        if (dc_import_is_due(import) != rows[i].probed)
+            fail_msg("row %zu", i);
+    }
+}
+
+/* Sources that do not answer keep no other namespace from probing its own. */
+static void nobody_is_kept_out(void **state)
+{
+    enum { GREEDY = 200, OTHERS = 3, HALF = DC_PROBES_MAX / 2 };
+    static struct dc_entry greedy[GREEDY], others[OTHERS];
+    static char a[] = "a", b[] = "b";
+    struct dc_probes probes;
+
+    (void)state;
+    dc_probes_init(&probes, DC_PROBES_MAX);
+    for (size_t i = 0; i < GREEDY; i++) {
+        greedy[i].ns = a;
+        assert_int_equal(dc_probes_enter(&probes, &greedy[i]), i < HALF);
+    }
+    for (size_t i = 0; i < OTHERS; i++) {
+        others[i].ns = b;
+        assert_true(dc_probes_enter(&probes, &others[i]));
+    }
+    assert_null(dc_probes_next(&probes));
+
+    /* Each that ends makes room for the next in line, and one that waits may go as well. */
+    dc_probes_leave(&probes, &greedy[HALF + 1]);
+    for (size_t i = 0; i < HALF; i++)
+        dc_probes_leave(&probes, &greedy[i]);
+    assert_ptr_equal(dc_probes_next(&probes), &greedy[HALF]);
+    assert_ptr_equal(dc_probes_next(&probes), &greedy[HALF + 2]);
+    while (dc_probes_next(&probes))
+        continue;
+    assert_true(dc_probes_enter(&probes, &greedy[HALF]));
+    assert_false(dc_probes_enter(&probes, &greedy[GREEDY - 1]));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(sizes_and_format),
+        cmocka_unit_test(digest_of_an_image),
+        cmocka_unit_test(nothing_new_is_not_written),
+        cmocka_unit_test(unknown_size),
+        cmocka_unit_test(failures),
+        cmocka_unit_test(known_ones),
+        cmocka_unit_test(nobody_is_kept_out),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
