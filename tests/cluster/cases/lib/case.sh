@@ -87,15 +87,17 @@ die()
     false
 }
 
-# eventually SECONDS COMMAND...: try until it succeeds, ten times a second at first and less often the
-# longer it takes: one look by kubectl costs a tenth of a second of processor time. The seconds are
-# those of a machine with nothing else to do, and it gets five times as many, and a minute at least: a
-# case tells right from wrong, and perf/ tells fast from slow.
+# eventually [SECONDS] COMMAND...: try until it succeeds, ten times a second at first and less often the longer it takes.
+# It fails after a minute, or after so many seconds if that is later: a case tells right from wrong, and perf/ tells fast
+# from slow. For a promise about time there is promptly.
 eventually()
 {
-    local begun waited pause limit=$(($1 < 12 ? 60000 : $1 * 5000))
+    local begun waited pause limit=60000
+    if [[ $1 == [0-9]* ]]; then
+        limit=$(($1 < 12 ? 60000 : $1 * 5000))
+        shift
+    fi
     begun=$(date +%s%3N)
-    shift
     while ! "$@" >/dev/null 2>&1; do
         waited=$(($(date +%s%3N) - begun))
         if ((waited > limit)); then
