@@ -326,6 +326,11 @@ SIM_WRAP(void, arc4random_buf, void *to, size_t len)
     (void)__wrap_getrandom(to, len, 0);
 }
 
+/* These two give memory back to the system, which would take a fifth of a run. */
+SIM_WRAP(void, dc_rpc_settle, void)
+{
+}
+
 SIM_WRAP(int, malloc_trim, size_t pad)
 {
     (void)pad;
