@@ -24,7 +24,9 @@ define_etcd()
     local client peer pki=$DIR/pki
     client=https://127.0.0.1:$(port etcd)
     peer=https://127.0.0.1:$(port etcd-peer)
-    define etcd ETCD_UNSUPPORTED_ARCH="$(uname -m | sed s/aarch64/arm64/)" etcd \
+    # shellcheck disable=SC2016 # of that shell, which removes the socket that a killed etcd has left
+    define etcd ETCD_UNSUPPORTED_ARCH="$(uname -m | sed s/aarch64/arm64/)" \
+        sh -c 'rm -f "$0" && exec "$@"' "$ETCD_SOCKET" etcd \
         --name=test --data-dir="$DIR/etcd" --unsafe-no-fsync --logger=zap --log-level=warn \
         --listen-client-urls="$client,unix://$ETCD_SOCKET" --advertise-client-urls="$client" \
         --listen-peer-urls="$peer" --initial-advertise-peer-urls="$peer" \
