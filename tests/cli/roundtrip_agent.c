@@ -17,11 +17,9 @@
 #include "base/buf.h"
 #include "base/files.h"
 #include "decant/cleanup.h"
-#include "exports/destination.h"
 #include "exports/manifests.h"
-#include "exports/serve.h"
-#include "exports/status.h"
 #include "kube/yaml_tree.h"
+#include "roundtrip_controller.h"
 #include "unit/node/agent_fixture.h"
 
 #define ID    "fill-1"
@@ -67,43 +65,35 @@ static void start_agent(struct agent_fixture *f, struct fill_request *r, const c
 struct exporting {
     struct agent_fixture f;
     struct fill_request r;
-    Decant__V1alpha1__VolumeSource source;
-    Decant__V1alpha1__Lend lend;
-    Decant__V1alpha1__Export export;
-    struct dc_ex_memory memory;
 };
 
-static void prepare_export(struct exporting *x, const char *volume)
+/* action: a request that has nothing else. */
+static void begin_export(struct exporting *x, const char *volume,
+                         const Decant__V1alpha1__StartExportRequest *action)
 {
-    *x = (struct exporting){.source = DECANT__V1ALPHA1__VOLUME_SOURCE__INIT,
-                            .lend = DECANT__V1ALPHA1__LEND__INIT,
-                            .export = DECANT__V1ALPHA1__EXPORT__INIT};
+    Decant__V1alpha1__StartExportRequest request = *action;
+    ProtobufCMessage *reply = NULL;
+    struct dc_err err = {0};
+
+    *x = (struct exporting){0};
     start_agent(&x->f, &x->r, volume, true);
-    x->source.volume = &x->r.volume;
-    x->r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
-    x->r.source.volume = &x->source;
-    x->export.version = text("1");
-    x->lend.export = &x->export;
-    x->r.msg.volume = NULL;
-    x->r.msg.lend = &x->lend;
+    request.export_id = text(ID);
+    request.generation = 1;
+    request.claim = x->r.msg.claim;
+    request.volume = &x->r.volume;
+    must(dc_rpc_call(x->f.client, &decant__v1alpha1__fills__descriptor, "StartExport",
+                     &request.base, 60000, &reply, NULL, &err),
+         &err);
+    protobuf_c_message_free_unpacked(reply, NULL);
 }
 
-static json_t *make_status(const json_t *export, const struct dc_ex_memory *m,
-                           enum dc_ex_phase phase)
+static const json_t *report_export(struct exporting *x, json_t *export)
 {
-    const struct dc_ex_links links = {.url = "https://gateway.example", .ns = "decant-system"};
-    const struct dc_ex_state volume = {
-        .seen = {.export = export,
-                 .name = "data",
-                 .agent.address = "127.0.0.1",
-                 .observed = {.pushes = dc_ex_destination(export),
-                              .pushed_s = m->pushed_s,
-                              .expires_s = DC_EX_NEVER}},
-        .memory = m,
-        .plan = {.phase = phase, .reason = "", .node = ""}};
-    json_t *status = dc_ex_status_make(&volume, 1, NULL, &links, "2026-01-31T12:00:00Z");
+    Decant__V1alpha1__FillStatus *listed = call_list_one(&x->f, ID);
 
-    assert_non_null(status);
+    assert_non_null(listed);
+    const json_t *status = report_listed(export, listed);
+    free_status(listed);
     return status;
 }
 
@@ -112,28 +102,22 @@ static void store(void **state)
     dc_autojson json_t *export =
         json_pack("{s{s{ss} so}}", "spec", "source", "kind", "WorkloadSnapshot", "destination",
                   json_loads(words[1], 0, NULL));
-    dc_autojson json_t *index = dc_ex_index_destination(export, "data");
-    struct dc_ex_push_message push;
+    Decant__V1alpha1__StartExportRequest *request = make_push_request(export, &login);
     struct dc_err err = {0};
     struct exporting x;
 
     (void)state;
-    prepare_export(&x, words[0]);
-    dc_ex_push_message(index, &login, NULL, &push);
-    x.export.chain_push = &push.push;
-    begin_fill(&x.f, &x.r);
+    begin_export(&x, words[0], request);
+    protobuf_c_message_free_unpacked(&request->base, NULL);
     expect_end(&x.f, ID, NULL);
-    if (dc_json_str(index, "changesSince")) { /* the record outlives the agent that made it */
+    if (dc_json_str(
+            export,
+            "spec.destination.changesSince")) { /* the record outlives the agent that made it */
         agent_stop(&x.f);
         agent_start(&x.f);
     }
-    Decant__V1alpha1__FillStatus *status = call_list_one(&x.f, ID);
-    assert_non_null(status);
-    dc_ex_note_content(&x.memory.content, status->content);
-    dc_ex_note_push(&x.memory, status);
-    free_status(status);
+    (void)report_export(&x, export);
     agent_teardown(&x.f);
-    assert_true(dc_json_put(export, "status", make_status(export, &x.memory, DC_EX_RUNNING)));
     write_text(words[2], dc_ex_manifests_make(export, &err));
 }
 
@@ -172,28 +156,27 @@ static void download(void **state)
 {
     dc_autojson json_t *export =
         json_pack("{s{s{ss}}}", "spec", "source", "kind", "WorkloadSnapshot");
+    Decant__V1alpha1__StartExportRequest request = DECANT__V1ALPHA1__START_EXPORT_REQUEST__INIT;
+    Decant__V1alpha1__ServeExport serve = DECANT__V1ALPHA1__SERVE_EXPORT__INIT;
     char token[DC_DIGEST_TEXT] = "sha256:";
     struct dc_err err = {0};
     struct exporting x;
 
     (void)state;
-    prepare_export(&x, words[0]);
     must(dc_sha256_hex(TOKEN, strlen(TOKEN), token + strlen(token), &err), &err);
-    x.export.token_digest = token;
-    begin_fill(&x.f, &x.r);
+    serve.version = text("1");
+    serve.token_digest = token;
+    request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE;
+    request.serve = &serve;
+    begin_export(&x, words[0], &request);
     wait_phase(&x.f, ID, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
-    Decant__V1alpha1__FillStatus *status = call_list_one(&x.f, ID);
-    assert_true(status && status->export);
-    dc_ex_note_content(&x.memory.content, status->content);
-    const bool tree = x.memory.tree = status->export->tree;
-    x.memory.size = status->export->size;
-    free_status(status);
+    const json_t *content =
+        json_array_get(json_object_get(report_export(&x, export), "contents"), 0);
+    const bool tree = dc_json_text_is(content, "contentType", "archive");
     save_file(&x.f, tree ? "tar" : "qcow2", words[1]);
     free_status(call_cancel(&x.f, ID, 1, &err));
     agent_teardown(&x.f);
 
-    dc_autojson json_t *made = make_status(export, &x.memory, DC_EX_READY);
-    const json_t *content = json_array_get(json_object_get(made, "contents"), 0);
     json_t *exact = json_object_get(content, "exact");
     assert_true(tree || dc_json_put(exact, "format", json_string("qcow2")));
     dc_autojson json_t *import =

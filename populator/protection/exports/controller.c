@@ -1,27 +1,167 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/controller.c - see controller.h. */
+/* exports/controller.c - the table of the controller of VolumeExports, what it must not miss between reconciles, and its metrics. */
 #include "exports/controller.h"
 
-#include "agents/cluster.h"
+#include <string.h>
+
+#include "agents/nodes.h"
 #include "base/num.h"
-#include "exports/control.h"
+#include "exports/backups.h"
+#include "exports/layout.h"
+#include "exports/schedule.h"
+#include "exports/volume.h"
+#include "runtime/runtime.h"
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+/* --- Pods that use an exported claim --- */
+
+static void list_claims(const json_t *export, struct dc_keys *ret)
 {
-    struct dc_ex_control *c;
+    char id[DC_EX_ID_SIZE];
 
-    if (dc_ex_control_new(rt, settings, &c, err) != 0)
-        return -1;
-    *ret = c;
-    return 0;
+    for (unsigned i = 0; dc_ex_server(export, i); i++)
+        dc_keys_add(ret, dc_namespace(export), dc_ex_claim_name(export, i, id));
 }
 
-static void stop(void *controller)
+static const struct dc_index by_claim = {DC_KUBE_VOLUMEEXPORT, list_claims};
+
+static void note_use(const struct dc_ex_context *c, const json_t *export, const char *claim)
 {
-    dc_ex_control_free(controller);
+    const struct dc_reconciler *r =
+        dc_ex_destination(export) ? &dc_ex_push_reconciler : &dc_ex_serve_reconciler;
+    struct dc_ex_memories *volumes = dc_work_state(c->work, r, dc_uid(export));
+    char id[DC_EX_ID_SIZE];
+
+    for (unsigned i = 0; volumes && i < volumes->n; i++)
+        if (strcmp(dc_ex_claim_name(export, i, id), claim) == 0)
+            volumes->all[i].used = dc_json_int(dc_ex_server(export, i), "generation");
+    dc_wake(c->work, r, dc_uid(export));
+}
+
+/* A pod may come, write and go while the export waits for an answer. */
+static void note_pod(void *context, const json_t *old, const json_t *now)
+{
+    const struct dc_ex_context *c = context;
+    const json_t *pod = now ? now : old, *export;
+    const char *claim;
+    size_t at = 0, i;
+
+    if (!dc_work_is_active(c->work))
+        return;
+    struct dc_view v = dc_work_view(c->work);
+    if (dc_is_agent(v.config, pod) || dc_is_worker(v.config, pod))
+        dc_agents_sweep(c->agents, &v);
+    while (dc_pod_runs(old) != dc_pod_runs(now) && (claim = dc_pod_claim(pod, &at))) {
+        const json_t *exports = dc_view_find(&v, &by_claim, dc_namespace(pod), claim);
+
+        json_array_foreach (exports, i, export)
+            note_use(c, export, claim);
+    }
+    dc_view_close(&v);
+}
+
+/* --- Metrics --- */
+
+static const struct dc_metric schedules = {
+    .name = "decant_controller_export_schedules",
+    .help = "Exports of scheduled snapshots, by whether the latest snapshot can be stored.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"state"},
+};
+
+/* As many as there can be exports of schedules in a large cluster. */
+#define SCHEDULES_MAX 10000
+
+static const struct dc_metric last_backups = {
+    .name = "decant_backup_last_success_timestamp_seconds",
+    .help = "When a VolumeExport of a schedule last stored a complete backup; 0: never.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+
+static const struct dc_metric deadlines = {
+    .name = "decant_backup_deadline_timestamp_seconds",
+    .help = "When the next complete backup of a VolumeExport of a schedule is overdue.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+
+static void measure_backups(const struct dc_ex_context *c, const json_t *export)
+{
+    const char *ns = dc_namespace(export), *name = dc_name(export);
+
+    dc_series_set(dc_series_of(c->last_backups, ns, name),
+                  (uint64_t)dc_ex_last_backup(export, dc_json_at(export, "status.snapshots")));
+    dc_series_set(dc_series_of(c->deadlines, ns, name), (uint64_t)dc_ex_known_deadline(export));
+}
+
+static void measure_schedules(void *context)
+{
+    const struct dc_ex_context *c = context;
+    struct dc_view v = dc_work_view(c->work);
+    const json_t *all = dc_view_all(&v, DC_KUBE_VOLUMEEXPORT), *export;
+    uint64_t good = 0, failing = 0;
+    size_t i;
+
+    dc_family_clear(c->last_backups);
+    dc_family_clear(c->deadlines);
+    json_array_foreach (all, i, export) {
+        const json_t *ready =
+            dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
+
+        if (dc_json_is_deleting(export) || !dc_ex_expects_schedule(export))
+            continue;
+        measure_backups(c, export);
+        if (dc_ex_is_scheduled(export))
+            *(dc_json_text_is(ready, "reason", DC_EX_ON_SCHEDULE) ? &good : &failing) += 1;
+    }
+    dc_series_set(dc_series_of(c->schedules, "good"), good);
+    dc_series_set(dc_series_of(c->schedules, "failing"), failing);
+    dc_view_close(&v);
+}
+
+/* --- The table --- */
+
+static int open_context(void *context, struct dc_work *work, const void *settings,
+                        struct dc_err *err)
+{
+    const struct dc_runtime *rt = dc_work_runtime(work);
+    const struct dc_rpc_tls tls = dc_runtime_tls(rt);
+    struct dc_ex_context *c = context;
+
+    c->work = work;
+    c->settings = settings;
+    if (dc_metrics_add(rt->metrics->all, &schedules, &c->schedules, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &last_backups, &c->last_backups, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &deadlines, &c->deadlines, err) != 0)
+        return -1;
+    return dc_agents_new(rt->loop, &tls, &c->agents, err);
+}
+
+static void close_context(void *context)
+{
+    dc_agents_free(((struct dc_ex_context *)context)->agents);
 }
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_VOLUMEEXPORT};
+
+static const struct dc_reconciler *const reconcilers[] = {
+    &dc_ex_serve_reconciler, &dc_ex_push_reconciler, &dc_ex_schedule_reconciler,
+    &dc_ex_leftover_reconciler, &dc_ex_orphan_reconciler};
+
+static const struct dc_watch watches[] = {
+    {.kind = DC_KUBE_POD, .changed = note_pod},
+    {.kind = DC_KUBE_NODE, .matters = dc_node_matters},
+    {.kind = DC_KUBE_CSINODE},
+    {.kind = DC_KUBE_CSIDRIVER},
+    {.kind = DC_KUBE_STORAGECLASS},
+    {.kind = DC_KUBE_PODTEMPLATE},
+    {.kind = DC_KUBE_EVENT, .incidental = true},
+    {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_SNAPSHOT},
+    {.kind = DC_KUBE_WORKLOADSNAPSHOT},
+};
 
 const struct dc_controller dc_exports_controller = {
     .name = "exports",
@@ -29,8 +169,12 @@ const struct dc_controller dc_exports_controller = {
     .n_kinds = DC_LEN(kinds),
     .role_kind = DC_KUBE_VOLUMEEXPORT,
     .optional = true, /* roles of an older release do not have its rights */
-    .start = start,
-    .report_unready = dc_work_loop_report_unready,
-    .measure = dc_ex_control_measure,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
+    .context_size = sizeof(struct dc_ex_context),
+    .open = open_context,
+    .close = close_context,
+    .measure = measure_schedules,
 };

@@ -1,23 +1,391 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/manifests.c - see manifests.h. Field names: deploy/crds/volumeexports.yaml and imports.yaml. */
+/*
+ * exports/manifests.c - define claims and workloads for another cluster, and write the document that imports a backup there.
+ *
+ * Fields of virtual machines: kubevirt.io/api v1.6, core/v1/types.go. Ours: deploy/crds/volumeexports.yaml and imports.yaml.
+ */
 #include "exports/manifests.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/buf.h"
 #include "base/claim_size.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "decant/cleanup.h"
-#include "exports/destination.h"
-#include "exports/objects.h"
-#include "exports/retry.h"
-#include "exports/status.h"
-#include "kube/resource.h"
+#include "exports/layout.h"
+#include "kube/object.h"
 #include "kube/yaml_write.h"
+#include "runtime/names.h"
 
 /* What an agent takes in one call: StoreObject in proto/decant.proto. */
 #define TEXT_MAX (960 * DC_KIB)
+/* Room for one name of the longest kind, and for dozens of usual ones. */
+#define MISSING_SIZE 1024
+
+/* --- Who uses a claim --- */
+
+static bool names_claim(const json_t *volumes, const char *claim)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        if (dc_json_text_is(volume, "persistentVolumeClaim.claimName", claim))
+            return true;
+    return false;
+}
+
+static int64_t count_replicas(const json_t *workload)
+{
+    return dc_json_at(workload, "spec.replicas") ? dc_json_int(workload, "spec.replicas") : 1;
+}
+
+/* Of a claim "TEMPLATE-SET-ORDINAL" of this StatefulSet; -1: it is none. */
+static int64_t find_ordinal(const json_t *set, const char *claim)
+{
+    const char *name = dc_json_text_or_empty(set, "metadata.name"), *dash = strrchr(claim, '-');
+    const json_t *template;
+    uint64_t ordinal;
+    char wanted[768];
+    size_t i;
+
+    if (!dash || !dc_parse_u64(dash + 1, &ordinal) || ordinal > INT32_MAX)
+        return -1;
+    json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template) {
+        (void)snprintf(wanted, sizeof wanted, "%s-%s-%" PRIu64,
+                       dc_json_text_or_empty(template, "metadata.name"), name, ordinal);
+        if (strcmp(wanted, claim) == 0)
+            return (int64_t)ordinal;
+    }
+    return -1;
+}
+
+/* Claims of a time with more replicas have no pod. */
+static bool is_of_replica(const json_t *set, const char *claim)
+{
+    const int64_t first = dc_json_int(set, "spec.ordinals.start"),
+                  ordinal = find_ordinal(set, claim);
+
+    return ordinal >= first && ordinal < first + count_replicas(set);
+}
+
+/* With the strategy Manual, a new machine waits for a person. */
+static bool starts_by_itself(const json_t *machine)
+{
+    const char *strategy = dc_json_text_or_empty(machine, "spec.runStrategy");
+
+    return dc_json_bool(machine, "spec.running") || strcmp(strategy, "Always") == 0 ||
+           strcmp(strategy, "RerunOnFailure") == 0 || strcmp(strategy, "Once") == 0;
+}
+
+/* KubeVirt finds it by its label, and mounts it if a TPM or the UEFI variables are persistent. */
+static bool is_state_of(const json_t *machine, const json_t *claim)
+{
+    const json_t *domain = dc_json_at(machine, "spec.template.spec.domain");
+    const char *of = dc_json_label(claim, "persistent-state-for");
+
+    return of && dc_json_text_is(machine, "metadata.name", of) &&
+           (dc_json_bool(domain, "devices.tpm.persistent") ||
+            dc_json_bool(domain, "firmware.bootloader.efi.persistent") ||
+            dc_json_at(machine, "spec.preference")); /* which may ask for both */
+}
+
+/* Whether a pod comes for the claim when both are applied. workload: as it is defined; NULL: none. */
+static bool gets_pod(const json_t *workload, const json_t *claim)
+{
+    const char *kind = dc_json_text_or_empty(workload, "kind");
+    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+    bool in_template = names_claim(dc_json_at(workload, "spec.template.spec.volumes"), name);
+
+    if (strcmp(kind, "Pod") == 0)
+        return names_claim(dc_json_at(workload, "spec.volumes"), name);
+    if (strcmp(kind, "VirtualMachine") == 0)
+        return starts_by_itself(workload) && (in_template || is_state_of(workload, claim));
+    return count_replicas(workload) > 0 && !dc_json_bool(workload, "spec.paused") &&
+           (in_template || is_of_replica(workload, name));
+}
+
+/* The scheduler places a claim that gets a pod. Others are filled at once, and those of one later pod on one node. */
+static bool note_placement(json_t *claim, const json_t *workload)
+{
+    json_t *notes = dc_json_at(claim, "metadata.annotations");
+    const char *name = dc_json_str(workload, "metadata.name");
+    int64_t replica =
+        dc_json_text_is(workload, "kind", "StatefulSet")
+            ? find_ordinal(workload, dc_json_text_or_empty(claim, "metadata.name"))
+            : 0;
+
+    if (gets_pod(workload, claim))
+        return json_object_del(notes, DC_NOTE_IMMEDIATE) == 0;
+    return !name || replica < 0 ||
+           dc_json_put(notes, DC_NOTE_PLACEMENT, json_sprintf("%s/%" PRId64, name, replica));
+}
+
+/* --- Claims --- */
+
+/* The class is that of the other cluster. */
+json_t *dc_ex_claim_define(const char *name, const json_t *claim)
+{
+    return json_pack("{ss ss s{ss s{ss}} s{sO* sO* s{s{sO}} s{ss ss ss}}}", "apiVersion", "v1",
+                     "kind", "PersistentVolumeClaim", "metadata", "name", name, "annotations",
+                     DC_NOTE_IMMEDIATE, "true", "spec", "accessModes",
+                     dc_json_at(claim, "spec.accessModes"), "volumeMode",
+                     dc_json_at(claim, "spec.volumeMode"), "resources", "requests", "storage",
+                     dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
+                     "apiGroup", DC_KUBE_GROUP, "kind", "Import", "name", name);
+}
+
+/* Labels or annotations, but ours, and those for which a controller deletes a claim. */
+static bool copy_marks(json_t *metadata, const char *member, json_t *from)
+{
+    static const char *const dropped[] = {DC_PREFIX,
+                                          (DC_PROTECTION_GROUP "/"),
+                                          DC_NOTE_CDI_POPULATED_FOR,
+                                          "cdi.kubevirt.io/dataImportCron",
+                                          "restore.kubevirt.io/",
+                                          "applyset.kubernetes.io/"};
+    const char *key;
+    json_t *value;
+
+    if (!json_object_get(metadata, member) && !dc_json_put(metadata, member, json_object()))
+        return false;
+    json_t *to = json_object_get(metadata, member);
+    json_object_foreach (from, key, value) {
+        bool is_kept = true;
+
+        for (size_t i = 0; i < DC_LEN(dropped); i++)
+            is_kept = is_kept && strncmp(key, dropped[i], strlen(dropped[i])) != 0;
+        if (is_kept && json_object_set(to, key, value) != 0)
+            return false;
+    }
+    return json_object_size(to) > 0 || json_object_del(metadata, member) == 0;
+}
+
+/* What the snapshot lacks of the workload. A long list is cut: it stands on each claim. */
+static bool note_missing(json_t *notes, const json_t *snapshot)
+{
+    const json_t *excluded = dc_json_at(snapshot, "status.excludedVolumes"), *volume;
+    char text[MISSING_SIZE] = "";
+    size_t i, len = 0;
+
+    json_array_foreach (excluded, i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "name");
+
+        if (len + strlen(name) + sizeof ",  and 1024 more" > sizeof text) {
+            (void)snprintf(text + len, sizeof text - len, " and %zu more",
+                           json_array_size(excluded) - i);
+            break;
+        }
+        len += (size_t)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? ", " : "", name);
+    }
+    return !text[0] || dc_json_put(notes, DC_NOTE_NOT_EXPORTED, json_string(text));
+}
+
+/* The driver may have made the volume larger than was asked for, and its files may need that. */
+static bool fit_snapshot(json_t *claim, const json_t *volume)
+{
+    json_t *requests = dc_json_at(claim, "spec.resources.requests");
+
+    return dc_json_quantity(volume, "restoreSize") <= dc_json_quantity(requests, "storage") ||
+           json_object_set(requests, "storage", json_object_get(volume, "restoreSize")) == 0;
+}
+
+/* volume: one of status.volumes of the WorkloadSnapshot. */
+static json_t *define_volume(const json_t *snapshot, const json_t *volume,
+                             const json_t *workload)
+{
+    const json_t *recorded = json_object_get(volume, "claim");
+    dc_autojson json_t *claim =
+        dc_ex_claim_define(dc_json_text_or_empty(volume, "claimName"), recorded);
+    json_t *metadata = json_object_get(claim, "metadata");
+    json_t *notes = json_object_get(metadata, "annotations");
+
+    if (!claim || !copy_marks(metadata, "labels", dc_json_at(recorded, "metadata.labels")))
+        return NULL;
+    return note_placement(claim, workload) && note_missing(notes, snapshot) &&
+                   fit_snapshot(claim, volume) &&
+                   copy_marks(metadata, "annotations",
+                              dc_json_at(recorded, "metadata.annotations"))
+               ? dc_steal(claim)
+               : NULL;
+}
+
+/* --- Workloads --- */
+
+static bool has_claim(const json_t *snapshot, const char *name)
+{
+    return dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName", name) != NULL;
+}
+
+/* Another volume of a pod becomes one of a claim in the export. */
+static bool use_claim(json_t *volume, const char *member, const char *claim)
+{
+    json_t *made = json_pack("{ss sO*}", "claimName", claim, "hotpluggable",
+                             json_object_get(json_object_get(volume, member), "hotpluggable"));
+
+    (void)json_object_del(volume, member);
+    return dc_json_put(volume, "persistentVolumeClaim", made);
+}
+
+static void clean_set(json_t *set)
+{
+    json_t *template;
+    size_t i;
+
+    json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template) {
+        (void)json_object_del(json_object_get(template, "spec"), "storageClassName");
+        (void)json_object_del(template, "status"); /* both may be absent */
+    }
+}
+
+/* Claims that are made with the pod belong to it; those here are there before. */
+static bool clean_pod(json_t *pod, const json_t *snapshot)
+{
+    json_t *spec = json_object_get(pod, "spec"), *volume;
+    size_t i;
+
+    /* The scheduler's; what a new pod must not have; what admission refuses if it computes another value. */
+    (void)json_object_del(spec, "nodeName"); /* all may be absent */
+    (void)json_object_del(spec, "ephemeralContainers");
+    (void)json_object_del(spec, "priority");
+    /* With it, a ReplicaSet would adopt the pod, and delete it as one too many. */
+    (void)json_object_del(dc_json_at(pod, "metadata.labels"), "pod-template-hash");
+    json_array_foreach (json_object_get(spec, "volumes"), i, volume) {
+        dc_autojson json_t *claim =
+            json_sprintf("%s-%s", dc_json_text_or_empty(pod, "metadata.name"),
+                         dc_json_text_or_empty(volume, "name"));
+        const char *name = json_string_value(claim);
+
+        if (!name || (json_object_get(volume, "ephemeral") && has_claim(snapshot, name) &&
+                      !use_claim(volume, "ephemeral", name)))
+            return false;
+    }
+    return true;
+}
+
+/* Its DataVolumes would fill the claims again, and from sources of this cluster. */
+static bool clean_machine(json_t *machine, const json_t *snapshot)
+{
+    json_t *spec = json_object_get(machine, "spec"), *volume;
+    json_t *templates = json_object_get(spec, "dataVolumeTemplates");
+    size_t i;
+
+    json_array_foreach (dc_json_at(spec, "template.spec.volumes"), i, volume) {
+        const char *name = dc_json_str(volume, "dataVolume.name");
+
+        if (name && has_claim(snapshot, name) && !use_claim(volume, "dataVolume", name))
+            return false;
+    }
+    for (i = json_array_size(templates); i > 0; i--)
+        if (has_claim(snapshot,
+                      dc_json_text_or_empty(json_array_get(templates, i - 1), "metadata.name")))
+            (void)json_array_remove(templates, i - 1);
+    if (templates && json_array_size(templates) == 0)
+        (void)json_object_del(spec, "dataVolumeTemplates");
+    /* Of a ControllerRevision, which this cluster alone has. */
+    (void)json_object_del(json_object_get(spec, "instancetype"), "revisionName");
+    (void)json_object_del(json_object_get(spec, "preference"), "revisionName");
+    return true;
+}
+
+/*
+ * KubeVirt runs a machine by the ControllerRevision that its spec names, and then looks for no instance type or preference of
+ * that name (pkg/instancetype/find). The revision has to be there first. Its name is the one that a WorkloadRestore gives it.
+ */
+static bool add_revision(json_t *all, json_t *machine, const json_t *snapshot,
+                         const json_t *recorded)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_REVISION);
+    const char *of = dc_json_text_or_empty(recorded, "of");
+    json_t *matcher = json_object_get(json_object_get(machine, "spec"), of);
+    char label[DC_LABEL_SIZE];
+    dc_autojson json_t *name = json_sprintf(
+        "%s-%s-%s", dc_label_value(dc_json_text_or_empty(machine, "metadata.name"), label), of,
+        dc_json_text_or_empty(snapshot, "metadata.uid"));
+
+    if (!matcher)
+        return true;
+    return json_object_set(matcher, "revisionName", name) == 0 &&
+           json_array_append_new(
+               all, json_pack("{ss ss s{sO sO*} sO si}", "apiVersion", r->api_version, "kind",
+                              r->kind, "metadata", "name", name, "labels",
+                              json_object_get(recorded, "labels"), "data",
+                              json_object_get(recorded, "data"), "revision", 0)) == 0;
+}
+
+/* KubeVirt had no revision of it, so the machine gets whatever has that name. An earlier recovery's note is not true of this one. */
+static bool note_missing_revisions(json_t *machine)
+{
+    const json_t *spec = json_object_get(machine, "spec");
+    json_t *metadata = json_object_get(machine, "metadata");
+    bool type = json_object_get(spec, "instancetype") &&
+                !dc_json_str(spec, "instancetype.revisionName");
+    bool preference =
+        json_object_get(spec, "preference") && !dc_json_str(spec, "preference.revisionName");
+
+    (void)json_object_del(json_object_get(metadata, "annotations"),
+                          DC_NOTE_NOT_EXPORTED); /* may be absent */
+    if (!metadata || (!type && !preference))
+        return true;
+    return (json_object_get(metadata, "annotations") ||
+            dc_json_put(metadata, "annotations", json_object())) &&
+           dc_json_put(json_object_get(metadata, "annotations"), DC_NOTE_NOT_EXPORTED,
+                       json_string(!preference ? "instancetype"
+                                   : type      ? "instancetype, preference"
+                                               : "preference"));
+}
+
+static json_t *define_workload(const json_t *snapshot)
+{
+    dc_autojson json_t *workload = json_deep_copy(dc_json_at(snapshot, "status.workload"));
+    const char *kind = dc_json_text_or_empty(workload, "kind");
+    bool done = true;
+
+    if (strcmp(kind, "StatefulSet") == 0)
+        clean_set(workload);
+    else if (strcmp(kind, "Pod") == 0)
+        done = clean_pod(workload, snapshot);
+    else if (strcmp(kind, "VirtualMachine") == 0)
+        done = clean_machine(workload, snapshot);
+    return done ? dc_steal(workload) : NULL;
+}
+
+json_t *dc_ex_workload_define(const json_t *snapshot)
+{
+    dc_autojson json_t *all = json_array(), *workload = define_workload(snapshot);
+    const json_t *item;
+    size_t i;
+
+    if (!workload && dc_json_at(snapshot, "status.workload"))
+        return NULL;
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, item)
+        if (json_array_append_new(all, define_volume(snapshot, item, workload)) != 0)
+            return NULL;
+    json_array_foreach (dc_json_at(snapshot, "status.revisions"), i, item)
+        if (!add_revision(all, workload, snapshot, item))
+            return NULL;
+    return !workload ||
+                   (note_missing_revisions(workload) && json_array_append(all, workload) == 0)
+               ? dc_steal(all)
+               : NULL;
+}
+
+/* --- The document in a bucket --- */
+
+json_t *dc_ex_exact_make(const json_t *destination, bool is_tree, uint64_t size)
+{
+    const char *format = dc_json_str(destination, "format");
+
+    if (!format)
+        format = !destination                               ? "raw"
+                 : json_object_get(destination, "registry") ? "qcow2"
+                                                            : "zstd";
+    bool packed = strcmp(format, "gzip") == 0 || strcmp(format, "zstd") == 0;
+    return json_pack("{ss* ss* so*}", "compression", packed ? format : NULL, "format",
+                     strcmp(format, "qcow2") == 0 ? format : NULL, "size",
+                     is_tree || size == 0 ? NULL : json_integer((json_int_t)size));
+}
 
 /* An earlier controller may have stored the volume, and recorded only what kind it is. */
 static json_t *make_exact(const json_t *export, const json_t *volume, bool tree)
@@ -112,24 +480,4 @@ char *dc_ex_manifests_make(const json_t *export, struct dc_err *err)
             return NULL;
         }
     return dc_buf_steal(&text);
-}
-
-static void on_stored(struct dc_ex_entry *e)
-{
-    e->volumes.all->memory.complete_s = dc_clock_wall_ms() / 1000;
-}
-
-void dc_ex_store_manifests(struct dc_ex_entry *e, const json_t *export)
-{
-    struct dc_err err = {0};
-    dc_autofree char *text = dc_ex_manifests_make(export, &err);
-    dc_autojson json_t *to =
-        dc_ex_object_destination(dc_ex_destination(export), DC_EX_MANIFESTS);
-
-    if (text && to) {
-        dc_ex_store_text(e, to, text, on_stored);
-        return;
-    }
-    dc_ex_fail_step(e, text ? "OutOfMemory" : dc_err_reason(err.kind),
-                    text ? "manifests" : err.msg);
 }

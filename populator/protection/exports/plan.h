@@ -1,36 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/plan.h - what is next for a VolumeExport. A pure function.
+ * exports/plan.h - what is next for one volume of an export. Pure functions, of which serve.c and push.c make their plans.
  *
- *     the claim is bound and nobody uses it -> the token is read, or made -> a node is chosen and recorded in the status
- *         -> its agent attaches the volume -> the links are in the status -> it expires -> the agent lets go
- *         -> an hour later the export is deleted
+ *     the claim is bound and nobody uses it -> a node is chosen and recorded in the status
+ *         -> its agent attaches the volume -> it is read -> the agent lets go
  *
- * With a destination there is no token, and the agent stores the volume there; then the time begins after which the export is
- * deleted. Of a WorkloadSnapshot, the folder is reserved first; the manifests are stored when all volumes are there, and this is
- * the end.
+ * Where no agent can read the volume, a worker pod takes its place: see worker.c. The scheduler chooses the node then.
  *
- * Where no agent can read the volume, a worker pod takes its place: see worker.h. The scheduler chooses the node then.
- *
- * Each time that somebody may have written the volume, it is served anew, with a higher generation: downloads that began
+ * Each time that somebody may have written the volume, it is exported again with a higher generation: downloads that began
  * before do not go on with other data.
  */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "plan/observed_worker.h"
+#include "agents/worker.h"
+#include "exports/controller.h"
 
 #define DC_EX_TEXT_SIZE 640
-/* The reason of an export that may not write where its url says. */
-#define DC_EX_FOLDER_TAKEN "FolderTaken"
-
-enum dc_ex_token {
-    DC_EX_TOKEN_UNREAD,
-    DC_EX_TOKEN_MISSING, /* there is no such Secret */
-    DC_EX_TOKEN_EMPTY,   /* ... or no token in it   */
-    DC_EX_TOKEN_READY,
-};
 
 /* What the agent does, as far as this controller has heard. */
 enum dc_ex_served {
@@ -52,26 +39,20 @@ struct dc_ex_worker {
     const char *reason, *message; /* why it does not; "": nothing is wrong */
 };
 
-/* Texts are borrowed, and never NULL. */
+/* Texts are borrowed, and never NULL. Times are in seconds since 1970. */
 struct dc_ex_observed {
-    int64_t now_s, expires_s;
-    bool has_gateway;
+    int64_t now_s;
 
     const char *claim;
     const char *snapshot; /* of which the claim is made, with its kind; "": of none  */
-    bool unread;          /* ... and it has to be read first, to know its volumes     */
+    const char *obstacle, *obstacle_text; /* why it cannot be made yet; "": it can */
     bool exists, bound;
     bool copy_is_late;       /* the claim that is made of a snapshot is not bound after hours */
     const char *unsupported; /* why nobody can read the volume; "": somebody can */
     const char *user;        /* a pod that uses the claim; "": none           */
 
-    const char *secret;
-    bool makes_token; /* the Secret is ours to make          */
-    bool token_due;   /* it is to be read again              */
-    enum dc_ex_token token;
-
     /* As the status has it. */
-    const char *node; /* "": it is served nowhere */
+    const char *node; /* "": it is attached nowhere */
     int64_t generation;
 
     const char *choice; /* a node whose agent reaches the volume; "": none   */
@@ -79,20 +60,12 @@ struct dc_ex_observed {
     bool node_gone;     /* `node` is out of use for good                     */
     struct dc_ex_worker worker;
     enum dc_ex_served served;
-    bool
-        outdated; /* what is served is to be served anew: it was written, or has another token */
+    int64_t asked_s; /* when the agent last said so */
+    bool outdated;   /* it has to begin again: the volume was written, or has another token */
 
-    /* It has a destination, where the agent stores the volume. */
-    bool pushes;
-    bool has_login;   /* what that needs was read            */
-    bool checks;      /* READABLE: it is there, and is read back */
-    int64_t pushed_s; /* when all of it was there; 0: not yet */
-    /* One of several, which are complete with the manifests. */
-    bool of_several;
-    bool needs_folder;   /* it is not known to be the export's own */
-    const char *missing; /* a claim that the snapshot lacks; NULL: none */
-    bool manifests_due;  /* all volumes are there, and it is for this one to go on */
-    int64_t complete_s;  /* when the manifests were there; 0: not yet */
+    /* With a destination. */
+    bool verifies;    /* READABLE: it is there, and is read back */
+    int64_t stored_s; /* when all of it was there; 0: not yet    */
 
     /* The last try has failed. */
     const char *failure, *failure_text; /* "": none has */
@@ -101,19 +74,20 @@ struct dc_ex_observed {
 
 enum dc_ex_action {
     DC_EX_REST,
-    DC_EX_READ_SNAPSHOT, /* which volumes the WorkloadSnapshot has */
-    DC_EX_COPY,          /* make the claim from the snapshot       */
+    DC_EX_COPY,  /* make the claim from the snapshot */
+    DC_EX_START, /* or ask how it goes */
+    DC_EX_STOP,
+    DC_EX_CREATE_WORKER, /* the next of its objects that is missing */
+    DC_EX_REPLACE_POD,   /* delete the pod alone */
+    DC_EX_REMOVE_WORKER, /* the next of its objects that is there */
+    DC_EX_DELETE,        /* the export */
+    /* Of serve.c. */
     DC_EX_READ_TOKEN,
     DC_EX_MAKE_TOKEN,
+    /* Of push.c. */
     DC_EX_READ_LOGIN,
     DC_EX_RESERVE_FOLDER,
-    DC_EX_SERVE, /* or ask how it goes */
-    DC_EX_STOP,
-    DC_EX_CREATE_WORKER,   /* the next of its objects that is missing */
-    DC_EX_REPLACE_POD,     /* delete the pod alone */
-    DC_EX_REMOVE_WORKER,   /* the next of its objects that is there */
-    DC_EX_STORE_MANIFESTS, /* beside the volumes */
-    DC_EX_DELETE,
+    DC_EX_STORE_MANIFESTS,
 };
 
 enum dc_ex_phase {
@@ -124,19 +98,29 @@ enum dc_ex_phase {
     DC_EX_SUCCEEDED, /* it is there                           */
 };
 
-#define DC_EX_NEVER INT64_MAX
-
 struct dc_ex_plan {
     enum dc_ex_action action; /* after the status is as below */
     bool unknown;             /* the status stays as it is until the action has told more */
     enum dc_ex_phase phase;
-    const char *reason; /* static, or failure of the observation */
+    const char *reason; /* static, or of the observation */
     char message[DC_EX_TEXT_SIZE];
     const char *node; /* for the status */
     int64_t generation;
     int64_t wake_s; /* when to look again, if nothing happens */
 };
 
-/* For one volume. An export of several has a plan for each. */
-void dc_ex_plan_next(const struct dc_ex_observed *o, struct dc_ex_plan *ret);
-const char *dc_ex_phase_name(enum dc_ex_phase phase);
+/* A plan that does nothing, and says that the volume is being attached. */
+void dc_ex_plan_begin(const struct dc_ex_observed *o, struct dc_ex_plan *ret);
+void dc_ex_plan_report(struct dc_ex_plan *p, enum dc_ex_phase phase, const char *reason,
+                       const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+
+/* True: the last try has failed, the next one is later, and the plan says so. */
+bool dc_ex_waits_for_retry(const struct dc_ex_observed *o, struct dc_ex_plan *p);
+/* False: the claim can be exported now. */
+bool dc_ex_waits_for_claim(const struct dc_ex_observed *o, struct dc_ex_plan *p);
+/* Have an agent or a worker pod read the volume. True: it does, and is asked how it goes every poll_s. */
+bool dc_ex_plan_attach(const struct dc_ex_observed *o, int64_t poll_s, struct dc_ex_plan *p);
+/* Nothing is to be read: the agent lets go of the volume, if it has it, or the worker pod goes. */
+void dc_ex_plan_release(const struct dc_ex_observed *o, struct dc_ex_plan *p);
+/* The same, and at delete_s the export is deleted. */
+void dc_ex_plan_end(const struct dc_ex_observed *o, int64_t delete_s, struct dc_ex_plan *p);

@@ -1,259 +1,359 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * exports/serve.c - see serve.h.
- *
- * StartFill both starts an export and asks for it: the same again answers with the present status, and goes on where a restart has ended it.
- */
+/* exports/serve.c - the reconciler of downloads. Links are those of KubeVirt's VirtualMachineExport, so that the same tools read them. */
 #include "exports/serve.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
-#include "agents/volume_message.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "decant/log.h"
-#include "exports/destination.h"
-#include "exports/retry.h"
+#include "base/secret_text.h"
+#include "base/text.h"
+#include "exports/layout.h"
+#include "kube/base64.h"
+#include "runtime/runtime.h"
 
-#define START_MS 15000u
-/* A volume may take long to be taken off. */
-#define STOP_MS 300000u
+/* An export that is over stays so long, so that clients are told why. */
+#define KEEP_S 3600
+/* How often the agent is asked whether it still serves. */
+#define POLL_S 10
+/* How often the token is read, which may have been changed. No watch tells of Secrets. */
+#define TOKEN_S     30
+#define TOKEN_BYTES 20
 
-/* After so long without an answer, a worker pod is replaced: its certificate may be of an authority that is gone. */
-#define SILENT_S 60
+struct state {
+    struct dc_ex_memories volumes; /* first member */
+    enum dc_ex_token token;
+    char digest[DC_DIGEST_TEXT]; /* READY */
+    int64_t read_s;
+};
 
-static int64_t now_s(void)
+/* --- The plan --- */
+
+static bool waits_for_token(const struct dc_ex_observed *o, const struct dc_ex_serving *s,
+                            struct dc_ex_plan *p)
 {
-    return dc_clock_wall_ms() / 1000;
+    if (s->token == DC_EX_TOKEN_READY)
+        return false;
+    if (s->token == DC_EX_TOKEN_UNREAD) {
+        p->unknown = true;
+        p->action = DC_EX_READ_TOKEN;
+        return true;
+    }
+    if (s->token == DC_EX_TOKEN_MISSING && s->makes_token) {
+        p->action = DC_EX_MAKE_TOKEN;
+        return true;
+    }
+    if (s->token == DC_EX_TOKEN_EMPTY)
+        dc_ex_plan_report(p, DC_EX_PENDING, "TokenEmpty",
+                          "Secret %s needs the key token, with a text that is not empty",
+                          s->secret);
+    else
+        dc_ex_plan_report(p, DC_EX_PENDING, "TokenNotFound",
+                          "waiting for Secret %s, which does not exist", s->secret);
+    dc_ex_plan_release(o, p);
+    if (p->action == DC_EX_REST && o->now_s >= s->token_s)
+        p->action = DC_EX_READ_TOKEN;
+    p->wake_s = s->token_s;
+    return true;
 }
 
-/* --- What it says --- */
-
-/* What another controller has begun may have been written since, if the agent has lost sight of it. */
-static bool is_resumed_blindly(const struct dc_ex_entry *e)
+void dc_ex_plan_serve(const struct dc_ex_observed *o, const struct dc_ex_serving *s,
+                      struct dc_ex_plan *ret)
 {
-    const json_t *export = dc_kube_cache_by_uid(e->control->context.exports, e->uid);
-    const json_t *server = json_array_get(dc_json_at(export, "status.servers"), e->turn);
-
-    return dc_ex_memory_of(e)->generation == 0 && dc_json_text_or_empty(server, "agent")[0];
-}
-
-/* The next volume has its turn, or all have had theirs. */
-static bool is_last_turn(struct dc_ex_entry *e)
-{
-    e->turn = e->turn + 1 < e->volumes.n ? e->turn + 1 : 0;
-    return e->turn == 0;
-}
-
-static struct dc_file_stat read_stat(const Decant__V1alpha1__FileStat *s)
-{
-    return (struct dc_file_stat){.uid = s->uid,
-                                 .gid = s->gid,
-                                 .mode = s->mode,
-                                 .mtime_s = s->mtime,
-                                 .mtime_ns = s->mtime_nanoseconds};
-}
-
-void dc_ex_note_content(struct dc_volume_content *to,
-                        const Decant__V1alpha1__VolumeContent *from)
-{
-    const Decant__V1alpha1__DiskFile *file = from ? from->disk_file : NULL;
-
-    *to = (struct dc_volume_content){.known = from != NULL};
-    if (from)
-        (void)snprintf(to->left_out, sizeof to->left_out, "%s", from->left_out);
-    if (!file || !file->file || !file->directory)
-        return;
-    to->has_disk_file = true;
-    to->file = read_stat(file->file);
-    to->directory = read_stat(file->directory);
-}
-
-static void on_status(void *arg, const ProtobufCMessage *msg)
-{
-    const Decant__V1alpha1__FillStatus *status = (const Decant__V1alpha1__FillStatus *)msg;
-    struct dc_ex_entry *e = arg;
-    struct dc_ex_memory *m = dc_ex_memory_of(e);
-
-    if (e->action == DC_EX_STOP)
-        return;
-    dc_ex_note_content(&m->content, status->content);
-    if (status->error && status->error->refused_by[0])
-        m->refused = true;
-    if (e->pushes) {
-        m->generation = e->generation;
-        dc_ex_note_push(m, status);
-        if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED && status->error)
-            dc_ex_note_failure(m, dc_ex_push_reason(status->error->reason),
-                               status->error->message);
+    dc_ex_plan_begin(o, ret);
+    if (o->now_s >= s->expires_s) {
+        dc_ex_plan_report(ret, DC_EX_TERMINATED, "Expired",
+                          "the export has expired (spec.ttlDuration); create another one");
+        dc_ex_plan_end(o, s->expires_s + KEEP_S, ret);
         return;
     }
-    bool blind = is_resumed_blindly(e) && !status->export;
-    m->generation = e->generation;
-    m->served = DC_EX_STARTING;
-    if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED && status->error) {
-        m->served = DC_EX_STOPPED;
-        dc_ex_note_failure(m, status->error->reason, status->error->message);
-    } else if (status->export) {
-        m->served = DC_EX_READABLE;
-        m->outdated = strcmp(status->export->token_digest, e->secret.digest) != 0;
-        m->size = status->export->size;
-        m->tree = status->export->tree;
-        (void)snprintf(m->digest, sizeof m->digest, "%s", status->export->digest);
-        dc_ex_forget_failure(m);
-    } else {
-        m->outdated = blind;
+    if (!s->url) {
+        dc_ex_plan_report(ret, DC_EX_PENDING, "NoGateway",
+                          "the controller does not know the address of decant-gateway: an "
+                          "administrator has to set --upload-url");
+        dc_ex_plan_release(o, ret);
+    } else if (!dc_ex_waits_for_claim(o, ret) && !waits_for_token(o, s, ret) &&
+               dc_ex_plan_attach(o, POLL_S, ret)) {
+        dc_ex_plan_report(ret, DC_EX_READY, "Ready",
+                          "the volume can be downloaded; status.links has the URLs");
+        if (o->now_s >= s->token_s)
+            ret->action = DC_EX_READ_TOKEN;
+    }
+    ret->wake_s = DC_MIN(ret->wake_s, s->expires_s);
+}
+
+/* --- Links --- */
+
+/* Of the first one size and digest are known. */
+static const struct format {
+    const char *format, *file;
+} disk[] = {{"raw", "disk.img"},
+            {"gzip", "disk.img.gz"},
+            {"zstd", "disk.img.zst"},
+            {"qcow2", "disk.qcow2"}},
+  tree[] = {{"tar", "disk.tar"},
+            {"tar.gz", "disk.tar.gz"},
+            {"tar.zst", "disk.tar.zst"},
+            {"dir", "dir/"}};
+
+/* base: the URL of the export, here and below. */
+static json_t *make_formats(const char *base, const struct dc_ex_volume *volume)
+{
+    const struct dc_ex_memory *m = volume->memory;
+    const struct format *formats = m->tree ? tree : disk;
+    const size_t n = m->tree ? DC_LEN(tree) : DC_LEN(disk);
+    dc_autojson json_t *all = json_array();
+
+    for (size_t i = 0; i < n; i++) {
+        json_t *url = json_sprintf("%s/volumes/%s/%s", base, volume->name, formats[i].file);
+
+        if (json_array_append_new(
+                all, json_pack("{ss so}", "format", formats[i].format, "url", url)) != 0)
+            return NULL;
+    }
+    json_t *first = json_array_get(all, 0);
+    return (!m->digest[0] || dc_json_put(first, "digest", json_string(m->digest))) &&
+                   dc_json_put(first, "size", json_integer((json_int_t)m->size))
+               ? dc_steal(all)
+               : NULL;
+}
+
+static json_t *make_manifest(const char *base, const char *where, const char *type,
+                             const char *file)
+{
+    return json_pack("{ss so}", "type", type, "url",
+                     json_sprintf("%s/%s/manifests/%s", base, where, file));
+}
+
+/* where: "internal" or "external", which is also how the Imports of the manifests are to find the volumes. */
+static json_t *make_link(const struct dc_ex_export *x, const char *gateway, const char *where,
+                         const char *ca)
+{
+    dc_autofree char *base =
+        dc_asprintf("%s/v1/export/%s/%s", gateway, dc_namespace(x->object), dc_name(x->object));
+    dc_autojson json_t *volumes = json_array();
+
+    if (!base)
+        return NULL;
+    for (unsigned i = 0; i < x->n; i++)
+        if (json_array_append_new(volumes,
+                                  json_pack("{ss so}", "name", x->volumes[i].name, "formats",
+                                            make_formats(base, &x->volumes[i]))) != 0)
+            return NULL;
+    return json_pack("{ss sO s[oo]}", "cert", ca ? ca : "", "volumes", volumes, "manifests",
+                     make_manifest(base, where, "all", "all"),
+                     make_manifest(base, where, "auth-header-secret", "secret"));
+}
+
+/* A Service's name leads nowhere outside the cluster. */
+static bool is_internal(const char *url)
+{
+    size_t len = strcspn(url + strcspn(url, ":") + 3, ":/");
+    const char *end = url + strcspn(url, ":") + 3 + len;
+
+    return (len > 4 && strncmp(end - 4, ".svc", 4) == 0) ||
+           (len > 18 && strncmp(end - 18, ".svc.cluster.local", 18) == 0);
+}
+
+static json_t *make_links(const struct dc_ex_export *x, const struct dc_ex_serving *s)
+{
+    const bool internal = is_internal(s->url);
+    char service[128];
+
+    (void)snprintf(service, sizeof service, "https://decant-gateway.%.63s.svc", s->ns);
+    return json_pack("{so so*}", "internal",
+                     make_link(x, internal ? s->url : service, "internal", s->ca), "external",
+                     internal ? NULL : make_link(x, s->url, "external", s->ca));
+}
+
+void dc_ex_report_serve(const struct dc_ex_export *x, const struct dc_ex_serving *s,
+                        struct dc_outcome *out)
+{
+    const bool ready = dc_ex_speaker(x)->plan.phase == DC_EX_READY;
+
+    dc_ex_report(x, s->expires_s,
+                 json_pack("{ss so*}", "tokenSecretRef", s->secret, "links",
+                           ready ? make_links(x, s) : NULL),
+                 out);
+}
+
+/* --- The token --- */
+
+/* A line break at its end is none of it. */
+static enum dc_ex_token read_token(const json_t *secret, char ret_digest[DC_DIGEST_TEXT])
+{
+    const char *coded =
+        json_string_value(json_object_get(json_object_get(secret, "data"), "token"));
+    DC_AUTO(dc_secret_free) char *text = NULL;
+    struct dc_err ignored = {0};
+    char hex[DC_SHA256_HEX];
+
+    if (!coded || dc_kube_base64(coded, &text, NULL, &ignored) != 0)
+        return DC_EX_TOKEN_EMPTY;
+    dc_pasted_trim(text);
+    if (!text[0] || dc_sha256_hex(text, strlen(text), hex, &ignored) != 0)
+        return DC_EX_TOKEN_EMPTY;
+    (void)snprintf(ret_digest, DC_DIGEST_TEXT, "sha256:%s", hex);
+    return DC_EX_TOKEN_READY;
+}
+
+/* NULL: out of memory, or no randomness. */
+static json_t *make_secret(const json_t *export, const char *name)
+{
+    unsigned char bytes[TOKEN_BYTES];
+    char token[2 * TOKEN_BYTES + 1];
+
+    if (getrandom(bytes, sizeof bytes, 0) != (ssize_t)sizeof bytes)
+        return NULL;
+    for (size_t i = 0; i < sizeof bytes; i++)
+        (void)snprintf(token + 2 * i, 3, "%02x", bytes[i]);
+    json_t *labels = json_pack("{ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
+                               DC_LABEL_NO_BACKUP, "true");
+    json_t *made = json_pack("{ss ss so ss s{ss}}", "apiVersion", "v1", "kind", "Secret",
+                             "metadata", dc_ex_owned_metadata(export, name, labels), "type",
+                             "Opaque", "stringData", "token", token);
+    explicit_bzero(token, sizeof token);
+    return made;
+}
+
+static void note_token(const struct dc_view *v, struct state *s)
+{
+    const enum dc_kube_answer answer = v->answers->answer;
+
+    if (v->step == DC_EX_STEP_MAKE_TOKEN) {
+        s->token = DC_EX_TOKEN_UNREAD; /* also after a failure: it may have been made */
+    } else if (answer == DC_KUBE_DONE || answer == DC_KUBE_NOT_FOUND) {
+        s->token = answer == DC_KUBE_DONE ? read_token(v->answers->body, s->digest)
+                                          : DC_EX_TOKEN_MISSING;
+        s->read_s = dc_ex_now(v);
     }
 }
 
-/* Best effort: an agent also forgets by itself. */
-static void release_export(const struct dc_ex_entry *e)
+/* virtctl creates the Secret right after the export, so a young one looks for it more often. */
+static int64_t next_reading(const struct state *s, int64_t created_s, int64_t now_s)
 {
-    Decant__V1alpha1__ReleaseFillRequest req = DECANT__V1ALPHA1__RELEASE_FILL_REQUEST__INIT;
-    const json_t *export = dc_kube_cache_by_uid(e->control->context.exports, e->uid);
-    const json_t *server = json_array_get(dc_json_at(export, "status.servers"), e->turn);
+    const int64_t wait_s =
+        s->token == DC_EX_TOKEN_READY ? TOKEN_S : DC_MAX((s->read_s - created_s) / 2, 1);
+
+    return now_s < s->read_s ? now_s : s->read_s + DC_MIN(wait_s, TOKEN_S);
+}
+
+/* --- The agent --- */
+
+static void start_serving(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                          struct state *s, struct dc_outcome *out)
+{
+    Decant__V1alpha1__StartExportRequest request = DECANT__V1ALPHA1__START_EXPORT_REQUEST__INIT;
+    Decant__V1alpha1__ServeExport serve = DECANT__V1ALPHA1__SERVE_EXPORT__INIT;
+    char version[24];
+
+    (void)snprintf(version, sizeof version, "%" PRId64, volume->plan.generation);
+    serve.version = version;
+    serve.token_digest = s->digest;
+    request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_SERVE;
+    request.serve = &serve;
+    dc_ex_start(x, volume, &request, out);
+}
+
+static void note_serving(const struct dc_view *v, const json_t *export, struct state *s,
+                         struct dc_outcome *out)
+{
+    struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
+    /* What another controller has served may have been written since, if the agent has lost it meanwhile. */
+    const bool inherited =
+        m->generation == 0 &&
+        dc_json_text_or_empty(dc_ex_server(export, s->volumes.turn), "agent")[0];
+    Decant__V1alpha1__ExportStatus status;
+
+    if (!dc_ex_note_start(v, &s->volumes, true, &status, out) || m->served == DC_EX_STOPPED)
+        return;
+    if (status.phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SERVING) {
+        m->outdated = inherited;
+        return;
+    }
+    m->served = DC_EX_READABLE;
+    m->outdated = strcmp(status.token_digest, s->digest) != 0;
+    dc_ex_note_content(m, &status);
+    dc_ex_forget_failure(&m->failure);
+}
+
+/* --- The reconciler --- */
+
+static struct dc_ex_serving observe_serving(const struct dc_view *v, const json_t *export,
+                                            const struct state *s, char id[DC_EX_ID_SIZE])
+{
+    const struct dc_ex_context *c = v->context;
+    const struct dc_certs *certs = dc_work_runtime(c->work)->certs;
+    const int64_t created_s = dc_time_s(export, "metadata.creationTimestamp");
+    const char *secret = dc_json_str(export, "spec.tokenSecretRef");
+
+    return (struct dc_ex_serving){.expires_s = created_s + dc_ex_ttl(export),
+                                  .url = v->config->upload_url,
+                                  .ns = v->config->ns,
+                                  .ca = certs ? dc_certs_edge_ca(certs) : NULL,
+                                  .secret = secret ? secret : dc_ex_id(export, id),
+                                  .makes_token = !secret,
+                                  .token = s->token,
+                                  .token_s = next_reading(s, created_s, dc_ex_now(v))};
+}
+
+static void reconcile_download(struct dc_view *v, const json_t *export, void *state,
+                               struct dc_outcome *out)
+{
+    DC_AUTO(dc_ex_export_done) struct dc_ex_export x = {0};
+    struct state *s = state;
     char id[DC_EX_ID_SIZE];
-    struct dc_agent_pod pod;
 
-    if (!dc_agent_pod_on(e->control->context.caches.pods, dc_json_text_or_empty(server, "node"),
-                         &pod))
+    if (v->step == DC_EX_STEP_READ_TOKEN || v->step == DC_EX_STEP_MAKE_TOKEN)
+        note_token(v, s);
+    else if (v->step == DC_EX_STEP_START)
+        note_serving(v, export, s, out);
+    if (dc_ex_note_step(v, export, &s->volumes, out) ||
+        !dc_ex_observe(v, export, &s->volumes, &x, out))
         return;
-    req.fill_id = (char *)(uintptr_t)dc_ex_volume_id(export, e->turn, id);
-    dc_agents_notify(e->control->agents, &pod, "ReleaseFill", &req.base, START_MS);
-}
 
-static bool is_silent_for_long(struct dc_ex_memory *m)
-{
-    if (m->silent_s == 0)
-        m->silent_s = now_s();
-    return now_s() - m->silent_s >= SILENT_S;
-}
+    const struct dc_ex_serving serving = observe_serving(v, export, s, id);
+    for (unsigned i = 0; i < x.n; i++)
+        dc_ex_plan_serve(&x.volumes[i].observed, &serving, &x.volumes[i].plan);
+    if (!dc_ex_is_unknown(&x))
+        dc_ex_report_serve(&x, &serving, out);
 
-static void on_done(void *arg, const struct dc_err *err)
-{
-    struct dc_ex_entry *e = arg;
-    struct dc_queue *queue = &e->control->work.queue;
-    struct dc_ex_memory *m = dc_ex_memory_of(e);
-
-    e->agent_call = NULL;
-    if (err->kind != DC_OK) {
-        bool is_lost = e->by_worker && is_silent_for_long(m);
-
-        if (e->action == DC_EX_SERVE && (is_lost || !dc_err_retryable(err->kind))) {
-            m->generation = e->generation;
-            m->served = DC_EX_STOPPED;
-            m->silent_s = 0;
-            dc_ex_note_failure(m, is_lost ? "WorkerUnreachable" : dc_err_reason(err->kind),
-                               err->msg);
-        }
-        (void)is_last_turn(e);
-        dc_ex_retry_later(e, err);
+    struct dc_ex_volume *volume = dc_ex_take_turn(&x, out);
+    if (!volume)
         return;
-    }
-    m->silent_s = 0;
-    if (e->action == DC_EX_STOP) {
-        m->generation = e->generation;
-        m->served = DC_EX_STOPPED;
-        m->outdated = false;
-        m->digest[0] = '\0';
-        release_export(e);
-        dc_queue_progress(queue, &e->item);
-        return;
-    }
-    if (!is_last_turn(e)) {
-        dc_queue_progress(queue, &e->item);
-        return;
-    }
-    dc_queue_done(queue, &e->item, (uint64_t)DC_MAX(e->wake_s - now_s(), 1) * 1000,
-                  dc_clock_ms());
-}
-
-/* --- What it is asked --- */
-
-static int start_export(struct dc_ex_entry *e, const struct dc_ex_observation *s,
-                        const struct dc_agent_events *events, struct dc_err *err)
-{
-    Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
-    Decant__V1alpha1__VolumeSource volume = DECANT__V1ALPHA1__VOLUME_SOURCE__INIT;
-    Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
-    Decant__V1alpha1__Export export = DECANT__V1ALPHA1__EXPORT__INIT;
-    Decant__V1alpha1__Lend lend = DECANT__V1ALPHA1__LEND__INIT;
-    const struct dc_plain_registries plain = {.given = &e->control->plain_registries};
-    struct dc_ex_push_message push;
-    const char *driver = dc_json_text_or_empty(s->volume, "spec.csi.driver");
-    const struct dc_volume_objects objects = {
-        .volume = s->volume,
-        .claim = s->claim,
-        .temporary = s->observed.snapshot[0],
-        .driver = dc_kube_cache_get(e->control->context.caches.drivers, NULL, driver),
-        .pod = s->agent.pod};
-    struct dc_volume_message message = {0};
-    char claim[DC_CLAIM_TEXT_SIZE], version[24];
-    const bool several = dc_ex_stores_workload(s->export);
-    dc_autojson json_t *own = several ? dc_ex_index_destination(s->export, s->name) : NULL;
-
-    if (several && !own)
-        return dc_fail(err, DC_NO_MEMORY, 0, "VolumeExport %s", e->uid);
-    if (dc_volume_message(&objects, &message, err) != 0)
-        return -1;
-    (void)snprintf(version, sizeof version, "%lld", (long long)e->generation);
-    volume.volume = &message.volume;
-    source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
-    source.volume = &volume;
-    export.version = version;
-    e->pushes = s->observed.pushes;
-    if (e->pushes) {
-        dc_ex_push_message(own ? own : dc_ex_destination(s->export), &e->login, &plain, &push);
-        *(own ? &export.chain_push : &export.push) = &push.push;
+    if (volume->plan.action == DC_EX_READ_TOKEN) {
+        out->step = DC_EX_STEP_READ_TOKEN;
+        dc_read(out, DC_KUBE_SECRET, dc_namespace(export), serving.secret);
+    } else if (volume->plan.action == DC_EX_MAKE_TOKEN) {
+        out->step = DC_EX_STEP_MAKE_TOKEN;
+        dc_create(out, DC_KUBE_SECRET, make_secret(export, serving.secret));
+    } else if (volume->plan.action == DC_EX_START) {
+        start_serving(&x, volume, s, out);
     } else {
-        export.token_digest = e->secret.digest;
+        dc_ex_act(&x, volume, out);
     }
-    lend.export = &export;
-    req.fill_id = (char *)(uintptr_t)s->id;
-    req.generation = e->generation;
-    req.claim = (char *)(uintptr_t)dc_claim_text(e->ns, s->observed.claim, claim);
-    req.source = &source;
-    req.lend = &lend;
-    int rc = dc_agents_call(e->control->agents, &s->agent, "StartFill", &req.base, START_MS,
-                            events, &e->agent_call, err);
-    dc_volume_message_done(&message);
-    return rc;
 }
 
-static int stop_export(struct dc_ex_entry *e, const struct dc_ex_observation *s,
-                       const struct dc_agent_events *events, struct dc_err *err)
+static bool is_download(const struct dc_runtime_config *config, const json_t *export)
 {
-    Decant__V1alpha1__CancelFillRequest req = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
-
-    req.fill_id = (char *)(uintptr_t)s->id;
-    req.generation = e->generation;
-    return dc_agents_call(e->control->agents, &s->agent, "CancelFill", &req.base, STOP_MS,
-                          events, &e->agent_call, err);
+    (void)config;
+    return !dc_ex_destination(export) && !dc_json_is_deleting(export);
 }
 
-void dc_ex_call_agent(struct dc_ex_entry *e, const struct dc_ex_observation *s,
-                      const struct dc_ex_plan *plan)
+static void clear_state(void *context, void *state)
 {
-    const struct dc_agent_events events = {.message = on_status, .done = on_done, .arg = e};
-    struct dc_err err = {0};
-
-    e->generation = plan->generation;
-    e->by_worker = s->observed.worker.wanted;
-    int rc = plan->action == DC_EX_STOP ? stop_export(e, s, &events, &err)
-                                        : start_export(e, s, &events, &err);
-    if (rc != 0)
-        dc_ex_retry_later(e, &err);
+    (void)context;
+    free(((struct state *)state)->volumes.all);
 }
 
-void dc_ex_drop(struct dc_ex_control *c, const char *node, const char *id, int64_t generation)
-{
-    Decant__V1alpha1__CancelFillRequest req = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
-    struct dc_agent_pod pod;
-
-    if (!dc_agent_pod_on(c->context.caches.pods, node, &pod))
-        return; /* orphan_exports.c asks the agent when it is back */
-    req.fill_id = (char *)(uintptr_t)id;
-    req.generation = generation;
-    dc_agents_notify(c->agents, &pod, "CancelFill", &req.base, STOP_MS);
-}
+const struct dc_reconciler dc_ex_serve_reconciler = {
+    .kind = DC_KUBE_VOLUMEEXPORT,
+    .selects = is_download,
+    .log_key = "export",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_download,
+};

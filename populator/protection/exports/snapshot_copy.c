@@ -1,42 +1,142 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/snapshot_copy.c - see snapshot_copy.h. */
-#include "exports/snapshot_copy.h"
-
+/*
+ * exports/snapshot_copy.c - a VolumeSnapshot is exported through a claim that is made from it, and deleted with the export.
+ *
+ *     the VolumeSnapshot is ready -> a Clone of it -> the claim, which is filled before anybody uses it
+ *
+ * A WorkloadSnapshot has a VolumeSnapshot for each volume, and says what their claims were like.
+ */
+#include <stdarg.h>
 #include <stdio.h>
 
-#include "exports/retry.h"
-#include "exports/stored_volumes.h"
-#include "kube/resource.h"
-#include "kube/status.h"
+#include "base/num.h"
+#include "exports/layout.h"
+#include "exports/volume.h"
 
-/* --- Objects --- */
+/* --- What is copied --- */
+
+/* volume NULL: nobody asks why. Answers false. */
+__attribute__((format(printf, 3, 4))) static bool note_obstacle(struct dc_ex_volume *volume,
+                                                                const char *reason,
+                                                                const char *fmt, ...)
+{
+    va_list ap;
+
+    if (!volume)
+        return false;
+    volume->observed.obstacle = reason;
+    va_start(ap, fmt);
+    (void)vsnprintf(volume->obstacle, sizeof volume->obstacle, fmt, ap);
+    va_end(ap);
+    return false;
+}
+
+static bool can_export(const json_t *export, const json_t *snapshot,
+                       struct dc_ex_volume *volume)
+{
+    const char *uid = dc_json_str(export, "status.sourceUID");
+    const json_t *ready =
+        dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
+
+    if (!snapshot)
+        return note_obstacle(volume, "SourceNotFound",
+                             "waiting for WorkloadSnapshot %s, which does not exist",
+                             dc_ex_source_name(export));
+    if (uid && !dc_json_text_is(snapshot, "metadata.uid", uid))
+        return note_obstacle(
+            volume, "SourceNotFound",
+            "the WorkloadSnapshot was replaced by another one; create another export");
+    if (dc_json_str(snapshot, "spec.schedule"))
+        return note_obstacle(
+            volume, "Unsupported",
+            "the WorkloadSnapshot is a schedule: export one of the snapshots that it takes, "
+            "or all of them to a bucket, with spec.destination");
+    return dc_json_bool(snapshot, "status.readyToUse") ||
+           note_obstacle(volume, "SourceNotReady",
+                         "waiting for the WorkloadSnapshot to be ready to use: %s",
+                         dc_json_text_or_empty(ready, "message"));
+}
+
+static const json_t *get_source(struct dc_view *v, enum dc_kube_kind kind, const json_t *export)
+{
+    return dc_view_get(v, kind, dc_namespace(export), dc_ex_source_name(export));
+}
+
+const json_t *dc_ex_find_workload(struct dc_view *v, const json_t *export)
+{
+    const json_t *snapshot =
+        dc_ex_is_of_workload(export) ? get_source(v, DC_KUBE_WORKLOADSNAPSHOT, export) : NULL;
+
+    return can_export(export, snapshot, NULL) ? snapshot : NULL;
+}
+
+static bool observe_workload(const struct dc_ex_export *x, struct dc_ex_volume *volume)
+{
+    const json_t *recorded =
+        dc_json_find(dc_json_at(x->snapshot, "status.volumes"), "claimName", volume->name);
+
+    if (!can_export(x->object, get_source(x->view, DC_KUBE_WORKLOADSNAPSHOT, x->object),
+                    volume))
+        return false;
+    volume->copy.snapshot = dc_json_text_or_empty(recorded, "volumeSnapshotName");
+    volume->copy.size = json_object_get(recorded, "restoreSize");
+    volume->copy.claim = json_object_get(recorded, "claim");
+    return recorded || note_obstacle(volume, "SourceNotFound",
+                                     "the WorkloadSnapshot has no such volume any more");
+}
+
+static bool observe_snapshot(const struct dc_ex_export *x, struct dc_ex_volume *volume)
+{
+    const json_t *snapshot = get_source(x->view, DC_KUBE_SNAPSHOT, x->object);
+    const char *claim =
+        dc_json_text_or_empty(snapshot, "spec.source.persistentVolumeClaimName");
+
+    if (!snapshot)
+        return note_obstacle(volume, "SourceNotFound",
+                             "waiting for VolumeSnapshot %s, which does not exist",
+                             volume->name);
+    if (!dc_json_bool(snapshot, "status.readyToUse"))
+        return note_obstacle(volume, "SourceNotReady",
+                             "waiting for the VolumeSnapshot to be ready to use");
+    volume->copy.snapshot = volume->name;
+    volume->copy.size = dc_json_at(snapshot, "status.restoreSize");
+    volume->copy.claim = dc_view_get(x->view, DC_KUBE_PVC, dc_namespace(snapshot), claim);
+    return volume->copy.claim ||
+           note_obstacle(volume, "Unsupported",
+                         "claim %.253s, of which the snapshot was taken, does not exist any "
+                         "more and cannot say what the volume is like: make a claim from the "
+                         "snapshot, and export that",
+                         claim);
+}
+
+void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volume)
+{
+    (void)(dc_ex_is_of_workload(x->object) ? observe_workload(x, volume)
+                                           : observe_snapshot(x, volume));
+}
+
+/* --- The copy --- */
 
 static json_t *make_metadata(const json_t *export, const char *id)
 {
-    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VOLUMEEXPORT);
-
-    return json_pack("{ss ss s{ss} s[{ss ss ss ss}]}", "name", id, "namespace",
-                     dc_json_text_or_empty(export, "metadata.namespace"), "labels",
-                     "app.kubernetes.io/managed-by", DC_CONTROLLER, "ownerReferences",
-                     "apiVersion", r->api_version, "kind", r->kind, "name",
-                     dc_json_text_or_empty(export, "metadata.name"), "uid",
-                     dc_json_text_or_empty(export, "metadata.uid"));
+    return dc_ex_owned_metadata(
+        export, id, json_pack("{ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER));
 }
 
-json_t *dc_ex_copy_clone_make(const json_t *export, const char *id, const char *snapshot)
+static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volume)
 {
     return json_pack("{ss ss so s{s{ss ss}}}", "apiVersion",
                      dc_kube_resource(DC_KUBE_CLONE)->api_version, "kind", "Clone", "metadata",
-                     make_metadata(export, id), "spec", "source", "kind", "VolumeSnapshot",
-                     "name", snapshot);
+                     make_metadata(export, volume->id), "spec", "source", "kind",
+                     "VolumeSnapshot", "name", volume->copy.snapshot);
 }
 
 /* As that which the snapshot was taken of, but not smaller than the snapshot needs. */
-json_t *dc_ex_copy_claim_make(const json_t *export, const char *id, const json_t *size,
-                              const json_t *source)
+static json_t *make_claim(const json_t *export, const struct dc_ex_volume *volume)
 {
+    const json_t *source = volume->copy.claim, *size = volume->copy.size;
     const json_t *requests = dc_json_at(source, "spec.resources.requests");
-    dc_autojson json_t *metadata = make_metadata(export, id);
+    dc_autojson json_t *metadata = make_metadata(export, volume->id);
     const char *least = json_string_value(size);
     uint64_t bytes = 0;
 
@@ -50,164 +150,15 @@ json_t *dc_ex_copy_claim_make(const json_t *export, const char *id, const json_t
                      "storageClassName", dc_json_at(source, "spec.storageClassName"),
                      "volumeMode", dc_json_at(source, "spec.volumeMode"), "accessModes",
                      "ReadWriteOnce", "resources", "requests", "storage", size, "dataSourceRef",
-                     "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name", id);
+                     "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name", volume->id);
 }
 
-/* --- Requests --- */
-
-static void create(struct dc_ex_entry *e, enum dc_kube_kind kind, const json_t *body,
-                   dc_kube_done_fn *done)
+void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume *volume,
+                         struct dc_outcome *out)
 {
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_CREATE, .ref = {kind, e->ns, NULL, NULL}, .body = body};
-
-    dc_ex_start_request(e, &request, done);
-}
-
-static bool is_made(struct dc_ex_entry *e, const struct dc_kube_reply *reply)
-{
-    e->call = NULL;
-    if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_EXISTS)
-        return true;
-    if (reply->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(reply->body))
-        dc_ex_fail_step(
-            e, "CopyFailed",
-            "Decant may not create claims in this namespace. To allow it: kubectl create "
-            "rolebinding decant-exports --clusterrole=decant-exports "
-            "--serviceaccount=decant-system:decant-controller");
+    out->step = DC_EX_STEP_COPY;
+    if (dc_view_get(x->view, DC_KUBE_CLONE, dc_namespace(x->object), volume->id))
+        dc_create(out, DC_KUBE_PVC, make_claim(x->object, volume));
     else
-        dc_ex_fail_step(e, "CopyFailed", reply->err.msg);
-    return false;
-}
-
-static void on_claim_made(void *arg, const struct dc_kube_reply *reply)
-{
-    struct dc_ex_entry *e = arg;
-
-    if (!is_made(e, reply))
-        return;
-    dc_ex_forget_failure(dc_ex_memory_of(e));
-    dc_work_loop_await(&e->control->work, &e->item);
-}
-
-static void on_clone_made(void *arg, const struct dc_kube_reply *reply)
-{
-    struct dc_ex_entry *e = arg;
-
-    if (is_made(e, reply))
-        create(e, DC_KUBE_PVC, e->copy, on_claim_made);
-}
-
-static void create_copy(struct dc_ex_entry *e, const json_t *export, const char *snapshot,
-                        const json_t *size, const json_t *source)
-{
-    char id[DC_EX_ID_SIZE];
-
-    (void)dc_ex_volume_id(export, e->turn, id);
-    json_decref(e->copy);
-    e->copy = dc_ex_copy_claim_make(export, id, size, source);
-    dc_autojson json_t *clone = dc_ex_copy_clone_make(export, id, snapshot);
-    create(e, DC_KUBE_CLONE, clone, on_clone_made);
-}
-
-static void on_snapshot(void *arg, const struct dc_kube_reply *reply)
-{
-    struct dc_ex_entry *e = arg;
-    const struct dc_ex_control *c = e->control;
-    const json_t *export = dc_kube_cache_by_uid(c->context.exports, e->uid);
-    const char *name =
-        dc_json_text_or_empty(reply->body, "spec.source.persistentVolumeClaimName");
-    char text[DC_EX_TEXT_SIZE];
-
-    e->call = NULL;
-    if (reply->answer != DC_KUBE_DONE || !export) {
-        dc_ex_fail_step(e, reply->answer == DC_KUBE_NOT_FOUND ? "SourceNotFound" : "CopyFailed",
-                        reply->err.msg);
-        return;
-    }
-    if (!json_is_true(dc_json_at(reply->body, "status.readyToUse"))) {
-        dc_ex_fail_step(e, "SourceNotReady",
-                        "waiting for the VolumeSnapshot to be ready to use");
-        return;
-    }
-    const json_t *source = dc_kube_cache_get(c->context.caches.claims, e->ns, name);
-    if (!source) {
-        (void)snprintf(
-            text, sizeof text,
-            "claim %.253s, of which the snapshot was taken, does not exist any more "
-            "and cannot say what the volume is like: make a claim from the snapshot, "
-            "and export that",
-            name);
-        dc_ex_fail_step(e, "Unsupported", text);
-        return;
-    }
-    create_copy(e, export, dc_json_text_or_empty(reply->body, "metadata.name"),
-                dc_json_at(reply->body, "status.restoreSize"), source);
-}
-
-static void get_source(struct dc_ex_entry *e, const struct dc_ex_observation *s,
-                       enum dc_kube_kind kind, dc_kube_done_fn *done)
-{
-    const char *name = dc_json_text_or_empty(s->export, "spec.source.name");
-    const struct dc_kube_request request = {.verb = DC_KUBE_GET,
-                                            .ref = {kind, e->ns, name, NULL}};
-
-    dc_ex_start_request(e, &request, done);
-}
-
-void dc_ex_copy_snapshot(struct dc_ex_entry *e, const struct dc_ex_observation *s)
-{
-    const json_t *volume =
-        dc_json_find(dc_json_at(e->snapshot, "status.volumes"), "claimName", s->name);
-
-    if (!dc_ex_is_of_workload(s->export))
-        get_source(e, s, DC_KUBE_SNAPSHOT, on_snapshot);
-    else if (volume)
-        create_copy(e, s->export, dc_json_text_or_empty(volume, "volumeSnapshotName"),
-                    json_object_get(volume, "restoreSize"), json_object_get(volume, "claim"));
-    else
-        dc_ex_fail_step(e, "SourceNotFound",
-                        "the WorkloadSnapshot has no such volume any more");
-}
-
-/* --- Workloads --- */
-
-static void on_workload(void *arg, const struct dc_kube_reply *reply)
-{
-    struct dc_ex_entry *e = arg;
-    const json_t *export = dc_kube_cache_by_uid(e->control->context.exports, e->uid);
-    const char *uid = dc_json_str(export, "status.sourceUID");
-    const json_t *ready =
-        dc_json_find(dc_json_at(reply->body, "status.conditions"), "type", "Ready");
-    char text[DC_EX_TEXT_SIZE];
-
-    e->call = NULL;
-    if (reply->answer != DC_KUBE_DONE) {
-        dc_ex_fail_step(e, reply->answer == DC_KUBE_NOT_FOUND ? "SourceNotFound" : "CopyFailed",
-                        reply->err.msg);
-    } else if (uid && !dc_json_text_is(reply->body, "metadata.uid", uid)) {
-        dc_ex_fail_step(
-            e, "SourceNotFound",
-            "the WorkloadSnapshot was replaced by another one; create another export");
-    } else if (dc_json_str(reply->body, "spec.schedule") && !dc_ex_stores_workload(export)) {
-        dc_ex_fail_step(
-            e, "Unsupported",
-            "the WorkloadSnapshot is a schedule: export one of the snapshots that it takes, "
-            "or all of them to a bucket, with spec.destination");
-    } else if (!dc_json_str(reply->body, "spec.schedule") &&
-               !dc_json_bool(reply->body, "status.readyToUse")) {
-        (void)snprintf(text, sizeof text,
-                       "waiting for the WorkloadSnapshot to be ready to use: %s",
-                       dc_json_text_or_empty(ready, "message"));
-        dc_ex_fail_step(e, "SourceNotReady", text);
-    } else {
-        json_decref(e->snapshot);
-        e->snapshot = json_incref(reply->body);
-        dc_queue_progress(&e->control->work.queue, &e->item);
-    }
-}
-
-void dc_ex_read_workload(struct dc_ex_entry *e, const struct dc_ex_observation *s)
-{
-    get_source(e, s, DC_KUBE_WORKLOADSNAPSHOT, on_workload);
+        dc_create(out, DC_KUBE_CLONE, make_clone(x->object, volume));
 }

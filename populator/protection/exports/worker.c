@@ -1,258 +1,241 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/worker.c - see worker.h. */
-#include "exports/worker.h"
-
+/*
+ * exports/worker.c - observe, create and delete the worker pod that reads a volume which no agent can.
+ *
+ *     a second PersistentVolume for the same storage -> its claim in the hidden namespace -> a certificate -> the pod
+ *
+ * Pods see only claims of their own namespace, and in the user's one the pod's key would be theirs. All are named as agents
+ * know the volume, and have the label DC_LABEL_EXPORT_UID. They go in the opposite order. The second PersistentVolume is
+ * retained, so nothing that happens to it reaches the data.
+ */
 #include <stdio.h>
 #include <string.h>
 
 #include "agents/copy_source.h"
-#include "agents/worker.h"
-#include "base/clock.h"
+#include "agents/device_clone.h"
 #include "base/num.h"
-#include "exports/observe_worker.h"
-#include "exports/retry.h"
+#include "exports/layout.h"
+#include "exports/volume.h"
 #include "plan/known_drivers.h"
 #include "plan/plan.h"
 #include "runtime/cert_secrets.h"
+#include "runtime/runtime.h"
+
+/* How often it is checked whether the clone of a device takes too long. */
+#define CLONE_MS 5000u
+
+/* For which a pod is made now. */
+static int64_t next_generation(const struct dc_ex_observed *o)
+{
+    return o->node[0] ? o->generation : o->generation + 1;
+}
+
+/* --- Observing --- */
+
+/* Certificates of its pods are younger than the claim, and go with it. */
+static bool is_old(const struct dc_view *v, const json_t *claim)
+{
+    return dc_ex_now(v) - dc_time_s(claim, "metadata.creationTimestamp") >
+           (int64_t)(v->config->lifetimes.leaf_s * 3 / 4);
+}
+
+/* A clone that has been served, of a claim that was written since; or nobody has watched who used it. */
+static bool is_clone_outdated(struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    const struct dc_ex_observed *o = &volume->observed;
+    const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
+    const bool unwatched =
+        o->served == DC_EX_UNKNOWN && dc_worker_state_of(volume->worker.pod) != DC_WORKER_RUNS;
+
+    return clone && dc_worker_generation(clone) <= o->generation && (o->outdated || unwatched);
+}
+
+static bool is_stale(struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    const json_t *claim = volume->worker.claim, *second = volume->worker.volume;
+    const char *of = dc_json_annotation(second, DC_NOTE_SECOND_VOLUME_OF);
+
+    if (second &&
+        (dc_json_is_deleting(second) || dc_json_text_is(second, "status.phase", "Released") ||
+         !dc_json_text_is(volume->volume, "metadata.name", of ? of : "")))
+        return true;
+    if (!claim)
+        return volume->worker.pod || volume->observed.node[0];
+    return dc_json_is_deleting(claim) || dc_json_text_is(claim, "status.phase", "Lost") ||
+           is_old(v, claim) || is_clone_outdated(v, volume);
+}
+
+static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const json_t *pod = volume->worker.pod;
+    struct dc_ex_worker *w = &volume->observed.worker;
+    struct dc_worker_report *report = &volume->worker.report;
+    const char *problem =
+        dc_worker_state_of(pod) == DC_WORKER_WAITS ? dc_latest_problem(v, pod) : "";
+
+    dc_worker_report(pod, dc_worker_template(v), problem[0] ? problem : NULL, report);
+    w->state = report->state;
+    w->outdated = report->outdated;
+    w->reason = report->reason;
+    w->message = report->message;
+    w->going = dc_json_is_deleting(pod);
+    w->generation = dc_worker_generation(pod);
+    w->node = dc_json_text_or_empty(pod, "spec.nodeName");
+    volume->observed.agent_ready = dc_worker_pod_runs(pod, &volume->agent);
+}
+
+void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    struct dc_ex_worker *w = &volume->observed.worker;
+    char second[sizeof DC_SECOND_VOLUME_PREFIX + DC_EX_ID_SIZE];
+
+    (void)snprintf(second, sizeof second, DC_SECOND_VOLUME_PREFIX "%s", volume->id);
+    volume->worker.pod = dc_view_get(v, DC_KUBE_POD, v->config->volumes_ns, volume->id);
+    volume->worker.claim = dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns, volume->id);
+    volume->worker.volume = dc_view_get(v, DC_KUBE_PV, NULL, second);
+    const json_t *const all[] = {volume->worker.pod, volume->worker.claim,
+                                 volume->worker.volume};
+
+    w->node = w->reason = w->message = "";
+    for (size_t i = 0; i < DC_LEN(all); i++) {
+        w->wanted = w->wanted || all[i];
+        w->removable = w->removable || (all[i] && !dc_json_is_deleting(all[i]));
+    }
+    w->stale = w->wanted && is_stale(v, volume);
+    if (volume->worker.pod)
+        observe_pod(v, volume);
+}
 
 /* --- Creating --- */
 
-static void create_object(struct dc_ex_entry *e, enum dc_kube_kind kind, const json_t *body,
-                          dc_kube_done_fn *done)
+/* A temporary volume may be written; a user's is, where its journal is not replayed otherwise. */
+static bool needs_writable(const struct dc_ex_volume *volume)
 {
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_CREATE,
-        .ref = {kind, dc_json_str(body, "metadata.namespace"), NULL, NULL},
-        .body = body};
-
-    dc_ex_start_request(e, &request, done);
-}
-
-static bool is_created(struct dc_ex_entry *e, const struct dc_kube_reply *reply)
-{
-    e->call = NULL;
-    if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_EXISTS)
-        return true;
-    dc_ex_fail_step(e, "WorkerRefused", reply->err.msg);
-    return false;
-}
-
-static void on_created(void *arg, const struct dc_kube_reply *reply)
-{
-    struct dc_ex_entry *e = arg;
-
-    if (is_created(e, reply))
-        dc_work_loop_await(&e->control->work, &e->item);
-}
-
-static void on_secret(void *arg, const struct dc_kube_reply *reply)
-{
-    struct dc_ex_entry *e = arg;
-
-    dc_secret_wipe(reply->body);
-    if (is_created(e, reply))
-        create_object(e, DC_KUBE_POD, json_object_get(e->copy, "pod"), on_created);
+    return volume->snapshot[0] ||
+           dc_driver_skips_journal(dc_json_text_or_empty(volume->volume, "spec.csi.driver")) ||
+           strcmp(volume->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
 }
 
 /* The authority's key is in memory for as long as one signature takes. */
-static void on_authority(void *arg, const struct dc_kube_reply *reply)
+static int create_secret(const struct dc_view *v, const struct dc_worker_spec *spec,
+                         struct dc_outcome *out, struct dc_err *err)
 {
     DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
-    struct dc_ex_entry *e = arg;
-    const struct dc_worker_spec spec = {.hidden = json_object_get(e->copy, "claim"),
-                                        .generation = e->generation};
-    dc_autojson json_t *secret = NULL;
-    struct dc_err err = {0};
+    json_t *secret = NULL;
 
-    if (!is_created(e, reply))
-        return;
-    dc_secret_read_ca(&ca, reply->body);
-    dc_secret_wipe(reply->body);
-    if (dc_worker_secret(&spec, &ca, e->control->context.certificate_s,
-                         dc_clock_wall_ms() / 1000, &secret, &err) != 0) {
-        dc_ex_fail_step(e, "WorkerRefused", err.msg);
-        return;
-    }
-    create_object(e, DC_KUBE_SECRET, secret, on_secret);
-    dc_secret_wipe(secret); /* it was sent as text */
-}
-
-/* A temporary volume may be written; a user's is, where its journal is not replayed otherwise. */
-static bool needs_writable(const struct dc_ex_observation *s)
-{
-    return s->observed.snapshot[0] ||
-           dc_driver_skips_journal(dc_json_text_or_empty(s->volume, "spec.csi.driver")) ||
-           strcmp(s->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
-}
-
-static int create_pod(struct dc_ex_entry *e, const struct dc_ex_observation *s,
-                      const char *claim, struct dc_err *err)
-{
-    const struct dc_ex_observed *o = &s->observed;
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_GET,
-        .ref = {DC_KUBE_SECRET, e->control->context.ns, DC_CA_SECRET, NULL}};
-    const struct dc_worker_spec spec = {
-        .template = dc_worker_template(e->control->context.caches.templates),
-        .hidden = s->worker.claim,
-        .generation = o->node[0] ? o->generation : o->generation + 1,
-        .copied = s->volume,
-        .source_claim = claim,
-        .replays = needs_writable(s),
-        .exports = true,
-        .for_people = true};
-    json_t *pod = NULL;
-
-    if (dc_worker_make(&spec, &pod, err) != 0)
+    dc_secret_read_ca(&ca, v->answers->body);
+    if (dc_worker_secret(spec, &ca, v->config->lifetimes.leaf_s, dc_ex_now(v), &secret, err) !=
+        0)
         return -1;
-    json_decref(e->copy);
-    e->copy = json_pack("{so sO}", "pod", pod, "claim", s->worker.claim);
-    if (!e->copy)
-        return dc_fail(err, DC_NO_MEMORY, 0, "worker pod %s", s->id);
-    e->generation = spec.generation;
-    dc_ex_memory_of(e)->silent_s = 0;
-    dc_ex_start_request(e, &request, on_authority);
+    out->step = DC_EX_STEP_WORKER_SECRET;
+    dc_create(out, DC_KUBE_SECRET, secret);
     return 0;
 }
 
-/* The cache may be behind our last patch. */
-static void on_clone_written(void *arg, const struct dc_kube_reply *reply)
+/* In three reconciles: the authority is read, the Secret is created, and then the pod. claim: that it mounts. */
+static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char *claim,
+                      struct dc_outcome *out, struct dc_err *err)
 {
-    struct dc_ex_entry *e = arg;
+    const enum dc_kube_answer answer = v->n_answers > 0 ? v->answers->answer : DC_KUBE_UNKNOWN;
+    const struct dc_worker_spec spec = {.template = dc_worker_template(v),
+                                        .hidden = volume->worker.claim,
+                                        .generation = next_generation(&volume->observed),
+                                        .copied = volume->volume,
+                                        .source_claim = claim,
+                                        .replays = needs_writable(volume),
+                                        .exports = true,
+                                        .for_people = true};
+    json_t *pod = NULL;
 
-    e->call = NULL;
-    if (reply->answer == DC_KUBE_CONFLICT || is_created(e, reply))
-        dc_work_loop_await(&e->control->work, &e->item);
-}
-
-static void warn_of_shared_device(const struct dc_ex_entry *e,
-                                  const struct dc_ex_observation *s)
-{
-    char text[DC_EX_TEXT_SIZE];
-    struct dc_err ignored = {0};
-
-    (void)snprintf(text, sizeof text, DC_PLAN_DEVICE_SHARED, s->observed.claim);
-    (void)dc_kube_event(e->control->runtime->events, s->export, DC_KUBE_WARNING, "DeviceShared",
-                        text, &ignored);
+    if (v->step == DC_EX_STEP_AUTHORITY && answer == DC_KUBE_DONE)
+        return create_secret(v, &spec, out, err);
+    if (v->step != DC_EX_STEP_WORKER_SECRET ||
+        (answer != DC_KUBE_DONE && answer != DC_KUBE_EXISTS)) {
+        out->step = DC_EX_STEP_AUTHORITY;
+        dc_read(out, DC_KUBE_SECRET, v->config->ns, DC_CA_SECRET);
+        return 0;
+    }
+    if (dc_worker_make(&spec, &pod, err) != 0)
+        return -1;
+    volume->memory->silent_s = 0;
+    out->step = DC_EX_STEP_WORKER;
+    dc_create(out, DC_KUBE_POD, pod);
+    return 0;
 }
 
 /* The pod; before it the clone that it reads, if there is to be one. */
-static int create_reader(struct dc_ex_entry *e, const struct dc_ex_observation *s,
+static int create_reader(struct dc_view *v, struct dc_ex_volume *volume, struct dc_outcome *out,
                          struct dc_err *err)
 {
-    const struct dc_device_clone_spec spec = dc_ex_device_clone(&e->control->context, s);
-    enum dc_device_clone_step step = dc_device_clone_next(&spec);
+    /* No pod of the user comes for the claim that was made from a snapshot. */
+    const struct dc_device_clone_spec spec = {.view = v,
+                                              .claim = volume->worker.claim,
+                                              .volume =
+                                                  volume->snapshot[0] ? NULL : volume->volume,
+                                              .generation = next_generation(&volume->observed)};
+    const enum dc_device_clone_step step = dc_device_clone_next(&spec);
     char name[DC_DEVICE_CLONE_NAME_SIZE];
-    dc_autojson json_t *body = NULL;
-    struct dc_kube_request request;
 
     if (step == DC_DEVICE_CLONE_WAIT) {
-        dc_work_loop_await(&e->control->work, &e->item);
+        dc_wake_in(out, CLONE_MS);
         return 0;
     }
     if (step == DC_DEVICE_CLONE_REFUSED)
-        warn_of_shared_device(e, s);
+        dc_add_event(out, DC_KUBE_WARNING, "DeviceShared", DC_PLAN_DEVICE_SHARED,
+                     volume->observed.claim);
     if (step != DC_DEVICE_CLONE_CREATE && step != DC_DEVICE_CLONE_BIND)
-        return create_pod(e, s, dc_device_clone_choose(&spec, name), err);
-    if (dc_device_clone_request(&spec, name, &body, &request, err) != 0)
-        return -1;
-    dc_ex_start_request(e, &request, on_clone_written);
+        return create_pod(v, volume, dc_device_clone_choose(&spec, name), out, err);
+    out->step = DC_EX_STEP_WORKER;
+    dc_device_clone_advance(&spec, out);
     return 0;
 }
 
-static int create_next(struct dc_ex_entry *e, const struct dc_ex_observation *s,
-                       struct dc_err *err)
+static int create_next(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                       struct dc_outcome *out, struct dc_err *err)
 {
-    const struct dc_second_volume_spec spec = {s->volume, e->control->context.config.volumes_ns,
-                                               s->id, DC_LABEL_EXPORT_UID, e->uid};
+    const struct dc_second_volume_spec spec = {volume->volume, x->view->config->volumes_ns,
+                                               volume->id, DC_LABEL_EXPORT_UID,
+                                               dc_uid(x->object)};
     dc_autojson json_t *body = NULL;
 
-    if (s->worker.claim)
-        return create_reader(e, s, err);
-    if ((s->worker.volume ? dc_second_volume_make_claim(&spec, &body, err)
-                          : dc_second_volume_make(&spec, &body, err)) != 0)
+    if (volume->worker.claim)
+        return create_reader(x->view, volume, out, err);
+    if ((volume->worker.volume ? dc_second_volume_make_claim(&spec, &body, err)
+                               : dc_second_volume_make(&spec, &body, err)) != 0)
         return -1;
     if (!dc_json_put(dc_json_at(body, "metadata.labels"), DC_LABEL_EXPORT_UID,
-                     json_string(e->uid)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", s->id);
-    create_object(e, s->worker.volume ? DC_KUBE_PVC : DC_KUBE_PV, body, on_created);
+                     json_string(spec.value)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", volume->id);
+    out->step = DC_EX_STEP_WORKER;
+    dc_create(out, volume->worker.volume ? DC_KUBE_PVC : DC_KUBE_PV, dc_steal(body));
     return 0;
+}
+
+void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                         struct dc_outcome *out)
+{
+    struct dc_err err = {0};
+
+    if (create_next(x, volume, out, &err) != 0)
+        dc_ex_fail_step(&volume->memory->failure, x->view, "WorkerRefused", err.msg, out);
 }
 
 /* --- Deleting --- */
 
-/* In the order in which they go. Kubernetes keeps a claim and a volume until nobody uses them. */
-static const enum dc_kube_kind kinds[] = {DC_KUBE_POD, DC_KUBE_PVC, DC_KUBE_PV};
-
-static void on_deleted(void *arg, const struct dc_kube_reply *reply)
+void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume, struct dc_outcome *out)
 {
-    struct dc_ex_entry *e = arg;
+    /* In the order in which they go. Kubernetes keeps a claim and a volume until nobody uses them. */
+    static const enum dc_kube_kind kinds[] = {DC_KUBE_POD, DC_KUBE_PVC, DC_KUBE_PV};
+    const json_t *const all[] = {volume->worker.pod, volume->worker.claim,
+                                 volume->worker.volume};
+    const struct dc_ex_worker *w = &volume->observed.worker;
 
-    e->call = NULL;
-    if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
-        reply->answer == DC_KUBE_CONFLICT) /* another one of that name by now */
-        dc_work_loop_await(&e->control->work, &e->item);
-    else
-        dc_ex_retry_later(e, &reply->err);
-}
-
-/* False: it is gone, or going. */
-static bool delete_object(struct dc_ex_entry *e, enum dc_kube_kind kind, const json_t *object)
-{
-    const struct dc_kube_request request = {.verb = DC_KUBE_DELETE,
-                                            .ref = {kind,
-                                                    dc_json_str(object, "metadata.namespace"),
-                                                    dc_json_str(object, "metadata.name"), NULL},
-                                            .uid = dc_json_str(object, "metadata.uid")};
-
-    if (!object || dc_json_is_deleting(object))
-        return false;
-    dc_ex_start_request(e, &request, on_deleted);
-    return true;
-}
-
-void dc_ex_apply_worker(struct dc_ex_entry *e, const struct dc_ex_observation *s,
-                        const struct dc_ex_plan *plan)
-{
-    const json_t *const all[] = {s->worker.pod, s->worker.claim, s->worker.volume};
-    const struct dc_ex_worker *w = &s->observed.worker;
-    struct dc_err err = {0};
-
-    if (plan->action == DC_EX_CREATE_WORKER) {
-        if (create_next(e, s, &err) != 0)
-            dc_ex_fail_step(e, "WorkerRefused", err.msg);
-        return;
-    }
     /* The next one may end in the same way: not at once. */
-    if (plan->action == DC_EX_REPLACE_POD && w->state == DC_WORKER_ENDED)
-        dc_ex_note_failure(dc_ex_memory_of(e), w->reason, w->message);
-    for (size_t i = 0; i < DC_LEN(kinds) && !delete_object(e, kinds[i], all[i]); i++)
-        continue;
-}
-
-/* Volumes with the label may be those of another installation. */
-static bool is_of_export(const struct dc_ex_entry *e, const json_t *object)
-{
-    const char *uid = dc_json_label(object, DC_LABEL_EXPORT_UID);
-    const char *ns = dc_json_str(object, "spec.claimRef.namespace");
-
-    return uid && strcmp(uid, e->uid) == 0 &&
-           (!ns || strcmp(ns, e->control->context.config.volumes_ns) == 0);
-}
-
-bool dc_ex_remove_leftover(struct dc_ex_entry *e)
-{
-    const struct dc_ex_context *c = &e->control->context;
-    const struct dc_kube_cache *const caches[] = {c->caches.workers, c->worker_claims,
-                                                  c->worker_volumes};
-
+    if (volume->plan.action == DC_EX_REPLACE_POD && w->state == DC_WORKER_ENDED)
+        dc_ex_note_failure(&volume->memory->failure, v, w->reason, w->message);
     for (size_t i = 0; i < DC_LEN(kinds); i++)
-        for (void *it = dc_kube_cache_first(caches[i]); it;
-             it = dc_kube_cache_next(caches[i], it)) {
-            const json_t *object = dc_kube_cache_object(it);
-
-            if (is_of_export(e, object) && delete_object(e, kinds[i], object))
-                return true;
+        if (all[i] && !dc_json_is_deleting(all[i])) {
+            dc_delete(out, kinds[i], all[i]);
+            return;
         }
-    return false;
 }

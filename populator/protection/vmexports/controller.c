@@ -1,89 +1,122 @@
 // SPDX-License-Identifier: Apache-2.0
-/* vmexports/controller.c - see controller.h. */
+/* vmexports/controller.c - give each VirtualMachineExport a VolumeExport. Field names: deploy/vmexport/virtualmachineexports.yaml. */
 #include "vmexports/controller.h"
 
-#include <stdlib.h>
+#include <stdio.h>
 
-#include "base/clock.h"
 #include "base/num.h"
-#include "vmexports/apply.h"
+#include "runtime/names.h"
 
-struct control {
-    struct dc_work_loop work; /* first member */
-    const struct dc_kube_cache *vmexports, *exports;
+/* On its VolumeExport. */
+#define LABEL_UID "protection.decant.dev/vmexport-uid"
+
+enum { STEP_CREATE = 1 };
+
+struct state {
+    char refusal
+        [512]; /* why the VolumeExport could not be created the last time; "": no reason is known */
 };
 
-static void reconcile_vmexport(struct dc_queue_item *item)
+static json_t *make_export(const json_t *vmexport, const char *name)
 {
-    struct dc_vx_entry *e = dc_container_of(item, struct dc_vx_entry, base.item);
-    const struct control *c = dc_container_of(e->work, struct control, work);
-    const json_t *vmexport = dc_kube_cache_by_uid(c->vmexports, e->base.uid);
-    char name[DC_VX_NAME_SIZE], now[DC_RFC3339_SIZE];
-    const struct dc_vx_observed o = {
-        .vmexport = vmexport,
-        .export =
-            dc_kube_cache_get(c->exports, dc_json_text_or_empty(vmexport, "metadata.namespace"),
-                              dc_vx_export_name(e->base.uid, name)),
-        .refusal = e->refusal,
-    };
-    struct dc_vx_plan plan = {DC_VX_REST, NULL};
+    dc_autojson json_t *export =
+        dc_object_new(DC_KUBE_VOLUMEEXPORT, dc_namespace(vmexport), name,
+                      json_pack("{sO}", "spec", json_object_get(vmexport, "spec")));
+    json_t *metadata = json_object_get(export, "metadata");
 
-    dc_clock_rfc3339(dc_clock_wall_ms(), false, now);
-    if (vmexport)
-        plan = dc_vx_plan_next(&o, now);
-    dc_vx_apply(e, vmexport, &plan);
-    json_decref(plan.body);
+    return dc_json_put(metadata, "labels",
+                       json_pack("{ss ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
+                                 DC_LABEL_NO_BACKUP, "true", LABEL_UID, dc_uid(vmexport))) &&
+                   dc_json_append(metadata, "ownerReferences",
+                                  dc_owner_ref(DC_KUBE_VMEXPORT, vmexport, false))
+               ? dc_steal(export)
+               : NULL;
 }
 
-static void on_vmexport(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+/* The two kinds have these fields in common. */
+static json_t *repeat_status(const json_t *export)
 {
-    struct control *c = arg;
-    struct dc_vx_entry *e = dc_work_loop_follow(&c->work, change, now ? now : old);
+    const json_t *status = json_object_get(export, "status");
 
-    if (e)
-        e->work = &c->work;
+    return json_pack("{ss sO* sO* sO* sO*}", "phase",
+                     dc_json_text_is(status, "phase", "Ready") ? "Ready" : "Pending", "links",
+                     json_object_get(status, "links"), "tokenSecretRef",
+                     json_object_get(status, "tokenSecretRef"), "ttlExpirationTime",
+                     json_object_get(status, "ttlExpirationTime"), "conditions",
+                     json_object_get(status, "conditions"));
 }
 
-static void on_export(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+/* Anybody can give a VolumeExport that name and label. Its spec cannot be edited. */
+static bool is_foreign(const json_t *vmexport, const json_t *export)
 {
-    struct control *c = arg;
+    static const char *const fields[] = {"spec.source.kind", "spec.source.name",
+                                         "spec.tokenSecretRef"};
 
-    (void)change;
-    dc_work_loop_wake(&c->work, dc_json_label(now ? now : old, DC_VX_LABEL_UID));
+    for (size_t i = 0; i < DC_LEN(fields); i++)
+        if (!dc_json_text_is(export, fields[i], dc_json_text_or_empty(vmexport, fields[i])))
+            return true;
+    return dc_json_at(export, "spec.destination") != NULL;
 }
 
-static void stop(void *controller)
+/* A VolumeExport that somebody has deleted is not made again: its time would begin again. */
+static bool is_over(const json_t *vmexport, const json_t *export)
 {
-    dc_work_loop_stop(controller);
-    free(controller);
+    return export ? dc_json_text_is(export, "status.phase", "Terminated")
+                  : dc_json_str(vmexport, "status.ttlExpirationTime") != NULL;
 }
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+static void report_refusal(const struct dc_view *v, const json_t *vmexport, const char *why,
+                           struct dc_outcome *out)
 {
-    struct control *c = calloc(1, sizeof *c);
+    dc_set_status(out, json_pack("{ss}", "phase", "Pending"));
+    dc_set_condition(out, v, vmexport, "Ready", false, "Refused", why);
+}
 
-    (void)settings;
-    if (!c)
-        return dc_fail(err, DC_NO_MEMORY, 0, "controller");
-    const struct dc_watched watched[] = {
-        {{.kind = DC_KUBE_VMEXPORT}, on_vmexport, &c->vmexports},
-        {{.kind = DC_KUBE_VOLUMEEXPORT, .label_selector = DC_VX_LABEL_UID},
-         on_export,
-         &c->exports},
-    };
-    c->work.reconcile = reconcile_vmexport;
-    c->work.entry_size = sizeof(struct dc_vx_entry);
-    c->work.watches.controller = "vmexports";
-    c->work.watches.arg = c;
-    if (dc_work_loop_start(&c->work, rt, watched, DC_LEN(watched), err) != 0) {
-        stop(c);
-        return -1;
+static void reconcile_vmexport(struct dc_view *v, const json_t *vmexport, void *state,
+                               struct dc_outcome *out)
+{
+    struct state *s = state;
+    char name[sizeof "vmexport-" + DC_UID_SIZE];
+
+    if (dc_json_is_deleting(vmexport))
+        return; /* Kubernetes deletes what it owns */
+    if (v->step == STEP_CREATE) {
+        const struct dc_answer *a = v->answers;
+        const bool refused = a->answer == DC_KUBE_DENIED || a->answer == DC_KUBE_INVALID;
+
+        (void)snprintf(s->refusal, sizeof s->refusal, "%.511s", refused ? a->err.msg : "");
     }
-    *ret = c;
-    return 0;
+    (void)snprintf(name, sizeof name, "vmexport-%.39s", dc_uid(vmexport));
+    const json_t *export = dc_view_get(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(vmexport), name);
+
+    if (export && is_foreign(vmexport, export)) {
+        report_refusal(
+            v, vmexport,
+            "somebody else has created a VolumeExport with the name that this export "
+            "needs, vmexport- and its UID; delete that one",
+            out);
+    } else if (is_over(vmexport, export)) {
+        dc_delete(out, DC_KUBE_VMEXPORT, vmexport);
+    } else if (export) {
+        dc_set_status(out, repeat_status(export));
+    } else {
+        if (s->refusal[0])
+            report_refusal(v, vmexport, s->refusal, out);
+        out->step = STEP_CREATE;
+        dc_create(out, DC_KUBE_VOLUMEEXPORT, make_export(vmexport, name));
+    }
 }
+
+static const struct dc_reconciler reconciler = {
+    .kind = DC_KUBE_VMEXPORT,
+    .log_key = "vmexport",
+    .state_size = sizeof(struct state),
+    .reconcile = reconcile_vmexport,
+};
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_VMEXPORT, DC_KUBE_VOLUMEEXPORT};
+static const struct dc_reconciler *const reconcilers[] = {&reconciler};
+static const struct dc_watch watches[] = {{.kind = DC_KUBE_VOLUMEEXPORT}};
 
 const struct dc_controller dc_vmexports_controller = {
     .name = "vmexports",
@@ -91,7 +124,8 @@ const struct dc_controller dc_vmexports_controller = {
     .n_kinds = DC_LEN(kinds),
     .optional = true,
     .role_kind = DC_KUBE_VMEXPORT,
-    .start = start,
-    .report_unready = dc_work_loop_report_unready,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
 };

@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "exports/destination.h"
-#include "exports/follow_schedule.h"
-#include "exports/stored_snapshots.h"
+#include "exports/backups.h"
+#include "exports/layout.h"
+#include "report_fixture.h"
 
 #define SNAPSHOT "db-20260131-020000"
 enum { HOUR = 3600, DAY = 24 * HOUR };
@@ -211,16 +211,13 @@ static void a_partial_backup_says_so(void **state)
         parse("{'status':{'excludedVolumes':[{'name':'tmp','reason':'NotAClaim'},"
               "{'name':'data','reason':'NoSnapshotClass'}]}}");
     dc_autojson json_t *expected = parse("['data']");
-    const struct dc_ex_memory m = {0};
-    struct dc_ex_state all = {
-        .memory = &m,
-        .seen = {.export = export, .workload_snapshot = snapshot, .name = "logs"}};
+    struct dc_ex_memory m = {0};
+    struct dc_ex_volume volume = {.memory = &m, .name = "logs"};
 
     (void)state;
-    assert_true(
-        dc_json_put(dc_json_at(export, "status"), "push", dc_ex_workload_push_status(&all, 1)));
-    all.seen.workload_snapshot = NULL; /* another controller goes on */
-    dc_autojson json_t *push = dc_ex_workload_push_status(&all, 1);
+    (void)report_push(export, snapshot, &volume, 1, 0);
+    const json_t *push =
+        report_push(export, NULL, &volume, 1, 0); /* another controller goes on */
     assert_true(json_equal(dc_json_at(push, "missingVolumes"), expected));
 }
 

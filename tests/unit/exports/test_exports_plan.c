@@ -9,43 +9,52 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "exports/plan.h"
+#include "exports/push.h"
+#include "exports/serve.h"
+
+struct world {
+    struct dc_ex_observed volume;
+    struct dc_ex_serving serving;
+    struct dc_ex_pushing pushing;
+    bool pushes;
+};
 
 /* An export that is served and can be read. */
-static struct dc_ex_observed served(void)
+static struct world served(void)
 {
-    return (struct dc_ex_observed){
-        .now_s = 1000,
-        .expires_s = 8000,
-        .has_gateway = true,
-        .claim = "disk",
-        .snapshot = "",
-        .exists = true,
-        .bound = true,
-        .unsupported = "",
-        .user = "",
-        .secret = "export-1",
-        .makes_token = true,
-        .token = DC_EX_TOKEN_READY,
-        .node = "node-1",
-        .generation = 3,
-        .choice = "",
-        .agent_ready = true,
-        .served = DC_EX_READABLE,
-        .failure = "",
-        .failure_text = "",
-    };
+    return (struct world){.volume = {.now_s = 1000,
+                                     .claim = "disk",
+                                     .snapshot = "",
+                                     .obstacle = "",
+                                     .exists = true,
+                                     .bound = true,
+                                     .unsupported = "",
+                                     .user = "",
+                                     .node = "node-1",
+                                     .generation = 3,
+                                     .choice = "",
+                                     .agent_ready = true,
+                                     .served = DC_EX_READABLE,
+                                     .failure = "",
+                                     .failure_text = ""},
+                          .serving = {.expires_s = 8000,
+                                      .url = "https://gateway",
+                                      .secret = "export-1",
+                                      .makes_token = true,
+                                      .token = DC_EX_TOKEN_READY,
+                                      .token_s = 1030},
+                          .pushing = {.expires_s = DC_EX_NEVER}};
 }
 
-static struct dc_ex_observed fresh(void)
+static struct world fresh(void)
 {
-    struct dc_ex_observed o = served();
+    struct world o = served();
 
-    o.node = "";
-    o.generation = 0;
-    o.choice = "node-2";
-    o.agent_ready = false;
-    o.served = DC_EX_UNKNOWN;
+    o.volume.node = "";
+    o.volume.generation = 0;
+    o.volume.choice = "node-2";
+    o.volume.agent_ready = false;
+    o.volume.served = DC_EX_UNKNOWN;
     return o;
 }
 
@@ -57,303 +66,306 @@ struct expected {
     bool unknown;
 };
 
-static void check(const char *what, const struct dc_ex_observed *o, const struct expected *e)
+static void check(const char *what, const struct world *o, const struct expected *e)
 {
     struct dc_ex_plan p;
 
-    dc_ex_plan_next(o, &p);
+    if (o->pushes)
+        dc_ex_plan_push(&o->volume, &o->pushing, true, &p);
+    else
+        dc_ex_plan_serve(&o->volume, &o->serving, &p);
     if (p.action != e->action || p.phase != e->phase || strcmp(p.reason, e->reason) != 0 ||
         strcmp(p.node, e->node) != 0 || p.generation != e->generation ||
         p.unknown != e->unknown)
         fail_msg("%s: action %d, phase %d, %s, node \"%s\", generation %d, unknown %d", what,
                  (int)p.action, (int)p.phase, p.reason, p.node, (int)p.generation, p.unknown);
     assert_true(p.message[0]);
-    assert_true(p.wake_s > o->now_s || p.action != DC_EX_REST);
+    assert_true(p.wake_s > o->volume.now_s || p.action != DC_EX_REST);
 }
 
 #define CHECK(o, ...) check(#o ": " #__VA_ARGS__, &(o), &(struct expected){__VA_ARGS__})
 
 static void begins(void **state)
 {
-    struct dc_ex_observed o = fresh();
+    struct world o = fresh();
 
     (void)state;
-    CHECK(o, DC_EX_SERVE, DC_EX_PENDING, "Starting", "node-2", 1, false);
-    o.generation = 4; /* it was served before */
-    CHECK(o, DC_EX_SERVE, DC_EX_PENDING, "Starting", "node-2", 5, false);
-    o.choice = "";
+    CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 1, false);
+    o.volume.generation = 4; /* it was served before */
+    CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 5, false);
+    o.volume.choice = "";
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "NoAgent", "", 4, false);
-    o.failure = "DeviceError";
-    o.failure_text = "it is broken";
-    o.retry_s = o.now_s + 5;
+    o.volume.failure = "DeviceError";
+    o.volume.failure_text = "it is broken";
+    o.volume.retry_s = o.volume.now_s + 5;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "DeviceError", "", 4, false);
 }
 
 static void waits(void **state)
 {
-    struct dc_ex_observed o = fresh();
+    struct world o = fresh();
 
     (void)state;
-    o.token = DC_EX_TOKEN_UNREAD;
+    o.serving.token = DC_EX_TOKEN_UNREAD;
     CHECK(o, DC_EX_READ_TOKEN, DC_EX_PENDING, "Starting", "", 0, true);
-    o.token = DC_EX_TOKEN_MISSING;
+    o.serving.token = DC_EX_TOKEN_MISSING;
     CHECK(o, DC_EX_MAKE_TOKEN, DC_EX_PENDING, "Starting", "", 0, false);
-    o.makes_token = false;
+    o.serving.makes_token = false;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "TokenNotFound", "", 0, false);
-    o.token = DC_EX_TOKEN_EMPTY;
-    o.token_due = true;
+    o.serving.token = DC_EX_TOKEN_EMPTY;
+    o.serving.token_s = o.volume.now_s;
     CHECK(o, DC_EX_READ_TOKEN, DC_EX_PENDING, "TokenEmpty", "", 0, false);
-    o.user = "vm";
+    o.volume.user = "vm";
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceInUse", "", 0, false);
-    o.unsupported = "it is on tape";
+    o.volume.unsupported = "it is on tape";
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "Unsupported", "", 0, false);
-    o.bound = false;
+    o.volume.bound = false;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceNotBound", "", 0, false);
-    o.exists = false;
+    o.volume.exists = false;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceNotFound", "", 0, false);
-    o.has_gateway = false;
+    o.serving.url = NULL;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "NoGateway", "", 0, false);
 }
 
 /* The claim is made first, and is then like any other. */
 static void copies_snapshot(void **state)
 {
-    struct dc_ex_observed o = fresh();
+    struct world o = fresh();
 
     (void)state;
-    o.snapshot = "before";
-    CHECK(o, DC_EX_SERVE, DC_EX_PENDING, "Starting", "node-2", 1, false);
-    o.bound = false;
+    o.volume.snapshot = "before";
+    CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 1, false);
+    o.volume.bound = false;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "Copying", "", 0, false);
-    o.exists = false;
+    o.volume.exists = false;
     CHECK(o, DC_EX_COPY, DC_EX_PENDING, "Copying", "", 0, false);
-    o.unread = true; /* a WorkloadSnapshot */
-    CHECK(o, DC_EX_READ_SNAPSHOT, DC_EX_PENDING, "Starting", "", 0, true);
-    o.unread = false;
-    o.failure = "SourceNotFound";
-    o.failure_text = "it is gone";
-    o.retry_s = o.now_s + 5;
+    o.volume.obstacle = "SourceNotReady";
+    o.volume.obstacle_text = "it is being taken";
+    CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceNotReady", "", 0, false);
+    o.volume.obstacle = "";
+    o.volume.failure = "SourceNotFound";
+    o.volume.failure_text = "it is gone";
+    o.volume.retry_s = o.volume.now_s + 5;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceNotFound", "", 0, false);
-    o.now_s = o.retry_s;
+    o.volume.now_s = o.volume.retry_s;
     CHECK(o, DC_EX_COPY, DC_EX_PENDING, "Copying", "", 0, false);
-    o.now_s = o.expires_s;
+    o.volume.now_s = o.serving.expires_s;
     CHECK(o, DC_EX_REST, DC_EX_TERMINATED, "Expired", "", 0, false);
 }
 
 /* The agent stores it elsewhere: no token, no gateway, and an end. */
 static void pushes(void **state)
 {
-    struct dc_ex_observed o = fresh();
+    struct world o = fresh();
 
     (void)state;
     o.pushes = true;
-    o.has_gateway = false;
-    o.token = DC_EX_TOKEN_UNREAD;
-    o.expires_s = DC_EX_NEVER;
+    o.serving.url = NULL;
+    o.serving.token = DC_EX_TOKEN_UNREAD;
     CHECK(o, DC_EX_READ_LOGIN, DC_EX_PENDING, "Starting", "", 0, true);
-    o.failure = "SecretNotFound";
-    o.failure_text = "it does not exist";
-    o.retry_s = o.now_s + 5;
+    o.volume.failure = "SecretNotFound";
+    o.volume.failure_text = "it does not exist";
+    o.volume.retry_s = o.volume.now_s + 5;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "SecretNotFound", "", 0, false);
-    o.failure = "";
-    o.has_login = true;
-    CHECK(o, DC_EX_SERVE, DC_EX_PENDING, "Starting", "node-2", 1, false);
+    o.volume.failure = "";
+    o.pushing.has_login = true;
+    CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 1, false);
     o = served();
-    o.pushes = o.has_login = true;
-    o.expires_s = DC_EX_NEVER;
-    CHECK(o, DC_EX_SERVE, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
-    o.user = "vm";
+    o.pushes = o.pushing.has_login = true;
+    CHECK(o, DC_EX_START, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
+    o.volume.user = "vm";
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "SourceInUse", "node-1", 3, false);
-    o.user = "";
-    o.served = DC_EX_STOPPED;
-    o.pushed_s = o.now_s;
-    o.expires_s = o.now_s + 60;
+    o.volume.user = "";
+    o.volume.served = DC_EX_STOPPED;
+    o.volume.stored_s = o.volume.now_s;
+    o.pushing.expires_s = o.volume.now_s + 60;
     CHECK(o, DC_EX_REST, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
-    o.now_s = o.expires_s;
+    o.volume.now_s = o.pushing.expires_s;
     CHECK(o, DC_EX_DELETE, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
 }
 
 /* The volumes of a workload end together, with the manifests. */
 static void pushes_several(void **state)
 {
-    struct dc_ex_observed o = served();
+    struct world o = served();
 
     (void)state;
-    o.pushes = o.has_login = o.of_several = true;
-    o.expires_s = DC_EX_NEVER;
-    o.checks = true;
-    CHECK(o, DC_EX_SERVE, DC_EX_RUNNING, "Verifying", "node-1", 3, false);
-    o.checks = false;
-    o.pushed_s = o.now_s;
-    o.served = DC_EX_STOPPED;
+    o.pushes = o.pushing.has_login = o.pushing.of_several = true;
+    o.volume.verifies = true;
+    CHECK(o, DC_EX_START, DC_EX_RUNNING, "Verifying", "node-1", 3, false);
+    o.volume.verifies = false;
+    o.volume.stored_s = o.volume.now_s;
+    o.volume.served = DC_EX_STOPPED;
     CHECK(o, DC_EX_REST, DC_EX_RUNNING, "Pushing", "", 3, false);
-    o.node = "";
-    o.manifests_due = true;
+    o.volume.node = "";
+    o.pushing.all_stored = true;
     CHECK(o, DC_EX_STORE_MANIFESTS, DC_EX_RUNNING, "Pushing", "", 3, false);
-    o.has_login = false; /* another controller goes on */
+    o.pushing.has_login = false; /* another controller goes on */
     CHECK(o, DC_EX_READ_LOGIN, DC_EX_RUNNING, "Pushing", "", 3, true);
-    o.failure = "AccessDenied";
-    o.failure_text = "it may not write";
-    o.retry_s = o.now_s + 5;
+    o.volume.failure = "AccessDenied";
+    o.volume.failure_text = "it may not write";
+    o.volume.retry_s = o.volume.now_s + 5;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "AccessDenied", "", 3, false);
-    o.complete_s = o.now_s;
-    o.expires_s = o.now_s + 60;
+    o.pushing.complete_s = o.volume.now_s;
+    o.pushing.expires_s = o.volume.now_s + 60;
     CHECK(o, DC_EX_REST, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
-    o.now_s = o.expires_s;
+    o.volume.now_s = o.pushing.expires_s;
     CHECK(o, DC_EX_DELETE, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
 }
 
 /* Nothing is written before the folder is the export's own. */
 static void reserves_folder(void **state)
 {
-    struct dc_ex_observed o = served();
+    struct world o = served();
 
     (void)state;
-    o.pushes = o.has_login = o.of_several = o.needs_folder = true;
-    o.expires_s = DC_EX_NEVER;
+    o.pushes = o.pushing.has_login = o.pushing.of_several = o.pushing.needs_folder = true;
     CHECK(o, DC_EX_RESERVE_FOLDER, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
-    o.failure = "FolderTaken";
-    o.failure_text = "it has a complete backup";
-    o.retry_s = o.now_s + 5;
+    o.volume.failure = "FolderTaken";
+    o.volume.failure_text = "it has a complete backup";
+    o.volume.retry_s = o.volume.now_s + 5;
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "FolderTaken", "node-1", 3, false);
-    o.node = "";
+    o.volume.node = "";
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "FolderTaken", "", 3, false);
-    o.now_s = o.retry_s;
+    o.volume.now_s = o.volume.retry_s;
     CHECK(o, DC_EX_RESERVE_FOLDER, DC_EX_PENDING, "FolderTaken", "", 3, false);
-    o.failure = "";
-    o.pushed_s = o.now_s;
-    o.manifests_due = true;
+    o.volume.failure = "";
+    o.volume.stored_s = o.volume.now_s;
+    o.pushing.all_stored = true;
     CHECK(o, DC_EX_RESERVE_FOLDER, DC_EX_RUNNING, "Pushing", "", 3, false);
-    o.pushed_s = 0;
-    o.snapshot = "WorkloadSnapshot db";
-    o.bound = false;
-    o.copy_is_late = true;
+    o.volume.stored_s = 0;
+    o.volume.snapshot = "WorkloadSnapshot db";
+    o.volume.bound = false;
+    o.volume.copy_is_late = true;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "CopyStalled", "", 3, false);
 }
 
 static void goes_on(void **state)
 {
-    struct dc_ex_observed o = served();
+    struct world o = served();
 
     (void)state;
-    CHECK(o, DC_EX_SERVE, DC_EX_READY, "Ready", "node-1", 3, false);
-    o.token_due = true;
+    CHECK(o, DC_EX_START, DC_EX_READY, "Ready", "node-1", 3, false);
+    o.volume.asked_s = o.volume.now_s - 9;
+    CHECK(o, DC_EX_REST, DC_EX_READY, "Ready", "node-1", 3, false);
+    o.volume.asked_s = o.volume.now_s + 3600; /* the clock was set back */
+    CHECK(o, DC_EX_START, DC_EX_READY, "Ready", "node-1", 3, false);
+    o.serving.token_s = o.volume.now_s;
     CHECK(o, DC_EX_READ_TOKEN, DC_EX_READY, "Ready", "node-1", 3, false);
-    o.served = DC_EX_STARTING;
-    CHECK(o, DC_EX_SERVE, DC_EX_PENDING, "Starting", "node-1", 3, false);
+    o.volume.served = DC_EX_STARTING;
+    CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-1", 3, false);
     /* A controller that has just begun does not take back what the status says. */
-    o.served = DC_EX_UNKNOWN;
-    CHECK(o, DC_EX_SERVE, DC_EX_PENDING, "Starting", "node-1", 3, true);
-    o.agent_ready = false;
+    o.volume.served = DC_EX_UNKNOWN;
+    CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-1", 3, true);
+    o.volume.agent_ready = false;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "AgentLost", "node-1", 3, false);
-    o.node_gone = true;
+    o.volume.node_gone = true;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 3, false);
 }
 
 /* The agent lets go first, and only then the node is forgotten. */
 static void lets_go(void **state)
 {
-    struct dc_ex_observed o = served();
+    struct world o = served();
 
     (void)state;
-    o.outdated = true;
+    o.volume.outdated = true;
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "Starting", "node-1", 3, false);
-    o.outdated = false;
-    o.user = "vm";
+    o.volume.outdated = false;
+    o.volume.user = "vm";
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "SourceInUse", "node-1", 3, false);
-    o.served = DC_EX_STOPPED;
+    o.volume.served = DC_EX_STOPPED;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceInUse", "", 3, false);
     o = served();
-    o.token = DC_EX_TOKEN_EMPTY;
+    o.serving.token = DC_EX_TOKEN_EMPTY;
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "TokenEmpty", "node-1", 3, false);
 }
 
 /* No agent can read the volume. */
-static struct dc_ex_observed by_worker(struct dc_ex_observed o, enum dc_worker_state state,
-                                       int64_t generation)
+static struct world by_worker(struct world o, enum dc_worker_state state, int64_t generation)
 {
-    o.choice = "";
-    o.agent_ready = state == DC_WORKER_RUNS;
-    o.worker = (struct dc_ex_worker){.wanted = true,
-                                     .removable = true,
-                                     .state = state,
-                                     .generation = generation,
-                                     .node = "node-3",
-                                     .reason = "",
-                                     .message = ""};
+    o.volume.choice = "";
+    o.volume.agent_ready = state == DC_WORKER_RUNS;
+    o.volume.worker = (struct dc_ex_worker){.wanted = true,
+                                            .removable = true,
+                                            .state = state,
+                                            .generation = generation,
+                                            .node = "node-3",
+                                            .reason = "",
+                                            .message = ""};
     return o;
 }
 
 static void starts_a_worker(void **state)
 {
-    struct dc_ex_observed o = by_worker(fresh(), DC_WORKER_NONE, 0);
+    struct world o = by_worker(fresh(), DC_WORKER_NONE, 0);
 
     (void)state;
     CHECK(o, DC_EX_CREATE_WORKER, DC_EX_PENDING, "Starting", "", 0, false);
-    o.failure = "WorkerRefused";
-    o.failure_text = "a quota";
-    o.retry_s = o.now_s + 5;
+    o.volume.failure = "WorkerRefused";
+    o.volume.failure_text = "a quota";
+    o.volume.retry_s = o.volume.now_s + 5;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "WorkerRefused", "", 0, false);
     o = by_worker(fresh(), DC_WORKER_WAITS, 1);
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 0, false);
-    o.worker.reason = "WorkerImageNotPulled";
+    o.volume.worker.reason = "WorkerImageNotPulled";
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "WorkerImageNotPulled", "", 0, false);
-    o.worker.outdated = true;
+    o.volume.worker.outdated = true;
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "", 0, false);
     o = by_worker(fresh(), DC_WORKER_RUNS, 1);
-    CHECK(o, DC_EX_SERVE, DC_EX_PENDING, "Starting", "node-3", 1, false);
-    o.generation = 1; /* it has served what somebody may have written since */
+    CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-3", 1, false);
+    o.volume.generation = 1; /* it has served what somebody may have written since */
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "", 1, false);
-    o.worker.going = true;
+    o.volume.worker.going = true;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 1, false);
 }
 
 static void replaces_a_worker(void **state)
 {
-    struct dc_ex_observed o = by_worker(served(), DC_WORKER_RUNS, 3);
+    struct world o = by_worker(served(), DC_WORKER_RUNS, 3);
 
     (void)state;
-    CHECK(o, DC_EX_SERVE, DC_EX_READY, "Ready", "node-3", 3, false);
-    o.outdated = true;
+    CHECK(o, DC_EX_START, DC_EX_READY, "Ready", "node-3", 3, false);
+    o.volume.outdated = true;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 3, false);
     o = by_worker(served(), DC_WORKER_ENDED, 3);
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "node-1", 3, false);
     o = by_worker(served(), DC_WORKER_NONE, 0);
     CHECK(o, DC_EX_CREATE_WORKER, DC_EX_PENDING, "Starting", "node-1", 3, false);
-    o.served = DC_EX_UNKNOWN; /* nobody has watched who used the claim */
+    o.volume.served = DC_EX_UNKNOWN; /* nobody has watched who used the claim */
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 3, false);
 }
 
 static void removes_a_worker(void **state)
 {
-    struct dc_ex_observed o = by_worker(served(), DC_WORKER_RUNS, 3);
+    struct world o = by_worker(served(), DC_WORKER_RUNS, 3);
 
     (void)state;
-    o.worker.stale = true;
+    o.volume.worker.stale = true;
     CHECK(o, DC_EX_REMOVE_WORKER, DC_EX_PENDING, "Starting", "", 3, false);
-    o.worker.stale = false;
-    o.user = "vm";
+    o.volume.worker.stale = false;
+    o.volume.user = "vm";
     CHECK(o, DC_EX_REMOVE_WORKER, DC_EX_PENDING, "SourceInUse", "", 3, false);
-    o.worker.removable = false;
+    o.volume.worker.removable = false;
     CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceInUse", "", 3, false);
-    o.worker.removable = true;
-    o.now_s = o.expires_s + 3600;
+    o.volume.worker.removable = true;
+    o.volume.now_s = o.serving.expires_s + 3600;
     CHECK(o, DC_EX_REMOVE_WORKER, DC_EX_TERMINATED, "Expired", "", 3, false);
 }
 
 static void expires(void **state)
 {
-    struct dc_ex_observed o = served();
+    struct world o = served();
 
     (void)state;
-    o.now_s = o.expires_s;
+    o.volume.now_s = o.serving.expires_s;
     CHECK(o, DC_EX_STOP, DC_EX_TERMINATED, "Expired", "node-1", 3, false);
-    o.served = DC_EX_STOPPED;
+    o.volume.served = DC_EX_STOPPED;
     CHECK(o, DC_EX_REST, DC_EX_TERMINATED, "Expired", "", 3, false);
-    o.node = "";
-    o.now_s += 3599;
+    o.volume.node = "";
+    o.volume.now_s += 3599;
     CHECK(o, DC_EX_REST, DC_EX_TERMINATED, "Expired", "", 3, false);
-    o.now_s++;
+    o.volume.now_s++;
     CHECK(o, DC_EX_DELETE, DC_EX_TERMINATED, "Expired", "", 3, false);
 }
 

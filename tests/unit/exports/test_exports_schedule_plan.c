@@ -8,13 +8,12 @@
 
 #include <cmocka.h>
 
-#include "exports/schedule_plan.h"
+#include "exports/schedule.h"
 
 /* The latest snapshot is stored, and there is nothing to do. */
 static struct dc_ex_scheduled calm(void)
 {
     return (struct dc_ex_scheduled){.now_s = 100000,
-                                    .listed = true,
                                     .problem = "",
                                     .problem_text = "",
                                     .next = "",
@@ -59,9 +58,6 @@ static void stores(void **state)
 
     (void)state;
     CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
-    o.listed = false;
-    CHECK(o, DC_EX_SCHEDULE_LIST, true, "OnSchedule");
-    o.listed = true;
     o.next = "db-5"; /* db-4 was complete while db-3 was being stored */
     CHECK(o, DC_EX_SCHEDULE_STORE, true, "OnSchedule");
     assert_string_equal(storing(&o), "db-5");

@@ -9,11 +9,9 @@
 
 #include <cmocka.h>
 
-#include "exports/destination.h"
-#include "exports/snapshot_copy.h"
-#include "exports/status.h"
-
-#define NOW "2026-01-31T12:00:00Z"
+#include "exports/layout.h"
+#include "lib/view_fixture.h"
+#include "report_fixture.h"
 
 static const char export_text[] =
     "{\"metadata\":{\"name\":\"ex1\",\"namespace\":\"ns1\",\"uid\":\"u-1\"},\"status\":{"
@@ -30,21 +28,17 @@ static json_t *make_status(enum dc_ex_phase phase, const char *url)
 {
     json_t *export = json_loads(export_text, 0, NULL);
     json_t *claim = json_loads(claim_text, 0, NULL);
-    const struct dc_ex_memory m = {.size = 4096, .digest = "sha256:00"};
-    const struct dc_ex_state volume = {
-        .seen = {.export = export,
-                 .claim = claim,
-                 .name = "disk",
-                 .id = "export-u-1",
-                 .observed = {.claim = "disk", .secret = "own", .expires_s = 86400},
-                 .agent = {.address = "10.0.0.7", .port = 9443}},
+    struct dc_ex_memory m = {.size = 4096, .digest = "sha256:00"};
+    struct dc_ex_volume volume = {
+        .claim = claim,
+        .name = "disk",
+        .id = "export-u-1",
+        .agent = {.address = "10.0.0.7", .port = 9443},
         .memory = &m,
         .plan = {
             .phase = phase, .reason = "R", .message = "m", .node = "node-1", .generation = 2}};
-    const struct dc_ex_links links = {.url = url, .ns = "decant-system", .ca = "PEM"};
-    json_t *status = dc_ex_status_make(&volume, 1, NULL, &links, NOW);
+    json_t *status = json_incref(report_serve(export, NULL, &volume, 1, url));
 
-    assert_non_null(status);
     json_decref(claim);
     json_decref(export);
     return status;
@@ -114,32 +108,23 @@ static void pending(void **state)
     assert_string_equal(dc_json_str(server, "agent"), "");
     assert_string_equal(dc_json_str(server, "node"), "node-1");
     const json_t *ready = json_array_get(dc_json_at(status, "conditions"), 0);
-    assert_string_equal(dc_json_str(ready, "lastTransitionTime"), NOW);
+    assert_string_equal(dc_json_str(ready, "lastTransitionTime"), REPORT_NOW);
     json_decref(status);
-}
-
-/* A token is of no use after the export. */
-static void secret(void **state)
-{
-    json_t *export = json_loads(export_text, 0, NULL);
-    const struct dc_ex_observation s = {.export = export, .observed = {.secret = "own"}};
-    json_t *made = dc_ex_secret_make(&s);
-
-    (void)state;
-    assert_string_equal(dc_json_str(made, "metadata.name"), "own");
-    assert_string_equal(dc_json_label(made, "velero.io/exclude-from-backup"), "true");
-    assert_int_equal(strlen(dc_json_text_or_empty(made, "stringData.token")), 40);
-    json_decref(made);
-    json_decref(export);
 }
 
 static void durations(void **state)
 {
+    static const struct {
+        const char *text;
+        int64_t seconds;
+    } rows[] = {{"2h", 7200}, {"1h30m5s", 5405}, {"45m", 2700}, {"", 0}, {NULL, 7200}};
+
     (void)state;
-    assert_int_equal(dc_ex_duration("2h"), 7200);
-    assert_int_equal(dc_ex_duration("1h30m5s"), 5405);
-    assert_int_equal(dc_ex_duration("45m"), 2700);
-    assert_int_equal(dc_ex_duration(""), 0);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        dc_autojson json_t *export = json_pack("{s{ss*}}", "spec", "ttlDuration", rows[i].text);
+
+        assert_int_equal(dc_ex_ttl(export), rows[i].seconds);
+    }
 }
 
 /* As the claim that the snapshot was taken of, and as large as either needs. */
@@ -153,21 +138,29 @@ static void copy_of_snapshot(void **state)
                                 "\"Block\",\"resources\":{\"requests\":{\"storage\":"
                                 "\"1Gi\"}}}}",
                                 0, NULL);
+    const struct dc_ex_export x = {.view = view_begin(), .object = export};
 
     (void)state;
+    view_put_text(x.view, DC_KUBE_CLONE,
+                  "{'metadata':{'namespace':'ns1','name':'export-u-1'}}");
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         json_t *size = json_string(rows[i].restore);
-        json_t *claim = dc_ex_copy_claim_make(export, "export-u-1", size, source);
+        const struct dc_ex_volume volume = {.id = "export-u-1",
+                                            .copy = {"before", size, source}};
+        struct dc_outcome out = {0};
 
+        dc_ex_copy_snapshot(&x, &volume, &out);
+        const json_t *claim = out.requests->body;
         assert_string_equal(dc_json_str(claim, "metadata.name"), "export-u-1");
         assert_string_equal(dc_json_str(claim, "spec.storageClassName"), "fast");
         assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Block");
         assert_string_equal(dc_json_str(claim, "spec.dataSourceRef.name"), "export-u-1");
         assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"),
                             rows[i].size);
-        json_decref(claim);
+        dc_outcome_done(&out);
         json_decref(size);
     }
+    view_end(x.view);
     json_decref(source);
     json_decref(export);
 }
@@ -176,41 +169,35 @@ static void copy_of_snapshot(void **state)
 static void push(void **state)
 {
     json_t *export = json_loads("{\"spec\":{\"destination\":{}}}", 0, NULL);
-    struct dc_ex_memory m = {.size = 4000, .pushed_disk = 1000, .pushed_bytes = 500};
-    struct dc_ex_observation s = {.export = export, .observed.pushes = true};
-    json_t *now = dc_ex_push_status(&s, &m);
+    struct dc_ex_memory m = {.size = 4000,
+                             .transfer = {.read_bytes = 1000, .stored_bytes = 500}};
+    struct dc_ex_volume volume = {.name = "disk", .memory = &m};
+    const json_t *now = report_push(export, NULL, &volume, 1, 0);
 
     (void)state;
     assert_string_equal(dc_json_str(now, "progress"), "25%");
     assert_int_equal(dc_json_int(now, "storedBytes"), 500);
     assert_null(dc_json_str(now, "digest"));
-    json_decref(now);
 
-    s.observed.pushed_s = 86400;
+    volume.observed.stored_s = 86400;
     (void)snprintf(m.digest, sizeof m.digest, "sha256:00");
-    now = dc_ex_push_status(&s, &m);
+    now = report_push(export, NULL, &volume, 1, 0);
     assert_string_equal(dc_json_str(now, "progress"), "100%");
     assert_string_equal(dc_json_str(now, "digest"), "sha256:00");
     assert_string_equal(dc_json_str(now, "completionTime"), "1970-01-02T00:00:00Z");
-    (void)json_object_set_new(export, "status", json_pack("{so}", "push", now));
 
     m = (struct dc_ex_memory){0};
-    now = dc_ex_push_status(&s, &m);
+    now = report_push(export, NULL, &volume, 1, 0);
     assert_string_equal(dc_json_str(now, "digest"), "sha256:00");
-    json_decref(now);
     json_decref(export);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copy_of_snapshot),
-        cmocka_unit_test(links),
-        cmocka_unit_test(internal),
-        cmocka_unit_test(pending),
-        cmocka_unit_test(secret),
-        cmocka_unit_test(durations),
-        cmocka_unit_test(push),
+        cmocka_unit_test(copy_of_snapshot), cmocka_unit_test(links),
+        cmocka_unit_test(internal),         cmocka_unit_test(pending),
+        cmocka_unit_test(durations),        cmocka_unit_test(push),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,10 +9,10 @@
 #include <cmocka.h>
 
 #include "decant/cleanup.h"
-#include "exports/destination.h"
-#include "exports/follow_schedule.h"
+#include "exports/backups.h"
+#include "exports/layout.h"
 #include "exports/manifests.h"
-#include "exports/stored_snapshots.h"
+#include "report_fixture.h"
 
 #define EXPORT(status)                                                                       \
     "{\"metadata\":{\"name\":\"db\",\"namespace\":\"shop\",\"uid\":\"u-1\"},\"spec\":{"      \
@@ -51,22 +51,17 @@ static void urls(void **state)
 static void progress(void **state)
 {
     dc_autojson json_t *export = parse(EXPORT("\"push\":{}"));
-    const struct dc_ex_memory m[] = {{.size = 4096,
-                                      .pushed_disk = 4096,
-                                      .pushed_bytes = 50,
-                                      .digest = "sha256:01",
-                                      .tree = true},
-                                     {.size = 1000, .pushed_disk = 500, .pushed_bytes = 30}};
-    struct dc_ex_state all[2] = {{.memory = &m[0]}, {.memory = &m[1]}};
+    struct dc_ex_memory m[] = {
+        {.size = 4096,
+         .transfer = {.read_bytes = 4096, .stored_bytes = 50},
+         .digest = "sha256:01",
+         .tree = true},
+        {.size = 1000, .transfer = {.read_bytes = 500, .stored_bytes = 30}}};
+    struct dc_ex_volume all[] = {{.name = "files", .memory = &m[0], .observed.stored_s = 3600},
+                                 {.name = "disk", .memory = &m[1]}};
 
     (void)state;
-    for (unsigned i = 0; i < 2; i++) {
-        all[i].seen.export = export;
-        all[i].seen.name = i == 0 ? "files" : "disk";
-        all[i].seen.observed.pushes = true;
-    }
-    all[0].seen.observed.pushed_s = 3600;
-    dc_autojson json_t *push = dc_ex_workload_push_status(all, 2);
+    dc_autojson json_t *push = json_incref(report_push(export, NULL, all, 2, 0));
     assert_string_equal(dc_json_str(push, "progress"), "75%");
     assert_int_equal(dc_json_int(push, "storedBytes"), 80);
     assert_null(dc_json_at(push, "completionTime"));
@@ -78,18 +73,15 @@ static void progress(void **state)
     assert_null(dc_json_at(json_array_get(json_object_get(push, "volumes"), 1), "url"));
 
     /* Another controller finds all of it there. */
-    assert_int_equal(json_object_set(dc_json_at(export, "status"), "push", push), 0);
     assert_false(dc_ex_is_all_stored(export));
-    const struct dc_ex_memory empty = {0};
+    struct dc_ex_memory empty = {0};
     all[0].memory = &empty;
-    all[1].seen.observed.pushed_s = 7200;
-    dc_autojson json_t *next = dc_ex_workload_push_status(all, 2);
+    all[1].observed.stored_s = 7200;
+    const json_t *next = report_push(export, NULL, all, 2, 0);
     assert_true(json_equal(json_array_get(json_object_get(next, "volumes"), 0), first));
     assert_string_equal(dc_json_str(next, "progress"), "99%");
-    assert_int_equal(json_object_set(dc_json_at(export, "status"), "push", next), 0);
     assert_true(dc_ex_is_all_stored(export));
-    all[0].seen.observed.complete_s = 7300;
-    dc_autojson json_t *last = dc_ex_workload_push_status(all, 2);
+    const json_t *last = report_push(export, NULL, all, 2, 7300);
     assert_string_equal(dc_json_str(last, "progress"), "100%");
     assert_string_equal(dc_json_str(last, "manifests"),
                         "https://s3.example.org/backups/db/manifests.yaml");
@@ -128,7 +120,7 @@ static void schedule(void **state)
     dc_autojson json_t *child = dc_ex_scheduled_make(export, "a-20260131-020000");
 
     (void)state;
-    assert_true(dc_ex_is_scheduled(export, NULL));
+    assert_true(dc_ex_is_scheduled(export));
     assert_string_equal(dc_json_str(child, "metadata.name"), "db-20260131-020000");
     assert_string_equal(dc_json_str(child, "spec.source.name"), "a-20260131-020000");
     assert_string_equal(dc_json_str(child, "spec.destination.s3.url"),

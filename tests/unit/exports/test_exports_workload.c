@@ -11,11 +11,9 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "exports/definitions.h"
-#include "exports/status.h"
-#include "unit/claims/observe_fixture.h"
-
-#define NOW "2026-01-31T12:00:00Z"
+#include "exports/manifests.h"
+#include "lib/view_fixture.h"
+#include "report_fixture.h"
 
 static json_t *load(const char *text)
 {
@@ -55,129 +53,158 @@ static json_t *load_snapshot(const char *workload)
 
 /* --- Volumes and turns --- */
 
+struct world {
+    struct dc_agent_settings settings;
+    struct dc_ex_context context;
+    struct dc_view *view;
+    json_t *export;
+    struct dc_ex_memories memories;
+    struct dc_ex_export x;
+};
+
+static int setup(void **state)
+{
+    struct world *w = *state = calloc(1, sizeof *w);
+
+    w->context.settings = &w->settings;
+    w->view = view_begin();
+    w->view->context = &w->context;
+    w->export = load_export();
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    struct world *w = *state;
+
+    dc_ex_export_done(&w->x);
+    free(w->memories.all);
+    json_decref(w->export);
+    view_end(w->view);
+    free(w);
+    return 0;
+}
+
+static void observe(struct world *w)
+{
+    struct dc_outcome out = {0};
+
+    dc_ex_export_done(&w->x);
+    assert_true(dc_ex_observe(w->view, w->export, &w->memories, &w->x, &out));
+}
+
+static void name_volumes(struct world *w, unsigned n)
+{
+    json_t *status = json_object();
+
+    for (unsigned i = 0; i < n; i++)
+        assert_true(dc_json_append(
+            status, "servers", json_pack("{so}", "volume", json_sprintf("data-%u", n - i))));
+    assert_true(dc_json_put(w->export, "status", status));
+}
+
 static void volumes(void **state)
 {
-    json_t *export = load_export(), *snapshot = load_snapshot(NULL);
-    struct dc_ex_volumes v = {0};
+    struct world *w = *state;
+    json_t *snapshot = load_snapshot(NULL);
 
-    (void)state;
-    assert_true(dc_ex_volumes_update(&v, export, NULL));
-    assert_int_equal(v.n, 1);
-    assert_string_equal(v.all[0].claim, "");
-    assert_true(dc_ex_volumes_update(&v, export, snapshot));
-    assert_int_equal(v.n, 2);
-    assert_string_equal(v.all[1].name, "data-1");
-    assert_string_equal(v.all[1].claim, "export-u-1.1");
-    v.all[1].memory.generation = 7;
-    assert_true(dc_ex_volumes_update(&v, export, snapshot));
-    assert_int_equal(v.all[1].memory.generation, 7);
+    observe(w);
+    assert_int_equal(w->x.n, 1);
+    assert_string_equal(w->x.volumes->name, "");
+    assert_string_equal(w->x.volumes->observed.obstacle, "SourceNotFound");
 
-    /* A controller that starts anew has them from the status. */
-    json_object_set_new(export, "status", load("{\"servers\":[{\"volume\":\"data-1\"}]}"));
-    assert_true(dc_ex_volumes_update(&v, export, NULL));
-    assert_int_equal(v.n, 1);
-    assert_string_equal(v.all[0].name, "data-1");
-    free(v.all);
-    json_decref(snapshot);
-    json_decref(export);
+    assert_int_equal(
+        json_object_update_new(dc_json_at(snapshot, "metadata"),
+                               load("{\"namespace\":\"ns1\",\"name\":\"monday\"}")),
+        0);
+    assert_true(dc_json_put(dc_json_at(snapshot, "status"), "readyToUse", json_true()));
+    view_put(w->view, DC_KUBE_WORKLOADSNAPSHOT, snapshot);
+    observe(w);
+    assert_int_equal(w->x.n, 2);
+    assert_string_equal(w->x.volumes[1].name, "data-1");
+    assert_string_equal(w->x.volumes[1].observed.claim, "export-u-1.1");
+    w->x.volumes[1].memory->generation = 7;
+    observe(w);
+    assert_int_equal(w->x.volumes[1].memory->generation, 7);
+
+    /* Once the status has them, that counts. */
+    name_volumes(w, 1);
+    observe(w);
+    assert_int_equal(w->x.n, 1);
+    assert_string_equal(w->x.volumes->name, "data-1");
+}
+
+static void put_copy(struct world *w, unsigned i, const char *clone, const char *notes)
+{
+    view_put_text(w->view, DC_KUBE_PVC,
+                  "{'metadata':{'namespace':'ns1','name':'export-u-1.%u','uid':'c-%u'},'spec':{"
+                  "'volumeName':'v%u','dataSourceRef':{"
+                  "'apiGroup':'" DC_KUBE_GROUP
+                  "','kind':'Clone','name':'%s'}},'status':{'phase':'Bound'}}",
+                  i, i, i, clone);
+    view_put_text(
+        w->view, DC_KUBE_PV,
+        "{'metadata':{'name':'v%u','annotations':{%s}},'spec':{'claimRef':{'uid':'c-%u'}}}", i,
+        notes, i);
 }
 
 /* Each has its own claim, however few of them the caches keep at a time. */
 static void many(void **state)
 {
-    struct observe_world *w = *state;
-    const struct dc_ex_context context = {.caches = w->caches,
-                                          .config.volumes_ns = "hidden",
-                                          .worker_claims = w->claims,
-                                          .worker_volumes = w->volumes,
-                                          .url = "https://e",
-                                          .ns = "s"};
-    const struct dc_ex_secret secret = {0};
-    struct dc_ex_volume volumes[8] = {0};
-    json_t *export = load_export();
-    char text[256];
+    struct world *w = *state;
 
-    for (unsigned i = 0; i < DC_LEN(volumes); i++) {
-        (void)snprintf(volumes[i].claim, sizeof volumes[i].claim, "c%u", i);
-        (void)snprintf(text, sizeof text,
-                       "{'metadata':{'namespace':'ns1','name':'c%u','uid':'c-%u',"
-                       "'resourceVersion':'1'},'spec':{'volumeName':'v%u'}}",
-                       i, i, i);
-        observe_put(w->claims, text);
-        (void)snprintf(
-            text, sizeof text,
-            "{'metadata':{'name':'v%u','uid':'v-%u','resourceVersion':'1'},'spec':{}}", i, i);
-        observe_put(w->volumes, text);
+    name_volumes(w, 256);
+    for (unsigned i = 0; i < 256; i++)
+        put_copy(w, i, "any", "");
+    observe(w);
+    for (unsigned i = 0; i < 256; i++) {
+        assert_string_equal(dc_name(w->x.volumes[i].claim), w->x.volumes[i].id);
+        assert_int_equal(strtoul(dc_name(w->x.volumes[i].volume) + 1, NULL, 10), i);
     }
-    const struct dc_ex_subject subject = {export, NULL, &secret, volumes};
-    struct dc_ex_state *all = dc_ex_states_make(&context, &subject, DC_LEN(volumes), 1);
-    for (unsigned i = 0; i < DC_LEN(volumes); i++) {
-        assert_string_equal(dc_json_str(all[i].seen.claim, "metadata.name"), volumes[i].claim);
-        assert_string_equal(dc_json_str(all[i].seen.volume, "metadata.name") + 1,
-                            volumes[i].claim + 1);
-    }
-    dc_ex_states_free(all, DC_LEN(volumes));
-    json_decref(export);
 }
 
 /* Bound is not enough: Kubernetes may have chosen the volume, or somebody else made the claim. */
 static void copies(void **state)
 {
     static const char *const rows[][2] = {
-        {"c0", "'" DC_NOTE_POPULATED_FROM "':'Clone/c0'"},
-        {"c1", "'" DC_NOTE_BOUND_BY_CONTROLLER "':'yes'"},
+        {"export-u-1.0", "'" DC_NOTE_POPULATED_FROM "':'Clone/export-u-1.0'"},
+        {"export-u-1.1", "'" DC_NOTE_BOUND_BY_CONTROLLER "':'yes'"},
         {"other", "'" DC_NOTE_POPULATED_FROM "':'Clone/other'"}};
-    struct observe_world *w = *state;
-    const struct dc_agent_settings none = {0};
-    const struct dc_ex_context context = {.caches = w->caches,
-                                          .config = {.volumes_ns = "hidden", .agents = &none},
-                                          .worker_claims = w->claims,
-                                          .worker_volumes = w->volumes};
-    const struct dc_ex_secret secret = {0};
-    dc_autojson json_t *export = load_export();
-    struct dc_ex_observation seen;
-    char text[512];
+    struct world *w = *state;
 
+    name_volumes(w, DC_LEN(rows));
+    for (unsigned i = 0; i < DC_LEN(rows); i++)
+        put_copy(w, i, rows[i][0], rows[i][1]);
+    observe(w);
     for (unsigned i = 0; i < DC_LEN(rows); i++) {
-        struct dc_ex_volume volume = {0};
-        const struct dc_ex_subject subject = {export, NULL, &secret, &volume};
-
-        (void)snprintf(volume.claim, sizeof volume.claim, "c%u", i);
-        (void)snprintf(text, sizeof text,
-                       "{'metadata':{'namespace':'ns1','name':'c%u','uid':'c-%u',"
-                       "'resourceVersion':'1'},'spec':{'volumeName':'v%u','dataSourceRef':{"
-                       "'apiGroup':'" DC_KUBE_GROUP "','kind':'Clone','name':'%s'}},"
-                       "'status':{'phase':'Bound'}}",
-                       i, i, i, rows[i][0]);
-        observe_put(w->claims, text);
-        (void)snprintf(text, sizeof text,
-                       "{'metadata':{'name':'v%u','uid':'v-%u','resourceVersion':'1',"
-                       "'annotations':{%s}},'spec':{'claimRef':{'uid':'c-%u'}}}",
-                       i, i, rows[i][1], i);
-        observe_put(w->volumes, text);
-        dc_ex_observe(&context, &subject, 0, 1, &seen);
-        assert_true(seen.observed.bound);
-        assert_int_equal(strstr(seen.unsupported, "not filled") != NULL, i > 0);
+        assert_true(w->x.volumes[i].observed.bound);
+        assert_int_equal(strstr(w->x.volumes[i].unsupported, "not filled") != NULL, i > 0);
     }
 }
 
 static void turns(void **state)
 {
-    struct dc_ex_state all[3] = {{.plan = {.phase = DC_EX_READY, .wake_s = 9}},
-                                 {.plan = {.action = DC_EX_SERVE, .wake_s = 5}},
-                                 {.plan = {.action = DC_EX_SERVE, .wake_s = 7}}};
+    struct dc_ex_volume all[3] = {{.plan = {.phase = DC_EX_READY, .wake_s = 9}},
+                                  {.plan = {.action = DC_EX_START, .wake_s = 5}},
+                                  {.plan = {.action = DC_EX_START, .wake_s = 7}}};
+    struct dc_view view = {0};
+    struct dc_ex_memories memories = {0};
+    struct dc_ex_export x = {.view = &view, .memories = &memories, .volumes = all, .n = 1};
+    struct dc_outcome out = {0};
 
     (void)state;
-    assert_ptr_equal(dc_ex_speaker(all, 3), &all[1]);
-    assert_ptr_equal(dc_ex_speaker(all, 1), &all[0]);
-    assert_int_equal(dc_ex_wake(all, 3), 5);
-    assert_false(dc_ex_is_unknown(all, 3));
-    assert_int_equal(dc_ex_next_turn(all, 3, 0), 1);
-    assert_int_equal(dc_ex_next_turn(all, 3, 2), 2);
-    assert_int_equal(dc_ex_next_turn(all, 3, 3), 3);
+    assert_ptr_equal(dc_ex_speaker(&x), &all[0]);
+    x.n = 3;
+    assert_ptr_equal(dc_ex_speaker(&x), &all[1]);
+    assert_false(dc_ex_is_unknown(&x));
+    assert_ptr_equal(dc_ex_take_turn(&x, &out), &all[1]);
+    assert_ptr_equal(dc_ex_take_turn(&x, &out), &all[2]);
     all[2].plan.unknown = true;
-    assert_true(dc_ex_is_unknown(all, 3));
-    assert_int_equal(dc_ex_next_turn(all, 3, 0), 2);
+    assert_true(dc_ex_is_unknown(&x));
+    assert_ptr_equal(dc_ex_take_turn(&x, &out), &all[2]);
+    all[1].plan.action = all[2].plan.action = DC_EX_REST;
+    assert_null(dc_ex_take_turn(&x, &out));
+    assert_int_equal(out.wake_ms, 5000);
 }
 
 /* --- The status --- */
@@ -186,21 +213,16 @@ static void turns(void **state)
 static void status(void **state)
 {
     json_t *export = load_export(), *snapshot = load_snapshot(NULL);
-    const struct dc_ex_memory m = {0};
-    struct dc_ex_state all[2];
-    const struct dc_ex_links links = {.url = "https://e.example.org", .ns = "decant-system"};
+    struct dc_ex_memory m = {0};
+    struct dc_ex_volume all[] = {
+        {.name = "data-0",
+         .memory = &m,
+         .agent.address = "10.0.0.7",
+         .plan = {.phase = DC_EX_READY, .message = "0"}},
+        {.name = "data-1", .memory = &m, .agent.address = "10.0.0.7", .plan.message = "1"}};
 
     (void)state;
-    for (unsigned i = 0; i < 2; i++) {
-        all[i] = (struct dc_ex_state){.memory = &m, .plan = {.reason = "Copying", .node = ""}};
-        all[i].seen.export = export;
-        all[i].seen.name = i == 0 ? "data-0" : "data-1";
-        all[i].seen.observed.secret = "own";
-        all[i].seen.agent.address = "10.0.0.7";
-        (void)snprintf(all[i].plan.message, sizeof all[i].plan.message, "%u", i);
-    }
-    all[0].plan.phase = DC_EX_READY;
-    json_t *made = dc_ex_status_make(all, 2, snapshot, &links, NOW);
+    const json_t *made = report_serve(export, snapshot, all, 2, "https://e.example.org");
     assert_string_equal(dc_json_str(made, "phase"), "Pending");
     assert_string_equal(
         dc_json_str(json_array_get(dc_json_at(made, "conditions"), 0), "message"), "1");
@@ -208,13 +230,11 @@ static void status(void **state)
     assert_int_equal(json_array_size(dc_json_at(made, "definitions")), 2);
     assert_null(dc_json_at(made, "links"));
 
-    json_object_set_new(export, "status", made);
     all[1].plan.phase = DC_EX_READY;
-    made = dc_ex_status_make(all, 2, NULL, &links, NOW);
+    made = report_serve(export, NULL, all, 2, "https://e.example.org");
     assert_int_equal(json_array_size(dc_json_at(made, "definitions")), 2);
     assert_int_equal(json_array_size(dc_json_at(made, "links.external.volumes")), 2);
     assert_string_equal(dc_json_str(made, "sourceUID"), "u-2");
-    json_decref(made);
     json_decref(snapshot);
     json_decref(export);
 }
@@ -291,9 +311,9 @@ static void workloads(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(many, observe_setup, observe_teardown),
-        cmocka_unit_test_setup_teardown(copies, observe_setup, observe_teardown),
-        cmocka_unit_test(volumes),
+        cmocka_unit_test_setup_teardown(many, setup, teardown),
+        cmocka_unit_test_setup_teardown(copies, setup, teardown),
+        cmocka_unit_test_setup_teardown(volumes, setup, teardown),
         cmocka_unit_test(turns),
         cmocka_unit_test(status),
         cmocka_unit_test(claims),

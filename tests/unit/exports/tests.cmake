@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module exports_backups exports_plan exports_schedule_plan exports_status exports_stored)
+foreach(module exports_backups exports_plan exports_schedule_plan exports_stored)
     decant_test(unit ${module} LINK decant_exports)
 endforeach()
-decant_test(unit exports_workload SOURCES ${PROJECT_SOURCE_DIR}/tests/unit/claims/observe_fixture.c LINK decant_exports)
+foreach(module exports_status exports_workload)
+    decant_test(unit ${module} SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c LINK decant_exports)
+endforeach()

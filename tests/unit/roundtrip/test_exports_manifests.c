@@ -11,9 +11,8 @@
 
 #include "base/claim_size.h"
 #include "base/num.h"
-#include "exports/definitions.h"
 #include "exports/manifests.h"
-#include "exports/status.h"
+#include "unit/exports/report_fixture.h"
 
 /* With ' for ". */
 static json_t *load(const char *text)
@@ -172,25 +171,21 @@ static void sizes(void **state)
 
 static void write_status(json_t *export, const struct dc_ex_memory *m, const json_t *claim)
 {
-    const struct dc_ex_links links = {.url = "https://e", .ns = "s"};
-    const struct dc_ex_state volume = {.seen = {.export = export,
-                                                .claim = claim,
-                                                .name = "data",
-                                                .observed = {.pushes = true, .pushed_s = 1}},
-                                       .memory = m,
-                                       .plan = {.phase = DC_EX_SUCCEEDED,
-                                                .reason = "Pushed",
-                                                .message = "it is there",
-                                                .node = ""}};
+    struct dc_ex_memory memory = *m;
+    struct dc_ex_volume volume = {
+        .claim = claim,
+        .name = "data",
+        .observed.stored_s = 1,
+        .memory = &memory,
+        .plan = {.phase = DC_EX_SUCCEEDED, .reason = "Pushed", .message = "it is there"}};
 
-    assert_true(
-        dc_json_put(export, "status", dc_ex_status_make(&volume, 1, NULL, &links, "now")));
+    (void)report_push(export, NULL, &volume, 1, 0);
 }
 
 static void left_out(void **state)
 {
     const struct dc_ex_memory m = {.tree = true,
-                                   .pushed_s = 1,
+                                   .transfer.done_s = 1,
                                    .digest = "sha256:01",
                                    .content = {.known = true, .left_out = "sockets (1): s"}},
                               forgotten = {0};
@@ -219,7 +214,7 @@ static void left_out(void **state)
 /* It may have taken disk.img for all of a file system. A device is a disk for every agent. */
 static void older_agent(void **state)
 {
-    const struct dc_ex_memory m = {.size = 4096, .pushed_s = 1, .digest = "sha256:01"};
+    const struct dc_ex_memory m = {.size = 4096, .transfer.done_s = 1, .digest = "sha256:01"};
     dc_autojson json_t *files = load(STORES), *disk = load(STORES);
     dc_autojson json_t *block = load("{'spec':{'volumeMode':'Block'}}");
     struct dc_err err = {0};

@@ -3,7 +3,8 @@
 set(roundtrip_lib ${PROJECT_SOURCE_DIR}/tests/lib)
 tests_share(objects ${PROJECT_SOURCE_DIR}/tests/unit/node/agent_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/node/agent_plugin.c ${PROJECT_SOURCE_DIR}/tests/unit/node/resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
     ${roundtrip_lib}/http_server.c ${roundtrip_lib}/image.c ${roundtrip_lib}/tar.c)
-add_executable(roundtrip_agent ${PROJECT_SOURCE_DIR}/tests/cli/roundtrip_agent.c ${objects})
+add_executable(roundtrip_agent ${PROJECT_SOURCE_DIR}/tests/cli/roundtrip_agent.c
+    ${PROJECT_SOURCE_DIR}/tests/cli/roundtrip_controller.c ${objects})
 target_include_directories(roundtrip_agent PRIVATE ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_LIST_DIR})
 target_link_libraries(roundtrip_agent PRIVATE decant_node decant_exports PkgConfig::OPENSSL PkgConfig::CMOCKA)
 target_link_options(roundtrip_agent PRIVATE LINKER:--wrap=dc_paths_is_mount)

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/agent.c - have an agent or a worker pod read a volume, ask it how that goes, and have it let go.
+ *
+ * StartExport both starts and asks: the same again answers with the present status, and goes on where a restart has ended it.
+ */
+#include <stdio.h>
+
+#include "agents/volume_message.h"
+#include "exports/layout.h"
+#include "exports/released_agent.h"
+#include "exports/volume.h"
+
+#define START_MS 15000u
+/* A volume may take long to be taken off. */
+#define STOP_MS 300000u
+
+/* After so long without an answer, people are told, and a worker pod is replaced: its certificate may be of an authority that is gone. */
+#define SILENT_S 60
+
+static void call_agent(const struct dc_view *v, const struct dc_agent_pod *agent,
+                       enum dc_ex_step step, const char *method,
+                       const ProtobufCMessage *request, struct dc_outcome *out)
+{
+    const struct dc_ex_context *c = v->context;
+
+    out->step = (int)step;
+    dc_call_agent(out, c->agents, agent, method, request,
+                  step == DC_EX_STEP_STOP ? STOP_MS : START_MS);
+}
+
+/* --- Starting --- */
+
+void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                 Decant__V1alpha1__StartExportRequest *request, struct dc_outcome *out)
+{
+    const struct dc_volume_objects objects = {
+        .volume = volume->volume,
+        .claim = volume->claim,
+        .temporary = volume->snapshot[0],
+        .driver = dc_view_get(x->view, DC_KUBE_CSIDRIVER, NULL,
+                              dc_json_str(volume->volume, "spec.csi.driver")),
+        .pod = volume->agent.pod};
+    struct dc_volume_message message = {0};
+    char claim[DC_CLAIM_TEXT_SIZE];
+
+    if (dc_volume_message(&objects, &message, &out->failure) != 0)
+        return;
+    request->export_id = volume->id;
+    request->generation = volume->plan.generation;
+    request->claim =
+        dc_ex_borrow(dc_claim_text(dc_namespace(x->object), volume->observed.claim, claim));
+    request->volume = &message.volume;
+    if (!volume->observed.node[0]) /* it may be another agent */
+        volume->memory->released = false;
+    if (volume->memory->released)
+        dc_ex_released_start(x->view, &volume->agent, request, START_MS, out);
+    else
+        call_agent(x->view, &volume->agent, DC_EX_STEP_START, "StartExport", &request->base,
+                   out);
+    dc_volume_message_done(&message);
+}
+
+static void note_silence(const struct dc_view *v, struct dc_ex_memories *memories,
+                         const struct dc_err *err, struct dc_outcome *out)
+{
+    struct dc_ex_memory *m = &memories->all[memories->turn];
+
+    out->failure = *err;
+    if (m->silent_s == 0)
+        m->silent_s = dc_ex_now(v);
+    const bool is_long = dc_ex_now(v) - m->silent_s >= SILENT_S;
+    const bool is_lost = is_long && memories->by_worker;
+
+    if (is_lost || !dc_err_retryable(err->kind)) {
+        m->generation = memories->generation;
+        m->served = DC_EX_STOPPED;
+        m->silent_s = 0;
+        dc_ex_note_failure(&m->failure, v,
+                           is_lost ? "WorkerUnreachable" : dc_err_reason(err->kind), err->msg);
+    } else if (is_long) {
+        dc_add_event(out, DC_KUBE_WARNING, "AgentUnreachable",
+                     "the decant-node agent does not answer: %s", err->msg);
+    }
+}
+
+bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, bool serves,
+                      Decant__V1alpha1__ExportStatus *ret, struct dc_outcome *out)
+{
+    struct dc_ex_memory *m = &memories->all[memories->turn];
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+    const ProtobufCMessage *reply = answer ? answer->reply : NULL;
+
+    if (!reply) {
+        if (answer && answer->err.kind == DC_UNSUPPORTED && !m->released)
+            m->released = true;
+        else if (answer)
+            note_silence(v, memories, &answer->err, out);
+        return false;
+    }
+    if (m->released)
+        dc_export_status_from_released((const Decant__V1alpha1__FillStatus *)reply, serves,
+                                       ret);
+    else
+        *ret = *(const Decant__V1alpha1__ExportStatus *)reply;
+    m->generation = memories->generation;
+    m->served = DC_EX_STARTING;
+    m->asked_s = dc_ex_now(v);
+    m->silent_s = 0;
+    if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED || !ret->error)
+        return true;
+    m->served = DC_EX_STOPPED;
+    m->refused = m->refused || ret->error->refused_by[0];
+    dc_ex_note_failure(&m->failure, v,
+                       serves ? ret->error->reason : dc_ex_push_reason(ret->error->reason),
+                       ret->error->message);
+    return true;
+}
+
+static struct dc_file_stat read_stat(const Decant__V1alpha1__FileStat *s)
+{
+    return (struct dc_file_stat){.uid = s->uid,
+                                 .gid = s->gid,
+                                 .mode = s->mode,
+                                 .mtime_s = s->mtime,
+                                 .mtime_ns = s->mtime_nanoseconds};
+}
+
+void dc_ex_note_content(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status)
+{
+    const Decant__V1alpha1__VolumeContent *from = status->content;
+    const Decant__V1alpha1__DiskFile *file = from ? from->disk_file : NULL;
+    struct dc_volume_content *to = &m->content;
+
+    m->size = status->size;
+    m->tree = status->tree;
+    (void)snprintf(m->digest, sizeof m->digest, "%s", status->digest);
+    *to = (struct dc_volume_content){.known = from != NULL};
+    if (from)
+        (void)snprintf(to->left_out, sizeof to->left_out, "%s", from->left_out);
+    if (!file || !file->file || !file->directory)
+        return;
+    to->has_disk_file = true;
+    to->file = read_stat(file->file);
+    to->directory = read_stat(file->directory);
+}
+
+/* --- Stopping --- */
+
+void dc_ex_stop(struct dc_view *v, const struct dc_agent_pod *agent, const char *id,
+                int64_t generation, struct dc_outcome *out)
+{
+    Decant__V1alpha1__CancelFillRequest request = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
+
+    request.fill_id = dc_ex_borrow(id);
+    request.generation = generation;
+    call_agent(v, agent, DC_EX_STEP_STOP, "CancelFill", &request.base, out);
+}
+
+bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
+                     struct dc_outcome *out)
+{
+    Decant__V1alpha1__ReleaseFillRequest request = DECANT__V1ALPHA1__RELEASE_FILL_REQUEST__INIT;
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+    const json_t *server = dc_ex_server(export, memories->turn);
+    struct dc_ex_memory *m = &memories->all[memories->turn];
+    struct dc_agent_pod agent;
+    char id[DC_EX_ID_SIZE];
+
+    if (answer)
+        out->failure = answer->err;
+    if (!answer || !answer->reply)
+        return false;
+    m->generation = memories->generation;
+    m->served = DC_EX_STOPPED;
+    m->outdated = false;
+    m->silent_s = 0;
+    m->digest[0] = '\0';
+    if (memories->by_worker ||
+        !dc_agent_pod_on(v, dc_json_text_or_empty(server, "node"), &agent))
+        return false;
+    request.fill_id = dc_ex_borrow(dc_ex_volume_id(export, memories->turn, id));
+    /* Its answer does not matter: an agent also forgets by itself. */
+    call_agent(v, &agent, DC_EX_STEP_NONE, "ReleaseFill", &request.base, out);
+    return true;
+}

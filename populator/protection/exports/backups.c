@@ -1,0 +1,453 @@
+// SPDX-License-Identifier: Apache-2.0
+/* exports/backups.c - the record of a schedule's backups: which are its own, which stay, and when one is overdue. Field names: deploy/crds/volumeexports.yaml. */
+#include "exports/backups.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "exports/controller.h"
+#include "exports/layout.h"
+
+#define NAME_SIZE 254
+
+#define CHAIN_USUAL 30
+#define CHAIN_MAX   100
+/* So many are listed: of those to keep all, and the chain before them. */
+#define LISTED_MAX      CHAIN_MAX
+#define LISTED_KEPT_MAX (1000 + CHAIN_MAX)
+#define UNFINISHED_MAX  100
+
+/* A backup may be late by one period of its schedule, but at least so long, and by twice the time that storing one takes. */
+#define GRACE_MIN_S   120
+#define STORING_MAX_S (12 * 3600)
+#define NO_SCHEDULE_S 3600
+
+static bool has_text(const json_t *array, const char *text)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (array, i, item)
+        if (json_is_string(item) && strcmp(json_string_value(item), text) == 0)
+            return true;
+    return false;
+}
+
+static const json_t *last_of(const json_t *list)
+{
+    return json_array_get(list, json_array_size(list) - 1);
+}
+
+static bool is_complete(const json_t *entry)
+{
+    return json_array_size(json_object_get(entry, "missingVolumes")) == 0;
+}
+
+bool dc_ex_is_scheduled(const json_t *export)
+{
+    return dc_ex_stores_workload(export) &&
+           dc_json_text_is(export, "status.phase", "Scheduled");
+}
+
+bool dc_ex_follows_schedule(struct dc_view *v, const json_t *export)
+{
+    if (dc_ex_is_scheduled(export))
+        return true;
+    if (!dc_ex_stores_workload(export) || dc_json_str(export, "status.sourceUID"))
+        return false;
+    const json_t *source = dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(export),
+                                       dc_ex_source_name(export));
+    return dc_json_str(source, "spec.schedule") != NULL;
+}
+
+bool dc_ex_expects_schedule(const json_t *export)
+{
+    const bool has_fields =
+        dc_json_at(export, "spec.snapshotsToKeep") || dc_json_at(export, "spec.fullEvery");
+
+    return dc_ex_is_scheduled(export) ||
+           (has_fields && !dc_json_str(export, "status.sourceUID"));
+}
+
+/* --- Chains --- */
+
+static bool continues_chain(const json_t *list, size_t i)
+{
+    return dc_json_str(json_array_get(list, i), "changesSince") != NULL;
+}
+
+static size_t chain_limit(const json_t *export)
+{
+    int64_t every = dc_json_int(export, "spec.fullEvery");
+    int64_t keep = dc_json_int(export, "spec.snapshotsToKeep");
+
+    if (every > 0)
+        return (size_t)every;
+    return keep > 0 ? (size_t)DC_MIN(keep, CHAIN_USUAL) : CHAIN_USUAL;
+}
+
+/* The name of the last snapshot; NULL: the next one begins a chain. */
+static json_t *choose_base(const json_t *export)
+{
+    const json_t *list = dc_json_at(export, "status.snapshots");
+    const size_t n = json_array_size(list);
+    size_t length = 1;
+
+    while (length <= n && continues_chain(list, n - length))
+        length++;
+    return n > 0 && length < chain_limit(export)
+               ? dc_json_at(json_array_get(list, n - 1), "name")
+               : NULL;
+}
+
+static bool is_last_copy(const json_t *export, const json_t *entry)
+{
+    const json_t *forgotten = dc_json_at(export, "spec.volumesToForget"), *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(entry, "lastCopyOf"), i, volume)
+        if (json_is_string(volume) && !has_text(forgotten, json_string_value(volume)))
+            return true;
+    return false;
+}
+
+/* The chain from first to last. */
+static bool is_outdated(const json_t *export, const json_t *list, size_t first, size_t last)
+{
+    const int64_t keep = dc_json_int(export, "spec.snapshotsToKeep");
+    bool has_complete = false;
+    int64_t later = 0;
+
+    for (size_t i = first; i <= last; i++) {
+        if (is_last_copy(export, json_array_get(list, i)))
+            return false;
+        has_complete = has_complete || is_complete(json_array_get(list, i));
+    }
+    for (size_t i = last + 1; i < json_array_size(list) && later < keep; i++)
+        later += !has_complete || is_complete(json_array_get(list, i));
+    return keep > 0 && later == keep;
+}
+
+const char *dc_ex_first_to_remove(const json_t *export, const json_t *list)
+{
+    size_t first = 0;
+
+    for (size_t last = 0; last < json_array_size(list); last++) {
+        if (continues_chain(list, last + 1))
+            continue;
+        if (is_outdated(export, list, first, last))
+            return dc_json_text_or_empty(json_array_get(list, last), "name");
+        first = last + 1;
+    }
+    return "";
+}
+
+/* --- The child --- */
+
+static json_t *make_destination(const json_t *export, const char *snapshot)
+{
+    dc_autojson json_t *made = dc_ex_object_destination(dc_ex_destination(export), snapshot);
+    json_t *base = choose_base(export);
+
+    (void)json_object_del(made, "changesSince");
+    return !base || dc_json_put(made, "changesSince", json_incref(base)) ? dc_steal(made)
+                                                                         : NULL;
+}
+
+/* It is named by the time that ends the name of the snapshot, so that several exports may have one schedule. */
+static const char *name_child(const json_t *export, const char *snapshot, char ret[NAME_SIZE])
+{
+    const size_t len = strlen(snapshot), time = sizeof "20260131-020000" - 1;
+
+    (void)snprintf(ret, NAME_SIZE, "%.200s-%.15s",
+                   dc_json_text_or_empty(export, "metadata.name"),
+                   snapshot + (len > time ? len - time : 0));
+    return ret;
+}
+
+json_t *dc_ex_scheduled_make(const json_t *export, const char *snapshot)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VOLUMEEXPORT);
+    char name[NAME_SIZE];
+
+    return json_pack("{ss ss so s{s{ss ss} so ss}}", "apiVersion", r->api_version, "kind",
+                     r->kind, "metadata",
+                     dc_ex_owned_metadata(export, name_child(export, snapshot, name), NULL),
+                     "spec", "source", "kind", "WorkloadSnapshot", "name", snapshot,
+                     "destination", make_destination(export, snapshot), "ttlDuration", "168h");
+}
+
+/* A status without a deadline is of a release that had no status.storing, and whose child may be at work. */
+static bool is_wanted(const json_t *export, const json_t *other, const char *snapshot)
+{
+    if (dc_json_str(export, "status.backupDeadline"))
+        return dc_json_text_is(export, "status.storing.name", snapshot);
+    return dc_json_find(dc_json_at(other, "metadata.ownerReferences"), "uid",
+                        dc_json_text_or_empty(export, "metadata.uid")) != NULL;
+}
+
+bool dc_ex_is_child(const json_t *export, const json_t *other)
+{
+    const char *snapshot = dc_json_text_or_empty(other, "spec.source.name");
+    const char *base = dc_json_str(other, "spec.destination.changesSince");
+    const json_t *list = dc_json_at(export, "status.snapshots");
+    char name[NAME_SIZE];
+
+    if (!dc_json_text_is(export, "status.phase", "Scheduled") ||
+        !dc_ex_stores_workload(other) ||
+        !dc_json_text_is(other, "metadata.namespace",
+                         dc_json_text_or_empty(export, "metadata.namespace")) ||
+        !dc_json_text_is(other, "metadata.name", name_child(export, snapshot, name)) ||
+        !is_wanted(export, other, snapshot))
+        return false;
+    dc_autojson json_t *to = dc_ex_object_destination(dc_ex_destination(export), snapshot);
+    return json_equal(dc_json_at(to, "s3"), dc_json_at(other, "spec.destination.s3")) &&
+           dc_json_text_is(other, "spec.destination.format",
+                           dc_json_text_or_empty(to, "format")) &&
+           (!base || dc_json_text_is(last_of(list), "name", base) ||
+            dc_json_text_is(last_of(list), "name", snapshot));
+}
+
+static void name_wanted_child(const json_t *export, struct dc_keys *ret)
+{
+    const char *snapshot = dc_json_str(export, "status.storing.name");
+    char name[NAME_SIZE];
+
+    if (snapshot)
+        dc_keys_add(ret, dc_namespace(export), name_child(export, snapshot, name));
+}
+
+static const struct dc_index by_child = {DC_KUBE_VOLUMEEXPORT, name_wanted_child};
+
+static bool is_present(const json_t *export, const json_t *child)
+{
+    return dc_ex_is_child(export, child) &&
+           (!dc_json_is_deleting(child) ||
+            (dc_ex_has_stored(child) && !dc_json_find(dc_json_at(export, "status.snapshots"),
+                                                      "name", dc_ex_source_name(child))));
+}
+
+const json_t *dc_ex_find_child(struct dc_view *v, const json_t *export)
+{
+    const char *snapshot = dc_json_str(export, "status.storing.name");
+    const json_t *child;
+    char name[NAME_SIZE];
+    size_t i;
+
+    if (snapshot) {
+        child = dc_view_get(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(export),
+                            name_child(export, snapshot, name));
+        return is_present(export, child) ? child : NULL;
+    }
+    const json_t *owned = dc_view_owned(v, DC_KUBE_VOLUMEEXPORT, export);
+    json_array_foreach (owned, i, child)
+        if (is_present(export, child))
+            return child;
+    return NULL;
+}
+
+const json_t *dc_ex_find_owner(struct dc_view *v, const json_t *export)
+{
+    const json_t *asking = dc_view_find(v, &by_child, dc_namespace(export), dc_name(export));
+    const json_t *other;
+    size_t i;
+
+    json_array_foreach (asking, i, other)
+        if (dc_ex_is_child(other, export))
+            return other;
+    json_array_foreach (dc_json_at(export, "metadata.ownerReferences"), i, other) {
+        const json_t *named =
+            dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, dc_json_text_or_empty(other, "uid"));
+
+        if (dc_ex_is_child(named, export))
+            return named;
+    }
+    return export;
+}
+
+bool dc_ex_has_stored(const json_t *child)
+{
+    return dc_json_text_is(child, "status.phase", "Succeeded");
+}
+
+/* --- The list --- */
+
+/* Names and times may be of a wrong clock, so they count only where there are no numbers. */
+bool dc_ex_is_later(const json_t *list, const json_t *snapshot)
+{
+    const char *name = dc_json_str(snapshot, "metadata.name");
+    const char *schedule = dc_json_str(snapshot, "status.schedule.uid");
+    const json_t *last = last_of(list);
+
+    if (!name || dc_json_find(list, "name", name))
+        return false;
+    if (schedule)
+        return !dc_json_text_is(last, "schedule.uid", schedule) ||
+               dc_json_int(snapshot, "status.schedule.number") >
+                   dc_json_int(last, "schedule.number");
+    return strcmp(name, dc_json_text_or_empty(last, "name")) > 0 ||
+           dc_time_s(snapshot, "metadata.creationTimestamp") >
+               dc_time_s(last, "completionTime");
+}
+
+static json_t *list_volumes(const json_t *child)
+{
+    dc_autojson json_t *names = json_array();
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(child, "status.push.volumes"), i, volume)
+        if (json_array_append(names, json_object_get(volume, "name")) != 0)
+            return NULL;
+    return dc_steal(names);
+}
+
+/* Of the first volume of which something is; NULL: of none. */
+static json_t *describe_left_out(const json_t *child)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(child, "status.contents"), i, volume)
+        if (dc_json_str(volume, "leftOut"))
+            return json_sprintf("%s: %s", dc_json_text_or_empty(volume, "name"),
+                                dc_json_str(volume, "leftOut"));
+    return NULL;
+}
+
+static json_t *describe_stored(const json_t *export, const json_t *child)
+{
+    const json_t *push = dc_json_at(child, "status.push");
+
+    return json_pack("{sO sO* sO* sO* sO* sO* sO* sO* so* so}", "name",
+                     dc_json_at(child, "spec.source.name"), "changesSince",
+                     dc_json_at(child, "spec.destination.changesSince"), "manifests",
+                     json_object_get(push, "manifests"), "storedBytes",
+                     json_object_get(push, "storedBytes"), "startTime",
+                     dc_json_at(child, "metadata.creationTimestamp"), "completionTime",
+                     json_object_get(push, "completionTime"), "schedule",
+                     dc_json_at(export, "status.storing.schedule"), "missingVolumes",
+                     json_object_get(push, "missingVolumes"), "leftOut",
+                     describe_left_out(child), "lastCopyOf", list_volumes(child));
+}
+
+/* An entry, now that these volumes have a later copy. */
+static json_t *without_volumes(const json_t *entry, const json_t *volumes)
+{
+    json_t *made = json_deep_copy(entry), *names = json_object_get(made, "lastCopyOf");
+
+    for (size_t i = json_array_size(names); i-- > 0;) {
+        const char *name = json_string_value(json_array_get(names, i));
+
+        if (!name || has_text(volumes, name))
+            (void)json_array_remove(names, i);
+    }
+    if (json_array_size(names) == 0)
+        (void)json_object_del(made, "lastCopyOf");
+    return made;
+}
+
+json_t *dc_ex_scheduled_list(const json_t *export, const json_t *child, const char *removed)
+{
+    const char *name = dc_json_text_or_empty(child, "spec.source.name");
+    const json_t *before = dc_json_at(export, "status.snapshots"), *item;
+    const bool adds = dc_ex_has_stored(child) && !dc_json_find(before, "name", name);
+    dc_autojson json_t *added = adds ? describe_stored(export, child) : NULL;
+    dc_autojson json_t *list = json_array();
+    size_t i;
+
+    json_array_foreach (before, i, item)
+        if (!dc_json_text_is(item, "name", removed) &&
+            json_array_append_new(list,
+                                  without_volumes(item, dc_json_at(added, "lastCopyOf"))) != 0)
+            return NULL;
+    if (adds && json_array_append_new(list, without_volumes(added, NULL)) != 0)
+        return NULL;
+    /* What is not listed is never deleted. */
+    size_t max = dc_json_at(export, "spec.snapshotsToKeep") ? LISTED_KEPT_MAX : LISTED_MAX;
+    while (json_array_size(list) > max)
+        (void)json_array_remove(list, 0);
+    return dc_steal(list);
+}
+
+static bool is_unfinished(const char *name, const json_t *list, const char *storing)
+{
+    return name && strcmp(name, storing) != 0 && !dc_json_find(list, "name", name);
+}
+
+json_t *dc_ex_unfinished_list(const json_t *export, const json_t *list, const char *storing,
+                              const char *removed)
+{
+    const char *was = dc_json_str(export, "status.storing.name");
+    dc_autojson json_t *names = json_array();
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.unfinished"), i, item)
+        if (is_unfinished(json_string_value(item), list, storing) &&
+            strcmp(json_string_value(item), removed) != 0 &&
+            json_array_append(names, item) != 0)
+            return NULL;
+    if (is_unfinished(was, list, storing) &&
+        json_array_append_new(names, json_string(was)) != 0)
+        return NULL;
+    while (json_array_size(names) > UNFINISHED_MAX)
+        (void)json_array_remove(names, 0);
+    return dc_steal(names);
+}
+
+/* --- Health --- */
+
+int64_t dc_ex_last_backup(const json_t *export, const json_t *list)
+{
+    for (size_t i = json_array_size(list); i-- > 0;)
+        if (is_complete(json_array_get(list, i)))
+            return dc_time_s(json_array_get(list, i), "completionTime");
+    return dc_time_s(export, "status.lastBackupTime");
+}
+
+static int64_t waiting_since(const json_t *export, const json_t *list)
+{
+    const int64_t last_s = dc_ex_last_backup(export, list);
+
+    return last_s > 0 ? last_s : dc_time_s(export, "metadata.creationTimestamp");
+}
+
+int64_t dc_ex_known_deadline(const json_t *export)
+{
+    const int64_t deadline_s = dc_time_s(export, "status.backupDeadline");
+
+    return deadline_s > 0
+               ? deadline_s
+               : waiting_since(export, dc_json_at(export, "status.snapshots")) + NO_SCHEDULE_S;
+}
+
+/* Of the last backups, among which one is stored as a whole. */
+static int64_t longest_storing(const json_t *export, const json_t *list)
+{
+    const size_t n = json_array_size(list);
+    int64_t longest_s = 0;
+
+    for (size_t i = n - DC_MIN(n, chain_limit(export)); i < n; i++) {
+        const json_t *entry = json_array_get(list, i);
+        const int64_t start_s = dc_time_s(entry, "startTime");
+
+        if (start_s > 0)
+            longest_s = DC_MAX(longest_s, dc_time_s(entry, "completionTime") - start_s);
+    }
+    return longest_s;
+}
+
+int64_t dc_ex_deadline(const json_t *export, const json_t *list, const json_t *schedule)
+{
+    const int64_t since_s = waiting_since(export, list);
+    struct dc_err ignored = {0}; /* the schedule reports it */
+    struct dc_schedule cron;
+
+    (void)dc_schedule_read(schedule, since_s, &cron, &ignored);
+    const int64_t overdue_s = dc_schedule_overdue(&cron, since_s, GRACE_MIN_S);
+    return overdue_s == DC_SCHEDULE_NEVER
+               ? dc_ex_known_deadline(export)
+               : overdue_s + DC_MIN(2 * longest_storing(export, list), STORING_MAX_S);
+}

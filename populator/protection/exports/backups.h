@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/backups.h - the snapshots of a schedule in a bucket, as status.snapshots lists them. Pure.
+ *
+ * A chain is a snapshot that is stored as a whole, and those after it that have only their changes. Each of these may need
+ * all before it. A backup is complete unless its snapshot has left out a claim.
+ *
+ * NULL, unless said otherwise: out of memory. Times are in seconds since 1970.
+ */
+#pragma once
+#include "runtime/view.h"
+
+/* Whether an export follows a schedule, by its status; and also by its source. */
+bool dc_ex_is_scheduled(const json_t *export);
+bool dc_ex_follows_schedule(struct dc_view *v, const json_t *export);
+/* It is scheduled, or it has the fields for that and its source has not been seen. */
+bool dc_ex_expects_schedule(const json_t *export);
+
+/* --- The child: a VolumeExport that stores one snapshot --- */
+
+json_t *dc_ex_scheduled_make(const json_t *export, const char *snapshot);
+/*
+ * Whether `other` stores a snapshot for export. The proof is what users cannot edit: export's status.storing, and a namespace, name
+ * and spec as dc_ex_scheduled_make() gives them.
+ */
+bool dc_ex_is_child(const json_t *export, const json_t *other);
+/* NULL: there is none, or it is being deleted and has stored nothing that the status lacks. */
+const json_t *dc_ex_find_child(struct dc_view *v, const json_t *export);
+/* Whose folder an export writes: that of the one whose child it is, or else its own. Never NULL. */
+const json_t *dc_ex_find_owner(struct dc_view *v, const json_t *export);
+/* Whether it has stored it; NULL has not. */
+bool dc_ex_has_stored(const json_t *child);
+
+/* --- The list --- */
+
+/* Whether this snapshot of the schedule is later than all in the list; NULL is not. */
+bool dc_ex_is_later(const json_t *list, const json_t *snapshot);
+/* status.snapshots: as before, with what the VolumeExport `child` has stored, or NULL, and without `removed`. */
+json_t *dc_ex_scheduled_list(const json_t *export, const json_t *child, const char *removed);
+/* status.unfinished: as before, with a snapshot that is neither listed nor being stored any more, and without `removed`. */
+json_t *dc_ex_unfinished_list(const json_t *export, const json_t *list, const char *storing,
+                              const char *removed);
+/*
+ * The next to delete, by spec.snapshotsToKeep; "": none. It is the last of the oldest chain that has enough after it, and not the
+ * last copy of a volume. Partial backups do not count against complete ones.
+ */
+const char *dc_ex_first_to_remove(const json_t *export, const json_t *list);
+
+/* --- Health --- */
+
+/* When the last complete backup was stored; 0: never. */
+int64_t dc_ex_last_backup(const json_t *export, const json_t *list);
+/* When the next one is overdue; schedule: its WorkloadSnapshot, or NULL. */
+int64_t dc_ex_deadline(const json_t *export, const json_t *list, const json_t *schedule);
+/* The same as the status has it, or else an hour after the last backup or the creation. */
+int64_t dc_ex_known_deadline(const json_t *export);

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+/* exports/bucket.c - read the login of a destination, and ask one agent after the other about the objects in a bucket. */
+#include "exports/bucket.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "exports/layout.h"
+
+/* To store and read back a megabyte; to delete the objects of 256 volumes. */
+#define CALL_MS 120000u
+
+const char *dc_ex_push_reason(const char *reason)
+{
+    static const char *const words[][2] = {{"InvalidSource", "InvalidDestination"},
+                                           {"SourceNotFound", "DestinationNotFound"},
+                                           {"SourceUnreachable", "DestinationUnreachable"},
+                                           {"AlreadyExists", DC_EX_FOLDER_TAKEN}};
+
+    for (size_t i = 0; i < DC_LEN(words); i++)
+        if (strcmp(reason, words[i][0]) == 0)
+            return words[i][1];
+    return reason;
+}
+
+/* --- The login --- */
+
+void dc_ex_read_login(const struct dc_view *v, const json_t *export,
+                      struct dc_ex_bucket *bucket, struct dc_ex_failure *failure,
+                      struct dc_outcome *out)
+{
+    const json_t *destination = dc_ex_destination(export);
+    dc_autojson json_t *first = dc_ex_stores_workload(export) /* whose url may be a bucket */
+                                    ? dc_ex_object_destination(destination, DC_BACKUP_MANIFESTS)
+                                    : NULL;
+    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_err err = {0};
+
+    dc_credentials_done(&bucket->login);
+    if (dc_source_check("Import", first ? first : destination, false, &err) != 0) {
+        dc_ex_fail_step(failure, v, "InvalidDestination", err.msg, out);
+        return;
+    }
+    const size_t n = dc_source_needs(destination, needs);
+    if (n == 0) {
+        bucket->has_login = true;
+        dc_wake_in(out, 1);
+        return;
+    }
+    out->step = DC_EX_STEP_LOGIN;
+    for (size_t i = 0; i < n; i++)
+        dc_read(out, needs[i].kind == DC_NEEDS_CA ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
+                dc_namespace(export), needs[i].name);
+}
+
+static int take_login(struct dc_credentials *login, const struct dc_need *need,
+                      const struct dc_answer *answer, struct dc_err *err)
+{
+    if (answer->answer == DC_KUBE_DONE)
+        return dc_credentials_take(login, need, answer->body, err);
+    if (answer->answer == DC_KUBE_NOT_FOUND)
+        return dc_fail(err, DC_NOT_FOUND, 0, "waiting for %s %s, which does not exist",
+                       need->kind == DC_NEEDS_CA ? "ConfigMap" : "Secret", need->name);
+    *err = answer->err;
+    return -1;
+}
+
+void dc_ex_note_login(const struct dc_view *v, const json_t *export,
+                      struct dc_ex_bucket *bucket, struct dc_ex_failure *failure)
+{
+    struct dc_need needs[DC_MAX_NEEDS];
+    const size_t n = dc_source_needs(dc_ex_destination(export), needs);
+    struct dc_err err = {0};
+
+    if (v->n_answers != n)
+        return;
+    for (size_t i = 0; i < n; i++) {
+        if (take_login(&bucket->login, &needs[i], &v->answers[i], &err) == 0)
+            continue;
+        dc_credentials_done(&bucket->login);
+        if (v->answers[i].answer != DC_KUBE_UNKNOWN)
+            dc_ex_note_failure(failure, v, "SecretNotFound", err.msg);
+        return;
+    }
+    bucket->has_login = true;
+}
+
+/* --- Calls --- */
+
+void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
+                          const struct dc_ex_object_call *call, struct dc_ex_failure *failure,
+                          struct dc_outcome *out)
+{
+    const struct dc_ex_context *c = v->context;
+    dc_autojson json_t *to = dc_ex_object_destination(dc_ex_destination(export), call->object);
+    const json_t *agents = dc_ready_agents(v);
+    struct dc_source_message source;
+    struct dc_agent_pod agent;
+
+    if (!to) {
+        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
+        return;
+    }
+    if (!dc_agent_pod_ready(
+            json_array_get(agents, bucket->agent % DC_MAX(json_array_size(agents), 1u)),
+            &agent)) {
+        dc_ex_fail_step(failure, v, "NoAgent",
+                        "no decant-node agent is ready: check the decant-node DaemonSet", out);
+        return;
+    }
+    dc_source_message(to, &bucket->login, NULL, &source);
+    *call->where = &source.source;
+    out->step = (int)call->step;
+    dc_call_agent(out, c->agents, &agent, call->method, call->request, CALL_MS);
+    *call->where = NULL;
+}
+
+const ProtobufCMessage *dc_ex_note_call(struct dc_view *v, struct dc_ex_bucket *bucket,
+                                        bool *ret_unknown, struct dc_ex_failure *failure)
+{
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+
+    if (!answer)
+        return NULL;
+    const struct dc_err *err = &answer->err;
+    /* All agents know StoreObject, which fails in that way too. */
+    const bool is_outdated = err->kind == DC_UNSUPPORTED && v->step != DC_EX_STEP_MANIFESTS;
+
+    bucket->outdated = is_outdated ? bucket->outdated + 1 : 0;
+    if (answer->reply)
+        return answer->reply;
+    bucket->agent++;
+    if (is_outdated && bucket->outdated < dc_count_agents(v, DC_ANY_NODE, true))
+        return NULL;
+    bucket->outdated = 0;
+    if (is_outdated && ret_unknown) {
+        *ret_unknown = true;
+        return NULL;
+    }
+    bucket->has_login = false; /* it may be why */
+    if (is_outdated)
+        dc_ex_note_failure(
+            failure, v, "AgentOutdated",
+            "waiting for a decant-node agent of the controller's version: finish "
+            "the upgrade of the decant-node DaemonSet");
+    else
+        dc_ex_note_failure(failure, v, dc_ex_push_reason(dc_err_reason(err->kind)), err->msg);
+    return NULL;
+}
+
+void dc_ex_reserve(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
+                   const json_t *owner, const char *mark,
+                   Decant__V1alpha1__ReserveFolderRequest *request,
+                   struct dc_ex_failure *failure, struct dc_outcome *out)
+{
+    const struct dc_ex_object_call call = {DC_EX_STEP_RESERVE, "ReserveFolder", &request->base,
+                                           &request->mark, mark};
+    char name[sizeof "VolumeExport /" + 63 + 253];
+
+    (void)snprintf(name, sizeof name, "VolumeExport %s/%s", dc_namespace(owner),
+                   dc_name(owner));
+    request->owner = dc_ex_borrow(dc_uid(owner));
+    request->owner_name = name;
+    dc_ex_call_any_agent(v, export, bucket, &call, failure, out);
+    request->owner_name = NULL;
+}

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/cleanup.c - two reconcilers by which nothing stays of an export, though it has no finalizer.
+ *
+ * Leftovers: when an export is gone, its agents let go of its volumes, and its worker pods are deleted.
+ * Orphans: each agent is asked for the exports that were deleted, or have moved, while it could not be reached or no controller ran.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "decant/log.h"
+#include "exports/layout.h"
+#include "exports/volume.h"
+#include "runtime/runtime.h"
+
+#define LIST_MS 10000u
+/* An agent is asked when it becomes ready, and then so often: a call to let go may have been lost. */
+#define SEARCH_MS (3600 * 1000u)
+/* A call that fails is repeated so often; the rest is left to the next search. */
+#define TRIES_MAX 8
+
+struct state {
+    json_t *unwanted;   /* [{"node", "id", "generation"}]; NULL: not looked for yet */
+    unsigned tries;     /* of the call */
+    uint64_t search_ms; /* when the next is due */
+};
+
+static void clear_state(void *context, void *state)
+{
+    (void)context;
+    json_decref(((struct state *)state)->unwanted);
+}
+
+/* True: the last call has failed, and is repeated after a pause. */
+static bool repeats_call(const struct dc_view *v, struct state *s, struct dc_outcome *out)
+{
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+
+    if (v->step == DC_EX_STEP_NONE)
+        return false;
+    if (answer && !answer->reply && dc_err_retryable(answer->err.kind) &&
+        ++s->tries < TRIES_MAX) {
+        out->failure = answer->err;
+        return true;
+    }
+    s->tries = 0;
+    if (v->step == DC_EX_STEP_STOP)
+        (void)json_array_remove(s->unwanted, 0);
+    return false;
+}
+
+/* False: there is none to be stopped. An agent that is not ready is searched when it is back. */
+static bool stop_next(struct dc_view *v, struct state *s, struct dc_outcome *out)
+{
+    struct dc_agent_pod agent;
+
+    for (const json_t *next; (next = json_array_get(s->unwanted, 0));
+         (void)json_array_remove(s->unwanted, 0))
+        if (dc_agent_pod_on(v, dc_json_text_or_empty(next, "node"), &agent)) {
+            dc_ex_stop(v, &agent, dc_json_text_or_empty(next, "id"),
+                       dc_json_int(next, "generation"), out);
+            return true;
+        }
+    return false;
+}
+
+/* Out of memory, it is left to the next search. */
+static void add_unwanted(struct state *s, const char *node, const char *id, int64_t generation)
+{
+    (void)json_array_append_new(s->unwanted, json_pack("{ss ss sI}", "node", node, "id", id,
+                                                       "generation", (json_int_t)generation));
+}
+
+/* --- Leftovers --- */
+
+/* NULL: it is no worker's. Volumes with the label may be those of another installation. */
+static const char *get_export_uid(const struct dc_runtime_config *config, const json_t *object)
+{
+    const char *ns = dc_json_str(object, "metadata.namespace");
+
+    if (!ns)
+        ns = dc_json_str(object, "spec.claimRef.namespace");
+    return !ns || strcmp(ns, config->volumes_ns) == 0
+               ? dc_json_label(object, DC_LABEL_EXPORT_UID)
+               : NULL;
+}
+
+static void name_export(const struct dc_runtime_config *config, const json_t *object,
+                        struct dc_keys *ret)
+{
+    dc_keys_add(ret, NULL, get_export_uid(config, object));
+}
+
+/* In the order in which they go. */
+static const struct dc_owned workers[] = {
+    {DC_KUBE_POD, name_export}, {DC_KUBE_PVC, name_export}, {DC_KUBE_PV, name_export}};
+
+/* False: all are gone, or going. */
+static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
+{
+    for (size_t k = 0; k < DC_LEN(workers) && out->n_requests == 0; k++) {
+        const enum dc_kube_kind kind = workers[k].kind;
+        const json_t *object;
+        size_t i;
+
+        json_array_foreach (dc_view_labelled(v, kind,
+                                             kind == DC_KUBE_PV ? NULL : v->config->volumes_ns,
+                                             DC_LABEL_EXPORT_UID, v->key),
+                            i, object)
+            if (get_export_uid(v->config, object) && !dc_json_is_deleting(object))
+                dc_delete(out, kind, object);
+    }
+    return out->n_requests > 0;
+}
+
+static void list_servers(const json_t *export, struct state *s)
+{
+    const json_t *server;
+    char id[DC_EX_ID_SIZE];
+    size_t i;
+
+    s->unwanted = json_array();
+    json_array_foreach (dc_json_at(export, "status.servers"), i, server)
+        if (dc_json_text_or_empty(server, "node")[0] && !dc_json_str(server, "worker"))
+            add_unwanted(s, dc_json_str(server, "node"),
+                         dc_ex_volume_id(export, (unsigned)i, id),
+                         dc_json_int(server, "generation"));
+}
+
+static void reconcile_leftovers(struct dc_view *v, const json_t *export, void *state,
+                                struct dc_outcome *out)
+{
+    struct state *s = state;
+
+    if (export && !dc_json_is_deleting(export)) {
+        out->finished = true;
+        return;
+    }
+    if (!s->unwanted)
+        list_servers(export ? export : v->gone, s);
+    if (!repeats_call(v, s, out) && !delete_workers(v, out) && !stop_next(v, s, out))
+        out->forget = !export;
+}
+
+const struct dc_reconciler dc_ex_leftover_reconciler = {
+    .kind = DC_KUBE_VOLUMEEXPORT,
+    .outlives = true,
+    .owned = workers,
+    .n_owned = DC_LEN(workers),
+    .log_key = "export",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_leftovers,
+};
+
+/* --- Orphans --- */
+
+/* id: how agents know it, from the UID on. After a dot is which of several volumes it is. */
+static bool is_wanted(struct dc_view *v, const char *node, const char *id)
+{
+    const size_t len = strcspn(id, ".");
+    char uid[DC_UID_SIZE];
+
+    (void)snprintf(uid, sizeof uid, "%.*s", (int)len, id);
+    const json_t *export = dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, uid);
+    const json_t *server =
+        dc_ex_server(export, id[len] ? (unsigned)strtoul(id + len + 1, NULL, 10) : 0);
+
+    return export && !dc_json_is_deleting(export) && dc_json_text_is(server, "node", node) &&
+           !dc_json_str(server, "worker");
+}
+
+static void list_orphans(struct dc_view *v, const char *node, struct state *s)
+{
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+    const Decant__V1alpha1__ListFillsResponse *list =
+        answer ? (const void *)answer->reply : NULL;
+    const size_t prefix = strlen(DC_EXPORT_ID_PREFIX);
+
+    json_decref(s->unwanted);
+    s->unwanted = json_array();
+    s->search_ms = v->now_ms + SEARCH_MS;
+    for (size_t i = 0; list && i < list->n_fills; i++) {
+        const Decant__V1alpha1__FillStatus *fill = list->fills[i];
+
+        if (strncmp(fill->fill_id, DC_EXPORT_ID_PREFIX, prefix) != 0 ||
+            fill->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED ||
+            fill->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED ||
+            is_wanted(v, node, fill->fill_id + prefix))
+            continue;
+        dc_log(DC_LOG_INFO, "exports", "ending an export that nobody wants any more",
+               {"export", fill->fill_id + prefix}, {"node", node});
+        add_unwanted(s, node, fill->fill_id, fill->generation);
+    }
+}
+
+static void reconcile_orphans(struct dc_view *v, const json_t *pod, void *state,
+                              struct dc_outcome *out)
+{
+    Decant__V1alpha1__ListFillsRequest request = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
+    const struct dc_ex_context *c = v->context;
+    struct state *s = state;
+    struct dc_agent_pod agent;
+
+    if (!dc_agent_pod_ready(pod, &agent) || repeats_call(v, s, out))
+        return;
+    if (v->step == DC_EX_STEP_LIST)
+        list_orphans(v, agent.node, s);
+    if (stop_next(v, s, out) || v->now_ms < s->search_ms)
+        return; /* every entry is woken several times an hour */
+    out->step = DC_EX_STEP_LIST;
+    dc_call_agent(out, c->agents, &agent, "ListFills", &request.base, LIST_MS);
+}
+
+static bool is_ready_agent(const struct dc_runtime_config *config, const json_t *pod)
+{
+    struct dc_agent_pod agent;
+
+    return dc_is_agent(config, pod) && dc_agent_pod_ready(pod, &agent);
+}
+
+const struct dc_reconciler dc_ex_orphan_reconciler = {
+    .kind = DC_KUBE_POD,
+    .selects = is_ready_agent,
+    .log_key = "pod",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_orphans,
+};

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+/* exports/layout.c - read the spec and status of a VolumeExport, and name its objects in a bucket. Field names: deploy/crds/volumeexports.yaml. */
+#include "exports/layout.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "chain/names.h"
+
+const char *dc_ex_source_name(const json_t *export)
+{
+    return dc_json_text_or_empty(export, "spec.source.name");
+}
+
+bool dc_ex_is_of_workload(const json_t *export)
+{
+    return dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot");
+}
+
+/* "1h30m", as the CRD has checked it. */
+int64_t dc_ex_ttl(const json_t *export)
+{
+    const char *text = dc_json_str(export, "spec.ttlDuration");
+    int64_t seconds = 0;
+
+    if (!text)
+        text = "2h";
+    while (*text) {
+        char *unit;
+        int64_t n = strtoll(text, &unit, 10);
+
+        if (unit == text)
+            return seconds;
+        seconds += n * (*unit == 'h' ? 3600 : *unit == 'm' ? 60 : 1);
+        text = unit + (*unit != '\0');
+    }
+    return seconds;
+}
+
+const json_t *dc_ex_destination(const json_t *export)
+{
+    return dc_json_at(export, "spec.destination");
+}
+
+bool dc_ex_stores_workload(const json_t *export)
+{
+    return dc_ex_destination(export) && dc_ex_is_of_workload(export);
+}
+
+/* --- Where --- */
+
+/* A region may stand behind the url: bucket/object_url.h. */
+static json_t *join_url(const char *url, const char *name)
+{
+    size_t len = strcspn(url, "#"), end = len;
+
+    while (end > 0 && url[end - 1] == '/')
+        end--;
+    return json_sprintf("%.*s/%s%s", (int)end, url, name, url + len);
+}
+
+json_t *dc_ex_object_destination(const json_t *destination, const char *name)
+{
+    dc_autojson json_t *made = json_deep_copy(destination);
+    json_t *s3 = json_object_get(made, "s3");
+
+    return dc_json_put(s3, "url", join_url(dc_json_text_or_empty(s3, "url"), name))
+               ? dc_steal(made)
+               : NULL;
+}
+
+static json_t *name_destination(const json_t *export, const char *volume, const char *ending)
+{
+    dc_autojson json_t *name = json_sprintf("%s%s", volume, ending);
+
+    return name ? dc_ex_object_destination(dc_ex_destination(export), json_string_value(name))
+                : NULL;
+}
+
+json_t *dc_ex_index_destination(const json_t *export, const char *volume)
+{
+    return name_destination(export, volume, DC_CHAIN_ENDING);
+}
+
+static const char *whole_ending(const json_t *export)
+{
+    return dc_json_text_is(export, "spec.destination.format", "gzip") ? ".gz" : ".zst";
+}
+
+json_t *dc_ex_volume_destination(const json_t *export, const char *volume)
+{
+    const json_t *destination = dc_ex_destination(export);
+
+    if (dc_json_str(destination, "changesSince"))
+        return dc_ex_index_destination(export, volume);
+    return name_destination(export, volume, whole_ending(export));
+}
+
+json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which)
+{
+    const char *const endings[] = {DC_CHAIN_ENDING, whole_ending(export), DC_CHAIN_CHANGES,
+                                   DC_BACKUP_ETAGS};
+    const bool all = which == DC_EX_ALL_OBJECTS;
+    dc_autojson json_t *names = all || !dc_ex_is_all_stored(export)
+                                    ? json_pack("[s]", DC_BACKUP_MANIFESTS)
+                                    : json_array();
+    const json_t *server;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.servers"), i, server) {
+        const char *volume = dc_json_text_or_empty(server, "volume");
+
+        if (!all && dc_json_int(server, "generation") > 0)
+            continue;
+        for (size_t k = 0; k < DC_LEN(endings); k++)
+            if (json_array_append_new(names, json_sprintf("%s%s", volume, endings[k])) != 0)
+                return NULL;
+    }
+    return dc_steal(names);
+}
+
+/* --- How far --- */
+
+const json_t *dc_ex_server(const json_t *export, unsigned index)
+{
+    return json_array_get(dc_json_at(export, "status.servers"), index);
+}
+
+const json_t *dc_ex_transfer(const json_t *export, unsigned index)
+{
+    const json_t *push = dc_json_at(export, "status.push");
+
+    return dc_ex_stores_workload(export)
+               ? json_array_get(json_object_get(push, "volumes"), index)
+               : push;
+}
+
+bool dc_ex_is_all_stored(const json_t *export)
+{
+    const json_t *volumes = dc_json_at(export, "status.push.volumes"), *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        if (!dc_json_str(volume, "completionTime"))
+            return false;
+    return json_array_size(volumes) > 0;
+}
+
+json_t *dc_ex_time_make(int64_t time_s)
+{
+    char text[DC_RFC3339_SIZE];
+
+    dc_clock_rfc3339(time_s * 1000, false, text);
+    return time_s > 0 ? json_string(text) : NULL;
+}

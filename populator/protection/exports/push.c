@@ -1,0 +1,581 @@
+// SPDX-License-Identifier: Apache-2.0
+/* exports/push.c - the reconciler of exports that are stored in a bucket or a registry. */
+#include "exports/push.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "exports/backups.h"
+#include "exports/bucket.h"
+#include "exports/layout.h"
+#include "exports/manifests.h"
+#include "exports/released_agent.h"
+#include "runtime/scheduled_snapshot.h"
+
+/* How often an agent is asked while it stores a volume. */
+#define POLL_S 3
+
+/* Hours may pass while the volumes are stored, so the folder is looked at again before the manifests. */
+enum folder { FOLDER_UNKNOWN, FOLDER_FOR_VOLUMES, FOLDER_FOR_MANIFESTS };
+
+struct state {
+    struct dc_ex_memories volumes; /* first member */
+    struct dc_ex_bucket bucket;
+    enum folder folder; /* it was found to be the export's own, and nothing has failed since */
+    unsigned probes;    /* see released_agent.h */
+    int64_t complete_s; /* when the manifests were there; 0: not yet */
+};
+
+/* --- The plan --- */
+
+static bool waits_for_login(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                            struct dc_ex_plan *plan)
+{
+    if (p->has_login)
+        return false;
+    if (dc_ex_waits_for_retry(o, plan))
+        return true;
+    plan->unknown = true;
+    plan->action = DC_EX_READ_LOGIN;
+    return true;
+}
+
+static bool waits_for_destination(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                                  struct dc_ex_plan *plan)
+{
+    if (!p->needs_folder)
+        return waits_for_login(o, p, plan);
+    if (strcmp(o->failure, DC_EX_FOLDER_TAKEN) == 0)
+        dc_ex_plan_release(o, plan);
+    if (dc_ex_waits_for_retry(o, plan) || waits_for_login(o, p, plan))
+        return true;
+    if (o->failure[0])
+        dc_ex_plan_report(plan, DC_EX_PENDING, o->failure, "%s", o->failure_text);
+    else
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                          "the folder is being reserved in the bucket");
+    plan->action = DC_EX_RESERVE_FOLDER;
+    return true;
+}
+
+static void plan_transfer(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                          struct dc_ex_plan *plan)
+{
+    if (dc_ex_waits_for_claim(o, plan) || waits_for_destination(o, p, plan) ||
+        !dc_ex_plan_attach(o, POLL_S, plan))
+        return;
+    if (o->verifies)
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Verifying",
+                          "the volume is stored, and is being read back");
+    else
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                          "the volume is being stored at its destination");
+}
+
+/* This volume is there; the export ends with the manifests. */
+static void plan_manifests(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                           bool is_due, struct dc_ex_plan *plan)
+{
+    dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                      is_due ? "all volumes are stored; their manifests follow"
+                             : "the volumes are being stored at their destination");
+    dc_ex_plan_release(o, plan);
+    if (plan->action == DC_EX_REST && is_due && !dc_ex_waits_for_retry(o, plan) &&
+        !waits_for_destination(o, p, plan))
+        plan->action = DC_EX_STORE_MANIFESTS;
+}
+
+static void plan_end(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                     struct dc_ex_plan *plan)
+{
+    if (p->missing)
+        dc_ex_plan_report(
+            plan, DC_EX_SUCCEEDED, "Pushed",
+            "the backup is partial: the WorkloadSnapshot lacks claim %s, and all in "
+            "status.push.missingVolumes. The other volumes and their manifests are stored",
+            p->missing);
+    else
+        dc_ex_plan_report(
+            plan, DC_EX_SUCCEEDED, "Pushed",
+            p->of_several ? "all volumes and their manifests are stored at their destination"
+                          : "the volume is stored at its destination");
+    dc_ex_plan_end(o, p->expires_s, plan);
+}
+
+void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                     bool is_first, struct dc_ex_plan *ret)
+{
+    dc_ex_plan_begin(o, ret);
+    if (o->stored_s == 0)
+        plan_transfer(o, p, ret);
+    else if (p->of_several && p->complete_s == 0)
+        plan_manifests(o, p, is_first && p->all_stored, ret);
+    else
+        plan_end(o, p, ret);
+}
+
+/* An export that cannot copy all its volumes leaves nothing in the bucket. */
+static void defer_folder(struct dc_ex_export *x)
+{
+    bool copies = false;
+
+    for (unsigned i = 0; i < x->n; i++)
+        copies =
+            copies || (!x->volumes[i].observed.bound && x->volumes[i].observed.stored_s == 0);
+    for (unsigned i = 0; copies && i < x->n; i++)
+        if (x->volumes[i].plan.action == DC_EX_RESERVE_FOLDER)
+            x->volumes[i].plan.action = DC_EX_REST;
+}
+
+/* --- status.push --- */
+
+/* Of one volume; before: what the status has of it. NULL: nothing is known yet. */
+static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t *before)
+{
+    const struct dc_ex_memory *m = volume->memory;
+    const int64_t stored_s = volume->observed.stored_s;
+    char percent[8] = "100%";
+
+    if (dc_json_str(before, "completionTime")) /* an earlier controller may have seen it */
+        return json_deep_copy(before);
+    if (stored_s == 0 && m->size == 0)
+        return before ? json_deep_copy(before) : NULL;
+    if (stored_s == 0)
+        (void)snprintf(percent, sizeof percent, "%u%%",
+                       (unsigned)DC_MIN(m->transfer.read_bytes * 100 / m->size, 99ull));
+    return json_pack("{ss sI sI ss* so*}", "progress", percent, "storedBytes",
+                     (json_int_t)m->transfer.stored_bytes, "resumedBytes",
+                     (json_int_t)m->transfer.resumed_bytes, "digest",
+                     stored_s > 0 && m->digest[0] ? m->digest : NULL, "completionTime",
+                     dc_ex_time_make(stored_s));
+}
+
+static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
+{
+    const struct dc_ex_volume *volume = &x->volumes[index];
+    const struct dc_ex_memory *m = volume->memory;
+    const json_t *before = dc_ex_transfer(x->object, index);
+    dc_autojson json_t *made = describe_transfer(volume, before);
+    bool is_new = dc_json_str(made, "completionTime") && !dc_json_str(before, "completionTime");
+
+    if (!made)
+        made = json_object();
+    if (!dc_json_put(made, "name", json_string(volume->name)))
+        return NULL;
+    if (!is_new)
+        return dc_steal(made);
+    dc_autojson json_t *to = dc_ex_volume_destination(x->object, volume->name);
+    return dc_json_put(made, "url", json_incref(dc_json_at(to, "s3.url"))) &&
+                   dc_json_put(made, "content",
+                               json_string(m->tree ? "archive" : "kubevirt")) &&
+                   dc_json_put(made, "size", json_integer((json_int_t)m->size))
+               ? dc_steal(made)
+               : NULL;
+}
+
+static json_int_t sum_up(const json_t *volumes, const char *field)
+{
+    const json_t *volume;
+    json_int_t sum = 0;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        sum += dc_json_int(volume, field);
+    return sum;
+}
+
+/* Each volume counts as much as another, since the sizes of some are not known yet. */
+static unsigned average_progress(const json_t *volumes)
+{
+    const json_t *volume;
+    unsigned long sum = 0;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        sum += strtoul(dc_json_text_or_empty(volume, "progress"), NULL, 10);
+    return (unsigned)(sum / DC_MAX(json_array_size(volumes), 1u));
+}
+
+/* Once, as the snapshot may be deleted before the export is. NULL: it lacks none. */
+static json_t *list_missing(const json_t *before, const json_t *snapshot)
+{
+    json_t *names = json_object_get(before, "missingVolumes"), *volume;
+    size_t i;
+
+    if (names)
+        return json_incref(names);
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, volume) {
+        if (!dc_snapshot_excludes_claim(volume))
+            continue;
+        if (!names)
+            names = json_array();
+        (void)json_array_append(names, json_object_get(volume, "name"));
+    }
+    return names;
+}
+
+static json_t *describe_workload(const struct dc_ex_export *x, int64_t complete_s)
+{
+    const json_t *before = dc_json_at(x->object, "status.push");
+    dc_autojson json_t *volumes = json_array();
+    char percent[8] = "100%";
+
+    if (dc_json_str(before, "completionTime"))
+        return json_deep_copy(before);
+    if (!x->volumes->name[0])
+        return NULL;
+    for (unsigned i = 0; i < x->n; i++)
+        if (json_array_append_new(volumes, describe_volume(x, i)) != 0)
+            return NULL;
+    if (complete_s == 0)
+        (void)snprintf(percent, sizeof percent, "%u%%", DC_MIN(average_progress(volumes), 99u));
+    dc_autojson json_t *to =
+        dc_ex_object_destination(dc_ex_destination(x->object), DC_BACKUP_MANIFESTS);
+    return json_pack("{ss sI sI sO so* sO* so*}", "progress", percent, "storedBytes",
+                     sum_up(volumes, "storedBytes"), "resumedBytes",
+                     sum_up(volumes, "resumedBytes"), "volumes", volumes, "missingVolumes",
+                     list_missing(before, x->snapshot), "manifests",
+                     complete_s > 0 ? dc_json_at(to, "s3.url") : NULL, "completionTime",
+                     dc_ex_time_make(complete_s));
+}
+
+void dc_ex_report_push(const struct dc_ex_export *x, const struct dc_ex_pushing *p,
+                       struct dc_outcome *out)
+{
+    json_t *push = p->of_several ? describe_workload(x, p->complete_s)
+                                 : describe_transfer(x->volumes, dc_ex_transfer(x->object, 0));
+
+    dc_ex_report(x, p->expires_s, json_pack("{so*}", "push", push), out);
+}
+
+/* --- Volumes --- */
+
+void dc_ex_push_request(const json_t *destination, bool chain,
+                        const struct dc_credentials *login,
+                        const struct dc_plain_registries *plain, struct dc_ex_push_request *ret)
+{
+    *ret = (struct dc_ex_push_request){.request = DECANT__V1ALPHA1__START_EXPORT_REQUEST__INIT,
+                                       .push = DECANT__V1ALPHA1__PUSH_EXPORT__INIT,
+                                       .chain = DECANT__V1ALPHA1__CHAIN_EXPORT__INIT,
+                                       .destination = DECANT__V1ALPHA1__DESTINATION__INIT};
+    dc_source_message(destination, login, plain, &ret->to);
+    if (json_object_get(destination, "registry")) {
+        ret->destination.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_REGISTRY;
+        ret->destination.registry = &ret->to.registry;
+    } else {
+        ret->destination.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET;
+        ret->destination.bucket = &ret->to.http;
+    }
+    ret->push.destination = ret->chain.destination = &ret->destination;
+    ret->push.format = ret->chain.format =
+        dc_ex_borrow(dc_json_text_or_empty(destination, "format"));
+    ret->chain.changes_since = dc_ex_borrow(dc_json_text_or_empty(destination, "changesSince"));
+    if (chain) {
+        ret->request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN;
+        ret->request.chain = &ret->chain;
+    } else {
+        ret->request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH;
+        ret->request.push = &ret->push;
+    }
+}
+
+static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                           const struct state *s, struct dc_outcome *out)
+{
+    const struct dc_ex_context *c = x->view->context;
+    const struct dc_plain_registries plain = {.given = &c->settings->plain_registries};
+    const bool chain = dc_ex_stores_workload(x->object);
+    dc_autojson json_t *index = chain ? dc_ex_index_destination(x->object, volume->name) : NULL;
+    struct dc_ex_push_request r;
+
+    if (chain && !index) {
+        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", x->view->key);
+        return;
+    }
+    dc_ex_push_request(chain ? index : dc_ex_destination(x->object), chain, &s->bucket.login,
+                       &plain, &r);
+    dc_ex_start(x, volume, &r.request, out);
+}
+
+void dc_ex_note_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
+                         int64_t now_s)
+{
+    dc_ex_note_content(m, status);
+    m->transfer = (struct dc_ex_transfer){
+        .read_bytes = status->read_bytes,
+        .stored_bytes = status->stored_bytes,
+        .resumed_bytes = status->resumed_bytes,
+        .verifies = status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING};
+    if (status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED) {
+        m->served = DC_EX_STOPPED;
+        m->transfer.done_s = now_s;
+        dc_ex_forget_failure(&m->failure);
+    } else if (status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING ||
+               m->transfer.verifies) {
+        m->served = DC_EX_READABLE;
+    }
+}
+
+static void note_pushing(const struct dc_view *v, struct state *s, struct dc_outcome *out)
+{
+    Decant__V1alpha1__ExportStatus status;
+
+    if (!dc_ex_note_start(v, &s->volumes, false, &status, out))
+        return;
+    dc_ex_note_transfer(&s->volumes.all[s->volumes.turn], &status, dc_ex_now(v));
+    if (status.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) { /* these may be why */
+        s->bucket.has_login = false;
+        s->folder = FOLDER_UNKNOWN;
+    }
+}
+
+/* What a pod has written meanwhile may be missing at the destination: then only a later generation counts. */
+static void observe_transfer(const json_t *export, unsigned index, struct dc_ex_volume *volume)
+{
+    const struct dc_ex_memory *m = volume->memory;
+    struct dc_ex_observed *o = &volume->observed;
+
+    o->verifies = m->transfer.verifies;
+    o->stored_s = dc_time_s(dc_ex_transfer(export, index), "completionTime");
+    if (o->stored_s == 0 && o->served == DC_EX_STOPPED && !o->outdated)
+        o->stored_s = m->transfer.done_s;
+}
+
+/* --- The folder --- */
+
+/* From malloc; the texts are borrowed. */
+static char **list_texts(const json_t *array)
+{
+    char **all = array ? calloc(json_array_size(array) + 1, sizeof *all) : NULL;
+
+    for (size_t i = 0; all && i < json_array_size(array); i++)
+        all[i] = dc_ex_borrow(json_string_value(json_array_get(array, i)));
+    return all;
+}
+
+/* The status has to name the volumes first: the mark gets the names of their objects, once. */
+static void reserve_folder(struct dc_view *v, const json_t *export, struct state *s,
+                           struct dc_ex_failure *failure, struct dc_outcome *out)
+{
+    Decant__V1alpha1__ReserveFolderRequest request =
+        DECANT__V1ALPHA1__RESERVE_FOLDER_REQUEST__INIT;
+    dc_autojson json_t *all = dc_ex_object_names(export, DC_EX_ALL_OBJECTS);
+    dc_autojson json_t *unwritten = dc_ex_object_names(export, DC_EX_UNWRITTEN_OBJECTS);
+    dc_autofree char **objects = list_texts(all), **absent = list_texts(unwritten);
+
+    if (!objects || !absent) {
+        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
+        return;
+    }
+    if (!dc_ex_server(export, 0))
+        return;
+    request.objects = objects;
+    request.n_objects = json_array_size(all);
+    request.absent = absent;
+    request.n_absent = json_array_size(unwritten);
+    dc_ex_reserve(v, export, &s->bucket, dc_ex_find_owner(v, export), DC_BACKUP_OWNER, &request,
+                  failure, out);
+}
+
+static void grant_folder(const json_t *export, struct state *s)
+{
+    s->folder = dc_ex_is_all_stored(export) ? FOLDER_FOR_MANIFESTS : FOLDER_FOR_VOLUMES;
+    /* Failures in a row go on counting: the push may be what fails. */
+    for (unsigned i = 0; i < s->volumes.n; i++) {
+        struct dc_ex_failure *failure = &s->volumes.all[i].failure;
+
+        if (i == s->volumes.turn || strcmp(failure->reason, DC_EX_FOLDER_TAKEN) == 0)
+            failure->reason[0] = '\0';
+    }
+}
+
+static void refuse_folder(const struct dc_view *v, const char *owner_name, const char *obstacle,
+                          struct dc_ex_failure *failure)
+{
+    char why[DC_EX_TEXT_SIZE / 2], text[DC_EX_TEXT_SIZE];
+
+    if (strcmp(obstacle, DC_BACKUP_MANIFESTS) == 0)
+        (void)snprintf(why, sizeof why, "has a complete backup, which is never written again");
+    else if (obstacle[0])
+        (void)snprintf(why, sizeof why, "has the object %.200s of another writer", obstacle);
+    else
+        (void)snprintf(why, sizeof why, "belongs to another %.200s", owner_name);
+    (void)snprintf(
+        text, sizeof text,
+        "the folder in the bucket %s. Create a VolumeExport with another url; or, if "
+        "nobody needs or writes that folder, delete all its objects",
+        why);
+    dc_ex_note_failure(failure, v, DC_EX_FOLDER_TAKEN, text);
+}
+
+static void note_reservation(struct dc_view *v, const json_t *export, struct state *s,
+                             struct dc_ex_failure *failure)
+{
+    bool unknown = false;
+    const Decant__V1alpha1__ReserveFolderResponse *is =
+        (const void *)dc_ex_note_call(v, &s->bucket, &unknown, failure);
+
+    s->folder = FOLDER_UNKNOWN;
+    s->probes = unknown ? 1 : 0;
+    if (!is)
+        return;
+    if (!is->obstacle[0] && strcmp(dc_uid(dc_ex_find_owner(v, export)), is->owner) == 0)
+        grant_folder(export, s);
+    else
+        refuse_folder(v, is->owner_name, is->obstacle, failure);
+}
+
+static void note_probe(struct dc_view *v, const json_t *export, struct state *s,
+                       struct dc_ex_failure *failure)
+{
+    const char *obstacle = dc_ex_released_note_probe(v, &s->bucket, &s->probes, failure);
+
+    if (obstacle && obstacle[0])
+        refuse_folder(v, "", obstacle, failure);
+    else if (obstacle)
+        grant_folder(export, s);
+}
+
+/* --- The manifests --- */
+
+static void store_manifests(struct dc_view *v, const json_t *export, struct state *s,
+                            struct dc_ex_failure *failure, struct dc_outcome *out)
+{
+    Decant__V1alpha1__StoreObjectRequest request = DECANT__V1ALPHA1__STORE_OBJECT_REQUEST__INIT;
+    const struct dc_ex_object_call call = {DC_EX_STEP_MANIFESTS, "StoreObject", &request.base,
+                                           &request.to, DC_BACKUP_MANIFESTS};
+    struct dc_err err = {0};
+    dc_autofree char *text = dc_ex_manifests_make(export, &err);
+
+    if (!text) {
+        dc_ex_fail_step(failure, v, dc_err_reason(err.kind), err.msg, out);
+        return;
+    }
+    request.data = (ProtobufCBinaryData){strlen(text), (uint8_t *)text};
+    request.create_only = true;
+    dc_ex_call_any_agent(v, export, &s->bucket, &call, failure, out);
+}
+
+static void note_manifests(struct dc_view *v, struct state *s, struct dc_ex_failure *failure)
+{
+    if (!dc_ex_note_call(v, &s->bucket, NULL, failure)) {
+        s->folder = FOLDER_UNKNOWN;
+        return;
+    }
+    dc_ex_forget_failure(failure);
+    s->complete_s = dc_ex_now(v);
+}
+
+/* --- The reconciler --- */
+
+static void note_answer(struct dc_view *v, const json_t *export, struct state *s,
+                        struct dc_outcome *out)
+{
+    struct dc_ex_failure *failure = &s->volumes.all[s->volumes.turn].failure;
+
+    if (v->step == DC_EX_STEP_LOGIN)
+        dc_ex_note_login(v, export, &s->bucket, failure);
+    else if (v->step == DC_EX_STEP_RESERVE)
+        note_reservation(v, export, s, failure);
+    else if (v->step == DC_EX_STEP_PROBE)
+        note_probe(v, export, s, failure);
+    else if (v->step == DC_EX_STEP_START)
+        note_pushing(v, s, out);
+    else if (v->step == DC_EX_STEP_MANIFESTS)
+        note_manifests(v, s, failure);
+}
+
+static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x, const struct state *s)
+{
+    const json_t *export = x->object;
+    struct dc_ex_pushing p = {.has_login = s->bucket.has_login,
+                              .of_several = dc_ex_stores_workload(export),
+                              .all_stored = dc_ex_is_all_stored(export)};
+
+    for (unsigned i = 0; i < x->n; i++)
+        observe_transfer(export, i, &x->volumes[i]);
+    if (p.of_several) {
+        p.needs_folder = s->folder < (p.all_stored ? FOLDER_FOR_MANIFESTS : FOLDER_FOR_VOLUMES);
+        p.missing = json_string_value(
+            json_array_get(dc_json_at(export, "status.push.missingVolumes"), 0));
+        p.complete_s = dc_time_s(export, "status.push.completionTime");
+        if (p.complete_s == 0)
+            p.complete_s = s->complete_s;
+    }
+    const int64_t end_s = p.of_several ? p.complete_s : x->volumes->observed.stored_s;
+    p.expires_s = end_s > 0 ? end_s + dc_ex_ttl(export) : DC_EX_NEVER;
+    return p;
+}
+
+static void act(const struct dc_ex_export *x, struct dc_ex_volume *volume, struct state *s,
+                struct dc_outcome *out)
+{
+    const enum dc_ex_action action = volume->plan.action;
+    struct dc_ex_failure *failure = &volume->memory->failure;
+
+    if (action == DC_EX_READ_LOGIN)
+        dc_ex_read_login(x->view, x->object, &s->bucket, failure, out);
+    else if (action == DC_EX_RESERVE_FOLDER && s->probes > 0)
+        dc_ex_released_probe(x->view, x->object, &s->bucket, s->probes, failure, out);
+    else if (action == DC_EX_RESERVE_FOLDER)
+        reserve_folder(x->view, x->object, s, failure, out);
+    else if (action == DC_EX_START)
+        start_transfer(x, volume, s, out);
+    else if (action == DC_EX_STORE_MANIFESTS)
+        store_manifests(x->view, x->object, s, failure, out);
+    else
+        dc_ex_act(x, volume, out);
+}
+
+static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
+                           struct dc_outcome *out)
+{
+    DC_AUTO(dc_ex_export_done) struct dc_ex_export x = {0};
+    struct state *s = state;
+
+    if (dc_ex_follows_schedule(v, export))
+        return;
+    if (v->step != DC_EX_STEP_NONE)
+        note_answer(v, export, s, out);
+    if (dc_ex_note_step(v, export, &s->volumes, out) ||
+        !dc_ex_observe(v, export, &s->volumes, &x, out))
+        return;
+
+    const struct dc_ex_pushing pushing = observe_pushing(&x, s);
+    for (unsigned i = 0; i < x.n; i++)
+        dc_ex_plan_push(&x.volumes[i].observed, &pushing, i == 0, &x.volumes[i].plan);
+    defer_folder(&x);
+    if (!dc_ex_is_unknown(&x))
+        dc_ex_report_push(&x, &pushing, out);
+
+    struct dc_ex_volume *volume = dc_ex_take_turn(&x, out);
+    if (volume)
+        act(&x, volume, s, out);
+}
+
+static bool is_push(const struct dc_runtime_config *config, const json_t *export)
+{
+    (void)config;
+    return dc_ex_destination(export) && !dc_ex_is_scheduled(export) &&
+           !dc_json_is_deleting(export);
+}
+
+static void clear_state(void *context, void *state)
+{
+    struct state *s = state;
+
+    (void)context;
+    free(s->volumes.all);
+    dc_credentials_done(&s->bucket.login);
+}
+
+const struct dc_reconciler dc_ex_push_reconciler = {
+    .kind = DC_KUBE_VOLUMEEXPORT,
+    .selects = is_push,
+    .log_key = "export",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_push,
+};

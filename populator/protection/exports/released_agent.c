@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+/* exports/released_agent.c - StartFill and ProbeSource for agents that answer UNIMPLEMENTED to StartExport and ReserveFolder. */
+#include "exports/released_agent.h"
+
+#include "base/num.h"
+#include "exports/layout.h"
+
+void dc_ex_released_start(const struct dc_view *v, const struct dc_agent_pod *agent,
+                          const Decant__V1alpha1__StartExportRequest *request,
+                          uint32_t timeout_ms, struct dc_outcome *out)
+{
+    const struct dc_ex_context *c = v->context;
+    struct dc_released_request_view released;
+
+    dc_export_request_to_released(request, &released);
+    out->step = DC_EX_STEP_START;
+    dc_call_agent(out, c->agents, agent, "StartFill", &released.request.base, timeout_ms);
+}
+
+static const char *const probed[] = {DC_BACKUP_MANIFESTS, DC_BACKUP_OWNER};
+
+void dc_ex_released_probe(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
+                          unsigned probes, struct dc_ex_failure *failure,
+                          struct dc_outcome *out)
+{
+    Decant__V1alpha1__ProbeSourceRequest request = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
+    const struct dc_ex_object_call call = {DC_EX_STEP_PROBE, "ProbeSource", &request.base,
+                                           &request.source, probed[probes - 1]};
+
+    dc_ex_call_any_agent(v, export, bucket, &call, failure, out);
+}
+
+const char *dc_ex_released_note_probe(struct dc_view *v, struct dc_ex_bucket *bucket,
+                                      unsigned *probes, struct dc_ex_failure *failure)
+{
+    const Decant__V1alpha1__ProbeSourceResponse *reply =
+        (const void *)dc_ex_note_call(v, bucket, NULL, failure);
+    const unsigned done = *probes;
+
+    *probes = 0;
+    if (!reply)
+        return NULL;
+    const Decant__V1alpha1__FillError *refusal = reply->refusal;
+    const enum dc_err_kind kind = refusal ? dc_err_kind_of(refusal->reason) : DC_OK;
+
+    /* A text is refused as no disk image. */
+    if (kind == DC_OK || kind == DC_BAD_INPUT || kind == DC_UNSUPPORTED || kind == DC_CORRUPT)
+        return probed[done - 1];
+    if (kind != DC_NOT_FOUND && kind != DC_DENIED)
+        dc_ex_note_failure(failure, v, dc_ex_push_reason(refusal->reason), refusal->message);
+    else if (done < DC_LEN(probed))
+        *probes = done + 1;
+    else
+        return "";
+    return NULL;
+}

@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: Apache-2.0
+/* exports/volume.c - observe the volumes of an export, and give them their turns. Field names: deploy/crds/volumeexports.yaml. */
+#include "exports/volume.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agents/credentials.h"
+#include "agents/nodes.h"
+#include "base/num.h"
+#include "exports/layout.h"
+#include "plan/known_drivers.h"
+#include "runtime/claim_data.h"
+
+/* A copy that takes longer may need somebody. */
+#define COPY_S (3 * 3600)
+
+/* --- Names --- */
+
+static bool is_of_claim(const json_t *export)
+{
+    return dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim");
+}
+
+const char *dc_ex_id(const json_t *export, char ret[DC_EX_ID_SIZE])
+{
+    (void)snprintf(ret, DC_EX_ID_SIZE, DC_EXPORT_ID_PREFIX "%.*s", DC_UID_SIZE - 1,
+                   dc_uid(export));
+    return ret;
+}
+
+const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE])
+{
+    size_t len = strlen(dc_ex_id(export, ret));
+
+    if (dc_ex_is_of_workload(export))
+        (void)snprintf(ret + len, DC_EX_ID_SIZE - len, ".%u", index);
+    return ret;
+}
+
+const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE])
+{
+    return is_of_claim(export) ? dc_ex_source_name(export)
+                               : dc_ex_volume_id(export, index, ret);
+}
+
+/* --- The claim --- */
+
+/* Why no agent can read this volume of a CSI driver; NULL: one can. */
+static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *volume,
+                                 const char *driver)
+{
+    const struct dc_ex_context *c = v->context;
+    const bool listed = dc_is_listed(c->settings, driver);
+    struct dc_need needs[DC_MAX_NEEDS];
+
+    if (!listed && (c->settings->listed_only || !dc_driver_is_known(driver)))
+        return "is not in direct mode";
+    if (!listed && volume->memory->refused)
+        return "has refused the node agent";
+    if (dc_attach_needed(v, volume->volume))
+        return "has to attach volumes";
+    return dc_volume_needs(volume->volume, true, needs, 0) > 0 ? "needs Secrets" : NULL;
+}
+
+/* Who can read the volume. */
+static void observe_driver(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const char *driver = dc_json_str(volume->volume, "spec.csi.driver");
+    const char *obstacle = driver ? find_obstacle(v, volume, driver) : NULL;
+
+    volume->observed.worker.wanted = obstacle != NULL;
+    if (!driver)
+        (void)snprintf(volume->unsupported, sizeof volume->unsupported,
+                       "its volume is no CSI volume");
+    else if (obstacle && !dc_worker_template(v))
+        (void)snprintf(volume->unsupported, sizeof volume->unsupported,
+                       "its driver %.64s %s, and there is no PodTemplate " DC_WORKER_TEMPLATE
+                       " for a worker pod: an administrator has to install it",
+                       driver, obstacle);
+}
+
+/* Anybody can give a claim that name, and Kubernetes may bind ours to any volume that is Available. */
+static bool is_filled_copy(const struct dc_ex_volume *volume)
+{
+    return dc_json_text_is(volume->claim, "spec.dataSourceRef.kind", "Clone") &&
+           dc_json_text_is(volume->claim, "spec.dataSourceRef.name", volume->id) &&
+           dc_claim_data_of(volume->claim, volume->volume) == DC_DATA_THERE;
+}
+
+static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume)
+{
+    const char *ns = dc_namespace(x->object);
+    const bool copies = !is_of_claim(x->object);
+    struct dc_ex_observed *o = &volume->observed;
+
+    o->claim = copies ? volume->id : volume->name;
+    if (copies)
+        (void)snprintf(volume->snapshot, sizeof volume->snapshot, "%s %s",
+                       dc_json_text_or_empty(x->object, "spec.source.kind"),
+                       dc_ex_source_name(x->object));
+    volume->claim = volume->name[0] ? dc_view_get(x->view, DC_KUBE_PVC, ns, o->claim) : NULL;
+    volume->volume =
+        dc_view_get(x->view, DC_KUBE_PV, NULL, dc_json_str(volume->claim, "spec.volumeName"));
+    o->exists = volume->claim && !dc_json_is_deleting(volume->claim);
+    /* A volume that names another claim was never this one's. */
+    o->bound = o->exists && dc_json_text_is(volume->claim, "status.phase", "Bound") &&
+               dc_json_text_is(volume->volume, "spec.claimRef.uid", dc_uid(volume->claim));
+    o->copy_is_late =
+        o->exists && copies &&
+        o->now_s - dc_time_s(volume->claim, "metadata.creationTimestamp") > COPY_S;
+    if (copies && !o->exists)
+        dc_ex_observe_copy(x, volume);
+    if (!o->bound)
+        return;
+    observe_driver(x->view, volume);
+    if (copies && !is_filled_copy(volume))
+        (void)snprintf(volume->unsupported, sizeof volume->unsupported,
+                       "it has a volume that was not filled from the snapshot; delete the "
+                       "claim, and Decant makes it again");
+    o->user = dc_name(dc_pod_of_claim(x->view, ns, o->claim, false));
+}
+
+/* --- Who reads it --- */
+
+static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex_volume *volume)
+{
+    const struct dc_ex_context *c = v->context;
+    const struct dc_ex_memory *m = volume->memory;
+    struct dc_ex_observed *o = &volume->observed;
+
+    o->node = dc_json_text_or_empty(server, "node");
+    o->generation = dc_json_int(server, "generation");
+    o->served = m->generation == o->generation ? m->served : DC_EX_UNKNOWN;
+    o->outdated = m->generation == o->generation && (m->outdated || m->used == o->generation);
+    /* Whoever has begun to read it goes on. */
+    if (o->node[0])
+        o->worker.wanted = dc_json_str(server, "worker") != NULL;
+    dc_ex_observe_worker(v, volume);
+    if (o->worker.wanted)
+        return;
+    if (o->node[0]) {
+        o->agent_ready = dc_agent_pod_on(v, o->node, &volume->agent);
+        o->node_gone = dc_node_gone(dc_view_get(v, DC_KUBE_NODE, NULL, o->node));
+        return;
+    }
+    if (!o->bound || o->unsupported[0])
+        return;
+    const struct dc_node_needs needs = {
+        .driver = dc_json_text_or_empty(volume->volume, "spec.csi.driver"),
+        .volume = volume->volume,
+        .after = "",
+        .spread = volume->id};
+    o->choice = dc_choose_node(v, &needs);
+    /* As for fills: only listed drivers wait for an agent. */
+    o->worker.wanted =
+        !o->choice[0] && !dc_is_listed(c->settings, needs.driver) && dc_worker_template(v);
+    if (o->choice[0])
+        (void)dc_agent_pod_on(v, o->choice, &volume->agent); /* only ready ones are chosen */
+}
+
+/* --- All volumes --- */
+
+static const char *name_volume(const struct dc_ex_export *x, unsigned index)
+{
+    const json_t *server = dc_ex_server(x->object, index);
+
+    if (!dc_ex_is_of_workload(x->object))
+        return dc_ex_source_name(x->object);
+    if (server)
+        return dc_json_text_or_empty(server, "volume");
+    return dc_json_text_or_empty(
+        json_array_get(dc_json_at(x->snapshot, "status.volumes"), index), "claimName");
+}
+
+static void observe_volume(const struct dc_ex_export *x, unsigned index)
+{
+    struct dc_ex_volume *volume = &x->volumes[index];
+    struct dc_ex_memory *m = &x->memories->all[index];
+
+    volume->name = name_volume(x, index);
+    volume->memory = m;
+    volume->observed = (struct dc_ex_observed){.now_s = dc_ex_now(x->view),
+                                               .snapshot = volume->snapshot,
+                                               .obstacle = "",
+                                               .obstacle_text = volume->obstacle,
+                                               .unsupported = volume->unsupported,
+                                               .user = "",
+                                               .choice = "",
+                                               .asked_s = m->asked_s,
+                                               .failure = m->failure.reason,
+                                               .failure_text = m->failure.text,
+                                               .retry_s = m->failure.retry_s};
+    (void)dc_ex_volume_id(x->object, index, volume->id);
+    observe_claim(x, volume);
+    observe_server(x->view, dc_ex_server(x->object, index), volume);
+}
+
+bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
+                   struct dc_ex_export *ret, struct dc_outcome *out)
+{
+    const json_t *snapshot = dc_ex_find_workload(v, export);
+    size_t n = json_array_size(dc_json_at(export, "status.servers"));
+
+    if (n == 0)
+        n = DC_MAX(json_array_size(dc_json_at(snapshot, "status.volumes")), 1u);
+    if (memories->n != n) {
+        free(memories->all);
+        *memories = (struct dc_ex_memories){.all = calloc(n, sizeof *memories->all)};
+        memories->n = memories->all ? (unsigned)n : 0;
+    }
+    *ret = (struct dc_ex_export){.view = v,
+                                 .object = export,
+                                 .snapshot = snapshot,
+                                 .memories = memories,
+                                 .volumes = calloc(n, sizeof *ret->volumes),
+                                 .n = memories->n};
+    if (!memories->all || !ret->volumes) {
+        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
+        return false;
+    }
+    for (unsigned i = 0; i < n; i++)
+        observe_volume(ret, i);
+    return true;
+}
+
+void dc_ex_export_done(struct dc_ex_export *x)
+{
+    free(x->volumes);
+}
+
+/* --- Turns --- */
+
+bool dc_ex_is_unknown(const struct dc_ex_export *x)
+{
+    for (unsigned i = 0; i < x->n; i++)
+        if (x->volumes[i].plan.unknown)
+            return true;
+    return false;
+}
+
+struct dc_ex_volume *dc_ex_take_turn(struct dc_ex_export *x, struct dc_outcome *out)
+{
+    const bool unknown = dc_ex_is_unknown(x);
+    /* The answers to these are of use to the same volume alone, and only in this reconcile. */
+    const bool goes_on =
+        x->view->step == DC_EX_STEP_AUTHORITY || x->view->step == DC_EX_STEP_WORKER_SECRET;
+    const unsigned first = x->memories->turn + (goes_on ? 0 : 1);
+
+    for (unsigned i = 0; i < x->n; i++) {
+        struct dc_ex_volume *volume = &x->volumes[(first + i) % x->n];
+
+        if (volume->plan.action == DC_EX_REST || (unknown && !volume->plan.unknown))
+            continue;
+        if (goes_on && i > 0) {
+            dc_wake_in(out, 1);
+            return NULL;
+        }
+        x->memories->turn = (first + i) % x->n;
+        x->memories->generation = volume->plan.generation;
+        x->memories->by_worker = volume->observed.worker.wanted;
+        return volume;
+    }
+    for (unsigned i = 0; i < x->n; i++)
+        dc_ex_wake_at(out, x->view, x->volumes[i].plan.wake_s);
+    return NULL;
+}
+
+void dc_ex_act(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+               struct dc_outcome *out)
+{
+    const enum dc_ex_action action = volume->plan.action;
+
+    if (action == DC_EX_COPY)
+        dc_ex_copy_snapshot(x, volume, out);
+    else if (action == DC_EX_STOP)
+        dc_ex_stop(x->view, &volume->agent, volume->id, volume->plan.generation, out);
+    else if (action == DC_EX_CREATE_WORKER)
+        dc_ex_create_worker(x, volume, out);
+    else if (action == DC_EX_REPLACE_POD || action == DC_EX_REMOVE_WORKER)
+        dc_ex_delete_worker(x->view, volume, out);
+    else if (action == DC_EX_DELETE)
+        dc_delete(out, DC_KUBE_VOLUMEEXPORT, x->object);
+}
+
+bool dc_ex_note_step(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
+                     struct dc_outcome *out)
+{
+    if (v->step == DC_EX_STEP_NONE)
+        return false;
+    struct dc_ex_failure *failure = &memories->all[memories->turn].failure;
+    const struct dc_answer *refusal = dc_ex_find_refusal(v);
+
+    switch (v->step) {
+    case DC_EX_STEP_COPY:
+        if (!refusal && dc_json_text_is(v->answers->body, "kind", "PersistentVolumeClaim"))
+            dc_ex_forget_failure(failure);
+        dc_ex_note_refusal(failure, v, "claims");
+        return false;
+    case DC_EX_STEP_AUTHORITY:
+    case DC_EX_STEP_WORKER_SECRET:
+    case DC_EX_STEP_WORKER:
+        if (refusal)
+            dc_ex_note_failure(failure, v, "WorkerRefused", refusal->err.msg);
+        return false;
+    case DC_EX_STEP_STOP:
+        return dc_ex_note_stop(v, export, memories, out);
+    default:
+        return false;
+    }
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/* roundtrip_controller.h - the controller's part of roundtrip_agent. It is a file of its own, as agent and controller both have a struct dc_job. */
+#pragma once
+#include "agents/credentials.h"
+#include "proto/decant.pb-c.h"
+
+/* What the agent is told to store the volume "data" of export, but for the volume. From malloc. */
+Decant__V1alpha1__StartExportRequest *make_push_request(const json_t *export,
+                                                        const struct dc_credentials *login);
+/* Give export the status that follows from what the agent lists. Answers it. */
+const json_t *report_listed(json_t *export, const Decant__V1alpha1__FillStatus *listed);

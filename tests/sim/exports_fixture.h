@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/exports_fixture.h - what the scenarios of exports share: exports, the snapshots that they are of, and the invariants. */
+#pragma once
+#include <string.h>
+
+#include "sim/neighbours/bucket.h"
+#include "sim/neighbours/neighbours.h"
+
+#define BUCKET "https://s3.example.org/backups"
+
+/* Fills the claims that name a Clone of a snapshot, as the controller of claims does. */
+extern const struct sim_neighbour copier;
+
+/* Let Decant create claims and VolumeExports there; and the Secret that destinations name. */
+void grant_role(const char *ns);
+void give_login(const char *ns);
+
+/* more: further members of its spec, or "". */
+const json_t *create_export(const char *ns, const char *name, const char *kind,
+                            const char *source, const char *more);
+/* For more: a destination below BUCKET. */
+const char *to_bucket(const char *key);
+const json_t *get_ready(const json_t *export);
+bool export_is(const json_t *export, const char *phase, const char *reason);
+bool export_says(const json_t *export, const char *text);
+
+/* A WorkloadSnapshot as the controller of snapshots leaves it. Volume V of snapshot S in namespace N holds "N-S-V". */
+struct snapshot {
+    const char *ns, *name;
+    const json_t *schedule; /* that has taken it; NULL: none */
+    const char *labels;     /* NULL: those of the schedule   */
+    bool lacks_logs;        /* it has the volume data alone, and says that logs is missing */
+    bool dropped_logs;      /* the workload does not have logs any more */
+};
+const json_t *take_snapshot(struct snapshot s);
+const char *content_of(const char *ns, const char *snapshot, const char *volume);
+const json_t *create_schedule(const char *ns, const char *name, const char *cron);
+/* The one that is due now; of the others it keeps the last. Answers its name. */
+const char *take_scheduled(const json_t *schedule, struct snapshot s);
+
+/* Whether the export lists that backup, and how many. */
+bool has_backup(const json_t *export, const char *name);
+size_t count_backups(const json_t *export);
+
+/* I13 to I16; for the scenario's check. */
+void check_exports(const struct sim_change *change);
+/* I16 of a schedule that is due every period_ms, whenever time has passed. */
+void check_health(const json_t *export, uint64_t period_ms);

@@ -1,0 +1,612 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/neighbours/bucket.c - plays the agent's calls for exports by proto/decant.proto, marks by driver/export/push/owner.c,
+ * and chains by driver/export/chain/names.h. What a volume holds is one word, and an object has that word.
+ */
+#include "sim/neighbours/bucket.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/digest.h"
+#include "base/num.h"
+#include "base/text.h"
+#include "chain/backup_names.h"
+#include "chain/names.h"
+#include "rpc/fill_error.h"
+#include "rpc/released_export.h"
+#include "sim/neighbours/neighbours.h"
+
+#define MOST      64u
+#define ATTACH_MS 500u
+
+#define PHASE(name)  DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_##name
+#define ACTION(name) DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_##name
+
+struct sim_bucket sim_bucket_is;
+
+struct job {
+    const char *id; /* NULL: the place is free */
+    const char *pod, *node, *ns;
+    int64_t generation;
+    Decant__V1alpha1__ExportPhase phase;
+    struct dc_err err;
+    const char *handle, *content; /* when it was attached */
+    const char *token;            /* NULL: it is pushed to url */
+    const char *url, *base;
+    bool chain;
+    uint64_t timer;
+};
+
+static struct {
+    struct job jobs[MOST];
+    size_t reused;
+    json_t *
+        objects; /* by URL: {content, writer, serial, needs: {URL: serial}}; a mark has {owner, name, objects} */
+    json_t *versions; /* of downloads, by id and version: the content */
+    json_int_t serial;
+} world;
+
+static char *borrow(const char *text)
+{
+    return (char *)(uintptr_t)text;
+}
+
+static bool is_same(const char *a, const char *b)
+{
+    return a && b && strcmp(a, b) == 0;
+}
+
+static const char *digest_of(const char *content)
+{
+    struct dc_err err = {0};
+    char hex[DC_SHA256_HEX];
+
+    assert_int_equal(dc_sha256_hex(content, strlen(content), hex, &err), 0);
+    return sim_text("sha256:%s", hex);
+}
+
+/* --- Objects --- */
+
+/* As the user has written it: driver/remote/bucket/object_url.h. */
+static const char *url_of(const Decant__V1alpha1__HttpSource *object)
+{
+    sim_require(object->user[0] && object->password[0], "%s is asked for without a login",
+                object->url);
+    sim_require(strncmp(object->url, "s3+", strlen("s3+")) == 0, "%s is in no bucket",
+                object->url);
+    return sim_text("%s", object->url + strlen("s3+"));
+}
+
+static const char *folder_of(const char *url)
+{
+    return sim_text("%.*s", (int)(strrchr(url, '/') - url), url);
+}
+
+static json_t *get_object(const char *folder, const char *name)
+{
+    return json_object_get(world.objects, sim_text("%s/%s", folder, name));
+}
+
+/* Takes object. */
+static void put_object(const char *url, json_t *object)
+{
+    sim_note("    the bucket has %s", url);
+    assert_true(dc_json_put(object, "serial", json_integer(++world.serial)));
+    assert_true(dc_json_put(world.objects, url, object));
+}
+
+void sim_bucket_put(const char *url, const char *content)
+{
+    if (content)
+        put_object(url, json_pack("{ss ss}", "content", content, "writer", "somebody"));
+    else
+        (void)json_object_del(world.objects, url);
+}
+
+size_t sim_bucket_count(const char *prefix)
+{
+    const char *url;
+    json_t *object;
+    size_t n = 0;
+
+    json_object_foreach (world.objects, url, object)
+        n += strncmp(url, prefix, strlen(prefix)) == 0;
+    return n;
+}
+
+const char *sim_bucket_read(const char *url)
+{
+    const json_t *object = json_object_get(world.objects, url);
+    const char *needed;
+    json_t *serial;
+
+    json_object_foreach (json_object_get(object, "needs"), needed, serial)
+        if (!json_equal(serial,
+                        json_object_get(json_object_get(world.objects, needed), "serial")))
+            return NULL;
+    return object ? sim_text("%s", dc_json_text_or_empty(object, "content")) : NULL;
+}
+
+static const json_t *find_document(const json_t *manifests, const char *kind, const char *name)
+{
+    const json_t *document;
+    size_t i;
+
+    json_array_foreach (json_object_get(manifests, "documents"), i, document)
+        if (dc_json_text_is(document, "kind", kind) && is_same(sim_name(document), name))
+            return document;
+    return NULL;
+}
+
+const char *sim_bucket_recover(const char *folder, const char *claim)
+{
+    const json_t *manifests = get_object(folder, DC_BACKUP_MANIFESTS);
+    const json_t *import =
+        find_document(manifests, "Import",
+                      dc_json_str(find_document(manifests, "PersistentVolumeClaim", claim),
+                                  "spec.dataSourceRef.name"));
+    const char *content = sim_bucket_read(dc_json_text_or_empty(import, "spec.s3.url"));
+
+    /* Without `exact`, the import concludes from the bytes what they are. */
+    return content && dc_json_text_is(import, "spec.checksum", digest_of(content)) &&
+                   dc_json_text_is(import, "spec.exact.compression", "zstd")
+               ? content
+               : NULL;
+}
+
+static bool is_denied(bool denied, struct dc_err *err)
+{
+    if (denied)
+        (void)dc_fail(err, DC_DENIED, 0, "the store denies access");
+    return denied;
+}
+
+/* --- Exports --- */
+
+static bool is_attached(const struct job *j)
+{
+    return j->id && j->phase != PHASE(SUCCEEDED) && j->phase != PHASE(FAILED);
+}
+
+size_t sim_attached_exports(void)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < MOST; i++)
+        n += is_attached(&world.jobs[i]);
+    return n;
+}
+
+const char *sim_served(const char *id)
+{
+    for (size_t i = 0; i < MOST; i++)
+        if (is_same(world.jobs[i].id, id) && world.jobs[i].phase == PHASE(SERVING))
+            return world.jobs[i].content;
+    return NULL;
+}
+
+static void fail_job(struct job *j, enum dc_err_kind kind, const char *why)
+{
+    if (!is_attached(j))
+        return;
+    sim_cancel(j->timer);
+    j->phase = PHASE(FAILED);
+    (void)dc_fail(&j->err, kind, 0, "%s", why);
+}
+
+void sim_restart_exports(const char *node)
+{
+    for (size_t i = 0; i < MOST; i++)
+        if (is_same(world.jobs[i].node, node))
+            fail_job(&world.jobs[i], DC_RESTARTED, "the agent was restarted");
+}
+
+static json_t *store_volume(const struct job *j, const char *url)
+{
+    const json_t *before = json_object_get(world.objects, url);
+    json_t *object = json_pack("{ss ss}", "content", j->content, "writer", j->ns);
+
+    sim_require(!j->chain || !before || dc_json_text_is(before, "writer", j->ns),
+                "I15: %s replaces %s of another writer", j->ns, url);
+    put_object(url, object);
+    return object;
+}
+
+/* Without a base that can be read, the volume is stored as a whole. */
+static void store_chain(const struct job *j)
+{
+    const char *folder = folder_of(j->url), *name = j->url + strlen(folder) + 1;
+    const char *stem =
+        sim_text("%.*s", (int)(strlen(j->url) - strlen(DC_CHAIN_ENDING)), j->url);
+    const char *base = sim_text("%s/%s/%s", folder_of(folder), j->base, name);
+    const bool continues = j->base[0] && sim_bucket_read(base);
+    const char *data = sim_text("%s%s", stem, continues ? DC_CHAIN_CHANGES : ".zst");
+    json_t *needs =
+        continues
+            ? json_deep_copy(json_object_get(json_object_get(world.objects, base), "needs"))
+            : json_object();
+
+    sim_require(!get_object(folder, DC_BACKUP_MANIFESTS),
+                "I15: the complete backup in %s is written again", folder);
+    assert_int_equal(
+        json_object_set(needs, data, json_object_get(store_volume(j, data), "serial")), 0);
+    assert_true(dc_json_put(store_volume(j, j->url), "needs", needs));
+}
+
+static void finish_push(void *arg)
+{
+    struct job *j = arg;
+
+    if (is_denied(sim_bucket_is.denies, &j->err)) {
+        j->phase = PHASE(FAILED);
+        return;
+    }
+    if (!is_same(sim_content_at(j->handle), j->content))
+        j->content = "torn";
+    if (j->chain)
+        store_chain(j);
+    else
+        (void)store_volume(j, j->url);
+    j->phase = PHASE(SUCCEEDED);
+}
+
+static void finish_attaching(void *arg)
+{
+    struct job *j = arg;
+
+    j->phase = j->token ? PHASE(SERVING) : PHASE(PUSHING);
+    if (!j->token)
+        j->timer = sim_after(sim_bucket_is.push_ms, finish_push, j);
+}
+
+static struct job *find_job(const json_t *pod, const char *id)
+{
+    for (size_t i = 0; i < MOST; i++)
+        if (is_same(world.jobs[i].id, id) && is_same(world.jobs[i].pod, sim_uid(pod)))
+            return &world.jobs[i];
+    return NULL;
+}
+
+/* An agent forgets what has ended long ago. */
+static struct job *find_place(void)
+{
+    for (size_t i = 0; i < MOST; i++)
+        if (!is_attached(&world.jobs[++world.reused % MOST]))
+            return &world.jobs[world.reused % MOST];
+    sim_fail("more than %u exports are attached", MOST);
+}
+
+/* A worker reads what its pod has mounted, which may be a clone. */
+static const char *find_handle(const json_t *pod, const Decant__V1alpha1__Volume *volume)
+{
+    const json_t *mounted;
+    size_t i;
+
+    json_array_foreach (dc_json_at(pod, "spec.volumes"), i, mounted) {
+        const char *name = dc_json_str(mounted, "persistentVolumeClaim.claimName");
+        const json_t *claim = name ? sim_get(DC_KUBE_PVC, sim_namespace(pod), name) : NULL;
+
+        if (claim)
+            return dc_json_str(sim_get(DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName")),
+                               "spec.csi.volumeHandle");
+    }
+    return sim_text("%s", volume->volume_handle);
+}
+
+static void begin_job(struct job *j, const struct sim_call *call,
+                      const Decant__V1alpha1__StartExportRequest *req)
+{
+    fail_job(j, DC_FENCED, "a newer attempt has begun");
+    *j = (struct job){.id = sim_text("%s", req->export_id),
+                      .pod = sim_uid(call->pod),
+                      .node = call->node,
+                      .ns = sim_text("%.*s", (int)strcspn(req->claim, "/"), req->claim),
+                      .generation = req->generation,
+                      .handle = find_handle(call->pod, req->volume),
+                      .chain = req->action_case == ACTION(CHAIN)};
+    j->content = sim_content_at(j->handle);
+    sim_require(j->content, "%s is exported from a volume that does not exist", j->id);
+    j->timer = sim_after(ATTACH_MS, finish_attaching, j);
+    if (req->action_case != ACTION(SERVE)) {
+        const Decant__V1alpha1__HttpSource *to =
+            (j->chain ? req->chain->destination : req->push->destination)->bucket;
+
+        j->url = url_of(to);
+        j->base = sim_text("%s", j->chain ? req->chain->changes_since : "");
+        return;
+    }
+    const char *version = sim_text("%s %s", j->id, req->serve->version);
+    const char *before = json_string_value(json_object_get(world.versions, version));
+
+    sim_require(req->serve->token_digest[0], "%s is served without a token", j->id);
+    sim_require(!before || is_same(before, j->content), "downloads of %s go on with other data",
+                version);
+    assert_true(dc_json_put(world.versions, version, json_string(j->content)));
+    j->token = sim_text("%s", req->serve->token_digest);
+}
+
+/* as_fill: in the message of StartFill and CancelFill. */
+static void answer_status(struct sim_call *call, const struct job *j, bool as_fill)
+{
+    Decant__V1alpha1__ExportStatus s = DECANT__V1ALPHA1__EXPORT_STATUS__INIT;
+    Decant__V1alpha1__VolumeContent content = DECANT__V1ALPHA1__VOLUME_CONTENT__INIT;
+    struct dc_released_status_view released;
+
+    s.export_id = borrow(j->id);
+    s.generation = j->generation;
+    s.phase = j->phase;
+    s.size = j->phase == PHASE(ATTACHING) ? 0 : DC_MIB;
+    s.read_bytes = s.stored_bytes = j->phase == PHASE(SUCCEEDED) ? s.size : s.size / 2;
+    s.error = j->phase == PHASE(FAILED) ? dc_fill_error_new(&j->err) : NULL;
+    if (j->phase == PHASE(SERVING) || j->phase == PHASE(SUCCEEDED)) {
+        s.digest = borrow(digest_of(j->content));
+        s.token_digest = borrow(j->token ? j->token : "");
+        s.content = sim_bucket_is.released ? NULL : &content;
+    }
+    dc_export_status_to_released(&s, &released);
+    sim_answer(call, as_fill ? &released.status.base : &s.base);
+    protobuf_c_message_free_unpacked((ProtobufCMessage *)s.error, NULL);
+}
+
+static void start_export(struct sim_call *call, const Decant__V1alpha1__StartExportRequest *req,
+                         bool as_fill)
+{
+    struct job *j = find_job(call->pod, req->export_id);
+
+    if (j && req->generation < j->generation) {
+        (void)dc_fail(&call->err, DC_FENCED, 0, "generation %d is over", (int)req->generation);
+        return;
+    }
+    if (!j || req->generation > j->generation || j->err.kind == DC_RESTARTED) {
+        j = j ? j : find_place();
+        begin_job(j, call, req);
+    }
+    answer_status(call, j, as_fill);
+}
+
+static bool serve_start_export(struct sim_call *call)
+{
+    start_export(call, (const void *)call->request, false);
+    return true;
+}
+
+static bool serve_start_fill(struct sim_call *call)
+{
+    const Decant__V1alpha1__StartFillRequest *req = (const void *)call->request;
+    struct dc_export_request_view view;
+
+    if (!req->lend || !req->lend->export)
+        return false;
+    if (dc_export_request_from_released(req, &view, &call->err) == 0)
+        start_export(call, &view.request, true);
+    return true;
+}
+
+static bool serve_cancel(struct sim_call *call)
+{
+    const Decant__V1alpha1__CancelFillRequest *req = (const void *)call->request;
+    struct job *j = find_job(call->pod, req->fill_id);
+
+    if (!j)
+        return false;
+    if (req->generation < j->generation) {
+        (void)dc_fail(&call->err, DC_FENCED, 0, "generation %d is over", (int)req->generation);
+        return true;
+    }
+    fail_job(j, DC_CANCELLED, "cancelled");
+    answer_status(call, j, true);
+    return true;
+}
+
+static bool serve_list(struct sim_call *call)
+{
+    Decant__V1alpha1__ListFillsResponse reply = DECANT__V1ALPHA1__LIST_FILLS_RESPONSE__INIT;
+    Decant__V1alpha1__FillStatus all[MOST], *listed[MOST];
+
+    reply.fills = listed;
+    for (const struct job *j = world.jobs; j < world.jobs + MOST; j++) {
+        if (!is_attached(j) || !is_same(j->pod, sim_uid(call->pod)))
+            continue;
+        Decant__V1alpha1__FillStatus *s = listed[reply.n_fills] = &all[reply.n_fills];
+
+        reply.n_fills++;
+        decant__v1alpha1__fill_status__init(s);
+        s->fill_id = borrow(j->id);
+        s->generation = j->generation;
+    }
+    sim_answer(call, &reply.base);
+    return true;
+}
+
+/* --- Folders --- */
+
+static bool serve_store(struct sim_call *call)
+{
+    const Decant__V1alpha1__StoreObjectRequest *req = (const void *)call->request;
+    const Decant__V1alpha1__StoreObjectResponse reply =
+        DECANT__V1ALPHA1__STORE_OBJECT_RESPONSE__INIT;
+    const char *url = url_of(req->to->http), *before = sim_bucket_read(url);
+    const char *text = sim_text("%.*s", (int)req->data.len, (const char *)req->data.data);
+
+    if (is_denied(sim_bucket_is.denies, &call->err))
+        return true;
+    if (before && !is_same(before, text)) {
+        sim_require(req->create_only && !sim_bucket_is.released, "I15: %s is replaced", url);
+        (void)dc_fail(&call->err, DC_EXISTS, 0, "%s is there", url);
+        return true;
+    }
+    json_t *documents = json_array();
+    for (const char *at = strstr(text, "---\n"), *end; at; at = end) {
+        at += strlen("---\n");
+        end = strstr(at, "\n---\n");
+        json_array_append(documents,
+                          sim_yaml("%.*s", (int)(end ? (size_t)(end++ - at) : strlen(at)), at));
+    }
+    put_object(url, json_pack("{ss so}", "content", text, "documents", documents));
+    sim_answer(call, &reply.base);
+    return true;
+}
+
+static json_t *make_mark(const Decant__V1alpha1__ReserveFolderRequest *req)
+{
+    json_t *mark =
+        json_pack("{ss ss s[]}", "owner", req->owner, "name", req->owner_name, "objects");
+
+    for (size_t i = 0; i < req->n_objects; i++)
+        assert_true(dc_json_append(mark, "objects", json_string(req->objects[i])));
+    return mark;
+}
+
+static bool serve_reserve(struct sim_call *call)
+{
+    const Decant__V1alpha1__ReserveFolderRequest *req = (const void *)call->request;
+    Decant__V1alpha1__ReserveFolderResponse reply =
+        DECANT__V1ALPHA1__RESERVE_FOLDER_RESPONSE__INIT;
+    const char *url = url_of(req->mark->http), *folder = folder_of(url);
+    const json_t *mark = json_object_get(world.objects, url);
+
+    if (is_denied(sim_bucket_is.denies, &call->err))
+        return true;
+    /* In a folder that has a mark, only the manifests count. */
+    for (size_t i = 0; i < req->n_absent && !reply.obstacle[0]; i++)
+        if (get_object(folder, req->absent[i]) &&
+            (!mark || is_same(req->absent[i], DC_BACKUP_MANIFESTS)))
+            reply.obstacle = req->absent[i];
+    if (mark ? dc_json_text_is(mark, "owner", req->replaces) &&
+                   json_array_size(dc_json_at(mark, "objects")) == 0
+             : !reply.obstacle[0])
+        put_object(url, make_mark(req));
+    mark = json_object_get(world.objects, url);
+    reply.owner = borrow(dc_json_text_or_empty(mark, "owner"));
+    reply.owner_name = borrow(dc_json_text_or_empty(mark, "name"));
+    sim_answer(call, &reply.base);
+    return true;
+}
+
+/* Of a folder without a mark: the manifests, and the objects of the volumes that they name. */
+static json_t *list_unmarked(const char *folder, uint64_t *ret_bytes)
+{
+    static const char *const endings[] = {DC_CHAIN_ENDING, ".zst", DC_CHAIN_CHANGES};
+    json_t *names = sim_keep(json_pack("[s]", DC_BACKUP_MANIFESTS));
+    const json_t *document;
+    size_t i;
+
+    *ret_bytes = 0;
+    json_array_foreach (dc_json_at(get_object(folder, DC_BACKUP_MANIFESTS), "documents"), i,
+                        document) {
+        if (!dc_json_text_is(document, "kind", "Import"))
+            continue;
+        *ret_bytes += DC_MIB;
+        for (size_t k = 0; k < DC_LEN(endings); k++)
+            json_array_append_new(names, json_sprintf("%s%s", sim_name(document), endings[k]));
+    }
+    return names;
+}
+
+static void remove_objects(const char *folder, const json_t *names, const char *owner)
+{
+    const char *ns = NULL;
+    const json_t *name;
+    size_t i;
+
+    sim_each (export, DC_KUBE_VOLUMEEXPORT, NULL)
+        ns = is_same(sim_uid(export), owner) ? sim_namespace(export) : ns;
+    if (sim_bucket_is.removing)
+        sim_bucket_is.removing(folder, false);
+    json_array_foreach (names, i, name) {
+        const char *writer = dc_json_str(get_object(folder, json_string_value(name)), "writer");
+
+        sim_require(!ns || !writer || is_same(ns, writer),
+                    "I15: %s deletes what %s has stored in %s", ns, writer, folder);
+        sim_bucket_put(sim_text("%s/%s", folder, json_string_value(name)), NULL);
+    }
+    sim_bucket_put(sim_text("%s/" DC_BACKUP_OWNER, folder), NULL);
+    sim_note("    the bucket has lost %s", folder);
+    if (sim_bucket_is.removing)
+        sim_bucket_is.removing(folder, true);
+}
+
+static bool serve_remove(struct sim_call *call)
+{
+    const Decant__V1alpha1__RemoveBackupRequest *req = (const void *)call->request;
+    Decant__V1alpha1__RemoveBackupResponse reply =
+        DECANT__V1ALPHA1__REMOVE_BACKUP_RESPONSE__INIT;
+    const char *folder = folder_of(url_of(req->mark->http));
+    const json_t *mark =
+        sim_keep(json_incref(json_object_get(world.objects, url_of(req->mark->http))));
+    uint64_t bytes;
+    const json_t *unmarked = list_unmarked(folder, &bytes);
+
+    if (is_denied(sim_bucket_is.denies || sim_bucket_is.denies_deletes, &call->err))
+        return true;
+    if (mark && !dc_json_text_is(mark, "owner", req->owner))
+        reply.kept = borrow("it has another owner");
+    else if (mark)
+        remove_objects(folder, dc_json_at(mark, "objects"), req->owner);
+    else if (req->unmarked && bytes > 0 && req->unmarked_bytes > 0 &&
+             req->unmarked_bytes != bytes)
+        reply.kept = borrow("its objects have another size than those that were stored");
+    else if (req->unmarked && bytes > 0)
+        remove_objects(folder, unmarked, req->owner);
+    sim_answer(call, &reply.base);
+    return true;
+}
+
+/* Marks and manifests are texts, which are no disk images. */
+static bool serve_probe(struct sim_call *call)
+{
+    const Decant__V1alpha1__ProbeSourceRequest *req = (const void *)call->request;
+    Decant__V1alpha1__ProbeSourceResponse reply = DECANT__V1ALPHA1__PROBE_SOURCE_RESPONSE__INIT;
+    struct dc_err err = {0};
+
+    if (!is_denied(sim_bucket_is.denies, &err))
+        (void)dc_fail(&err,
+                      json_object_get(world.objects, url_of(req->source->http)) ? DC_BAD_INPUT
+                                                                                : DC_NOT_FOUND,
+                      0, "it is refused");
+    reply.refusal = dc_fill_error_new(&err);
+    sim_answer(call, &reply.base);
+    protobuf_c_message_free_unpacked(&reply.refusal->base, NULL);
+    return true;
+}
+
+/* --- The neighbour --- */
+
+static bool serve_call(struct sim_call *call)
+{
+    static const struct {
+        const char *method;
+        bool (*serve)(struct sim_call *call);
+        bool is_new; /* version 0.1 lacks it */
+    } methods[] = {
+        {"StartExport", serve_start_export, true}, {"StartFill", serve_start_fill, false},
+        {"CancelFill", serve_cancel, false},       {"ListFills", serve_list, false},
+        {"StoreObject", serve_store, false},       {"ProbeSource", serve_probe, false},
+        {"ReserveFolder", serve_reserve, true},    {"RemoveBackup", serve_remove, true}};
+
+    for (size_t i = 0; i < DC_LEN(methods); i++)
+        if (is_same(methods[i].method, call->method))
+            return !(methods[i].is_new && sim_bucket_is.released) && methods[i].serve(call);
+    return false;
+}
+
+static void note_change(const struct sim_change *change)
+{
+    for (size_t i = 0; change->kind == DC_KUBE_POD && !change->after && i < MOST; i++)
+        if (is_same(world.jobs[i].pod, sim_uid(change->before)))
+            fail_job(&world.jobs[i], DC_RESTARTED, "the pod is gone");
+}
+
+static void begin_run(void)
+{
+    memset(&world, 0, sizeof world);
+    world.objects = sim_keep(json_object());
+    world.versions = sim_keep(json_object());
+    sim_bucket_is = (struct sim_bucket){.push_ms = 5 * SIM_SECOND};
+    sim_serve_calls(serve_call);
+}
+
+/* After sim_agent. */
+const struct sim_neighbour sim_bucket = {
+    .name = "bucket", .changed = note_change, .begin = begin_run};

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/neighbours/bucket.h - exports on the simulated agents, and the bucket that they store in. It goes with sim_agent.
+ *
+ * It fails the run when one version of a download has two contents, when a complete backup is written again, and when
+ * objects of one namespace are replaced or deleted for another (I15).
+ */
+#pragma once
+#include "sim/neighbours/agent.h"
+
+extern const struct sim_neighbour sim_bucket;
+
+/* It may be changed at any time. */
+struct sim_bucket {
+    uint64_t push_ms;    /* how long storing a volume takes; at first 5 s          */
+    bool denies;         /* every request                                          */
+    bool denies_deletes; /* only those                                             */
+    bool released;       /* agents are of version 0.1: they have StartFill instead */
+    /* Optional. Before and after a backup is deleted; folder is its URL, without a slash at the end. */
+    void (*removing)(const char *folder, bool done);
+};
+extern struct sim_bucket sim_bucket_is;
+
+/* Exports that have a volume attached; and what the one with this id serves, or NULL. */
+size_t sim_attached_exports(void);
+const char *sim_served(const char *id);
+/* The agent or worker loses its exports, as in a restart. */
+void sim_restart_exports(const char *node);
+
+/* What an Import of that URL gets; NULL: it is missing, or an object that it needs is. */
+const char *sim_bucket_read(const char *url);
+/* What a claim gets if the manifests in that folder are applied, with its checksum checked (I14); NULL: it fails, or is not there. */
+const char *sim_bucket_recover(const char *folder, const char *claim);
+/* How many objects have a URL that begins so. */
+size_t sim_bucket_count(const char *prefix);
+/* As somebody else does; content NULL deletes. */
+void sim_bucket_put(const char *url, const char *content);

@@ -1,0 +1,803 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports.c - VolumeExports and VirtualMachineExports whole: downloads, pushes, and schedules of backups in a bucket. */
+#include "exports/controller.h"
+#include "runtime/names.h"
+#include "runtime/runtime.h"
+#include "runtime/schedule.h"
+#include "sim/exports_fixture.h"
+#include "vmexports/controller.h"
+
+#define CLAIM    "PersistentVolumeClaim"
+#define WORKLOAD "WorkloadSnapshot"
+#define HIDDEN   "decant-volumes"
+#define ROLE     "--clusterrole=decant-exports"
+
+static const json_t *get_server(const json_t *export)
+{
+    return json_array_get(dc_json_at(sim_latest(export), "status.servers"), 0);
+}
+
+static int64_t get_generation(const json_t *export)
+{
+    return dc_json_int(get_server(export), "generation");
+}
+
+static bool is_text(const char *text, const char *expected)
+{
+    return text && strcmp(text, expected) == 0;
+}
+
+static bool serves(const json_t *export, const char *content)
+{
+    return export_is(export, "Ready", "Ready") &&
+           is_text(sim_served(dc_json_str(get_server(export), "id")), content);
+}
+
+static const json_t *run_writer(const char *claim)
+{
+    return sim_create("{kind: Pod, metadata: {namespace: shop, name: writer}, spec: {nodeName: "
+                      "node-2, terminationGracePeriodSeconds: 0, "
+                      "containers: [{name: c, image: c}], volumes: [{name: v, "
+                      "persistentVolumeClaim: {claimName: %s}}]}}",
+                      claim);
+}
+
+static void delete_and_await(const json_t *object)
+{
+    sim_delete(object);
+    sim_await(!sim_latest(object));
+}
+
+/* With it, Decant may create claims in every namespace. */
+static void uninstall_cdi(void)
+{
+    sim_delete(sim_get(SIM_CLUSTERROLEBINDING, NULL, "decant-datavolumes"));
+}
+
+/* --- Downloads --- */
+
+static void serves_a_claim(void)
+{
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", "ttlDuration: 30m");
+
+    sim_within(2 * SIM_SECOND, export_is(export, "Pending", "SourceNotFound"));
+    const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
+    sim_within(5 * SIM_SECOND, serves(export, "monday"));
+    const json_t *secret = sim_get(DC_KUBE_SECRET, "shop",
+                                   dc_json_str(sim_latest(export), "status.tokenSecretRef"));
+    assert_true(sim_is_owned_by(secret, export));
+    assert_string_equal(dc_json_label(secret, "velero.io/exclude-from-backup"), "true");
+    assert_int_equal(strlen(dc_json_str(secret, "data.token")),
+                     56); /* 40 characters, in base64 */
+
+    const json_t *writer = run_writer("disk");
+    sim_within(2 * SIM_SECOND, export_is(export, "Pending", "SourceInUse"));
+    assert_null(dc_json_at(sim_latest(export), "status.links"));
+    sim_await(sim_attached_exports() == 0);
+    sim_set_content(claim, "tuesday");
+    delete_and_await(writer);
+    sim_await(serves(export, "tuesday"));
+
+    sim_await(export_is(export, "Terminated", "Expired") && sim_attached_exports() == 0);
+    assert_true(sim_now() >= 30 * SIM_MINUTE);
+    sim_within(SIM_HOUR + SIM_SECOND, !sim_latest(export));
+    sim_await(!sim_latest(secret));
+}
+
+/* No reconcile sees the pod; and then none runs at all. */
+static void notices_writers(void)
+{
+    const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
+
+    sim_await(serves(export, "monday"));
+    sim_hold_watches(DC_KUBE_POD, true);
+    const json_t *writer = run_writer("disk");
+    sim_set_content(claim, "tuesday");
+    delete_and_await(writer);
+    sim_hold_watches(DC_KUBE_POD, false);
+    sim_await(serves(export, "tuesday"));
+
+    const int64_t generation = get_generation(export);
+    sim_start_controller(NULL);
+    sim_run_for(SIM_MINUTE);
+    assert_int_equal(get_generation(export), generation); /* downloads go on */
+    sim_stop_controller();
+    sim_restart_exports(dc_json_str(get_server(export), "node"));
+    sim_start_controller(NULL);
+    sim_await(serves(export, "tuesday") && get_generation(export) > generation);
+}
+
+static void waits_for_its_token(void)
+{
+    sim_create_filled_claim("shop", "disk", "monday");
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", "tokenSecretRef: own");
+
+    sim_within(2 * SIM_SECOND, export_is(export, "Pending", "TokenNotFound"));
+    const json_t *secret = sim_create(
+        "{kind: Secret, metadata: {namespace: shop, name: own}, data: {token: Cg==}}");
+    sim_within(3 * SIM_SECOND, export_is(export, "Pending", "TokenEmpty"));
+    sim_patch(secret, "{data: {token: b25l}}");
+    sim_await(serves(export, "monday"));
+
+    const int64_t generation = get_generation(export);
+    sim_patch(secret, "{data: {token: dHdv}}");
+    sim_within(SIM_MINUTE, serves(export, "monday") && get_generation(export) > generation);
+    sim_delete(export);
+    sim_within(SIM_SECOND, sim_attached_exports() == 0);
+}
+
+static void serves_a_snapshot(void)
+{
+    const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
+    const json_t *export = create_export("shop", "out", "VolumeSnapshot", "before", "");
+
+    uninstall_cdi();
+    sim_within(2 * SIM_SECOND, export_is(export, "Pending", "SourceNotFound"));
+    sim_create("{kind: VolumeSnapshot, metadata: {namespace: shop, name: before}, spec: "
+               "{source: {persistentVolumeClaimName: disk}}}");
+    sim_await(export_is(export, "Pending", "CopyFailed") && export_says(export, ROLE));
+    sim_set_content(claim, "tuesday");
+    run_writer("disk");
+    grant_role("shop");
+    sim_await(serves(export, "monday"));
+    sim_delete(export);
+    sim_await(sim_count(DC_KUBE_PVC, "shop") == 1 && sim_count(DC_KUBE_CLONE, "shop") == 0 &&
+              sim_attached_exports() == 0);
+}
+
+/* The snapshot may go once its volumes are copied. */
+static void serves_a_workload(void)
+{
+    grant_role("shop");
+    const json_t *snapshot = take_snapshot((struct snapshot){.ns = "shop", .name = "monday"});
+    const json_t *export = create_export("shop", "out", WORKLOAD, "monday", "");
+
+    sim_await(serves(export, "shop-monday-data"));
+    delete_and_await(snapshot);
+    sim_start_controller(NULL);
+    sim_run_for(SIM_MINUTE);
+    sim_await(serves(export, "shop-monday-data") && sim_attached_exports() == 2);
+    assert_int_equal(json_array_size(dc_json_at(sim_latest(export), "status.definitions")), 2);
+    sim_delete(export);
+    sim_await(sim_count(DC_KUBE_PVC, "shop") + sim_count(DC_KUBE_CLONE, "shop") +
+                  sim_attached_exports() ==
+              0);
+}
+
+static void finds_orphans(void)
+{
+    sim_create_filled_claim("shop", "disk", "monday");
+    const json_t *first = create_export("shop", "first", CLAIM, "disk", "");
+    const json_t *second = create_export("shop", "second", CLAIM, "disk", "");
+
+    sim_await(serves(first, "monday") && serves(second, "monday"));
+    sim_stop_controller();
+    sim_delete(first);
+    sim_start_controller(NULL);
+    sim_within(5 * SIM_SECOND, sim_attached_exports() == 1);
+    sim_await(serves(second, "monday"));
+
+    const char *node = dc_json_str(get_server(second), "node");
+    sim_set_agent_ready(node, false);
+    sim_await(export_is(second, "Pending", "AgentLost"));
+    sim_delete(second);
+    sim_run_for(SIM_MINUTE);
+    sim_set_agent_ready(node, true);
+    sim_within(5 * SIM_SECOND, sim_attached_exports() == 0);
+}
+
+/* Its pod is ready, but nothing gets through. */
+static unsigned refused_calls;
+
+static bool refuse_call(struct sim_call *call)
+{
+    refused_calls++;
+    (void)dc_fail(&call->err, DC_UNAVAILABLE, 0, "no route");
+    return true;
+}
+
+static void reports_a_silent_agent(void)
+{
+    sim_create_filled_claim("shop", "disk", "monday");
+    refused_calls = 0;
+    sim_serve_calls(refuse_call);
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
+
+    sim_within(2 * SIM_MINUTE, sim_events(export, "AgentUnreachable") > 0);
+    assert_in_range(refused_calls, 1, 50);
+}
+
+/* --- Worker pods --- */
+
+static bool has_no_worker(void)
+{
+    sim_each (volume, DC_KUBE_PV, NULL)
+        if (dc_json_label(volume, DC_LABEL_EXPORT_UID))
+            return false;
+    return sim_count(DC_KUBE_POD, HIDDEN) + sim_count(DC_KUBE_PVC, HIDDEN) +
+               sim_count(DC_KUBE_SECRET, HIDDEN) ==
+           0;
+}
+
+/* A device of a driver that agents may not call, which the pod reads from a clone. */
+static void serves_by_a_worker(void)
+{
+    const json_t *claim = sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: "
+                                     "shop, name: disk}, spec: {storageClassName: fast, "
+                                     "volumeMode: Block, accessModes: [ReadWriteOnce], "
+                                     "resources: {requests: {storage: 1Gi}}}}");
+
+    sim_allow_faults(false);
+    sim_await(sim_content(claim));
+    sim_set_content(claim, "monday");
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
+    sim_await(export_is(export, "Pending", "Unsupported"));
+    sim_allow_faults(true);
+    sim_create_file("deploy/worker/podtemplate.yaml");
+    sim_await(serves(export, "monday"));
+    assert_int_equal(sim_events(export, "DeviceShared") +
+                         (sim_is_calm() ? sim_events(export, "WorkerRefused") : 0),
+                     0);
+    assert_int_equal(sim_count(DC_KUBE_PVC, HIDDEN), 2);
+
+    const json_t *writer = run_writer("disk");
+    sim_await(export_is(export, "Pending", "SourceInUse") && has_no_worker());
+    sim_set_content(claim, "tuesday");
+    delete_and_await(writer);
+    sim_await(serves(export, "tuesday"));
+
+    sim_stop_controller();
+    sim_delete(export);
+    sim_start_controller(NULL);
+    sim_await(has_no_worker());
+    assert_string_equal(sim_content(claim), "tuesday");
+}
+
+/* --- Pushes --- */
+
+static void pushes_a_claim(void)
+{
+    sim_create_filled_claim("shop", "disk", "monday");
+    const json_t *export = create_export(
+        "shop", "out", CLAIM, "disk", sim_text("%s, ttlDuration: 1m", to_bucket("disk.zst")));
+
+    sim_within(2 * SIM_SECOND, export_is(export, "Pending", "SecretNotFound"));
+    sim_bucket_is.denies = true;
+    give_login("shop");
+    sim_await(export_is(export, "Pending", dc_err_reason(DC_DENIED)));
+    sim_bucket_is.denies = false;
+    sim_await(export_is(export, "Succeeded", "Pushed"));
+    assert_string_equal(sim_bucket_read(BUCKET "/disk.zst"), "monday");
+    sim_within(61 * SIM_SECOND, !sim_latest(export));
+}
+
+static bool holds_pods;
+
+static bool delay_success(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (!holds_pods || !strstr(sim_dump(request->body), "Succeeded"))
+        return false;
+    holds_pods = false;
+    sim_hold_watches(DC_KUBE_POD, false);
+    *ret = sim_refusal(409, "Conflict", "the object has been modified");
+    ret->delay_ms = SIM_SECOND;
+    return true;
+}
+
+/* The controller hears of the pod when the agent has said that all is there, and the status does not say so yet. */
+static void pushes_again_after_a_writer(void)
+{
+    const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
+
+    give_login("shop");
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", to_bucket("disk.zst"));
+    sim_await(export_is(export, "Running", "Pushing"));
+    sim_hold_watches(DC_KUBE_POD, true);
+    const json_t *writer = run_writer("disk");
+    sim_set_content(claim, "tuesday");
+    delete_and_await(writer);
+    holds_pods = true;
+    sim_await(export_is(export, "Succeeded", "Pushed"));
+    assert_string_equal(sim_bucket_read(BUCKET "/disk.zst"), "tuesday");
+}
+
+static void prepare_backups(const char *ns)
+{
+    grant_role(ns);
+    give_login(ns);
+}
+
+static const json_t *back_up(const char *ns, const char *snapshot, const char *key)
+{
+    take_snapshot((struct snapshot){.ns = ns, .name = snapshot});
+    return create_export(ns, snapshot, WORKLOAD, snapshot, to_bucket(key));
+}
+
+/* Without the role it leaves nothing in the bucket. */
+static void backs_up_a_workload(void)
+{
+    uninstall_cdi();
+    give_login("shop");
+    const json_t *export = back_up("shop", "monday", "db");
+
+    sim_await(export_says(export, ROLE));
+    assert_int_equal(sim_bucket_count(BUCKET), 0);
+    grant_role("shop");
+    sim_await(export_is(export, "Succeeded", "Pushed"));
+    assert_string_equal(dc_json_str(sim_latest(export), "status.push.manifests"),
+                        BUCKET "/db/manifests.yaml");
+    assert_string_equal(sim_bucket_recover(BUCKET "/db", "logs"), "shop-monday-logs");
+}
+
+static void compete_for_a_folder(bool at_once)
+{
+    prepare_backups("shop");
+    prepare_backups("test");
+    sim_allow_faults(at_once);
+    const json_t *first = back_up("shop", "monday", "db");
+
+    if (!at_once)
+        sim_await(export_is(first, "Succeeded", "Pushed"));
+    sim_allow_faults(true);
+    const json_t *second = back_up("test", "monday", "db");
+    sim_await(sim_bucket_recover(BUCKET "/db", "data"));
+    const bool first_wins =
+        is_text(sim_bucket_recover(BUCKET "/db", "data"), "shop-monday-data");
+    const json_t *winner = first_wins ? first : second, *loser = first_wins ? second : first;
+    sim_await(export_is(winner, "Succeeded", "Pushed") &&
+              export_is(loser, "Pending", "FolderTaken") &&
+              export_says(loser, "has a complete backup"));
+}
+
+static void two_pushes_compete(void)
+{
+    compete_for_a_folder(true);
+}
+
+static void released_agents_push(void)
+{
+    sim_bucket_is.released = true;
+    compete_for_a_folder(false);
+}
+
+static void released_agents_serve(void)
+{
+    sim_bucket_is.released = true;
+    sim_create_filled_claim("shop", "disk", "monday");
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
+
+    sim_await(serves(export, "monday"));
+    assert_true(export_says(export, "the node agent is of an older version"));
+    sim_bucket_is.released = false;
+    sim_await(serves(export, "monday") && !export_says(export, "older version"));
+}
+
+/* --- Schedules --- */
+
+static const json_t *follow(const json_t *schedule, const char *more)
+{
+    prepare_backups(sim_namespace(schedule));
+    return create_export(sim_namespace(schedule), "db", WORKLOAD, sim_name(schedule),
+                         sim_text("%s, %s", to_bucket("db"), more));
+}
+
+static bool is_idle(const json_t *export)
+{
+    return dc_json_text_is(sim_latest(export), "status.phase", "Scheduled") &&
+           !dc_json_at(sim_latest(export), "status.storing") &&
+           sim_count(DC_KUBE_PVC, sim_namespace(export)) == 0;
+}
+
+static const char *store_next(const json_t *export, const json_t *schedule, struct snapshot s)
+{
+    const char *name = take_scheduled(schedule, s);
+
+    sim_within(SIM_MINUTE, has_backup(export, name));
+    sim_within(SIM_MINUTE, is_idle(export));
+    return name;
+}
+
+static const char *folder_of(const char *name)
+{
+    return sim_text(BUCKET "/db/%s", name);
+}
+
+/* Chains of two, of which one stays; so does what others have put there. */
+static void follows_a_schedule(void)
+{
+    const json_t *schedule = create_schedule("shop", "db", "@hourly");
+    const json_t *export = follow(schedule, "snapshotsToKeep: 1, fullEvery: 2");
+
+    sim_await(export_is(export, "Scheduled", "OnSchedule"));
+    assert_string_equal(dc_json_str(get_ready(export), "status"), "False");
+    sim_allow_faults(false);
+    const char *first = store_next(export, schedule, (struct snapshot){0});
+    const char *second = store_next(export, schedule, (struct snapshot){0});
+    assert_non_null(sim_bucket_read(sim_text("%s/data.changes", folder_of(second))));
+    sim_bucket_put(sim_text("%s/notes.zst", folder_of(second)), "mine");
+    sim_allow_faults(true);
+    const char *third = store_next(export, schedule, (struct snapshot){0});
+
+    sim_await(count_backups(export) == 1 &&
+              dc_json_text_is(get_ready(export), "status", "True"));
+    assert_non_null(sim_bucket_read(sim_text("%s/data.zst", folder_of(third))));
+    assert_int_equal(sim_bucket_count(folder_of(first)), 0);
+    assert_int_equal(sim_bucket_count(folder_of(second)), 1);
+    assert_int_equal(sim_count(DC_KUBE_VOLUMEEXPORT, "shop"), 1);
+}
+
+/* What happens on a day, and what the export says in its evening. */
+static const struct day {
+    const char *reason;
+    struct snapshot snapshot;
+    bool skipped, denied, undeletable, stuck;
+} days[] = {
+    {.reason = "OnSchedule"},
+    {.reason = "OnSchedule"},
+    {.reason = "OnSchedule"},
+    {.reason = "OnSchedule"},
+    {.reason = "Overdue", .skipped = true},
+    {.reason = "OnSchedule"},
+    {.reason = "Incomplete", .snapshot.lacks_logs = true},
+    {.reason = "Incomplete", .snapshot.lacks_logs = true},
+    {.reason = "Incomplete", .snapshot.lacks_logs = true},
+    {.reason = "Incomplete", .snapshot.lacks_logs = true},
+    {.reason = "Incomplete", .snapshot.lacks_logs = true},
+    {.reason = "OnSchedule"},
+    {.reason = "Waiting", .stuck = true},
+    {.reason = "Waiting", .skipped = true},
+    {.reason = "OnSchedule"},
+    {.reason = "OnSchedule", .denied = true},
+    {.reason = "OnSchedule", .undeletable = true},
+    {.reason = "OnSchedule", .undeletable = true},
+    {.reason = "OnSchedule", .snapshot.dropped_logs = true},
+    {.reason = "OnSchedule", .snapshot.dropped_logs = true},
+    {.reason = "OnSchedule", .snapshot.dropped_logs = true},
+    {.reason = "OnSchedule", .snapshot.dropped_logs = true},
+    {.reason = "OnSchedule", .snapshot.dropped_logs = true},
+    {.reason = "OnSchedule", .snapshot.dropped_logs = true},
+};
+
+/* The bucket's trouble lasts for two hours. */
+static void pass_day(const json_t *export, const json_t *schedule, const struct day *day)
+{
+    sim_bucket_is.denies = day->denied;
+    sim_bucket_is.denies_deletes = day->undeletable;
+    sim_pause(&copier, day->stuck);
+    const char *name = day->skipped ? NULL : take_scheduled(schedule, day->snapshot);
+
+    if (day->skipped) /* what is stuck stays so */
+        sim_pause(&copier, true);
+    for (int hour = 1; hour <= 24; hour++) {
+        sim_run_for(SIM_HOUR);
+        check_health(export, SIM_DAY);
+        if (hour == 2 && day->denied)
+            assert_string_equal(dc_json_str(get_ready(export), "status"), "False");
+        if (hour == 2)
+            sim_bucket_is.denies = sim_bucket_is.denies_deletes = false;
+    }
+    sim_require(export_is(export, "Scheduled", day->reason), "day %d ends with %s",
+                (int)(day - days), sim_dump(get_ready(export)));
+    assert_true(!name || has_backup(export, name) != day->stuck);
+}
+
+static void follows_for_weeks(void)
+{
+    const json_t *schedule = create_schedule("shop", "db", "0 0 * * *");
+    const json_t *export = follow(schedule, "snapshotsToKeep: 3, fullEvery: 2");
+
+    sim_run_for(SIM_DAY);
+    for (const struct day *day = days; day < days + DC_LEN(days); day++)
+        pass_day(export, schedule, day);
+    const size_t with_logs = count_backups(export);
+    sim_patch(export, "{spec: {volumesToForget: [logs]}}");
+    sim_await(count_backups(export) < with_logs && count_backups(export) <= 4);
+    /* The mark of the url; and of each backup its mark, the manifests, and an index and an object of the volume. */
+    sim_await(sim_bucket_count(BUCKET) == 1 + 4 * count_backups(export));
+    assert_null(dc_json_at(sim_latest(export), "status.unfinished"));
+    if (sim_is_calm())
+        assert_in_range(sim_requests(DC_KUBE_LIST, DC_KUBE_WORKLOADSNAPSHOT), 1, 2);
+}
+
+/* One that takes for ever makes way for a later one, and what it has stored goes. */
+static void gives_up_a_push(void)
+{
+    const json_t *schedule = create_schedule("shop", "db", "@hourly");
+    const json_t *export = follow(schedule, "snapshotsToKeep: 2");
+
+    sim_bucket_is.push_ms = SIM_MINUTE;
+    const char *first = take_scheduled(schedule, (struct snapshot){0});
+    sim_await(sim_attached_exports() == 2);
+    sim_bucket_is.denies = true;
+    sim_await(export_is(export, "Scheduled", "Waiting"));
+    const char *second = take_scheduled(schedule, (struct snapshot){0});
+    sim_within(2 * SIM_HOUR,
+               !dc_json_text_is(sim_latest(export), "status.storing.name", first));
+    sim_bucket_is.denies = false;
+    sim_await(has_backup(export, second) && sim_bucket_count(folder_of(first)) == 0);
+}
+
+static const char *get_metric(const char *name, const char *ns)
+{
+    const char *series = sim_text(
+        "\ndecant_backup_%s_timestamp_seconds{namespace=\"%s\",name=\"db\"} ", name, ns);
+    const char *at = strstr(sim_metrics(), series);
+
+    return at ? sim_text("%.*s", (int)strcspn(at + strlen(series), "\n"), at + strlen(series))
+              : NULL;
+}
+
+static const char *get_seconds(const json_t *export, const char *path)
+{
+    return sim_text("%lld", (long long)dc_time_s(sim_latest(export), path));
+}
+
+/* Both take snapshots of the same names. The second goes on there when the first is gone, and leaves its backups alone. */
+static void two_schedules_compete(void)
+{
+    const json_t *shop = create_schedule("shop", "db", "@hourly"),
+                 *test = create_schedule("test", "db", "@hourly");
+    const json_t *owner = follow(shop, "snapshotsToKeep: 30");
+
+    sim_allow_faults(false);
+    const char *first = take_scheduled(test, (struct snapshot){0});
+    assert_string_equal(store_next(owner, shop, (struct snapshot){0}), first);
+    sim_allow_faults(true);
+    const json_t *rival = follow(test, "snapshotsToKeep: 1, fullEvery: 1");
+    sim_await(export_is(rival, "Scheduled", "FolderTaken") &&
+              export_says(rival, "VolumeExport shop/db"));
+    assert_int_equal(sim_count(DC_KUBE_VOLUMEEXPORT, "test"), 1);
+
+    sim_delete(shop);
+    sim_await(export_is(owner, "Scheduled", "SourceNotFound"));
+    assert_string_equal(dc_json_str(get_ready(owner), "status"), "False");
+    sim_delete_with(owner, DC_KUBE_FOREGROUND);
+    sim_await(export_is(rival, "Scheduled", "FolderTaken") &&
+              export_says(rival, "is left out"));
+    for (int i = 0; i < 2; i++) {
+        const char *name = take_scheduled(test, (struct snapshot){0});
+
+        sim_await(has_backup(rival, name) && count_backups(rival) == 1 && is_idle(rival));
+    }
+    assert_false(has_backup(rival, first));
+    assert_string_equal(sim_bucket_recover(folder_of(first), "data"),
+                        content_of("shop", first, "data"));
+}
+
+static void reports_metrics(void)
+{
+    const json_t *schedule = create_schedule("shop", "db", "@hourly"),
+                 *export = follow(schedule, "snapshotsToKeep: 1");
+
+    create_export("test", "db", WORKLOAD, "none",
+                  sim_text("%s, snapshotsToKeep: 1", to_bucket("other")));
+    store_next(export, schedule, (struct snapshot){0});
+    sim_start_controller(NULL);
+    sim_run_for(SIM_MINUTE);
+    assert_string_equal(get_metric("last_success", "shop"),
+                        get_seconds(export, "status.lastBackupTime"));
+    assert_string_equal(get_metric("deadline", "shop"),
+                        get_seconds(export, "status.backupDeadline"));
+    assert_string_equal(get_metric("last_success", "test"), "0");
+
+    sim_patch_status(schedule,
+                     "{conditions: [{type: Scheduled, status: 'False', reason: Failing, "
+                     "message: none, lastTransitionTime: '%s'}]}",
+                     sim_timestamp());
+    sim_within(2 * SIM_SECOND, export_is(export, "Scheduled", "SourceNotReady"));
+    sim_delete(export);
+    sim_run_for(SIM_MINUTE);
+    assert_null(get_metric("last_success", "shop"));
+    assert_non_null(get_metric("last_success", "test"));
+}
+
+/* Names, labels and owner references are anybody's to write. */
+static void ignores_impostors(void)
+{
+    const json_t *schedule = create_schedule("shop", "db", "@hourly"),
+                 *export = follow(schedule, "snapshotsToKeep: 1, fullEvery: 1");
+
+    sim_allow_faults(false);
+    const char *first = store_next(export, schedule, (struct snapshot){0});
+    sim_allow_faults(true);
+    take_snapshot((struct snapshot){
+        .ns = "shop", .name = "db-before-upgrade", .labels = DC_LABEL_SCHEDULE ": db"});
+    prepare_backups("test");
+    for (int i = 0; i < 2; i++) {
+        const char *ns = i == 0 ? "test" : "shop", *name = "db-20990101-000000";
+        const json_t *other = back_up(ns, name, i == 0 ? "elsewhere" : sim_text("db/%s", name));
+
+        sim_patch(other,
+                  "{metadata: {finalizers: [example.org/stay], ownerReferences: "
+                  "[{apiVersion: protection.decant.dev/v1alpha1, kind: VolumeExport, name: db, "
+                  "uid: %s}]}}",
+                  sim_uid(export));
+        sim_await(export_is(other, "Succeeded", "Pushed") ||
+                  dc_json_is_deleting(sim_latest(other)));
+        sim_run_for(SIM_MINUTE);
+        assert_true(count_backups(export) == 1 && has_backup(export, first));
+        sim_set_finalizer(other, "example.org/stay", false);
+        delete_and_await(other);
+    }
+    store_next(export, schedule, (struct snapshot){0});
+}
+
+/* Version 0.1 has left a backup without a mark, a child at work, and a status without a deadline. Its agents are replaced last. */
+static void carries_on_a_released_schedule(void)
+{
+    const json_t *schedule = create_schedule("shop", "db", "@hourly"),
+                 *export = follow(schedule, "snapshotsToKeep: 1, fullEvery: 1");
+
+    sim_bucket_is.released = true;
+    sim_allow_faults(false);
+    const char *first = store_next(export, schedule, (struct snapshot){0});
+    assert_int_equal(sim_bucket_count(sim_text("%s/.decant-owner", folder_of(first))), 0);
+    const char *second = take_scheduled(schedule, (struct snapshot){0});
+    sim_await(sim_attached_exports() == 2);
+    sim_stop_controller();
+    sim_patch_status(export, "{backupDeadline: null, lastBackupTime: null, storing: null}");
+    sim_allow_faults(true);
+    sim_start_controller(NULL);
+    sim_await(has_backup(export, second) && export_is(export, "Scheduled", "AgentOutdated"));
+    sim_bucket_is.released = false;
+    sim_await(count_backups(export) == 1 && sim_bucket_count(folder_of(first)) == 0);
+}
+
+static bool has_old_crd;
+
+static bool prune_status(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (!has_old_crd || request->kind != DC_KUBE_VOLUMEEXPORT || !request->subresource)
+        return false;
+    struct sim_request pruned = *request;
+    json_t *body = sim_keep(json_deep_copy(request->body));
+    json_t *status = json_object_get(json_array_get(body, json_array_size(body) - 1), "value");
+
+    (void)json_object_del(status, "backupDeadline");
+    (void)json_object_del(status, "storing");
+    pruned.body = body;
+    *ret = sim_send(&pruned);
+    return true;
+}
+
+static void waits_for_its_crd(void)
+{
+    has_old_crd = true;
+    const json_t *schedule = create_schedule("shop", "db", "@hourly"),
+                 *export = follow(schedule, "");
+    const char *name = take_scheduled(schedule, (struct snapshot){0});
+
+    sim_within(10 * SIM_SECOND, export_is(export, "Scheduled", "Unsupported"));
+    sim_run_for(5 * SIM_MINUTE);
+    assert_int_equal(sim_count(DC_KUBE_VOLUMEEXPORT, "shop"), 1);
+    has_old_crd = false;
+    sim_await(has_backup(export, name) && export_is(export, "Scheduled", "OnSchedule"));
+}
+
+/* --- VirtualMachineExports --- */
+
+static bool has_quota;
+
+static bool refuse_exports(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (!has_quota || request->kind != DC_KUBE_VOLUMEEXPORT || request->verb != DC_KUBE_CREATE)
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "exceeded quota");
+    return true;
+}
+
+static const json_t *create_vmexport(const char *name, const char *ttl)
+{
+    return sim_create(
+        "{kind: VirtualMachineExport, metadata: {namespace: shop, name: %s}, spec: "
+        "{source: {apiGroup: '', kind: " CLAIM
+        ", name: disk}, tokenSecretRef: own, ttlDuration: %s}}",
+        name, ttl);
+}
+
+static const json_t *get_export_of(const json_t *vmexport)
+{
+    return sim_get(DC_KUBE_VOLUMEEXPORT, "shop", sim_text("vmexport-%s", sim_uid(vmexport)));
+}
+
+/* As virtctl does it: the export first, then its token. */
+static void repeats_a_volume_export(void)
+{
+    const json_t *claim = sim_create_filled_claim("shop", "disk", "monday");
+
+    has_quota = true;
+    const json_t *vmexport = create_vmexport("out", "1h0m0s");
+    sim_await(export_is(vmexport, "Pending", "Refused") &&
+              export_says(vmexport, "exceeded quota"));
+    has_quota = false;
+    sim_create("{kind: Secret, metadata: {namespace: shop, name: own}, data: {token: b25l}}");
+    sim_await(export_is(vmexport, "Ready", "Ready"));
+    const json_t *export = get_export_of(vmexport),
+                 *status = dc_json_at(sim_latest(vmexport), "status");
+    assert_true(sim_is_owned_by(export, vmexport));
+    assert_string_equal(dc_json_label(export, "protection.decant.dev/vmexport-uid"),
+                        sim_uid(vmexport));
+    assert_true(json_equal(dc_json_at(export, "spec"), dc_json_at(vmexport, "spec")));
+    assert_string_equal(dc_json_str(status, "tokenSecretRef"), "own");
+    assert_non_null(dc_json_at(status, "links.external.volumes"));
+
+    sim_delete(claim);
+    sim_await(export_is(vmexport, "Pending", "SourceNotFound"));
+    assert_null(dc_json_at(sim_latest(vmexport), "status.links"));
+    sim_delete(export); /* it is not made again */
+    const json_t *brief = create_vmexport("brief", "1s");
+    sim_await(!sim_latest(vmexport) && !sim_latest(brief) &&
+              sim_count(DC_KUBE_VOLUMEEXPORT, "shop") == 0);
+}
+
+static void follows_no_foreign_export(void)
+{
+    has_quota = false;
+    sim_create_filled_claim("shop", "other", "secret");
+    sim_stop_controller();
+    const json_t *vmexport = create_vmexport("out", "1h0m0s"),
+                 *going = create_vmexport("going", "1h0m0s");
+    const json_t *other =
+        create_export("shop", sim_text("vmexport-%s", sim_uid(vmexport)), CLAIM, "other", "");
+    sim_set_finalizer(going, "example.org/stay", true);
+    sim_delete(going);
+    sim_start_controller(NULL);
+
+    sim_await(serves(other, "secret") && export_is(vmexport, "Pending", "Refused"));
+    sim_run_for(SIM_MINUTE);
+    assert_null(dc_json_at(sim_latest(vmexport), "status.links"));
+    assert_null(get_export_of(going));
+    sim_set_finalizer(going, "example.org/stay", false);
+    sim_delete(other);
+    sim_await(export_is(vmexport, "Pending", "SourceNotFound"));
+}
+
+/* --- All --- */
+
+static struct dc_agent_settings direct = {.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}},
+                                no_direct;
+static const struct dc_controller_entry with_agents[] = {
+    {&dc_exports_controller, &direct}, {&dc_vmexports_controller, NULL}, {0}};
+static const struct dc_controller_entry with_workers[] = {{&dc_exports_controller, &no_direct},
+                                                          {0}};
+static const char *const args[] = {"--upload-url=https://gateway.example.org", NULL};
+static const struct sim_neighbour *const neighbours[] = {
+    SIM_STORAGE, SIM_SNAPSHOTS, &sim_scheduler, &sim_kubelet,
+    &sim_agent,  &sim_bucket,   &copier,        NULL};
+
+#define SCENARIO(function, ...)                                                     \
+    {                                                                               \
+        .name = #function, .run = function, .args = args, .neighbours = neighbours, \
+        .check = check_exports, __VA_ARGS__                                         \
+    }
+#define WITH_AGENTS(function, ...) SCENARIO(function, .controllers = with_agents, __VA_ARGS__)
+
+static const struct sim_scenario scenarios[] = {
+    WITH_AGENTS(serves_a_claim),
+    WITH_AGENTS(notices_writers, .max_runs = 1),
+    WITH_AGENTS(waits_for_its_token),
+    WITH_AGENTS(serves_a_snapshot, .allows = SIM_FORBIDDEN),
+    WITH_AGENTS(serves_a_workload),
+    WITH_AGENTS(finds_orphans),
+    WITH_AGENTS(reports_a_silent_agent, .max_runs = 1),
+    SCENARIO(serves_by_a_worker, .controllers = with_workers, .certificates = true),
+    WITH_AGENTS(pushes_a_claim),
+    WITH_AGENTS(pushes_again_after_a_writer, .serve = delay_success, .max_runs = 1),
+    WITH_AGENTS(backs_up_a_workload, .allows = SIM_FORBIDDEN),
+    WITH_AGENTS(two_pushes_compete),
+    WITH_AGENTS(released_agents_push),
+    WITH_AGENTS(released_agents_serve),
+    WITH_AGENTS(follows_a_schedule),
+    WITH_AGENTS(follows_for_weeks, .max_runs = 3),
+    WITH_AGENTS(gives_up_a_push, .max_runs = 3),
+    WITH_AGENTS(two_schedules_compete),
+    WITH_AGENTS(reports_metrics, .max_runs = 1),
+    WITH_AGENTS(ignores_impostors),
+    WITH_AGENTS(carries_on_a_released_schedule),
+    WITH_AGENTS(waits_for_its_crd, .serve = prune_status),
+    WITH_AGENTS(repeats_a_volume_export, .serve = refuse_exports),
+    WITH_AGENTS(follows_no_foreign_export),
+};
+
+SIM_MAIN(scenarios)
