@@ -220,6 +220,20 @@ static bool has_no_worker(void)
            0;
 }
 
+static bool overtakes_binding;
+
+/* The patch that binds the clone comes a second time, as from a cache that is behind. */
+static bool repeat_binding(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (!overtakes_binding || request->kind != DC_KUBE_PVC ||
+        request->verb != DC_KUBE_JSON_PATCH)
+        return false;
+    overtakes_binding = false;
+    (void)sim_send(request);
+    *ret = sim_send(request);
+    return true;
+}
+
 /* A device of a driver that agents may not call, which the pod reads from a clone. */
 static void serves_by_a_worker(void)
 {
@@ -234,11 +248,11 @@ static void serves_by_a_worker(void)
     const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
     sim_await(export_is(export, "Pending", "Unsupported"));
     sim_allow_faults(true);
+    overtakes_binding = true;
     sim_create_file("deploy/worker/podtemplate.yaml");
     sim_await(serves(export, "monday"));
-    assert_int_equal(sim_events(export, "DeviceShared") +
-                         (sim_is_calm() ? sim_events(export, "WorkerRefused") : 0),
-                     0);
+    assert_int_equal(sim_events(export, "DeviceShared"), 0);
+    assert_int_equal(sim_events(export, "WorkerRefused"), 0);
     assert_int_equal(sim_count(DC_KUBE_PVC, HIDDEN), 2);
 
     const json_t *writer = run_writer("disk");
@@ -328,6 +342,27 @@ static void backs_up_a_workload(void)
     assert_string_equal(dc_json_str(sim_latest(export), "status.push.manifests"),
                         BUCKET "/db/manifests.yaml");
     assert_string_equal(sim_bucket_recover(BUCKET "/db", "logs"), "shop-monday-logs");
+}
+
+/* Kubernetes gives a claim any volume that is Available, whatever source it names. */
+static void refuses_an_unfilled_copy(void)
+{
+    prepare_backups("shop");
+    sim_set_content_at("other", "somebody else's");
+    sim_create(
+        "{kind: PersistentVolume, metadata: {name: other}, spec: {csi: {driver: " SIM_DRIVER
+        ", volumeHandle: other}, "
+        "storageClassName: fast, volumeMode: Block, accessModes: [ReadWriteOnce], capacity: "
+        "{storage: 1Gi}}}");
+    sim_pause(&copier, true);
+    const json_t *export = back_up("shop", "monday", "db");
+    sim_await(dc_json_text_is(sim_get(DC_KUBE_PV, NULL, "other"), "status.phase", "Bound"));
+    sim_pause(&copier, false);
+    sim_await(export_is(export, "Pending", "Unsupported") && export_says(export, "not filled"));
+
+    const json_t *ref = dc_json_at(sim_get(DC_KUBE_PV, NULL, "other"), "spec.claimRef");
+    sim_delete(sim_get(DC_KUBE_PVC, "shop", dc_json_str(ref, "name")));
+    sim_await(export_is(export, "Succeeded", "Pushed"));
 }
 
 static void compete_for_a_folder(bool at_once)
@@ -621,6 +656,8 @@ static void ignores_impostors(void)
         delete_and_await(other);
     }
     store_next(export, schedule, (struct snapshot){0});
+    sim_await(!has_backup(export, first));
+    assert_non_null(sim_bucket_recover(folder_of("db-20990101-000000"), "data"));
 }
 
 /* Version 0.1 has left a backup without a mark, a child at work, and a status without a deadline. Its agents are replaced last. */
@@ -773,31 +810,34 @@ static const struct sim_neighbour *const neighbours[] = {
     }
 #define WITH_AGENTS(function, ...) SCENARIO(function, .controllers = with_agents, __VA_ARGS__)
 
+/* All runs take minutes: SIM_SEEDS asks for them. */
 static const struct sim_scenario scenarios[] = {
-    WITH_AGENTS(serves_a_claim),
+    WITH_AGENTS(serves_a_claim, .max_runs = 10),
     WITH_AGENTS(notices_writers, .max_runs = 1),
-    WITH_AGENTS(waits_for_its_token),
-    WITH_AGENTS(serves_a_snapshot, .allows = SIM_FORBIDDEN),
-    WITH_AGENTS(serves_a_workload),
-    WITH_AGENTS(finds_orphans),
+    WITH_AGENTS(waits_for_its_token, .max_runs = 6),
+    WITH_AGENTS(serves_a_snapshot, .allows = SIM_FORBIDDEN, .max_runs = 6),
+    WITH_AGENTS(serves_a_workload, .max_runs = 6),
+    WITH_AGENTS(finds_orphans, .max_runs = 8),
     WITH_AGENTS(reports_a_silent_agent, .max_runs = 1),
-    SCENARIO(serves_by_a_worker, .controllers = with_workers, .certificates = true),
-    WITH_AGENTS(pushes_a_claim),
+    SCENARIO(serves_by_a_worker, .controllers = with_workers, .serve = repeat_binding,
+             .certificates = true, .max_runs = 4),
+    WITH_AGENTS(pushes_a_claim, .max_runs = 12),
     WITH_AGENTS(pushes_again_after_a_writer, .serve = delay_success, .max_runs = 1),
-    WITH_AGENTS(backs_up_a_workload, .allows = SIM_FORBIDDEN),
-    WITH_AGENTS(two_pushes_compete),
-    WITH_AGENTS(released_agents_push),
-    WITH_AGENTS(released_agents_serve),
-    WITH_AGENTS(follows_a_schedule),
-    WITH_AGENTS(follows_for_weeks, .max_runs = 3),
-    WITH_AGENTS(gives_up_a_push, .max_runs = 3),
-    WITH_AGENTS(two_schedules_compete),
+    WITH_AGENTS(backs_up_a_workload, .allows = SIM_FORBIDDEN, .max_runs = 24),
+    WITH_AGENTS(refuses_an_unfilled_copy, .max_runs = 1),
+    WITH_AGENTS(two_pushes_compete, .max_runs = 8),
+    WITH_AGENTS(released_agents_push, .max_runs = 3),
+    WITH_AGENTS(released_agents_serve, .max_runs = 3),
+    WITH_AGENTS(follows_a_schedule, .max_runs = 12),
+    WITH_AGENTS(follows_for_weeks, .max_runs = 1),
+    WITH_AGENTS(gives_up_a_push, .max_runs = 2),
+    WITH_AGENTS(two_schedules_compete, .max_runs = 4),
     WITH_AGENTS(reports_metrics, .max_runs = 1),
-    WITH_AGENTS(ignores_impostors),
-    WITH_AGENTS(carries_on_a_released_schedule),
-    WITH_AGENTS(waits_for_its_crd, .serve = prune_status),
-    WITH_AGENTS(repeats_a_volume_export, .serve = refuse_exports),
-    WITH_AGENTS(follows_no_foreign_export),
+    WITH_AGENTS(ignores_impostors, .max_runs = 1),
+    WITH_AGENTS(carries_on_a_released_schedule, .max_runs = 3),
+    WITH_AGENTS(waits_for_its_crd, .serve = prune_status, .max_runs = 1),
+    WITH_AGENTS(repeats_a_volume_export, .serve = refuse_exports, .max_runs = 6),
+    WITH_AGENTS(follows_no_foreign_export, .max_runs = 2),
 };
 
 SIM_MAIN(scenarios)
