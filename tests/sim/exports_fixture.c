@@ -74,6 +74,24 @@ size_t count_backups(const json_t *export)
     return json_array_size(dc_json_at(sim_latest(export), "status.snapshots"));
 }
 
+void delete_and_await(const json_t *object)
+{
+    sim_delete(object);
+    sim_await(!sim_latest(object));
+}
+
+void prepare_backups(const char *ns)
+{
+    grant_role(ns);
+    give_login(ns);
+}
+
+const json_t *back_up(const char *ns, const char *snapshot, const char *key)
+{
+    take_snapshot((struct snapshot){.ns = ns, .name = snapshot});
+    return create_export(ns, snapshot, WORKLOAD, snapshot, to_bucket(key));
+}
+
 /* --- Snapshots --- */
 
 #define SOURCE "source: {apiGroup: apps, kind: Deployment, name: db}"

@@ -6,7 +6,8 @@
 #include "sim/neighbours/bucket.h"
 #include "sim/neighbours/neighbours.h"
 
-#define BUCKET "https://s3.example.org/backups"
+#define WORKLOAD "WorkloadSnapshot"
+#define BUCKET   "https://s3.example.org/backups"
 
 /* Fills the claims that name a Clone of a snapshot, as the controller of claims does. */
 extern const struct sim_neighbour copier;
@@ -14,12 +15,16 @@ extern const struct sim_neighbour copier;
 /* Let Decant create claims and VolumeExports there; and the Secret that destinations name. */
 void grant_role(const char *ns);
 void give_login(const char *ns);
+void prepare_backups(const char *ns); /* both */
 
 /* more: further members of its spec, or "". */
 const json_t *create_export(const char *ns, const char *name, const char *kind,
                             const char *source, const char *more);
 /* For more: a destination below BUCKET. */
 const char *to_bucket(const char *key);
+/* A snapshot, and an export of the same name that stores it there. */
+const json_t *back_up(const char *ns, const char *snapshot, const char *key);
+void delete_and_await(const json_t *object);
 const json_t *get_ready(const json_t *export);
 bool export_is(const json_t *export, const char *phase, const char *reason);
 bool export_says(const json_t *export, const char *text);
@@ -46,3 +51,14 @@ size_t count_backups(const json_t *export);
 void check_exports(const struct sim_change *change);
 /* I16 of a schedule that is due every period_ms, whenever time has passed. */
 void check_health(const json_t *export, uint64_t period_ms);
+
+/* The scenarios of exports_schedules.c; the last one is served by prune_status(). */
+void follows_a_schedule(void);
+void follows_for_weeks(void);
+void gives_up_a_push(void);
+void two_schedules_compete(void);
+void reports_metrics(void);
+void ignores_impostors(void);
+void carries_on_a_released_schedule(void);
+void waits_for_its_crd(void);
+bool prune_status(const struct sim_request *request, struct sim_reply *ret);

@@ -2,12 +2,14 @@
 /* exports/layout.c - read the spec and status of a VolumeExport, and name its objects in a bucket. Field names: deploy/crds/volumeexports.yaml. */
 #include "exports/layout.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/num.h"
 #include "chain/names.h"
+#include "kube/object.h"
 
 const char *dc_ex_source_name(const json_t *export)
 {
@@ -47,6 +49,35 @@ const json_t *dc_ex_destination(const json_t *export)
 bool dc_ex_stores_workload(const json_t *export)
 {
     return dc_ex_destination(export) && dc_ex_is_of_workload(export);
+}
+
+/* --- Names --- */
+
+bool dc_ex_is_of_claim(const json_t *export)
+{
+    return dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim");
+}
+
+const char *dc_ex_id(const json_t *export, char ret[DC_EX_ID_SIZE])
+{
+    (void)snprintf(ret, DC_EX_ID_SIZE, DC_EXPORT_ID_PREFIX "%.*s", DC_UID_SIZE - 1,
+                   dc_uid(export));
+    return ret;
+}
+
+const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE])
+{
+    size_t len = strlen(dc_ex_id(export, ret));
+
+    if (dc_ex_is_of_workload(export))
+        (void)snprintf(ret + len, DC_EX_ID_SIZE - len, ".%u", index);
+    return ret;
+}
+
+const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE])
+{
+    return dc_ex_is_of_claim(export) ? dc_ex_source_name(export)
+                                     : dc_ex_volume_id(export, index, ret);
 }
 
 /* --- Where --- */

@@ -13,9 +13,11 @@
 
 #include "base/json.h"
 #include "chain/backup_names.h"
+#include "runtime/names.h"
 #include "runtime/schedule.h"
 
 const char *dc_ex_source_name(const json_t *export);
+bool dc_ex_is_of_claim(const json_t *export);
 bool dc_ex_is_of_workload(const json_t *export);
 /* spec.ttlDuration, in seconds. */
 int64_t dc_ex_ttl(const json_t *export);
@@ -23,6 +25,14 @@ int64_t dc_ex_ttl(const json_t *export);
 const json_t *dc_ex_destination(const json_t *export);
 /* Several volumes are stored, and manifests with them. */
 bool dc_ex_stores_workload(const json_t *export);
+
+/* "export-" and the UID: also the Secret that is made for it. */
+#define DC_EX_ID_SIZE (DC_UID_SIZE + 12)
+const char *dc_ex_id(const json_t *export, char ret[DC_EX_ID_SIZE]);
+/* How agents know one of its volumes: the same, and of a WorkloadSnapshot also a number. */
+const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE]);
+/* The claim that is read for it: the source, or the one that is made of a snapshot. */
+const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE]);
 
 /* The destination of one object, as of an export of it alone: URL/NAME. NULL: out of memory. */
 json_t *dc_ex_object_destination(const json_t *destination, const char *name);

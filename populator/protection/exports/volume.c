@@ -16,35 +16,6 @@
 /* A copy that takes longer may need somebody. */
 #define COPY_S (3 * 3600)
 
-/* --- Names --- */
-
-static bool is_of_claim(const json_t *export)
-{
-    return dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim");
-}
-
-const char *dc_ex_id(const json_t *export, char ret[DC_EX_ID_SIZE])
-{
-    (void)snprintf(ret, DC_EX_ID_SIZE, DC_EXPORT_ID_PREFIX "%.*s", DC_UID_SIZE - 1,
-                   dc_uid(export));
-    return ret;
-}
-
-const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE])
-{
-    size_t len = strlen(dc_ex_id(export, ret));
-
-    if (dc_ex_is_of_workload(export))
-        (void)snprintf(ret + len, DC_EX_ID_SIZE - len, ".%u", index);
-    return ret;
-}
-
-const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE])
-{
-    return is_of_claim(export) ? dc_ex_source_name(export)
-                               : dc_ex_volume_id(export, index, ret);
-}
-
 /* --- The claim --- */
 
 /* Why no agent can read this volume of a CSI driver; NULL: one can. */
@@ -92,7 +63,7 @@ static bool is_filled_copy(const struct dc_ex_volume *volume)
 static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume)
 {
     const char *ns = dc_namespace(x->object);
-    const bool copies = !is_of_claim(x->object);
+    const bool copies = !dc_ex_is_of_claim(x->object);
     struct dc_ex_observed *o = &volume->observed;
 
     o->claim = copies ? volume->id : volume->name;

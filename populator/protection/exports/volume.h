@@ -8,16 +8,8 @@
 #pragma once
 #include "base/digest.h"
 #include "base/volume_content.h"
+#include "exports/layout.h"
 #include "exports/plan.h"
-#include "runtime/names.h"
-
-/* "export-" and the UID: also the Secret that is made for it. */
-#define DC_EX_ID_SIZE (DC_UID_SIZE + 12)
-const char *dc_ex_id(const json_t *export, char ret[DC_EX_ID_SIZE]);
-/* How agents know one of its volumes: the same, and of a WorkloadSnapshot also a number. */
-const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE]);
-/* The claim that is read for it: the source, or the one that is made of a snapshot. */
-const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE]);
 
 /* --- Between reconciles --- */
 
