@@ -257,6 +257,7 @@ static void recover_released_fields(const char *message, struct dc_err *err)
 {
     static const char answers[] = " answers ";
 
+    /* Not our text: that of version 0.1. */
     if (err->kind == DC_CORRUPT && strstr(message, "the checksum of the source is "))
         (void)dc_err_set_checksum_differs(err);
     for (const char *at = message; (at = strstr(at, answers)) != NULL;) {

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/clock.h"
 #include "base/num.h"
@@ -279,12 +280,22 @@ static enum phase phase_of(const struct dc_job *job)
     return phases[job->status.phase];
 }
 
+/* Waits for a second at most: metrics are wanted when the table hangs, too. */
+static bool lock_table_soon(struct dc_table *t)
+{
+    struct timespec until;
+
+    clock_gettime(CLOCK_REALTIME, &until); /* which pthread_mutex_timedlock(3) goes by */
+    until.tv_sec++;
+    return pthread_mutex_timedlock(&t->monitor.mutex, &until) == 0;
+}
+
 int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct dc_buf *out,
                           struct dc_err *err)
 {
     uint64_t n[N_PHASES] = {0};
 
-    if (!dc_table_lock_soon(t))
+    if (!lock_table_soon(t))
         return dc_fail(err, DC_TIMEOUT, 0, "the table of fills does not answer");
     for (const struct dc_job *job = t->jobs; job; job = job->next)
         n[phase_of(job)]++;

@@ -17,6 +17,7 @@ static void log_line(gpr_log_func_args *args)
 {
     const char *slash = strrchr(args->file, '/');
 
+    /* Not our text: the gRPC library's. */
     if (args->severity == GPR_LOG_SEVERITY_ERROR && strstr(args->message, "assertion failed"))
         dc_log(DC_LOG_ERROR, "grpc", args->message, {"file", slash ? slash + 1 : args->file});
 

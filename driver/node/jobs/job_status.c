@@ -2,26 +2,10 @@
 /* node/jobs/job_status.c - what a job shows of itself, what has changed, and how others wait for a change. */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "node/jobs/table.h"
 #include "node/metrics.h"
-
-bool dc_phase_ended(Decant__V1alpha1__FillPhase phase)
-{
-    return phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED ||
-           phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED;
-}
-
-bool dc_table_lock_soon(struct dc_table *t)
-{
-    struct timespec until;
-
-    clock_gettime(CLOCK_REALTIME, &until); /* which pthread_mutex_timedlock(3) goes by */
-    until.tv_sec++;
-    return pthread_mutex_timedlock(&t->monitor.mutex, &until) == 0;
-}
 
 void dc_job_changed(struct dc_table *t, struct dc_job *job, bool news)
 {

@@ -169,7 +169,12 @@ bool dc_table_over(struct dc_table *t);
 
 /* --- A job --- */
 
-bool dc_phase_ended(Decant__V1alpha1__FillPhase phase);
+static inline bool dc_phase_ended(Decant__V1alpha1__FillPhase phase)
+{
+    return phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED ||
+           phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED;
+}
+
 void dc_job_get_status(struct dc_table *t, const struct dc_job *job, struct dc_job_status *ret);
 bool dc_job_cancelled(struct dc_table *t, const struct dc_job *job);
 /* Sleep until it is cancelled or anything else changes, for timeout_ms at most. True: it is cancelled. */
@@ -198,10 +203,7 @@ void dc_job_trouble(struct dc_table *t, struct dc_job *job, const struct dc_err 
  */
 void dc_job_end(struct dc_table *t, struct dc_job *job, const struct dc_err *err);
 
-/* Take the table's lock, but wait for a second at most: for metrics, which are wanted when it hangs, too. */
-bool dc_table_lock_soon(struct dc_table *t);
-
-/* --- Changes since somebody last looked --- */
+/* --- Changes, for the streams that report them --- */
 
 /*
  * What has changed after change number *since, which is set to the present one: references, at most max;
@@ -213,9 +215,7 @@ size_t dc_table_changed(struct dc_table *t, bool news, uint64_t *since, struct d
 bool dc_table_gone(struct dc_table *t, uint64_t since, Decant__V1alpha1__GoneFill ***ret,
                    size_t *ret_n);
 
-/*
- * Under the table's lock: the job is another one to those who look, who are woken. news: it is to be reported at once.
- */
+/* Under the table's lock: the job has changed, and who waits is woken. news: report it at once. */
 void dc_job_changed(struct dc_table *t, struct dc_job *job, bool news);
 /* Under the table's lock: whether the controller is told of it. */
 static inline bool dc_job_shown(const struct dc_job *job)
