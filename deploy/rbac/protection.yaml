@@ -90,7 +90,7 @@ rules:
     verbs: [patch]
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [populations]
-    verbs: [list]
+    verbs: [list, watch]
   # A restore in a namespace that is being deleted ends, and leaves no volume behind.
   - apiGroups: [""]
     resources: [namespaces]

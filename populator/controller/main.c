@@ -6,7 +6,7 @@
 #include "exports/controller.h"
 #include "importcrons/controller.h"
 #include "profiles/profiles.h"
-#include "restores/controller.h"
+#include "restores/restores.h"
 #include "runtime/program.h"
 #include "snapshots/controller.h"
 #include "uploadtargets/uploadtargets.h"

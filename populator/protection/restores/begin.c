@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/begin.c - see begin.h. */
-#include "restores/begin.h"
+/* restores/begin.c - the first status of a restore, or why it is refused. */
+#include "restores/restores.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
-#include "restores/labels.h"
-#include "restores/lock.h"
-#include "restores/machine.h"
 #include "restores/objects.h"
-#include "restores/observe.h"
-#include "restores/revisions.h"
 #include "runtime/names.h"
 
 #define NAME_SIZE 320

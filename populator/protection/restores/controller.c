@@ -1,26 +1,429 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/controller.c - see controller.h. */
-#include "restores/controller.h"
+/*
+ * restores/controller.c - the reconciler of WorkloadRestores.
+ *
+ *     the caches show a change, or an action is done -> all that the restore is about is read from the API server ->
+ *     the status is written if it has changed, and else one action is taken
+ *
+ * What a restore deletes cannot be had again, so nothing is concluded from a cache that may be behind: caches only say when to read.
+ */
+#include <stdio.h>
+#include <string.h>
 
+#include "base/hash.h"
 #include "base/num.h"
-#include "restores/control.h"
+#include "kube/status.h"
+#include "restores/objects.h"
+#include "restores/restores.h"
+#include "runtime/runtime.h"
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+/* Workloads are not watched: the target alone is read so often while the restore waits for it, and while it copies. */
+#define TARGET_MS         2000
+#define TARGET_COPYING_MS 30000
+/* Until something that was in the way is looked at again. */
+#define OVERTAKEN_MS 1000
+/* Between two stops of a workload that somebody keeps starting, when there is no way back. */
+#define STOP_AGAIN_MS 60000
+
+enum step { WOKEN, READ_NAMESPACE, READ_NAMED, READ_TARGET, ACTED };
+
+struct context {
+    struct dc_family *finished;
+};
+
+struct state {
+    json_t *found; /* between the rounds of a read */
+    struct dc_wr_memory memory;
+    enum dc_wr_action action; /* that is under way */
+    size_t n_surplus;         /* of it: see dc_wr_add_requests() */
+    uint64_t stopped_ms;      /* when the workload was last stopped */
+    uint64_t cached,
+        target; /* hashes of the caches when the last read began, and of the workload that it found */
+    bool waits;                        /* that read left nothing to do */
+    uint64_t target_ms, target_due_ms; /* 0: the workload is not looked at */
+};
+
+/* --- When to read --- */
+
+static uint64_t hash_version(uint64_t hash, const json_t *object)
 {
-    struct dc_wr_control *c;
+    return dc_hash_add_field(dc_hash_add_field(hash, dc_uid(object)),
+                             dc_json_text_or_empty(object, "metadata.resourceVersion"));
+}
+
+/* The progress of a fill changes all the time, and is not shown here. */
+static uint64_t hash_population(uint64_t hash, const json_t *population)
+{
+    const json_t *condition =
+        dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
+    const char *phase = dc_json_text_or_empty(population, "status.phase");
+    const char *message = dc_json_text_or_empty(condition, "message");
+    const char *error = dc_json_text_or_empty(population, "status.lastError");
+    const bool progresses = strcmp(phase, "Filling") == 0 && strcmp(message, error) != 0;
+
+    return dc_hash_add_field(dc_hash_add_field(dc_hash_add_field(hash, phase), error),
+                             progresses ? "" : message);
+}
+
+static uint64_t hash_volume(uint64_t hash, struct dc_view *v, const char *ns,
+                            const json_t *volume)
+{
+    const char *copy = dc_json_str(volume, "copyName"),
+               *claim = dc_json_str(volume, "claimName");
+    const char *const pvs[] = {
+        dc_json_str(volume, "volumeName"),
+        dc_json_str(dc_view_get(v, DC_KUBE_PVC, ns, copy), "spec.volumeName"),
+        dc_json_str(dc_view_get(v, DC_KUBE_PVC, ns, claim), "spec.volumeName")};
+
+    for (size_t i = 0; i < DC_LEN(pvs); i++)
+        hash = hash_version(hash, dc_view_get(v, DC_KUBE_PV, NULL, pvs[i]));
+    hash = hash_version(hash, dc_view_get(v, DC_KUBE_CLONE, ns, copy));
+    hash = hash_version(hash, dc_view_get(v, DC_KUBE_DATAVOLUME, ns, claim));
+    return hash_population(hash, dc_view_get(v, DC_KUBE_POPULATION, ns, copy));
+}
+
+static void key_pod_with_claims(const json_t *pod, struct dc_keys *ret)
+{
+    if (json_array_size(dc_json_at(pod, "spec.claims")) > 0)
+        dc_keys_add(ret, dc_namespace(pod), "");
+}
+
+/* Of all that a wait can end with. */
+static uint64_t hash_caches(struct dc_view *v, const json_t *restore)
+{
+    static const struct dc_index pods_with_claims = {DC_KUBE_POD, key_pod_with_claims};
+    const char *ns = dc_namespace(restore);
+    const json_t *restores = dc_view_in_namespace(v, DC_KUBE_WORKLOADRESTORE, ns);
+    const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, ns);
+    const json_t *pods = dc_view_find(v, &pods_with_claims, ns, ""), *each;
+    uint64_t hash = hash_version(0, dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, ns,
+                                                dc_json_str(restore, "spec.snapshotName")));
+    size_t i;
+
+    json_array_foreach (restores, i, each)
+        hash = hash_version(hash, each);
+    json_array_foreach (claims, i, each)
+        hash = hash_version(hash, each);
+    json_array_foreach (pods, i, each)
+        hash = dc_hash_add_field(dc_hash_add_field(dc_hash_add_field(hash, dc_uid(each)),
+                                                   dc_json_text_or_empty(each, "status.phase")),
+                                 dc_json_text_or_empty(each, "spec.nodeName"));
+    json_array_foreach (dc_json_at(restore, "status.volumes"), i, each)
+        hash = hash_volume(hash, v, ns, each);
+    return hash;
+}
+
+static void begin_read(const json_t *restore, uint64_t cached, struct state *s,
+                       struct dc_outcome *out)
+{
+    s->cached = cached;
+    s->waits = false;
+    out->step = READ_NAMESPACE;
+    out->tolerant = true;
+    dc_wr_read_namespace(out, restore);
+}
+
+static void watch_target(const struct dc_view *v, const json_t *restore, struct state *s,
+                         struct dc_outcome *out)
+{
+    enum dc_kube_kind kind;
+
+    if (s->target_ms == 0 || !dc_wr_workload_kind(restore, &kind))
+        return;
+    if (v->now_ms < s->target_due_ms) {
+        dc_wake_in(out, s->target_due_ms - v->now_ms);
+        return;
+    }
+    s->target_due_ms = v->now_ms + s->target_ms;
+    out->step = READ_TARGET;
+    dc_read(out, kind, dc_namespace(restore),
+            dc_json_text_or_empty(restore, "spec.target.name"));
+}
+
+/* --- The status --- */
+
+static void set_status(const struct dc_view *v, const json_t *restore, json_t *status,
+                       struct dc_outcome *out)
+{
+    const struct context *c = v->context;
+    const json_t *before = json_object_get(restore, "status");
+    const json_t *was = dc_json_find(json_object_get(before, "conditions"), "type", "Complete");
+    const json_t *is = dc_json_find(json_object_get(status, "conditions"), "type", "Complete");
+    const char *reason = dc_json_text_or_empty(is, "reason");
+    const char *phase = dc_json_text_or_empty(status, "phase");
+    const bool failed = dc_wr_phase_of(phase) == DC_WR_FAILED;
+    char event[DC_KUBE_EVENT_REASON];
+
+    dc_set_status(out, status);
+    if (json_object_get(status, "claimsNotRestored") &&
+        !json_object_get(before, "claimsNotRestored"))
+        dc_add_event(out, DC_KUBE_WARNING, "ClaimsNotRestored",
+                     "the workload has claims that are not in the snapshot, and stay as they "
+                     "are; see status.claimsNotRestored");
+    if (dc_json_text_is(was, "reason", reason) && dc_json_text_is(before, "phase", phase))
+        return;
+    (void)snprintf(event, sizeof event, "%s%s", failed ? "" : "Restore", reason);
+    dc_add_event(out, failed ? DC_KUBE_WARNING : DC_KUBE_NORMAL, event, "%s",
+                 dc_json_text_or_empty(is, "message"));
+    if (dc_wr_phase_of(phase) != DC_WR_IN_PROGRESS)
+        out->counted = dc_series_of(c->finished, failed ? "failed" : "succeeded");
+}
+
+/* --- Deciding, from what was read --- */
+
+static void begin_restore(const struct dc_view *v, const json_t *restore, const json_t *found,
+                          struct dc_outcome *out)
+{
+    const struct dc_wr_findings f = {
+        .snapshot = json_object_get(found, "snapshot"),
+        .workload = json_object_get(found, "workload"),
+        .claims = json_object_get(found, "claims"),
+        .pods = json_object_get(found, "pods"),
+        .missing = json_object_get(found, "missing"),
+        .restores = json_object_get(found, "restores"),
+        .data_volumes = json_object_get(found, "dataVolumes"),
+    };
+    struct dc_ws_refusal refusal = {0};
+    json_t *status = dc_wr_begin(restore, &f, v->now, &refusal);
+
+    set_status(v, restore,
+               status || refusal.reason ? dc_wr_first_status_make(status, &refusal, v->now)
+                                        : NULL,
+               out);
+}
+
+static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *seen,
+                       const struct dc_wr_plan *plan, struct state *s)
+{
+    /* What the API server said is of no use after a wait. */
+    s->memory.verdict = DC_WR_UNTRIED;
+    s->memory.refusal[0] = '\0';
+    s->waits = true;
+    s->target = hash_version(0, seen->workload);
+    s->target_ms = !plan->polls                  ? 0
+                   : plan->step < DC_WR_COMPLETE ? TARGET_COPYING_MS
+                                                 : TARGET_MS;
+    s->target_due_ms = v->now_ms + s->target_ms;
+}
+
+/* An action needs a read that began after the status was stored: see the lock. */
+static void continue_restore(const struct dc_view *v, const json_t *restore,
+                             const json_t *found, struct state *s, struct dc_outcome *out)
+{
+    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
+    struct dc_wr_plan plan;
+
+    dc_wr_observe(restore, found, &s->memory, &seen);
+    dc_wr_plan_next(&seen.observed, &plan);
+
+    dc_autojson json_t *status = dc_wr_status_make(&seen, &plan, v->now);
+    if (!json_equal(status, json_object_get(restore, "status"))) {
+        set_status(v, restore, dc_steal(status), out);
+    } else if (plan.action == DC_WR_HOLD || plan.action == DC_WR_RELEASE) {
+        out->finalizer = plan.action == DC_WR_HOLD ? DC_FINALIZER_ADD : DC_FINALIZER_REMOVE;
+    } else if (plan.action == DC_WR_REST) {
+        begin_wait(v, &seen, &plan, s);
+    } else {
+        s->action = plan.action;
+        s->n_surplus = dc_wr_add_requests(out, &seen, &plan);
+        out->step = ACTED;
+        out->tolerant = plan.action == DC_WR_TRY;
+        if (out->n_requests == 0)
+            dc_wake_in(out, OVERTAKEN_MS);
+    }
+}
+
+/* True: the outcome is made. Else the restore waits, or is to be read again. */
+static bool follow_read(const struct dc_view *v, const json_t *restore, struct state *s,
+                        struct dc_outcome *out)
+{
+    dc_autojson json_t *found = v->step == READ_NAMED ? dc_steal(s->found) : json_object();
+    const json_t *listed;
+
+    /* The frame has waited after it already. */
+    for (size_t i = 0; i < v->n_answers; i++)
+        if (v->answers[i].answer == DC_KUBE_UNKNOWN)
+            return false;
+    if ((v->step == READ_NAMED ? dc_wr_keep_named : dc_wr_keep_namespace)(found, v,
+                                                                          &out->failure) != 0)
+        return true;
+
+    /* A cache that is behind wakes it when it has caught up. */
+    listed = dc_wr_find_named(json_object_get(found, "restores"), dc_name(restore));
+    if (hash_version(0, listed) != hash_version(0, restore))
+        return !dc_kube_is_older(dc_json_str(listed, "metadata.resourceVersion"),
+                                 dc_json_str(restore, "metadata.resourceVersion"));
+    if (v->step == READ_NAMESPACE)
+        dc_wr_read_named(out, restore, found);
+    if (out->n_requests > 0) {
+        json_decref(s->found);
+        s->found = dc_steal(found);
+        out->step = READ_NAMED;
+        out->tolerant = true;
+    } else if (dc_json_at(restore, "status.phase")) {
+        continue_restore(v, restore, found, s, out);
+    } else {
+        begin_restore(v, restore, found, out);
+    }
+    return !s->waits;
+}
+
+/* --- What came of an action --- */
+
+/* Whether to look again is all that it takes. NOT_FOUND without a name: the kind is not installed. */
+static bool is_overtaken(const struct dc_answer *reply)
+{
+    return reply->answer == DC_KUBE_EXISTS || reply->answer == DC_KUBE_CONFLICT ||
+           (reply->answer == DC_KUBE_NOT_FOUND && dc_json_str(reply->body, "details.name"));
+}
+
+/* A quota answers 403 without causes, which an admission policy gives. */
+static bool is_accepted(const struct state *s, const struct dc_answer *reply, bool surplus)
+{
+    if (reply->answer == DC_KUBE_DENIED)
+        return surplus && !dc_kube_status_wants_role(reply->body) &&
+               !dc_json_at(reply->body, "details.causes");
+    return reply->answer == DC_KUBE_DONE ||
+           (reply->answer == DC_KUBE_EXISTS && s->action == DC_WR_TRY);
+}
+
+/* For the status. The log has the whole text. */
+static void note_refusal(struct dc_wr_memory *m, const struct dc_answer *reply)
+{
+    if (reply->answer == DC_KUBE_INVALID)
+        m->verdict = DC_WR_INVALID;
+    else if (reply->answer == DC_KUBE_DENIED || reply->answer == DC_KUBE_NOT_FOUND)
+        m->verdict = DC_WR_DENIED;
+    if (reply->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(reply->body))
+        (void)snprintf(
+            m->refusal, sizeof m->refusal,
+            "Decant may not do that in this namespace; allow it with \"kubectl create "
+            "rolebinding decant-restores --clusterrole=decant-restores "
+            "--serviceaccount=decant-system:decant-controller\"");
+    else
+        (void)snprintf(m->refusal, sizeof m->refusal, "latest error: %s", reply->err.msg);
+}
+
+static void note_success(const struct dc_view *v, struct state *s)
+{
+    if (s->action == DC_WR_TRY) {
+        s->memory.verdict = DC_WR_PASSED;
+    } else if (s->action == DC_WR_STOP) {
+        s->memory.stops++;
+        s->stopped_ms = v->now_ms;
+    } else if (s->action == DC_WR_UPDATE_WORKLOAD || s->action == DC_WR_CREATE_WORKLOAD) {
+        s->memory.updated = true;
+    }
+}
+
+/* True: the outcome is a wait. The frame has waited after all but the refusals of a dry run. */
+static bool note_answers(const struct dc_view *v, struct state *s, struct dc_outcome *out)
+{
+    const struct dc_answer *failed = NULL;
+    bool done = true;
+
+    s->memory.refusal[0] = '\0';
+    s->memory.verdict = DC_WR_UNTRIED;
+    for (size_t i = 0; i < v->n_answers && s->memory.verdict != DC_WR_INVALID; i++) {
+        if (is_accepted(s, &v->answers[i], v->n_answers - i <= s->n_surplus))
+            continue;
+        done = false;
+        if (!is_overtaken(&v->answers[i])) {
+            failed = &v->answers[i];
+            note_refusal(&s->memory, failed);
+        }
+    }
+    if (done)
+        note_success(v, s);
+    if (done || s->action != DC_WR_TRY || (failed && failed->answer == DC_KUBE_UNKNOWN))
+        return false;
+    if (failed)
+        out->failure = failed->err;
+    else
+        dc_wake_in(out, OVERTAKEN_MS);
+    return true;
+}
+
+/* --- The reconciler --- */
+
+/* One that has ended has nothing to look at, unless it is still held. */
+static bool is_at_work(const struct dc_runtime_config *config, const json_t *restore)
+{
+    (void)config;
+    return (!dc_json_at(restore, "status.phase") && !dc_json_is_deleting(restore)) ||
+           dc_wr_holds_lock(restore) || dc_kube_has_finalizer(restore, DC_WR_FINALIZER);
+}
+
+static void reconcile_restore(struct dc_view *v, const json_t *restore, void *state,
+                              struct dc_outcome *out)
+{
+    const uint64_t cached = hash_caches(v, restore);
+    struct state *s = state;
+
+    if (dc_json_bool(restore, "status.replacing") && s->memory.stops >= DC_WR_STOPS &&
+        v->now_ms - s->stopped_ms > STOP_AGAIN_MS) {
+        s->memory.stops = DC_WR_STOPS - 1;
+        s->waits = false;
+    }
+    if (v->step == READ_TARGET &&
+        s->target !=
+            hash_version(0, v->answers[0].answer == DC_KUBE_DONE ? v->answers[0].body : NULL))
+        s->waits = false;
+    if (v->step == ACTED && note_answers(v, s, out))
+        return;
+    if ((v->step == READ_NAMESPACE || v->step == READ_NAMED) && follow_read(v, restore, s, out))
+        return;
+    if (s->waits && s->cached == cached)
+        watch_target(v, restore, s, out);
+    else
+        begin_read(restore, cached, s, out);
+}
+
+static void clear_state(void *context, void *state)
+{
+    (void)context;
+    json_decref(((struct state *)state)->found);
+}
+
+static int open_context(void *context, struct dc_work *work, const void *settings,
+                        struct dc_err *err)
+{
+    static const struct dc_metric finished = {
+        .name = "decant_controller_restores_total",
+        .help = "Restores of workloads that were completed, or were refused or failed.",
+        .kind = DC_METRIC_COUNTER,
+        .labels = {"result"},
+    };
+    struct context *c = context;
 
     (void)settings;
-    if (dc_wr_control_new(rt, &c, err) != 0)
+    if (dc_metrics_add(dc_work_runtime(work)->metrics->all, &finished, &c->finished, err) != 0)
         return -1;
-    *ret = c;
+    (void)dc_series_of(c->finished, "succeeded"); /* there as 0 */
+    (void)dc_series_of(c->finished, "failed");
     return 0;
 }
 
-static void stop(void *controller)
-{
-    dc_wr_control_free(controller);
-}
-
+static const struct dc_reconciler restores = {
+    .kind = DC_KUBE_WORKLOADRESTORE,
+    .selects = is_at_work,
+    .finalizer = DC_WR_FINALIZER,
+    .log_key = "restore",
+    .failure_event = "RequestFailed",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_restore,
+};
+static const struct dc_reconciler *const reconcilers[] = {&restores};
+static const struct dc_watch watches[] = {
+    {.kind = DC_KUBE_WORKLOADSNAPSHOT},
+    {.kind = DC_KUBE_PVC},
+    {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_POD},
+    {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_POPULATION},
+    {.kind = DC_KUBE_DATAVOLUME},
+};
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADRESTORE, DC_KUBE_WORKLOADSNAPSHOT,
                                           DC_KUBE_CLONE};
 
@@ -30,7 +433,10 @@ const struct dc_controller dc_restores_controller = {
     .n_kinds = DC_LEN(kinds),
     .optional = true,
     .role_kind = DC_KUBE_WORKLOADRESTORE,
-    .start = start,
-    .report_unready = dc_work_loop_report_unready,
-    .stop = stop,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
+    .context_size = sizeof(struct context),
+    .open = open_context,
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/labels.c - see labels.h. */
-#include "restores/labels.h"
+/* restores/labels.c - labels and annotations by which others would fill, prune or adopt a restored object. */
+#include "restores/objects.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/lock.c - see lock.h. */
-#include "restores/lock.h"
+/* restores/lock.c - which of two restores goes on. */
+#include "restores/restores.h"
 
 #include <string.h>
 

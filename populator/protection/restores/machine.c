@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/machine.c - see machine.h. Fields: kubevirt.io/api v1.6, core/v1/types.go and schema.go. */
-#include "restores/machine.h"
+/* restores/machine.c - running, halting and defining a virtual machine. Fields: kubevirt.io/api v1.6, core/v1/types.go and schema.go. */
+#include "restores/objects.h"
 
 #include <string.h>
 

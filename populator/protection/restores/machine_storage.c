@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/machine_storage.c - see machine_storage.h. KubeVirt 1.9: pkg/virt-controller/watch/vm (handleDataVolumes) and
+ * restores/machine_storage.c - the DataVolumes and the state of a restored machine. KubeVirt 1.9: pkg/virt-controller/watch/vm (handleDataVolumes) and
  * pkg/storage/backend-storage (PVCForVMI).
  */
-#include "restores/machine_storage.h"
+#include "restores/objects.h"
 
 #include <string.h>
 

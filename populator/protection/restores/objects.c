@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/objects.c - see objects.h. Field names: deploy/crds/workloadrestores.yaml. */
+/* restores/objects.c - the claims, volumes and workloads that a restore writes. Field names: deploy/crds/workloadrestores.yaml. */
 #include "restores/objects.h"
 
 #include <string.h>
 
 #include "kube/patch.h"
-#include "restores/machine.h"
 #include "runtime/names.h"
 
 static const char *ns_of(const json_t *restore)

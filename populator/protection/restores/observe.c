@@ -1,31 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/observe.c - see observe.h. */
-#include "restores/observe.h"
+/* restores/observe.c - from what was read of the API server to what the plan asks. */
+#include "restores/restores.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "kube/patch.h"
-#include "restores/lock.h"
-#include "restores/machine.h"
-#include "restores/machine_storage.h"
 #include "restores/objects.h"
-#include "restores/pods.h"
-#include "restores/revisions.h"
 #include "runtime/names.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
-
-static const char *name_of(const json_t *object)
-{
-    return dc_json_text_or_empty(object, "metadata.name");
-}
-
-static const char *uid_of(const json_t *object)
-{
-    return dc_json_text_or_empty(object, "metadata.uid");
-}
 
 const json_t *dc_wr_find_named(const json_t *objects, const char *name)
 {
@@ -87,9 +72,9 @@ static bool is_clone_of(const json_t *clone, const json_t *volume)
 /* Of this copy: that of an earlier one of its name may still be there. */
 static const json_t *find_population(const struct dc_wr_observation *s, const json_t *copy)
 {
-    const json_t *population = copy ? find_in(s, "populations", name_of(copy)) : NULL;
+    const json_t *population = copy ? find_in(s, "populations", dc_name(copy)) : NULL;
 
-    return dc_json_find(dc_json_at(population, "metadata.ownerReferences"), "uid", uid_of(copy))
+    return dc_json_find(dc_json_at(population, "metadata.ownerReferences"), "uid", dc_uid(copy))
                ? population
                : NULL;
 }
@@ -156,11 +141,11 @@ static void observe_claim(const struct dc_wr_observation *s, const struct dc_wr_
     if (pv && dc_json_text_is(x->claim, "spec.volumeName", pv)) {
         ret->claim.is = DC_WR_NEW_CLAIM;
         ret->claim.bound =
-            is_bound(x->claim) && dc_json_text_is(x->pv, "spec.claimRef.uid", uid_of(x->claim));
+            is_bound(x->claim) && dc_json_text_is(x->pv, "spec.claimRef.uid", dc_uid(x->claim));
         return;
     }
     ret->claim.is = !dc_wr_knows_objects(s->restore) ||
-                            dc_json_text_is(x->volume, "replacedUID", uid_of(x->claim))
+                            dc_json_text_is(x->volume, "replacedUID", dc_uid(x->claim))
                         ? DC_WR_OLD
                         : DC_WR_FOREIGN_CLAIM;
     ret->claim.bound = !dc_json_text_is(x->claim, "spec.volumeName", "");
@@ -247,11 +232,11 @@ static bool is_in_the_way(const json_t *pod, const struct dc_wr_observation *s,
         const struct dc_wr_volume *v = &s->volumes[i];
 
         if ((v->claim.is == DC_WR_OLD && dc_wr_pod_holds(pod, v->name)) ||
-            (v->copy.exists && dc_wr_pod_holds(pod, name_of(s->objects[i].copy))))
+            (v->copy.exists && dc_wr_pod_holds(pod, dc_name(s->objects[i].copy))))
             return true;
     }
     json_array_foreach (states, i, claim)
-        if (dc_ws_pod_uses(pod, name_of(claim)))
+        if (dc_ws_pod_uses(pod, dc_name(claim)))
             return true;
     return false;
 }
@@ -266,7 +251,7 @@ static void observe_pods(struct dc_wr_observation *s, const json_t *states)
     json_array_foreach (json_object_get(s->found, "pods"), i, pod) {
         if (o->stranger[0] || !is_in_the_way(pod, s, states))
             continue;
-        o->user = name_of(pod);
+        o->user = dc_name(pod);
         if (!dc_wr_pod_ends_with(pod, s->workload))
             o->stranger = o->user;
     }
@@ -296,8 +281,8 @@ static enum dc_wr_workload find_workload_state(const struct dc_wr_observation *s
     if (dc_json_is_deleting(s->workload))
         return DC_WR_DELETING;
     if (dc_wr_knows_objects(s->restore) &&
-        !dc_json_text_is(s->restore, "status.targetUID", uid_of(s->workload)))
-        return s->observed.replacing && creator && strcmp(creator, uid_of(s->restore)) == 0
+        !dc_json_text_is(s->restore, "status.targetUID", dc_uid(s->workload)))
+        return s->observed.replacing && creator && strcmp(creator, dc_uid(s->restore)) == 0
                    ? DC_WR_RESTORED
                    : DC_WR_FOREIGN;
     return s->observed.memory->updated || is_restored(s->workload, wanted) ? DC_WR_RESTORED
@@ -422,7 +407,7 @@ void dc_wr_observe(const json_t *restore, const json_t *found,
         .deleting = dc_json_is_deleting(restore),
         .abandoned = dc_json_is_deleting(json_object_get(found, "namespace")),
         .replacing = dc_json_bool(status, "replacing"),
-        .rival = {name_of(rival), rival && dc_wr_comes_first(rival, restore)},
+        .rival = {dc_name(rival), rival && dc_wr_comes_first(rival, restore)},
         .stops = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget"),
         .memory = memory,
         .reason = dc_json_text_or_empty(condition, "reason"),

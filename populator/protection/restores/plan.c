@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/plan.c - see plan.h. */
+/* restores/plan.c - the next step of a restore, and its condition. */
 #include "restores/plan.h"
 
 #include <stdarg.h>

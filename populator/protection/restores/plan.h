@@ -87,7 +87,7 @@ enum dc_wr_workload {
     DC_WR_RESTORED,
 };
 
-/* Of a virtual machine: see revisions.h. */
+/* Of a virtual machine: see objects.h. */
 enum dc_wr_revisions {
     DC_WR_REVISIONS_DONE, /* also if there are none */
     DC_WR_REVISIONS_MISSING,
@@ -119,7 +119,8 @@ struct dc_wr_observed {
     bool abandoned;      /* its namespace is being deleted: nothing can be created there */
     bool replacing;
     struct {
-        const char *name; /* another restore of the same claims, see lock.h; "": none */
+        const char *
+            name; /* another restore of the same claims, see the lock in restores.h; "": none */
         bool is_first;
     } rival;
     const char *user;     /* a pod that uses one of the old claims; "": none */
@@ -128,7 +129,7 @@ struct dc_wr_observed {
     enum dc_wr_revisions revisions;
     struct {
         bool other_state, unowned_state, lacks_data_volume;
-    } machine;                /* see machine_storage.h */
+    } machine;                /* see objects.h */
     const char *missing;      /* "Secret a, ConfigMap b": what it needs and was not there */
     const char *not_restored; /* "a, b": its claims that the snapshot does not have */
     int64_t replicas, wanted; /* of the workload; wanted: as it ran before, 0: it did not */

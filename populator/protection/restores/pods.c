@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/pods.c - see pods.h. Kubernetes v1.36: pkg/controller/volume/pvcprotection, and pkg/controller/deployment. */
-#include "restores/pods.h"
+/* restores/pods.c - which pods hold a claim, and which of them end with the workload. Kubernetes v1.36: pkg/controller/volume/pvcprotection, and pkg/controller/deployment. */
+#include "restores/restores.h"
 
 #include <stdio.h>
 
-#include "restores/machine.h"
+#include "restores/objects.h"
 #include "snapshots/workload.h"
 
 #define NAME_SIZE 320

@@ -1,46 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/requests.c - see requests.h. */
-#include "restores/requests.h"
+/* restores/requests.c - the requests that carry out a plan. */
+#include "restores/restores.h"
 
-#include "restores/begin.h"
-#include "restores/machine.h"
-#include "restores/machine_storage.h"
 #include "restores/objects.h"
-#include "restores/revisions.h"
 
 /* In one go. A machine has one such claim, or two. */
 #define OTHER_STATES 16
 
-static void add_request(struct dc_wr_requests *r, enum dc_kube_verb verb,
-                        struct dc_kube_ref ref, json_t *body)
+static void add_request(struct dc_outcome *out, enum dc_kube_verb verb, struct dc_kube_ref ref,
+                        json_t *body)
 {
-    if (json_array_append_new(r->bodies, body) != 0)
-        body = NULL; /* there is none, or it is freed */
-    if (r->n < DC_WR_REQUESTS)
-        r->all[r->n++] = (struct dc_kube_request){.verb = verb, .ref = ref, .body = body};
+    dc_add_request(out, &(struct dc_kube_request){.verb = verb, .ref = ref}, body);
 }
 
-static struct dc_kube_ref make_ref(enum dc_kube_kind kind, const json_t *object)
-{
-    return (struct dc_kube_ref){kind, dc_json_str(object, "metadata.namespace"),
-                                dc_json_str(object, "metadata.name"), NULL};
-}
-
-static void add_create(struct dc_wr_requests *r, const struct dc_wr_observation *s,
+static void add_create(struct dc_outcome *out, const struct dc_wr_observation *s,
                        enum dc_kube_kind kind, json_t *body)
 {
-    add_request(
-        r, DC_KUBE_CREATE,
-        (struct dc_kube_ref){kind, dc_json_str(s->restore, "metadata.namespace"), NULL, NULL},
-        body);
+    add_request(out, DC_KUBE_CREATE,
+                (struct dc_kube_ref){kind, dc_namespace(s->restore), NULL, NULL}, body);
 }
 
 /* Only as it was seen: it may have been bound since. */
-static void add_delete_claim(struct dc_wr_requests *r, const json_t *claim)
+static void add_delete_claim(struct dc_outcome *out, const json_t *claim)
 {
-    add_request(r, DC_KUBE_DELETE, make_ref(DC_KUBE_PVC, claim), NULL);
-    r->all[r->n - 1].uid = dc_json_str(claim, "metadata.uid");
-    r->all[r->n - 1].resource_version = dc_json_str(claim, "metadata.resourceVersion");
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_DELETE,
+        .ref = dc_ref_of(DC_KUBE_PVC, claim),
+        .uid = dc_uid(claim),
+        .resource_version = dc_json_str(claim, "metadata.resourceVersion"),
+    };
+
+    dc_add_request(out, &request, NULL);
 }
 
 /* --- Volumes --- */
@@ -58,51 +48,50 @@ static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objec
 }
 
 /* What one volume needs for its step, which is none that waits. */
-static void add_step(struct dc_wr_requests *r, const struct dc_wr_observation *s, size_t i,
+static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
                      enum dc_wr_step step)
 {
     const struct dc_wr_objects *x = &s->objects[i];
 
     if (step == DC_WR_COPY) {
-        add_create(r, s, DC_KUBE_CLONE, dc_wr_clone_make(s->restore, x->volume));
+        add_create(out, s, DC_KUBE_CLONE, dc_wr_clone_make(s->restore, x->volume));
         if (!x->copy)
-            add_create(r, s, DC_KUBE_PVC, dc_wr_copy_make(s->restore, x->volume));
+            add_create(out, s, DC_KUBE_PVC, dc_wr_copy_make(s->restore, x->volume));
     } else if (step == DC_WR_MARK_DATA_VOLUME) {
-        add_request(r, DC_KUBE_MERGE_PATCH, make_ref(DC_KUBE_DATAVOLUME, x->data_volume),
+        add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_DATAVOLUME, x->data_volume),
                     dc_wr_data_volume_patch(x->data_volume));
     } else if (step == DC_WR_DELETE_OLD || step == DC_WR_DELETE_COPY) {
-        add_delete_claim(r, step == DC_WR_DELETE_OLD ? x->claim : x->copy);
+        add_delete_claim(out, step == DC_WR_DELETE_OLD ? x->claim : x->copy);
     } else if (step == DC_WR_CREATE) {
-        add_create(r, s, DC_KUBE_PVC, dc_wr_claim_make(s->restore, x->volume));
+        add_create(out, s, DC_KUBE_PVC, dc_wr_claim_make(s->restore, x->volume));
     } else {
-        add_request(r, DC_KUBE_JSON_PATCH, make_ref(DC_KUBE_PV, x->pv),
+        add_request(out, DC_KUBE_JSON_PATCH, dc_ref_of(DC_KUBE_PV, x->pv),
                     make_volume_patch(s->restore, x, step));
     }
 }
 
-static void add_data_volume(struct dc_wr_requests *r, const struct dc_wr_observation *s,
-                            size_t i)
+static void add_data_volume(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i)
 {
     if (dc_wr_lacks_data_volume(s, i))
-        add_create(r, s, DC_KUBE_DATAVOLUME,
+        add_create(out, s, DC_KUBE_DATAVOLUME,
                    dc_wr_data_volume_make(
                        dc_wr_find_data_volume_template(s->restore, s->objects[i].volume)));
 }
 
-static void add_for_volume(struct dc_wr_requests *r, const struct dc_wr_observation *s,
-                           size_t i, const struct dc_wr_plan *plan)
+static void add_for_volume(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
+                           const struct dc_wr_plan *plan)
 {
     const struct dc_wr_objects *x = &s->objects[i];
     const struct dc_wr_volume *v = &s->volumes[i];
 
     if (plan->action == DC_WR_STEP && dc_wr_next_step(&s->observed, i) == plan->step)
-        add_step(r, s, i, plan->step);
+        add_step(out, s, i, plan->step);
     else if (plan->action == DC_WR_DISCARD && v->copy.exists && !v->copy.deleting)
-        add_delete_claim(r, x->copy);
+        add_delete_claim(out, x->copy);
     else if (plan->action == DC_WR_CREATE_DATA_VOLUMES)
-        add_data_volume(r, s, i);
+        add_data_volume(out, s, i);
     else if (plan->action == DC_WR_OWN_STATE && dc_wr_is_unowned_state(x->claim, s->workload))
-        add_request(r, DC_KUBE_MERGE_PATCH, make_ref(DC_KUBE_PVC, x->claim),
+        add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_PVC, x->claim),
                     dc_wr_machine_owner_patch(s->workload, x->claim));
 }
 
@@ -113,11 +102,11 @@ static struct dc_kube_ref make_target_ref(const struct dc_wr_observation *s)
     enum dc_kube_kind kind = DC_KUBE_PVC;
 
     (void)dc_wr_workload_kind(s->restore, &kind);
-    return make_ref(kind, s->workload);
+    return dc_ref_of(kind, s->workload);
 }
 
 /* whenScaled: Delete is lifted with the stop, and comes back with the start. */
-static void add_run_request(struct dc_wr_requests *r, const struct dc_wr_observation *s,
+static void add_run_request(struct dc_outcome *out, const struct dc_wr_observation *s,
                             bool starts)
 {
     const struct dc_wr_observed *o = &s->observed;
@@ -127,7 +116,7 @@ static void add_run_request(struct dc_wr_requests *r, const struct dc_wr_observa
     const char *when_scaled = NULL;
 
     if (ref.kind == DC_KUBE_VIRTUALMACHINE) {
-        add_request(r, DC_KUBE_JSON_PATCH, ref,
+        add_request(out, DC_KUBE_JSON_PATCH, ref,
                     dc_wr_machine_run_patch(s->workload, starts ? strategy : DC_WR_HALTED));
         return;
     }
@@ -135,26 +124,25 @@ static void add_run_request(struct dc_wr_requests *r, const struct dc_wr_observa
         when_scaled = starts ? "Delete" : "Retain";
     else
         ref.subresource = "scale";
-    add_request(r, DC_KUBE_MERGE_PATCH, ref,
+    add_request(out, DC_KUBE_MERGE_PATCH, ref,
                 dc_wr_scale_patch(s->workload, starts ? replicas : 0, when_scaled));
 }
 
-static void add_definition(struct dc_wr_requests *r, const struct dc_wr_observation *s)
+static void add_definition(struct dc_outcome *out, const struct dc_wr_observation *s)
 {
     const json_t *wanted = dc_json_at(s->restore, "status.workload");
     struct dc_kube_ref ref = make_target_ref(s);
 
     if (s->observed.workload == DC_WR_MISSING || s->observed.workload == DC_WR_DELETING)
-        add_create(r, s, ref.kind, dc_wr_workload_make(s->restore));
+        add_create(out, s, ref.kind, dc_wr_workload_make(s->restore));
     else if (s->observed.workload == DC_WR_DIFFERENT)
-        add_request(r, DC_KUBE_JSON_PATCH, ref,
+        add_request(out, DC_KUBE_JSON_PATCH, ref,
                     ref.kind == DC_KUBE_VIRTUALMACHINE
                         ? dc_wr_machine_define_patch(s->workload, wanted)
                         : dc_wr_template_patch(s->restore, s->workload));
 }
 
-static void add_revisions(struct dc_wr_requests *r, const struct dc_wr_observation *s,
-                          bool owns)
+static void add_revisions(struct dc_outcome *out, const struct dc_wr_observation *s, bool owns)
 {
     const json_t *wanted;
     size_t i;
@@ -164,81 +152,73 @@ static void add_revisions(struct dc_wr_requests *r, const struct dc_wr_observati
                                                  dc_json_text_or_empty(wanted, "name"));
 
         if (!revision && !owns)
-            add_create(r, s, DC_KUBE_REVISION, dc_wr_revision_make(s->restore, wanted));
+            add_create(out, s, DC_KUBE_REVISION, dc_wr_revision_make(s->restore, wanted));
         else if (revision && owns && s->workload)
-            add_request(r, DC_KUBE_MERGE_PATCH, make_ref(DC_KUBE_REVISION, revision),
+            add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_REVISION, revision),
                         dc_wr_machine_owner_patch(s->workload, revision));
     }
 }
 
-static void add_other_states(struct dc_wr_requests *r, const struct dc_wr_observation *s)
+static void add_other_states(struct dc_outcome *out, const struct dc_wr_observation *s)
 {
     const json_t *claim;
     size_t i, n = 0;
 
     json_array_foreach (json_object_get(s->found, "claims"), i, claim)
         if (dc_wr_is_other_state(s->restore, claim) && n++ < OTHER_STATES)
-            add_request(r, DC_KUBE_MERGE_PATCH, make_ref(DC_KUBE_PVC, claim),
+            add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_PVC, claim),
                         dc_wr_state_unlabel_patch(claim));
 }
 
 /* --- The dry run --- */
 
-static void try_volume(struct dc_wr_requests *r, const struct dc_wr_observation *s, size_t i,
+static void try_volume(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
                        bool copied)
 {
     const struct dc_wr_volume *v = &s->volumes[i];
 
-    add_step(r, s, i, copied ? DC_WR_DELETE_COPY : DC_WR_COPY);
+    add_step(out, s, i, copied ? DC_WR_DELETE_COPY : DC_WR_COPY);
     if (copied)
-        add_step(r, s, i, DC_WR_RESERVE);
+        add_step(out, s, i, DC_WR_RESERVE);
     if (v->claim.is == DC_WR_OLD)
-        add_step(r, s, i, DC_WR_DELETE_OLD);
+        add_step(out, s, i, DC_WR_DELETE_OLD);
     if (v->claim.refilled)
-        add_step(r, s, i, DC_WR_MARK_DATA_VOLUME);
-    add_data_volume(r, s, i);
+        add_step(out, s, i, DC_WR_MARK_DATA_VOLUME);
+    add_data_volume(out, s, i);
 }
 
-static void add_dry_run(struct dc_wr_requests *r, const struct dc_wr_observation *s,
-                        bool copied)
+static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *s, bool copied)
 {
-    add_definition(r, s);
+    add_definition(out, s);
     for (size_t i = 0; i < s->observed.n_volumes; i++)
-        try_volume(r, s, i, copied);
+        try_volume(out, s, i, copied);
     if (s->observed.stops && s->observed.replicas > 0)
-        add_run_request(r, s, false);
-    add_revisions(r, s, true);
-    add_other_states(r, s);
+        add_run_request(out, s, false);
+    add_revisions(out, s, true);
+    add_other_states(out, s);
     /* Their names may be taken: the API server says so only when all else is accepted. */
     for (size_t i = 0; i < s->observed.n_volumes; i++)
-        add_step(r, s, i, DC_WR_CREATE);
-    r->n_surplus = copied ? s->observed.n_volumes : 0;
-    for (size_t i = 0; i < r->n; i++)
-        r->all[i].dry_run = true;
+        add_step(out, s, i, DC_WR_CREATE);
+    for (size_t i = 0; i < out->n_requests; i++)
+        out->requests[i].dry_run = true;
 }
 
-void dc_wr_requests_init(struct dc_wr_requests *r, const struct dc_wr_observation *s,
-                         const struct dc_wr_plan *plan)
+size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation *s,
+                          const struct dc_wr_plan *plan)
 {
-    r->bodies = json_array();
-    r->n = r->n_surplus = 0;
     if (plan->action == DC_WR_TRY)
-        add_dry_run(r, s, plan->step == DC_WR_COMPLETE);
+        add_dry_run(out, s, plan->step == DC_WR_COMPLETE);
     else if (plan->action == DC_WR_STOP || plan->action == DC_WR_START)
-        add_run_request(r, s, plan->action == DC_WR_START);
+        add_run_request(out, s, plan->action == DC_WR_START);
     else if (plan->action == DC_WR_CREATE_WORKLOAD || plan->action == DC_WR_UPDATE_WORKLOAD)
-        add_definition(r, s);
+        add_definition(out, s);
     else if (plan->action == DC_WR_CREATE_REVISIONS || plan->action == DC_WR_OWN_REVISIONS)
-        add_revisions(r, s, plan->action == DC_WR_OWN_REVISIONS);
+        add_revisions(out, s, plan->action == DC_WR_OWN_REVISIONS);
     else if (plan->action == DC_WR_UNLABEL_STATE)
-        add_other_states(r, s);
+        add_other_states(out, s);
     else
         for (size_t i = 0; i < s->observed.n_volumes; i++)
-            add_for_volume(r, s, i, plan);
-}
-
-void dc_wr_requests_done(struct dc_wr_requests *r)
-{
-    json_decref(r->bodies);
-    r->bodies = NULL;
+            add_for_volume(out, s, i, plan);
+    return plan->action == DC_WR_TRY && plan->step == DC_WR_COMPLETE ? s->observed.n_volumes
+                                                                     : 0;
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/revisions.c - see revisions.h. ControllerRevision v1, Kubernetes API reference v1.36. */
-#include "restores/revisions.h"
+/* restores/revisions.c - the instance type and preference of a restored machine. ControllerRevision v1, Kubernetes API reference v1.36. */
+#include "restores/objects.h"
 
 #include <string.h>
 
 #include "kube/resource.h"
-#include "restores/objects.h"
 #include "runtime/names.h"
 #include "snapshots/workload.h"
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/status.c - see status.h. */
-#include "restores/status.h"
+/* restores/status.c - the status that goes with a plan. */
+#include "restores/restores.h"
 
-#include "restores/begin.h"
 #include "runtime/condition.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "restores/begin.h"
+#include "restores/restores.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
 

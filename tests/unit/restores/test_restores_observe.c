@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "restores/objects.h"
-#include "restores/observe.h"
+#include "restores/restores.h"
 
 #define RESTORE(noted, more)                                                                  \
     "{\"metadata\":{\"name\":\"r\",\"namespace\":\"n\",\"uid\":\"u\"},\"status\":{\"phase\":" \

@@ -14,8 +14,7 @@
 
 #include "base/num.h"
 #include "kube/status.h"
-#include "restores/requests.h"
-#include "restores/status.h"
+#include "restores/restores.h"
 
 /* With ' for ". Lists are objects by name here, so that a merge patch can change one of them. */
 static const char copied[] =
@@ -146,7 +145,7 @@ static void look(enum dc_wr_verdict verdict, const char *const *changes)
 {
     static const char *const lists[] = {"claims",      "pods",        "clones",
                                         "populations", "dataVolumes", "restores"};
-    static struct dc_wr_requests r;
+    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
     const struct dc_wr_memory memory = {.verdict = verdict};
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation s = {0};
     dc_autojson json_t *found = parse(copied);
@@ -163,11 +162,10 @@ static void look(enum dc_wr_verdict verdict, const char *const *changes)
     dc_wr_observe(json_object_get(found, "restore"), found, &memory, &s);
     dc_wr_plan_next(&s.observed, &plan);
     result.status = dc_wr_status_make(&s, &plan, "now");
-    dc_wr_requests_init(&r, &s, &plan);
-    for (size_t i = 0; i < r.n; i++)
-        describe(&r.all[i]);
+    (void)dc_wr_add_requests(&out, &s, &plan);
+    for (size_t i = 0; i < out.n_requests; i++)
+        describe(&out.requests[i]);
     result.bodies = json_incref(r.bodies);
-    dc_wr_requests_done(&r);
 }
 
 static const json_t *get_condition(void)

@@ -7,8 +7,7 @@
 
 #include <cmocka.h>
 
-#include "restores/machine.h"
-#include "restores/revisions.h"
+#include "restores/objects.h"
 #include "snapshots/workload.h"
 
 #define TYPE "instancetype.kubevirt.io/v1beta1"
