@@ -17,9 +17,9 @@
 #include "restores/restores.h"
 #include "runtime/runtime.h"
 
-/* Workloads are not watched: the target alone is read so often while the restore waits for it, and while it copies. */
-#define TARGET_MS         2000
-#define TARGET_COPYING_MS 30000
+/* Workloads are not watched. While a restore waits, its target alone is read, ever less often: its pods tell most changes. */
+#define TARGET_FIRST_MS 2000
+#define TARGET_LAST_MS  120000
 /* Until something that was in the way is looked at again. */
 #define OVERTAKEN_MS 1000
 /* Between two stops of a workload that somebody keeps starting, when there is no way back. */
@@ -134,6 +134,7 @@ static void watch_target(const struct dc_view *v, const json_t *restore, struct 
         dc_wake_in(out, s->target_due_ms - v->now_ms);
         return;
     }
+    s->target_ms = DC_MIN(2 * s->target_ms, (uint64_t)TARGET_LAST_MS);
     s->target_due_ms = v->now_ms + s->target_ms;
     out->step = READ_TARGET;
     dc_read(out, kind, dc_namespace(restore),
@@ -200,9 +201,7 @@ static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *
     s->memory.refusal[0] = '\0';
     s->waits = true;
     s->target = hash_version(0, seen->workload);
-    s->target_ms = !plan->polls                  ? 0
-                   : plan->step < DC_WR_COMPLETE ? TARGET_COPYING_MS
-                                                 : TARGET_MS;
+    s->target_ms = plan->polls ? TARGET_FIRST_MS : 0;
     s->target_due_ms = v->now_ms + s->target_ms;
 }
 

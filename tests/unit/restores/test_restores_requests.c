@@ -165,7 +165,10 @@ static void look(enum dc_wr_verdict verdict, const char *const *changes)
     (void)dc_wr_add_requests(&out, &s, &plan);
     for (size_t i = 0; i < out.n_requests; i++)
         describe(&out.requests[i]);
-    result.bodies = json_incref(r.bodies);
+    result.bodies = json_array();
+    for (size_t i = 0; i < out.n_requests; i++)
+        if (out.requests[i].body)
+            (void)json_array_append_new(result.bodies, json_deep_copy(out.requests[i].body));
 }
 
 static const json_t *get_condition(void)

@@ -1,0 +1,408 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/test_restores.c - restores of a StatefulSet, with the controllers that take its snapshot and fill the copies.
+ *
+ * Replica N holds "first-N" in the snapshot "monday", and "later-N" when a restore begins.
+ */
+#include <string.h>
+
+#include "claims/controller.h"
+#include "restores/restores.h"
+#include "sim/neighbours/agent.h"
+#include "sim/neighbours/neighbours.h"
+#include "snapshots/controller.h"
+
+#define NS   "app"
+#define DB   "target: {kind: StatefulSet, name: db}"
+#define STOP DB ", targetReadinessPolicy: StopTarget"
+#define SLOW "tests.decant.dev/slow"
+
+static struct {
+    bool replaces;     /* a restore has said that there is no way back */
+    bool guards_later; /* nobody but a restore deletes the claims from here on */
+    unsigned later;    /* replicas that hold "later-N" */
+} world;
+
+static const json_t *claim_of(const char *set, unsigned replica)
+{
+    return sim_get(DC_KUBE_PVC, NS, sim_text("data-%s-%u", set, replica));
+}
+
+static bool holds(const json_t *claim, const char *content)
+{
+    const char *has = claim ? sim_content(claim) : NULL;
+
+    return has && strcmp(has, content) == 0;
+}
+
+static bool runs(unsigned replica)
+{
+    return dc_json_text_is(sim_get(DC_KUBE_POD, NS, sim_text("db-%u", replica)), "status.phase",
+                           "Running");
+}
+
+static const json_t *get_set(void)
+{
+    return sim_get(DC_KUBE_STATEFULSET, NS, "db");
+}
+
+static void create_set(unsigned replicas, const char *label, const char *when_scaled)
+{
+    sim_create("{kind: StatefulSet, metadata: {namespace: " NS
+               ", name: db}, spec: {serviceName: db, replicas: %u, "
+               "podManagementPolicy: Parallel, persistentVolumeClaimRetentionPolicy: "
+               "{whenScaled: %s}, "
+               "selector: {matchLabels: {%s: db}}, template: {metadata: {labels: {%s: db, "
+               "version: first}}, spec: {containers: "
+               "[{name: c, image: none, volumeDevices: [{name: data, devicePath: /dev/data}], "
+               "envFrom: [{secretRef: {name: login}}]}]}}, "
+               "volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: fast, "
+               "volumeMode: Block, "
+               "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}",
+               replicas, when_scaled, label, label);
+}
+
+static void write_all(unsigned replicas, const char *prefix)
+{
+    for (unsigned i = 0; i < replicas; i++) {
+        sim_await(runs(i));
+        sim_set_content(claim_of("db", i), sim_text("%s-%u", prefix, i));
+    }
+}
+
+static void allow_restores(void)
+{
+    sim_create("{kind: RoleBinding, metadata: {namespace: " NS
+               ", name: restores}, roleRef: {apiGroup: rbac.authorization.k8s.io, "
+               "kind: ClusterRole, name: decant-restores}, subjects: [{kind: ServiceAccount, "
+               "namespace: decant-system, "
+               "name: decant-controller}]}");
+}
+
+/* The snapshot has `taken` replicas, and the StatefulSet has `running` afterwards. */
+static void prepare_without_role(unsigned taken, unsigned running, const char *when_scaled)
+{
+    memset(&world, 0, sizeof world);
+    sim_allow_faults(false);
+    sim_create("{kind: Secret, metadata: {namespace: " NS ", name: login}}");
+    create_set(taken, "app", when_scaled);
+    write_all(taken, "first");
+
+    const json_t *snapshot =
+        sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS ", name: monday}, "
+                   "spec: {source: {kind: StatefulSet, name: db}}}");
+    sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
+    sim_patch(get_set(), "{spec: {replicas: %u}}", running);
+    write_all(running, "later");
+    world.later = running;
+    world.guards_later = true;
+    sim_allow_faults(true);
+}
+
+static void prepare(unsigned taken, unsigned running, const char *when_scaled)
+{
+    prepare_without_role(taken, running, when_scaled);
+    allow_restores();
+}
+
+static const json_t *create_restore(const char *name, const char *spec)
+{
+    return sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                      ", name: %s}, spec: {snapshotName: monday, %s}}",
+                      name, spec);
+}
+
+static bool says(const json_t *restore, const char *phase, const char *reason, const char *text)
+{
+    const json_t *now = sim_latest(restore),
+                 *condition = json_array_get(dc_json_at(now, "status.conditions"), 0);
+
+    return dc_json_text_is(now, "status.phase", phase) &&
+           dc_json_text_is(condition, "reason", reason) &&
+           strstr(dc_json_text_or_empty(condition, "message"), text);
+}
+
+static bool has_ended(const json_t *restore)
+{
+    const json_t *now = sim_latest(restore);
+
+    return (dc_json_text_is(now, "status.phase", "Succeeded") ||
+            dc_json_text_is(now, "status.phase", "Failed")) &&
+           !dc_json_at(now, "metadata.finalizers");
+}
+
+static void await_end(const json_t *restore, const char *phase, const char *reason,
+                      const char *text)
+{
+    sim_await(has_ended(restore));
+    sim_require(says(restore, phase, reason, text), "it has ended with %s",
+                sim_dump(dc_json_at(sim_latest(restore), "status.conditions")));
+}
+
+static const json_t *volume_of(const json_t *claim)
+{
+    return sim_get(DC_KUBE_PV, NULL, dc_json_text_or_empty(claim, "spec.volumeName"));
+}
+
+static bool has_policy(const json_t *claim, const char *policy)
+{
+    return dc_json_text_is(volume_of(claim), "spec.persistentVolumeReclaimPolicy", policy);
+}
+
+/* No copy is left, nor a volume without a claim. */
+static void await_volumes(size_t n)
+{
+    sim_await(sim_count(DC_KUBE_PVC, NULL) == n && sim_count(DC_KUBE_PV, NULL) == n);
+}
+
+/* --- Invariants --- */
+
+static void check_success(const json_t *restore)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "claimName");
+        const json_t *claim = sim_get(DC_KUBE_PVC, NS, name);
+
+        sim_require(dc_json_text_is(claim, "status.phase", "Bound") &&
+                        holds(claim, sim_text("first-%c", name[strlen(name) - 1])),
+                    "I13: Succeeded, but %s does not hold the snapshot's data", name);
+    }
+}
+
+static void check(const struct sim_change *change)
+{
+    unsigned replacing = 0;
+
+    sim_each (restore, DC_KUBE_WORKLOADRESTORE, NS)
+        replacing += dc_json_bool(restore, "status.replacing") &&
+                     dc_json_text_is(restore, "status.phase", "InProgress");
+    sim_require(replacing <= 1, "two restores replace the same claims");
+    world.replaces |= replacing > 0;
+    for (unsigned i = 0; world.guards_later && !world.replaces && i < world.later; i++)
+        sim_require(holds(claim_of("db", i), sim_text("later-%u", i)) &&
+                        !dc_json_is_deleting(claim_of("db", i)),
+                    "I15: claim %u is lost while the restore can still be given up", i);
+    if (change->kind == DC_KUBE_WORKLOADRESTORE &&
+        dc_json_text_is(change->after, "status.phase", "Succeeded") &&
+        !dc_json_text_is(change->before, "status.phase", "Succeeded"))
+        check_success(change->after);
+    if (change->kind == DC_KUBE_POD &&
+        dc_json_text_is(change->after, "status.phase", "Running") && world.replaces &&
+        strncmp(dc_name(change->after), "db-", 3) == 0)
+        sim_require(!holds(claim_of("db", (unsigned)(dc_name(change->after)[3] - '0')), ""),
+                    "I14: a replica runs on an empty volume");
+}
+
+/* --- Scenarios --- */
+
+static void restore_in_place(void)
+{
+    prepare(2, 2, "Retain");
+    sim_patch(get_set(), "{spec: {template: {metadata: {labels: {version: later}}}}}");
+
+    const json_t *restore = create_restore("back", STOP);
+    await_end(restore, "Succeeded", "Complete", "the workload is restored");
+    sim_await(runs(0) && runs(1));
+    assert_string_equal(
+        dc_json_text_or_empty(get_set(), "spec.template.metadata.labels.version"), "first");
+    await_volumes(2);
+    assert_true(has_policy(claim_of("db", 0), "Delete") &&
+                has_policy(claim_of("db", 1), "Delete"));
+    assert_true(!sim_is_calm() || sim_events(restore, "RestoreComplete") == 1);
+    assert_true(
+        !sim_is_calm() ||
+        strstr(sim_metrics(), "decant_controller_restores_total{result=\"succeeded\"} 1\n"));
+    sim_delete(restore);
+    sim_settle();
+    assert_true(holds(claim_of("db", 0), "first-0") && holds(claim_of("db", 1), "first-1"));
+}
+
+/* However the target is spelt. */
+static void restore_twice_at_once(void)
+{
+    prepare(1, 1, "Retain");
+
+    const json_t *first = create_restore("a", "target: {apiGroup: apps, kind: StatefulSet, "
+                                              "name: db}, targetReadinessPolicy: StopTarget");
+    const json_t *second = create_restore("b", STOP);
+    sim_await(has_ended(first) && has_ended(second));
+
+    const json_t *loser = says(first, "Succeeded", "Complete", "") ? second : first;
+    assert_true(says(loser == first ? second : first, "Succeeded", "Complete", ""));
+    assert_true(says(loser, "Failed", "RestoreInProgress", "WorkloadRestore") ||
+                (!sim_is_calm() && says(loser, "Succeeded", "Complete", "")));
+    sim_await(runs(0));
+    await_volumes(1);
+}
+
+/* Kubernetes deletes the claims of such a StatefulSet when it is scaled down. */
+static void give_up_after_the_stop(void)
+{
+    prepare(1, 2, "Delete");
+
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+    sim_set_finalizer(pod, SLOW, true);
+
+    const json_t *restore = create_restore("back", STOP);
+    sim_await(says(restore, "InProgress", "InUse", "pod db-0"));
+    sim_settle();
+
+    const size_t lists = sim_requests(DC_KUBE_LIST, DC_KUBE_POPULATION);
+    sim_run_for(4 * SIM_MINUTE);
+    assert_true(!sim_is_calm() || sim_requests(DC_KUBE_LIST, DC_KUBE_POPULATION) == lists);
+    sim_delete(restore);
+    sim_await(!sim_latest(restore));
+    sim_set_finalizer(pod, SLOW, false);
+    sim_await(runs(0) && runs(1));
+    assert_string_equal(dc_json_text_or_empty(
+                            get_set(), "spec.persistentVolumeClaimRetentionPolicy.whenScaled"),
+                        "Delete");
+    await_volumes(2);
+}
+
+static void keep_what_is_not_restored(void)
+{
+    prepare(1, 2, "Delete");
+
+    const json_t *old = sim_patch(volume_of(claim_of("db", 0)),
+                                  "{spec: {persistentVolumeReclaimPolicy: Retain}}");
+    const json_t *restore = create_restore("back", STOP);
+    await_end(restore, "Succeeded", "Complete",
+              "not in the snapshot, and stay as they are: data-db-1");
+    sim_await(runs(0) && runs(1));
+    assert_true(holds(claim_of("db", 1), "later-1"));
+    assert_true(has_policy(claim_of("db", 0), "Retain"));
+    assert_int_equal(sim_copies("later-0"), 1);
+    assert_non_null(sim_latest(old));
+}
+
+static void restore_under_another_name(void)
+{
+    prepare(1, 1, "Retain");
+    sim_delete(sim_get(DC_KUBE_SECRET, NS, "login"));
+    await_end(create_restore("copy", "target: {kind: StatefulSet, name: copy}"), "Succeeded",
+              "Complete", ": Secret login; create that");
+    assert_true(holds(claim_of("db", 0), "later-0") && runs(0));
+    assert_int_equal(dc_json_int(sim_get(DC_KUBE_STATEFULSET, NS, "copy"), "spec.replicas"), 0);
+    await_volumes(2);
+}
+
+static void name_what_is_in_the_way(void)
+{
+    prepare_without_role(1, 1, "Retain");
+    await_end(create_restore("running", DB), "Failed", "TargetRuns", "");
+    await_end(create_restore("used", "target: {kind: PersistentVolumeClaim, name: data-db-0}"),
+              "Failed", "TargetRuns", "");
+    await_end(create_restore("nothing", "target: {kind: Deployment, name: db}"), "Failed",
+              "WrongKind", "");
+
+    const json_t *restore = create_restore(
+        "typo", "target: {kind: StatefulSet, name: copy}, storageClassName: fsat");
+    sim_within(2 * SIM_SECOND,
+               says(restore, "InProgress", "Copying", "--clusterrole=decant-restores"));
+    sim_run_for(5 * SIM_MINUTE);
+    allow_restores();
+    sim_within(SIM_MINUTE, says(restore, "InProgress", "Copying", "fsat"));
+    sim_delete(restore);
+    sim_await(!sim_latest(restore));
+    await_volumes(1);
+}
+
+/* As after an upgrade of a chart: the template of the snapshot does not fit the selector. */
+static void refuse_another_selector(void)
+{
+    prepare(1, 1, "Retain");
+    sim_delete(get_set());
+    sim_await(sim_count(DC_KUBE_POD, NS) == 0);
+    create_set(0, "name", "Retain");
+    await_end(create_restore("back", STOP), "Failed", "Refused", "selector");
+    await_volumes(1);
+}
+
+/* Who starts the workload meanwhile is noticed, though it is not watched. */
+static void wait_for_the_target(void)
+{
+    prepare(1, 1, "Retain");
+    sim_patch(get_set(), "{spec: {replicas: 0}}");
+    sim_await(sim_count(DC_KUBE_POD, NS) == 0);
+    sim_pause(&sim_workloads, true);
+    sim_pause(&sim_provisioner, true);
+
+    const json_t *restore = create_restore("back", DB);
+    sim_await(says(restore, "InProgress", "Copying", ""));
+    sim_patch(get_set(), "{spec: {replicas: 1}}");
+    sim_pause(&sim_provisioner, false);
+    sim_await(says(restore, "InProgress", "TargetRuns", "waiting for you to stop it"));
+    sim_run_for(5 * SIM_MINUTE);
+    sim_patch(get_set(), "{spec: {replicas: 0}}");
+    sim_within(3 * SIM_MINUTE, has_ended(restore));
+    assert_true(says(restore, "Succeeded", "Complete", ""));
+    sim_pause(&sim_workloads, false);
+}
+
+static void delete_the_namespace_meanwhile(void)
+{
+    prepare(1, 1, "Retain");
+
+    const json_t *old = claim_of("db", 0), *restore = create_restore("back", STOP);
+    sim_set_finalizer(old, SLOW, true);
+    sim_await(says(restore, "InProgress", "Replacing",
+                   "waiting until the old claim data-db-0 is gone"));
+    sim_delete(sim_get(DC_KUBE_NAMESPACE, NULL, NS));
+    sim_await(!sim_latest(restore));
+    sim_set_finalizer(old, SLOW, false);
+    sim_await(!sim_get(DC_KUBE_NAMESPACE, NULL, NS));
+    await_volumes(0);
+}
+
+static void spare_a_claim_made_meanwhile(void)
+{
+    prepare(1, 1, "Retain");
+    world.guards_later = false;
+    sim_patch(get_set(), "{spec: {replicas: 0}}");
+    sim_await(sim_count(DC_KUBE_POD, NS) == 0);
+    sim_delete(claim_of("db", 0));
+    sim_await(!claim_of("db", 0));
+    sim_pause(&sim_snapshot_controller, true);
+
+    const json_t *restore = create_restore("back", DB);
+    sim_await(says(restore, "InProgress", "Copying", ""));
+
+    const json_t *theirs = sim_create_filled_claim(NS, "data-db-0", "theirs");
+    sim_pause(&sim_snapshot_controller, false);
+    await_end(restore, "Failed", "ClaimExists", "data-db-0");
+    assert_true(holds(sim_latest(theirs), "theirs"));
+    await_volumes(1);
+}
+
+static struct dc_claims_settings claims = {.token_s = 3600};
+static const struct dc_controller_entry controllers[] = {{&dc_claims_controller, &claims},
+                                                         {&dc_snapshots_controller, NULL},
+                                                         {&dc_restores_controller, NULL},
+                                                         {0}};
+static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
+                                                         &sim_agent, NULL};
+
+#define SCENARIO(function, ...)                                                  \
+    {                                                                            \
+        .name = #function, .controllers = controllers, .neighbours = neighbours, \
+        .run = function, .check = check, __VA_ARGS__                             \
+    }
+
+static const struct sim_scenario scenarios[] = {
+    SCENARIO(restore_in_place, .max_runs = 0),
+    SCENARIO(restore_twice_at_once, .max_runs = 30),
+    SCENARIO(give_up_after_the_stop, .max_runs = 20),
+    SCENARIO(keep_what_is_not_restored, .max_runs = 10),
+    SCENARIO(restore_under_another_name, .max_runs = 10),
+    SCENARIO(name_what_is_in_the_way, .max_runs = 5, .allows = SIM_FORBIDDEN),
+    SCENARIO(refuse_another_selector, .max_runs = 5, .allows = SIM_INVALID),
+    SCENARIO(wait_for_the_target, .max_runs = 5),
+    SCENARIO(delete_the_namespace_meanwhile, .max_runs = 20, .allows = SIM_FORBIDDEN),
+    SCENARIO(spare_a_claim_made_meanwhile, .max_runs = 10),
+};
+
+SIM_MAIN(scenarios)
