@@ -100,6 +100,10 @@ rules:
       - cdiconfigs.cdi.kubevirt.io
       - cdis.cdi.kubevirt.io
     verbs: [get]
+  # When a kind is installed, so that nobody has to keep asking. Only names and labels are kept.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    verbs: [list, watch]
   # What was found out about a source.
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [imports/status, uploads/status]

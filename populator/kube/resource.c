@@ -2,6 +2,7 @@
 /* kube/resource.c - the table of resources, and paths that a name cannot leave. */
 #include "kube/resource.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/buf.h"
@@ -92,4 +93,12 @@ int dc_kube_path(const struct dc_kube_ref *ref, char **ret, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", r->plural);
     *ret = path;
     return 0;
+}
+
+const char *dc_kube_crd_name(enum dc_kube_kind kind, char ret[DC_CRD_NAME_SIZE])
+{
+    const struct dc_kube_resource *r = dc_kube_resource(kind);
+
+    (void)snprintf(ret, DC_CRD_NAME_SIZE, "%s.%s", r->plural, r->group);
+    return ret;
 }

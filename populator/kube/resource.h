@@ -104,6 +104,10 @@ struct dc_kube_resource {
 /* Static, never NULL. */
 const struct dc_kube_resource *dc_kube_resource(enum dc_kube_kind kind);
 
+#define DC_CRD_NAME_SIZE 128
+/* Of the CustomResourceDefinition, if the kind has one. Answers ret. */
+const char *dc_kube_crd_name(enum dc_kube_kind kind, char ret[DC_CRD_NAME_SIZE]);
+
 /* What a request is about. Strings are borrowed by the call that takes it. */
 struct dc_kube_ref {
     enum dc_kube_kind kind;

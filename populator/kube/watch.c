@@ -43,6 +43,7 @@
 #define STALL_MS        100000
 #define LIST_TIMEOUT_MS 60000 /* one page */
 #define ABSENT_S        10    /* until an optional kind is asked for again */
+#define ANNOUNCED_S     3600  /* the same, where somebody will tell that it has come */
 #define AWAY_MS         10000 /* a leader gives up its Lease after that time, too */
 #define PAGE            500   /* objects; as many as client-go asks for */
 
@@ -215,7 +216,9 @@ static void list_absent(struct dc_kube_watch *w)
 {
     set_absent(w, true);
     w->failures = 0;
-    w->retry_after_s = ABSENT_S;
+    w->retry_after_s = w->events.is_announced && w->events.is_announced(w->events.arg)
+                           ? ANNOUNCED_S
+                           : ABSENT_S;
     w->after_rest = WATCH_LIST;
     list_commit(w);
     dc_kube_watch_enter(w, WATCH_REST);
@@ -410,11 +413,11 @@ bool dc_kube_watch_known(const struct dc_kube_watch *w)
     return !w->absent;
 }
 
-void dc_kube_watch_ask_again(struct dc_kube_watch *w)
+void dc_kube_watch_ask_again(struct dc_kube_watch *w, bool unsync)
 {
     if (!w->absent)
         return;
-    w->synced = false;
+    w->synced &= !unsync;
     if (w->state == WATCH_REST)
         dc_loop_timer_arm(w->transport->loop, &w->rest_timer, 0);
 }

@@ -69,6 +69,8 @@ struct dc_kube_watch_events {
     void (*gone_back)(void *arg, const struct dc_err *err);
     /* Optional. dc_kube_watch_known() has changed. */
     void (*known)(void *arg);
+    /* Optional. True: dc_kube_watch_ask_again() will be called when the missing kind comes, so it is asked for but rarely. */
+    bool (*is_announced)(void *arg);
     void *arg;
 };
 
@@ -87,8 +89,8 @@ bool dc_kube_watch_synced(const struct dc_kube_watch *watch);
 /* Whether the cluster has the kind; true until it has said otherwise. Optional watches only. */
 bool dc_kube_watch_known(const struct dc_kube_watch *watch);
 
-/* If the cluster has lacked the kind: ask at once, and be not synced until the answer. */
-void dc_kube_watch_ask_again(struct dc_kube_watch *watch);
+/* If the cluster has lacked the kind: ask at once. unsync: it is not synced until the answer. */
+void dc_kube_watch_ask_again(struct dc_kube_watch *watch, bool unsync);
 
 /*
  * What an answer says, before the watch tells it: of an object as it is, and that the one with this UID is gone (false: the cache

@@ -248,12 +248,41 @@ static void tell_listeners(const struct cached_kind *k, const json_t *old, const
     c->n_marks = 0;
 }
 
+bool dc_caches_await_crd(const struct dc_caches *c, enum dc_kube_kind kind)
+{
+    const struct dc_kube_watch *crds = c->kinds[DC_KUBE_CRD].watch;
+    char name[DC_CRD_NAME_SIZE];
+
+    return crds && dc_kube_watch_synced(crds) &&
+           !dc_kube_cache_version_of(dc_kube_watch_cache(crds), NULL,
+                                     dc_kube_crd_name(kind, name));
+}
+
+static bool is_announced(void *arg)
+{
+    const struct cached_kind *k = arg;
+
+    return dc_caches_await_crd(k->all, k->kind);
+}
+
+/* Its kind is served once it is established, which is one more change. */
+static void announce_crd(const struct dc_caches *c, const json_t *crd)
+{
+    char name[DC_CRD_NAME_SIZE];
+
+    for (const struct cached_kind *k = c->kinds; k < c->kinds + DC_KUBE_KINDS; k++)
+        if (k->watch && strcmp(dc_kube_crd_name(k->kind, name), dc_name(crd)) == 0)
+            dc_kube_watch_ask_again(k->watch, false);
+}
+
 static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
     struct cached_kind *k = arg;
     const json_t *object = change == DC_KUBE_DELETED ? old : now;
 
     json_decref(dc_steal(k->sorted));
+    if (k->kind == DC_KUBE_CRD && now)
+        announce_crd(k->all, now);
     add_mark(k->all,
              dc_read_mark(DC_READ_NAME, k->kind, dc_namespace(object), dc_name(object)));
     add_mark(k->all, dc_read_mark(DC_READ_UID, k->kind, NULL, dc_uid(object)));
@@ -432,7 +461,7 @@ int dc_caches_need(struct dc_caches *c, enum dc_kube_kind kind, struct dc_err *e
     if (!c->runtime)
         return k->unwatched ? 0 : make_unwatched(k, err);
     if (k->watch) {
-        dc_kube_watch_ask_again(k->watch);
+        dc_kube_watch_ask_again(k->watch, true);
         return 0;
     }
 
@@ -441,6 +470,7 @@ int dc_caches_need(struct dc_caches *c, enum dc_kube_kind kind, struct dc_err *e
                                                 .trouble = on_trouble,
                                                 .gone_back = on_gone_back,
                                                 .known = on_known,
+                                                .is_announced = is_announced,
                                                 .arg = k};
     return dc_kube_watch_start(c->runtime->kube, &spec, &events, &k->watch, err);
 }

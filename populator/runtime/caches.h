@@ -75,6 +75,8 @@ int dc_caches_need(struct dc_caches *caches, enum dc_kube_kind kind, struct dc_e
 /* Whether its first list is in, or it is known that the cluster lacks it. */
 bool dc_caches_are_filled(const struct dc_caches *caches, enum dc_kube_kind kind);
 bool dc_caches_have_kind(const struct dc_caches *caches, enum dc_kube_kind kind);
+/* CRDs are watched, and their cache says that this kind has none: listeners will hear when it comes. */
+bool dc_caches_await_crd(const struct dc_caches *caches, enum dc_kube_kind kind);
 /* Of a kind that is needed. */
 const struct dc_kube_cache *dc_caches_of(struct dc_caches *caches, enum dc_kube_kind kind);
 

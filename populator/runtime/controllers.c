@@ -11,7 +11,8 @@
 #include "decant/log.h"
 #include "runtime/work.h"
 
-#define CRD_NAME_SIZE 128
+/* Between two looks at a kind whose coming or change a watch would tell. */
+#define ANNOUNCED_MS 3600000
 
 enum state {
     ASKING,  /* whether its kinds are there */
@@ -34,17 +35,11 @@ struct slot {
 };
 
 struct dc_controllers {
+    struct dc_runtime *runtime;
+    struct dc_listener listener; /* for CRDs */
     size_t n;
     struct slot slots[];
 };
-
-static const char *name_crd(enum dc_kube_kind kind, char ret[CRD_NAME_SIZE])
-{
-    const struct dc_kube_resource *r = dc_kube_resource(kind);
-
-    (void)snprintf(ret, CRD_NAME_SIZE, "%s.%s", r->plural, r->group);
-    return ret;
-}
 
 static int start_controller(struct slot *s, struct dc_err *err)
 {
@@ -91,12 +86,12 @@ static void keep_off(struct slot *s, enum state state)
         [FOREIGN] = "a controller is off: its kind belongs to somebody else",
         [BARRED] = "a controller is off: the roles for its kind are not installed",
     };
-    char name[CRD_NAME_SIZE];
+    char name[DC_CRD_NAME_SIZE];
 
     if ((int)state != s->state)
         dc_log(s->controller->optional ? DC_LOG_INFO : DC_LOG_WARN, "control", why[state],
                {"controller", s->controller->name},
-               {"crd", name_crd(s->controller->kinds[s->kind], name)});
+               {"crd", dc_kube_crd_name(s->controller->kinds[s->kind], name)});
     s->state = (int)state;
 }
 
@@ -123,13 +118,27 @@ static bool check_crd(struct slot *s, const struct dc_kube_reply *reply)
     return false;
 }
 
+/* Whether the watch of CRDs has what the answer says, and so will tell when that changes. */
+static bool is_announced(const struct slot *s, const struct dc_kube_reply *reply)
+{
+    const struct dc_kube_ref crd = {DC_KUBE_CRD, NULL, dc_name(reply->body), NULL};
+
+    if (reply->answer == DC_KUBE_DONE)
+        return dc_json_str(reply->body, "metadata.resourceVersion") &&
+               dc_json_text_is(reply->body, "metadata.resourceVersion",
+                               dc_caches_version(s->runtime->caches, &crd));
+    return reply->answer != DC_KUBE_UNKNOWN &&
+           dc_caches_await_crd(s->runtime->caches, s->controller->kinds[s->kind]);
+}
+
 static void on_crd(void *arg, const struct dc_kube_reply *reply)
 {
     struct slot *s = arg;
 
     s->call = NULL;
     if (!check_crd(s, reply)) {
-        dc_loop_timer_arm(s->runtime->loop, &s->timer, DC_CONTROLLERS_LOOK_MS);
+        dc_loop_timer_arm(s->runtime->loop, &s->timer,
+                          is_announced(s, reply) ? ANNOUNCED_MS : DC_CONTROLLERS_LOOK_MS);
         return;
     }
     s->kind++;
@@ -166,7 +175,7 @@ static void ask_rights(struct slot *s)
 
 static void ask_next_kind(struct slot *s)
 {
-    char name[CRD_NAME_SIZE];
+    char name[DC_CRD_NAME_SIZE];
     struct dc_err err = {0};
 
     if (s->kind >= s->controller->n_kinds) {
@@ -178,7 +187,7 @@ static void ask_next_kind(struct slot *s)
     }
     const struct dc_kube_request request = {
         .verb = DC_KUBE_GET,
-        .ref = {DC_KUBE_CRD, NULL, name_crd(s->controller->kinds[s->kind], name), NULL},
+        .ref = {DC_KUBE_CRD, NULL, dc_kube_crd_name(s->controller->kinds[s->kind], name), NULL},
         .metadata_only = true,
     };
     if (dc_kube_start(s->runtime->kube, &request, on_crd, s, &s->call, &err) != 0)
@@ -191,6 +200,19 @@ static void on_look(struct dc_loop_timer *t)
 
     s->kind = 0;
     ask_next_kind(s);
+}
+
+static void on_change(struct dc_listener *listener, const struct dc_change *change)
+{
+    struct dc_controllers *all = dc_container_of(listener, struct dc_controllers, listener);
+    char name[DC_CRD_NAME_SIZE];
+
+    if (change->kind != DC_KUBE_CRD)
+        return;
+    for (struct slot *s = all->slots; s < all->slots + all->n; s++)
+        if (s->timer.armed && strcmp(dc_kube_crd_name(s->controller->kinds[s->kind], name),
+                                     dc_name(change->now ? change->now : change->old)) == 0)
+            dc_loop_timer_arm(all->runtime->loop, &s->timer, 0);
 }
 
 /* --- Started and stopped --- */
@@ -223,6 +245,13 @@ int dc_controllers_start(struct dc_runtime *rt, const struct dc_controller_entry
     all = calloc(1, sizeof *all + n * sizeof *all->slots);
     if (!all)
         return dc_fail(err, DC_NO_MEMORY, 0, "controllers");
+    all->runtime = rt;
+    all->listener.changed = on_change;
+    dc_caches_listen(rt->caches, &all->listener);
+    if (!rt->config->release && dc_caches_need(rt->caches, DC_KUBE_CRD, err) != 0) {
+        dc_controllers_stop(all);
+        return -1;
+    }
     for (const struct dc_controller_entry *e = entries; e->controller; e++) {
         if (is_disabled(disabled, e->controller->name) ||
             (rt->config->release && !e->controller->releases))
@@ -243,7 +272,10 @@ int dc_controllers_start(struct dc_runtime *rt, const struct dc_controller_entry
 
 void dc_controllers_stop(struct dc_controllers *all)
 {
-    for (size_t i = 0; all && i < all->n; i++) {
+    if (!all)
+        return;
+    dc_caches_unlisten(all->runtime->caches, &all->listener);
+    for (size_t i = 0; i < all->n; i++) {
         struct slot *s = &all->slots[i];
 
         dc_kube_cancel(s->call);
@@ -268,13 +300,13 @@ static void report_off(const struct slot *s, struct dc_buf *ret)
 {
     int state = s->state;
     size_t kind = s->kind;
-    char name[CRD_NAME_SIZE];
+    char name[DC_CRD_NAME_SIZE];
 
     if (state != MISSING && state != FOREIGN && state != BARRED)
         dc_buf_addf(ret, "%s: starting\n", s->controller->name);
     else if (kind < s->controller->n_kinds)
         dc_buf_addf(ret, "%s: %s %s\n", s->controller->name,
-                    name_crd(s->controller->kinds[kind], name),
+                    dc_kube_crd_name(s->controller->kinds[kind], name),
                     state == MISSING   ? "is not installed"
                     : state == FOREIGN ? "belongs to somebody else"
                                        : "is installed without its roles");

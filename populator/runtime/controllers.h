@@ -9,7 +9,7 @@
 
 struct dc_controllers;
 
-/* How soon a kind that was installed is noticed. */
+/* How soon new roles are noticed, and a new kind where CRDs may not be watched. */
 #define DC_CONTROLLERS_LOOK_MS 2000
 
 /*

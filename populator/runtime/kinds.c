@@ -11,6 +11,8 @@
 
 /* Objects in a page of a list: their trees and the text are there at once, of each kind. */
 #define PAGE 100
+/* The annotation of `kubectl apply` has a whole schema. */
+#define PAGE_OF_CRDS 10
 /* Trees that are kept of a packed kind, so that what is in use is not parsed again and again. */
 #define WARM 64
 
@@ -151,6 +153,7 @@ static const struct {
     [DC_KUBE_PV] = {.many = true},
     [DC_KUBE_VOLUMEATTACHMENT] = {.many = true},
     [DC_KUBE_POD] = {.many = true, .trim = trim_pod},
+    [DC_KUBE_CRD] = {.many = true, .trim = trim_annotations},
     [DC_KUBE_NODE] = {.trim = trim_node},
     [DC_KUBE_CSINODE] = {.trim = trim_annotations},
     [DC_KUBE_EVENT] = {.trim = trim_event, .where = HIDDEN, .fields = "type=Warning"},
@@ -192,7 +195,8 @@ struct dc_kube_watch_spec dc_kind_spec(enum dc_kube_kind kind,
         .packed = kinds[kind].many ? WARM : 0,
         .stays_unpacked = kind == DC_KUBE_POD ? is_agent_or_worker : NULL,
         .trim = kinds[kind].trim,
-        .page = PAGE,
+        .metadata_only = kind == DC_KUBE_CRD,
+        .page = kind == DC_KUBE_CRD ? PAGE_OF_CRDS : PAGE,
     };
 
     if (config && kinds[kind].where != EVERYWHERE)

@@ -114,8 +114,8 @@ static struct dc_shared_watch *find_or_start(struct dc_shared_watches *all,
         if (s->trim == spec.trim && strcmp(s->key, key) == 0 && dc_kube_watch_known(s->watch))
             return s;
     dc_autofree struct dc_shared_watch *made = key ? calloc(1, sizeof *made) : NULL;
-    const struct dc_kube_watch_events events = {on_changed,   on_synced, on_trouble,
-                                                on_gone_back, NULL,      made};
+    const struct dc_kube_watch_events events = {on_changed, on_synced, on_trouble, on_gone_back,
+                                                NULL,       NULL,      made};
     if (!made) {
         (void)dc_fail(err, DC_NO_MEMORY, 0, "watch");
         return NULL;

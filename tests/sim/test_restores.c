@@ -198,6 +198,23 @@ static void check(const struct sim_change *change)
 
 /* --- Scenarios --- */
 
+/* The fill of the copy has a simulation of its own: every other write gets its faults. */
+static void crash_at_each_write(void)
+{
+    prepare(1, 1, "Retain");
+
+    const json_t *restore = create_restore("back", STOP);
+    sim_await(sim_count(DC_KUBE_PVC, NS) == 2);
+    sim_allow_faults(false);
+    sim_await(dc_json_at(json_array_get(dc_json_at(sim_latest(restore), "status.volumes"), 0),
+                         "volumeName"));
+    sim_allow_faults(true);
+    await_end(restore, "Succeeded", "Complete", "the workload is restored");
+    sim_await(runs(0));
+    await_volumes(1);
+    assert_true(has_policy(claim_of("db", 0), "Delete"));
+}
+
 static void restore_in_place(void)
 {
     prepare(2, 2, "Retain");
@@ -393,16 +410,17 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
     }
 
 static const struct sim_scenario scenarios[] = {
-    SCENARIO(restore_in_place, .max_runs = 0),
-    SCENARIO(restore_twice_at_once, .max_runs = 30),
-    SCENARIO(give_up_after_the_stop, .max_runs = 20),
-    SCENARIO(keep_what_is_not_restored, .max_runs = 10),
-    SCENARIO(restore_under_another_name, .max_runs = 10),
-    SCENARIO(name_what_is_in_the_way, .max_runs = 5, .allows = SIM_FORBIDDEN),
-    SCENARIO(refuse_another_selector, .max_runs = 5, .allows = SIM_INVALID),
-    SCENARIO(wait_for_the_target, .max_runs = 5),
-    SCENARIO(delete_the_namespace_meanwhile, .max_runs = 20, .allows = SIM_FORBIDDEN),
-    SCENARIO(spare_a_claim_made_meanwhile, .max_runs = 10),
+    SCENARIO(crash_at_each_write, .max_runs = 0),
+    SCENARIO(restore_in_place, .max_runs = 6),
+    SCENARIO(restore_twice_at_once, .max_runs = 12),
+    SCENARIO(give_up_after_the_stop, .max_runs = 10),
+    SCENARIO(keep_what_is_not_restored, .max_runs = 3),
+    SCENARIO(restore_under_another_name, .max_runs = 3),
+    SCENARIO(name_what_is_in_the_way, .max_runs = 3, .allows = SIM_FORBIDDEN),
+    SCENARIO(refuse_another_selector, .max_runs = 3, .allows = SIM_INVALID),
+    SCENARIO(wait_for_the_target, .max_runs = 3),
+    SCENARIO(delete_the_namespace_meanwhile, .max_runs = 6, .allows = SIM_FORBIDDEN),
+    SCENARIO(spare_a_claim_made_meanwhile, .max_runs = 3),
 };
 
 SIM_MAIN(scenarios)

@@ -297,11 +297,39 @@ static void test_twice(void **state)
     assert_int_equal(dc_kube_cache_count(cache), 2);
 }
 
+static void put_version(const char *uid, const char *version, bool deleted)
+{
+    dc_autojson json_t *object = json_pack("{s{ss ss ss ss}}", "metadata", "namespace", "n",
+                                           "name", "a", "uid", uid, "resourceVersion", version);
+    struct dc_err err = {0};
+
+    assert_int_equal((deleted ? dc_kube_cache_drop : dc_kube_cache_put)(cache, object, &err),
+                     0);
+}
+
+/* Answers have told of a deletion and of a successor; then the watch comes with all that was before. */
+static void test_watch_behind_answers(void **state)
+{
+    (void)state;
+    put_version("first", "1", false);
+    assert_true(dc_kube_cache_bury(cache, "first"));
+    assert_false(dc_kube_cache_bury(cache, "unknown"));
+    put_version("first", "2", false);
+    is_told("+n/a.1 -n/a.1 ");
+    put_version("third", "6", false);
+    put_version("first", "3", true);
+    put_version("second", "4", false);
+    put_version("second", "5", true);
+    put_version("third", "6", false);
+    is_told("+n/a.6 ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_events, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_lists, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_watch_behind_answers, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_distrust, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_broken, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_events, set_up_packed, tear_down),

@@ -116,8 +116,10 @@ static void begin_with(struct running *r, const struct dc_controller *one,
 
     *r = (struct running){.config.release = release};
     kube_begin(&r->fx, script, n);
-    r->runtime =
-        (struct dc_runtime){.config = &r->config, .loop = r->fx.loop, .kube = r->fx.kube};
+    r->runtime = (struct dc_runtime){.config = &r->config,
+                                     .loop = r->fx.loop,
+                                     .kube = r->fx.kube,
+                                     .caches = dc_caches_new(NULL)};
     for (size_t i = 0; i < 2; i++)
         r->at[i] = &r->counts[i];
     r->entries[0] = (struct dc_controller_entry){one, &r->at[0]};
@@ -135,6 +137,7 @@ static void begin(struct running *r, const struct t_reply *script, size_t n, boo
 static void end(struct running *r)
 {
     dc_controllers_stop(r->controllers);
+    dc_caches_free(r->runtime.caches);
     for (size_t i = 0; i < 2; i++)
         assert_int_equal(r->counts[i].started, r->counts[i].stopped);
     kube_end(&r->fx);

@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: Apache-2.0
+decant_sim(frame LINK decant_runtime)
+decant_sim(profiles LINK decant_profiles decant_uploadtargets)

@@ -1,0 +1,360 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/test_frame.c - what runtime/reconciler.h promises, shown with a controller of DataSources that each scenario writes. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "runtime/runtime.h"
+#include "sim/neighbours/neighbours.h"
+
+#define NS        "app"
+#define FINALIZER "tests.decant.dev/frame"
+
+typedef void decide_fn(struct dc_view *v, const json_t *object, struct dc_outcome *out);
+
+static struct {
+    decide_fn *decide;
+    unsigned reconciles, refusals, cleared;
+    bool saw_trouble, overdue;
+} world;
+
+static void reconcile_source(struct dc_view *v, const json_t *object, void *state,
+                             struct dc_outcome *out)
+{
+    (void)state;
+    world.reconciles++;
+    world.saw_trouble |= v->trouble != NULL;
+    out->finished = true;
+    out->forget = !object;
+    world.decide(v, object, out);
+}
+
+static void name_owner(const struct dc_runtime_config *config, const json_t *claim,
+                       struct dc_keys *ret)
+{
+    (void)config;
+    dc_keys_add(ret, NULL, dc_json_label(claim, "for"));
+}
+
+static const struct dc_owned owned[] = {{DC_KUBE_PVC, name_owner}};
+static const struct dc_reconciler sources = {.kind = DC_KUBE_DATASOURCE,
+                                             .outlives = true,
+                                             .owned = owned,
+                                             .n_owned = 1,
+                                             .finalizer = FINALIZER,
+                                             .reconcile = reconcile_source};
+static const struct dc_reconciler *const reconcilers[] = {&sources};
+static const struct dc_watch watches[] = {{.kind = DC_KUBE_SNAPSHOT}};
+static const enum dc_kube_kind kinds[] = {DC_KUBE_DATASOURCE};
+static const struct dc_controller controller = {.name = "frame",
+                                                .kinds = kinds,
+                                                .n_kinds = 1,
+                                                .optional = true,
+                                                .role_kind = DC_KUBE_DATASOURCE,
+                                                .reconcilers = reconcilers,
+                                                .n_reconcilers = 1,
+                                                .watches = watches,
+                                                .n_watches = 1};
+
+static const json_t *create_source(const char *name)
+{
+    return sim_create("{kind: DataSource, metadata: {namespace: " NS
+                      ", name: %s}, spec: {source: {pvc: {name: disk}}}}",
+                      name);
+}
+
+static const json_t *begin_with(decide_fn *decide)
+{
+    memset(&world, 0, sizeof world);
+    world.decide = decide;
+    return create_source("a");
+}
+
+static json_t *make_claim(const char *ns, const char *name, const char *metadata)
+{
+    return json_deep_copy(
+        sim_yaml("{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {namespace: %s, "
+                 "name: %s, %s}, spec: "
+                 "{accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}",
+                 ns, name, metadata));
+}
+
+static const json_t *create_claim(const char *ns, const char *name, const char *metadata)
+{
+    return sim_create_json(sim_keep(make_claim(ns, name, metadata)));
+}
+
+static void say(struct dc_view *v, const json_t *object, const char *reason,
+                struct dc_outcome *out)
+{
+    dc_set_condition(out, v, object, "Ready", true, reason, "");
+}
+
+static bool says(const json_t *source, const char *reason)
+{
+    return dc_json_text_is(
+        json_array_get(dc_json_at(sim_latest(source), "status.conditions"), 0), "reason",
+        reason);
+}
+
+/* --- What wakes an entry --- */
+
+static void count_claims(struct dc_view *v, const json_t *object, struct dc_outcome *out)
+{
+    if (object)
+        say(v, object,
+            sim_text("Has%d%zu%zu", dc_view_get(v, DC_KUBE_PVC, NS, "disk") != NULL,
+                     json_array_size(dc_view_labelled(v, DC_KUBE_PVC, NS, "team", "x")),
+                     json_array_size(dc_view_owned(v, DC_KUBE_PVC, object))),
+            out);
+}
+
+static void wake_for_what_was_read(void)
+{
+    const json_t *source = begin_with(count_claims);
+    const char *owner = sim_text("ownerReferences: [{apiVersion: cdi.kubevirt.io/v1beta1, "
+                                 "kind: DataSource, name: a, uid: %s}]",
+                                 sim_uid(source));
+
+    sim_await(says(source, "Has000"));
+    sim_settle();
+
+    const unsigned before = world.reconciles;
+    create_claim(NS, "other", "labels: {team: y}");
+    create_claim("elsewhere", "disk", sim_text("labels: {team: x}, %s", owner));
+    sim_run_for(SIM_DAY);
+    assert_true(!sim_is_calm() || world.reconciles == before);
+
+    const json_t *claim = create_claim(NS, "disk", "labels: {team: x}");
+    sim_within(SIM_SECOND, says(source, "Has110"));
+    sim_patch(claim, "{metadata: {labels: {team: y}, %s}}", owner);
+    sim_within(SIM_SECOND, says(source, "Has101"));
+    sim_delete(claim);
+    sim_within(SIM_SECOND, says(source, "Has000"));
+}
+
+static void tell_whether_snapshots_exist(struct dc_view *v, const json_t *object,
+                                         struct dc_outcome *out)
+{
+    if (object)
+        say(v, object, dc_view_has_kind(v, DC_KUBE_SNAPSHOT) ? "Snapshots" : "None", out);
+}
+
+/* No request is spent on kinds that are missing. */
+static void notice_kinds_that_come(void)
+{
+    memset(&world, 0, sizeof world);
+    world.decide = tell_whether_snapshots_exist;
+    sim_stop_controller();
+    sim_install_kind(DC_KUBE_DATASOURCE, false);
+    sim_install_kind(DC_KUBE_SNAPSHOT, false);
+    sim_start_controller(NULL);
+    sim_run_for(SIM_MINUTE);
+
+    const size_t asked = sim_requests(DC_KUBE_GET, DC_KUBE_CRD);
+    sim_run_for(5 * SIM_MINUTE);
+    assert_true(!sim_is_calm() || sim_requests(DC_KUBE_GET, DC_KUBE_CRD) == asked);
+    sim_install_kind(DC_KUBE_DATASOURCE, true);
+
+    const json_t *source = create_source("a");
+    sim_within(SIM_SECOND, says(source, "None"));
+    sim_run_for(SIM_MINUTE);
+
+    const size_t listed = sim_requests(DC_KUBE_LIST, DC_KUBE_SNAPSHOT);
+    sim_run_for(5 * SIM_MINUTE);
+    assert_true(!sim_is_calm() || sim_requests(DC_KUBE_LIST, DC_KUBE_SNAPSHOT) == listed);
+    sim_install_kind(DC_KUBE_SNAPSHOT, true);
+    sim_within(SIM_SECOND, says(source, "Snapshots"));
+}
+
+/* --- The order of an outcome, and what it leaves in the caches --- */
+
+static void keep_a_claim(struct dc_view *v, const json_t *object, struct dc_outcome *out)
+{
+    const json_t *claim = dc_view_get(v, DC_KUBE_PVC, NS, v->key);
+
+    if (!object || dc_json_is_deleting(object)) {
+        out->forget = !object && !claim;
+        out->finalizer = claim ? DC_FINALIZER_AS_IS : DC_FINALIZER_REMOVE;
+        if (claim && !dc_json_is_deleting(claim))
+            dc_delete(out, DC_KUBE_PVC, claim);
+        return;
+    }
+    out->finalizer = DC_FINALIZER_ADD;
+    say(v, object, claim ? "Made" : "Making", out);
+    if (claim)
+        dc_add_event(out, DC_KUBE_NORMAL, "Made", "the claim is there");
+    else
+        dc_create(out, DC_KUBE_PVC,
+                  make_claim(NS, v->key, sim_text("labels: {for: %s}", v->key)));
+}
+
+static void check_order(const struct sim_change *change)
+{
+    const json_t *source = sim_get(DC_KUBE_DATASOURCE, NS, "a");
+
+    if (change->kind == DC_KUBE_PVC && !change->before && strcmp(change->by, "controller") == 0)
+        sim_require(sim_has_finalizer(source, FINALIZER) && says(source, "Making"),
+                    "a request came before finalizer and status");
+}
+
+static void carry_out_in_order(void)
+{
+    const json_t *source = begin_with(keep_a_claim);
+
+    sim_await(says(source, "Made"));
+    sim_patch(source, "{metadata: {labels: {any: thing}}}");
+    sim_settle();
+    assert_true(!sim_is_calm() || sim_events(source, "Made") == 1);
+    sim_delete(source);
+    sim_await(!sim_latest(source));
+    assert_int_equal(sim_count(DC_KUBE_PVC, NS), 0);
+}
+
+static void see_own_writes(void)
+{
+    memset(&world, 0, sizeof world);
+    world.decide = keep_a_claim;
+    sim_run_for(SIM_MINUTE);
+    sim_hold_watches(DC_KUBE_PVC, true);
+
+    const json_t *source = create_source("a");
+    sim_within(SIM_SECOND, says(source, "Made"));
+    sim_hold_watches(DC_KUBE_PVC, false);
+    sim_settle();
+    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_PVC), 1);
+}
+
+static void find_what_a_crash_has_left(void)
+{
+    const json_t *source = begin_with(keep_a_claim);
+
+    sim_await(says(source, "Made"));
+    sim_stop_controller();
+    sim_set_finalizer(source, FINALIZER, false);
+    sim_delete(source);
+    sim_start_controller(NULL);
+    sim_await(sim_count(DC_KUBE_PVC, NS) == 0);
+}
+
+/* --- Failures and deadlines --- */
+
+static bool refuse_claims(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->verb != DC_KUBE_CREATE || request->kind != DC_KUBE_PVC || sim_now() > SIM_HOUR)
+        return false;
+    world.refusals++;
+    *ret = sim_refusal(403, "Forbidden", "exceeded quota");
+    return true;
+}
+
+static void back_off(void)
+{
+    const json_t *source = begin_with(keep_a_claim);
+
+    sim_run_for(SIM_HOUR);
+    assert_true(world.saw_trouble);
+    assert_in_range(world.refusals, 3600 / 38,
+                    3600 / 22 + 10); /* every 30 s, 25 % either way */
+    sim_within(38 * SIM_SECOND, says(source, "Made"));
+}
+
+static int start_silent_job(struct dc_job *job, void *context, struct dc_err *err)
+{
+    (void)job, (void)context, (void)err;
+    return 0;
+}
+
+static void clear_silent_job(struct dc_job *job)
+{
+    (void)job;
+    world.cleared++;
+}
+
+static void call_in_vain(struct dc_view *v, const json_t *object, struct dc_outcome *out)
+{
+    if (!object)
+        return;
+    if (v->trouble && v->trouble->kind == DC_TIMEOUT)
+        say(v, object, "TimedOut", out);
+
+    struct dc_job *job = malloc(sizeof *job);
+    assert_non_null(job);
+    *job = (struct dc_job){.start = start_silent_job,
+                           .clear = clear_silent_job,
+                           .timeout_ms = SIM_MINUTE,
+                           .interruptible = true};
+    dc_start_job(out, job);
+}
+
+static void end_jobs_that_hang(void)
+{
+    const json_t *source = begin_with(call_in_vain);
+
+    sim_run_for(59 * SIM_SECOND);
+    assert_int_equal(world.cleared, 0);
+    sim_within(5 * SIM_SECOND, says(source, "TimedOut"));
+    sim_run_for(SIM_SECOND);
+    assert_int_equal(world.cleared, 1);
+    sim_delete(source);
+    sim_within(SIM_SECOND, world.cleared == 2);
+}
+
+static void wait_five_minutes(struct dc_view *v, const json_t *object, struct dc_outcome *out)
+{
+    world.overdue = object && dc_is_overdue(out, v, "a claim", 5 * SIM_MINUTE);
+}
+
+static void notice_a_wait_that_is_overdue(void)
+{
+    const json_t *source = begin_with(wait_five_minutes);
+
+    sim_run_for(4 * SIM_MINUTE);
+    sim_patch(source, "{metadata: {labels: {any: thing}}}"); /* does not begin it again */
+    sim_run_for(50 * SIM_SECOND);
+    assert_false(world.overdue);
+    sim_within(20 * SIM_SECOND, world.overdue);
+}
+
+static void write_unknown_field(struct dc_view *v, const json_t *object, struct dc_outcome *out)
+{
+    if (!object)
+        return;
+    say(v, object, "Written", out);
+    (void)dc_json_put(out->status, "unknown", json_true());
+    if (!dc_view_get(v, DC_KUBE_PVC, NS, "disk"))
+        dc_create(out, DC_KUBE_PVC, make_claim(NS, "disk", "labels: {}"));
+}
+
+/* As with the CRD of an earlier release. */
+static void go_on_when_the_status_is_pruned(void)
+{
+    begin_with(write_unknown_field);
+    sim_await(sim_get(DC_KUBE_PVC, NS, "disk"));
+    sim_settle();
+    assert_in_range(sim_requests(DC_KUBE_JSON_PATCH, DC_KUBE_DATASOURCE), 1, 4);
+}
+
+static const struct dc_controller_entry controllers[] = {{&controller, NULL}, {0}};
+static const struct sim_neighbour *const neighbours[] = {&sim_binder, NULL};
+
+/* The roles let the controller patch DataSources, and create and delete claims. */
+#define SCENARIO(function, ...)                                                  \
+    {                                                                            \
+        .name = #function, .controllers = controllers, .neighbours = neighbours, \
+        .run = function, __VA_ARGS__                                             \
+    }
+
+static const struct sim_scenario scenarios[] = {
+    SCENARIO(wake_for_what_was_read, .max_runs = 6),
+    SCENARIO(notice_kinds_that_come, .max_runs = 6),
+    SCENARIO(carry_out_in_order, .check = check_order),
+    SCENARIO(see_own_writes, .max_runs = 1),
+    SCENARIO(find_what_a_crash_has_left, .max_runs = 0),
+    SCENARIO(back_off, .serve = refuse_claims, .max_runs = 1),
+    SCENARIO(end_jobs_that_hang, .max_runs = 1),
+    SCENARIO(notice_a_wait_that_is_overdue, .max_runs = 1),
+    SCENARIO(go_on_when_the_status_is_pruned, .max_runs = 1, .allows = SIM_INVALID),
+};
+
+SIM_MAIN(scenarios)

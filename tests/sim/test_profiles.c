@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/test_profiles.c - what CDI's clients read of a cluster, and of a claim that they have annotated. */
+#include <string.h>
+
+#include "profiles/profiles.h"
+#include "runtime/names.h"
+#include "sim/neighbours/neighbours.h"
+#include "uploadtargets/uploadtargets.h"
+
+static const json_t *get_profile(void)
+{
+    return sim_get(DC_KUBE_STORAGEPROFILE, NULL, "a");
+}
+
+static bool prefers(const char *snapshot_class)
+{
+    return dc_json_text_is(get_profile(), "status.snapshotClass", snapshot_class);
+}
+
+static void create_snapshot_class(const char *name, const char *driver, bool is_default)
+{
+    sim_create("{kind: VolumeSnapshotClass, metadata: {name: %s, annotations: "
+               "{snapshot.storage.kubernetes.io/is-default-class: "
+               "\"%s\"}}, driver: %s, deletionPolicy: Delete}",
+               name, is_default ? "true" : "false", driver);
+}
+
+static void follow_a_class(void)
+{
+    const json_t *written =
+        sim_create("{kind: StorageProfile, metadata: {name: a}, spec: {cloneStrategy: copy}}");
+
+    sim_settle();
+    assert_null(dc_json_at(get_profile(), "status")); /* there is no such class */
+
+    const json_t *class =
+        sim_create("{kind: StorageClass, metadata: {name: a}, provisioner: csi.decant.dev}");
+    sim_await(dc_json_text_is(get_profile(), "status.cloneStrategy", "copy"));
+    assert_true(sim_is_owned_by(sim_latest(written), class));
+
+    /* Of the driver's snapshot classes the default one, else the first by name. */
+    create_snapshot_class("a", "other", true);
+    create_snapshot_class("c", "csi.decant.dev", false);
+    create_snapshot_class("b", "csi.decant.dev", false);
+    sim_await(prefers("b"));
+    create_snapshot_class("d", "csi.decant.dev", true);
+    sim_await(prefers("d"));
+
+    /* One that is being deleted is left alone, and made again when it is gone. */
+    sim_set_finalizer(written, "tests.decant.dev/slow", true);
+    sim_delete(written);
+    sim_settle();
+    sim_delete(sim_get(DC_KUBE_SNAPSHOTCLASS, NULL, "d"));
+    sim_settle();
+    assert_true(prefers("d"));
+    sim_set_finalizer(written, "tests.decant.dev/slow", false);
+    sim_await(prefers("b"));
+    sim_delete(class);
+    sim_settle();
+    assert_null(get_profile());
+}
+
+static void bring_another_cdi_object(void)
+{
+    sim_await(dc_json_text_is(sim_get(DC_KUBE_CDI, NULL, "cdi"), "status.phase", "Deployed"));
+
+    const json_t *own =
+        sim_create("{kind: CDI, metadata: {name: own}, spec: {config: {logVerbosity: 3}}}");
+    sim_await(!sim_get(DC_KUBE_CDI, NULL, "cdi"));
+    assert_int_equal(
+        dc_json_int(sim_get(DC_KUBE_CDICONFIG, NULL, "config"), "spec.logVerbosity"), 3);
+    sim_await(dc_json_text_is(sim_latest(own), "status.phase", "Deployed"));
+    sim_delete(own);
+    sim_await(sim_get(DC_KUBE_CDI, NULL, "cdi"));
+    assert_null(dc_json_at(sim_get(DC_KUBE_CDICONFIG, NULL, "config"), "spec.logVerbosity"));
+}
+
+static bool has_phase(const json_t *claim, const char *phase)
+{
+    const char *has = dc_json_annotation(sim_latest(claim), DC_NOTE_CDI_POD_PHASE);
+
+    return has && strcmp(has, phase) == 0;
+}
+
+/* Kubernetes binds the claim to a free volume, which has nothing of the upload. */
+static void take_an_upload(void)
+{
+    const json_t *claim =
+        sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: app, name: disk, "
+                   "labels: {" DC_LABEL_UPLOAD_TARGET ": \"true\"}}, "
+                   "spec: {storageClassName: fast, accessModes: [ReadWriteOnce], resources: "
+                   "{requests: {storage: 1Gi}}, "
+                   "dataSourceRef: {apiGroup: " DC_KUBE_GROUP ", kind: Upload, name: up}}}");
+
+    sim_await(sim_is_owned_by(sim_get(DC_KUBE_UPLOAD, "app", "up"), claim));
+    sim_patch_status(sim_get(DC_KUBE_UPLOAD, "app", "up"),
+                     "{status: {conditions: [{type: Ready, status: \"True\", reason: Waiting, "
+                     "message: m, lastTransitionTime: \"%s\"}]}}",
+                     sim_timestamp());
+    sim_within(2 * SIM_SECOND, has_phase(claim, "Running"));
+    sim_create("{kind: PersistentVolume, metadata: {name: stray}, spec: {storageClassName: "
+               "fast, accessModes: [ReadWriteOnce], "
+               "capacity: {storage: 1Gi}, persistentVolumeReclaimPolicy: Retain, csi: "
+               "{driver: " SIM_DRIVER ", volumeHandle: stray}}}");
+    sim_await(has_phase(claim, "Failed"));
+}
+
+static void check(const struct sim_change *change)
+{
+    if (change->kind == DC_KUBE_CDI && !change->before && strcmp(change->by, "controller") == 0)
+        sim_require(sim_get(DC_KUBE_CDICONFIG, NULL, "config"),
+                    "a CDI object without a CDIConfig stops KubeVirt");
+    if (change->kind == DC_KUBE_PVC && change->after)
+        sim_require(!has_phase(change->after, "Succeeded"),
+                    "I13: Succeeded, and nothing was uploaded");
+}
+
+static const struct dc_controller_entry profiles[] = {{&dc_profiles_controller, NULL}, {0}};
+static const struct dc_controller_entry targets[] = {{&dc_uploadtargets_controller, NULL}, {0}};
+static const struct sim_neighbour *const storage[] = {SIM_STORAGE, NULL};
+
+static const struct sim_scenario scenarios[] = {
+    {.name = "follow_a_class", .controllers = profiles, .run = follow_a_class, .check = check},
+    {.name = "bring_another_cdi_object",
+     .controllers = profiles,
+     .run = bring_another_cdi_object,
+     .check = check},
+    {.name = "take_an_upload",
+     .controllers = targets,
+     .neighbours = storage,
+     .run = take_an_upload,
+     .check = check},
+};
+
+SIM_MAIN(scenarios)
