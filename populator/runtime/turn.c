@@ -16,6 +16,10 @@
 #define RESYNC_MS 600000
 #define JOB_MS    600000
 
+/* Where somebody undoes each write at once, an entry writes no more often than this, after a first burst. */
+#define PACE_MS  250
+#define BURST_MS (40 * (uint64_t)PACE_MS)
+
 static const struct dc_backoff after_failure = {.base_ms = 50, .cap_ms = 30000};
 /* The first is longer than any watch is behind that works. */
 static const struct dc_backoff after_overtaking = {.base_ms = 1000, .cap_ms = 30000};
@@ -66,13 +70,15 @@ const char *dc_entry_key(const struct dc_entry_head *e)
 static void queue_entry(struct dc_entry_head *e, uint64_t wait_ms)
 {
     struct dc_work *w = e->entries->work;
-    const uint64_t due_ms = dc_clock_ms() + wait_ms;
+    const uint64_t now_ms = dc_clock_ms();
+    const uint64_t due_ms =
+        DC_MAX(now_ms + wait_ms, e->paced_ms - DC_MIN(e->paced_ms, BURST_MS));
 
     dc_due_set(&e->entries->queue, &e->due, due_ms);
     if (w->timer.armed && w->timer_ms <= due_ms)
         return;
     w->timer_ms = due_ms;
-    dc_loop_timer_arm(w->runtime->loop, &w->timer, wait_ms);
+    dc_loop_timer_arm(w->runtime->loop, &w->timer, due_ms - now_ms);
 }
 
 void dc_entry_wake(struct dc_entry_head *e)
@@ -148,6 +154,8 @@ static void end_turn(struct dc_turn *t)
     const bool rests = !t->answers && !t->stopped;
 
     t->stage = ENDED;
+    if (t->changed)
+        e->paced_ms = DC_MAX(e->paced_ms, dc_clock_ms()) + PACE_MS;
     if (t->failure.kind != DC_OK) {
         report_failure(t);
     } else if ((t->changed && !t->overtaken) || rests) {

@@ -38,6 +38,7 @@ struct dc_entry_head {
     json_t *gone;
     const char *awaited;
     uint64_t awaited_since_ms;
+    uint64_t paced_ms;    /* when its writes so far are paid for: see PACE_MS */
     uint64_t events_hash; /* of those that were sent last */
     uint32_t n_reads;
     uint16_t failures, overtaken; /* in a row */
@@ -51,7 +52,7 @@ struct dc_work {
     const struct dc_controller *controller;
     struct dc_runtime *runtime;
     void *context;
-    uint64_t kinds; /* DC_KIND_BIT() of each that it reads */
+    uint64_t kinds;  /* DC_KIND_BIT() of each that it reads */
     uint64_t needed; /* those of them that it waits for */
     struct dc_listener listener;
     struct dc_map readers; /* of struct dc_dependency */
