@@ -14,7 +14,6 @@
 #include "decant/err.h"
 #include "export/data_map.h"
 #include "export/disk.h"
-#include "export/packed_map.h"
 #include "export/packing.h"
 #include "export/qcow2_layout.h"
 

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(web CONVERSION
-    SOURCES listen.c metrics.c process.c reply.c text.c web.c
+    SOURCES metrics.c process.c text.c web.c
     LINK decant_base PkgConfig::MICROHTTPD Threads::Threads)

@@ -3,7 +3,7 @@
  * web/web.c - a small HTTP server for what a process tells of itself: its thread.
  *
  *   poll: the listening socket, libmicrohttpd's epoll, the bell of stop, the next deadline
- *     -> accept -> libmicrohttpd reads the request -> reply.c -> libmicrohttpd writes and closes
+ *     -> accept -> libmicrohttpd reads the request -> web.c -> libmicrohttpd writes and closes
  *                                                  -> the background thread -> the same, later
  *
  * The library's own timeout begins again with each byte that comes, and one byte in a while would
@@ -11,11 +11,16 @@
  */
 #include "web/web.h"
 
+#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
+#include <microhttpd.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
@@ -23,8 +28,248 @@
 #include "base/num.h"
 #include "base/thread.h"
 #include "decant/cleanup.h"
-#include "web/listen.h"
-#include "web/reply.h"
+#include "decant/err.h"
+
+/* --- A listening TCP socket for "ADDRESS:PORT" --- */
+
+#define BACKLOG 64
+
+struct address {
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    };
+    socklen_t len;
+};
+
+static int fail_endpoint(const char *endpoint, const char *what, struct dc_err *err)
+{
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "HTTP endpoint '%.100s': %s; expected ADDRESS:PORT with a numeric address, "
+                   "such as 127.0.0.1:9808, 0.0.0.0:9808 or [::]:9808",
+                   endpoint, what);
+}
+
+/* host: without brackets. */
+static bool parse_host(const char *host, bool v6, uint16_t port, struct address *ret)
+{
+    struct address a = {0};
+
+    if (v6) {
+        a.len = sizeof a.v6;
+        a.v6.sin6_family = AF_INET6;
+        a.v6.sin6_port = htons(port);
+        if (inet_pton(AF_INET6, host, &a.v6.sin6_addr) != 1)
+            return false;
+    } else {
+        a.len = sizeof a.v4;
+        a.v4.sin_family = AF_INET;
+        a.v4.sin_port = htons(port);
+        if (inet_pton(AF_INET, host, &a.v4.sin_addr) != 1)
+            return false;
+    }
+    *ret = a;
+    return true;
+}
+
+static int parse_endpoint(const char *endpoint, struct address *ret, struct dc_err *err)
+{
+    const char *colon = strrchr(endpoint, ':');
+    char host[INET6_ADDRSTRLEN + 2] = ""; /* and its brackets */
+    uint64_t port;
+
+    if (!colon || !dc_parse_u64(colon + 1, &port) || port > UINT16_MAX)
+        return fail_endpoint(endpoint, "no port from 0 to 65535", err);
+    size_t len = (size_t)(colon - endpoint);
+    if (len >= sizeof host)
+        return fail_endpoint(endpoint, "no address", err);
+    memcpy(host, endpoint, len);
+    bool v6 = len > 2 && host[0] == '[' && host[len - 1] == ']';
+    if (v6)
+        host[len - 1] = '\0';
+    if (!parse_host(host + v6, v6, (uint16_t)port, ret))
+        return fail_endpoint(endpoint, "no address", err);
+    return 0;
+}
+
+static int cannot_bind(const char *endpoint, int sys, struct dc_err *err)
+{
+    switch (sys) {
+    case EADDRINUSE:
+        return dc_fail(err, DC_BUSY, sys,
+                       "listen on %s: end what listens there (ss -ltnp names it), or choose "
+                       "another port",
+                       endpoint);
+    case EADDRNOTAVAIL:
+        return dc_fail(err, DC_BAD_INPUT, sys,
+                       "listen on %s: choose an address of this machine (ip address lists "
+                       "them), or 0.0.0.0 or [::] for all",
+                       endpoint);
+    case EACCES:
+        return dc_fail(err, DC_DENIED, sys,
+                       "listen on %s: choose a port above 1023, or give this process "
+                       "CAP_NET_BIND_SERVICE",
+                       endpoint);
+    case EAFNOSUPPORT:
+        return dc_fail(err, DC_BAD_INPUT, sys,
+                       "listen on %s: this machine has no such addresses; choose one of the "
+                       "other IP version",
+                       endpoint);
+    default:
+        return dc_fail(err, DC_UNAVAILABLE, sys, "listen on %s", endpoint);
+    }
+}
+
+static int bind_to(int fd, const struct address *a, const char *endpoint, struct dc_err *err)
+{
+    const int on = 1, off = 0;
+
+    if (fd < 0)
+        return cannot_bind(endpoint, errno, err);
+    /* Without the first, a restarted process waits for the old connections' TIME_WAIT. */
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+        (a->any.sa_family == AF_INET6 &&
+         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) ||
+        bind(fd, &a->any, a->len) != 0 || listen(fd, BACKLOG) != 0)
+        return cannot_bind(endpoint, errno, err);
+    return 0;
+}
+
+static int port_of(int fd, int *ret, struct dc_err *err)
+{
+    struct address a = {.len = sizeof a.v6};
+
+    if (getsockname(fd, &a.any, &a.len) != 0)
+        return dc_fail(err, DC_INTERNAL, errno, "port of the HTTP endpoint");
+    *ret = ntohs(a.any.sa_family == AF_INET6 ? a.v6.sin6_port : a.v4.sin_port);
+    return 0;
+}
+
+/*
+ * ADDRESS is numeric, IPv6 in brackets; "[::]" takes IPv4 too; port 0: any. *ret_fd is the
+ * caller's, close-on-exec and non-blocking. Errors say what to do about them: DC_BAD_INPUT,
+ * DC_BUSY when somebody else listens there, DC_DENIED, DC_UNAVAILABLE.
+ */
+static int web_listen(const char *endpoint, int *ret_fd, int *ret_port, struct dc_err *err)
+{
+    struct address a;
+
+    if (parse_endpoint(endpoint, &a, err) != 0)
+        return -1;
+    dc_autoclose int fd =
+        socket(a.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (bind_to(fd, &a, endpoint, err) != 0 || port_of(fd, ret_port, err) != 0)
+        return -1;
+    *ret_fd = dc_steal_fd(&fd);
+    return 0;
+}
+
+/* --- Inside of web.h: from a request to its answer --- */
+
+#define PLAIN "text/plain; charset=utf-8"
+
+struct reply {
+    unsigned status;
+    const char *type, *allow;
+    struct dc_buf body;
+};
+
+static const struct dc_web_route *find_route(const struct dc_web_route *routes,
+                                             const char *path)
+{
+    for (; routes->path; routes++)
+        if (strcmp(routes->path, path) == 0)
+            return routes;
+    return NULL;
+}
+
+static void say_paths(const struct dc_web_route *routes, struct dc_buf *body)
+{
+    dc_buf_adds(body, "There is nothing at this path. There is:\n");
+    for (; routes->path; routes++)
+        dc_buf_addf(body, "%-12s %s\n", routes->path, routes->help);
+}
+
+static void run_route(const struct dc_web_route *route, struct reply *r)
+{
+    struct dc_err err = {0};
+    int status = route->answer(route->arg, &r->body, &err);
+
+    if (status > 0 && r->body.failed)
+        status = dc_fail(&err, DC_NO_MEMORY, 0, "%s: no memory, or above %u bytes", route->path,
+                         DC_WEB_BODY_MAX);
+    if (status > 0) {
+        r->status = (unsigned)status;
+        r->type = route->type ? route->type : PLAIN;
+        return;
+    }
+    r->status = MHD_HTTP_INTERNAL_SERVER_ERROR;
+    dc_buf_reset(&r->body);
+    dc_buf_addf(&r->body, "%s\n", err.msg);
+}
+
+static void reply_to_request(const struct dc_web_route *routes, const char *path,
+                             const char *method, struct reply *r)
+{
+    const struct dc_web_route *route = find_route(routes, path);
+
+    if (!route) {
+        r->status = MHD_HTTP_NOT_FOUND;
+        say_paths(routes, &r->body);
+    } else if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
+        r->status = MHD_HTTP_METHOD_NOT_ALLOWED;
+        r->allow = "GET, HEAD";
+        dc_buf_adds(&r->body, "GET and HEAD are all that this server does.\n");
+    } else {
+        run_route(route, r);
+    }
+}
+
+static bool add_headers(struct MHD_Response *response, const struct reply *r)
+{
+    return MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, r->type) ==
+               MHD_YES &&
+           MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store") ==
+               MHD_YES &&
+           MHD_add_response_header(response, "X-Content-Type-Options", "nosniff") == MHD_YES &&
+           MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close") == MHD_YES &&
+           (!r->allow ||
+            MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, r->allow) == MHD_YES);
+}
+
+/* The caller's to destroy; NULL: out of memory. Any thread. */
+static struct MHD_Response *web_answer(const struct dc_web_route *routes, const char *path,
+                                       const char *method, unsigned *ret_status)
+{
+    struct reply r = {.type = PLAIN, .body = DC_BUF(DC_WEB_BODY_MAX)};
+
+    reply_to_request(routes, path, method, &r);
+    size_t len = r.body.len;
+    dc_autofree char *body = dc_buf_steal(&r.body);
+    struct MHD_Response *response =
+        body || len == 0 ? MHD_create_response_from_buffer(
+                               len, body, body ? MHD_RESPMEM_MUST_FREE : MHD_RESPMEM_PERSISTENT)
+                         : NULL;
+    if (!response)
+        return NULL;
+    body = NULL; /* the response's now */
+    *ret_status = r.status;
+    if (add_headers(response, &r))
+        return response;
+    MHD_destroy_response(response);
+    return NULL;
+}
+
+/* Whether its answer may have to wait. */
+static bool web_waits(const struct dc_web_route *routes, const char *path)
+{
+    const struct dc_web_route *route = find_route(routes, path);
+
+    return route && route->waits;
+}
+
+/* --- The server --- */
 
 #define VISITORS_MAX    32u
 #define VISITORS_PER_IP 8u
@@ -80,8 +325,7 @@ static void answer_tasks(void *arg, unsigned index)
         struct task *task = dc_container_of(link, struct task, link);
 
         if (dc_channel_get_state(&web->tasks) == DC_CHANNEL_OPEN)
-            task->response =
-                dc_web_answer(web->routes, task->path, task->method, &task->status);
+            task->response = web_answer(web->routes, task->path, task->method, &task->status);
         MHD_resume_connection(task->conn);
         (void)eventfd_write(web->done_fd, 1); /* cannot be full */
     }
@@ -170,9 +414,9 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const 
     (void)version, (void)upload, (void)upload_len;
     if (task)
         return queue_answer(conn, task->status, task->response);
-    if (dc_web_waits(web->routes, path))
+    if (web_waits(web->routes, path))
         return answer_later(web, conn, path, method, state);
-    struct MHD_Response *response = dc_web_answer(web->routes, path, method, &status);
+    struct MHD_Response *response = web_answer(web->routes, path, method, &status);
     enum MHD_Result queued = queue_answer(conn, status, response);
     if (response)
         MHD_destroy_response(response);
@@ -291,7 +535,7 @@ int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct
     web->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (web->bell < 0 || web->done_fd < 0)
         return dc_fail(err, DC_UNAVAILABLE, errno, "eventfd of the HTTP endpoint");
-    if (dc_web_listen(endpoint, &web->listen_fd, &web->port, err) != 0)
+    if (web_listen(endpoint, &web->listen_fd, &web->port, err) != 0)
         return -1;
     web->daemon = MHD_start_daemon(
         MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,

@@ -31,7 +31,7 @@ struct dc_web_route {
 struct dc_web;
 
 /*
- * Listen on "ADDRESS:PORT" (see listen.h for it and its errors) and serve. The routes are borrowed
+ * Listen on "ADDRESS:PORT" (see web.c for it and its errors) and serve. The routes are borrowed
  * and outlive the server.
  */
 int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct dc_web **ret,

@@ -35,7 +35,7 @@ decant_fuzz(flat SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
     LINK decant_format decant_source PkgConfig::CMOCKA)
 decant_fuzz(http_head LINK decant_source)
 decant_fuzz(journal LINK decant_fill)
-decant_fuzz(layer LINK decant_registry)
+decant_fuzz(layer LINK decant_source)
 decant_fuzz(ledger LINK decant_node)
 decant_fuzz(number LINK decant_base)
 decant_fuzz(object LINK decant_bucket)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_layer.c - a layer of an image: its entries, in pieces of a size that the first byte says. */
 #include "fuzz/fuzz.h"
-#include "registry/disk_search.h"
+#include "source/disk_search.h"
 
 /* What was found: the same, however the bytes are cut. */
 struct result {

@@ -2,7 +2,7 @@
 /* fuzz/fuzz_object.c - a URL of an object in a bucket, and what its store says instead of the object. */
 #include <ctype.h>
 
-#include "bucket/refusal.h"
+#include "bucket/xml.h"
 #include "fuzz/fuzz.h"
 
 static void read_refusal(const char *text)

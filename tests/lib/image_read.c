@@ -11,8 +11,8 @@
 
 #include "base/num.h"
 #include "format/format.h"
+#include "format/image_format.h"
 #include "format/image_load.h"
-#include "format/image_stream.h"
 #include "net/loop.h"
 #include "source/source.h"
 

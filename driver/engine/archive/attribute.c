@@ -1,17 +1,121 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * archive/attribute.c - see attribute.h.
- *
- * Anybody can write an archive. Of trusted.*, GlusterFS, Lustre and XFS keep their own state there, so only that of
- * overlayfs is kept, without which the layers of a container runtime in the volume show deleted files again.
+ * archive/attribute.c - extended attributes and access lists: one rule for packing and unpacking. Names: xattr(7).
  */
 #include "archive/attribute.h"
 
+#include <archive.h>
+#include <endian.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "archive/acl.h"
+#include "archive/entry_path.h"
 #include "base/num.h"
+
+/* --- The access lists of an entry, as the kernel takes them --- */
+
+/* One line of a list, and its place: the kernel wants them by tag, then by number. */
+struct line {
+    uint16_t tag, perm;
+    uint32_t id;
+};
+
+static uint16_t tag_of(int tag)
+{
+    switch (tag) {
+    case ARCHIVE_ENTRY_ACL_USER_OBJ:
+        return ACL_USER_OBJ;
+    case ARCHIVE_ENTRY_ACL_USER:
+        return ACL_USER;
+    case ARCHIVE_ENTRY_ACL_GROUP_OBJ:
+        return ACL_GROUP_OBJ;
+    case ARCHIVE_ENTRY_ACL_GROUP:
+        return ACL_GROUP;
+    case ARCHIVE_ENTRY_ACL_MASK:
+        return ACL_MASK;
+    case ARCHIVE_ENTRY_ACL_OTHER:
+        return ACL_OTHER;
+    default:
+        return 0;
+    }
+}
+
+static int line_compare(const void *a, const void *b)
+{
+    const struct line *x = a, *y = b;
+
+    if (x->tag != y->tag)
+        return x->tag < y->tag ? -1 : 1;
+    return x->id < y->id ? -1 : x->id > y->id;
+}
+
+static int add_acl_bytes(struct dc_buf *b, const void *data, size_t len, struct dc_err *err)
+{
+    if (dc_buf_add(b, data, len))
+        return 0;
+    if (len > b->max - b->len)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "its access list is longer than Linux takes");
+    return dc_fail(err, DC_NO_MEMORY, 0, "its access list");
+}
+
+static int lines_collect(struct archive_entry *e, int type, struct dc_buf *ret,
+                         struct dc_err *err)
+{
+    int kind = 0, perm = 0, tag = 0, id = 0;
+    const char *name = NULL;
+    char show[NAMES_SHOW];
+
+    while (archive_entry_acl_next(e, type, &kind, &perm, &tag, &id, &name) == ARCHIVE_OK) {
+        struct line line = {.tag = tag_of(tag), .perm = (uint16_t)(perm & 7)};
+        bool numbered = line.tag == ACL_USER || line.tag == ACL_GROUP;
+
+        if (line.tag == 0)
+            continue;
+        if (numbered && id < 0)
+            return dc_fail(err, DC_UNSUPPORTED, 0,
+                           "its access list names %s without a number; make the archive with "
+                           "numeric owners, or without access lists",
+                           names_show(name ? name : "nobody", show));
+        line.id = numbered ? (uint32_t)id : (uint32_t)ACL_UNDEFINED_ID;
+        if (add_acl_bytes(ret, &line, sizeof line, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+int acl_value(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_err *err)
+{
+    const struct posix_acl_xattr_header head = {.a_version = htole32(POSIX_ACL_XATTR_VERSION)};
+    dc_autobuf struct dc_buf lines = DC_BUF(ACL_BYTES);
+
+    if (archive_entry_acl_reset(e, type) == 0)
+        return 0;
+    if (lines_collect(e, type, &lines, err) != 0)
+        return -1;
+    size_t n = lines.len / sizeof(struct line);
+    if (n == 0)
+        return 0;
+    struct line *line = (struct line *)(void *)lines.data;
+    qsort(line, n, sizeof *line, line_compare);
+    if (add_acl_bytes(ret, &head, sizeof head, err) != 0)
+        return -1;
+    for (size_t i = 0; i < n; i++) {
+        const struct posix_acl_xattr_entry out = {.e_tag = htole16(line[i].tag),
+                                                  .e_perm = htole16(line[i].perm),
+                                                  .e_id = htole32(line[i].id)};
+        if (add_acl_bytes(ret, &out, sizeof out, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/*
+ * Anybody can write an archive. Of trusted.*, GlusterFS, Lustre and XFS keep their own state there, so only that of
+ * overlayfs is kept, without which the layers of a container runtime in the volume show deleted files again.
+ */
 
 enum attribute_kind attribute_kind_of(const char *name)
 {

@@ -5,7 +5,7 @@
  * They are noted down in memory; once that is full, sorted, and put aside as one run of a file. In
  * the end the runs are merged.
  */
-#include "archive/deferred_dir_meta.h"
+#include "archive/meta.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,7 +16,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "archive/acl.h"
+#include "archive/attribute.h"
 #include "archive/entry_path.h"
 #include "base/files.h"
 #include "decant/cleanup.h"

@@ -10,7 +10,6 @@
 #include <sys/statvfs.h>
 #include <sys/xattr.h>
 
-#include "archive/acl.h"
 #include "archive/attribute.h"
 #include "archive/confined_tree.h"
 #include "archive/entry_path.h"

@@ -16,7 +16,6 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "archive/acl.h"
 #include "archive/attribute.h"
 #include "archive/confined_tree.h"
 #include "base/num.h"

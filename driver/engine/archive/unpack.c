@@ -10,7 +10,6 @@
 #include <locale.h>
 #include <string.h>
 
-#include "archive/deferred_dir_meta.h"
 #include "archive/entry_path.h"
 #include "archive/meta.h"
 #include "base/advice.h"

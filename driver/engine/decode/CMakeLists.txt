@@ -5,7 +5,7 @@ if(ISAL_FOUND)
     set(isal_library PkgConfig::ISAL)
 endif()
 decant_room(decode CONVERSION
-    SOURCES block_decoder.c bzip2.c decode.c deflate64.c gzip.c gzip_zlib.c input_queue.c xz.c zstd.c
+    SOURCES tar_reader.c block_decoder.c bzip2.c decode.c deflate64.c gzip_zlib.c input_queue.c xz.c zstd.c
         ${isal_source}
     LINK decant_net PkgConfig::ZLIB PkgConfig::ZSTD PkgConfig::LZMA BZip2::BZip2 ${isal_library})
 if(ISAL_FOUND)

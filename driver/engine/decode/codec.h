@@ -55,3 +55,23 @@ extern const struct dc_codec dc_codec_gzip_isal;
 /* For the tables: the slots of struct dc_codec.stage. */
 enum dc_pull dc_decode_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err);
 void dc_decode_close(struct dc_stage *st);
+
+/* --- Does another gzip member follow? Shared by both libraries --- */
+
+#define GZIP_MAGIC "\x1f\x8b" /* RFC 1952, section 2.3.1 */
+enum { GZIP_MAGIC_BYTES = 2 };
+
+enum gzip_next {
+    GZIP_NEXT_NONE,    /* what follows is no gzip                          */
+    GZIP_NEXT_MORE,    /* that needs another byte, which may never come    */
+    GZIP_NEXT_IS,      /* *seen is 0 again; the magic is taken from the io */
+    GZIP_NEXT_DAMAGED, /* a member, but for one byte of its magic */
+};
+
+/* Of the magic; zeroed at first. */
+struct gzip_seen {
+    unsigned bytes, wrong;
+};
+
+/* After a whole member, with input. */
+enum gzip_next gzip_next(struct gzip_seen *seen, struct dc_codec_io *io);

@@ -14,7 +14,7 @@
 #include "base/advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "decode/gzip.h"
+#include "decode/codec.h"
 
 struct gzip {
     struct inflate_state s;

@@ -6,7 +6,6 @@
  * same source in an older version is of no use any more, and the fill starts over. Without a
  * validator nobody can say whether it is the same: that starts over as well.
  */
-#include "fill/checkpoint.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,7 +15,7 @@
 #include "decant/cleanup.h"
 #include "fill/state.h"
 #include "filter/filter.h"
-#include "sink/reopen_target.h"
+#include "sink/target.h"
 
 enum { RANGES_MOST = 4096 }; /* of a fill that is scattered wider, a bit for each granule */
 

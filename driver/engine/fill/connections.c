@@ -5,8 +5,26 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "fill/archive_disk.h"
+#include "fill/pipeline.h"
 #include "fill/state.h"
+
+void fill_wake(struct dc_fill *f)
+{
+    if (!f->wake.armed)
+        dc_loop_timer_arm(f->loop, &f->wake, 0);
+}
+
+static void wake_fill(void *arg)
+{
+    fill_wake(arg);
+}
+
+struct dc_waker fill_waker(struct dc_fill *f)
+{
+    return (struct dc_waker){wake_fill, f};
+}
+
+/* --- The source --- */
 
 #define MEMORY_DEFAULT (64 * DC_MIB)
 #define BLOCK_MOST     (256 * DC_KIB) /* larger ones gain nothing, and cost cache */

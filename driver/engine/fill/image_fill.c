@@ -6,7 +6,6 @@
  * file from front to back, several read as many places of it. An image whose map does not fit into
  * the memory comes in windows, each with a map of its own.
  */
-#include "fill/image_fill.h"
 
 #include "base/num.h"
 #include "decant/cleanup.h"

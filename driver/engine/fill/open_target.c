@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fill/open_target.c - the target of a fill: its size, what its journal tells of it, and its sink. */
-#include "fill/open_target.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -9,9 +8,8 @@
 #include "archive/untar_sink.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "fill/checkpoint.h"
 #include "fill/state.h"
-#include "sink/reopen_target.h"
+#include "sink/target.h"
 
 /* A program that was killed holds its target until the kernel has ended what it had asked for. */
 #define RELEASE_NS (3 * DC_NS_PER_S)

@@ -1,18 +1,265 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/pipeline.c - which stages stand on which. */
+/* fill/pipeline.c - which stages a connection has: the first bytes of the source decide. */
 #include "fill/pipeline.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "decant/cleanup.h"
 #include "decode/decode.h"
-#include "fill/archive_disk.h"
-#include "fill/image_head.h"
 #include "filter/filter.h"
 #include "format/format.h"
-#include "format/image_stream.h"
-#include "format/raw_end.h"
+#include "format/image_format.h"
+#include "wrapper/wrapper.h"
+
+/* --- The disk in a tar, OVA or zip --- */
+
+uint64_t pipeline_file_bytes(const struct pipeline *p)
+{
+    const struct dc_wrapped *disk = p->disk;
+
+    if (!disk)
+        return p->unpacks == 0 ? DC_MAX(p->source->info.served_bytes, p->served) : 0;
+    if (p->unpacks == p->disk_unpacks)
+        return disk->deflated || disk->codec ? 0 : disk->bytes;
+    return (disk->deflated || disk->codec) && p->unpacks == p->disk_unpacks + 1 ? disk->unpacked
+                                                                                : 0;
+}
+
+static struct dc_wrapper_ways wrapper_ways(const struct pipeline *p, const char *format,
+                                           uint64_t by_range)
+{
+    return (struct dc_wrapper_ways){.format = format,
+                                    .disk = p->wanted,
+                                    .by_range = by_range,
+                                    .any_file = p->want == PIPELINE_RAW,
+                                    .whole = p->digest != NULL,
+                                    .memory_bytes = p->unpack_bytes,
+                                    .loop = p->loop,
+                                    .waker = p->waker};
+}
+
+bool archive_has_disk(const struct pipeline *p, const char *format)
+{
+    bool wants = p->want == PIPELINE_IMAGE || p->want == PIPELINE_NAMED ||
+                 (p->want == PIPELINE_RAW && p->wanted && p->wanted[0]);
+
+    return wants && !p->wrapper && dc_wrapper_knows(format);
+}
+
+int archive_begin(struct pipeline *p, const char *format, struct dc_err *err)
+{
+    const struct dc_source_info *info = &p->source->info;
+    bool ranges = p->unpacks == 0 && !p->forward && info->seekable && dc_stage_can_seek(p->top);
+    const struct dc_wrapper_ways ways =
+        wrapper_ways(p, format, ranges ? info->served_bytes : 0);
+
+    if (dc_wrapper_open(p->top, &ways, &p->wrapper, err) != 0)
+        return -1;
+    p->top = p->wrapper;
+    p->wrapper_seeks = ranges;
+    p->disk_unpacks = p->unpacks;
+    return 0;
+}
+
+bool archive_is_searched(const struct pipeline *p)
+{
+    return p->wrapper && !p->disk;
+}
+
+const char *archive_find_codec(const struct pipeline *p)
+{
+    return p->disk && p->unpacks == p->disk_unpacks ? p->disk->codec : NULL;
+}
+
+int archive_add_sum(struct pipeline *p, struct dc_err *err)
+{
+    if (!p->disk || p->sum || archive_find_codec(p) || !dc_file_sum_is_needed(p->disk))
+        return 0;
+    if (dc_file_sum_open(p->top, p->disk, p->loop, p->waker, &p->sum, err) != 0)
+        return -1;
+    p->top = p->sum;
+    return 0;
+}
+
+/* A download is not made twice where one pass serves: for a raw image, or the VMDK of an OVA, which is made for that. */
+static bool can_compare_in_passing(const struct pipeline *p)
+{
+    return !p->local && !p->sum_first && (!p->head.format || p->head.packed_loosely);
+}
+
+enum dc_pull archive_compare_sum(struct pipeline *p, struct dc_err *err)
+{
+    if (p->sum_state == SUM_UNDECIDED) {
+        p->sum_state = SUM_SETTLED;
+        if (!p->sum || p->look || p->forward || !p->wrapper_seeks || !dc_stage_can_seek(p->top))
+            return DC_PULL_SPAN;
+        p->sum_state = can_compare_in_passing(p) ? SUM_IN_PASSING : SUM_READING;
+        if (p->sum_state == SUM_READING && dc_stage_seek(p->top, 0, UINT64_MAX, err) != 0)
+            return DC_PULL_FAIL;
+    }
+    if (p->sum_state != SUM_READING)
+        return DC_PULL_SPAN;
+    enum dc_pull got = dc_file_sum_read_all(p->sum, err);
+    if (got != DC_PULL_END)
+        return got;
+    p->sum_state = SUM_SETTLED;
+    return dc_stage_seek(p->top, 0, UINT64_MAX, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
+}
+
+enum dc_pull archive_find_disk(struct pipeline *p, struct dc_err *err)
+{
+    struct dc_source_info *info = &p->source->info;
+    struct dc_wrapped *disk = NULL;
+
+    if (!archive_is_searched(p))
+        return DC_PULL_SPAN;
+    enum dc_pull got = dc_wrapper_find(p->wrapper, &disk, err);
+    if (got != DC_PULL_SPAN)
+        return got;
+    p->disk = dc_wrapped_ref(disk);
+    (void)snprintf(info->disk, sizeof info->disk, "%.255s", disk->name);
+    if (archive_add_sum(p, err) != 0 ||
+        dc_filter_peek_open(p->top, DC_IMAGE_HEAD_BYTES, &p->peek, err) != 0)
+        return DC_PULL_FAIL;
+    p->top = p->peek;
+    return DC_PULL_SPAN;
+}
+
+int archive_enter_disk(struct pipeline *p, struct dc_wrapped *disk, uint64_t served,
+                       struct dc_err *err)
+{
+    const struct dc_wrapper_ways ways = wrapper_ways(p, "tar", served);
+
+    if (!disk)
+        return 0;
+    if (dc_wrapper_open_known(p->top, &ways, disk, &p->wrapper, err) != 0)
+        return -1;
+    p->top = p->wrapper;
+    p->disk = dc_wrapped_ref(disk);
+    return 0;
+}
+
+/* --- What a format needs besides the first bytes --- */
+
+/*
+ * A range near the start is read together with everything before it, which is kept and delivered again later. For a range
+ * farther away the source seeks there and back, if it can. That is also done if the image is only inspected.
+ */
+
+#define HEAD_MOST (8 * DC_MIB) /* kept at most, to be delivered again */
+
+bool image_head_can_go_back(const struct pipeline *p)
+{
+    return !p->forward && p->source->info.seekable && dc_stage_can_seek(p->top);
+}
+
+/* Read from the start of the image up to end, and keep it. */
+static enum dc_pull read_on(struct pipeline *p, uint64_t end, const uint8_t **ret,
+                            size_t *ret_len, struct dc_err *err)
+{
+    const void *head = NULL;
+    size_t len = 0;
+    struct dc_stage *made = NULL;
+
+    if (p->peeked < end) {
+        if (dc_filter_peek_open(p->top, (size_t)end, &made, err) != 0)
+            return DC_PULL_FAIL;
+        p->top = p->peek = made;
+        p->peeked = end;
+    }
+    enum dc_pull got = dc_filter_peek_head(p->peek, &head, &len, err);
+    if (got == DC_PULL_SPAN) {
+        uint64_t off = DC_MIN(p->head.more.off, (uint64_t)len);
+
+        *ret = (const uint8_t *)head + off;
+        *ret_len = (size_t)DC_MIN(len - off, (uint64_t)p->head.more.len);
+    }
+    return got;
+}
+
+static enum dc_pull read_aside(struct pipeline *p, const uint8_t **ret, size_t *ret_len,
+                               struct dc_err *err)
+{
+    size_t want = p->head.more.len;
+
+    if (!p->aside) {
+        p->aside = malloc(want);
+        p->aside_len = 0;
+        if (!p->aside) {
+            (void)dc_fail(err, DC_NO_MEMORY, 0, "head of an image");
+            return DC_PULL_FAIL;
+        }
+        if (dc_stage_seek(p->top, p->head.more.off, want, err) != 0)
+            return DC_PULL_FAIL;
+        p->moved = true;
+    }
+    while (p->aside_len < want) {
+        struct dc_span piece = {.buf = p->aside + p->aside_len, .cap = want - p->aside_len};
+        enum dc_pull got = dc_stage_pull(p->top, &piece, err);
+
+        if (got == DC_PULL_END)
+            break;
+        if (got != DC_PULL_SPAN)
+            return got;
+        if (piece.kind == DC_SPAN_ZERO)
+            memset(piece.buf, 0, (size_t)piece.len);
+        p->aside_len += (size_t)piece.len;
+    }
+    *ret = p->aside;
+    *ret_len = p->aside_len;
+    return DC_PULL_SPAN;
+}
+
+static enum dc_pull more_read(struct pipeline *p, const uint8_t **ret, size_t *ret_len,
+                              struct dc_err *err)
+{
+    uint64_t end = p->head.more.off + p->head.more.len;
+
+    if (image_head_can_go_back(p) && (p->look || p->local || end > HEAD_MOST))
+        return read_aside(p, ret, ret_len, err);
+    if (end <= HEAD_MOST)
+        return read_on(p, end, ret, ret_len, err);
+    (void)dc_fail(
+        err, DC_UNSUPPORTED, 0,
+        "the %s image has its metadata at byte %" PRIu64
+        ", too far from its start to be read as a stream; save it as a file and use that, or "
+        "convert it with: qemu-img convert -O qcow2",
+        p->head.format->name, p->head.more.off);
+    return DC_PULL_FAIL;
+}
+
+void image_head_drop(struct pipeline *p)
+{
+    free(p->aside);
+    p->aside = NULL;
+}
+
+enum dc_pull image_head_complete(struct pipeline *p, uint64_t file_bytes, struct dc_err *err)
+{
+    while (p->head.more.len > 0) {
+        const uint8_t *bytes = NULL;
+        size_t len = 0;
+        enum dc_pull got = more_read(p, &bytes, &len, err);
+
+        if (got != DC_PULL_SPAN)
+            return got;
+        int rc = p->head.format->parse_more(bytes, len, file_bytes, &p->head,
+                                            &p->source->info.image, err);
+        image_head_drop(p);
+        if (rc != 0)
+            return DC_PULL_FAIL;
+    }
+    if (p->moved && !p->look && dc_stage_seek(p->top, 0, UINT64_MAX, err) != 0)
+        return DC_PULL_FAIL;
+    p->moved = false;
+    return DC_PULL_SPAN;
+}
+
+/* --- The stages of a connection --- */
 
 enum { HEAD_BYTES = DC_IMAGE_HEAD_BYTES }; /* the largest head that is looked at */
 enum { UNPACK_MAX = 2 }; /* what is packed more often is a mistake or an attack */

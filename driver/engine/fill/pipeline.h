@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/pipeline.h - the stages of one connection. The first bytes of the source decide which ones are needed. */
+/*
+ * fill/pipeline.h - the stages of one connection. The first bytes of the source decide which ones are needed.
+ */
 #pragma once
 #include "format/image_format.h"
 #include "source/source.h"
@@ -42,12 +44,12 @@ struct pipeline {
     uint64_t
         served; /* of a further connection: bytes of the source, which it has not been told yet */
     bool look; /* only inspect the source; to be set before the first pipeline_head() */
-    /* For what the head needs besides the first bytes: fill/image_head.c. */
+    /* For what the head needs besides the first bytes: fill/pipeline.c. */
     uint64_t peeked; /* bytes that peek keeps; 0: the usual number */
     uint8_t *aside;  /* range that is read out of order, aside_len bytes so far; NULL: none */
     size_t aside_len;
     bool moved; /* the source has to seek back */
-    /* For a tar, OVA or zip with a disk: fill/archive_disk.c. */
+    /* For a tar, OVA or zip with a disk: fill/pipeline.c. */
     const char *wanted;       /* which disk of a tar or zip: see dc_source_spec; borrowed    */
     struct dc_stage *wrapper; /* stage that reads the archive; NULL: the source is none */
     bool wrapper_seeks;       /* it reads the archive by range, up to its end */
@@ -88,3 +90,41 @@ int pipeline_build_image(struct pipeline *p, const struct dc_image_map *map,
 int pipeline_build_image_stream(struct pipeline *p, const struct dc_image_stream_ways *ways,
                                 size_t block_bytes, size_t granule, struct dc_err *err);
 void pipeline_close(struct pipeline *p);
+
+/* --- A source that is a tar, OVA or zip: its disk is read as if it were served alone --- */
+
+/* Size of the image file: of the disk in an archive, or of the source if it is not compressed. 0: not known. */
+uint64_t pipeline_file_bytes(const struct pipeline *p);
+
+/* Whether to take a disk out of this layer. Only once: archives in archives are refused. */
+bool archive_has_disk(const struct pipeline *p, const char *format);
+/* Start to look for the disk. p->top becomes a stage that delivers it. */
+int archive_begin(struct pipeline *p, const char *format, struct dc_err *err);
+bool archive_is_searched(const struct pipeline *p);
+/* Continue; call it again after WAIT. SPAN: p->peek has the first bytes of the disk, or no disk is being looked for. */
+enum dc_pull archive_find_disk(struct pipeline *p, struct dc_err *err);
+/* The method of a zip that the next decoder has to undo; NULL: the first bytes tell. */
+const char *archive_find_codec(const struct pipeline *p);
+/* Put the stage on top that compares the archive's checksum of the disk, if there is one and it is of these bytes. */
+int archive_add_sum(struct pipeline *p, struct dc_err *err);
+/*
+ * After the head. That stage needs all bytes in order: either the disk is read only so, or it is read once more, here,
+ * before anything is written. Call it again after WAIT.
+ */
+enum dc_pull archive_compare_sum(struct pipeline *p, struct dc_err *err);
+/* For another connection: read a disk that was found before. disk NULL: the source is no archive. served: size of the
+ * archive if it can be read by range, else 0. */
+int archive_enter_disk(struct pipeline *p, struct dc_wrapped *disk, uint64_t served,
+                       struct dc_err *err);
+
+/* --- Reads what a format needs besides the first bytes, such as VHDX metadata --- */
+
+/* Whether the source can seek back to what was read. */
+bool image_head_can_go_back(const struct pipeline *p);
+/*
+ * Read the range p->head.more, as often as the format asks for one. SPAN: p->head is complete, and p->top delivers the
+ * image from its start again. Call it again after WAIT.
+ */
+enum dc_pull image_head_complete(struct pipeline *p, uint64_t file_bytes, struct dc_err *err);
+/* Free the buffer of an incomplete head. */
+void image_head_drop(struct pipeline *p);

@@ -7,11 +7,8 @@
  *   read tables    of an image that can be read by range
  */
 #include "base/clock.h"
-#include "fill/archive_disk.h"
-#include "fill/image_fill.h"
-#include "fill/open_target.h"
-#include "fill/read_ranges.h"
-#include "fill/shared_leader.h"
+#include "fill/connections.h"
+#include "fill/pipeline.h"
 #include "fill/state.h"
 #include "fill/steps.h"
 

@@ -7,12 +7,72 @@
 #include "base/widen.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
-#include "fill/archive_disk.h"
 #include "fill/pipeline.h"
-#include "fill/probe_tables.h"
 #include "format/format.h"
+#include "format/image_load.h"
 #include "net/loop.h"
 #include "source/spec.h"
+
+/* --- Whether the file of an image goes on to all that its tables name --- */
+
+/* Zero-initialise. */
+struct probe_tables {
+    struct dc_image_load *load;
+    uint64_t bytes, last_off; /* of the tables so far, and of the one that was counted last */
+    uint64_t most;
+};
+
+/* A qcow2 image has 64 KiB of tables for 512 MiB, each of which is a request. */
+#define REMOTE_BYTES DC_MIB
+#define LOCAL_BYTES  (64 * DC_MIB)
+#define MAP_BYTES    (64 * DC_KIB) /* nobody reads the map */
+#define BLOCK_BYTES  65536
+
+/* Fails once enough has been read. A table is asked about more than once. */
+static int count_table(void *arg, uint64_t off, uint64_t len, struct dc_err *err)
+{
+    struct probe_tables *t = arg;
+
+    if (off == t->last_off)
+        return 0;
+    t->last_off = off;
+    t->bytes += len;
+    return t->bytes <= t->most ? 0 : dc_fail(err, DC_EXHAUSTED, 0, "more tables");
+}
+
+/*
+ * Read the first tables of p->head's image, if the source can seek and its length is known. SPAN: nothing is wrong
+ * as far as they tell. Call it again after WAIT.
+ */
+static enum dc_pull probe_tables_check(struct probe_tables *t, struct pipeline *p,
+                                       uint64_t file_bytes, struct dc_err *err)
+{
+    const struct dc_image_load_ways ways = {
+        .file_bytes = file_bytes, .block = BLOCK_BYTES, .memory_bytes = MAP_BYTES};
+    struct dc_image_map *map = NULL;
+
+    if (!t->load) {
+        if (!p->head.format || file_bytes == 0 || !image_head_can_go_back(p))
+            return DC_PULL_SPAN;
+        if (dc_image_load_open(p->top, &p->head, &ways, NULL, &t->load, err) != 0)
+            return DC_PULL_FAIL;
+        t->most = p->local ? LOCAL_BYTES : REMOTE_BYTES;
+        image_load_set_guard(t->load, count_table, t);
+    }
+    enum dc_pull got = dc_image_load_step(t->load, &map, err);
+    dc_image_map_free(map);
+    if (got != DC_PULL_FAIL || err->kind != DC_EXHAUSTED)
+        return got;
+    dc_err_clear(err);
+    return DC_PULL_SPAN;
+}
+
+static void probe_tables_done(struct probe_tables *t)
+{
+    dc_image_load_close(t->load);
+}
+
+/* --- The probe --- */
 
 #define HEAD_BYTES   (256 * DC_KIB) /* where it is compressed, some of it shows what is inside */
 #define UNPACK_BYTES (45 * DC_MIB)  /* as a fill has by default */

@@ -6,12 +6,11 @@
  * has left. A new connection takes the second half of the largest range that is still to be read,
  * so that any number of them ends at about the same time.
  */
-#include "fill/read_ranges.h"
+#include "fill/connections.h"
 
 #include "base/clock.h"
 #include "base/num.h"
 #include "decant/log.h"
-#include "fill/image_fill.h"
 #include "fill/state.h"
 
 enum {

@@ -17,10 +17,7 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "decant/log.h"
-#include "fill/checkpoint.h"
-#include "fill/image_fill.h"
-#include "fill/open_target.h"
-#include "fill/shared_leader.h"
+#include "fill/state.h"
 #include "fill/steps.h"
 
 #define FLUSH_NS      (1 * DC_NS_PER_S) /* as often as the leader's checkpoints */

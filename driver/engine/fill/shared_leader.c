@@ -11,7 +11,7 @@
  * the followers start anew, and one of them leads: each time there is one less. Each has its journal
  * to go on from.
  */
-#include "fill/shared_leader.h"
+#include "fill/steps.h"
 
 #include <assert.h>
 #include <string.h>
@@ -19,7 +19,7 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "fill/open_target.h"
+#include "fill/state.h"
 
 /* A smaller rest is downloaded before it pays to change who leads. */
 #define TAKE_OVER_LEAST (8 * DC_MIB)

@@ -3,31 +3,140 @@
  * fill/state.h - one fill, and the files of this folder. Each calls only those above it:
  *
  *   written_map.c  journal.c  catchup_map.c      what is written, and what a follower lacks
- *   archive_disk.c                               the disk in a tar, OVA or zip
- *   image_head.c                                 what an image says far behind its first bytes
  *   pipeline.c  fill_spec.c                      stages of one connection; what is asked for
- *   state.c            run a fill again
  *   connections.c      the source: memory, connections as they open and close
  *   checkpoint.c       what is saved in the journal, and what is read from it
  *   open_target.c      sizes, target, sink
  *   image_fill.c       the tables of an image, and shares of it
  *   read_ranges.c      which connection reads what, and how many there are
  *   shared_leader.c    for those that follow: what this one reads
- *   prepare.c  transfer.c  verify.c  shared_follower.c      the steps, see steps.h
- *   progress.c         what it reports of itself
- *   fill.c             the order of the steps, and the loop's callbacks
+ *   prepare.c  transfer.c  shared_follower.c     the steps, see steps.h
+ *   fill.c             the order of the steps, what it reports, and the loop's callbacks
  */
 #pragma once
-#include "fill/checkpoint.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "fill/catchup_map.h"
 #include "fill/connections.h"
 #include "fill/fill_spec.h"
-#include "fill/image_fill.h"
-#include "fill/open_target.h"
-#include "fill/read_ranges.h"
-#include "fill/sharing.h"
-#include "fill/verify.h"
+#include "fill/journal.h"
+#include "fill/written_map.h"
 #include "net/http.h"
 #include "net/loop.h"
+#include "sink/readback.h"
+#include "sink/sinks.h"
+#include "sink/target_copy.h"
+
+/* --- What a fill has to do with others that share a download --- */
+
+struct dc_fill;
+
+enum sharing_role {
+    SHARING_READS,    /* of its own source                                      */
+    SHARING_FOLLOWS,  /* it has a leader, or had one until all was there        */
+    SHARING_ORPHANED, /* its leader has failed, or it cannot go on with it      */
+};
+
+struct sharing {
+    struct dc_fill *leader;    /* whose bytes are written here; NULL: of its own source   */
+    struct dc_fill *followers; /* who write what this one reads: linked by next           */
+    struct dc_fill *next;
+    enum sharing_role role;
+    bool alone; /* it cannot share: it does not try again                    */
+
+    /* Of a leader. */
+    bool unsettled; /* a follower has just come, and missed what may be in flight */
+    bool yields;    /* another one has more: follow that after a last checkpoint */
+    bool starved;   /* waits for a buffer, or for a follower                     */
+
+    /* Of a follower: what was written before it came is copied from the leader's target. */
+    struct catchup_map catchup;
+    struct dc_relay *copy;    /* NULL: nothing is being copied                        */
+    uint64_t copying;         /* bytes of it                                          */
+    uint64_t copied;          /* bytes that were copied                               */
+    uint64_t copied_flushing; /* of these, before the flush that is under way         */
+    uint64_t copied_durable;  /* of these, before the last flush                      */
+};
+
+/* --- Reading back what was written --- */
+
+struct verification {
+    struct dc_readback *readback; /* NULL: none is under way */
+    bool done;
+    uint64_t bytes;    /* to be read          */
+    uint64_t verified; /* of these, at the end */
+};
+
+/* --- What a fill tells its journal, and what it believes of it --- */
+
+struct dc_fill;
+
+struct checkpoint {
+    struct written_map written; /* n 0: none is kept                                       */
+    uint64_t resumed;           /* bytes that an earlier run has left                      */
+    bool restarted;             /* the source has changed since then                       */
+    bool saved;                 /* there is a journal file                                 */
+    uint64_t next_ns;           /* of a follower: not before then is it written again      */
+    char target[256];           /* its name in the journal                                 */
+};
+
+/* What does a journal say? Before the target is opened, and after. */
+int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found,
+                    struct dc_err *err);
+int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *err);
+/* All that `written` has is durable. */
+int checkpoint_save(struct dc_fill *f, struct dc_err *err);
+
+/* --- The target of a fill: its size, what its journal tells of it, and its sink --- */
+
+struct dc_fill;
+
+struct fill_target {
+    struct dc_target target; /* fd -1 while closed                                    */
+    struct dc_sink *sink;
+    struct dc_sink_ways options;
+    struct dc_loop_fd watch; /* of the sink                                            */
+    uint64_t limit;          /* bytes that the image may have                          */
+    uint64_t zeroed;         /* bytes put as zeros                                     */
+    bool touched;            /* something has been written, in this run or an earlier one */
+    bool syncing;            /* a flush is under way                                   */
+    uint64_t synced_ns;      /* when the last flush ended                              */
+    uint64_t busy_ns;        /* since when somebody else holds it; 0: nobody           */
+    uint64_t answered_ns;    /* when it last completed a request                       */
+};
+
+/* -1, with the text; at_least: "" or "more than ". */
+int fill_too_small(struct dc_fill *f, uint64_t need, const char *at_least);
+/* With what an earlier run has left; it needs no source of its own. */
+int fill_target_open(struct dc_fill *f);
+/* It has failed, as somebody holds the target: try again soon. False: that is for good. */
+bool fill_target_waits(struct dc_fill *f);
+/* A sink of its own, that writes what this fill reads. */
+int fill_sink_open(struct dc_fill *f);
+int fill_sink_watch(struct dc_fill *f);
+
+/* --- An image with tables: these, and the shares of its clusters that connections read --- */
+
+struct image_fill {
+    struct dc_image_head head;
+    struct dc_image_load *load; /* NULL: the tables are not being read              */
+    struct dc_image_map *map;   /* of the image, or of a window of it; NULL: none   */
+    unsigned shares;            /* of the map                                       */
+    unsigned next_share;        /* that no connection has                           */
+};
+
+/* Read the tables. SPAN: they are read, and the image is cut into shares. */
+enum dc_pull image_load_tables(struct dc_fill *f, struct dc_err *err);
+/* Is there a window of the image behind this map? */
+bool image_has_more(const struct dc_fill *f);
+/* A reader of the next share on this connection's source; *ret false: there is none. */
+int image_read_share(struct dc_fill *f, struct connection *c, bool *ret, struct dc_err *err);
+/* An image that can only be read from its start to its end, once. */
+int image_read_stream(struct dc_fill *f, struct connection *c, struct dc_err *err);
+void image_close(struct dc_fill *f);
+
+/* --- The fill --- */
 
 enum fill_state {
     FILL_START,       /* its source is opened, or it follows another fill */

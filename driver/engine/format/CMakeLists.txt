@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(format CONVERSION
-    SOURCES forward_reader.c image_fetch.c image_format.c image_index.c image_load.c image_map.c
-        image_map_builder.c image_partial_blocks.c image_read.c image_read_buffers.c
-        image_read_direct.c image_read_order.c image_run.c image_stream.c image_unpack_threads.c
-        magic.c qcow2.c qcow2_expected_clusters.c qcow2_header.c qcow2_packed_piece.c
-        qcow2_spill.c qcow2_stream.c qcow2_table_entry.c qcow2_tables.c qcow2_written_ranges.c
-        raw.c raw_end.c trailer.c vdi.c vhd.c vhdx.c vhdx_header.c vmdk.c vmdk_descriptor.c
+    SOURCES image_load.c image_map.c
+        image_map_builder.c image_partial_blocks.c image_read.c
+        image_read_order.c image_stream.c image_unpack_threads.c
+        magic.c qcow2.c qcow2_expected_clusters.c
+        qcow2_stream.c qcow2_header.c qcow2_written_ranges.c
+        raw.c trailer.c vdi.c vhd.c vhdx.c vmdk.c
         vmdk_header.c vmdk_stream.c
     LINK decant_base decant_net decant_decode)

@@ -5,6 +5,7 @@
 
 #include "decant/source.h"
 #include "decant/stage.h"
+#include "format/image_format.h"
 
 /* So many first bytes decide (tar's magic stands at 257); fewer when the source is shorter. */
 #define DC_MAGIC_BYTES 512
@@ -30,3 +31,20 @@ int dc_format_check(const struct dc_source_info *info, const void *head, size_t 
  */
 int dc_format_raw_open(struct dc_stage *up, size_t block_bytes, struct dc_stage **ret,
                        struct dc_err *err);
+
+/*
+ * Looks at the end of a raw image as it passes: removes the footer of a fixed VHD, and refuses
+ * what format/image_format.h knows.
+ */
+
+enum dc_raw_footer {
+    DC_FOOTER_NONE, /* the size of the disk is settled: a footer is refused */
+    DC_FOOTER_POSSIBLE,
+    DC_FOOTER_REQUIRED, /* DC_BAD_INPUT without one */
+};
+
+/* On a raw image. total: bytes of it, 0: not known. */
+int dc_raw_end_open(struct dc_stage *up, uint64_t total, enum dc_raw_footer footer,
+                    struct dc_stage **ret, struct dc_err *err);
+/* Whether there was a footer; known once st has ended. */
+bool dc_raw_end_has_footer(const struct dc_stage *st);

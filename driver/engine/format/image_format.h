@@ -2,7 +2,7 @@
 /*
  * format/image_format.h - what a format of disk images has to bring, so that all else can read it.
  *
- * To add a format: a file with its `struct dc_image_format`, a row in format/image_format.c, and
+ * To add a format: a file with its `struct dc_image_format`, a row in format/magic.c, and
  * its magic in format/magic.c. Its three functions are
  *
  *     parse     the first bytes: what the image is, whether it can be read, and a dc_image_head
@@ -72,3 +72,38 @@ const struct dc_image_format *dc_image_format_find(const char *name);
 /* "raw, qcow2 or vdi", with that conjunction. */
 #define DC_IMAGE_NAMES 128
 const char *dc_image_format_names(const char *conjunction, char ret[DC_IMAGE_NAMES]);
+
+/* --- VDI and VHD --- */
+
+extern const struct dc_image_format dc_image_vdi;
+
+extern const struct dc_image_format dc_image_vhd;
+
+/* Whether tail (512 bytes) can be the footer of a fixed image that has so many bytes before it. */
+bool dc_vhd_is_footer(const void *tail, uint64_t before);
+
+/* --- Files that begin as a raw image might, and whose last bytes tell that they are none --- */
+
+/*
+ * tail: the last DC_IMAGE_TAIL_BYTES of a file of file_bytes, which is not read as a fixed VHD. DC_UNSUPPORTED and
+ * DC_CORRUPT name what it is.
+ */
+int dc_trailer_check(const void *tail, uint64_t file_bytes, struct dc_err *err);
+
+/* Only for dc_image_format_by_end(): it reads nothing, and refuses as above. */
+extern const struct dc_image_format dc_image_trailer;
+
+/*
+ * Reads an image from start to end, in a format whose table comes before all blocks,
+ * such as VDI and VHD.
+ *
+ * The table is kept in memory, and blocks are delivered in the order of the file. No temporary file is needed.
+ */
+
+/*
+ * See struct dc_image_format, `stream`: used for formats that have none. DC_EXHAUSTED: the table is larger
+ * than half of the memory.
+ */
+int image_stream_open(struct dc_stage *up, const struct dc_image_head *h,
+                      const struct dc_image_stream_ways *ways, struct dc_loop *loop,
+                      struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);

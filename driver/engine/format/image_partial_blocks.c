@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_partial_blocks.c - see image_partial_blocks.h.
+ * format/image_partial_blocks.c - see image_read.h.
  *
  * Clusters and subclusters smaller than the sink's block are rare, and mostly come in rows that
  * make whole blocks. What is left is gathered here, a batch of blocks at a time: its pieces are
  * read in the order of the file and copied to where they belong.
  */
-#include "format/image_partial_blocks.h"
+#include "format/image_read.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -15,9 +15,8 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decode/block_decoder.h"
-#include "format/image_fetch.h"
-#include "format/image_run.h"
-#include "format/image_unpack_threads.h"
+#include "format/image_load.h"
+#include "format/image_map.h"
 
 enum { BATCH = 256 * 1024, FILE_BYTES = 256 * 1024, GAP = 64 * 1024 };
 

@@ -6,14 +6,413 @@
  * Plain clusters land in the puller's buffers. Compressed ones are read into tasks, which threads
  * unpack into the puller's buffers: those that are kept, or by way of a buffer of their own.
  */
-#include "format/image_read.h"
-
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "format/image_format.h"
+#include "format/image_read.h"
+#include "net/wakeup.h"
+
+/* A buffer of the puller's. */
+struct image_buffer {
+    void *buf;
+    size_t cap;
+};
+
+/* Something that the stage above was lent and will fill. */
+struct image_lend {
+    enum {
+        LEND_GAP,
+        LEND_DATA,
+        LEND_PACKED, /* the next bytes of a task's in: not the puller's buffer  */
+        LEND_MARK,   /* nothing to fill: a task that is full once those before are */
+        LEND_IDLE,   /* only lent to get another back                            */
+    } kind;
+    void *at;                  /* what was lent, and len bytes of it           */
+    size_t len;                /*                                              */
+    struct image_buffer whole; /* GAP, DATA, IDLE: where at comes from         */
+    uint64_t guest;            /* DATA                                         */
+    struct image_task *task;   /* PACKED, MARK                                 */
+    bool last;                 /* of the task                                  */
+};
+
+/* One pull of the puller's. */
+struct image_turn {
+    struct dc_span *span;
+    bool used; /* its buffer is the stage's now */
+};
+
+struct image_read {
+    struct dc_stage st;
+    const struct dc_image_map *map;
+    struct dc_image_part part;
+    struct dc_image_read_ways ways;
+    struct dc_bell bell;
+    bool bell_open;
+    struct image_pool *pool; /* made when the first compressed cluster comes */
+    unsigned tasks;          /* of it; 0: there are no compressed clusters   */
+    enum { READ_ZEROS, READ_RUNS, READ_MIXED } phase;
+    size_t zero; /* next run of ZEROS */
+    struct image_mixed *mixed;
+
+    struct image_route route;
+    struct image_limits limits; /* known from the first pull on: data 0 until then */
+    size_t cap;                 /* of the puller's buffers                         */
+    bool window;                /* open: up stands in it                           */
+    bool lending;               /* in this window, up keeps                        */
+    bool breaking;              /* this window ends here; the rest of it is the next one */
+    bool ended;                 /* whole: up has answered END                      */
+
+    struct image_task *filling;       /* batch that is being read                 */
+    struct image_piece batch;         /* its piece                                */
+    size_t filled;                    /* bytes of it that are read or lent for it */
+    uint8_t tail[IMAGE_SHARED_BYTES]; /* last bytes of the compressed clusters so far */
+    struct image_task *giving;        /* unpacked, handed out in pieces           */
+    size_t given;
+
+    uint8_t *carry; /* plain: a begun block: the puller's buffer was only lent */
+    size_t carried;
+
+    struct image_lend *lends;              /* ring, the oldest at first */
+    unsigned first, lent, lends_max, real; /* real: neither IDLE nor MARK */
+    struct image_buffer *spare;            /* the puller's, idle; room for st.keeps and one */
+    unsigned spares;
+    bool up_waits; /* in this turn: its waker will run */
+};
+
+/*
+ * Both ways of reading (format/image_read.c). Answers of a step besides those of a pull: END
+ * is "go on, the window may be through".
+ */
+
+/*
+ * The memory that both ways of reading fill: buffers of the puller,
+ * and tasks for compressed clusters.
+ */
+
+enum { OWN_BYTES = 128 * 1024 };
+
+/* DC_CORRUPT: up has ended before the file does. */
+static enum dc_pull image_cut_off(const struct image_read *f, struct dc_err *err)
+{
+    if (f->map->file_bytes == UINT64_MAX)
+        (void)dc_fail(err, DC_CORRUPT, 0,
+                      "the %s image ends at byte %" PRIu64 " of its file, and its table names "
+                      "more; fetch the image again",
+                      f->map->head.format->name, f->route.pos);
+    else
+        (void)dc_fail(err, DC_CHANGED, 0,
+                      "the %s image ended before byte %" PRIu64 " of its file; it had %" PRIu64,
+                      f->map->head.format->name, f->route.pos, f->map->file_bytes);
+    return DC_PULL_FAIL;
+}
+
+/* WAIT for the puller; rings the bell where nothing else would wake it. */
+static enum dc_pull image_wait(struct image_read *f, struct image_turn *t, bool ring)
+{
+    if (t->used)
+        t->span->buf = NULL;
+    if (ring)
+        dc_bell_ring(&f->bell);
+    return DC_PULL_WAIT;
+}
+
+/* A buffer of the puller's; false: it must lend one more. */
+static bool image_buffer_take(struct image_read *f, struct image_turn *t,
+                              struct image_buffer *ret)
+{
+    if (f->spares > 0) {
+        *ret = f->spare[--f->spares];
+        return true;
+    }
+    if (t->used)
+        return false;
+    t->used = true;
+    *ret = (struct image_buffer){t->span->buf, t->span->cap};
+    return true;
+}
+
+static void image_buffer_back(struct image_read *f, struct image_turn *t, struct image_buffer b)
+{
+    if (t->used && b.buf == t->span->buf) {
+        t->used = false;
+        return;
+    }
+    assert(f->spares <= f->st.keeps);
+    f->spare[f->spares++] = b;
+}
+
+/* Answer SPAN with a buffer that was kept before. */
+static enum dc_pull image_give(struct image_read *f, struct image_turn *t,
+                               const struct dc_span *s)
+{
+    struct dc_span *span = t->span;
+
+    if (!t->used && span->buf != s->buf) {
+        assert(f->spares <= f->st.keeps);
+        f->spare[f->spares++] = (struct image_buffer){span->buf, span->cap};
+    }
+    span->kind = s->kind;
+    span->off = s->off;
+    span->len = s->len;
+    span->buf = s->buf;
+    span->cap = s->cap;
+    return DC_PULL_SPAN;
+}
+
+static int pool_make(struct image_read *f, bool keep, struct dc_err *err)
+{
+    size_t cluster = f->map->head.cluster_bytes;
+    bool direct = keep && cluster <= f->cap;
+    struct image_pool_spec spec = {
+        .head = &f->map->head,
+        .threads = image_pool_threads(f->ways.threads),
+        .tasks = f->tasks,
+        .in_bytes = (size_t)f->limits.in + IMAGE_SHARED_BYTES,
+        .out_bytes = direct ? 0 : DC_MAX((size_t)OWN_BYTES, cluster),
+        .bell = &f->bell,
+    };
+
+    f->limits.out = direct ? f->cap : spec.out_bytes;
+    return image_pool_new(&spec, &f->pool, err);
+}
+
+/* A task for the batch of piece p. WAIT: none is free, or no buffer. SPAN: f->filling is set. */
+static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t,
+                                      const struct image_piece *p, struct dc_err *err)
+{
+    struct image_piece batch = *p;
+
+    if (!f->pool) {
+        if (pool_make(f, t->span->keep, err) != 0)
+            return DC_PULL_FAIL;
+        (void)image_route_piece(&f->route, &f->limits, &batch); /* there is a limit now */
+    }
+    if (!image_pool_idle(f->pool) && !image_pool_busy(f->pool)) {
+        f->breaking = true; /* all are lent, which only comes back with more of the window */
+        return DC_PULL_END;
+    }
+    if (!image_pool_idle(f->pool))
+        return image_wait(f, t, false); /* a thread rings */
+    struct image_task *task = image_pool_take(f->pool, err);
+    if (!task)
+        return DC_PULL_FAIL;
+
+    struct image_buffer out = {task->own, 0};
+    if (!task->own && !image_buffer_take(f, t, &out)) {
+        image_pool_untake(f->pool, task);
+        return image_wait(f, t, !f->up_waits);
+    }
+    task->out = out.buf;
+    task->cap = out.cap;
+    task->run = batch.run;
+    task->runs = batch.runs;
+    task->guest = batch.guest;
+    task->out_len = (size_t)batch.guest_len;
+    task->shared = batch.shared;
+    task->len = (size_t)batch.len;
+    image_route_take(&f->route, &batch, batch.len);
+    f->filling = task;
+    f->filled = 0;
+    return DC_PULL_SPAN;
+}
+
+/* All bytes of a task are there: to the threads with it. */
+static void image_batch_end(struct image_read *f, struct image_task *task)
+{
+    size_t n = DC_MIN(task->len, sizeof f->tail);
+    const uint8_t *end = task->in + task->shared + task->len;
+
+    memcpy(task->in, f->tail + sizeof f->tail - task->shared, task->shared);
+    memmove(f->tail, f->tail + n, sizeof f->tail - n);
+    memcpy(f->tail + sizeof f->tail - n, end - n, n);
+    image_pool_put(f->pool, task);
+}
+
+/*
+ * Reading where the stage above keeps buffers.
+ *
+ * Each piece of the window is lent in its turn: data and gaps in buffers of the puller, the bytes
+ * of compressed clusters in the memory of their task. Above they are filled in that order. Once
+ * all of the window is lent, idle buffers bring back those that are still kept; a seek or the END
+ * frees the idle ones.
+ */
+
+static void direct_push(struct image_read *f, const struct image_lend *l)
+{
+    assert(f->lent < f->lends_max);
+    f->lends[(f->first + f->lent++) % f->lends_max] = *l;
+    f->real += l->kind != LEND_IDLE && l->kind != LEND_MARK;
+}
+
+static struct image_lend direct_pop(struct image_read *f)
+{
+    struct image_lend l = f->lends[f->first];
+
+    f->first = (f->first + 1) % f->lends_max;
+    f->lent--;
+    f->real -= l.kind != LEND_IDLE && l.kind != LEND_MARK;
+    return l;
+}
+
+/* Nothing is to come any more: what is kept above is ours again. */
+static void direct_reclaim(struct image_read *f, struct image_turn *t)
+{
+    while (f->lent > 0) {
+        struct image_lend l = direct_pop(f);
+
+        assert(l.kind == LEND_IDLE);
+        image_buffer_back(f, t, l.whole);
+    }
+}
+
+/* Lend the puller's buffer, of which len bytes are to be filled. */
+static enum dc_pull choose_buffer(struct image_read *f, struct image_turn *t, uint64_t len,
+                                  struct image_lend *l)
+{
+    if (!image_buffer_take(f, t, &l->whole))
+        return image_wait(f, t, !f->up_waits);
+    l->at = l->whole.buf;
+    l->len = (size_t)DC_MIN(len, (uint64_t)l->whole.cap);
+    return DC_PULL_SPAN;
+}
+
+/* The window is lent. END: and all of it is back. */
+static enum dc_pull choose_idle(struct image_read *f, struct image_turn *t,
+                                struct image_lend *l)
+{
+    if (f->real == 0 && (!f->ways.whole || f->ended)) {
+        direct_reclaim(f, t);
+        f->window = false;
+        return DC_PULL_END;
+    }
+    l->kind = LEND_IDLE;
+    return choose_buffer(f, t, UINT64_MAX, l);
+}
+
+/* The next bytes of the batch. END: it has none of its own. */
+static enum dc_pull choose_batch(struct image_read *f, struct image_lend *l)
+{
+    struct image_task *task = f->filling;
+    size_t left = task->len - f->filled;
+
+    l->task = task;
+    if (left == 0) {
+        l->kind = LEND_MARK;
+        f->filling = NULL;
+        if (f->real > 0)
+            direct_push(f, l);
+        else
+            image_batch_end(f, task);
+        return DC_PULL_END;
+    }
+    l->kind = LEND_PACKED;
+    l->at = task->in + task->shared + f->filled;
+    l->len = DC_MIN(left, f->cap);
+    l->last = l->len == left;
+    return DC_PULL_SPAN;
+}
+
+/* What to lend next, and for DATA and GAP the piece that it is of. SPAN: *l is set. */
+static enum dc_pull choose_next(struct image_read *f, struct image_turn *t,
+                                struct image_lend *l, struct image_piece *p, struct dc_err *err)
+{
+    if (!f->filling) {
+        if (f->breaking || !image_route_piece(&f->route, &f->limits, p))
+            return choose_idle(f, t, l);
+        if (p->kind != IMAGE_PIECE_PACKED) {
+            l->kind = p->kind == IMAGE_PIECE_DATA ? LEND_DATA : LEND_GAP;
+            l->guest = p->guest;
+            return choose_buffer(f, t, p->len, l);
+        }
+        enum dc_pull got = image_batch_begin(f, t, p, err);
+        if (got != DC_PULL_SPAN)
+            return got;
+    }
+    return choose_batch(f, l);
+}
+
+static void direct_commit(struct image_read *f, const struct image_lend *l,
+                          const struct image_piece *p)
+{
+    direct_push(f, l);
+    if (l->kind == LEND_PACKED) {
+        f->filled += l->len;
+        if (l->last)
+            f->filling = NULL;
+    } else if (l->kind != LEND_IDLE) {
+        image_route_take(&f->route, p, l->len);
+    }
+}
+
+/* The oldest lent buffer has come back filled. */
+static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
+                                    struct dc_span *s, struct dc_err *err)
+{
+    struct image_lend l = direct_pop(f);
+
+    if (s->buf != l.at || (l.kind == LEND_IDLE && !f->breaking)) {
+        (void)dc_fail(err, DC_INTERNAL, 0, "%s gave back a buffer out of turn",
+                      f->st.up->ops->name);
+        return DC_PULL_FAIL;
+    }
+    if (s->len != l.len && l.kind != LEND_IDLE)
+        return image_cut_off(f, err);
+    if (l.kind == LEND_GAP || l.kind == LEND_IDLE) {
+        image_buffer_back(f, t, l.whole);
+        return DC_PULL_END;
+    }
+    if (l.kind == LEND_DATA) {
+        s->off = l.guest;
+        s->cap = l.whole.cap;
+        return image_give(f, t, s);
+    }
+    if (s->kind == DC_SPAN_ZERO)
+        memset(l.at, 0, l.len);
+    if (l.last)
+        image_batch_end(f, l.task);
+    while (f->lent > 0 && f->lends[f->first].kind == LEND_MARK)
+        image_batch_end(f, direct_pop(f).task);
+    return DC_PULL_END;
+}
+
+/* One step with kept buffers (format/image_read.c). */
+static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t,
+                                      struct dc_err *err)
+{
+    struct image_lend l = {0};
+    struct image_piece p = {0};
+    enum dc_pull got = choose_next(f, t, &l, &p, err);
+
+    if (got != DC_PULL_SPAN)
+        return got;
+    struct dc_span s = {.buf = l.at, .cap = l.len, .keep = true};
+    got = dc_stage_pull(f->st.up, &s, err);
+    f->up_waits = got == DC_PULL_WAIT;
+    if (got == DC_PULL_SPAN) {
+        direct_commit(f, &l, &p);
+        return direct_complete(f, t, &s, err);
+    }
+    if (got == DC_PULL_WAIT && !s.buf) {
+        direct_commit(f, &l, &p);
+        return DC_PULL_END; /* it may keep one more */
+    }
+    if (l.kind != LEND_PACKED)
+        image_buffer_back(f, t, l.whole);
+    if (got == DC_PULL_WAIT)
+        return image_wait(f, t, false);
+    if (got == DC_PULL_FAIL)
+        return got;
+    if (f->real > 0 || l.kind != LEND_IDLE)
+        return image_cut_off(f, err);
+    f->ended = true;
+    return DC_PULL_END;
+}
+
+/* --- The stage --- */
 
 enum { IN_BYTES = 512 * 1024 };
 

@@ -1,99 +1,123 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/image_read.h - what the ways of reading share: the stage's struct and its buffers. */
+/*
+ * format/image_read.h - what the stage that reads an image is made of: its order, partial blocks, and threads that unpack.
+ */
 #pragma once
-#include "format/image_format.h"
-#include "format/image_partial_blocks.h"
-#include "format/image_read_order.h"
-#include "format/image_unpack_threads.h"
-#include "net/wakeup.h"
-
-/* A buffer of the puller's. */
-struct image_buffer {
-    void *buf;
-    size_t cap;
-};
-
-/* Something that the stage above was lent and will fill. */
-struct image_lend {
-    enum {
-        LEND_GAP,
-        LEND_DATA,
-        LEND_PACKED, /* the next bytes of a task's in: not the puller's buffer  */
-        LEND_MARK,   /* nothing to fill: a task that is full once those before are */
-        LEND_IDLE,   /* only lent to get another back                            */
-    } kind;
-    void *at;                  /* what was lent, and len bytes of it           */
-    size_t len;                /*                                              */
-    struct image_buffer whole; /* GAP, DATA, IDLE: where at comes from         */
-    uint64_t guest;            /* DATA                                         */
-    struct image_task *task;   /* PACKED, MARK                                 */
-    bool last;                 /* of the task                                  */
-};
-
-/* One pull of the puller's. */
-struct image_turn {
-    struct dc_span *span;
-    bool used; /* its buffer is the stage's now */
-};
-
-struct image_read {
-    struct dc_stage st;
-    const struct dc_image_map *map;
-    struct dc_image_part part;
-    struct dc_image_read_ways ways;
-    struct dc_bell bell;
-    bool bell_open;
-    struct image_pool *pool; /* made when the first compressed cluster comes */
-    unsigned tasks;          /* of it; 0: there are no compressed clusters   */
-    enum { READ_ZEROS, READ_RUNS, READ_MIXED } phase;
-    size_t zero; /* next run of ZEROS */
-    struct image_mixed *mixed;
-
-    struct image_route route;
-    struct image_limits limits; /* known from the first pull on: data 0 until then */
-    size_t cap;                 /* of the puller's buffers                         */
-    bool window;                /* open: up stands in it                           */
-    bool lending;               /* in this window, up keeps                        */
-    bool breaking;              /* this window ends here; the rest of it is the next one */
-    bool ended;                 /* whole: up has answered END                      */
-
-    struct image_task *filling;       /* batch that is being read                 */
-    struct image_piece batch;         /* its piece                                */
-    size_t filled;                    /* bytes of it that are read or lent for it */
-    uint8_t tail[IMAGE_SHARED_BYTES]; /* last bytes of the compressed clusters so far */
-    struct image_task *giving;        /* unpacked, handed out in pieces           */
-    size_t given;
-
-    uint8_t *carry; /* plain: a begun block: the puller's buffer was only lent */
-    size_t carried;
-
-    struct image_lend *lends;              /* ring, the oldest at first */
-    unsigned first, lent, lends_max, real; /* real: neither IDLE nor MARK */
-    struct image_buffer *spare;            /* the puller's, idle; room for st.keeps and one */
-    unsigned spares;
-    bool up_waits; /* in this turn: its waker will run */
-};
+#include "base/thread.h"
+#include "format/image_map.h"
 
 /*
- * Both ways of reading (format/image_read_buffers.c). Answers of a step besides those of a pull: END
- * is "go on, the window may be through".
+ * In which order one connection reads its share of the file: windows, and
+ * in them pieces. Only numbers.
  */
 
-/* WAIT for the puller; rings the bell where nothing else would wake it. */
-enum dc_pull image_wait(struct image_read *f, struct image_turn *t, bool ring);
-/* A buffer of the puller's; false: it must lend one more. */
-bool image_buffer_take(struct image_read *f, struct image_turn *t, struct image_buffer *ret);
-void image_buffer_back(struct image_read *f, struct image_turn *t, struct image_buffer b);
-/* Answer SPAN with a buffer that was kept before. */
-enum dc_pull image_give(struct image_read *f, struct image_turn *t, const struct dc_span *s);
+/* Nearer than this the next cluster is read on to, whatever a seek costs. */
+#define IMAGE_GAP_LEAST (16 * 1024)
+/* A compressed cluster's length is told in sectors: the next may begin in its last one. */
+#define IMAGE_SHARED_BYTES 512
 
-/* A task for the batch of piece p. WAIT: none is free, or no buffer. SPAN: f->filling is set. */
-enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t,
-                               const struct image_piece *p, struct dc_err *err);
-/* All bytes of a task are there: to the threads with it. */
-void image_batch_end(struct image_read *f, struct image_task *task);
-/* DC_CORRUPT: up has ended before the file does. */
-enum dc_pull image_cut_off(const struct image_read *f, struct dc_err *err);
+enum image_piece_kind { IMAGE_PIECE_GAP, IMAGE_PIECE_DATA, IMAGE_PIECE_PACKED };
 
-/* One step with kept buffers (format/image_read_direct.c). */
-enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t, struct dc_err *err);
+struct image_piece {
+    enum image_piece_kind kind;
+    uint64_t off;                   /* of the file                                           */
+    uint64_t len;                   /* bytes to read; PACKED: may be 0                       */
+    uint64_t guest;                 /* DATA: of the first byte; PACKED: of the lowest cluster */
+    const struct dc_image_run *run; /* PACKED: the first of `runs` that go together           */
+    size_t runs;
+    size_t shared;      /* PACKED: bytes before off that it needs, of the piece before */
+    uint64_t guest_len; /* DATA, PACKED: bytes of the guest                             */
+};
+
+struct image_route {
+    const struct dc_image_map *map;
+    struct dc_image_part part;
+    bool whole;
+    size_t at, end;        /* runs: the next one, and behind the last of this window */
+    uint64_t in_run;       /* bytes of run `at` that are passed                     */
+    uint64_t pos, pos_end; /* of the file: the next byte of the window, and its end */
+};
+
+void image_route_init(struct image_route *r, const struct dc_image_map *map,
+                      const struct dc_image_part *part, bool whole);
+/* The next window: pos to pos_end; false: there is none. Whole: all of the file, once. */
+bool image_route_window(struct image_route *r);
+/* What to limit pieces to. */
+struct image_limits {
+    uint64_t data;    /* bytes of a DATA or GAP piece           */
+    uint64_t out, in; /* of what PACKED clusters unpack to, are */
+};
+/* The next piece of the window; false: the window is through. Does not move on. */
+bool image_route_piece(const struct image_route *r, const struct image_limits *limits,
+                       struct image_piece *ret);
+/* Move on behind a piece, or for GAP and DATA behind its first len bytes. */
+void image_route_take(struct image_route *r, const struct image_piece *piece, uint64_t len);
+/* Whether one look at the file, from its begin to its end, is enough for all of the map. */
+bool image_route_straight(const struct dc_image_map *map);
+
+/* --- Blocks of the sink that are put together from pieces of the file --- */
+
+struct image_mixed;
+
+/* Reads through up, which must seek; map and up are borrowed. */
+int image_mixed_new(struct dc_stage *up, const struct dc_image_map *map,
+                    struct image_mixed **ret, struct dc_err *err);
+/* As a stage's pull, without keeping. */
+enum dc_pull image_mixed_pull(struct image_mixed *m, struct dc_span *span, struct dc_err *err);
+void image_mixed_free(struct image_mixed *m); /* NULL is allowed */
+
+/*
+ * Threads that unpack compressed clusters.
+ *
+ * A task goes round: taken by the owner, filled, put; unpacked by a thread; taken back when done,
+ * and released. All but the unpacking is the owner's thread.
+ */
+
+struct dc_bell;
+struct image_pool;
+
+struct image_task {
+    struct image_task *next;        /* while it is idle */
+    struct dc_link link;            /* on its way to a thread, and back */
+    const struct dc_image_run *run; /* so many runs that lie together, in any order     */
+    size_t runs;                    /* of the guest                                     */
+    uint64_t guest;                 /* of the lowest of them                            */
+    size_t out_len;                 /* bytes of the guest, once unpacked                */
+    uint8_t *in;                    /* the file from run->host on; the pool's           */
+    size_t shared, len;             /* the owner's: bytes at in, of the task before and
+                                       behind them                                      */
+    void *out;                      /* whole clusters                                   */
+    size_t cap;                     /* the owner's: of the buffer at out                */
+    void *own;                      /* the pool's: where out goes if nothing is lent    */
+    struct dc_err err;              /* why it could not be unpacked                     */
+};
+
+struct image_pool_spec {
+    const struct dc_image_head *head;
+    unsigned threads;
+    unsigned tasks;
+    size_t in_bytes;
+    size_t out_bytes;     /* of own; 0: none */
+    struct dc_bell *bell; /* rung for each task that is done */
+};
+
+/* At most 4 threads, at least 1; asked: 0 for one per processor. */
+unsigned image_pool_threads(unsigned asked);
+int image_pool_new(const struct image_pool_spec *spec, struct image_pool **ret,
+                   struct dc_err *err);
+bool image_pool_idle(const struct image_pool *p); /* whether there is a task to take */
+struct image_task *image_pool_take(struct image_pool *p, struct dc_err *err); /* NULL: failed */
+void image_pool_untake(struct image_pool *p, struct image_task *t);           /* not put */
+void image_pool_put(struct image_pool *p, struct image_task *t);
+struct image_task *image_pool_done(struct image_pool *p); /* NULL: none */
+void image_pool_release(struct image_pool *p, struct image_task *t);
+bool image_pool_busy(const struct image_pool *p); /* tasks that are put and not released */
+/* Waits for the clusters that are being unpacked. NULL is allowed. */
+void image_pool_free(struct image_pool *p);
+
+/* One run from in (its bytes) to out (a whole cluster); shared with those who have no threads. */
+struct dc_block_decoder;
+int image_unpack(struct dc_block_decoder *d, const struct dc_image_head *h,
+                 const struct dc_image_run *run, const void *in, void *out, struct dc_err *err);
+int image_decoder_new(const struct dc_image_head *h, struct dc_block_decoder **ret,
+                      struct dc_err *err);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/image_read_order.c - see image_read_order.h. */
-#include "format/image_read_order.h"
+/* format/image_read_order.c - see image_read.h. */
+#include "format/image_read.h"
 
 #include "base/num.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/image_unpack_threads.c - see image_unpack_threads.h. */
-#include "format/image_unpack_threads.h"
+/* format/image_unpack_threads.c - see image_read.h. */
+#include "format/image_read.h"
 
 #include <assert.h>
 #include <inttypes.h>

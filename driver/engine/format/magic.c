@@ -1,11 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * format/magic.c - formats by their first bytes.
- *
- * Sources of the numbers: qcow2 "docs/interop/qcow2.txt" of QEMU; VDI, VHD, VHDX, VMDK and QED
- * as QEMU's block drivers probe them; gzip RFC 1952; zstd and its skippable frames RFC 8878;
- * xz-file-format 1.2.0; lz4 frame format 1.6; zip APPNOTE 6.3; tar POSIX.1-1988; zlib RFC 1950.
- */
+/* format/magic.c - the formats of images, and how their first bytes tell them apart. */
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +11,56 @@
 #include "decode/decode.h"
 #include "format/format.h"
 #include "format/image_format.h"
+#include "format/qcow2.h"
+#include "format/vhdx.h"
+#include "format/vmdk.h"
+
+/* --- The formats whose blocks stand in tables: a row each --- */
+
+static const struct dc_image_format *const formats[] = {
+    &dc_image_qcow2, &dc_image_vmdk, &dc_image_vdi, &dc_image_vhd, &dc_image_vhdx,
+};
+
+const struct dc_image_format *dc_image_format_find(const char *name)
+{
+    for (size_t i = 0; i < DC_LEN(formats); i++) {
+        if (strcmp(formats[i]->name, name) == 0)
+            return formats[i];
+    }
+    return NULL;
+}
+
+const struct dc_image_format *dc_image_format_by_end(uint64_t file_bytes, bool sure)
+{
+    for (size_t i = 0; i < DC_LEN(formats); i++) {
+        if (formats[i]->may_end && formats[i]->may_end(file_bytes, sure))
+            return formats[i];
+    }
+    return dc_image_trailer.may_end(file_bytes, sure) ? &dc_image_trailer : NULL;
+}
+
+const char *dc_image_format_names(const char *conjunction, char ret[DC_IMAGE_NAMES])
+{
+    size_t len = (size_t)snprintf(ret, DC_IMAGE_NAMES, "raw");
+
+    for (size_t i = 0; i < DC_LEN(formats) && len < DC_IMAGE_NAMES; i++) {
+        bool last = i + 1 == DC_LEN(formats);
+
+        len += (size_t)snprintf(ret + len, DC_IMAGE_NAMES - len, "%s%s%s %s", last ? "" : ",",
+                                last ? " " : "", last ? conjunction : "", formats[i]->name);
+    }
+    return ret;
+}
+
+/* --- Their first bytes --- */
+
+/*
+ * Formats by their first bytes.
+ *
+ * Sources of the numbers: qcow2 "docs/interop/qcow2.txt" of QEMU; VDI, VHD, VHDX, VMDK and QED
+ * as QEMU's block drivers probe them; gzip RFC 1952; zstd and its skippable frames RFC 8878;
+ * xz-file-format 1.2.0; lz4 frame format 1.6; zip APPNOTE 6.3; tar POSIX.1-1988; zlib RFC 1950.
+ */
 
 #define WEB_PAGE "html"
 #define TEXT     "text"

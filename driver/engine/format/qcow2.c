@@ -1,12 +1,257 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/qcow2.c - the qcow2 format, as all others are described: see format/image_format.h. */
+/* format/qcow2.c - QEMU's qcow2 images: the two tables, and the format as all others are described. */
 #include "format/qcow2.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "format/image_load.h"
+#include "format/image_map_builder.h"
 #include "format/qcow2_stream.h"
-#include "format/qcow2_table_entry.h"
+
+/*
+ * The two tables, piece by piece, in the order of the guest.
+ *
+ * What bounds the work is the size of the volume, which the sink has accepted.
+ */
+
+/* Bytes between two of them that are read through, whatever a seek costs. */
+enum { GAP_LEAST = 4096, GAP_MOST = 64 * 1024 };
+enum { AHEAD = IMAGE_INNER_ROOM }; /* with tables that are near each other in the file   */
+enum { SMALL_CLUSTER = 4096 };     /* below: many tables, with few bytes between them     */
+
+static const struct dc_qcow2_header *header_of(const struct dc_image_load *load)
+{
+    return qcow2_header(&load->build.map->head);
+}
+
+/* Entry i of the L1 table, of those that are at hand. */
+static uint64_t l2_offset(const struct image_table *l1, uint64_t i)
+{
+    return dc_be64(l1->buf + 8 * i) & QCOW2_OFFSET_BITS;
+}
+
+static int off_compare(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(uint64_t));
+}
+
+/* Offsets are multiples of the cluster: tables that overlap are the same one, which is noted. */
+static int l1_check(struct image_table *l1, struct dc_err *err)
+{
+    size_t n = l1->len / 8;
+    dc_autofree uint64_t *off = malloc(l1->len + 1);
+
+    if (!off)
+        return dc_fail(err, DC_NO_MEMORY, 0, "map of a qcow2 image");
+    for (size_t i = 0; i < n; i++)
+        off[i] = l2_offset(l1, i);
+    qsort(off, n, sizeof *off, off_compare);
+    l1->note = false;
+    for (size_t i = 1; i < n; i++)
+        l1->note = l1->note || (off[i] != 0 && off[i] == off[i - 1]);
+    l1->fresh = false;
+    return 0;
+}
+
+/* No table twice, and none inside another; looked for among those that are at hand. */
+static int l2_overlaps(const struct dc_image_load *load, uint64_t index, uint64_t off,
+                       struct dc_err *err)
+{
+    const struct image_table *l1 = &load->tables[IMAGE_TABLE_OUTER];
+    uint64_t first = (l1->off - header_of(load)->l1_off) / 8;
+
+    for (uint64_t i = 0; l1->note && i < index - first; i++) {
+        if (l2_offset(l1, i) == off)
+            return dc_fail(err, DC_CORRUPT, 0,
+                           "L2 tables %" PRIu64 " and %" PRIu64 " are both at %" PRIu64,
+                           first + i, index, off);
+    }
+    return 0;
+}
+
+/*
+ * Where the last of the tables behind index ends that each begin at most gap bytes behind the one
+ * before, and none of them ends behind `most`.
+ */
+static uint64_t l2_near_end(const struct dc_image_load *load, uint64_t index, uint64_t end,
+                            uint64_t gap, uint64_t most)
+{
+    const struct dc_qcow2_header *h = header_of(load);
+    const struct image_table *l1 = &load->tables[IMAGE_TABLE_OUTER];
+    uint64_t first = (l1->off - h->l1_off) / 8, cluster = qcow2_cluster(h);
+    uint64_t covers = qcow2_l1_covers(h), stretch = load->build.map->index->bytes;
+
+    most = DC_MIN(most, load->build.map->file_bytes);
+    for (uint64_t i = index + 1 - first; i < l1->len / 8; i++) {
+        uint64_t next = l2_offset(l1, i);
+
+        if (next == 0)
+            continue;
+        if (next < end || next - end > gap || next > most || most - next < cluster ||
+            (first + i) * covers >= h->virtual_bytes ||
+            !image_build_needs(&load->build, (size_t)((first + i) * covers / stretch)))
+            break;
+        end = next + cluster;
+    }
+    return end;
+}
+
+/*
+ * Fetch len bytes of an L2 table, and tables that are near it. The range that is asked for goes on
+ * over all that follow each other: where a request takes as long as many bytes, one does for all.
+ */
+static void l2_want(struct dc_image_load *load, uint64_t index, uint64_t off, uint64_t len)
+{
+    uint64_t costs = load->build.map->gap_bytes, gap = DC_MAX(costs, (uint64_t)GAP_LEAST);
+    uint64_t far = len > AHEAD / 2 ? off + DC_MIN(len, (uint64_t)AHEAD) : 0;
+
+    gap = DC_MIN(gap, (uint64_t)GAP_MOST);
+    if (far == 0)
+        far = l2_near_end(load, index, off + len, gap, off + AHEAD);
+    image_load_want(load, IMAGE_TABLE_INNER, off, far - off, "an L2 table");
+    if (qcow2_cluster(header_of(load)) < SMALL_CLUSTER)
+        gap = DC_MAX(gap, costs / 2);
+    if (!load->fetch.sought)
+        load->fetch.range = l2_near_end(load, index, off + len, gap, UINT64_MAX);
+}
+
+static int add_extent(struct dc_image_load *load, const struct qcow2_cluster *c, uint64_t guest,
+                      uint64_t at, uint64_t len, bool data, struct dc_err *err)
+{
+    const struct image_extent e = {
+        .kind = data ? DC_IMAGE_DATA : DC_IMAGE_ZEROS,
+        .guest = guest + at,
+        .host = data ? c->host + at : 0,
+        .len = len,
+    };
+
+    return image_build_add(&load->build, &e, err);
+}
+
+/* A cluster of data: its subclusters, those alike together. */
+static int data_add(struct dc_image_load *load, const struct qcow2_cluster *c, uint64_t guest,
+                    struct dc_err *err)
+{
+    const struct dc_qcow2_header *h = header_of(load);
+    uint32_t there = qcow2_guest_bytes(h, guest), at = 0;
+    uint32_t sub = qcow2_cluster(h) / QCOW2_SUBCLUSTERS;
+
+    if (c->allocated == UINT32_MAX)
+        return add_extent(load, c, guest, 0, there, true, err);
+    for (uint32_t i = 0; i < QCOW2_SUBCLUSTERS && at < there; i++) {
+        uint32_t left = there - at, len = DC_MIN(sub, left);
+
+        if (add_extent(load, c, guest, at, len, c->allocated >> i & 1, err) != 0)
+            return -1;
+        at += len;
+    }
+    return 0;
+}
+
+static int cluster_add(struct dc_image_load *load, const uint8_t *entry, struct dc_err *err)
+{
+    const struct dc_qcow2_header *h = header_of(load);
+    struct qcow2_cluster c = {0};
+    uint64_t guest = load->guest;
+
+    if (qcow2_l2_entry(h, load->build.map->file_bytes, entry, guest, &c, err) != 0)
+        return -1;
+    load->guest += qcow2_guest_bytes(h, guest);
+    if (c.kind == DC_IMAGE_DATA)
+        return data_add(load, &c, guest, err);
+    const struct image_extent e = {
+        .kind = c.kind,
+        .guest = guest,
+        .host = c.host,
+        .len = load->guest - guest,
+        .bytes = c.bytes,
+    };
+    return image_build_add(&load->build, &e, err);
+}
+
+/* All entries of the L2 table at off that are at hand. */
+static int l2_walk(struct dc_image_load *load, uint64_t off, struct dc_err *err)
+{
+    const struct dc_qcow2_header *h = header_of(load);
+    uint32_t bytes = qcow2_entry_bytes(h);
+    uint64_t covers = qcow2_l1_covers(h), end;
+    uint64_t left = covers - load->guest % covers, rest = h->virtual_bytes - load->guest;
+
+    end = load->guest + DC_MIN(left, rest);
+    while (load->guest < end) {
+        uint64_t at = off + (load->guest % covers >> h->cluster_bits) * bytes;
+        const uint8_t *entry = image_load_entry(load, IMAGE_TABLE_INNER, at, bytes);
+
+        if (!entry)
+            break;
+        if (cluster_add(load, entry, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* What guest is in: a table, which is looked at or asked for. */
+static int l2_step(struct dc_image_load *load, uint64_t index, uint64_t off, struct dc_err *err)
+{
+    const struct dc_qcow2_header *h = header_of(load);
+    uint64_t covers = qcow2_l1_covers(h), in_table = load->guest % covers;
+    uint64_t skip = (in_table >> h->cluster_bits) * qcow2_entry_bytes(h);
+
+    if (l2_overlaps(load, index, off, err) != 0 ||
+        image_load_allowed(load, off, qcow2_cluster(h), err) != 0)
+        return -1;
+    if (image_load_entry(load, IMAGE_TABLE_INNER, off + skip, qcow2_entry_bytes(h)))
+        return l2_walk(load, off, err);
+    uint64_t left = covers - in_table, rest = h->virtual_bytes - load->guest;
+    uint64_t guest_bytes = DC_MIN(rest, left);
+    uint64_t len =
+        ((guest_bytes - 1) >> h->cluster_bits) * qcow2_entry_bytes(h) + qcow2_entry_bytes(h);
+    l2_want(load, index, off + skip, len);
+    return 0;
+}
+
+/* As much of the L1 table as there is room for. */
+static int l1_want(struct dc_image_load *load, uint64_t index, uint64_t off, struct dc_err *err)
+{
+    const struct dc_qcow2_header *h = header_of(load);
+    uint64_t entries = (h->virtual_bytes - load->guest) / qcow2_l1_covers(h) + 2;
+    uint64_t left = h->l1_entries - index;
+
+    entries = DC_MIN(entries, left);
+    entries = DC_MIN(entries, (uint64_t)IMAGE_OUTER_ROOM / 8);
+    if (image_load_allowed(load, off, 8 * entries, err) != 0)
+        return -1;
+    image_load_want(load, IMAGE_TABLE_OUTER, off, 8 * entries, "the L1 table");
+    return 0;
+}
+
+int qcow2_walk(struct dc_image_load *load, struct dc_err *err)
+{
+    const struct dc_qcow2_header *h = header_of(load);
+    struct image_table *l1 = &load->tables[IMAGE_TABLE_OUTER];
+    uint64_t covers = qcow2_l1_covers(h), index = load->guest / covers, off = 0;
+    const uint8_t *entry = image_load_entry(load, IMAGE_TABLE_OUTER, h->l1_off + 8 * index, 8);
+
+    if (!entry)
+        return l1_want(load, index, h->l1_off + 8 * index, err);
+    if (l1->fresh && l1_check(l1, err) != 0)
+        return -1;
+    if (qcow2_l1_entry(h, load->build.map->file_bytes, entry, index, &off, err) != 0)
+        return -1;
+    if (off != 0)
+        return l2_step(load, index, off, err);
+    uint64_t left = covers - load->guest % covers, rest = h->virtual_bytes - load->guest;
+    struct image_extent e = {.kind = DC_IMAGE_ZEROS, .len = DC_MIN(left, rest)};
+
+    return image_load_add(load, &e, err);
+}
+
+/* --- The format --- */
 
 _Static_assert(sizeof(struct dc_qcow2_header) <= DC_IMAGE_OWN, "a head has room for it");
 

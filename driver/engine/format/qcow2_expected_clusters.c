@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/qcow2_expected_clusters.c - see qcow2_expected_clusters.h. A heap by the place in the file. */
-#include "format/qcow2_expected_clusters.h"
+/* format/qcow2_expected_clusters.c - see qcow2_stream.h. A heap by the place in the file. */
+#include "format/qcow2_stream.h"
 
 #include <stdlib.h>
 
 #include "base/num.h"
-#include "format/qcow2_table_entry.h"
+#include "format/qcow2.h"
 
 enum { L1_PIECE = 64 * 1024, ITEMS_LEAST = 16 };
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/qcow2_stream.c - see qcow2_stream.h.
- *
- *     PASS   the file goes by: clusters that are expected go to the sink, all else to the spill;
+ * format/qcow2_stream.c - PASS   the file goes by: clusters that are expected go to the sink, all else to the spill;
  *            compressed ones are unpacked on the way
  *     LOAD   the map, or a window of it, from the spill, without what has passed
  *     READ   the rest of it from the spill, as from any file that seeks
@@ -14,18 +12,290 @@
 #include "format/qcow2_stream.h"
 
 #include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/files.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "decant/stage.h"
+#include "decode/block_decoder.h"
 #include "format/image_load.h"
-#include "format/qcow2_expected_clusters.h"
-#include "format/qcow2_packed_piece.h"
-#include "format/qcow2_spill.h"
-#include "format/qcow2_table_entry.h"
-#include "format/qcow2_written_ranges.h"
+#include "format/image_map.h"
+#include "format/image_read.h"
+#include "format/qcow2.h"
+
+/*
+ * A compressed cluster of a streamed image.
+ *
+ * A table tells in which sector the cluster ends, and there the next one may begin. So bytes are
+ * gathered to the end of that sector, and those behind the cluster stay for what comes next.
+ */
+
+struct dc_block_decoder;
+
+struct qcow2_packed {
+    struct dc_block_decoder *decoder; /* NULL: there was no such cluster yet */
+    uint8_t *in, *out;
+    size_t have;       /* bytes of the file at in                            */
+    uint64_t guest;    /* of the clusters at out, which are neighbours       */
+    size_t len, given; /* bytes there, and that have been handed out         */
+};
+
+enum { OUT_BYTES = 1024 * 1024 }; /* at least one cluster */
+
+static size_t out_bytes(const struct dc_image_head *h)
+{
+    return DC_MAX((size_t)h->cluster_bytes, (size_t)OUT_BYTES);
+}
+
+static void qcow2_packed_done(struct qcow2_packed *p)
+{
+    dc_block_decoder_free(p->decoder);
+    free(p->in);
+    free(p->out);
+}
+
+static int memory_get(struct qcow2_packed *p, const struct dc_image_head *h, struct dc_err *err)
+{
+    p->in = malloc(2 * (size_t)h->cluster_bytes); /* an entry can tell no more */
+    p->out = malloc(out_bytes(h));
+    if (!p->in || !p->out)
+        return dc_fail(err, DC_NO_MEMORY, 0, "compressed clusters of a streamed qcow2 image");
+    return image_decoder_new(h, &p->decoder, err);
+}
+
+/* Whether the cluster at guest can go behind those at out: a sink likes large pieces. */
+static bool qcow2_packed_joins(const struct qcow2_packed *p, const struct dc_image_head *h,
+                               uint64_t guest)
+{
+    return p->len == 0 || (p->given == 0 && guest == p->guest + p->len &&
+                           p->len + h->cluster_bytes <= out_bytes(h));
+}
+
+/* The next bytes of the file, until so many are there. END: the file ends before. */
+static enum dc_pull qcow2_packed_gather(struct qcow2_packed *p, const struct dc_image_head *h,
+                                        struct dc_stage *up, size_t len, struct dc_err *err)
+{
+    if (!p->decoder && memory_get(p, h, err) != 0)
+        return DC_PULL_FAIL;
+    while (p->have < len) {
+        struct dc_span span = {.buf = p->in + p->have, .cap = len - p->have};
+        enum dc_pull got = dc_stage_pull(up, &span, err);
+
+        if (got != DC_PULL_SPAN)
+            return got;
+        assert(span.len <= span.cap); /* sources tell of holes in pieces of the buffer */
+        if (span.kind == DC_SPAN_ZERO)
+            memset(span.buf, 0, (size_t)span.len);
+        p->have += (size_t)span.len;
+    }
+    return DC_PULL_SPAN;
+}
+
+/* The first bytes are the cluster of run, which joins those at out; false: they are not. */
+static bool qcow2_packed_unpack(struct qcow2_packed *p, const struct dc_image_head *h,
+                                const struct dc_image_run *run)
+{
+    struct dc_err ignored = {0}; /* whoever reads it from the spill tells of it */
+
+    if (image_unpack(p->decoder, h, run, p->in, p->out + p->len, &ignored) != 0)
+        return false;
+    if (p->len == 0)
+        p->guest = run->guest;
+    p->len += dc_image_guest_bytes(h, run->guest);
+    return true;
+}
+
+/* The first n bytes are not needed any more. */
+static void qcow2_packed_drop(struct qcow2_packed *p, size_t n)
+{
+    p->have -= n;
+    memmove(p->in, p->in + n, p->have);
+}
+
+/* What was unpacked, in whole blocks. False: all has been handed out. */
+static bool qcow2_packed_give(struct qcow2_packed *p, uint32_t block, struct dc_span *span)
+{
+    size_t left = p->len - p->given, room = (size_t)dc_align_down(span->cap, block);
+
+    if (left == 0)
+        return false;
+    span->kind = DC_SPAN_DATA;
+    span->off = p->guest + p->given;
+    span->len = DC_MIN(left, room);
+    memcpy(span->buf, p->out + p->given, (size_t)span->len);
+    p->given += (size_t)span->len;
+    if (p->given == p->len)
+        p->given = p->len = 0;
+    return true;
+}
+
+/*
+ * What of a streamed image cannot be placed yet: a file without a name.
+ *
+ * Bytes stand in it where they stand in the image, with holes for all others.
+ */
+
+struct qcow2_spill;
+
+struct qcow2_spill {
+    struct dc_stage st;
+    int fd;
+    char *dir, *advice;
+    uint64_t max, used; /* bytes of data */
+    uint64_t bytes;     /* of the image  */
+    uint64_t pos, end;  /* of the stage  */
+};
+
+static enum dc_pull spill_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
+{
+    struct qcow2_spill *s = (struct qcow2_spill *)st;
+    uint64_t left = s->end - s->pos;
+    size_t want = (size_t)DC_MIN(left, (uint64_t)span->cap);
+    ssize_t n;
+
+    if (want == 0)
+        return DC_PULL_END;
+    do
+        n = pread(s->fd, span->buf, want, (off_t)s->pos);
+    while (n < 0 && errno == EINTR);
+    if (n <= 0) {
+        (void)dc_fail(err, DC_DEVICE, n < 0 ? errno : EIO, "read the spill file in %s", s->dir);
+        return DC_PULL_FAIL;
+    }
+    span->kind = DC_SPAN_DATA;
+    span->off = s->pos;
+    span->len = (uint64_t)n;
+    s->pos += (uint64_t)n;
+    return DC_PULL_SPAN;
+}
+
+static int spill_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
+{
+    struct qcow2_spill *s = (struct qcow2_spill *)st;
+
+    if (off > s->bytes)
+        return dc_fail(err, DC_INTERNAL, 0, "seek to %" PRIu64 " behind the end at %" PRIu64,
+                       off, s->bytes);
+    uint64_t left = s->bytes - off;
+    s->pos = off;
+    s->end = off + DC_MIN(len, left);
+    return 0;
+}
+
+static void spill_close(struct dc_stage *st)
+{
+    struct qcow2_spill *s = (struct qcow2_spill *)st;
+
+    dc_close_at(&s->fd);
+    free(s->dir);
+    free(s->advice);
+    free(s);
+}
+
+static const struct dc_stage_ops spill_ops = {
+    .name = "spill",
+    .pull = spill_pull,
+    .seek = spill_seek,
+    .close = spill_close,
+};
+
+/* The name, where it needs one, is no other spill's. */
+static int open_unnamed(const char *dir, const struct qcow2_spill *s)
+{
+    dc_autoclose int at = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    char name[64];
+
+    (void)snprintf(name, sizeof name, ".decant-spill-%d-%p", (int)getpid(), (const void *)s);
+    return at < 0 ? -1 : dc_file_unnamed(at, name);
+}
+
+/* At most max bytes of data in a file in dir; advice: what to do about more. Both are copied. */
+static int qcow2_spill_new(const char *dir, uint64_t max, const char *advice,
+                           struct qcow2_spill **ret, struct dc_err *err)
+{
+    struct qcow2_spill *s = calloc(1, sizeof *s);
+
+    if (!s)
+        return dc_fail(err, DC_NO_MEMORY, 0, "spill file");
+    *s = (struct qcow2_spill){.st.ops = &spill_ops,
+                              .fd = -1,
+                              .max = max,
+                              .dir = strdup(dir),
+                              .advice = strdup(advice)};
+    if (!s->dir || !s->advice) {
+        spill_close(&s->st);
+        return dc_fail(err, DC_NO_MEMORY, 0, "spill file");
+    }
+    s->fd = open_unnamed(dir, s);
+    if (s->fd < 0) {
+        int sys = errno;
+
+        spill_close(&s->st);
+        return dc_fail(err, dc_file_kind(sys), sys, "make a spill file in %s", dir);
+    }
+    *ret = s;
+    return 0;
+}
+
+/* NULL is allowed */
+static void qcow2_spill_free(struct qcow2_spill *s)
+{
+    if (s)
+        spill_close(&s->st);
+}
+
+/* DC_EXHAUSTED when it becomes too large. */
+static int qcow2_spill_add(struct qcow2_spill *s, uint64_t off, const void *data, size_t len,
+                           struct dc_err *err)
+{
+    if (dc_all_zero(data, len))
+        return 0; /* as a hole reads */
+    if (len > s->max - s->used)
+        return dc_fail(err, DC_EXHAUSTED, 0,
+                       "the qcow2 image comes in an order for which more than %" PRIu64
+                       " bytes of spill file in %s would be needed; %s",
+                       s->max, s->dir, s->advice);
+    s->used += len;
+    if (dc_file_write_at(s->fd, data, len, off) == len)
+        return 0;
+    if (errno == ENOSPC || errno == EDQUOT)
+        return dc_fail(err, dc_file_kind(errno), 0,
+                       "%s has no more space for the spill file that the order of the qcow2 "
+                       "image needs; %s",
+                       s->dir, s->advice);
+    return dc_fail(err, dc_file_kind(errno), errno, "write the spill file in %s", s->dir);
+}
+
+/* What was added at off; zeros where nothing was, and where it cannot be read. */
+static void qcow2_spill_peek(const struct qcow2_spill *s, uint64_t off, void *buf, size_t len)
+{
+    size_t done = dc_file_read_at(s->fd, buf, len, off);
+
+    memset((char *)buf + done, 0, len - done);
+}
+
+/* The image has so many bytes. Then: a stage that seeks in them, gone with the spill. */
+static int qcow2_spill_end(struct qcow2_spill *s, uint64_t bytes, struct dc_err *err)
+{
+    s->bytes = bytes;
+    if (ftruncate(s->fd, (off_t)bytes) != 0)
+        return dc_fail(err, dc_file_kind(errno), errno, "size of the spill file in %s", s->dir);
+    return 0;
+}
+
+static struct dc_stage *qcow2_spill_stage(struct qcow2_spill *s)
+{
+    return &s->st;
+}
+
+/* --- The stream --- */
 
 enum { SECTOR = 512 }; /* in which a compressed cluster ends, and another one may begin */
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/qcow2_written_ranges.c - see qcow2_written_ranges.h. */
-#include "format/qcow2_written_ranges.h"
+/* format/qcow2_written_ranges.c - see qcow2_stream.h. */
+#include "format/qcow2_stream.h"
 
 #include <assert.h>
 #include <stdlib.h>

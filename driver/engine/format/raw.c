@@ -8,11 +8,14 @@
  */
 #include <assert.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "format/format.h"
+#include "format/image_format.h"
 
 enum { GRAIN = 4096 }; /* bytes: what ends in between would upset all blocks behind it */
 
@@ -173,4 +176,161 @@ int dc_format_raw_open(struct dc_stage *up, size_t block_bytes, struct dc_stage 
         return dc_fail(err, DC_NO_MEMORY, 0, "raw format");
     *ret = &dc_steal(f)->st;
     return 0;
+}
+
+/* --- The end of a raw image --- */
+
+/*
+ * If the size of the source is known, the last span is checked for a footer, otherwise every span. It counts as a footer
+ * if the size in it matches the bytes before it. If more data follows, the removed bytes were part of a raw image and
+ * cannot be restored, so the image is refused.
+ */
+
+enum { FOOTER_BYTES = DC_IMAGE_TAIL_BYTES };
+
+struct raw_end {
+    struct dc_stage st;
+    uint64_t total;
+    enum dc_raw_footer footer;
+    bool found;
+    uint8_t tail[FOOTER_BYTES]; /* the last bytes that have passed */
+    uint64_t passed, end;       /* how many have since the last seek; up to where */
+    /* The buffer of a span that had only the footer, for the next pull, which ends the source. */
+    void *idle;
+    size_t idle_cap;
+};
+
+static bool is_footer(const struct raw_end *f, const struct dc_span *span)
+{
+    uint64_t end = span->off + span->len;
+
+    return f->footer != DC_FOOTER_NONE && span->kind == DC_SPAN_DATA &&
+           span->len >= FOOTER_BYTES && (f->total == 0 || end == f->total) &&
+           dc_vhd_is_footer((const char *)span->buf + span->len - FOOTER_BYTES,
+                            end - FOOTER_BYTES);
+}
+
+/* Nothing may follow the footer. */
+static enum dc_pull pull_end(struct raw_end *f, struct dc_span *span, struct dc_err *err)
+{
+    struct dc_span lent = *span;
+
+    if (f->idle) {
+        lent.buf = f->idle;
+        lent.cap = f->idle_cap;
+    }
+    enum dc_pull got = dc_stage_pull(f->st.up, &lent, err);
+    if (got == DC_PULL_SPAN) {
+        (void)dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the source is a fixed VHD image up to byte %" PRIu64
+            ", and more data follows; to read it as a raw image, use " DC_OPTION_OR_FIELD(
+                "--format raw", "a source that serves ranges"),
+            lent.off);
+        return DC_PULL_FAIL;
+    }
+    if (got == DC_PULL_WAIT && f->idle)
+        f->idle = lent.buf; /* NULL: up keeps it */
+    else if (got == DC_PULL_WAIT)
+        span->buf = lent.buf;
+    return got;
+}
+
+static void keep_tail(struct raw_end *f, const struct dc_span *span)
+{
+    size_t n = (size_t)DC_MIN(span->len, (uint64_t)FOOTER_BYTES), old = FOOTER_BYTES - n;
+
+    memmove(f->tail, f->tail + n, old);
+    if (span->kind == DC_SPAN_DATA)
+        memcpy(f->tail + old, (const char *)span->buf + span->len - n, n);
+    else
+        memset(f->tail + old, 0, n);
+    f->passed += span->len;
+    f->end = span->off + span->len;
+}
+
+/* Who knows the size does not pull again behind the last span. */
+static int check_tail(struct raw_end *f, enum dc_pull got, const struct dc_span *span,
+                      struct dc_err *err)
+{
+    if (got == DC_PULL_SPAN)
+        keep_tail(f, span);
+    bool last = f->total > 0 ? got == DC_PULL_SPAN && f->end == f->total : got == DC_PULL_END;
+
+    return last && f->passed >= FOOTER_BYTES ? dc_trailer_check(f->tail, f->end, err) : 0;
+}
+
+static enum dc_pull footer_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
+{
+    struct raw_end *f = (struct raw_end *)st;
+    const struct dc_span lent = *span;
+
+    if (f->found)
+        return pull_end(f, span, err);
+    enum dc_pull got = dc_stage_pull(st->up, span, err);
+    bool footer = got == DC_PULL_SPAN && is_footer(f, span);
+    if (!footer && check_tail(f, got, span, err) != 0) {
+        *span = lent; /* nothing comes any more for the buffers that are kept */
+        return DC_PULL_FAIL;
+    }
+    if (got == DC_PULL_END && f->footer == DC_FOOTER_REQUIRED) {
+        (void)dc_fail(err, DC_BAD_INPUT, 0,
+                      "the source is raw, expected vhd as was asked for: it has no VHD footer");
+        return DC_PULL_FAIL;
+    }
+    if (!footer)
+        return got;
+    f->found = true;
+    span->len -= FOOTER_BYTES;
+    if (span->len > 0)
+        return got;
+    if (span->buf == lent.buf)
+        return pull_end(f, span, err);
+    f->idle = span->buf; /* another buffer has come back, and the one that was lent is kept */
+    f->idle_cap = span->cap;
+    got = pull_end(f, span, err);
+    if (got == DC_PULL_WAIT)
+        span->buf = NULL;
+    return got;
+}
+
+static int footer_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
+{
+    struct raw_end *f = (struct raw_end *)st;
+
+    f->found = false;
+    f->idle = NULL;
+    f->passed = 0;
+    return dc_stage_seek(st->up, off, len, err);
+}
+
+static void footer_close(struct dc_stage *st)
+{
+    free(st);
+}
+
+static const struct dc_stage_ops footer_ops = {
+    .name = "raw end",
+    .pull = footer_pull,
+    .seek = footer_seek,
+    .close = footer_close,
+};
+
+int dc_raw_end_open(struct dc_stage *up, uint64_t total, enum dc_raw_footer footer,
+                    struct dc_stage **ret, struct dc_err *err)
+{
+    struct raw_end *f = calloc(1, sizeof *f);
+
+    if (!f)
+        return dc_fail(err, DC_NO_MEMORY, 0, "end of a raw image");
+    f->st = (struct dc_stage){.ops = &footer_ops, .up = up, .keeps = up->keeps};
+    f->total = total;
+    f->footer = footer;
+    *ret = &f->st;
+    return 0;
+}
+
+bool dc_raw_end_has_footer(const struct dc_stage *st)
+{
+    return ((const struct raw_end *)st)->found;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/trailer.c - see trailer.h.
+ * format/trailer.c - see image_format.h.
  *
  * Sources: zip APPNOTE 6.3, 4.3.16; the UDIF trailer as QEMU's block/dmg.c reads it; Macrium's
  * mrimgx_file_layout; "Virtual Hard Disk Image Format Specification", "Hard Disk Footer Format".
  */
-#include "format/trailer.h"
+#include "format/image_format.h"
 
 #include <inttypes.h>
 #include <string.h>

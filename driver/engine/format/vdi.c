@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/vdi.c - see vdi.h. */
-#include "format/vdi.h"
+/*
+ * format/vdi.c - VirtualBox's VDI images, read only.
+ *
+ * Sources: VirtualBox's src/VBox/Storage/VDICore.h, cited as "VDI, <type>", and QEMU's block/vdi.c. A
+ * header, a table with an entry a block, then the blocks in any order.
+ */
+#include "format/image_format.h"
 
 #include <inttypes.h>
 #include <stdio.h>

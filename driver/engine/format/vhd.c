@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/vhd.c - see vhd.h. */
-#include "format/vhd.h"
+/*
+ * format/vhd.c - Virtual PC's and Hyper-V's VHD images, read only.
+ *
+ * The format is that of Microsoft's "Virtual Hard Disk Image Format Specification", cited as "VHD,
+ * <section>". A dynamic image begins with a copy of its footer; a fixed one is a raw image with a
+ * footer behind it, and nothing at its begin tells that.
+ */
+#include "format/image_format.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,7 +14,6 @@
 
 #include "base/num.h"
 #include "format/image_load.h"
-#include "format/trailer.h"
 
 enum { SECTOR = 512, FOOTER_BYTES = 512, HEADER_BYTES = 1024 };
 

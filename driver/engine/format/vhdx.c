@@ -1,12 +1,367 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/vhdx.c - the VHDX format, as all others are described: see format/image_format.h. */
+/*
+ * format/vhdx.c - Hyper-V's VHDX images: the head, the block table, and the format as all others are described.
+ */
 #include "format/vhdx.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "format/image_load.h"
+
+/* --- Headers, regions and metadata --- */
+
+/* "VHDX, Header Section": where things are in the first MiB. */
+enum {
+    HEADER_1 = 64 * 1024,
+    HEADER_2 = 128 * 1024,
+    HEADER_BYTES = 4096,
+    REGIONS_1 = 192 * 1024,
+    REGIONS_2 = 256 * 1024,
+    TABLE_BYTES = 64 * 1024, /* of regions, and of metadata */
+    CHECKSUM_AT = 4,
+};
+
+enum { ENTRY_BYTES = 32, ENTRIES_MAX = 2047, GUID = 16 };
+
+#define VIRTUAL_MAX (64 * 1024 * DC_GIB)
+#define BLOCK_MAX   (256 * DC_MIB)
+/* "VHDX, BAT": an entry for a sector bitmap follows those of so many sectors' blocks. */
+#define CHUNK_SECTORS (1ull << 23)
+
+#define CONVERT "convert it with: qemu-img convert -O qcow2"
+
+/* --- Checksums --- */
+
+/* CRC-32C (Castagnoli), four bits at a time: there are 72 KiB in an image. */
+static uint32_t crc32c_add(uint32_t crc, const uint8_t *p, size_t len)
+{
+    static const uint32_t table[16] = {
+        0x00000000, 0x105ec76f, 0x20bd8ede, 0x30e349b1, 0x417b1dbc, 0x5125dad3,
+        0x61c69362, 0x7198540d, 0x82f63b78, 0x92a8fc17, 0xa24bb5a6, 0xb21572c9,
+        0xc38d26c4, 0xd3d3e1ab, 0xe330a81a, 0xf36e6f75,
+    };
+
+    for (size_t i = 0; i < len; i++) {
+        crc ^= p[i];
+        crc = crc >> 4 ^ table[crc & 15];
+        crc = crc >> 4 ^ table[crc & 15];
+    }
+    return crc;
+}
+
+/* Of a structure in which the checksum itself counts as zeros. */
+static bool checksum_fits(const uint8_t *p, size_t len)
+{
+    static const uint8_t zeros[4];
+    uint32_t crc = crc32c_add(UINT32_MAX, p, CHECKSUM_AT);
+
+    crc = crc32c_add(crc, zeros, sizeof zeros);
+    crc = crc32c_add(crc, p + CHECKSUM_AT + 4, len - CHECKSUM_AT - 4);
+    return ~crc == dc_le32(p + CHECKSUM_AT);
+}
+
+/* --- Headers --- */
+
+static bool header_is_valid(const uint8_t *h)
+{
+    return memcmp(h, "head", 4) == 0 && checksum_fits(h, HEADER_BYTES);
+}
+
+/* "VHDX, Headers": of two the one with the larger sequence number. NULL: none is valid. */
+static const uint8_t *header_current(const uint8_t *front)
+{
+    const uint8_t *one = front + HEADER_1, *two = front + HEADER_2;
+
+    if (!header_is_valid(two))
+        return header_is_valid(one) ? one : NULL;
+    return header_is_valid(one) && dc_le64(one + 8) >= dc_le64(two + 8) ? one : two;
+}
+
+static int header_parse(const uint8_t *h, struct dc_vhdx *v, struct dc_err *err)
+{
+    if (!h)
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "the VHDX image has no valid header: neither checksum fits; fetch the image "
+            "again");
+    if (dc_le16(h + 66) != 1)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the VHDX image has version %u; version 1 is read; " CONVERT,
+                       dc_le16(h + 66));
+    if (!dc_all_zero(h + 48, GUID))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the VHDX image was not closed: its log has changes that are not in its "
+                       "tables yet; apply them with: qemu-img check -r all");
+    v->log = (struct dc_vhdx_region){.off = dc_le64(h + 72), .bytes = dc_le32(h + 68)};
+    return 0;
+}
+
+/* --- Regions --- */
+
+static bool table_is_valid(const uint8_t *t)
+{
+    return memcmp(t, "regi", 4) == 0 && checksum_fits(t, TABLE_BYTES) &&
+           dc_le32(t + 8) <= ENTRIES_MAX;
+}
+
+static int region_parse(const uint8_t *e, struct dc_vhdx *v, struct dc_err *err)
+{
+    /* "VHDX, Region Table Entry", as they stand in the file. */
+    static const char bat[] =
+        "\x66\x77\xc2\x2d\x23\xf6\x00\x42\x9d\x64\x11\x5e\x9b\xfd\x4a\x08";
+    static const char metadata[] =
+        "\x06\xa2\x7c\x8b\x90\x47\x9a\x4b\xb8\xfe\x57\x5f\x05\x0f\x88\x6e";
+    const struct dc_vhdx_region r = {.off = dc_le64(e + GUID), .bytes = dc_le32(e + GUID + 8)};
+    struct dc_vhdx_region *to = memcmp(e, bat, GUID) == 0        ? &v->bat
+                                : memcmp(e, metadata, GUID) == 0 ? &v->metadata
+                                                                 : NULL;
+
+    if (!to && (dc_le32(e + GUID + 12) & 1))
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the VHDX image needs a region that this version does not know; " CONVERT);
+    if (to && to->bytes > 0)
+        return dc_fail(err, DC_CORRUPT, 0, "the VHDX image names a region twice");
+    if (to)
+        *to = r;
+    return 0;
+}
+
+int dc_vhdx_parse_front(const void *front_bytes, size_t len, struct dc_vhdx *ret,
+                        struct dc_err *err)
+{
+    const uint8_t *front = front_bytes;
+    struct dc_vhdx v = {0};
+
+    if (len < 8 || memcmp(front, "vhdxfile", 8) != 0)
+        return dc_fail(err, DC_CORRUPT, 0, "no VHDX header: the magic is missing");
+    if (len < DC_VHDX_FRONT_BYTES)
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "the VHDX image ends after %zu bytes, inside its header; fetch the image "
+            "again",
+            len);
+    if (header_parse(header_current(front), &v, err) != 0)
+        return -1;
+    const uint8_t *table = front + REGIONS_1;
+    if (!table_is_valid(table))
+        table = front + REGIONS_2;
+    if (!table_is_valid(table))
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VHDX image has no valid region table: neither checksum fits; fetch "
+                       "the image again");
+    for (uint32_t i = 0; i < dc_le32(table + 8); i++) {
+        if (region_parse(table + 16 + i * ENTRY_BYTES, &v, err) != 0)
+            return -1;
+    }
+    *ret = v;
+    return 0;
+}
+
+/* --- Metadata --- */
+
+enum item { PARAMETERS, DISK_SIZE, LOGICAL_SECTOR, ITEMS_NEEDED, OTHER = ITEMS_NEEDED };
+
+/* "VHDX, Known Metadata Items"; `needed` is of those that say how to read the disk. */
+static const struct {
+    const char *guid;
+    enum item item;
+    uint32_t bytes;
+} items[] = {
+    {"\x37\x67\xa1\xca\x36\xfa\x43\x4d\xb3\xb6\x33\xf0\xaa\x44\xe7\x6b", PARAMETERS, 8},
+    {"\x24\x42\xa5\x2f\x1b\xcd\x76\x48\xb2\x11\x5d\xbe\xd8\x3b\xf4\xb8", DISK_SIZE, 8},
+    {"\x1d\xbf\x41\x81\x6f\xa9\x09\x47\xba\x47\xf2\x33\xa8\xfa\xab\x5f", LOGICAL_SECTOR, 4},
+    {"\xc7\x48\xa3\xcd\x5d\x44\x71\x44\x9c\xc9\xe9\x88\x52\x51\xc5\x56", OTHER,
+     0}, /* physical */
+    {"\xab\x12\xca\xbe\xe6\xb2\x23\x45\x93\xef\xc3\x09\xe0\x00\xc7\x46", OTHER,
+     0}, /* page 83 */
+    {"\x2d\x5f\xd3\xa8\x0b\xb3\x4d\x45\xab\xf7\xd3\xd8\x48\x34\xab\x0c", OTHER, 0}, /* parent */
+};
+
+static int item_parse(const uint8_t *region, size_t len, const uint8_t *e,
+                      const uint8_t *found[ITEMS_NEEDED], struct dc_err *err)
+{
+    uint32_t off = dc_le32(e + GUID), flags = dc_le32(e + GUID + 8);
+    size_t i = 0;
+
+    while (i < DC_LEN(items) && memcmp(e, items[i].guid, GUID) != 0)
+        i++;
+    if (i == DC_LEN(items))
+        return !(flags & 4)
+                   ? 0
+                   : dc_fail(err, DC_UNSUPPORTED, 0,
+                             "the VHDX image needs metadata that this version does not "
+                             "know; " CONVERT);
+    if (items[i].item == OTHER)
+        return 0;
+    if (found[items[i].item] || off < TABLE_BYTES || off > len || len - off < items[i].bytes ||
+        dc_le32(e + GUID + 4) < items[i].bytes)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VHDX image names metadata twice, or at a wrong place (%" PRIu32 ")",
+                       off);
+    found[items[i].item] = region + off;
+    return 0;
+}
+
+int dc_vhdx_parse_metadata(const void *region_bytes, size_t len, struct dc_vhdx *v,
+                           struct dc_err *err)
+{
+    const uint8_t *region = region_bytes, *found[ITEMS_NEEDED] = {0};
+
+    if (len < TABLE_BYTES || memcmp(region, "metadata", 8) != 0 ||
+        dc_le16(region + 10) > ENTRIES_MAX)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VHDX image has no metadata at %" PRIu64 "; fetch the image again",
+                       v->metadata.off);
+    for (unsigned i = 0; i < dc_le16(region + 10); i++) {
+        if (item_parse(region, len, region + (i + 1) * ENTRY_BYTES, found, err) != 0)
+            return -1;
+    }
+    for (unsigned i = 0; i < ITEMS_NEEDED; i++) {
+        if (!found[i])
+            return dc_fail(err, DC_CORRUPT, 0, "the VHDX image does not say how large its %s",
+                           i == PARAMETERS  ? "blocks are"
+                           : i == DISK_SIZE ? "disk is"
+                                            : "sectors are");
+    }
+    v->block_bytes = dc_le32(found[PARAMETERS]);
+    v->fixed = found[PARAMETERS][4] & 1;
+    v->has_parent = found[PARAMETERS][4] & 2;
+    v->virtual_bytes = dc_le64(found[DISK_SIZE]);
+    v->sector_bytes = dc_le32(found[LOGICAL_SECTOR]);
+    return 0;
+}
+
+/* --- Check --- */
+
+static bool overlaps(const struct dc_vhdx_region *r, uint64_t off, uint64_t len)
+{
+    return off < r->off + r->bytes && r->off < off + len;
+}
+
+static int region_check(const struct dc_vhdx_region *r, uint64_t file_bytes, const char *what,
+                        struct dc_err *err)
+{
+    if (r->off < DC_MIB || r->off % DC_MIB != 0 || r->off > INT64_MAX || r->bytes == 0)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the %s of the VHDX image is at %" PRIu64
+                       "; expected whole MiB behind the header",
+                       what, r->off);
+    if (r->off + r->bytes > file_bytes)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the %s of the VHDX image is at %" PRIu64
+                       ", and the file ends at %" PRIu64 "; fetch the image again",
+                       what, r->off, file_bytes);
+    return 0;
+}
+
+int dc_vhdx_check_metadata(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err)
+{
+    return region_check(&v->metadata, file_bytes, "metadata", err);
+}
+
+static int regions_check(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err)
+{
+    if (dc_vhdx_check_metadata(v, file_bytes, err) != 0 ||
+        region_check(&v->bat, file_bytes, "block table", err) != 0)
+        return -1;
+    if (overlaps(&v->bat, v->metadata.off, v->metadata.bytes))
+        return dc_fail(err, DC_CORRUPT, 0, "the tables of the VHDX image overlap each other");
+    return 0;
+}
+
+static int sizes_check(const struct dc_vhdx *v, struct dc_err *err)
+{
+    if (v->sector_bytes != 512 && v->sector_bytes != 4096)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VHDX image says sectors of %" PRIu32 " bytes; expected 512 or 4096",
+                       v->sector_bytes);
+    if (v->block_bytes < DC_MIB || v->block_bytes > BLOCK_MAX ||
+        (v->block_bytes & (v->block_bytes - 1)) != 0)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VHDX image says blocks of %" PRIu32
+                       " bytes; expected a power of two, 1 to 256 MiB",
+                       v->block_bytes);
+    if (v->virtual_bytes > VIRTUAL_MAX || v->virtual_bytes % v->sector_bytes != 0)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VHDX image says that its disk has %" PRIu64
+                       " bytes; expected whole sectors, 64 TiB at most",
+                       v->virtual_bytes);
+    return 0;
+}
+
+int dc_vhdx_check(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err)
+{
+    uint64_t blocks;
+
+    if (regions_check(v, file_bytes, err) != 0 || sizes_check(v, err) != 0)
+        return -1;
+    if (v->has_parent)
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the VHDX image is only the difference to its parent (a checkpoint); make "
+            "it complete with Hyper-V: Convert-VHD, or merge the checkpoint");
+    blocks = dc_vhdx_blocks(v);
+    if (blocks > 0 && dc_vhdx_entry_off(v, blocks - 1) + 8 > v->bat.bytes)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the VHDX image has a block table of %" PRIu64
+                       " bytes, too small for %" PRIu64 " blocks",
+                       v->bat.bytes, blocks);
+    return 0;
+}
+
+/* --- Blocks --- */
+
+uint64_t dc_vhdx_blocks(const struct dc_vhdx *v)
+{
+    return v->virtual_bytes / v->block_bytes + (v->virtual_bytes % v->block_bytes != 0);
+}
+
+uint64_t dc_vhdx_chunk_blocks(const struct dc_vhdx *v)
+{
+    return CHUNK_SECTORS * v->sector_bytes / v->block_bytes;
+}
+
+uint64_t dc_vhdx_entry_off(const struct dc_vhdx *v, uint64_t i)
+{
+    return 8 * (i + i / dc_vhdx_chunk_blocks(v));
+}
+
+int dc_vhdx_block(const struct dc_vhdx *v, uint64_t file_bytes, const uint8_t entry[8],
+                  uint64_t i, uint64_t *ret_off, struct dc_err *err)
+{
+    /* "VHDX, Payload Block BAT Entry States"; 5 is what drafts of the format had for UNMAPPED. */
+    enum { NOT_PRESENT, UNDEFINED, ZERO, UNMAPPED, UNMAPPED_DRAFT = 5, PRESENT };
+    uint64_t off = dc_align_down(dc_le64(entry), DC_MIB);
+    uint64_t left = v->virtual_bytes - i * v->block_bytes, len = DC_MIN(left, v->block_bytes);
+    unsigned state = entry[0] & 7;
+
+    *ret_off = 0;
+    if (state <= UNMAPPED || state == UNMAPPED_DRAFT)
+        return 0;
+    if (state != PRESENT)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "block %" PRIu64
+                       " of the VHDX image is in state %u, which needs a parent",
+                       i, state);
+    if (off < DC_MIB || off > INT64_MAX || overlaps(&v->bat, off, len) ||
+        overlaps(&v->metadata, off, len) || overlaps(&v->log, off, len))
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "block %" PRIu64 " of the VHDX image is at %" PRIu64 ", inside its tables", i, off);
+    if (off >= file_bytes || len > file_bytes - off)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "block %" PRIu64 " of the VHDX image is at %" PRIu64
+                       ", and the file ends at %" PRIu64 "; fetch the image again",
+                       i, off, file_bytes);
+    *ret_off = off;
+    return 0;
+}
+
+/* --- The format --- */
 
 enum { TABLE_COVERS = 8192 }; /* blocks: 64 KiB of the table */
 

@@ -6,9 +6,8 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "format/image_format.h"
 #include "format/image_load.h"
-#include "format/image_stream.h"
-#include "format/vmdk_stream.h"
 
 /* Tables that are so near each other are read together. */
 enum { GAP_MOST = 64 * 1024 };

@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "decant/stage.h"
 #include "format/image_format.h"
 
 extern const struct dc_image_format dc_image_vmdk;
@@ -102,3 +103,24 @@ struct dc_vmdk_marker {
 /* at: where it stands in the file, for texts. */
 int dc_vmdk_marker(const struct dc_vmdk_header *h, const uint8_t bytes[DC_VMDK_MARKER_BYTES],
                    uint64_t at, struct dc_vmdk_marker *ret, struct dc_err *err);
+
+/*
+ * Reads a stream-optimised VMDK image from start to end.
+ *
+ * Each grain (a compressed block of the disk) has its position in front, so no table is needed. Positions without a grain
+ * are zeros.
+ */
+
+struct vmdk_stream_ways {
+    uint32_t block;     /* of the sink: a power of two                            */
+    const char *advice; /* for errors: what to do if it cannot be read like this; copied */
+};
+
+/*
+ * h: compressed, and checked. up is at byte 0 and is read to its end. Spans are whole blocks in rising
+ * order; no buffers are kept. DC_CORRUPT: a grain is missing or damaged; DC_UNSUPPORTED: grains are out
+ * of order.
+ */
+int vmdk_stream_open(struct dc_stage *up, const struct dc_vmdk_header *h,
+                     const struct vmdk_stream_ways *ways, struct dc_stage **ret,
+                     struct dc_err *err);

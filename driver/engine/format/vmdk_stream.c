@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/vmdk_stream.c - see vmdk_stream.h.
+ * format/vmdk_stream.c - see vmdk.h.
  *
  *     FRONT   skip the header, the descriptor, and tables if they come first
  *     GRAINS  read markers, each followed by a grain or a table
@@ -9,7 +9,7 @@
  * QEMU writes no end marker, so a file that was cut off after a grain looks complete. But QEMU writes the tables
  * first: hashes of the offsets in them are added up, and that of each grain is subtracted. 0 in the end: none is missing.
  */
-#include "format/vmdk_stream.h"
+#include "format/vmdk.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(sink CONVERSION
-    SOURCES content_checksum.c device.c file.c io_request.c null.c open.c pwrite_threads.c
-        readback.c reopen_target.c target_copy.c uring.c write_buffers.c
+    SOURCES content_checksum.c target.c io_request.c sinks.c pwrite_threads.c
+        readback.c target_copy.c uring.c write_buffers.c
     LINK decant_base decant_net PkgConfig::URING)
 # Only its header: content_checksum.c compiles it in.
 target_include_directories(decant_sink SYSTEM PRIVATE ${XXHASH_INCLUDE_DIRS})

@@ -10,15 +10,92 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/fs.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "source/extents.h"
 #include "source/source.h"
+
+/* --- Where a sparse file has data, asked as it is read --- */
+
+struct source_extents {
+    int fd;
+    uint64_t size; /* of the file */
+    bool blind;    /* the file system cannot tell: all is data */
+    bool hole;     /* [from, to) is one; else it is data       */
+    uint64_t from, to;
+    uint64_t unseen; /* bytes that are taken for data behind many small holes */
+};
+
+enum { SMALL_HOLES_AT_ONCE = 64 }; /* a bound for one look; the next goes on */
+/*
+ * Where one look has found small holes alone, more would cost as much as the reading. What is taken
+ * for data instead doubles with each such look, up to so much: more zeros than that are never read.
+ */
+#define UNSEEN_LEAST (4 * DC_MIB)
+#define UNSEEN_MOST  (64 * DC_MIB)
+
+/* Where the next data or hole begins, at pos or behind it, at most at the size. */
+static uint64_t extent_next(struct source_extents *e, uint64_t pos, int whence)
+{
+    off_t at = lseek(e->fd, (off_t)pos, whence);
+
+    if (at >= 0)
+        return DC_MIN((uint64_t)at, e->size);
+    if (errno != ENXIO) /* ENXIO: there is none up to the end */
+        e->blind = true;
+    return e->size;
+}
+
+/* Data begins at pos: to the next hole that is worth it. */
+static uint64_t data_end(struct source_extents *e, uint64_t pos)
+{
+    uint64_t end = pos;
+
+    for (int i = 0; i < SMALL_HOLES_AT_ONCE; i++) {
+        end = extent_next(e, end, SEEK_HOLE);
+        uint64_t data = end < e->size ? extent_next(e, end, SEEK_DATA) : end;
+
+        if (end == e->size || data - end >= SOURCE_HOLE_MIN) {
+            e->unseen = 0;
+            return end;
+        }
+        end = data; /* at the size: the small hole is the last */
+    }
+    e->unseen = DC_MIN(DC_MAX(2 * e->unseen, UNSEEN_LEAST), UNSEEN_MOST);
+    return end + DC_MIN(e->unseen, e->size - end);
+}
+
+static void extents_find(struct source_extents *e, uint64_t pos)
+{
+    uint64_t data = extent_next(e, pos, SEEK_DATA);
+
+    e->from = pos;
+    e->hole = data - pos >= SOURCE_HOLE_MIN;
+    e->to = e->hole ? data : data_end(e, data);
+    if (e->to <= pos) /* the file changes meanwhile */
+        e->blind = true;
+}
+
+/*
+ * Whether pos, below size, is in a hole, and where that hole or data ends: above pos.
+ * By SEEK_DATA and SEEK_HOLE of lseek(2), with small holes left out.
+ */
+static bool source_extents_hole(struct source_extents *e, uint64_t pos, uint64_t *ret_end)
+{
+    if (!e->blind && (pos < e->from || pos >= e->to))
+        extents_find(e, pos);
+    *ret_end = e->blind ? e->size : e->to;
+    return e->hole && !e->blind;
+}
+
+/* --- The source --- */
 
 struct source_file {
     struct dc_source src;

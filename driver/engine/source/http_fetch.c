@@ -2,13 +2,92 @@
 /* source/http_fetch.c - the connections of an http source, one after the other. See http.c. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/num.h"
 #include "net/call.h"
-#include "source/http_checksum.h"
+#include "source/http_object.h"
 #include "source/http_response.h"
 #include "source/http_source.h"
+
+/* --- XXH64 of what has come, and of what comes again: 10 GB/s and no memory --- */
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+struct source_prefix {
+    XXH64_state_t before, again;
+};
+
+struct source_prefix *source_prefix_new(void)
+{
+    struct source_prefix *p = calloc(1, sizeof *p);
+
+    if (p)
+        source_prefix_reset(p);
+    return p;
+}
+
+void source_prefix_free(struct source_prefix *p)
+{
+    free(p);
+}
+
+void source_prefix_reset(struct source_prefix *p)
+{
+    (void)XXH64_reset(&p->before, 0);
+}
+
+void source_prefix_add(struct source_prefix *p, const void *data, size_t len)
+{
+    (void)XXH64_update(&p->before, data, len);
+}
+
+void source_prefix_restart(struct source_prefix *p)
+{
+    (void)XXH64_reset(&p->again, 0);
+}
+
+void source_prefix_compare(struct source_prefix *p, const void *data, size_t len)
+{
+    (void)XXH64_update(&p->again, data, len);
+}
+
+bool source_prefix_same(const struct source_prefix *p)
+{
+    return XXH64_digest(&p->before) == XXH64_digest(&p->again);
+}
+
+/* --- What a download waits for, and until when, once that takes seconds --- */
+
+enum { QUIET_MS = 2000 };
+
+const char *source_http_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE])
+{
+    dc_clock_rfc3339(dc_clock_wall_ms() + (int64_t)in_ms, false, ret);
+    return ret;
+}
+
+/* A receiver that is full makes a server silent too. */
+void source_http_quiet(struct dc_loop_timer *t)
+{
+    struct source_http *s = dc_container_of(t, struct source_http, quiet);
+    char until[DC_RFC3339_SIZE];
+
+    if (!s->req)
+        return;
+    if (s->taken == s->quiet_at && source_intake_has_room(&s->intake) && !s->src.waits[0])
+        (void)snprintf(s->src.waits, sizeof s->src.waits,
+                       "%s has sent nothing for %d s; the connection is given up at %s",
+                       s->name, QUIET_MS / 1000,
+                       source_http_time(s->ways.stall_timeout_s * 1000ull - QUIET_MS, until));
+    s->quiet_at = s->taken;
+    dc_loop_timer_arm(s->loop, t, QUIET_MS);
+}
+
+/* --- The state --- */
 
 enum {
     MAX_REDIRECTS = 10,

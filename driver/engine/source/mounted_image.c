@@ -13,8 +13,8 @@
 
 #include "base/buf.h"
 #include "decant/cleanup.h"
-#include "registry/disk_search.h"
 #include "registry/reference.h"
+#include "source/disk_search.h"
 #include "source/source.h"
 
 #define FOLDER "disk"

@@ -2,13 +2,63 @@
 /* source/nbd_requests.h - the requests of an NBD source, and the replies that have arrived. */
 #pragma once
 #include <libnbd.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 #include "base/num.h"
+#include "net/address.h"
 #include "net/loop.h"
-#include "source/nbd_holes.h"
-#include "source/nbd_socket.h"
+#include "source/nbd_url.h"
 #include "source/source.h"
 #include "source/spec.h"
+
+/* --- The holes of an export, as far as the server has reported them. Pure --- */
+
+enum { NBD_HOLES = 1024 }; /* for more, the server is asked again later */
+
+struct nbd_holes {
+    struct nbd_hole {
+        uint64_t off, end;
+    } hole[NBD_HOLES]; /* in rising order */
+    size_t n;
+    uint64_t known; /* holes before this offset are known */
+};
+
+/* Add the next extent, of len bytes. size: of the export. False: there is no room for more. */
+bool nbd_holes_add(struct nbd_holes *h, uint64_t len, bool zero, uint64_t size);
+/* Is pos in a hole? *ret_end: where that hole ends, or the data. */
+bool nbd_holes_at(const struct nbd_holes *h, uint64_t pos, uint64_t *ret_end);
+/* Forget the holes before pos. */
+void nbd_holes_forget(struct nbd_holes *h, uint64_t pos);
+
+/*
+ * Connects to an NBD server in a thread, and gives libnbd the connected socket.
+ *
+ * libnbd can connect by itself, but it blocks while it resolves a name, and does not let us check the address
+ * against the policy. It checks no certificate on a socket that it is given, so TLS is done here as well.
+ */
+
+struct nbd_socket;
+
+struct nbd_socket_spec {
+    const struct dc_nbd_url *url;
+    const char *const *allow, *const *deny; /* as in dc_source_spec */
+    const char *ca_pem;                     /* NULL: the system's  */
+    bool insecure;
+    unsigned timeout_s;
+};
+
+/* All strings are copied. ready runs on loop, once. */
+int nbd_socket_open(struct dc_loop *loop, const struct nbd_socket_spec *spec,
+                    void (*ready)(void *arg), void *arg, struct nbd_socket **ret,
+                    struct dc_err *err);
+/* After ready: a descriptor that is the caller's, or why there is none. */
+int nbd_socket_take(struct nbd_socket *c, struct dc_err *err);
+/* At any time; ready does not run after it. NULL is allowed. */
+void nbd_socket_close(struct nbd_socket *c);
+
+/* --- Requests --- */
 
 enum { PIECES = 16, GRAIN = 4096 }; /* requests at once; unit of their size */
 #define PIECE_MOST   (256 * DC_KIB)

@@ -5,7 +5,7 @@
  * An NBD connection begins without TLS and switches to it (the NBD project's doc/proto.md, "NBD_OPT_STARTTLS").
  * This is done here. libnbd then gets one end of a socket pair, with the server's greeting, and sees no TLS.
  */
-#include "source/nbd_socket.h"
+#include "source/nbd_requests.h"
 
 #include <errno.h>
 #include <netdb.h>

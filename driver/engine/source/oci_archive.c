@@ -13,8 +13,8 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decode/decode.h"
+#include "decode/tar_reader.h"
 #include "format/format.h"
-#include "registry/tar_reader.h"
 
 #define DOCUMENT_MAX DC_MIB /* as from a registry */
 enum {

@@ -21,7 +21,7 @@
 #include "base/thread.h"
 #include "decant/cleanup.h"
 #include "net/wakeup.h"
-#include "source/ring.h"
+#include "source/receive_buffer.h"
 #include "source/source.h"
 
 struct dc_inlet {

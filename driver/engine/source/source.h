@@ -9,6 +9,9 @@
 #include "decant/source.h"
 #include "decant/stage.h"
 
+/* Holes below this cost more requests than they save bytes: they are read as data. */
+#define SOURCE_HOLE_MIN (64 * 1024ull)
+
 struct dc_http;
 struct dc_loop;
 

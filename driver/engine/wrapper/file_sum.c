@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/file_sum.c - see file_sum.h. */
-#include "wrapper/file_sum.h"
+/* wrapper/file_sum.c - see wrapper.h. */
+#include "wrapper/wrapper.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

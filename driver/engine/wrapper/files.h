@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* wrapper/files.h - the files of an archive, one after the other. */
 #pragma once
-#include "registry/tar_reader.h"
+#include "decode/tar_reader.h"
 #include "wrapper/reader.h"
 #include "wrapper/wrapper.h"
-#include "wrapper/zip_headers.h"
-#include "wrapper/zip_unsized.h"
+#include "wrapper/zip.h"
 
 struct wrapper_files {
     bool zip;

@@ -12,16 +12,182 @@
 
 #include "base/num.h"
 #include "chain/backup_names.h"
+#include "chain/index.h"
 #include "decant/cleanup.h"
-#include "push/changed_blocks.h"
 #include "push/disk_file.h"
-#include "push/earlier_index.h"
+#include "push/earlier_chain.h"
 #include "push/folder.h"
 #include "push/part_reader.h"
 #include "push/push.h"
-#include "push/put_text.h"
-#include "push/read_back.h"
 #include "push/unfinished.h"
+
+/*
+ * The blocks of a compressed disk that a chain does not have, as a file.
+ *
+ * A block is one piece of the compressed disk, or several where the index would be too long. It is unchanged if
+ * it has the checksum
+ * that the index has for the same place. The index is corrected meanwhile, and at the end describes this disk.
+ *
+ * A block that turns out to differ is compressed a second time, so that none has to be kept in memory.
+ */
+
+struct dc_changed_blocks {
+    struct dc_disk_file *file;
+    struct dc_chain_index *index; /* its last object is this file */
+    uint64_t pieces, block_pieces;
+    size_t block;       /* that is read                              */
+    uint64_t next, end; /* of its pieces, those that are still to be handed out */
+    struct dc_digest *of_block, *of_disk, *trial;
+    _Atomic uint64_t disk_done; /* bytes of the disk that were read; for any thread */
+    uint64_t unchanged;         /* bytes of the compressed disk that were left out  */
+};
+
+/* file has a packed format. Both are borrowed. */
+static int changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file *file,
+                               struct dc_chain_index *index, struct dc_err *err)
+{
+    *c = (struct dc_changed_blocks){.file = file,
+                                    .index = index,
+                                    .pieces = dc_exported_pieces(&file->disk, file->format),
+                                    .block_pieces = 1};
+    /* Powers of two: a disk that grows a little keeps its blocks. */
+    while (c->block_pieces * DC_CHAIN_BLOCKS_MAX < c->pieces)
+        c->block_pieces *= 2;
+    if (c->block_pieces * DC_PACKING_MAX > UINT32_MAX)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "a chain is for disks of up to 512 TiB");
+    struct dc_digest **digests[] = {&c->of_block, &c->of_disk, &c->trial};
+    for (size_t i = 0; i < DC_LEN(digests); i++)
+        if (dc_digest_new("sha256", digests[i], err) != 0)
+            return -1;
+    return 0;
+}
+
+/* a zeroed one is allowed */
+static void changed_blocks_done(struct dc_changed_blocks *c)
+{
+    dc_digest_free(c->of_block);
+    dc_digest_free(c->of_disk);
+    dc_digest_free(c->trial);
+    *c = (struct dc_changed_blocks){0};
+}
+
+static uint64_t changed_blocks_disk(const void *arg)
+{
+    const struct dc_changed_blocks *c = arg;
+
+    return c->disk_done;
+}
+
+/* After the end: the checksum of the whole compressed disk. */
+static int changed_blocks_digest(const struct dc_changed_blocks *c, char ret[DC_DIGEST_TEXT],
+                                 struct dc_err *err)
+{
+    return dc_digest_finish(c->of_disk, ret, err);
+}
+
+/* Into the buffer of the file, the checksum of the block, and whole. */
+static int pack_piece(struct dc_changed_blocks *c, uint64_t piece, struct dc_digest *whole,
+                      size_t *ret, struct dc_err *err)
+{
+    struct dc_disk_file *f = c->file;
+
+    if (dc_exported_read_piece(&f->disk, f->format, piece, f->piece, ret, err) != 0 ||
+        dc_digest_add(c->of_block, f->piece, *ret, err) != 0)
+        return -1;
+    return dc_digest_add(whole, f->piece, *ret, err);
+}
+
+/* Length and checksum of what was packed since the last time. */
+static int measure_block(struct dc_changed_blocks *c, struct dc_chain_block *ret,
+                         struct dc_err *err)
+{
+    ret->len = (uint32_t)dc_digest_bytes(c->of_block);
+    return dc_sha256_take(c->of_block, ret->sha256, err);
+}
+
+static void end_block(struct dc_changed_blocks *c)
+{
+    c->block++;
+    c->next = c->end;
+    c->disk_done = DC_MIN(c->end * DC_PACKING_PIECE, c->file->disk.disk.size);
+}
+
+static int skip_if_unchanged(struct dc_changed_blocks *c, const struct dc_export_watch *watch,
+                             struct dc_err *err)
+{
+    struct dc_chain_block is;
+    size_t len;
+
+    dc_digest_copy(c->trial, c->of_disk);
+    for (uint64_t piece = c->next; piece < c->end; piece++) {
+        if (dc_export_watch_check(watch, err) != 0 ||
+            pack_piece(c, piece, c->trial, &len, err) != 0)
+            return -1;
+    }
+    if (measure_block(c, &is, err) != 0)
+        return -1;
+    if (memcmp(is.sha256, c->index->blocks[c->block].sha256, sizeof is.sha256) != 0)
+        return 0;
+    dc_digest_copy(c->of_disk, c->trial);
+    c->unchanged += is.len;
+    end_block(c);
+    return 0;
+}
+
+/* The first block counts as changed, as an object cannot be empty. At the end of the disk, next stays end. */
+static int find_changed_block(struct dc_changed_blocks *c, const struct dc_export_watch *watch,
+                              struct dc_err *err)
+{
+    while (c->next == c->end && c->end < c->pieces) {
+        c->end = DC_MIN(c->end + c->block_pieces, c->pieces);
+        if (c->block > 0 && c->block < c->index->n_blocks &&
+            skip_if_unchanged(c, watch, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int read_changed_piece(struct dc_changed_blocks *c, struct dc_err *err)
+{
+    struct dc_chain_block block = {.object = c->index->n_objects - 1};
+    struct dc_chain_object *own = &c->index->objects[block.object];
+
+    if (pack_piece(c, c->next++, c->of_disk, &c->file->piece_len, err) != 0)
+        return -1;
+    if (c->next < c->end)
+        return 0;
+    block.off = own->size;
+    if (measure_block(c, &block, err) != 0 ||
+        dc_chain_set_block(c->index, c->block, &block, err) != 0)
+        return -1;
+    own->size += block.len;
+    end_block(c);
+    return 0;
+}
+
+/* As struct dc_part_file has them; arg: a struct dc_changed_blocks. */
+static int changed_blocks_read(void *arg, const struct dc_export_watch *watch, void *to,
+                               size_t cap, size_t *ret, struct dc_err *err)
+{
+    struct dc_changed_blocks *c = arg;
+    struct dc_disk_file *f = c->file;
+
+    if (f->piece_used == f->piece_len) {
+        f->piece_used = f->piece_len = 0;
+        if (find_changed_block(c, watch, err) != 0 ||
+            (c->next < c->end && read_changed_piece(c, err) != 0))
+            return -1;
+    }
+    *ret = DC_MIN(cap, f->piece_len - f->piece_used);
+    memcpy(to, f->piece + f->piece_used, *ret);
+    f->piece_used += *ret;
+    if (*ret > 0)
+        return 0;
+    c->index->n_blocks = c->block; /* the disk may have been longer */
+    return dc_export_disk_check(&f->disk.disk, err);
+}
+
+/* --- The push --- */
 
 /* All parts but the last need 5 MiB. Equal ones are asked for by some stores. */
 #define PART_MIN (8 * DC_MIB)
@@ -53,7 +219,7 @@ static void report(struct push *p)
 {
     p->result.progress.waits = p->bucket.server.waits;
     if (p->changes.file) /* it goes on without any part */
-        p->result.progress.disk = dc_changed_blocks_disk(&p->changes);
+        p->result.progress.disk = changed_blocks_disk(&p->changes);
     if (p->spec->progress)
         p->spec->progress(p->spec->arg, &p->result.progress);
 }
@@ -199,7 +365,7 @@ static int begin_chain(struct push *p, struct dc_err *err)
     if (!url || dc_bucket_turn_to(&p->bucket, url, err) != 0 ||
         dc_chain_add_object(&p->index, name, 0, err) != 0)
         return -1;
-    return dc_changed_blocks_init(&p->changes, &p->file, &p->index, err);
+    return changed_blocks_init(&p->changes, &p->file, &p->index, err);
 }
 
 static int end_chain(struct push *p, struct dc_err *err)
@@ -217,7 +383,7 @@ static int end_chain(struct push *p, struct dc_err *err)
     p->result.progress.sent += text.len;
     p->result.unchanged = p->changes.unchanged;
     report(p);
-    return dc_changed_blocks_digest(&p->changes, p->result.digest, err);
+    return changed_blocks_digest(&p->changes, p->result.digest, err);
 }
 
 /* --- Complete backups --- */
@@ -278,8 +444,7 @@ static size_t part_size(const struct push *p)
 static int start_reader(struct push *p, struct dc_err *err)
 {
     const struct dc_part_file whole = {dc_disk_file_read, dc_disk_file_done, &p->file};
-    const struct dc_part_file changes = {dc_changed_blocks_read, dc_changed_blocks_disk,
-                                         &p->changes};
+    const struct dc_part_file changes = {changed_blocks_read, changed_blocks_disk, &p->changes};
     size_t part = part_size(p);
     uint64_t memory = p->spec->memory_bytes ? p->spec->memory_bytes : MEMORY;
     unsigned lanes = p->spec->connections ? p->spec->connections : CONNECTIONS;
@@ -343,7 +508,7 @@ int dc_push_to_bucket(const struct dc_push_spec *spec, struct dc_push_result *re
     free(p.lanes);
     dc_part_reader_free(p.reader);
     dc_unfinished_done(&p.upload);
-    dc_changed_blocks_done(&p.changes);
+    changed_blocks_done(&p.changes);
     dc_chain_index_done(&p.index);
     dc_disk_file_close(&p.file);
     dc_http_free(p.bucket.server.http);

@@ -7,8 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "bucket/refusal.h"
-#include "bucket/xml_text.h"
+#include "bucket/xml.h"
 #include "decant/cleanup.h"
 #include "net/url.h"
 

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/folder.c - see folder.h. */
+/*
+ * push/folder.c - look at, read, write, list and delete the objects of one folder. Sources: "HeadObject", "ListObjectsV2"
+ * and "DeleteObject" in Amazon's S3 API reference.
+ */
 #include "push/folder.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
-#include "bucket/xml_text.h"
+#include "bucket/xml.h"
 #include "decant/cleanup.h"
 
 #define QUERY_MAX (16 * DC_KIB)
@@ -198,4 +203,119 @@ int dc_folder_list(struct dc_bucket *b, const char *prefix, dc_folder_each_fn *e
     dc_err_clear(err);
     b->in_host = true;
     return list_pages(&l, &no_key, err);
+}
+
+/* --- Whether an object of a bucket is what was sent --- */
+
+struct reading {
+    struct dc_call_range range;
+    const struct dc_read_back *what;
+    struct dc_digest *digest;
+};
+
+static int add_to_digest(struct dc_call_range *range, const void *data, size_t len,
+                         struct dc_err *err)
+{
+    struct reading *r = dc_container_of(range, struct reading, range);
+
+    if (range->total > r->what->bytes)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the store has an object of %" PRIu64 " bytes; %" PRIu64 " were sent",
+                       range->total, r->what->bytes);
+    return dc_digest_add(r->digest, data, len, err);
+}
+
+static int read_piece(struct dc_bucket *b, struct reading *r, struct dc_err *err)
+{
+    r->range.end = DC_MIN(r->range.at + DC_BUCKET_READ_BYTES, r->what->bytes);
+    if (dc_bucket_read(b, &r->range, err) != 0)
+        return -1;
+    if (r->range.at == r->range.end)
+        return 0;
+    return dc_fail(err, DC_CHANGED, 0,
+                   "%s: the object ends after %" PRIu64 " bytes; %" PRIu64 " were sent",
+                   b->name, r->range.at, r->what->bytes);
+}
+
+static int compare_digest(const struct dc_bucket *b, const struct reading *r,
+                          struct dc_err *err)
+{
+    char digest[DC_DIGEST_TEXT];
+
+    if (dc_digest_finish(r->digest, digest, err) != 0)
+        return -1;
+    if (strcmp(digest, r->what->digest) == 0)
+        return 0;
+    return dc_fail(
+        err, DC_CHANGED, 0,
+        "%s: what the store sends back has the checksum %s; expected %s. Store it again",
+        b->name, digest, r->what->digest);
+}
+
+int dc_read_back(struct dc_bucket *b, const struct dc_read_back *what, struct dc_err *err)
+{
+    struct reading r = {.range.take = add_to_digest, .what = what};
+
+    if (dc_digest_new("sha256", &r.digest, err) != 0)
+        return -1;
+    while (r.range.at < what->bytes && read_piece(b, &r, err) == 0) {
+        if (what->progress)
+            what->progress(what->arg, r.range.at);
+    }
+    if (err->kind == DC_OK)
+        (void)compare_digest(b, &r, err);
+    dc_digest_free(r.digest);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+/* --- An object of a bucket from memory, with one request --- */
+
+enum {
+    STATUS_BAD_REQUEST = 400,
+    STATUS_PRECONDITION_FAILED = 412,
+    STATUS_NOT_IMPLEMENTED = 501
+};
+
+/* c is zeroed but for its header. */
+static int put_object(struct dc_bucket *b, const void *data, size_t len,
+                      struct dc_bucket_call *c, struct dc_err *err)
+{
+    char hex[DC_SHA256_HEX];
+
+    c->call = (struct dc_call){.server = &b->server, .method = "PUT", .body = data, .len = len};
+    c->query = strdup("");
+    c->checked = true;
+    if (dc_sha256_hex(data, len, hex, err) != 0)
+        return -1;
+    (void)snprintf(c->digest, sizeof c->digest, "sha256:%s", hex);
+    return dc_bucket_call_run(c, err);
+}
+
+int dc_put_text(struct dc_bucket *b, const void *data, size_t len, bool read_back,
+                char ret_digest[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    const struct dc_read_back what = {.bytes = len, .digest = ret_digest};
+    DC_AUTO(dc_bucket_call_end) struct dc_bucket_call c = {0};
+
+    if (put_object(b, data, len, &c, err) != 0)
+        return -1;
+    memcpy(ret_digest, c.digest, sizeof c.digest);
+    return read_back ? dc_read_back(b, &what, err) : 0;
+}
+
+int dc_put_text_if_absent(struct dc_bucket *b, const void *data, size_t len,
+                          enum dc_put_created *ret, struct dc_err *err)
+{
+    DC_AUTO(dc_bucket_call_end) struct dc_bucket_call c = {.header = "If-None-Match: *"};
+
+    if (put_object(b, data, len, &c, err) == 0)
+        *ret = DC_PUT_TAKEN;
+    else if (c.call.status == STATUS_PRECONDITION_FAILED)
+        *ret = DC_PUT_EXISTS;
+    else if (c.call.status == STATUS_NOT_IMPLEMENTED || c.call.status == STATUS_BAD_REQUEST)
+        *ret = DC_PUT_UNKNOWN;
+    else
+        return -1;
+    dc_err_clear(err);
+    return 0;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/folder.h - look at, read, list and delete the objects of one folder. Sources: "HeadObject", "ListObjectsV2" and "DeleteObject"
- * in Amazon's S3 API reference.
+ * push/folder.h - look at, read, write, list and delete the objects of one folder. Sources: "HeadObject", "ListObjectsV2"
+ * and "DeleteObject" in Amazon's S3 API reference.
  *
  * The folder is that of the object which b is about. A name needs no escaping, and b is about that object afterwards.
  */
@@ -29,3 +29,31 @@ typedef int dc_folder_each_fn(void *arg, const char *name, uint64_t size, struct
 /* Each object whose name begins so, but none in folders below. A list that is not whole is a failure. */
 int dc_folder_list(struct dc_bucket *b, const char *prefix, dc_folder_each_fn *each, void *arg,
                    struct dc_err *err);
+
+/* --- Whether an object of a bucket is what was sent: it is read as a whole, for its checksum --- */
+
+struct dc_read_back {
+    uint64_t bytes;     /* that the object has; not 0 */
+    const char *digest; /* "sha256:HEX" of them       */
+    /* NULL, or hears how many of them were read. */
+    void (*progress)(void *arg, uint64_t bytes);
+    void *arg;
+};
+
+/* DC_CHANGED: it is something else. */
+int dc_read_back(struct dc_bucket *b, const struct dc_read_back *what, struct dc_err *err);
+
+/* --- An object of a bucket from memory, with one request --- */
+
+/* ret_digest: its checksum. */
+int dc_put_text(struct dc_bucket *b, const void *data, size_t len, bool read_back,
+                char ret_digest[DC_DIGEST_TEXT], struct dc_err *err);
+
+enum dc_put_created {
+    DC_PUT_TAKEN,   /* the store has kept the condition, or ignores it */
+    DC_PUT_EXISTS,  /* nothing was written; an earlier try may be what is there */
+    DC_PUT_UNKNOWN, /* nothing was written, as the store refuses the condition */
+};
+/* The same unless there is such an object: "Conditional writes" in Amazon's S3 user guide. It is not read back. */
+int dc_put_text_if_absent(struct dc_bucket *b, const void *data, size_t len,
+                          enum dc_put_created *ret, struct dc_err *err);

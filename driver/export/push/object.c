@@ -8,7 +8,6 @@
 #include "decant/cleanup.h"
 #include "push/folder.h"
 #include "push/push.h"
-#include "push/put_text.h"
 
 static int open_bucket(const struct dc_push_object *o, struct dc_bucket *ret,
                        struct dc_err *err)

@@ -12,7 +12,6 @@
 #include "chain/names.h"
 #include "decant/cleanup.h"
 #include "push/folder.h"
-#include "push/put_text.h"
 
 #define FIRST_LINE "decant-owner 1\n"
 #define OBJECT     "\nobject "

@@ -4,7 +4,8 @@
  *
  *     layer, part by part -> config -> manifest
  *
- * OCI distribution specification, "Pushing a blob in chunks"; OCI image specification, "Image Configuration". The registry checks the
+ * OCI distribution specification, "Pushing a blob in chunks"; OCI image specification, "Image Configuration".
+ * The registry checks the
  * layer against its digest. Where a broken connection leaves it with half a part, some registries tell how much they have; with
  * others the layer begins again.
  */
@@ -12,14 +13,188 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/digest.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "push/disk_layer.h"
+#include "push/disk_file.h"
 #include "push/part_reader.h"
 #include "push/push.h"
 #include "push/registry_call.h"
-#include "registry/platform.h"
+#include "registry/manifest.h"
+
+/*
+ * A disk as the only layer of a container image: a tar with disk/NAME in it, packed with gzip.
+ *
+ * KubeVirt's user guide, "containerDisk": the file may be raw or qcow2, lies below /disk, and the user 107 can read it.
+ */
+
+#define DC_LAYER_HEAD 1024 /* the headers of the directory and of the file */
+
+struct dc_disk_layer {
+    struct dc_disk_file file;
+    const char *name;
+    char head[DC_LAYER_HEAD];
+    uint64_t at, size;        /* of the tar; size 0: not known yet */
+    struct dc_digest *digest; /* of the tar                      */
+    char *plain, *packed;
+    size_t packed_len, packed_used;
+};
+
+#define BLOCK 512u
+#define END   (2u * BLOCK)
+#define QEMU  "0000153"    /* user and group 107 */
+#define LARGE (1ull << 33) /* a size with 12 octal digits */
+
+/* The fields of a header: POSIX.1-2017 pax, "ustar Interchange Format"; the magic is GNU's, for sizes in binary. */
+struct header {
+    char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8], type, link[100];
+    char magic[8], user[32], group[32], device[16], prefix[155], padding[12];
+};
+_Static_assert(sizeof(struct header) == BLOCK, "a header is a block");
+
+static void set_size(char field[12], uint64_t size)
+{
+    char digits[13];
+
+    if (size < LARGE) {
+        (void)snprintf(digits, sizeof digits, "%011llo", (unsigned long long)size);
+        memcpy(field, digits, 12);
+        return;
+    }
+    field[0] = '\x80';
+    for (unsigned i = 11; i > 0; i--, size >>= 8)
+        field[i] = (char)(size & 0xff);
+}
+
+static void make_header(char to[BLOCK], const char *name, const char *mode, char type,
+                        uint64_t size)
+{
+    struct header h = {.uid = QEMU, .gid = QEMU, .mtime = "00000000000", .type = type};
+    const unsigned char *bytes = (const unsigned char *)&h;
+    unsigned sum = 0;
+
+    (void)snprintf(h.name, sizeof h.name, "%s", name);
+    memcpy(h.mode, mode, sizeof h.mode);
+    memcpy(h.magic, "ustar  ", sizeof h.magic);
+    memset(h.checksum, ' ', sizeof h.checksum);
+    set_size(h.size, size);
+    for (size_t i = 0; i < sizeof h; i++)
+        sum += bytes[i];
+    (void)snprintf(h.checksum, sizeof h.checksum, "%06o", sum);
+    h.checksum[7] = ' ';
+    memcpy(to, &h, sizeof h);
+}
+
+/* a zeroed one is allowed */
+static void disk_layer_close(struct dc_disk_layer *l)
+{
+    dc_disk_file_close(&l->file);
+    dc_digest_free(l->digest);
+    free(l->plain);
+    free(l->packed);
+    *l = (struct dc_disk_layer){0};
+}
+
+/* format: raw or qcow2. name: of the file, static. */
+static int disk_layer_open(const char *path, enum dc_export_format format, const char *name,
+                           const struct dc_export_watch *watch, struct dc_disk_layer *ret,
+                           struct dc_err *err)
+{
+    struct dc_disk_layer l = {.name = name};
+
+    if (dc_disk_file_open(path, format, DC_PUSH_DISK, watch, &l.file, err) != 0)
+        return -1;
+    l.plain = malloc(DC_PACKING_PIECE);
+    l.packed = malloc(DC_PACKING_MAX);
+    if (!l.plain || !l.packed)
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "layer");
+    else
+        (void)dc_digest_new("sha256", &l.digest, err);
+    *ret = l;
+    if (err->kind == DC_OK)
+        return 0;
+    disk_layer_close(ret);
+    return -1;
+}
+
+static uint64_t disk_layer_done(const void *arg)
+{
+    const struct dc_disk_layer *l = arg;
+
+    return dc_disk_file_done(&l->file);
+}
+
+static int begin_tar(struct dc_disk_layer *l, const struct dc_export_watch *watch,
+                     struct dc_err *err)
+{
+    char name[sizeof "disk/" + 32];
+
+    if (dc_disk_file_begin(&l->file, watch, err) != 0)
+        return -1;
+    uint64_t size = dc_exported_size(&l->file.disk, l->file.format);
+    (void)snprintf(name, sizeof name, "disk/%s", l->name);
+    make_header(l->head, "disk/", "0000755", '5', 0);
+    make_header(l->head + BLOCK, name, "0000440", '0', size);
+    l->size = DC_LAYER_HEAD + dc_align_up(size, BLOCK) + END;
+    return 0;
+}
+
+/* The next bytes of the tar, of which there are some. */
+static int read_tar(struct dc_disk_layer *l, const struct dc_export_watch *watch, char *to,
+                    size_t cap, size_t *ret, struct dc_err *err)
+{
+    uint64_t size = dc_exported_size(&l->file.disk, l->file.format);
+
+    if (l->at < DC_LAYER_HEAD) {
+        *ret = DC_MIN(cap, (size_t)(DC_LAYER_HEAD - l->at));
+        memcpy(to, l->head + l->at, *ret);
+    } else if (l->at < DC_LAYER_HEAD + size) {
+        if (dc_disk_file_read(&l->file, watch, to, cap, ret, err) != 0)
+            return -1;
+    } else {
+        *ret = (size_t)DC_MIN((uint64_t)cap, l->size - l->at);
+        memset(to, 0, *ret);
+    }
+    l->at += *ret;
+    return 0;
+}
+
+static int pack_piece(struct dc_disk_layer *l, const struct dc_export_watch *watch,
+                      struct dc_err *err)
+{
+    size_t len = 0, got = 0;
+
+    while (len < DC_PACKING_PIECE && l->at < l->size) {
+        if (read_tar(l, watch, l->plain + len, DC_PACKING_PIECE - len, &got, err) != 0)
+            return -1;
+        len += got;
+    }
+    l->packed_len = l->packed_used = 0;
+    if (len == 0)
+        return dc_export_disk_check(&l->file.disk.disk, err);
+    return dc_digest_add(l->digest, l->plain, len, err) == 0
+               ? dc_packing_gzip.pack(l->plain, len, l->packed, &l->packed_len, err)
+               : -1;
+}
+
+/* As struct dc_part_file has them; arg: a struct dc_disk_layer. */
+static int disk_layer_read(void *arg, const struct dc_export_watch *watch, void *to, size_t cap,
+                           size_t *ret, struct dc_err *err)
+{
+    struct dc_disk_layer *l = arg;
+
+    if (l->size == 0 && begin_tar(l, watch, err) != 0)
+        return -1;
+    if (l->packed_used == l->packed_len && pack_piece(l, watch, err) != 0)
+        return -1;
+    *ret = DC_MIN(cap, l->packed_len - l->packed_used);
+    memcpy(to, l->packed + l->packed_used, *ret);
+    l->packed_used += *ret;
+    return 0;
+}
+
+/* --- The push --- */
 
 #define PART    (16 * DC_MIB)
 #define TYPE(x) "application/vnd.oci.image." x
@@ -194,17 +369,17 @@ static bool is_stopped(void *arg, struct dc_err *err)
 static void close_layer(struct push *p)
 {
     dc_part_reader_free(dc_steal(p->reader));
-    dc_disk_layer_close(&p->layer);
+    disk_layer_close(&p->layer);
 }
 
 static int open_layer(struct push *p, struct dc_err *err)
 {
     const struct dc_export_watch watch = {.stopped = is_stopped, .arg = p};
     const struct dc_part_file file = {
-        .read = dc_disk_layer_read, .disk = dc_disk_layer_done, .arg = &p->layer};
+        .read = disk_layer_read, .disk = disk_layer_done, .arg = &p->layer};
 
-    if (dc_disk_layer_open(p->spec->path, p->spec->format, p->spec->disk_name, &watch,
-                           &p->layer, err) != 0)
+    if (disk_layer_open(p->spec->path, p->spec->format, p->spec->disk_name, &watch, &p->layer,
+                        err) != 0)
         return -1;
     p->result.progress = (struct dc_push_progress){.disk_size = p->layer.file.disk.disk.size,
                                                    .retries = p->result.progress.retries};

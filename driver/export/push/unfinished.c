@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "bucket/xml_text.h"
+#include "bucket/xml.h"
 #include "decant/cleanup.h"
 
 #define QUERY_MAX    (8 * DC_KIB)

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* net/curl_loop.c - sockets and timers of a curl multi handle, driven by the loop. */
-#include "net/curl_loop.h"
 
 #include <sys/epoll.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* net/http_err.c - curl's codes as kinds, each with a word on what to do. */
-#include "net/http_err.h"
+#include "net/request.h"
 
 #include <string.h>
 

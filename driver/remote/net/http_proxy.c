@@ -16,7 +16,6 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/num.h"
-#include "net/http_err.h"
 #include "net/request.h"
 
 enum {

@@ -5,17 +5,100 @@
  *   http_limits.c      whom it may reach, and how fast its body may come
  *   http_proxy.c       through which proxy
  *   http_setup.c       the options of curl
- *   http_mirror.c      where redirects have led
- *   http_transfer.c    from its start to its end
- *   curl_loop.c        sockets and timers, see curl_loop.h
+ *   http_transfer.c    from its start to its end, and where redirects have led
+ *   curl_loop.c        sockets and timers
  *   http.c             what its users call
  */
 #pragma once
 #include <curl/curl.h>
+#include <stdbool.h>
+#include <stdint.h>
 
-#include "net/curl_loop.h"
+#include "decant/err.h"
+#include "net/address.h"
+#include "net/http.h"
 #include "net/http_head.h"
+#include "net/proxy.h"
 #include "net/url.h"
+
+/*
+ * So many bytes a second, over many receivers: a token bucket that may be overdrawn
+ * by what has come already. Pure: the caller brings the time.
+ */
+
+struct dc_rate {
+    uint64_t per_s; /* bytes; 0: no limit           */
+    int64_t tokens; /* bytes that may come; < 0: debt */
+    uint64_t at_ns; /* when that was so              */
+};
+
+/* Starts with an empty bucket, so that short transfers are held to the limit too. */
+void dc_rate_init(struct dc_rate *r, uint64_t per_s, uint64_t now_ns);
+/* How long until bytes may come again, in ns; 0: now. */
+uint64_t dc_rate_wait_ns(struct dc_rate *r, uint64_t now_ns);
+/* So many have come. At most 2^32 at once. */
+void dc_rate_spend(struct dc_rate *r, uint64_t bytes);
+
+/*
+ * A curl multi handle on a dc_loop, and the rule that curl is never re-entered.
+ *
+ * Everything that calls into curl stands between http_enter() and http_leave(). Handles are
+ * added and removed only by the outermost http_leave(), so a callback may start, cancel or free
+ * whatever it likes.
+ */
+
+struct dc_http {
+    struct dc_loop *loop;
+    CURLM *multi;               /* NULL after a breakdown: made anew by the next start */
+    struct dc_loop_timer timer; /* curl's                                    */
+    struct dc_loop_timer defer; /* resumes that were asked for: next turn    */
+    struct dc_http_req *first, *last;
+    struct dc_addresses *addresses; /* NULL: all are allowed                     */
+    struct dc_proxies proxies;      /* of the environment, once one is asked for */
+    bool proxies_read;
+    struct http_looked { /* a host that may be asked for through a proxy */
+        char host[DC_URL_NAME];
+        uint64_t until_ns;
+    } looked[4]; /* the next one to go is looked[next_looked] */
+    unsigned next_looked;
+    struct http_mirror {
+        char *from;       /* the url that was asked for; NULL: no redirect yet     */
+        struct dc_url to; /* where its last good answer came from              */
+        bool foreign;     /* the way there has left the origin: no secrets     */
+    } mirror;
+    struct dc_rate rate;      /* of all bodies together                    */
+    struct dc_loop_timer due; /* when bytes may come again                 */
+    unsigned busy;            /* depth of http_enter()                     */
+    bool broken;              /* curl could not watch a socket: its multi is dead   */
+    bool dying;               /* freed by the outermost http_leave()       */
+    bool used;                /* there has been a request: connections may be open */
+    bool global;              /* curl_global_init() has succeeded          */
+    const void *closed_tls;   /* the TLS connection that was closed last, not cut: an SSL */
+    uint64_t received;        /* bytes of bodies that were taken           */
+    bool http2;               /* a server of large bodies speaks nothing else */
+    void *attached;           /* its users'                                */
+    void (*free_attached)(void *what);
+};
+
+/* Make the multi handle if there is none. */
+int http_multi(struct dc_http *http, struct dc_err *err);
+void http_enter(struct dc_http *http);
+void http_leave(struct dc_http *http);
+
+/* --- http_transfer.c --- */
+
+/* Add to curl what has been started, take out and free what has been cancelled. */
+void http_sweep(struct dc_http *http);
+/* End all that is under way with *err. */
+void http_fail_all(struct dc_http *http, const struct dc_err *err);
+/* curl has ended this transfer. */
+void http_transfer_ended(CURL *easy, CURLcode rc);
+/* Go on with those whose receivers have room again. */
+void http_resume_all(struct dc_http *http);
+/* A connection for each stream of HTTP/2. */
+void http_separate_streams(struct dc_http *http);
+
+/* --- One request --- */
 
 /* Whether bytes of the body come. */
 enum http_flow {
@@ -91,8 +174,6 @@ void http_receive(struct dc_http_req *req);
 void http_end_request(struct dc_http_req *req, const struct dc_err *err);
 void http_free_request(struct dc_http_req *req);
 
-/* --- http_mirror.c --- */
-
 /* The head of the answer has come: remember where from. */
 void http_mirror_keep(struct dc_http_req *req);
 /* Begin where an earlier request for the same url has ended. */
@@ -106,3 +187,29 @@ int http_proxy_setup(struct dc_http_req *req, struct dc_err *err);
 int http_proxy_looked(struct dc_http_req *req, struct dc_err *err);
 /* Why a request through a proxy has failed. */
 void http_proxy_failed(struct dc_http_req *req, CURLcode rc, struct dc_err *err);
+
+/*
+ * Whether a TLS connection was closed or cut.
+ *
+ * A body with neither a length nor chunks ends with its connection. RFC 8446 section 6.1 has the server announce
+ * that by a close_notify alert, which nobody else on the way can send; RFC 9112 section 9.8 calls such a body
+ * incomplete without it. libcurl reports both alike.
+ */
+
+/* Have the connections that this request opens note their alerts in req->http. */
+CURLcode http_watch_tls_end(struct dc_http_req *req);
+/* The head is complete: note which connection it came by. Only from a callback of curl. */
+void http_note_tls(struct dc_http_req *req);
+/* The transfer has ended well, says curl: was its body cut? */
+bool http_is_cut(const struct dc_http_req *req);
+
+/* --- What a failed transfer means to people --- */
+
+/*
+ * Fill *err for a transfer from `name` ("host/path") that ended with rc, never CURLE_OK.
+ * detail is curl's own text, may be empty; connected tells a slow answer from no answer.
+ */
+void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char *detail,
+                  bool connected);
+/* Whether it ended because the server speaks none of the protocols that TLS offered it. */
+bool http_err_protocol(CURLcode rc, const char *detail);

@@ -2,11 +2,55 @@
 /* registry/manifest.c - indexes, manifests and configs. */
 #include "registry/manifest.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/utsname.h>
 
 #include "base/buf.h"
+#include "base/num.h"
 #include "registry/disk_name.h"
+
+/* --- Names of architectures: the kernel's, and Go's (go tool dist list) --- */
+
+/* "linux/x86_64" as "linux/amd64": some write the kernel's names into images, and people type them. */
+static void name_as_go(const char *platform, char ret[DC_PLATFORM])
+{
+    static const char *const names[][2] = {{"x86_64", "amd64"}, {"aarch64", "arm64"},
+                                           {"armv7l", "arm"},   {"armv6l", "arm"},
+                                           {"i686", "386"},     {"loongarch64", "loong64"}};
+    const char *slash = strchr(platform, '/'), *name = slash ? slash + 1 : platform;
+    size_t len = strcspn(name, "/");
+
+    (void)snprintf(ret, DC_PLATFORM, "%s", platform);
+    for (size_t i = 0; i < DC_LEN(names); i++) {
+        if (strlen(names[i][0]) == len && strncmp(name, names[i][0], len) == 0)
+            (void)snprintf(ret, DC_PLATFORM, "%.*s%s%s", (int)(name - platform), platform,
+                           names[i][1], name + len);
+    }
+}
+
+void dc_platform_own(char ret[DC_PLATFORM])
+{
+    struct utsname machine = {0};
+    char platform[DC_PLATFORM];
+
+    (void)uname(&machine);
+    (void)snprintf(platform, sizeof platform, "linux/%.50s", machine.machine);
+    name_as_go(platform, ret);
+}
+
+bool dc_platform_matches(const char *have, const char *want)
+{
+    char has[DC_PLATFORM], wants[DC_PLATFORM];
+
+    name_as_go(have, has);
+    name_as_go(want, wants);
+    size_t len = strlen(wants);
+    return strncmp(has, wants, len) == 0 && (has[len] == '\0' || has[len] == '/');
+}
+
+/* --- Documents --- */
 
 int dc_oci_recognise(const json_t *document, enum dc_oci_kind *ret, struct dc_err *err)
 {
@@ -343,4 +387,83 @@ int dc_oci_config_check(const json_t *config, const char *platform, struct dc_er
                        "platform out, or name another image",
                        has, platform);
     return 0;
+}
+
+/* --- What labels may be: Kubernetes, "Labels and Selectors" --- */
+
+#define MARK   "KUBEVIRT_IO_"
+#define DOMAIN "kubevirt.io"
+
+enum { PREFIX_MAX = 253, NAME_MAX_BYTES = 63 };
+
+static bool is_end(char c)
+{
+    return isalnum((unsigned char)c) != 0;
+}
+
+/* Letters, digits and some others; between two of the first two. */
+static bool is_name(const char *text, size_t len, const char *others)
+{
+    if (len == 0 || len > NAME_MAX_BYTES || !is_end(text[0]) || !is_end(text[len - 1]))
+        return false;
+    for (size_t i = 0; i < len; i++) {
+        if (!is_end(text[i]) && !strchr(others, text[i]))
+            return false;
+    }
+    return true;
+}
+
+static bool is_domain(const char *text)
+{
+    for (size_t len; (len = strcspn(text, ".")), is_name(text, len, "-"); text += len + 1) {
+        if (text[len] == '\0')
+            return true;
+    }
+    return false;
+}
+
+/* Of the len bytes of an entry's name, at which the mark stands in it. False: it makes no key. */
+static bool make_key(const char *name, size_t len, size_t at, char ret[PREFIX_MAX + 1 + 64])
+{
+    size_t rest = len - at - strlen(MARK);
+
+    if (at + strlen(DOMAIN) > PREFIX_MAX || rest > NAME_MAX_BYTES)
+        return false;
+    int n = snprintf(ret, PREFIX_MAX + 65, "%.*s" DOMAIN "/%.*s", (int)at, name, (int)rest,
+                     name + at + strlen(MARK));
+    char *slash = strchr(ret, '/');
+    if (n < 0 || !slash)
+        return false;
+    for (char *c = ret; *c; c++) {
+        *c = (char)tolower((unsigned char)*c);
+        if (*c == '_')
+            *c = c < slash ? '.' : '-';
+    }
+    *slash = '\0';
+    bool good = is_domain(ret) && is_name(slash + 1, strlen(slash + 1), "-_.");
+    *slash = '/';
+    return good;
+}
+
+void dc_oci_claim_labels(const json_t *config, char *ret, size_t cap)
+{
+    const json_t *item;
+    size_t i, used = 0;
+
+    ret[0] = '\0';
+    json_array_foreach (dc_json_at(config, "config.Env"), i, item) {
+        const char *entry = json_is_string(item) ? json_string_value(item) : "";
+        const char *mark = strstr(entry, MARK), *value = strchr(entry, '=');
+        char key[PREFIX_MAX + 1 + 64];
+
+        if (!mark || !value || mark > value ||
+            !make_key(entry, (size_t)(value - entry), (size_t)(mark - entry), key))
+            continue;
+        value++;
+        size_t need = strlen(key) + strlen(value) + 2;
+        if ((value[0] && !is_name(value, strlen(value), "-_.")) || used + need >= cap)
+            continue;
+        (void)snprintf(ret + used, cap - used, "%s=%s\n", key, value);
+        used += need;
+    }
 }

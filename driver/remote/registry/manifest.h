@@ -6,11 +6,23 @@
  * which has the same fields.
  */
 #pragma once
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/json.h"
-#include "registry/platform.h"
 #include "registry/reference.h"
+
+/* --- "linux/arm64": for which machines an image is --- */
+
+#define DC_PLATFORM 64
+
+/* Of this machine, in the words of Go, which images use. */
+void dc_platform_own(char ret[DC_PLATFORM]);
+/* Is an image for `have` what is wanted? A variant counts where it is asked for. */
+bool dc_platform_matches(const char *have, const char *want);
+
+/* --- Documents --- */
 
 /* What a registry is asked for, best first. */
 #define DC_OCI_ACCEPT                                             \
@@ -81,3 +93,13 @@ void dc_oci_manifest_done(struct dc_oci_manifest *m);
  * it is instead, DC_NOT_FOUND the platform that it has.
  */
 int dc_oci_config_check(const json_t *config, const char *platform, struct dc_err *err);
+
+/*
+ * What an image with a disk says of the machines for it, as labels of a claim. Pure.
+ *
+ * containerDisks name KubeVirt's instance type and preference in their environment, as CDI reads them:
+ * INSTANCETYPE_KUBEVIRT_IO_DEFAULT_PREFERENCE=fedora is instancetype.kubevirt.io/default-preference.
+ */
+
+/* Of an image's config: "KEY=VALUE\n" for each, without those that Kubernetes would refuse, or that find no room. */
+void dc_oci_claim_labels(const json_t *config, char *ret, size_t cap);

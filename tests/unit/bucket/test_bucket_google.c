@@ -13,7 +13,7 @@
 #include "base/json.h"
 #include "base/num.h"
 #include "base/secret_text.h"
-#include "bucket/google_key.h"
+#include "bucket/session.h"
 
 /* The file of a new key; with no private key if pem is given. */
 static char *key_file(const char *type, const char *pem, const char *url)

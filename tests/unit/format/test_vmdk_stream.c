@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "format/vmdk_stream.h"
+#include "format/vmdk.h"
 #include "lib/puller.h"
 #include "lib/vmdk_make.h"
 #include "source/source.h"

@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "net/http.h"
-#include "net/http_err.h"
+#include "net/request.h"
 
 static void certificates(void **state)
 {

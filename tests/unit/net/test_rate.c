@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/num.h"
-#include "net/rate.h"
+#include "net/request.h"
 
 static void no_limit(void **state)
 {

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "lib/http_server.h"
-#include "push/read_back.h"
+#include "push/folder.h"
 
 enum { SIZE = 300000 };
 static char body[SIZE + 1];

@@ -11,7 +11,6 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "registry/claim_labels.h"
 #include "registry/manifest.h"
 
 #define HEX              "123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"

@@ -2,4 +2,3 @@
 decant_test(unit registry_reference LINK decant_registry)
 decant_test(unit registry_manifest LINK decant_registry)
 decant_test(unit registry_login LINK decant_registry)
-decant_test(unit registry_disk SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tar.c LINK decant_registry)

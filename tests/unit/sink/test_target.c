@@ -19,7 +19,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/image.h"
-#include "sink/reopen_target.h"
+#include "sink/target.h"
 #include "sink_fixture.h"
 
 /* What the kernel answers instead of doing it; 0: it does it. */

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "source/nbd_holes.h"
+#include "source/nbd_requests.h"
 #include "source/nbd_url.h"
 
 static void urls(void **state)

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "source/ring.h"
+#include "source/receive_buffer.h"
 
 static void wraps_around(void **state)
 {

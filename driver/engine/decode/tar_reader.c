@@ -1,0 +1,514 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * decode/tar_reader.c - the entries of a tar archive whose bytes come in pieces: headers, numbers and holes.
+ */
+#include "decode/tar_reader.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+
+/* --- The numbers in headers of a tar --- */
+
+/*
+ * Octal digits, or GNU's binary form for what does not fit. False: neither, or below zero.
+ * Octal digits; GNU's binary form has the first bit set.
+ */
+static bool tar_number(const unsigned char *field, size_t len, uint64_t *ret)
+{
+    uint64_t n = 0;
+    size_t i = 0;
+
+    if (field[0] & 0x80) {
+        n = field[0] & 0x3f;
+        for (i = 1; i < len; i++) {
+            if (n >> 55)
+                return false;
+            n = n << 8 | field[i];
+        }
+        *ret = n;
+        return !(field[0] & 0x40); /* below zero */
+    }
+    while (i < len && field[i] == ' ')
+        i++;
+    for (; i < len && field[i] >= '0' && field[i] <= '7'; i++)
+        n = n << 3 | (uint64_t)(field[i] - '0');
+    *ret = n;
+    return i == len || field[i] == ' ' || field[i] == '\0';
+}
+
+/* --- The four ways in which a tar tells of holes --- */
+
+/* Of the old format: pairs of 12 bytes each, in the header and in the blocks behind it. */
+enum {
+    AT_PAIRS = 386,
+    PAIRS = 4,
+    AT_EXTENDED = 482,
+    AT_REAL_SIZE = 483,
+    MORE_PAIRS = 21,
+    AT_MORE_EXTENDED = 504,
+    FIELD = 12,
+};
+
+static int damaged(struct dc_err *err)
+{
+    return dc_fail(err, DC_CORRUPT, 0, "the tar has a sparse file whose map is damaged");
+}
+
+static int add_extent(struct dc_tar_sparse *s, uint64_t off, uint64_t len, struct dc_err *err)
+{
+    if (len == 0)
+        return 0; /* so a hole at the end is told */
+    if (s->n == DC_TAR_EXTENTS)
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the tar has a sparse file of more than a million pieces; pack it without "
+            "--sparse");
+    if (s->n == s->cap) {
+        size_t cap = DC_MAX(2 * s->cap, (size_t)64);
+        struct dc_tar_extent *data = realloc(s->data, cap * sizeof *data);
+
+        if (!data)
+            return dc_fail(err, DC_NO_MEMORY, 0, "map of a sparse file");
+        s->data = data;
+        s->cap = cap;
+    }
+    s->data[s->n++] = (struct dc_tar_extent){off, len};
+    return 0;
+}
+
+/* --- The old format --- */
+
+static int add_pairs(struct dc_tar_sparse *s, const unsigned char *at, size_t n,
+                     struct dc_err *err)
+{
+    for (size_t i = 0; i < n && at[FIELD] != '\0'; i++, at += 2 * FIELD) {
+        uint64_t off = 0, len = 0;
+
+        if (!tar_number(at, FIELD, &off) || !tar_number(at + FIELD, FIELD, &len))
+            return damaged(err);
+        if (add_extent(s, off, len, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+int dc_tar_sparse_header(struct dc_tar_sparse *s, const unsigned char block[512],
+                         bool *ret_more, struct dc_err *err)
+{
+    s->kind = DC_TAR_SPARSE;
+    *ret_more = block[AT_EXTENDED] != 0;
+    if (!tar_number(block + AT_REAL_SIZE, FIELD, &s->bytes))
+        return damaged(err);
+    return add_pairs(s, block + AT_PAIRS, PAIRS, err);
+}
+
+int dc_tar_sparse_more(struct dc_tar_sparse *s, const unsigned char block[512], bool *ret_more,
+                       struct dc_err *err)
+{
+    *ret_more = block[AT_MORE_EXTENDED] != 0;
+    return add_pairs(s, block, MORE_PAIRS, err);
+}
+
+/* --- pax --- */
+
+/* A number and the character behind it. */
+static const char *take_number(const char *at, uint64_t *ret)
+{
+    uint64_t n = 0;
+    const char *begin = at;
+
+    for (; *at >= '0' && *at <= '9'; at++) {
+        if (!dc_mul(n, 10, &n) || !dc_add(n, (uint64_t)(*at - '0'), &n))
+            return NULL;
+    }
+    *ret = n;
+    return at > begin ? at : NULL;
+}
+
+/* 0.1: "OFFSET,LENGTH,OFFSET,LENGTH". */
+static int add_list(struct dc_tar_sparse *s, const char *at, struct dc_err *err)
+{
+    while (*at && *at != '\n') {
+        uint64_t off = 0, len = 0;
+
+        at = take_number(at, &off);
+        if (at && *at == ',')
+            at = take_number(at + 1, &len);
+        if (!at || (*at != ',' && *at != '\n'))
+            return damaged(err);
+        at += *at == ',';
+        if (add_extent(s, off, len, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+int dc_tar_sparse_record(struct dc_tar_sparse *s, const char *name, const char *value,
+                         struct dc_err *err)
+{
+    uint64_t n = 0;
+
+    if (strncmp(name, "name=", 5) == 0)
+        return 0;
+    if (s->kind == DC_TAR_DENSE)
+        s->kind = DC_TAR_SPARSE;
+    if (strncmp(name, "map=", 4) == 0)
+        return add_list(s, value, err);
+    if (!take_number(value, &n))
+        return damaged(err);
+    if (strncmp(name, "major=", 6) == 0 && n > 1)
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the tar has a sparse file in a format that is not known; pack it without "
+            "--sparse");
+    if (strncmp(name, "major=", 6) == 0 && n == 1)
+        s->kind = DC_TAR_SPARSE_CONTENT;
+    if (strncmp(name, "size=", 5) == 0 || strncmp(name, "realsize=", 9) == 0)
+        s->bytes = n;
+    if (strncmp(name, "offset=", 7) == 0) /* 0.0: one after the other */
+        s->off = n;
+    return strncmp(name, "numbytes=", 9) == 0 ? add_extent(s, s->off, n, err) : 0;
+}
+
+/* Numbers, each with a line of its own: how many pairs, and then these. */
+static int use_number(struct dc_tar_sparse *s, struct dc_err *err)
+{
+    uint64_t n = s->number;
+
+    s->number = 0;
+    s->digits = false;
+    if (s->numbers++ == 0) {
+        s->wanted = n;
+        return 0;
+    }
+    if (s->numbers % 2 == 1)
+        return add_extent(s, s->off, n, err);
+    s->off = n;
+    return 0;
+}
+
+int dc_tar_sparse_content(struct dc_tar_sparse *s, const unsigned char block[512],
+                          bool *ret_more, struct dc_err *err)
+{
+    for (size_t i = 0; i < 512; i++) {
+        if (block[i] >= '0' && block[i] <= '9') {
+            if (!dc_mul(s->number, 10, &s->number) ||
+                !dc_add(s->number, (uint64_t)(block[i] - '0'), &s->number))
+                return damaged(err);
+            s->digits = true;
+            continue;
+        }
+        if (block[i] != '\n' || !s->digits)
+            return damaged(err);
+        if (use_number(s, err) != 0)
+            return -1;
+        if (s->wanted > DC_TAR_EXTENTS + 1)
+            return dc_fail(err, DC_UNSUPPORTED, 0,
+                           "the tar has a sparse file of more than a million pieces; pack it "
+                           "without --sparse");
+        *ret_more = s->numbers < 2 * s->wanted + 1;
+        if (!*ret_more)
+            return 0;
+    }
+    *ret_more = true;
+    return 0;
+}
+
+int dc_tar_sparse_check(const struct dc_tar_sparse *s, uint64_t stored, struct dc_err *err)
+{
+    uint64_t end = 0, sum = 0;
+
+    for (size_t i = 0; i < s->n; i++) {
+        const struct dc_tar_extent *e = &s->data[i];
+
+        /* GNU tar fills up each piece to a block and libarchive does not: nobody makes such. */
+        if (e->off < end || !dc_add(e->off, e->len, &end) ||
+            (i + 1 < s->n && e->len % 512 != 0))
+            return damaged(err);
+        sum += e->len; /* no more than end */
+    }
+    return end <= s->bytes && s->bytes <= INT64_MAX && sum == stored ? 0 : damaged(err);
+}
+
+void dc_tar_sparse_done(struct dc_tar_sparse *s)
+{
+    free(s->data);
+    *s = (struct dc_tar_sparse){0};
+}
+
+/* --- Headers of 512 bytes, and the headers for what has no room in them --- */
+
+#define TEXT_MAX (64 * DC_KIB) /* of a pax header or a long name: both hold a few paths */
+
+/* Where fields stand in a header: offset and length. */
+enum {
+    AT_NAME = 0,
+    NAME = 100,
+    AT_SIZE = 124,
+    SIZE = 12,
+    AT_SUM = 148,
+    SUM = 8,
+    AT_TYPE = 156,
+    AT_MAGIC = 257,
+    AT_PREFIX = 345,
+    PREFIX = 155,
+};
+
+/* The sum of all bytes, with blanks in place of the sum; some old tools add signed ones. */
+static bool has_right_sum(const unsigned char *block)
+{
+    uint64_t wanted = 0;
+    int64_t plain = 0, with_sign = 0;
+
+    for (size_t i = 0; i < DC_TAR_BLOCK; i++) {
+        unsigned char byte = i >= AT_SUM && i < AT_SUM + SUM ? ' ' : block[i];
+
+        plain += byte;
+        with_sign += (signed char)byte;
+    }
+    return tar_number(block + AT_SUM, SUM, &wanted) && wanted <= INT32_MAX &&
+           ((int64_t)wanted == plain || (int64_t)wanted == with_sign);
+}
+
+static size_t field_copy(char *to, const unsigned char *field, size_t len)
+{
+    size_t n = strnlen((const char *)field, len);
+
+    memcpy(to, field, n);
+    to[n] = '\0';
+    return n;
+}
+
+static void take_path(struct dc_tar *t)
+{
+    size_t n = 0;
+
+    if (memcmp(t->block + AT_MAGIC, "ustar\0", 6) == 0)
+        n = field_copy(t->path, t->block + AT_PREFIX, PREFIX);
+    if (n > 0)
+        t->path[n++] = '/';
+    (void)field_copy(t->path + n, t->block + AT_NAME, NAME);
+}
+
+static enum dc_tar_type type_of(char flag, const char *path)
+{
+    size_t len = strlen(path);
+
+    if (flag == '5' || ((flag == '0' || flag == '\0') && len > 0 && path[len - 1] == '/'))
+        return DC_TAR_DIRECTORY;
+    if (flag == '0' || flag == '\0' || flag == '7')
+        return DC_TAR_FILE;
+    return flag == '1' || flag == '2' ? DC_TAR_LINK : DC_TAR_OTHER;
+}
+
+/* --- Headers whose content is about the next entry --- */
+
+/* "LENGTH KEY=VALUE\n", as often as there are. */
+static int take_records(struct dc_tar *t, struct dc_err *err)
+{
+    const char *at = t->text, *end = t->text + t->n_text;
+
+    while (at < end && *at) {
+        char *key = NULL;
+        size_t len = strtoul(at, &key, 10);
+        char *value = key && *key == ' ' ? memchr(key, '=', (size_t)(end - key)) : NULL;
+
+        if (!value || len > (size_t)(end - at) || value >= at + len || at[len - 1] != '\n')
+            return dc_fail(err, DC_CORRUPT, 0, "the tar has a pax header that is damaged");
+        size_t n = (size_t)(at + len - 1 - ++value);
+        bool is_sparse = strncmp(key, " GNU.sparse.", 12) == 0;
+        bool is_name = strncmp(key, " GNU.sparse.name=", 17) == 0; /* path is a made-up one */
+        bool is_path = is_name || (strncmp(key, " path=", 6) == 0 && !t->has_name);
+        if (is_path && n >= sizeof t->path)
+            return dc_fail(err, DC_UNSUPPORTED, 0, "the tar has a name of %zu bytes", n);
+        if (is_path) {
+            memcpy(t->path, value, n);
+            t->path[n] = '\0';
+            t->has_name = is_name;
+        }
+        if (strncmp(key, " size=", 6) == 0) {
+            t->size = strtoull(value, NULL, 10);
+            t->has_size = true;
+        }
+        if (is_sparse && dc_tar_sparse_record(&t->sparse, key + 12, value, err) != 0)
+            return -1;
+        at += len;
+    }
+    return 0;
+}
+
+static int text_use(struct dc_tar *t, struct dc_err *err)
+{
+    char kind = t->kind;
+
+    t->kind = 0;
+    if (kind == 'x')
+        return take_records(t, err);
+    if (kind == 'L') {
+        if (t->n_text >= sizeof t->path)
+            return dc_fail(err, DC_UNSUPPORTED, 0, "the tar has a name of %zu bytes",
+                           t->n_text);
+        memcpy(t->path, t->text, t->n_text + 1);
+    }
+    return 0;
+}
+
+static int text_begin(struct dc_tar *t, char kind, struct dc_err *err)
+{
+    if (t->left > TEXT_MAX)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the tar has a header of more than 64 KiB");
+    free(t->text);
+    t->text = calloc(1, (size_t)t->left + 1);
+    t->n_text = 0;
+    t->kind = kind;
+    return t->text ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "header of a tar");
+}
+
+/* --- One header --- */
+
+static int refuse_sparse(const struct dc_tar *t, struct dc_err *err)
+{
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "%.200s is stored as a sparse file of GNU tar; pack it without --sparse",
+                   t->path);
+}
+
+/* All that a header can tell is there; *ret_entry: that is all of the entry. */
+static int entry_begin(struct dc_tar *t, char flag, bool *ret_entry, struct dc_err *err)
+{
+    bool more = t->sparse.kind == DC_TAR_SPARSE_CONTENT;
+
+    if (flag == 'S') {
+        t->type = DC_TAR_FILE;
+        if (dc_tar_sparse_header(&t->sparse, t->block, &more, err) != 0)
+            return -1;
+    }
+    if (t->sparse.kind != DC_TAR_DENSE && !t->takes_sparse)
+        return refuse_sparse(t, err);
+    t->mapping = more;
+    *ret_entry = t->shown = !more;
+    return more || t->sparse.kind == DC_TAR_DENSE
+               ? 0
+               : dc_tar_sparse_check(&t->sparse, t->left, err);
+}
+
+/* A block that tells of the holes of the entry. */
+static int mapping_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
+{
+    bool more = false, content = t->sparse.kind == DC_TAR_SPARSE_CONTENT;
+
+    if (content && t->left < DC_TAR_BLOCK)
+        return dc_fail(err, DC_CORRUPT, 0, "the tar has a sparse file whose map is damaged");
+    t->left -= content ? DC_TAR_BLOCK : 0;
+    if ((content ? dc_tar_sparse_content : dc_tar_sparse_more)(&t->sparse, t->block, &more,
+                                                               err) != 0)
+        return -1;
+    t->mapping = more;
+    *ret_entry = t->shown = !more;
+    return more ? 0 : dc_tar_sparse_check(&t->sparse, t->left, err);
+}
+
+/* *ret_entry: it is one of a file, not one about the next. */
+static int header_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
+{
+    char flag = (char)t->block[AT_TYPE];
+    uint64_t size = 0;
+
+    if (dc_all_zero(t->block, sizeof t->block)) {
+        t->ended = true; /* what is behind is padding */
+        return 0;
+    }
+    if (!has_right_sum(t->block) || !tar_number(t->block + AT_SIZE, SIZE, &size))
+        return dc_fail(
+            err, DC_CORRUPT, 0,
+            "this is no tar archive, or a damaged one; expected a layer of an image");
+    bool about_next = strchr("xLgK", flag) && flag;
+    if (!about_next && t->has_size)
+        size = t->size;
+    if (size > INT64_MAX)
+        return dc_fail(err, DC_CORRUPT, 0, "the tar has an entry of more than 8 EiB");
+    t->left = size;
+    t->padding = (DC_TAR_BLOCK - size % DC_TAR_BLOCK) % DC_TAR_BLOCK;
+    t->padded = false;
+    if (about_next)
+        return text_begin(t, flag, err);
+    if (!t->path[0])
+        take_path(t);
+    t->type = type_of(flag, t->path);
+    if (t->type != DC_TAR_FILE && t->type != DC_TAR_OTHER)
+        t->left = t->padding = 0; /* links may tell a size, and have no content */
+    return entry_begin(t, flag, ret_entry, err);
+}
+
+/* What was said of the last entry does not hold for the next one. */
+static void entry_forget(struct dc_tar *t)
+{
+    if (!t->shown)
+        return;
+    t->path[0] = '\0';
+    t->has_size = t->has_name = t->shown = false;
+    dc_tar_sparse_done(&t->sparse);
+}
+
+/* Content that nobody wants, or that of a header. */
+static size_t content_skip(struct dc_tar *t, const char *data, size_t len)
+{
+    size_t n = (size_t)DC_MIN(t->left, (uint64_t)len);
+
+    if (t->kind) {
+        memcpy(t->text + t->n_text, data, n);
+        t->n_text += n;
+    }
+    t->left -= n;
+    size_t pad = t->left == 0 ? (size_t)DC_MIN(t->padding, (uint64_t)(len - n)) : 0;
+    t->padding -= pad;
+    t->padded |= pad > 0;
+    return n + pad;
+}
+
+enum dc_tar_event dc_tar_read(struct dc_tar *t, const void *data, size_t len, size_t *ret_used,
+                              struct dc_err *err)
+{
+    const char *at = data;
+    size_t used = 0;
+    bool entry = false;
+
+    while (used < len && !t->ended && !entry) {
+        if (!t->mapping && (t->left > 0 || t->padding > 0)) {
+            used += content_skip(t, at + used, len - used);
+            continue;
+        }
+        entry_forget(t);
+        if (t->kind && text_use(t, err) != 0)
+            return DC_TAR_FAIL;
+        size_t n = DC_MIN(len - used, sizeof t->block - t->have);
+        memcpy(t->block + t->have, at + used, n);
+        t->have += n;
+        used += n;
+        if (t->have < sizeof t->block)
+            break;
+        t->have = 0;
+        if ((t->mapping ? mapping_use : header_use)(t, &entry, err) != 0)
+            return DC_TAR_FAIL;
+    }
+    *ret_used = t->ended ? len : used;
+    return entry ? DC_TAR_ENTRY : DC_TAR_MORE;
+}
+
+bool dc_tar_is_complete(const struct dc_tar *t)
+{
+    return t->ended || (t->have == 0 && t->left == 0 && (t->padding == 0 || !t->padded) &&
+                        !t->kind && !t->mapping);
+}
+
+void dc_tar_done(struct dc_tar *t)
+{
+    free(t->text);
+    dc_tar_sparse_done(&t->sparse);
+    *t = (struct dc_tar){0};
+}

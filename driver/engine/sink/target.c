@@ -1,0 +1,388 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sink/target.c - what is written: a block device or a regular file, opened alone. */
+#include "sink/target.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <linux/fs.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+#include <sys/vfs.h>
+
+#include "base/files.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "sink/io_request.h"
+
+/* --- A block device: alone, and without the page cache --- */
+
+enum {
+    GRANULE_MAX = 1024 * 1024, /* the largest buffer: zeros are looked for inside one */
+};
+
+static uint64_t sysfs_number(const char *path)
+{
+    char text[32];
+    uint64_t n = 0;
+    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t len = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
+
+    if (len <= 0)
+        return 0;
+    text[text[len - 1] == '\n' ? len - 1 : len] = '\0';
+    return dc_parse_u64(text, &n) ? n : 0;
+}
+
+/*
+ * What the device discards in one piece, where sysfs tells: the number of a device that is open
+ * is not given to another one. A partition's is its disk's.
+ * Linux, Documentation/ABI/stable/sysfs-block, "discard_granularity".
+ */
+static uint64_t discard_granularity(int fd)
+{
+    static const char *const places[] = {"", "../"};
+    struct stat st;
+    uint64_t n = 0;
+
+    if (fstat(fd, &st) != 0)
+        return 0;
+    for (size_t i = 0; i < DC_LEN(places) && n == 0; i++) {
+        char path[96];
+
+        (void)snprintf(path, sizeof path, "/sys/dev/block/%u:%u/%squeue/discard_granularity",
+                       major(st.st_rdev), minor(st.st_rdev), places[i]);
+        n = sysfs_number(path);
+    }
+    return n;
+}
+
+static uint32_t zero_granule(uint64_t n)
+{
+    if (n <= DC_ZERO_GRANULE_MIN || n > GRANULE_MAX || (n & (n - 1)) != 0)
+        return DC_ZERO_GRANULE_MIN;
+    return (uint32_t)n;
+}
+
+static bool can_be_chunk(uint64_t bytes)
+{
+    return bytes > 0 && bytes <= DC_GIB && bytes % DC_ZERO_GRANULE_MIN == 0;
+}
+
+/*
+ * A thin pool has chunks of 64 KiB to 1 GiB. Its volumes discard by them; where discards are switched off, their optimal
+ * request is still a multiple. Linux, drivers/md/dm-thin.c, thin_io_hints() and pool_io_hints().
+ */
+static uint32_t find_chunk(int fd, uint64_t discards)
+{
+    unsigned optimal = 0;
+
+    if (can_be_chunk(discards))
+        return (uint32_t)discards;
+    return ioctl(fd, BLKIOOPT, &optimal) == 0 && can_be_chunk(optimal) ? optimal
+                                                                       : DC_ZERO_GRANULE_MIN;
+}
+
+/* Alone; through the page cache where the device cannot do without. */
+static int open_alone(const char *path, bool *ret_direct)
+{
+    int fd = open(path, O_RDWR | O_DIRECT | O_EXCL | O_CLOEXEC);
+
+    *ret_direct = fd >= 0;
+    if (fd < 0 && errno == EINVAL)
+        fd = open(path, O_RDWR | O_EXCL | O_CLOEXEC);
+    return fd;
+}
+
+int dc_target_open_device(const char *path, struct dc_target *ret, struct dc_err *err)
+{
+    struct stat st;
+    uint64_t size = 0;
+    int block = 0, read_only = 0;
+    bool direct = false;
+
+    if (stat(path, &st) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "target %s", path);
+    if (!S_ISBLK(st.st_mode))
+        return dc_fail(err, DC_DEVICE, 0, "target %s is no block device", path);
+
+    dc_autoclose int fd = open_alone(path, &direct);
+    if (fd < 0 && errno == EBUSY)
+        return dc_fail(err, DC_BUSY, 0,
+                       "device %s is mounted or held by another program; it must be free to be "
+                       "filled",
+                       path);
+    if (fd < 0)
+        return dc_fail(err, DC_DEVICE, errno, "open device %s", path);
+    if (ioctl(fd, BLKGETSIZE64, &size) != 0 || ioctl(fd, BLKSSZGET, &block) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "size of device %s", path);
+    if (ioctl(fd, BLKROGET, &read_only) == 0 && read_only)
+        return dc_fail(err, DC_DEVICE, 0,
+                       "device %s is read-only; make it writable (blockdev --setrw), or use "
+                       "another one",
+                       path);
+    if (block <= 0 || (block & (block - 1)) != 0)
+        return dc_fail(err, DC_DEVICE, 0, "device %s has logical blocks of %d bytes", path,
+                       block);
+    uint64_t discards = discard_granularity(fd);
+    uint32_t chunk = find_chunk(fd, discards);
+    *ret = (struct dc_target){.fd = dc_steal_fd(&fd),
+                              .size = size,
+                              .block = (uint32_t)block,
+                              .zero_granule = zero_granule(discards),
+                              .chunk = chunk,
+                              .device = true,
+                              .direct = direct};
+    return 0;
+}
+
+void dc_target_close(struct dc_target *t)
+{
+    dc_close_at(&t->fd);
+    t->fd = -1;
+}
+
+/* --- Open a file without a change to it, alone; and know it again --- */
+
+enum {
+    FILE_BLOCK = 4096, /* satisfies O_DIRECT on every file system that allows it at all */
+    FILE_MODE = 0660,  /* the group of the volume (fsGroup) may use it                  */
+};
+
+/* Whether sysfs says that the loop device called name has this file behind it. */
+static bool loop_has(const char *name, const struct stat *file)
+{
+    char path[300], behind[PATH_MAX];
+    struct stat st;
+
+    (void)snprintf(path, sizeof path, "/sys/block/%s/loop/backing_file", name);
+    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t len = fd < 0 ? -1 : read(fd, behind, sizeof behind - 1);
+    if (len <= 0)
+        return false; /* it has none */
+    behind[behind[len - 1] == '\n' ? len - 1 : len] = '\0';
+    return stat(behind, &st) == 0 && st.st_dev == file->st_dev && st.st_ino == file->st_ino;
+}
+
+static int loops_refuse(const char *path, const struct stat *file, struct dc_err *err)
+{
+    DC_AUTO(dc_dir_close_at) DIR *d = opendir("/sys/block");
+    struct dirent *e;
+
+    while (d && (e = readdir(d))) {
+        if (strncmp(e->d_name, "loop", 4) == 0 && loop_has(e->d_name, file))
+            return dc_fail(err, DC_BUSY, 0,
+                           "%s is behind /dev/%s; detach it, or fill the device instead", path,
+                           e->d_name);
+    }
+    return 0;
+}
+
+/*
+ * Programs that run virtual machines lock their images, and so do we: two that write at once leave
+ * a mixture. File systems that know no locks are used without.
+ */
+static int file_lock(int fd, const char *path, struct dc_err *err)
+{
+    struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+
+    if (fcntl(fd, F_OFD_SETLK, &whole) == 0 || (errno != EAGAIN && errno != EACCES))
+        return 0;
+    return dc_fail(err, DC_BUSY, 0, "%s is locked by another program that uses it", path);
+}
+
+/* Ours alone, before a byte of it is changed. */
+static int file_claim(int fd, const char *path, struct stat *ret, struct dc_err *err)
+{
+    if (fstat(fd, ret) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "stat %s", path);
+    if (!S_ISREG(ret->st_mode))
+        return dc_fail(err, DC_DEVICE, 0, "target %s is no regular file", path);
+    return file_lock(fd, path, err) != 0 ? -1 : loops_refuse(path, ret, err);
+}
+
+/* Swap space, and programs that run. */
+static enum dc_err_kind open_err_kind(int sys)
+{
+    return sys == ETXTBSY ? DC_BUSY : slot_err_kind(sys);
+}
+
+int dc_target_reopen_file(const char *path, uint64_t max_bytes, struct dc_target *ret,
+                          struct dc_err *err)
+{
+    struct stat st = {0};
+    const uint64_t most = (uint64_t)INT64_MAX - FILE_BLOCK;
+    uint64_t size = max_bytes == 0 || max_bytes > most ? most : max_bytes;
+
+    dc_autoclose int fd =
+        open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, FILE_MODE);
+    if (fd < 0)
+        return dc_fail(err, open_err_kind(errno), errno, "open %s", path);
+    if (file_claim(fd, path, &st, err) != 0)
+        return -1;
+
+    int flags = fcntl(fd, F_GETFL);
+    bool direct = flags >= 0 && fcntl(fd, F_SETFL, flags | O_DIRECT) == 0;
+    *ret = (struct dc_target){.fd = dc_steal_fd(&fd),
+                              .size = dc_align_up(size, FILE_BLOCK),
+                              .block = FILE_BLOCK,
+                              .zero_granule = DC_ZERO_GRANULE_MIN,
+                              .direct = direct,
+                              .reads_zero = st.st_size == 0};
+    return 0;
+}
+
+int dc_target_empty(struct dc_target *t, struct dc_err *err)
+{
+    if (ftruncate(t->fd, 0) != 0)
+        return dc_fail(err, open_err_kind(errno), errno, "empty the target");
+    t->reads_zero = true;
+    t->keep_space = false;
+    return 0;
+}
+
+/* --- Identity --- */
+
+/* The file system's own number where it has one: that of its device may change with a reboot. */
+static uint64_t file_system(const struct dc_target *t, const struct stat *st)
+{
+    struct statfs fs;
+    uint64_t id = 0;
+
+    if (fstatfs(t->fd, &fs) == 0)
+        memcpy(&id, &fs.f_fsid, sizeof id);
+    return id ? id : (uint64_t)st->st_dev;
+}
+
+int dc_target_identity(const struct dc_target *t, char ret[DC_TARGET_IDENTITY],
+                       struct dc_err *err)
+{
+    struct stat st;
+    struct statx x = {0};
+
+    if (fstat(t->fd, &st) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "identity of the target");
+    if (t->device) {
+        (void)snprintf(ret, DC_TARGET_IDENTITY, "device:%u:%u:%" PRIu64, major(st.st_rdev),
+                       minor(st.st_rdev), t->size);
+        return 0;
+    }
+    /* Inode numbers are used again at once: the birth tells, where the file system knows it. */
+    if (statx(t->fd, "", AT_EMPTY_PATH, STATX_BTIME, &x) != 0 || !(x.stx_mask & STATX_BTIME))
+        x.stx_btime = (struct statx_timestamp){0};
+    (void)snprintf(ret, DC_TARGET_IDENTITY, "file:%016" PRIx64 ":%" PRIu64 ":%" PRId64 ".%09u",
+                   file_system(t, &st), (uint64_t)st.st_ino, (int64_t)x.stx_btime.tv_sec,
+                   x.stx_btime.tv_nsec);
+    return 0;
+}
+
+/* --- A regular file that is written --- */
+
+enum {
+    ALLOCATE_TRIES = 10000, /* a signal a second for hours; then something is wrong          */
+};
+
+int dc_target_open_file(const char *path, uint64_t max_bytes, struct dc_target *ret,
+                        struct dc_err *err)
+{
+    struct dc_target t;
+
+    if (dc_target_reopen_file(path, max_bytes, &t, err) != 0)
+        return -1;
+    if (dc_target_empty(&t, err) != 0) {
+        dc_target_close(&t);
+        return dc_wrap(err, "%s", path);
+    }
+    *ret = t;
+    return 0;
+}
+
+/* --- Space --- */
+
+static uint64_t free_bytes(int fd)
+{
+    struct statvfs fs;
+
+    return fstatvfs(fd, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : 0;
+}
+
+static int allocate_space(int fd, uint64_t bytes)
+{
+    for (int tries = 0; tries < ALLOCATE_TRIES; tries++) {
+        if (fallocate(fd, 0, 0, (off_t)bytes) == 0)
+            return 0;
+        if (errno != EINTR)
+            return errno;
+    }
+    return EINTR;
+}
+
+static int no_space(const struct dc_target *t, uint64_t bytes, struct dc_err *err)
+{
+    char need[DC_SIZE_TEXT], have[DC_SIZE_TEXT];
+    uint64_t left = free_bytes(t->fd);
+
+    return dc_fail(err, DC_NO_SPACE, 0, /* of the size, not of the storage */
+                   "the file needs %" PRIu64 " bytes (%s) and its file system has %" PRIu64
+                   " (%s) of free space; make room there, or leave out "
+                   "--preallocate (decant copy) or preallocation (Import)",
+                   bytes, dc_size_text(bytes, need), left, dc_size_text(left, have));
+}
+
+int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
+                          struct dc_err *err)
+{
+    struct stat st;
+
+    *ret_done = false;
+    if (t->device || bytes == 0)
+        return 0;
+    if (fstat(t->fd, &st) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "stat the target");
+    int rc = bytes > INT64_MAX ? EFBIG : allocate_space(t->fd, bytes);
+    if (rc == EOPNOTSUPP || rc == ENOSYS)
+        return 0;
+    if (rc != 0) {
+        /* What was taken behind its end is given back; no data is lost where it was longer. */
+        if (ftruncate(t->fd, st.st_size) != 0)
+            return dc_fail(err, DC_DEVICE, errno, "give space back");
+        if (slot_err_kind(rc) == DC_NO_SPACE)
+            return no_space(t, bytes, err);
+        return dc_fail(err, DC_DEVICE, rc, "take %" PRIu64 " bytes of space", bytes);
+    }
+    t->keep_space = true;
+    *ret_done = true;
+    return 0;
+}
+
+/* --- The end --- */
+
+/* A new name is durable only when its directory is. */
+static int sync_directory(const char *path, struct dc_err *err)
+{
+    dc_autofree char *copy = strdup(path);
+
+    if (!copy)
+        return dc_fail(err, DC_NO_MEMORY, 0, "sync the directory of %s", path);
+    dc_autoclose int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 || fsync(fd) != 0)
+        return dc_fail(err, slot_err_kind(errno), errno, "sync the directory of %s", path);
+    return 0;
+}
+
+int dc_target_finish_file(struct dc_target *t, const char *path, uint64_t bytes,
+                          struct dc_err *err)
+{
+    if (ftruncate(t->fd, (off_t)bytes) != 0)
+        return dc_fail(err, slot_err_kind(errno), errno, "set the size of %s", path);
+    if (fsync(t->fd) != 0)
+        return dc_fail(err, slot_err_kind(errno), errno, "flush %s", path);
+    return sync_directory(path, err);
+}

@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * push/earlier_chain.c - the chain that a push continues: its index, and whether its objects are still the same.
+ */
+#include "push/earlier_chain.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "base/num.h"
+#include "chain/backup_names.h"
+#include "decant/cleanup.h"
+#include "push/folder.h"
+
+/* --- Whether the objects of a chain are still those that its index was made with --- */
+
+#define FIRST_LINE "decant-etags 1\n"
+#define TEXT_MAX   (128 * DC_KIB)
+/* Of all objects of a chain together: little beside reading the volume, and all of a small one. */
+#define SAMPLE_BYTES (64 * DC_MIB)
+
+/* --- Versions --- */
+
+static int look_at(struct dc_bucket *b, const char *url, const char *reference,
+                   struct dc_object_head *ret_head, char ret_version[DC_SHA256_HEX],
+                   struct dc_err *err)
+{
+    dc_autofree char *there = dc_chain_locate(url, reference, err);
+    char text[sizeof ret_head->etag + sizeof ret_head->modified];
+
+    if (!there || dc_bucket_turn_to(b, there, err) != 0 ||
+        dc_folder_head(b, ret_head, err) != 0)
+        return -1;
+    ret_version[0] = '\0';
+    (void)snprintf(text, sizeof text, "%s %s", ret_head->etag, ret_head->modified);
+    return ret_head->etag[0] ? dc_sha256_hex(text, strlen(text), ret_version, err) : 0;
+}
+
+static bool is_recorded(const struct dc_base_object *o, const char *version)
+{
+    char line[2 * DC_CHAIN_NAME + DC_SHA256_HEX + 16];
+
+    (void)snprintf(line, sizeof line, "\n%s %s\n", o->as, version);
+    return version[0] && strncmp(o->recorded, FIRST_LINE, strlen(FIRST_LINE)) == 0 &&
+           strstr(o->recorded, line);
+}
+
+/* --- Blocks --- */
+
+/* The blocks of one object, which are in the same order there as in the index. */
+struct reading {
+    struct dc_call_range range;
+    const struct dc_base_object *object;
+    struct dc_digest *digest;
+    size_t block; /* that is next; n_blocks: none */
+};
+
+/* The first from there on that is in the object, at this offset or behind it. */
+static size_t find_block(const struct dc_base_object *o, size_t from, uint64_t off)
+{
+    const struct dc_chain_block *all = o->index->blocks;
+
+    while (from < o->index->n_blocks && (all[from].object != o->i || all[from].off < off))
+        from++;
+    return from;
+}
+
+static int end_block(struct reading *r, const struct dc_chain_block *block, struct dc_err *err)
+{
+    const struct dc_base_object *o = r->object;
+    uint8_t sha256[DC_SHA256_BYTES];
+
+    if (dc_sha256_take(r->digest, sha256, err) != 0)
+        return -1;
+    if (memcmp(sha256, block->sha256, sizeof sha256) != 0)
+        return dc_fail(err, DC_CHANGED, 0,
+                       "%.200s was replaced or is damaged: the block at byte %" PRIu64
+                       " has another checksum",
+                       o->index->objects[o->i].reference, block->off);
+    r->block = find_block(o, r->block + 1, block->off + block->len);
+    return 0;
+}
+
+static int take_blocks(struct dc_call_range *range, const void *data, size_t len,
+                       struct dc_err *err)
+{
+    struct reading *r = dc_container_of(range, struct reading, range);
+
+    for (size_t done = 0, n; done < len; done += n) {
+        const struct dc_chain_block *block = &r->object->index->blocks[r->block];
+        const uint64_t at = range->at + done;
+        const bool is_inside = at >= block->off;
+        const uint64_t until = is_inside ? block->off + block->len : block->off;
+
+        n = (size_t)DC_MIN(until - at, (uint64_t)(len - done));
+        if (is_inside && dc_digest_add(r->digest, (const char *)data + done, n, err) != 0)
+            return -1;
+        if (is_inside && at + n == until && end_block(r, block, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* From the next block to the end of the last one that begins within so many bytes. */
+static int read_piece(struct dc_bucket *b, struct reading *r, uint64_t bytes,
+                      struct dc_err *err)
+{
+    const struct dc_chain_index *x = r->object->index;
+    struct dc_call_range *range = &r->range;
+
+    range->at = range->end = x->blocks[r->block].off;
+    for (size_t i = r->block; i < x->n_blocks && x->blocks[i].off - range->at < bytes;
+         i = find_block(r->object, i + 1, range->end))
+        range->end = x->blocks[i].off + x->blocks[i].len;
+    if (dc_bucket_read(b, range, err) != 0)
+        return -1;
+    if (range->at < range->end)
+        return dc_fail(err, DC_CHANGED, 0, "%s ends after %" PRIu64 " bytes", b->name,
+                       range->at);
+    return 0;
+}
+
+/* Another place each time, so that damage is found in the end. */
+static int read_sample(struct dc_bucket *b, struct reading *r, struct dc_err *err)
+{
+    const struct dc_base_object *o = r->object;
+    const uint64_t size = o->index->objects[o->i].size;
+    const uint64_t bytes = SAMPLE_BYTES / o->index->n_objects;
+    uint64_t random = 0;
+
+    (void)!getrandom(&random, sizeof random, GRND_NONBLOCK);
+    r->block = find_block(o, 0, size > bytes ? random % (size - bytes) : 0);
+    return r->block < o->index->n_blocks ? read_piece(b, r, bytes, err) : 0;
+}
+
+static int read_all(struct dc_bucket *b, struct reading *r, struct dc_err *err)
+{
+    r->block = find_block(r->object, 0, 0);
+    while (r->block < r->object->index->n_blocks) {
+        if (read_piece(b, r, DC_BUCKET_READ_BYTES, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+int dc_base_check(struct dc_bucket *b, const struct dc_base_object *object,
+                  struct dc_base_versions *versions, struct dc_err *err)
+{
+    const struct dc_chain_object *wanted = &object->index->objects[object->i];
+    char *version = versions->of[object->i];
+    struct reading r = {.range.take = take_blocks, .object = object};
+    struct dc_object_head head;
+
+    if (look_at(b, object->url, wanted->reference, &head, version, err) != 0)
+        return -1;
+    if (head.size < 0 || (uint64_t)head.size != wanted->size)
+        return dc_fail(err, DC_CHANGED, 0, "%.200s does not have %" PRIu64 " bytes",
+                       wanted->reference, wanted->size);
+    if (dc_digest_new("sha256", &r.digest, err) != 0)
+        return -1;
+    int rc = is_recorded(object, version) ? read_sample(b, &r, err) : read_all(b, &r, err);
+    dc_digest_free(r.digest);
+    return rc;
+}
+
+/* --- The record --- */
+
+static int check_again(struct dc_bucket *b, const char *url, const char *reference,
+                       const char *version, struct dc_err *err)
+{
+    struct dc_object_head head;
+    char now[DC_SHA256_HEX];
+
+    int rc = look_at(b, url, reference, &head, now, err);
+    if (rc != 0 && err->kind != DC_NOT_FOUND)
+        return -1;
+    if (rc == 0 && strcmp(now, version) == 0)
+        return 0;
+    dc_err_clear(err);
+    return dc_fail(err, DC_CHANGED, 0,
+                   "%.200s, which the chain needs, was replaced or deleted during the push; "
+                   "push it again",
+                   reference);
+}
+
+/* Some stores quote it in one answer, and not in another. */
+static bool is_same_etag(const char *a, const char *b)
+{
+    a += *a == '"';
+    b += *b == '"';
+    const size_t len = strcspn(a, "\"");
+    return len == strcspn(b, "\"") && strncmp(a, b, len) == 0;
+}
+
+int dc_base_record(struct dc_bucket *b, const char *url, const struct dc_chain_index *index,
+                   const struct dc_base_versions *versions, const char *etag,
+                   struct dc_err *err)
+{
+    dc_autofree char *name = dc_chain_name_beside(url, DC_BACKUP_ETAGS, err);
+    const char *own = index->objects[index->n_objects - 1].reference;
+    dc_autobuf struct dc_buf text = DC_BUF(TEXT_MAX);
+    char version[DC_SHA256_HEX], digest[DC_DIGEST_TEXT];
+    struct dc_object_head head;
+
+    if (!name)
+        return -1;
+    (void)dc_buf_adds(&text, FIRST_LINE);
+    for (unsigned i = 0; i + 1 < index->n_objects; i++) {
+        if (check_again(b, url, index->objects[i].reference, versions->of[i], err) != 0)
+            return -1;
+        (void)dc_buf_addf(&text, "%s %s\n", index->objects[i].reference, versions->of[i]);
+    }
+    int rc = look_at(b, url, own, &head, version, err);
+    if (rc != 0 && err->kind != DC_DENIED) /* credentials that may only write */
+        return -1;
+    dc_err_clear(err);
+    if (rc == 0 && is_same_etag(head.etag, etag))
+        (void)dc_buf_addf(&text, "%s %s\n", own, version);
+    if (text.failed)
+        return dc_fail(err, DC_NO_MEMORY, 0, "versions of a chain");
+    if (dc_bucket_turn_beside(b, name, err) != 0)
+        return -1;
+    return dc_put_text(b, text.data, text.len, false, digest, err);
+}
+
+/* --- The index of the chain that a push continues --- */
+
+struct index_reading {
+    struct dc_call_range range;
+    struct dc_chain_parser parser;
+};
+
+static int parse_index(struct dc_call_range *range, const void *data, size_t len,
+                       struct dc_err *err)
+{
+    return dc_chain_parse(&dc_container_of(range, struct index_reading, range)->parser, data,
+                          len, err);
+}
+
+static int read_index(struct dc_bucket *b, const char *url, struct dc_chain_index *ret,
+                      struct dc_err *err)
+{
+    struct index_reading r = {.range = {.end = UINT64_MAX, .take = parse_index},
+                              .parser.index = ret};
+
+    if (dc_bucket_turn_to(b, url, err) != 0 || dc_bucket_read(b, &r.range, err) != 0 ||
+        dc_chain_parse_end(&r.parser, err) != 0)
+        return -1;
+    if (ret->n_objects == DC_CHAIN_OBJECTS_MAX)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the chain has %u objects, which is the limit",
+                       DC_CHAIN_OBJECTS_MAX);
+    return 0;
+}
+
+/* As an index in another folder names it. */
+static int refer_from_outside(char **reference, const char *folder, struct dc_err *err)
+{
+    if (!dc_chain_is_name(*reference))
+        return 0;
+    char *longer = dc_asprintf("../%s/%s", folder, *reference);
+    if (!longer)
+        return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
+    free(*reference);
+    *reference = longer;
+    return 0;
+}
+
+/* This push would replace it. */
+static int refuse_own(const char *url, const char *reference, struct dc_err *err)
+{
+    dc_autofree char *there = dc_chain_locate(url, reference, err);
+    dc_autofree char *own =
+        there ? dc_chain_locate(url, strrchr(reference, '/') + 1, err) : NULL;
+
+    if (!own)
+        return -1;
+    if (strcmp(there, own) != 0)
+        return 0;
+    return dc_fail(err, DC_CHANGED, 0, "%.200s is in the folder that is being written",
+                   reference);
+}
+
+/* Beside the index that b is about. *ret stays NULL if the store shows none. */
+static int read_versions(struct dc_bucket *b, const char *url, char **ret, struct dc_err *err)
+{
+    dc_autofree char *name = dc_chain_name_beside(url, DC_BACKUP_ETAGS, err);
+
+    if (!name || (dc_folder_read(b, name, ret, err) != 0 && err->kind != DC_NOT_FOUND &&
+                  err->kind != DC_DENIED))
+        return -1;
+    dc_err_clear(err);
+    return 0;
+}
+
+/* A lifecycle rule may have deleted an object, or another push replaced it. */
+static int read_and_check(struct dc_bucket *b, const char *url, const char *since,
+                          struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
+                          struct dc_err *err)
+{
+    dc_autofree char *index = dc_chain_name_beside(url, DC_CHAIN_ENDING, err), *recorded = NULL;
+
+    if (!index || refer_from_outside(&index, since, err) != 0)
+        return -1;
+    dc_autofree char *there = dc_chain_locate(url, index, err);
+    if (!there || read_index(b, there, ret, err) != 0 ||
+        read_versions(b, url, &recorded, err) != 0)
+        return -1;
+    for (unsigned i = 0; i < ret->n_objects; i++) {
+        dc_autofree char *as = strdup(ret->objects[i].reference);
+        const struct dc_base_object object = {ret, i, url, recorded ? recorded : "", as};
+
+        if (!as)
+            return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
+        if (refer_from_outside(&ret->objects[i].reference, since, err) != 0 ||
+            refuse_own(url, ret->objects[i].reference, err) != 0 ||
+            dc_base_check(b, &object, ret_versions, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+int dc_earlier_index_read(struct dc_bucket *b, const char *url, const char *since,
+                          struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
+                          struct dc_err *why_not, struct dc_err *err)
+{
+    if (!dc_chain_is_name(since))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "changes since \"%.100s\": expected the name of a folder beside that of "
+                       "the chain, with letters, digits, '.', '-' and '_'",
+                       since);
+    if (read_and_check(b, url, since, ret, ret_versions, err) == 0)
+        return 0;
+    dc_chain_index_done(ret);
+    if (err->kind != DC_NOT_FOUND && err->kind != DC_CORRUPT && err->kind != DC_CHANGED &&
+        err->kind != DC_UNSUPPORTED)
+        return -1;
+    *why_not = *err;
+    dc_err_clear(err);
+    return 0;
+}

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+/* bucket/xml.c - the XML documents of object stores: their elements, and error responses. Pure. */
+#include "bucket/xml.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/buf.h"
+#include "base/clock.h"
+#include "base/err.h"
+#include "base/num.h"
+
+/* --- Texts of elements in the documents of object stores, which have no attributes that matter --- */
+
+/* Numbers: what Go's encoder makes of quotes. */
+static const struct {
+    const char *entity;
+    char is;
+} entities[] = {{"&amp;", '&'},   {"&lt;", '<'},  {"&gt;", '>'},  {"&quot;", '"'},
+                {"&apos;", '\''}, {"&#34;", '"'}, {"&#39;", '\''}};
+
+/* The next character at *at, which is moved on. */
+static char take_character(const char **at)
+{
+    for (size_t i = 0; i < DC_LEN(entities); i++) {
+        size_t len = strlen(entities[i].entity);
+
+        if (strncmp(*at, entities[i].entity, len) == 0) {
+            *at += len;
+            return entities[i].is;
+        }
+    }
+    char c = *(*at)++;
+    return iscntrl((unsigned char)c) ? ' ' : c;
+}
+
+bool dc_xml_text(const char **at, const char *end, const char *name, char *ret, size_t size)
+{
+    char tag[40];
+    size_t n = 0;
+
+    ret[0] = '\0';
+    (void)snprintf(tag, sizeof tag, "<%s>", name);
+    const char *text = strstr(*at, tag);
+    if (!text || (end && text >= end))
+        return false;
+    for (text += strlen(tag); *text && *text != '<' && n + 1 < size;)
+        ret[n++] = take_character(&text);
+    ret[n] = '\0';
+    *at = text;
+    return true;
+}
+
+const char *dc_xml_element(const char *from, const char *name, const char **ret_end)
+{
+    char tag[40];
+
+    (void)snprintf(tag, sizeof tag, "<%s>", name);
+    const char *at = strstr(from, tag);
+    if (!at)
+        return NULL;
+    at += strlen(tag);
+    (void)snprintf(tag, sizeof tag, "</%s>", name);
+    *ret_end = strstr(at, tag);
+    return *ret_end ? at : NULL;
+}
+
+bool dc_xml_is_whole(const char *text, const char *root)
+{
+    const char *last = strrchr(text, '<');
+    char tag[64];
+
+    if (!last)
+        return false;
+    (void)snprintf(tag, sizeof tag, last[1] == '/' ? "</%s>" : "<%s/>", root);
+    if (strncmp(last, tag, strlen(tag)) != 0)
+        return false;
+    last += strlen(tag);
+    return !last[strspn(last, " \t\r\n")];
+}
+
+bool dc_xml_add_text(struct dc_buf *b, const char *text)
+{
+    for (; *text; text++) {
+        const char *as = NULL;
+
+        for (size_t i = 0; i < 4 && !as; i++)
+            as = entities[i].is == *text ? entities[i].entity : NULL;
+        if (!(as ? dc_buf_adds(b, as) : dc_buf_add(b, text, 1)))
+            return false;
+    }
+    return true;
+}
+
+/* --- Error responses of object stores --- */
+
+static void find_element(const char *body, const char *name, char *ret, size_t size)
+{
+    (void)dc_xml_text(&body, NULL, name, ret, size);
+}
+
+void dc_refusal_parse(const char *body, struct dc_refusal *ret)
+{
+    find_element(body, "Code", ret->code, sizeof ret->code);
+    find_element(body, "Message", ret->message, sizeof ret->message);
+    find_element(body, "Region", ret->region, sizeof ret->region);
+    find_element(body, "ServerTime", ret->time, sizeof ret->time);
+}
+
+/* What is wrong, and what to do. Two texts: with credentials, and without. */
+static const struct {
+    const char *code;
+    enum dc_err_kind kind;
+    const char *text, *anonymous;
+} meanings[] = {
+    {"NoSuchBucket", DC_NOT_FOUND, "there is no such bucket; check the url", NULL},
+    {"NoSuchKey", DC_NOT_FOUND, "the bucket has no such object; check the url", NULL},
+    {"NoSuchVersion", DC_NOT_FOUND, "the object has no such version; check the url", NULL},
+    {"AccessDenied", DC_DENIED,
+     "these credentials may not read it, or there is no such object; allow s3:GetObject, or "
+     "check the url",
+     "it is not public, or there is no such object; give credentials, or check the url"},
+    {"InvalidAccessKeyId", DC_DENIED,
+     "the server does not know the access key ID; check accessKeyId", NULL},
+    {"SignatureDoesNotMatch", DC_DENIED,
+     "the secret key is not the one of the access key ID; check secretKey", NULL},
+    /* Temporary keys are usually replaced in time, and the next attempt reads the Secret again. */
+    {"ExpiredToken", DC_UNAVAILABLE,
+     "the session token has expired; put new keys where these came from", NULL},
+    {"InvalidToken", DC_DENIED,
+     "the session token is not the one of the access key ID; give new credentials", NULL},
+    {"AuthenticationRequired", DC_DENIED, "the server does not take the token; check the key",
+     NULL},
+    {"InvalidObjectState", DC_UNSUPPORTED,
+     "the object is in an archive; restore it there first, or copy it to another storage class",
+     NULL},
+    {"PreconditionFailed", DC_CHANGED, "it is not what it was", NULL},
+    {"PermanentRedirect", DC_BAD_INPUT,
+     "the bucket is served elsewhere; use its own endpoint in the url", NULL},
+    {"AuthorizationHeaderMalformed", DC_BAD_INPUT,
+     "the server does not take the signature; check region and endpoint", NULL},
+    {"RequestTimeout", DC_REMOTE, "the server has given up waiting", NULL},
+    {"SlowDown", DC_REMOTE, "the server wants fewer requests", NULL},
+    {"InternalError", DC_REMOTE, "the server cannot serve it now", NULL},
+    {"ServiceUnavailable", DC_REMOTE, "the server cannot serve it now", NULL},
+};
+
+static int explain_clock(const struct dc_refusal *r, const char *name, int status,
+                         struct dc_err *err)
+{
+    char now[DC_RFC3339_SIZE];
+
+    dc_clock_rfc3339(dc_clock_wall_ms(), false, now);
+    return dc_fail_http(
+        err, DC_DENIED, status,
+        "%s: the server's clock and the one of this machine differ too much for a "
+        "signature: it is %s there, and %s here; set the clock",
+        name, r->time[0] ? r->time : "another time", now);
+}
+
+void dc_refusal_explain(const struct dc_refusal *r, const char *name, bool login,
+                        struct dc_err *err)
+{
+    const struct dc_err by_status = *err;
+    const int status = dc_err_http_status(err);
+
+    /* A range of an empty object: the status alone says more than the store does. */
+    if (!r->code[0] || strcmp(r->code, "InvalidRange") == 0)
+        return;
+    dc_err_clear(err);
+    if (strcmp(r->code, "RequestTimeTooSkewed") == 0) {
+        (void)explain_clock(r, name, status, err);
+        return;
+    }
+    for (size_t i = 0; i < DC_LEN(meanings); i++) {
+        if (strcmp(meanings[i].code, r->code) != 0)
+            continue;
+        const char *text =
+            !login && meanings[i].anonymous ? meanings[i].anonymous : meanings[i].text;
+        (void)dc_fail_http(err, meanings[i].kind, status, "%s: %s (%s: %s)", name, text,
+                           r->code, r->message);
+        return;
+    }
+    (void)dc_fail_http(err, by_status.kind, status, "%s: the server refuses: %s: %s", name,
+                       r->code, r->message);
+}
