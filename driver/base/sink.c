@@ -4,12 +4,12 @@
 
 #include <assert.h>
 
-bool dc_sink_lend(struct dc_sink *k, struct dc_span *span)
+bool dc_sink_borrow(struct dc_sink *k, struct dc_span *span)
 {
-    bool lent = k->ops->lend(k, span);
+    bool borrowed = k->ops->borrow(k, span);
 
-    assert(!lent || (span->buf && span->cap > 0));
-    return lent;
+    assert(!borrowed || (span->buf && span->cap > 0));
+    return borrowed;
 }
 
 int dc_sink_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)

@@ -2,7 +2,7 @@
 /*
  * decant/sink.h - where a volume's bytes go: a block device, a file, or nowhere (tests).
  *
- * The sink owns the buffers. The fill borrows one (lend), has the pipeline fill it, and gives
+ * The sink owns the buffers. The fill borrows one, has the pipeline fill it, and gives
  * it back as a span to write (put) or unused (give_back). Words for progress, in this order:
  * submitted (given to the kernel), written (completed), durable (flushed).
  *
@@ -27,11 +27,11 @@ enum dc_sync {
 struct dc_sink_ops {
     const char *name;
     /* Required. Set span->buf and span->cap to a free buffer; false: none is free now. */
-    bool (*lend)(struct dc_sink *k, struct dc_span *span);
-    /* Required. Take a filled span: DATA in the lent buffer, or ZERO (buffer handed back). Cuts
+    bool (*borrow)(struct dc_sink *k, struct dc_span *span);
+    /* Required. Take a filled span: DATA in the borrowed buffer, or ZERO (buffer handed back). Cuts
      * span->len where the volume ends inside its last block. */
     int (*put)(struct dc_sink *k, struct dc_span *span, struct dc_err *err);
-    /* Required. Take a lent buffer back unused. */
+    /* Required. Take a borrowed buffer back unused. */
     void (*give_back)(struct dc_sink *k, struct dc_span *span);
     /*
      * Optional; NULL: its buffers serve no other sink. A buffer that has been put stays as it is
@@ -67,7 +67,7 @@ struct dc_sink {
     uint64_t submitted, written, durable; /* bytes, DATA and ZERO alike */
 };
 
-bool dc_sink_lend(struct dc_sink *k, struct dc_span *span);
+bool dc_sink_borrow(struct dc_sink *k, struct dc_span *span);
 /* The only caller of ops->put: checks range and alignment first. */
 int dc_sink_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err);
 void dc_sink_give_back(struct dc_sink *k, struct dc_span *span);

@@ -13,16 +13,16 @@ enum dc_source_kind {
     DC_SOURCE_FILE,     /* a path                                             */
     DC_SOURCE_STREAM,   /* an open file descriptor: a pipe, standard input    */
     DC_SOURCE_BLANK,    /* so many zeros                                      */
-    DC_SOURCE_INLET,    /* what others put into an inlet (not of libdecant's API yet) */
+    DC_SOURCE_INLET,    /* what others put into a push source (not of libdecant's API yet) */
     DC_SOURCE_VOLUME,   /* a device or file, its bytes taken as they are (not of the API yet) */
-    DC_SOURCE_REMOTE,   /* the same by way of an inlet (not of the API yet) */
+    DC_SOURCE_REMOTE,   /* the same through a push source (not of the API yet) */
     DC_SOURCE_REGISTRY, /* docker://HOST/NAME:TAG: the disk in a container image */
     DC_SOURCE_IMAGE_FILE,    /* oci-archive:PATH: the same, of an image in a tar file */
     DC_SOURCE_MOUNTED_IMAGE, /* docker://...: the same, unpacked below fd (not of the API yet) */
     DC_SOURCE_NBD, /* nbd://HOST/EXPORT, nbds:// with TLS, nbd+unix:///EXPORT?socket=PATH */
 };
 
-struct dc_inlet;
+struct dc_push_source;
 
 /* All strings are borrowed by the call that takes the spec, and copied by it. */
 struct dc_source_spec {
@@ -30,12 +30,12 @@ struct dc_source_spec {
     const char *url;      /* HTTP, REGISTRY: the URL; FILE, VOLUME: the path; else for texts */
     int fd;               /* STREAM, MOUNTED_IMAGE: borrowed until the fill is done */
     uint64_t blank_bytes; /* BLANK: how many                                        */
-    struct dc_inlet *inlet;      /* INLET, REMOTE: borrowed until the fill is done         */
-    const char *user, *password; /* HTTP basic authentication; NULL: none. Never logged    */
-    const char *const *headers;  /* HTTP: whole lines, NULL-terminated; NULL. Never logged */
-    const char *ca_pem;          /* HTTPS: PEM text; NULL: the system's                    */
-    bool insecure;               /* HTTPS: do not verify the server                        */
-    uint64_t bytes_per_s;        /* of a server: no faster, all connections; 0: no limit */
+    struct dc_push_source *inlet; /* INLET, REMOTE: borrowed until the fill is done         */
+    const char *user, *password;  /* HTTP basic authentication; NULL: none. Never logged    */
+    const char *const *headers;   /* HTTP: whole lines, NULL-terminated; NULL. Never logged */
+    const char *ca_pem;           /* HTTPS: PEM text; NULL: the system's                    */
+    bool insecure;                /* HTTPS: do not verify the server                        */
+    uint64_t bytes_per_s;         /* of a server: no faster, all connections; 0: no limit */
     /*
      * HTTP: blocks "10.0.0.0/8", "fd00::/8" or single addresses, NULL-terminated lists. Each
      * address that a name resolves to is held against them, on each hop and for each connection:

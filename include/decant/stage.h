@@ -2,19 +2,19 @@
 /*
  * decant/stage.h - one step of a pipeline: source, decoder, format or filter.
  *
- * The sink's side pulls: it lends an aligned buffer, each stage asks the one above it, and
- * the bytes land in the lent buffer. No free buffer, no pull: back-pressure costs no code.
+ * The sink's side pulls: it gives an aligned buffer, each stage asks the one above it, and
+ * the bytes land in the borrowed buffer. No free buffer, no pull: back-pressure costs no code.
  *
  *     source -> [decode] -> [format] -> [filter ...] -> (driver/engine/fill) -> sink
  *
  * A pipeline and its stages belong to one thread at a time; what threads a stage has of its own
  * nobody sees.
  *
- * Kept buffers. A caller may let the stage keep the lent buffer (span->keep): the stage then
+ * Kept buffers. A caller may let the stage keep the borrowed buffer (span->keep): the stage then
  * answers WAIT with span->buf NULL and fills the buffer in its own time: a receiver while the
  * network brings bytes, a decoder or digest in a thread. Kept buffers are filled in the order in
  * which they came, each to its cap unless the stage's bytes end, and come back in that order: a
- * SPAN answer puts the oldest one into the place of the buffer lent with that pull, which is then
+ * SPAN answer puts the oldest one into the place of the buffer borrowed with that pull, which is then
  * the stage's (kept in its turn, or the very one that is returned). A caller that has begun to
  * let buffers be kept goes on so until END or a seek.
  */
@@ -33,7 +33,7 @@ struct dc_span {
     uint64_t off;     /* bytes from the start of the volume                             */
     uint64_t len;     /* bytes, > 0; DATA: <= cap; ZERO: may be longer than cap, of a
                      source only with whole_holes                                   */
-    void *buf;        /* lent by the caller; len bytes if DATA. NULL after WAIT: kept   */
+    void *buf;        /* borrowed by the caller; len bytes if DATA. NULL after WAIT: kept   */
     size_t cap;       /* bytes at buf, > 0; goes with buf when a kept one comes back    */
     bool keep;        /* set by the caller: the stage may keep buf. All that one caller
                      lets be kept are of one pool, equal in size (cap may be less)  */

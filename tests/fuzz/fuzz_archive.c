@@ -47,7 +47,7 @@ static int feed(struct dc_sink *k, const uint8_t *data, size_t size, size_t piec
 
         if (dc_sink_reap(k, err) != 0)
             return -1;
-        if (!dc_sink_lend(k, &span)) {
+        if (!dc_sink_borrow(k, &span)) {
             wait_for(k);
             continue;
         }
@@ -96,20 +96,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const char *tmp = getenv("TMPDIR");
     char dir[PATH_MAX - 4], in[PATH_MAX];
     unsigned choice = fuzz_choice(&data, &size);
-    struct dc_archive_ways ways;
+    struct dc_archive_options options;
     struct dc_sink *k = NULL;
     struct dc_err err = {0};
 
-    dc_archive_ways_default(&ways);
-    ways.slot_bytes = 4096;
-    ways.max_bytes = DC_MIB;
-    ways.max_entries = 100;
-    ways.owners = ways.owners && (choice & 4);
+    dc_archive_options_default(&options);
+    options.slot_bytes = 4096;
+    options.max_bytes = DC_MIB;
+    options.max_entries = 100;
+    options.owners = options.owners && (choice & 4);
     (void)snprintf(dir, sizeof dir, "%s/fuzz-archive.XXXXXX", tmp ? tmp : "/tmp");
     assert(mkdtemp(dir));
     (void)snprintf(in, sizeof in, "%s/in", dir);
     assert(mkdir(in, 0700) == 0);
-    assert(dc_sink_archive_open(in, &ways, &k, &err) == 0);
+    assert(dc_sink_archive_open(in, &options, &k, &err) == 0);
     if (feed(k, data, size, pieces[choice % 4], &err) == 0)
         settle(k, &err);
     dc_sink_close(k);

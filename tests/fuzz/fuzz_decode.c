@@ -24,15 +24,15 @@ static void drain(struct dc_stage *top, size_t cap)
 
     while ((got == DC_PULL_SPAN || got == DC_PULL_WAIT) && at < OUTPUT_MAX) {
         struct dc_span span = {.buf = malloc(cap), .cap = cap};
-        void *lent = span.buf;
+        void *borrowed = span.buf;
 
-        assert(lent);
+        assert(borrowed);
         got = dc_stage_pull(top, &span, &err);
         if (got == DC_PULL_SPAN) {
             assert(span.off == at && span.kind == DC_SPAN_DATA && span.len <= cap);
             at += span.len;
         }
-        free(lent);
+        free(borrowed);
     }
     if (got == DC_PULL_FAIL)
         assert(err.kind == DC_CORRUPT || err.kind == DC_UNSUPPORTED);
@@ -44,13 +44,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     unsigned choice = fuzz_choice(&data, &size);
     const struct dc_source_memory memory = {
         .data = data, .len = size, .fragment = pieces[choice / 8 % 4]};
-    const struct dc_decode_ways ways = {.memory_bytes = MEMORY, .threads = 1};
+    const struct dc_decode_options options = {.memory_bytes = MEMORY, .threads = 1};
     struct dc_source *src = NULL;
     struct dc_stage *top = NULL;
     struct dc_err err = {0};
 
     assert(dc_source_memory_open(NULL, &memory, (struct dc_waker){0}, &src, &err) == 0);
-    if (dc_decode_open(&src->st, codecs[choice % 8 % DC_LEN(codecs)], &ways, &top, &err) != 0)
+    if (dc_decode_open(&src->st, codecs[choice % 8 % DC_LEN(codecs)], &options, &top, &err) !=
+        0)
         top = &src->st;
     else
         drain(top, choice & 0x20 ? 512 : 65536);

@@ -34,15 +34,15 @@ static void all_read(const struct t_flat *f, const struct t_image_ways *choice)
     const struct t_image_ways plain = {.threads = 1, .block = choice->block};
     struct t_image_result one = {0}, two = {0}, three = {0};
     struct dc_err err = {0}, err2 = {0}, err3 = {0};
-    struct t_image_ways ways = *choice;
+    struct t_image_ways options = *choice;
 
     int rc = t_image_read(f->file, f->len, &plain, &one, &err);
-    int rc2 = t_image_read(f->file, f->len, &ways, &two, &err2);
-    assert(rc == rc2 || (rc == 0 && ways.whole && err2.kind == DC_UNSUPPORTED));
+    int rc2 = t_image_read(f->file, f->len, &options, &two, &err2);
+    assert(rc == rc2 || (rc == 0 && options.whole && err2.kind == DC_UNSUPPORTED));
     if (rc == 0 && rc2 == 0)
         assert(one.len == two.len && memcmp(one.bytes, two.bytes, one.len) == 0);
-    ways.stream = true;
-    int rc3 = t_image_read(f->file, f->len, &ways, &three, &err3);
+    options.stream = true;
+    int rc3 = t_image_read(f->file, f->len, &options, &three, &err3);
     assert(rc != 0 || rc3 == 0 || err3.kind == DC_UNSUPPORTED || err3.kind == DC_EXHAUSTED);
     if (rc == 0 && rc3 == 0)
         assert(one.len == three.len && memcmp(one.bytes, three.bytes, one.len) == 0);
@@ -54,15 +54,15 @@ static void all_read(const struct t_flat *f, const struct t_image_ways *choice)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     unsigned how = fuzz_choice(&data, &size), image = fuzz_choice(&data, &size);
-    struct t_image_ways ways;
+    struct t_image_ways options;
     struct dc_image_head h;
     struct dc_err err = {0};
     struct t_flat f;
 
-    ways_choose(how, &ways);
+    ways_choose(how, &options);
     image_make(image, data, DC_MIN(size / CHANGE, (size_t)CHANGES_MAX), &f);
     if (t_image_head(f.file, f.len, UINT64_MAX, &h, &err) == 0 && h.virtual_bytes <= VOLUME_MAX)
-        all_read(&f, &ways);
+        all_read(&f, &options);
     t_flat_free(&f);
     return 0;
 }

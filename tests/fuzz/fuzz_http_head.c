@@ -20,15 +20,15 @@ static void judge(const struct http_head *h, unsigned choice)
     struct dc_err err = {0};
     uint64_t skip = 0;
 
-    int rc = http_answer_check(&h->say, &wish, &skip, &err);
+    int rc = http_response_check(&h->say, &wish, &skip, &err);
     assert((rc == 0) == (err.kind == DC_OK));
     if (rc == 0)
         assert(skip <= wish.got || h->say.status == 416);
     char tag[256] = "";
-    http_answer_learn(&h->say, wish.validator, &info, tag);
+    http_response_learn(&h->say, wish.validator, &info, tag);
     assert(memchr(info.validator, '\0', sizeof info.validator));
     assert(memchr(tag, '\0', sizeof tag));
-    (void)http_answer_joins(&h->say);
+    (void)http_response_joins(&h->say);
 }
 
 static void terminated(const struct http_head *h)

@@ -14,21 +14,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct t_image_result one = {0}, two = {0};
     struct dc_err err = {0}, err2 = {0};
     struct dc_qcow2_header h;
-    struct t_image_ways ways;
+    struct t_image_ways options;
 
     if (dc_qcow2_parse(data, DC_MIN(size, (size_t)DC_IMAGE_HEAD_BYTES), &h, &err) != 0 ||
         h.virtual_bytes > VOLUME_MAX)
         return 0;
-    ways_choose(choice, &ways);
+    ways_choose(choice, &options);
     int rc = t_image_read(data, size, &plain, &one, &err);
-    int rc2 = t_image_read(data, size, &ways, &two, &err2);
-    assert(rc == rc2 || (rc == 0 && ways.whole && err2.kind == DC_UNSUPPORTED));
+    int rc2 = t_image_read(data, size, &options, &two, &err2);
+    assert(rc == rc2 || (rc == 0 && options.whole && err2.kind == DC_UNSUPPORTED));
     if (rc == 0 && rc2 == 0)
         assert(one.len == two.len && memcmp(one.bytes, two.bytes, one.len) == 0);
     free(two.bytes);
-    ways.stream = true;
+    options.stream = true;
     err2 = (struct dc_err){0};
-    rc2 = t_image_read(data, size, &ways, &two, &err2);
+    rc2 = t_image_read(data, size, &options, &two, &err2);
     assert(rc == rc2 || (rc == 0 && err2.kind == DC_UNSUPPORTED));
     if (rc == 0 && rc2 == 0)
         assert(one.len == two.len && memcmp(one.bytes, two.bytes, one.len) == 0);

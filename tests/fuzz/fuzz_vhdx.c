@@ -45,14 +45,14 @@ static void both_read(const struct t_vhdx *v, unsigned choice)
     struct dc_err err = {0}, err2 = {0};
     const struct t_image_ways plain = {.cap = 1 << 20};
     struct dc_image_head h;
-    struct t_image_ways ways;
+    struct t_image_ways options;
 
     if (t_image_head(v->file, v->len, v->len, &h, &err) != 0 || h.virtual_bytes > VOLUME_MAX)
         return;
-    ways_choose(choice, &ways);
+    ways_choose(choice, &options);
     int rc = t_image_read(v->file, v->len, &plain, &one, &err);
-    int rc2 = t_image_read(v->file, v->len, &ways, &two, &err2);
-    assert(rc == rc2 || (rc == 0 && ways.whole && err2.kind == DC_UNSUPPORTED));
+    int rc2 = t_image_read(v->file, v->len, &options, &two, &err2);
+    assert(rc == rc2 || (rc == 0 && options.whole && err2.kind == DC_UNSUPPORTED));
     if (rc == 0 && rc2 == 0)
         assert(one.len == two.len && memcmp(one.bytes, two.bytes, one.len) == 0);
     free(one.bytes);

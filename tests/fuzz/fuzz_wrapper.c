@@ -22,18 +22,19 @@ static void pull_disk(struct dc_stage *top, struct result *r, struct dc_err *err
 
     while (got == DC_PULL_SPAN && r->bytes < OUTPUT_MAX) {
         struct dc_span span = {.buf = malloc(4096), .cap = 4096};
-        void *lent = span.buf;
+        void *borrowed = span.buf;
 
-        assert(lent);
+        assert(borrowed);
         got = dc_stage_pull(top, &span, err);
         assert(got != DC_PULL_WAIT);
         if (got == DC_PULL_SPAN) {
             assert(span.off == r->bytes && span.len > 0 && span.len <= span.cap);
             for (uint64_t i = 0; i < span.len; i++)
-                r->sum = r->sum * 31 + (span.kind == DC_SPAN_DATA ? ((uint8_t *)lent)[i] : 0);
+                r->sum =
+                    r->sum * 31 + (span.kind == DC_SPAN_DATA ? ((uint8_t *)borrowed)[i] : 0);
             r->bytes += span.len;
         }
-        free(lent);
+        free(borrowed);
     }
 }
 
@@ -41,10 +42,10 @@ static struct result read_archive(const uint8_t *data, size_t size, unsigned cho
                                   size_t fragment)
 {
     const struct dc_source_memory memory = {.data = data, .len = size, .fragment = fragment};
-    const struct dc_wrapper_ways ways = {.format = choice & 1 ? "zip" : "tar",
-                                         .by_range = choice & 2 ? size : 0,
-                                         .whole = choice & 4,
-                                         .memory_bytes = DC_MIB};
+    const struct dc_wrapper_options options = {.format = choice & 1 ? "zip" : "tar",
+                                               .by_range = choice & 2 ? size : 0,
+                                               .whole = choice & 4,
+                                               .memory_bytes = DC_MIB};
     struct dc_source *src = NULL;
     struct dc_wrapped *disk = NULL;
     struct dc_stage *top = NULL;
@@ -52,7 +53,7 @@ static struct result read_archive(const uint8_t *data, size_t size, unsigned cho
     struct result r = {0};
 
     assert(dc_source_memory_open(NULL, &memory, (struct dc_waker){0}, &src, &err) == 0);
-    assert(dc_wrapper_open(&src->st, &ways, &top, &err) == 0);
+    assert(dc_wrapper_open(&src->st, &options, &top, &err) == 0);
     enum dc_pull got = dc_wrapper_find(top, &disk, &err);
     assert(got != DC_PULL_WAIT && got != DC_PULL_END);
     if (got == DC_PULL_SPAN) {

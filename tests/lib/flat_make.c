@@ -89,27 +89,28 @@ static bool has_table(const struct t_flat *f)
     return f->format != T_VHD_FIXED;
 }
 
-static struct layout lay_out(const struct t_flat_ways *ways, size_t n)
+static struct layout lay_out(const struct t_flat_ways *options, size_t n)
 {
-    struct layout l = {.block = ways->block_bytes ? ways->block_bytes : 4096};
-    bool fixed = ways->format == T_VHD_FIXED;
+    struct layout l = {.block = options->block_bytes ? options->block_bytes : 4096};
+    bool fixed = options->format == T_VHD_FIXED;
 
-    if (ways->format == T_VHD)
+    if (options->format == T_VHD)
         l.bitmap = (l.block / SECTOR / 8 + SECTOR - 1) / SECTOR * SECTOR;
     if (!fixed)
         l.head = (2048 + 4 * n + SECTOR - 1) / SECTOR * SECTOR;
     for (size_t i = 0; i < n; i++)
-        l.there += fixed || !strchr(".0", ways->blocks[i]);
+        l.there += fixed || !strchr(".0", options->blocks[i]);
     return l;
 }
 
-static void put_blocks(struct t_flat *f, const struct t_flat_ways *ways, const struct layout *l)
+static void put_blocks(struct t_flat *f, const struct t_flat_ways *options,
+                       const struct layout *l)
 {
     size_t place = 0;
 
-    for (size_t i = 0; ways->blocks[i]; i++) {
-        char c = ways->blocks[i];
-        size_t nth = ways->backwards ? l->there - 1 - place : place;
+    for (size_t i = 0; options->blocks[i]; i++) {
+        char c = options->blocks[i];
+        size_t nth = options->backwards ? l->there - 1 - place : place;
         uint64_t at = has_table(f) ? l->head + nth * (l->block + l->bitmap) : i * l->block;
         uint64_t entry = f->format == T_VDI ? (at - l->head) / l->block : at / SECTOR;
 
@@ -126,26 +127,26 @@ static void put_blocks(struct t_flat *f, const struct t_flat_ways *ways, const s
     }
 }
 
-void t_flat_new(struct t_flat *f, const struct t_flat_ways *ways)
+void t_flat_new(struct t_flat *f, const struct t_flat_ways *options)
 {
-    size_t n = strlen(ways->blocks);
-    const struct layout l = lay_out(ways, n);
+    size_t n = strlen(options->blocks);
+    const struct layout l = lay_out(options, n);
 
     *f = (struct t_flat){
-        .format = ways->format, .table = 2048, .size = n * l.block - ways->less};
+        .format = options->format, .table = 2048, .size = n * l.block - options->less};
     f->volume = calloc(1, f->size + l.block);
     f->len = has_table(f) ? l.head + l.there * (l.block + l.bitmap) : f->size;
-    f->len += ways->format == T_VDI ? 0 : FOOTER;
+    f->len += options->format == T_VDI ? 0 : FOOTER;
     f->file = calloc(1, f->len + l.block);
-    put_blocks(f, ways, &l);
-    if (ways->format == T_VDI)
+    put_blocks(f, options, &l);
+    if (options->format == T_VDI)
         vdi_header(f, n, (uint32_t)l.block, l.head);
-    if (ways->format == T_VHD) {
-        vhd_footer(f, 0, ways->by_geometry);
+    if (options->format == T_VHD) {
+        vhd_footer(f, 0, options->by_geometry);
         vhd_header(f, n, (uint32_t)l.block);
     }
-    if (ways->format != T_VDI)
-        vhd_footer(f, f->len - FOOTER, ways->by_geometry);
+    if (options->format != T_VDI)
+        vhd_footer(f, f->len - FOOTER, options->by_geometry);
     t_flat_sign(f);
 }
 

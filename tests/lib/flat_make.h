@@ -31,7 +31,7 @@ struct t_flat {
     uint64_t table; /* where it is; entries have 4 bytes */
 };
 
-void t_flat_new(struct t_flat *f, const struct t_flat_ways *ways);
+void t_flat_new(struct t_flat *f, const struct t_flat_ways *options);
 void t_flat_free(struct t_flat *f);
 /* The lowest `bytes` of n, in the byte order of the format. */
 void t_flat_put(struct t_flat *f, uint64_t at, uint64_t n, unsigned bytes);

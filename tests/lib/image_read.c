@@ -19,7 +19,7 @@
 enum { HOLE = 0xdd, BUFFERS_MAX = 64, PATIENCE_MS = 60000 };
 
 struct reader {
-    struct t_image_ways ways;
+    struct t_image_ways options;
     struct dc_loop *loop;
     struct dc_source *src;
     struct t_image_result *r;
@@ -49,8 +49,8 @@ static void came(struct reader *rd, const struct dc_span *s)
     uint64_t end = s->off + s->len;
 
     assert_true(end <= rd->r->len && end > s->off);
-    assert_int_equal(s->off % rd->ways.block, 0);
-    assert_true(end % rd->ways.block == 0 || end == rd->r->len);
+    assert_int_equal(s->off % rd->options.block, 0);
+    assert_true(end % rd->options.block == 0 || end == rd->r->len);
     for (uint64_t i = s->off / 512; i < (end + 511) / 512; i++) {
         assert_int_equal(rd->seen[i], 0);
         rd->seen[i] = 1;
@@ -66,31 +66,31 @@ static void came(struct reader *rd, const struct dc_span *s)
 /* Pull until END; buffers that are still kept then are the puller's again. */
 static int lane(struct reader *rd, struct dc_stage *top, struct dc_err *err)
 {
-    unsigned n = rd->ways.keep ? top->keeps + 1 : 1;
+    unsigned n = rd->options.keep ? top->keeps + 1 : 1;
     char *all[BUFFERS_MAX];
     enum dc_pull got;
 
     assert_true(n <= BUFFERS_MAX);
     for (rd->n_idle = 0; rd->n_idle < n; rd->n_idle++)
-        all[rd->n_idle] = rd->idle[rd->n_idle] = malloc(rd->ways.cap);
+        all[rd->n_idle] = rd->idle[rd->n_idle] = malloc(rd->options.cap);
     do {
         assert_true(rd->n_idle > 0); /* else it has kept more than it said */
         struct dc_span s = {
-            .buf = rd->idle[--rd->n_idle], .cap = rd->ways.cap, .keep = rd->ways.keep};
+            .buf = rd->idle[--rd->n_idle], .cap = rd->options.cap, .keep = rd->options.keep};
 
         rd->woken = false;
         got = dc_stage_pull(top, &s, err);
         if (got == DC_PULL_SPAN)
             came(rd, &s);
         if (s.buf) {
-            assert_int_equal(s.cap, rd->ways.cap);
+            assert_int_equal(s.cap, rd->options.cap);
             rd->idle[rd->n_idle++] = s.buf;
         }
-        if (got == DC_PULL_WAIT && (s.buf || rd->ways.patient || rd->n_idle == 0))
+        if (got == DC_PULL_WAIT && (s.buf || rd->options.patient || rd->n_idle == 0))
             wait_woken(rd);
     } while (got == DC_PULL_SPAN || got == DC_PULL_WAIT);
     if (got == DC_PULL_END) { /* it stays at that */
-        struct dc_span s = {.buf = all[0], .cap = rd->ways.cap};
+        struct dc_span s = {.buf = all[0], .cap = rd->options.cap};
         assert_int_equal(dc_stage_pull(top, &s, err), DC_PULL_END);
     }
     top->ops->close(top);
@@ -101,19 +101,19 @@ static int lane(struct reader *rd, struct dc_stage *top, struct dc_err *err)
 
 static int lanes(struct reader *rd, const struct dc_image_map *map, struct dc_err *err)
 {
-    const struct dc_image_read_ways ways = {.threads = rd->ways.threads,
-                                            .whole = rd->ways.whole};
+    const struct dc_image_read_options options = {.threads = rd->options.threads,
+                                                  .whole = rd->options.whole};
     struct dc_waker waker = {wake, rd};
 
-    for (unsigned i = 0; i < rd->ways.lanes; i++) {
+    for (unsigned i = 0; i < rd->options.lanes; i++) {
         struct dc_image_part part = {0};
         struct dc_stage *top = NULL;
 
-        dc_image_map_split(map, rd->ways.lanes, i, &part);
-        if (rd->ways.whole)
+        dc_image_map_split(map, rd->options.lanes, i, &part);
+        if (rd->options.whole)
             assert_int_equal(dc_stage_seek(&rd->src->st, 0, UINT64_MAX, err), 0);
-        if (dc_format_image_open(&rd->src->st, map, &part, &ways, rd->loop, waker, &top, err) !=
-            0)
+        if (dc_format_image_open(&rd->src->st, map, &part, &options, rd->loop, waker, &top,
+                                 err) != 0)
             return -1;
         if (lane(rd, top, err) != 0)
             return -1;
@@ -124,14 +124,14 @@ static int lanes(struct reader *rd, const struct dc_image_map *map, struct dc_er
 static int load(struct reader *rd, struct dc_image_map *before, uint64_t file_bytes,
                 struct dc_image_map **ret, struct dc_err *err)
 {
-    const struct dc_image_load_ways ways = {.file_bytes = file_bytes,
-                                            .gap_bytes = rd->ways.gap,
-                                            .block = rd->ways.block,
-                                            .memory_bytes = rd->ways.memory};
+    const struct dc_image_load_options options = {.file_bytes = file_bytes,
+                                                  .gap_bytes = rd->options.gap,
+                                                  .block = rd->options.block,
+                                                  .memory_bytes = rd->options.memory};
     struct dc_image_load *l = NULL;
     enum dc_pull got;
 
-    if (dc_image_load_open(&rd->src->st, &rd->h, &ways, before, &l, err) != 0)
+    if (dc_image_load_open(&rd->src->st, &rd->h, &options, before, &l, err) != 0)
         return -1;
     do {
         rd->woken = false;
@@ -148,7 +148,7 @@ static bool is_durable(void *arg, const struct dc_image_run *run, uint64_t at,
 {
     const struct reader *rd = arg;
 
-    return rd->ways.durable(NULL, run->guest + at, ret_len);
+    return rd->options.durable(NULL, run->guest + at, ret_len);
 }
 
 static int windows(struct reader *rd, uint64_t file_bytes, struct dc_err *err)
@@ -164,7 +164,7 @@ static int windows(struct reader *rd, uint64_t file_bytes, struct dc_err *err)
         dc_image_map_total(map, &t);
         assert_true(t.zeros + t.data > 0 || map->first);
         all += t.zeros + t.data;
-        if (rd->ways.durable)
+        if (rd->options.durable)
             assert_true(dc_image_map_skip(map, DC_IMAGE_SKIP_MOST, is_durable, rd));
         rd->r->maps++;
         rc = lanes(rd, map, err);
@@ -178,18 +178,19 @@ static int windows(struct reader *rd, uint64_t file_bytes, struct dc_err *err)
 static int stream(struct reader *rd, struct dc_err *err)
 {
     const char *tmp = getenv("TMPDIR");
-    const struct dc_image_stream_ways ways = {
-        .block = rd->ways.block,
-        .memory_bytes = rd->ways.memory,
-        .threads = rd->ways.threads,
+    const struct dc_image_stream_options options = {
+        .block = rd->options.block,
+        .memory_bytes = rd->options.memory,
+        .threads = rd->options.threads,
         .spill_dir = tmp ? tmp : "/tmp",
-        .spill_bytes = rd->ways.spill ? rd->ways.spill : UINT64_MAX,
+        .spill_bytes = rd->options.spill ? rd->options.spill : UINT64_MAX,
         .advice = "have more",
     };
     struct dc_stage *top = NULL;
 
-    if ((rd->h.format->stream ? rd->h.format->stream : image_stream_open)(
-            &rd->src->st, &rd->h, &ways, rd->loop, (struct dc_waker){wake, rd}, &top, err) != 0)
+    if ((rd->h.format->stream ? rd->h.format->stream
+                              : image_stream_open)(&rd->src->st, &rd->h, &options, rd->loop,
+                                                   (struct dc_waker){wake, rd}, &top, err) != 0)
         return -1;
     return lane(rd, top, err);
 }
@@ -216,22 +217,22 @@ int t_image_head(const void *file, size_t len, uint64_t file_bytes, struct dc_im
     return rc;
 }
 
-int t_image_read(const void *file, size_t len, const struct t_image_ways *ways,
+int t_image_read(const void *file, size_t len, const struct t_image_ways *options,
                  struct t_image_result *ret, struct dc_err *err)
 {
-    struct reader rd = {.ways = *ways, .r = ret};
+    struct reader rd = {.options = *options, .r = ret};
     const struct dc_source_memory m = {.data = file,
                                        .len = len,
-                                       .fragment = ways->fragment,
-                                       .wait_every = ways->wait_every,
-                                       .keeps = ways->keeps};
+                                       .fragment = options->fragment,
+                                       .wait_every = options->wait_every,
+                                       .keeps = options->keeps};
 
-    rd.ways.cap = ways->cap ? ways->cap : 64 * 1024;
-    rd.ways.block = ways->block ? ways->block : 512;
-    rd.ways.memory = ways->memory ? ways->memory : 8 << 20;
-    rd.ways.lanes = ways->lanes ? ways->lanes : 1;
+    rd.options.cap = options->cap ? options->cap : 64 * 1024;
+    rd.options.block = options->block ? options->block : 512;
+    rd.options.memory = options->memory ? options->memory : 8 << 20;
+    rd.options.lanes = options->lanes ? options->lanes : 1;
     *ret = (struct t_image_result){0};
-    if (t_image_head(file, len, ways->stream ? UINT64_MAX : len, &rd.h, err) != 0)
+    if (t_image_head(file, len, options->stream ? UINT64_MAX : len, &rd.h, err) != 0)
         return -1;
     assert_true(rd.h.virtual_bytes < 1ull << 32); /* else the test needs another way */
     ret->len = rd.h.virtual_bytes;
@@ -241,7 +242,7 @@ int t_image_read(const void *file, size_t len, const struct t_image_ways *ways,
     assert_int_equal(dc_loop_new(&rd.loop, err), 0);
     assert_int_equal(
         dc_source_memory_open(rd.loop, &m, (struct dc_waker){wake, &rd}, &rd.src, err), 0);
-    int rc = rd.ways.stream ? stream(&rd, err) : windows(&rd, len, err);
+    int rc = rd.options.stream ? stream(&rd, err) : windows(&rd, len, err);
     ret->pulled = rd.src->pulled;
     dc_stage_close(&rd.src->st);
     dc_loop_free(rd.loop);

@@ -41,5 +41,5 @@ int t_image_head(const void *file, size_t len, uint64_t file_bytes, struct dc_im
  * 0, or -1 with *err as the fill would have it. What breaks the contract of stages (overlaps,
  * crooked spans, a lost wake-up) fails the test at once.
  */
-int t_image_read(const void *file, size_t len, const struct t_image_ways *ways,
+int t_image_read(const void *file, size_t len, const struct t_image_ways *options,
                  struct t_image_result *ret, struct dc_err *err);

@@ -111,10 +111,10 @@ void t_pack_xz(struct t_packed *p, const void *data, size_t len)
 void t_pack_xz_blocks(struct t_packed *p, const void *data, size_t len)
 {
     lzma_stream z = LZMA_STREAM_INIT;
-    const lzma_mt ways = {
+    const lzma_mt options = {
         .threads = 2, .block_size = 65536, .preset = 0, .check = LZMA_CHECK_CRC64};
 
-    assert_int_equal(lzma_stream_encoder_mt(&z, &ways), LZMA_OK);
+    assert_int_equal(lzma_stream_encoder_mt(&z, &options), LZMA_OK);
     xz_run(p, &z, data, len);
 }
 

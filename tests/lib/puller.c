@@ -99,14 +99,14 @@ static void pool_keep(struct t_pool *p, unsigned keeps)
 /* The answer's buffer is the lent one, or the oldest kept one, and the lent one is kept. */
 static void pool_swap(struct t_pool *p, const struct dc_span *span, unsigned keeps)
 {
-    char *lent = p->free[p->n_free - 1], *oldest = p->n_kept > 0 ? p->kept[0] : NULL;
+    char *borrowed = p->free[p->n_free - 1], *oldest = p->n_kept > 0 ? p->kept[0] : NULL;
 
     assert_int_equal(span->cap, p->cap);
-    if (span->buf == lent)
+    if (span->buf == borrowed)
         return;
     assert_ptr_equal(span->buf, oldest);
     memmove(p->kept, p->kept + 1, (p->n_kept - 1) * sizeof *p->kept);
-    p->kept[p->n_kept - 1] = lent;
+    p->kept[p->n_kept - 1] = borrowed;
     p->free[p->n_free - 1] = oldest;
     assert_true(p->n_kept <= keeps);
 }
@@ -134,14 +134,14 @@ void t_pull(struct dc_stage *top, const struct t_puller *how, struct t_pulled *r
 
     *ret = (struct t_pulled){.pool = p};
     for (;;) {
-        char *lent = p->free[p->n_free - 1];
-        struct dc_span span = {.buf = lent, .cap = p->cap, .keep = how->keep};
+        char *borrowed = p->free[p->n_free - 1];
+        struct dc_span span = {.buf = borrowed, .cap = p->cap, .keep = how->keep};
 
-        assert(lent);
-        memset(lent, POISON, p->cap);
+        assert(borrowed);
+        memset(borrowed, POISON, p->cap);
         ret->last = dc_stage_pull(top, &span, &ret->err);
         if (ret->last == DC_PULL_END || ret->last == DC_PULL_FAIL) {
-            assert_ptr_equal(span.buf, lent);
+            assert_ptr_equal(span.buf, borrowed);
             return;
         }
         if (ret->last == DC_PULL_WAIT) {
@@ -153,7 +153,7 @@ void t_pull(struct dc_stage *top, const struct t_puller *how, struct t_pulled *r
                 sched_yield();
             continue;
         }
-        ret->moved += span.buf != lent;
+        ret->moved += span.buf != borrowed;
         pool_swap(p, &span, top->keeps);
         take(ret, &span);
         pool_check(p, span.buf);

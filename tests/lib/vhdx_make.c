@@ -110,20 +110,21 @@ static void put_data(struct t_vhdx *v, uint64_t at, uint64_t guest, uint32_t blo
         memcpy(v->volume + guest, v->file + at, len);
 }
 
-void t_vhdx_new(struct t_vhdx *v, const struct t_vhdx_ways *ways)
+void t_vhdx_new(struct t_vhdx *v, const struct t_vhdx_ways *options)
 {
-    uint32_t block = ways->block_bytes ? ways->block_bytes : MIB;
-    uint32_t sector = ways->sector_bytes ? ways->sector_bytes : 512;
-    uint64_t ratio = ((uint64_t)sector << 23) / block, n = strlen(ways->blocks);
-    uint64_t bat_bytes = (8 * (ways->skip + n + (ways->skip + n) / ratio) / MIB + 1) * MIB;
+    uint32_t block = options->block_bytes ? options->block_bytes : MIB;
+    uint32_t sector = options->sector_bytes ? options->sector_bytes : 512;
+    uint64_t ratio = ((uint64_t)sector << 23) / block, n = strlen(options->blocks);
+    uint64_t bat_bytes =
+        (8 * (options->skip + n + (options->skip + n) / ratio) / MIB + 1) * MIB;
     uint64_t at = 3 * MIB + bat_bytes;
 
-    *v = (struct t_vhdx){.size = (ways->skip + n) * block - ways->less,
-                         .bat = ways->bat_first ? 2 * MIB : 3 * MIB,
-                         .metadata = ways->bat_first ? 2 * MIB + bat_bytes : 2 * MIB,
+    *v = (struct t_vhdx){.size = (options->skip + n) * block - options->less,
+                         .bat = options->bat_first ? 2 * MIB : 3 * MIB,
+                         .metadata = options->bat_first ? 2 * MIB + bat_bytes : 2 * MIB,
                          .len = at};
     for (uint64_t i = 0; i < n; i++)
-        v->len += strchr(".0u", ways->blocks[i]) ? 0 : block;
+        v->len += strchr(".0u", options->blocks[i]) ? 0 : block;
     v->file = calloc(1, v->len);
     v->volume = v->size <= VOLUME_MAX ? calloc(1, v->size + 1) : NULL;
     memcpy(v->file, "vhdxfile", 8);
@@ -133,8 +134,8 @@ void t_vhdx_new(struct t_vhdx *v, const struct t_vhdx_ways *ways)
     put_regions(v, T_VHDX_REGIONS + TABLE, bat_bytes);
     put_metadata(v, block, sector);
     for (uint64_t k = 0; k < n; k++) {
-        uint64_t b = ways->backwards ? n - 1 - k : k, i = ways->skip + b;
-        char c = ways->blocks[b];
+        uint64_t b = options->backwards ? n - 1 - k : k, i = options->skip + b;
+        char c = options->blocks[b];
         uint64_t entry = v->bat + 8 * (i + i / ratio);
 
         if (strchr(".0u", c)) {

@@ -30,7 +30,7 @@ struct t_vhdx {
     uint64_t bat, metadata; /* where they are */
 };
 
-void t_vhdx_new(struct t_vhdx *v, const struct t_vhdx_ways *ways);
+void t_vhdx_new(struct t_vhdx *v, const struct t_vhdx_ways *options);
 void t_vhdx_free(struct t_vhdx *v);
 /* The lowest `bytes` of n, in the byte order of the file. */
 void t_vhdx_put(struct t_vhdx *v, uint64_t at, uint64_t n, unsigned bytes);

@@ -46,13 +46,13 @@ static uint64_t alloc(struct t_vmdk *v, uint64_t bytes)
 }
 
 struct shape {
-    const struct t_vmdk_ways *ways;
+    const struct t_vmdk_ways *options;
     uint64_t grain, entries, n, tables;
 };
 
 static void put_header(struct t_vmdk *v, uint64_t at, const struct shape *s, bool in_end)
 {
-    bool packed = s->ways->layout != T_VMDK_SPARSE;
+    bool packed = s->options->layout != T_VMDK_SPARSE;
 
     grow(v, at + SECTOR);
     memcpy(v->file + at, "KDMV", 4);
@@ -101,13 +101,13 @@ static uint64_t put_grain(struct t_vmdk *v, const struct shape *s, uint64_t i)
     uint64_t at;
 
     for (uint64_t k = 0; k < len; k++)
-        plain[k] = (uint8_t)(s->ways->grains[i] + k / 64 + (k % 64 == 0 ? k / 4096 : 0));
+        plain[k] = (uint8_t)(s->options->grains[i] + k / 64 + (k % 64 == 0 ? k / 4096 : 0));
     memcpy(v->volume + guest, plain, len);
-    if (s->ways->layout == T_VMDK_SPARSE) {
+    if (s->options->layout == T_VMDK_SPARSE) {
         at = alloc(v, s->grain);
         memcpy(v->file + at, plain, len);
     } else { /* VirtualBox packs a whole grain, others what the disk has of it */
-        at = put_packed(v, plain, s->ways->layout == T_VMDK_FOOTER ? s->grain : len, guest);
+        at = put_packed(v, plain, s->options->layout == T_VMDK_FOOTER ? s->grain : len, guest);
     }
     free(plain);
     if (v->data == 0)
@@ -124,8 +124,8 @@ static bool put_grains(struct t_vmdk *v, const struct shape *s, uint64_t t, uint
 
     memset(entries, 0, s->entries * sizeof *entries);
     for (uint64_t k = 0; k < n; k++) {
-        uint64_t i = s->ways->backwards ? n - 1 - k : k;
-        char c = s->ways->grains[first + i];
+        uint64_t i = s->options->backwards ? n - 1 - k : k;
+        char c = s->options->grains[first + i];
 
         entries[i] = c == '.' ? 0 : c == '0' ? 1 : put_grain(v, s, first + i) / SECTOR;
         any = any || entries[i] != 0;
@@ -148,14 +148,14 @@ static void put_tables_first(struct t_vmdk *v, const struct shape *s, uint64_t e
     v->tables = alloc(v, room * s->tables);
     v->front = v->len;
     for (uint64_t k = 0; k < s->tables; k++) {
-        uint64_t t = s->ways->backwards ? s->tables - 1 - k : k;
+        uint64_t t = s->options->backwards ? s->tables - 1 - k : k;
         uint64_t at = v->tables + room * t;
 
         t_vmdk_put(v, v->dir + 4 * t, at / SECTOR, 4);
         (void)put_grains(v, s, t, entries);
         put_table(v, s, at, entries);
     }
-    if (s->ways->layout == T_VMDK_FRONT)
+    if (s->options->layout == T_VMDK_FRONT)
         put_marker(v, 0, MARK_END);
     put_header(v, 0, s, false);
 }
@@ -184,21 +184,21 @@ static void put_tables_behind(struct t_vmdk *v, const struct shape *s, uint64_t 
     free(at);
 }
 
-void t_vmdk_new(struct t_vmdk *v, const struct t_vmdk_ways *ways)
+void t_vmdk_new(struct t_vmdk *v, const struct t_vmdk_ways *options)
 {
-    struct shape s = {.ways = ways,
-                      .grain = ways->grain_bytes ? ways->grain_bytes : GRAIN,
-                      .entries = ways->table_entries ? ways->table_entries : ENTRIES,
-                      .n = strlen(ways->grains)};
+    struct shape s = {.options = options,
+                      .grain = options->grain_bytes ? options->grain_bytes : GRAIN,
+                      .entries = options->table_entries ? options->table_entries : ENTRIES,
+                      .n = strlen(options->grains)};
 
     s.tables = (s.n + s.entries - 1) / s.entries;
-    *v = (struct t_vmdk){.size = s.n * s.grain - ways->less};
+    *v = (struct t_vmdk){.size = s.n * s.grain - options->less};
     v->volume = calloc(1, v->size + 1);
     grow(v, 2 * SECTOR);
     (void)snprintf((char *)v->file + SECTOR, SECTOR, DESCRIPTOR,
-                   ways->layout == T_VMDK_SPARSE ? "monolithicSparse" : "streamOptimized");
+                   options->layout == T_VMDK_SPARSE ? "monolithicSparse" : "streamOptimized");
     uint64_t *entries = calloc(s.entries, sizeof *entries);
-    if (ways->layout == T_VMDK_FOOTER)
+    if (options->layout == T_VMDK_FOOTER)
         put_tables_behind(v, &s, entries);
     else
         put_tables_first(v, &s, entries);

@@ -36,7 +36,7 @@ struct t_vmdk {
     uint64_t data;        /* the first grain, or its marker      */
 };
 
-void t_vmdk_new(struct t_vmdk *v, const struct t_vmdk_ways *ways);
+void t_vmdk_new(struct t_vmdk *v, const struct t_vmdk_ways *options);
 void t_vmdk_free(struct t_vmdk *v);
 /* The lowest `bytes` of n, in the byte order of the file. */
 void t_vmdk_put(struct t_vmdk *v, uint64_t at, uint64_t n, unsigned bytes);

@@ -312,14 +312,14 @@ static void qcow2_is_filled_with_and_without_a_checksum(void **state)
 {
     const struct t_place *p = *state;
     char raw[128], qcow2[128], command[512], want[DC_DIGEST_TEXT];
-    static const char *const ways[] = {"", "-c", "-o cluster_size=512", "-o extended_l2=on"};
+    static const char *const options[] = {"", "-c", "-o cluster_size=512", "-o extended_l2=on"};
 
     snprintf(raw, sizeof raw, "%s/raw", p->dir);
     snprintf(qcow2, sizeof qcow2, "%s/qcow2", p->dir);
     t_write_file(raw, p->image, IMAGE_SECTORS);
-    for (size_t i = 0; i < DC_LEN(ways); i++) {
-        snprintf(command, sizeof command, "qemu-img convert -f raw -O qcow2 %s %s %s", ways[i],
-                 raw, qcow2);
+    for (size_t i = 0; i < DC_LEN(options); i++) {
+        snprintf(command, sizeof command, "qemu-img convert -f raw -O qcow2 %s %s %s",
+                 options[i], raw, qcow2);
         if (t_run(command) != 0)
             skip();
         size_t len = 0;

@@ -66,7 +66,7 @@ static int lines_collect(struct archive_entry *e, int type, struct dc_buf *ret,
 {
     int kind = 0, perm = 0, tag = 0, id = 0;
     const char *name = NULL;
-    char show[NAMES_SHOW];
+    char show[ENTRY_PATH_SHOW];
 
     while (archive_entry_acl_next(e, type, &kind, &perm, &tag, &id, &name) == ARCHIVE_OK) {
         struct line line = {.tag = tag_of(tag), .perm = (uint16_t)(perm & 7)};
@@ -78,7 +78,7 @@ static int lines_collect(struct archive_entry *e, int type, struct dc_buf *ret,
             return dc_fail(err, DC_UNSUPPORTED, 0,
                            "its access list names %s without a number; make the archive with "
                            "numeric owners, or without access lists",
-                           names_show(name ? name : "nobody", show));
+                           entry_path_show(name ? name : "nobody", show));
         line.id = numbered ? (uint32_t)id : (uint32_t)ACL_UNDEFINED_ID;
         if (add_acl_bytes(ret, &line, sizeof line, err) != 0)
             return -1;

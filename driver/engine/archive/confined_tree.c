@@ -180,7 +180,7 @@ int tree_place(struct tree *t, const char *path, int *ret_dir, const char **ret_
                struct dc_err *err)
 {
     size_t parent = 0;
-    const char *name = names_last(path, &parent);
+    const char *name = entry_path_last(path, &parent);
 
     if (!*name)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -253,33 +253,33 @@ int tree_make_node(struct tree *t, const char *path, mode_t type, dev_t dev, str
 
 int tree_make_link(struct tree *t, const char *path, const char *to, struct dc_err *err)
 {
-    char show[NAMES_SHOW], above[PATH_MAX];
+    char show[ENTRY_PATH_SHOW], above[PATH_MAX];
     dc_autoclose int from = -1;
     const char *name = NULL;
     struct stat st;
     size_t parent = 0;
     int dir = -1;
 
-    const char *old = names_last(to, &parent);
+    const char *old = entry_path_last(to, &parent);
     memcpy(above, to, parent);
     above[parent] = '\0';
     if (dir_get(t, above, false, &from, err) != 0)
-        return dc_wrap(err, "a hard link to %s", names_show(to, show));
+        return dc_wrap(err, "a hard link to %s", entry_path_show(to, show));
     int rc = fstatat(from, *old ? old : ".", &st, AT_SYMLINK_NOFOLLOW);
     if (rc != 0 && errno != ENOENT)
-        return dc_fail(err, tree_kind(errno), errno, "look at %s", names_show(to, show));
+        return dc_fail(err, tree_kind(errno), errno, "look at %s", entry_path_show(to, show));
     if (rc != 0 || S_ISDIR(st.st_mode))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a hard link to %s, which is no file that was unpacked before it; make "
                        "the archive anew",
-                       names_show(to, show));
+                       entry_path_show(to, show));
     if (strcmp(path, to) == 0)
         return dc_fail(err, DC_BAD_INPUT, 0, "a hard link to itself; make the archive anew");
     if (place_clear(t, path, &dir, &name, err) != 0)
         return -1;
     if (linkat(from, old, dir, name, 0) != 0)
         return dc_fail(err, tree_kind(errno), errno, "make a hard link to %s",
-                       names_show(to, show));
+                       entry_path_show(to, show));
     return 0;
 }
 

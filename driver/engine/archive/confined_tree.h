@@ -2,7 +2,7 @@
 /*
  * archive/confined_tree.h - make files, directories and links below one directory, and nowhere else.
  *
- * Every path is of names_path(): relative, without "..". No link on its way is ever followed and
+ * Every path is of entry_path_clean(): relative, without "..". No link on its way is ever followed and
  * no other file system entered, whatever anybody changes meanwhile: openat2(2) refuses that in
  * the kernel; where it is missing, and where directories are to be made, each component is
  * opened on its own with O_NOFOLLOW.

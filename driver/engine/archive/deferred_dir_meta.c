@@ -52,13 +52,13 @@ static size_t dir_size(const struct later_dir *d)
     return sizeof *d + d->path_len + d->acl_len;
 }
 
-static void dirs_sort(struct later *l)
+static void dirs_sort(struct deferred_dirs *l)
 {
     if (l->len > 0)
         qsort(l->dirs, l->len, sizeof(struct later_dir *), dir_compare);
 }
 
-static void dirs_forget(struct later *l)
+static void dirs_forget(struct deferred_dirs *l)
 {
     for (size_t i = 0; i < l->len; i++)
         free(l->dirs[i]);
@@ -87,7 +87,7 @@ static int read_exactly(int fd, void *ret, size_t len, uint64_t at, struct dc_er
     return aside_fail(errno != 0 ? errno : EIO, err);
 }
 
-static int run_write(struct later *l, struct dc_err *err)
+static int run_write(struct deferred_dirs *l, struct dc_err *err)
 {
     uint64_t at = l->n_runs > 0 ? l->runs[l->n_runs] : 0;
 
@@ -114,7 +114,7 @@ static int run_write(struct later *l, struct dc_err *err)
 
 /* --- Noting down --- */
 
-static int room_make(struct later *l, struct dc_err *err)
+static int room_make(struct deferred_dirs *l, struct dc_err *err)
 {
     if (l->len < l->cap)
         return 0;
@@ -127,8 +127,9 @@ static int room_make(struct later *l, struct dc_err *err)
     return 0;
 }
 
-int later_add(struct later *l, const char *path, mode_t mode, const struct timespec *mtime,
-              const void *acl, size_t acl_len, struct dc_err *err)
+int deferred_dirs_add(struct deferred_dirs *l, const char *path, mode_t mode,
+                      const struct timespec *mtime, const void *acl, size_t acl_len,
+                      struct dc_err *err)
 {
     size_t path_len = strlen(path) + 1;
     size_t bytes = sizeof(struct later_dir) + path_len + acl_len;
@@ -177,19 +178,19 @@ static int dir_give(const struct later_dir *d, struct tree *t, struct dc_err *er
 static int dir_apply(const struct later_dir *d, struct tree *t, char last[PATH_MAX],
                      struct dc_err *err)
 {
-    char show[NAMES_SHOW];
+    char show[ENTRY_PATH_SHOW];
 
     if (strcmp(last, d->bytes) == 0)
         return 0;
     memcpy(last, d->bytes, d->path_len);
     if (dir_give(d, t, err) != 0)
-        return dc_wrap(err, "entry %s", names_show(d->bytes, show));
+        return dc_wrap(err, "entry %s", entry_path_show(d->bytes, show));
     return 0;
 }
 
 /* The next of a run that is at *at; NULL in *ret: it has ended. */
-static int run_next(const struct later *l, size_t run, uint64_t *at, struct later_dir **ret,
-                    struct dc_err *err)
+static int run_next(const struct deferred_dirs *l, size_t run, uint64_t *at,
+                    struct later_dir **ret, struct dc_err *err)
 {
     struct later_dir head;
 
@@ -209,7 +210,7 @@ static int run_next(const struct later *l, size_t run, uint64_t *at, struct late
     return 0;
 }
 
-static int runs_merge(const struct later *l, struct later_dir **next, uint64_t *at,
+static int runs_merge(const struct deferred_dirs *l, struct later_dir **next, uint64_t *at,
                       struct tree *t, char last[PATH_MAX], struct dc_err *err)
 {
     for (size_t i = 0; i < l->n_runs; i++)
@@ -229,7 +230,7 @@ static int runs_merge(const struct later *l, struct later_dir **next, uint64_t *
     }
 }
 
-static int runs_apply(const struct later *l, struct tree *t, char last[PATH_MAX],
+static int runs_apply(const struct deferred_dirs *l, struct tree *t, char last[PATH_MAX],
                       struct dc_err *err)
 {
     dc_autofree struct later_dir **next = calloc(l->n_runs, sizeof(struct later_dir *));
@@ -244,7 +245,7 @@ static int runs_apply(const struct later *l, struct tree *t, char last[PATH_MAX]
     return rc;
 }
 
-int later_apply(struct later *l, struct tree *t, struct dc_err *err)
+int deferred_dirs_apply(struct deferred_dirs *l, struct tree *t, struct dc_err *err)
 {
     char last[PATH_MAX] = "/"; /* the name of none */
 
@@ -257,11 +258,11 @@ int later_apply(struct later *l, struct tree *t, struct dc_err *err)
     return 0;
 }
 
-void later_done(struct later *l)
+void deferred_dirs_done(struct deferred_dirs *l)
 {
     dirs_forget(l);
     free(l->dirs);
     if (l->n_runs > 0)
         (void)close(l->aside);
-    *l = (struct later){0};
+    *l = (struct deferred_dirs){0};
 }

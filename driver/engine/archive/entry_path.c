@@ -6,14 +6,14 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *names_show(const char *name, char ret[NAMES_SHOW])
+const char *entry_path_show(const char *name, char ret[ENTRY_PATH_SHOW])
 {
     static const char hex[] = "0123456789abcdef", more[] = "...";
     size_t n = 0;
 
     if (!*name)
         name = ".";
-    for (; *name && n + 4 + sizeof more <= NAMES_SHOW; name++) {
+    for (; *name && n + 4 + sizeof more <= ENTRY_PATH_SHOW; name++) {
         unsigned char c = (unsigned char)*name;
 
         if (c >= 0x20 && c != 0x7f && c != '\\') {
@@ -44,7 +44,7 @@ static bool part_is(const char *part, size_t n, const char *word)
     return strlen(word) == n && memcmp(part, word, n) == 0;
 }
 
-int names_path(const char *path, char ret[PATH_MAX], struct dc_err *err)
+int entry_path_clean(const char *path, char ret[PATH_MAX], struct dc_err *err)
 {
     const char *part = NULL;
     char made[PATH_MAX];
@@ -77,7 +77,7 @@ int names_path(const char *path, char ret[PATH_MAX], struct dc_err *err)
     return 0;
 }
 
-const char *names_last(const char *path, size_t *ret_parent)
+const char *entry_path_last(const char *path, size_t *ret_parent)
 {
     const char *slash = strrchr(path, '/');
 

@@ -71,18 +71,18 @@ static bool attribute_only(int fd, int sys)
 
 static void attribute_leave(struct meta_left *left, const char *attribute, const char *entry)
 {
-    char a[NAMES_SHOW], e[NAMES_SHOW];
+    char a[ENTRY_PATH_SHOW], e[ENTRY_PATH_SHOW];
 
     if (left->n == 0)
         (void)snprintf(left->first, sizeof left->first, "%.90s of %.100s",
-                       names_show(attribute, a), names_show(entry ? entry : "", e));
+                       entry_path_show(attribute, a), entry_path_show(entry ? entry : "", e));
     left->n++;
 }
 
 static int attribute_set(int fd, const char *name, const void *value, size_t size,
                          struct dc_err *err)
 {
-    char show[NAMES_SHOW];
+    char show[ENTRY_PATH_SHOW];
 
     if (fsetxattr(fd, name, value, size, 0) == 0)
         return 0;
@@ -90,16 +90,16 @@ static int attribute_set(int fd, const char *name, const void *value, size_t siz
     bool alone = attribute_only(fd, sys) ||
                  (sys == EPERM && attribute_kind_of(name) == ATTRIBUTE_PRIVILEGED);
     return dc_fail(err, alone ? DC_UNSUPPORTED : tree_kind(sys), sys, "set its attribute %s%s",
-                   names_show(name, show),
+                   entry_path_show(name, show),
                    alone ? ", which this file system does not take" : "");
 }
 
-static bool attribute_wanted(const char *name, const struct dc_archive_ways *ways)
+static bool attribute_wanted(const char *name, const struct dc_archive_options *options)
 {
     const enum attribute_kind kind = attribute_kind_of(name);
 
-    return kind == ATTRIBUTE_USER || (kind == ATTRIBUTE_CAPABILITY && ways->owners) ||
-           (kind == ATTRIBUTE_PRIVILEGED && ways->of_volume);
+    return kind == ATTRIBUTE_USER || (kind == ATTRIBUTE_CAPABILITY && options->owners) ||
+           (kind == ATTRIBUTE_PRIVILEGED && options->of_volume);
 }
 
 struct xattr {
@@ -138,16 +138,16 @@ static struct xattr take_xattr(struct archive_entry *e, struct xattr *ahead)
 }
 
 /* What the file system does not take is left out and counted, as tar does: the file is of use. */
-static int set_xattrs(int fd, struct archive_entry *e, const struct dc_archive_ways *ways,
+static int set_xattrs(int fd, struct archive_entry *e, const struct dc_archive_options *options,
                       struct meta_left *left, struct dc_err *err)
 {
-    if (!ways->xattrs)
+    if (!options->xattrs)
         return 0;
     (void)archive_entry_xattr_reset(e);
     for (struct xattr ahead = read_xattr(e); ahead.name;) {
         const struct xattr x = take_xattr(e, &ahead);
 
-        if (!attribute_wanted(x.name, ways) ||
+        if (!attribute_wanted(x.name, options) ||
             attribute_set(fd, x.name, x.value, x.size, err) == 0)
             continue;
         if (err->kind != DC_UNSUPPORTED)
@@ -159,12 +159,13 @@ static int set_xattrs(int fd, struct archive_entry *e, const struct dc_archive_w
 }
 
 /* *ret_set: there was one, and it has settled the permissions. */
-static int access_list(int fd, struct archive_entry *e, const struct dc_archive_ways *ways,
-                       bool *ret_set, struct dc_err *err)
+static int access_list(int fd, struct archive_entry *e,
+                       const struct dc_archive_options *options, bool *ret_set,
+                       struct dc_err *err)
 {
     dc_autobuf struct dc_buf acl = DC_BUF(ACL_BYTES);
 
-    if (!ways->xattrs || !ways->owners)
+    if (!options->xattrs || !options->owners)
         return 0;
     if (acl_value(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &acl, err) != 0)
         return -1;
@@ -172,19 +173,19 @@ static int access_list(int fd, struct archive_entry *e, const struct dc_archive_
     return acl.len == 0 ? 0 : attribute_set(fd, ACL_ACCESS, acl.data, acl.len, err);
 }
 
-int meta_file(int fd, struct archive_entry *e, const struct dc_archive_ways *ways,
+int meta_file(int fd, struct archive_entry *e, const struct dc_archive_options *options,
               struct meta_left *left, struct dc_err *err)
 {
     bool listed = false;
     struct meta m;
 
-    if (read_meta(e, ways->owners, &m, err) != 0 ||
-        set_owner(fd, "", &m, ways->owners, err) != 0 ||
-        set_xattrs(fd, e, ways, left, err) != 0)
+    if (read_meta(e, options->owners, &m, err) != 0 ||
+        set_owner(fd, "", &m, options->owners, err) != 0 ||
+        set_xattrs(fd, e, options, left, err) != 0)
         return -1;
     if (fchmod(fd, m.mode) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its permissions");
-    if (access_list(fd, e, ways, &listed, err) != 0)
+    if (access_list(fd, e, options, &listed, err) != 0)
         return -1;
     if (futimens(fd, m.times) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its time");
@@ -192,46 +193,46 @@ int meta_file(int fd, struct archive_entry *e, const struct dc_archive_ways *way
 }
 
 int meta_dir(int fd, const char *path, struct archive_entry *e,
-             const struct dc_archive_ways *ways, struct meta_left *left, struct later *later,
-             struct dc_err *err)
+             const struct dc_archive_options *options, struct meta_left *left,
+             struct deferred_dirs *later, struct dc_err *err)
 {
     dc_autobuf struct dc_buf acl = DC_BUF(ACL_BYTES);
     bool listed = false;
     struct stat st;
     struct meta m;
 
-    if (read_meta(e, ways->owners, &m, err) != 0 ||
-        set_owner(fd, "", &m, ways->owners, err) != 0 ||
-        set_xattrs(fd, e, ways, left, err) != 0)
+    if (read_meta(e, options->owners, &m, err) != 0 ||
+        set_owner(fd, "", &m, options->owners, err) != 0 ||
+        set_xattrs(fd, e, options, left, err) != 0)
         return -1;
     if (fstat(fd, &st) != 0)
         return dc_fail(err, tree_kind(errno), errno, "look at the directory");
     /* A directory that hands its group down was made so by the volume's owner. */
-    if (!ways->owners)
+    if (!options->owners)
         m.mode |= st.st_mode & S_ISGID;
     /* Passable while it is filled. */
     if (fchmod(fd, m.mode | S_IRWXU) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its permissions");
-    if (access_list(fd, e, ways, &listed, err) != 0)
+    if (access_list(fd, e, options, &listed, err) != 0)
         return -1;
     /* The group's bits are the list's mask, which some archives do not have in the mode. */
     if (listed && fstat(fd, &st) == 0)
         m.mode = (m.mode & ~(mode_t)S_IRWXG) | (st.st_mode & S_IRWXG);
     /* New files would inherit a default list. */
-    if (ways->xattrs && ways->owners &&
+    if (options->xattrs && options->owners &&
         acl_value(e, ARCHIVE_ENTRY_ACL_TYPE_DEFAULT, &acl, err) != 0)
         return -1;
-    return later_add(later, path, m.mode, &m.times[1], acl.data, acl.len, err);
+    return deferred_dirs_add(later, path, m.mode, &m.times[1], acl.data, acl.len, err);
 }
 
 /* A fifo or device node is not opened. */
 static int access_list_by_name(int dir, const char *name, struct archive_entry *e,
-                               const struct dc_archive_ways *ways, struct dc_err *err)
+                               const struct dc_archive_options *options, struct dc_err *err)
 {
     dc_autobuf struct dc_buf acl = DC_BUF(ACL_BYTES);
     char path[ATTRIBUTE_PATH];
 
-    if (!ways->xattrs || !ways->owners || archive_entry_filetype(e) == AE_IFLNK)
+    if (!options->xattrs || !options->owners || archive_entry_filetype(e) == AE_IFLNK)
         return 0;
     if (acl_value(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &acl, err) != 0)
         return -1;
@@ -242,17 +243,17 @@ static int access_list_by_name(int dir, const char *name, struct archive_entry *
 }
 
 int meta_name(int dir, const char *name, struct archive_entry *e,
-              const struct dc_archive_ways *ways, struct dc_err *err)
+              const struct dc_archive_options *options, struct dc_err *err)
 {
     struct meta m;
 
-    if (read_meta(e, ways->owners, &m, err) != 0 ||
-        set_owner(dir, name, &m, ways->owners, err) != 0)
+    if (read_meta(e, options->owners, &m, err) != 0 ||
+        set_owner(dir, name, &m, options->owners, err) != 0)
         return -1;
     if (archive_entry_filetype(e) != AE_IFLNK &&
         fchmodat(dir, name, m.mode, AT_SYMLINK_NOFOLLOW) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its permissions");
-    if (access_list_by_name(dir, name, e, ways, err) != 0)
+    if (access_list_by_name(dir, name, e, options, err) != 0)
         return -1;
     if (utimensat(dir, name, m.times, AT_SYMLINK_NOFOLLOW) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its time");

@@ -31,7 +31,7 @@ enum { LATER_RUNS = 1024 };
 
 struct later_dir;
 
-struct later {
+struct deferred_dirs {
     int root;     /* borrowed: the directory that is unpacked into */
     size_t most;  /* bytes that may be held; 0: LATER_BYTES        */
     size_t bytes; /* that are                                      */
@@ -47,11 +47,12 @@ struct later {
  * acl: the default list as an attribute, copied; NULL: none. NO_SPACE when the file system has no
  * room for what is put aside; UNSUPPORTED when they are too many even so: above 100 million.
  */
-int later_add(struct later *l, const char *path, mode_t mode, const struct timespec *mtime,
-              const void *acl, size_t acl_len, struct dc_err *err);
+int deferred_dirs_add(struct deferred_dirs *l, const char *path, mode_t mode,
+                      const struct timespec *mtime, const void *acl, size_t acl_len,
+                      struct dc_err *err);
 /* From the deepest upwards. Of directories that were named twice the last word counts. */
-int later_apply(struct later *l, struct tree *t, struct dc_err *err);
-void later_done(struct later *l);
+int deferred_dirs_apply(struct deferred_dirs *l, struct tree *t, struct dc_err *err);
+void deferred_dirs_done(struct deferred_dirs *l);
 
 /* --- Files --- */
 
@@ -74,12 +75,12 @@ struct meta_left {
 };
 
 /* A regular file, open for writing; the last thing that is done to it. */
-int meta_file(int fd, struct archive_entry *e, const struct dc_archive_ways *ways,
+int meta_file(int fd, struct archive_entry *e, const struct dc_archive_options *options,
               struct meta_left *left, struct dc_err *err);
 /* A directory that will still be filled: what must wait is noted down for then. */
 int meta_dir(int fd, const char *path, struct archive_entry *e,
-             const struct dc_archive_ways *ways, struct meta_left *left, struct later *later,
-             struct dc_err *err);
+             const struct dc_archive_options *options, struct meta_left *left,
+             struct deferred_dirs *later, struct dc_err *err);
 /* A symbolic link, device node or fifo. */
 int meta_name(int dir, const char *name, struct archive_entry *e,
-              const struct dc_archive_ways *ways, struct dc_err *err);
+              const struct dc_archive_options *options, struct dc_err *err);

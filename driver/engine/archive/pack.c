@@ -253,7 +253,7 @@ static bool is_left_out(struct dc_pack *p, const char *name)
 
 static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_err *err)
 {
-    char show[NAMES_SHOW];
+    char show[ENTRY_PATH_SHOW];
     struct stat st;
 
     size_t len = p->level[p->depth - 1].len;
@@ -261,18 +261,19 @@ static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_er
 
     if (len + add + 2 > sizeof p->path)
         return dc_fail(err, DC_UNSUPPORTED, 0, "%s: the path to it has more than %zu bytes",
-                       names_show(name, show), sizeof p->path - 1);
+                       entry_path_show(name, show), sizeof p->path - 1);
     p->path[len] = '/';
     memcpy(p->path + len + 1, name, add + 1);
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "look at %s", names_show(p->path, show));
+        return dc_fail(err, tree_kind(errno), errno, "look at %s",
+                       entry_path_show(p->path, show));
     if (S_ISSOCK(st.st_mode)) {
         dc_left_out_add(&p->left, DC_LEFT_SOCKET, NULL, p->path);
         return 0;
     }
     if (entry_write(p, dir, name, &st, err) == 0)
         return 0;
-    return err->kind == DC_CANCELLED ? -1 : dc_wrap(err, "%s", names_show(p->path, show));
+    return err->kind == DC_CANCELLED ? -1 : dc_wrap(err, "%s", entry_path_show(p->path, show));
 }
 
 /* One name of the innermost directory, or up again. */

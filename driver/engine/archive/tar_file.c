@@ -323,7 +323,7 @@ static int open_dir(const struct dc_tar_file *t, const char *path, int *ret, str
     struct tree root = t->root; /* it notes what the kernel knows */
     char clean[PATH_MAX];
 
-    if (names_path(path, clean, err) != 0)
+    if (entry_path_clean(path, clean, err) != 0)
         return -1;
     return tree_open_dir(&root, clean, ret, err);
 }
@@ -505,9 +505,9 @@ int dc_tar_file_find(const struct dc_tar_file *t, const char *path, struct stat 
     size_t parent = 0;
     int fd = -1;
 
-    if (names_path(path[0] ? path : ".", clean, &ignored) == 0 &&
+    if (entry_path_clean(path[0] ? path : ".", clean, &ignored) == 0 &&
         !dc_is_unused_lost_found(t->root.root, clean, NULL)) {
-        const char *name = names_last(clean, &parent);
+        const char *name = entry_path_last(clean, &parent);
 
         memcpy(above, clean, parent);
         above[parent] = '\0';

@@ -33,10 +33,10 @@ enum { BLOCK = 512 };
 struct unpack {
     const struct unpack_input *input;
     struct tree *tree;
-    const struct dc_archive_ways *ways;
+    const struct dc_archive_options *options;
     struct unpack_counts *counts;
     struct archive *reader;
-    struct later later;
+    struct deferred_dirs deferred;
     uint64_t given;        /* bytes of the archive that were read                      */
     uint64_t filled;       /* where the last one that is not zero ends                 */
     uint64_t header_from;  /* what was given when the header at hand began             */
@@ -153,11 +153,11 @@ static int count_bytes(struct unpack *u, size_t len, struct dc_err *err)
 {
     uint64_t bytes = u->counts->bytes;
 
-    if (u->ways->max_bytes > 0 && len > u->ways->max_bytes - bytes)
+    if (u->options->max_bytes > 0 && len > u->options->max_bytes - bytes)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the files of the archive hold more than the %llu bytes that are "
                        "allowed; allow more",
-                       (unsigned long long)u->ways->max_bytes);
+                       (unsigned long long)u->options->max_bytes);
     u->counts->bytes = bytes + len;
     return 0;
 }
@@ -211,7 +211,7 @@ static int entry_file(struct unpack *u, const char *path, struct archive_entry *
                        "make it %lld bytes long", (long long)size);
     if (content_write(u, fd, (uint64_t)size, err) != 0)
         return -1;
-    return meta_file(fd, e, u->ways, &u->counts->left, err);
+    return meta_file(fd, e, u->options, &u->counts->left, err);
 }
 
 static int entry_dir(struct unpack *u, const char *path, struct archive_entry *e,
@@ -221,7 +221,7 @@ static int entry_dir(struct unpack *u, const char *path, struct archive_entry *e
 
     if (tree_make_dir(u->tree, path, err) != 0 || tree_open_dir(u->tree, path, &fd, err) != 0)
         return -1;
-    return meta_dir(fd, path, e, u->ways, &u->counts->left, &u->later, err);
+    return meta_dir(fd, path, e, u->options, &u->counts->left, &u->deferred, err);
 }
 
 /* What is made by its name alone gets its owner and time by it as well. */
@@ -233,7 +233,7 @@ static int entry_named(struct unpack *u, const char *path, struct archive_entry 
 
     if (tree_place(u->tree, path, &dir, &name, err) != 0)
         return -1;
-    return meta_name(dir, name, e, u->ways, err);
+    return meta_name(dir, name, e, u->options, err);
 }
 
 /* As it is, wherever it leads: the tree goes through none. */
@@ -252,17 +252,17 @@ static int entry_symlink(struct unpack *u, const char *path, struct archive_entr
 static int entry_link(struct unpack *u, const char *path, const char *target,
                       struct dc_err *err)
 {
-    char to[PATH_MAX], show[NAMES_SHOW];
+    char to[PATH_MAX], show[ENTRY_PATH_SHOW];
 
-    if (names_path(target, to, err) != 0)
-        return dc_wrap(err, "a hard link to %s", names_show(target, show));
+    if (entry_path_clean(target, to, err) != 0)
+        return dc_wrap(err, "a hard link to %s", entry_path_show(target, show));
     return tree_make_link(u->tree, path, to, err);
 }
 
 static int entry_node(struct unpack *u, const char *path, struct archive_entry *e,
                       struct dc_err *err)
 {
-    if (!u->ways->device_nodes)
+    if (!u->options->device_nodes)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "a device node or fifo; to create them, use " DC_OPTION_OR_FIELD(
                            "--device-nodes", "deviceNodes: create"));
@@ -277,10 +277,10 @@ static int entry_make(struct unpack *u, struct archive_entry *e, struct dc_err *
     const char *link = archive_entry_hardlink(e);
     char path[PATH_MAX];
 
-    if (names_path(archive_entry_pathname(e), path, err) != 0)
+    if (entry_path_clean(archive_entry_pathname(e), path, err) != 0)
         return -1;
     /* A user's file of this name takes the place of the empty directory that mkfs has made. */
-    if (u->ways->of_volume && strcmp(path, "lost+found") == 0 &&
+    if (u->options->of_volume && strcmp(path, "lost+found") == 0 &&
         archive_entry_filetype(e) != AE_IFDIR)
         (void)unlinkat(u->tree->root, path, AT_REMOVEDIR); /* if it stays, the entry says so */
     if (link)
@@ -308,7 +308,7 @@ static int entry_make(struct unpack *u, struct archive_entry *e, struct dc_err *
 static int header_check(struct unpack *u, int rc, struct archive_entry *e, struct dc_err *err)
 {
     const char *name = archive_entry_pathname(e), *text = archive_error_string(u->reader);
-    char show[NAMES_SHOW];
+    char show[ENTRY_PATH_SHOW];
 
     if (archive_entry_sparse_count(e) >
         PIECES_MOST) /* the end of the list came with the rest */
@@ -317,25 +317,25 @@ static int header_check(struct unpack *u, int rc, struct archive_entry *e, struc
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "entry %s: its header is not understood in all its details: %s",
-                   names_show(name ? name : "", show), text ? text : "no reason given");
+                   entry_path_show(name ? name : "", show), text ? text : "no reason given");
 }
 
 static int entry_take(struct unpack *u, struct archive_entry *e, struct dc_err *err)
 {
     const char *name = archive_entry_pathname(e);
-    char show[NAMES_SHOW];
+    char show[ENTRY_PATH_SHOW];
 
-    if (u->ways->max_entries > 0 && u->counts->entries >= u->ways->max_entries)
+    if (u->options->max_entries > 0 && u->counts->entries >= u->options->max_entries)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "the archive has more than the %llu entries that are allowed; allow more",
-            (unsigned long long)u->ways->max_entries);
+            (unsigned long long)u->options->max_entries);
     u->counts->entries++;
     if (entry_make(u, e, err) == 0)
         return 0;
     if (err->kind == DC_CANCELLED)
         return -1;
-    return dc_wrap(err, "entry %s", names_show(name ? name : "", show));
+    return dc_wrap(err, "entry %s", entry_path_show(name ? name : "", show));
 }
 
 /* --- The whole --- */
@@ -422,21 +422,24 @@ static int archive_unpack(struct unpack *u, struct dc_err *err)
     u->reader = reader;
     if (reader_open(u, err) != 0 || entries_read(u, err) != 0 || tail_check(u, err) != 0)
         return -1;
-    return later_apply(&u->later, u->tree, err);
+    return deferred_dirs_apply(&u->deferred, u->tree, err);
 }
 
 int unpack_run(const struct unpack_input *input, struct tree *t,
-               const struct dc_archive_ways *ways, struct unpack_counts *counts,
+               const struct dc_archive_options *options, struct unpack_counts *counts,
                struct dc_err *err)
 {
-    struct unpack u = {
-        .input = input, .tree = t, .ways = ways, .counts = counts, .later.root = t->root};
+    struct unpack u = {.input = input,
+                       .tree = t,
+                       .options = options,
+                       .counts = counts,
+                       .deferred.root = t->root};
     /* The library converts names to the locale: in this one they stay as they are. */
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;
 
     int rc = archive_unpack(&u, err);
-    later_done(&u.later);
+    deferred_dirs_done(&u.deferred);
     if (plain) {
         (void)uselocale(before);
         freelocale(plain);

@@ -21,5 +21,5 @@ struct unpack_input {
 
 /* Unpack all of it below t. 0: everything is made, not yet durable. The input may have more bytes afterwards. */
 int unpack_run(const struct unpack_input *input, struct tree *t,
-               const struct dc_archive_ways *ways, struct unpack_counts *counts,
+               const struct dc_archive_options *options, struct unpack_counts *counts,
                struct dc_err *err);

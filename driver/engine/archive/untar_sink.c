@@ -31,7 +31,7 @@ struct slot {
 
 struct sink_archive {
     struct dc_sink k; /* its fd is an eventfd: a buffer is back, or the work has ended */
-    struct dc_archive_ways ways;
+    struct dc_archive_options options;
     char *mem;
     struct slot slots[SLOTS_MAX], *free;
     bool reported, ended; /* a failure through reap(); dc_sink_end() was called */
@@ -78,7 +78,7 @@ static int work_all(struct sink_archive *s, struct dc_err *err)
 {
     const struct unpack_input input = {.next = read_next, .arg = s};
 
-    if (unpack_run(&input, &s->tree, &s->ways, &s->counts, err) != 0)
+    if (unpack_run(&input, &s->tree, &s->options, &s->counts, err) != 0)
         return -1;
     if (syncfs(s->tree.root) != 0)
         return dc_fail(err, tree_kind(errno), errno, "flush what was unpacked");
@@ -111,7 +111,7 @@ static enum work get_work_state(struct sink_archive *s, struct dc_err *err)
 
 /* --- The owner --- */
 
-static bool archive_lend(struct dc_sink *k, struct dc_span *span)
+static bool archive_borrow(struct dc_sink *k, struct dc_span *span)
 {
     struct sink_archive *s = archive_of(k);
     struct slot *slot = s->free;
@@ -120,15 +120,15 @@ static bool archive_lend(struct dc_sink *k, struct dc_span *span)
         return false;
     s->free = slot->next;
     span->buf = slot->buf;
-    span->cap = s->ways.slot_bytes;
+    span->cap = s->options.slot_bytes;
     return true;
 }
 
 static struct slot *slot_of(struct sink_archive *s, const struct dc_span *span)
 {
-    size_t nth = (size_t)((char *)span->buf - s->mem) / s->ways.slot_bytes;
+    size_t nth = (size_t)((char *)span->buf - s->mem) / s->options.slot_bytes;
 
-    assert(nth < s->ways.slots && span->buf == s->slots[nth].buf);
+    assert(nth < s->options.slots && span->buf == s->slots[nth].buf);
     return &s->slots[nth];
 }
 
@@ -229,7 +229,7 @@ static void archive_close(struct dc_sink *k)
 
 static const struct dc_sink_ops archive_ops = {
     .name = "archive",
-    .lend = archive_lend,
+    .borrow = archive_borrow,
     .put = archive_put,
     .give_back = archive_give_back,
     .submit = archive_submit,
@@ -239,9 +239,9 @@ static const struct dc_sink_ops archive_ops = {
     .close = archive_close,
 };
 
-void dc_archive_ways_default(struct dc_archive_ways *ret)
+void dc_archive_options_default(struct dc_archive_options *ret)
 {
-    *ret = (struct dc_archive_ways){
+    *ret = (struct dc_archive_options){
         .slots = 8,
         .slot_bytes = 256 * DC_KIB,
         .owners = geteuid() == 0,
@@ -257,26 +257,26 @@ static void archive_close_at(struct sink_archive **s)
 
 static int slots_make(struct sink_archive *s, struct dc_err *err)
 {
-    s->mem = malloc(s->ways.slots * s->ways.slot_bytes);
+    s->mem = malloc(s->options.slots * s->options.slot_bytes);
     if (!s->mem)
         return dc_fail(err, DC_NO_MEMORY, 0, "buffers for the archive");
-    for (unsigned i = s->ways.slots; i-- > 0;) {
-        s->slots[i].buf = s->mem + i * s->ways.slot_bytes;
+    for (unsigned i = s->options.slots; i-- > 0;) {
+        s->slots[i].buf = s->mem + i * s->options.slot_bytes;
         slot_free(s, &s->slots[i]);
     }
     return 0;
 }
 
-int dc_sink_archive_open(const char *directory, const struct dc_archive_ways *ways,
+int dc_sink_archive_open(const char *directory, const struct dc_archive_options *options,
                          struct dc_sink **ret, struct dc_err *err)
 {
-    assert(ways->slots > 0 && ways->slots <= SLOTS_MAX && ways->slot_bytes > 0);
+    assert(options->slots > 0 && options->slots <= SLOTS_MAX && options->slot_bytes > 0);
     DC_AUTO(archive_close_at) struct sink_archive *s = calloc(1, sizeof *s);
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "archive sink");
     s->k = (struct dc_sink){
         .ops = &archive_ops, .size = UINT64_MAX, .block = 1, .fd = -1, .stream = true};
-    s->ways = *ways;
+    s->options = *options;
     s->tree.root = s->tree.held = -1;
     s->thread = (struct dc_threads){.run = run_thread, .arg = s};
     dc_channel_init(&s->filled);

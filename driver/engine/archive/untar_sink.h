@@ -32,7 +32,7 @@
 
 #include "decant/sink.h"
 
-struct dc_archive_ways {
+struct dc_archive_options {
     unsigned slots;       /* buffers, 1..64                                               */
     size_t slot_bytes;    /* of each                                                      */
     uint64_t max_bytes;   /* of all files together; 0: no limit. Holes cost nothing       */
@@ -47,7 +47,7 @@ struct dc_archive_ways {
     bool of_volume;    /* a backup or a clone: also the privileged attributes of attribute.h */
 };
 /* 8 x 256 KiB, no limits, owners for root alone, xattrs, nothing else. */
-void dc_archive_ways_default(struct dc_archive_ways *ret);
+void dc_archive_options_default(struct dc_archive_options *ret);
 
 /* Where the unpacking stands; bytes are of file contents. */
 struct dc_archive_counts {
@@ -62,7 +62,7 @@ struct dc_archive_counts {
  * the sink's; reap() tells a failure once, then sync() does. k->written counts bytes of the
  * archive. dc_sink_end() must have been called before the sync, which is DONE once all is durable.
  */
-int dc_sink_archive_open(const char *directory, const struct dc_archive_ways *ways,
+int dc_sink_archive_open(const char *directory, const struct dc_archive_options *options,
                          struct dc_sink **ret, struct dc_err *err);
 
 /* k is of dc_sink_archive_open(). For its owner, at any time. */

@@ -38,7 +38,7 @@ struct dc_codec {
     int (*open)(const struct dc_codec_room *room, void **ret, struct dc_err *err);
     /*
      * Required. Goes on until the input is used up, the room is full, or something has ended:
-     * does one of them, however little is lent. Called with neither input nor io->last only
+     * does one of them, however little is borrowed. Called with neither input nor io->last only
      * when the room was full before.
      */
     enum dc_codec_at (*step)(void *codec, struct dc_codec_io *io, struct dc_err *err);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/decode.c - from the stage above through a compression library into the lent buffer.
+ * decode/decode.c - from the stage above through a compression library into the borrowed buffer.
  *
  * The codec has one user at a time: the thread, as long as there are kept buffers for it to fill,
- * else the pull that has lent one for itself. What is unpacked goes where it is wanted at once. A
+ * else the pull that has borrowed one for itself. What is unpacked goes where it is wanted at once. A
  * pause of the stage above is passed on, with all that was unpacked before it.
  */
 #include "decode/decode.h"
@@ -51,7 +51,7 @@ struct out {
 struct decode {
     struct dc_stage st;
     const struct dc_codec *codec;
-    struct dc_bell bell;
+    struct dc_wakeup wakeup;
     struct dc_threads thread;
     uint64_t out; /* bytes handed down             */
 
@@ -63,11 +63,11 @@ struct decode {
     uint8_t recent[16]; /* the last of those bytes */
     bool full;          /* there was no more room: the codec may still hold something */
 
-    struct feed feed; /* its lock is for all below */
+    struct input_queue input; /* its lock is for all below */
     struct out outs[KEEPS];
     unsigned outs_at, n_outs, n_done; /* the oldest; kept; those of them that go back */
     bool over;                        /* all is unpacked                              */
-    bool ring, ring_idle;             /* the loop waits; also for idle input buffers  */
+    bool owner_waits, waits_for_idle; /* the loop waits; also for idle input buffers  */
     bool quit;
     struct dc_err err; /* of the thread */
 };
@@ -143,7 +143,7 @@ static enum dc_codec_at run_codec(struct decode *d, struct dc_codec_io *io, stru
 /* Is there something to do: input, the end of it, or what the codec still holds? */
 static bool may_step(const struct decode *d)
 {
-    return d->feed.len > 0 || d->feed.ended || d->full;
+    return d->input.len > 0 || d->input.ended || d->full;
 }
 
 /*
@@ -153,9 +153,9 @@ static bool may_step(const struct decode *d)
 static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
 {
     static const uint8_t nothing[1]; /* libraries add to the pointer even of no bytes */
-    const struct feed_piece *p = feed_front(&d->feed);
+    const struct input_queue_piece *p = input_queue_front(&d->input);
 
-    d->over = !p && d->feed.ended && !d->full &&
+    d->over = !p && d->input.ended && !d->full &&
               (d->where == DC_CODEC_BETWEEN || d->where == DC_CODEC_BEHIND);
     if (d->over)
         return false;
@@ -164,13 +164,13 @@ static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
                              .in_left = p ? p->len - p->used : 0,
                              .out = (uint8_t *)out->span.buf + out->have,
                              .out_left = out->span.cap - out->have,
-                             .last = feed_is_last(&d->feed)};
+                             .last = input_queue_is_last(&d->input)};
     size_t before = io.in_left;
-    dc_monitor_unlock(&d->feed.monitor);
+    dc_monitor_unlock(&d->input.monitor);
     d->where = run_codec(d, &io, err);
-    dc_monitor_lock(&d->feed.monitor);
+    dc_monitor_lock(&d->input.monitor);
     out->have = out->span.cap - io.out_left;
-    return feed_use(&d->feed, before - io.in_left);
+    return input_queue_use(&d->input, before - io.in_left);
 }
 
 static struct out *out_at(struct decode *d, unsigned i)
@@ -190,9 +190,10 @@ static void unpack_ahead(struct decode *d)
 
         d->err = err;
         d->n_done += done;
-        if (d->ring && (done || d->over || err.kind != DC_OK || (idle && d->ring_idle))) {
-            d->ring = false;
-            dc_bell_ring(&d->bell);
+        if (d->owner_waits &&
+            (done || d->over || err.kind != DC_OK || (idle && d->waits_for_idle))) {
+            d->owner_waits = false;
+            dc_wakeup_signal(&d->wakeup);
         }
     }
 }
@@ -202,13 +203,13 @@ static void run_decoder(void *arg, unsigned index)
     struct decode *d = arg;
 
     (void)index;
-    dc_monitor_lock(&d->feed.monitor);
+    dc_monitor_lock(&d->input.monitor);
     while (!d->quit) {
         unpack_ahead(d);
         if (!d->quit)
-            dc_monitor_wait(&d->feed.monitor);
+            dc_monitor_wait(&d->input.monitor);
     }
-    dc_monitor_unlock(&d->feed.monitor);
+    dc_monitor_unlock(&d->input.monitor);
 }
 
 static void handed_down(struct decode *d, struct dc_span *span, size_t len)
@@ -219,22 +220,22 @@ static void handed_down(struct decode *d, struct dc_span *span, size_t len)
     d->out += len;
 }
 
-/* With the lock: take the buffer that is lent; false: so many are not kept. */
+/* With the lock: take the buffer that is borrowed; false: so many are not kept. */
 static bool out_add(struct decode *d, const struct dc_span *span)
 {
     if (d->n_outs == KEEPS)
         return false;
     *out_at(d, d->n_outs++) = (struct out){.span = *span};
-    dc_monitor_wake_one(&d->feed.monitor);
+    dc_monitor_wake_one(&d->input.monitor);
     return true;
 }
 
-/* With the lock: the oldest for the one that is lent, or why not. */
+/* With the lock: the oldest for the one that is borrowed, or why not. */
 static enum dc_pull return_unpacked(struct decode *d, struct dc_span *span, bool kept,
                                     struct dc_err *err)
 {
     if (d->n_done > 0) {
-        const struct dc_span lent = *span;
+        const struct dc_span borrowed = *span;
         const struct out *oldest = out_at(d, 0);
 
         *span = oldest->span;
@@ -243,7 +244,7 @@ static enum dc_pull return_unpacked(struct decode *d, struct dc_span *span, bool
         d->n_outs--;
         d->n_done--;
         if (!kept)
-            (void)out_add(d, &lent);
+            (void)out_add(d, &borrowed);
         return DC_PULL_SPAN;
     }
     if (d->err.kind != DC_OK) {
@@ -259,21 +260,22 @@ static enum dc_pull return_unpacked(struct decode *d, struct dc_span *span, bool
 
 static enum dc_pull pull_kept(struct decode *d, struct dc_span *span, struct dc_err *err)
 {
-    dc_monitor_lock(&d->feed.monitor);
+    dc_monitor_lock(&d->input.monitor);
     bool kept = out_add(d, span);
-    dc_monitor_unlock(&d->feed.monitor);
+    dc_monitor_unlock(&d->input.monitor);
 
-    enum dc_pull fed = feed_fill(&d->feed, err);
+    enum dc_pull fed = input_queue_fill(&d->input, err);
     if (fed == DC_PULL_FAIL)
         return DC_PULL_FAIL;
 
-    dc_monitor_lock(&d->feed.monitor);
+    dc_monitor_lock(&d->input.monitor);
     enum dc_pull got = return_unpacked(d, span, kept, err);
-    d->ring_idle = fed == DC_PULL_SPAN;
-    d->ring = got == DC_PULL_WAIT;
-    if (d->ring && d->ring_idle && d->feed.n_idle > 0) /* since the thread has gone on */
-        dc_bell_ring(&d->bell);
-    dc_monitor_unlock(&d->feed.monitor);
+    d->waits_for_idle = fed == DC_PULL_SPAN;
+    d->owner_waits = got == DC_PULL_WAIT;
+    if (d->owner_waits && d->waits_for_idle &&
+        d->input.n_idle > 0) /* since the thread has gone on */
+        dc_wakeup_signal(&d->wakeup);
+    dc_monitor_unlock(&d->input.monitor);
     return got;
 }
 
@@ -291,11 +293,11 @@ static enum dc_pull pull_now(struct decode *d, struct dc_span *span, struct dc_e
 
     assert(d->n_outs == 0); /* so the thread leaves all to us */
     while (fed == DC_PULL_SPAN && out.have < span->cap && err->kind == DC_OK && !d->over) {
-        dc_monitor_lock(&d->feed.monitor);
+        dc_monitor_lock(&d->input.monitor);
         unpack_now(d, &out, err);
-        dc_monitor_unlock(&d->feed.monitor);
-        if (out.have < span->cap && err->kind == DC_OK && !d->over && !d->feed.ended)
-            fed = feed_fill(&d->feed, err);
+        dc_monitor_unlock(&d->input.monitor);
+        if (out.have < span->cap && err->kind == DC_OK && !d->over && !d->input.ended)
+            fed = input_queue_fill(&d->input, err);
         if (fed == DC_PULL_END)
             fed = DC_PULL_SPAN; /* the codec has to agree */
     }
@@ -319,15 +321,15 @@ void dc_decode_close(struct dc_stage *st)
     struct decode *d = (struct decode *)st;
 
     if (d->thread.n > 0) {
-        dc_monitor_lock(&d->feed.monitor);
+        dc_monitor_lock(&d->input.monitor);
         d->quit = true;
-        dc_monitor_wake_one(&d->feed.monitor);
-        dc_monitor_unlock(&d->feed.monitor);
+        dc_monitor_wake_one(&d->input.monitor);
+        dc_monitor_unlock(&d->input.monitor);
         dc_threads_join(&d->thread); /* a step takes milliseconds */
     }
-    dc_bell_close(&d->bell);
+    dc_wakeup_close(&d->wakeup);
     d->codec->close(d->state);
-    feed_done(&d->feed);
+    input_queue_done(&d->input);
     free(d);
 }
 
@@ -353,10 +355,10 @@ const struct dc_codec *dc_decode_find(const char *format)
     return NULL;
 }
 
-static unsigned threads_of(const struct dc_decode_ways *ways)
+static unsigned threads_of(const struct dc_decode_options *options)
 {
-    if (ways->threads > 0)
-        return ways->threads;
+    if (options->threads > 0)
+        return options->threads;
 
     long n = sysconf(_SC_NPROCESSORS_ONLN);
     return n < 1 ? 1 : (unsigned)DC_MIN(n, THREADS_MAX);
@@ -369,7 +371,8 @@ static void decode_close_at(struct decode **d)
 }
 
 int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
-                   const struct dc_decode_ways *ways, struct dc_stage **ret, struct dc_err *err)
+                   const struct dc_decode_options *options, struct dc_stage **ret,
+                   struct dc_err *err)
 {
     DC_AUTO(decode_close_at) struct decode *d = calloc(1, sizeof *d);
     uint64_t taken = 0;
@@ -378,14 +381,14 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
         return dc_fail(err, DC_NO_MEMORY, 0, "decoder");
     d->st = (struct dc_stage){.ops = &codec->stage, .up = up, .keeps = KEEPS};
     d->codec = codec;
-    if (dc_bell_open(&d->bell, ways->loop, ways->waker, err) != 0 ||
-        feed_init(&d->feed, up, ways->memory_bytes, &taken, err) != 0)
+    if (dc_wakeup_open(&d->wakeup, options->loop, options->waker, err) != 0 ||
+        input_queue_init(&d->input, up, options->memory_bytes, &taken, err) != 0)
         return -1;
-    uint64_t memory = ways->memory_bytes - DC_MIN(ways->memory_bytes, taken);
+    uint64_t memory = options->memory_bytes - DC_MIN(options->memory_bytes, taken);
     const struct dc_codec_room room = {.memory = memory,
-                                       .most = DC_MAX(memory, ways->history_bytes),
-                                       .parallel = DC_MAX(memory, ways->parallel_bytes),
-                                       .threads = threads_of(ways)};
+                                       .most = DC_MAX(memory, options->history_bytes),
+                                       .parallel = DC_MAX(memory, options->parallel_bytes),
+                                       .threads = threads_of(options)};
     if (codec->open(&room, &d->state, err) != 0)
         return -1;
     d->thread = (struct dc_threads){.run = run_decoder, .arg = d};

@@ -6,7 +6,7 @@
  * behind gzip and bzip2 data, up to 1 MiB and any zeros are left out, as their own tools do. Failures are DC_CORRUPT, and say at which byte; DC_UNSUPPORTED for what needs more memory
  * than there is, and says how much; and those of the stage above.
  *
- * Buffers that may be kept are unpacked into by a thread; what is lent for one pull alone, in that
+ * Buffers that may be kept are unpacked into by a thread; what is borrowed for one pull alone, in that
  * pull.
  */
 #pragma once
@@ -17,7 +17,7 @@
 struct dc_codec;
 struct dc_loop;
 
-struct dc_decode_ways {
+struct dc_decode_options {
     uint64_t memory_bytes;  /* all that it may use                                         */
     uint64_t history_bytes; /* but so much where the head asks for it: xz -9 and zstd --long
                                cannot be unpacked with less; 0: memory_bytes              */
@@ -33,7 +33,7 @@ const struct dc_codec *dc_decode_find(const char *format);
 
 /* Stands on up and does not own it: dc_stage_close() of the top closes all. */
 int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
-                   const struct dc_decode_ways *ways, struct dc_stage **ret,
+                   const struct dc_decode_options *options, struct dc_stage **ret,
                    struct dc_err *err);
 
 /* The checksum of gzip and zip; it begins with 0. */

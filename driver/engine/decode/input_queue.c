@@ -11,20 +11,20 @@
 /* Large enough that a call of a library is worth it, small enough for the cache. */
 #define PIECE_BYTES (128 * DC_KIB)
 #define PIECE_LEAST 512
-/* Below it, lending costs more than copying. */
+/* Below it, keeping buffers costs more than copying. */
 #define PIECE_TO_KEEP (4 * DC_KIB)
 /* A small budget is for windows first. */
 #define SHARE      16
 #define BYTES_MOST DC_MIB
-/* More than the stage above may keep: one is being used, one is next, one is lent meanwhile. */
+/* More than the stage above may keep: one is being used, one is next, one is borrowed meanwhile. */
 enum { MORE = 3 };
 
-int feed_init(struct feed *f, struct dc_stage *up, uint64_t memory, uint64_t *ret_taken,
-              struct dc_err *err)
+int input_queue_init(struct input_queue *f, struct dc_stage *up, uint64_t memory,
+                     uint64_t *ret_taken, struct dc_err *err)
 {
     uint64_t most = DC_MIN(memory / SHARE, BYTES_MOST);
 
-    *f = (struct feed){.up = up, .n = up->keeps + MORE, .keep = up->keeps > 0};
+    *f = (struct input_queue){.up = up, .n = up->keeps + MORE, .keep = up->keeps > 0};
     dc_monitor_init(&f->monitor);
     if (most / f->n < PIECE_TO_KEEP) {
         f->n = MORE;
@@ -36,7 +36,7 @@ int feed_init(struct feed *f, struct dc_stage *up, uint64_t memory, uint64_t *re
     f->bytes = malloc(f->n * f->size);
     f->idle = calloc(f->n, sizeof *f->idle);
     f->queue = calloc(f->n, sizeof *f->queue);
-    if (!f->bytes || !f->idle || !f->queue) /* feed_done() comes in any case */
+    if (!f->bytes || !f->idle || !f->queue) /* input_queue_done() comes in any case */
         return dc_fail(err, DC_NO_MEMORY, 0, "decoder");
     for (unsigned i = 0; i < f->n; i++)
         f->idle[f->n_idle++] = f->bytes + i * f->size;
@@ -44,7 +44,7 @@ int feed_init(struct feed *f, struct dc_stage *up, uint64_t memory, uint64_t *re
     return 0;
 }
 
-void feed_done(struct feed *f)
+void input_queue_done(struct input_queue *f)
 {
     if (!f->up)
         return;
@@ -54,7 +54,7 @@ void feed_done(struct feed *f)
     dc_monitor_done(&f->monitor);
 }
 
-static uint8_t *idle_take(struct feed *f)
+static uint8_t *idle_take(struct input_queue *f)
 {
     dc_monitor_lock(&f->monitor);
     uint8_t *buf = f->n_idle > 0 && !f->ended ? f->idle[--f->n_idle] : NULL;
@@ -62,7 +62,7 @@ static uint8_t *idle_take(struct feed *f)
     return buf;
 }
 
-static void idle_give(struct feed *f, uint8_t *buf, bool ended)
+static void idle_give(struct input_queue *f, uint8_t *buf, bool ended)
 {
     dc_monitor_lock(&f->monitor);
     f->idle[f->n_idle++] = buf;
@@ -72,20 +72,20 @@ static void idle_give(struct feed *f, uint8_t *buf, bool ended)
     dc_monitor_unlock(&f->monitor);
 }
 
-static void queue_add(struct feed *f, const struct dc_span *span)
+static void queue_add(struct input_queue *f, const struct dc_span *span)
 {
     assert(span->len <= span->cap);
     if (span->kind == DC_SPAN_ZERO) /* a file with holes that claims to be compressed */
         memset(span->buf, 0, (size_t)span->len);
     dc_monitor_lock(&f->monitor);
-    f->queue[(f->at + f->len) % f->n] =
-        (struct feed_piece){.data = span->buf, .buf = span->buf, .len = (size_t)span->len};
+    f->queue[(f->at + f->len) % f->n] = (struct input_queue_piece){
+        .data = span->buf, .buf = span->buf, .len = (size_t)span->len};
     f->len++;
     dc_monitor_wake_one(&f->monitor);
     dc_monitor_unlock(&f->monitor);
 }
 
-enum dc_pull feed_fill(struct feed *f, struct dc_err *err)
+enum dc_pull input_queue_fill(struct input_queue *f, struct dc_err *err)
 {
     uint8_t *buf;
 
@@ -104,14 +104,14 @@ enum dc_pull feed_fill(struct feed *f, struct dc_err *err)
     return f->ended ? DC_PULL_END : DC_PULL_SPAN;
 }
 
-const struct feed_piece *feed_front(const struct feed *f)
+const struct input_queue_piece *input_queue_front(const struct input_queue *f)
 {
     return f->len > 0 ? &f->queue[f->at] : NULL;
 }
 
-bool feed_use(struct feed *f, size_t n)
+bool input_queue_use(struct input_queue *f, size_t n)
 {
-    struct feed_piece *p = &f->queue[f->at];
+    struct input_queue_piece *p = &f->queue[f->at];
 
     if (f->len == 0)
         return false;
@@ -124,7 +124,7 @@ bool feed_use(struct feed *f, size_t n)
     return true;
 }
 
-bool feed_is_last(const struct feed *f)
+bool input_queue_is_last(const struct input_queue *f)
 {
     return f->ended && f->len <= 1;
 }

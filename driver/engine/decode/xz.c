@@ -31,13 +31,13 @@ struct xz {
 
 static lzma_ret stream_open(struct xz *x, unsigned threads)
 {
-    const lzma_mt ways = {.flags = LZMA_CONCATENATED,
-                          .threads = threads,
-                          .memlimit_threading = x->memory,
-                          .memlimit_stop = x->most};
+    const lzma_mt options = {.flags = LZMA_CONCATENATED,
+                             .threads = threads,
+                             .memlimit_threading = x->memory,
+                             .memlimit_stop = x->most};
 
     if (threads > 1)
-        return lzma_stream_decoder_mt(&x->z, &ways);
+        return lzma_stream_decoder_mt(&x->z, &options);
     return lzma_stream_decoder(&x->z, x->most, LZMA_CONCATENATED);
 }
 
@@ -129,7 +129,7 @@ static enum dc_codec_at xz_step(void *codec, struct dc_codec_io *io, struct dc_e
     x->ended = rc == LZMA_STREAM_END;
     if (x->ended)
         return DC_CODEC_BETWEEN;
-    /* BUF_ERROR: nothing could be done with what was lent; decode.c knows whether that is bad. */
+    /* BUF_ERROR: nothing could be done with what was borrowed; decode.c knows whether that is bad. */
     return rc == LZMA_OK || rc == LZMA_BUF_ERROR ? DC_CODEC_INSIDE : xz_fail(x, rc, err);
 }
 

@@ -64,11 +64,11 @@ static uint64_t memory_divide(struct dc_fill *f)
 
     while (block > BLOCK_LEAST && block * blocks > total - total / 4)
         block /= 2;
-    dc_sink_ways_default(&f->out.options);
+    dc_sink_options_default(&f->out.options);
     f->out.options.engine = f->request.spec.engine;
     f->out.options.slots = slots;
     f->out.options.slot_bytes = (size_t)block;
-    dc_source_ways_default(&f->source.options);
+    dc_source_options_default(&f->source.options);
     f->source.options.buffer_bytes = (size_t)(2 * block);
     f->source.options.keeps =
         many ? DC_MIN(MANY_KEEPS / most, CONNECTION_KEEPS) : CONNECTION_KEEPS;
@@ -139,16 +139,16 @@ void connection_close(struct dc_fill *f, struct connection *c)
 
 int connection_open(struct dc_fill *f, struct connection *c, struct dc_err *err)
 {
-    struct dc_source_ways ways = f->source.options;
+    struct dc_source_options options = f->source.options;
 
-    ways.validator =
+    options.validator =
         f->source.info.validator[0] ? f->source.info.validator : f->request.validator;
-    ways.total_bytes = f->source.info.served_bytes;
+    options.total_bytes = f->source.info.served_bytes;
     if (c->trial) {
-        ways.max_tries = DC_MIN(ways.max_tries, (unsigned)TRIAL_TRIES);
-        ways.stall_timeout_s = DC_MIN(ways.stall_timeout_s, (uint32_t)TRIAL_STALL_S);
+        options.max_tries = DC_MIN(options.max_tries, (unsigned)TRIAL_TRIES);
+        options.stall_timeout_s = DC_MIN(options.stall_timeout_s, (uint32_t)TRIAL_STALL_S);
     }
-    if (pipeline_open_part(f->loop, &f->request.source.spec, &ways, fill_waker(f), &c->pipe,
+    if (pipeline_open_part(f->loop, &f->request.source.spec, &options, fill_waker(f), &c->pipe,
                            err) != 0)
         return -1;
     c->pipe.raw_by_guess = f->source.raw_by_guess;

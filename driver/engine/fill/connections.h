@@ -42,7 +42,7 @@ struct connection {
 /* The source of a fill, and all its connections. */
 struct fill_source {
     struct dc_http *http; /* of all connections; NULL: no HTTP                      */
-    struct dc_source_ways options;
+    struct dc_source_options options;
     struct dc_source_info info;
     struct dc_wrapped *disk; /* taken out of an archive; NULL: the source is none        */
     struct connection connections[CONNECTIONS_MOST];

@@ -116,7 +116,7 @@ enum { TICK_MS = 100 };
 
 static enum fill_state fill_start(struct dc_fill *f)
 {
-    group_enter(f);
+    sharing_enter(f);
     if (f->sharing.leader)
         return FILL_JOIN;
     return fill_source_open(f, &f->err) == 0 ? FILL_READ_HEAD : FILL_ABORT;
@@ -176,7 +176,7 @@ static enum fill_state fill_settle(struct dc_fill *f)
 {
     if (f->out.sink->in_flight > 0)
         return FILL_SETTLE;
-    group_settle(f, false);
+    sharing_settle(f, false);
     return FILL_WRITE;
 }
 
@@ -188,7 +188,7 @@ static enum fill_state fill_drain(struct dc_fill *f)
         return FILL_DRAIN;
     if (all && check_source(f) != 0)
         return FILL_ABORT;
-    group_settle(f, all);
+    sharing_settle(f, all);
     return FILL_SYNC;
 }
 
@@ -276,7 +276,7 @@ static enum fill_state fill_abort(struct dc_fill *f)
 
     if (can_start_over(f))
         return FILL_START_OVER;
-    group_abandon(f);
+    sharing_abandon(f);
     if (!follower_rests(f))
         return FILL_ABORT;
     if (f->verify.readback) {
@@ -288,7 +288,7 @@ static enum fill_state fill_abort(struct dc_fill *f)
     if (f->out.syncing && dc_sink_sync(f->out.sink, &ignored) == DC_SYNC_WAIT)
         return FILL_ABORT;
     f->out.syncing = false;
-    group_leave(f);
+    sharing_leave(f);
     return f->sharing.followers ? FILL_ABORT : FILL_FAILED;
 }
 
@@ -347,7 +347,7 @@ static void fill_free(struct dc_fill *f)
     fill_source_close(f);
     image_close(f);
     assert(!f->sharing.followers);
-    group_leave(f);
+    sharing_leave(f);
     catchup_close(&f->sharing.catchup);
     dc_sink_close(f->out.sink);
     dc_target_close(&f->out.target);
@@ -412,7 +412,7 @@ static void fill_run(struct dc_fill *f)
         fill_enter(f, FILL_ABORT);
     fill_step(f);
     fill_submit(f);
-    group_submit(f);
+    sharing_submit(f);
     if (f->state == FILL_DONE || f->state == FILL_FAILED)
         fill_end(f);
 }

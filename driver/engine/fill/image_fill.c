@@ -35,11 +35,12 @@ static int load_open(struct dc_fill *f, struct dc_err *err)
 
     if (!c->pipe.top && connection_open(f, c, err) != 0)
         return -1;
-    const struct dc_image_load_ways ways = {.file_bytes = source_file_bytes(f),
-                                            .gap_bytes = http ? REQUEST_BYTES : 0,
-                                            .block = f->out.sink->block,
-                                            .memory_bytes = (size_t)DC_MIN(memory, MAP_MEMORY)};
-    return dc_image_load_open(c->pipe.top, &f->tables.head, &ways, dc_steal(f->tables.map),
+    const struct dc_image_load_options options = {.file_bytes = source_file_bytes(f),
+                                                  .gap_bytes = http ? REQUEST_BYTES : 0,
+                                                  .block = f->out.sink->block,
+                                                  .memory_bytes =
+                                                      (size_t)DC_MIN(memory, MAP_MEMORY)};
+    return dc_image_load_open(c->pipe.top, &f->tables.head, &options, dc_steal(f->tables.map),
                               &f->tables.load, err);
 }
 
@@ -102,7 +103,7 @@ static int read_for_digest(struct dc_fill *f, struct connection *c, struct dc_er
 int image_read_share(struct dc_fill *f, struct connection *c, bool *ret, struct dc_err *err)
 {
     /* Many connections share the processors, and the buffers. */
-    const struct dc_image_read_ways ways = {
+    const struct dc_image_read_options options = {
         .whole = c->pipe.digest, .threads = connections_allowed(f) > CONNECTIONS_USUAL ? 1 : 0};
     struct dc_image_part part;
 
@@ -116,15 +117,15 @@ int image_read_share(struct dc_fill *f, struct connection *c, bool *ret, struct 
             return -1;
     }
     /* A digest wants the whole file in order: the tables have been read from here and there. */
-    if (ways.whole && dc_stage_seek(c->pipe.top, 0, UINT64_MAX, err) != 0)
+    if (options.whole && dc_stage_seek(c->pipe.top, 0, UINT64_MAX, err) != 0)
         return -1;
     dc_image_map_split(f->tables.map, f->tables.shares, f->tables.next_share++, &part);
     c->pos = 0;
     c->end = OPEN_END;
-    if (pipeline_build_image(&c->pipe, f->tables.map, &part, &ways, f->out.options.slot_bytes,
-                             f->out.target.zero_granule, err) == 0)
+    if (pipeline_build_image(&c->pipe, f->tables.map, &part, &options,
+                             f->out.options.slot_bytes, f->out.target.zero_granule, err) == 0)
         return 0;
-    if (err->kind != DC_UNSUPPORTED || !ways.whole)
+    if (err->kind != DC_UNSUPPORTED || !options.whole)
         return -1;
     dc_err_clear(err);
     return read_for_digest(f, c, err);
@@ -159,14 +160,14 @@ int image_read_stream(struct dc_fill *f, struct connection *c, struct dc_err *er
 {
     const struct dc_fill_spec *spec = &f->request.spec;
     uint64_t memory = f->source.unpack_bytes / 2;
-    const struct dc_image_stream_ways ways = {
+    const struct dc_image_stream_options options = {
         .block = f->out.sink->block,
         .memory_bytes = (size_t)DC_MIN(memory, MAP_MEMORY),
         .spill_dir = spec->spill_dir ? spec->spill_dir : SPILL_DIR,
         .spill_bytes = spec->spill_bytes > 0 ? spec->spill_bytes : SPILL_BYTES,
         .advice = spill_advice(f)};
 
-    return pipeline_build_image_stream(&c->pipe, &ways, f->out.options.slot_bytes,
+    return pipeline_build_image_stream(&c->pipe, &options, f->out.options.slot_bytes,
                                        f->out.target.zero_granule, err);
 }
 

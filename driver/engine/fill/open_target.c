@@ -70,7 +70,7 @@ int fill_sink_watch(struct dc_fill *f)
 /* An archive brings its own sizes: whether they fit shows as they come. */
 static int sink_open(struct dc_fill *f)
 {
-    struct dc_archive_ways ways;
+    struct dc_archive_options options;
 
     if (f->request.spec.target != DC_TARGET_DIRECTORY) {
         /* Files have larger blocks than most devices, and may follow one. */
@@ -78,13 +78,13 @@ static int sink_open(struct dc_fill *f)
             f->out.options.block_least = BLOCK_LEAST;
         return dc_sink_open(&f->out.target, &f->out.options, &f->out.sink, &f->err);
     }
-    dc_archive_ways_default(&ways);
-    ways.slots = f->out.options.slots;
-    ways.slot_bytes = f->out.options.slot_bytes;
-    ways.max_bytes = f->request.spec.max_bytes;
-    ways.device_nodes = f->request.spec.device_nodes;
-    ways.of_volume = f->request.spec.source.compression != NULL;
-    return dc_sink_archive_open(f->request.target_path, &ways, &f->out.sink, &f->err);
+    dc_archive_options_default(&options);
+    options.slots = f->out.options.slots;
+    options.slot_bytes = f->out.options.slot_bytes;
+    options.max_bytes = f->request.spec.max_bytes;
+    options.device_nodes = f->request.spec.device_nodes;
+    options.of_volume = f->request.spec.source.compression != NULL;
+    return dc_sink_archive_open(f->request.target_path, &options, &f->out.sink, &f->err);
 }
 
 int fill_sink_open(struct dc_fill *f)

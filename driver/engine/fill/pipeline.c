@@ -29,17 +29,17 @@ uint64_t pipeline_file_bytes(const struct pipeline *p)
                                                                                 : 0;
 }
 
-static struct dc_wrapper_ways wrapper_ways(const struct pipeline *p, const char *format,
-                                           uint64_t by_range)
+static struct dc_wrapper_options wrapper_options(const struct pipeline *p, const char *format,
+                                                 uint64_t by_range)
 {
-    return (struct dc_wrapper_ways){.format = format,
-                                    .disk = p->wanted,
-                                    .by_range = by_range,
-                                    .any_file = p->want == PIPELINE_RAW,
-                                    .whole = p->digest != NULL,
-                                    .memory_bytes = p->unpack_bytes,
-                                    .loop = p->loop,
-                                    .waker = p->waker};
+    return (struct dc_wrapper_options){.format = format,
+                                       .disk = p->wanted,
+                                       .by_range = by_range,
+                                       .any_file = p->want == PIPELINE_RAW,
+                                       .whole = p->digest != NULL,
+                                       .memory_bytes = p->unpack_bytes,
+                                       .loop = p->loop,
+                                       .waker = p->waker};
 }
 
 bool archive_has_disk(const struct pipeline *p, const char *format)
@@ -54,10 +54,10 @@ int archive_begin(struct pipeline *p, const char *format, struct dc_err *err)
 {
     const struct dc_source_info *info = &p->source->info;
     bool ranges = p->unpacks == 0 && !p->forward && info->seekable && dc_stage_can_seek(p->top);
-    const struct dc_wrapper_ways ways =
-        wrapper_ways(p, format, ranges ? info->served_bytes : 0);
+    const struct dc_wrapper_options options =
+        wrapper_options(p, format, ranges ? info->served_bytes : 0);
 
-    if (dc_wrapper_open(p->top, &ways, &p->wrapper, err) != 0)
+    if (dc_wrapper_open(p->top, &options, &p->wrapper, err) != 0)
         return -1;
     p->top = p->wrapper;
     p->wrapper_seeks = ranges;
@@ -132,11 +132,11 @@ enum dc_pull archive_find_disk(struct pipeline *p, struct dc_err *err)
 int archive_enter_disk(struct pipeline *p, struct dc_wrapped *disk, uint64_t served,
                        struct dc_err *err)
 {
-    const struct dc_wrapper_ways ways = wrapper_ways(p, "tar", served);
+    const struct dc_wrapper_options options = wrapper_options(p, "tar", served);
 
     if (!disk)
         return 0;
-    if (dc_wrapper_open_known(p->top, &ways, disk, &p->wrapper, err) != 0)
+    if (dc_wrapper_open_known(p->top, &options, disk, &p->wrapper, err) != 0)
         return -1;
     p->top = p->wrapper;
     p->disk = dc_wrapped_ref(disk);
@@ -287,7 +287,7 @@ static void take_name(struct pipeline *p, const struct dc_source_spec *spec)
 }
 
 int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
-                       const struct dc_source_ways *ways, struct dc_waker waker,
+                       const struct dc_source_options *options, struct dc_waker waker,
                        struct pipeline *ret, struct dc_err *err)
 {
     struct pipeline p = {.loop = loop,
@@ -299,7 +299,7 @@ int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
     take_name(&p, spec);
     if (take_compression(&p, spec->compression, err) != 0)
         return -1;
-    if (dc_source_open(loop, spec, ways, waker, &p.source, err) != 0)
+    if (dc_source_open(loop, spec, options, waker, &p.source, err) != 0)
         return -1;
     p.top = &p.source->st;
     *ret = p;
@@ -307,12 +307,12 @@ int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
 }
 
 int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                  const struct dc_source_ways *ways, struct dc_waker waker,
+                  const struct dc_source_options *options, struct dc_waker waker,
                   const char *algorithm, struct pipeline *ret, struct dc_err *err)
 {
     struct pipeline p = {0};
 
-    if (pipeline_open_part(loop, spec, ways, waker, &p, err) != 0)
+    if (pipeline_open_part(loop, spec, options, waker, &p, err) != 0)
         return -1;
     if (algorithm) {
         if (dc_filter_digest_open(p.top, algorithm, loop, waker, &p.digest, err) != 0) {
@@ -334,7 +334,7 @@ int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
 static int add_decoder(struct pipeline *p, const struct dc_codec *codec, struct dc_err *err)
 {
     /* Most sources are packed once: the outer one gets two thirds, a second one the rest. */
-    const struct dc_decode_ways ways = {
+    const struct dc_decode_options options = {
         .memory_bytes = p->unpacks == 0 ? p->unpack_bytes / 3 * 2 : p->unpack_bytes / 3,
         .history_bytes = p->history_bytes,
         .parallel_bytes = p->parallel_bytes,
@@ -346,7 +346,7 @@ static int add_decoder(struct pipeline *p, const struct dc_codec *codec, struct 
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the source is compressed more than twice; this version unpacks two "
                        "layers; unpack it once before it is served");
-    if (dc_decode_open(p->top, codec, &ways, &made, err) != 0)
+    if (dc_decode_open(p->top, codec, &options, &made, err) != 0)
         return -1;
     p->top = made;
     p->unpacks++;
@@ -577,24 +577,25 @@ int pipeline_build(struct pipeline *p, size_t block_bytes, size_t granule, struc
 
 int pipeline_build_image(struct pipeline *p, const struct dc_image_map *map,
                          const struct dc_image_part *part,
-                         const struct dc_image_read_ways *ways, size_t block_bytes,
+                         const struct dc_image_read_options *options, size_t block_bytes,
                          size_t granule, struct dc_err *err)
 {
     struct dc_stage *made = NULL;
 
-    if (dc_format_image_open(p->top, map, part, ways, p->loop, p->waker, &made, err) != 0)
+    if (dc_format_image_open(p->top, map, part, options, p->loop, p->waker, &made, err) != 0)
         return -1;
     p->top = made;
     return zero_detect(p, block_bytes, granule, err);
 }
 
-int pipeline_build_image_stream(struct pipeline *p, const struct dc_image_stream_ways *ways,
+int pipeline_build_image_stream(struct pipeline *p,
+                                const struct dc_image_stream_options *options,
                                 size_t block_bytes, size_t granule, struct dc_err *err)
 {
     struct dc_stage *made = NULL;
 
     if ((p->head.format->stream ? p->head.format->stream : image_stream_open)(
-            p->top, &p->head, ways, p->loop, p->waker, &made, err) != 0)
+            p->top, &p->head, options, p->loop, p->waker, &made, err) != 0)
         return -1;
     p->top = made;
     return zero_detect(p, block_bytes, granule, err);

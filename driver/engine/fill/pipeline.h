@@ -28,9 +28,10 @@ struct pipeline {
     unsigned unpacks;         /* decoders so far                                         */
     uint64_t unpack_bytes;    /* memory for them; to be set before the first
                                  pipeline_head()                                         */
-    uint64_t history_bytes;   /* as in dc_decode_ways; to be set with unpack_bytes            */
-    uint64_t parallel_bytes;  /* the same                                                     */
-    enum pipeline_want want;  /* to be set before the first pipeline_head() as well           */
+    uint64_t
+        history_bytes; /* as in dc_decode_options; to be set with unpack_bytes            */
+    uint64_t parallel_bytes; /* the same                                                     */
+    enum pipeline_want want; /* to be set before the first pipeline_head() as well           */
     const struct dc_image_format *named; /* NAMED: this one                                */
     bool
         stated; /* the spec has a compression: raw bytes, in `codec` unless that is NULL; no `want` counts */
@@ -66,11 +67,11 @@ struct pipeline {
 
 /* source -> [digest] -> peek. algorithm: of the digest; NULL: none. */
 int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                  const struct dc_source_ways *ways, struct dc_waker waker,
+                  const struct dc_source_options *options, struct dc_waker waker,
                   const char *algorithm, struct pipeline *ret, struct dc_err *err);
 /* For further connections to a known source: no inspection, pipeline_build() comes next. */
 int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
-                       const struct dc_source_ways *ways, struct dc_waker waker,
+                       const struct dc_source_options *options, struct dc_waker waker,
                        struct pipeline *ret, struct dc_err *err);
 /*
  * Inspect the first bytes, and add decoders while the content is compressed, twice at most. ret_info
@@ -84,10 +85,11 @@ int pipeline_build(struct pipeline *p, size_t block_bytes, size_t granule, struc
 /* ... -> this share of an image with tables -> zero detection. map is borrowed until close. */
 int pipeline_build_image(struct pipeline *p, const struct dc_image_map *map,
                          const struct dc_image_part *part,
-                         const struct dc_image_read_ways *ways, size_t block_bytes,
+                         const struct dc_image_read_options *options, size_t block_bytes,
                          size_t granule, struct dc_err *err);
 /* The same for an image that is read from start to end. */
-int pipeline_build_image_stream(struct pipeline *p, const struct dc_image_stream_ways *ways,
+int pipeline_build_image_stream(struct pipeline *p,
+                                const struct dc_image_stream_options *options,
                                 size_t block_bytes, size_t granule, struct dc_err *err);
 void pipeline_close(struct pipeline *p);
 

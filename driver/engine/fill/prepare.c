@@ -73,7 +73,7 @@ enum fill_state fill_open_target(struct dc_fill *f)
         return fill_target_waits(f) ? FILL_OPEN_TARGET : FILL_ABORT;
     if (fill_sink_open(f) != 0)
         return FILL_ABORT;
-    group_wake(f);
+    sharing_wake(f);
     f->out.synced_ns = dc_clock_ns();
     if (f->ranges.order == READ_IMAGE_TABLES)
         return FILL_READ_TABLES;
@@ -83,11 +83,11 @@ enum fill_state fill_open_target(struct dc_fill *f)
 /* From the start again: with the digest, and without a look at the head. */
 static int open_whole(struct dc_fill *f, struct connection *c, struct dc_err *err)
 {
-    struct dc_source_ways ways = f->source.options;
+    struct dc_source_options options = f->source.options;
 
-    ways.validator =
+    options.validator =
         f->source.info.validator[0] ? f->source.info.validator : f->request.validator;
-    if (pipeline_open(f->loop, &f->request.source.spec, &ways, fill_waker(f),
+    if (pipeline_open(f->loop, &f->request.source.spec, &options, fill_waker(f),
                       f->request.algorithm[0] ? f->request.algorithm : NULL, &c->pipe,
                       err) != 0)
         return -1;

@@ -47,14 +47,14 @@ static int count_table(void *arg, uint64_t off, uint64_t len, struct dc_err *err
 static enum dc_pull probe_tables_check(struct probe_tables *t, struct pipeline *p,
                                        uint64_t file_bytes, struct dc_err *err)
 {
-    const struct dc_image_load_ways ways = {
+    const struct dc_image_load_options options = {
         .file_bytes = file_bytes, .block = BLOCK_BYTES, .memory_bytes = MAP_BYTES};
     struct dc_image_map *map = NULL;
 
     if (!t->load) {
         if (!p->head.format || file_bytes == 0 || !image_head_can_go_back(p))
             return DC_PULL_SPAN;
-        if (dc_image_load_open(p->top, &p->head, &ways, NULL, &t->load, err) != 0)
+        if (dc_image_load_open(p->top, &p->head, &options, NULL, &t->load, err) != 0)
             return DC_PULL_FAIL;
         t->most = p->local ? LOCAL_BYTES : REMOTE_BYTES;
         image_load_set_guard(t->load, count_table, t);
@@ -145,16 +145,16 @@ static int start_probe(struct dc_loop *loop, const struct dc_source_spec *spec,
                        struct dc_err *err)
 {
     struct dc_probe *p = calloc(1, sizeof *p);
-    struct dc_source_ways ways;
+    struct dc_source_options options;
 
     assert(events->done);
     if (!p)
         return dc_fail(err, DC_NO_MEMORY, 0, "probe");
     *p = (struct dc_probe){.loop = loop, .ev = *events, .kick.fire = probe_run};
-    dc_source_ways_default(&ways);
-    ways.head_bytes = HEAD_BYTES;
-    ways.buffer_bytes = 64 * DC_KIB;
-    if (pipeline_open(loop, spec, &ways, (struct dc_waker){probe_wake, p}, NULL, &p->pipe,
+    dc_source_options_default(&options);
+    options.head_bytes = HEAD_BYTES;
+    options.buffer_bytes = 64 * DC_KIB;
+    if (pipeline_open(loop, spec, &options, (struct dc_waker){probe_wake, p}, NULL, &p->pipe,
                       &p->err) != 0 &&
         p->err.kind == DC_BAD_INPUT) {
         *err = p->err;

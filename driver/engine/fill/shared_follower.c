@@ -32,7 +32,7 @@ static int sink_open(struct dc_fill *f)
     f->out.options = l->out.options;
     f->out.options.engine = f->request.spec.engine;
     f->out.options.block_least = l->out.sink->block;
-    f->out.options.lender = l->out.sink;
+    f->out.options.buffer_owner = l->out.sink;
     if (dc_sink_open(&f->out.target, &f->out.options, &f->out.sink, &f->err) != 0 ||
         fill_sink_watch(f) != 0)
         return -1;
@@ -70,7 +70,7 @@ static enum fill_state open_target(struct dc_fill *f)
     }
     if (f->checkpoint.resumed > 0 && !keep_to_version(f, l))
         return FILL_START_OVER;
-    if (group_take_over(f))
+    if (sharing_take_over(f))
         return FILL_START_OVER;
     if (sink_open(f) != 0)
         return FILL_ABORT;
@@ -89,7 +89,7 @@ enum fill_state fill_join(struct dc_fill *f)
 
 /* --- What was before --- */
 
-static void on_copy_end(void *arg, const struct dc_relay_end *end)
+static void on_copy_end(void *arg, const struct dc_target_copy_end *end)
 {
     struct dc_fill *f = arg;
 
@@ -109,14 +109,14 @@ static void on_copy_end(void *arg, const struct dc_relay_end *end)
 
 static int start_copy(struct dc_fill *f)
 {
-    const struct dc_relay_events ev = {.done = on_copy_end, .arg = f};
-    struct dc_relay_range range[DC_RELAY_RANGES];
+    const struct dc_target_copy_events ev = {.done = on_copy_end, .arg = f};
+    struct dc_target_copy_range range[DC_TARGET_COPY_RANGES];
     uint64_t end = dc_align_up(f->sharing.leader->image.bytes, f->out.sink->block), from = 0;
     size_t n = 0;
 
     end = DC_MIN(end, f->out.target.size);
     f->sharing.copying = 0;
-    while (n < DC_RELAY_RANGES &&
+    while (n < DC_TARGET_COPY_RANGES &&
            catchup_take(&f->sharing.catchup, from, &range[n].off, &range[n].len)) {
         from = range[n].off + range[n].len;
         if (range[n].off >= end)
@@ -130,14 +130,14 @@ static int start_copy(struct dc_fill *f)
         return 0;
     }
     f->out.touched = true;
-    return dc_relay_start(f->loop, &f->sharing.leader->out.target, &f->out.target, range, n,
-                          &ev, &f->sharing.copy, &f->err);
+    return dc_target_copy_start(f->loop, &f->sharing.leader->out.target, &f->out.target, range,
+                                n, &ev, &f->sharing.copy, &f->err);
 }
 
 bool follower_rests(struct dc_fill *f)
 {
     if (f->sharing.copy)
-        dc_relay_cancel(f->sharing.copy); /* its end runs us again */
+        dc_target_copy_cancel(f->sharing.copy); /* its end runs us again */
     return !f->sharing.copy;
 }
 
@@ -203,7 +203,7 @@ static enum fill_state finish_following(struct dc_fill *f)
     memcpy(f->report.digest, l->report.digest, sizeof f->report.digest);
     if (l->checkpoint.written.sums)
         written_sum_all(&l->checkpoint.written, &f->checkpoint.written.sum);
-    group_leave(f);
+    sharing_leave(f);
     tail.off = dc_align_up(f->image.bytes, f->out.sink->block); /* the last block was padded */
     if (!f->out.target.device || tail.off >= f->out.target.size)
         return FILL_DRAIN;
@@ -253,12 +253,12 @@ enum fill_state fill_start_over(struct dc_fill *f)
         return FILL_START_OVER;
     if (f->sharing
             .followers) { /* of one that yields: they go first, and follow whom it will follow */
-        group_abandon(f);
+        sharing_abandon(f);
         return FILL_START_OVER;
     }
     if (f->out.syncing && dc_sink_sync(f->out.sink, &ignored) == DC_SYNC_WAIT)
         return FILL_START_OVER;
-    group_leave(f);
+    sharing_leave(f);
     undo_following(f);
     return FILL_START;
 }

@@ -67,7 +67,7 @@ static bool is_open(const struct dc_fill *l)
            (!l->out.sink || l->image.bytes <= l->checkpoint.written.size);
 }
 
-void group_enter(struct dc_fill *f)
+void sharing_enter(struct dc_fill *f)
 {
     struct dc_fill_group *g = f->request.spec.group;
 
@@ -93,7 +93,7 @@ static bool can_skip_written(const struct dc_fill *l)
            (l->ranges.order == READ_IMAGE_TABLES && !l->request.algorithm[0]);
 }
 
-bool group_take_over(struct dc_fill *f)
+bool sharing_take_over(struct dc_fill *f)
 {
     struct dc_fill_group *g = f->request.spec.group;
     struct dc_fill *l = f->sharing.leader;
@@ -107,7 +107,7 @@ bool group_take_over(struct dc_fill *f)
     return true;
 }
 
-void group_leave(struct dc_fill *f)
+void sharing_leave(struct dc_fill *f)
 {
     struct dc_fill_group *g = f->request.spec.group;
 
@@ -162,7 +162,7 @@ static bool is_flushing(const struct dc_fill *t)
     return t->out.syncing || follower_has_unflushed(t, LATE_NS);
 }
 
-bool group_ready(const struct dc_fill *f)
+bool sharing_ready(const struct dc_fill *f)
 {
     for (const struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next) {
         if (t->state == FILL_JOIN)
@@ -209,7 +209,7 @@ static void follower_put(const struct dc_fill *f, struct dc_fill *t, struct dc_s
                       &t->err); /* its own failure: it sees it in its turn */
 }
 
-void group_put(struct dc_fill *f, const struct dc_span *span, uint64_t image_bytes)
+void sharing_put(struct dc_fill *f, const struct dc_span *span, uint64_t image_bytes)
 {
     for (struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next) {
         if (!is_following(t))
@@ -220,7 +220,7 @@ void group_put(struct dc_fill *f, const struct dc_span *span, uint64_t image_byt
     }
 }
 
-void group_submit(struct dc_fill *f)
+void sharing_submit(struct dc_fill *f)
 {
     for (struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next) {
         if (is_following(t) && dc_sink_submit(t->out.sink, &t->err) != 0)
@@ -230,20 +230,20 @@ void group_submit(struct dc_fill *f)
 
 /* --- What has passed --- */
 
-void group_wake(const struct dc_fill *f)
+void sharing_wake(const struct dc_fill *f)
 {
     for (struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next)
         fill_wake(t);
 }
 
-void group_settle(struct dc_fill *f, bool all)
+void sharing_settle(struct dc_fill *f, bool all)
 {
     f->sharing.unsettled = false;
     for (struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next) {
         if (t->state == FILL_FOLLOW)
             catchup_settle(&t->sharing.catchup, &f->checkpoint.written, all);
     }
-    group_wake(f);
+    sharing_wake(f);
 }
 
 /* Whoever asks for this source finds the same. */
@@ -254,7 +254,7 @@ static bool is_of_source(enum dc_err_kind kind)
            kind == DC_CHANGED || kind == DC_TIMEOUT;
 }
 
-void group_abandon(struct dc_fill *f)
+void sharing_abandon(struct dc_fill *f)
 {
     for (struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next) {
         if (t->err.kind == DC_OK && is_of_source(f->err.kind) && !f->cancelled)

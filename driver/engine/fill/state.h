@@ -52,11 +52,11 @@ struct sharing {
 
     /* Of a follower: what was written before it came is copied from the leader's target. */
     struct catchup_map catchup;
-    struct dc_relay *copy;    /* NULL: nothing is being copied                        */
-    uint64_t copying;         /* bytes of it                                          */
-    uint64_t copied;          /* bytes that were copied                               */
-    uint64_t copied_flushing; /* of these, before the flush that is under way         */
-    uint64_t copied_durable;  /* of these, before the last flush                      */
+    struct dc_target_copy *copy; /* NULL: nothing is being copied                        */
+    uint64_t copying;            /* bytes of it                                          */
+    uint64_t copied;             /* bytes that were copied                               */
+    uint64_t copied_flushing;    /* of these, before the flush that is under way         */
+    uint64_t copied_durable;     /* of these, before the last flush                      */
 };
 
 /* --- Reading back what was written --- */
@@ -95,7 +95,7 @@ struct dc_fill;
 struct fill_target {
     struct dc_target target; /* fd -1 while closed                                    */
     struct dc_sink *sink;
-    struct dc_sink_ways options;
+    struct dc_sink_options options;
     struct dc_loop_fd watch; /* of the sink                                            */
     uint64_t limit;          /* bytes that the image may have                          */
     uint64_t zeroed;         /* bytes put as zeros                                     */

@@ -61,7 +61,7 @@ static int put_span(struct dc_fill *f, struct dc_span *span, uint64_t image_byte
         return -1;
     f->out.touched = true;
     if (f->image.state < IMAGE_ENDED) /* the tail is each one's own */
-        group_put(f, &whole, image_bytes);
+        sharing_put(f, &whole, image_bytes);
     if (f->checkpoint.written.n > 0)
         written_add(&f->checkpoint.written, off, image_bytes);
     return 0;
@@ -257,7 +257,7 @@ static enum step connection_step(struct dc_fill *f, struct connection *c)
         c->zero_closed = true;
     if (!c->zero_closed && c->pos >= c->end)
         return connection_next(f, c, &f->err) == 0 ? STEP_MOVED : STEP_FAIL;
-    if (!dc_sink_lend(f->out.sink, &span))
+    if (!dc_sink_borrow(f->out.sink, &span))
         return STEP_FULL;
     if (!c->zero_closed)
         return connection_pull(f, c, &span);
@@ -307,7 +307,7 @@ static bool zeros_put(struct dc_fill *f)
         while (f->source.connections[i].zero_len > 0) {
             struct dc_span span = {0};
 
-            if (!dc_sink_lend(f->out.sink, &span) ||
+            if (!dc_sink_borrow(f->out.sink, &span) ||
                 zero_put(f, &f->source.connections[i], &span) != 0)
                 return false;
         }
@@ -320,7 +320,7 @@ static enum step connections_step(struct dc_fill *f)
 {
     enum step best = STEP_WAIT;
 
-    if (!group_ready(f))
+    if (!sharing_ready(f))
         return STEP_FULL;
     for (unsigned i = 0; i < f->source.n_connections; i++) {
         enum step got = f->source.connections[i].over

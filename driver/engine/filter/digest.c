@@ -2,8 +2,8 @@
 /*
  * filter/digest.c - a checksum of everything that passes, hashed in place by a thread.
  *
- * Buffers that may be kept go the way  lent -> spares -> (up) -> hasher -> handed down,  all in the
- * order in which they were lent. Where the stage above keeps none, the first spare is filled here.
+ * Buffers that may be kept go the way  borrowed -> spares -> (up) -> digest_thread -> handed down,  all in the
+ * order in which they were borrowed. Where the stage above keeps none, the first spare is filled here.
  */
 #include <assert.h>
 #include <inttypes.h>
@@ -18,11 +18,13 @@ enum { OWN_KEEPS = 3 }; /* one is filled, one is hashed, one waits to be handed 
 
 struct filter_digest {
     struct dc_stage st;
-    struct hasher *hasher;
-    struct dc_bell bell;
-    struct dc_span *spares;  /* lent and empty, the oldest first; room for all that we keep */
-    unsigned n_spares, held; /* held: spares, those up, and those at the hasher             */
-    size_t filled;           /* bytes of the first spare, where up keeps none               */
+    struct digest_thread *digest_thread;
+    struct dc_wakeup wakeup;
+    struct dc_span
+        *spares; /* borrowed and empty, the oldest first; room for all that we keep */
+    unsigned n_spares,
+        held;      /* held: spares, those up, and those at the digest_thread             */
+    size_t filled; /* bytes of the first spare, where up keeps none               */
     uint64_t next, whole;    /* where up stands; bytes of the source, once its end was seen */
     bool to_the_end;         /* the end of the window is that of the source                 */
     bool end_seen, up_ended; /* of the source; of the window */
@@ -51,10 +53,10 @@ static void up_has_ended(struct filter_digest *f)
 static void add_span(struct filter_digest *f, const struct dc_span *span)
 {
     f->next = span->off + span->len;
-    hasher_add(f->hasher, span);
+    digest_thread_add(f->digest_thread, span);
 }
 
-/* Lend the first spare on. WAIT: it was not taken, and up has nothing more now. */
+/* Pass the first spare on. WAIT: it was not taken, and up has nothing more now. */
 static enum dc_pull pass_spare_up(struct filter_digest *f, struct dc_err *err)
 {
     struct dc_span span = f->spares[0];
@@ -90,7 +92,7 @@ static void fill_done(struct filter_digest *f, enum dc_span_kind kind)
 }
 
 /*
- * Fill the first spare to its cap, for a stage that keeps none: also with a hole, for who lends
+ * Fill the first spare to its cap, for a stage that keeps none: also with a hole, for a puller that gives
  * buffers of several sizes knows what comes back in which.
  */
 static enum dc_pull fill_spare(struct filter_digest *f, struct dc_err *err)
@@ -118,7 +120,8 @@ static enum dc_pull refill_spares(struct filter_digest *f, struct dc_err *err)
 {
     enum dc_pull got = DC_PULL_SPAN;
 
-    while (got == DC_PULL_SPAN && !f->up_ended && f->n_spares > 0 && hasher_room(f->hasher) > 0)
+    while (got == DC_PULL_SPAN && !f->up_ended && f->n_spares > 0 &&
+           digest_thread_room(f->digest_thread) > 0)
         got = f->st.up->keeps > 0 ? pass_spare_up(f, err) : fill_spare(f, err);
     if (got == DC_PULL_END)
         up_has_ended(f);
@@ -134,36 +137,36 @@ static enum dc_pull kept_wait(struct filter_digest *f, struct dc_span *span, str
     }
     if (refill_spares(f, err) == DC_PULL_FAIL)
         return DC_PULL_FAIL;
-    if (f->up_ended && hasher_empty(f->hasher)) {
+    if (f->up_ended && digest_thread_empty(f->digest_thread)) {
         f->held = f->n_spares = 0;
         return DC_PULL_END;
     }
-    if (hasher_ready(f->hasher)) /* meanwhile; else it rings by itself */
-        dc_bell_ring(&f->bell);
+    if (digest_thread_ready(f->digest_thread)) /* meanwhile; else it signals the wakeup */
+        dc_wakeup_signal(&f->wakeup);
     return DC_PULL_WAIT;
 }
 
 static enum dc_pull kept_pull(struct filter_digest *f, struct dc_span *span, struct dc_err *err)
 {
-    const struct dc_span *ready = hasher_ready(f->hasher);
-    struct dc_span lent = *span, made;
+    const struct dc_span *ready = digest_thread_ready(f->digest_thread);
+    struct dc_span borrowed = *span, made;
 
     if (!ready)
         return kept_wait(f, span, err);
-    if (hasher_take(f->hasher, &made, err) != 0)
+    if (digest_thread_take(f->digest_thread, &made, err) != 0)
         return DC_PULL_FAIL;
     *span = made;
     if (made.buf) {
-        spare_push(f, &lent); /* in the place of the one that goes back */
-    } else {                  /* a hole, which came without one */
-        span->buf = lent.buf;
-        span->cap = lent.cap;
+        spare_push(f, &borrowed); /* in the place of the one that goes back */
+    } else {                      /* a hole, which came without one */
+        span->buf = borrowed.buf;
+        span->cap = borrowed.cap;
     }
     span->keep = true;
     return refill_spares(f, err) == DC_PULL_FAIL ? DC_PULL_FAIL : DC_PULL_SPAN;
 }
 
-/* What is lent for this pull alone is hashed before it goes back. */
+/* What is borrowed for this pull alone is hashed before it goes back. */
 static enum dc_pull pull_borrowed(struct filter_digest *f, struct dc_span *span,
                                   struct dc_err *err)
 {
@@ -175,7 +178,7 @@ static enum dc_pull pull_borrowed(struct filter_digest *f, struct dc_span *span,
     if (got != DC_PULL_SPAN)
         return got;
     f->next = span->off + span->len;
-    return hasher_pass(f->hasher, span, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
+    return digest_thread_pass(f->digest_thread, span, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
 }
 
 static enum dc_pull digest_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
@@ -192,7 +195,7 @@ static int digest_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct d
 
     if (dc_stage_seek(st->up, off, len, err) != 0)
         return -1;
-    hasher_drop(f->hasher);
+    digest_thread_drop(f->digest_thread);
     f->held = f->n_spares = 0;
     f->filled = 0;
     f->up_ended = false;
@@ -205,8 +208,8 @@ static void digest_close(struct dc_stage *st)
 {
     struct filter_digest *f = (struct filter_digest *)st;
 
-    hasher_free(f->hasher);
-    dc_bell_close(&f->bell);
+    digest_thread_free(f->digest_thread);
+    dc_wakeup_close(&f->wakeup);
     free(f->spares);
     free(f);
 }
@@ -229,10 +232,10 @@ int dc_filter_digest_open(struct dc_stage *up, const char *algorithm, struct dc_
     *f = (struct filter_digest){.st = {.ops = &digest_ops, .up = up, .keeps = keeps},
                                 .spares = calloc(keeps, sizeof *f->spares),
                                 .to_the_end = true};
-    int rc = f->spares ? dc_bell_open(&f->bell, loop, waker, err)
+    int rc = f->spares ? dc_wakeup_open(&f->wakeup, loop, waker, err)
                        : dc_fail(err, DC_NO_MEMORY, 0, "digest");
     if (rc == 0)
-        rc = hasher_new(algorithm, keeps + 1, &f->bell, &f->hasher, err);
+        rc = digest_thread_new(algorithm, keeps + 1, &f->wakeup, &f->digest_thread, err);
     if (rc != 0) {
         digest_close(&f->st);
         return -1;
@@ -250,7 +253,7 @@ static struct filter_digest *digest_of(struct dc_stage *st)
 int dc_filter_digest_text(struct dc_stage *st, uint64_t total, char *ret, struct dc_err *err)
 {
     const struct filter_digest *f = digest_of(st);
-    const struct dc_digest *hashed = hasher_state(f->hasher);
+    const struct dc_digest *hashed = digest_thread_state(f->digest_thread);
     uint64_t whole = total > 0 ? total : f->whole;
 
     if (total == 0 && !f->end_seen)
@@ -267,7 +270,7 @@ int dc_filter_digest_text(struct dc_stage *st, uint64_t total, char *ret, struct
 size_t dc_filter_digest_save(struct dc_stage *st, uint8_t ret[DC_DIGEST_STATE],
                              uint64_t *ret_off)
 {
-    const struct dc_digest *hashed = hasher_state(digest_of(st)->hasher);
+    const struct dc_digest *hashed = digest_thread_state(digest_of(st)->digest_thread);
 
     *ret_off = dc_digest_bytes(hashed);
     return dc_digest_save(hashed, ret);
@@ -279,8 +282,8 @@ int dc_filter_digest_load(struct dc_stage *st, const void *state, size_t len, ui
     struct filter_digest *f = digest_of(st);
 
     assert(st->last != DC_PULL_FAIL); /* nothing of it is on its way through the thread */
-    if (hasher_load(f->hasher, state, len, err) != 0)
+    if (digest_thread_load(f->digest_thread, state, len, err) != 0)
         return -1;
-    *ret_off = dc_digest_bytes(hasher_state(f->hasher));
+    *ret_off = dc_digest_bytes(digest_thread_state(f->digest_thread));
     return 0;
 }

@@ -21,9 +21,9 @@ struct piece {
     struct dc_digest *after; /* the state behind it               */
 };
 
-struct hasher {
+struct digest_thread {
     /* The owner's. */
-    struct dc_bell *bell;
+    struct dc_wakeup *wakeup;
     struct dc_threads thread;
     uint64_t pos;            /* bytes hashed once all that was added is */
     struct dc_digest *taken; /* the state behind what was taken         */
@@ -39,16 +39,16 @@ struct hasher {
     /* Counts of pieces ever, each modulo slots; taken_n <= hashed_n <= added_n. */
     uint64_t taken_n, hashed_n, added_n;
     bool busy, stop, quit;
-    bool ring; /* the owner waits */
+    bool owner_waits; /* the owner waits */
     struct dc_err err;
 };
 
-static struct piece *piece_at(const struct hasher *h, uint64_t n)
+static struct piece *piece_at(const struct digest_thread *h, uint64_t n)
 {
     return &h->pieces[n % h->slots];
 }
 
-static bool is_stopped(struct hasher *h)
+static bool is_stopped(struct digest_thread *h)
 {
     dc_monitor_lock(&h->monitor);
     bool stop = h->stop;
@@ -57,7 +57,7 @@ static bool is_stopped(struct hasher *h)
 }
 
 /* False: it has been told to stop, or failed. */
-static bool piece_hash(struct hasher *h, const struct piece *p, struct dc_err *err)
+static bool piece_hash(struct digest_thread *h, const struct piece *p, struct dc_err *err)
 {
     const char *data =
         p->span.kind == DC_SPAN_DATA ? (const char *)p->span.buf + p->from : NULL;
@@ -75,7 +75,7 @@ static bool piece_hash(struct hasher *h, const struct piece *p, struct dc_err *e
 }
 
 /* The next piece, or NULL: no more are wanted. */
-static const struct piece *piece_wait(struct hasher *h)
+static const struct piece *piece_wait(struct digest_thread *h)
 {
     const struct piece *p = NULL;
 
@@ -94,7 +94,7 @@ static const struct piece *piece_wait(struct hasher *h)
 
 static void hash_pieces(void *arg, unsigned index)
 {
-    struct hasher *h = arg;
+    struct digest_thread *h = arg;
     const struct piece *p;
 
     (void)index;
@@ -106,29 +106,29 @@ static void hash_pieces(void *arg, unsigned index)
         h->err = err;
         if (done && !h->stop)
             h->hashed_n++;
-        bool ring = h->ring;
-        h->ring = false;
+        bool wakes = h->owner_waits;
+        h->owner_waits = false;
         dc_monitor_unlock(&h->monitor);
-        if (ring)
-            dc_bell_ring(h->bell);
+        if (wakes)
+            dc_wakeup_signal(h->wakeup);
     }
 }
 
-static void hasher_free_at(struct hasher **h)
+static void digest_thread_free_at(struct digest_thread **h)
 {
-    hasher_free(*h);
+    digest_thread_free(*h);
 }
 
-int hasher_new(const char *algorithm, unsigned slots, struct dc_bell *bell, struct hasher **ret,
-               struct dc_err *err)
+int digest_thread_new(const char *algorithm, unsigned slots, struct dc_wakeup *wakeup,
+                      struct digest_thread **ret, struct dc_err *err)
 {
-    DC_AUTO(hasher_free_at) struct hasher *h = calloc(1, sizeof *h);
+    DC_AUTO(digest_thread_free_at) struct digest_thread *h = calloc(1, sizeof *h);
 
     assert(slots > 0);
     if (!h)
         return dc_fail(err, DC_NO_MEMORY, 0, "digest");
-    *h =
-        (struct hasher){.bell = bell, .thread = {.run = hash_pieces, .arg = h}, .slots = slots};
+    *h = (struct digest_thread){
+        .wakeup = wakeup, .thread = {.run = hash_pieces, .arg = h}, .slots = slots};
     dc_monitor_init(&h->monitor);
     h->pieces = calloc(slots, sizeof *h->pieces);
     if (!h->pieces)
@@ -147,7 +147,7 @@ int hasher_new(const char *algorithm, unsigned slots, struct dc_bell *bell, stru
     return 0;
 }
 
-void hasher_free(struct hasher *h)
+void digest_thread_free(struct digest_thread *h)
 {
     if (!h)
         return;
@@ -166,18 +166,18 @@ void hasher_free(struct hasher *h)
 }
 
 /* Only the owner changes these two. */
-unsigned hasher_room(const struct hasher *h)
+unsigned digest_thread_room(const struct digest_thread *h)
 {
     return h->slots - (unsigned)(h->added_n - h->taken_n);
 }
 
-bool hasher_empty(const struct hasher *h)
+bool digest_thread_empty(const struct digest_thread *h)
 {
     return h->added_n == h->taken_n;
 }
 
 /* Which bytes of the span continue those before it. */
-static void piece_cut(struct hasher *h, struct piece *p)
+static void piece_cut(struct digest_thread *h, struct piece *p)
 {
     uint64_t end = p->span.off + p->span.len; /* a stage's answer does not overflow */
 
@@ -189,11 +189,11 @@ static void piece_cut(struct hasher *h, struct piece *p)
     h->pos = end;
 }
 
-void hasher_add(struct hasher *h, const struct dc_span *span)
+void digest_thread_add(struct digest_thread *h, const struct dc_span *span)
 {
     struct piece *p = piece_at(h, h->added_n);
 
-    assert(hasher_room(h) > 0);
+    assert(digest_thread_room(h) > 0);
     p->span = *span; /* free until it is counted: the thread does not look there */
     piece_cut(h, p);
     dc_monitor_lock(&h->monitor);
@@ -202,11 +202,11 @@ void hasher_add(struct hasher *h, const struct dc_span *span)
     dc_monitor_unlock(&h->monitor);
 }
 
-int hasher_pass(struct hasher *h, const struct dc_span *span, struct dc_err *err)
+int digest_thread_pass(struct digest_thread *h, const struct dc_span *span, struct dc_err *err)
 {
     struct piece *p = piece_at(h, h->added_n);
 
-    assert(hasher_empty(h)); /* so the thread waits, and leaves all to us */
+    assert(digest_thread_empty(h)); /* so the thread waits, and leaves all to us */
     p->span = *span;
     piece_cut(h, p);
     if (!piece_hash(h, p, err))
@@ -215,7 +215,7 @@ int hasher_pass(struct hasher *h, const struct dc_span *span, struct dc_err *err
     return 0;
 }
 
-const struct dc_span *hasher_ready(struct hasher *h)
+const struct dc_span *digest_thread_ready(struct digest_thread *h)
 {
     const struct piece *p = NULL;
 
@@ -223,12 +223,12 @@ const struct dc_span *hasher_ready(struct hasher *h)
     if (h->taken_n != h->hashed_n || h->err.kind != DC_OK)
         p = piece_at(h, h->taken_n);
     else
-        h->ring = !hasher_empty(h);
+        h->owner_waits = !digest_thread_empty(h);
     dc_monitor_unlock(&h->monitor);
     return p ? &p->span : NULL;
 }
 
-int hasher_take(struct hasher *h, struct dc_span *ret, struct dc_err *err)
+int digest_thread_take(struct digest_thread *h, struct dc_span *ret, struct dc_err *err)
 {
     struct piece *p = piece_at(h, h->taken_n);
 
@@ -247,27 +247,28 @@ int hasher_take(struct hasher *h, struct dc_span *ret, struct dc_err *err)
     return 0;
 }
 
-void hasher_drop(struct hasher *h)
+void digest_thread_drop(struct digest_thread *h)
 {
     dc_monitor_lock(&h->monitor);
     h->stop = true;
     while (h->busy)
         dc_monitor_wait(&h->monitor);
-    h->stop = h->ring = false;
+    h->stop = h->owner_waits = false;
     h->added_n = h->hashed_n = h->taken_n;
     dc_monitor_unlock(&h->monitor);
     dc_digest_copy(h->digest, h->taken);
     h->pos = dc_digest_bytes(h->taken);
 }
 
-const struct dc_digest *hasher_state(const struct hasher *h)
+const struct dc_digest *digest_thread_state(const struct digest_thread *h)
 {
     return h->taken;
 }
 
-int hasher_load(struct hasher *h, const void *state, size_t len, struct dc_err *err)
+int digest_thread_load(struct digest_thread *h, const void *state, size_t len,
+                       struct dc_err *err)
 {
-    assert(hasher_empty(h));
+    assert(digest_thread_empty(h));
     if (dc_digest_load(h->taken, state, len, err) != 0)
         return -1;
     dc_digest_copy(h->digest, h->taken);

@@ -3,7 +3,7 @@
  * filter/digest_thread.h - a digest on a thread of its own, of pieces that stay where they are.
  *
  * A queue: one owner adds pieces at one end and takes them, in the same order, at the other once
- * they are hashed; nothing is copied. What a hasher has computed is known as of the piece that was
+ * they are hashed; nothing is copied. What a digest_thread has computed is known as of the piece that was
  * taken last, however far its thread is ahead.
  */
 #pragma once
@@ -14,34 +14,35 @@
 #include "decant/stage.h"
 #include "net/wakeup.h"
 
-struct hasher;
+struct digest_thread;
 
 /*
  * algorithm as in dc_digest_new(); slots: pieces at most. The thread inherits the signal mask and
- * rings the bell (borrowed) as hasher_ready() asks for it.
+ * signals the wakeup (borrowed) as digest_thread_ready() asks for it.
  */
-int hasher_new(const char *algorithm, unsigned slots, struct dc_bell *bell, struct hasher **ret,
-               struct dc_err *err);
+int digest_thread_new(const char *algorithm, unsigned slots, struct dc_wakeup *wakeup,
+                      struct digest_thread **ret, struct dc_err *err);
 /* The thread ends within a quarter of a megabyte. NULL is allowed. */
-void hasher_free(struct hasher *h);
+void digest_thread_free(struct digest_thread *h);
 
-unsigned hasher_room(const struct hasher *h); /* slots that are free */
-bool hasher_empty(const struct hasher *h);    /* nothing is to be taken */
+unsigned digest_thread_room(const struct digest_thread *h); /* slots that are free */
+bool digest_thread_empty(const struct digest_thread *h);    /* nothing is to be taken */
 /*
  * The next piece. Of it is hashed what continues the bytes hashed before, from 0 on: what was
  * hashed once passes, and so does what lies behind a gap. ZERO spans count as zeros.
  */
-void hasher_add(struct hasher *h, const struct dc_span *span);
+void digest_thread_add(struct digest_thread *h, const struct dc_span *span);
 /* The same at once, in this thread, and taken; only while it is empty. */
-int hasher_pass(struct hasher *h, const struct dc_span *span, struct dc_err *err);
-/* The oldest piece when it is hashed, else NULL, and the bell rings when it is. */
-const struct dc_span *hasher_ready(struct hasher *h);
-/* What hasher_ready() has shown. */
-int hasher_take(struct hasher *h, struct dc_span *ret, struct dc_err *err);
+int digest_thread_pass(struct digest_thread *h, const struct dc_span *span, struct dc_err *err);
+/* The oldest piece when it is hashed, else NULL, and the wakeup is signalled when it is. */
+const struct dc_span *digest_thread_ready(struct digest_thread *h);
+/* What digest_thread_ready() has shown. */
+int digest_thread_take(struct digest_thread *h, struct dc_span *ret, struct dc_err *err);
 /* All that was not taken: nobody looks at it any more, and it can be hashed again. */
-void hasher_drop(struct hasher *h);
+void digest_thread_drop(struct digest_thread *h);
 
 /* As of the piece that was taken last. */
-const struct dc_digest *hasher_state(const struct hasher *h);
+const struct dc_digest *digest_thread_state(const struct digest_thread *h);
 /* Go on from a saved state (dc_digest_save()), while nothing was added. */
-int hasher_load(struct hasher *h, const void *state, size_t len, struct dc_err *err);
+int digest_thread_load(struct digest_thread *h, const void *state, size_t len,
+                       struct dc_err *err);

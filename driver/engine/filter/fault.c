@@ -56,7 +56,7 @@ int dc_filter_fault_open(struct dc_stage *up, const struct dc_filter_faults *fau
 
     if (!f)
         return dc_fail(err, DC_NO_MEMORY, 0, "fault filter");
-    /* What is lent for a fragment goes no further. */
+    /* What is borrowed for a fragment goes no further. */
     f->st = (struct dc_stage){
         .ops = &fault_ops, .up = up, .keeps = faults->fragment > 0 ? 0 : up->keeps};
     f->faults = *faults;

@@ -44,7 +44,7 @@ int dc_filter_digest_load(struct dc_stage *st, const void *state, size_t len, ui
 
 /* --- peek: hold the first bytes, then let them pass as if nothing had been. --- */
 
-/* What is lent to it may be kept by up, once the head is out. At most want bytes, fewer when the source is shorter. */
+/* What is borrowed by it may be kept by up, once the head is out. At most want bytes, fewer when the source is shorter. */
 int dc_filter_peek_open(struct dc_stage *up, size_t want, struct dc_stage **ret,
                         struct dc_err *err);
 /* Before the first pull. SPAN: *ret_head is theirs until close; may be called again. */
@@ -55,7 +55,7 @@ enum dc_pull dc_filter_peek_head(struct dc_stage *st, const void **ret_head, siz
 
 /*
  * Looks at granules (bytes, a power of two) counted from 0. DATA from up is at most block_bytes
- * long; where it begins or ends inside a granule, that part is looked at by itself. Lent buffers
+ * long; where it begins or ends inside a granule, that part is looked at by itself. Borrowed buffers
  * may be kept by up.
  */
 int dc_filter_zero_open(struct dc_stage *up, size_t granule, size_t block_bytes,

@@ -13,7 +13,7 @@ struct filter_zero {
     /*
      * What follows the first run of a mixed block. The buffer it came in goes back with that run,
      * so it is moved here; blocks of one kind, most of them, are never copied. While it is handed
-     * on, what is lent carries it and does not reach the stage above.
+     * on, what is borrowed carries it and does not reach the stage above.
      */
     char *rest;
     size_t at, len; /* bytes of rest given, and held */

@@ -21,10 +21,10 @@
 
 struct dc_image_load;
 
-struct dc_image_stream_ways {
-    uint32_t block;        /* of the sink, as in dc_image_load_ways                      */
+struct dc_image_stream_options {
+    uint32_t block;        /* of the sink, as in dc_image_load_options                      */
     size_t memory_bytes;   /* for what the tables say; at least 64 KiB                   */
-    unsigned threads;      /* as in dc_image_read_ways                                   */
+    unsigned threads;      /* as in dc_image_read_options                                   */
     const char *spill_dir; /* for a file without a name, made when it is needed; copied  */
     uint64_t spill_bytes;  /* at most                                                    */
     const char *advice;    /* to the one who asked, where that is not enough; copied     */
@@ -60,7 +60,7 @@ struct dc_image_format {
      * needed once more, DC_EXHAUSTED when ways allow too little.
      */
     int (*stream)(struct dc_stage *up, const struct dc_image_head *h,
-                  const struct dc_image_stream_ways *ways, struct dc_loop *loop,
+                  const struct dc_image_stream_options *options, struct dc_loop *loop,
                   struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);
 };
 
@@ -105,5 +105,5 @@ extern const struct dc_image_format dc_image_trailer;
  * than half of the memory.
  */
 int image_stream_open(struct dc_stage *up, const struct dc_image_head *h,
-                      const struct dc_image_stream_ways *ways, struct dc_loop *loop,
+                      const struct dc_image_stream_options *options, struct dc_loop *loop,
                       struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);

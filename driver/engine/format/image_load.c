@@ -62,17 +62,17 @@ enum dc_pull image_fetch(struct image_fetch *f, struct dc_stage *up, struct dc_e
 /* --- The tables --- */
 
 int dc_image_load_open(struct dc_stage *up, const struct dc_image_head *h,
-                       const struct dc_image_load_ways *ways, struct dc_image_map *before,
+                       const struct dc_image_load_options *options, struct dc_image_map *before,
                        struct dc_image_load **ret, struct dc_err *err)
 {
     static const size_t room[IMAGE_TABLES] = {IMAGE_OUTER_ROOM, IMAGE_INNER_ROOM};
-    struct image_build build;
+    struct map_builder build;
 
-    if (image_build_open(h, ways, before, &build, err) != 0)
+    if (map_builder_open(h, options, before, &build, err) != 0)
         return -1;
     struct dc_image_load *load = calloc(1, sizeof *load);
     if (!load) {
-        image_build_drop(&build);
+        map_builder_drop(&build);
         return dc_fail(err, DC_NO_MEMORY, 0, "map of an image");
     }
     load->up = up;
@@ -93,7 +93,7 @@ void dc_image_load_close(struct dc_image_load *load)
 {
     if (!load)
         return;
-    image_build_drop(&load->build);
+    map_builder_drop(&load->build);
     for (int i = 0; i < IMAGE_TABLES; i++)
         free(load->tables[i].buf);
     free(load);
@@ -141,7 +141,7 @@ int image_load_add(struct dc_image_load *load, struct image_extent *e, struct dc
 {
     e->guest = load->guest;
     load->guest += e->len;
-    return image_build_add(&load->build, e, err);
+    return map_builder_add(&load->build, e, err);
 }
 
 /* Fetch as many entries from n on as there is room for, and as are of use. */
@@ -220,12 +220,12 @@ static int stretch_begin(struct dc_image_load *load, struct dc_err *err)
 
     if (load->guest % x->bytes != 0 && load->guest != size)
         return 0;
-    if (image_build_cut(&load->build, err) != 0)
+    if (map_builder_cut(&load->build, err) != 0)
         return -1;
     if (load->guest > load->begun)
         x->stretch[load->begun / x->bytes].known = true;
     while (load->guest < size &&
-           !image_build_needs(&load->build, (size_t)(load->guest / x->bytes))) {
+           !map_builder_needs(&load->build, (size_t)(load->guest / x->bytes))) {
         uint64_t left = size - load->guest;
 
         load->guest += DC_MIN(left, x->bytes);
@@ -253,5 +253,5 @@ enum dc_pull dc_image_load_step(struct dc_image_load *load, struct dc_image_map 
     }
     if (stretch_begin(load, err) != 0)
         return DC_PULL_FAIL;
-    return image_build_finish(&load->build, ret, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
+    return map_builder_finish(&load->build, ret, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
 }

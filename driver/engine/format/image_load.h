@@ -53,7 +53,7 @@ enum dc_pull image_fetch(struct image_fetch *f, struct dc_stage *up, struct dc_e
  * NULL: the first.
  */
 int dc_image_load_open(struct dc_stage *up, const struct dc_image_head *h,
-                       const struct dc_image_load_ways *ways, struct dc_image_map *before,
+                       const struct dc_image_load_options *options, struct dc_image_map *before,
                        struct dc_image_load **ret, struct dc_err *err);
 /* SPAN: *ret is the caller's. WAIT: up's waker tells when. END does not occur. */
 enum dc_pull dc_image_load_step(struct dc_image_load *load, struct dc_image_map **ret,
@@ -82,7 +82,7 @@ enum { IMAGE_OUTER_ROOM = 64 * 1024, IMAGE_INNER_ROOM = 1024 * 1024 };
 struct dc_image_load {
     uint64_t guest; /* what is looked up next; image_load_add() moves it on              */
     struct image_table tables[IMAGE_TABLES];
-    struct image_build build; /* build.map: the head, the file's length, the sink's block */
+    struct map_builder build; /* build.map: the head, the file's length, the sink's block */
     struct image_fetch fetch; /* its range may be set after image_load_want()             */
     /* What stands below is for format/image_load.c alone. */
     struct dc_stage *up;

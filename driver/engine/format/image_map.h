@@ -87,7 +87,7 @@ struct dc_image_map {
 };
 
 /* What a map is loaded with: see format/image_load.h. */
-struct dc_image_load_ways {
+struct dc_image_load_options {
     uint64_t file_bytes; /* UINT64_MAX: not known                                     */
     uint64_t gap_bytes;  /* of the file: up reads them as fast as it seeks            */
     uint32_t block;      /* of the sink: a power of two, 512 to 1 MiB                 */
@@ -127,7 +127,7 @@ void dc_image_map_split(const struct dc_image_map *map, unsigned n, unsigned i,
                         struct dc_image_part *ret);
 
 /* --- Reading --- */
-struct dc_image_read_ways {
+struct dc_image_read_options {
     unsigned threads; /* that unpack compressed clusters; 0: one per processor, up to 4 */
     /*
      * Read every byte of the file once and in order, as a digest below wants it: part must be
@@ -139,13 +139,13 @@ struct dc_image_read_ways {
 
 /*
  * The bytes of part, scattered, each span (but at the image's end) whole blocks; up must seek,
- * and stands at 0 if ways->whole. The caller's buffers are equal in size, a multiple of the block;
+ * and stands at 0 if options->whole. The caller's buffers are equal in size, a multiple of the block;
  * kept ones come back in any order. map and up are borrowed until close, after which up can be
  * used again. waker runs on loop (NULL: nobody is woken), when a thread has something.
  */
 int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
                          const struct dc_image_part *part,
-                         const struct dc_image_read_ways *ways, struct dc_loop *loop,
+                         const struct dc_image_read_options *options, struct dc_loop *loop,
                          struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);
 
 /* --- Runs of a map: their class, their size and their order --- */

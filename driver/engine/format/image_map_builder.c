@@ -89,25 +89,25 @@ enum { ROOM_FIRST = 1024 }; /* runs: most images need fewer                    *
 enum { BLOCKS_LEAST = 4 };  /* that there is room for, whatever pieces they have */
 enum { PIECE_LEAST = 512 }; /* bytes: nothing in the format is smaller         */
 
-int image_build_open(const struct dc_image_head *h, const struct dc_image_load_ways *ways,
-                     struct dc_image_map *before, struct image_build *ret, struct dc_err *err)
+int map_builder_open(const struct dc_image_head *h, const struct dc_image_load_options *options,
+                     struct dc_image_map *before, struct map_builder *ret, struct dc_err *err)
 {
     struct dc_image_map *map = calloc(1, sizeof *map);
-    size_t least = BLOCKS_LEAST * DC_MAX(ways->block / PIECE_LEAST, 1u);
+    size_t least = BLOCKS_LEAST * DC_MAX(options->block / PIECE_LEAST, 1u);
 
     assert(!before || !before->last);
     if (map) {
         map->head = *h;
-        map->file_bytes = ways->file_bytes;
-        map->gap_bytes = ways->gap_bytes;
-        map->block = ways->block;
+        map->file_bytes = options->file_bytes;
+        map->gap_bytes = options->gap_bytes;
+        map->block = options->block;
         map->first = !before;
         map->last = true;
         /* Half of it, as qsort(3) may copy what it sorts. */
-        map->max = DC_MAX(ways->memory_bytes / 2 / sizeof *map->runs, least);
-        map->index = before ? dc_steal(before->index) : image_index_new(h, ways->block);
+        map->max = DC_MAX(options->memory_bytes / 2 / sizeof *map->runs, least);
+        map->index = before ? dc_steal(before->index) : image_index_new(h, options->block);
     }
-    *ret = (struct image_build){.map = map};
+    *ret = (struct map_builder){.map = map};
     if (before) {
         ret->from = before->next;
         ret->data_end = before->data_end;
@@ -115,12 +115,12 @@ int image_build_open(const struct dc_image_head *h, const struct dc_image_load_w
     dc_image_map_free(before);
     if (map && map->index)
         return 0;
-    image_build_drop(ret);
+    map_builder_drop(ret);
     return dc_fail(err, DC_NO_MEMORY, 0, "map of an image");
 }
 
 /* Full: the runs of the second half are for later windows, and what is like them is no more added. */
-static void second_half_drop(struct image_build *b)
+static void second_half_drop(struct map_builder *b)
 {
     struct dc_image_map *map = b->map;
     size_t keep = b->n / 2;
@@ -137,13 +137,13 @@ static void second_half_drop(struct image_build *b)
     map->last = false;
 }
 
-static bool is_for(const struct image_build *b, const struct dc_image_run *run)
+static bool is_for(const struct map_builder *b, const struct dc_image_run *run)
 {
     return (b->map->first || image_run_compare(run, &b->from) >= 0) &&
            (b->map->last || image_run_compare(run, &b->map->next) < 0);
 }
 
-static int room_make(struct image_build *b, struct dc_err *err)
+static int room_make(struct map_builder *b, struct dc_err *err)
 {
     size_t room = b->room == 0 ? ROOM_FIRST : b->room * 2;
 
@@ -156,7 +156,7 @@ static int room_make(struct image_build *b, struct dc_err *err)
     return 0;
 }
 
-static int run_add(struct image_build *b, enum dc_image_kind kind, uint64_t guest,
+static int run_add(struct map_builder *b, enum dc_image_kind kind, uint64_t guest,
                    uint64_t host, uint64_t bytes, struct dc_err *err)
 {
     const struct dc_image_run run = {
@@ -178,7 +178,7 @@ static int run_add(struct image_build *b, enum dc_image_kind kind, uint64_t gues
 }
 
 /* The whole blocks of an extent, and what it has before and behind them. */
-static int extent_add(struct image_build *b, const struct image_extent *e, struct dc_err *err)
+static int extent_add(struct map_builder *b, const struct image_extent *e, struct dc_err *err)
 {
     uint64_t block = b->map->block, end = e->guest + e->len;
     uint64_t first = dc_align_up(e->guest, block), last = dc_align_down(end, block);
@@ -203,7 +203,7 @@ static int extent_add(struct image_build *b, const struct image_extent *e, struc
     return 0;
 }
 
-int image_build_add(struct image_build *b, const struct image_extent *e, struct dc_err *err)
+int map_builder_add(struct map_builder *b, const struct image_extent *e, struct dc_err *err)
 {
     struct image_extent *o = &b->open;
 
@@ -218,7 +218,7 @@ int image_build_add(struct image_build *b, const struct image_extent *e, struct 
     return done.len > 0 ? extent_add(b, &done, err) : 0;
 }
 
-int image_build_cut(struct image_build *b, struct dc_err *err)
+int map_builder_cut(struct map_builder *b, struct dc_err *err)
 {
     struct image_extent done = b->open;
 
@@ -226,14 +226,14 @@ int image_build_cut(struct image_build *b, struct dc_err *err)
     return done.len > 0 ? extent_add(b, &done, err) : 0;
 }
 
-bool image_build_needs(const struct image_build *b, size_t i)
+bool map_builder_needs(const struct map_builder *b, size_t i)
 {
     return image_index_needs(b->map->index, i, b->map->first ? NULL : &b->from,
                              b->map->last ? NULL : &b->map->next);
 }
 
 /* Runs are in order. What is behind a compressed cluster is not its own. */
-static void loose_runs_cut(struct image_build *b)
+static void loose_runs_cut(struct map_builder *b)
 {
     struct dc_image_map *map = b->map;
 
@@ -250,7 +250,7 @@ static void loose_runs_cut(struct image_build *b)
 }
 
 /* Where the last run in the file ends, and whether one begins before the end of another. */
-static int data_check(const struct image_build *b, struct dc_err *err)
+static int data_check(const struct map_builder *b, struct dc_err *err)
 {
     struct dc_image_map *map = b->map;
     uint64_t end = b->data_end;
@@ -270,11 +270,11 @@ static int data_check(const struct image_build *b, struct dc_err *err)
     return 0;
 }
 
-int image_build_finish(struct image_build *b, struct dc_image_map **ret, struct dc_err *err)
+int map_builder_finish(struct map_builder *b, struct dc_image_map **ret, struct dc_err *err)
 {
     struct dc_image_map *map = b->map;
 
-    if (image_build_cut(b, err) != 0)
+    if (map_builder_cut(b, err) != 0)
         return -1;
     if (b->n > 0)
         qsort(map->runs, b->n, sizeof *map->runs, image_run_compare);
@@ -293,7 +293,7 @@ int image_build_finish(struct image_build *b, struct dc_image_map **ret, struct 
     return 0;
 }
 
-void image_build_drop(struct image_build *b)
+void map_builder_drop(struct map_builder *b)
 {
     dc_image_map_free(b->map);
     b->map = NULL;

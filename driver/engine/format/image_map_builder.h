@@ -47,7 +47,7 @@ struct image_extent {
     uint64_t bytes; /* PACKED: of the file                   */
 };
 
-struct image_build {
+struct map_builder {
     struct dc_image_map *map;
     struct image_extent open; /* the last extent, which the next one may extend; len 0: none */
     size_t n, room;           /* runs so far; allocated */
@@ -55,14 +55,14 @@ struct image_build {
     uint64_t data_end;        /* !map->first: data_end of the map before */
 };
 
-/* ways: its file_bytes, block and memory_bytes. before: as in dc_image_load_open(). */
-int image_build_open(const struct dc_image_head *h, const struct dc_image_load_ways *ways,
-                     struct dc_image_map *before, struct image_build *ret, struct dc_err *err);
-int image_build_add(struct image_build *b, const struct image_extent *e, struct dc_err *err);
+/* options: its file_bytes, block and memory_bytes. before: as in dc_image_load_open(). */
+int map_builder_open(const struct dc_image_head *h, const struct dc_image_load_options *options,
+                     struct dc_image_map *before, struct map_builder *ret, struct dc_err *err);
+int map_builder_add(struct map_builder *b, const struct image_extent *e, struct dc_err *err);
 /* Do not join the next extent with the last one, so that extents are the same in all windows. */
-int image_build_cut(struct image_build *b, struct dc_err *err);
+int map_builder_cut(struct map_builder *b, struct dc_err *err);
 /* Whether stretch i of the index can have runs for this map. */
-bool image_build_needs(const struct image_build *b, size_t i);
+bool map_builder_needs(const struct map_builder *b, size_t i);
 /* Sort the map; *ret is the caller's. */
-int image_build_finish(struct image_build *b, struct dc_image_map **ret, struct dc_err *err);
-void image_build_drop(struct image_build *b);
+int map_builder_finish(struct map_builder *b, struct dc_image_map **ret, struct dc_err *err);
+void map_builder_drop(struct map_builder *b);

@@ -25,7 +25,7 @@ struct part {
     size_t to; /* bytes from the begin of the batch's memory */
 };
 
-struct image_mixed {
+struct partial_blocks {
     struct dc_stage *up;
     const struct dc_image_map *map;
     size_t at, last; /* runs: the next one that is in no batch, and behind the last */
@@ -45,10 +45,10 @@ struct image_mixed {
     struct dc_block_decoder *decoder;
 };
 
-int image_mixed_new(struct dc_stage *up, const struct dc_image_map *map,
-                    struct image_mixed **ret, struct dc_err *err)
+int partial_blocks_new(struct dc_stage *up, const struct dc_image_map *map,
+                       struct partial_blocks **ret, struct dc_err *err)
 {
-    struct image_mixed *m = calloc(1, sizeof *m);
+    struct partial_blocks *m = calloc(1, sizeof *m);
 
     if (!m)
         return dc_fail(err, DC_NO_MEMORY, 0, "blocks of an image");
@@ -67,18 +67,18 @@ int image_mixed_new(struct dc_stage *up, const struct dc_image_map *map,
     m->fetch.buf = m->file;
     m->fetch.room = m->file_max;
     if (!m->block || !m->blocks || !m->parts || !m->file || !m->cluster) {
-        image_mixed_free(m);
+        partial_blocks_free(m);
         return dc_fail(err, DC_NO_MEMORY, 0, "blocks of an image");
     }
     if (image_decoder_new(&map->head, &m->decoder, err) != 0) {
-        image_mixed_free(m);
+        partial_blocks_free(m);
         return -1;
     }
     *ret = m;
     return 0;
 }
 
-void image_mixed_free(struct image_mixed *m)
+void partial_blocks_free(struct partial_blocks *m)
 {
     if (!m)
         return;
@@ -101,7 +101,7 @@ static int part_compare(const void *a_at, const void *b_at)
 }
 
 /* The next blocks, and what they are made of. False: there are none. */
-static bool batch_next(struct image_mixed *m)
+static bool batch_next(struct partial_blocks *m)
 {
     uint64_t size = m->map->block;
 
@@ -137,7 +137,7 @@ static bool is_next(const struct dc_image_run *run, uint64_t gap, uint64_t *end)
 }
 
 /* Where the file is read to without a gap: by the rest of the batch, and by those behind it. */
-static uint64_t range_end(const struct image_mixed *m, uint64_t end)
+static uint64_t range_end(const struct partial_blocks *m, uint64_t end)
 {
     uint64_t gap = DC_MAX(m->map->gap_bytes / 2, (uint64_t)GAP);
 
@@ -151,7 +151,7 @@ static uint64_t range_end(const struct image_mixed *m, uint64_t end)
 }
 
 /* As many of the next parts as are near each other in the file. */
-static void window_next(struct image_mixed *m)
+static void window_next(struct partial_blocks *m)
 {
     const struct part *first = &m->parts[m->read];
     uint64_t from = first->run->host, end = from;
@@ -170,7 +170,7 @@ static void window_next(struct image_mixed *m)
         m->fetch.range = range_end(m, end);
 }
 
-static int part_place(struct image_mixed *m, const struct part *p, struct dc_err *err)
+static int part_place(struct partial_blocks *m, const struct part *p, struct dc_err *err)
 {
     const uint8_t *from = m->file + (p->run->host - m->fetch.off);
 
@@ -184,7 +184,7 @@ static int part_place(struct image_mixed *m, const struct part *p, struct dc_err
     return 0;
 }
 
-static enum dc_pull batch_read(struct image_mixed *m, struct dc_err *err)
+static enum dc_pull batch_read(struct partial_blocks *m, struct dc_err *err)
 {
     while (m->read < m->n_parts) {
         if (m->window == 0)
@@ -205,7 +205,7 @@ static enum dc_pull batch_read(struct image_mixed *m, struct dc_err *err)
 }
 
 /* The next blocks that are neighbours, as many as fit. */
-static void batch_give(struct image_mixed *m, struct dc_span *span)
+static void batch_give(struct partial_blocks *m, struct dc_span *span)
 {
     uint64_t size = m->map->block, off = m->block[m->given] * size;
     uint64_t left = m->map->head.virtual_bytes - off;
@@ -221,7 +221,8 @@ static void batch_give(struct image_mixed *m, struct dc_span *span)
     m->given += n;
 }
 
-enum dc_pull image_mixed_pull(struct image_mixed *m, struct dc_span *span, struct dc_err *err)
+enum dc_pull partial_blocks_pull(struct partial_blocks *m, struct dc_span *span,
+                                 struct dc_err *err)
 {
     if (m->given == m->used && !batch_next(m))
         return DC_PULL_END;

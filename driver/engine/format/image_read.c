@@ -22,16 +22,16 @@ struct image_buffer {
     size_t cap;
 };
 
-/* Something that the stage above was lent and will fill. */
-struct image_lend {
+/* Something that the stage above was borrowed and will fill. */
+struct image_borrow {
     enum {
-        LEND_GAP,
-        LEND_DATA,
-        LEND_PACKED, /* the next bytes of a task's in: not the puller's buffer  */
-        LEND_MARK,   /* nothing to fill: a task that is full once those before are */
-        LEND_IDLE,   /* only lent to get another back                            */
+        BORROW_GAP,
+        BORROW_DATA,
+        BORROW_PACKED, /* the next bytes of a task's in: not the puller's buffer  */
+        BORROW_MARK,   /* nothing to fill: a task that is full once those before are */
+        BORROW_IDLE,   /* only borrowed by get another back                            */
     } kind;
-    void *at;                  /* what was lent, and len bytes of it           */
+    void *at;                  /* what was borrowed, and len bytes of it           */
     size_t len;                /*                                              */
     struct image_buffer whole; /* GAP, DATA, IDLE: where at comes from         */
     uint64_t guest;            /* DATA                                         */
@@ -49,36 +49,36 @@ struct image_read {
     struct dc_stage st;
     const struct dc_image_map *map;
     struct dc_image_part part;
-    struct dc_image_read_ways ways;
-    struct dc_bell bell;
-    bool bell_open;
-    struct image_pool *pool; /* made when the first compressed cluster comes */
-    unsigned tasks;          /* of it; 0: there are no compressed clusters   */
+    struct dc_image_read_options options;
+    struct dc_wakeup wakeup;
+    bool wakeup_open;
+    struct unpack_threads *pool; /* made when the first compressed cluster comes */
+    unsigned tasks;              /* of it; 0: there are no compressed clusters   */
     enum { READ_ZEROS, READ_RUNS, READ_MIXED } phase;
     size_t zero; /* next run of ZEROS */
-    struct image_mixed *mixed;
+    struct partial_blocks *mixed;
 
-    struct image_route route;
+    struct read_order route;
     struct image_limits limits; /* known from the first pull on: data 0 until then */
     size_t cap;                 /* of the puller's buffers                         */
     bool window;                /* open: up stands in it                           */
-    bool lending;               /* in this window, up keeps                        */
+    bool direct;                /* in this window, up keeps                        */
     bool breaking;              /* this window ends here; the rest of it is the next one */
     bool ended;                 /* whole: up has answered END                      */
 
     struct image_task *filling;       /* batch that is being read                 */
     struct image_piece batch;         /* its piece                                */
-    size_t filled;                    /* bytes of it that are read or lent for it */
+    size_t filled;                    /* bytes of it that are read or borrowed for it */
     uint8_t tail[IMAGE_SHARED_BYTES]; /* last bytes of the compressed clusters so far */
     struct image_task *giving;        /* unpacked, handed out in pieces           */
     size_t given;
 
-    uint8_t *carry; /* plain: a begun block: the puller's buffer was only lent */
+    uint8_t *carry; /* plain: a begun block: the puller's buffer was only borrowed */
     size_t carried;
 
-    struct image_lend *lends;              /* ring, the oldest at first */
-    unsigned first, lent, lends_max, real; /* real: neither IDLE nor MARK */
-    struct image_buffer *spare;            /* the puller's, idle; room for st.keeps and one */
+    struct image_borrow *borrows;                /* ring, the oldest at first */
+    unsigned first, borrowed, borrows_max, real; /* real: neither IDLE nor MARK */
+    struct image_buffer *spare; /* the puller's, idle; room for st.keeps and one */
     unsigned spares;
     bool up_waits; /* in this turn: its waker will run */
 };
@@ -110,17 +110,17 @@ static enum dc_pull image_cut_off(const struct image_read *f, struct dc_err *err
     return DC_PULL_FAIL;
 }
 
-/* WAIT for the puller; rings the bell where nothing else would wake it. */
-static enum dc_pull image_wait(struct image_read *f, struct image_turn *t, bool ring)
+/* WAIT for the puller; signals the wakeup where nothing else would wake it. */
+static enum dc_pull image_wait(struct image_read *f, struct image_turn *t, bool wake)
 {
     if (t->used)
         t->span->buf = NULL;
-    if (ring)
-        dc_bell_ring(&f->bell);
+    if (wake)
+        dc_wakeup_signal(&f->wakeup);
     return DC_PULL_WAIT;
 }
 
-/* A buffer of the puller's; false: it must lend one more. */
+/* A buffer of the puller's; false: it must give one more. */
 static bool image_buffer_take(struct image_read *f, struct image_turn *t,
                               struct image_buffer *ret)
 {
@@ -167,17 +167,17 @@ static int pool_make(struct image_read *f, bool keep, struct dc_err *err)
 {
     size_t cluster = f->map->head.cluster_bytes;
     bool direct = keep && cluster <= f->cap;
-    struct image_pool_spec spec = {
+    struct unpack_threads_spec spec = {
         .head = &f->map->head,
-        .threads = image_pool_threads(f->ways.threads),
+        .threads = unpack_threads_threads(f->options.threads),
         .tasks = f->tasks,
         .in_bytes = (size_t)f->limits.in + IMAGE_SHARED_BYTES,
         .out_bytes = direct ? 0 : DC_MAX((size_t)OWN_BYTES, cluster),
-        .bell = &f->bell,
+        .wakeup = &f->wakeup,
     };
 
     f->limits.out = direct ? f->cap : spec.out_bytes;
-    return image_pool_new(&spec, &f->pool, err);
+    return unpack_threads_new(&spec, &f->pool, err);
 }
 
 /* A task for the batch of piece p. WAIT: none is free, or no buffer. SPAN: f->filling is set. */
@@ -189,21 +189,22 @@ static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t
     if (!f->pool) {
         if (pool_make(f, t->span->keep, err) != 0)
             return DC_PULL_FAIL;
-        (void)image_route_piece(&f->route, &f->limits, &batch); /* there is a limit now */
+        (void)read_order_piece(&f->route, &f->limits, &batch); /* there is a limit now */
     }
-    if (!image_pool_idle(f->pool) && !image_pool_busy(f->pool)) {
-        f->breaking = true; /* all are lent, which only comes back with more of the window */
+    if (!unpack_threads_idle(f->pool) && !unpack_threads_busy(f->pool)) {
+        f->breaking =
+            true; /* all are borrowed, which only comes back with more of the window */
         return DC_PULL_END;
     }
-    if (!image_pool_idle(f->pool))
-        return image_wait(f, t, false); /* a thread rings */
-    struct image_task *task = image_pool_take(f->pool, err);
+    if (!unpack_threads_idle(f->pool))
+        return image_wait(f, t, false); /* a thread wakes it */
+    struct image_task *task = unpack_threads_take(f->pool, err);
     if (!task)
         return DC_PULL_FAIL;
 
     struct image_buffer out = {task->own, 0};
     if (!task->own && !image_buffer_take(f, t, &out)) {
-        image_pool_untake(f->pool, task);
+        unpack_threads_untake(f->pool, task);
         return image_wait(f, t, !f->up_waits);
     }
     task->out = out.buf;
@@ -214,7 +215,7 @@ static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t
     task->out_len = (size_t)batch.guest_len;
     task->shared = batch.shared;
     task->len = (size_t)batch.len;
-    image_route_take(&f->route, &batch, batch.len);
+    read_order_take(&f->route, &batch, batch.len);
     f->filling = task;
     f->filled = 0;
     return DC_PULL_SPAN;
@@ -229,49 +230,49 @@ static void image_batch_end(struct image_read *f, struct image_task *task)
     memcpy(task->in, f->tail + sizeof f->tail - task->shared, task->shared);
     memmove(f->tail, f->tail + n, sizeof f->tail - n);
     memcpy(f->tail + sizeof f->tail - n, end - n, n);
-    image_pool_put(f->pool, task);
+    unpack_threads_put(f->pool, task);
 }
 
 /*
  * Reading where the stage above keeps buffers.
  *
- * Each piece of the window is lent in its turn: data and gaps in buffers of the puller, the bytes
+ * Each piece of the window is borrowed in its turn: data and gaps in buffers of the puller, the bytes
  * of compressed clusters in the memory of their task. Above they are filled in that order. Once
- * all of the window is lent, idle buffers bring back those that are still kept; a seek or the END
+ * all of the window is borrowed, idle buffers bring back those that are still kept; a seek or the END
  * frees the idle ones.
  */
 
-static void direct_push(struct image_read *f, const struct image_lend *l)
+static void direct_push(struct image_read *f, const struct image_borrow *l)
 {
-    assert(f->lent < f->lends_max);
-    f->lends[(f->first + f->lent++) % f->lends_max] = *l;
-    f->real += l->kind != LEND_IDLE && l->kind != LEND_MARK;
+    assert(f->borrowed < f->borrows_max);
+    f->borrows[(f->first + f->borrowed++) % f->borrows_max] = *l;
+    f->real += l->kind != BORROW_IDLE && l->kind != BORROW_MARK;
 }
 
-static struct image_lend direct_pop(struct image_read *f)
+static struct image_borrow direct_pop(struct image_read *f)
 {
-    struct image_lend l = f->lends[f->first];
+    struct image_borrow l = f->borrows[f->first];
 
-    f->first = (f->first + 1) % f->lends_max;
-    f->lent--;
-    f->real -= l.kind != LEND_IDLE && l.kind != LEND_MARK;
+    f->first = (f->first + 1) % f->borrows_max;
+    f->borrowed--;
+    f->real -= l.kind != BORROW_IDLE && l.kind != BORROW_MARK;
     return l;
 }
 
 /* Nothing is to come any more: what is kept above is ours again. */
 static void direct_reclaim(struct image_read *f, struct image_turn *t)
 {
-    while (f->lent > 0) {
-        struct image_lend l = direct_pop(f);
+    while (f->borrowed > 0) {
+        struct image_borrow l = direct_pop(f);
 
-        assert(l.kind == LEND_IDLE);
+        assert(l.kind == BORROW_IDLE);
         image_buffer_back(f, t, l.whole);
     }
 }
 
-/* Lend the puller's buffer, of which len bytes are to be filled. */
+/* Pass the puller's buffer up, of which len bytes are to be filled. */
 static enum dc_pull choose_buffer(struct image_read *f, struct image_turn *t, uint64_t len,
-                                  struct image_lend *l)
+                                  struct image_borrow *l)
 {
     if (!image_buffer_take(f, t, &l->whole))
         return image_wait(f, t, !f->up_waits);
@@ -280,28 +281,28 @@ static enum dc_pull choose_buffer(struct image_read *f, struct image_turn *t, ui
     return DC_PULL_SPAN;
 }
 
-/* The window is lent. END: and all of it is back. */
+/* The window is borrowed. END: and all of it is back. */
 static enum dc_pull choose_idle(struct image_read *f, struct image_turn *t,
-                                struct image_lend *l)
+                                struct image_borrow *l)
 {
-    if (f->real == 0 && (!f->ways.whole || f->ended)) {
+    if (f->real == 0 && (!f->options.whole || f->ended)) {
         direct_reclaim(f, t);
         f->window = false;
         return DC_PULL_END;
     }
-    l->kind = LEND_IDLE;
+    l->kind = BORROW_IDLE;
     return choose_buffer(f, t, UINT64_MAX, l);
 }
 
 /* The next bytes of the batch. END: it has none of its own. */
-static enum dc_pull choose_batch(struct image_read *f, struct image_lend *l)
+static enum dc_pull choose_batch(struct image_read *f, struct image_borrow *l)
 {
     struct image_task *task = f->filling;
     size_t left = task->len - f->filled;
 
     l->task = task;
     if (left == 0) {
-        l->kind = LEND_MARK;
+        l->kind = BORROW_MARK;
         f->filling = NULL;
         if (f->real > 0)
             direct_push(f, l);
@@ -309,22 +310,23 @@ static enum dc_pull choose_batch(struct image_read *f, struct image_lend *l)
             image_batch_end(f, task);
         return DC_PULL_END;
     }
-    l->kind = LEND_PACKED;
+    l->kind = BORROW_PACKED;
     l->at = task->in + task->shared + f->filled;
     l->len = DC_MIN(left, f->cap);
     l->last = l->len == left;
     return DC_PULL_SPAN;
 }
 
-/* What to lend next, and for DATA and GAP the piece that it is of. SPAN: *l is set. */
+/* What to pass up next, and for DATA and GAP the piece that it is of. SPAN: *l is set. */
 static enum dc_pull choose_next(struct image_read *f, struct image_turn *t,
-                                struct image_lend *l, struct image_piece *p, struct dc_err *err)
+                                struct image_borrow *l, struct image_piece *p,
+                                struct dc_err *err)
 {
     if (!f->filling) {
-        if (f->breaking || !image_route_piece(&f->route, &f->limits, p))
+        if (f->breaking || !read_order_piece(&f->route, &f->limits, p))
             return choose_idle(f, t, l);
         if (p->kind != IMAGE_PIECE_PACKED) {
-            l->kind = p->kind == IMAGE_PIECE_DATA ? LEND_DATA : LEND_GAP;
+            l->kind = p->kind == IMAGE_PIECE_DATA ? BORROW_DATA : BORROW_GAP;
             l->guest = p->guest;
             return choose_buffer(f, t, p->len, l);
         }
@@ -335,37 +337,37 @@ static enum dc_pull choose_next(struct image_read *f, struct image_turn *t,
     return choose_batch(f, l);
 }
 
-static void direct_commit(struct image_read *f, const struct image_lend *l,
+static void direct_commit(struct image_read *f, const struct image_borrow *l,
                           const struct image_piece *p)
 {
     direct_push(f, l);
-    if (l->kind == LEND_PACKED) {
+    if (l->kind == BORROW_PACKED) {
         f->filled += l->len;
         if (l->last)
             f->filling = NULL;
-    } else if (l->kind != LEND_IDLE) {
-        image_route_take(&f->route, p, l->len);
+    } else if (l->kind != BORROW_IDLE) {
+        read_order_take(&f->route, p, l->len);
     }
 }
 
-/* The oldest lent buffer has come back filled. */
+/* The oldest borrowed buffer has come back filled. */
 static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
                                     struct dc_span *s, struct dc_err *err)
 {
-    struct image_lend l = direct_pop(f);
+    struct image_borrow l = direct_pop(f);
 
-    if (s->buf != l.at || (l.kind == LEND_IDLE && !f->breaking)) {
+    if (s->buf != l.at || (l.kind == BORROW_IDLE && !f->breaking)) {
         (void)dc_fail(err, DC_INTERNAL, 0, "%s gave back a buffer out of turn",
                       f->st.up->ops->name);
         return DC_PULL_FAIL;
     }
-    if (s->len != l.len && l.kind != LEND_IDLE)
+    if (s->len != l.len && l.kind != BORROW_IDLE)
         return image_cut_off(f, err);
-    if (l.kind == LEND_GAP || l.kind == LEND_IDLE) {
+    if (l.kind == BORROW_GAP || l.kind == BORROW_IDLE) {
         image_buffer_back(f, t, l.whole);
         return DC_PULL_END;
     }
-    if (l.kind == LEND_DATA) {
+    if (l.kind == BORROW_DATA) {
         s->off = l.guest;
         s->cap = l.whole.cap;
         return image_give(f, t, s);
@@ -374,7 +376,7 @@ static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
         memset(l.at, 0, l.len);
     if (l.last)
         image_batch_end(f, l.task);
-    while (f->lent > 0 && f->lends[f->first].kind == LEND_MARK)
+    while (f->borrowed > 0 && f->borrows[f->first].kind == BORROW_MARK)
         image_batch_end(f, direct_pop(f).task);
     return DC_PULL_END;
 }
@@ -383,7 +385,7 @@ static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
 static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t,
                                       struct dc_err *err)
 {
-    struct image_lend l = {0};
+    struct image_borrow l = {0};
     struct image_piece p = {0};
     enum dc_pull got = choose_next(f, t, &l, &p, err);
 
@@ -400,13 +402,13 @@ static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t
         direct_commit(f, &l, &p);
         return DC_PULL_END; /* it may keep one more */
     }
-    if (l.kind != LEND_PACKED)
+    if (l.kind != BORROW_PACKED)
         image_buffer_back(f, t, l.whole);
     if (got == DC_PULL_WAIT)
         return image_wait(f, t, false);
     if (got == DC_PULL_FAIL)
         return got;
-    if (f->real > 0 || l.kind != LEND_IDLE)
+    if (f->real > 0 || l.kind != BORROW_IDLE)
         return image_cut_off(f, err);
     f->ended = true;
     return DC_PULL_END;
@@ -418,7 +420,7 @@ enum { IN_BYTES = 512 * 1024 };
 
 /* --- Unpacked clusters --- */
 
-/* The next piece of what is unpacked and was not lent a buffer. */
+/* The next piece of what is unpacked and was not borrowed a buffer. */
 static enum dc_pull give_copy(struct image_read *f, struct image_turn *t)
 {
     struct image_task *task = f->giving;
@@ -433,7 +435,7 @@ static enum dc_pull give_copy(struct image_read *f, struct image_turn *t)
     f->given += (size_t)t->span->len;
     if (f->given == task->out_len) {
         f->giving = NULL;
-        image_pool_release(f->pool, task);
+        unpack_threads_release(f->pool, task);
     }
     return DC_PULL_SPAN;
 }
@@ -444,7 +446,7 @@ static enum dc_pull give_unpacked(struct image_read *f, struct image_turn *t,
 {
     if (f->giving)
         return give_copy(f, t);
-    struct image_task *task = f->pool ? image_pool_done(f->pool) : NULL;
+    struct image_task *task = f->pool ? unpack_threads_done(f->pool) : NULL;
     if (!task)
         return DC_PULL_END;
     if (task->err.kind != DC_OK) {
@@ -461,7 +463,7 @@ static enum dc_pull give_unpacked(struct image_read *f, struct image_turn *t,
                               .len = task->out_len,
                               .buf = task->out,
                               .cap = task->cap};
-    image_pool_release(f->pool, task);
+    unpack_threads_release(f->pool, task);
     return image_give(f, t, &s);
 }
 
@@ -479,7 +481,7 @@ static enum dc_pull plain_gap(struct image_read *f, struct image_turn *t,
         return image_cut_off(f, err);
     if (got != DC_PULL_SPAN)
         return got;
-    image_route_take(&f->route, p, s.len);
+    read_order_take(&f->route, p, s.len);
     return DC_PULL_END;
 }
 
@@ -498,7 +500,7 @@ static enum dc_pull plain_data(struct image_read *f, struct image_turn *t,
     if (got != DC_PULL_SPAN)
         return got;
     assert(s.len <= s.cap); /* sources tell of holes in pieces of the buffer */
-    image_route_take(&f->route, p, s.len);
+    read_order_take(&f->route, p, s.len);
     if (s.kind == DC_SPAN_ZERO && had == 0 && (s.len % block == 0 || s.len == p->len)) {
         t->span->kind = DC_SPAN_ZERO;
         t->span->off = p->guest;
@@ -545,7 +547,7 @@ static enum dc_pull plain_batch(struct image_read *f, struct dc_err *err)
 /* The window is read. Whole: what stands above wants to have answered END. */
 static enum dc_pull plain_end(struct image_read *f, struct image_turn *t, struct dc_err *err)
 {
-    if (f->ways.whole) {
+    if (f->options.whole) {
         struct dc_span s = {.buf = t->span->buf, .cap = t->span->cap};
         enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
@@ -570,7 +572,7 @@ static enum dc_pull plain_step(struct image_read *f, struct image_turn *t, struc
         got = plain_batch(f, err);
         return got == DC_PULL_WAIT ? image_wait(f, t, false) : got;
     }
-    bool more = image_route_piece(&f->route, &limits, &p);
+    bool more = read_order_piece(&f->route, &limits, &p);
     if (more && p.kind == IMAGE_PIECE_PACKED) {
         got = image_batch_begin(f, t, &p, err);
         return got == DC_PULL_SPAN ? DC_PULL_END : got;
@@ -591,7 +593,7 @@ static enum dc_pull plain_step(struct image_read *f, struct image_turn *t, struc
 static bool can_pass_buffer(const struct image_read *f, const struct dc_span *span)
 {
     return span->keep && f->st.up->keeps > 0 && f->carried == 0 && !f->filling &&
-           (!f->ways.whole || (f->tasks == 0 && f->route.pos >= DC_IMAGE_HEAD_BYTES));
+           (!f->options.whole || (f->tasks == 0 && f->route.pos >= DC_IMAGE_HEAD_BYTES));
 }
 
 /* END: all runs are read and given. */
@@ -603,17 +605,17 @@ static enum dc_pull runs_pull(struct image_read *f, struct image_turn *t, struct
         if (got != DC_PULL_END)
             return got;
         if (!f->window) {
-            if (!image_route_window(&f->route))
-                return f->pool && image_pool_busy(f->pool) ? image_wait(f, t, false)
-                                                           : DC_PULL_END;
-            if (!f->ways.whole && dc_stage_seek(f->st.up, f->route.pos,
-                                                f->route.pos_end - f->route.pos, err) != 0)
+            if (!read_order_window(&f->route))
+                return f->pool && unpack_threads_busy(f->pool) ? image_wait(f, t, false)
+                                                               : DC_PULL_END;
+            if (!f->options.whole && dc_stage_seek(f->st.up, f->route.pos,
+                                                   f->route.pos_end - f->route.pos, err) != 0)
                 return DC_PULL_FAIL;
             f->window = true;
-            f->lending = f->breaking = false;
+            f->direct = f->breaking = false;
         }
-        f->lending = f->lending || can_pass_buffer(f, t->span);
-        got = f->lending ? image_direct_step(f, t, err) : plain_step(f, t, err);
+        f->direct = f->direct || can_pass_buffer(f, t->span);
+        got = f->direct ? image_direct_step(f, t, err) : plain_step(f, t, err);
         if (got != DC_PULL_END)
             return got;
     }
@@ -625,9 +627,9 @@ static enum dc_pull mixed_pull(struct image_read *f, struct image_turn *t, struc
         return DC_PULL_END;
     if (t->used)
         return image_wait(f, t, true);
-    if (!f->mixed && image_mixed_new(f->st.up, f->map, &f->mixed, err) != 0)
+    if (!f->mixed && partial_blocks_new(f->st.up, f->map, &f->mixed, err) != 0)
         return DC_PULL_FAIL;
-    return image_mixed_pull(f->mixed, t->span, err);
+    return partial_blocks_pull(f->mixed, t->span, err);
 }
 
 static void limits_set(struct image_read *f, size_t cap)
@@ -677,12 +679,12 @@ static void read_close(struct dc_stage *st)
 {
     struct image_read *f = (struct image_read *)st;
 
-    image_pool_free(f->pool); /* before the bell that its threads ring */
-    if (f->bell_open)
-        dc_bell_close(&f->bell);
-    image_mixed_free(f->mixed);
+    unpack_threads_free(f->pool); /* before the wakeup that its threads signal */
+    if (f->wakeup_open)
+        dc_wakeup_close(&f->wakeup);
+    partial_blocks_free(f->mixed);
     free(f->carry);
-    free(f->lends);
+    free(f->borrows);
     free(f->spare);
     free(f);
 }
@@ -696,7 +698,7 @@ static const struct dc_stage_ops read_ops = {
 
 static int whole_check(const struct dc_image_map *map, struct dc_err *err)
 {
-    if (map->first && map->last && image_route_straight(map))
+    if (map->first && map->last && read_order_straight(map))
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the %s image shares clusters, or cuts blocks of the target, so that one "
@@ -707,17 +709,17 @@ static int whole_check(const struct dc_image_map *map, struct dc_err *err)
 
 int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
                          const struct dc_image_part *part,
-                         const struct dc_image_read_ways *ways, struct dc_loop *loop,
+                         const struct dc_image_read_options *options, struct dc_loop *loop,
                          struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)
 {
     /* For each thread one at work and one behind it, while so many are being read. */
     unsigned tasks = dc_image_map_has_packed(map)
-                         ? up->keeps + 1 + 2 * image_pool_threads(ways->threads)
+                         ? up->keeps + 1 + 2 * unpack_threads_threads(options->threads)
                          : 0;
-    /* One more for what a gap was read into: it is lent again before any other. */
+    /* One more for what a gap was read into: it is borrowed again before any other. */
     unsigned keeps = up->keeps + tasks + (up->keeps > 0);
 
-    if (ways->whole && whole_check(map, err) != 0)
+    if (options->whole && whole_check(map, err) != 0)
         return -1;
     struct image_read *f = calloc(1, sizeof *f);
     if (!f)
@@ -725,19 +727,19 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
     *f = (struct image_read){.st = {.ops = &read_ops, .up = up, .keeps = keeps},
                              .map = map,
                              .part = *part,
-                             .ways = *ways,
+                             .options = *options,
                              .tasks = tasks,
-                             .lends_max = up->keeps + tasks + 2};
-    image_route_init(&f->route, map, part, ways->whole);
+                             .borrows_max = up->keeps + tasks + 2};
+    read_order_init(&f->route, map, part, options->whole);
     f->carry = malloc(map->block);
-    f->lends = calloc(f->lends_max, sizeof *f->lends);
+    f->borrows = calloc(f->borrows_max, sizeof *f->borrows);
     f->spare = calloc(f->st.keeps + 1, sizeof *f->spare);
-    if (!f->carry || !f->lends || !f->spare) {
+    if (!f->carry || !f->borrows || !f->spare) {
         read_close(&f->st);
         return dc_fail(err, DC_NO_MEMORY, 0, "image format");
     }
-    f->bell_open = true;
-    if (dc_bell_open(&f->bell, loop, waker, err) != 0) {
+    f->wakeup_open = true;
+    if (dc_wakeup_open(&f->wakeup, loop, waker, err) != 0) {
         read_close(&f->st);
         return -1;
     }

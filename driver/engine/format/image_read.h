@@ -29,7 +29,7 @@ struct image_piece {
     uint64_t guest_len; /* DATA, PACKED: bytes of the guest                             */
 };
 
-struct image_route {
+struct read_order {
     const struct dc_image_map *map;
     struct dc_image_part part;
     bool whole;
@@ -38,33 +38,34 @@ struct image_route {
     uint64_t pos, pos_end; /* of the file: the next byte of the window, and its end */
 };
 
-void image_route_init(struct image_route *r, const struct dc_image_map *map,
-                      const struct dc_image_part *part, bool whole);
+void read_order_init(struct read_order *r, const struct dc_image_map *map,
+                     const struct dc_image_part *part, bool whole);
 /* The next window: pos to pos_end; false: there is none. Whole: all of the file, once. */
-bool image_route_window(struct image_route *r);
+bool read_order_window(struct read_order *r);
 /* What to limit pieces to. */
 struct image_limits {
     uint64_t data;    /* bytes of a DATA or GAP piece           */
     uint64_t out, in; /* of what PACKED clusters unpack to, are */
 };
 /* The next piece of the window; false: the window is through. Does not move on. */
-bool image_route_piece(const struct image_route *r, const struct image_limits *limits,
-                       struct image_piece *ret);
+bool read_order_piece(const struct read_order *r, const struct image_limits *limits,
+                      struct image_piece *ret);
 /* Move on behind a piece, or for GAP and DATA behind its first len bytes. */
-void image_route_take(struct image_route *r, const struct image_piece *piece, uint64_t len);
+void read_order_take(struct read_order *r, const struct image_piece *piece, uint64_t len);
 /* Whether one look at the file, from its begin to its end, is enough for all of the map. */
-bool image_route_straight(const struct dc_image_map *map);
+bool read_order_straight(const struct dc_image_map *map);
 
 /* --- Blocks of the sink that are put together from pieces of the file --- */
 
-struct image_mixed;
+struct partial_blocks;
 
 /* Reads through up, which must seek; map and up are borrowed. */
-int image_mixed_new(struct dc_stage *up, const struct dc_image_map *map,
-                    struct image_mixed **ret, struct dc_err *err);
+int partial_blocks_new(struct dc_stage *up, const struct dc_image_map *map,
+                       struct partial_blocks **ret, struct dc_err *err);
 /* As a stage's pull, without keeping. */
-enum dc_pull image_mixed_pull(struct image_mixed *m, struct dc_span *span, struct dc_err *err);
-void image_mixed_free(struct image_mixed *m); /* NULL is allowed */
+enum dc_pull partial_blocks_pull(struct partial_blocks *m, struct dc_span *span,
+                                 struct dc_err *err);
+void partial_blocks_free(struct partial_blocks *m); /* NULL is allowed */
 
 /*
  * Threads that unpack compressed clusters.
@@ -73,8 +74,8 @@ void image_mixed_free(struct image_mixed *m); /* NULL is allowed */
  * and released. All but the unpacking is the owner's thread.
  */
 
-struct dc_bell;
-struct image_pool;
+struct dc_wakeup;
+struct unpack_threads;
 
 struct image_task {
     struct image_task *next;        /* while it is idle */
@@ -88,32 +89,34 @@ struct image_task {
                                        behind them                                      */
     void *out;                      /* whole clusters                                   */
     size_t cap;                     /* the owner's: of the buffer at out                */
-    void *own;                      /* the pool's: where out goes if nothing is lent    */
+    void *own;                      /* the pool's: where out goes if nothing is borrowed    */
     struct dc_err err;              /* why it could not be unpacked                     */
 };
 
-struct image_pool_spec {
+struct unpack_threads_spec {
     const struct dc_image_head *head;
     unsigned threads;
     unsigned tasks;
     size_t in_bytes;
-    size_t out_bytes;     /* of own; 0: none */
-    struct dc_bell *bell; /* rung for each task that is done */
+    size_t out_bytes;         /* of own; 0: none */
+    struct dc_wakeup *wakeup; /* signalled for each task that is done */
 };
 
 /* At most 4 threads, at least 1; asked: 0 for one per processor. */
-unsigned image_pool_threads(unsigned asked);
-int image_pool_new(const struct image_pool_spec *spec, struct image_pool **ret,
-                   struct dc_err *err);
-bool image_pool_idle(const struct image_pool *p); /* whether there is a task to take */
-struct image_task *image_pool_take(struct image_pool *p, struct dc_err *err); /* NULL: failed */
-void image_pool_untake(struct image_pool *p, struct image_task *t);           /* not put */
-void image_pool_put(struct image_pool *p, struct image_task *t);
-struct image_task *image_pool_done(struct image_pool *p); /* NULL: none */
-void image_pool_release(struct image_pool *p, struct image_task *t);
-bool image_pool_busy(const struct image_pool *p); /* tasks that are put and not released */
+unsigned unpack_threads_threads(unsigned asked);
+int unpack_threads_new(const struct unpack_threads_spec *spec, struct unpack_threads **ret,
+                       struct dc_err *err);
+bool unpack_threads_idle(const struct unpack_threads *p); /* whether there is a task to take */
+struct image_task *unpack_threads_take(struct unpack_threads *p,
+                                       struct dc_err *err);                 /* NULL: failed */
+void unpack_threads_untake(struct unpack_threads *p, struct image_task *t); /* not put */
+void unpack_threads_put(struct unpack_threads *p, struct image_task *t);
+struct image_task *unpack_threads_done(struct unpack_threads *p); /* NULL: none */
+void unpack_threads_release(struct unpack_threads *p, struct image_task *t);
+bool unpack_threads_busy(
+    const struct unpack_threads *p); /* tasks that are put and not released */
 /* Waits for the clusters that are being unpacked. NULL is allowed. */
-void image_pool_free(struct image_pool *p);
+void unpack_threads_free(struct unpack_threads *p);
 
 /* One run from in (its bytes) to out (a whole cluster); shared with those who have no threads. */
 struct dc_block_decoder;

@@ -7,15 +7,15 @@
 /* Compressed clusters so near each other are unpacked together. */
 enum { PACKED_GAP = 4096 };
 
-void image_route_init(struct image_route *r, const struct dc_image_map *map,
-                      const struct dc_image_part *part, bool whole)
+void read_order_init(struct read_order *r, const struct dc_image_map *map,
+                     const struct dc_image_part *part, bool whole)
 {
-    *r = (struct image_route){
+    *r = (struct read_order){
         .map = map, .part = *part, .whole = whole, .at = map->zeros, .end = map->zeros};
 }
 
 /* How much of a run of data lies before byte x of the file, in whole blocks. */
-static uint64_t run_before(const struct image_route *r, const struct dc_image_run *run,
+static uint64_t run_before(const struct read_order *r, const struct dc_image_run *run,
                            uint64_t x)
 {
     if (x <= run->host)
@@ -25,7 +25,7 @@ static uint64_t run_before(const struct image_route *r, const struct dc_image_ru
 }
 
 /* What of a run is in the share: bytes from..to. */
-static void run_clip(const struct image_route *r, size_t i, uint64_t *from, uint64_t *to)
+static void run_clip(const struct read_order *r, size_t i, uint64_t *from, uint64_t *to)
 {
     const struct dc_image_run *run = &r->map->runs[i];
 
@@ -42,7 +42,7 @@ static void run_clip(const struct image_route *r, size_t i, uint64_t *from, uint
  * Run i behind the byte at pos, without going back but for a shared sector. spare: bytes that are
  * worth reading for nothing.
  */
-static bool is_run_next(const struct image_route *r, size_t i, uint64_t from, uint64_t pos,
+static bool is_run_next(const struct read_order *r, size_t i, uint64_t from, uint64_t pos,
                         uint64_t spare)
 {
     const struct dc_image_run *run = &r->map->runs[i];
@@ -54,7 +54,7 @@ static bool is_run_next(const struct image_route *r, size_t i, uint64_t from, ui
            pos - host < IMAGE_SHARED_BYTES;
 }
 
-static void skip_outside(struct image_route *r)
+static void skip_outside(struct read_order *r)
 {
     size_t last = r->map->zeros + r->map->data;
     uint64_t from, to;
@@ -78,7 +78,7 @@ static uint64_t gap_spare(const struct dc_image_map *map, uint64_t used, uint64_
     return DC_MAX(DC_MIN(fair, map->gap_bytes), (uint64_t)IMAGE_GAP_LEAST);
 }
 
-bool image_route_window(struct image_route *r)
+bool read_order_window(struct read_order *r)
 {
     size_t last = r->map->zeros + r->map->data;
     uint64_t used = 0;
@@ -116,7 +116,7 @@ bool image_route_window(struct image_route *r)
  * threads put neighbours into the file in any order: those that make one piece of the guest go
  * together.
  */
-static void packed_piece(const struct image_route *r, const struct image_limits *limits,
+static void packed_piece(const struct read_order *r, const struct image_limits *limits,
                          struct image_piece *p)
 {
     const struct dc_image_run *first = &r->map->runs[r->at];
@@ -151,8 +151,8 @@ static void packed_piece(const struct image_route *r, const struct image_limits 
     p->len = best_end > r->pos ? best_end - r->pos : 0;
 }
 
-bool image_route_piece(const struct image_route *r, const struct image_limits *limits,
-                       struct image_piece *ret)
+bool read_order_piece(const struct read_order *r, const struct image_limits *limits,
+                      struct image_piece *ret)
 {
     struct image_piece p = {.kind = IMAGE_PIECE_GAP, .off = r->pos};
 
@@ -184,7 +184,7 @@ bool image_route_piece(const struct image_route *r, const struct image_limits *l
     return true;
 }
 
-void image_route_take(struct image_route *r, const struct image_piece *piece, uint64_t len)
+void read_order_take(struct read_order *r, const struct image_piece *piece, uint64_t len)
 {
     uint64_t from, to;
 
@@ -204,9 +204,9 @@ void image_route_take(struct image_route *r, const struct image_piece *piece, ui
     r->at = DC_MIN(r->at, r->end);
 }
 
-bool image_route_straight(const struct dc_image_map *map)
+bool read_order_straight(const struct dc_image_map *map)
 {
-    struct image_route r = {.map = map, .whole = true};
+    struct read_order r = {.map = map, .whole = true};
     uint64_t pos = 0;
 
     if (map->mixed > 0)

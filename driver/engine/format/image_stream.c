@@ -177,7 +177,7 @@ struct image_stream {
     struct dc_stage st;
     struct forward_reader file;
     struct dc_image_head head;
-    struct dc_image_stream_ways ways; /* without its texts */
+    struct dc_image_stream_options options; /* without its texts */
     struct dc_loop *loop;
     struct dc_waker waker;
     enum { STREAM_LOAD, STREAM_READ, STREAM_DRAIN } phase;
@@ -188,20 +188,20 @@ struct image_stream {
 
 static int load_open(struct image_stream *s, struct dc_err *err)
 {
-    const struct dc_image_load_ways ways = {.file_bytes = UINT64_MAX,
-                                            .block = s->ways.block,
-                                            .memory_bytes = s->ways.memory_bytes / 2};
+    const struct dc_image_load_options options = {.file_bytes = UINT64_MAX,
+                                                  .block = s->options.block,
+                                                  .memory_bytes = s->options.memory_bytes / 2};
 
-    return dc_image_load_open(&s->file.st, &s->head, &ways, dc_steal(s->map), &s->load, err);
+    return dc_image_load_open(&s->file.st, &s->head, &options, dc_steal(s->map), &s->load, err);
 }
 
 static int reader_open(struct image_stream *s, struct dc_err *err)
 {
-    const struct dc_image_read_ways ways = {.threads = s->ways.threads};
+    const struct dc_image_read_options options = {.threads = s->options.threads};
     struct dc_image_part part;
 
     dc_image_map_split(s->map, 1, 0, &part);
-    return dc_format_image_open(&s->file.st, s->map, &part, &ways, s->loop, s->waker,
+    return dc_format_image_open(&s->file.st, s->map, &part, &options, s->loop, s->waker,
                                 &s->reader, err);
 }
 
@@ -236,17 +236,17 @@ static enum dc_pull read_rest(struct image_stream *s, struct dc_span *span, stru
 static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     struct image_stream *s = (struct image_stream *)st;
-    struct dc_span lent = {.buf = span->buf, .cap = span->cap}; /* nothing is kept */
+    struct dc_span borrowed = {.buf = span->buf, .cap = span->cap}; /* nothing is kept */
 
     while (s->phase != STREAM_DRAIN) {
         enum dc_pull got = s->phase == STREAM_LOAD ? window_load(s, err) : DC_PULL_SPAN;
 
         if (got == DC_PULL_SPAN)
-            got = dc_stage_pull(s->reader, &lent, err);
+            got = dc_stage_pull(s->reader, &borrowed, err);
         if (got == DC_PULL_SPAN) {
-            span->kind = lent.kind;
-            span->off = lent.off;
-            span->len = lent.len;
+            span->kind = borrowed.kind;
+            span->off = borrowed.off;
+            span->len = borrowed.len;
         }
         if (got != DC_PULL_END)
             return got;
@@ -254,7 +254,7 @@ static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struc
         s->reader = NULL;
         s->phase = s->map->last ? STREAM_DRAIN : STREAM_LOAD;
     }
-    return read_rest(s, &lent, err);
+    return read_rest(s, &borrowed, err);
 }
 
 static void stream_close(struct dc_stage *st)
@@ -277,7 +277,7 @@ static const struct dc_stage_ops stream_ops = {
 };
 
 int image_stream_open(struct dc_stage *up, const struct dc_image_head *h,
-                      const struct dc_image_stream_ways *ways, struct dc_loop *loop,
+                      const struct dc_image_stream_options *options, struct dc_loop *loop,
                       struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)
 {
     struct image_stream *s = calloc(1, sizeof *s);
@@ -286,10 +286,10 @@ int image_stream_open(struct dc_stage *up, const struct dc_image_head *h,
         return dc_fail(err, DC_NO_MEMORY, 0, "streamed image");
     *s = (struct image_stream){.st = {.ops = &stream_ops, .up = up},
                                .head = *h,
-                               .ways = *ways,
+                               .options = *options,
                                .loop = loop,
                                .waker = waker};
-    forward_init(&s->file, up, h->format->name, h->tables_off, ways->memory_bytes / 2);
+    forward_init(&s->file, up, h->format->name, h->tables_off, options->memory_bytes / 2);
     *ret = &s->st;
     return 0;
 }

@@ -12,8 +12,8 @@
 #include "decode/block_decoder.h"
 #include "net/wakeup.h"
 
-struct image_pool {
-    struct image_pool_spec spec;
+struct unpack_threads {
+    struct unpack_threads_spec spec;
     struct dc_threads threads;
     struct dc_block_decoder *decoders[DC_THREADS_MAX]; /* one for each thread */
     struct dc_channel todo, done;
@@ -23,7 +23,7 @@ struct image_pool {
     unsigned busy; /* tasks that are put and not released */
 };
 
-unsigned image_pool_threads(unsigned asked)
+unsigned unpack_threads_threads(unsigned asked)
 {
     long n = asked > 0 ? (long)asked : sysconf(_SC_NPROCESSORS_ONLN);
 
@@ -48,7 +48,7 @@ int image_unpack(struct dc_block_decoder *d, const struct dc_image_head *h,
                    run->guest, run->host);
 }
 
-static void unpack_task(const struct image_pool *p, struct dc_block_decoder *decoder,
+static void unpack_task(const struct unpack_threads *p, struct dc_block_decoder *decoder,
                         struct image_task *t)
 {
     for (size_t i = 0; i < t->runs; i++) {
@@ -63,17 +63,17 @@ static void unpack_task(const struct image_pool *p, struct dc_block_decoder *dec
 
 static void unpack_tasks(void *arg, unsigned index)
 {
-    struct image_pool *p = arg;
+    struct unpack_threads *p = arg;
     struct dc_link *link;
 
     while ((link = dc_channel_take(&p->todo))) {
         unpack_task(p, p->decoders[index], dc_container_of(link, struct image_task, link));
         (void)dc_channel_put(&p->done, link);
-        dc_bell_ring(p->spec.bell);
+        dc_wakeup_signal(p->spec.wakeup);
     }
 }
 
-static int start_threads(struct image_pool *p, struct dc_err *err)
+static int start_threads(struct unpack_threads *p, struct dc_err *err)
 {
     for (unsigned i = 0; i < p->spec.threads; i++) {
         if (image_decoder_new(p->spec.head, &p->decoders[i], err) != 0)
@@ -84,7 +84,7 @@ static int start_threads(struct image_pool *p, struct dc_err *err)
     return rc == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, rc, "start a thread to unpack an image");
 }
 
-static int tasks_new(struct image_pool *p, struct dc_err *err)
+static int tasks_new(struct unpack_threads *p, struct dc_err *err)
 {
     p->tasks = calloc(p->spec.tasks, sizeof *p->tasks);
     if (!p->tasks)
@@ -98,10 +98,10 @@ static int tasks_new(struct image_pool *p, struct dc_err *err)
     return 0;
 }
 
-int image_pool_new(const struct image_pool_spec *spec, struct image_pool **ret,
-                   struct dc_err *err)
+int unpack_threads_new(const struct unpack_threads_spec *spec, struct unpack_threads **ret,
+                       struct dc_err *err)
 {
-    struct image_pool *p = calloc(1, sizeof *p);
+    struct unpack_threads *p = calloc(1, sizeof *p);
 
     assert(spec->threads <= DC_THREADS_MAX);
     if (!p)
@@ -110,14 +110,14 @@ int image_pool_new(const struct image_pool_spec *spec, struct image_pool **ret,
     dc_channel_init(&p->todo);
     dc_channel_init(&p->done);
     if (tasks_new(p, err) != 0 || start_threads(p, err) != 0) {
-        image_pool_free(p);
+        unpack_threads_free(p);
         return -1;
     }
     *ret = p;
     return 0;
 }
 
-void image_pool_free(struct image_pool *p)
+void unpack_threads_free(struct unpack_threads *p)
 {
     if (!p)
         return;
@@ -135,12 +135,12 @@ void image_pool_free(struct image_pool *p)
     free(p);
 }
 
-bool image_pool_idle(const struct image_pool *p)
+bool unpack_threads_idle(const struct unpack_threads *p)
 {
     return p->idle != NULL;
 }
 
-struct image_task *image_pool_take(struct image_pool *p, struct dc_err *err)
+struct image_task *unpack_threads_take(struct unpack_threads *p, struct dc_err *err)
 {
     struct image_task *t = p->idle;
 
@@ -156,32 +156,32 @@ struct image_task *image_pool_take(struct image_pool *p, struct dc_err *err)
     return t;
 }
 
-void image_pool_untake(struct image_pool *p, struct image_task *t)
+void unpack_threads_untake(struct unpack_threads *p, struct image_task *t)
 {
     t->next = p->idle;
     p->idle = t;
 }
 
-void image_pool_put(struct image_pool *p, struct image_task *t)
+void unpack_threads_put(struct unpack_threads *p, struct image_task *t)
 {
     p->busy++;
     (void)dc_channel_put(&p->todo, &t->link);
 }
 
-struct image_task *image_pool_done(struct image_pool *p)
+struct image_task *unpack_threads_done(struct unpack_threads *p)
 {
     struct dc_link *link = dc_channel_poll(&p->done);
 
     return link ? dc_container_of(link, struct image_task, link) : NULL;
 }
 
-void image_pool_release(struct image_pool *p, struct image_task *t)
+void unpack_threads_release(struct unpack_threads *p, struct image_task *t)
 {
-    image_pool_untake(p, t);
+    unpack_threads_untake(p, t);
     p->busy--;
 }
 
-bool image_pool_busy(const struct image_pool *p)
+bool unpack_threads_busy(const struct unpack_threads *p)
 {
     return p->busy > 0;
 }

@@ -94,7 +94,7 @@ static uint64_t l2_near_end(const struct dc_image_load *load, uint64_t index, ui
             continue;
         if (next < end || next - end > gap || next > most || most - next < cluster ||
             (first + i) * covers >= h->virtual_bytes ||
-            !image_build_needs(&load->build, (size_t)((first + i) * covers / stretch)))
+            !map_builder_needs(&load->build, (size_t)((first + i) * covers / stretch)))
             break;
         end = next + cluster;
     }
@@ -130,7 +130,7 @@ static int add_extent(struct dc_image_load *load, const struct qcow2_cluster *c,
         .len = len,
     };
 
-    return image_build_add(&load->build, &e, err);
+    return map_builder_add(&load->build, &e, err);
 }
 
 /* A cluster of data: its subclusters, those alike together. */
@@ -171,7 +171,7 @@ static int cluster_add(struct dc_image_load *load, const uint8_t *entry, struct 
         .len = load->guest - guest,
         .bytes = c.bytes,
     };
-    return image_build_add(&load->build, &e, err);
+    return map_builder_add(&load->build, &e, err);
 }
 
 /* All entries of the L2 table at off that are at hand. */

@@ -303,20 +303,20 @@ struct qcow2_stream {
     struct dc_stage st;
     struct dc_image_head head;
     struct dc_qcow2_header h; /* in it */
-    struct dc_image_stream_ways ways;
+    struct dc_image_stream_options options;
     char *dir, *advice;
     struct dc_loop *loop;
     struct dc_waker waker;
     enum { STREAM_PASS, STREAM_LOAD, STREAM_READ } phase;
     uint64_t pos; /* bytes of the file that have come */
     struct qcow2_spill *spill;
-    struct qcow2_passed passed;
+    struct qcow2_written passed;
 
     struct qcow2_expect *expect;
     struct qcow2_expected piece; /* what stands at pos; len 0: nothing that is known */
     uint64_t taken;              /* bytes of it                                      */
     uint8_t *table;              /* a piece of a table: taken bytes                  */
-    uint8_t *carry;              /* a begun block: the puller's buffer was only lent */
+    uint8_t *carry;              /* a begun block: the puller's buffer was only borrowed */
     size_t carried;
     struct qcow2_packed packed; /* with bytes from pos on that have come already */
 
@@ -331,7 +331,7 @@ static int spill_add(struct qcow2_stream *s, uint64_t off, const void *data, siz
                      struct dc_err *err)
 {
     if (!s->spill &&
-        qcow2_spill_new(s->dir, s->ways.spill_bytes, s->advice, &s->spill, err) != 0)
+        qcow2_spill_new(s->dir, s->options.spill_bytes, s->advice, &s->spill, err) != 0)
         return -1;
     return qcow2_spill_add(s->spill, off, data, len, err);
 }
@@ -396,7 +396,7 @@ static enum dc_pull pass_table(struct qcow2_stream *s, struct dc_err *err)
 static enum dc_pull pass_data(struct qcow2_stream *s, struct dc_span *span, struct dc_err *err)
 {
     uint64_t left = s->piece.len - s->taken;
-    uint64_t room = dc_align_down(span->cap, s->ways.block) - s->carried;
+    uint64_t room = dc_align_down(span->cap, s->options.block) - s->carried;
     size_t had = s->carried, n = 0;
     char *buf = span->buf;
     enum dc_pull got = pull_bytes(s, buf + had, DC_MIN(left, room), &n, err);
@@ -406,14 +406,15 @@ static enum dc_pull pass_data(struct qcow2_stream *s, struct dc_span *span, stru
     s->taken += n;
     memcpy(buf, s->carry, had);
     size_t have = had + n;
-    size_t out = s->taken == s->piece.len ? have : (size_t)dc_align_down(have, s->ways.block);
+    size_t out =
+        s->taken == s->piece.len ? have : (size_t)dc_align_down(have, s->options.block);
     s->carried = have - out;
     memcpy(s->carry, buf + out, s->carried);
     span->kind = DC_SPAN_DATA;
     span->off = s->piece.guest + s->taken - have;
     span->len = out;
     if (out > 0)
-        qcow2_passed_add(&s->passed, s->piece.host + s->taken - have, span->off, out);
+        qcow2_written_add(&s->passed, s->piece.host + s->taken - have, span->off, out);
     if (s->taken == s->piece.len)
         s->piece.len = 0;
     return DC_PULL_SPAN;
@@ -444,7 +445,7 @@ static enum dc_pull pass_packed(struct qcow2_stream *s, struct dc_err *err)
 
         keep = DC_MIN(last, (uint64_t)own);
         sure = DC_MIN(sure, (uint64_t)own);
-        qcow2_passed_add_packed(&s->passed, s->pos, s->pos + sure, run.guest);
+        qcow2_written_add_packed(&s->passed, s->pos, s->pos + sure, run.guest);
     }
     if (own > keep && spill_add(s, s->pos + keep, p->in + keep, own - keep, err) != 0)
         return DC_PULL_FAIL;
@@ -467,7 +468,7 @@ static int pass_end(struct qcow2_stream *s, struct dc_err *err)
     s->packed.have = 0;
     if (qcow2_spill_end(s->spill, s->pos, err) != 0)
         return -1;
-    qcow2_passed_end(&s->passed);
+    qcow2_written_end(&s->passed);
     s->phase = STREAM_LOAD;
     return dc_qcow2_check(&s->h, s->pos, err);
 }
@@ -488,7 +489,7 @@ static void piece_next(struct qcow2_stream *s, uint64_t *unknown)
     if (!qcow2_expect_at(s->expect, s->pos, &s->piece, unknown)) {
         s->piece.len = 0;
     } else if ((s->piece.kind == QCOW2_EXPECT_DATA || s->piece.kind == QCOW2_EXPECT_PACKED) &&
-               !qcow2_passed_room(&s->passed)) {
+               !qcow2_written_room(&s->passed)) {
         uint64_t next = qcow2_expect_next(s->expect, s->pos) - s->pos;
 
         /* It can wait: nothing is lost but spill. */
@@ -508,7 +509,7 @@ static enum dc_pull pass_pieces(struct qcow2_stream *s, struct dc_span *span,
             piece_next(s, &unknown);
         bool joins = s->piece.len > 0 && s->piece.kind == QCOW2_EXPECT_PACKED &&
                      qcow2_packed_joins(&s->packed, &s->head, s->piece.guest);
-        if (!joins && qcow2_packed_give(&s->packed, s->ways.block, span))
+        if (!joins && qcow2_packed_give(&s->packed, s->options.block, span))
             return DC_PULL_SPAN;
         if (s->piece.len == 0)
             got = pass_unknown(s, span, unknown, err);
@@ -519,7 +520,7 @@ static enum dc_pull pass_pieces(struct qcow2_stream *s, struct dc_span *span,
         else
             got = pass_table(s, err);
         if ((got == DC_PULL_WAIT || got == DC_PULL_END) &&
-            qcow2_packed_give(&s->packed, s->ways.block, span))
+            qcow2_packed_give(&s->packed, s->options.block, span))
             return DC_PULL_SPAN;
         if (got == DC_PULL_END)
             return pass_end(s, err) == 0 ? DC_PULL_END : DC_PULL_FAIL;
@@ -541,7 +542,7 @@ static int check_not_passed(void *arg, uint64_t off, uint64_t len, struct dc_err
 {
     const struct qcow2_stream *s = arg;
 
-    return qcow2_passed_host(&s->passed, off, len) ? used_twice(err) : 0;
+    return qcow2_written_host(&s->passed, off, len) ? used_twice(err) : 0;
 }
 
 static int map_check(struct qcow2_stream *s, struct dc_err *err)
@@ -560,23 +561,24 @@ static int map_check(struct qcow2_stream *s, struct dc_err *err)
 
 static int reader_open(struct qcow2_stream *s, struct dc_err *err)
 {
-    const struct dc_image_read_ways ways = {.threads = s->ways.threads};
+    const struct dc_image_read_options options = {.threads = s->options.threads};
     struct dc_image_part part;
 
     dc_image_map_split(s->map, 1, 0, &part);
-    return dc_format_image_open(qcow2_spill_stage(s->spill), s->map, &part, &ways, s->loop,
+    return dc_format_image_open(qcow2_spill_stage(s->spill), s->map, &part, &options, s->loop,
                                 s->waker, &s->reader, err);
 }
 
 static enum dc_pull window_load(struct qcow2_stream *s, struct dc_err *err)
 {
-    const struct dc_image_load_ways ways = {
-        .file_bytes = s->pos, .block = s->ways.block, .memory_bytes = s->ways.memory_bytes / 2};
+    const struct dc_image_load_options options = {.file_bytes = s->pos,
+                                                  .block = s->options.block,
+                                                  .memory_bytes = s->options.memory_bytes / 2};
 
     if (s->map && s->map->last)
-        return qcow2_passed_once(&s->passed) || used_twice(err) == 0 ? DC_PULL_END
-                                                                     : DC_PULL_FAIL;
-    if (dc_image_load_open(qcow2_spill_stage(s->spill), &s->head, &ways, dc_steal(s->map),
+        return qcow2_written_once(&s->passed) || used_twice(err) == 0 ? DC_PULL_END
+                                                                      : DC_PULL_FAIL;
+    if (dc_image_load_open(qcow2_spill_stage(s->spill), &s->head, &options, dc_steal(s->map),
                            &s->load, err) != 0)
         return DC_PULL_FAIL;
     image_load_set_guard(s->load, check_not_passed, s);
@@ -584,7 +586,7 @@ static enum dc_pull window_load(struct qcow2_stream *s, struct dc_err *err)
     dc_image_load_close(dc_steal(s->load));
     if (got != DC_PULL_SPAN)
         return got;
-    if (!qcow2_passed_skip(&s->passed, s->map)) {
+    if (!qcow2_written_skip(&s->passed, s->map)) {
         (void)dc_fail(err, DC_NO_MEMORY, 0, "rest of a streamed qcow2 image");
         return DC_PULL_FAIL;
     }
@@ -624,19 +626,19 @@ static void span_copy(struct dc_span *to, const struct dc_span *from)
 static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     struct qcow2_stream *s = (struct qcow2_stream *)st;
-    struct dc_span lent = {.buf = span->buf, .cap = span->cap}; /* nothing is kept */
+    struct dc_span borrowed = {.buf = span->buf, .cap = span->cap}; /* nothing is kept */
 
     if (s->phase == STREAM_PASS) {
-        enum dc_pull got = pass_pieces(s, &lent, err);
+        enum dc_pull got = pass_pieces(s, &borrowed, err);
 
         if (got == DC_PULL_SPAN)
-            span_copy(span, &lent);
+            span_copy(span, &borrowed);
         if (got != DC_PULL_END)
             return got;
     }
-    enum dc_pull got = pull_rest(s, &lent, err);
+    enum dc_pull got = pull_rest(s, &borrowed, err);
     if (got == DC_PULL_SPAN)
-        span_copy(span, &lent);
+        span_copy(span, &borrowed);
     return got;
 }
 
@@ -649,7 +651,7 @@ static void stream_close(struct dc_stage *st)
     dc_image_map_free(s->map);
     qcow2_spill_free(s->spill);
     qcow2_expect_free(s->expect);
-    qcow2_passed_done(&s->passed);
+    qcow2_written_done(&s->passed);
     qcow2_packed_done(&s->packed);
     free(s->table);
     free(s->carry);
@@ -670,19 +672,20 @@ static int stream_alloc(struct qcow2_stream *s, const char *dir, struct dc_err *
     size_t table = DC_MAX((size_t)qcow2_cluster(&s->h), (size_t)64 * 1024);
 
     s->dir = strdup(dir);
-    s->advice = strdup(s->ways.advice);
+    s->advice = strdup(s->options.advice);
     s->table = malloc(table); /* as large as any piece of either table */
-    s->carry = malloc(s->ways.block);
+    s->carry = malloc(s->options.block);
     if (!s->dir || !s->advice || !s->table || !s->carry)
         return dc_fail(err, DC_NO_MEMORY, 0, "streamed qcow2 image");
     /* A quarter each while the file passes; the maps have their half afterwards. */
-    if (qcow2_passed_init(&s->passed, &s->h, s->ways.memory_bytes / 4, err) != 0)
+    if (qcow2_written_init(&s->passed, &s->h, s->options.memory_bytes / 4, err) != 0)
         return -1;
-    return qcow2_expect_new(&s->h, s->ways.block, s->ways.memory_bytes / 4, &s->expect, err);
+    return qcow2_expect_new(&s->h, s->options.block, s->options.memory_bytes / 4, &s->expect,
+                            err);
 }
 
 int qcow2_stream_open(struct dc_stage *up, const struct dc_image_head *h,
-                      const struct dc_image_stream_ways *ways, struct dc_loop *loop,
+                      const struct dc_image_stream_options *options, struct dc_loop *loop,
                       struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)
 {
     struct qcow2_stream *s = calloc(1, sizeof *s);
@@ -692,10 +695,10 @@ int qcow2_stream_open(struct dc_stage *up, const struct dc_image_head *h,
     *s = (struct qcow2_stream){.st = {.ops = &stream_ops, .up = up},
                                .head = *h,
                                .h = *qcow2_header(h),
-                               .ways = *ways,
+                               .options = *options,
                                .loop = loop,
                                .waker = waker};
-    if (stream_alloc(s, ways->spill_dir, err) != 0) {
+    if (stream_alloc(s, options->spill_dir, err) != 0) {
         stream_close(&s->st);
         return -1;
     }

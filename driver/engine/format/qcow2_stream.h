@@ -13,7 +13,7 @@
  * As a format's `stream`: h with an unknown length, and failures of the maps besides.
  */
 int qcow2_stream_open(struct dc_stage *up, const struct dc_image_head *h,
-                      const struct dc_image_stream_ways *ways, struct dc_loop *loop,
+                      const struct dc_image_stream_options *options, struct dc_loop *loop,
                       struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);
 
 /*
@@ -70,41 +70,41 @@ void qcow2_expect_learn(struct qcow2_expect *e, const struct qcow2_expected *pie
  * Compressed clusters begin at any byte: their ranges are of bytes, in a list of their own.
  */
 
-struct qcow2_passed_mark {
+struct qcow2_written_mark {
     uint64_t cluster; /* behind the range before it */
     size_t at;        /* of the next one in text    */
 };
 
-struct qcow2_passed_list {
-    unsigned bits;                  /* of a cluster; 0: bytes                                */
-    uint8_t *text;                  /* of each range: clusters since the last, and in it     */
-    size_t len, max;                /* bytes of it                                           */
-    struct qcow2_passed_mark *mark; /* every so many ranges, to begin to look at            */
+struct qcow2_written_list {
+    unsigned bits;                   /* of a cluster; 0: bytes                                */
+    uint8_t *text;                   /* of each range: clusters since the last, and in it     */
+    size_t len, max;                 /* bytes of it                                           */
+    struct qcow2_written_mark *mark; /* every so many ranges, to begin to look at            */
     size_t marks, marks_max, ranges;
     uint64_t noted;    /* the cluster behind the last range in text        */
     uint64_t from, to; /* bytes of the file: the range that may still grow */
 };
 
-struct qcow2_passed {
-    struct qcow2_passed_list data, packed;
+struct qcow2_written {
+    struct qcow2_written_list data, packed;
     uint64_t sum; /* of what has passed, less of what was found to have so */
 };
 
-int qcow2_passed_init(struct qcow2_passed *p, const struct dc_qcow2_header *h,
-                      size_t memory_bytes, struct dc_err *err);
-void qcow2_passed_done(struct qcow2_passed *p);
+int qcow2_written_init(struct qcow2_written *p, const struct dc_qcow2_header *h,
+                       size_t memory_bytes, struct dc_err *err);
+void qcow2_written_done(struct qcow2_written *p);
 /* Room for one more? */
-bool qcow2_passed_room(const struct qcow2_passed *p);
+bool qcow2_written_room(const struct qcow2_written *p);
 /* In order of host; all of a cluster, or as many pieces of it as it takes. */
-void qcow2_passed_add(struct qcow2_passed *p, uint64_t host, uint64_t guest, uint64_t len);
+void qcow2_written_add(struct qcow2_written *p, uint64_t host, uint64_t guest, uint64_t len);
 /* A compressed cluster, whose bytes up to end are surely its own. */
-void qcow2_passed_add_packed(struct qcow2_passed *p, uint64_t host, uint64_t end,
-                             uint64_t guest);
+void qcow2_written_add_packed(struct qcow2_written *p, uint64_t host, uint64_t end,
+                              uint64_t guest);
 /* No more is added. */
-void qcow2_passed_end(struct qcow2_passed *p);
+void qcow2_written_end(struct qcow2_written *p);
 /* Take what has passed out of a map. False: no memory. */
-bool qcow2_passed_skip(struct qcow2_passed *p, struct dc_image_map *map);
+bool qcow2_written_skip(struct qcow2_written *p, struct dc_image_map *map);
 /* Whether a byte of the file from off on has passed. */
-bool qcow2_passed_host(const struct qcow2_passed *p, uint64_t off, uint64_t len);
+bool qcow2_written_host(const struct qcow2_written *p, uint64_t off, uint64_t len);
 /* Once it is out of all maps: whether each cluster had one place in the volume. */
-bool qcow2_passed_once(const struct qcow2_passed *p);
+bool qcow2_written_once(const struct qcow2_written *p);

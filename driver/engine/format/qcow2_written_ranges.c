@@ -13,17 +13,17 @@ enum {
     LEAST = 2,       /* bytes of text for a range: so many marks there may be */
 };
 
-static bool list_init(struct qcow2_passed_list *l, unsigned bits, size_t memory_bytes)
+static bool list_init(struct qcow2_written_list *l, unsigned bits, size_t memory_bytes)
 {
-    *l = (struct qcow2_passed_list){.bits = bits, .max = memory_bytes / 5 * 4};
+    *l = (struct qcow2_written_list){.bits = bits, .max = memory_bytes / 5 * 4};
     l->marks_max = l->max / LEAST / MARK_EVERY + 1;
     l->text = malloc(l->max + 1);
     l->mark = calloc(l->marks_max, sizeof *l->mark);
     return l->text && l->mark;
 }
 
-int qcow2_passed_init(struct qcow2_passed *p, const struct dc_qcow2_header *h,
-                      size_t memory_bytes, struct dc_err *err)
+int qcow2_written_init(struct qcow2_written *p, const struct dc_qcow2_header *h,
+                       size_t memory_bytes, struct dc_err *err)
 {
     bool data = list_init(&p->data, h->cluster_bits, memory_bytes / 2);
     bool packed = list_init(&p->packed, 0, memory_bytes / 2);
@@ -33,7 +33,7 @@ int qcow2_passed_init(struct qcow2_passed *p, const struct dc_qcow2_header *h,
                           : dc_fail(err, DC_NO_MEMORY, 0, "clusters of a streamed qcow2 image");
 }
 
-void qcow2_passed_done(struct qcow2_passed *p)
+void qcow2_written_done(struct qcow2_written *p)
 {
     free(p->data.text);
     free(p->data.mark);
@@ -42,26 +42,26 @@ void qcow2_passed_done(struct qcow2_passed *p)
 }
 
 /* The one that grows, and one more. */
-static bool has_room(const struct qcow2_passed_list *l)
+static bool has_room(const struct qcow2_written_list *l)
 {
     return l->max - l->len >= 2 * (size_t)RANGE_TEXT;
 }
 
-bool qcow2_passed_room(const struct qcow2_passed *p)
+bool qcow2_written_room(const struct qcow2_written *p)
 {
     return has_room(&p->data) && has_room(&p->packed);
 }
 
 /* --- Numbers in as few bytes as they need, seven bits in each --- */
 
-static void number_put(struct qcow2_passed_list *p, uint64_t n)
+static void number_put(struct qcow2_written_list *p, uint64_t n)
 {
     for (; n > 0x7f; n >>= 7)
         p->text[p->len++] = (uint8_t)(n | 0x80);
     p->text[p->len++] = (uint8_t)n;
 }
 
-static uint64_t number_get(const struct qcow2_passed_list *p, size_t *at)
+static uint64_t number_get(const struct qcow2_written_list *p, size_t *at)
 {
     uint64_t n = 0;
     unsigned shift = 0;
@@ -86,7 +86,7 @@ static uint64_t place_sum(uint64_t host, uint64_t guest)
 }
 
 /* Of the clusters that begin in a piece. */
-static uint64_t piece_sum(const struct qcow2_passed *p, uint64_t host, uint64_t guest,
+static uint64_t piece_sum(const struct qcow2_written *p, uint64_t host, uint64_t guest,
                           uint64_t len)
 {
     unsigned bits = p->data.bits;
@@ -97,7 +97,7 @@ static uint64_t piece_sum(const struct qcow2_passed *p, uint64_t host, uint64_t 
     return sum;
 }
 
-static void range_close(struct qcow2_passed_list *p)
+static void range_close(struct qcow2_written_list *p)
 {
     uint64_t first = p->from >> p->bits, behind = ((p->to - 1) >> p->bits) + 1;
 
@@ -105,14 +105,14 @@ static void range_close(struct qcow2_passed_list *p)
         return;
     assert(p->max - p->len >= RANGE_TEXT);
     if (p->ranges % MARK_EVERY == 0 && p->marks < p->marks_max)
-        p->mark[p->marks++] = (struct qcow2_passed_mark){p->noted, p->len};
+        p->mark[p->marks++] = (struct qcow2_written_mark){p->noted, p->len};
     number_put(p, first - p->noted);
     number_put(p, behind - first);
     p->noted = behind;
     p->ranges++;
 }
 
-static void range_add(struct qcow2_passed_list *l, uint64_t host, uint64_t end)
+static void range_add(struct qcow2_written_list *l, uint64_t host, uint64_t end)
 {
     if (l->to != host || l->from == l->to) {
         range_close(l);
@@ -121,7 +121,7 @@ static void range_add(struct qcow2_passed_list *l, uint64_t host, uint64_t end)
     l->to = end;
 }
 
-void qcow2_passed_add(struct qcow2_passed *p, uint64_t host, uint64_t guest, uint64_t len)
+void qcow2_written_add(struct qcow2_written *p, uint64_t host, uint64_t guest, uint64_t len)
 {
     p->sum += piece_sum(p, host, guest, len);
     range_add(&p->data, host, host + len);
@@ -133,15 +133,15 @@ static uint64_t packed_sum(uint64_t host, uint64_t guest)
     return place_sum(~host, guest);
 }
 
-void qcow2_passed_add_packed(struct qcow2_passed *p, uint64_t host, uint64_t end,
-                             uint64_t guest)
+void qcow2_written_add_packed(struct qcow2_written *p, uint64_t host, uint64_t end,
+                              uint64_t guest)
 {
     p->sum += packed_sum(host, guest);
     if (end > host) /* else another cluster is at the same place */
         range_add(&p->packed, host, end);
 }
 
-void qcow2_passed_end(struct qcow2_passed *p)
+void qcow2_written_end(struct qcow2_written *p)
 {
     range_close(&p->data);
     range_close(&p->packed);
@@ -151,7 +151,7 @@ void qcow2_passed_end(struct qcow2_passed *p)
 /* --- What has passed --- */
 
 /* The first range that ends behind a cluster; false: there is none. */
-static bool range_find(const struct qcow2_passed_list *p, uint64_t cluster, uint64_t *ret_from,
+static bool range_find(const struct qcow2_written_list *p, uint64_t cluster, uint64_t *ret_from,
                        uint64_t *ret_to)
 {
     size_t low = 0, high = p->marks;
@@ -182,7 +182,7 @@ static bool range_find(const struct qcow2_passed_list *p, uint64_t cluster, uint
 static bool run_passed(void *arg, const struct dc_image_run *run, uint64_t at,
                        uint64_t *ret_len)
 {
-    const struct qcow2_passed *p = arg;
+    const struct qcow2_written *p = arg;
     uint64_t host = run->host + at, from = 0, to = 0;
     unsigned bits = p->data.bits;
 
@@ -196,7 +196,7 @@ static bool run_passed(void *arg, const struct dc_image_run *run, uint64_t at,
     return passed;
 }
 
-static uint64_t map_sum(const struct qcow2_passed *p, const struct dc_image_map *map)
+static uint64_t map_sum(const struct qcow2_written *p, const struct dc_image_map *map)
 {
     uint64_t sum = 0;
 
@@ -211,7 +211,7 @@ static uint64_t map_sum(const struct qcow2_passed *p, const struct dc_image_map 
     return sum;
 }
 
-bool qcow2_passed_skip(struct qcow2_passed *p, struct dc_image_map *map)
+bool qcow2_written_skip(struct qcow2_written *p, struct dc_image_map *map)
 {
     uint64_t all = map_sum(p, map);
 
@@ -221,19 +221,19 @@ bool qcow2_passed_skip(struct qcow2_passed *p, struct dc_image_map *map)
     return true;
 }
 
-bool qcow2_passed_once(const struct qcow2_passed *p)
+bool qcow2_written_once(const struct qcow2_written *p)
 {
     return p->sum == 0;
 }
 
-static bool has_passed(const struct qcow2_passed_list *l, uint64_t off, uint64_t len)
+static bool has_passed(const struct qcow2_written_list *l, uint64_t off, uint64_t len)
 {
     uint64_t from = 0, to = 0;
 
     return range_find(l, off >> l->bits, &from, &to) && from << l->bits < off + len;
 }
 
-bool qcow2_passed_host(const struct qcow2_passed *p, uint64_t off, uint64_t len)
+bool qcow2_written_host(const struct qcow2_written *p, uint64_t off, uint64_t len)
 {
     return has_passed(&p->data, off, len) || has_passed(&p->packed, off, len);
 }

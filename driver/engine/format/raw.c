@@ -21,11 +21,11 @@ enum { GRAIN = 4096 }; /* bytes: what ends in between would upset all blocks beh
 
 struct format_raw {
     struct dc_stage st;
-    uint64_t pos;        /* bytes handed out                                               */
-    char *carry;         /* a block begun in a pull that had to end with WAIT: the puller's */
-    size_t carried;      /* buffer was only lent                                           */
+    uint64_t pos;   /* bytes handed out                                               */
+    char *carry;    /* a block begun in a pull that had to end with WAIT: the puller's */
+    size_t carried; /* buffer was only borrowed                                           */
     size_t block, grain; /* bytes at carry; and of which what passes is a multiple    */
-    bool begun;          /* the first block is out: what comes now may be lent on     */
+    bool begun;          /* the first block is out: what comes now may be borrowed on     */
     bool crooked;        /* what came last was no multiple: nothing may follow        */
 };
 
@@ -73,7 +73,7 @@ static enum dc_pull raw_from_carry(struct format_raw *f, char *to, size_t want, 
     return DC_PULL_SPAN;
 }
 
-/* A whole block into the lent buffer, which is not kept. */
+/* A whole block into the borrowed buffer, which is not kept. */
 static enum dc_pull raw_block(struct format_raw *f, struct dc_span *span, struct dc_err *err)
 {
     size_t want = DC_MIN(span->cap, f->block), have = 0;
@@ -100,7 +100,7 @@ static enum dc_pull raw_block(struct format_raw *f, struct dc_span *span, struct
     return DC_PULL_SPAN;
 }
 
-/* What the stage above makes of the lent buffer, or of one that was lent before. */
+/* What the stage above makes of the borrowed buffer, or of one that was borrowed before. */
 static enum dc_pull raw_pass_buffer(struct format_raw *f, struct dc_span *span,
                                     struct dc_err *err)
 {
@@ -213,26 +213,26 @@ static bool is_footer(const struct raw_end *f, const struct dc_span *span)
 /* Nothing may follow the footer. */
 static enum dc_pull pull_end(struct raw_end *f, struct dc_span *span, struct dc_err *err)
 {
-    struct dc_span lent = *span;
+    struct dc_span borrowed = *span;
 
     if (f->idle) {
-        lent.buf = f->idle;
-        lent.cap = f->idle_cap;
+        borrowed.buf = f->idle;
+        borrowed.cap = f->idle_cap;
     }
-    enum dc_pull got = dc_stage_pull(f->st.up, &lent, err);
+    enum dc_pull got = dc_stage_pull(f->st.up, &borrowed, err);
     if (got == DC_PULL_SPAN) {
         (void)dc_fail(
             err, DC_UNSUPPORTED, 0,
             "the source is a fixed VHD image up to byte %" PRIu64
             ", and more data follows; to read it as a raw image, use " DC_OPTION_OR_FIELD(
                 "--format raw", "a source that serves ranges"),
-            lent.off);
+            borrowed.off);
         return DC_PULL_FAIL;
     }
     if (got == DC_PULL_WAIT && f->idle)
-        f->idle = lent.buf; /* NULL: up keeps it */
+        f->idle = borrowed.buf; /* NULL: up keeps it */
     else if (got == DC_PULL_WAIT)
-        span->buf = lent.buf;
+        span->buf = borrowed.buf;
     return got;
 }
 
@@ -263,14 +263,14 @@ static int check_tail(struct raw_end *f, enum dc_pull got, const struct dc_span 
 static enum dc_pull footer_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     struct raw_end *f = (struct raw_end *)st;
-    const struct dc_span lent = *span;
+    const struct dc_span borrowed = *span;
 
     if (f->found)
         return pull_end(f, span, err);
     enum dc_pull got = dc_stage_pull(st->up, span, err);
     bool footer = got == DC_PULL_SPAN && is_footer(f, span);
     if (!footer && check_tail(f, got, span, err) != 0) {
-        *span = lent; /* nothing comes any more for the buffers that are kept */
+        *span = borrowed; /* nothing comes any more for the buffers that are kept */
         return DC_PULL_FAIL;
     }
     if (got == DC_PULL_END && f->footer == DC_FOOTER_REQUIRED) {
@@ -284,9 +284,10 @@ static enum dc_pull footer_pull(struct dc_stage *st, struct dc_span *span, struc
     span->len -= FOOTER_BYTES;
     if (span->len > 0)
         return got;
-    if (span->buf == lent.buf)
+    if (span->buf == borrowed.buf)
         return pull_end(f, span, err);
-    f->idle = span->buf; /* another buffer has come back, and the one that was lent is kept */
+    f->idle =
+        span->buf; /* another buffer has come back, and the one that was borrowed is kept */
     f->idle_cap = span->cap;
     got = pull_end(f, span, err);
     if (got == DC_PULL_WAIT)

@@ -185,13 +185,13 @@ static int vmdk_walk(struct dc_image_load *load, struct dc_err *err)
 
 /* The tables of a sparse image stand before its grains; a stream-optimised one needs none. */
 static int vmdk_stream(struct dc_stage *up, const struct dc_image_head *h,
-                       const struct dc_image_stream_ways *ways, struct dc_loop *loop,
+                       const struct dc_image_stream_options *options, struct dc_loop *loop,
                        struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)
 {
-    const struct vmdk_stream_ways own = {.block = ways->block, .advice = ways->advice};
+    const struct vmdk_stream_options own = {.block = options->block, .advice = options->advice};
 
     if (!dc_vmdk_is_packed(header_of(h)))
-        return image_stream_open(up, h, ways, loop, waker, ret, err);
+        return image_stream_open(up, h, options, loop, waker, ret, err);
     return vmdk_stream_open(up, header_of(h), &own, ret, err);
 }
 

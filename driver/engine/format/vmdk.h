@@ -111,7 +111,7 @@ int dc_vmdk_marker(const struct dc_vmdk_header *h, const uint8_t bytes[DC_VMDK_M
  * are zeros.
  */
 
-struct vmdk_stream_ways {
+struct vmdk_stream_options {
     uint32_t block;     /* of the sink: a power of two                            */
     const char *advice; /* for errors: what to do if it cannot be read like this; copied */
 };
@@ -122,5 +122,5 @@ struct vmdk_stream_ways {
  * of order.
  */
 int vmdk_stream_open(struct dc_stage *up, const struct dc_vmdk_header *h,
-                     const struct vmdk_stream_ways *ways, struct dc_stage **ret,
+                     const struct vmdk_stream_options *options, struct dc_stage **ret,
                      struct dc_err *err);

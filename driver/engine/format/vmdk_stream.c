@@ -371,18 +371,18 @@ static const struct dc_stage_ops stream_ops = {
 };
 
 int vmdk_stream_open(struct dc_stage *up, const struct dc_vmdk_header *h,
-                     const struct vmdk_stream_ways *ways, struct dc_stage **ret,
+                     const struct vmdk_stream_options *options, struct dc_stage **ret,
                      struct dc_err *err)
 {
     uint64_t room = 2 * h->grain_bytes + DC_VMDK_SECTOR, tables = UINT64_MAX;
 
     assert(dc_vmdk_is_packed(h));
-    if (h->grain_bytes < ways->block)
+    if (h->grain_bytes < options->block)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the VMDK image has grains of %" PRIu64
                        " bytes, and the target blocks of %" PRIu32
                        ", so it cannot be read as a stream; %s",
-                       h->grain_bytes, ways->block, ways->advice);
+                       h->grain_bytes, options->block, options->advice);
     if (h->dir_off != DC_VMDK_DIR_IN_END)
         tables = dc_align_up(h->dir_off + 4 * dc_vmdk_tables(h), DC_VMDK_SECTOR);
     struct vmdk_stream *s = calloc(1, sizeof *s);
@@ -390,11 +390,11 @@ int vmdk_stream_open(struct dc_stage *up, const struct dc_vmdk_header *h,
         return dc_fail(err, DC_NO_MEMORY, 0, "streamed VMDK image");
     *s = (struct vmdk_stream){.st = {.ops = &stream_ops, .up = up},
                               .h = *h,
-                              .block = ways->block,
+                              .block = options->block,
                               .tables = tables,
                               .room = (size_t)DC_MAX(room, (uint64_t)IN_BYTES)};
     s->in = malloc(s->room);
-    s->advice = strdup(ways->advice);
+    s->advice = strdup(options->advice);
     if (!s->in || !s->advice) {
         stream_close(&s->st);
         return dc_fail(err, DC_NO_MEMORY, 0, "streamed VMDK image");

@@ -21,41 +21,40 @@
 #define ZERO_FAST_NS (10 * DC_NS_PER_S / 1000)
 #define ZERO_SLOW_NS (200 * DC_NS_PER_S / 1000)
 
-uint64_t slot_zero_pace(uint64_t bytes, uint64_t took_ns)
+uint64_t io_request_zero_pace(uint64_t bytes, uint64_t took_ns)
 {
     if (took_ns < ZERO_FAST_NS)
-        return DC_MIN(2 * bytes, SLOT_ZERO_MOST);
-    return took_ns > ZERO_SLOW_NS ? DC_MAX(bytes / 2, SLOT_ZERO_FIRST) : bytes;
+        return DC_MIN(2 * bytes, IO_ZERO_MOST);
+    return took_ns > ZERO_SLOW_NS ? DC_MAX(bytes / 2, IO_ZERO_FIRST) : bytes;
 }
 
-uint64_t slot_request(const struct slot *s, uint64_t buf_bytes)
+uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes)
 {
-    uint64_t most =
-        s->how == SLOT_PUNCH || s->how == SLOT_ZERO_RANGE ? s->zero_most : buf_bytes;
+    uint64_t most = s->how == IO_PUNCH || s->how == IO_ZERO_RANGE ? s->zero_most : buf_bytes;
 
-    if (s->how == SLOT_READ)
+    if (s->how == IO_READ)
         most = s->buf_end - s->done;
-    if (s->how == SLOT_WRITE_ZEROS && s->zeros_end > s->done)
+    if (s->how == IO_WRITE_ZEROS && s->zeros_end > s->done)
         most = s->zeros_end - s->done;
     return DC_MIN(s->len - s->done, most);
 }
 
-enum slot_how slot_next_way(const struct slot *s)
+enum io_request_how io_request_next_way(const struct io_request *s)
 {
-    return s->how == SLOT_PUNCH && s->chunk == 0 ? SLOT_ZERO_RANGE : SLOT_WRITE_ZEROS;
+    return s->how == IO_PUNCH && s->chunk == 0 ? IO_ZERO_RANGE : IO_WRITE_ZEROS;
 }
 
 /* --- Zeros by hand --- */
 
-static void plan_write(struct slot *s, uint64_t end)
+static void plan_write(struct io_request *s, uint64_t end)
 {
-    s->how = SLOT_WRITE_ZEROS;
+    s->how = IO_WRITE_ZEROS;
     s->zeros_end = end;
-    memset(slot_from(s), 0, (size_t)(end - s->done));
+    memset(io_request_from(s), 0, (size_t)(end - s->done));
 }
 
 /* Of what was read: where the run ends that begins at `at` and is zero, or is not. */
-static uint64_t find_run_end(const struct slot *s, uint64_t at, bool zero)
+static uint64_t find_run_end(const struct io_request *s, uint64_t at, bool zero)
 {
     while (at < s->buf_end) {
         uint64_t granule_end = dc_align_up(s->off + at + 1, DC_ZERO_GRANULE_MIN) - s->off;
@@ -69,7 +68,7 @@ static uint64_t find_run_end(const struct slot *s, uint64_t at, bool zero)
 }
 
 /* The buffer has nothing more to say: it stands for the next piece, which is on one side of a chunk's border. */
-static void plan_piece(struct slot *s, uint64_t buf_bytes)
+static void plan_piece(struct io_request *s, uint64_t buf_bytes)
 {
     const uint64_t at = s->off + s->done, end = s->off + s->len;
     uint64_t first = end,
@@ -82,77 +81,77 @@ static void plan_piece(struct slot *s, uint64_t buf_bytes)
     bool whole = at >= first && at < last;
     uint64_t border = whole ? last : at < first ? first : end;
 
-    s->how = SLOT_READ;
+    s->how = IO_READ;
     s->buf_at = s->done;
     s->buf_end = s->done + DC_MIN(border - at, buf_bytes);
     if (!whole)
         plan_write(s, s->buf_end);
 }
 
-void slot_plan_zeros(struct slot *s, uint64_t buf_bytes)
+void io_request_plan_zeros(struct io_request *s, uint64_t buf_bytes)
 {
     if (s->done >= s->buf_end)
         plan_piece(s, buf_bytes);
-    else if (s->how == SLOT_WRITE_ZEROS && s->done >= s->zeros_end)
+    else if (s->how == IO_WRITE_ZEROS && s->done >= s->zeros_end)
         plan_write(s, find_run_end(s, s->done, false));
 }
 
 /* What cannot be read is written: dm-integrity refuses sectors that were never written. */
-static void take_read(struct slot *s, bool complete)
+static void take_read(struct io_request *s, bool complete)
 {
     if (!complete) {
         plan_write(s, s->buf_end);
         return;
     }
-    s->how = SLOT_WRITE_ZEROS;
+    s->how = IO_WRITE_ZEROS;
     s->zeros_end = s->done;
 }
 
 /* --- Requests and results --- */
 
-int slot_run(const struct slot *s, int fd, uint64_t buf_bytes)
+int io_request_run(const struct io_request *s, int fd, uint64_t buf_bytes)
 {
     off_t off = (off_t)(s->off + s->done);
-    uint64_t len = slot_request(s, buf_bytes);
+    uint64_t len = io_request_bytes(s, buf_bytes);
     ssize_t rc = 0;
 
     switch (s->how) {
-    case SLOT_FLUSH:
+    case IO_FLUSH:
         rc = fdatasync(fd);
         break;
-    case SLOT_PUNCH:
-    case SLOT_ZERO_RANGE:
-        rc = fallocate(fd, slot_fallocate_mode(s), off, (off_t)len);
+    case IO_PUNCH:
+    case IO_ZERO_RANGE:
+        rc = fallocate(fd, io_request_fallocate_mode(s), off, (off_t)len);
         break;
-    case SLOT_WRITE:
-    case SLOT_WRITE_ZEROS:
-        rc = pwrite(fd, slot_from(s), len, off);
+    case IO_WRITE:
+    case IO_WRITE_ZEROS:
+        rc = pwrite(fd, io_request_from(s), len, off);
         break;
-    case SLOT_READ:
-        rc = pread(fd, slot_from(s), len, off);
+    case IO_READ:
+        rc = pread(fd, io_request_from(s), len, off);
         break;
     }
     return rc < 0 ? -errno : (int)rc;
 }
 
-int slot_fallocate_mode(const struct slot *s)
+int io_request_fallocate_mode(const struct io_request *s)
 {
-    return (s->how == SLOT_PUNCH ? FALLOC_FL_PUNCH_HOLE : FALLOC_FL_ZERO_RANGE) |
+    return (s->how == IO_PUNCH ? FALLOC_FL_PUNCH_HOLE : FALLOC_FL_ZERO_RANGE) |
            FALLOC_FL_KEEP_SIZE;
 }
 
-enum dc_err_kind slot_err_kind(int sys)
+enum dc_err_kind io_request_err_kind(int sys)
 {
     return sys == ENOSPC || sys == EDQUOT || sys == EFBIG ? DC_NO_SPACE : DC_DEVICE;
 }
 
-static enum slot_next slot_fail(const struct slot *s, int res, uint64_t requested,
-                                struct dc_err *err)
+static enum io_request_next slot_fail(const struct io_request *s, int res, uint64_t requested,
+                                      struct dc_err *err)
 {
     static const char *const doing[] = {"write", "punch", "zero", "write zeros to"};
     int sys = res < 0 ? -res : EIO;
 
-    if (slot_err_kind(sys) == DC_NO_SPACE)
+    if (io_request_err_kind(sys) == DC_NO_SPACE)
         (void)dc_fail(err, DC_NO_SPACE, sys,
                       "the storage of the volume is full at byte %" PRIu64
                       " of the image; make room there or use a larger volume",
@@ -160,24 +159,25 @@ static enum slot_next slot_fail(const struct slot *s, int res, uint64_t requeste
     else
         (void)dc_fail(err, DC_DEVICE, sys, "%s %" PRIu64 " bytes at %" PRIu64 " (result %d)",
                       doing[s->how], requested, s->off + s->done, res);
-    return SLOT_FAILED;
+    return IO_FAILED;
 }
 
-enum slot_next slot_advance(struct slot *s, int res, uint64_t requested, struct dc_err *err)
+enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t requested,
+                                        struct dc_err *err)
 {
-    bool by_range = s->how == SLOT_PUNCH || s->how == SLOT_ZERO_RANGE;
+    bool by_range = s->how == IO_PUNCH || s->how == IO_ZERO_RANGE;
 
     if (res == -EAGAIN || res == -EINTR)
-        return SLOT_RESUBMIT;
+        return IO_RESUBMIT;
     if (by_range && (res == -EOPNOTSUPP || res == -EINVAL || res == -ENOSYS || res == -ENOTTY))
-        return SLOT_DEGRADE;
-    if (s->how == SLOT_READ)
+        return IO_DEGRADE;
+    if (s->how == IO_READ)
         take_read(s, res > 0 && (uint64_t)res == requested);
     else if (by_range ? res != 0 : res <= 0)
         return slot_fail(s, res, requested, err);
     else /* Short writes go on, to the end or to the reason: a full file system writes what fits. */
         s->done += by_range ? requested : (uint64_t)res;
-    if (s->how == SLOT_WRITE_ZEROS && s->done == s->zeros_end)
+    if (s->how == IO_WRITE_ZEROS && s->done == s->zeros_end)
         s->done = find_run_end(s, s->done, true);
-    return s->done < s->len ? SLOT_RESUBMIT : SLOT_DONE;
+    return s->done < s->len ? IO_RESUBMIT : IO_DONE;
 }

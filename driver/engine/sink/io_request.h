@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sink/io_request.h - one request to the kernel, and what its completion means. Pure, but for slot_run().
+ * sink/io_request.h - one request to the kernel, and what its completion means. Pure, but for io_request_run().
  *
  * A device that cannot zero by command is read, and only what is not zero is written: a thin volume stays thin. Only whole
  * chunks are treated so. A thin pool that does not clear new chunks (lvcreate --zero n) shows zeros until the first
@@ -14,24 +14,24 @@
 #include "decant/err.h"
 
 /* How zeros are made: the first way that the target knows. In this order. */
-enum slot_how {
-    SLOT_WRITE,       /* data, from the slot's buffer                          */
-    SLOT_PUNCH,       /* zeros by giving the space back: thin volumes stay thin */
-    SLOT_ZERO_RANGE,  /* zeros without a transfer                              */
-    SLOT_WRITE_ZEROS, /* zeros from the slot's buffer                          */
-    SLOT_READ,        /* into the slot's buffer: where zeros have to be written */
-    SLOT_FLUSH,       /* no bytes: what is written becomes durable             */
+enum io_request_how {
+    IO_WRITE,       /* data, from the request's buffer                          */
+    IO_PUNCH,       /* zeros by giving the space back: thin volumes stay thin */
+    IO_ZERO_RANGE,  /* zeros without a transfer                              */
+    IO_WRITE_ZEROS, /* zeros from the request's buffer                          */
+    IO_READ,        /* into the request's buffer: where zeros have to be written */
+    IO_FLUSH,       /* no bytes: what is written becomes durable             */
 };
 
-struct slot {
-    struct slot *next;
+struct io_request {
+    struct io_request *next;
     struct dc_link link; /* on its way to a thread, and back */
     void *buf;
     unsigned index; /* of buf among the registered ones    */
-    bool lent;      /* the buffer is with the fill          */
+    bool borrowed;  /* the buffer is with the fill          */
     unsigned holds; /* of others, who write from buf too    */
     bool resting;   /* it would be free, but for the holds  */
-    enum slot_how how;
+    enum io_request_how how;
     int res;                  /* count or -errno, on the way home from a thread */
     uint64_t off, len, done;  /* bytes; done of len are home */
     uint64_t zero_most;       /* bytes that one request may zero without a transfer */
@@ -41,52 +41,53 @@ struct slot {
     uint64_t ready_ns;        /* since when the request waits or is at work         */
 };
 
-enum slot_next {
-    SLOT_DONE,
-    SLOT_RESUBMIT, /* the rest of it                                       */
-    SLOT_DEGRADE,  /* the target does not know this way: try the next one  */
-    SLOT_FAILED,   /* *err says why                                        */
+enum io_request_next {
+    IO_DONE,
+    IO_RESUBMIT, /* the rest of it                                       */
+    IO_DEGRADE,  /* the target does not know this way: try the next one  */
+    IO_FAILED,   /* *err says why                                        */
 };
 
-/* Bytes to zero at once, at first and at most: see slot_zero_pace(). */
-#define SLOT_ZERO_FIRST (64ull << 20)
-#define SLOT_ZERO_MOST  (4ull << 30)
+/* Bytes to zero at once, at first and at most: see io_request_zero_pace(). */
+#define IO_ZERO_FIRST (64ull << 20)
+#define IO_ZERO_MOST  (4ull << 30)
 
 /* What the next request may zero when one for so many bytes has taken so long. */
-uint64_t slot_zero_pace(uint64_t bytes, uint64_t took_ns);
+uint64_t io_request_zero_pace(uint64_t bytes, uint64_t took_ns);
 
 /* How many bytes of it the next request is for. */
-uint64_t slot_request(const struct slot *s, uint64_t buf_bytes);
+uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes);
 
 /* What a result means, apart from asking for it. */
-enum slot_next slot_advance(struct slot *s, int res, uint64_t requested, struct dc_err *err);
+enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t requested,
+                                        struct dc_err *err);
 
 /* After DEGRADE. Devices skip ZERO_RANGE, for which Linux writes all zeros where PUNCH is refused (block/fops.c). */
-enum slot_how slot_next_way(const struct slot *s);
+enum io_request_how io_request_next_way(const struct io_request *s);
 
-/* Whether these zeros need the slot's buffer. */
-static inline bool slot_zeros_by_hand(const struct slot *s)
+/* Whether these zeros need the request's buffer. */
+static inline bool io_request_zeros_by_hand(const struct io_request *s)
 {
-    return s->how == SLOT_WRITE_ZEROS || s->how == SLOT_READ;
+    return s->how == IO_WRITE_ZEROS || s->how == IO_READ;
 }
 
 /*
  * Before each request for such zeros: choose between READ and WRITE_ZEROS, and clear the buffer for the latter.
  * buf_end and zeros_end are 0 for the first.
  */
-void slot_plan_zeros(struct slot *s, uint64_t buf_bytes);
+void io_request_plan_zeros(struct io_request *s, uint64_t buf_bytes);
 
 /* Where in the buffer the next request begins. */
-static inline void *slot_from(const struct slot *s)
+static inline void *io_request_from(const struct io_request *s)
 {
-    return (char *)s->buf + s->done - (s->how == SLOT_WRITE ? 0 : s->buf_at);
+    return (char *)s->buf + s->done - (s->how == IO_WRITE ? 0 : s->buf_at);
 }
 
 /* Make the next request, and wait for it: a count, or -errno. */
-int slot_run(const struct slot *s, int fd, uint64_t buf_bytes);
+int io_request_run(const struct io_request *s, int fd, uint64_t buf_bytes);
 
 /* fallocate(2)'s mode for PUNCH and ZERO_RANGE. */
-int slot_fallocate_mode(const struct slot *s);
+int io_request_fallocate_mode(const struct io_request *s);
 
 /* NO_SPACE or DEVICE, for an errno of the target's. */
-enum dc_err_kind slot_err_kind(int sys);
+enum dc_err_kind io_request_err_kind(int sys);

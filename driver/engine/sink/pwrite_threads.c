@@ -19,7 +19,7 @@ enum {
 }; /* requests of 1 MiB, four at once: what a ring reaches, and a disk needs */
 
 struct sink_threads {
-    struct window w; /* the owner's; the threads read what is set when they start */
+    struct write_buffers w; /* the owner's; the threads read what is set when they start */
     struct dc_threads threads;
     struct dc_channel todo, done;
 };
@@ -38,9 +38,9 @@ static void run_requests(void *arg, unsigned index)
 
     (void)index;
     while ((link = dc_channel_take(&t->todo))) {
-        struct slot *s = dc_container_of(link, struct slot, link);
+        struct io_request *s = dc_container_of(link, struct io_request, link);
 
-        s->res = slot_run(s, t->w.target, t->w.slot_bytes);
+        s->res = io_request_run(s, t->w.target, t->w.slot_bytes);
         if (dc_channel_put(&t->done, link))
             (void)eventfd_write(t->w.k.fd,
                                 1); /* fails only when full, and then the owner is awake */
@@ -56,7 +56,7 @@ static int threads_submit(struct dc_sink *k, struct dc_err *err)
     (void)err;
     if (t->w.failed)
         return 0;
-    for (struct slot *s = window_take_ready(&t->w); s; s = s->next)
+    for (struct io_request *s = write_buffers_take_ready(&t->w); s; s = s->next)
         (void)dc_channel_put(&t->todo, &s->link);
     return 0;
 }
@@ -70,11 +70,11 @@ static int threads_reap(struct dc_sink *k, struct dc_err *err)
 
     (void)eventfd_read(k->fd, &count); /* EAGAIN: nothing new; the queue decides */
     while ((link = dc_channel_poll(&t->done))) {
-        struct slot *s = dc_container_of(link, struct slot, link);
+        struct io_request *s = dc_container_of(link, struct io_request, link);
 
-        window_completed(&t->w, s, s->res, err);
+        write_buffers_completed(&t->w, s, s->res, err);
     }
-    return window_reaped(&t->w, failed_before, err);
+    return write_buffers_reaped(&t->w, failed_before, err);
 }
 
 /* What no thread has begun is dropped; what one has begun is waited for. */
@@ -87,21 +87,21 @@ static void threads_close(struct dc_sink *k)
     dc_channel_done(&t->todo);
     dc_channel_done(&t->done);
     dc_close_at(&k->fd);
-    window_done(&t->w);
+    write_buffers_done(&t->w);
     free(t);
 }
 
 static const struct dc_sink_ops threads_ops = {
     .name = "threads",
-    .lend = window_lend,
-    .put = window_put,
-    .give_back = window_give_back,
-    .hold = window_hold,
-    .release = window_release,
+    .borrow = write_buffers_borrow,
+    .put = write_buffers_put,
+    .give_back = write_buffers_give_back,
+    .hold = write_buffers_hold,
+    .release = write_buffers_release,
     .submit = threads_submit,
     .reap = threads_reap,
-    .flush_ahead = window_flush_ahead,
-    .sync = window_sync,
+    .flush_ahead = write_buffers_flush_ahead,
+    .sync = write_buffers_sync,
     .close = threads_close,
 };
 
@@ -111,7 +111,7 @@ static void threads_close_at(struct sink_threads **t)
         threads_close(&(*t)->w.k);
 }
 
-int dc_sink_threads_open(const struct dc_target *target, const struct dc_sink_ways *ways,
+int dc_sink_threads_open(const struct dc_target *target, const struct dc_sink_options *options,
                          struct dc_sink **ret, struct dc_err *err)
 {
     DC_AUTO(threads_close_at) struct sink_threads *t = calloc(1, sizeof *t);
@@ -122,7 +122,7 @@ int dc_sink_threads_open(const struct dc_target *target, const struct dc_sink_wa
     t->threads = (struct dc_threads){.run = run_requests, .arg = t};
     dc_channel_init(&t->todo);
     dc_channel_init(&t->done);
-    if (window_init(&t->w, &threads_ops, target, ways, err) != 0)
+    if (write_buffers_init(&t->w, &threads_ops, target, options, err) != 0)
         return -1;
     t->w.k.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (t->w.k.fd < 0)

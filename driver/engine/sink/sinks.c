@@ -15,7 +15,7 @@ static int null_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
 {
     (void)err;
     k->written += span->len;
-    window_give_back(k, span);
+    write_buffers_give_back(k, span);
     return 0;
 }
 
@@ -35,31 +35,31 @@ static enum dc_sync null_sync(struct dc_sink *k, struct dc_err *err)
 
 static void null_close(struct dc_sink *k)
 {
-    window_done(window_of(k));
+    write_buffers_done(write_buffers_of(k));
     free(k);
 }
 
 static const struct dc_sink_ops null_ops = {
     .name = "null",
-    .lend = window_lend,
+    .borrow = write_buffers_borrow,
     .put = null_put,
-    .give_back = window_give_back,
-    .hold = window_hold,
-    .release = window_release,
+    .give_back = write_buffers_give_back,
+    .hold = write_buffers_hold,
+    .release = write_buffers_release,
     .submit = null_nothing,
     .reap = null_nothing,
     .sync = null_sync,
     .close = null_close,
 };
 
-int dc_sink_null_open(uint64_t size, const struct dc_sink_ways *ways, struct dc_sink **ret,
-                      struct dc_err *err)
+int dc_sink_null_open(uint64_t size, const struct dc_sink_options *options,
+                      struct dc_sink **ret, struct dc_err *err)
 {
-    dc_autofree struct window *w = calloc(1, sizeof *w);
+    dc_autofree struct write_buffers *w = calloc(1, sizeof *w);
 
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "null sink");
-    if (window_init(w, &null_ops, NULL, ways, err) != 0)
+    if (write_buffers_init(w, &null_ops, NULL, options, err) != 0)
         return -1;
     w->k.size = size;
     w->k.block = 512;
@@ -69,9 +69,9 @@ int dc_sink_null_open(uint64_t size, const struct dc_sink_ways *ways, struct dc_
 
 /* --- Which engine: the one that is asked for, or the ring where it may be had --- */
 
-void dc_sink_ways_default(struct dc_sink_ways *ret)
+void dc_sink_options_default(struct dc_sink_options *ret)
 {
-    *ret = (struct dc_sink_ways){.slots = 8, .slot_bytes = DC_MIB};
+    *ret = (struct dc_sink_options){.slots = 8, .slot_bytes = DC_MIB};
 }
 
 /* Once a process: an agent on such a node would say it with each fill. */
@@ -84,42 +84,42 @@ static void log_fallback(const struct dc_err *why)
                {"reason", why->msg});
 }
 
-static int open_auto(const struct dc_target *target, const struct dc_sink_ways *ways,
+static int open_auto(const struct dc_target *target, const struct dc_sink_options *options,
                      struct dc_sink **ret, struct dc_err *err)
 {
     struct dc_err why = {0};
 
-    if (dc_sink_uring_open(target, ways, ret, &why) == 0)
+    if (dc_sink_uring_open(target, options, ret, &why) == 0)
         return 0;
     if (why.kind != DC_UNSUPPORTED && why.kind != DC_NO_MEMORY) {
         *err = why;
         return -1;
     }
     log_fallback(&why);
-    return dc_sink_threads_open(target, ways, ret, err);
+    return dc_sink_threads_open(target, options, ret, err);
 }
 
 /* Asked for by name: it is the target that cannot be written, not the image that is refused. */
-static int open_uring(const struct dc_target *target, const struct dc_sink_ways *ways,
+static int open_uring(const struct dc_target *target, const struct dc_sink_options *options,
                       struct dc_sink **ret, struct dc_err *err)
 {
-    int rc = dc_sink_uring_open(target, ways, ret, err);
+    int rc = dc_sink_uring_open(target, options, ret, err);
 
     if (rc != 0 && err->kind == DC_UNSUPPORTED)
         err->kind = DC_DEVICE;
     return rc;
 }
 
-int dc_sink_open(const struct dc_target *target, const struct dc_sink_ways *ways,
+int dc_sink_open(const struct dc_target *target, const struct dc_sink_options *options,
                  struct dc_sink **ret, struct dc_err *err)
 {
-    switch (ways->engine) {
+    switch (options->engine) {
     case DC_ENGINE_URING:
-        return open_uring(target, ways, ret, err);
+        return open_uring(target, options, ret, err);
     case DC_ENGINE_THREADS:
-        return dc_sink_threads_open(target, ways, ret, err);
+        return dc_sink_threads_open(target, options, ret, err);
     case DC_ENGINE_AUTO:
         break;
     }
-    return open_auto(target, ways, ret, err);
+    return open_auto(target, options, ret, err);
 }

@@ -7,7 +7,7 @@
 #include "decant/sink.h"
 #include "sink/target.h"
 
-struct dc_sink_ways {
+struct dc_sink_options {
     enum dc_engine engine;
     unsigned slots;    /* buffers, 1..256: for requests in flight and for stages to keep */
     size_t slot_bytes; /* bytes of a request, a multiple of 4096                        */
@@ -16,18 +16,18 @@ struct dc_sink_ways {
     /*
      * Write from this sink's buffers, and lend none: what has been put there is put here too, and
      * is held until it is home. It outlives all that is in flight here. Never more at once than
-     * slots, and a target whose block is no larger than the lender's.
+     * slots, and a target whose block is no larger than the buffer owner's.
      */
-    struct dc_sink *lender;
+    struct dc_sink *buffer_owner;
 };
 /* 1 MiB x 8: with a queue this deep the device, not the program, is what limits. */
-void dc_sink_ways_default(struct dc_sink_ways *ret);
+void dc_sink_options_default(struct dc_sink_options *ret);
 
 /*
- * The engine that ways->engine names; DC_DEVICE when that is not allowed. AUTO: the ring, and the threads where this process may not
+ * The engine that options->engine names; DC_DEVICE when that is not allowed. AUTO: the ring, and the threads where this process may not
  * use io_uring or has no memory for one; the log then says so once a process.
  */
-int dc_sink_open(const struct dc_target *target, const struct dc_sink_ways *ways,
+int dc_sink_open(const struct dc_target *target, const struct dc_sink_options *options,
                  struct dc_sink **ret, struct dc_err *err);
 
 /*
@@ -35,13 +35,13 @@ int dc_sink_open(const struct dc_target *target, const struct dc_sink_ways *ways
  * by one thread. DC_UNSUPPORTED when this process may not use io_uring (seccomp, sysctl),
  * DC_NO_MEMORY when it may not lock the memory that one needs.
  */
-int dc_sink_uring_open(const struct dc_target *target, const struct dc_sink_ways *ways,
+int dc_sink_uring_open(const struct dc_target *target, const struct dc_sink_options *options,
                        struct dc_sink **ret, struct dc_err *err);
 
 /* The same behind pwrite(2) in a few threads of its own. Works wherever the target does. */
-int dc_sink_threads_open(const struct dc_target *target, const struct dc_sink_ways *ways,
+int dc_sink_threads_open(const struct dc_target *target, const struct dc_sink_options *options,
                          struct dc_sink **ret, struct dc_err *err);
 
 /* Takes everything and keeps nothing: benchmarks, tests. size in bytes. */
-int dc_sink_null_open(uint64_t size, const struct dc_sink_ways *ways, struct dc_sink **ret,
-                      struct dc_err *err);
+int dc_sink_null_open(uint64_t size, const struct dc_sink_options *options,
+                      struct dc_sink **ret, struct dc_err *err);

@@ -211,7 +211,7 @@ static int file_claim(int fd, const char *path, struct stat *ret, struct dc_err 
 /* Swap space, and programs that run. */
 static enum dc_err_kind open_err_kind(int sys)
 {
-    return sys == ETXTBSY ? DC_BUSY : slot_err_kind(sys);
+    return sys == ETXTBSY ? DC_BUSY : io_request_err_kind(sys);
 }
 
 int dc_target_reopen_file(const char *path, uint64_t max_bytes, struct dc_target *ret,
@@ -353,7 +353,7 @@ int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
         /* What was taken behind its end is given back; no data is lost where it was longer. */
         if (ftruncate(t->fd, st.st_size) != 0)
             return dc_fail(err, DC_DEVICE, errno, "give space back");
-        if (slot_err_kind(rc) == DC_NO_SPACE)
+        if (io_request_err_kind(rc) == DC_NO_SPACE)
             return no_space(t, bytes, err);
         return dc_fail(err, DC_DEVICE, rc, "take %" PRIu64 " bytes of space", bytes);
     }
@@ -373,7 +373,8 @@ static int sync_directory(const char *path, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "sync the directory of %s", path);
     dc_autoclose int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || fsync(fd) != 0)
-        return dc_fail(err, slot_err_kind(errno), errno, "sync the directory of %s", path);
+        return dc_fail(err, io_request_err_kind(errno), errno, "sync the directory of %s",
+                       path);
     return 0;
 }
 
@@ -381,8 +382,8 @@ int dc_target_finish_file(struct dc_target *t, const char *path, uint64_t bytes,
                           struct dc_err *err)
 {
     if (ftruncate(t->fd, (off_t)bytes) != 0)
-        return dc_fail(err, slot_err_kind(errno), errno, "set the size of %s", path);
+        return dc_fail(err, io_request_err_kind(errno), errno, "set the size of %s", path);
     if (fsync(t->fd) != 0)
-        return dc_fail(err, slot_err_kind(errno), errno, "flush %s", path);
+        return dc_fail(err, io_request_err_kind(errno), errno, "flush %s", path);
     return sync_directory(path, err);
 }

@@ -16,15 +16,15 @@
 
 enum { THREADS = 2, ALIGN = 4096 }; /* one reads while the other writes */
 enum {
-    THREAD_BYTES = 2 * DC_RELAY_BUFFER
+    THREAD_BYTES = 2 * DC_TARGET_COPY_BUFFER
 }; /* the second buffer is used for zeros by hand alone */
 
-struct dc_relay {
+struct dc_target_copy {
     struct dc_loop *loop;
-    struct dc_relay_events ev;
+    struct dc_target_copy_events ev;
     struct dc_loop_work ended;
     struct dc_target from, to; /* their descriptors are borrowed */
-    struct dc_relay_range range[DC_RELAY_RANGES];
+    struct dc_target_copy_range range[DC_TARGET_COPY_RANGES];
     size_t n;
     char *mem;
     struct dc_threads threads;
@@ -34,23 +34,23 @@ struct dc_relay {
     pthread_mutex_t lock; /* all below */
     size_t at;            /* the range that is being given out */
     uint64_t done;        /* bytes of it that have been       */
-    struct dc_relay_end end;
+    struct dc_target_copy_end end;
 };
 
 /* --- In the threads --- */
 
 /* A chunk of `to` is one thread's, which can then tell that all of it is zero. */
-static uint64_t piece_take(struct dc_relay *r, uint64_t *ret_off)
+static uint64_t piece_take(struct dc_target_copy *r, uint64_t *ret_off)
 {
     const uint64_t chunk = DC_MAX(r->to.chunk, 1u);
     uint64_t len = 0;
 
     pthread_mutex_lock(&r->lock);
     if (r->end.err.kind == DC_OK && !atomic_load(&r->cancelled) && r->at < r->n) {
-        const struct dc_relay_range *range = &r->range[r->at];
+        const struct dc_target_copy_range *range = &r->range[r->at];
 
         *ret_off = range->off + r->done;
-        uint64_t end = *ret_off + DC_MAX(chunk, (uint64_t)DC_RELAY_BUFFER);
+        uint64_t end = *ret_off + DC_MAX(chunk, (uint64_t)DC_TARGET_COPY_BUFFER);
         len = DC_MIN(range->len - r->done, end - end % chunk - *ret_off);
         r->done += len;
         if (r->done == range->len) {
@@ -63,7 +63,7 @@ static uint64_t piece_take(struct dc_relay *r, uint64_t *ret_off)
 }
 
 /* Whole blocks of `from`; what it does not have is zeros. */
-static int piece_read(const struct dc_relay *r, char *buf, uint64_t off, uint64_t len,
+static int piece_read(const struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                       struct dc_err *err)
 {
     size_t want = (size_t)dc_align_up(len, r->from.block), got = 0;
@@ -84,8 +84,8 @@ static int piece_read(const struct dc_relay *r, char *buf, uint64_t off, uint64_
     return 0;
 }
 
-static int piece_write(const struct dc_relay *r, const char *buf, uint64_t off, uint64_t len,
-                       struct dc_err *err)
+static int piece_write(const struct dc_target_copy *r, const char *buf, uint64_t off,
+                       uint64_t len, struct dc_err *err)
 {
     for (uint64_t done = 0; done < len;) {
         ssize_t n = pwrite(r->to.fd, buf + done, len - done, (off_t)(off + done));
@@ -95,8 +95,8 @@ static int piece_write(const struct dc_relay *r, const char *buf, uint64_t off, 
         if (n <= 0) {
             int sys = n < 0 ? errno : EIO;
 
-            return dc_fail(err, slot_err_kind(sys), sys, "write %" PRIu64 " bytes at %" PRIu64,
-                           len - done, off + done);
+            return dc_fail(err, io_request_err_kind(sys), sys,
+                           "write %" PRIu64 " bytes at %" PRIu64, len - done, off + done);
         }
         done += (uint64_t)n;
     }
@@ -104,23 +104,24 @@ static int piece_write(const struct dc_relay *r, const char *buf, uint64_t off, 
 }
 
 /* The zeros that were gathered in s, in the way that leaves the volume as thin as it may be. */
-static int put_zeros(struct dc_relay *r, struct slot *s, struct dc_err *err)
+static int put_zeros(struct dc_target_copy *r, struct io_request *s, struct dc_err *err)
 {
-    s->how = r->to.keep_space ? SLOT_ZERO_RANGE : SLOT_PUNCH;
+    s->how = r->to.keep_space ? IO_ZERO_RANGE : IO_PUNCH;
     if (atomic_load(&r->no_range))
-        s->how = SLOT_WRITE_ZEROS;
+        s->how = IO_WRITE_ZEROS;
     s->done = s->buf_end = s->zeros_end = 0;
     while (s->done < s->len && !r->to.reads_zero && !atomic_load(&r->cancelled)) {
-        if (slot_zeros_by_hand(s))
-            slot_plan_zeros(s, DC_RELAY_BUFFER);
-        int res = slot_run(s, r->to.fd, DC_RELAY_BUFFER);
-        enum slot_next next = slot_advance(s, res, slot_request(s, DC_RELAY_BUFFER), err);
+        if (io_request_zeros_by_hand(s))
+            io_request_plan_zeros(s, DC_TARGET_COPY_BUFFER);
+        int res = io_request_run(s, r->to.fd, DC_TARGET_COPY_BUFFER);
+        enum io_request_next next =
+            io_request_advance(s, res, io_request_bytes(s, DC_TARGET_COPY_BUFFER), err);
 
-        if (next == SLOT_FAILED)
+        if (next == IO_FAILED)
             return -1;
-        if (next == SLOT_DEGRADE) {
+        if (next == IO_DEGRADE) {
             atomic_store(&r->no_range, true);
-            s->how = SLOT_WRITE_ZEROS;
+            s->how = IO_WRITE_ZEROS;
         }
     }
     s->len = 0;
@@ -144,8 +145,8 @@ static uint64_t run_of(const char *buf, uint64_t len, bool *ret_zero)
 }
 
 /* Zeros at the end of the buffer stay in *zeros: more may follow. */
-static int put_buffer(struct dc_relay *r, const char *buf, uint64_t off, uint64_t len,
-                      struct slot *zeros, struct dc_relay_end *end)
+static int put_buffer(struct dc_target_copy *r, const char *buf, uint64_t off, uint64_t len,
+                      struct io_request *zeros, struct dc_target_copy_end *end)
 {
     for (uint64_t at = 0, run; at < len; at += run) {
         bool zero = false;
@@ -163,14 +164,14 @@ static int put_buffer(struct dc_relay *r, const char *buf, uint64_t off, uint64_
     return 0;
 }
 
-static int piece_copy(struct dc_relay *r, char *buf, uint64_t off, uint64_t len,
-                      struct dc_relay_end *end)
+static int piece_copy(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
+                      struct dc_target_copy_end *end)
 {
-    struct slot zeros = {
-        .buf = buf + DC_RELAY_BUFFER, .chunk = r->to.chunk, .zero_most = SLOT_ZERO_FIRST};
+    struct io_request zeros = {
+        .buf = buf + DC_TARGET_COPY_BUFFER, .chunk = r->to.chunk, .zero_most = IO_ZERO_FIRST};
 
     for (uint64_t at = 0, n; at < len && !atomic_load(&r->cancelled); at += n) {
-        n = DC_MIN(len - at, DC_RELAY_BUFFER);
+        n = DC_MIN(len - at, DC_TARGET_COPY_BUFFER);
         end->from_failed = piece_read(r, buf, off + at, n, &end->err) != 0;
         if (end->from_failed || put_buffer(r, buf, off + at, n, &zeros, end) != 0)
             return -1;
@@ -178,7 +179,7 @@ static int piece_copy(struct dc_relay *r, char *buf, uint64_t off, uint64_t len,
     return put_zeros(r, &zeros, &end->err);
 }
 
-static void add_result(struct dc_relay *r, const struct dc_relay_end *end)
+static void add_result(struct dc_target_copy *r, const struct dc_target_copy_end *end)
 {
     pthread_mutex_lock(&r->lock);
     r->end.zeros += end->zeros;
@@ -191,15 +192,15 @@ static void add_result(struct dc_relay *r, const struct dc_relay_end *end)
 
 static void report_end(void *arg)
 {
-    struct dc_relay *r = arg;
+    struct dc_target_copy *r = arg;
 
     dc_loop_post(r->loop, &r->ended);
 }
 
 static void run_thread(void *arg, unsigned index)
 {
-    struct dc_relay *r = arg;
-    struct dc_relay_end end = {0};
+    struct dc_target_copy *r = arg;
+    struct dc_target_copy_end end = {0};
     uint64_t off = 0, len;
     char *buf = r->mem + (size_t)index * THREAD_BYTES;
 
@@ -210,7 +211,7 @@ static void run_thread(void *arg, unsigned index)
 
 /* --- In the loop --- */
 
-static void relay_free(struct dc_relay *r)
+static void copy_free(struct dc_target_copy *r)
 {
     dc_threads_join(&r->threads);
     pthread_mutex_destroy(&r->lock);
@@ -218,40 +219,40 @@ static void relay_free(struct dc_relay *r)
     free(r);
 }
 
-static void relay_free_at(struct dc_relay **r)
+static void copy_free_at(struct dc_target_copy **r)
 {
     if (*r)
-        relay_free(*r);
+        copy_free(*r);
 }
 
 /* Posted by the last thread. */
-static void relay_ended(struct dc_loop_work *work)
+static void copy_ended(struct dc_loop_work *work)
 {
-    struct dc_relay *r = dc_container_of(work, struct dc_relay, ended);
-    struct dc_relay_events ev = r->ev;
-    struct dc_relay_end end = r->end;
+    struct dc_target_copy *r = dc_container_of(work, struct dc_target_copy, ended);
+    struct dc_target_copy_events ev = r->ev;
+    struct dc_target_copy_end end = r->end;
 
     if (end.err.kind == DC_OK && atomic_load(&r->cancelled))
         (void)dc_fail(&end.err, DC_CANCELLED, 0, "the copy was cancelled");
-    relay_free(r);
+    copy_free(r);
     ev.done(ev.arg, &end);
 }
 
-int dc_relay_start(struct dc_loop *loop, const struct dc_target *from,
-                   const struct dc_target *to, const struct dc_relay_range *ranges, size_t n,
-                   const struct dc_relay_events *events, struct dc_relay **ret,
-                   struct dc_err *err)
+int dc_target_copy_start(struct dc_loop *loop, const struct dc_target *from,
+                         const struct dc_target *to, const struct dc_target_copy_range *ranges,
+                         size_t n, const struct dc_target_copy_events *events,
+                         struct dc_target_copy **ret, struct dc_err *err)
 {
-    DC_AUTO(relay_free_at) struct dc_relay *r = calloc(1, sizeof *r);
+    DC_AUTO(copy_free_at) struct dc_target_copy *r = calloc(1, sizeof *r);
 
-    assert(events->done && n > 0 && n <= DC_RELAY_RANGES);
-    assert(DC_RELAY_BUFFER % from->block == 0 && DC_RELAY_BUFFER % to->block == 0);
+    assert(events->done && n > 0 && n <= DC_TARGET_COPY_RANGES);
+    assert(DC_TARGET_COPY_BUFFER % from->block == 0 && DC_TARGET_COPY_BUFFER % to->block == 0);
     if (!r)
         return dc_fail(err, DC_NO_MEMORY, 0, "copy");
     pthread_mutex_init(&r->lock, NULL);
     r->loop = loop;
     r->ev = *events;
-    r->ended.run = relay_ended;
+    r->ended.run = copy_ended;
     r->from = *from;
     r->to = *to;
     memcpy(r->range, ranges, n * sizeof *ranges);
@@ -267,7 +268,7 @@ int dc_relay_start(struct dc_loop *loop, const struct dc_target *from,
     return 0;
 }
 
-void dc_relay_cancel(struct dc_relay *r)
+void dc_target_copy_cancel(struct dc_target_copy *r)
 {
     atomic_store(&r->cancelled, true);
 }

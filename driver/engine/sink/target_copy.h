@@ -13,34 +13,34 @@
 #include "net/loop.h"
 #include "sink/target.h"
 
-struct dc_relay;
+struct dc_target_copy;
 
-#define DC_RELAY_RANGES 64
-#define DC_RELAY_BUFFER (256 * 1024)
+#define DC_TARGET_COPY_RANGES 64
+#define DC_TARGET_COPY_BUFFER (256 * 1024)
 
-struct dc_relay_range {
+struct dc_target_copy_range {
     uint64_t off, len; /* bytes; off a multiple of both targets' blocks, the end of `to`'s */
 };
 
-struct dc_relay_end {
+struct dc_target_copy_end {
     struct dc_err err; /* DC_OK; DC_NO_SPACE, DC_DEVICE, DC_CANCELLED */
     bool from_failed;  /* it was the reading that failed              */
     uint64_t zeros;    /* bytes that were zeros                       */
 };
 
-struct dc_relay_events {
+struct dc_target_copy_events {
     /* Required. Exactly once, from the loop: the relay is freed, nobody uses the targets. */
-    void (*done)(void *arg, const struct dc_relay_end *end);
+    void (*done)(void *arg, const struct dc_target_copy_end *end);
     void *arg;
 };
 
 /*
- * n ranges, 1 to DC_RELAY_RANGES. Nobody writes other bytes there meanwhile, in either target, and
+ * n ranges, 1 to DC_TARGET_COPY_RANGES. Nobody writes other bytes there meanwhile, in either target, and
  * both stay open until done(). What a file `from` lacks reads as zeros. DC_NO_MEMORY, DC_EXHAUSTED.
  */
-int dc_relay_start(struct dc_loop *loop, const struct dc_target *from,
-                   const struct dc_target *to, const struct dc_relay_range *ranges, size_t n,
-                   const struct dc_relay_events *events, struct dc_relay **ret,
-                   struct dc_err *err);
+int dc_target_copy_start(struct dc_loop *loop, const struct dc_target *from,
+                         const struct dc_target *to, const struct dc_target_copy_range *ranges,
+                         size_t n, const struct dc_target_copy_events *events,
+                         struct dc_target_copy **ret, struct dc_err *err);
 /* Ask it to end: done() comes once what is under way is home. */
-void dc_relay_cancel(struct dc_relay *r);
+void dc_target_copy_cancel(struct dc_target_copy *r);

@@ -25,7 +25,7 @@ static char ring_addresses;
 enum { SUBMIT_TRIES = 100 };
 
 struct sink_uring {
-    struct window w;
+    struct write_buffers w;
     struct io_uring ring;
     bool ring_open;
     bool asked; /* to register the buffers ... */
@@ -37,31 +37,31 @@ static struct sink_uring *uring_of(struct dc_sink *k)
     return (struct sink_uring *)(void *)k;
 }
 
-static void slot_prep(struct sink_uring *u, struct slot *s)
+static void slot_prep(struct sink_uring *u, struct io_request *s)
 {
     struct io_uring_sqe *sqe = io_uring_get_sqe(&u->ring);
-    uint64_t off = s->off + s->done, len = slot_request(s, u->w.slot_bytes);
+    uint64_t off = s->off + s->done, len = io_request_bytes(s, u->w.slot_bytes);
 
     assert(sqe); /* the ring has a place for each slot and one for the flush */
     switch (s->how) {
-    case SLOT_FLUSH:
+    case IO_FLUSH:
         io_uring_prep_fsync(sqe, u->w.target, IORING_FSYNC_DATASYNC);
         break;
-    case SLOT_PUNCH:
-    case SLOT_ZERO_RANGE:
-        io_uring_prep_fallocate(sqe, u->w.target, slot_fallocate_mode(s), (off_t)off,
+    case IO_PUNCH:
+    case IO_ZERO_RANGE:
+        io_uring_prep_fallocate(sqe, u->w.target, io_request_fallocate_mode(s), (off_t)off,
                                 (off_t)len);
         break;
-    case SLOT_WRITE:
-    case SLOT_WRITE_ZEROS:
+    case IO_WRITE:
+    case IO_WRITE_ZEROS:
         if (u->fixed)
-            io_uring_prep_write_fixed(sqe, u->w.target, slot_from(s), (unsigned)len, off,
+            io_uring_prep_write_fixed(sqe, u->w.target, io_request_from(s), (unsigned)len, off,
                                       (int)s->index);
         else
-            io_uring_prep_write(sqe, u->w.target, slot_from(s), (unsigned)len, off);
+            io_uring_prep_write(sqe, u->w.target, io_request_from(s), (unsigned)len, off);
         break;
-    case SLOT_READ:
-        io_uring_prep_read(sqe, u->w.target, slot_from(s), (unsigned)len, off);
+    case IO_READ:
+        io_uring_prep_read(sqe, u->w.target, io_request_from(s), (unsigned)len, off);
         break;
     }
     io_uring_sqe_set_data(sqe, s);
@@ -72,7 +72,7 @@ static int submit_failed(struct sink_uring *u, int rc, struct dc_err *err)
 {
     unsigned left = io_uring_sq_ready(&u->ring);
 
-    window_stop(&u->w);
+    write_buffers_stop(&u->w);
     if (left > u->w.k.in_flight) { /* the flush is among them */
         u->w.sync = SYNC_BAD;
         u->w.sync_res = rc;
@@ -90,7 +90,7 @@ static void buffers_register(struct sink_uring *u)
 {
     struct iovec iov[WINDOW_SLOTS];
 
-    if (u->asked || u->w.lender || u->w.k.written < u->w.mem_bytes)
+    if (u->asked || u->w.buffer_owner || u->w.k.written < u->w.mem_bytes)
         return;
     u->asked = true;
     for (unsigned i = 0; i < u->w.n_slots; i++)
@@ -105,7 +105,7 @@ static int uring_submit(struct dc_sink *k, struct dc_err *err)
     if (u->w.failed)
         return 0;
     buffers_register(u);
-    for (struct slot *next, *s = window_take_ready(&u->w); s; s = next) {
+    for (struct io_request *next, *s = write_buffers_take_ready(&u->w); s; s = next) {
         next = s->next;
         slot_prep(u, s);
     }
@@ -130,10 +130,10 @@ static int uring_reap(struct dc_sink *k, struct dc_err *err)
         &u->ring); /* runs what the kernel has not yet put into the ring */
     io_uring_for_each_cqe (&u->ring, head, cqe) {
         seen++;
-        window_completed(&u->w, io_uring_cqe_get_data(cqe), cqe->res, err);
+        write_buffers_completed(&u->w, io_uring_cqe_get_data(cqe), cqe->res, err);
     }
     io_uring_cq_advance(&u->ring, seen);
-    return window_reaped(&u->w, failed_before, err);
+    return write_buffers_reaped(&u->w, failed_before, err);
 }
 
 /* Not submit_and_wait: what submit() could not hand over is not to be written after all. */
@@ -142,7 +142,7 @@ static void uring_close(struct dc_sink *k)
     struct sink_uring *u = uring_of(k);
 
     if (u->ring_open) {
-        window_stop(&u->w);
+        write_buffers_stop(&u->w);
         while (k->in_flight > 0 || u->w.sync == SYNC_ASKED) {
             struct dc_err ignored = {0};
             struct io_uring_cqe *cqe = NULL;
@@ -155,21 +155,21 @@ static void uring_close(struct dc_sink *k)
         note_ring_unmapping();
         io_uring_queue_exit(&u->ring);
     }
-    window_done(&u->w);
+    write_buffers_done(&u->w);
     free(u);
 }
 
 static const struct dc_sink_ops uring_ops = {
     .name = "uring",
-    .lend = window_lend,
-    .put = window_put,
-    .give_back = window_give_back,
-    .hold = window_hold,
-    .release = window_release,
+    .borrow = write_buffers_borrow,
+    .put = write_buffers_put,
+    .give_back = write_buffers_give_back,
+    .hold = write_buffers_hold,
+    .release = write_buffers_release,
     .submit = uring_submit,
     .reap = uring_reap,
-    .flush_ahead = window_flush_ahead,
-    .sync = window_sync,
+    .flush_ahead = write_buffers_flush_ahead,
+    .sync = write_buffers_sync,
     .close = uring_close,
 };
 
@@ -207,14 +207,15 @@ static int ring_open(struct sink_uring *u, struct dc_err *err)
     return 0;
 }
 
-int dc_sink_uring_open(const struct dc_target *target, const struct dc_sink_ways *ways,
+int dc_sink_uring_open(const struct dc_target *target, const struct dc_sink_options *options,
                        struct dc_sink **ret, struct dc_err *err)
 {
     DC_AUTO(uring_close_at) struct sink_uring *u = calloc(1, sizeof *u);
 
     if (!u)
         return dc_fail(err, DC_NO_MEMORY, 0, "sink");
-    if (window_init(&u->w, &uring_ops, target, ways, err) != 0 || ring_open(u, err) != 0)
+    if (write_buffers_init(&u->w, &uring_ops, target, options, err) != 0 ||
+        ring_open(u, err) != 0)
         return -1;
     u->w.k.fd = u->ring.ring_fd;
     *ret = &dc_steal(u)->w.k;

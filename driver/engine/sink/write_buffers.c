@@ -12,17 +12,17 @@
 #include "base/num.h"
 
 /* A buffer that is another sink's goes home there. */
-static void slot_return(const struct window *w, struct slot *s)
+static void slot_return(const struct write_buffers *w, struct io_request *s)
 {
-    if (w->lender && s->buf && s->buf != w->mem)
-        dc_sink_release(w->lender, s->buf);
-    if (w->lender)
+    if (w->buffer_owner && s->buf && s->buf != w->mem)
+        dc_sink_release(w->buffer_owner, s->buf);
+    if (w->buffer_owner)
         s->buf = NULL;
 }
 
-static void slot_free(struct window *w, struct slot *s)
+static void slot_free(struct write_buffers *w, struct io_request *s)
 {
-    s->lent = false;
+    s->borrowed = false;
     s->resting = s->holds > 0;
     if (s->resting)
         return;
@@ -32,9 +32,9 @@ static void slot_free(struct window *w, struct slot *s)
 }
 
 /* False: another slot has the only buffer, and this one waits for it. */
-static bool take_buffer(struct window *w, struct slot *s)
+static bool take_buffer(struct write_buffers *w, struct io_request *s)
 {
-    if (!w->lender)
+    if (!w->buffer_owner)
         return true;
     if (!w->mem_user)
         w->mem_user = s;
@@ -45,12 +45,12 @@ static bool take_buffer(struct window *w, struct slot *s)
     return false;
 }
 
-static void slot_ready(struct window *w, struct slot *s)
+static void slot_ready(struct write_buffers *w, struct io_request *s)
 {
-    if (slot_zeros_by_hand(s) && !take_buffer(w, s))
+    if (io_request_zeros_by_hand(s) && !take_buffer(w, s))
         return;
-    if (slot_zeros_by_hand(s))
-        slot_plan_zeros(s, w->slot_bytes);
+    if (io_request_zeros_by_hand(s))
+        io_request_plan_zeros(s, w->slot_bytes);
     s->next = NULL;
     s->zero_most = w->zero_most;
     s->ready_ns = dc_clock_ns();
@@ -58,16 +58,16 @@ static void slot_ready(struct window *w, struct slot *s)
     w->ready_end = &s->next;
 }
 
-static void load_reset(struct window *w)
+static void load_reset(struct write_buffers *w)
 {
     uint64_t now = dc_clock_ns();
 
-    w->load = (struct window_load){.since_ns = now, .busy_since_ns = now};
+    w->load = (struct write_buffers_load){.since_ns = now, .busy_since_ns = now};
 }
 
-static void pass_buffer_on(struct window *w)
+static void pass_buffer_on(struct write_buffers *w)
 {
-    struct slot *next = w->waiting;
+    struct io_request *next = w->waiting;
 
     w->mem_user = NULL;
     if (!next)
@@ -76,7 +76,7 @@ static void pass_buffer_on(struct window *w)
     slot_ready(w, next);
 }
 
-static void slot_home(struct window *w, struct slot *s)
+static void slot_home(struct write_buffers *w, struct io_request *s)
 {
     if (w->mem_user == s)
         pass_buffer_on(w);
@@ -85,24 +85,25 @@ static void slot_home(struct window *w, struct slot *s)
         w->load.busy_ns += dc_clock_ns() - w->load.busy_since_ns;
 }
 
-static struct slot *slot_at(struct window *w, const void *buf)
+static struct io_request *slot_at(struct write_buffers *w, const void *buf)
 {
     size_t i = (size_t)((const char *)buf - w->mem) / w->slot_bytes;
 
-    assert(!w->lender && i < w->n_slots && w->slot[i].buf == buf);
+    assert(!w->buffer_owner && i < w->n_slots && w->slot[i].buf == buf);
     return &w->slot[i];
 }
 
-/* The slot of a buffer that is lent. */
-static struct slot *slot_of(struct window *w, const struct dc_span *span)
+/* The slot of a buffer that is borrowed. */
+static struct io_request *slot_of(struct write_buffers *w, const struct dc_span *span)
 {
-    struct slot *s = slot_at(w, span->buf);
+    struct io_request *s = slot_at(w, span->buf);
 
-    assert(s->lent);
+    assert(s->borrowed);
     return s;
 }
 
-static void target_take(struct window *w, const struct dc_target *t, uint32_t block_least)
+static void target_take(struct write_buffers *w, const struct dc_target *t,
+                        uint32_t block_least)
 {
     w->end = t->size;
     w->k.block = DC_MAX(t->block, block_least);
@@ -111,26 +112,27 @@ static void target_take(struct window *w, const struct dc_target *t, uint32_t bl
     w->device = t->device;
     w->chunk = t->chunk;
     w->reads_zero = t->reads_zero;
-    w->zero_how = t->keep_space ? SLOT_ZERO_RANGE : SLOT_PUNCH;
+    w->zero_how = t->keep_space ? IO_ZERO_RANGE : IO_PUNCH;
 }
 
-int window_init(struct window *w, const struct dc_sink_ops *ops, const struct dc_target *target,
-                const struct dc_sink_ways *ways, struct dc_err *err)
+int write_buffers_init(struct write_buffers *w, const struct dc_sink_ops *ops,
+                       const struct dc_target *target, const struct dc_sink_options *options,
+                       struct dc_err *err)
 {
-    assert(ways->slots > 0 && ways->slots <= WINDOW_SLOTS);
-    assert(ways->slot_bytes > 0 && ways->slot_bytes % 4096 == 0);
-    *w = (struct window){.k = {.ops = ops, .fd = -1},
-                         .target = -1,
-                         .lender = ways->lender,
-                         .slot_bytes = ways->slot_bytes,
-                         .n_slots = ways->slots,
-                         .zero_most = SLOT_ZERO_FIRST,
-                         .flush = {.how = SLOT_FLUSH}};
+    assert(options->slots > 0 && options->slots <= WINDOW_SLOTS);
+    assert(options->slot_bytes > 0 && options->slot_bytes % 4096 == 0);
+    *w = (struct write_buffers){.k = {.ops = ops, .fd = -1},
+                                .target = -1,
+                                .buffer_owner = options->buffer_owner,
+                                .slot_bytes = options->slot_bytes,
+                                .n_slots = options->slots,
+                                .zero_most = IO_ZERO_FIRST,
+                                .flush = {.how = IO_FLUSH}};
     w->ready_end = &w->ready;
     load_reset(w);
     if (target)
-        target_take(w, target, ways->block_least);
-    w->mem_bytes = w->lender ? w->slot_bytes : w->slot_bytes * w->n_slots;
+        target_take(w, target, options->block_least);
+    w->mem_bytes = w->buffer_owner ? w->slot_bytes : w->slot_bytes * w->n_slots;
     /* It takes no memory until it is used. */
     void *mem =
         mmap(NULL, w->mem_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -140,15 +142,15 @@ int window_init(struct window *w, const struct dc_sink_ops *ops, const struct dc
     /* Where there are large pages, a request is one piece of memory and not 64. */
     (void)madvise(mem, w->mem_bytes, MADV_HUGEPAGE);
     for (unsigned i = w->n_slots; i-- > 0;) {
-        w->slot[i] = (struct slot){.index = i, .chunk = w->chunk};
-        if (!w->lender)
+        w->slot[i] = (struct io_request){.index = i, .chunk = w->chunk};
+        if (!w->buffer_owner)
             w->slot[i].buf = w->mem + i * w->slot_bytes;
         slot_free(w, &w->slot[i]);
     }
     return 0;
 }
 
-void window_done(struct window *w)
+void write_buffers_done(struct write_buffers *w)
 {
     for (unsigned i = 0; i < w->n_slots; i++)
         slot_return(w, &w->slot[i]); /* what the kernel would not take has never come home */
@@ -157,66 +159,66 @@ void window_done(struct window *w)
     w->mem = NULL;
 }
 
-bool window_lend(struct dc_sink *k, struct dc_span *span)
+bool write_buffers_borrow(struct dc_sink *k, struct dc_span *span)
 {
-    struct window *w = window_of(k);
-    struct slot *s = w->free;
+    struct write_buffers *w = write_buffers_of(k);
+    struct io_request *s = w->free;
 
-    if (!s || w->lender)
+    if (!s || w->buffer_owner)
         return false;
     w->free = s->next;
-    s->lent = true;
+    s->borrowed = true;
     span->buf = s->buf;
     span->cap = w->slot_bytes;
     return true;
 }
 
-void window_give_back(struct dc_sink *k, struct dc_span *span)
+void write_buffers_give_back(struct dc_sink *k, struct dc_span *span)
 {
-    struct window *w = window_of(k);
+    struct write_buffers *w = write_buffers_of(k);
 
     slot_free(w, slot_of(w, span));
 }
 
-void window_hold(struct dc_sink *k, void *buf)
+void write_buffers_hold(struct dc_sink *k, void *buf)
 {
-    struct slot *s = slot_at(window_of(k), buf);
+    struct io_request *s = slot_at(write_buffers_of(k), buf);
 
-    assert(!s->lent);
+    assert(!s->borrowed);
     s->holds++;
 }
 
-void window_release(struct dc_sink *k, void *buf)
+void write_buffers_release(struct dc_sink *k, void *buf)
 {
-    struct window *w = window_of(k);
-    struct slot *s = slot_at(w, buf);
+    struct write_buffers *w = write_buffers_of(k);
+    struct io_request *s = slot_at(w, buf);
 
     assert(s->holds > 0);
     if (--s->holds == 0 && s->resting)
         slot_free(w, s);
 }
 
-/* The slot for a span: its buffer's, or any with the lender's buffer, which is held. */
-static struct slot *slot_for(struct window *w, const struct dc_span *span)
+/* The slot for a span: its buffer's, or any with the buffer owner's buffer, which is held. */
+static struct io_request *slot_for(struct write_buffers *w, const struct dc_span *span)
 {
-    struct slot *s = w->free;
+    struct io_request *s = w->free;
 
-    if (!w->lender)
+    if (!w->buffer_owner)
         return slot_of(w, span);
     assert(s); /* the caller counts what is in flight */
     w->free = s->next;
     s->buf = w->mem;
     if (span->kind == DC_SPAN_DATA) {
         s->buf = span->buf;
-        dc_sink_hold(w->lender, span->buf);
+        dc_sink_hold(w->buffer_owner, span->buf);
     }
     return s;
 }
 
-int window_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
+int write_buffers_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
 {
-    struct window *w = window_of(k);
-    struct slot *s = slot_for(w, span);
+    struct write_buffers *w = write_buffers_of(k);
+    struct io_request *s = slot_for(w, span);
 
     (void)err;
     assert(span->kind == DC_SPAN_ZERO || span->len <= w->slot_bytes);
@@ -226,21 +228,21 @@ int window_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
         slot_free(w, s);
         return 0;
     }
-    s->lent = false;
-    s->how = span->kind == DC_SPAN_DATA ? SLOT_WRITE : w->zero_how;
+    s->borrowed = false;
+    s->how = span->kind == DC_SPAN_DATA ? IO_WRITE : w->zero_how;
     s->off = span->off;
     s->len = span->len;
     s->done = s->buf_end = s->zeros_end = 0;
     slot_ready(w, s);
-    w->load.bytes += s->how == SLOT_WRITE ? s->len : 0;
+    w->load.bytes += s->how == IO_WRITE ? s->len : 0;
     if (k->in_flight++ == 0)
         w->load.busy_since_ns = s->ready_ns; /* alone, it waits for no buffer */
     return 0;
 }
 
-struct slot *window_take_ready(struct window *w)
+struct io_request *write_buffers_take_ready(struct write_buffers *w)
 {
-    struct slot *s = w->ready;
+    struct io_request *s = w->ready;
 
     w->ready = NULL;
     w->ready_end = &w->ready;
@@ -251,16 +253,16 @@ struct slot *window_take_ready(struct window *w)
  * The target does not know this way to zero: this range goes another, and so do all later ones,
  * unless it was something in this range (EINVAL) that did not please.
  */
-static void slot_degrade(struct window *w, struct slot *s, int res)
+static void slot_degrade(struct write_buffers *w, struct io_request *s, int res)
 {
-    s->how = slot_next_way(s);
+    s->how = io_request_next_way(s);
     if (s->how > w->zero_how && res != -EINVAL)
         w->zero_how = s->how;
     slot_ready(w, s);
 }
 
 /* Linux answers ENOSPC also where a device ends that has gone or has become smaller. */
-static bool device_has_gone(const struct window *w)
+static bool device_has_gone(const struct write_buffers *w)
 {
     uint64_t now = 0;
 
@@ -268,13 +270,13 @@ static bool device_has_gone(const struct window *w)
 }
 
 /* A flush that failed has lost what it was for: a second one would succeed, and mean nothing. */
-static void flush_failed(struct window *w, int res, struct dc_err *err)
+static void flush_failed(struct write_buffers *w, int res, struct dc_err *err)
 {
     w->failed = true;
-    (void)dc_fail(err, slot_err_kind(-res), -res, "flush the target");
+    (void)dc_fail(err, io_request_err_kind(-res), -res, "flush the target");
 }
 
-static void flush_completed(struct window *w, int res, struct dc_err *err)
+static void flush_completed(struct write_buffers *w, int res, struct dc_err *err)
 {
     if ((res == -EINTR || res == -EAGAIN) && !w->failed) {
         slot_ready(w, &w->flush);
@@ -292,7 +294,8 @@ static void flush_completed(struct window *w, int res, struct dc_err *err)
         flush_failed(w, res, err);
 }
 
-void window_completed(struct window *w, struct slot *s, int res, struct dc_err *err)
+void write_buffers_completed(struct write_buffers *w, struct io_request *s, int res,
+                             struct dc_err *err)
 {
     if (s == &w->flush) {
         flush_completed(w, res, err);
@@ -304,38 +307,38 @@ void window_completed(struct window *w, struct slot *s, int res, struct dc_err *
     }
     if (res == -ENOSPC && device_has_gone(w))
         res = -ENODEV;
-    if (res == 0 && slot_request(s, w->slot_bytes) == w->zero_most) /* none that is older */
-        w->zero_most = slot_zero_pace(w->zero_most, dc_clock_ns() - s->ready_ns);
-    switch (slot_advance(s, res, slot_request(s, w->slot_bytes), err)) {
-    case SLOT_DONE:
+    if (res == 0 && io_request_bytes(s, w->slot_bytes) == w->zero_most) /* none that is older */
+        w->zero_most = io_request_zero_pace(w->zero_most, dc_clock_ns() - s->ready_ns);
+    switch (io_request_advance(s, res, io_request_bytes(s, w->slot_bytes), err)) {
+    case IO_DONE:
         w->k.written += s->len;
         slot_home(w, s);
         return;
-    case SLOT_RESUBMIT:
+    case IO_RESUBMIT:
         slot_ready(w, s);
         return;
-    case SLOT_DEGRADE:
+    case IO_DEGRADE:
         slot_degrade(w, s, res);
         return;
-    case SLOT_FAILED:
+    case IO_FAILED:
         w->failed = true;
         slot_home(w, s);
         return;
     }
 }
 
-void window_stop(struct window *w)
+void write_buffers_stop(struct write_buffers *w)
 {
     struct dc_err ignored = {0};
 
     w->failed = true;
     while (w->waiting) {
-        struct slot *s = w->waiting;
+        struct io_request *s = w->waiting;
 
         w->waiting = s->next;
         slot_home(w, s);
     }
-    for (struct slot *next, *s = window_take_ready(w); s; s = next) {
+    for (struct io_request *next, *s = write_buffers_take_ready(w); s; s = next) {
         next = s->next;
         if (s == &w->flush)
             flush_completed(w, -ECANCELED, &ignored);
@@ -344,23 +347,23 @@ void window_stop(struct window *w)
     }
 }
 
-int window_reaped(struct window *w, bool failed_before, struct dc_err *err)
+int write_buffers_reaped(struct write_buffers *w, bool failed_before, struct dc_err *err)
 {
     if (w->failed) {
-        window_stop(w);
+        write_buffers_stop(w);
         return failed_before ? 0 : -1;
     }
     return w->ready ? w->k.ops->submit(&w->k, err) : 0;
 }
 
-static bool has_time_to_spare(const struct window_load *load)
+static bool has_time_to_spare(const struct write_buffers_load *load)
 {
     return load->busy_ns * 100 <= (dc_clock_ns() - load->since_ns) * WINDOW_AHEAD_BUSY_PERCENT;
 }
 
-void window_flush_ahead(struct dc_sink *k)
+void write_buffers_flush_ahead(struct dc_sink *k)
 {
-    struct window *w = window_of(k);
+    struct write_buffers *w = write_buffers_of(k);
 
     if (k->in_flight > 0 || w->sync != SYNC_IDLE || w->failed ||
         w->load.bytes < WINDOW_AHEAD_BYTES || !has_time_to_spare(&w->load))
@@ -370,9 +373,9 @@ void window_flush_ahead(struct dc_sink *k)
     slot_ready(w, &w->flush);
 }
 
-enum dc_sync window_sync(struct dc_sink *k, struct dc_err *err)
+enum dc_sync write_buffers_sync(struct dc_sink *k, struct dc_err *err)
 {
-    struct window *w = window_of(k);
+    struct write_buffers *w = write_buffers_of(k);
 
     if (w->sync == SYNC_ASKED && k->ops->reap(k, err) != 0)
         return DC_SYNC_FAIL;

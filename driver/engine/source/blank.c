@@ -58,7 +58,7 @@ static const struct dc_stage_ops blank_ops = {
 };
 
 int dc_source_blank_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                         const struct dc_source_ways *ways, struct dc_waker waker,
+                         const struct dc_source_options *options, struct dc_waker waker,
                          struct dc_source **ret, struct dc_err *err)
 {
     (void)loop;
@@ -73,8 +73,8 @@ int dc_source_blank_open(struct dc_loop *loop, const struct dc_source_spec *spec
     *s = (struct source_blank){.src.st.ops = &blank_ops, .src.known = true};
     s->src.info = (struct dc_source_info){.served_bytes = spec->blank_bytes, .seekable = true};
     s->end = spec->blank_bytes;
-    if (ways->head_bytes > 0)
-        s->end = DC_MIN(s->end, ways->head_bytes);
+    if (options->head_bytes > 0)
+        s->end = DC_MIN(s->end, options->head_bytes);
     *ret = &s->src;
     return 0;
 }

@@ -31,7 +31,7 @@ struct source_chain {
     struct dc_loop *loop;
     struct dc_waker waker;
     struct source_spec spec;
-    struct dc_source_ways ways; /* of the runs */
+    struct dc_source_options options; /* of the runs */
     bool owns_http;
     bool looks;         /* only the head is wanted */
     uint64_t head_left; /* bytes to hand out, when only the head is wanted */
@@ -63,7 +63,7 @@ static int open_object(const struct source_chain *s, const char *url, struct dc_
 
     spec.url = url;
     return (spec.kind == DC_SOURCE_FILE ? dc_source_file_open : dc_source_http_open)(
-        s->loop, &spec, &s->ways, s->waker, ret, err);
+        s->loop, &spec, &s->options, s->waker, ret, err);
 }
 
 /* Of an object: its holes are bytes like others. */
@@ -191,7 +191,7 @@ static int open_run(struct source_chain *s, struct dc_err *err)
             break;
         len += blocks[run->end].len;
     }
-    s->ways.total_bytes = object->size;
+    s->options.total_bytes = object->size;
     if (!url || open_object(s, url, &run->source, err) != 0)
         return -1;
     s->n_runs++;
@@ -298,7 +298,7 @@ static void chain_close(struct dc_stage *st)
         dc_stage_close(&s->index_source->st);
     close_earlier_index(s);
     if (s->owns_http)
-        dc_http_free(s->ways.http);
+        dc_http_free(s->options.http);
     dc_digest_free(s->digest);
     dc_chain_index_done(&s->index);
     source_spec_done(&s->spec);
@@ -318,7 +318,7 @@ static void chain_close_at(struct source_chain **s)
 }
 
 int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                         const struct dc_source_ways *ways, struct dc_waker waker,
+                         const struct dc_source_options *options, struct dc_waker waker,
                          struct dc_source **ret, struct dc_err *err)
 {
     DC_AUTO(chain_close_at) struct source_chain *s = calloc(1, sizeof *s);
@@ -328,22 +328,23 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
     *s = (struct source_chain){.src.st.ops = &chain_ops,
                                .loop = loop,
                                .waker = waker,
-                               .ways = *ways,
-                               .owns_http = !ways->http && spec->kind == DC_SOURCE_HTTP,
-                               .looks = ways->head_bytes > 0,
-                               .head_left = ways->head_bytes ? ways->head_bytes : UINT64_MAX,
+                               .options = *options,
+                               .owns_http = !options->http && spec->kind == DC_SOURCE_HTTP,
+                               .looks = options->head_bytes > 0,
+                               .head_left =
+                                   options->head_bytes ? options->head_bytes : UINT64_MAX,
                                .parser.index = &s->index};
-    if (ways->head_bytes > 0) /* who looks asks again by himself */
-        s->ways.max_tries = 0;
-    s->ways.head_bytes = s->ways.total_bytes = 0;
-    s->ways.keeps = 0;
-    s->ways.buffer_bytes = 2 * ways->buffer_bytes / RUNS_MAX;
+    if (options->head_bytes > 0) /* who looks asks again by himself */
+        s->options.max_tries = 0;
+    s->options.head_bytes = s->options.total_bytes = 0;
+    s->options.keeps = 0;
+    s->options.buffer_bytes = 2 * options->buffer_bytes / RUNS_MAX;
     if (source_spec_copy(spec, &s->spec, err) != 0 ||
         dc_digest_new("sha256", &s->digest, err) != 0 ||
-        (s->owns_http && dc_http_new(loop, &s->ways.http, err) != 0) ||
+        (s->owns_http && dc_http_new(loop, &s->options.http, err) != 0) ||
         open_object(s, spec->url, &s->index_source, err) != 0)
         return -1;
-    s->ways.validator = NULL;
+    s->options.validator = NULL;
     *ret = &dc_steal(s)->src;
     return 0;
 }

@@ -235,7 +235,7 @@ static enum dc_err_kind open_kind(int sys)
 
 /* A file never answers WAIT: nobody has to be woken. */
 int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                        const struct dc_source_ways *ways, struct dc_waker waker,
+                        const struct dc_source_options *options, struct dc_waker waker,
                         struct dc_source **ret, struct dc_err *err)
 {
     dc_autoclose int fd = open(spec->url, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -250,8 +250,8 @@ int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         return dc_fail(err, DC_REMOTE, errno, "stat %s", spec->url);
     if (file_size(fd, &st, spec->url, &info.served_bytes, err) != 0)
         return -1;
-    file_validator(&st, spec->kind, info.served_bytes, ways->validator, info.validator);
-    if (ways->validator && strcmp(ways->validator, info.validator) != 0)
+    file_validator(&st, spec->kind, info.served_bytes, options->validator, info.validator);
+    if (options->validator && strcmp(options->validator, info.validator) != 0)
         return dc_fail(err, DC_CHANGED, 0, "%s has changed since it was first read", spec->url);
 
     struct source_file *s = calloc(1, sizeof *s);
@@ -263,7 +263,8 @@ int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     s->extents = (struct source_extents){
         .fd = s->fd, .size = info.served_bytes, .blind = !S_ISREG(st.st_mode)};
     s->src.known = true;
-    s->end = ways->head_bytes ? DC_MIN(ways->head_bytes, info.served_bytes) : info.served_bytes;
+    s->end = options->head_bytes ? DC_MIN(options->head_bytes, info.served_bytes)
+                                 : info.served_bytes;
     s->to_the_end = s->end == info.served_bytes;
     (void)posix_fadvise(s->fd, 0, 0, POSIX_FADV_SEQUENTIAL); /* a hint */
     *ret = &s->src;

@@ -36,10 +36,11 @@ enum { RING_BYTES = 64 * 1024 }; /* what curl hands out, 16 KiB at a time, fits 
 /* No look at a head, but somebody who goes on without letting buffers be kept: a decoder. */
 static void http_widen(struct source_http *s, const struct dc_span *span)
 {
-    if (span->keep || s->src.pulled < RING_BYTES || s->intake.ring.cap >= s->ways.buffer_bytes)
+    if (span->keep || s->src.pulled < RING_BYTES ||
+        s->buffer.ring.cap >= s->options.buffer_bytes)
         return;
-    if (source_ring_resize(&s->intake.ring, s->ways.buffer_bytes) != 0)
-        s->ways.buffer_bytes = 0; /* it is slower without, no more */
+    if (source_ring_resize(&s->buffer.ring, s->options.buffer_bytes) != 0)
+        s->options.buffer_bytes = 0; /* it is slower without, no more */
 }
 
 /* Small pieces are held back until they make a whole pull: the format above then copies none. */
@@ -52,21 +53,21 @@ static enum dc_pull http_pull(struct dc_stage *st, struct dc_span *span, struct 
         *err = s->err;
         return DC_PULL_FAIL;
     }
-    if (last && source_intake_empty(&s->intake)) {
+    if (last && receive_buffer_empty(&s->buffer)) {
         if (s->state != HTTP_ENDED) { /* soon: its connection then serves the next window */
             s->wanted = 1;
             return DC_PULL_WAIT;
         }
-        source_intake_reset(&s->intake); /* what was kept is the caller's again */
+        receive_buffer_reset(&s->buffer); /* what was kept is the caller's again */
         return DC_PULL_END;
     }
     http_widen(s, span);
-    bool served = source_intake_pull(&s->intake, span, last);
-    if (s->req && source_intake_has_room(&s->intake))
+    bool served = receive_buffer_pull(&s->buffer, span, last);
+    if (s->req && receive_buffer_has_room(&s->buffer))
         dc_http_resume(s->req);
     if (!served) {
         /* Kept buffers are full or not; else so many bytes as the ring may ever hold. */
-        s->wanted = span->buf ? source_intake_enough(&s->intake, span) : 1;
+        s->wanted = span->buf ? receive_buffer_enough(&s->buffer, span) : 1;
         return DC_PULL_WAIT;
     }
     span->off = s->out;
@@ -81,7 +82,7 @@ static int seek_check(const struct source_http *s, uint64_t off, struct dc_err *
 {
     if (!s->src.known || off == 0)
         return 0;
-    if (!s->src.info.seekable && !s->ways.skips)
+    if (!s->src.info.seekable && !s->options.skips)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "%s cannot be read from the middle: the server does not offer ranges, or "
@@ -100,7 +101,7 @@ static int http_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_
     if (seek_check(s, off, err) != 0)
         return -1;
     source_http_stop(s);
-    source_intake_reset(&s->intake);
+    receive_buffer_reset(&s->buffer);
     dc_err_clear(&s->err);
     s->from = s->got = s->out = off;
     source_prefix_reset(s->prefix);
@@ -125,7 +126,7 @@ static void http_close(struct dc_stage *st)
     if (s->owns_http)
         dc_http_free(s->http);
     source_object_free(s->object);
-    source_intake_done(&s->intake);
+    receive_buffer_done(&s->buffer);
     source_prefix_free(s->prefix);
     source_spec_done(&s->spec);
     free(s);
@@ -163,28 +164,28 @@ static int http_connect(struct source_http *s, struct dc_err *err)
 }
 
 int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                        const struct dc_source_ways *ways, struct dc_waker waker,
+                        const struct dc_source_options *options, struct dc_waker waker,
                         struct dc_source **ret, struct dc_err *err)
 {
     DC_AUTO(http_close_at) struct source_http *s = calloc(1, sizeof *s);
     DC_AUTO(dc_url_done) struct dc_url url = {0};
-    size_t ring = ways->keeps > 0 ? 0 : ways->buffer_bytes;
+    size_t ring = options->keeps > 0 ? 0 : options->buffer_bytes;
 
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "http source");
     *s = (struct source_http){.src.st.ops = &http_ops,
-                              .src.st.keeps = ways->keeps,
+                              .src.st.keeps = options->keeps,
                               .loop = loop,
                               .waker = waker,
-                              .ways = *ways,
-                              .http = ways->http,
-                              .total = ways->total_bytes,
+                              .options = *options,
+                              .http = options->http,
+                              .total = options->total_bytes,
                               .retry.fire = source_http_again,
                               .quiet.fire = source_http_quiet,
-                              .to = ways->head_bytes ? ways->head_bytes : UINT64_MAX};
-    if (ways->validator)
-        snprintf(s->expected, sizeof s->expected, "%s", ways->validator);
-    s->ways.validator = NULL; /* the caller's; ours is in expected */
+                              .to = options->head_bytes ? options->head_bytes : UINT64_MAX};
+    if (options->validator)
+        snprintf(s->expected, sizeof s->expected, "%s", options->validator);
+    s->options.validator = NULL; /* the caller's; ours is in expected */
     if (source_spec_copy(spec, &s->spec, err) != 0 || http_connect(s, err) != 0 ||
         source_object_open(spec, s->http, &s->object, err) != 0 ||
         dc_url_parse(s->object ? s->object->request_url : spec->url, &url, err) != 0)
@@ -192,7 +193,7 @@ int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     memcpy(s->name, url.name, sizeof s->name);
     s->prefix = source_prefix_new();
     if (!s->prefix ||
-        source_intake_init(&s->intake, DC_MAX(ring, (size_t)RING_BYTES), ways->keeps) != 0)
+        receive_buffer_init(&s->buffer, DC_MAX(ring, (size_t)RING_BYTES), options->keeps) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "receive buffer");
     if (source_http_ask(s, err) != 0)
         return -1;

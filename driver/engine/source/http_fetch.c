@@ -78,11 +78,12 @@ void source_http_quiet(struct dc_loop_timer *t)
 
     if (!s->req)
         return;
-    if (s->taken == s->quiet_at && source_intake_has_room(&s->intake) && !s->src.waits[0])
-        (void)snprintf(s->src.waits, sizeof s->src.waits,
-                       "%s has sent nothing for %d s; the connection is given up at %s",
-                       s->name, QUIET_MS / 1000,
-                       source_http_time(s->ways.stall_timeout_s * 1000ull - QUIET_MS, until));
+    if (s->taken == s->quiet_at && receive_buffer_has_room(&s->buffer) && !s->src.waits[0])
+        (void)snprintf(
+            s->src.waits, sizeof s->src.waits,
+            "%s has sent nothing for %d s; the connection is given up at %s", s->name,
+            QUIET_MS / 1000,
+            source_http_time(s->options.stall_timeout_s * 1000ull - QUIET_MS, until));
     s->quiet_at = s->taken;
     dc_loop_timer_arm(s->loop, t, QUIET_MS);
 }
@@ -111,7 +112,7 @@ static void http_wake(struct source_http *s)
 {
     bool over = s->state == HTTP_FAILED || source_http_all_in(s);
 
-    if (s->wanted == 0 || (!over && !source_intake_ready(&s->intake, s->wanted)))
+    if (s->wanted == 0 || (!over && !receive_buffer_ready(&s->buffer, s->wanted)))
         return;
     s->wanted = 0;
     s->waker.wake(s->waker.arg);
@@ -147,7 +148,7 @@ static void check_other_connections(struct source_http *s)
 
 static void http_wait(struct source_http *s, unsigned attempt, const struct dc_err *why)
 {
-    uint64_t ms = dc_retry_wait_ms(&s->ways.backoff, attempt, s->retry_after_s);
+    uint64_t ms = dc_retry_wait_ms(&s->options.backoff, attempt, s->retry_after_s);
 
     dc_retry_describe("the source", ms, why, s->src.waits, sizeof s->src.waits);
     dc_loop_timer_arm(s->loop, &s->retry, ms);
@@ -165,8 +166,8 @@ static bool has_existed(const struct source_http *s)
 /* A mirror does not have it, or not this version: the next one that the url names may. */
 static void http_refused(struct source_http *s, struct dc_err *err)
 {
-    unsigned most =
-        has_existed(s) ? s->ways.max_tries : DC_MIN(s->ways.max_tries, FIRST_MIRRORS - 1u);
+    unsigned most = has_existed(s) ? s->options.max_tries
+                                   : DC_MIN(s->options.max_tries, FIRST_MIRRORS - 1u);
 
     if (s->tries < most)
         http_wait(s, 0, err);
@@ -190,13 +191,13 @@ static void http_retry(struct source_http *s, struct dc_err *err)
 {
     if (s->got > s->got_before) /* some servers and proxies cut all after so many bytes */
         s->tries = 0;
-    unsigned most = err->sys == DC_HTTP_LASTING && !has_existed(s) ? 1 : s->ways.max_tries;
+    unsigned most = err->sys == DC_HTTP_LASTING && !has_existed(s) ? 1 : s->options.max_tries;
 
     if (comes_much_later(s, err)) {
         http_fail(s, err);
         return;
     }
-    if (s->tries >= most || s->ways.head_bytes > 0) {
+    if (s->tries >= most || s->options.head_bytes > 0) {
         if (s->tries > 0)
             (void)dc_wrap(err, "gave up after %u tries", s->tries + 1);
         http_fail(s, err);
@@ -274,13 +275,13 @@ static bool on_head(void *arg, const struct dc_http_head *head)
                                    .got = s->got,
                                    .ranged = s->ranged,
                                    .vouched = http_vouched(s),
-                                   .skips = s->ways.skips,
+                                   .skips = s->options.skips,
                                    .total = s->total,
                                    .validator = wanted_version(s)};
 
     s->retry_after_s = head->retry_after_s;
     s->redirected = head->redirected;
-    if (http_answer_check(head, &wish, &s->skip, &s->err) != 0) {
+    if (http_response_check(head, &wish, &s->skip, &s->err) != 0) {
         s->src.renamed = is_renamed(s, head);
         s->moves = can_move(s);
         s->src.whole_only =
@@ -291,13 +292,13 @@ static bool on_head(void *arg, const struct dc_http_head *head)
         source_object_served(s->object);
     if (!s->src.known) {
         /* Of an object there are no mirrors: its ETag tells versions apart. */
-        http_answer_learn(head, s->object ? "\"" : wish.validator, &s->src.info, s->src.tag);
+        http_response_learn(head, s->object ? "\"" : wish.validator, &s->src.info, s->src.tag);
         if (s->object)
             (void)snprintf(s->src.info.digest, sizeof s->src.info.digest, "%s",
                            s->object->digest);
         s->src.known = true;
         s->src.mirror = head->redirected && s->src.info.validator[0] == '"';
-        s->joins = http_answer_joins(head);
+        s->joins = http_response_joins(head);
         s->total = DC_MAX(s->total, s->src.info.served_bytes);
     }
     if (s->total == 0 && head->status != 200)
@@ -337,7 +338,7 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
     if (s->comparing && !compare_prefix(s, data, skip))
         return DC_HTTP_STOP;
     size_t want = DC_MIN(len - skip, s->to - s->got);
-    size_t took = source_intake_put(&s->intake, (const char *)data + skip, want);
+    size_t took = receive_buffer_put(&s->buffer, (const char *)data + skip, want);
 
     if (is_remembered(s))
         source_prefix_add(s->prefix, (const char *)data + skip, took);
@@ -516,7 +517,7 @@ int source_http_ask(struct source_http *s, struct dc_err *err)
                                .password = spec->password,
                                .ca_pem = spec->ca_pem,
                                .insecure = spec->insecure,
-                               .stall_timeout_s = s->ways.stall_timeout_s,
+                               .stall_timeout_s = s->options.stall_timeout_s,
                                .max_redirects = MAX_REDIRECTS,
                                .keep_mirror = true,
                                .use_proxy_env = true,
@@ -527,7 +528,7 @@ int source_http_ask(struct source_http *s, struct dc_err *err)
     if (s->object && source_object_ask(s->object, &ask, err) != 0)
         return -1;
     s->state = HTTP_ASKING;
-    if (s->object && s->ways.head_bytes > 0 && source_checksum_is_due(s->object))
+    if (s->object && s->options.head_bytes > 0 && source_checksum_is_due(s->object))
         return source_checksum_ask(s->object, &ask, on_checksum, s, err);
     s->part = s->redirected = false;
     s->skip = 0;

@@ -185,8 +185,8 @@ static bool are_taken_here(const char *encodings)
     return true;
 }
 
-int http_answer_check(const struct dc_http_head *head, const struct http_wish *wish,
-                      uint64_t *ret_skip, struct dc_err *err)
+int http_response_check(const struct dc_http_head *head, const struct http_wish *wish,
+                        uint64_t *ret_skip, struct dc_err *err)
 {
     bool nothing = head->status == 416 && wish->ranged, part = head->status == 206;
 
@@ -209,14 +209,15 @@ int http_answer_check(const struct dc_http_head *head, const struct http_wish *w
     return 0;
 }
 
-void http_answer_learn(const struct dc_http_head *head, const char *expected,
-                       struct dc_source_info *ret, char ret_tag[256])
+void http_response_learn(const struct dc_http_head *head, const char *expected,
+                         struct dc_source_info *ret, char ret_tag[256])
 {
     bool dated = head->last_modified && head->settled && expected[0] != '"';
     const char *validator = has_strong_tag(head) && !dated ? head->etag : head->last_modified;
 
     /* Parts of what may be several versions are worth nothing. */
-    *ret = (struct dc_source_info){.seekable = head->accept_ranges && http_answer_joins(head)};
+    *ret =
+        (struct dc_source_info){.seekable = head->accept_ranges && http_response_joins(head)};
     if (head->status != 200)
         ret->served_bytes = head->range_total;
     else if (head->content_length > 0)
@@ -226,7 +227,7 @@ void http_answer_learn(const struct dc_http_head *head, const char *expected,
     snprintf(ret_tag, 256, "%s", dated && has_strong_tag(head) ? head->etag : "");
 }
 
-bool http_answer_joins(const struct dc_http_head *head)
+bool http_response_joins(const struct dc_http_head *head)
 {
     return has_strong_tag(head) || (head->last_modified && head->settled);
 }

@@ -25,15 +25,15 @@ struct http_wish {
  * there is nothing behind wish->got. Else NOT_FOUND, DENIED, BAD_INPUT (the url or the request
  * is wrong), REMOTE (again later), CHANGED, UNSUPPORTED (no ranges, and one is needed).
  */
-int http_answer_check(const struct dc_http_head *head, const struct http_wish *wish,
-                      uint64_t *ret_skip, struct dc_err *err);
+int http_response_check(const struct dc_http_head *head, const struct http_wish *wish,
+                        uint64_t *ret_skip, struct dc_err *err);
 
 /*
  * Sizes and validator from a first answer that has passed the check; expected: the wish's validator.
  * The validator is the date where that tells versions apart: mirrors of one file, and servers behind
  * one name, have it in common, and each may make an ETag of its own. That goes to ret_tag then.
  */
-void http_answer_learn(const struct dc_http_head *head, const char *expected,
-                       struct dc_source_info *ret, char ret_tag[256]);
+void http_response_learn(const struct dc_http_head *head, const char *expected,
+                         struct dc_source_info *ret, char ret_tag[256]);
 /* Does its validator stand for one version only, so that parts may be put together? */
-bool http_answer_joins(const struct dc_http_head *head);
+bool http_response_joins(const struct dc_http_head *head);

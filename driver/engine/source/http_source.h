@@ -46,8 +46,8 @@ struct source_http {
     struct dc_loop *loop;
     struct dc_waker waker;
     struct source_spec spec;
-    struct dc_source_ways ways;
-    char expected[256]; /* ways.validator, copied; "": any */
+    struct dc_source_options options;
+    char expected[256]; /* options.validator, copied; "": any */
     char name[DC_URL_NAME];
     struct source_object *object;  /* NULL: a file of a web server */
     struct dc_google_login *login; /* before the next request; NULL: none is needed */
@@ -60,7 +60,7 @@ struct source_http {
     struct dc_err err; /* FAILED: why; else what this connection must end with */
     uint32_t retry_after_s;
 
-    struct source_intake intake;
+    struct receive_buffer buffer;
     uint64_t from, to;            /* the window: bytes of the file; to UINT64_MAX: to its end */
     uint64_t got;                 /* next byte to receive                             */
     uint64_t out;                 /* next byte to hand out                            */

@@ -33,19 +33,19 @@ static enum dc_pull memory_wait(struct source_memory *s)
     return DC_PULL_WAIT;
 }
 
-/* The oldest buffer comes back, the lent one takes its place; false: it is only kept. */
+/* The oldest buffer comes back, the borrowed one takes its place; false: it is only kept. */
 static bool memory_swap(struct source_memory *s, struct dc_span *span)
 {
-    const struct dc_span lent = *span;
+    const struct dc_span borrowed = *span;
 
     if (s->n_kept < s->m.keeps) {
-        s->kept[s->n_kept++] = lent;
+        s->kept[s->n_kept++] = borrowed;
         span->buf = NULL;
         return false;
     }
     *span = s->kept[0];
     memmove(s->kept, s->kept + 1, (s->n_kept - 1) * sizeof s->kept[0]);
-    s->kept[s->n_kept - 1] = lent;
+    s->kept[s->n_kept - 1] = borrowed;
     return true;
 }
 

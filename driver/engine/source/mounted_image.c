@@ -99,7 +99,7 @@ static int explain(const char *path, const struct dc_reference *image, struct dc
 }
 
 int dc_source_mounted_image_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                                 const struct dc_source_ways *ways, struct dc_waker waker,
+                                 const struct dc_source_options *options, struct dc_waker waker,
                                  struct dc_source **ret, struct dc_err *err)
 {
     dc_autofree char *path = NULL;
@@ -112,7 +112,7 @@ int dc_source_mounted_image_open(struct dc_loop *loop, const struct dc_source_sp
         return -1;
     assert(path);
     file.url = path;
-    if (dc_source_file_open(loop, &file, ways, waker, &disk, err) != 0)
+    if (dc_source_file_open(loop, &file, options, waker, &disk, err) != 0)
         return explain(path, &image, err);
     if (disk->info.served_bytes == 0) {
         dc_stage_close(&disk->st);

@@ -64,14 +64,15 @@ static bool is_lasting(const struct source_nbd *s, enum dc_err_kind kind)
 /* s->err says why. */
 static void nbd_broken(struct source_nbd *s)
 {
-    if (is_lasting(s, s->err.kind) || s->tries >= s->ways.max_tries || s->ways.head_bytes > 0) {
+    if (is_lasting(s, s->err.kind) || s->tries >= s->options.max_tries ||
+        s->options.head_bytes > 0) {
         if (s->tries > 0)
             (void)dc_wrap(&s->err, "gave up after %u tries", s->tries + 1);
         nbd_fail(s);
         return;
     }
     drop_connection(s);
-    uint64_t ms = dc_backoff_random_ms(&s->ways.backoff, s->tries++);
+    uint64_t ms = dc_backoff_random_ms(&s->options.backoff, s->tries++);
     dc_retry_describe("the source", ms, &s->err, s->src.waits, sizeof s->src.waits);
     s->src.retries++;
     s->state = NBD_WAITING;
@@ -144,7 +145,7 @@ static void nbd_progress(struct source_nbd *s)
         return;
     }
     watch_again(s);
-    dc_loop_timer_arm(s->loop, &s->stall, s->ways.stall_timeout_s * 1000ull);
+    dc_loop_timer_arm(s->loop, &s->stall, s->options.stall_timeout_s * 1000ull);
     if (s->state == NBD_READING)
         nbd_wake(s);
 }
@@ -173,7 +174,7 @@ static void on_stall(struct dc_loop_timer *t)
         return; /* nothing is asked for */
     dc_err_clear(&s->err);
     (void)dc_fail(&s->err, DC_TIMEOUT, 0, "%s has sent nothing for %u s", s->url.name,
-                  s->ways.stall_timeout_s);
+                  s->options.stall_timeout_s);
     nbd_broken(s);
 }
 
@@ -217,7 +218,7 @@ static int connect_begin(struct source_nbd *s, struct dc_err *err)
                                         .deny = spec->deny,
                                         .ca_pem = spec->ca_pem,
                                         .insecure = spec->insecure,
-                                        .timeout_s = s->ways.stall_timeout_s};
+                                        .timeout_s = s->options.stall_timeout_s};
 
     s->state = NBD_CONNECTING;
     return nbd_socket_open(s->loop, &how, on_connected, s, &s->connect, err);
@@ -336,7 +337,7 @@ static void nbd_close_at(struct source_nbd **s)
 static int make_buffers(struct source_nbd *s, struct dc_err *err)
 {
     s->piece_bytes = (size_t)DC_MAX(
-        DC_MIN(dc_align_down(s->ways.buffer_bytes / 2, GRAIN), PIECE_MOST), (uint64_t)GRAIN);
+        DC_MIN(dc_align_down(s->options.buffer_bytes / 2, GRAIN), PIECE_MOST), (uint64_t)GRAIN);
     s->buffers = malloc(PIECES * s->piece_bytes);
     if (!s->buffers)
         return dc_fail(err, DC_NO_MEMORY, 0, "nbd source");
@@ -346,7 +347,7 @@ static int make_buffers(struct source_nbd *s, struct dc_err *err)
 }
 
 int dc_source_nbd_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                       const struct dc_source_ways *ways, struct dc_waker waker,
+                       const struct dc_source_options *options, struct dc_waker waker,
                        struct dc_source **ret, struct dc_err *err)
 {
     DC_AUTO(nbd_close_at) struct source_nbd *s = calloc(1, sizeof *s);
@@ -356,21 +357,21 @@ int dc_source_nbd_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     *s = (struct source_nbd){.src.st.ops = &nbd_ops,
                              .loop = loop,
                              .waker = waker,
-                             .ways = *ways,
+                             .options = *options,
                              .watch = {.ready = on_event, .fd = -1},
                              .retry.fire = on_retry,
                              .stall.fire = on_stall,
                              .kick.fire = on_kick,
-                             .end = ways->head_bytes ? ways->head_bytes : UINT64_MAX};
+                             .end = options->head_bytes ? options->head_bytes : UINT64_MAX};
     (void)snprintf(s->expected, sizeof s->expected, "%s",
-                   ways->validator ? ways->validator : "");
-    s->ways.validator = NULL;
+                   options->validator ? options->validator : "");
+    s->options.validator = NULL;
     if (dc_nbd_url_parse(spec->url, &s->url, err) != 0 ||
         source_spec_copy(spec, &s->spec, err) != 0 || make_buffers(s, err) != 0 ||
         connect_begin(s, err) != 0)
         return -1;
-    if (ways->http)
-        dc_http_limit(ways->http, spec->bytes_per_s);
+    if (options->http)
+        dc_http_limit(options->http, spec->bytes_per_s);
     *ret = &dc_steal(s)->src;
     return 0;
 }

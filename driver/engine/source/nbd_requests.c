@@ -152,19 +152,19 @@ static int ask_piece(struct source_nbd *s, struct nbd_piece *p, uint64_t most)
         source_nbd_says(s, "read");
         return -1;
     }
-    if (s->ways.http)
-        dc_http_count(s->ways.http, p->len);
+    if (s->options.http)
+        dc_http_count(s->options.http, p->len);
     s->queue[s->n_queue++] = p;
     s->ask += p->len;
     if (!s->stall.armed)
-        dc_loop_timer_arm(s->loop, &s->stall, s->ways.stall_timeout_s * 1000ull);
+        dc_loop_timer_arm(s->loop, &s->stall, s->options.stall_timeout_s * 1000ull);
     return 0;
 }
 
 /* Downloads may have a limit. It is asked about again when more may come. */
 static bool is_held(struct source_nbd *s)
 {
-    uint64_t wait_ms = s->ways.http ? dc_http_wait_ms(s->ways.http) : 0;
+    uint64_t wait_ms = s->options.http ? dc_http_wait_ms(s->options.http) : 0;
 
     if (wait_ms > 0)
         dc_loop_timer_arm(s->loop, &s->kick, DC_MIN(wait_ms, (uint64_t)LIMIT_LOOK_MS));

@@ -81,8 +81,8 @@ struct source_nbd {
     struct dc_loop *loop;
     struct dc_waker waker;
     struct source_spec spec;
-    struct dc_source_ways ways;
-    char expected[256]; /* ways.validator, copied; "": any */
+    struct dc_source_options options;
+    char expected[256]; /* options.validator, copied; "": any */
     struct dc_nbd_url url;
     enum nbd_state state;
     struct dc_err err; /* the last failure */

@@ -24,35 +24,37 @@
 #include "source/receive_buffer.h"
 #include "source/source.h"
 
-struct dc_inlet {
+struct dc_push_source {
     struct dc_monitor
-        monitor; /* of all below; the bell is rung under it, nothing else is taken */
+        monitor; /* of all below; the wakeup is signalled under it, nothing else is taken */
     struct source_ring ring;
     uint64_t zeros;     /* that follow what is in the ring                              */
     uint64_t base, end; /* end: where the window of a seek ends                         */
     uint64_t total;
     bool ready, ended, closed, begun; /* begun: total is not asked any more             */
-    bool asleep;                      /* the fill waits for a ring of the bell          */
+    bool asleep;                      /* the fill waits for the wakeup          */
     struct dc_err failed;
     char validator[128];
-    char head[DC_INLET_HEAD_BYTES];
+    char head[DC_PUSH_SOURCE_HEAD_BYTES];
     size_t head_len;
-    struct source_inlet *stage; /* NULL: none is open */
+    struct source_push *stage; /* NULL: none is open */
 };
 
-struct source_inlet {
+struct source_push {
     struct dc_source src;
-    struct dc_inlet *in;
-    struct dc_bell bell;
+    struct dc_push_source *in;
+    struct dc_wakeup wakeup;
 };
 
-int dc_inlet_new(const struct dc_inlet_start *start, struct dc_inlet **ret, struct dc_err *err)
+int dc_push_source_new(const struct dc_push_source_start *start, struct dc_push_source **ret,
+                       struct dc_err *err)
 {
-    dc_autofree struct dc_inlet *in = calloc(1, sizeof *in);
+    dc_autofree struct dc_push_source *in = calloc(1, sizeof *in);
 
-    assert(start->head_len <= DC_INLET_HEAD_BYTES && start->buffer_bytes > start->head_len);
+    assert(start->head_len <= DC_PUSH_SOURCE_HEAD_BYTES &&
+           start->buffer_bytes > start->head_len);
     if (!in || source_ring_init(&in->ring, start->buffer_bytes) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "inlet of an upload");
+        return dc_fail(err, DC_NO_MEMORY, 0, "buffer of an upload");
     dc_monitor_init(&in->monitor);
     in->total = start->total;
     in->end = UINT64_MAX;
@@ -67,7 +69,7 @@ int dc_inlet_new(const struct dc_inlet_start *start, struct dc_inlet **ret, stru
     return 0;
 }
 
-void dc_inlet_free(struct dc_inlet *in)
+void dc_push_source_free(struct dc_push_source *in)
 {
     if (!in)
         return;
@@ -79,28 +81,28 @@ void dc_inlet_free(struct dc_inlet *in)
 
 /* --- Under the lock --- */
 
-static uint64_t get_wanted_offset(const struct dc_inlet *in)
+static uint64_t get_wanted_offset(const struct dc_push_source *in)
 {
     return in->base + in->ring.len + in->zeros;
 }
 
-static void wake_fill(struct dc_inlet *in)
+static void wake_fill(struct dc_push_source *in)
 {
     if (in->stage && in->asleep)
-        dc_bell_ring(&in->stage->bell);
+        dc_wakeup_signal(&in->stage->wakeup);
     in->asleep = false;
 }
 
-static void state_take(const struct dc_inlet *in, struct dc_inlet_state *ret)
+static void state_take(const struct dc_push_source *in, struct dc_push_source_state *ret)
 {
-    *ret = (struct dc_inlet_state){.wanted = get_wanted_offset(in),
-                                   .total = in->total,
-                                   .ready = in->ready && !in->closed,
-                                   .ended = in->ended,
-                                   .closed = in->closed};
+    *ret = (struct dc_push_source_state){.wanted = get_wanted_offset(in),
+                                         .total = in->total,
+                                         .ready = in->ready && !in->closed,
+                                         .ended = in->ended,
+                                         .closed = in->closed};
 }
 
-static void head_take(struct dc_inlet *in, uint64_t off, const char *data, size_t len)
+static void head_take(struct dc_push_source *in, uint64_t off, const char *data, size_t len)
 {
     if (off != in->head_len || in->head_len == sizeof in->head)
         return;
@@ -110,7 +112,7 @@ static void head_take(struct dc_inlet *in, uint64_t off, const char *data, size_
 }
 
 /* As much as there is room for; how many. */
-static size_t put_some(struct dc_inlet *in, const char *data, size_t len)
+static size_t put_some(struct dc_push_source *in, const char *data, size_t len)
 {
     size_t n = DC_MIN(len, in->ring.cap - in->ring.len);
 
@@ -123,7 +125,8 @@ static size_t put_some(struct dc_inlet *in, const char *data, size_t len)
     return n;
 }
 
-static int check_put(const struct dc_inlet *in, uint64_t off, uint64_t len, struct dc_err *err)
+static int check_put(const struct dc_push_source *in, uint64_t off, uint64_t len,
+                     struct dc_err *err)
 {
     uint64_t end;
 
@@ -143,14 +146,14 @@ static int check_put(const struct dc_inlet *in, uint64_t off, uint64_t len, stru
 
 /* --- For those who put --- */
 
-void dc_inlet_get_state(struct dc_inlet *in, struct dc_inlet_state *ret)
+void dc_push_source_get_state(struct dc_push_source *in, struct dc_push_source_state *ret)
 {
     dc_monitor_lock(&in->monitor);
     state_take(in, ret);
     dc_monitor_unlock(&in->monitor);
 }
 
-void dc_inlet_wait_ready(struct dc_inlet *in, uint32_t ms)
+void dc_push_source_wait_ready(struct dc_push_source *in, uint32_t ms)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
 
@@ -160,7 +163,7 @@ void dc_inlet_wait_ready(struct dc_inlet *in, uint32_t ms)
     dc_monitor_unlock(&in->monitor);
 }
 
-void dc_inlet_wait_wanted(struct dc_inlet *in, uint64_t off, uint32_t ms)
+void dc_push_source_wait_wanted(struct dc_push_source *in, uint64_t off, uint32_t ms)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
 
@@ -171,7 +174,7 @@ void dc_inlet_wait_wanted(struct dc_inlet *in, uint64_t off, uint32_t ms)
     dc_monitor_unlock(&in->monitor);
 }
 
-int dc_inlet_total(struct dc_inlet *in, uint64_t total, struct dc_err *err)
+int dc_push_source_total(struct dc_push_source *in, uint64_t total, struct dc_err *err)
 {
     int rc = 0;
 
@@ -188,7 +191,7 @@ int dc_inlet_total(struct dc_inlet *in, uint64_t total, struct dc_err *err)
 }
 
 /* Under the lock: all of one piece, or false when there was no room in time, or a seek. */
-static bool put_piece(struct dc_inlet *in, const struct iovec *piece, uint64_t until)
+static bool put_piece(struct dc_push_source *in, const struct iovec *piece, uint64_t until)
 {
     size_t done = 0;
     bool more = true;
@@ -204,8 +207,9 @@ static bool put_piece(struct dc_inlet *in, const struct iovec *piece, uint64_t u
     return done == piece->iov_len;
 }
 
-int dc_inlet_put_pieces(struct dc_inlet *in, uint64_t off, const struct iovec *pieces, size_t n,
-                        uint32_t ms, struct dc_inlet_state *ret, struct dc_err *err)
+int dc_push_source_put_pieces(struct dc_push_source *in, uint64_t off,
+                              const struct iovec *pieces, size_t n, uint32_t ms,
+                              struct dc_push_source_state *ret, struct dc_err *err)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
     size_t len = 0;
@@ -223,15 +227,16 @@ int dc_inlet_put_pieces(struct dc_inlet *in, uint64_t off, const struct iovec *p
     return rc;
 }
 
-int dc_inlet_put(struct dc_inlet *in, uint64_t off, const void *data, size_t len, uint32_t ms,
-                 struct dc_inlet_state *ret, struct dc_err *err)
+int dc_push_source_put(struct dc_push_source *in, uint64_t off, const void *data, size_t len,
+                       uint32_t ms, struct dc_push_source_state *ret, struct dc_err *err)
 {
     const struct iovec piece = {(void *)(uintptr_t)data, len};
 
-    return dc_inlet_put_pieces(in, off, &piece, 1, ms, ret, err);
+    return dc_push_source_put_pieces(in, off, &piece, 1, ms, ret, err);
 }
 
-int dc_inlet_zeros(struct dc_inlet *in, uint64_t off, uint64_t len, struct dc_err *err)
+int dc_push_source_zeros(struct dc_push_source *in, uint64_t off, uint64_t len,
+                         struct dc_err *err)
 {
     dc_monitor_lock(&in->monitor);
     int rc = check_put(in, off, len, err);
@@ -244,7 +249,7 @@ int dc_inlet_zeros(struct dc_inlet *in, uint64_t off, uint64_t len, struct dc_er
     return rc;
 }
 
-int dc_inlet_end(struct dc_inlet *in, struct dc_err *err)
+int dc_push_source_end(struct dc_push_source *in, struct dc_err *err)
 {
     int rc = 0;
 
@@ -262,7 +267,7 @@ int dc_inlet_end(struct dc_inlet *in, struct dc_err *err)
     return rc;
 }
 
-void dc_inlet_fail(struct dc_inlet *in, const struct dc_err *why)
+void dc_push_source_fail(struct dc_push_source *in, const struct dc_err *why)
 {
     dc_monitor_lock(&in->monitor);
     in->failed = *why;
@@ -270,7 +275,7 @@ void dc_inlet_fail(struct dc_inlet *in, const struct dc_err *why)
     dc_monitor_unlock(&in->monitor);
 }
 
-size_t dc_inlet_head(struct dc_inlet *in, void *to, size_t cap)
+size_t dc_push_source_head(struct dc_push_source *in, void *to, size_t cap)
 {
     dc_monitor_lock(&in->monitor);
     bool all = in->head_len == sizeof in->head;
@@ -282,9 +287,9 @@ size_t dc_inlet_head(struct dc_inlet *in, void *to, size_t cap)
 
 /* --- For the fill, on its loop --- */
 
-static void set_source_info(struct source_inlet *s)
+static void set_source_info(struct source_push *s)
 {
-    struct dc_inlet *in = s->in;
+    struct dc_push_source *in = s->in;
 
     s->src.known = true;
     s->src.info.served_bytes = in->total;
@@ -294,9 +299,9 @@ static void set_source_info(struct source_inlet *s)
                        in->validator);
 }
 
-static enum dc_pull pull_nothing(struct source_inlet *s)
+static enum dc_pull pull_nothing(struct source_push *s)
 {
-    struct dc_inlet *in = s->in;
+    struct dc_push_source *in = s->in;
 
     if (in->ended || in->base >= in->end) {
         set_source_info(s);
@@ -309,10 +314,9 @@ static enum dc_pull pull_nothing(struct source_inlet *s)
     return DC_PULL_WAIT;
 }
 
-static enum dc_pull pull_locked(struct source_inlet *s, struct dc_span *span,
-                                struct dc_err *err)
+static enum dc_pull pull_locked(struct source_push *s, struct dc_span *span, struct dc_err *err)
 {
-    struct dc_inlet *in = s->in;
+    struct dc_push_source *in = s->in;
 
     if (in->failed.kind != DC_OK) {
         *err = in->failed;
@@ -336,9 +340,9 @@ static enum dc_pull pull_locked(struct source_inlet *s, struct dc_span *span,
     return DC_PULL_SPAN;
 }
 
-static enum dc_pull inlet_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
+static enum dc_pull push_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
-    struct source_inlet *s = (struct source_inlet *)st;
+    struct source_push *s = (struct source_push *)st;
 
     dc_monitor_lock(&s->in->monitor);
     enum dc_pull got = pull_locked(s, span, err);
@@ -347,10 +351,10 @@ static enum dc_pull inlet_pull(struct dc_stage *st, struct dc_span *span, struct
 }
 
 /* Nobody keeps what has passed: the sender is asked for it again. */
-static int inlet_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
+static int push_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
 {
-    struct source_inlet *s = (struct source_inlet *)st;
-    struct dc_inlet *in = s->in;
+    struct source_push *s = (struct source_push *)st;
+    struct dc_push_source *in = s->in;
 
     (void)err;
     dc_monitor_lock(&in->monitor);
@@ -373,40 +377,40 @@ static int inlet_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc
     return 0;
 }
 
-static void inlet_close(struct dc_stage *st)
+static void push_close(struct dc_stage *st)
 {
-    struct source_inlet *s = (struct source_inlet *)st;
+    struct source_push *s = (struct source_push *)st;
 
     dc_monitor_lock(&s->in->monitor);
     s->in->stage = NULL;
     s->in->closed = true;
     dc_monitor_wake_all(&s->in->monitor);
     dc_monitor_unlock(&s->in->monitor);
-    dc_bell_close(&s->bell);
+    dc_wakeup_close(&s->wakeup);
     free(s);
 }
 
-#define OPS(text)                                                                    \
-    {                                                                                \
-        .name = (text), .pull = inlet_pull, .seek = inlet_seek, .close = inlet_close \
+#define OPS(text)                                                                 \
+    {                                                                             \
+        .name = (text), .pull = push_pull, .seek = push_seek, .close = push_close \
     }
 static const struct dc_stage_ops upload_ops = OPS("upload");
 static const struct dc_stage_ops remote_ops = OPS("remote");
 
-int dc_source_inlet_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                         const struct dc_source_ways *ways, struct dc_waker waker,
-                         struct dc_source **ret, struct dc_err *err)
+int dc_source_push_open(struct dc_loop *loop, const struct dc_source_spec *spec,
+                        const struct dc_source_options *options, struct dc_waker waker,
+                        struct dc_source **ret, struct dc_err *err)
 {
-    (void)ways; /* its buffer is the inlet's own, and it never tries again */
+    (void)options; /* its buffer is the push source's own, and it never tries again */
     if (!spec->inlet)
         return dc_fail(err, DC_BAD_INPUT, 0, "the source has no inlet");
-    struct source_inlet *s = calloc(1, sizeof *s);
+    struct source_push *s = calloc(1, sizeof *s);
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "upload source");
     s->src.st.ops = spec->kind == DC_SOURCE_REMOTE ? &remote_ops : &upload_ops;
     s->in = spec->inlet;
-    if (dc_bell_open(&s->bell, loop, waker, err) != 0) {
-        dc_bell_close(&s->bell);
+    if (dc_wakeup_open(&s->wakeup, loop, waker, err) != 0) {
+        dc_wakeup_close(&s->wakeup);
         free(s);
         return -1;
     }

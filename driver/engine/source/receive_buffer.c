@@ -61,23 +61,23 @@ size_t source_ring_take(struct source_ring *r, void *to, size_t cap)
 
 /* --- The buffer --- */
 
-int source_intake_init(struct source_intake *in, size_t ring_bytes, unsigned keeps)
+int receive_buffer_init(struct receive_buffer *in, size_t ring_bytes, unsigned keeps)
 {
-    *in = (struct source_intake){.keeps = keeps};
+    *in = (struct receive_buffer){.keeps = keeps};
     if (source_ring_init(&in->ring, ring_bytes) != 0)
         return -1;
     in->kept = calloc((size_t)keeps + 1, sizeof *in->kept);
     return in->kept ? 0 : -1;
 }
 
-void source_intake_done(struct source_intake *in)
+void receive_buffer_done(struct receive_buffer *in)
 {
     source_ring_done(&in->ring);
     free(in->kept);
-    *in = (struct source_intake){0};
+    *in = (struct receive_buffer){0};
 }
 
-void source_intake_reset(struct source_intake *in)
+void receive_buffer_reset(struct receive_buffer *in)
 {
     in->ring.at = in->ring.len = 0;
     in->n = in->at = in->full = 0;
@@ -85,19 +85,19 @@ void source_intake_reset(struct source_intake *in)
 }
 
 /* The i-th oldest. */
-static struct dc_span *kept_at(const struct source_intake *in, unsigned i)
+static struct dc_span *kept_at(const struct receive_buffer *in, unsigned i)
 {
     return &in->kept[(in->at + i) % (in->keeps + 1)];
 }
 
-static size_t kept_room(const struct source_intake *in)
+static size_t kept_room(const struct receive_buffer *in)
 {
     const struct dc_span *span = kept_at(in, in->full);
 
     return in->full < in->n ? span->cap - (size_t)span->len : 0;
 }
 
-static void kept_grow(struct source_intake *in, size_t n)
+static void kept_grow(struct receive_buffer *in, size_t n)
 {
     struct dc_span *span = kept_at(in, in->full);
 
@@ -106,7 +106,7 @@ static void kept_grow(struct source_intake *in, size_t n)
         in->full++;
 }
 
-static size_t kept_put(struct source_intake *in, const char *data, size_t len)
+static size_t kept_put(struct receive_buffer *in, const char *data, size_t len)
 {
     size_t taken = 0;
 
@@ -122,7 +122,7 @@ static size_t kept_put(struct source_intake *in, const char *data, size_t len)
     return taken;
 }
 
-size_t source_intake_put(struct source_intake *in, const void *data, size_t len)
+size_t receive_buffer_put(struct receive_buffer *in, const void *data, size_t len)
 {
     if (in->keeping)
         return kept_put(in, data, len);
@@ -131,28 +131,28 @@ size_t source_intake_put(struct source_intake *in, const void *data, size_t len)
     return source_ring_put(&in->ring, data, n) ? n : 0;
 }
 
-bool source_intake_has_room(const struct source_intake *in)
+bool receive_buffer_has_room(const struct receive_buffer *in)
 {
     return in->keeping ? in->full < in->n : in->ring.len <= in->ring.cap / 2;
 }
 
-bool source_intake_empty(const struct source_intake *in)
+bool receive_buffer_empty(const struct receive_buffer *in)
 {
     return in->ring.len == 0 && (in->n == 0 || kept_at(in, 0)->len == 0);
 }
 
-bool source_intake_ready(const struct source_intake *in, size_t enough)
+bool receive_buffer_ready(const struct receive_buffer *in, size_t enough)
 {
     return in->keeping ? in->full > 0 : in->ring.len >= enough;
 }
 
-size_t source_intake_enough(const struct source_intake *in, const struct dc_span *span)
+size_t receive_buffer_enough(const struct receive_buffer *in, const struct dc_span *span)
 {
     return DC_MIN(span->cap, in->ring.cap / 2);
 }
 
 /* What was received before the first buffer was kept. */
-static void ring_drain(struct source_intake *in)
+static void ring_drain(struct receive_buffer *in)
 {
     while (in->ring.len > 0 && in->full < in->n) {
         struct dc_span *span = kept_at(in, in->full);
@@ -162,9 +162,9 @@ static void ring_drain(struct source_intake *in)
     }
 }
 
-static bool kept_pull(struct source_intake *in, struct dc_span *span, bool last)
+static bool kept_pull(struct receive_buffer *in, struct dc_span *span, bool last)
 {
-    bool ready = in->full > 0 || (last && !source_intake_empty(in));
+    bool ready = in->full > 0 || (last && !receive_buffer_empty(in));
 
     in->keeping = true;
     if (!ready && in->n == in->keeps)
@@ -185,9 +185,9 @@ static bool kept_pull(struct source_intake *in, struct dc_span *span, bool last)
     return true;
 }
 
-bool source_intake_pull(struct source_intake *in, struct dc_span *span, bool last)
+bool receive_buffer_pull(struct receive_buffer *in, struct dc_span *span, bool last)
 {
-    size_t enough = source_intake_enough(in, span);
+    size_t enough = receive_buffer_enough(in, span);
 
     if (span->keep && in->keeps > 0)
         return kept_pull(in, span, last);

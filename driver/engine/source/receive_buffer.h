@@ -31,7 +31,7 @@ size_t source_ring_take(struct source_ring *r, void *to, size_t cap);
 
 /* --- The buffer --- */
 
-struct source_intake {
+struct receive_buffer {
     struct source_ring ring;
     struct dc_span *kept;  /* a ring of keeps + 1; len: bytes that it holds */
     unsigned keeps, n, at; /* n kept, from the oldest, at                   */
@@ -39,23 +39,23 @@ struct source_intake {
     bool keeping;          /* buffers are being kept: the ring only drains  */
 };
 
-int source_intake_init(struct source_intake *in, size_t ring_bytes,
-                       unsigned keeps); /* -1: OOM */
-void source_intake_done(struct source_intake *in);
+int receive_buffer_init(struct receive_buffer *in, size_t ring_bytes,
+                        unsigned keeps); /* -1: OOM */
+void receive_buffer_done(struct receive_buffer *in);
 /* Forget bytes and kept buffers. */
-void source_intake_reset(struct source_intake *in);
+void receive_buffer_reset(struct receive_buffer *in);
 
 /* How many bytes from data on have been taken: fewer than len when there is no more room. */
-size_t source_intake_put(struct source_intake *in, const void *data, size_t len);
+size_t receive_buffer_put(struct receive_buffer *in, const void *data, size_t len);
 /* Is there so much room again that a receiver that was refused should go on? */
-bool source_intake_has_room(const struct source_intake *in);
-bool source_intake_empty(const struct source_intake *in);
+bool receive_buffer_has_room(const struct receive_buffer *in);
+bool receive_buffer_empty(const struct receive_buffer *in);
 /* Would a pull that wants `enough` bytes (unless its buffer is kept) be served? */
-bool source_intake_ready(const struct source_intake *in, size_t enough);
+bool receive_buffer_ready(const struct receive_buffer *in, size_t enough);
 /* What a pull with such a buffer wants. */
-size_t source_intake_enough(const struct source_intake *in, const struct dc_span *span);
+size_t receive_buffer_enough(const struct receive_buffer *in, const struct dc_span *span);
 /*
  * Serve a pull. True: buf, cap, kind and len of *span are set. False: nothing yet; span->buf is
  * NULL when it has been kept. last: no more bytes come, what there is has to do.
  */
-bool source_intake_pull(struct source_intake *in, struct dc_span *span, bool last);
+bool receive_buffer_pull(struct receive_buffer *in, struct dc_span *span, bool last);

@@ -51,9 +51,10 @@ struct registry_layer {
  * download -> digest -> peek -> decode
  */
 static int registry_layer_open(struct registry_layer *l, struct dc_loop *loop,
-                               struct dc_source *source, const struct dc_source_ways *ways,
-                               struct dc_waker waker, const struct dc_oci_blob *blob,
-                               bool as_it_is, struct dc_err *err)
+                               struct dc_source *source,
+                               const struct dc_source_options *options, struct dc_waker waker,
+                               const struct dc_oci_blob *blob, bool as_it_is,
+                               struct dc_err *err)
 {
     char algorithm[8];
 
@@ -63,8 +64,8 @@ static int registry_layer_open(struct registry_layer *l, struct dc_loop *loop,
                                  .unpacks = as_it_is,
                                  .loop = loop,
                                  .waker = waker,
-                                 .unpack_bytes = ways->unpack_bytes,
-                                 .history_bytes = ways->history_bytes};
+                                 .unpack_bytes = options->unpack_bytes,
+                                 .history_bytes = options->history_bytes};
     (void)snprintf(algorithm, sizeof algorithm, "%.6s", blob->digest); /* sha256, sha512 */
     if (dc_filter_digest_open(l->top, algorithm, loop, waker, &l->digest, err) != 0)
         return -1;
@@ -81,10 +82,10 @@ static int registry_layer_open(struct registry_layer *l, struct dc_loop *loop,
  */
 static enum dc_pull choose_decoder(struct registry_layer *l, struct dc_err *err)
 {
-    const struct dc_decode_ways ways = {.memory_bytes = l->unpack_bytes,
-                                        .history_bytes = l->history_bytes,
-                                        .loop = l->loop,
-                                        .waker = l->waker};
+    const struct dc_decode_options options = {.memory_bytes = l->unpack_bytes,
+                                              .history_bytes = l->history_bytes,
+                                              .loop = l->loop,
+                                              .waker = l->waker};
     struct dc_source_info is = {0};
     const void *head = NULL;
     size_t len = 0;
@@ -94,7 +95,7 @@ static enum dc_pull choose_decoder(struct registry_layer *l, struct dc_err *err)
         return got;
     dc_format_recognise(head, len, &is);
     const struct dc_codec *codec = dc_decode_find(is.format);
-    if (codec && dc_decode_open(l->top, codec, &ways, &l->top, err) != 0)
+    if (codec && dc_decode_open(l->top, codec, &options, &l->top, err) != 0)
         return DC_PULL_FAIL;
     l->unpacks = true;
     return DC_PULL_SPAN;
@@ -148,9 +149,9 @@ struct source_registry {
     struct dc_loop *loop;
     struct dc_waker waker;
     struct source_spec spec;
-    struct dc_source_ways ways;
+    struct dc_source_options options;
     struct dc_reference image;
-    char expected[DC_OCI_DIGEST]; /* ways.validator, copied; "": any */
+    char expected[DC_OCI_DIGEST]; /* options.validator, copied; "": any */
     struct dc_http *http;
     bool owns_http;
     struct dc_registry_client *client; /* NULL: the image is in a file */
@@ -195,7 +196,7 @@ static int open_download(struct source_registry *s, const char *digest, struct d
     const struct dc_registry_login login = dc_registry_login(s->client);
     const char *headers[] = {login.header, NULL};
     struct dc_source_spec spec = s->spec.spec;
-    struct dc_source_ways ways = s->ways;
+    struct dc_source_options options = s->options;
 
     dc_autofree char *url = dc_registry_blob_url(&s->image, digest);
     if (!url)
@@ -205,10 +206,10 @@ static int open_download(struct source_registry *s, const char *digest, struct d
     spec.headers = headers;
     spec.user = login.user;
     spec.password = login.password;
-    ways.http = s->http;
-    ways.validator = NULL;
-    ways.head_bytes = 0;
-    return dc_source_http_open(s->loop, &spec, &ways, s->waker, ret, err);
+    options.http = s->http;
+    options.validator = NULL;
+    options.head_bytes = 0;
+    return dc_source_http_open(s->loop, &spec, &options, s->waker, ret, err);
 }
 
 /* The one on top of those that are below. */
@@ -219,8 +220,8 @@ static int open_layer(struct source_registry *s, bool as_it_is, struct dc_err *e
     int rc = s->archive ? oci_archive_open_blob(s->archive, blob->digest, &source, err)
                         : open_download(s, blob->digest, &source, err);
 
-    return rc == 0 ? registry_layer_open(&s->layer, s->loop, source, &s->ways, s->waker, blob,
-                                         as_it_is, err)
+    return rc == 0 ? registry_layer_open(&s->layer, s->loop, source, &s->options, s->waker,
+                                         blob, as_it_is, err)
                    : -1;
 }
 
@@ -282,7 +283,7 @@ static int read_entries(struct source_registry *s, struct dc_err *err)
     return disk ? begin_disk(s, err) : 0;
 }
 
-/* The disk, from the piece or straight into the lent buffer. */
+/* The disk, from the piece or straight into the borrowed buffer. */
 static enum dc_pull hand_out(struct source_registry *s, struct dc_span *span,
                              struct dc_err *err)
 {
@@ -566,13 +567,13 @@ static int connect_registry(struct source_registry *s, struct dc_err *err)
                                               .password = spec->password,
                                               .ca_pem = spec->ca_pem,
                                               .insecure = spec->insecure,
-                                              .max_tries = s->ways.max_tries,
-                                              .backoff = s->ways.backoff};
+                                              .max_tries = s->options.max_tries,
+                                              .backoff = s->options.backoff};
     const struct dc_registry_events ev = {.done = on_document, .renewed = on_renewed, .arg = s};
 
     if (dc_reference_parse_source(spec->url, &s->image, err) != 0)
         return -1;
-    s->http = s->ways.http;
+    s->http = s->options.http;
     s->owns_http = !s->http;
     if (s->owns_http && dc_http_new(s->loop, &s->http, err) != 0)
         return -1;
@@ -587,7 +588,7 @@ static int connect_registry(struct source_registry *s, struct dc_err *err)
 }
 
 int dc_source_registry_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                            const struct dc_source_ways *ways, struct dc_waker waker,
+                            const struct dc_source_options *options, struct dc_waker waker,
                             struct dc_source **ret, struct dc_err *err)
 {
     DC_AUTO(registry_close_at) struct source_registry *s = calloc(1, sizeof *s);
@@ -597,17 +598,18 @@ int dc_source_registry_open(struct dc_loop *loop, const struct dc_source_spec *s
     *s = (struct source_registry){.src.st.ops = &registry_ops,
                                   .loop = loop,
                                   .waker = waker,
-                                  .ways = *ways,
+                                  .options = *options,
                                   .later.fire = later_fire,
-                                  .head_left = ways->head_bytes ? ways->head_bytes : UINT64_MAX,
+                                  .head_left =
+                                      options->head_bytes ? options->head_bytes : UINT64_MAX,
                                   .piece = malloc(PIECE_BYTES)};
     if (!s->piece)
         return dc_fail(err, DC_NO_MEMORY, 0, "registry source");
-    if (ways->validator && dc_oci_digest_valid(ways->validator))
-        (void)snprintf(s->expected, sizeof s->expected, "%s", ways->validator);
-    s->ways.validator = NULL;
-    if (ways->head_bytes > 0) /* who looks asks again by himself */
-        s->ways.max_tries = 0;
+    if (options->validator && dc_oci_digest_valid(options->validator))
+        (void)snprintf(s->expected, sizeof s->expected, "%s", options->validator);
+    s->options.validator = NULL;
+    if (options->head_bytes > 0) /* who looks asks again by himself */
+        s->options.max_tries = 0;
     s->search.wanted = s->image.disk;
     if (source_spec_copy(spec, &s->spec, err) != 0 ||
         (spec->kind == DC_SOURCE_IMAGE_FILE ? open_archive(s, err)

@@ -8,25 +8,25 @@
 static const struct {
     enum dc_source_kind kind;
     int (*open)(struct dc_loop *loop, const struct dc_source_spec *spec,
-                const struct dc_source_ways *ways, struct dc_waker waker,
+                const struct dc_source_options *options, struct dc_waker waker,
                 struct dc_source **ret, struct dc_err *err);
 } kinds[] = {
     {DC_SOURCE_HTTP, dc_source_http_open},
     {DC_SOURCE_FILE, dc_source_file_open},
     {DC_SOURCE_STREAM, dc_source_stream_open},
     {DC_SOURCE_BLANK, dc_source_blank_open},
-    {DC_SOURCE_INLET, dc_source_inlet_open},
+    {DC_SOURCE_INLET, dc_source_push_open},
     {DC_SOURCE_VOLUME, dc_source_file_open},
-    {DC_SOURCE_REMOTE, dc_source_inlet_open},
+    {DC_SOURCE_REMOTE, dc_source_push_open},
     {DC_SOURCE_REGISTRY, dc_source_registry_open},
     {DC_SOURCE_IMAGE_FILE, dc_source_registry_open},
     {DC_SOURCE_NBD, dc_source_nbd_open},
     {DC_SOURCE_MOUNTED_IMAGE, dc_source_mounted_image_open},
 };
 
-void dc_source_ways_default(struct dc_source_ways *ret)
+void dc_source_options_default(struct dc_source_options *ret)
 {
-    *ret = (struct dc_source_ways){
+    *ret = (struct dc_source_options){
         .buffer_bytes = 2 * DC_MIB, /* one block to pull while the next comes in */
         .max_tries = 6,
         .backoff = {.base_ms = 200, .cap_ms = 10000},
@@ -36,7 +36,7 @@ void dc_source_ways_default(struct dc_source_ways *ret)
 }
 
 int dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                   const struct dc_source_ways *ways, struct dc_waker waker,
+                   const struct dc_source_options *options, struct dc_waker waker,
                    struct dc_source **ret, struct dc_err *err)
 {
     bool named = spec->kind == DC_SOURCE_HTTP || spec->kind == DC_SOURCE_FILE ||
@@ -47,10 +47,10 @@ int dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         return dc_fail(err, DC_BAD_INPUT, 0, "the source has no url");
     if ((spec->kind == DC_SOURCE_HTTP || spec->kind == DC_SOURCE_FILE) &&
         dc_chain_is_index(spec->url))
-        return dc_source_chain_open(loop, spec, ways, waker, ret, err);
+        return dc_source_chain_open(loop, spec, options, waker, ret, err);
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         if (kinds[i].kind == spec->kind)
-            return kinds[i].open(loop, spec, ways, waker, ret, err);
+            return kinds[i].open(loop, spec, options, waker, ret, err);
     }
     return dc_fail(err, DC_UNSUPPORTED, 0, "sources of kind %d are not known here",
                    (int)spec->kind);

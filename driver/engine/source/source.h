@@ -49,22 +49,22 @@ struct dc_source {
 /* Bytes of zeros to answer with, of `left` that come: all where span wants holes as a whole. */
 uint64_t dc_source_hole(const struct dc_span *span, uint64_t left);
 
-/* How a source reads; dc_source_ways_default() and then change what should differ. */
-struct dc_source_ways {
+/* How a source reads; dc_source_options_default() and then change what should differ. */
+struct dc_source_options {
     const char *validator; /* the source must still be this one; NULL: any. Copied     */
     uint64_t total_bytes;  /* and have so many bytes; 0: any                             */
     uint64_t head_bytes;   /* only the first bytes, and no retry; 0: all               */
     bool skips;           /* a window that is answered with the whole file is cut out of that */
     size_t buffer_bytes;  /* received and not yet pulled, at most                     */
-    unsigned keeps;       /* lent buffers that it may keep; 0: it copies from its own */
+    unsigned keeps;       /* borrowed buffers that it may keep; 0: it copies from its own */
     struct dc_http *http; /* connections to share, outlives it; NULL: its own         */
     unsigned max_tries;   /* failures in a row without progress before it gives up    */
     struct dc_backoff backoff; /* between them                                             */
     uint32_t stall_timeout_s;
-    /* REGISTRY: for unpacking layers, and history_bytes as in dc_decode_ways. */
+    /* REGISTRY: for unpacking layers, and history_bytes as in dc_decode_options. */
     uint64_t unpack_bytes, history_bytes;
 };
-void dc_source_ways_default(struct dc_source_ways *ret);
+void dc_source_options_default(struct dc_source_options *ret);
 
 /*
  * Open the source that spec names; spec is copied. Wrong specs fail at once, what the world
@@ -74,15 +74,15 @@ void dc_source_ways_default(struct dc_source_ways *ret);
  * A source whose info says seekable takes any offset up to served_bytes. HTTP also before the
  * first answer, which then is that of the window; it is seekable when the server offers ranges
  * and has a validator that holds its parts together (see source/http.c), and may always be read
- * from 0 again. All sources on ways->http bring the same allow, deny and bytes_per_s.
+ * from 0 again. All sources on options->http bring the same allow, deny and bytes_per_s.
  *
  * Failures of pulls: NOT_FOUND, DENIED, BAD_INPUT; REMOTE, TIMEOUT once the retries are used up;
- * CHANGED when it is not what it was at the start, or not ways->validator; UNSUPPORTED when a
- * window is answered with the whole file, unless ways->skips. While others on ways->http bring bytes,
+ * CHANGED when it is not what it was at the start, or not options->validator; UNSUPPORTED when a
+ * window is answered with the whole file, unless options->skips. While others on options->http bring bytes,
  * a source does not give up: the server may only want fewer connections. Of seeks: UNSUPPORTED, BAD_INPUT, NO_MEMORY.
  */
 int dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                   const struct dc_source_ways *ways, struct dc_waker waker,
+                   const struct dc_source_options *options, struct dc_waker waker,
                    struct dc_source **ret, struct dc_err *err);
 
 /*
@@ -92,34 +92,34 @@ int dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spec,
  * files are those of the image, so they are of the version that is asked for.
  */
 int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                        const struct dc_source_ways *ways, struct dc_waker waker,
+                        const struct dc_source_options *options, struct dc_waker waker,
                         struct dc_source **ret, struct dc_err *err);
 int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                        const struct dc_source_ways *ways, struct dc_waker waker,
+                        const struct dc_source_options *options, struct dc_waker waker,
                         struct dc_source **ret, struct dc_err *err);
 int dc_source_stream_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                          const struct dc_source_ways *ways, struct dc_waker waker,
+                          const struct dc_source_options *options, struct dc_waker waker,
                           struct dc_source **ret, struct dc_err *err);
 int dc_source_blank_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                         const struct dc_source_ways *ways, struct dc_waker waker,
+                         const struct dc_source_options *options, struct dc_waker waker,
                          struct dc_source **ret, struct dc_err *err);
-int dc_source_inlet_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                         const struct dc_source_ways *ways, struct dc_waker waker,
-                         struct dc_source **ret, struct dc_err *err);
+int dc_source_push_open(struct dc_loop *loop, const struct dc_source_spec *spec,
+                        const struct dc_source_options *options, struct dc_waker waker,
+                        struct dc_source **ret, struct dc_err *err);
 int dc_source_registry_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                            const struct dc_source_ways *ways, struct dc_waker waker,
+                            const struct dc_source_options *options, struct dc_waker waker,
                             struct dc_source **ret, struct dc_err *err);
 int dc_source_mounted_image_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                                 const struct dc_source_ways *ways, struct dc_waker waker,
+                                 const struct dc_source_options *options, struct dc_waker waker,
                                  struct dc_source **ret, struct dc_err *err);
 
 /* Of HTTP and FILE, where the url is that of an index: chain/names.h. */
 int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                         const struct dc_source_ways *ways, struct dc_waker waker,
+                         const struct dc_source_options *options, struct dc_waker waker,
                          struct dc_source **ret, struct dc_err *err);
 
 int dc_source_nbd_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                       const struct dc_source_ways *ways, struct dc_waker waker,
+                       const struct dc_source_options *options, struct dc_waker waker,
                        struct dc_source **ret, struct dc_err *err);
 
 /* Of an HTTP source: what it sends from its next request on. Copied. */
@@ -133,7 +133,7 @@ struct dc_source_memory {
     size_t len;
     size_t fragment;     /* bytes a pull at most; 0: as many as fit        */
     unsigned wait_every; /* every so-many-th pull answers WAIT; 0: none do */
-    unsigned keeps;      /* lent buffers that it keeps before one comes back */
+    unsigned keeps;      /* borrowed buffers that it keeps before one comes back */
 };
 /* loop may be NULL: nobody is woken then, the test just pulls again. */
 int dc_source_memory_open(struct dc_loop *loop, const struct dc_source_memory *m,

@@ -101,16 +101,16 @@ static enum dc_pull stream_hand_out(struct source_stream *s, struct dc_span *spa
     return DC_PULL_SPAN;
 }
 
-/* Fill the kept buffer; once it is full, or nothing more comes, the lent one takes its place. */
+/* Fill the kept buffer; once it is full, or nothing more comes, the borrowed one takes its place. */
 static enum dc_pull stream_pull_kept(struct source_stream *s, struct dc_span *span,
                                      struct dc_err *err)
 {
-    struct dc_span lent = *span;
+    struct dc_span borrowed = *span;
     enum dc_pull got = DC_PULL_SPAN;
 
     if (!s->kept.buf) {
-        s->kept = (struct dc_span){.buf = lent.buf, .cap = lent.cap};
-        lent.buf = NULL;
+        s->kept = (struct dc_span){.buf = borrowed.buf, .cap = borrowed.cap};
+        borrowed.buf = NULL;
     }
     while (got == DC_PULL_SPAN && s->kept.len < s->kept.cap) {
         size_t n = 0;
@@ -120,7 +120,7 @@ static enum dc_pull stream_pull_kept(struct source_stream *s, struct dc_span *sp
         s->kept.len += n;
     }
     if (got == DC_PULL_WAIT)
-        span->buf = lent.buf;
+        span->buf = borrowed.buf;
     if (got == DC_PULL_WAIT || got == DC_PULL_FAIL)
         return got;
     if (s->kept.len == 0) {
@@ -130,7 +130,7 @@ static enum dc_pull stream_pull_kept(struct source_stream *s, struct dc_span *sp
     span->buf = s->kept.buf;
     span->cap = s->kept.cap;
     (void)stream_hand_out(s, span, (size_t)s->kept.len);
-    s->kept = (struct dc_span){.buf = lent.buf, .cap = lent.cap};
+    s->kept = (struct dc_span){.buf = borrowed.buf, .cap = borrowed.cap};
     return DC_PULL_SPAN;
 }
 
@@ -188,7 +188,7 @@ static int stream_inspect(const struct dc_source_spec *spec, int *ret_flags,
 }
 
 int dc_source_stream_open(struct dc_loop *loop, const struct dc_source_spec *spec,
-                          const struct dc_source_ways *ways, struct dc_waker waker,
+                          const struct dc_source_options *options, struct dc_waker waker,
                           struct dc_source **ret, struct dc_err *err)
 {
     uint64_t bytes = 0;
@@ -199,16 +199,16 @@ int dc_source_stream_open(struct dc_loop *loop, const struct dc_source_spec *spe
     dc_autofree struct source_stream *s = calloc(1, sizeof *s);
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "stream source");
-    *s =
-        (struct source_stream){.src.st = {.ops = &stream_ops, .keeps = DC_MIN(ways->keeps, 1u)},
-                               .src.known = true,
-                               .src.info.served_bytes = bytes,
-                               .loop = loop,
-                               .waker = waker,
-                               .w = {.ready = stream_ready, .fd = spec->fd, .events = EPOLLIN},
-                               .fd = spec->fd,
-                               .flags = flags,
-                               .left = ways->head_bytes > 0 ? ways->head_bytes : UINT64_MAX};
+    *s = (struct source_stream){
+        .src.st = {.ops = &stream_ops, .keeps = DC_MIN(options->keeps, 1u)},
+        .src.known = true,
+        .src.info.served_bytes = bytes,
+        .loop = loop,
+        .waker = waker,
+        .w = {.ready = stream_ready, .fd = spec->fd, .events = EPOLLIN},
+        .fd = spec->fd,
+        .flags = flags,
+        .left = options->head_bytes > 0 ? options->head_bytes : UINT64_MAX};
     if (!(flags & O_NONBLOCK) && fcntl(spec->fd, F_SETFL, flags | O_NONBLOCK) != 0)
         return dc_fail(err, DC_BAD_INPUT, errno, "read without blocking");
     *ret = &dc_steal(s)->src;

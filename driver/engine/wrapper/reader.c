@@ -23,15 +23,15 @@ int reader_init(struct wrapper_reader *r, struct dc_err *err)
     uint64_t taken = 0;
 
     r->later.fire = later_fire;
-    return feed_init(&r->feed, r->up, r->memory, &taken, err);
+    return input_queue_init(&r->input, r->up, r->memory, &taken, err);
 }
 
 void reader_done(struct wrapper_reader *r)
 {
     if (r->loop)
         dc_loop_timer_disarm(r->loop, &r->later);
-    feed_done(&r->feed);
-    r->feed = (struct feed){0};
+    input_queue_done(&r->input);
+    r->input = (struct input_queue){0};
 }
 
 static int seek_window(struct wrapper_reader *r, uint64_t off, uint64_t len, struct dc_err *err)
@@ -40,10 +40,10 @@ static int seek_window(struct wrapper_reader *r, uint64_t off, uint64_t len, str
 
     if (dc_stage_seek(r->up, off, len, err) != 0)
         return -1;
-    feed_done(&r->feed); /* the seek has returned all buffers */
+    input_queue_done(&r->input); /* the seek has returned all buffers */
     r->at = off;
     r->skip = 0;
-    return feed_init(&r->feed, r->up, r->memory, &taken, err);
+    return input_queue_init(&r->input, r->up, r->memory, &taken, err);
 }
 
 int reader_seek(struct wrapper_reader *r, uint64_t off, struct dc_err *err)
@@ -63,7 +63,7 @@ void reader_use(struct wrapper_reader *r, size_t n)
 {
     r->at += n;
     if (n > 0)
-        (void)feed_use(&r->feed, n);
+        (void)input_queue_use(&r->input, n);
 }
 
 void reader_skip(struct wrapper_reader *r, uint64_t n)
@@ -78,9 +78,9 @@ bool reader_is_cut(const struct wrapper_reader *r)
 /* Skip bytes that have arrived. WAIT: other work on the loop gets a turn. */
 static enum dc_pull skip_pieces(struct wrapper_reader *r)
 {
-    const struct feed_piece *p;
+    const struct input_queue_piece *p;
 
-    while (r->skip > 0 && (p = feed_front(&r->feed))) {
+    while (r->skip > 0 && (p = input_queue_front(&r->input))) {
         size_t n = (size_t)DC_MIN(r->skip, (uint64_t)(p->len - p->used));
 
         r->skip -= n;
@@ -97,25 +97,26 @@ static enum dc_pull skip_pieces(struct wrapper_reader *r)
 /* An error is reported once the bytes before it are consumed. */
 static enum dc_pull pull_pieces(struct wrapper_reader *r, struct dc_err *err)
 {
-    enum dc_pull got = r->err.kind == DC_OK ? feed_fill(&r->feed, &r->err) : DC_PULL_FAIL;
+    enum dc_pull got =
+        r->err.kind == DC_OK ? input_queue_fill(&r->input, &r->err) : DC_PULL_FAIL;
 
     if (got != DC_PULL_FAIL)
         return got;
-    if (feed_front(&r->feed))
+    if (input_queue_front(&r->input))
         return DC_PULL_SPAN;
     *err = r->err;
     return DC_PULL_FAIL;
 }
 
 /* Read more; at the end of a request, start the next one. */
-static enum dc_pull fill_feed(struct wrapper_reader *r, struct dc_err *err)
+static enum dc_pull fill_input(struct wrapper_reader *r, struct dc_err *err)
 {
     bool far = r->total > 0 && r->skip >= SEEK_LEAST;
 
     if (far && r->at + r->skip < r->total && reader_seek(r, r->at + r->skip, err) != 0)
         return DC_PULL_FAIL;
     enum dc_pull got = pull_pieces(r, err);
-    if (got != DC_PULL_END || feed_front(&r->feed) || r->at + r->skip >= r->total)
+    if (got != DC_PULL_END || input_queue_front(&r->input) || r->at + r->skip >= r->total)
         return got;
     return reader_seek(r, r->at + r->skip, err) == 0 ? pull_pieces(r, err) : DC_PULL_FAIL;
 }
@@ -125,7 +126,7 @@ enum dc_pull reader_get(struct wrapper_reader *r, const uint8_t **ret, size_t *r
 {
     for (;;) {
         enum dc_pull got = skip_pieces(r);
-        const struct feed_piece *p = feed_front(&r->feed);
+        const struct input_queue_piece *p = input_queue_front(&r->input);
 
         if (got != DC_PULL_SPAN)
             return got;
@@ -134,8 +135,8 @@ enum dc_pull reader_get(struct wrapper_reader *r, const uint8_t **ret, size_t *r
             *ret_len = p->len - p->used;
             return DC_PULL_SPAN;
         }
-        got = fill_feed(r, err);
-        if (!feed_front(&r->feed) || got == DC_PULL_FAIL)
+        got = fill_input(r, err);
+        if (!input_queue_front(&r->input) || got == DC_PULL_FAIL)
             return got == DC_PULL_SPAN ? DC_PULL_WAIT : got; /* `up` kept the buffers */
     }
 }

@@ -10,13 +10,14 @@
 
 struct wrapper_reader {
     struct dc_stage *up;
-    uint64_t total;  /* size of the archive; 0: it can only be read as a stream */
-    uint64_t memory; /* for buffers: see feed_init()                                      */
+    uint64_t total; /* size of the archive; 0: it can only be read as a stream */
+    uint64_t
+        memory; /* for buffers: see input_queue_init()                                      */
     struct dc_loop *loop; /* NULL in tests: long skips do not pause */
     struct dc_waker waker;
 
     /* --- private --- */
-    struct feed feed;
+    struct input_queue input;
     uint64_t at, skip; /* offset of the next byte; bytes to skip from there */
     struct dc_err err; /* of the source; reported after the bytes that it delivered before */
     unsigned pieces;   /* skipped since the last pause */

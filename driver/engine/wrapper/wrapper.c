@@ -554,7 +554,7 @@ static void wrapper_close_at(struct wrapper **w)
         wrapper_close(&(*w)->st);
 }
 
-static int wrapper_new(struct dc_stage *up, const struct dc_wrapper_ways *ways,
+static int wrapper_new(struct dc_stage *up, const struct dc_wrapper_options *options,
                        struct wrapper **ret, struct dc_err *err)
 {
     DC_AUTO(wrapper_close_at) struct wrapper *w = calloc(1, sizeof *w);
@@ -562,45 +562,45 @@ static int wrapper_new(struct dc_stage *up, const struct dc_wrapper_ways *ways,
     if (!w)
         return dc_fail(err, DC_NO_MEMORY, 0, "archive");
     *w = (struct wrapper){.st = {.ops = &stream_ops, .up = up},
-                          .format = known_format(ways->format),
-                          .by_range = ways->by_range > 0,
-                          .whole = ways->whole,
+                          .format = known_format(options->format),
+                          .by_range = options->by_range > 0,
+                          .whole = options->whole,
                           .reader = {.up = up,
-                                     .total = ways->by_range,
-                                     .memory = ways->memory_bytes,
-                                     .loop = ways->loop,
-                                     .waker = ways->waker}};
+                                     .total = options->by_range,
+                                     .memory = options->memory_bytes,
+                                     .loop = options->loop,
+                                     .waker = options->waker}};
     assert(w->format);
     w->files.zip = strcmp(w->format, "zip") == 0;
-    if (ways->disk && ways->disk[0]) {
-        w->wanted = strdup(ways->disk);
+    if (options->disk && options->disk[0]) {
+        w->wanted = strdup(options->disk);
         if (!w->wanted)
             return dc_fail(err, DC_NO_MEMORY, 0, "archive");
     }
     w->choice.wanted = w->wanted;
-    w->choice.any_file = ways->any_file;
+    w->choice.any_file = options->any_file;
     *ret = dc_steal(w);
     return 0;
 }
 
-int dc_wrapper_open(struct dc_stage *up, const struct dc_wrapper_ways *ways,
+int dc_wrapper_open(struct dc_stage *up, const struct dc_wrapper_options *options,
                     struct dc_stage **ret, struct dc_err *err)
 {
     DC_AUTO(wrapper_close_at) struct wrapper *w = NULL;
 
-    if (wrapper_new(up, ways, &w, err) != 0 || reader_init(&w->reader, err) != 0)
+    if (wrapper_new(up, options, &w, err) != 0 || reader_init(&w->reader, err) != 0)
         return -1;
     *ret = &dc_steal(w)->st;
     return 0;
 }
 
-int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_ways *ways,
+int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_options *options,
                           struct dc_wrapped *disk, struct dc_stage **ret, struct dc_err *err)
 {
     DC_AUTO(wrapper_close_at) struct wrapper *w = NULL;
 
-    if (wrapper_new(up, ways, &w, err) != 0 ||
-        (ways->by_range == 0 && reader_init(&w->reader, err) != 0))
+    if (wrapper_new(up, options, &w, err) != 0 ||
+        (options->by_range == 0 && reader_init(&w->reader, err) != 0))
         return -1;
     w->disk = dc_wrapped_ref(disk);
     w->alone = true;

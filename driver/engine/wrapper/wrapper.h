@@ -39,7 +39,7 @@ bool dc_wrapper_knows(const char *format);
 /* For a raw image outside of an archive, of so many bytes (0: not known). DC_UNSUPPORTED: it is named like a piece. */
 int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err);
 
-struct dc_wrapper_ways {
+struct dc_wrapper_options {
     const char *format; /* "tar" or "zip"                                              */
     const char *disk;   /* which file, where there are several; NULL, "": there is one */
     /*
@@ -54,8 +54,8 @@ struct dc_wrapper_ways {
     struct dc_waker waker;
 };
 
-/* Reads the archive from up, which stays the caller's. ways is copied. */
-int dc_wrapper_open(struct dc_stage *up, const struct dc_wrapper_ways *ways,
+/* Reads the archive from up, which stays the caller's. options is copied. */
+int dc_wrapper_open(struct dc_stage *up, const struct dc_wrapper_options *options,
                     struct dc_stage **ret, struct dc_err *err);
 /*
  * Find the disk. Call it before the first pull and before another stage uses this one. SPAN: *ret belongs to st.
@@ -63,7 +63,7 @@ int dc_wrapper_open(struct dc_stage *up, const struct dc_wrapper_ways *ways,
  */
 enum dc_pull dc_wrapper_find(struct dc_stage *st, struct dc_wrapped **ret, struct dc_err *err);
 /* The same disk again, on another connection: by range, or from the start of the archive. */
-int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_ways *ways,
+int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_options *options,
                           struct dc_wrapped *disk, struct dc_stage **ret, struct dc_err *err);
 
 /*

@@ -12,7 +12,7 @@
 struct dc_part_reader {
     struct dc_part_file file;
     size_t part_bytes;
-    struct dc_bell bell;
+    struct dc_wakeup wakeup;
     struct dc_threads thread;
     struct dc_channel idle, full;
     struct dc_part **all; /* every buffer, for the end */
@@ -80,7 +80,7 @@ static void read_parts(void *arg, unsigned index)
             (void)dc_channel_put(&r->full, link);
         if (!more)
             dc_channel_end(&r->full);
-        dc_bell_ring(&r->bell);
+        dc_wakeup_signal(&r->wakeup);
     }
 }
 
@@ -118,7 +118,7 @@ int dc_part_reader_new(struct dc_loop *loop, const struct dc_part_file *file, si
     r->thread = (struct dc_threads){.run = read_parts, .arg = r};
     dc_channel_init(&r->idle);
     dc_channel_init(&r->full);
-    if (dc_bell_open(&r->bell, loop, (struct dc_waker){.wake = wake_nobody}, err) != 0 ||
+    if (dc_wakeup_open(&r->wakeup, loop, (struct dc_waker){.wake = wake_nobody}, err) != 0 ||
         make_buffers(r, buffers, err) != 0 || dc_digest_new("sha256", &r->whole, err) != 0) {
         dc_part_reader_free(r);
         return -1;
@@ -165,7 +165,7 @@ void dc_part_reader_free(struct dc_part_reader *r)
         free(r->all[i]);
     free(r->all);
     dc_digest_free(r->whole);
-    dc_bell_close(&r->bell);
+    dc_wakeup_close(&r->wakeup);
     dc_channel_done(&r->idle);
     dc_channel_done(&r->full);
     free(r);

@@ -58,6 +58,6 @@ int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
 void dc_remote_source_close(struct dc_remote_source *r); /* NULL is allowed */
 
 /* A push source for the next run of the engine, until dc_remote_source_end(). */
-int dc_remote_source_begin(struct dc_remote_source *r, struct dc_inlet **ret,
+int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **ret,
                            struct dc_err *err);
 void dc_remote_source_end(struct dc_remote_source *r);

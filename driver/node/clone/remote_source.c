@@ -34,7 +34,7 @@ struct dc_remote_source {
     struct dc_rpc_identity *identity;
     uint64_t total;
     char validator[256];
-    struct dc_inlet *push_source;
+    struct dc_push_source *push_source;
     pthread_t thread;
     _Atomic bool over; /* the engine has ended */
 };
@@ -74,10 +74,10 @@ static bool is_away(const struct dc_err *err)
 
 static bool given_up(struct dc_remote_source *r)
 {
-    struct dc_inlet_state s = {0};
+    struct dc_push_source_state s = {0};
 
     if (r->push_source)
-        dc_inlet_get_state(r->push_source, &s);
+        dc_push_source_get_state(r->push_source, &s);
     return s.closed || atomic_load(&r->over) || dc_job_cancelled(r->agent->table, r->job);
 }
 
@@ -121,13 +121,13 @@ static int check_same(const struct dc_remote_source *r, const response *got, str
 static int put_data(struct dc_remote_source *r, uint64_t offset,
                     const ProtobufCBinaryData *data, struct dc_err *err)
 {
-    struct dc_inlet_state s;
+    struct dc_push_source_state s;
     size_t done = 0;
 
-    dc_inlet_get_state(r->push_source, &s);
+    dc_push_source_get_state(r->push_source, &s);
     while (done < data->len && !s.closed && s.wanted == offset + done) {
-        if (dc_inlet_put(r->push_source, offset + done, data->data + done, data->len - done,
-                         READY_MS, &s, err) != 0)
+        if (dc_push_source_put(r->push_source, offset + done, data->data + done,
+                               data->len - done, READY_MS, &s, err) != 0)
             return -1;
         if (s.wanted >= offset + done && s.wanted <= offset + data->len)
             done = (size_t)(s.wanted - offset);
@@ -140,15 +140,15 @@ static int put_range(struct dc_remote_source *r, uint64_t offset, const response
                      struct dc_err *err)
 {
     uint64_t end = offset + got->zeros + got->data.len;
-    struct dc_inlet_state s;
+    struct dc_push_source_state s;
 
     if (got->zeros > INT64_MAX - offset)
         return dc_fail(err, DC_INTERNAL, 0, "more zeros than a volume can have");
-    if (dc_inlet_zeros(r->push_source, offset, got->zeros, err) != 0 ||
+    if (dc_push_source_zeros(r->push_source, offset, got->zeros, err) != 0 ||
         put_data(r, offset + got->zeros, &got->data, err) != 0)
         return -1;
-    dc_inlet_get_state(r->push_source, &s);
-    return got->last && s.wanted == end ? dc_inlet_end(r->push_source, err) : 0;
+    dc_push_source_get_state(r->push_source, &s);
+    return got->last && s.wanted == end ? dc_push_source_end(r->push_source, err) : 0;
 }
 
 static int copy_range(struct dc_remote_source *r, uint64_t offset, struct dc_err *err)
@@ -169,18 +169,18 @@ static void *run_reader(void *arg)
 {
     struct dc_remote_source *r = arg;
     struct dc_err err = {0};
-    struct dc_inlet_state s;
+    struct dc_push_source_state s;
 
     do {
-        dc_inlet_wait_ready(r->push_source, READY_MS);
-        dc_inlet_get_state(r->push_source, &s);
+        dc_push_source_wait_ready(r->push_source, READY_MS);
+        dc_push_source_get_state(r->push_source, &s);
         if (s.closed || atomic_load(&r->over))
             break;
         if (s.ended)
             sleep_ns(IDLE_NS);
     } while (!s.ready || s.ended || copy_range(r, s.wanted, &err) == 0);
     if (err.kind != DC_OK)
-        dc_inlet_fail(r->push_source, &err);
+        dc_push_source_fail(r->push_source, &err);
     return NULL;
 }
 
@@ -245,18 +245,18 @@ void dc_remote_source_close(struct dc_remote_source *r)
     free(r);
 }
 
-int dc_remote_source_begin(struct dc_remote_source *r, struct dc_inlet **ret,
+int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **ret,
                            struct dc_err *err)
 {
-    const struct dc_inlet_start start = {
+    const struct dc_push_source_start start = {
         .buffer_bytes = BUFFER_BYTES, .total = r->total, .validator = r->validator};
 
-    if (dc_inlet_new(&start, &r->push_source, err) != 0)
+    if (dc_push_source_new(&start, &r->push_source, err) != 0)
         return -1;
     atomic_store(&r->over, false);
     int rc = pthread_create(&r->thread, NULL, run_reader, r);
     if (rc != 0) {
-        dc_inlet_free(dc_steal(r->push_source));
+        dc_push_source_free(dc_steal(r->push_source));
         return dc_fail(err, DC_NO_MEMORY, rc, "thread that reads a volume");
     }
     *ret = r->push_source;
@@ -267,5 +267,5 @@ void dc_remote_source_end(struct dc_remote_source *r)
 {
     atomic_store(&r->over, true);
     pthread_join(r->thread, NULL);
-    dc_inlet_free(dc_steal(r->push_source));
+    dc_push_source_free(dc_steal(r->push_source));
 }

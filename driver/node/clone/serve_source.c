@@ -62,14 +62,15 @@ static int open_disk(struct dc_clone_source *l, const struct dc_request *req,
     const char *target = l->job->record.source_volume.paths.target;
     struct dc_source_spec spec = {.kind = DC_SOURCE_VOLUME, .url = target};
     dc_autofree char *disk = NULL;
-    struct dc_source_ways ways;
+    struct dc_source_options options;
 
     if (!req->source_volume.block && dc_source_volume_find_disk(target, &disk, err) != 0)
         return -1;
     if (disk)
         spec.url = disk;
-    dc_source_ways_default(&ways);
-    return dc_source_open(NULL, &spec, &ways, (struct dc_waker){no_wake, NULL}, &l->src, err);
+    dc_source_options_default(&options);
+    return dc_source_open(NULL, &spec, &options, (struct dc_waker){no_wake, NULL}, &l->src,
+                          err);
 }
 
 static void add_source(struct dc_clone_sources *all, struct dc_clone_source *l)

@@ -82,18 +82,18 @@ static int read_list(const struct dc_checksum_file *f, const char *url, char *te
                      struct dc_err *err)
 {
     struct dc_source_spec spec = *f->image;
-    struct dc_source_ways ways;
+    struct dc_source_options options;
     struct dc_source *src = NULL;
     struct dc_loop *loop;
 
     spec.url = url;
     spec.disk = NULL;
-    dc_source_ways_default(&ways);
-    ways.max_tries = MAX_TRIES;
+    dc_source_options_default(&options);
+    options.max_tries = MAX_TRIES;
     if (dc_loop_new(&loop, err) != 0)
         return -1;
     int rc =
-        dc_source_open(loop, &spec, &ways, (struct dc_waker){wake_nobody, NULL}, &src, err);
+        dc_source_open(loop, &spec, &options, (struct dc_waker){wake_nobody, NULL}, &src, err);
     if (rc == 0) {
         rc = pull_all(f, loop, src, text, ret, err);
         dc_stage_close(&src->st);

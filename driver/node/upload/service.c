@@ -112,15 +112,15 @@ static void restart_fill(struct dc_upload *u)
 
     dc_fail(&why, DC_CHANGED, 0, "the sender starts over");
     u->restart = true;
-    dc_inlet_fail(u->push_source, &why);
+    dc_push_source_fail(u->push_source, &why);
     dc_monitor_wake_all(&u->agent->uploads.monitor);
 }
 
 static bool has_bytes(struct dc_upload *u)
 {
-    struct dc_inlet_state s;
+    struct dc_push_source_state s;
 
-    dc_inlet_get_state(u->push_source, &s);
+    dc_push_source_get_state(u->push_source, &s);
     return s.wanted > 0 || s.ended || s.total > 0; /* also what was announced and never sent */
 }
 
@@ -219,7 +219,7 @@ static int wait_a_while(struct put *p, struct dc_err *err)
  * Under the lock: a push source that is not about to go. *ret NULL: the fill waits for the first bytes, which
  * these are not, or it is done.
  */
-static int await_push_source(struct put *p, struct dc_inlet **ret, struct dc_err *err)
+static int await_push_source(struct put *p, struct dc_push_source **ret, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
@@ -242,7 +242,7 @@ static int await_push_source(struct put *p, struct dc_inlet **ret, struct dc_err
 }
 
 /* Under the lock. The push source, to be used until let_go(); NULL: see await_push_source(). */
-static int use_inlet(struct put *p, struct dc_inlet **ret, struct dc_err *err)
+static int use_inlet(struct put *p, struct dc_push_source **ret, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
@@ -289,7 +289,7 @@ static int activate_fill(struct put *p, struct dc_err *err)
 }
 
 /* As many as there is room for in time. *ret: how it stands then. */
-static int put_data(struct put *p, struct dc_inlet *in, struct dc_inlet_state *ret,
+static int put_data(struct put *p, struct dc_push_source *in, struct dc_push_source_state *ret,
                     struct dc_err *err)
 {
     uint64_t from = p->req->offset;
@@ -298,7 +298,7 @@ static int put_data(struct put *p, struct dc_inlet *in, struct dc_inlet_state *r
 
     do {
         dc_rpc_bulk(p->call, at, pieces, PIECES, &n);
-        if (dc_inlet_put_pieces(in, from + at, pieces, n, WAIT_MS, ret, err) != 0)
+        if (dc_push_source_put_pieces(in, from + at, pieces, n, WAIT_MS, ret, err) != 0)
             return -1;
         for (size_t i = 0; i < n; i++)
             at += pieces[i].iov_len;
@@ -307,40 +307,40 @@ static int put_data(struct put *p, struct dc_inlet *in, struct dc_inlet_state *r
 }
 
 /* Until the piece before this one, which is on its way, is in; somebody else may send by then. */
-static int await_turn(struct put *p, struct dc_inlet *in, struct dc_err *err)
+static int await_turn(struct put *p, struct dc_push_source *in, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
-    struct dc_inlet_state s;
+    struct dc_push_source_state s;
 
     dc_monitor_lock(&all->monitor);
-    dc_inlet_get_state(in, &s);
+    dc_push_source_get_state(in, &s);
     bool early = p->len > 0 && s.wanted < p->req->offset && dc_upload_takes_ahead(p->u, &s);
     dc_monitor_unlock(&all->monitor);
     if (!early)
         return 0;
-    dc_inlet_wait_wanted(in, p->req->offset, WAIT_MS);
+    dc_push_source_wait_wanted(in, p->req->offset, WAIT_MS);
     dc_monitor_lock(&all->monitor);
     int rc = take_hold(p, err);
     dc_monitor_unlock(&all->monitor);
     return rc;
 }
 
-static int put_bytes(struct put *p, struct dc_inlet *in, struct dc_err *err)
+static int put_bytes(struct put *p, struct dc_push_source *in, struct dc_err *err)
 {
     const Decant__V1alpha1__PutUploadRequest *req = p->req;
-    struct dc_inlet_state s;
+    struct dc_push_source_state s;
     bool first = req->offset == 0 && has_data(p);
     uint64_t total = first && req->total == 0 ? p->u->announced : req->total;
 
-    dc_inlet_wait_ready(in, WAIT_MS);
+    dc_push_source_wait_ready(in, WAIT_MS);
     if (await_turn(p, in, err) != 0)
         return -1;
-    dc_inlet_get_state(in, &s);
+    dc_push_source_get_state(in, &s);
     if (s.closed || s.wanted != req->offset)
         return 0; /* the state says which byte is wanted */
     if (!s.ready)
         return dc_fail(err, DC_UNAVAILABLE, 0, "the fill is not ready yet; try again");
-    if ((first || total > 0) && dc_inlet_total(in, total, err) != 0)
+    if ((first || total > 0) && dc_push_source_total(in, total, err) != 0)
         return -1;
     if (activate_fill(p, err) != 0)
         return -1;
@@ -349,7 +349,7 @@ static int put_bytes(struct put *p, struct dc_inlet *in, struct dc_err *err)
     if (!p->u->noted) /* set by senders alone, of which there is one */
         dc_upload_note(p->u, in);
     if (req->last && s.wanted == req->offset + p->len && !s.closed)
-        return dc_inlet_end(in, err);
+        return dc_push_source_end(in, err);
     return 0;
 }
 
@@ -368,16 +368,16 @@ static void await_end(struct put *p)
 static int receive_data(struct put *p, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
-    struct dc_inlet_state s = {0};
+    struct dc_push_source_state s = {0};
 
-    struct dc_inlet *in = NULL;
+    struct dc_push_source *in = NULL;
     dc_monitor_lock(&all->monitor);
     int rc = p->u->done ? 0 : use_inlet(p, &in, err);
     dc_monitor_unlock(&all->monitor);
     if (!in)
         return rc;
     rc = put_bytes(p, in, err);
-    dc_inlet_get_state(in, &s);
+    dc_push_source_get_state(in, &s);
     let_go(p);
     if (rc == 0 && (s.closed || (p->req->last && s.ended)))
         await_end(p);

@@ -23,7 +23,7 @@
 /* A sender that has said nothing for so long needs no turn. */
 #define LEFT_NS      (15 * DC_NS_PER_S)
 #define BUFFER_BYTES (1u << 20)
-#define NOTE_MAX     (4 * DC_INLET_HEAD_BYTES)
+#define NOTE_MAX     (4 * DC_PUSH_SOURCE_HEAD_BYTES)
 
 void dc_uploads_init(struct dc_uploads *all)
 {
@@ -115,14 +115,14 @@ static int state_dir(const struct dc_upload *u, struct dc_err *err)
     return fd >= 0 ? fd : dc_fail(err, DC_DEVICE, errno, "open %s", u->agent->state_dir);
 }
 
-static char *note_text(struct dc_inlet *in)
+static char *note_text(struct dc_push_source *in)
 {
     dc_autobuf struct dc_buf text = DC_BUF(NOTE_MAX);
-    uint8_t head[DC_INLET_HEAD_BYTES];
-    struct dc_inlet_state s;
-    size_t n = dc_inlet_head(in, head, sizeof head);
+    uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
+    struct dc_push_source_state s;
+    size_t n = dc_push_source_head(in, head, sizeof head);
 
-    dc_inlet_get_state(in, &s);
+    dc_push_source_get_state(in, &s);
     if (n == 0 || s.total == 0)
         return NULL; /* not yet, or nothing that could be gone on with */
     dc_buf_addf(&text, "%llu ", (unsigned long long)s.total);
@@ -131,7 +131,7 @@ static char *note_text(struct dc_inlet *in)
     return dc_buf_steal(&text);
 }
 
-void dc_upload_note(struct dc_upload *u, struct dc_inlet *in)
+void dc_upload_note(struct dc_upload *u, struct dc_push_source *in)
 {
     const struct dc_field fields[] = {{"fill", u->fill_id}, {NULL, NULL}};
     dc_autofree char *text = note_text(in);
@@ -160,17 +160,17 @@ static bool note_parse(const char *text, uint64_t *ret_total, uint8_t *ret_head)
     char *hex;
 
     *ret_total = strtoull(text, &hex, 10);
-    if (*hex != ' ' || strlen(hex + 1) != (size_t)2 * DC_INLET_HEAD_BYTES)
+    if (*hex != ' ' || strlen(hex + 1) != (size_t)2 * DC_PUSH_SOURCE_HEAD_BYTES)
         return false;
     hex++;
-    for (size_t i = 0; i < DC_INLET_HEAD_BYTES; i++) {
+    for (size_t i = 0; i < DC_PUSH_SOURCE_HEAD_BYTES; i++) {
         int high = hex_digit(hex[2 * i]), low = hex_digit(hex[2 * i + 1]);
 
         if (high < 0 || low < 0)
             return false;
         ret_head[i] = (uint8_t)(high << 4 | low);
     }
-    return *ret_total >= DC_INLET_HEAD_BYTES;
+    return *ret_total >= DC_PUSH_SOURCE_HEAD_BYTES;
 }
 
 /* What an earlier agent has left; nothing of it when anything is wrong with it. */
@@ -187,7 +187,7 @@ static size_t note_load(const struct dc_upload *u, uint64_t *ret_total, uint8_t 
         *ret_total = 0;
         return 0;
     }
-    return DC_INLET_HEAD_BYTES;
+    return DC_PUSH_SOURCE_HEAD_BYTES;
 }
 
 /* --- The fill's own thread --- */
@@ -230,7 +230,7 @@ bool dc_upload_await(struct dc_agent *agent, struct dc_job *job, struct dc_reque
 {
     const char *checkpoint = agent->local ? req->msg->checkpoint : "";
     struct dc_uploads *all = &agent->uploads;
-    uint8_t head[DC_INLET_HEAD_BYTES];
+    uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
     struct dc_upload *u;
     struct dc_err ignored = {0};
     uint64_t total;
@@ -331,18 +331,19 @@ static int check_kept(struct dc_upload *u, bool goes_on, struct dc_err *err)
     return outdated ? dc_fail(err, DC_RESTARTED, 0, "another upload begins") : 0;
 }
 
-int dc_upload_begin(struct dc_upload *u, struct dc_inlet **ret, struct dc_err *err)
+int dc_upload_begin(struct dc_upload *u, struct dc_push_source **ret, struct dc_err *err)
 {
     struct dc_uploads *all = &u->agent->uploads;
-    uint8_t head[DC_INLET_HEAD_BYTES];
+    uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
     char validator[DC_FILL_ID_MAX + 32];
-    struct dc_inlet_start start = {
+    struct dc_push_source_start start = {
         .buffer_bytes = BUFFER_BYTES, .head = head, .validator = validator};
-    struct dc_inlet *in;
+    struct dc_push_source *in;
 
     (void)snprintf(validator, sizeof validator, "upload %s", u->fill_id);
     start.head_len = note_load(u, &start.total, head);
-    if (check_kept(u, start.head_len > 0, err) != 0 || dc_inlet_new(&start, &in, err) != 0)
+    if (check_kept(u, start.head_len > 0, err) != 0 ||
+        dc_push_source_new(&start, &in, err) != 0)
         return -1;
     dc_monitor_lock(&all->monitor);
     u->push_source = in;
@@ -404,7 +405,7 @@ enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
     dc_monitor_lock(&all->monitor);
     while (u->users > 0)
         (void)dc_monitor_wait_until(&all->monitor, dc_clock_ns() + DC_NS_PER_S);
-    struct dc_inlet *in = u->push_source;
+    struct dc_push_source *in = u->push_source;
     u->push_source = NULL;
     enum dc_upload_next next = next_of(u, err);
     u->noted = u->noted && next == DC_UPLOAD_ENDS;
@@ -416,14 +417,14 @@ enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
     }
     u->open = next == DC_UPLOAD_AGAIN;
     if (err->kind == DC_OK) {
-        struct dc_inlet_state last;
+        struct dc_push_source_state last;
 
-        dc_inlet_get_state(in, &last);
+        dc_push_source_get_state(in, &last);
         u->total = last.total > 0 ? last.total : last.wanted;
         dc_err_clear(&u->problem);
     }
     dc_monitor_unlock(&all->monitor);
-    dc_inlet_free(in);
+    dc_push_source_free(in);
     if (next == DC_UPLOAD_ENDS)
         return next;
     log_again(u, err);
@@ -435,12 +436,12 @@ enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
 bool dc_upload_check_idle(struct dc_upload *u)
 {
     struct dc_uploads *all = &u->agent->uploads;
-    struct dc_inlet_state s;
+    struct dc_push_source_state s;
     struct dc_err why = {0};
     bool rests = false;
 
     dc_monitor_lock(&all->monitor);
-    dc_inlet_get_state(u->push_source, &s);
+    dc_push_source_get_state(u->push_source, &s);
     if (u->users == 0 && !u->restart && !s.ended && !s.closed &&
         dc_clock_ns() - u->heard_ns > LEFT_NS) {
         rests = s.wanted > 0;
@@ -450,7 +451,7 @@ bool dc_upload_check_idle(struct dc_upload *u)
         } else {
             dc_fail(&why, DC_CHANGED, 0, "nobody sends anything");
             u->restart = u->left = true;
-            dc_inlet_fail(u->push_source, &why);
+            dc_push_source_fail(u->push_source, &why);
         }
     }
     dc_monitor_unlock(&all->monitor);
@@ -486,9 +487,9 @@ bool dc_upload_busy(const struct dc_upload *u)
     return u->sender[0] && dc_clock_ns() - u->heard_ns < SILENT_NS;
 }
 
-bool dc_upload_takes_ahead(const struct dc_upload *u, const struct dc_inlet_state *s)
+bool dc_upload_takes_ahead(const struct dc_upload *u, const struct dc_push_source_state *s)
 {
-    return s->ready && s->wanted >= DC_INLET_HEAD_BYTES && (u->noted || s->total == 0);
+    return s->ready && s->wanted >= DC_PUSH_SOURCE_HEAD_BYTES && (u->noted || s->total == 0);
 }
 
 /* Under the lock. */
@@ -505,10 +506,10 @@ static Decant__V1alpha1__VolumeUse volume_use(const struct dc_upload *u)
 /* Under the lock, but for the texts. */
 static void state_take(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
 {
-    struct dc_inlet_state s = {0};
+    struct dc_push_source_state s = {0};
 
     if (u->push_source)
-        dc_inlet_get_state(u->push_source, &s);
+        dc_push_source_get_state(u->push_source, &s);
     ret->offset = u->done ? u->total : s.wanted;
     ret->total = u->done ? u->total : s.total > 0 ? s.total : u->announced;
     ret->ready = (s.ready && !u->restart) || dc_upload_parked(u);

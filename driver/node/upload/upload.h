@@ -60,7 +60,7 @@ int dc_upload_open(struct dc_agent *agent, struct dc_job *job,
                    const Decant__V1alpha1__StartFillRequest *msg, struct dc_upload **ret,
                    struct dc_err *err);
 /* A push source for the next run, until dc_upload_over(). */
-int dc_upload_begin(struct dc_upload *u, struct dc_inlet **ret, struct dc_err *err);
+int dc_upload_begin(struct dc_upload *u, struct dc_push_source **ret, struct dc_err *err);
 enum dc_upload_next {
     DC_UPLOAD_ENDS,
     DC_UPLOAD_AGAIN,  /* run it again: its sender starts over                              */

@@ -17,21 +17,21 @@ struct dc_upload {
     char claim[DC_NODE_STR_MAX];
     char checksum[DC_DIGEST_TEXT];
     Decant__V1alpha1__ContentType content_type;
-    struct dc_inlet *push_source; /* of this run; NULL between runs                  */
-    unsigned users;               /* calls that use the push source: it stays for them     */
-    unsigned waiting;             /* calls that wait for one                         */
-    unsigned run;                 /* another one when that is over                   */
-    bool active;                  /* bytes of this run have come: it has its turn    */
-    bool noted;                   /* the first bytes are in the file                 */
-    bool open;                    /* it has a thread                                 */
-    bool restart;                 /* the run is to end for another upload            */
-    bool left;                    /* ... as nobody sends anything                    */
-    bool kept;                    /* its checkpoint is with the hidden claim, perhaps */
-    bool wanted;                  /* the first bytes have come, and no volume yet    */
-    bool resumes;                 /* no volume, and an earlier agent has left some   */
-    bool stays;                   /* its fill has ended, and is to be started again  */
-    bool done;                    /* succeeded                                       */
-    bool gone;                    /* not in the list any more                        */
+    struct dc_push_source *push_source; /* of this run; NULL between runs                  */
+    unsigned users;   /* calls that use the push source: it stays for them     */
+    unsigned waiting; /* calls that wait for one                         */
+    unsigned run;     /* another one when that is over                   */
+    bool active;      /* bytes of this run have come: it has its turn    */
+    bool noted;       /* the first bytes are in the file                 */
+    bool open;        /* it has a thread                                 */
+    bool restart;     /* the run is to end for another upload            */
+    bool left;        /* ... as nobody sends anything                    */
+    bool kept;        /* its checkpoint is with the hidden claim, perhaps */
+    bool wanted;      /* the first bytes have come, and no volume yet    */
+    bool resumes;     /* no volume, and an earlier agent has left some   */
+    bool stays;       /* its fill has ended, and is to be started again  */
+    bool done;        /* succeeded                                       */
+    bool gone;        /* not in the list any more                        */
     char sender[DC_UPLOAD_SENDER_MAX + 1];
     uint64_t heard_ns;     /* of the sender                                   */
     uint64_t announced;    /* bytes that a sender will send; 0: not known     */
@@ -53,8 +53,8 @@ bool dc_upload_busy(const struct dc_upload *u);
  * Under the lock. May the next piece come while one is put? The first ones tell the engine what it
  * reads, and are noted: they come alone.
  */
-bool dc_upload_takes_ahead(const struct dc_upload *u, const struct dc_inlet_state *s);
+bool dc_upload_takes_ahead(const struct dc_upload *u, const struct dc_push_source_state *s);
 /* Under the lock: it waits for the first bytes, or its volume, and has no thread. */
 bool dc_upload_parked(const struct dc_upload *u);
 /* Keep the size and the first bytes for a next agent. Without the lock; the push source is used. */
-void dc_upload_note(struct dc_upload *u, struct dc_inlet *in);
+void dc_upload_note(struct dc_upload *u, struct dc_push_source *in);

@@ -105,14 +105,14 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl
     return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
 }
 
-CURLcode http_gate_setup(struct dc_http_req *req)
+CURLcode http_limits_setup(struct dc_http_req *req)
 {
     CURLcode rc = curl_easy_setopt(req->easy, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
 
     return rc == CURLE_OK ? curl_easy_setopt(req->easy, CURLOPT_OPENSOCKETDATA, req) : rc;
 }
 
-bool http_gate_refused(struct dc_http_req *req, struct dc_err *err)
+bool http_limits_refused(struct dc_http_req *req, struct dc_err *err)
 {
     if (!req->refused[0] || req->tried)
         return false;
@@ -162,7 +162,7 @@ static void due_arm(struct dc_http *http, uint64_t wait_ns)
     dc_loop_timer_arm(http->loop, &http->due, DC_MIN(ms, longest_ms));
 }
 
-bool http_gate_holds(struct dc_http_req *req)
+bool http_limits_holds(struct dc_http_req *req)
 {
     struct dc_http *http = req->http;
     bool grace = req->grace;

@@ -84,7 +84,7 @@ int http_proxy_setup(struct dc_http_req *req, struct dc_err *err)
 
 int http_proxy_looked(struct dc_http_req *req, struct dc_err *err)
 {
-    if (http_gate_refused(req, err))
+    if (http_limits_refused(req, err))
         return -1;
     remember_origin(req->http, req->url.origin);
     req->looking = false;

@@ -298,7 +298,7 @@ int http_setup(struct dc_http_req *req, const struct dc_http_spec *spec, struct 
     if (s.rc == CURLE_OK)
         s.rc = http_watch_tls_end(req);
     if (s.rc == CURLE_OK)
-        s.rc = http_gate_setup(req);
+        s.rc = http_limits_setup(req);
     if (s.rc != CURLE_OK)
         return dc_fail(err, s.rc == CURLE_OUT_OF_MEMORY ? DC_NO_MEMORY : DC_INTERNAL, 0,
                        "set up a request to %s: %s", req->url.name, curl_easy_strerror(s.rc));

@@ -187,7 +187,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
         req->dropped += len;
         return req->dropped <= MAX_REDIRECT_BODY ? len : 0;
     }
-    if (http_gate_holds(req))
+    if (http_limits_holds(req))
         return CURL_WRITEFUNC_PAUSE;
     switch (req->ev.body ? req->ev.body(req->ev.arg, data, len) : DC_HTTP_TAKEN) {
     case DC_HTTP_TAKEN:
@@ -287,7 +287,7 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
         return; /* taken up by the outermost http_leave() */
     if (rc != CURLE_OK && !req->stopped && req->proxy)
         http_proxy_failed(req, rc, &err);
-    if (rc != CURLE_OK && !req->stopped && err.kind == DC_OK && !http_gate_refused(req, &err))
+    if (rc != CURLE_OK && !req->stopped && err.kind == DC_OK && !http_limits_refused(req, &err))
         http_err_set(&err, rc, req->url.name, req->detail, asked > 0);
     if (rc == CURLE_OK && http_is_cut(req))
         (void)dc_fail(

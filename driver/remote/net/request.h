@@ -157,10 +157,10 @@ int http_setup(struct dc_http_req *req, const struct dc_http_spec *spec, struct 
 /* The next hop belongs to somebody else: forget what was given for this one. */
 void http_forget_secrets(struct dc_http_req *req);
 /* Hold it against the policy of its connections, and say so when that is why it has failed. */
-CURLcode http_gate_setup(struct dc_http_req *req);
-bool http_gate_refused(struct dc_http_req *req, struct dc_err *err);
+CURLcode http_limits_setup(struct dc_http_req *req);
+bool http_limits_refused(struct dc_http_req *req, struct dc_err *err);
 /* Must this piece wait? Then http->due resumes the request. */
-bool http_gate_holds(struct dc_http_req *req);
+bool http_limits_holds(struct dc_http_req *req);
 /* All that are held may have one piece each, so that none starves behind the first. False: not yet. */
 bool http_release_held(struct dc_http *http);
 /* Point curl at req->url. */

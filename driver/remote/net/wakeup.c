@@ -9,22 +9,23 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-static void bell_heard(struct dc_loop_fd *w, uint32_t events)
+static void wakeup_heard(struct dc_loop_fd *w, uint32_t events)
 {
-    struct dc_bell *b = dc_container_of(w, struct dc_bell, w);
+    struct dc_wakeup *b = dc_container_of(w, struct dc_wakeup, w);
     uint64_t count;
     ssize_t n = read(w->fd, &count, sizeof count);
 
     (void)events;
-    (void)n;                     /* one read takes all rings */
-    b->waker.wake(b->waker.arg); /* last: it may close the bell */
+    (void)n;                     /* one read takes all signals */
+    b->waker.wake(b->waker.arg); /* last: it may close the wakeup */
 }
 
-int dc_bell_open(struct dc_bell *b, struct dc_loop *loop, struct dc_waker waker,
-                 struct dc_err *err)
+int dc_wakeup_open(struct dc_wakeup *b, struct dc_loop *loop, struct dc_waker waker,
+                   struct dc_err *err)
 {
-    *b = (struct dc_bell){
-        .w = {.ready = bell_heard, .fd = -1, .events = EPOLLIN}, .loop = loop, .waker = waker};
+    *b = (struct dc_wakeup){.w = {.ready = wakeup_heard, .fd = -1, .events = EPOLLIN},
+                            .loop = loop,
+                            .waker = waker};
     if (!loop)
         return 0;
     b->w.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -33,7 +34,7 @@ int dc_bell_open(struct dc_bell *b, struct dc_loop *loop, struct dc_waker waker,
     return dc_loop_fd_add(loop, &b->w, err);
 }
 
-void dc_bell_ring(struct dc_bell *b)
+void dc_wakeup_signal(struct dc_wakeup *b)
 {
     uint64_t one = 1;
     ssize_t n = b->loop ? write(b->w.fd, &one, sizeof one) : 0;
@@ -41,7 +42,7 @@ void dc_bell_ring(struct dc_bell *b)
     (void)n; /* fails only when the counter is full, and then the loop is awake anyway */
 }
 
-void dc_bell_close(struct dc_bell *b)
+void dc_wakeup_close(struct dc_wakeup *b)
 {
     if (!b->loop)
         return;

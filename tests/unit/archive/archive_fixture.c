@@ -35,7 +35,7 @@ int archive_feed(struct dc_sink *k, const char *data, size_t len, size_t fragmen
 
         if (dc_sink_reap(k, err) != 0)
             return -1;
-        if (!dc_sink_lend(k, &span)) {
+        if (!dc_sink_borrow(k, &span)) {
             wait_for(k);
             continue;
         }
@@ -68,9 +68,9 @@ int archive_settle(struct dc_sink *k, struct dc_err *err)
 void archive_run_init(struct archive_run *r)
 {
     *r = (struct archive_run){0};
-    dc_archive_ways_default(&r->ways);
-    r->ways.slots = 3;
-    r->ways.slot_bytes = 4096;
+    dc_archive_options_default(&r->options);
+    r->options.slots = 3;
+    r->options.slot_bytes = 4096;
     fixture_dir(r->dir);
 }
 
@@ -79,7 +79,7 @@ void archive_run(struct archive_run *r, const void *data, size_t len)
     struct dc_sink *k = NULL;
 
     r->err = (struct dc_err){0};
-    if (dc_sink_archive_open(r->dir, &r->ways, &k, &r->err) != 0)
+    if (dc_sink_archive_open(r->dir, &r->options, &k, &r->err) != 0)
         return;
     if (archive_feed(k, data, len, r->fragment, &r->err) == 0) {
         dc_sink_end(k);

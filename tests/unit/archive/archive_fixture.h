@@ -7,7 +7,7 @@
 
 struct archive_run {
     char dir[FIXTURE_DIR]; /* "": archive_run() makes one */
-    struct dc_archive_ways ways;
+    struct dc_archive_options options;
     size_t fragment; /* bytes a span; 0: as many as fit */
     struct dc_err err;
     struct dc_archive_counts counts;

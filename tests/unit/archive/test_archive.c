@@ -89,7 +89,7 @@ static void fragments(void **state)
 
         archive_run_init(&r);
         r.fragment = sizes[i / 2];
-        r.ways.slots = i % 2 ? 1 : 5;
+        r.options.slots = i % 2 ? 1 : 5;
         archive_run(&r, t.data, t.len);
         sample_check(&r);
         assert_int_equal(r.written, t.len);

@@ -22,7 +22,7 @@ static const char *path_of(unsigned i, unsigned depth, char ret[64])
     return ret;
 }
 
-static void words_add(struct later *l, struct tree *t, mode_t mode, time_t from)
+static void words_add(struct deferred_dirs *l, struct tree *t, mode_t mode, time_t from)
 {
     struct dc_err err = {0};
     char name[64];
@@ -32,7 +32,7 @@ static void words_add(struct later *l, struct tree *t, mode_t mode, time_t from)
 
         path_of(i / DEEP, i % DEEP, name);
         assert_int_equal(tree_make_dir(t, name, &err), 0);
-        if (later_add(l, name, mode, &mtime, NULL, 0, &err) != 0)
+        if (deferred_dirs_add(l, name, mode, &mtime, NULL, 0, &err) != 0)
             fail_msg("%s", err.msg);
     }
 }
@@ -51,12 +51,12 @@ static void all_get_the_last_word(void **state)
 
         fixture_dir(dir);
         assert_int_equal(tree_open(dir, &t, &err), 0);
-        struct later l = {.root = t.root, .most = most[m]};
+        struct deferred_dirs l = {.root = t.root, .most = most[m]};
         words_add(&l, &t, 0777, 0);
         words_add(&l, &t, 0500, 100000);
         assert_int_equal(l.n_runs > 1, most[m] > 0);
-        assert_int_equal(later_apply(&l, &t, &err), 0);
-        later_done(&l);
+        assert_int_equal(deferred_dirs_apply(&l, &t, &err), 0);
+        deferred_dirs_done(&l);
         for (unsigned i = 0; i < DIRS * DEEP; i++) {
             (void)snprintf(path, sizeof path, "%s/%s", dir, path_of(i / DEEP, i % DEEP, name));
             assert_int_equal(stat(path, &st), 0);
@@ -80,13 +80,13 @@ static void too_many(void **state)
 
     fixture_dir(dir);
     assert_int_equal(tree_open(dir, &t, &err), 0);
-    struct later l = {.root = t.root, .most = 1};
-    while (n <= LATER_RUNS + 1 && later_add(&l, "d", 0700, &mtime, NULL, 0, &err) == 0)
+    struct deferred_dirs l = {.root = t.root, .most = 1};
+    while (n <= LATER_RUNS + 1 && deferred_dirs_add(&l, "d", 0700, &mtime, NULL, 0, &err) == 0)
         n++;
     assert_int_equal(n, LATER_RUNS + 1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(err.msg, "in parts"));
-    later_done(&l);
+    deferred_dirs_done(&l);
     tree_close(&t);
     fixture_remove(dir);
 }

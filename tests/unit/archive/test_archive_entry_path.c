@@ -46,7 +46,7 @@ static void paths(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char made[PATH_MAX] = "untouched";
         struct dc_err err = {0};
-        int rc = names_path(rows[i].path, made, &err);
+        int rc = entry_path_clean(rows[i].path, made, &err);
 
         if (rc != (rows[i].want ? 0 : -1))
             print_message("row %zu: %s\n", i, err.msg);
@@ -65,11 +65,11 @@ static void lengths(void **state)
 
     memset(path, 'a', sizeof path);
     path[NAME_MAX] = '\0';
-    assert_int_equal(names_path(path, made, &err), 0);
+    assert_int_equal(entry_path_clean(path, made, &err), 0);
     assert_int_equal(strlen(made), NAME_MAX);
     path[NAME_MAX] = 'a';
     path[NAME_MAX + 1] = '\0';
-    assert_int_equal(names_path(path, made, &err), -1);
+    assert_int_equal(entry_path_clean(path, made, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
 
     memset(path, 'a', sizeof path);
@@ -77,30 +77,30 @@ static void lengths(void **state)
         path[i] = '/';
     path[PATH_MAX - 1] = '\0';
     dc_err_clear(&err);
-    assert_int_equal(names_path(path, made, &err), 0);
+    assert_int_equal(entry_path_clean(path, made, &err), 0);
     assert_string_equal(made, path);
     path[PATH_MAX - 1] = 'a';
     path[PATH_MAX] = '\0';
-    assert_int_equal(names_path(path, made, &err), -1);
+    assert_int_equal(entry_path_clean(path, made, &err), -1);
 }
 
 static void texts(void **state)
 {
-    char show[NAMES_SHOW], name[2 * NAMES_SHOW];
+    char show[ENTRY_PATH_SHOW], name[2 * ENTRY_PATH_SHOW];
     (void)state;
 
-    assert_string_equal(names_show("plain \xc3\xa4", show), "plain \xc3\xa4");
-    assert_string_equal(names_show("a\n\x1b[1m\x7f\\", show), "a\\x0a\\x1b[1m\\x7f\\x5c");
-    assert_string_equal(names_show("", show), ".");
+    assert_string_equal(entry_path_show("plain \xc3\xa4", show), "plain \xc3\xa4");
+    assert_string_equal(entry_path_show("a\n\x1b[1m\x7f\\", show), "a\\x0a\\x1b[1m\\x7f\\x5c");
+    assert_string_equal(entry_path_show("", show), ".");
 
     memset(name, 'a', sizeof name);
     name[sizeof name - 1] = '\0';
-    names_show(name, show);
-    assert_true(strlen(show) < NAMES_SHOW);
+    entry_path_show(name, show);
+    assert_true(strlen(show) < ENTRY_PATH_SHOW);
     assert_string_equal(show + strlen(show) - 4, "a...");
     memset(name, '\n', sizeof name - 1);
-    names_show(name, show);
-    assert_true(strlen(show) < NAMES_SHOW);
+    entry_path_show(name, show);
+    assert_true(strlen(show) < ENTRY_PATH_SHOW);
     assert_string_equal(show + strlen(show) - 4, "a...");
 }
 
@@ -109,11 +109,11 @@ static void last_parts(void **state)
     size_t parent = 99;
     (void)state;
 
-    assert_string_equal(names_last("a", &parent), "a");
+    assert_string_equal(entry_path_last("a", &parent), "a");
     assert_int_equal(parent, 0);
-    assert_string_equal(names_last("a/b/c", &parent), "c");
+    assert_string_equal(entry_path_last("a/b/c", &parent), "c");
     assert_int_equal(parent, 3);
-    assert_string_equal(names_last("", &parent), "");
+    assert_string_equal(entry_path_last("", &parent), "");
     assert_int_equal(parent, 0);
 }
 

@@ -140,7 +140,7 @@ static void each_in_turn(void **state)
             struct archive_run r;
 
             archive_run_init(&r);
-            r.ways.device_nodes = true;
+            r.options.device_nodes = true;
             fault_errno = rows[i].sys;
             fired = false;
             left = nth;
@@ -169,7 +169,7 @@ static void in_halves(void **state)
 
     everything(&t);
     archive_run_init(&r);
-    r.ways.device_nodes = true;
+    r.options.device_nodes = true;
     short_writes = true;
     archive_run(&r, t.data, t.len);
     short_writes = false;

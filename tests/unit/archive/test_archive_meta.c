@@ -104,7 +104,7 @@ static void modes(void **state)
         struct t_tar t = {0};
 
         archive_run_init(&r);
-        r.ways.owners = owners;
+        r.options.owners = owners;
         for (size_t i = 0; i < DC_LEN(rows); i++)
             t_tar_add(&t, &(struct t_tar_entry){.name = rows[i].name,
                                                 .type = rows[i].type,
@@ -173,7 +173,7 @@ static void handed_down(void **state)
     (void)state;
 
     archive_run_init(&r);
-    r.ways.owners = false;
+    r.options.owners = false;
     assert_int_equal(chmod(r.dir, 02770), 0);
     t_tar_add(&t, &(struct t_tar_entry){.name = "./", .type = '5', .mode = 0755});
     t_tar_end(&t);
@@ -220,11 +220,11 @@ static void owners_refused(void **state)
         t_tar_pax(&t, "uid", ids[i], strlen(ids[i]));
         t_tar_add(&t, &(struct t_tar_entry){.name = "x", .text = ""});
         t_tar_end(&t);
-        r.ways.owners = true;
+        r.options.owners = true;
         archive_run(&r, t.data, t.len);
         assert_int_equal(r.err.kind, DC_BAD_INPUT);
         assert_non_null(strstr(r.err.msg, "no number of a user"));
-        r.ways.owners = false;
+        r.options.owners = false;
         archive_run(&r, t.data, t.len);
         archive_went_well(&r);
         free(t.data);
@@ -245,7 +245,7 @@ static void xattrs(void **state)
         struct t_tar t = {0};
 
         archive_run_init(&r);
-        r.ways.owners = owners;
+        r.options.owners = owners;
         t_tar_pax(&t, "SCHILY.xattr.user.colour", "blue\0green", 10);
         t_tar_add(&t, &(struct t_tar_entry){.name = "f", .text = "x", .mode = 0444, .uid = 3});
         t_tar_pax(&t, "SCHILY.xattr.security.capability", cap, sizeof cap);
@@ -266,7 +266,7 @@ static void xattrs(void **state)
                          owners ? (ssize_t)sizeof cap : -1);
         assert_int_equal(attribute(&r, "t", "trusted.overlay.opaque", got), -1);
 
-        r.ways.xattrs = false;
+        r.options.xattrs = false;
         archive_run(&r, t.data, t.len);
         archive_went_well(&r);
         assert_int_equal(attribute(&r, "f", "user.colour", got), -1);
@@ -365,7 +365,7 @@ static void access_by_name(void **state)
     (void)state;
 
     archive_run_init(&r);
-    r.ways.owners = true;
+    r.options.owners = true;
     t_tar_pax(&t, "SCHILY.acl.access", access, sizeof access - 1);
     t_tar_add(&t, &(struct t_tar_entry){
                       .name = "f", .text = "x", .uid = geteuid(), .gid = getegid()});
@@ -373,7 +373,7 @@ static void access_by_name(void **state)
     archive_run(&r, t.data, t.len);
     assert_int_equal(r.err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(r.err.msg, "names somebody-unknown without a number"));
-    r.ways.xattrs = false;
+    r.options.xattrs = false;
     archive_run(&r, t.data, t.len);
     archive_went_well(&r);
     free(t.data);

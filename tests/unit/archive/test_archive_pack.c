@@ -166,7 +166,7 @@ static size_t copy(const char *dir, pack_fn *pack, struct archive_run *r)
     size_t len = 0;
 
     archive_run_init(r);
-    r->ways.device_nodes = true;
+    r->options.device_nodes = true;
     dc_autofree char *bytes = pack(dir, &len);
     archive_run(r, bytes, len);
     archive_went_well(r);

@@ -262,7 +262,7 @@ static void nodes(void **state)
     (void)state;
 
     archive_run_init(&r);
-    r.ways.device_nodes = true;
+    r.options.device_nodes = true;
     t_tar_add(&t, &(struct t_tar_entry){.name = "p", .type = '6', .mode = 0622, .mtime = 77});
     size_t fifo = t.len;
     t_tar_end(&t);
@@ -304,16 +304,16 @@ static void limits(void **state)
     t_tar_add(&t, &(struct t_tar_entry){.name = "a", .size = 600});
     t_tar_add(&t, &(struct t_tar_entry){.name = "b", .size = 400});
     t_tar_end(&t);
-    r.ways.max_bytes = 1000;
-    r.ways.max_entries = 2;
+    r.options.max_bytes = 1000;
+    r.options.max_entries = 2;
     archive_run(&r, t.data, t.len);
     archive_went_well(&r);
-    r.ways.max_bytes = 999;
+    r.options.max_bytes = 999;
     archive_run(&r, t.data, t.len);
     assert_int_equal(r.err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(r.err.msg, "entry b: "));
-    r.ways.max_bytes = 0;
-    r.ways.max_entries = 1;
+    r.options.max_bytes = 0;
+    r.options.max_entries = 1;
     archive_run(&r, t.data, t.len);
     assert_int_equal(r.err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(r.err.msg, "1 entries"));

@@ -46,7 +46,7 @@ static void dropped(void **state)
         struct dc_err err = {0};
 
         archive_run_init(&r);
-        assert_int_equal(dc_sink_archive_open(r.dir, &r.ways, &k, &err), 0);
+        assert_int_equal(dc_sink_archive_open(r.dir, &r.options, &k, &err), 0);
         assert_int_equal(archive_feed(k, t.data, len, 700, &err), 0);
         dc_sink_close(k);
         assert_false(archive_there(r.dir, "large") && len < 2000);
@@ -66,7 +66,7 @@ static void told_once(void **state)
 
     archive_run_init(&r);
     t_tar_add(&t, &(struct t_tar_entry){.name = "/absolute", .text = "x"});
-    assert_int_equal(dc_sink_archive_open(r.dir, &r.ways, &k, &err), 0);
+    assert_int_equal(dc_sink_archive_open(r.dir, &r.options, &k, &err), 0);
     assert_int_equal(archive_feed(k, t.data, t.len, 0, &err), 0);
     while (dc_sink_reap(k, &err) == 0) {
         struct pollfd p = {.fd = k->fd, .events = POLLIN};
@@ -97,13 +97,13 @@ static void buffers(void **state)
     (void)state;
 
     archive_run_init(&r);
-    assert_int_equal(dc_sink_archive_open(r.dir, &r.ways, &k, &err), 0);
+    assert_int_equal(dc_sink_archive_open(r.dir, &r.options, &k, &err), 0);
     assert_true(k->stream);
     for (unsigned i = 0; i < 3; i++)
-        assert_true(dc_sink_lend(k, &span[i]));
-    assert_false(dc_sink_lend(k, &span[3]));
+        assert_true(dc_sink_borrow(k, &span[i]));
+    assert_false(dc_sink_borrow(k, &span[3]));
     dc_sink_give_back(k, &span[1]);
-    assert_true(dc_sink_lend(k, &span[3]));
+    assert_true(dc_sink_borrow(k, &span[3]));
     assert_ptr_equal(span[3].buf, span[1].buf);
     dc_sink_close(k);
     archive_run_done(&r);

@@ -60,13 +60,13 @@ static struct dc_stage *open_on(const struct dc_codec *codec, const void *data, 
 {
     const struct dc_source_memory memory = {
         .data = data, .len = len, .fragment = m->fragment, .wait_every = m->wait};
-    const struct dc_decode_ways ways = {.memory_bytes = MEMORY, .threads = 2};
+    const struct dc_decode_options options = {.memory_bytes = MEMORY, .threads = 2};
     struct dc_source *src = NULL;
     struct dc_stage *top = NULL;
     struct dc_err err = {0};
 
     assert_int_equal(dc_source_memory_open(NULL, &memory, (struct dc_waker){0}, &src, &err), 0);
-    assert_int_equal(dc_decode_open(&src->st, codec, &ways, &top, &err), 0);
+    assert_int_equal(dc_decode_open(&src->st, codec, &options, &top, &err), 0);
     return top;
 }
 
@@ -80,19 +80,19 @@ static enum dc_err_kind drain(struct dc_stage *top, size_t cap, const char *want
 
     memset(guard, GUARD_BYTE, GUARD);
     do {
-        char *lent = malloc(cap + GUARD);
-        struct dc_span span = {.buf = lent, .cap = cap};
+        char *borrowed = malloc(cap + GUARD);
+        struct dc_span span = {.buf = borrowed, .cap = cap};
 
-        memset(lent + cap, GUARD_BYTE, GUARD);
+        memset(borrowed + cap, GUARD_BYTE, GUARD);
         got = dc_stage_pull(top, &span, err);
         if (got == DC_PULL_SPAN) {
             assert_int_equal(span.off, at);
             assert_true(at + span.len <= len);
-            assert_memory_equal(lent, want + at, span.len);
+            assert_memory_equal(borrowed, want + at, span.len);
             at += span.len;
         }
-        assert_memory_equal(lent + cap, guard, GUARD);
-        free(lent);
+        assert_memory_equal(borrowed + cap, guard, GUARD);
+        free(borrowed);
     } while (got == DC_PULL_SPAN || got == DC_PULL_WAIT);
     free(guard);
     dc_stage_close(top);
@@ -327,28 +327,28 @@ static void failures_above_pass(void **state)
 {
     const struct dc_filter_faults faults = {
         .fail_at = 1000, .kind = DC_REMOTE, .fragment = 100};
-    const struct dc_decode_ways ways = {.memory_bytes = MEMORY};
-    char *text = text_new(LARGE), *lent = malloc(LARGE);
+    const struct dc_decode_options options = {.memory_bytes = MEMORY};
+    char *text = text_new(LARGE), *borrowed = malloc(LARGE);
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         struct t_packed p = {0};
         struct dc_source *src = NULL;
         struct dc_stage *broken = NULL, *top = NULL;
-        struct dc_span span = {.buf = lent, .cap = LARGE};
+        struct dc_span span = {.buf = borrowed, .cap = LARGE};
         struct dc_err err = {0};
 
         kinds[i].pack(&p, text, LARGE);
         const struct dc_source_memory m = {.data = p.data, .len = p.len};
         assert_int_equal(dc_source_memory_open(NULL, &m, (struct dc_waker){0}, &src, &err), 0);
         assert_int_equal(dc_filter_fault_open(&src->st, &faults, &broken, &err), 0);
-        assert_int_equal(dc_decode_open(broken, kinds[i].codec, &ways, &top, &err), 0);
+        assert_int_equal(dc_decode_open(broken, kinds[i].codec, &options, &top, &err), 0);
         assert_int_equal(dc_stage_pull(top, &span, &err), DC_PULL_FAIL);
         assert_int_equal(err.kind, DC_REMOTE);
         dc_stage_close(top);
         free(p.data);
     }
-    free(lent);
+    free(borrowed);
     free(text);
 }
 

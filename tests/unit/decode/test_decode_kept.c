@@ -85,14 +85,14 @@ static struct dc_stage *source_open(const struct dc_source_memory *m, struct t_e
 static struct dc_stage *decode_open(struct dc_stage *up, const struct dc_codec *codec,
                                     struct t_ears *ears)
 {
-    const struct dc_decode_ways ways = {.memory_bytes = MEMORY,
-                                        .threads = 2,
-                                        .loop = ears ? ears->loop : NULL,
-                                        .waker = waker_of(ears)};
+    const struct dc_decode_options options = {.memory_bytes = MEMORY,
+                                              .threads = 2,
+                                              .loop = ears ? ears->loop : NULL,
+                                              .waker = waker_of(ears)};
     struct dc_stage *top = NULL;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_decode_open(up, codec, &ways, &top, &err), 0);
+    assert_int_equal(dc_decode_open(up, codec, &options, &top, &err), 0);
     return top;
 }
 

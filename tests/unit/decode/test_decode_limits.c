@@ -19,19 +19,19 @@ enum { LEN = 100000 };
 
 /* How many bytes come out, and how it ends. */
 static enum dc_err_kind unpack_ways(const struct dc_codec *codec, const struct t_packed *p,
-                                    const struct dc_decode_ways *ways, size_t *ret_len,
+                                    const struct dc_decode_options *options, size_t *ret_len,
                                     struct dc_err *err)
 {
     const struct dc_source_memory m = {.data = p->data, .len = p->len};
     struct dc_source *src = NULL;
     struct dc_stage *top = NULL;
-    char lent[4096];
-    struct dc_span span = {.buf = lent, .cap = sizeof lent};
+    char borrowed[4096];
+    struct dc_span span = {.buf = borrowed, .cap = sizeof borrowed};
 
     *err = (struct dc_err){0};
     *ret_len = 0;
     assert_int_equal(dc_source_memory_open(NULL, &m, (struct dc_waker){0}, &src, err), 0);
-    if (dc_decode_open(&src->st, codec, ways, &top, err) != 0) {
+    if (dc_decode_open(&src->st, codec, options, &top, err) != 0) {
         dc_stage_close(&src->st);
         return err->kind;
     }
@@ -45,9 +45,9 @@ static enum dc_err_kind unpack(const struct dc_codec *codec, const struct t_pack
                                uint64_t memory, unsigned threads, size_t *ret_len,
                                struct dc_err *err)
 {
-    const struct dc_decode_ways ways = {.memory_bytes = memory, .threads = threads};
+    const struct dc_decode_options options = {.memory_bytes = memory, .threads = threads};
 
-    return unpack_ways(codec, p, &ways, ret_len, err);
+    return unpack_ways(codec, p, &options, ret_len, err);
 }
 
 static void pack_zstd_24(struct t_packed *p, const void *data, size_t len)
@@ -112,14 +112,14 @@ static void history_has_a_limit_of_its_own(void **state)
 
     (void)state;
     for (size_t i = 0; i < 2 * DC_LEN(rows); i++) {
-        const struct dc_decode_ways ways = {
+        const struct dc_decode_options options = {
             .memory_bytes = 8 * DC_MIB, .history_bytes = 18 * DC_MIB, .threads = 1 + i % 2 * 3};
         struct t_packed p = {0};
         struct dc_err err = {0};
         size_t got = 0;
 
         rows[i / 2].pack(&p, text, LEN);
-        assert_int_equal(unpack_ways(rows[i / 2].codec, &p, &ways, &got, &err), DC_OK);
+        assert_int_equal(unpack_ways(rows[i / 2].codec, &p, &options, &got, &err), DC_OK);
         assert_int_equal(got, LEN);
         free(p.data);
     }
@@ -151,18 +151,18 @@ static void xz_does_with_less(void **state)
 
 static uint64_t several_blocks; /* memory that liblzma may use for them */
 
-lzma_ret __real_lzma_stream_decoder_mt(lzma_stream *z, const lzma_mt *ways);
-lzma_ret __wrap_lzma_stream_decoder_mt(lzma_stream *z, const lzma_mt *ways);
-lzma_ret __wrap_lzma_stream_decoder_mt(lzma_stream *z, const lzma_mt *ways)
+lzma_ret __real_lzma_stream_decoder_mt(lzma_stream *z, const lzma_mt *options);
+lzma_ret __wrap_lzma_stream_decoder_mt(lzma_stream *z, const lzma_mt *options);
+lzma_ret __wrap_lzma_stream_decoder_mt(lzma_stream *z, const lzma_mt *options)
 {
-    several_blocks = ways->memlimit_threading;
-    return __real_lzma_stream_decoder_mt(z, ways);
+    several_blocks = options->memlimit_threading;
+    return __real_lzma_stream_decoder_mt(z, options);
 }
 
 /* Blocks are unpacked side by side within a limit of their own, if there is one. */
 static void xz_is_parallel_with_more(void **state)
 {
-    struct dc_decode_ways ways = {.memory_bytes = 8 * DC_MIB, .threads = 4};
+    struct dc_decode_options options = {.memory_bytes = 8 * DC_MIB, .threads = 4};
     char *text = calloc(1, LEN);
     struct t_packed p = {0};
     struct dc_err err = {0};
@@ -170,10 +170,10 @@ static void xz_is_parallel_with_more(void **state)
 
     (void)state;
     t_pack_xz_blocks(&p, text, LEN);
-    assert_int_equal(unpack_ways(&dc_codec_xz, &p, &ways, &got, &err), DC_OK);
+    assert_int_equal(unpack_ways(&dc_codec_xz, &p, &options, &got, &err), DC_OK);
     assert_in_range(several_blocks, 4 * DC_MIB, 8 * DC_MIB);
-    ways.parallel_bytes = 100 * DC_MIB;
-    assert_int_equal(unpack_ways(&dc_codec_xz, &p, &ways, &got, &err), DC_OK);
+    options.parallel_bytes = 100 * DC_MIB;
+    assert_int_equal(unpack_ways(&dc_codec_xz, &p, &options, &got, &err), DC_OK);
     assert_int_equal(several_blocks, 100 * DC_MIB);
     free(p.data);
     free(text);

@@ -34,7 +34,7 @@ int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*f)(void
 }
 
 static char bytes[BYTES];
-static struct dc_bell deaf;
+static struct dc_wakeup deaf;
 
 static int setup(void **state)
 {
@@ -44,12 +44,12 @@ static int setup(void **state)
     return 0;
 }
 
-static struct hasher *hasher_open(const char *algorithm)
+static struct digest_thread *digest_thread_open(const char *algorithm)
 {
-    struct hasher *h = NULL;
+    struct digest_thread *h = NULL;
     struct dc_err err = {0};
 
-    assert_int_equal(hasher_new(algorithm, SLOTS, &deaf, &h, &err), 0);
+    assert_int_equal(digest_thread_new(algorithm, SLOTS, &deaf, &h, &err), 0);
     return h;
 }
 
@@ -65,14 +65,14 @@ static void digest_of(const char *algorithm, size_t len, char *ret)
 }
 
 /* What was taken is of the first len bytes. */
-static void is_of(const struct hasher *h, const char *algorithm, size_t len)
+static void is_of(const struct digest_thread *h, const char *algorithm, size_t len)
 {
     char want[DC_DIGEST_TEXT], got[DC_DIGEST_TEXT];
     struct dc_err err = {0};
 
-    assert_int_equal(dc_digest_bytes(hasher_state(h)), len);
+    assert_int_equal(dc_digest_bytes(digest_thread_state(h)), len);
     digest_of(algorithm, len, want);
-    assert_int_equal(dc_digest_finish(hasher_state(h), got, &err), 0);
+    assert_int_equal(dc_digest_finish(digest_thread_state(h), got, &err), 0);
     assert_string_equal(got, want);
 }
 
@@ -81,14 +81,14 @@ static struct dc_span span_of(uint64_t off, uint64_t len)
     return (struct dc_span){.off = off, .len = len, .buf = bytes + off, .cap = (size_t)len};
 }
 
-static struct dc_span take(struct hasher *h)
+static struct dc_span take(struct digest_thread *h)
 {
     struct dc_span got;
     struct dc_err err = {0};
 
-    while (!hasher_ready(h))
+    while (!digest_thread_ready(h))
         sched_yield();
-    assert_int_equal(hasher_take(h, &got, &err), 0);
+    assert_int_equal(digest_thread_take(h, &got, &err), 0);
     return got;
 }
 
@@ -99,24 +99,24 @@ static void pieces_of_any_size(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(piece); i++) {
         size_t len = piece[i] < 100 ? 2003 : BYTES, taken = 0;
-        struct hasher *h = hasher_open("sha256");
+        struct digest_thread *h = digest_thread_open("sha256");
 
         for (size_t at = 0; at < len; at += piece[i]) {
             const struct dc_span span = span_of(at, DC_MIN(piece[i], len - at));
 
-            if (hasher_room(h) == 0)
+            if (digest_thread_room(h) == 0)
                 taken += (size_t)take(h).len;
-            hasher_add(h, &span);
+            digest_thread_add(h, &span);
         }
-        while (!hasher_empty(h)) {
+        while (!digest_thread_empty(h)) {
             const struct dc_span got = take(h);
             assert_int_equal(got.off, taken);
             taken += (size_t)got.len;
             is_of(h, "sha256", taken); /* of this one, not of those behind it */
         }
         assert_int_equal(taken, len);
-        assert_int_equal(hasher_room(h), SLOTS);
-        hasher_free(h);
+        assert_int_equal(digest_thread_room(h), SLOTS);
+        digest_thread_free(h);
     }
 }
 
@@ -130,21 +130,21 @@ static void only_what_continues(void **state)
         {5, 10, 15},                                 /* half of it new */
         {3, 12, 15},  {15, 5000, 5015}, {0, BYTES, BYTES},
     };
-    struct hasher *h = hasher_open("md5"), *now = hasher_open("md5");
+    struct digest_thread *h = digest_thread_open("md5"), *now = digest_thread_open("md5");
     struct dc_err err = {0};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_span span = span_of(rows[i].off, rows[i].len);
 
-        hasher_add(h, &span);
+        digest_thread_add(h, &span);
         assert_int_equal(take(h).off, rows[i].off);
         is_of(h, "md5", (size_t)rows[i].then);
-        assert_int_equal(hasher_pass(now, &span, &err), 0);
+        assert_int_equal(digest_thread_pass(now, &span, &err), 0);
         is_of(now, "md5", (size_t)rows[i].then);
     }
-    hasher_free(h);
-    hasher_free(now);
+    digest_thread_free(h);
+    digest_thread_free(now);
 }
 
 static void holes_are_zeros(void **state)
@@ -153,30 +153,30 @@ static void holes_are_zeros(void **state)
     char *zeros = calloc(1, HOLE), want[DC_DIGEST_TEXT], got[DC_DIGEST_TEXT];
     const struct dc_span hole = {.kind = DC_SPAN_ZERO, .off = 5, .len = HOLE};
     const struct dc_span head = span_of(0, 5);
-    struct hasher *h = hasher_open("sha1");
+    struct digest_thread *h = digest_thread_open("sha1");
     struct dc_digest *d = NULL;
     struct dc_err err = {0};
 
     (void)state;
-    hasher_add(h, &head);
-    hasher_add(h, &hole);
+    digest_thread_add(h, &head);
+    digest_thread_add(h, &hole);
     (void)take(h);
     assert_int_equal(take(h).kind, DC_SPAN_ZERO);
     assert_int_equal(dc_digest_new("sha1", &d, &err), 0);
     assert_int_equal(dc_digest_add(d, bytes, 5, &err), 0);
     assert_int_equal(dc_digest_add(d, zeros, HOLE, &err), 0);
     assert_int_equal(dc_digest_finish(d, want, &err), 0);
-    assert_int_equal(dc_digest_finish(hasher_state(h), got, &err), 0);
+    assert_int_equal(dc_digest_finish(digest_thread_state(h), got, &err), 0);
     assert_string_equal(got, want);
     dc_digest_free(d);
-    hasher_free(h);
+    digest_thread_free(h);
     free(zeros);
 }
 
 /* However far the thread has come, it is as if what was not taken had never been added. */
 static void drops_what_was_not_taken(void **state)
 {
-    struct hasher *h = hasher_open("md5");
+    struct digest_thread *h = digest_thread_open("md5");
     size_t taken = 0;
 
     (void)state;
@@ -184,74 +184,75 @@ static void drops_what_was_not_taken(void **state)
         for (size_t i = 0; i < SLOTS; i++) {
             const struct dc_span span = span_of(taken + i * 1000, 1000);
 
-            hasher_add(h, &span);
+            digest_thread_add(h, &span);
         }
         for (unsigned i = 0; i < turn % 4 && i < SLOTS; i++)
             taken += (size_t)take(h).len;
-        hasher_drop(h);
-        assert_true(hasher_empty(h));
-        assert_null(hasher_ready(h));
+        digest_thread_drop(h);
+        assert_true(digest_thread_empty(h));
+        assert_null(digest_thread_ready(h));
         is_of(h, "md5", taken);
     }
-    hasher_free(h);
+    digest_thread_free(h);
 }
 
 /* A hole that would take a minute: neither a seek nor a close waits for it. */
 static void leaves_a_long_piece_at_once(void **state)
 {
     const struct dc_span hole = {.kind = DC_SPAN_ZERO, .len = 100 * DC_GIB};
-    struct hasher *h = hasher_open("md5");
+    struct digest_thread *h = digest_thread_open("md5");
 
     (void)state;
-    hasher_free(NULL);
-    hasher_add(h, &hole);
-    hasher_drop(h);
+    digest_thread_free(NULL);
+    digest_thread_add(h, &hole);
+    digest_thread_drop(h);
     is_of(h, "md5", 0);
-    hasher_add(h, &hole);
-    hasher_add(h, &hole);
-    hasher_free(h);
+    digest_thread_add(h, &hole);
+    digest_thread_add(h, &hole);
+    digest_thread_free(h);
     for (int i = 0; i < 50; i++) {
         const struct dc_span span = span_of(0, (uint64_t)i * 5000 + 1);
 
-        h = hasher_open("md5");
-        hasher_add(h, &span);
-        hasher_free(h);
+        h = digest_thread_open("md5");
+        digest_thread_add(h, &span);
+        digest_thread_free(h);
     }
 }
 
 static void goes_on_from_a_state(void **state)
 {
-    struct hasher *h = hasher_open("sha512"), *other = hasher_open("sha512");
+    struct digest_thread *h = digest_thread_open("sha512"),
+                         *other = digest_thread_open("sha512");
     const struct dc_span first = span_of(0, 1001), second = span_of(1000, 5000);
     uint8_t saved[DC_DIGEST_STATE];
     struct dc_err err = {0};
 
     (void)state;
-    hasher_add(h, &first);
+    digest_thread_add(h, &first);
     (void)take(h);
-    size_t len = dc_digest_save(hasher_state(h), saved);
-    assert_int_equal(hasher_load(other, saved, len - 1, &err), -1);
+    size_t len = dc_digest_save(digest_thread_state(h), saved);
+    assert_int_equal(digest_thread_load(other, saved, len - 1, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);
     dc_err_clear(&err);
-    assert_int_equal(hasher_load(other, saved, len, &err), 0);
-    hasher_add(other, &second);
+    assert_int_equal(digest_thread_load(other, saved, len, &err), 0);
+    digest_thread_add(other, &second);
     (void)take(other);
     is_of(other, "sha512", 6000);
-    hasher_free(h);
-    hasher_free(other);
+    digest_thread_free(h);
+    digest_thread_free(other);
 }
 
 static void what_cannot_start_says_so(void **state)
 {
-    struct hasher *h = NULL;
+    struct digest_thread *h = NULL;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(hasher_new("crc", SLOTS, &deaf, &h, &err), -1);
+    assert_int_equal(digest_thread_new("crc", SLOTS, &deaf, &h, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     dc_err_clear(&err);
     refuse = EAGAIN;
-    assert_int_equal(hasher_new("md5", SLOTS, &deaf, &h, &err), -1);
+    assert_int_equal(digest_thread_new("md5", SLOTS, &deaf, &h, &err), -1);
     refuse = 0;
     assert_int_equal(err.kind, DC_NO_MEMORY);
     assert_int_equal(err.sys, EAGAIN);

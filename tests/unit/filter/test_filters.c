@@ -31,11 +31,11 @@ static struct dc_stage *memory_open(const void *data, size_t len, size_t fragmen
 /* Pull to the end; 'D' and 'Z' a granule into map, the bytes into out. How many bytes. */
 static size_t pull_all(struct dc_stage *top, char *out, char *map)
 {
-    char lent[BLOCK];
+    char borrowed[BLOCK];
     size_t at = 0;
 
     for (;;) {
-        struct dc_span span = {.buf = lent, .cap = sizeof lent};
+        struct dc_span span = {.buf = borrowed, .cap = sizeof borrowed};
         struct dc_err err = {0};
         enum dc_pull got = dc_stage_pull(top, &span, &err);
 
@@ -46,13 +46,13 @@ static size_t pull_all(struct dc_stage *top, char *out, char *map)
         assert_int_equal(got, DC_PULL_SPAN);
         assert_int_equal(span.off, at);
         if (span.kind == DC_SPAN_DATA)
-            memcpy(out + at, lent, span.len);
+            memcpy(out + at, borrowed, span.len);
         else
             memset(out + at, 0, span.len);
         for (size_t g = at / GRANULE; map && g * GRANULE < at + span.len; g++)
             map[g] = span.kind == DC_SPAN_DATA ? 'D' : 'Z';
         at += span.len;
-        memset(lent, 0xee, sizeof lent); /* it was only lent */
+        memset(borrowed, 0xee, sizeof borrowed); /* it was only lent */
     }
 }
 
@@ -126,10 +126,10 @@ static void finds_runs_of_zeros(void **state)
 /* Into the middle of a block that is given in pieces, and past a head that is held. */
 static void seeks_forget_what_is_held(void **state)
 {
-    char image[4 * BLOCK] = {0}, lent[BLOCK];
+    char image[4 * BLOCK] = {0}, borrowed[BLOCK];
     struct dc_stage *peek = NULL, *top = NULL;
     struct dc_err err = {0};
-    struct dc_span span = {.buf = lent, .cap = sizeof lent};
+    struct dc_span span = {.buf = borrowed, .cap = sizeof borrowed};
     const void *head = NULL;
     size_t len = 0;
 
@@ -147,7 +147,7 @@ static void seeks_forget_what_is_held(void **state)
         assert_int_equal(dc_stage_pull(top, &span, &err), DC_PULL_SPAN);
         assert_int_equal(span.off, 2 * BLOCK);
         assert_int_equal(span.kind, DC_SPAN_DATA);
-        assert_int_equal(lent[0], 'b');
+        assert_int_equal(borrowed[0], 'b');
     }
     dc_stage_close(top);
 

@@ -18,12 +18,12 @@ static const char *const names[] = {
     [T_VDI] = "VDI", [T_VHD] = "VHD", [T_VHD_FIXED] = "fixed VHD"};
 
 /* How many windows it came in. */
-static unsigned same(const struct t_flat *f, const struct t_image_ways *ways, unsigned turn)
+static unsigned same(const struct t_flat *f, const struct t_image_ways *options, unsigned turn)
 {
     struct t_image_result got;
     struct dc_err err = {0};
 
-    if (t_image_read(f->file, f->len, ways, &got, &err) != 0)
+    if (t_image_read(f->file, f->len, options, &got, &err) != 0)
         fail_msg("%s, way %u: %s", names[f->format], turn, err.msg);
     assert_int_equal(got.len, f->size);
     assert_int_equal(got.came, f->size);
@@ -38,7 +38,7 @@ static void all_ways(const struct t_flat *f)
     static const size_t fragments[] = {0, 1, 7, 4096};
 
     for (unsigned i = 0; i < 16; i++) {
-        struct t_image_ways ways = {
+        struct t_image_ways options = {
             .keeps = i % 4,
             .keep = i % 4 > 0,
             .wait_every = i % 3 ? 0 : 3,
@@ -47,13 +47,13 @@ static void all_ways(const struct t_flat *f)
             .lanes = 1 + i % 3,
             .threads = 1,
         };
-        same(f, &ways, i);
-        ways.lanes = 1;
-        ways.whole = true;
-        same(f, &ways, 100 + i);
-        ways.whole = false;
-        ways.stream = true;
-        same(f, &ways, 200 + i);
+        same(f, &options, i);
+        options.lanes = 1;
+        options.whole = true;
+        same(f, &options, 100 + i);
+        options.whole = false;
+        options.stream = true;
+        same(f, &options, 200 + i);
     }
 }
 
@@ -92,13 +92,13 @@ static void large_maps_come_in_windows(void **state)
     for (enum t_flat_format format = T_VDI; format <= T_VHD; format++) {
         const struct t_flat_ways layout = {
             .format = format, .blocks = blocks, .backwards = true};
-        struct t_image_ways ways = {.threads = 1, .memory = 65536};
+        struct t_image_ways options = {.threads = 1, .memory = 65536};
         struct t_flat f;
 
         t_flat_new(&f, &layout);
-        assert_true(same(&f, &ways, 0) > 1);
-        ways.stream = true;
-        same(&f, &ways, 1);
+        assert_true(same(&f, &options, 0) > 1);
+        options.stream = true;
+        same(&f, &options, 1);
         t_flat_free(&f);
     }
 }
@@ -152,7 +152,7 @@ static const struct refusal {
 
 static void each_is_refused(void **state)
 {
-    static const struct t_image_ways ways = {.threads = 1};
+    static const struct t_image_ways options = {.threads = 1};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
@@ -169,7 +169,7 @@ static void each_is_refused(void **state)
             t_flat_put(&f, r->at, r->value, r->bytes);
         if (!r->keep_sum)
             t_flat_sign(&f);
-        if (t_image_read(f.file, f.len, &ways, &got, &err) == 0)
+        if (t_image_read(f.file, f.len, &options, &got, &err) == 0)
             fail_msg("%s, %s: was read", names[r->format], r->text);
         if (err.kind != r->kind || !strstr(err.msg, r->text))
             fail_msg("%s, %s: %d, %s", names[r->format], r->text, err.kind, err.msg);
@@ -189,11 +189,11 @@ static void cut_files_fail(void **state)
         size_t whole = f.len - (format == T_VHD ? 512 : 0); /* the footer is not needed */
         for (size_t len = 64 + 4; len < whole; len += 509) {
             for (int stream = 0; stream < 2; stream++) {
-                const struct t_image_ways ways = {.threads = 1, .stream = stream};
+                const struct t_image_ways options = {.threads = 1, .stream = stream};
                 struct t_image_result got;
                 struct dc_err err = {0};
 
-                assert_int_equal(t_image_read(f.file, len, &ways, &got, &err), -1);
+                assert_int_equal(t_image_read(f.file, len, &options, &got, &err), -1);
                 assert_int_equal(err.kind, DC_CORRUPT);
             }
         }

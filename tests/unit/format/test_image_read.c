@@ -13,12 +13,12 @@
 #include "lib/image_read.h"
 #include "lib/qcow2_make.h"
 
-static void same(const struct t_qcow2 *q, const struct t_image_ways *ways, const char *what)
+static void same(const struct t_qcow2 *q, const struct t_image_ways *options, const char *what)
 {
     struct t_image_result got;
     struct dc_err err = {0};
 
-    if (t_image_read(q->file, q->len, ways, &got, &err) != 0)
+    if (t_image_read(q->file, q->len, options, &got, &err) != 0)
         fail_msg("%s: %s", what, err.msg);
     assert_int_equal(got.came, q->size);
     assert_memory_equal(got.bytes, q->volume, q->size);
@@ -31,7 +31,7 @@ static void all_ways(const struct t_qcow2 *q, uint32_t block, const char *what)
     static const size_t fragments[] = {0, 1, 7, 4096};
 
     for (unsigned i = 0; i < 9 * 4; i++) {
-        struct t_image_ways ways = {
+        struct t_image_ways options = {
             .keeps = i / 4,
             .keep = i % 4 > 0,
             .patient = i % 4 > 1,
@@ -42,9 +42,9 @@ static void all_ways(const struct t_qcow2 *q, uint32_t block, const char *what)
             .lanes = 1 + i % 3,
             .threads = 1 + i % 2,
         };
-        same(q, &ways, what);
-        ways.stream = true;
-        same(q, &ways, what);
+        same(q, &options, what);
+        options.stream = true;
+        same(q, &options, what);
     }
 }
 
@@ -143,11 +143,11 @@ static void packed_damaged(void **state)
     uint64_t where = t_qcow2_get64(&q, t_qcow2_entry(&q, 21)) & 0xffffffff;
     memset(q.file + where, 0xff, 16);
     for (unsigned i = 0; i < 4; i++) {
-        struct t_image_ways ways = {.keeps = i % 2 * 3, .keep = i > 0, .whole = i == 3};
+        struct t_image_ways options = {.keeps = i % 2 * 3, .keep = i > 0, .whole = i == 3};
         struct t_image_result got;
         struct dc_err err = {0};
 
-        assert_int_equal(t_image_read(q.file, q.len, &ways, &got, &err), -1);
+        assert_int_equal(t_image_read(q.file, q.len, &options, &got, &err), -1);
         assert_int_equal(err.kind, DC_CORRUPT);
         assert_non_null(strstr(err.msg, "volume's byte 1376256"));
     }
@@ -166,15 +166,15 @@ static void windows(void **state)
     for (unsigned i = 0; i < 4000; i++)
         t_qcow2_data(&q, i * 3 % 8000, t_qcow2_alloc(&q, 1), i);
     for (unsigned i = 0; i < 6; i++) {
-        const struct t_image_ways ways = {.memory = 1 << 16,
-                                          .block = i % 2 ? 512 : 2048,
-                                          .keeps = i,
-                                          .keep = i > 2,
-                                          .lanes = i};
+        const struct t_image_ways options = {.memory = 1 << 16,
+                                             .block = i % 2 ? 512 : 2048,
+                                             .keeps = i,
+                                             .keep = i > 2,
+                                             .lanes = i};
         struct t_image_result got;
         struct dc_err err = {0};
 
-        assert_int_equal(t_image_read(q.file, q.len, &ways, &got, &err), 0);
+        assert_int_equal(t_image_read(q.file, q.len, &options, &got, &err), 0);
         assert_true(got.maps > 3);
         assert_int_equal(got.came, q.size);
         assert_memory_equal(got.bytes, q.volume, q.size);
@@ -206,11 +206,11 @@ static void skipped(void **state)
     for (unsigned i = 0; i < 20; i++)
         (void)t_qcow2_packed(&q, i + 30, t_qcow2_alloc(&q, 1), i);
     for (unsigned block = 512; block <= 65536; block *= 128) {
-        const struct t_image_ways ways = {.durable = durable, .block = block, .lanes = 2};
+        const struct t_image_ways options = {.durable = durable, .block = block, .lanes = 2};
         struct t_image_result got;
         struct dc_err err = {0};
 
-        assert_int_equal(t_image_read(q.file, q.len, &ways, &got, &err), 0);
+        assert_int_equal(t_image_read(q.file, q.len, &options, &got, &err), 0);
         for (uint64_t at = 0; at < q.size; at++) {
             uint64_t one = 1;
             bool missing = got.bytes[at] != q.volume[at];
@@ -241,7 +241,7 @@ static bool durable_between(void *arg, uint64_t off, uint64_t *ret_len)
 /* No memory for two runs in place of each: what is durable of the data is not read all the same. */
 static void skipped_in_little_memory(void **state)
 {
-    const struct t_image_ways ways = {
+    const struct t_image_ways options = {
         .durable = durable_between, .memory = 1 << 16, .block = 4096};
     struct t_image_result got;
     struct dc_err err = {0};
@@ -251,7 +251,7 @@ static void skipped_in_little_memory(void **state)
     t_qcow2_new(&q, 3, 12, false, (13 * 600) << 12);
     for (unsigned i = 0; i < 600; i++)
         t_qcow2_data(&q, 13 * i, t_qcow2_alloc(&q, 2), i);
-    assert_int_equal(t_image_read(q.file, q.len, &ways, &got, &err), 0);
+    assert_int_equal(t_image_read(q.file, q.len, &options, &got, &err), 0);
     assert_int_equal(got.maps, 1);
     assert_int_equal(got.data, 0);
     assert_true(got.came >= 1200 << 12 && got.came < (12 * 600) << 12);
@@ -275,24 +275,24 @@ static void whole(void **state)
         at = t_qcow2_packed(&q, 20 + i, at, i);
     (void)t_qcow2_alloc(&q, 3);
     for (unsigned i = 0; i < 9; i++) {
-        const struct t_image_ways ways = {
+        const struct t_image_ways options = {
             .whole = true, .keeps = i, .keep = i > 2, .patient = i % 2, .cap = 1 << 18};
-        struct t_image_ways seeking = ways;
+        struct t_image_ways seeking = options;
         struct t_image_result got;
         struct dc_err err = {0};
 
         seeking.whole = false;
         same(&q, &seeking, "not whole");
-        assert_int_equal(t_image_read(q.file, q.len, &ways, &got, &err), 0);
+        assert_int_equal(t_image_read(q.file, q.len, &options, &got, &err), 0);
         assert_memory_equal(got.bytes, q.volume, q.size);
         assert_true(got.pulled >= q.len && got.pulled < q.len + 3 * 65536); /* and tables */
         free(got.bytes);
     }
     t_qcow2_put64(&q, t_qcow2_entry(&q, 5), t_qcow2_get64(&q, t_qcow2_entry(&q, 6)));
-    const struct t_image_ways ways = {.whole = true};
+    const struct t_image_ways options = {.whole = true};
     struct t_image_result got;
     struct dc_err err = {0};
-    assert_int_equal(t_image_read(q.file, q.len, &ways, &got, &err), -1);
+    assert_int_equal(t_image_read(q.file, q.len, &options, &got, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     t_qcow2_free(&q);
 }
@@ -301,7 +301,7 @@ static void whole(void **state)
 static void shuffled_clusters_are_read_once(void **state)
 {
     enum { N = 4096, LITTLE = 65536 };
-    const struct t_image_ways ways = {.block = 4096, .memory = LITTLE};
+    const struct t_image_ways options = {.block = 4096, .memory = LITTLE};
     struct t_image_result got;
     struct dc_err err = {0};
     struct t_qcow2 q;
@@ -314,7 +314,7 @@ static void shuffled_clusters_are_read_once(void **state)
         (void)t_qcow2_entry(&q, at);
         t_qcow2_data(&q, at, t_qcow2_alloc(&q, 1), at + 1);
     }
-    assert_int_equal(t_image_read(q.file, q.len, &ways, &got, &err), 0);
+    assert_int_equal(t_image_read(q.file, q.len, &options, &got, &err), 0);
     assert_memory_equal(got.bytes, q.volume, q.size);
     assert_true(got.maps > 2);
     assert_true(got.pulled < q.len + q.len / 8); /* and the tables for each window */

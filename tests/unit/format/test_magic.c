@@ -66,7 +66,7 @@ static const struct row {
      "\x7f"
      "ELF",
      DC_UNSUPPORTED, "program"},
-    /* Disks begin in many ways: file systems, swap and LVM with zeros, boot sectors with code. */
+    /* Disks begin in many options: file systems, swap and LVM with zeros, boot sectors with code. */
     {"raw", 0, 4, "XFSB", DC_OK, ""},
     {"raw", 0, 4, "hsqs", DC_OK, ""},
     {"raw", 0, 11, "\xeb\x3c\x90MSDOS5.0", DC_OK, ""},

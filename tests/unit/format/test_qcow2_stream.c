@@ -28,12 +28,12 @@ static void in_order(struct t_qcow2 *q)
 
 static int reads(const struct t_qcow2 *q, uint64_t spill, size_t memory, struct dc_err *err)
 {
-    const struct t_image_ways ways = {
+    const struct t_image_ways options = {
         .stream = true, .spill = spill, .memory = memory, .fragment = 10000, .block = 4096};
     struct t_image_result got;
 
     *err = (struct dc_err){0};
-    if (t_image_read(q->file, q->len, &ways, &got, err) != 0)
+    if (t_image_read(q->file, q->len, &options, &got, err) != 0)
         return -1;
     assert_int_equal(got.came, q->size);
     assert_memory_equal(got.bytes, q->volume, q->size);

@@ -18,12 +18,12 @@
 
 static int reads_by(const struct t_qcow2 *q, bool stream, struct dc_err *err)
 {
-    const struct t_image_ways ways = {
+    const struct t_image_ways options = {
         .fragment = 7777, .wait_every = 3, .block = 4096, .stream = stream};
     struct t_image_result got;
 
     *err = (struct dc_err){0};
-    if (t_image_read(q->file, q->len, &ways, &got, err) != 0)
+    if (t_image_read(q->file, q->len, &options, &got, err) != 0)
         return -1;
     assert_int_equal(got.came, q->size);
     assert_memory_equal(got.bytes, q->volume, q->size);
@@ -243,7 +243,7 @@ static void tables_of_small_clusters(void **state)
     (void)state;
     for (unsigned bits = 9; bits <= 10; bits++) {
         const uint64_t covers = (1ull << bits) / 8;
-        const struct t_image_ways ways = {
+        const struct t_image_ways options = {
             .block = 4096, .gap = DC_MIB, .fragment = 70000, .wait_every = 9};
         struct t_image_result got;
         struct dc_err err = {0};
@@ -255,7 +255,7 @@ static void tables_of_small_clusters(void **state)
             (void)t_qcow2_alloc(&q, covers - 1);
         }
         seeks = 0;
-        assert_int_equal(t_image_read(q.file, q.len, &ways, &got, &err), 0);
+        assert_int_equal(t_image_read(q.file, q.len, &options, &got, &err), 0);
         assert_memory_equal(got.bytes, q.volume, q.size);
         assert_int_equal(seeks, 3); /* L1 and L2 tables, clusters */
         free(got.bytes);

@@ -226,10 +226,10 @@ static void seeks_windows(void **state)
 
 static void seeks(void **state)
 {
-    char image[3 * BLOCK], lent[BLOCK];
+    char image[3 * BLOCK], borrowed[BLOCK];
     struct dc_stage *top = NULL;
     struct dc_err err = {0};
-    struct dc_span span = {.buf = lent, .cap = BLOCK};
+    struct dc_span span = {.buf = borrowed, .cap = BLOCK};
 
     (void)state;
     memset(image, 'x', sizeof image);
@@ -243,19 +243,19 @@ static void seeks(void **state)
         ;
     assert_int_equal(span.off, 2 * BLOCK);
     assert_int_equal(span.len, BLOCK);
-    assert_int_equal(lent[0], 'y');
+    assert_int_equal(borrowed[0], 'y');
     assert_int_equal(dc_stage_seek(top, 4 * BLOCK, UINT64_MAX, &err), -1);
     dc_stage_close(top);
 }
 
 static void passes_failures_on(void **state)
 {
-    char image[BLOCK] = {0}, lent[BLOCK];
+    char image[BLOCK] = {0}, borrowed[BLOCK];
     const struct dc_filter_faults faults = {
         .fail_at = 1000, .kind = DC_REMOTE, .fragment = 100};
     struct dc_stage *broken = NULL, *top = NULL;
     struct dc_err err = {0};
-    struct dc_span span = {.buf = lent, .cap = BLOCK};
+    struct dc_span span = {.buf = borrowed, .cap = BLOCK};
 
     (void)state;
     struct dc_stage *src = memory_open(image, sizeof image, 0, 0);

@@ -28,16 +28,16 @@ static void good_heads(void **state)
     (void)state;
     for (uint32_t block = 1 << 20; block <= 256 << 20; block *= 4) {
         for (uint32_t sector = 512; sector <= 4096; sector *= 8) {
-            const struct t_vhdx_ways ways = {.blocks = "0.u",
-                                             .block_bytes = block,
-                                             .sector_bytes = sector,
-                                             .less = 4096,
-                                             .bat_first = sector == 512};
+            const struct t_vhdx_ways options = {.blocks = "0.u",
+                                                .block_bytes = block,
+                                                .sector_bytes = sector,
+                                                .less = 4096,
+                                                .bat_first = sector == 512};
             struct t_vhdx v;
             struct dc_vhdx x;
             struct dc_err err;
 
-            t_vhdx_new(&v, &ways);
+            t_vhdx_new(&v, &options);
             assert_int_equal(check(&v, &x, &err), 0);
             assert_int_equal(x.virtual_bytes, 3ull * block - 4096);
             assert_int_equal(x.block_bytes, block);
@@ -90,7 +90,7 @@ static const struct refusal {
 
 static void each_is_refused(void **state)
 {
-    const struct t_vhdx_ways ways = {.blocks = "a.b"};
+    const struct t_vhdx_ways options = {.blocks = "a.b"};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
@@ -99,7 +99,7 @@ static void each_is_refused(void **state)
         struct dc_vhdx x;
         struct dc_err err;
 
-        t_vhdx_new(&v, &ways);
+        t_vhdx_new(&v, &options);
         assert_int_equal(check(&v, &x, &err), 0);
         t_vhdx_put(&v, r->at, r->value, r->bytes);
         if (strstr(r->text, "twice"))
@@ -125,7 +125,7 @@ static void checksums(void **state)
         {{T_VHDX_REGIONS + 0x10000 + 60000, 0}, 0},
         {{T_VHDX_REGIONS + 60000, T_VHDX_REGIONS + 0x10000 + 60000}, -1},
     };
-    const struct t_vhdx_ways ways = {.blocks = "a"};
+    const struct t_vhdx_ways options = {.blocks = "a"};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -133,7 +133,7 @@ static void checksums(void **state)
         struct dc_vhdx x;
         struct dc_err err;
 
-        t_vhdx_new(&v, &ways);
+        t_vhdx_new(&v, &options);
         for (int k = 0; k < 2; k++)
             v.file[rows[i].damage[k] ? rows[i].damage[k] : 5000] ^= 1;
         assert_int_equal(check(&v, &x, &err), rows[i].want);
@@ -146,7 +146,7 @@ static void checksums(void **state)
 /* The header with the larger number counts, whichever it is. */
 static void newest_header(void **state)
 {
-    const struct t_vhdx_ways ways = {.blocks = "a"};
+    const struct t_vhdx_ways options = {.blocks = "a"};
 
     (void)state;
     for (unsigned newest = 0; newest < 2; newest++) {
@@ -154,7 +154,7 @@ static void newest_header(void **state)
         struct dc_vhdx x;
         struct dc_err err;
 
-        t_vhdx_new(&v, &ways);
+        t_vhdx_new(&v, &options);
         t_vhdx_put(&v, T_VHDX_HEADER_1 + 8, newest == 0 ? 9 : 7, 8);
         t_vhdx_put(&v, T_VHDX_HEADER_1 + 48, 1, 1); /* it has a log */
         t_vhdx_sign(&v);
@@ -186,13 +186,13 @@ static void blocks(void **state)
         {6 | 6 << 20, -1, 0}, /* behind the file */
         {6 | 0xfffffffffff00000, -1, 0},
     };
-    const struct t_vhdx_ways ways = {.blocks = "ab"};
+    const struct t_vhdx_ways options = {.blocks = "ab"};
     struct t_vhdx v;
     struct dc_vhdx x;
     struct dc_err err;
 
     (void)state;
-    t_vhdx_new(&v, &ways);
+    t_vhdx_new(&v, &options);
     assert_int_equal(check(&v, &x, &err), 0);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         uint64_t off = 7;

@@ -51,7 +51,7 @@ static void all_layouts(void **state)
 /* Behind the entries of a chunk's blocks stands one that is of no block. */
 static void chunks(void **state)
 {
-    const struct t_vhdx_ways ways = {.blocks = "ab", .skip = 4095};
+    const struct t_vhdx_ways options = {.blocks = "ab", .skip = 4095};
     const uint64_t mib = 1 << 20;
     struct dc_source_memory m = {0};
     struct dc_image_head h;
@@ -62,11 +62,11 @@ static void chunks(void **state)
     struct t_vhdx v;
 
     (void)state;
-    t_vhdx_new(&v, &ways);
+    t_vhdx_new(&v, &options);
     t_vhdx_put(&v, v.bat + 8 * 4096, UINT64_MAX, 8);
     m.data = v.file;
     m.len = v.len;
-    const struct dc_image_load_ways how = {
+    const struct dc_image_load_options how = {
         .file_bytes = v.len, .block = 4096, .memory_bytes = 1 << 20};
     assert_int_equal(t_image_head(v.file, v.len, v.len, &h, &err), 0);
     assert_int_equal(dc_source_memory_open(NULL, &m, (struct dc_waker){0}, &src, &err), 0);
@@ -84,14 +84,14 @@ static void chunks(void **state)
 
 static void two_blocks_at_one_place(void **state)
 {
-    const struct t_vhdx_ways ways = {.blocks = "ab"};
+    const struct t_vhdx_ways options = {.blocks = "ab"};
     const struct t_image_ways read = {0};
     struct t_image_result got;
     struct dc_err err = {0};
     struct t_vhdx v;
 
     (void)state;
-    t_vhdx_new(&v, &ways);
+    t_vhdx_new(&v, &options);
     memcpy(v.file + v.bat, v.file + v.bat + 8, 8);
     assert_int_equal(t_image_read(v.file, v.len, &read, &got, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);

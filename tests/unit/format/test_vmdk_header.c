@@ -25,12 +25,12 @@ static void good_heads(void **state)
 {
     (void)state;
     for (enum t_vmdk_layout layout = T_VMDK_SPARSE; layout <= T_VMDK_FOOTER; layout++) {
-        const struct t_vmdk_ways ways = {.layout = layout, .grains = "ab.0c", .less = 512};
+        const struct t_vmdk_ways options = {.layout = layout, .grains = "ab.0c", .less = 512};
         struct dc_vmdk_header h;
         struct t_vmdk v;
         struct dc_err err;
 
-        t_vmdk_new(&v, &ways);
+        t_vmdk_new(&v, &options);
         assert_int_equal(check(v.file, v.len, &h, &err), 0);
         assert_int_equal(h.virtual_bytes, 5 * 65536 - 512);
         assert_int_equal(h.grain_bytes, 65536);
@@ -83,12 +83,12 @@ static void each_is_refused(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(refusals); i++) {
         const struct refusal *r = &refusals[i];
-        const struct t_vmdk_ways ways = {.layout = r->layout, .grains = "abc"};
+        const struct t_vmdk_ways options = {.layout = r->layout, .grains = "abc"};
         struct dc_vmdk_header h;
         struct t_vmdk v;
         struct dc_err err;
 
-        t_vmdk_new(&v, &ways);
+        t_vmdk_new(&v, &options);
         t_vmdk_put(&v, r->at, r->value, r->bytes);
         if (check(v.file, v.len, &h, &err) == 0 || err.kind != r->kind ||
             !strstr(err.msg, r->text))
@@ -144,13 +144,13 @@ static void other_files(void **state)
 
 static void snapshots(void **state)
 {
-    const struct t_vmdk_ways ways = {.grains = "a"};
+    const struct t_vmdk_ways options = {.grains = "a"};
     struct dc_vmdk_header h;
     struct t_vmdk v;
     struct dc_err err;
 
     (void)state;
-    t_vmdk_new(&v, &ways);
+    t_vmdk_new(&v, &options);
     char *id = strstr((char *)v.file + 512, "parentCID=");
     memcpy(id + 10, "0", 1);
     assert_int_equal(check(v.file, v.len, &h, &err), -1);
@@ -160,7 +160,7 @@ static void snapshots(void **state)
 
 static void footers(void **state)
 {
-    const struct t_vmdk_ways ways = {.layout = T_VMDK_FOOTER, .grains = "ab"};
+    const struct t_vmdk_ways options = {.layout = T_VMDK_FOOTER, .grains = "ab"};
     static const struct {
         unsigned at; /* from the footer's marker */
         uint64_t value;
@@ -182,7 +182,7 @@ static void footers(void **state)
         struct t_vmdk v;
         struct dc_err err;
 
-        t_vmdk_new(&v, &ways);
+        t_vmdk_new(&v, &options);
         assert_int_equal(check(v.file, v.len, &h, &err), 0);
         uint64_t end = v.len - DC_VMDK_END_BYTES;
         t_vmdk_put(&v, end + rows[i].at, rows[i].value, 4);
@@ -197,7 +197,7 @@ static void footers(void **state)
 
 static void entries(void **state)
 {
-    const struct t_vmdk_ways ways = {.grains = "abc", .less = 1024};
+    const struct t_vmdk_ways options = {.grains = "abc", .less = 1024};
     static const struct {
         uint64_t guest;
         uint32_t sector;
@@ -214,7 +214,7 @@ static void entries(void **state)
     uint64_t off = 7;
 
     (void)state;
-    t_vmdk_new(&v, &ways);
+    t_vmdk_new(&v, &options);
     assert_int_equal(check(v.file, v.len, &h, &err), 0);
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         err = (struct dc_err){0};
@@ -278,11 +278,11 @@ static void markers(void **state)
 /* Nothing is read behind the end, and a header that is cut is no header. */
 static void cut_heads(void **state)
 {
-    const struct t_vmdk_ways ways = {.grains = "a"};
+    const struct t_vmdk_ways options = {.grains = "a"};
     struct t_vmdk v;
 
     (void)state;
-    t_vmdk_new(&v, &ways);
+    t_vmdk_new(&v, &options);
     for (size_t len = 0; len < 700; len++) {
         struct dc_vmdk_header h;
         struct dc_err err = {0};

@@ -29,7 +29,7 @@ static void all_layouts(void **state)
     for (size_t i = 0; i < DC_LEN(disks) * 4 * 4 * DC_LEN(reads); i++) {
         size_t k = i / DC_LEN(disks);
         const char *disk = disks[i % DC_LEN(disks)];
-        const struct t_vmdk_ways ways = {
+        const struct t_vmdk_ways options = {
             .layout = k % 4,
             .grains = disk,
             .grain_bytes = 4096,
@@ -42,12 +42,12 @@ static void all_layouts(void **state)
         struct t_vmdk v;
         struct dc_err err = {0};
 
-        t_vmdk_new(&v, &ways);
+        t_vmdk_new(&v, &options);
         if (t_image_read(v.file, v.len, &read, &got, &err) != 0)
-            fail_msg("\"%s\", layout %d, read %zu: %s", disk, ways.layout, k / 16, err.msg);
+            fail_msg("\"%s\", layout %d, read %zu: %s", disk, options.layout, k / 16, err.msg);
         assert_int_equal(got.len, v.size);
         if (memcmp(got.bytes, v.volume, v.size) != 0)
-            fail_msg("\"%s\", layout %d, read %zu differs", disk, ways.layout, k / 16);
+            fail_msg("\"%s\", layout %d, read %zu differs", disk, options.layout, k / 16);
         free(got.bytes);
         t_vmdk_free(&v);
     }
@@ -72,14 +72,14 @@ static void corrupt_images(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct t_vmdk_ways ways = {
+        const struct t_vmdk_ways options = {
             .layout = rows[i].layout, .grains = "abc", .grain_bytes = 4096};
         const struct t_image_ways read = {.threads = 1};
         struct t_image_result got;
         struct dc_err err = {0};
         struct t_vmdk v;
 
-        t_vmdk_new(&v, &ways);
+        t_vmdk_new(&v, &options);
         if (strcmp(rows[i].text, "two blocks") == 0)
             memcpy(v.file + v.tables + 4, v.file + v.tables, 4);
         else

@@ -17,7 +17,7 @@
 
 enum { GRAIN = 4096 };
 
-static const struct vmdk_stream_ways plain = {.block = 512, .advice = "save it as a file"};
+static const struct vmdk_stream_options plain = {.block = 512, .advice = "save it as a file"};
 
 /* The first len bytes of the file, as a fill would have them. */
 static void stream_read(const struct t_vmdk *v, size_t len, const struct dc_source_memory *how,
@@ -51,7 +51,7 @@ static void all_layouts(void **state)
     for (size_t i = 0; i < DC_LEN(disks) * 3 * 2 * DC_LEN(fragments) * DC_LEN(caps); i++) {
         size_t k = i / DC_LEN(disks) / 6;
         const char *disk = disks[i % DC_LEN(disks)];
-        const struct t_vmdk_ways ways = {
+        const struct t_vmdk_ways options = {
             .layout = T_VMDK_FRONT + i / DC_LEN(disks) % 3,
             .grains = disk,
             .grain_bytes = GRAIN,
@@ -63,10 +63,10 @@ static void all_layouts(void **state)
         struct t_pulled got;
         struct t_vmdk v;
 
-        t_vmdk_new(&v, &ways);
+        t_vmdk_new(&v, &options);
         stream_read(&v, v.len, &how, caps[k / DC_LEN(fragments)], &got);
         if (got.last != DC_PULL_END)
-            fail_msg("\"%s\", layout %d: %s", disk, ways.layout, got.err.msg);
+            fail_msg("\"%s\", layout %d: %s", disk, options.layout, got.err.msg);
         assert_int_equal(got.len, v.size);
         assert_memory_equal(got.data, v.volume, v.size);
         t_pull_end(&got);
@@ -77,13 +77,13 @@ static void all_layouts(void **state)
 /* Grains that follow each other go into one buffer; what is between them is told, not brought. */
 static void few_spans(void **state)
 {
-    const struct t_vmdk_ways ways = {
+    const struct t_vmdk_ways options = {
         .layout = T_VMDK_FOOTER, .grains = "abcdefgh........i", .grain_bytes = GRAIN};
     struct t_pulled got;
     struct t_vmdk v;
 
     (void)state;
-    t_vmdk_new(&v, &ways);
+    t_vmdk_new(&v, &options);
     stream_read(&v, v.len, &whole, 8 * GRAIN, &got);
     assert_int_equal(got.spans, 3);
     assert_int_equal(got.holes, 8 * GRAIN);
@@ -96,11 +96,11 @@ static void cut_files(void **state)
 {
     (void)state;
     for (enum t_vmdk_layout layout = T_VMDK_FRONT; layout <= T_VMDK_FOOTER; layout++) {
-        const struct t_vmdk_ways ways = {
+        const struct t_vmdk_ways options = {
             .layout = layout, .grains = "ab.c", .grain_bytes = GRAIN, .table_entries = 4};
         struct t_vmdk v;
 
-        t_vmdk_new(&v, &ways);
+        t_vmdk_new(&v, &options);
         /* What is missing of the last sectors says nothing of the disk. */
         size_t least = layout == T_VMDK_BARE ? v.len - 511 : v.len;
         for (size_t len = v.front; len < least; len += len + 512 < least ? 97 : 1) {
@@ -134,7 +134,7 @@ static void refusals(void **state)
         {"compressed block", 20, 0xffffffff, 4, DC_CORRUPT},
         {"out of order", 0, 16, 8, DC_UNSUPPORTED},
     };
-    const struct t_vmdk_ways ways = {
+    const struct t_vmdk_ways options = {
         .layout = T_VMDK_FOOTER, .grains = "abc", .grain_bytes = GRAIN};
 
     (void)state;
@@ -142,7 +142,7 @@ static void refusals(void **state)
         struct t_pulled got;
         struct t_vmdk v;
 
-        t_vmdk_new(&v, &ways);
+        t_vmdk_new(&v, &options);
         t_vmdk_put(&v, v.data + (unsigned)rows[i].at, rows[i].value, rows[i].bytes);
         stream_read(&v, v.len, &whole, GRAIN, &got);
         assert_int_equal(got.last, DC_PULL_FAIL);
@@ -157,12 +157,13 @@ static void blocks_larger_than_grains(void **state)
 {
     const struct dc_vmdk_header h = {
         .grain_bytes = GRAIN, .compression = 1, .table_entries = 1};
-    const struct vmdk_stream_ways ways = {.block = 2 * GRAIN, .advice = "save it as a file"};
+    const struct vmdk_stream_options options = {.block = 2 * GRAIN,
+                                                .advice = "save it as a file"};
     struct dc_stage *top = NULL;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(vmdk_stream_open(NULL, &h, &ways, &top, &err), -1);
+    assert_int_equal(vmdk_stream_open(NULL, &h, &options, &top, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(err.msg, "save it as a file"));
 }

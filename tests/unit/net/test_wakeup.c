@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 struct ears {
-    struct dc_bell bell;
+    struct dc_wakeup wakeup;
     unsigned heard;
     bool close;
 };
@@ -22,7 +22,7 @@ static void hear(void *arg)
 
     e->heard++;
     if (e->close)
-        dc_bell_close(&e->bell);
+        dc_wakeup_close(&e->wakeup);
 }
 
 static void turn(struct dc_loop *loop, int max_wait_ms)
@@ -35,7 +35,7 @@ static void turn(struct dc_loop *loop, int max_wait_ms)
 static void *ring(void *arg)
 {
     for (int i = 0; i < 100; i++)
-        dc_bell_ring(arg);
+        dc_wakeup_signal(arg);
     return NULL;
 }
 
@@ -48,10 +48,10 @@ static void rings_wake_the_loop(void **state)
 
     (void)state;
     assert_int_equal(dc_loop_new(&loop, &err), 0);
-    assert_int_equal(dc_bell_open(&e.bell, loop, (struct dc_waker){hear, &e}, &err), 0);
+    assert_int_equal(dc_wakeup_open(&e.wakeup, loop, (struct dc_waker){hear, &e}, &err), 0);
     turn(loop, 0);
     assert_int_equal(e.heard, 0);
-    assert_int_equal(pthread_create(&t, NULL, ring, &e.bell), 0);
+    assert_int_equal(pthread_create(&t, NULL, ring, &e.wakeup), 0);
     turn(loop, 5000);
     pthread_join(t, NULL);
     assert_in_range(e.heard, 1, 100);
@@ -61,15 +61,15 @@ static void rings_wake_the_loop(void **state)
     assert_int_equal(e.heard, before); /* silent again */
 
     e.close = true;
-    dc_bell_ring(&e.bell);
+    dc_wakeup_signal(&e.wakeup);
     turn(loop, 5000);
     assert_int_equal(e.heard, before + 1);
-    dc_bell_close(&e.bell); /* twice */
+    dc_wakeup_close(&e.wakeup); /* twice */
 
     e.close = false;
-    assert_int_equal(dc_bell_open(&e.bell, loop, (struct dc_waker){hear, &e}, &err), 0);
-    dc_bell_ring(&e.bell);
-    dc_bell_close(&e.bell);
+    assert_int_equal(dc_wakeup_open(&e.wakeup, loop, (struct dc_waker){hear, &e}, &err), 0);
+    dc_wakeup_signal(&e.wakeup);
+    dc_wakeup_close(&e.wakeup);
     turn(loop, 0);
     assert_int_equal(e.heard, before + 1); /* rung, but closed */
     dc_loop_free(loop);
@@ -81,9 +81,9 @@ static void without_a_loop(void **state)
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_bell_open(&e.bell, NULL, (struct dc_waker){0}, &err), 0);
-    dc_bell_ring(&e.bell);
-    dc_bell_close(&e.bell);
+    assert_int_equal(dc_wakeup_open(&e.wakeup, NULL, (struct dc_waker){0}, &err), 0);
+    dc_wakeup_signal(&e.wakeup);
+    dc_wakeup_close(&e.wakeup);
 }
 
 int main(void)

@@ -37,11 +37,11 @@ void place_file(struct place *p, bool reads_zero)
 
 void place_open(struct place *p, enum dc_engine engine, bool reads_zero)
 {
-    const struct dc_sink_ways ways = {.engine = engine, .slots = 4, .slot_bytes = SLOT};
+    const struct dc_sink_options options = {.engine = engine, .slots = 4, .slot_bytes = SLOT};
     struct dc_err err = {0};
 
     place_file(p, reads_zero);
-    assert_int_equal(dc_sink_open(&p->target, &ways, &p->sink, &err), 0);
+    assert_int_equal(dc_sink_open(&p->target, &options, &p->sink, &err), 0);
 }
 
 void place_close(struct place *p)
@@ -78,7 +78,7 @@ void put(struct dc_sink *k, enum dc_span_kind kind, uint64_t off, uint64_t len)
     struct dc_span span = {0};
     struct dc_err err = {0};
 
-    assert_true(dc_sink_lend(k, &span));
+    assert_true(dc_sink_borrow(k, &span));
     memset(span.buf, 'd', span.cap);
     span.kind = kind;
     span.off = off;

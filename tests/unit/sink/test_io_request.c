@@ -16,40 +16,40 @@
 static void results(void **state)
 {
     static const struct {
-        enum slot_how how;
+        enum io_request_how how;
         int res;
-        enum slot_next want;
+        enum io_request_next want;
         uint64_t done;
         enum dc_err_kind kind;
     } rows[] = {
-        {SLOT_WRITE, 4096, SLOT_DONE, 4096, DC_OK},
-        {SLOT_WRITE, 512, SLOT_RESUBMIT, 512, DC_OK}, /* short: go on */
-        {SLOT_WRITE, 100, SLOT_RESUBMIT, 100, DC_OK}, /* as much as fitted; why, comes next */
-        {SLOT_WRITE, 0, SLOT_FAILED, 0, DC_DEVICE},
-        {SLOT_WRITE, -EIO, SLOT_FAILED, 0, DC_DEVICE},
-        {SLOT_WRITE, -EOPNOTSUPP, SLOT_FAILED, 0, DC_DEVICE},
-        {SLOT_WRITE, -ENOSPC, SLOT_FAILED, 0, DC_NO_SPACE},
-        {SLOT_WRITE, -EDQUOT, SLOT_FAILED, 0, DC_NO_SPACE},
-        {SLOT_PUNCH, -ENOSPC, SLOT_FAILED, 0, DC_NO_SPACE},
-        {SLOT_WRITE, -EAGAIN, SLOT_RESUBMIT, 0, DC_OK},
-        {SLOT_WRITE, -EINTR, SLOT_RESUBMIT, 0, DC_OK},
-        {SLOT_PUNCH, 0, SLOT_DONE, 4096, DC_OK},
-        {SLOT_PUNCH, -EOPNOTSUPP, SLOT_DEGRADE, 0, DC_OK},
-        {SLOT_PUNCH, -EINVAL, SLOT_DEGRADE, 0, DC_OK},
-        {SLOT_PUNCH, -EIO, SLOT_FAILED, 0, DC_DEVICE},
-        {SLOT_ZERO_RANGE, 0, SLOT_DONE, 4096, DC_OK},
-        {SLOT_ZERO_RANGE, -EOPNOTSUPP, SLOT_DEGRADE, 0, DC_OK},
-        {SLOT_ZERO_RANGE, -EINTR, SLOT_RESUBMIT, 0, DC_OK},
-        {SLOT_WRITE_ZEROS, 4096, SLOT_DONE, 4096, DC_OK},
-        {SLOT_WRITE_ZEROS, -EOPNOTSUPP, SLOT_FAILED, 0, DC_DEVICE},
+        {IO_WRITE, 4096, IO_DONE, 4096, DC_OK},
+        {IO_WRITE, 512, IO_RESUBMIT, 512, DC_OK}, /* short: go on */
+        {IO_WRITE, 100, IO_RESUBMIT, 100, DC_OK}, /* as much as fitted; why, comes next */
+        {IO_WRITE, 0, IO_FAILED, 0, DC_DEVICE},
+        {IO_WRITE, -EIO, IO_FAILED, 0, DC_DEVICE},
+        {IO_WRITE, -EOPNOTSUPP, IO_FAILED, 0, DC_DEVICE},
+        {IO_WRITE, -ENOSPC, IO_FAILED, 0, DC_NO_SPACE},
+        {IO_WRITE, -EDQUOT, IO_FAILED, 0, DC_NO_SPACE},
+        {IO_PUNCH, -ENOSPC, IO_FAILED, 0, DC_NO_SPACE},
+        {IO_WRITE, -EAGAIN, IO_RESUBMIT, 0, DC_OK},
+        {IO_WRITE, -EINTR, IO_RESUBMIT, 0, DC_OK},
+        {IO_PUNCH, 0, IO_DONE, 4096, DC_OK},
+        {IO_PUNCH, -EOPNOTSUPP, IO_DEGRADE, 0, DC_OK},
+        {IO_PUNCH, -EINVAL, IO_DEGRADE, 0, DC_OK},
+        {IO_PUNCH, -EIO, IO_FAILED, 0, DC_DEVICE},
+        {IO_ZERO_RANGE, 0, IO_DONE, 4096, DC_OK},
+        {IO_ZERO_RANGE, -EOPNOTSUPP, IO_DEGRADE, 0, DC_OK},
+        {IO_ZERO_RANGE, -EINTR, IO_RESUBMIT, 0, DC_OK},
+        {IO_WRITE_ZEROS, 4096, IO_DONE, 4096, DC_OK},
+        {IO_WRITE_ZEROS, -EOPNOTSUPP, IO_FAILED, 0, DC_DEVICE},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct slot s = {.how = rows[i].how, .off = 8192, .len = 4096};
+        struct io_request s = {.how = rows[i].how, .off = 8192, .len = 4096};
         struct dc_err err = {0};
 
-        assert_int_equal(slot_advance(&s, rows[i].res, 4096, &err), rows[i].want);
+        assert_int_equal(io_request_advance(&s, rows[i].res, 4096, &err), rows[i].want);
         assert_int_equal(s.done, rows[i].done);
         assert_int_equal(err.kind, rows[i].kind);
     }
@@ -57,30 +57,30 @@ static void results(void **state)
 
 static void requests_are_bounded(void **state)
 {
-    struct slot s = {.how = SLOT_PUNCH, .len = 1 * DC_GIB, .zero_most = SLOT_ZERO_FIRST};
+    struct io_request s = {.how = IO_PUNCH, .len = 1 * DC_GIB, .zero_most = IO_ZERO_FIRST};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(slot_request(&s, DC_MIB), 64 * DC_MIB);
-    assert_int_equal(slot_advance(&s, 0, 64 * DC_MIB, &err), SLOT_RESUBMIT);
+    assert_int_equal(io_request_bytes(&s, DC_MIB), 64 * DC_MIB);
+    assert_int_equal(io_request_advance(&s, 0, 64 * DC_MIB, &err), IO_RESUBMIT);
     s.done = s.len - 512;
-    assert_int_equal(slot_request(&s, DC_MIB), 512);
-    s = (struct slot){.how = SLOT_WRITE_ZEROS, .len = 1 * DC_GIB};
-    assert_int_equal(slot_request(&s, DC_MIB), DC_MIB);
+    assert_int_equal(io_request_bytes(&s, DC_MIB), 512);
+    s = (struct io_request){.how = IO_WRITE_ZEROS, .len = 1 * DC_GIB};
+    assert_int_equal(io_request_bytes(&s, DC_MIB), DC_MIB);
 }
 
 /* Where a request is over at once the next one is larger: terabytes of holes are few requests. */
 static void zeros_go_as_fast_as_they_can(void **state)
 {
-    uint64_t most = SLOT_ZERO_FIRST, requests = 0;
+    uint64_t most = IO_ZERO_FIRST, requests = 0;
 
     (void)state;
     for (uint64_t done = 0; done < 10240 * DC_GIB; done += most, requests++)
-        most = slot_zero_pace(most, 1000000);
-    assert_true(most == SLOT_ZERO_MOST && requests < 3000);
-    assert_int_equal(slot_zero_pace(most, DC_NS_PER_S), most / 2);
-    assert_int_equal(slot_zero_pace(SLOT_ZERO_FIRST, DC_NS_PER_S), SLOT_ZERO_FIRST);
-    assert_int_equal(slot_zero_pace(most, DC_NS_PER_S / 20), most);
+        most = io_request_zero_pace(most, 1000000);
+    assert_true(most == IO_ZERO_MOST && requests < 3000);
+    assert_int_equal(io_request_zero_pace(most, DC_NS_PER_S), most / 2);
+    assert_int_equal(io_request_zero_pace(IO_ZERO_FIRST, DC_NS_PER_S), IO_ZERO_FIRST);
+    assert_int_equal(io_request_zero_pace(most, DC_NS_PER_S / 20), most);
 }
 
 /* A thin pool that does not clear its chunks: the first write into one shows what was there before. */
@@ -105,29 +105,29 @@ static void pool_write(uint64_t off, const void *data, uint64_t len)
 static void pool_zero(uint64_t off, uint64_t len, uint64_t buf_bytes)
 {
     static char buf[4 * GRANULE];
-    struct slot s = {.how = SLOT_PUNCH, .buf = buf, .chunk = CHUNK, .off = off, .len = len};
-    enum slot_next next = SLOT_RESUBMIT;
+    struct io_request s = {.how = IO_PUNCH, .buf = buf, .chunk = CHUNK, .off = off, .len = len};
+    enum io_request_next next = IO_RESUBMIT;
     struct dc_err err = {0};
 
     memset(buf, 'd', sizeof buf);
-    s.how = slot_next_way(&s);
-    for (int i = 0; i < 10000 && next == SLOT_RESUBMIT; i++) {
-        slot_plan_zeros(&s, buf_bytes);
-        uint64_t n = slot_request(&s, buf_bytes);
+    s.how = io_request_next_way(&s);
+    for (int i = 0; i < 10000 && next == IO_RESUBMIT; i++) {
+        io_request_plan_zeros(&s, buf_bytes);
+        uint64_t n = io_request_bytes(&s, buf_bytes);
         int res = (int)n;
 
-        assert_true(n > 0 && (char *)slot_from(&s) + n <= buf + buf_bytes);
+        assert_true(n > 0 && (char *)io_request_from(&s) + n <= buf + buf_bytes);
         if (i % 5 == 4)
             res = -EINTR;
-        else if (s.how == SLOT_READ && pool.unreadable)
+        else if (s.how == IO_READ && pool.unreadable)
             res = -EILSEQ;
-        else if (s.how == SLOT_READ)
-            memcpy(slot_from(&s), pool.bytes + off + s.done, n);
+        else if (s.how == IO_READ)
+            memcpy(io_request_from(&s), pool.bytes + off + s.done, n);
         else
-            pool_write(off + s.done, slot_from(&s), (uint64_t)(res = DC_MIN(res, 20480)));
-        next = slot_advance(&s, res, n, &err);
+            pool_write(off + s.done, io_request_from(&s), (uint64_t)(res = DC_MIN(res, 20480)));
+        next = io_request_advance(&s, res, n, &err);
     }
-    assert_int_equal(next, SLOT_DONE);
+    assert_int_equal(next, IO_DONE);
 }
 
 static void only_what_is_not_zero_is_written(void **state)

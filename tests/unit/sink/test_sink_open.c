@@ -105,13 +105,14 @@ static void a_kernel_that_refuses(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_sink_ways ways = {.engine = rows[i].engine, .slots = 4, .slot_bytes = SLOT};
+        struct dc_sink_options options = {
+            .engine = rows[i].engine, .slots = 4, .slot_bytes = SLOT};
         struct place p;
         struct dc_err err = {0};
 
         place_file(&p, true);
         refuse = rows[i].refuse;
-        (void)dc_sink_open(&p.target, &ways, &p.sink, &err);
+        (void)dc_sink_open(&p.target, &options, &p.sink, &err);
         assert_int_equal(err.kind, rows[i].open);
         assert_int_equal(!p.sink, !rows[i].got);
         if (p.sink) {
@@ -131,14 +132,14 @@ static void a_kernel_that_refuses(void **state)
 /* What could not be submitted stays unwritten: closing does not hand it over after all. */
 static void a_failed_submit_stays_failed(void **state)
 {
-    const struct dc_sink_ways ways = {
+    const struct dc_sink_options options = {
         .engine = DC_ENGINE_URING, .slots = 4, .slot_bytes = SLOT};
     struct place p;
     struct dc_err err = {0};
 
     (void)state;
     place_file(&p, false);
-    assert_int_equal(dc_sink_open(&p.target, &ways, &p.sink, &err), 0);
+    assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
     put(p.sink, DC_SPAN_DATA, 0, SLOT);
     assert_int_equal(dc_sink_submit(p.sink, &err), 0);
     put(p.sink, DC_SPAN_DATA, SLOT, SLOT);
@@ -186,17 +187,17 @@ enum { AS_WANTED, NO_FILTER, NO_SINK, RING_THERE, WRONG_TEXT, NOT_WRITTEN };
 /* In the child: asserts of the test would end up in the parent's loop. */
 static int without_io_uring(struct place *p)
 {
-    struct dc_sink_ways ways = {.engine = DC_ENGINE_AUTO, .slots = 4, .slot_bytes = SLOT};
+    struct dc_sink_options options = {.engine = DC_ENGINE_AUTO, .slots = 4, .slot_bytes = SLOT};
     struct dc_err err = {0};
     struct dc_sink *ring = NULL;
 
     if (!io_uring_forbid())
         return NO_FILTER;
-    if (dc_sink_open(&p->target, &ways, &p->sink, &err) != 0 ||
+    if (dc_sink_open(&p->target, &options, &p->sink, &err) != 0 ||
         strcmp(p->sink->ops->name, "threads") != 0)
         return NO_SINK;
-    ways.engine = DC_ENGINE_URING;
-    if (dc_sink_open(&p->target, &ways, &ring, &err) == 0)
+    options.engine = DC_ENGINE_URING;
+    if (dc_sink_open(&p->target, &options, &ring, &err) == 0)
         return RING_THERE;
     if (err.kind != DC_DEVICE || !strstr(err.msg, "seccomp"))
         return WRONG_TEXT;

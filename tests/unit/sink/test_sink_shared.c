@@ -65,25 +65,25 @@ static enum dc_engine engine_of(void **state)
 
 static void guest_open(struct scene *s, unsigned i, enum dc_engine engine)
 {
-    const struct dc_sink_ways ways = {.engine = engine,
-                                      .slots = 4,
-                                      .slot_bytes = SLOT,
-                                      .block_least = BLOCK,
-                                      .lender = s->p[0].sink};
+    const struct dc_sink_options options = {.engine = engine,
+                                            .slots = 4,
+                                            .slot_bytes = SLOT,
+                                            .block_least = BLOCK,
+                                            .buffer_owner = s->p[0].sink};
     struct dc_err err = {0};
 
-    assert_int_equal(dc_sink_open(&s->p[i].target, &ways, &s->p[i].sink, &err), 0);
+    assert_int_equal(dc_sink_open(&s->p[i].target, &options, &s->p[i].sink, &err), 0);
 }
 
 static void scene_open(struct scene *s, enum dc_engine engine)
 {
-    const struct dc_sink_ways ways = {.engine = engine, .slots = 1, .slot_bytes = SLOT};
+    const struct dc_sink_options options = {.engine = engine, .slots = 1, .slot_bytes = SLOT};
     struct dc_err err = {0};
 
     kernel.submit_fails = kernel.no_ranges = false;
     for (unsigned i = 0; i < ALL; i++)
         place_file(&s->p[i], false);
-    assert_int_equal(dc_sink_open(&s->p[0].target, &ways, &s->p[0].sink, &err), 0);
+    assert_int_equal(dc_sink_open(&s->p[0].target, &options, &s->p[0].sink, &err), 0);
     for (unsigned i = 1; i < ALL; i++)
         guest_open(s, i, engine);
 }
@@ -100,7 +100,7 @@ static void put_all(struct scene *s, char fill, uint64_t off)
     struct dc_span span = {.kind = DC_SPAN_DATA};
     struct dc_err err = {0};
 
-    assert_true(dc_sink_lend(s->p[0].sink, &span));
+    assert_true(dc_sink_borrow(s->p[0].sink, &span));
     memset(span.buf, fill, span.cap);
     span.off = off;
     span.len = SLOT;
@@ -113,11 +113,11 @@ static void put_all(struct scene *s, char fill, uint64_t off)
 static bool is_free(const struct scene *s)
 {
     struct dc_span span = {0};
-    bool lent = dc_sink_lend(s->p[0].sink, &span);
+    bool borrowed = dc_sink_borrow(s->p[0].sink, &span);
 
-    if (lent)
+    if (borrowed)
         dc_sink_give_back(s->p[0].sink, &span);
-    return lent;
+    return borrowed;
 }
 
 static void test_every_order(void **state)
@@ -236,7 +236,7 @@ static void test_zeros(void **state)
 /* A target that ends inside a block of the others': what is behind its end is not written. */
 static void test_odd_end(void **state)
 {
-    const struct dc_sink_ways ways = {
+    const struct dc_sink_options options = {
         .engine = engine_of(state), .slots = 1, .slot_bytes = SLOT, .block_least = BLOCK};
     struct dc_span span = {0};
     struct dc_err err = {0};
@@ -245,10 +245,10 @@ static void test_odd_end(void **state)
     place_file(&p, false);
     p.target.block = 512;
     p.target.size = SLOT + 512;
-    assert_int_equal(dc_sink_open(&p.target, &ways, &p.sink, &err), 0);
+    assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
     assert_int_equal(p.sink->block, BLOCK);
     assert_int_equal(p.sink->size, SLOT + BLOCK);
-    assert_true(dc_sink_lend(p.sink, &span));
+    assert_true(dc_sink_borrow(p.sink, &span));
     memset(span.buf, 'e', span.cap);
     span.off = SLOT;
     span.len = BLOCK;

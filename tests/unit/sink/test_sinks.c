@@ -212,10 +212,10 @@ static void the_window_is_bounded(void **state)
 
     place_open(&p, engine_of(state), true);
     for (size_t i = 0; i < 4; i++)
-        assert_true(dc_sink_lend(p.sink, &span[i]));
-    assert_false(dc_sink_lend(p.sink, &span[4]));
+        assert_true(dc_sink_borrow(p.sink, &span[i]));
+    assert_false(dc_sink_borrow(p.sink, &span[4]));
     dc_sink_give_back(p.sink, &span[2]);
-    assert_true(dc_sink_lend(p.sink, &span[4]));
+    assert_true(dc_sink_borrow(p.sink, &span[4]));
     assert_ptr_equal(span[4].buf, span[2].buf);
     span[4].kind = DC_SPAN_DATA;
     span[4].off = PLACE_SLOTS * SLOT;
@@ -234,7 +234,7 @@ static void kept_buffers_come_back_later(void **state)
 
     place_open(&p, engine_of(state), false);
     for (size_t i = 0; i < 3; i++) {
-        assert_true(dc_sink_lend(p.sink, &kept[i]));
+        assert_true(dc_sink_borrow(p.sink, &kept[i]));
         memset(kept[i].buf, 'd', SLOT);
     }
     for (uint64_t i = 3; i < 6; i++) {
@@ -260,13 +260,13 @@ static void kept_buffers_come_back_later(void **state)
 
 static void all_buffers_in_the_kernel_at_once(void **state)
 {
-    const struct dc_sink_ways ways = {
+    const struct dc_sink_options options = {
         .engine = engine_of(state), .slots = 64, .slot_bytes = BLOCK};
     struct place p;
     struct dc_err err = {0};
 
     place_file(&p, false);
-    assert_int_equal(dc_sink_open(&p.target, &ways, &p.sink, &err), 0);
+    assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
     for (uint64_t i = 0; i < 64; i++)
         put(p.sink, DC_SPAN_DATA, i * BLOCK, BLOCK);
     assert_int_equal(p.sink->in_flight, 64);
@@ -297,14 +297,14 @@ static void every_completion_comes_home(void **state)
     assert_int_equal(dc_sink_sync(p.sink, &err), DC_SYNC_FAIL); /* nothing becomes durable */
     struct dc_span span = {0};
     for (size_t i = 0; i < 4; i++)
-        assert_true(dc_sink_lend(p.sink, &span)); /* every buffer is free again */
+        assert_true(dc_sink_borrow(p.sink, &span)); /* every buffer is free again */
     place_close(&p);
 }
 
 /* The kernel calls that ENOSPC, and a larger volume would not help. */
 static void a_device_that_shrinks_has_gone(void **state)
 {
-    const struct dc_sink_ways ways = {
+    const struct dc_sink_options options = {
         .engine = engine_of(state), .slots = 4, .slot_bytes = SLOT};
     struct place p;
     struct t_device d;
@@ -314,7 +314,7 @@ static void a_device_that_shrinks_has_gone(void **state)
     if (!t_device_open(&d, 16 * SLOT, 512))
         skip();
     assert_int_equal(dc_target_open_device(d.path, &p.target, &err), 0);
-    assert_int_equal(dc_sink_open(&p.target, &ways, &p.sink, &err), 0);
+    assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
     put(p.sink, DC_SPAN_DATA, 8 * SLOT, SLOT);
     err = settle(p.sink);
     assert_int_equal(err.kind, DC_OK);
@@ -336,7 +336,7 @@ static void a_device_full_of_garbage(void **state)
     static const unsigned blocks[] = {512, 4096};
 
     for (size_t i = 0; i < DC_LEN(blocks); i++) {
-        const struct dc_sink_ways ways = {
+        const struct dc_sink_options options = {
             .engine = engine_of(state), .slots = 4, .slot_bytes = SLOT};
         const uint64_t block = blocks[i], data = SLOT + block, zeros = 3 * SLOT + 5 * block;
         struct place p;
@@ -350,7 +350,7 @@ static void a_device_full_of_garbage(void **state)
         }
         assert_int_equal(dc_target_open_device(d.path, &p.target, &err), 0);
         assert_int_equal(p.target.block, block);
-        assert_int_equal(dc_sink_open(&p.target, &ways, &p.sink, &err), 0);
+        assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
         put(p.sink, DC_SPAN_DATA, 0, SLOT);
         put(p.sink, DC_SPAN_DATA, SLOT, block);
         put(p.sink, DC_SPAN_ZERO, data, zeros);
@@ -424,14 +424,14 @@ static void closes_with_a_flush_in_flight(void **state)
 
 static void null_takes_everything(void **state)
 {
-    const struct dc_sink_ways ways = {.slots = 2, .slot_bytes = SLOT};
+    const struct dc_sink_options options = {.slots = 2, .slot_bytes = SLOT};
     struct dc_span kept = {0};
     struct dc_sink *k = NULL;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_sink_null_open(10 * SLOT, &ways, &k, &err), 0);
-    assert_true(dc_sink_lend(k, &kept));
+    assert_int_equal(dc_sink_null_open(10 * SLOT, &options, &k, &err), 0);
+    assert_true(dc_sink_borrow(k, &kept));
     for (uint64_t i = 0; i < 10; i++)
         put(k, i % 2 ? DC_SPAN_ZERO : DC_SPAN_DATA, i * SLOT, SLOT);
     dc_sink_give_back(k, &kept);

@@ -188,7 +188,7 @@ static void a_file_behind_a_loop_device_is_left_alone(void **state)
 
 static void through_the_page_cache_where_it_must(void **state)
 {
-    const struct dc_sink_ways ways = {.slots = 4, .slot_bytes = SLOT};
+    const struct dc_sink_options options = {.slots = 4, .slot_bytes = SLOT};
     struct place p;
     struct t_device d;
     struct dc_err err = {0};
@@ -197,7 +197,7 @@ static void through_the_page_cache_where_it_must(void **state)
     kernel.direct = EINVAL;
     place_file(&p, true);
     assert_false(p.target.direct);
-    assert_int_equal(dc_sink_open(&p.target, &ways, &p.sink, &err), 0);
+    assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
     put(p.sink, DC_SPAN_DATA, 0, SLOT);
     err = settle(p.sink);
     assert_int_equal(err.kind, DC_OK);
@@ -239,7 +239,7 @@ static void devices_are_held_alone(void **state)
 
 static void taken_space_stays_taken(void **state)
 {
-    const struct dc_sink_ways ways = {
+    const struct dc_sink_options options = {
         .engine = DC_ENGINE_THREADS, .slots = 4, .slot_bytes = SLOT};
 
     (void)state;
@@ -256,7 +256,7 @@ static void taken_space_stays_taken(void **state)
             place_close(&p);
             skip(); /* on this file system */
         }
-        assert_int_equal(dc_sink_open(&p.target, &ways, &p.sink, &err), 0);
+        assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
         put(p.sink, DC_SPAN_ZERO, 0, 8 * SLOT);
         put(p.sink, DC_SPAN_DATA, 8 * SLOT, SLOT);
         err = settle(p.sink);

@@ -82,7 +82,7 @@ struct scene {
     struct place from, to;
     struct dc_loop *loop;
     char *image;
-    struct dc_relay_end end;
+    struct dc_target_copy_end end;
     bool ended;
 };
 
@@ -111,7 +111,7 @@ static void scene_close(struct scene *s)
     free(s->image);
 }
 
-static void ended(void *arg, const struct dc_relay_end *end)
+static void ended(void *arg, const struct dc_target_copy_end *end)
 {
     struct scene *s = arg;
 
@@ -120,19 +120,20 @@ static void ended(void *arg, const struct dc_relay_end *end)
     s->ended = true;
 }
 
-static void run(struct scene *s, const struct dc_relay_range *ranges, size_t n, bool cancel)
+static void run(struct scene *s, const struct dc_target_copy_range *ranges, size_t n,
+                bool cancel)
 {
-    const struct dc_relay_events ev = {ended, s};
+    const struct dc_target_copy_events ev = {ended, s};
     uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
-    struct dc_relay *relay = NULL;
+    struct dc_target_copy *relay = NULL;
     struct dc_err err = {0};
 
     s->ended = false;
-    assert_int_equal(
-        dc_relay_start(s->loop, &s->from.target, &s->to.target, ranges, n, &ev, &relay, &err),
-        0);
+    assert_int_equal(dc_target_copy_start(s->loop, &s->from.target, &s->to.target, ranges, n,
+                                          &ev, &relay, &err),
+                     0);
     if (cancel)
-        dc_relay_cancel(relay);
+        dc_target_copy_cancel(relay);
     while (!s->ended && dc_clock_ns() < until)
         assert_int_equal(dc_loop_step(s->loop, 1000, &err), 0);
     assert_true(s->ended);
@@ -152,7 +153,7 @@ static void holds(const struct scene *s, uint64_t off, uint64_t len, const char 
 
 static void test_ranges(void **state)
 {
-    static const struct dc_relay_range ranges[] = {
+    static const struct dc_target_copy_range ranges[] = {
         {0, BLOCK}, {SLOT, 2 * SLOT}, {5 * SLOT, 7 * SLOT}, {15 * SLOT, SLOT}};
     struct scene s;
 
@@ -174,7 +175,7 @@ static void test_ranges(void **state)
 /* Zeros are holes, unless the target has to be written, or is a hole already. */
 static void test_zeros(void **state)
 {
-    const struct dc_relay_range all = {0, BYTES};
+    const struct dc_target_copy_range all = {0, BYTES};
     struct stat st;
     struct scene s;
 
@@ -221,7 +222,7 @@ static void test_failures(void **state)
         {.write = 2, .sys = ENOSPC, .want = DC_NO_SPACE},
         {.write = 1, .sys = EINTR, .want = DC_OK},
     };
-    const struct dc_relay_range all = {0, BYTES};
+    const struct dc_target_copy_range all = {0, BYTES};
 
     (void)state;
     for (unsigned i = 0; i < DC_LEN(cases); i++) {
@@ -242,7 +243,7 @@ static void test_failures(void **state)
 
 static void test_cancel(void **state)
 {
-    const struct dc_relay_range all = {0, BYTES};
+    const struct dc_target_copy_range all = {0, BYTES};
     struct scene s;
 
     (void)state;
@@ -257,17 +258,18 @@ static void test_cancel(void **state)
 
 static void test_no_thread(void **state)
 {
-    const struct dc_relay_range all = {0, BYTES};
-    struct dc_relay *relay = NULL;
+    const struct dc_target_copy_range all = {0, BYTES};
+    struct dc_target_copy *relay = NULL;
     struct dc_err err = {0};
     struct scene s;
 
     (void)state;
     scene_open(&s, BYTES);
     kernel.no_thread = true;
-    const struct dc_relay_events ev = {ended, &s};
+    const struct dc_target_copy_events ev = {ended, &s};
     assert_int_equal(
-        dc_relay_start(s.loop, &s.from.target, &s.to.target, &all, 1, &ev, &relay, &err), -1);
+        dc_target_copy_start(s.loop, &s.from.target, &s.to.target, &all, 1, &ev, &relay, &err),
+        -1);
     assert_int_equal(err.kind, DC_EXHAUSTED);
     kernel.no_thread = false;
     scene_close(&s);

@@ -22,31 +22,31 @@ void t_pull_init(struct t_pull *t, size_t out_cap)
     t->empty = open("/dev/null", O_RDONLY | O_CLOEXEC);
     t->out = calloc(1, out_cap);
     for (size_t i = 0; i < T_BUFFERS; i++)
-        t->lent[i] = t->all[i] = malloc(T_CAP);
+        t->borrowed[i] = t->all[i] = malloc(T_CAP);
     assert_int_equal(dc_loop_new(&t->loop, &t->err), 0);
-    dc_source_ways_default(&t->ways);
-    t->ways.backoff.cap_ms = t->ways.backoff.base_ms = 1;
+    dc_source_options_default(&t->options);
+    t->options.backoff.cap_ms = t->options.backoff.base_ms = 1;
 }
 
 void t_pull_open(struct t_pull *t)
 {
     const struct dc_waker waker = {t_pull_wake, t};
 
-    if (dc_source_open(t->loop, &t->spec, &t->ways, waker, &t->src, &t->err) != 0)
+    if (dc_source_open(t->loop, &t->spec, &t->options, waker, &t->src, &t->err) != 0)
         fail_msg("open: %s", t->err.msg);
 }
 
 void t_pull_take_back(struct t_pull *t)
 {
-    memcpy(t->lent, t->all, sizeof t->lent);
+    memcpy(t->borrowed, t->all, sizeof t->borrowed);
 }
 
-static size_t lend(struct t_pull *t, struct dc_span *span)
+static size_t borrow(struct t_pull *t, struct dc_span *span)
 {
     for (size_t i = 0; i < T_BUFFERS; i++) {
-        if (!t->lent[i])
+        if (!t->borrowed[i])
             continue;
-        *span = (struct dc_span){.buf = t->lent[i], .cap = t->cap, .keep = t->keep};
+        *span = (struct dc_span){.buf = t->borrowed[i], .cap = t->cap, .keep = t->keep};
         return i;
     }
     fail_msg("the source keeps more buffers than it may");
@@ -73,11 +73,11 @@ enum dc_pull t_pull_one(struct t_pull *t)
 
     for (;;) {
         struct dc_span span;
-        size_t i = lend(t, &span);
+        size_t i = borrow(t, &span);
         unsigned wakes = t->wakes;
         enum dc_pull got = dc_stage_pull(&t->src->st, &span, &t->err);
 
-        t->lent[i] = span.buf; /* another one, the same, or none */
+        t->borrowed[i] = span.buf; /* another one, the same, or none */
         if (got == DC_PULL_SPAN)
             take(t, &span);
         if (got != DC_PULL_WAIT) {

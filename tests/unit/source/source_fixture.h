@@ -16,15 +16,15 @@ enum { T_BUFFERS = 6, T_CAP = 40000 };
 struct t_pull {
     struct dc_loop *loop;
     struct dc_source *src;
-    struct dc_source_ways ways; /* change before t_pull_open() */
+    struct dc_source_options options; /* change before t_pull_open() */
     struct dc_source_spec spec;
     struct dc_err err;
     unsigned wakes;
     int empty; /* a descriptor that reads as nothing */
 
-    char *lent[T_BUFFERS]; /* those that are the puller's now; NULL: kept by the source */
-    char *all[T_BUFFERS];  /* as they were made */
-    size_t cap;            /* of each; T_CAP unless changed */
+    char *borrowed[T_BUFFERS]; /* those that are the puller's now; NULL: kept by the source */
+    char *all[T_BUFFERS];      /* as they were made */
+    size_t cap;                /* of each; T_CAP unless changed */
     bool keep;
 
     char *out; /* what has come, at its offset */

@@ -252,7 +252,7 @@ static void answers(void **state)
         wish.to = wish.to > 0 ? wish.to : UINT64_MAX;
         if (head.content_length == 0)
             head.content_length = -1;
-        int rc = http_answer_check(&head, &wish, &skip, &err);
+        int rc = http_response_check(&head, &wish, &skip, &err);
         if (err.kind != rows[i].want)
             print_message("%s: %s\n", rows[i].about, err.msg);
         assert_int_equal(err.kind, rows[i].want);
@@ -267,23 +267,23 @@ static void learns(void **state)
     char tag[256];
 
     (void)state;
-    http_answer_learn(&(struct dc_http_head){.status = 200,
-                                             .content_length = 9,
-                                             .etag = V1,
-                                             .last_modified = DATE,
-                                             .accept_ranges = true},
-                      "", &info, tag);
+    http_response_learn(&(struct dc_http_head){.status = 200,
+                                               .content_length = 9,
+                                               .etag = V1,
+                                               .last_modified = DATE,
+                                               .accept_ranges = true},
+                        "", &info, tag);
     assert_int_equal(info.served_bytes, 9);
     assert_string_equal(info.validator, V1);
     assert_true(info.seekable);
-    http_answer_learn(
+    http_response_learn(
         &(struct dc_http_head){
             .status = 200, .content_length = -1, .etag = "W/\"v1\"", .last_modified = DATE},
         "", &info, tag);
     assert_int_equal(info.served_bytes, 0);
     assert_string_equal(info.validator, DATE); /* weak tags join nothing */
     assert_false(info.seekable);
-    http_answer_learn(
+    http_response_learn(
         &(struct dc_http_head){
             .status = 206, .accept_ranges = true, .range_total = 99, .etag = "W/\"v1\""},
         "", &info, tag);
@@ -293,14 +293,14 @@ static void learns(void **state)
 
     struct dc_http_head mirror = {
         .status = 200, .etag = V1, .last_modified = DATE, .settled = true};
-    http_answer_learn(&mirror, "", &info, tag);
+    http_response_learn(&mirror, "", &info, tag);
     assert_string_equal(info.validator, DATE); /* each mirror has a tag of its own */
     assert_string_equal(tag, V1);
-    http_answer_learn(&mirror, V1, &info, tag);
+    http_response_learn(&mirror, V1, &info, tag);
     assert_string_equal(info.validator, V1); /* but that is what the caller knows it by */
     assert_string_equal(tag, "");
     mirror.settled = false;
-    http_answer_learn(&mirror, "", &info, tag);
+    http_response_learn(&mirror, "", &info, tag);
     assert_string_equal(info.validator, V1);
 }
 
@@ -320,7 +320,7 @@ static void joins(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(heads); i++)
-        assert_int_equal(http_answer_joins(&heads[i].head), heads[i].want);
+        assert_int_equal(http_response_joins(&heads[i].head), heads[i].want);
 }
 
 int main(void)

@@ -66,11 +66,11 @@ static void which_file(void **state)
         (void)snprintf(url, sizeof url, "docker://localhost/a:1?platform=&tls=on&disk=%s",
                        rows[r].disk);
         t_pull_init(&t, 100);
-        t.ways.validator = DIGEST;
+        t.options.validator = DIGEST;
         t.spec = (struct dc_source_spec){.kind = DC_SOURCE_MOUNTED_IMAGE,
                                          .url = url,
                                          .fd = open(root, O_PATH | O_DIRECTORY)};
-        int rc = dc_source_open(t.loop, &t.spec, &t.ways, (struct dc_waker){t_pull_wake, &t},
+        int rc = dc_source_open(t.loop, &t.spec, &t.options, (struct dc_waker){t_pull_wake, &t},
                                 &t.src, &t.err);
         if (rows[r].read) {
             assert_int_equal(rc, 0);

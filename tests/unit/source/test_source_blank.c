@@ -13,7 +13,7 @@ static void zeros_to_the_end(void **state)
 
         t_pull_init(&t, 5 * T_CAP);
         t.spec = (struct dc_source_spec){.kind = DC_SOURCE_BLANK, .blank_bytes = sizes[i]};
-        t.ways.keeps = 3; /* it needs none */
+        t.options.keeps = 3; /* it needs none */
         t.keep = true;
         t_pull_open(&t);
         assert_int_equal(t.src->st.keeps, 0);
@@ -42,7 +42,7 @@ static void a_head_is_short(void **state)
     (void)state;
     t_pull_init(&t, T_CAP);
     t.spec = (struct dc_source_spec){.kind = DC_SOURCE_BLANK, .blank_bytes = UINT64_MAX};
-    t.ways.head_bytes = 512;
+    t.options.head_bytes = 512;
     t_pull_open(&t);
     t_pull_all(&t, DC_OK);
     assert_int_equal(t.zeros, 512);
@@ -52,13 +52,13 @@ static void a_head_is_short(void **state)
 static void nothing_is_refused(void **state)
 {
     const struct dc_source_spec spec = {.kind = DC_SOURCE_BLANK};
-    struct dc_source_ways ways;
+    struct dc_source_options options;
     struct dc_source *s = NULL;
     struct dc_err err = {0};
 
     (void)state;
-    dc_source_ways_default(&ways);
-    assert_int_equal(dc_source_open(NULL, &spec, &ways, (struct dc_waker){0}, &s, &err), -1);
+    dc_source_options_default(&options);
+    assert_int_equal(dc_source_open(NULL, &spec, &options, (struct dc_waker){0}, &s, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
 }
 

@@ -26,7 +26,7 @@ static int read_all(struct t_pull *t, bool seeks)
     const struct dc_waker waker = {t_pull_wake, t};
     enum dc_pull got;
 
-    if (dc_source_open(t->loop, &t->spec, &t->ways, waker, &t->src, &t->err) != 0)
+    if (dc_source_open(t->loop, &t->spec, &t->options, waker, &t->src, &t->err) != 0)
         return -1;
     if (t_pull_one(t) == DC_PULL_FAIL)
         return -1;
@@ -72,7 +72,7 @@ static void no_allocation_is_taken_for_granted(void **state)
             t.spec = rows[i].spec;
             t.spec.url = t_server_url(s, "/x");
             t.spec.fd = t.empty;
-            t.ways.keeps = 2;
+            t.options.keeps = 2;
             t.keep = true;
             t_fault_arm(nth);
             int rc = read_all(&t, rows[i].seeks);
@@ -100,8 +100,8 @@ static void a_silent_server_is_asked_again(void **state)
     (void)state;
     t_pull_init(&t, BYTES);
     t.spec = (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = t_server_url(s, "/x")};
-    t.ways.keeps = 3;
-    t.ways.stall_timeout_s = 1;
+    t.options.keeps = 3;
+    t.options.stall_timeout_s = 1;
     t.keep = true;
     t_pull_open(&t);
     t_pull_all(&t, DC_OK);
@@ -140,7 +140,7 @@ static void redirects_that_are_not_followed(void **state)
 
         t_pull_init(&t, BYTES);
         t.spec = (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = t_server_url(s, "/x")};
-        t.ways.max_tries = 0;
+        t.options.max_tries = 0;
         t_pull_open(&t);
         t_pull_all(&t, rows[i].want);
         if (!strstr(t.err.msg, rows[i].says))

@@ -42,25 +42,25 @@ static int source_open(const char *path, uint64_t head, const char *validator,
                        struct dc_source **ret, struct dc_err *err)
 {
     const struct dc_source_spec spec = {.kind = DC_SOURCE_FILE, .url = path};
-    struct dc_source_ways ways;
+    struct dc_source_options options;
 
-    dc_source_ways_default(&ways);
-    ways.head_bytes = head;
-    ways.validator = validator;
-    return dc_source_open(NULL, &spec, &ways, (struct dc_waker){0}, ret, err);
+    dc_source_options_default(&options);
+    options.head_bytes = head;
+    options.validator = validator;
+    return dc_source_open(NULL, &spec, &options, (struct dc_waker){0}, ret, err);
 }
 
 /* Pull to the end or to a failure; how many bytes. */
 static uint64_t pull_all(struct dc_source *s, struct dc_err *err)
 {
-    char lent[77];
+    char borrowed[77];
     uint64_t at = 0;
-    struct dc_span span = {.buf = lent, .cap = sizeof lent};
+    struct dc_span span = {.buf = borrowed, .cap = sizeof borrowed};
 
     while (dc_stage_pull(&s->st, &span, err) == DC_PULL_SPAN) {
         assert_int_equal(span.off, at);
         for (uint64_t i = 0; i < span.len; i++, at++)
-            assert_int_equal(lent[i], (char)at);
+            assert_int_equal(borrowed[i], (char)at);
     }
     return at;
 }
@@ -170,8 +170,8 @@ static void what_is_no_file_is_refused(void **state)
 /* Pull to the end with buffers of a MiB, counting; the file is as it is written here. */
 static void sparse_look(const char *path, uint64_t off, uint64_t *ret_data, uint64_t *ret_zero)
 {
-    static char lent[DC_MIB];
-    struct dc_span span = {.buf = lent, .cap = sizeof lent};
+    static char borrowed[DC_MIB];
+    struct dc_span span = {.buf = borrowed, .cap = sizeof borrowed};
     struct dc_source *s = NULL;
     struct dc_err err = {0};
 
@@ -184,7 +184,7 @@ static void sparse_look(const char *path, uint64_t off, uint64_t *ret_data, uint
         assert_true(span.len <= span.cap);
         *(span.kind == DC_SPAN_ZERO ? ret_zero : ret_data) += span.len;
         if (span.kind == DC_SPAN_DATA && off <= 5 * DC_MIB && off + span.len > 5 * DC_MIB)
-            assert_memory_equal(lent + (5 * DC_MIB - off), "data", 4);
+            assert_memory_equal(borrowed + (5 * DC_MIB - off), "data", 4);
         off += span.len;
     }
     assert_int_equal(err.kind, DC_OK);

@@ -57,9 +57,9 @@ static void kept_buffers_are_filled(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.ways.keeps = keeps[i % DC_LEN(keeps)];
+        t.options.keeps = keeps[i % DC_LEN(keeps)];
         t_pull_open(&t);
-        assert_int_equal(t.src->st.keeps, t.ways.keeps);
+        assert_int_equal(t.src->st.keeps, t.options.keeps);
         for (int looks = 0; looks < 3; looks++) {
             t.cap = 500;
             assert_int_equal(t_pull_one(&t), DC_PULL_SPAN);
@@ -70,7 +70,7 @@ static void kept_buffers_are_filled(void **state)
         t.shorts = 0;
         t_pull_all(&t, DC_OK);
         same(&t, 0, BYTES);
-        if (t.ways.keeps > 0) {
+        if (t.options.keeps > 0) {
             assert_int_equal(t.shorts, 1);
             assert_int_equal(t.spans, 3 + (BYTES - 1500) / T_CAP + 1);
         }
@@ -90,9 +90,9 @@ static void who_keeps_none_is_served_as_well(void **state)
     (void)state;
     for (unsigned keeps = 0; keeps < 4; keeps += 3) {
         begin(&t, s);
-        t.ways.keeps = keeps;
+        t.options.keeps = keeps;
         t.cap = 100000; /* more than the ring for looks at a head holds */
-        t.lent[0] = t.all[0] = realloc(t.all[0], t.cap);
+        t.borrowed[0] = t.all[0] = realloc(t.all[0], t.cap);
         t_pull_open(&t);
         t_pull_all(&t, DC_OK);
         same(&t, 0, BYTES);
@@ -126,7 +126,7 @@ static void windows_of_one_file(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.ways.keeps = (unsigned)keeps;
+        t.options.keeps = (unsigned)keeps;
         t.keep = true;
         t_pull_open(&t);
         for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -165,7 +165,7 @@ static void a_seek_may_come_at_any_time(void **state)
 
     (void)state;
     begin(&t, s);
-    t.ways.keeps = 3;
+    t.options.keeps = 3;
     t_pull_open(&t);
     t.cap = 512;
     assert_int_equal(t_pull_one(&t), DC_PULL_SPAN);
@@ -221,7 +221,7 @@ static void windows_that_are_not_served(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.ways.max_tries = 1;
+        t.options.max_tries = 1;
         t_pull_open(&t);
         assert_int_equal(t_pull_one(&t), DC_PULL_SPAN);
         t_pull_seek(&t, 1000, 50000);
@@ -276,8 +276,8 @@ static void a_broken_window_goes_on(void **state)
 
     (void)state;
     begin(&t, s);
-    t.ways.keeps = 2;
-    t.ways.validator = V1;
+    t.options.keeps = 2;
+    t.options.validator = V1;
     t.keep = true;
     t_pull_open(&t);
     t_pull_seek(&t, 100000, 90000);
@@ -301,7 +301,7 @@ static void progress_is_no_failure(void **state)
 
     (void)state;
     begin(&t, s);
-    t.ways.max_tries = 2;
+    t.options.max_tries = 2;
     t_pull_open(&t);
     t_pull_all(&t, DC_OK);
     same(&t, 0, BYTES);
@@ -321,7 +321,7 @@ static void what_is_held_is_told(void **state)
 
     (void)state;
     begin(&t, s);
-    t.ways.keeps = 2;
+    t.options.keeps = 2;
     t.keep = true;
     t_pull_open(&t);
     while (t.src->held < 3000 && dc_clock_ns() < until)
@@ -353,7 +353,7 @@ static void the_end_of_a_body_without_length(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.ways.keeps = 2;
+        t.options.keeps = 2;
         t.keep = true;
         t_pull_open(&t);
         t_pull_all(&t, rows[i].want);
@@ -379,8 +379,8 @@ static void connections_are_shared(void **state)
     dc_loop_free(b.loop);
     b.loop = a.loop;
     assert_int_equal(dc_http_new(a.loop, &http, &a.err), 0);
-    a.ways.http = b.ways.http = http;
-    a.ways.keeps = b.ways.keeps = 2;
+    a.options.http = b.options.http = http;
+    a.options.keeps = b.options.keeps = 2;
     a.keep = b.keep = true;
     t_pull_open(&a);
     t_pull_open(&b);
@@ -429,7 +429,7 @@ static void the_spec_brings_the_rules(void **state)
     begin(&t, s);
     t.spec.allow = bad;
     assert_int_equal(
-        dc_source_open(t.loop, &t.spec, &t.ways, (struct dc_waker){0}, &none, &t.err), -1);
+        dc_source_open(t.loop, &t.spec, &t.options, (struct dc_waker){0}, &none, &t.err), -1);
     assert_int_equal(t.err.kind, DC_BAD_INPUT);
     t_pull_close(&t);
     t_server_stop(s);

@@ -131,13 +131,13 @@ static void regions_are_shared(void **state)
     (void)state;
     begin(&t, s);
     assert_int_equal(dc_http_new(t.loop, &http, &t.err), 0);
-    t.ways.http = http;
+    t.options.http = http;
     t_pull_open(&t);
     t_pull_all(&t, DC_OK);
     begin(&second, s);
     loop = second.loop;
     second.loop = t.loop;
-    second.ways.http = http;
+    second.options.http = http;
     t_pull_open(&second);
     t_pull_all(&second, DC_OK);
     assert_int_equal(t_server_requests(s), 3);
@@ -180,7 +180,7 @@ static void looks_show_the_checksum(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.ways.head_bytes = 1000;
+        t.options.head_bytes = 1000;
         t_pull_open(&t);
         t_pull_all(&t, DC_OK);
         assert_int_equal(t.bytes, 1000);
@@ -227,7 +227,7 @@ static void refusals_say_why(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.ways.max_tries = 2;
+        t.options.max_tries = 2;
         t_pull_open(&t);
         t_pull_all(&t, rows[i].kind);
         if (!strstr(t.err.msg, rows[i].text) || strstr(t.err.msg, "secret\""))

@@ -37,7 +37,7 @@ static const char *const one[T_OCI_LAYERS] = {"disk/disk.img"};
 static void begin(struct t_pull *t, struct t_server *s, char url[200])
 {
     t_pull_init(t, BYTES + 10);
-    t->ways.max_tries = 3;
+    t->options.max_tries = 3;
     t->spec = (struct dc_source_spec){.kind = DC_SOURCE_REGISTRY, .url = t_oci_url(s, url)};
 }
 
@@ -76,7 +76,7 @@ static void comes_in_every_way(void **state)
             {T_OCI_LAYER(i, 0)}};
         struct t_server *s = t_server_start(script, DC_LEN(script));
         begin(&t, s, url);
-        t.ways.keeps = way >= 6 ? 4 : 0;
+        t.options.keeps = way >= 6 ? 4 : 0;
         t_pull_open(&t);
         t_pull_all(&t, DC_OK);
         same(&t);
@@ -180,7 +180,7 @@ static void a_tag_is_pinned(void **state)
     const struct t_reply gone[] = {{.status = 404, .body = "", .len = 0}};
     struct t_server *s = t_server_start(there, DC_LEN(there));
     begin(&t, s, url);
-    t.ways.validator = i.digest;
+    t.options.validator = i.digest;
     t_pull_open(&t);
     t_pull_all(&t, DC_OK);
     (void)snprintf(path, sizeof path, "/v2/a/b/manifests/%s ", i.digest);
@@ -190,7 +190,7 @@ static void a_tag_is_pinned(void **state)
 
     s = t_server_start(gone, 1);
     begin(&t, s, url);
-    t.ways.validator = i.digest;
+    t.options.validator = i.digest;
     t_pull_open(&t);
     t_pull_all(&t, DC_CHANGED);
     t_pull_close(&t);
@@ -211,7 +211,7 @@ static void a_look_is_short(void **state)
         {T_OCI_MANIFEST(i)}, {T_OCI_CONFIG(i)}, {T_OCI_LAYER(i, 1)}};
     struct t_server *s = t_server_start(script, DC_LEN(script));
     begin(&t, s, url);
-    t.ways.head_bytes = 100000;
+    t.options.head_bytes = 100000;
     t_pull_open(&t);
     t_pull_all(&t, DC_OK);
     assert_int_equal(t.bytes, 100000);

@@ -79,9 +79,9 @@ static void without_a_validator_it_starts_over(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.ways.max_tries = 2;
+        t.options.max_tries = 2;
         t.keep = i % 2;
-        t.ways.keeps = i % 2 ? 2 : 0;
+        t.options.keeps = i % 2 ? 2 : 0;
         t_pull_open(&t);
         t_pull_all(&t, rows[i / 2].want);
         if (rows[i / 2].want == DC_OK)

@@ -86,7 +86,7 @@ static void streams_come_whole(void **state)
             assert_int_equal(pipe2(fd, O_CLOEXEC), 0);
         w.fd = fd[1];
         begin(&t, fd[0]);
-        t.ways.keeps = keep ? 5 : 0;
+        t.options.keeps = keep ? 5 : 0;
         t_pull_open(&t);
         assert_int_equal(t.src->st.keeps, keep);
         assert_true(t.src->known && !t.src->info.seekable);
@@ -125,7 +125,7 @@ static void a_file_tells_what_is_left(void **state)
         for (unsigned keeps = 0; keeps < 2; keeps++) {
             assert_int_equal(lseek(fd, (off_t)from, SEEK_SET), from);
             begin(&t, fd);
-            t.ways.keeps = keeps;
+            t.options.keeps = keeps;
             t.keep = true;
             t_pull_open(&t);
             assert_int_equal(t.src->info.served_bytes, BYTES - from);
@@ -139,7 +139,7 @@ static void a_file_tells_what_is_left(void **state)
     }
     assert_int_equal(lseek(fd, 5, SEEK_SET), 5);
     begin(&t, fd);
-    t.ways.head_bytes = 512;
+    t.options.head_bytes = 512;
     t_pull_open(&t);
     t_pull_all(&t, DC_OK);
     assert_int_equal(t.bytes, 512);
@@ -174,19 +174,19 @@ static void it_can_be_left_waiting(void **state)
 
 static void what_cannot_be_read_is_refused(void **state)
 {
-    struct dc_source_ways ways;
+    struct dc_source_options options;
     int fds[] = {-1, open("/tmp", O_RDONLY | O_CLOEXEC),
                  open("/dev/null", O_WRONLY | O_CLOEXEC),
                  open("/dev/null", O_PATH | O_CLOEXEC)};
 
     (void)state;
-    dc_source_ways_default(&ways);
+    dc_source_options_default(&options);
     for (size_t i = 0; i < DC_LEN(fds); i++) {
         const struct dc_source_spec spec = {.kind = DC_SOURCE_STREAM, .fd = fds[i]};
         struct dc_source *s = NULL;
         struct dc_err err = {0};
 
-        assert_int_equal(dc_source_open(NULL, &spec, &ways, (struct dc_waker){0}, &s, &err),
+        assert_int_equal(dc_source_open(NULL, &spec, &options, (struct dc_waker){0}, &s, &err),
                          -1);
         assert_int_equal(err.kind, DC_BAD_INPUT);
         assert_non_null(strstr(err.msg, "standard input"));
@@ -204,7 +204,7 @@ static void a_read_error_is_told(void **state)
         struct t_pull t;
 
         begin(&t, fd);
-        t.ways.keeps = keeps;
+        t.options.keeps = keeps;
         t.keep = true;
         t_pull_open(&t);
         t_pull_all(&t, DC_REMOTE);

@@ -170,26 +170,26 @@ static struct dc_stage *begin(const struct t_tar *t, const struct way *way, cons
                                             .fragment = way->fragment,
                                             .wait_every = 5,
                                             .keeps = way->keeps};
-    const struct dc_wrapper_ways ways = {.format = format,
-                                         .by_range = way->ranges ? t->len : 0,
-                                         .whole = way->whole,
-                                         .memory_bytes = DC_MIB,
-                                         .loop = ears->loop,
-                                         .waker = t_ears_waker(ears)};
+    const struct dc_wrapper_options options = {.format = format,
+                                               .by_range = way->ranges ? t->len : 0,
+                                               .whole = way->whole,
+                                               .memory_bytes = DC_MIB,
+                                               .loop = ears->loop,
+                                               .waker = t_ears_waker(ears)};
     struct dc_wrapped *found = NULL;
     struct dc_stage *top = NULL;
     enum dc_pull got;
 
-    assert_int_equal(dc_source_memory_open(ears->loop, &memory, ways.waker, ret, err), 0);
-    assert_int_equal(dc_wrapper_open(&(*ret)->st, &ways, &top, err), 0);
+    assert_int_equal(dc_source_memory_open(ears->loop, &memory, options.waker, ret, err), 0);
+    assert_int_equal(dc_wrapper_open(&(*ret)->st, &options, &top, err), 0);
     while ((got = dc_wrapper_find(top, &found, err)) == DC_PULL_WAIT)
         assert_int_equal(dc_loop_step(ears->loop, 1000, &(struct dc_err){0}), 0);
     if (got == DC_PULL_FAIL)
         return top;
     const struct dc_codec *codec =
         found->unpacked > found->stored ? dc_decode_find("zstd") : NULL;
-    const struct dc_decode_ways unpack = {
-        .memory_bytes = 8 * DC_MIB, .loop = ears->loop, .waker = ways.waker};
+    const struct dc_decode_options unpack = {
+        .memory_bytes = 8 * DC_MIB, .loop = ears->loop, .waker = options.waker};
     if (codec)
         assert_int_equal(dc_decode_open(top, codec, &unpack, &top, err), 0);
     return top;
