@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/checksum_list.c - see checksum_list.h. Formats of lines: GNU coreutils, "cksum output modes". */
+/*
+ * base/checksum_list.c - files with checksums, as publishers of images have them: SHA256SUMS, CHECKSUM, disk.qcow2.sha256.
+ * Formats of lines: GNU coreutils, "cksum output modes".
+ */
 #include "base/checksum_list.h"
 
 #include <stdbool.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/fair.c - see fair.h.
+ * base/fair.c - what is bounded is shared by namespaces: none can take so much that others get nothing.
  *
  * The rule is that of switches with shared buffers: A. K. Choudhury, E. L. Hahne, "Dynamic queue length
  * thresholds for shared-memory packet switches", 1998, with alpha = 1.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/aws_settings.c - see aws_settings.h. */
+/* copy/aws_settings.c - keys and addresses for S3 as its tools have them. */
 #include "copy/aws_settings.h"
 
 #include <errno.h>

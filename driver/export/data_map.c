@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/data_map.c - see data_map.h. */
+/* export/data_map.c - which clusters of a disk have data, and how many of these come before each. */
 #include "export/data_map.h"
 
 #include <stdlib.h>

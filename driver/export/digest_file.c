@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/digest_file.c - see digest_file.h. */
+/*
+ * export/digest_file.c - read a whole exported file for its digest, and a disk for the first time also for its map.
+ */
 #include "export/digest_file.h"
 
 #include <stdlib.h>

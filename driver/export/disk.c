@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/disk.c - see disk.h. */
+/*
+ * export/disk.c - a disk that is exported: a device, or a file such as disk.img; and a tree of files, as a tar file.
+ */
 #include "export/disk.h"
 
 #include <dirent.h>

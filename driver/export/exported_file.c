@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/exported_file.c - see exported_file.h. */
+/* export/exported_file.c - a disk as the file that people download, in one of several formats. */
 #include "export/exported_file.h"
 
 #include <inttypes.h>

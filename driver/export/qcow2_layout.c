@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/qcow2_layout.c - see qcow2_layout.h. */
+/*
+ * export/qcow2_layout.c - a disk as a qcow2 image that exists nowhere: where each byte of it comes from is computed.
+ */
 #include "export/qcow2_layout.h"
 
 #include <stdlib.h>

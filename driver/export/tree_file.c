@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/tree_file.c - see tree_file.h. */
+/* export/tree_file.c - one file of an exported tree, or a page that links to what a directory holds. */
 #include "export/tree_file.h"
 
 #include <dirent.h>

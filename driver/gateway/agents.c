@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/agents.c - see agents.h. */
+/* gateway/agents.c - the agent that has the fill which waits for an upload. */
 #include "gateway/agents.h"
 
 #include <pthread.h>

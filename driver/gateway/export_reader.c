@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/export_reader.c - see export_reader.h. Field names: deploy/crds/volumeexports.yaml. */
+/*
+ * gateway/export_reader.c - the bytes of an exported file, from the agent that has the volume.
+ * Field names: deploy/crds/volumeexports.yaml.
+ */
 #include "gateway/export_reader.h"
 
 #include <poll.h>

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/listener.c - see listener.h. */
+/*
+ * gateway/listener.c - an HTTPS server of CivetWeb on one address, whose certificate may change while it runs.
+ */
 #include "gateway/listener.h"
 
 #include <errno.h>

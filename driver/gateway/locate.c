@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/locate.c - see locate.h. Field names: deploy/crds/uploads.yaml. */
+/*
+ * gateway/locate.c - to which agent a client's bytes go.
+ * Field names: deploy/crds/uploads.yaml.
+ */
 #include "gateway/locate.h"
 
 #include <stdio.h>

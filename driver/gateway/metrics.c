@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/metrics.c - see metrics.h. */
+/* gateway/metrics.c - what the gateway counts, and its /metrics, /healthz and /readyz. */
 #include "gateway/metrics.h"
 
 #include <stdatomic.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/resolve.c - see resolve.h. */
+/* gateway/resolve.c - names to addresses, and a thread that looks them up so that nobody else waits. */
 #include "gateway/resolve.h"
 
 #include <pthread.h>

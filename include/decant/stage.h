@@ -33,7 +33,7 @@ struct dc_span {
     uint64_t off;     /* bytes from the start of the volume                             */
     uint64_t len;     /* bytes, > 0; DATA: <= cap; ZERO: may be longer than cap, of a
                      source only with whole_holes                                   */
-    void *buf;        /* borrowed by the caller; len bytes if DATA. NULL after WAIT: kept   */
+    void *buf;        /* the caller's; len bytes if DATA. NULL after WAIT: kept   */
     size_t cap;       /* bytes at buf, > 0; goes with buf when a kept one comes back    */
     bool keep;        /* set by the caller: the stage may keep buf. All that one caller
                      lets be kept are of one pool, equal in size (cap may be less)  */

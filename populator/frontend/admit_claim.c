@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* frontend/admit_claim.c - see admit_claim.h. Annotations: CDI, doc/annotations.md, pkg/controller/common/util.go. */
+/*
+ * frontend/admit_claim.c - claims for which clients of CDI name no source, but mark them with annotations.
+ * Annotations: CDI, doc/annotations.md, pkg/controller/common/util.go.
+ */
 #include "frontend/admit_claim.h"
 
 #include <string.h>

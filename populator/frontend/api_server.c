@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* frontend/api_server.c - see server.h. Source: Kubernetes API conventions; CDI, pkg/apiserver. */
+/*
+ * frontend/api_server.c - what the API server asks the gateway: tokens for virtctl, and a webhook for its claims.
+ * Source: Kubernetes API conventions; CDI, pkg/apiserver.
+ */
 #include "frontend/server.h"
 
 #include <openssl/ssl.h>

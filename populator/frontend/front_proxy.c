@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* frontend/front_proxy.c - see front_proxy.h. */
+/* frontend/front_proxy.c - who a request is from that the API server forwards, as to any aggregated API. */
 #include "frontend/front_proxy.h"
 
 #include <ctype.h>

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/left_out.c - see left_out.h. */
+/*
+ * archive/left_out.c - what of a volume an export does not keep: counted, and the first of each kind named.
+ */
 #include "archive/left_out.h"
 
 #include <dirent.h>

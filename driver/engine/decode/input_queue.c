@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decode/input_queue.c - see input_queue.h. */
+/* decode/input_queue.c - compressed bytes between the stage above and the one that unpacks them. */
 #include "decode/input_queue.h"
 
 #include <assert.h>

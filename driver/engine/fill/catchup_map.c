@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/catchup_map.c - see catchup_map.h. */
+/*
+ * fill/catchup_map.c - what of an image a fill that joined another has not been given, and is to copy from the
+ * other one's target.
+ */
 #include "fill/catchup_map.h"
 
 #include <assert.h>

@@ -22,9 +22,8 @@ struct filter_digest {
     struct dc_wakeup wakeup;
     struct dc_span
         *spares; /* borrowed and empty, the oldest first; room for all that we keep */
-    unsigned n_spares,
-        held;      /* held: spares, those up, and those at the digest_thread             */
-    size_t filled; /* bytes of the first spare, where up keeps none               */
+    unsigned n_spares, held; /* held: spares, those up, and those at the thread             */
+    size_t filled;           /* bytes of the first spare, where up keeps none               */
     uint64_t next, whole;    /* where up stands; bytes of the source, once its end was seen */
     bool to_the_end;         /* the end of the window is that of the source                 */
     bool end_seen, up_ended; /* of the source; of the window */

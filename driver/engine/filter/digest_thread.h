@@ -3,7 +3,7 @@
  * filter/digest_thread.h - a digest on a thread of its own, of pieces that stay where they are.
  *
  * A queue: one owner adds pieces at one end and takes them, in the same order, at the other once
- * they are hashed; nothing is copied. What a digest_thread has computed is known as of the piece that was
+ * they are hashed; nothing is copied. What it has computed is known as of the piece that was
  * taken last, however far its thread is ahead.
  */
 #pragma once

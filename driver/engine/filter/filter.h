@@ -44,7 +44,7 @@ int dc_filter_digest_load(struct dc_stage *st, const void *state, size_t len, ui
 
 /* --- peek: hold the first bytes, then let them pass as if nothing had been. --- */
 
-/* What is borrowed by it may be kept by up, once the head is out. At most want bytes, fewer when the source is shorter. */
+/* What it borrows may be kept by up, once the head is out. At most want bytes, fewer when the source is shorter. */
 int dc_filter_peek_open(struct dc_stage *up, size_t want, struct dc_stage **ret,
                         struct dc_err *err);
 /* Before the first pull. SPAN: *ret_head is theirs until close; may be called again. */

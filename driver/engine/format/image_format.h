@@ -57,7 +57,7 @@ struct dc_image_format {
     /*
      * up stands at byte 0 and is read to its end. Scattered whole blocks as from
      * dc_format_image_open(); keeps no buffers. DC_UNSUPPORTED when bytes that have passed are
-     * needed once more, DC_EXHAUSTED when ways allow too little.
+     * needed once more, DC_EXHAUSTED when options allow too little.
      */
     int (*stream)(struct dc_stage *up, const struct dc_image_head *h,
                   const struct dc_image_stream_options *options, struct dc_loop *loop,

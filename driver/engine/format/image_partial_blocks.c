@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_partial_blocks.c - see image_read.h.
+ * format/image_partial_blocks.c - blocks of the sink that are put together from pieces of the file.
  *
  * Clusters and subclusters smaller than the sink's block are rare, and mostly come in rows that
  * make whole blocks. What is left is gathered here, a batch of blocks at a time: its pieces are

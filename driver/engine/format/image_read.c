@@ -22,14 +22,14 @@ struct image_buffer {
     size_t cap;
 };
 
-/* Something that the stage above was borrowed and will fill. */
-struct image_borrow {
+/* Something that the stage above has borrowed and will fill. */
+struct image_request {
     enum {
-        BORROW_GAP,
-        BORROW_DATA,
-        BORROW_PACKED, /* the next bytes of a task's in: not the puller's buffer  */
-        BORROW_MARK,   /* nothing to fill: a task that is full once those before are */
-        BORROW_IDLE,   /* only borrowed by get another back                            */
+        REQUEST_GAP,
+        REQUEST_DATA,
+        REQUEST_PACKED, /* the next bytes of a task's in: not the puller's buffer  */
+        REQUEST_MARK,   /* nothing to fill: a task that is full once those before are */
+        REQUEST_IDLE,   /* only passed up to get another back                            */
     } kind;
     void *at;                  /* what was borrowed, and len bytes of it           */
     size_t len;                /*                                              */
@@ -68,7 +68,7 @@ struct image_read {
 
     struct image_task *filling;       /* batch that is being read                 */
     struct image_piece batch;         /* its piece                                */
-    size_t filled;                    /* bytes of it that are read or borrowed for it */
+    size_t filled;                    /* bytes of it that are read or asked for */
     uint8_t tail[IMAGE_SHARED_BYTES]; /* last bytes of the compressed clusters so far */
     struct image_task *giving;        /* unpacked, handed out in pieces           */
     size_t given;
@@ -76,8 +76,8 @@ struct image_read {
     uint8_t *carry; /* plain: a begun block: the puller's buffer was only borrowed */
     size_t carried;
 
-    struct image_borrow *borrows;                /* ring, the oldest at first */
-    unsigned first, borrowed, borrows_max, real; /* real: neither IDLE nor MARK */
+    struct image_request *requests;               /* ring, the oldest at first */
+    unsigned first, borrowed, requests_max, real; /* real: neither IDLE nor MARK */
     struct image_buffer *spare; /* the puller's, idle; room for st.keeps and one */
     unsigned spares;
     bool up_waits; /* in this turn: its waker will run */
@@ -192,8 +192,7 @@ static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t
         (void)read_order_piece(&f->route, &f->limits, &batch); /* there is a limit now */
     }
     if (!unpack_threads_idle(f->pool) && !unpack_threads_busy(f->pool)) {
-        f->breaking =
-            true; /* all are borrowed, which only comes back with more of the window */
+        f->breaking = true; /* all are passed up, and only come back with more of the window */
         return DC_PULL_END;
     }
     if (!unpack_threads_idle(f->pool))
@@ -242,20 +241,20 @@ static void image_batch_end(struct image_read *f, struct image_task *task)
  * frees the idle ones.
  */
 
-static void direct_push(struct image_read *f, const struct image_borrow *l)
+static void direct_push(struct image_read *f, const struct image_request *l)
 {
-    assert(f->borrowed < f->borrows_max);
-    f->borrows[(f->first + f->borrowed++) % f->borrows_max] = *l;
-    f->real += l->kind != BORROW_IDLE && l->kind != BORROW_MARK;
+    assert(f->borrowed < f->requests_max);
+    f->requests[(f->first + f->borrowed++) % f->requests_max] = *l;
+    f->real += l->kind != REQUEST_IDLE && l->kind != REQUEST_MARK;
 }
 
-static struct image_borrow direct_pop(struct image_read *f)
+static struct image_request direct_pop(struct image_read *f)
 {
-    struct image_borrow l = f->borrows[f->first];
+    struct image_request l = f->requests[f->first];
 
-    f->first = (f->first + 1) % f->borrows_max;
+    f->first = (f->first + 1) % f->requests_max;
     f->borrowed--;
-    f->real -= l.kind != BORROW_IDLE && l.kind != BORROW_MARK;
+    f->real -= l.kind != REQUEST_IDLE && l.kind != REQUEST_MARK;
     return l;
 }
 
@@ -263,16 +262,16 @@ static struct image_borrow direct_pop(struct image_read *f)
 static void direct_reclaim(struct image_read *f, struct image_turn *t)
 {
     while (f->borrowed > 0) {
-        struct image_borrow l = direct_pop(f);
+        struct image_request l = direct_pop(f);
 
-        assert(l.kind == BORROW_IDLE);
+        assert(l.kind == REQUEST_IDLE);
         image_buffer_back(f, t, l.whole);
     }
 }
 
 /* Pass the puller's buffer up, of which len bytes are to be filled. */
 static enum dc_pull choose_buffer(struct image_read *f, struct image_turn *t, uint64_t len,
-                                  struct image_borrow *l)
+                                  struct image_request *l)
 {
     if (!image_buffer_take(f, t, &l->whole))
         return image_wait(f, t, !f->up_waits);
@@ -281,28 +280,28 @@ static enum dc_pull choose_buffer(struct image_read *f, struct image_turn *t, ui
     return DC_PULL_SPAN;
 }
 
-/* The window is borrowed. END: and all of it is back. */
+/* All of the window is asked for. END: and all of it is back. */
 static enum dc_pull choose_idle(struct image_read *f, struct image_turn *t,
-                                struct image_borrow *l)
+                                struct image_request *l)
 {
     if (f->real == 0 && (!f->options.whole || f->ended)) {
         direct_reclaim(f, t);
         f->window = false;
         return DC_PULL_END;
     }
-    l->kind = BORROW_IDLE;
+    l->kind = REQUEST_IDLE;
     return choose_buffer(f, t, UINT64_MAX, l);
 }
 
 /* The next bytes of the batch. END: it has none of its own. */
-static enum dc_pull choose_batch(struct image_read *f, struct image_borrow *l)
+static enum dc_pull choose_batch(struct image_read *f, struct image_request *l)
 {
     struct image_task *task = f->filling;
     size_t left = task->len - f->filled;
 
     l->task = task;
     if (left == 0) {
-        l->kind = BORROW_MARK;
+        l->kind = REQUEST_MARK;
         f->filling = NULL;
         if (f->real > 0)
             direct_push(f, l);
@@ -310,7 +309,7 @@ static enum dc_pull choose_batch(struct image_read *f, struct image_borrow *l)
             image_batch_end(f, task);
         return DC_PULL_END;
     }
-    l->kind = BORROW_PACKED;
+    l->kind = REQUEST_PACKED;
     l->at = task->in + task->shared + f->filled;
     l->len = DC_MIN(left, f->cap);
     l->last = l->len == left;
@@ -319,14 +318,14 @@ static enum dc_pull choose_batch(struct image_read *f, struct image_borrow *l)
 
 /* What to pass up next, and for DATA and GAP the piece that it is of. SPAN: *l is set. */
 static enum dc_pull choose_next(struct image_read *f, struct image_turn *t,
-                                struct image_borrow *l, struct image_piece *p,
+                                struct image_request *l, struct image_piece *p,
                                 struct dc_err *err)
 {
     if (!f->filling) {
         if (f->breaking || !read_order_piece(&f->route, &f->limits, p))
             return choose_idle(f, t, l);
         if (p->kind != IMAGE_PIECE_PACKED) {
-            l->kind = p->kind == IMAGE_PIECE_DATA ? BORROW_DATA : BORROW_GAP;
+            l->kind = p->kind == IMAGE_PIECE_DATA ? REQUEST_DATA : REQUEST_GAP;
             l->guest = p->guest;
             return choose_buffer(f, t, p->len, l);
         }
@@ -337,15 +336,15 @@ static enum dc_pull choose_next(struct image_read *f, struct image_turn *t,
     return choose_batch(f, l);
 }
 
-static void direct_commit(struct image_read *f, const struct image_borrow *l,
+static void direct_commit(struct image_read *f, const struct image_request *l,
                           const struct image_piece *p)
 {
     direct_push(f, l);
-    if (l->kind == BORROW_PACKED) {
+    if (l->kind == REQUEST_PACKED) {
         f->filled += l->len;
         if (l->last)
             f->filling = NULL;
-    } else if (l->kind != BORROW_IDLE) {
+    } else if (l->kind != REQUEST_IDLE) {
         read_order_take(&f->route, p, l->len);
     }
 }
@@ -354,20 +353,20 @@ static void direct_commit(struct image_read *f, const struct image_borrow *l,
 static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
                                     struct dc_span *s, struct dc_err *err)
 {
-    struct image_borrow l = direct_pop(f);
+    struct image_request l = direct_pop(f);
 
-    if (s->buf != l.at || (l.kind == BORROW_IDLE && !f->breaking)) {
+    if (s->buf != l.at || (l.kind == REQUEST_IDLE && !f->breaking)) {
         (void)dc_fail(err, DC_INTERNAL, 0, "%s gave back a buffer out of turn",
                       f->st.up->ops->name);
         return DC_PULL_FAIL;
     }
-    if (s->len != l.len && l.kind != BORROW_IDLE)
+    if (s->len != l.len && l.kind != REQUEST_IDLE)
         return image_cut_off(f, err);
-    if (l.kind == BORROW_GAP || l.kind == BORROW_IDLE) {
+    if (l.kind == REQUEST_GAP || l.kind == REQUEST_IDLE) {
         image_buffer_back(f, t, l.whole);
         return DC_PULL_END;
     }
-    if (l.kind == BORROW_DATA) {
+    if (l.kind == REQUEST_DATA) {
         s->off = l.guest;
         s->cap = l.whole.cap;
         return image_give(f, t, s);
@@ -376,7 +375,7 @@ static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
         memset(l.at, 0, l.len);
     if (l.last)
         image_batch_end(f, l.task);
-    while (f->borrowed > 0 && f->borrows[f->first].kind == BORROW_MARK)
+    while (f->borrowed > 0 && f->requests[f->first].kind == REQUEST_MARK)
         image_batch_end(f, direct_pop(f).task);
     return DC_PULL_END;
 }
@@ -385,7 +384,7 @@ static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
 static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t,
                                       struct dc_err *err)
 {
-    struct image_borrow l = {0};
+    struct image_request l = {0};
     struct image_piece p = {0};
     enum dc_pull got = choose_next(f, t, &l, &p, err);
 
@@ -402,13 +401,13 @@ static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t
         direct_commit(f, &l, &p);
         return DC_PULL_END; /* it may keep one more */
     }
-    if (l.kind != BORROW_PACKED)
+    if (l.kind != REQUEST_PACKED)
         image_buffer_back(f, t, l.whole);
     if (got == DC_PULL_WAIT)
         return image_wait(f, t, false);
     if (got == DC_PULL_FAIL)
         return got;
-    if (f->real > 0 || l.kind != BORROW_IDLE)
+    if (f->real > 0 || l.kind != REQUEST_IDLE)
         return image_cut_off(f, err);
     f->ended = true;
     return DC_PULL_END;
@@ -420,7 +419,7 @@ enum { IN_BYTES = 512 * 1024 };
 
 /* --- Unpacked clusters --- */
 
-/* The next piece of what is unpacked and was not borrowed a buffer. */
+/* The next piece of what is unpacked and had no borrowed buffer. */
 static enum dc_pull give_copy(struct image_read *f, struct image_turn *t)
 {
     struct image_task *task = f->giving;
@@ -684,7 +683,7 @@ static void read_close(struct dc_stage *st)
         dc_wakeup_close(&f->wakeup);
     partial_blocks_free(f->mixed);
     free(f->carry);
-    free(f->borrows);
+    free(f->requests);
     free(f->spare);
     free(f);
 }
@@ -716,7 +715,7 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
     unsigned tasks = dc_image_map_has_packed(map)
                          ? up->keeps + 1 + 2 * unpack_threads_threads(options->threads)
                          : 0;
-    /* One more for what a gap was read into: it is borrowed again before any other. */
+    /* One more for what a gap was read into: it is passed up again before any other. */
     unsigned keeps = up->keeps + tasks + (up->keeps > 0);
 
     if (options->whole && whole_check(map, err) != 0)
@@ -729,12 +728,12 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
                              .part = *part,
                              .options = *options,
                              .tasks = tasks,
-                             .borrows_max = up->keeps + tasks + 2};
+                             .requests_max = up->keeps + tasks + 2};
     read_order_init(&f->route, map, part, options->whole);
     f->carry = malloc(map->block);
-    f->borrows = calloc(f->borrows_max, sizeof *f->borrows);
+    f->requests = calloc(f->requests_max, sizeof *f->requests);
     f->spare = calloc(f->st.keeps + 1, sizeof *f->spare);
-    if (!f->carry || !f->borrows || !f->spare) {
+    if (!f->carry || !f->requests || !f->spare) {
         read_close(&f->st);
         return dc_fail(err, DC_NO_MEMORY, 0, "image format");
     }

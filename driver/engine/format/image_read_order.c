@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/image_read_order.c - see image_read.h. */
+/*
+ * format/image_read_order.c - in which order one connection reads its share of the file: windows, and in them pieces.
+ */
 #include "format/image_read.h"
 
 #include "base/num.h"

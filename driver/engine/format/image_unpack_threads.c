@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/image_unpack_threads.c - see image_read.h. */
+/* format/image_unpack_threads.c - threads that unpack compressed clusters. */
 #include "format/image_read.h"
 
 #include <assert.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/qcow2_expected_clusters.c - see qcow2_stream.h. A heap by the place in the file. */
+/*
+ * format/qcow2_expected_clusters.c - what tables that have passed tell about bytes of the file still to come.
+ * A heap by the place in the file.
+ */
 #include "format/qcow2_stream.h"
 
 #include <stdlib.h>

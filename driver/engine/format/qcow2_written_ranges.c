@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/qcow2_written_ranges.c - see qcow2_stream.h. */
+/* format/qcow2_written_ranges.c - which bytes of a streamed image have gone to the sink already. */
 #include "format/qcow2_stream.h"
 
 #include <assert.h>

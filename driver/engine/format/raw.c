@@ -25,7 +25,7 @@ struct format_raw {
     char *carry;    /* a block begun in a pull that had to end with WAIT: the puller's */
     size_t carried; /* buffer was only borrowed                                           */
     size_t block, grain; /* bytes at carry; and of which what passes is a multiple    */
-    bool begun;          /* the first block is out: what comes now may be borrowed on     */
+    bool begun;          /* the first block is out: what comes now may be passed on     */
     bool crooked;        /* what came last was no multiple: nothing may follow        */
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/trailer.c - see image_format.h.
+ * format/trailer.c - files that begin as a raw image might, and whose last bytes tell that they are none.
  *
  * Sources: zip APPNOTE 6.3, 4.3.16; the UDIF trailer as QEMU's block/dmg.c reads it; Macrium's
  * mrimgx_file_layout; "Virtual Hard Disk Image Format Specification", "Hard Disk Footer Format".

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/vmdk_stream.c - see vmdk.h.
+ * format/vmdk_stream.c - reads a stream-optimised VMDK image from start to end.
  *
- *     FRONT   skip the header, the descriptor, and tables if they come first
+ * FRONT   skip the header, the descriptor, and tables if they come first
  *     GRAINS  read markers, each followed by a grain or a table
  *     REST    read what follows the end marker or the last grain
  *

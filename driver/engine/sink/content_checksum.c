@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/content_checksum.c - see content_checksum.h. */
+/*
+ * sink/content_checksum.c - a checksum of what a volume holds, which does not ask in what order it was written.
+ */
 #include "sink/content_checksum.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/readback.c - see readback.h. */
+/* sink/readback.c - read back what was written, and compare its checksum. */
 #include "sink/readback.h"
 
 #include <assert.h>

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/target_copy.c - see target_copy.h. */
+/*
+ * sink/target_copy.c - copy ranges of one target to the same place of another, beside what is being written there.
+ */
 #include "sink/target_copy.h"
 
 #include <assert.h>

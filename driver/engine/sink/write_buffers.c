@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/write_buffers.c - see write_buffers.h. */
+/* sink/write_buffers.c - the buffers of a sink, and what becomes of each; the same for all engines. */
 #include "sink/write_buffers.h"
 
 #include <assert.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/nbd_requests.c - see nbd_requests.h: requests for holes, and for data. */
+/*
+ * source/nbd_requests.c - the requests of an NBD source, the replies that have arrived, and the holes that they report.
+ * see nbd_requests.h: requests for holes, and for data.
+ */
 #include "source/nbd_requests.h"
 
 #include <errno.h>

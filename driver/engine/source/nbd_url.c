@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/nbd_url.c - see nbd_url.h. */
+/* source/nbd_url.c - nbd://HOST[:PORT]/EXPORT, nbds:// with TLS, nbd+unix:///EXPORT?socket=PATH. Pure. */
 #include "source/nbd_url.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/choice.c - see choice.h. */
+/* wrapper/choice.c - finds the disk among the files of an archive. */
 #include "wrapper/choice.h"
 
 #include <stdio.h>

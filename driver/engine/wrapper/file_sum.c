@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/file_sum.c - see wrapper.h. */
+/* wrapper/file_sum.c - compares a file of an archive with the checksum that the archive has for it. */
 #include "wrapper/wrapper.h"
 
 #include <inttypes.h>

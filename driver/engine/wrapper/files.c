@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/files.c - see files.h. */
+/* wrapper/files.c - the files of an archive, one after the other. */
 #include "wrapper/files.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/reader.c - see reader.h. */
+/* wrapper/reader.c - reads the headers of a tar or zip, and skips the content between them. */
 #include "wrapper/reader.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* chain/index.c - see index.h. */
+/* chain/index.c - the index of a chain: in which object each block of a compressed disk is. */
 #include "chain/index.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* chain/names.c - see names.h. */
+/* chain/names.c - how the objects of a chain are named, and where they are. */
 #include "chain/names.h"
 
 #include <string.h>

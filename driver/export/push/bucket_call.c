@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/bucket_call.c - see bucket_call.h. */
+/* push/bucket_call.c - requests to an S3 store about one object. */
 #include "push/bucket_call.h"
 
 #include <stdio.h>

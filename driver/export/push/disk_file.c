@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/disk_file.c - see disk_file.h. */
+/*
+ * push/disk_file.c - a disk, or a tree of files, as a file in one of the formats of exports, from its first byte to its last.
+ */
 #include "push/disk_file.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/owner.c - see owner.h. */
+/* push/owner.c - a folder of a bucket has one owner, who alone writes and deletes there. */
 #include "push/owner.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/part_reader.c - see part_reader.h. */
+/* push/part_reader.c - a thread that cuts a file into parts of equal size, with the checksum of each. */
 #include "push/part_reader.h"
 
 #include <stdlib.h>

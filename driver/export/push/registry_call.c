@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/registry_call.c - see registry_call.h. */
+/*
+ * push/registry_call.c - requests to a container registry that write to one repository, one after the other.
+ */
 #include "push/registry_call.h"
 
 #include <stdio.h>

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/unfinished.c - see unfinished.h. */
+/*
+ * push/unfinished.c - an upload of parts to an object that is not there yet, and which parts the store has.
+ */
 #include "push/unfinished.h"
 
 #include <stdio.h>

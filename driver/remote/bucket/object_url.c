@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * bucket/object_url.c - see object_url.h.
+ * bucket/object_url.c - where an object of a bucket is, and how it is asked for.
  *
  * A signature covers the path as it is sent, and S3 escapes all but the unreserved characters of RFC 3986 and
  * the slash: "Authenticating Requests (AWS Signature Version 4)", UriEncode(). Amazon's hosts are those of

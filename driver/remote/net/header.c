@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/header.c - see header.h. RFC 9110 sections 5.1, 7.2, 7.6.1, 13.1 and 14.2; RFC 9112 section 6. */
+/*
+ * net/header.c - header lines that people add to requests.
+ * RFC 9110 sections 5.1, 7.2, 7.6.1, 13.1 and 14.2; RFC 9112 section 6.
+ */
 #include "net/header.h"
 
 #include <string.h>

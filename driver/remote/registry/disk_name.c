@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * registry/disk_name.c - see disk_name.h.
+ * registry/disk_name.c - what the name of a file says: in an archive, in an artifact, or alone.
  *
  * Pieces are named by: VMware, "Virtual Disk Format 5.0" (extents); DMTF DSP0243, ovf:chunkSize (nine digits); XenServer's
  * XVA (a folder for each disk); split(1), 7-Zip and zip (a counter behind the name).
