@@ -117,14 +117,23 @@ static void start_poll(const struct dc_view *v, const struct dc_ic_observation *
     dc_create(out, DC_KUBE_IMPORT, dc_ic_poll_make(s->cron));
 }
 
+/* As a dry run, which is no progress: the back-off of an image that is refused goes on. */
+static void ask_rights(const json_t *cron, struct dc_outcome *out)
+{
+    static const struct dc_kube_request review = {
+        .verb = DC_KUBE_CREATE, .ref = {.kind = DC_KUBE_SUBJECTACCESSREVIEW}, .dry_run = true};
+
+    out->step = ASK_RIGHTS;
+    for (enum dc_ic_right right = 0; right < DC_IC_RIGHTS; right++)
+        dc_add_request(out, &review, dc_ic_right_make(cron, right));
+}
+
 static void create_image(const struct dc_view *v, const struct dc_ic_observation *s,
                          const char *now, struct dc_outcome *out)
 {
     switch (read_right(v, s->cron)) {
     case RIGHT_UNKNOWN:
-        out->step = ASK_RIGHTS;
-        for (enum dc_ic_right right = 0; right < DC_IC_RIGHTS; right++)
-            dc_create(out, DC_KUBE_SUBJECTACCESSREVIEW, dc_ic_right_make(s->cron, right));
+        ask_rights(s->cron, out);
         break;
     case RIGHT_LACKING:
         dc_wake_in(out, RIGHT_AGAIN_MS);
