@@ -30,35 +30,48 @@ static bool has_note(const json_t *object, const char *key, const char *value)
     return has && strcmp(has, value) == 0;
 }
 
+static bool has_feature_gate(struct dc_view *v, const char *gate)
+{
+    const json_t *config = dc_view_get(v, DC_KUBE_CDICONFIG, NULL, DC_CDI_CONFIG_NAME), *name;
+    size_t i;
+
+    json_array_foreach (dc_json_at(config, "spec.featureGates"), i, name)
+        if (json_is_string(name) && strcmp(json_string_value(name), gate) == 0)
+            return true;
+    return false;
+}
+
 /*
  * A claim that a restore has made for this DataVolume, or that it may take over; but not one that was created for it
  * and whose owner somebody took away (CDI, pkg/controller/common/util.go, AllowClaimAdoption).
  */
-static bool is_adoptable(const json_t *dv, const json_t *claim)
+static bool is_adoptable(struct dc_view *v, const json_t *dv, const json_t *claim)
 {
-    const char *uid = dc_uid(dv);
-    const char *name = dc_name(dv);
+    const char *allowed = dc_json_annotation(dv, DC_DV_NOTE_ADOPTION);
 
-    if (has_note(claim, DC_NOTE_CDI_POPULATED_FOR, name))
+    if (has_note(claim, DC_NOTE_CDI_POPULATED_FOR, dc_name(dv)))
         return true;
-    return has_note(dv, DC_DV_NOTE_ADOPTION, "true") &&
-           !has_note(claim, DC_DV_NOTE_CREATED_FOR, uid);
+    if (has_note(claim, DC_DV_NOTE_CREATED_FOR, dc_uid(dv)))
+        return false;
+    return allowed ? strcmp(allowed, "true") == 0
+                   : has_feature_gate(v, "DataVolumeClaimAdoption");
 }
 
-static enum dc_dv_owner find_owner(const json_t *dv, const json_t *claim)
+static enum dc_dv_owner find_owner(struct dc_view *v, const json_t *dv, const json_t *claim)
 {
     const json_t *owner = find_controller(claim);
 
     if (!claim)
         return DC_DV_NO_CLAIM;
     if (!owner)
-        return is_adoptable(dv, claim) ? DC_DV_ADOPTABLE : DC_DV_FOREIGN;
+        return is_adoptable(v, dv, claim) ? DC_DV_ADOPTABLE : DC_DV_FOREIGN;
     return dc_json_text_is(owner, "uid", dc_uid(dv)) ? DC_DV_OWN : DC_DV_FOREIGN;
 }
 
-static void observe_claim(const json_t *dv, const json_t *claim, struct dc_dv_observed *o)
+static void observe_claim(struct dc_view *v, const json_t *dv, const json_t *claim,
+                          struct dc_dv_observed *o)
 {
-    o->claim.owner = find_owner(dv, claim);
+    o->claim.owner = find_owner(v, dv, claim);
     o->claim.deleting = dc_json_is_deleting(claim);
     o->claim.bound = dc_json_text_is(claim, "status.phase", "Bound");
     o->claim.lost = dc_json_text_is(claim, "status.phase", "Lost");
@@ -406,7 +419,7 @@ void dc_dv_observe(struct dc_view *v, const json_t *dv, struct dc_dv_state *stat
     observe_source(v, ret);
     o->size = observe_size(v, ret);
     o->lacks_class = dc_dv_lacks_class(dv, &ret->defaults);
-    observe_claim(dv, ret->claim, o);
+    observe_claim(v, dv, ret->claim, o);
 
     const json_t *population = find_population(v, ret->claim);
     observe_population(population, o);

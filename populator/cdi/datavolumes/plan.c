@@ -334,6 +334,16 @@ static void plan_event(const struct dc_dv_observed *o, struct dc_dv_plan *p)
     }
 }
 
+/* The first attempt of an upload only waits for its sender, without the volume. */
+static int64_t count_restarts(const struct dc_dv_observed *o)
+{
+    const int64_t usual = o->source == DC_DV_UPLOAD ? 2 : 1;
+
+    return o->retries + (is_mirrored(o) && o->population.attempt > usual
+                             ? o->population.attempt - usual
+                             : 0);
+}
+
 void dc_dv_plan_next(const struct dc_dv_observed *o, struct dc_dv_plan *ret)
 {
     const char *progress = o->population.progress;
@@ -344,9 +354,7 @@ void dc_dv_plan_next(const struct dc_dv_observed *o, struct dc_dv_plan *ret)
     ret->progress = ret->step == DC_DV_SUCCEEDED ? (o->pre_populated ? "N/A" : "100.0%")
                     : ret->step == DC_DV_RUNNING && progress[0] ? progress
                                                                 : "N/A";
-    ret->restarts = o->retries;
-    if (is_mirrored(o) && o->population.attempt > 1)
-        ret->restarts += o->population.attempt - 1;
+    ret->restarts = count_restarts(o);
     plan_bound(o, &ret->bound);
     plan_running(o, ret->step, &ret->running);
     plan_ready(o, ret);
