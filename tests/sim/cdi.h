@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/cdi.h - what the scenarios of DataVolumes and of DataImportCrons share. */
+#pragma once
+#include "sim/neighbours/agent.h"
+#include "sim/neighbours/neighbours.h"
+
+#define NS    "app"
+#define IMAGE "http://images.example.org/disk.img"
+#define HTTP  "{http: {url: '" IMAGE "'}}"
+#define CDI   "cdi.kubevirt.io/"
+/* Members of spec.storage. */
+#define BLOCK "volumeMode: Block, accessModes: [ReadWriteOnce]"
+#define SIZED BLOCK ", resources: {requests: {storage: 1Gi}}"
+
+/* test_cdi.c gives each the controllers, their arguments and the neighbours. */
+extern const struct sim_scenario datavolume_scenarios[],
+    cron_scenarios[]; /* no name ends them */
+#define SCENARIO(function) .name = #function, .run = function
+/* Of every scenario; one that has its own check calls it. */
+void check_invariants(const struct sim_change *change);
+
+/* From now on the run fails when the object is deleted (I15). Answers it. */
+const json_t *guard_object(const json_t *object);
+
+const json_t *create_datavolume(const char *name, const char *source, const char *storage);
+/* An empty, Available volume with the name "static". */
+void create_static_volume(const char *class);
+/* A running pod that can write to the claim. */
+const json_t *create_writer(const char *claim);
+/* The claim with the name of the object; NULL: there is none. */
+const json_t *claim_of(const json_t *object);
+
+/* These look at the latest version of the object. */
+const char *text_at(const json_t *object, const char *path);
+bool has_text(const json_t *object, const char *path, const char *text);
+#define has_phase(object, phase) has_text((object), "status.phase", (phase))
+/* state: "False/Error"; the message contains text. */
+bool has_condition(const json_t *object, const char *type, const char *state, const char *text);
+bool holds_content(const json_t *object, const char *content);

@@ -1,0 +1,618 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cdi_datavolumes.c - scenarios of DataVolumes, and of their claims when the kind goes. */
+#include <string.h>
+
+#include "base/num.h"
+#include "runtime/names.h"
+#include "sim/cdi.h"
+
+#define BLANK    "{blank: {}}"
+#define OF_DISK  "{pvc: {name: disk}}"
+#define PROMPTLY (2 * SIM_SECOND)
+#define HIDDEN   "decant-volumes"
+
+/* An event is sent once, and dies with the controller. */
+static void await_event(const json_t *object, const char *reason)
+{
+    if (sim_is_calm())
+        sim_within(PROMPTLY, sim_events(object, reason) > 0);
+}
+
+static bool has_note(const json_t *object, const char *key, const char *value)
+{
+    const char *has = dc_json_annotation(sim_latest(object), key);
+
+    return has && strcmp(has, value) == 0;
+}
+
+static const json_t *create_datasource(const char *name, const char *source)
+{
+    return sim_create("{kind: DataSource, metadata: {namespace: " NS
+                      ", name: %s}, spec: {source: %s}}",
+                      name, source);
+}
+
+/* A DataVolume that is done with, in which no fault is looked for. */
+static const json_t *prepare_disk(const char *content)
+{
+    sim_allow_faults(false);
+    sim_source(IMAGE)->content = content;
+    const json_t *dv = create_datavolume("disk", HTTP, SIZED);
+    sim_await(has_phase(dv, "Succeeded") && sim_count(DC_KUBE_IMPORT, NS) == 0);
+    sim_allow_faults(true);
+    return dv;
+}
+
+/* --- Filling --- */
+
+/* Clients take a phase that goes back for a new DataVolume. */
+static void check_phases(const struct sim_change *change)
+{
+    static const char order[] = "Pending ImportScheduled CloneScheduled UploadScheduled "
+                                "ImportInProgress CloneInProgress UploadReady Succeeded";
+    const char *was = dc_json_text_or_empty(change->before, "status.phase");
+    const char *is = dc_json_text_or_empty(change->after, "status.phase");
+
+    check_invariants(change);
+    if (change->kind == DC_KUBE_DATAVOLUME && change->after)
+        sim_require(strstr(order, is) && strstr(order, is) >= strstr(order, was),
+                    "DataVolume %s went from %s to %s", sim_name(change->after), was, is);
+}
+
+static void imports_an_image(void)
+{
+    const json_t *dv = sim_create("{kind: DataVolume, metadata: {namespace: " NS
+                                  ", name: disk, labels: {a: b}}, spec: {source: " HTTP
+                                  ", storage: {" SIZED "}}}");
+
+    if (sim_is_calm()) {
+        sim_await(has_condition(dv, "Running", "True/Pod is running", ""));
+        assert_true(has_phase(dv, "ImportInProgress"));
+        assert_true(has_condition(dv, "Ready", "False/TransferRunning", ""));
+    }
+    sim_within(10 * SIM_SECOND, has_phase(dv, "Succeeded"));
+    const json_t *claim = guard_object(claim_of(dv));
+    assert_true(holds_content(claim, IMAGE) && sim_is_owned_by(claim, dv));
+    assert_true(has_text(dv, "status.progress", "100.0%"));
+    assert_true(has_condition(dv, "Bound", "True/Bound", "PVC disk Bound"));
+    assert_true(has_condition(dv, "Running", "False/Completed", "Import Complete"));
+    assert_true(has_note(claim, CDI "storage.pod.restarts", "0"));
+    assert_string_equal(dc_json_label(claim, "a"), "b");
+    sim_await(sim_count(DC_KUBE_IMPORT, NS) == 0 &&
+              sim_has_finalizer(sim_latest(dv), DC_DATAVOLUME_FINALIZER));
+
+    /* KubeVirt infers the instance type from the DataVolume. A new controller repeats no event. */
+    sim_settle();
+    sim_stop_controller();
+    sim_start_controller(NULL);
+    sim_patch(claim,
+              "{metadata: {labels: {instancetype.kubevirt.io/default-preference: cirros}}}");
+    sim_await(dc_json_label(sim_latest(dv), "instancetype.kubevirt.io/default-preference"));
+    sim_settle();
+    assert_in_range(sim_events(dv, "ImportSucceeded"), sim_is_calm(), 1);
+}
+
+/* All at once, each before what it needs; the sizes are found. */
+static void fills_from_each_source(void)
+{
+    const json_t *of_datasource = sim_create(
+        "{kind: DataVolume, metadata: {namespace: " NS
+        ", name: boot}, spec: {sourceRef: {kind: DataSource, name: os}, storage: {}}}");
+    const json_t *copy = create_datavolume("copy", OF_DISK, "");
+
+    sim_within(PROMPTLY, has_condition(of_datasource, "Bound", "False/DataSourceNotReady",
+                                       "waiting for DataSource " NS "/os"));
+    sim_within(PROMPTLY, has_condition(copy, "Bound", "Unknown/CloneWithoutSource",
+                                       "The source pvc disk doesn't exist"));
+    await_event(copy, "CloneWithoutSource");
+    const json_t *os = create_datasource("os", OF_DISK);
+    sim_source(IMAGE)->bytes = 48 * DC_MIB;
+    const json_t *disk = create_datavolume("disk", HTTP, BLOCK);
+    const json_t *sent = create_datavolume("sent", "{upload: {}}", SIZED);
+    const json_t *import = guard_object(sim_create("{kind: Import, metadata: {namespace: " NS
+                                                   ", name: given}, spec: " HTTP "}"));
+    const json_t *given = sim_create(
+        "{kind: DataVolume, metadata: {namespace: " NS ", name: given}, spec: {storage: {" SIZED
+        ", dataSourceRef: {apiGroup: " DC_KUBE_GROUP ", kind: Import, name: %s}}}}",
+        sim_name(import));
+    if (sim_is_calm())
+        sim_await(has_condition(copy, "Bound", "False/CloneSourceNotBound",
+                                "spec.storage has no size"));
+    if (sim_is_calm())
+        sim_await(has_condition(os, "Ready", "False/ImportInProgress", ""));
+    sim_await(has_phase(sent, "UploadReady"));
+    sim_send_upload(NS, sim_text("datavolume-%s", sim_uid(sent)), IMAGE);
+
+    const json_t *const all[] = {disk, copy, of_datasource, sent, given};
+    for (size_t i = 0; i < DC_LEN(all); i++) {
+        sim_await(has_phase(all[i], "Succeeded"));
+        assert_true(holds_content(claim_of(all[i]), IMAGE));
+    }
+    assert_int_equal(dc_json_quantity(claim_of(copy), "spec.resources.requests.storage"),
+                     48 * DC_MIB);
+    sim_await(sim_count(DC_KUBE_IMPORT, NS) == 1 &&
+              sim_count(DC_KUBE_CLONE, NS) + sim_count(DC_KUBE_UPLOAD, NS) == 0);
+    if (sim_is_calm()) {
+        assert_true(has_note(copy, CDI "cloneType", "snapshot"));
+        assert_int_equal(dc_json_int(sim_latest(sent), "status.restartCount"), 0);
+    }
+}
+
+/* --- Sources that are wrong --- */
+
+static void retries_a_missing_image(void)
+{
+    struct sim_source *source = sim_source(IMAGE);
+
+    source->http_status = 404;
+    const json_t *const both[] = {create_datavolume("sized", HTTP, SIZED),
+                                  create_datavolume("unsized", HTTP, BLOCK)};
+    for (size_t i = 0; i < DC_LEN(both); i++) {
+        sim_within(PROMPTLY, has_condition(both[i], "Running", "False/Error",
+                                           "Unable to connect to http data source: expected "
+                                           "status code 200, got 404. Status: 404 Not Found"));
+        assert_true(has_phase(both[i], "ImportInProgress"));
+        assert_false(has_condition(both[i], "Running", "False/Error", "of Import"));
+        await_event(both[i], "Error");
+    }
+    /* After 10, 30, 70, 150, 310 and 610 seconds. */
+    sim_run_for(11 * SIM_MINUTE);
+    for (size_t i = 0; sim_is_calm() && i < DC_LEN(both); i++)
+        assert_int_equal(dc_json_int(sim_latest(both[i]), "status.restartCount"), 6);
+    source->http_status = 0;
+    sim_within(6 * SIM_MINUTE,
+               has_phase(both[0], "Succeeded") && has_phase(both[1], "Succeeded"));
+}
+
+static void retries_with_released_agents(void)
+{
+    sim_use_released_agents();
+    retries_a_missing_image();
+}
+
+static void wrong_checksum_is_final(void)
+{
+    struct sim_source *source = sim_source(IMAGE);
+
+    source->wrong_checksum = true;
+    const json_t *dv = create_datavolume("torn", HTTP, SIZED);
+    sim_await(has_phase(dv, "Failed"));
+    assert_true(has_condition(dv, "Running", "False/ChecksumError", "checksum mismatch"));
+    await_event(dv, "ImportFailed");
+    sim_settle();
+    const unsigned fills = source->fills;
+    sim_run_for(SIM_HOUR);
+    assert_int_equal(source->fills, fills);
+    assert_true(has_phase(dv, "Failed"));
+}
+
+static void waits_for_a_secret(void)
+{
+    const json_t *dv =
+        create_datavolume("locked", "{http: {url: '" IMAGE "', secretRef: login}}", SIZED);
+
+    sim_within(PROMPTLY, has_condition(dv, "Running", "False/Error", "Secret"));
+    assert_true(has_phase(dv, "ImportScheduled"));
+    sim_create("{kind: Secret, metadata: {namespace: " NS
+               ", name: login}, data: {accessKeyId: YQ==, secretKey: Yg==}}");
+    sim_await(has_phase(dv, "Succeeded"));
+}
+
+/* Kubernetes binds claims to Available volumes, whatever source they name. */
+static void fails_on_an_unfilled_volume(void)
+{
+    create_static_volume("static");
+    const json_t *dv = create_datavolume("disk", BLANK, SIZED ", storageClassName: static");
+    const json_t *datasource = create_datasource("os", OF_DISK);
+    const json_t *copy = create_datavolume("copy", OF_DISK, SIZED);
+
+    sim_await(has_phase(dv, "Failed"));
+    await_event(dv, "ClaimBoundElsewhere");
+    sim_await(has_condition(datasource, "Ready", "False/Failed", ""));
+    sim_await(has_condition(copy, "Running", "False/Error", "was not filled"));
+    await_event(copy, "CloneSourceNotBound");
+    sim_delete(copy);
+
+    /* Without its Population, and for a new controller. */
+    sim_settle();
+    sim_stop_controller();
+    sim_each (population, DC_KUBE_POPULATION, NS)
+        sim_delete(population);
+    sim_start_controller(NULL);
+    sim_settle();
+    assert_true(has_phase(dv, "Failed"));
+    assert_true(has_condition(datasource, "Ready", "False/Failed", ""));
+    sim_patch(claim_of(dv), "{metadata: {annotations: {" DC_NOTE_ACCEPT_VOLUME ": static}}}");
+    sim_within(PROMPTLY, has_phase(dv, "Succeeded") &&
+                             has_condition(datasource, "Ready", "True/Ready", ""));
+}
+
+/* --- The wrong order --- */
+
+static const json_t *create_machine(const char *name, const char *source, const char *storage,
+                                    bool runs)
+{
+    return sim_create(
+        "{kind: VirtualMachine, metadata: {namespace: " NS
+        ", name: %s}, spec: {runStrategy: %s, "
+        "dataVolumeTemplates: [{metadata: {name: %s}, spec: {source: %s, storage: {%s}}}], "
+        "template: {spec: {domain: {devices: {}}, volumes: [{name: root, dataVolume: {name: "
+        "%s}}]}}}}",
+        name, runs ? "Always" : "Halted", name, source, storage, name);
+}
+
+static const json_t *datavolume_of(const json_t *machine)
+{
+    return sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(machine));
+}
+
+/* KubeVirt starts the pod that the class waits for only in the phase PendingPopulation. */
+static void machine_comes_before_its_image(void)
+{
+    const json_t *machine =
+        create_machine("early", OF_DISK, SIZED ", storageClassName: late", false);
+
+    sim_await(has_phase(datavolume_of(machine), "CloneScheduled"));
+    prepare_disk("golden");
+    sim_within(PROMPTLY, has_phase(datavolume_of(machine), "PendingPopulation"));
+    sim_patch(machine, "{spec: {runStrategy: Always}}");
+    sim_await(has_phase(datavolume_of(machine), "Succeeded"));
+    assert_true(holds_content(claim_of(machine), "golden"));
+}
+
+/* The modes of a claim cannot be changed. */
+static void waits_for_its_class(void)
+{
+    const json_t *dv = create_datavolume(
+        "disk", BLANK, "storageClassName: new, resources: {requests: {storage: 1Gi}}");
+
+    sim_within(PROMPTLY, has_condition(dv, "Bound", "False/ErrClaimNotValid", "storage class"));
+    await_event(dv, "ErrClaimNotValid");
+    sim_create(
+        "{kind: StorageProfile, metadata: {name: new}, spec: {claimPropertySets: [{" BLOCK
+        "}]}}");
+    sim_settle();
+    assert_null(claim_of(dv));
+    sim_create("{kind: StorageClass, metadata: {name: new}, provisioner: " SIM_DRIVER "}");
+    sim_within(PROMPTLY, claim_of(dv));
+    assert_true(has_text(claim_of(dv), "spec.volumeMode", "Block"));
+    sim_await(has_phase(dv, "Succeeded"));
+}
+
+/* The API server has asked only about the namespace of the DataSource. */
+static void datasource_leads_elsewhere(void)
+{
+    create_datasource("os", "{pvc: {namespace: other, name: disk}}");
+    const json_t *dv = sim_create(
+        "{kind: DataVolume, metadata: {namespace: " NS
+        ", name: led}, spec: {sourceRef: {kind: DataSource, name: os}, storage: {}}}");
+
+    sim_within(PROMPTLY,
+               has_condition(dv, "Bound", "False/DataSourceNotAllowed",
+                             "insufficient permissions in clone source namespace other"));
+    sim_create_filled_claim("other", "disk", "secret");
+    sim_settle();
+    assert_int_equal(sim_count(DC_KUBE_CLONE, NS) + sim_count(DC_KUBE_PVC, NS), 0);
+}
+
+/* Also through another one, and with the labels of the image. */
+static void datasource_follows_its_source(void)
+{
+    const json_t *claim = sim_create_filled_claim(NS, "disk", "v1");
+    const json_t *latest = create_datasource("latest", "{dataSource: {name: os}}");
+    const json_t *os = create_datasource("os", OF_DISK);
+
+    sim_patch(claim,
+              "{metadata: {labels: {instancetype.kubevirt.io/default-preference: cirros}}}");
+    sim_within(PROMPTLY, dc_json_label(sim_latest(latest),
+                                       "instancetype.kubevirt.io/default-preference") &&
+                             has_condition(latest, "Ready", "True/Ready", ""));
+    assert_true(has_text(latest, "status.source.pvc.name", "disk"));
+    sim_patch(os, "{spec: {source: {pvc: null, snapshot: {name: none}}}}");
+    sim_within(PROMPTLY, has_condition(latest, "Ready", "False/NotFound", ""));
+    assert_true(has_text(latest, "status.source.snapshot.name", "none"));
+    assert_null(dc_json_at(sim_latest(latest), "status.source.pvc"));
+}
+
+/* --- A source that is being written --- */
+
+static bool waits_for_writer(const json_t *dv)
+{
+    return has_condition(dv, "Running", "False/CloneSourceInUse", "pod writer-disk");
+}
+
+/* What a writer leaves is whole only when it has ended. */
+static void stop_writer(const json_t *pod, const json_t *claim, const char *content)
+{
+    sim_set_content(claim, content);
+    sim_delete(pod);
+    sim_await(!sim_latest(pod));
+}
+
+static void expect_clone(const json_t *dv, const char *content)
+{
+    sim_await(has_phase(dv, "Succeeded"));
+    assert_string_equal(sim_content(claim_of(dv)), content);
+    sim_await(sim_count(DC_KUBE_SNAPSHOT, NULL) == 0);
+}
+
+/* A plain Clone does not wait, and its snapshot is for no DataVolume, not even one that has waited for a consumer. */
+static void clone_waits_for_a_writer(void)
+{
+    const json_t *disk = claim_of(prepare_disk("torn"));
+    const json_t *late = create_datavolume("late", OF_DISK, BLOCK ", storageClassName: late");
+
+    sim_await(has_phase(late, "PendingPopulation"));
+    const json_t *pod = create_writer("disk");
+    sim_settle();
+    const json_t *dv = create_datavolume("copy", OF_DISK, BLOCK);
+    sim_within(PROMPTLY, waits_for_writer(dv));
+    await_event(dv, "CloneSourceInUse");
+    const json_t *plain = sim_create(
+        "{kind: Clone, metadata: {namespace: " NS
+        ", name: plain}, spec: {source: {kind: PersistentVolumeClaim, name: disk}}}\n---\n"
+        "{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+        ", name: plain}, spec: {" SIZED ", dataSourceRef: {apiGroup: " DC_KUBE_GROUP
+        ", kind: Clone, name: plain}}}");
+    sim_await(has_phase(plain, "Bound"));
+    assert_true(holds_content(plain, "torn"));
+    sim_patch(claim_of(late), "{metadata: {annotations: {" DC_NOTE_SELECTED_NODE ": node-1}}}");
+    sim_await(waits_for_writer(late));
+    stop_writer(pod, disk, "whole");
+    expect_clone(dv, "whole");
+    expect_clone(late, "whole");
+}
+
+/* The DataVolume "copy", when the snapshot for it is asked for and not cut yet. */
+static const json_t *begin_clone(void)
+{
+    prepare_disk("first");
+    sim_pause(&sim_snapshotter, true);
+    const json_t *dv = create_datavolume("copy", OF_DISK, BLOCK);
+    sim_await(sim_count(DC_KUBE_SNAPSHOT, HIDDEN) > 0 &&
+              sim_count(DC_KUBE_SNAPSHOTCONTENT, NULL) > 0);
+    return dv;
+}
+
+static void writer_comes_during_the_snapshot(void)
+{
+    const json_t *dv = begin_clone(), *disk = sim_get(DC_KUBE_PVC, NS, "disk");
+    const json_t *pod = create_writer("disk");
+
+    sim_set_content(disk, "torn");
+    sim_await(waits_for_writer(dv));
+    sim_pause(&sim_snapshotter, false);
+    sim_settle();
+    stop_writer(pod, disk, "whole");
+    expect_clone(dv, "whole");
+}
+
+static void writer_comes_and_goes_unseen(void)
+{
+    const json_t *dv = begin_clone(), *disk = sim_get(DC_KUBE_PVC, NS, "disk");
+
+    sim_settle();
+    sim_stop_controller();
+    const json_t *pod = create_writer("disk");
+    sim_set_content(disk, "torn");
+    sim_pause(&sim_snapshotter, false);
+    sim_settle();
+    stop_writer(pod, disk, "whole");
+    sim_start_controller(NULL);
+    expect_clone(dv, "whole");
+}
+
+/* The controller has not seen its own hidden claim when the writer makes it drop the snapshot. */
+static bool loses_hidden_claim;
+
+static bool lose_hidden_claim(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (!loses_hidden_claim || request->verb != DC_KUBE_CREATE ||
+        request->kind != DC_KUBE_PVC || strcmp(request->ns, HIDDEN) != 0)
+        return false;
+    loses_hidden_claim = false;
+    sim_hold_watches(DC_KUBE_PVC, true);
+    sim_pause(&sim_provisioner, true);
+    (void)sim_send(request);
+    *ret = sim_refusal(504, "Timeout", "the request may have been done");
+    ret->delay_ms = 10 * SIM_SECOND;
+    return true;
+}
+
+static void writer_comes_with_the_hidden_claim(void)
+{
+    loses_hidden_claim = false;
+    const json_t *dv = begin_clone(), *disk = sim_get(DC_KUBE_PVC, NS, "disk");
+
+    sim_allow_faults(false);
+    sim_settle();
+    loses_hidden_claim = true;
+    sim_pause(&sim_snapshotter, false);
+    sim_await(!loses_hidden_claim);
+    const json_t *pod = create_writer("disk");
+    sim_run_for(20 * SIM_SECOND);
+    sim_allow_faults(true);
+    sim_hold_watches(DC_KUBE_PVC, false);
+    sim_pause(&sim_provisioner, false);
+    stop_writer(pod, disk, "first");
+    expect_clone(dv, "first");
+}
+
+/* --- Whose the claim is --- */
+
+static void two_want_one_claim(void)
+{
+    const json_t *claim = guard_object(sim_create_filled_claim(NS, "taken", "theirs"));
+    const json_t *dv = create_datavolume("taken", BLANK, SIZED);
+
+    sim_within(PROMPTLY,
+               has_condition(dv, "Bound", "False/ErrResourceExists", "allowClaimAdoption"));
+    await_event(dv, "ErrResourceExists");
+    sim_delete(dv);
+    sim_settle();
+
+    dv = create_datavolume("taken", BLANK, SIZED);
+    sim_patch(dv, "{metadata: {annotations: {" CDI "allowClaimAdoption: 'true'}}}");
+    sim_await(has_phase(dv, "Succeeded"));
+    assert_true(sim_is_owned_by(sim_latest(claim), dv) && holds_content(claim, "theirs"));
+}
+
+/* An annotation counts before the gate. */
+static void feature_gate_adopts(void)
+{
+    sim_await(sim_get(DC_KUBE_CDI, NULL, "cdi"));
+    sim_create_filled_claim(NS, "taken", "theirs");
+    sim_create_filled_claim(NS, "refused", "theirs");
+    const json_t *dv = create_datavolume("taken", BLANK, SIZED);
+    const json_t *refuses =
+        sim_patch(create_datavolume("refused", BLANK, SIZED),
+                  "{metadata: {annotations: {" CDI "allowClaimAdoption: 'false'}}}");
+
+    sim_await(has_condition(dv, "Bound", "False/ErrResourceExists", ""));
+    sim_patch(sim_get(DC_KUBE_CDI, NULL, "cdi"),
+              "{spec: {config: {featureGates: [DataVolumeClaimAdoption]}}}");
+    sim_within(PROMPTLY, has_phase(dv, "Succeeded"));
+    sim_settle();
+    assert_true(holds_content(claim_of(dv), "theirs"));
+    assert_true(has_condition(refuses, "Bound", "False/ErrResourceExists", ""));
+}
+
+static void claim_and_datavolume_are_deleted(void)
+{
+    const json_t *dv = prepare_disk("first"), *claim = claim_of(dv);
+
+    sim_source(IMAGE)->content = "second";
+    sim_delete(claim);
+    sim_await(!sim_latest(claim) && holds_content(claim_of(dv), "second") &&
+              has_phase(dv, "Succeeded"));
+    sim_delete(dv);
+    sim_await(!sim_latest(dv) && !claim_of(dv) && sim_count(DC_KUBE_PV, NULL) == 0);
+}
+
+static bool has_quota;
+
+static bool refuse_claims(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (!has_quota || request->verb != DC_KUBE_CREATE || request->kind != DC_KUBE_PVC)
+        return false;
+    *ret = sim_refusal(403, "Forbidden",
+                       "persistentvolumeclaims \"late\" is forbidden: exceeded quota: none");
+    return true;
+}
+
+static void waits_for_a_quota(void)
+{
+    has_quota = true;
+    const json_t *dv = create_datavolume("late", BLANK, SIZED);
+
+    sim_within(PROMPTLY,
+               has_condition(dv, "Bound", "False/ErrExceededQuota", "exceeded quota"));
+    assert_true(has_condition(dv, "Ready", "False/ErrExceededQuota", "exceeded quota"));
+    await_event(dv, "ErrExceededQuota");
+    sim_run_for(5 * SIM_MINUTE);
+    assert_in_range(sim_requests(DC_KUBE_CREATE, DC_KUBE_PVC), 2, 50);
+    has_quota = false;
+    sim_within(SIM_MINUTE, has_phase(dv, "Succeeded"));
+}
+
+/* --- Claims stay when the kind goes --- */
+
+static const json_t *prepare_machine(void)
+{
+    sim_allow_faults(false);
+    const json_t *machine = create_machine("disk", HTTP, SIZED, false);
+    sim_await(has_phase(datavolume_of(machine), "Succeeded"));
+    sim_settle();
+    guard_object(claim_of(machine));
+    sim_allow_faults(true);
+    return machine;
+}
+
+static void delete_kind(const json_t *machine)
+{
+    const json_t *crd = sim_get(DC_KUBE_CRD, NULL, "datavolumes.cdi.kubevirt.io");
+
+    sim_delete(crd);
+    sim_await(!sim_latest(crd));
+    sim_run_for(10 * SIM_SECOND);
+    assert_null(json_array_get(dc_json_at(claim_of(machine), "metadata.ownerReferences"), 0));
+    assert_true(holds_content(claim_of(machine), IMAGE));
+}
+
+/* To orphan the claim does not help: virt-controller makes the DataVolume again, which adopts it. */
+static void machine_keeps_its_disk(void)
+{
+    const json_t *machine = prepare_machine(), *first = datavolume_of(machine);
+
+    sim_delete_with(first, DC_KUBE_ORPHAN);
+    sim_await(!sim_latest(first) && datavolume_of(machine) &&
+              sim_is_owned_by(claim_of(machine), datavolume_of(machine)));
+    delete_kind(machine);
+}
+
+/* As by kubectl delete -k deploy/cdi. */
+static void roles_go_with_the_kind(void)
+{
+    const json_t *machine = prepare_machine();
+
+    sim_stop_controller();
+    sim_delete(sim_get(SIM_CLUSTERROLEBINDING, NULL, "decant-datavolumes"));
+    sim_delete(sim_get(DC_KUBE_CRD, NULL, "datavolumes.cdi.kubevirt.io"));
+    sim_settle();
+    sim_start_controller(NULL);
+    delete_kind(machine);
+}
+
+/* As by helm uninstall; and with Decant back, the claim goes with its DataVolume again. */
+static void release_claims(const json_t *dv)
+{
+    static const char *const args[] = {"--release-claims", NULL};
+
+    sim_allow_faults(false);
+    sim_stop_controller();
+    sim_start_controller(args);
+    sim_await(!sim_runtime());
+    assert_true(sim_has_finalizer(sim_latest(dv), "orphan"));
+    assert_false(sim_has_finalizer(sim_latest(dv), DC_DATAVOLUME_FINALIZER));
+}
+
+static void kind_goes_after_decant(void)
+{
+    const json_t *machine = prepare_machine(), *dv = datavolume_of(machine);
+
+    release_claims(dv);
+    sim_start_controller(NULL);
+    sim_await(sim_has_finalizer(sim_latest(dv), DC_DATAVOLUME_FINALIZER));
+    assert_false(sim_has_finalizer(sim_latest(dv), "orphan"));
+    release_claims(dv);
+    delete_kind(machine);
+    sim_start_controller(NULL);
+}
+
+const struct sim_scenario datavolume_scenarios[] = {
+    {SCENARIO(imports_an_image), .check = check_phases},
+    {SCENARIO(fills_from_each_source), .check = check_phases, .max_runs = 4,
+     .certificates = true},
+    {SCENARIO(retries_a_missing_image), .check = check_phases, .max_runs = 8},
+    {SCENARIO(retries_with_released_agents), .max_runs = 1},
+    {SCENARIO(wrong_checksum_is_final), .max_runs = 4},
+    {SCENARIO(waits_for_a_secret), .max_runs = 1},
+    {SCENARIO(fails_on_an_unfilled_volume), .max_runs = 8},
+    {SCENARIO(machine_comes_before_its_image), .max_runs = 4},
+    {SCENARIO(waits_for_its_class), .max_runs = 2},
+    {SCENARIO(datasource_leads_elsewhere), .max_runs = 1},
+    {SCENARIO(datasource_follows_its_source), .max_runs = 8},
+    {SCENARIO(clone_waits_for_a_writer), .max_runs = 4},
+    {SCENARIO(writer_comes_during_the_snapshot), .max_runs = 4},
+    {SCENARIO(writer_comes_and_goes_unseen), .max_runs = 4},
+    {SCENARIO(writer_comes_with_the_hidden_claim), .serve = lose_hidden_claim, .max_runs = 1},
+    {SCENARIO(two_want_one_claim), .max_runs = 8},
+    {SCENARIO(feature_gate_adopts), .max_runs = 1},
+    {SCENARIO(claim_and_datavolume_are_deleted), .max_runs = 8},
+    {SCENARIO(waits_for_a_quota), .serve = refuse_claims, .max_runs = 2},
+    /* Controllers look for a kind that is missing again and again. */
+    {SCENARIO(machine_keeps_its_disk), .allows = SIM_POLLING},
+    {SCENARIO(roles_go_with_the_kind), .allows = SIM_FORBIDDEN | SIM_POLLING, .max_runs = 3},
+    {SCENARIO(kind_goes_after_decant), .allows = SIM_EXIT | SIM_POLLING, .max_runs = 1},
+    {0},
+};

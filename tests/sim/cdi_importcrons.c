@@ -1,0 +1,552 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cdi_importcrons.c - scenarios of DataImportCrons. All manage the DataSource "os", unless they say otherwise. */
+#include <string.h>
+
+#include "sim/cdi.h"
+
+#define LABEL    CDI "dataImportCron"
+#define ONCE     "schedule: '', managedDataSource: os"
+#define PROMPTLY (2 * SIM_SECOND)
+
+static const json_t *create_cron_in(const char *ns, const char *name, const char *source,
+                                    const char *spec)
+{
+    return sim_create("{kind: DataImportCron, metadata: {namespace: %s, name: %s}, spec: {%s, "
+                      "template: {spec: {source: %s, storage: {" SIZED "}}}}}",
+                      ns, name, spec, source);
+}
+
+static const json_t *create_cron(const char *spec)
+{
+    return create_cron_in(NS, "cron", HTTP, spec);
+}
+
+static const json_t *get_datasource(void)
+{
+    return sim_get(DC_KUBE_DATASOURCE, NS, "os");
+}
+
+/* The claim or snapshot that the DataSource names; NULL: none. */
+static const json_t *get_image(void)
+{
+    const char *claim = dc_json_str(get_datasource(), "spec.source.pvc.name");
+    const char *snapshot = dc_json_str(get_datasource(), "spec.source.snapshot.name");
+
+    return claim      ? sim_get(DC_KUBE_PVC, NS, claim)
+           : snapshot ? sim_get(DC_KUBE_SNAPSHOT, NS, snapshot)
+                      : NULL;
+}
+
+static bool is_up_to_date(const json_t *cron)
+{
+    return has_condition(cron, "UpToDate", "True/UpToDate", "");
+}
+
+/* A second later, so that it is not taken for the poll before. */
+static void ask_for_poll(const json_t *cron)
+{
+    sim_await(!sim_get(DC_KUBE_IMPORT, NS, sim_text("dataimportcron-%s", sim_uid(cron))) ||
+              !is_up_to_date(cron));
+    sim_run_for(SIM_SECOND);
+    sim_patch(cron, "{metadata: {annotations: {" CDI "storage.import.nextCronTime: '%s'}}}",
+              sim_timestamp());
+}
+
+static const json_t *await_version(const json_t *cron, const char *version)
+{
+    sim_within(SIM_MINUTE, holds_content(get_image(), version) && is_up_to_date(cron));
+    return get_image();
+}
+
+static const json_t *publish_version(const json_t *cron, const char *version)
+{
+    sim_settle();
+    sim_source(IMAGE)->content = version;
+    ask_for_poll(cron);
+    return await_version(cron, version);
+}
+
+/* A cron whose first image holds "v1"; no fault is looked for on the way there. */
+static const json_t *prepare_cron(const char *spec)
+{
+    sim_allow_faults(false);
+    sim_source(IMAGE)->content = "v1";
+    const json_t *cron = create_cron(spec);
+    await_version(cron, "v1");
+    sim_settle();
+    sim_allow_faults(true);
+    return cron;
+}
+
+static bool is_outdated_in_metrics(const json_t *cron)
+{
+    return strstr(sim_metrics(), sim_text("kubevirt_cdi_dataimportcron_outdated{ns=\"" NS
+                                          "\",cron_name=\"%s\",pending=\"false\"} 1",
+                                          sim_name(cron)));
+}
+
+/* Whoever clones from the DataSource finds its image. */
+static void check_images(const struct sim_change *change)
+{
+    check_invariants(change);
+    if (dc_json_str(get_datasource(), "spec.source.pvc.name") ||
+        dc_json_str(get_datasource(), "spec.source.snapshot.name"))
+        sim_require(get_image() && !dc_json_is_deleting(get_image()),
+                    "I15: the image that the DataSource names was deleted");
+}
+
+static bool is_write_of_cron(const struct sim_request *r)
+{
+    if (r->kind == DC_KUBE_DATAVOLUME || r->kind == DC_KUBE_IMPORT)
+        return r->verb == DC_KUBE_CREATE || r->verb == DC_KUBE_DELETE;
+    return r->kind == DC_KUBE_IMPORTCRON || r->kind == DC_KUBE_DATASOURCE;
+}
+
+/* --- Versions --- */
+
+static void replaces_an_image(void)
+{
+    const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1"), *first = get_image();
+    const json_t *second = guard_object(publish_version(cron, "v2"));
+
+    sim_await(!sim_latest(first) && sim_count(DC_KUBE_IMPORT, NS) == 0);
+    assert_true(has_text(cron, "status.lastImportedPVC.name", sim_name(second)));
+    sim_settle();
+    if (sim_is_calm()) {
+        assert_int_equal(sim_events(cron, "ImportStarted"), 2);
+        assert_int_equal(sim_events(cron, "DataSourceUpdated"), 2);
+        assert_int_equal(sim_events(cron, "ImageRemoved"), 1);
+    }
+    /* The DataSource and the image stay. */
+    guard_object(get_datasource());
+    sim_delete(cron);
+    sim_settle();
+}
+
+/* The image that has not been in use for longest goes, which is not the oldest. */
+static void version_comes_back(void)
+{
+    const json_t *cron = prepare_cron(ONCE ", importsToKeep: 2"),
+                 *first = guard_object(get_image());
+    const json_t *second = publish_version(cron, "v2");
+
+    assert_string_equal(sim_uid(publish_version(cron, "v1")), sim_uid(first));
+    publish_version(cron, "v3");
+    sim_await(!sim_latest(second));
+}
+
+/* A new version every fourth day, and a server that is away for two. */
+static void follows_a_schedule_for_weeks(void)
+{
+    const json_t *cron =
+        prepare_cron("schedule: '0 2 * * *', managedDataSource: os, importsToKeep: 2");
+    struct sim_source *source = sim_source(IMAGE);
+    const char *current = "v1";
+
+    for (unsigned day = 0; day < 21; day++) {
+        const bool is_away = day == 9 || day == 10;
+        const unsigned probes = source->probes;
+
+        source->http_status = is_away ? 404 : 0;
+        if (day % 4 == 1)
+            source->content = sim_text("day-%u", day);
+        sim_run_for(day * SIM_DAY + 2 * SIM_HOUR - SIM_SECOND - sim_now());
+        if (day < 9 || day > 11)
+            assert_int_equal(source->probes, probes);
+        sim_run_for(2 * SIM_HOUR);
+        current = is_away ? current : source->content;
+        assert_true(holds_content(get_image(), current));
+        assert_true(has_condition(cron, "UpToDate",
+                                  is_away ? "False/PollFailed" : "True/UpToDate", ""));
+        assert_int_equal(is_outdated_in_metrics(cron), is_away);
+        assert_in_range(sim_count(DC_KUBE_PVC, NS), 1, 2);
+        assert_true(source->probes > probes);
+    }
+    if (sim_is_calm())
+        assert_int_equal(source->fills, 6);
+}
+
+/* The last poll is dated a year ahead. */
+static void clock_was_wrong(void)
+{
+    const json_t *cron = prepare_cron("schedule: '@hourly', managedDataSource: os");
+
+    sim_source(IMAGE)->content = "v2";
+    sim_patch_status(cron, "{lastExecutionTimestamp: '2027-01-05T00:00:00Z'}");
+    sim_within(2 * SIM_HOUR, holds_content(get_image(), "v2"));
+}
+
+/* The file comes later than the cron, which takes its images with it. */
+static void source_comes_late(void)
+{
+    sim_source(IMAGE)->http_status = 404;
+    const json_t *cron = create_cron(ONCE ", retentionPolicy: None");
+
+    sim_within(PROMPTLY, has_condition(cron, "UpToDate", "False/NoDigest", " 404 "));
+    if (sim_is_calm())
+        sim_within(PROMPTLY, sim_events(cron, "PollFailed") == 1);
+    sim_source(IMAGE)->http_status = 0;
+    ask_for_poll(cron);
+    await_version(cron, IMAGE);
+    sim_delete(cron);
+    sim_await(!get_datasource() && sim_count(DC_KUBE_PVC, NS) == 0);
+}
+
+/* Seen at once, although nothing is due. */
+static void profile_asks_for_snapshots(void)
+{
+    const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1"), *claim = get_image();
+
+    sim_patch(sim_get(DC_KUBE_STORAGEPROFILE, NULL, "fast"),
+              "{spec: {dataImportCronSourceFormat: snapshot}}");
+    sim_within(SIM_MINUTE, !sim_latest(claim));
+    const json_t *first = await_version(cron, "v1");
+    assert_int_equal(sim_kind(first), DC_KUBE_SNAPSHOT);
+    assert_true(has_text(cron, "status.sourceFormat", "snapshot"));
+    publish_version(cron, "v2");
+    sim_await(!sim_latest(first) && sim_count(DC_KUBE_PVC, NS) == 0);
+
+    const json_t *dv = sim_create(
+        "{kind: DataVolume, metadata: {namespace: " NS
+        ", name: boot}, spec: {sourceRef: {kind: DataSource, name: os}, storage: {}}}");
+    sim_await(has_phase(dv, "Succeeded"));
+    assert_true(holds_content(claim_of(dv), "v2"));
+    guard_object(get_image());
+    sim_delete(cron);
+    sim_settle();
+}
+
+static void snapshots_go_with_their_cron(void)
+{
+    sim_create_filled_claim(NS, "disk", "v1");
+    sim_await(sim_get(DC_KUBE_STORAGEPROFILE, NULL, "fast"));
+    sim_patch(sim_get(DC_KUBE_STORAGEPROFILE, NULL, "fast"),
+              "{spec: {dataImportCronSourceFormat: snapshot}}");
+    const json_t *cron =
+        create_cron_in(NS, "cron", "{pvc: {name: disk}}", ONCE ", retentionPolicy: None");
+
+    sim_await(dc_json_at(get_datasource(), "spec.source.snapshot") &&
+              sim_count(DC_KUBE_PVC, NS) == 1);
+    await_version(cron, "v1");
+    sim_delete(cron);
+    sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 0);
+}
+
+/* --- What stays --- */
+
+static const json_t *create_labelled_claim(const char *name, const json_t *annotations)
+{
+    return sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+                      ", name: %s, labels: {" LABEL ": cron}, annotations: %s}, spec: {" SIZED
+                      "}}",
+                      name, sim_dump(annotations));
+}
+
+/* Earlier releases of CDI kept only the claim of an image; a restore copies its label and annotations. */
+static void copies_are_no_images(void)
+{
+    const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1");
+    const char *digest =
+        dc_json_annotation(get_image(), CDI "storage.import.sourceDesiredDigest");
+
+    guard_object(create_labelled_claim(
+        "restored", sim_yaml("{" CDI "storage.import.sourceDesiredDigest: '%s'}", digest)));
+    const json_t *alone = create_labelled_claim("alone", sim_yaml("{}"));
+    sim_await(!sim_latest(alone));
+
+    /* Nor is what a virtual machine has taken over. */
+    const json_t *owner =
+        sim_create("{kind: ConfigMap, metadata: {namespace: " NS ", name: machine}}");
+    sim_patch(guard_object(sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(get_image()))),
+              "{metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: machine, "
+              "uid: %s}]}}",
+              sim_uid(owner));
+    publish_version(cron, "v2");
+    sim_settle();
+}
+
+/* The image goes as soon as the last of them does. */
+static void expect_image_held_by(const json_t *cron, const json_t *holder, const char *next)
+{
+    const json_t *image = get_image();
+
+    publish_version(cron, next);
+    sim_settle();
+    assert_true(has_phase(image, "Bound") && !dc_json_is_deleting(sim_latest(image)));
+    sim_delete(holder);
+    sim_within(10 * SIM_SECOND, !sim_latest(image));
+}
+
+static void needed_images_stay(void)
+{
+    const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1");
+
+    expect_image_held_by(cron,
+                         sim_create("{kind: DataSource, metadata: {namespace: other, name: "
+                                    "os}, spec: {source: {pvc: {namespace: " NS
+                                    ", name: %s}}}}",
+                                    sim_name(get_image())),
+                         "v2");
+    /* It has no Clone while it waits for its class. */
+    expect_image_held_by(cron,
+                         create_datavolume("waits",
+                                           sim_text("{pvc: {name: %s}}", sim_name(get_image())),
+                                           "storageClassName: none"),
+                         "v3");
+    expect_image_held_by(cron,
+                         sim_create("{kind: DataVolume, metadata: {namespace: " NS
+                                    ", name: boot}, spec: {sourceRef: {kind: DataSource, name: "
+                                    "os}, storage: {storageClassName: late}}}"),
+                         "v4");
+}
+
+/* The DataSource names nothing, the new version cannot be imported, and none is to be kept. */
+static void last_good_image_stays(void)
+{
+    const json_t *cron = prepare_cron(ONCE ", importsToKeep: 0");
+
+    guard_object(get_image());
+    sim_source(IMAGE)->content = "v2";
+    sim_source(IMAGE)->wrong_checksum = true;
+    ask_for_poll(cron);
+    sim_await(has_condition(cron, "Progressing", "False/ImportFailed", "checksum"));
+    sim_delete(get_datasource());
+    sim_settle();
+    assert_null(get_image());
+}
+
+/* As after a restore: a DataVolume without a status, whose claim is yet to come. */
+static void restored_image_stays(void)
+{
+    prepare_cron(ONCE);
+    guard_object(sim_create("{kind: DataVolume, metadata: {namespace: " NS
+                            ", name: os-0123456789ab, labels: {" LABEL ": cron}, "
+                            "annotations: {" CDI
+                            "storage.prePopulated: os-0123456789ab}}, spec: {source: " HTTP
+                            ", storage: {" SIZED "}}}"));
+    sim_settle();
+}
+
+/* The cache shows the label that somebody has just taken off. */
+static void label_goes_just_in_time(void)
+{
+    const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1");
+    const json_t *pin = sim_create("{kind: DataSource, metadata: {namespace: " NS
+                                   ", name: pin}, spec: {source: {pvc: {name: %s}}}}",
+                                   sim_name(get_image()));
+    const json_t *first = guard_object(sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(get_image())));
+
+    publish_version(cron, "v2");
+    sim_settle();
+    sim_hold_watches(DC_KUBE_DATAVOLUME, true);
+    sim_patch(first, "{metadata: {labels: {" LABEL ": null}}}");
+    sim_delete(pin);
+    sim_run_for(10 * SIM_SECOND);
+    sim_hold_watches(DC_KUBE_DATAVOLUME, false);
+    sim_settle();
+}
+
+/* The version whose image is "os-000000000000". */
+static void ask_for_zeros(const json_t *cron)
+{
+    sim_patch(cron,
+              "{metadata: {annotations: {" CDI
+              "storage.import.sourceDesiredDigest: 'sha256:%064d'}}}",
+              0);
+}
+
+static void image_was_never_filled(void)
+{
+    const json_t *cron = prepare_cron(ONCE);
+
+    create_static_volume("fast");
+    const json_t *claim =
+        sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+                   ", name: os-000000000000, labels: {" LABEL ": cron}}, "
+                   "spec: {" SIZED ", volumeName: static, dataSourceRef: "
+                   "{apiGroup: " DC_KUBE_GROUP ", kind: Import, name: gone}}}");
+    sim_await(has_phase(claim, "Bound"));
+    ask_for_zeros(cron);
+    sim_within(PROMPTLY,
+               has_condition(cron, "Progressing", "False/ImportFailed", "was not filled"));
+    assert_true(holds_content(get_image(), "v1"));
+}
+
+/* The snapshot of its name is of an earlier DataVolume, and does not stand for its data. */
+static void datavolume_is_newer_than_the_snapshot(void)
+{
+    const json_t *cron = prepare_cron(ONCE), *claim = get_image();
+
+    sim_patch(sim_get(DC_KUBE_STORAGEPROFILE, NULL, "fast"),
+              "{spec: {dataImportCronSourceFormat: snapshot}}");
+    sim_await(!sim_latest(claim));
+    sim_settle();
+    guard_object(sim_create("{kind: DataVolume, metadata: {namespace: " NS
+                            ", name: %s, labels: {" LABEL
+                            ": %s}}, spec: {source: {blank: {}}, storage: {" SIZED "}}}",
+                            sim_name(claim), sim_name(cron)));
+    sim_settle();
+}
+
+static void claim_has_the_name_of_an_image(void)
+{
+    const json_t *cron = prepare_cron(ONCE);
+    const json_t *claim =
+        guard_object(sim_create_filled_claim(NS, "os-000000000000", "theirs"));
+
+    ask_for_zeros(cron);
+    sim_within(PROMPTLY, has_condition(cron, "UpToDate", "False/Outdated",
+                                       "claim os-000000000000 exists and has no label"));
+    sim_settle();
+    assert_null(dc_json_at(sim_latest(claim), "metadata.ownerReferences"));
+    assert_true(holds_content(get_image(), "v1"));
+}
+
+/* --- Crons that compete --- */
+
+static void two_want_one_datasource(void)
+{
+    const json_t *const both[] = {
+        create_cron_in(NS, "a", HTTP, ONCE),
+        create_cron_in(NS, "b", "{http: {url: '" IMAGE ".b'}}", ONCE)};
+
+    sim_await(get_image());
+    const size_t winner = strcmp(dc_json_label(get_datasource(), LABEL), "b") == 0;
+    await_version(both[winner], winner ? IMAGE ".b" : IMAGE);
+    sim_await(
+        has_condition(both[!winner], "UpToDate", "False/ErrDataSourceAlreadyManaged", ""));
+    sim_delete(both[winner]);
+    await_version(both[!winner], winner ? IMAGE : IMAGE ".b");
+}
+
+static void crons_share_a_poll(void)
+{
+    const json_t *crons[4];
+
+    sim_source(IMAGE)->http_status = 404;
+    for (unsigned i = 0; i < 4; i++)
+        crons[i] = create_cron_in(i < 2 ? NS : "other", sim_text("c%u", i), HTTP,
+                                  sim_text("schedule: '', managedDataSource: os%u", i));
+    for (unsigned i = 0; i < 4; i++)
+        sim_within(PROMPTLY, has_condition(crons[i], "UpToDate", "False/NoDigest", " 404 "));
+    if (sim_is_calm())
+        assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_IMPORT), 1);
+    sim_source(IMAGE)->http_status = 0;
+    for (unsigned i = 0; i < 4; i++)
+        sim_within(15 * SIM_MINUTE, is_up_to_date(crons[i]));
+}
+
+/* --- Never green in silence --- */
+
+static void nobody_answers_the_poll(void)
+{
+    static const char *const args[] = {"--disable-controller", "claims", NULL};
+    const json_t *cron = prepare_cron("schedule: '@yearly', managedDataSource: os");
+
+    sim_allow_faults(false);
+    sim_stop_controller();
+    sim_start_controller(args);
+    ask_for_poll(cron);
+    sim_run_for(59 * SIM_MINUTE);
+    assert_true(is_up_to_date(cron));
+    sim_within(12 * SIM_MINUTE,
+               has_condition(cron, "UpToDate", "False/PollFailed", "there is no answer"));
+    sim_stop_controller();
+    sim_start_controller(NULL);
+    sim_await(is_up_to_date(cron));
+}
+
+static int refused_kind;
+
+static bool refuse_kind(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->kind != refused_kind || request->subresource ||
+        (request->verb != DC_KUBE_CREATE && request->verb != DC_KUBE_MERGE_PATCH))
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "denied by a policy");
+    return true;
+}
+
+static void writes_are_refused(void)
+{
+    refused_kind = SIM_KINDS;
+    const json_t *cron = prepare_cron(ONCE);
+
+    refused_kind = DC_KUBE_DATAVOLUME;
+    sim_source(IMAGE)->content = "v2";
+    ask_for_poll(cron);
+    sim_await(has_condition(cron, "UpToDate", "False/Outdated", "denied by a policy"));
+    if (sim_is_calm())
+        sim_within(PROMPTLY, sim_events(cron, "ImportRefused") == 1);
+    refused_kind = DC_KUBE_DATASOURCE;
+    sim_await(has_condition(cron, "UpToDate", "False/Outdated",
+                            "DataSource os cannot be made to name"));
+    refused_kind = SIM_KINDS;
+    await_version(cron, "v2");
+}
+
+static void specs_that_cannot_work(void)
+{
+    const json_t *never = create_cron("schedule: '0 0 30 2 *', managedDataSource: os");
+    const json_t *stream = create_cron_in(NS, "stream", "{registry: {imageStream: 'a:1'}}",
+                                          "schedule: '', managedDataSource: stream");
+
+    sim_within(PROMPTLY, has_condition(stream, "UpToDate", "False/UnsupportedSource", ""));
+    sim_await(get_image());
+    assert_true(has_condition(never, "UpToDate", "False/InvalidSchedule", "never comes"));
+    assert_true(is_outdated_in_metrics(never));
+    sim_delete(never);
+    sim_settle();
+    assert_false(is_outdated_in_metrics(never));
+}
+
+/* Also where no policy has asked when the cron was created; and a quota must not make it ask without a pause. */
+static void source_needs_a_right(void)
+{
+    refused_kind = DC_KUBE_DATAVOLUME;
+    sim_create_filled_claim("golden", "disk", "v1");
+    const json_t *cron =
+        create_cron_in(NS, "cron", "{pvc: {namespace: golden, name: disk}}", ONCE);
+
+    sim_within(PROMPTLY, has_condition(cron, "UpToDate", "False/Outdated",
+                                       "insufficient permissions in clone source namespace "
+                                       "golden: ServiceAccount default needs"));
+    sim_run_for(5 * SIM_MINUTE);
+    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_DATAVOLUME), 0);
+    sim_create("{kind: Role, metadata: {namespace: golden, name: clone}, rules: [{apiGroups: "
+               "[cdi.kubevirt.io], resources: [datavolumes/source], verbs: [create]}]}\n---\n"
+               "{kind: RoleBinding, metadata: {namespace: golden, name: clone}, roleRef: "
+               "{apiGroup: rbac.authorization.k8s.io, kind: Role, name: clone}, "
+               "subjects: [{kind: ServiceAccount, namespace: " NS ", name: default}]}");
+    sim_within(SIM_MINUTE,
+               has_condition(cron, "UpToDate", "False/Outdated", "denied by a policy"));
+    sim_run_for(5 * SIM_MINUTE);
+    assert_in_range(sim_requests(DC_KUBE_CREATE, DC_KUBE_DATAVOLUME), 2, 50);
+    refused_kind = SIM_KINDS;
+    sim_within(SIM_MINUTE, sim_count(DC_KUBE_DATAVOLUME, NS) == 1);
+}
+
+const struct sim_scenario cron_scenarios[] = {
+    {SCENARIO(replaces_an_image), .check = check_images, .explores = is_write_of_cron},
+    {SCENARIO(version_comes_back), .check = check_images, .max_runs = 4},
+    {SCENARIO(follows_a_schedule_for_weeks), .check = check_images, .max_runs = 2},
+    {SCENARIO(clock_was_wrong), .max_runs = 1},
+    {SCENARIO(source_comes_late), .max_runs = 4},
+    {SCENARIO(profile_asks_for_snapshots), .check = check_images, .max_runs = 8},
+    {SCENARIO(snapshots_go_with_their_cron), .max_runs = 2},
+    {SCENARIO(copies_are_no_images), .check = check_images, .max_runs = 2},
+    {SCENARIO(needed_images_stay), .check = check_images, .max_runs = 4},
+    {SCENARIO(last_good_image_stays), .max_runs = 2},
+    {SCENARIO(restored_image_stays), .max_runs = 1},
+    {SCENARIO(label_goes_just_in_time), .max_runs = 1},
+    {SCENARIO(image_was_never_filled), .max_runs = 1},
+    {SCENARIO(datavolume_is_newer_than_the_snapshot), .max_runs = 1},
+    {SCENARIO(claim_has_the_name_of_an_image), .max_runs = 1},
+    {SCENARIO(two_want_one_datasource), .check = check_images, .max_runs = 8},
+    {SCENARIO(crons_share_a_poll), .max_runs = 4},
+    {SCENARIO(nobody_answers_the_poll), .max_runs = 1},
+    {SCENARIO(writes_are_refused), .serve = refuse_kind, .max_runs = 2},
+    {SCENARIO(specs_that_cannot_work), .max_runs = 1},
+    {SCENARIO(source_needs_a_right), .serve = refuse_kind, .max_runs = 2},
+    {0},
+};
