@@ -90,7 +90,7 @@ void dc_agent_target(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SI
                    v6 ? "]" : "", pod->port);
 }
 
-/* A worker's certificate is for one P: what is meant for one volume cannot come to another one's. */
+/* A worker's certificate is for one hidden claim: what is meant for one volume cannot come to another one's. */
 static void write_name(const struct dc_agent_pod *pod, char ret[DC_WORKER_NAME_SIZE])
 {
     if (pod->hidden_uid)

@@ -84,7 +84,7 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
     return 0;
 }
 
-/* --- A twin --- */
+/* --- A second PersistentVolume --- */
 
 const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAME_SIZE])
 {

@@ -19,7 +19,7 @@
 
 /* "source-<uid>" */
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE]);
-/* Whether a claim is one; then *ret is the UID of U. */
+/* Whether a claim is one; then *ret is the UID of the claim. */
 bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const char **ret);
 
 /* Whether a PersistentVolume that is copied was restored for that, and is nobody else's. */
@@ -30,7 +30,7 @@ const char *dc_copy_source_class(struct dc_view *view, const char *driver, const
 
 struct dc_copy_source_spec {
     const char *volumes_ns, *uid;
-    const char *snapshot; /* ours                                    */
+    const char *snapshot; /* ours */
     const char *origin;   /* UID of the claim or snapshot that it is of */
     const char *class;
     const char *provisioner; /* as of struct dc_hidden_claim_spec */
@@ -43,17 +43,17 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
                         struct dc_err *err);
 
 #define DC_SECOND_VOLUME_PREFIX "decant-"
-/* "decant-source-<uid>": the twin's PersistentVolume. */
+/* "decant-source-<uid>": the second PersistentVolume. */
 #define DC_SECOND_VOLUME_NAME_SIZE (DC_UID_SIZE + 16)
 const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAME_SIZE]);
-/* The PersistentVolume that it is the twin of; "": it is none. */
+/* The PersistentVolume that it is a second one of; "": it is none. */
 const char *dc_second_volume_of(const json_t *volume);
 
 struct dc_second_volume_spec {
     const json_t *origin; /* the PersistentVolume */
     const char *volumes_ns;
-    const char *claim;         /* its name; that of the twin is "decant-" and this */
-    const char *label, *value; /* by which the twin is known as somebody's */
+    const char *claim;         /* its name; that of the volume is "decant-" and this */
+    const char *label, *value; /* by which the volume is known as somebody's */
 };
 int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
                           struct dc_err *err);

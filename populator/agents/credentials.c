@@ -204,10 +204,10 @@ int dc_docker_login(const char *config, const char *url, char **ret_user, char *
 
 /* --- What was read --- */
 
-#define LINE_MAX_BYTES (64u * 1024) /* servers take less in a header                          */
+#define LINE_MAX_BYTES (64u * 1024) /* servers take less in a header */
 #define SECRET_MAX_BYTES \
     (512u * 1024)                  /* it travels in one message with others, of 1 MiB at most */
-#define CA_MAX_BYTES (512u * 1024) /* the same; a system's own bundle has 220 KiB             */
+#define CA_MAX_BYTES (512u * 1024) /* the same; a system's own bundle has 220 KiB */
 
 static const char *text_or_empty(const json_t *value)
 {

@@ -39,7 +39,7 @@ struct dc_need {
     const char *name;
     const char *ns;    /* NULL: the claim's */
     const char *image; /* LOGIN and CA, of a registry: its url; NULL: of others */
-    const char *field; /* LOGIN and CA: "spec.s3"; NULL: "spec.http"            */
+    const char *field; /* LOGIN and CA: "spec.s3"; NULL: "spec.http" */
 };
 #define DC_MAX_NEEDS (DC_MAX_HEADERS + 6)
 /* What has to be read before the source can be used; how many. spec has been checked. */

@@ -25,9 +25,9 @@
 /* Borrowed. */
 struct dc_device_clone_spec {
     struct dc_view *view;
-    const json_t *claim;  /* of the second PersistentVolume        */
-    const json_t *volume; /* the user's PersistentVolume           */
-    int64_t generation;   /* of an export, for the clone's label   */
+    const json_t *claim;  /* of the second PersistentVolume */
+    const json_t *volume; /* the user's PersistentVolume */
+    int64_t generation;   /* of an export, for the clone's label */
 };
 
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec);

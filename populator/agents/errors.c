@@ -19,7 +19,8 @@ bool dc_call_passes(enum dc_err_kind kind)
 
 struct dc_cause dc_cause_of(const struct dc_err *err)
 {
-    return (struct dc_cause){dc_err_remedy(err), dc_err_http_status(err), dc_err_checksum_differs(err)};
+    return (struct dc_cause){dc_err_remedy(err), dc_err_http_status(err),
+                             dc_err_checksum_differs(err)};
 }
 
 json_t *dc_error_make(const char *reason, const char *message, struct dc_cause cause)
@@ -27,28 +28,31 @@ json_t *dc_error_make(const char *reason, const char *message, struct dc_cause c
     char visible[DC_REPORT_SIZE];
 
     (void)dc_visible_copy(message, visible, sizeof visible);
-    return json_pack("{ss ss ss so* so*}", "reason", reason, "message", visible, "remedy", dc_remedy_code(cause.remedy),
-                     "httpStatus", cause.http_status ? json_integer(cause.http_status) : NULL,
+    return json_pack("{ss ss ss so* so*}", "reason", reason, "message", visible, "remedy",
+                     dc_remedy_code(cause.remedy), "httpStatus",
+                     cause.http_status ? json_integer(cause.http_status) : NULL,
                      "checksumDiffers", cause.checksum_differs ? json_true() : NULL);
 }
 
 struct dc_cause dc_error_cause(const json_t *error)
 {
     return (struct dc_cause){dc_remedy_of(dc_json_text_or_empty(error, "remedy")),
-                             (int)dc_json_int(error, "httpStatus"), dc_json_bool(error, "checksumDiffers")};
+                             (int)dc_json_int(error, "httpStatus"),
+                             dc_json_bool(error, "checksumDiffers")};
 }
 
 json_t *dc_error_of_report(const struct dc_report *report)
 {
     if (!report->error)
         return NULL;
-    return dc_error_make(report->reason, report->error[0] ? report->error : report->message, report->cause);
+    return dc_error_make(report->reason, report->error[0] ? report->error : report->message,
+                         report->cause);
 }
 
 json_t *dc_failure_make(const struct dc_report *report)
 {
-    return json_pack("{ss ss so}", "reason", report->reason, "message", report->message, "error",
-                     report->error ? dc_error_of_report(report) : json_object());
+    return json_pack("{ss ss so}", "reason", report->reason, "message", report->message,
+                     "error", report->error ? dc_error_of_report(report) : json_object());
 }
 
 /* Version 0.1 stored a reason and a sentence, whose words cannot change any more. False: out of memory. */
@@ -57,19 +61,23 @@ static bool add_released_fields(json_t *failure)
     static const char gave_up[] = "given up after ";
     const char *reason = dc_json_text_or_empty(failure, "reason");
     const char *message = dc_json_text_or_empty(failure, "message");
+    /* Not our text: version 0.1's. */
     const char *advice = strstr(message, "; correct ");
+    const char *size =
+        strstr(message, "; delete the claim and make it again with a larger size");
     struct dc_err err;
 
+    /* Not our text: that of the versions before it. */
     if (strncmp(message, gave_up, strlen(gave_up)) == 0)
         return dc_json_put(failure, "passes", json_true());
-    if (!advice)
-        advice = strstr(message, "; delete the claim and make it again with a larger size");
+    advice = advice ? advice : size;
     if (!advice)
         return true;
     dc_autofree char *text = strndup(message, (size_t)(advice - message));
     if (!text)
         return false;
-    dc_err_from_record(&(struct dc_err_record){.reason = reason, .message = text, .remedy = ""}, &err);
+    dc_err_from_record(&(struct dc_err_record){.reason = reason, .message = text, .remedy = ""},
+                       &err);
     return dc_json_put(failure, "error", dc_error_make(reason, text, dc_cause_of(&err)));
 }
 

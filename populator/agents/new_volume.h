@@ -50,7 +50,7 @@ void dc_new_volume_bind(const json_t *claim, const json_t *volume, struct dc_out
 
 /* Whether the claim is bound to a volume that was not made for it. */
 bool dc_volume_is_foreign(const json_t *volume, const json_t *claim);
-/* Whether the volume was given back by a hidden claim; then *ret_uid is the UID of its U, borrowed. */
+/* Whether the volume was given back by a hidden claim; then *ret_uid is the UID of its claim, borrowed. */
 bool dc_volume_is_returned(const json_t *volume, const char *volumes_ns, const char **ret_uid);
 /* Take the volume from a hidden claim and reserve it for the user's claim with this UID; end that reservation. */
 void dc_volume_return(const json_t *volume, const json_t *claim, const char *uid,

@@ -41,7 +41,7 @@ struct dc_source_message {
 /* In m: a copy of that volume. */
 void dc_source_message_copy(const Decant__V1alpha1__Volume *volume,
                             struct dc_source_message *m);
-/* The same of one that is lent. */
+/* The same of one that is exported. */
 void dc_source_message_remote(Decant__V1alpha1__RemoteSource *remote,
                               struct dc_source_message *m);
 /* Registries that an administrator lets be read without TLS, "HOST[:PORT]". */

@@ -8,9 +8,9 @@
 /* What the message is made of. Borrowed; all but volume and claim may be NULL. */
 struct dc_volume_objects {
     const json_t *volume, *claim;
-    const json_t *attachment; /* whose metadata the driver's node plugin wants               */
-    const json_t *driver;     /* its CSIDriver                                               */
-    const json_t *pod;        /* the agent's, for drivers that ask for one (podInfoOnMount)  */
+    const json_t *attachment; /* whose metadata the driver's node plugin wants */
+    const json_t *driver;     /* its CSIDriver */
+    const json_t *pod;        /* the agent's, for drivers that ask for one (podInfoOnMount) */
     const json_t *stage, *publish; /* secrets: objects of texts */
     bool temporary;                /* made from a snapshot, only to be read by us */
 };

@@ -272,7 +272,7 @@ static bool add_shared_volumes(json_t *pod, json_t *container,
     return true;
 }
 
-/* V, if this pod writes it, and what it is a copy of, if this pod reads that. */
+/* The volume, if this pod writes it, and what it is a copy of, if this pod reads that. */
 static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
 {
     bool reads = spec->copied && (spec->exports || !spec->two_pods);
@@ -341,8 +341,8 @@ static bool copy_label(json_t *to, const json_t *hidden, const char *key)
 }
 
 /*
- * So that it goes with P, whatever becomes of us. As its controller, for there will be another pod as
- * long as P wants one: kubectl drain evicts no others without force (kubectl v0.36, pkg/drain).
+ * So that it goes with the hidden claim, whatever becomes of us. As its controller, for there will be another pod as
+ * long as the hidden claim wants one: kubectl drain evicts no others without force (kubectl v0.36, pkg/drain).
  */
 static json_t *make_owners(const json_t *hidden)
 {

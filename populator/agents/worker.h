@@ -21,12 +21,12 @@
 /* The headless Service of deploy/gateway, in whose domain pods that take an upload have their names. */
 #define DC_WORKER_SERVICE "decant-workers"
 
-/* "worker-", P's UID and the generation: the Secret's. */
+/* "worker-", the hidden claim's UID and the generation: the Secret's. */
 #define DC_WORKER_SECRET_SIZE (DC_UID_SIZE + 32)
 const char *dc_worker_secret_name(const char *hidden_uid, int64_t generation,
                                   char ret[DC_WORKER_SECRET_SIZE]);
 
-/* "lend-" and U's UID: the lender's, as long as P's. */
+/* "lend-" and the claim's UID: the export pod's, as long as the hidden claim's. */
 #define DC_EXPORT_POD_NAME_SIZE DC_HIDDEN_CLAIM_NAME_SIZE
 const char *dc_export_pod_name(const char *uid, char ret[DC_EXPORT_POD_NAME_SIZE]);
 
@@ -37,22 +37,22 @@ const json_t *dc_worker_template(struct dc_view *view);
 bool dc_worker_regroups(const json_t *template);
 
 struct dc_worker_spec {
-    const json_t *template; /* the PodTemplate                                     */
+    const json_t *template; /* the PodTemplate */
     const json_t *hidden;
-    bool block;               /* V is a block device                                     */
-    bool archive;             /* files are unpacked, with their owners                   */
-    bool device_nodes;        /* ... and device nodes among them                         */
-    int64_t generation;       /* of the first fill in it                                 */
-    const json_t *copied;     /* the PersistentVolume that V is a copy of; NULL: of none */
+    bool block;           /* The volume is a block device */
+    bool archive;         /* files are unpacked, with their owners */
+    bool device_nodes;    /* ... and device nodes among them */
+    int64_t generation;   /* of the first fill in it */
+    const json_t *copied; /* the PersistentVolume that the volume is a copy of; NULL: of none */
     const char *source_claim; /* by which the pod has that; NULL: the usual one */
     bool replays;  /* it is writable, for its journal, unless kubelet would change its owners */
-    bool two_pods; /* a lender reads that                                     */
-    bool exports;  /* this is the lender                                      */
+    bool two_pods; /* an export pod reads that */
+    bool exports;  /* this is the export pod */
     bool for_people; /* ... and serves a VolumeExport: hidden is the claim that it reads */
     /* What the node's container runtime pulls for it, "HOST/NAME@DIGEST"; "": nothing. */
     char image[DC_REFERENCE_TEXT];
-    const char *architecture; /* of that image's machines; NULL: of any              */
-    bool mounts_image;        /* kubelet does; else it is a container of the pod     */
+    const char *architecture; /* of that image's machines; NULL: of any */
+    bool mounts_image;        /* kubelet does; else it is a container of the pod */
     const json_t *others;     /* further hidden claims that it fills, an array; NULL: none */
 };
 /* The objects to create. DC_BAD_INPUT: the template has no container. */
@@ -80,7 +80,7 @@ bool dc_worker_add_image(json_t *pod, json_t *container, const struct dc_worker_
 struct dc_worker_report {
     enum dc_worker_state state;
     bool outdated;      /* it waits, and the template is another one by now */
-    const char *reason; /* static; "": nothing is wrong                     */
+    const char *reason; /* static; "": nothing is wrong */
     char message[512];
 };
 

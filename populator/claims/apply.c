@@ -23,26 +23,31 @@
 static void note_failure(struct dc_action_run *run, const struct dc_err *err)
 {
     struct dc_last_action *last = &run->entry->last;
-    bool creates = last->kind == DC_ACT_CREATE_HIDDEN_CLAIM || last->kind == DC_ACT_CREATE_WORKER;
+    bool creates =
+        last->kind == DC_ACT_CREATE_HIDDEN_CLAIM || last->kind == DC_ACT_CREATE_WORKER;
     bool no_namespace = creates && err->kind == DC_NOT_FOUND;
     char text[DC_TEXT_SIZE];
 
-    dc_control_metrics_action(run->claims->metrics, last->kind, false);
-    dc_control_metrics_retry(run->claims->metrics, DC_CONTROL_RETRY_ACTION);
+    dc_claims_metrics_action(run->claims->metrics, last->kind, false);
+    dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_ACTION);
     if (err->kind != DC_DENIED && err->kind != DC_BAD_INPUT && !no_namespace)
         return;
     (void)snprintf(text, sizeof text, "trying again by itself%s: %.500s",
-                   no_namespace ? "; an administrator has to make the hidden namespace again" : "", err->msg);
+                   no_namespace ? "; an administrator has to make the hidden namespace again"
+                                : "",
+                   err->msg);
     (void)dc_text_set(&last->refusal, text);
 }
 
 /* What is there already, or gone already, is no failure. NULL: there is none. */
 static const struct dc_err *find_failure(const struct dc_view *view, enum dc_action_kind kind)
 {
-    bool creates = view->step != DC_STEP_AUTHORITY && (kind == DC_ACT_CREATE_HIDDEN_CLAIM || kind == DC_ACT_CREATE_WORKER);
+    bool creates = view->step != DC_STEP_AUTHORITY &&
+                   (kind == DC_ACT_CREATE_HIDDEN_CLAIM || kind == DC_ACT_CREATE_WORKER);
 
     for (const struct dc_answer *a = view->answers; a < view->answers + view->n_answers; a++)
-        if (a->answer != DC_KUBE_DONE && a->answer != DC_KUBE_EXISTS && (a->answer != DC_KUBE_NOT_FOUND || creates))
+        if (a->answer != DC_KUBE_DONE && a->answer != DC_KUBE_EXISTS &&
+            (a->answer != DC_KUBE_NOT_FOUND || creates))
             return &a->err;
     return NULL;
 }
@@ -61,7 +66,7 @@ static void learn_from_deletion(struct dc_action_run *run)
         dc_entry_reject(e, e->last.rejected, now_ms);
     if (!e->last.discards)
         return;
-    dc_control_metrics_retry(run->claims->metrics, DC_CONTROL_RETRY_VOLUME);
+    dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_VOLUME);
     e->restarts = now_ms - e->discarded_ms > CALM_MS ? 1 : e->restarts + 1;
     e->discarded_ms = now_ms;
 }
@@ -72,13 +77,14 @@ static void finish_action(struct dc_action_run *run)
     struct dc_entry *e = run->entry;
     bool written = view->n_answers > 0 && view->answers[0].answer == DC_KUBE_DONE;
 
-    dc_control_metrics_action(run->claims->metrics, e->last.kind, true);
+    dc_claims_metrics_action(run->claims->metrics, e->last.kind, true);
     free(dc_steal(e->last.refusal));
     json_decref(dc_steal(e->last.others));
     if (written && e->last.kind == DC_ACT_DELETE_HIDDEN_CLAIM)
         learn_from_deletion(run);
     if (written && e->last.kind == DC_ACT_DROP_FINALIZER && e->last.phase == DC_PHASE_Succeeded)
-        dc_control_metrics_claim(run->claims->metrics, view->answers[0].body, dc_backlog_deferred_ms(&e->backlog, view->now_ms));
+        dc_claims_metrics_claim(run->claims->metrics, view->answers[0].body,
+                                dc_backlog_deferred_ms(&e->backlog, view->now_ms));
 }
 
 bool dc_take_answers(struct dc_action_run *run)
@@ -86,8 +92,10 @@ bool dc_take_answers(struct dc_action_run *run)
     enum dc_step step = (enum dc_step)run->view->step;
     const struct dc_agent_answer *answer = dc_agent_answer(run->view);
     /* Their actions judge what was refused. */
-    bool tolerant = step == DC_STEP_SECRETS || step == DC_STEP_CERTIFICATE || step == DC_STEP_LABELS;
-    const struct dc_err *failure = step && !tolerant ? find_failure(run->view, run->entry->last.kind) : NULL;
+    bool tolerant =
+        step == DC_STEP_SECRETS || step == DC_STEP_CERTIFICATE || step == DC_STEP_LABELS;
+    const struct dc_err *failure =
+        step && !tolerant ? find_failure(run->view, run->entry->last.kind) : NULL;
 
     run->entry->fill.starting = false;
     if (failure) {
@@ -143,9 +151,10 @@ static void patch_claim(struct dc_action_run *run)
     enum dc_action_kind kind = run->action->kind;
     struct dc_err *err = &run->out->failure;
     json_t *ops = NULL;
-    int rc = kind == DC_ACT_ADD_FINALIZER    ? dc_claim_mark(claim, &ops, err)
-             : kind == DC_ACT_DROP_FINALIZER ? dc_claim_release(claim, run->action->unused, &ops, err)
-                                             : dc_claim_strip_node(claim, run->s->observed.claim.selected_node, &ops, err);
+    int rc = kind == DC_ACT_ADD_FINALIZER ? dc_claim_mark(claim, &ops, err)
+             : kind == DC_ACT_DROP_FINALIZER
+                 ? dc_claim_release(claim, run->action->unused, &ops, err)
+                 : dc_claim_strip_node(claim, run->s->observed.claim.selected_node, &ops, err);
 
     if (rc == 0)
         dc_add_patch(run->out, DC_KUBE_PVC, claim, ops);
@@ -172,7 +181,8 @@ static void release_hidden_claim(struct dc_action_run *run)
     json_t *ops = NULL;
 
     release_fill_later(run);
-    if (dc_hidden_claim_release(run->s->hidden, run->action->unused, &ops, &run->out->failure) == 0)
+    if (dc_hidden_claim_release(run->s->hidden, run->action->unused, &ops,
+                                &run->out->failure) == 0)
         dc_add_patch(run->out, DC_KUBE_PVC, run->s->hidden, ops);
 }
 
@@ -204,7 +214,8 @@ static void attach_volume(struct dc_action_run *run)
 {
     json_t *attachment = NULL;
 
-    if (dc_attachment_make(run->s->hidden, run->s->volume, run->action->node, &attachment, &run->out->failure) == 0)
+    if (dc_attachment_make(run->s->hidden, run->s->volume, run->action->node, &attachment,
+                           &run->out->failure) == 0)
         dc_create(run->out, DC_KUBE_VOLUMEATTACHMENT, attachment);
 }
 
@@ -284,12 +295,14 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
 /* Of all that decides which requests a step has. */
 static uint64_t hash_basis(const struct dc_observation *s, const struct dc_action *a)
 {
-    const json_t *const objects[] = {s->source, s->hidden, s->volume, s->copied, s->origin, s->grant};
+    const json_t *const objects[] = {s->source, s->hidden, s->volume,
+                                     s->copied, s->origin, s->grant};
     const struct dc_observed *o = &s->observed;
     char text[96];
 
-    (void)snprintf(text, sizeof text, "%d %" PRId64 " %" PRId64 " %d", (int)a->kind, o->hidden.generation,
-                   dc_json_int(s->source, "metadata.generation"), o->attachment.needed);
+    (void)snprintf(text, sizeof text, "%d %" PRId64 " %" PRId64 " %d", (int)a->kind,
+                   o->hidden.generation, dc_json_int(s->source, "metadata.generation"),
+                   o->attachment.needed);
     uint64_t hash = dc_hash_text(text);
     for (size_t i = 0; i < DC_LEN(objects); i++)
         hash = dc_hash_add_field(hash, dc_uid(objects[i]));
@@ -337,7 +350,8 @@ void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
 
 void dc_end_reconcile(struct dc_action_run *run)
 {
-    struct dc_probes *probes = run->entry->import ? &run->claims->import_probes : &run->claims->probes;
+    struct dc_probes *probes =
+        run->entry->import ? &run->claims->import_probes : &run->claims->probes;
     bool frees = !run->probes && run->entry->probe_turn == DC_TURN_GIVEN;
     const struct dc_entry *next;
 

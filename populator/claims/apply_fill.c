@@ -59,12 +59,14 @@ static size_t list_needs(const struct dc_observation *s, struct dc_need ret[DC_M
     return dc_volume_needs(s->copied, true, ret, n);
 }
 
-static int take_secret(struct dc_credentials *found, const struct dc_need *need, const char *ns, const struct dc_answer *a, struct dc_err *err)
+static int take_secret(struct dc_credentials *found, const struct dc_need *need, const char *ns,
+                       const struct dc_answer *a, struct dc_err *err)
 {
     if (a->answer == DC_KUBE_DONE)
         return dc_credentials_take(found, need, a->body, err);
     return dc_fail(err, DC_NOT_FOUND, 0, "waiting for %s %s in namespace %s, which %s",
-                   need->kind == DC_NEEDS_CA ? "ConfigMap" : "Secret", need->name, need->ns ? need->ns : ns,
+                   need->kind == DC_NEEDS_CA ? "ConfigMap" : "Secret", need->name,
+                   need->ns ? need->ns : ns,
                    a->answer == DC_KUBE_NOT_FOUND ? "does not exist" : "may not be read");
 }
 
@@ -101,7 +103,7 @@ void dc_run_read_secrets(struct dc_action_run *run)
         answered = run->view->answers[i].answer != DC_KUBE_UNKNOWN;
     if (answered) {
         take_secrets(run, needs, n);
-        dc_control_metrics_action(run->claims->metrics, DC_ACT_READ_SECRETS, true);
+        dc_claims_metrics_action(run->claims->metrics, DC_ACT_READ_SECRETS, true);
         dc_plan_again(run);
         return;
     }
@@ -192,50 +194,64 @@ static void fail_call(struct dc_action_run *run, const struct dc_err *err)
 
 static bool is_for_worker(const struct dc_action_run *run)
 {
-    return run->s->observed.hidden.worker && !run->action->later && run->action->kind != DC_ACT_END_EXPORT;
+    return run->s->observed.hidden.worker && !run->action->later &&
+           run->action->kind != DC_ACT_END_EXPORT;
 }
 
-static int find_callee(const struct dc_action_run *run, struct dc_agent_pod *ret, struct dc_err *err)
+static int find_callee(const struct dc_action_run *run, struct dc_agent_pod *ret,
+                       struct dc_err *err)
 {
     const char *node = run->action->node;
     bool worker = is_for_worker(run);
 
-    if (worker ? dc_worker_pod_runs(run->s->worker, ret) : dc_agent_pod_on(run->view, node, ret))
+    if (worker ? dc_worker_pod_runs(run->s->worker, ret)
+               : dc_agent_pod_on(run->view, node, ret))
         return 0;
-    return dc_fail(err, DC_UNAVAILABLE, 0, "no %s is ready on node %s", worker ? "worker pod" : "decant-node agent", node);
+    return dc_fail(err, DC_UNAVAILABLE, 0, "no %s is ready on node %s",
+                   worker ? "worker pod" : "decant-node agent", node);
 }
 
-static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *ret, struct dc_err *err)
+static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *ret,
+                         struct dc_err *err)
 {
     const char *from = run->s->observed.export.node;
     char name[DC_EXPORT_POD_NAME_SIZE];
 
     if (!run->s->observed.hidden.two_pods)
-        return dc_agent_pod_on(run->view, from, ret) ? 0 : dc_fail(err, DC_UNAVAILABLE, 0, "no decant-node agent is ready on node %s", from);
+        return dc_agent_pod_on(run->view, from, ret)
+                   ? 0
+                   : dc_fail(err, DC_UNAVAILABLE, 0, "no decant-node agent is ready on node %s",
+                             from);
     if (dc_worker_pod_runs(run->s->export_pod, ret))
         return 0;
-    return dc_fail(err, DC_UNAVAILABLE, 0, "pod %s does not run", dc_export_pod_name(run->entry->uid, name));
+    return dc_fail(err, DC_UNAVAILABLE, 0, "pod %s does not run",
+                   dc_export_pod_name(run->entry->uid, name));
 }
 
 static void describe_source(const struct dc_action_run *run, struct dc_source_message *ret)
 {
-    const struct dc_plain_registries plain = {&run->claims->settings->agents.plain_registries,
-                                              dc_view_get(run->view, DC_KUBE_CDICONFIG, NULL, "config")};
+    const struct dc_plain_registries plain = {
+        &run->claims->settings->agents.plain_registries,
+        dc_view_get(run->view, DC_KUBE_CDICONFIG, NULL, "config")};
 
-    dc_source_message(dc_observation_source_spec(run->s), &run->entry->secrets.have, &plain, ret);
+    dc_source_message(dc_observation_source_spec(run->s), &run->entry->secrets.have, &plain,
+                      ret);
 }
 
-static int describe_volume(const struct dc_action_run *run, const json_t *volume, const struct dc_agent_pod *callee,
-                           struct dc_volume_message *ret, struct dc_err *err)
+static int describe_volume(const struct dc_action_run *run, const json_t *volume,
+                           const struct dc_agent_pod *callee, struct dc_volume_message *ret,
+                           struct dc_err *err)
 {
     const struct dc_credentials *secrets = &run->entry->secrets.have;
     bool copied = volume == run->s->copied;
     struct dc_volume_objects objects = {
         .volume = volume,
         .claim = run->s->claim,
-        .temporary = copied && dc_copy_source_is_temporary(volume, run->view->config->volumes_ns),
+        .temporary =
+            copied && dc_copy_source_is_temporary(volume, run->view->config->volumes_ns),
         .attachment = copied ? NULL : run->s->attachment,
-        .driver = dc_view_get(run->view, DC_KUBE_CSIDRIVER, NULL, dc_json_str(volume, "spec.csi.driver")),
+        .driver = dc_view_get(run->view, DC_KUBE_CSIDRIVER, NULL,
+                              dc_json_str(volume, "spec.csi.driver")),
         .pod = callee->pod,
     };
 
@@ -260,7 +276,7 @@ void dc_run_probe(struct dc_action_run *run)
     if (!dc_probes_enter(e->import ? &run->claims->import_probes : &run->claims->probes, e))
         return;
     if (e->probe.tries > 0)
-        dc_control_metrics_retry(run->claims->metrics, DC_CONTROL_RETRY_PROBE);
+        dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_PROBE);
     if (find_callee(run, &pod, &err) != 0) {
         fail_call(run, &err);
         return;
@@ -268,7 +284,8 @@ void dc_run_probe(struct dc_action_run *run)
     describe_source(run, &source);
     req.source = &source.source;
     req.content_type = source.content;
-    req.checksum_file = borrow_text(dc_json_text_or_empty(dc_observation_source_spec(run->s), "checksumFile"));
+    req.checksum_file =
+        borrow_text(dc_json_text_or_empty(dc_observation_source_spec(run->s), "checksumFile"));
     dc_call_agent(run->out, run->claims->agents, &pod, "ProbeSource", &req.base, PROBE_MS);
     if (run->out->job) /* the deletion of a claim does not wait for it */
         run->out->job->interruptible = true;
@@ -282,7 +299,8 @@ static char *checksum_of(const struct dc_action_run *run, char ret[CHECKSUM_SIZE
     const char *file = dc_json_str(dc_observation_source_spec(run->s), "checksumFile");
 
     if (!file)
-        return (char *)(uintptr_t)dc_json_text_or_empty(dc_observation_source_spec(run->s), "checksum");
+        return (char *)(uintptr_t)dc_json_text_or_empty(dc_observation_source_spec(run->s),
+                                                        "checksum");
     (void)snprintf(ret, CHECKSUM_SIZE, DC_CHECKSUM_IN_FILE "%s", file);
     return ret;
 }
@@ -297,7 +315,8 @@ static char *checkpoint_of(const struct dc_action_run *run)
 }
 
 /* What StartFill has for a fill and for an export alike. */
-static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_run *run, char claim[DC_CLAIM_TEXT_SIZE])
+static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_run *run,
+                                                       char claim[DC_CLAIM_TEXT_SIZE])
 {
     Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
 
@@ -308,7 +327,8 @@ static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_ru
 }
 
 /* remote NULL: what is copied, if anything is, is on the same node. */
-static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource *remote, struct dc_err *err)
+static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource *remote,
+                      struct dc_err *err)
 {
     const struct dc_observation *s = run->s;
     const json_t *spec = dc_observation_source_spec(s);
@@ -320,7 +340,8 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     struct dc_source_message source = {0};
     struct dc_agent_pod pod;
 
-    if (find_callee(run, &pod, err) != 0 || (!run->action->later && describe_volume(run, s->volume, &pod, &volume, err) != 0))
+    if (find_callee(run, &pod, err) != 0 ||
+        (!run->action->later && describe_volume(run, s->volume, &pod, &volume, err) != 0))
         return -1;
     describe_source(run, &source);
     if (remote) {
@@ -330,7 +351,8 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
             return -1;
         dc_source_message_copy(&copied.volume, &source);
     } else if (dc_upload_is(s)) {
-        (void)snprintf(name, sizeof name, "%s/%s", run->entry->ns, dc_json_text_or_empty(s->used, "name"));
+        (void)snprintf(name, sizeof name, "%s/%s", run->entry->ns,
+                       dc_json_text_or_empty(s->used, "name"));
         upload.upload = name;
         source.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD;
         source.source.upload = &upload;
@@ -369,17 +391,22 @@ static int make_reader(struct dc_action_run *run, struct dc_err *err)
     DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
     DC_AUTO(dc_key_pair_done) struct dc_key_pair pair = {0};
     char name[sizeof READER_PREFIX + DC_UID_SIZE + 24];
-    const struct dc_leaf_spec leaf = {.name = name, .life_s = DC_MIN(run->view->config->lifetimes.leaf_s, (uint64_t)READER_LIFE_S)};
+    const struct dc_leaf_spec leaf = {
+        .name = name,
+        .life_s = DC_MIN(run->view->config->lifetimes.leaf_s, (uint64_t)READER_LIFE_S)};
 
     dc_run_take_authority(run, &ca);
-    (void)snprintf(name, sizeof name, READER_PREFIX "%s-%" PRId64, run->entry->fill.hidden_uid, run->action->generation);
-    if (!ca.ca.now.crt || !ca.ca.now.key || dc_ca_issue(&ca.ca.now, &leaf, run->view->wall_ms / 1000, &pair, err) != 0)
+    (void)snprintf(name, sizeof name, READER_PREFIX "%s-%" PRId64, run->entry->fill.hidden_uid,
+                   run->action->generation);
+    if (!ca.ca.now.crt || !ca.ca.now.key ||
+        dc_ca_issue(&ca.ca.now, &leaf, run->view->wall_ms / 1000, &pair, err) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "no certificate can be made for a copy from one node to another: "
                        "Secret " DC_CA_SECRET
                        " has no valid authority with its key in tls.crt and tls.key");
     dc_autofree char *bundle = dc_rotation_bundle(&ca);
-    run->entry->last.reader = json_pack("{ss ss ss}", "certificate", pair.crt, "key", pair.key, "ca", bundle);
+    run->entry->last.reader =
+        json_pack("{ss ss ss}", "certificate", pair.crt, "key", pair.key, "ca", bundle);
     return run->entry->last.reader ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificate of a copy");
 }
 
@@ -393,7 +420,8 @@ static int start_export(struct dc_action_run *run, struct dc_err *err)
     DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
     struct dc_agent_pod pod;
 
-    if (find_exporter(run, &pod, err) != 0 || describe_volume(run, run->s->copied, &pod, &copied, err) != 0)
+    if (find_exporter(run, &pod, err) != 0 ||
+        describe_volume(run, run->s->copied, &pod, &copied, err) != 0)
         return -1;
     to.mode = mode_of(run->s->volume);
     volume.volume = &copied.volume;
@@ -431,13 +459,15 @@ static void fail_export(struct dc_action_run *run, struct dc_err *err)
     if (run->s->observed.hidden.two_pods)
         (void)dc_wrap(err, "lend volume %s", dc_name(run->s->copied));
     else
-        (void)dc_wrap(err, "lend volume %s on node %s", dc_name(run->s->copied), run->s->observed.export.node);
+        (void)dc_wrap(err, "lend volume %s on node %s", dc_name(run->s->copied),
+                      run->s->observed.export.node);
     fail_call(run, err);
 }
 
 static void copy_from_elsewhere(struct dc_action_run *run)
 {
-    const struct dc_agent_answer *answer = run->step == DC_STEP_EXPORT ? dc_agent_answer(run->view) : NULL;
+    const struct dc_agent_answer *answer =
+        run->step == DC_STEP_EXPORT ? dc_agent_answer(run->view) : NULL;
     const Decant__V1alpha1__FillStatus *status = answer ? (const void *)answer->reply : NULL;
     struct dc_err err = answer ? answer->err : (struct dc_err){0};
 
@@ -453,7 +483,8 @@ static void copy_from_elsewhere(struct dc_action_run *run)
     } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED && status->error) {
         dc_fill_error_read(status->error, &err);
         fail_export(run, &err);
-        if (!status->error->retryable) { /* the export itself is refused, and that is no matter of time */
+        if (!status->error
+                 ->retryable) { /* the export itself is refused, and that is no matter of time */
             run->entry->fill.retryable = false;
             run->entry->fill.cause = dc_cause_of(&err);
         }
@@ -471,13 +502,15 @@ void dc_run_start_fill(struct dc_action_run *run)
     struct dc_err err = {0};
 
     if (generation > 1 && e->fill.generation != generation && e->fill.state != DC_FILL_RUNNING)
-        dc_control_metrics_retry(run->claims->metrics, DC_CONTROL_RETRY_FILL);
+        dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_FILL);
     dc_fill_begin(e, hidden->uid, generation);
     e->last.later = run->action->later;
     if (!dc_observation_source_spec(s))
-        dc_fail(&err, DC_CORRUPT, 0, "hidden claim %s has no readable note of its source", dc_name(s->hidden));
-    else if (hidden->way == DC_WAY_COPY && !s->copied)
-        dc_fail(&err, DC_UNAVAILABLE, 0, "volume %s, which is to be copied, is gone", hidden->copied);
+        dc_fail(&err, DC_CORRUPT, 0, "hidden claim %s has no readable note of its source",
+                dc_name(s->hidden));
+    else if (hidden->strategy == DC_STRATEGY_COPY && !s->copied)
+        dc_fail(&err, DC_UNAVAILABLE, 0, "volume %s, which is to be copied, is gone",
+                hidden->copied);
     else if (!dc_upload_is(s) && (hidden->two_pods || s->observed.export.node[0]))
         copy_from_elsewhere(run);
     else

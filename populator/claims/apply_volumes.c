@@ -29,7 +29,7 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
     const struct dc_action *a = run->action;
     const struct dc_obs_origin *o = &s->observed.origin;
     const struct dc_hidden_claim_clone clone = {
-        .way = a->way,
+        .strategy = a->strategy,
         .why = a->why,
         .replays = a->worker && o->skips_journal,
         .snapshot = run->entry->snapshot.name,
@@ -71,7 +71,8 @@ void dc_run_patch_binding(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
     enum dc_action_kind kind = run->action->kind;
-    bool of_hidden = kind == DC_ACT_BIND_HIDDEN ? s->observed.hidden.awaits : s->observed.volume.foreign;
+    bool of_hidden =
+        kind == DC_ACT_BIND_HIDDEN ? s->observed.hidden.awaits : s->observed.volume.foreign;
     const json_t *claim = of_hidden ? s->hidden : s->copy_source;
     const json_t *volume = of_hidden ? s->volume : s->copy_source_volume;
 
@@ -93,13 +94,15 @@ static void add_origin_key(const json_t *clone, struct dc_keys *ret)
 }
 
 /* The snapshot is for this claim too, if it waits for one of the same origin and asks as much of it. */
-static void invite_claim(const struct dc_action_run *run, const json_t *claim, struct dc_buf *members, unsigned *n)
+static void invite_claim(const struct dc_action_run *run, const json_t *claim,
+                         struct dc_buf *members, unsigned *n)
 {
     const struct dc_entry *own = run->entry;
     struct dc_entry *e = dc_find_claim(run->claims, dc_uid(claim));
 
-    if (!e || e == own || *n == DC_CLONE_MEMBERS_MAX || !e->origin[0] || strcmp(e->origin, own->origin) != 0 ||
-        e->at_rest != own->at_rest || (e->snapshot.name[0] && strcmp(e->snapshot.name, own->snapshot.name) != 0))
+    if (!e || e == own || *n == DC_CLONE_MEMBERS_MAX || !e->origin[0] ||
+        strcmp(e->origin, own->origin) != 0 || e->at_rest != own->at_rest ||
+        (e->snapshot.name[0] && strcmp(e->snapshot.name, own->snapshot.name) != 0))
         return;
     ++*n;
     (void)dc_buf_adds(members, " "); /* a failure sticks */
@@ -116,13 +119,15 @@ static char *gather_members(const struct dc_action_run *run)
     DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(run->view);
     dc_autobuf struct dc_buf members = DC_BUF(MEMBERS_BYTES);
     const json_t *origin = run->s->origin, *clone, *claim;
-    const json_t *clones = dc_view_find(&quiet, &by_origin, dc_namespace(origin), dc_name(origin));
+    const json_t *clones =
+        dc_view_find(&quiet, &by_origin, dc_namespace(origin), dc_name(origin));
     unsigned n = 1;
     size_t i, k;
 
     (void)dc_buf_adds(&members, run->entry->uid);
     json_array_foreach (clones, i, clone) {
-        const json_t *claims = dc_claims_of_source(&quiet, DC_KUBE_CLONE, dc_namespace(clone), dc_name(clone));
+        const json_t *claims =
+            dc_claims_of_source(&quiet, DC_KUBE_CLONE, dc_namespace(clone), dc_name(clone));
 
         json_array_foreach (claims, k, claim)
             invite_claim(run, claim, &members, &n);
@@ -147,7 +152,9 @@ void dc_run_share_snapshot(struct dc_action_run *run)
         dc_entry_take_snapshot(e, dc_shared_snapshot_name(e->uid, o->uid, name));
     e->snapshot.watched = e->snapshot.watched || !first;
     dc_autofree char *members = first ? NULL : gather_members(run);
-    const char *class = o->snapshot ? dc_json_str(s->origin_volume, "spec.volumeSnapshotClassName") : o->snapshot_class;
+    const char *class = o->snapshot
+                            ? dc_json_str(s->origin_volume, "spec.volumeSnapshotClassName")
+                            : o->snapshot_class;
     const struct dc_shared_snapshot_spec spec = {
         .volumes_ns = run->view->config->volumes_ns,
         .name = e->snapshot.name,
@@ -160,7 +167,8 @@ void dc_run_share_snapshot(struct dc_action_run *run)
     };
     bool content = !s->content && (o->snapshot || s->snapshot);
 
-    if ((content ? dc_shared_snapshot_make_content(&spec, dc_uid(s->snapshot), &object, err) : dc_shared_snapshot_make(&spec, &object, err)) == 0)
+    if ((content ? dc_shared_snapshot_make_content(&spec, dc_uid(s->snapshot), &object, err)
+                 : dc_shared_snapshot_make(&spec, &object, err)) == 0)
         dc_create(run->out, content ? DC_KUBE_SNAPSHOTCONTENT : DC_KUBE_SNAPSHOT, object);
 }
 
@@ -177,9 +185,7 @@ void dc_run_create_copy_source(struct dc_action_run *run)
         .origin = o->uid,
         .class = s->observed.copy_source.class,
         .provisioner =
-            dc_new_volume_at_risk(run->view, s->observed.copy_source.class)
-                ? o->driver
-                : NULL,
+            dc_new_volume_at_risk(run->view, s->observed.copy_source.class) ? o->driver : NULL,
         .node = dc_copy_source_node(run->view, &s->observed, run->action->node),
         .block = o->block,
         .bytes = o->bytes > 0 ? o->bytes : s->observed.claim.request_bytes,
@@ -195,18 +201,23 @@ void dc_run_create_second_volume(struct dc_action_run *run)
 {
     const char *uid = run->entry->uid;
     char claim[DC_SHARED_SNAPSHOT_NAME_SIZE];
-    const struct dc_second_volume_spec spec = {run->s->origin_volume, run->view->config->volumes_ns, dc_copy_source_name(uid, claim), DC_LABEL_CLAIM_UID, uid};
+    const struct dc_second_volume_spec spec = {
+        run->s->origin_volume, run->view->config->volumes_ns, dc_copy_source_name(uid, claim),
+        DC_LABEL_CLAIM_UID, uid};
     bool has_volume = run->s->second_volume;
     json_t *object = NULL;
 
-    if ((has_volume ? dc_second_volume_make_claim : dc_second_volume_make)(&spec, &object, &run->out->failure) == 0)
+    if ((has_volume ? dc_second_volume_make_claim
+                    : dc_second_volume_make)(&spec, &object, &run->out->failure) == 0)
         dc_create(run->out, has_volume ? DC_KUBE_PVC : DC_KUBE_PV, object);
 }
 
 /* --- Worker pods --- */
 
 /* *ret borrows source_claim. */
-static void describe_worker(const struct dc_action_run *run, char source_claim[DC_DEVICE_CLONE_NAME_SIZE], struct dc_worker_spec *ret)
+static void describe_worker(const struct dc_action_run *run,
+                            char source_claim[DC_DEVICE_CLONE_NAME_SIZE],
+                            struct dc_worker_spec *ret)
 {
     const struct dc_observation *s = run->s;
     const json_t *spec = dc_observation_source_spec(s);
@@ -217,12 +228,14 @@ static void describe_worker(const struct dc_action_run *run, char source_claim[D
         .template = s->template,
         .hidden = s->hidden,
         .block = s->observed.volume.block,
-        .archive = dc_json_text_is(spec, "contentType", "archive") || dc_json_at(spec, "exact.file"),
+        .archive =
+            dc_json_text_is(spec, "contentType", "archive") || dc_json_at(spec, "exact.file"),
         .device_nodes = dc_json_text_is(spec, "deviceNodes", "create"),
         .generation = run->action->generation,
         .copied = s->copied,
         .source_claim = claim[0] ? claim : NULL,
-        .replays = s->observed.hidden.replays || dc_copy_source_is_temporary(s->copied, run->view->config->volumes_ns),
+        .replays = s->observed.hidden.replays ||
+                   dc_copy_source_is_temporary(s->copied, run->view->config->volumes_ns),
         .two_pods = s->observed.hidden.two_pods,
         .exports = s->worker != NULL,
         .others = run->entry->last.others,
@@ -230,7 +243,8 @@ static void describe_worker(const struct dc_action_run *run, char source_claim[D
     if (!dc_source_node_pulls(spec))
         return;
     /* The image that was probed; or what its tag stands for by now, where nobody could probe it. */
-    dc_reference_runtime_name(dc_json_text_or_empty(spec, "registry.url"), dc_json_text_or_empty(s->used, "validator"), ret->image);
+    dc_reference_runtime_name(dc_json_text_or_empty(spec, "registry.url"),
+                              dc_json_text_or_empty(s->used, "validator"), ret->image);
     ret->architecture = dc_json_str(spec, "registry.platform.architecture");
     ret->mounts_image = dc_worker_mounts_images(run->view, s->template);
 }
@@ -241,7 +255,8 @@ static void create_certificate(struct dc_action_run *run, const struct dc_worker
     json_t *secret = NULL;
 
     dc_run_take_authority(run, &ca);
-    if (dc_worker_secret(spec, &ca, run->view->config->lifetimes.leaf_s, run->view->wall_ms / 1000, &secret, &run->out->failure) != 0)
+    if (dc_worker_secret(spec, &ca, run->view->config->lifetimes.leaf_s,
+                         run->view->wall_ms / 1000, &secret, &run->out->failure) != 0)
         return;
     dc_create(run->out, DC_KUBE_SECRET, secret);
     run->out->step = DC_STEP_CERTIFICATE;
@@ -257,7 +272,8 @@ static void create_pod(struct dc_action_run *run, const struct dc_worker_spec *s
     if (dc_view_get(run->view, DC_KUBE_POD, dc_namespace(pod), dc_name(pod)))
         (void)dc_fail(&run->out->failure, DC_BAD_INPUT, 0,
                       "a pod named %s is in the hidden namespace and is not ours: an "
-                      "administrator has to delete it", dc_name(pod));
+                      "administrator has to delete it",
+                      dc_name(pod));
     else
         dc_create(run->out, DC_KUBE_POD, dc_steal(pod));
 }

@@ -29,7 +29,7 @@ struct dc_claims {
     struct dc_work *work;
     const struct dc_reconciler *reconciler; /* of the claims themselves */
     const struct dc_claims_settings *settings;
-    struct dc_control_metrics *metrics;
+    struct dc_claims_metrics *metrics;
     struct dc_agents *agents;
     struct dc_observer observer;
     bool placed; /* the observer has counted where the volumes are */
@@ -49,8 +49,9 @@ struct dc_claims {
         uint64_t turn_ms;                    /* when the next turn begins */
     } populations;
     struct {
-        uint64_t turn_ms;           /* when to report the next deleted claim */
-        uint64_t begun_ms, gone_ms; /* when the first and the last of several claims were deleted */
+        uint64_t turn_ms; /* when to report the next deleted claim */
+        uint64_t begun_ms,
+            gone_ms; /* when the first and the last of several claims were deleted */
     } uploads;
 };
 

@@ -149,7 +149,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     TAILQ_INIT(&c->populations.waiting);
     if (rt->config->release)
         dc_loop_timer_arm(rt->loop, &c->release_timer, DC_RELEASE_MS);
-    if (dc_control_metrics_new(rt->metrics, &c->metrics, err) != 0)
+    if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0)
         return -1;
     return dc_agents_new(rt->loop, &tls, &c->agents, err);
 }
@@ -164,7 +164,7 @@ static void close_context(void *context)
     dc_fill_streams_free(c);
     dc_agents_free(c->agents);
     dc_observer_done(&c->observer);
-    dc_control_metrics_free(c->metrics);
+    dc_claims_metrics_free(c->metrics);
 }
 
 static bool has_certificates(void *context)
@@ -180,15 +180,15 @@ static void measure_claims(void *context)
     const struct dc_claims *c = context;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
     const struct dc_work_stats queue = dc_work_stats(c->work, c->reconciler);
-    struct dc_control_state s = {.ready = queue.ready,
-                                 .delayed = queue.delayed,
-                                 .oldest_ms = queue.oldest_ms,
-                                 .agents = dc_count_agents(&view, DC_ANY_NODE, false),
-                                 .agents_ready = dc_count_agents(&view, DC_ANY_NODE, true)};
+    struct dc_claims_state s = {.ready = queue.ready,
+                                .delayed = queue.delayed,
+                                .oldest_ms = queue.oldest_ms,
+                                .agents = dc_count_agents(&view, DC_ANY_NODE, false),
+                                .agents_ready = dc_count_agents(&view, DC_ANY_NODE, true)};
 
     for (const void *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));)
         s.claims[dc_population_phase(c, dc_work_key(e))]++;
-    dc_control_metrics_state(c->metrics, &s);
+    dc_claims_metrics_state(c->metrics, &s);
 }
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_CLONE, DC_KUBE_UPLOAD};

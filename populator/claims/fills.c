@@ -52,10 +52,10 @@ static void count_progress(struct dc_claims *c, const struct dc_fill_findings *f
 
     if (f->state != DC_FILL_RUNNING)
         return;
-    dc_control_metrics_bytes(c->metrics, pulled - DC_MIN(pulled, f->pulled_bytes),
-                             durable - DC_MIN(durable, f->durable_bytes));
+    dc_claims_metrics_bytes(c->metrics, pulled - DC_MIN(pulled, f->pulled_bytes),
+                            durable - DC_MIN(durable, f->durable_bytes));
     if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED)
-        dc_control_metrics_fill_time(c->metrics, dc_clock_ms() - f->begun_ms);
+        dc_claims_metrics_fill_time(c->metrics, dc_clock_ms() - f->begun_ms);
 }
 
 static void take_failure(struct dc_fill_findings *f, const Decant__V1alpha1__FillError *error)
@@ -108,7 +108,7 @@ static void take_success(struct dc_claims *c, struct dc_entry *e,
         return;
     }
     if (f->state != DC_FILL_SUCCEEDED)
-        dc_control_metrics_fill(c->metrics, "OK");
+        dc_claims_metrics_fill(c->metrics, "OK");
     (void)snprintf(f->format, sizeof f->format, "%s", status->format);
     f->state = DC_FILL_SUCCEEDED;
 }
@@ -139,7 +139,7 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED) {
         if (f->state != DC_FILL_FAILED) {
             take_failure(f, status->error);
-            dc_control_metrics_fill(c->metrics, f->reason);
+            dc_claims_metrics_fill(c->metrics, f->reason);
         }
         if (status->starts_over)
             dc_fill_drop_checkpoint(f);
@@ -208,11 +208,11 @@ struct dc_fill_stream {
     struct dc_claims *claims;
     char address[64], worker[DC_UID_SIZE]; /* worker "": an agent */
     int port;
-    struct dc_agent_call *call; /* NULL: none just now             */
+    struct dc_agent_call *call; /* NULL: none just now */
     bool polls;                 /* the agent is of an older version */
-    bool listed;                /* ... and has answered             */
-    struct dc_loop_timer timer; /* to ask again, or to end          */
-    struct dc_entry *first;     /* whose fills it tells of          */
+    bool listed;                /* ... and has answered */
+    struct dc_loop_timer timer; /* to ask again, or to end */
+    struct dc_entry *first;     /* whose fills it tells of */
     struct dc_fill_stream *next;
 };
 
@@ -268,7 +268,9 @@ static void forget_fill(struct dc_claims *c, struct dc_entry *e)
 static struct dc_entry *find_entry(const struct dc_fill_stream *s, const char *fill_id)
 {
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(s->claims->work);
-    struct dc_entry *e = dc_find_claim(s->claims, dc_json_label(dc_view_by_uid(&view, DC_KUBE_PVC, fill_id), DC_LABEL_CLAIM_UID));
+    struct dc_entry *e =
+        dc_find_claim(s->claims, dc_json_label(dc_view_by_uid(&view, DC_KUBE_PVC, fill_id),
+                                               DC_LABEL_CLAIM_UID));
 
     /* Another agent may export something to the same fill, and reports that. */
     return e && e->fill.stream == s && strcmp(e->fill.hidden_uid, fill_id) == 0 ? e : NULL;
@@ -362,7 +364,7 @@ static void on_done(void *arg, const struct dc_err *err)
         return;
     }
     trouble_all(s, err);
-    stream_free(s); /* the next fill finds out anew what the agent can do */
+    stream_free(s); /* the next fill finds out again what the agent can do */
 }
 
 static int start_call(struct dc_fill_stream *s, struct dc_err *err)
@@ -378,8 +380,8 @@ static int start_call(struct dc_fill_stream *s, struct dc_err *err)
     s->listed = false;
     for (struct dc_entry *e = s->first; e; e = e->fill.stream_next)
         e->fill.unheard = true;
-    return s->polls ? dc_agents_call(s->claims->agents, &pod, "ListFills", &list.base,
-                                     REPLY_MS, &events, &s->call, err)
+    return s->polls ? dc_agents_call(s->claims->agents, &pod, "ListFills", &list.base, REPLY_MS,
+                                     &events, &s->call, err)
                     : dc_agents_call(s->claims->agents, &pod, "WatchFills", &all.base, 0,
                                      &events, &s->call, err);
 }
@@ -442,7 +444,8 @@ static void add_entry(struct dc_fill_stream *s, struct dc_entry *e)
     s->first = e;
 }
 
-bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e, const struct dc_agent_pod *pod)
+bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
+                         const struct dc_agent_pod *pod)
 {
     struct dc_fill_stream *s = c->fill_streams;
 

@@ -7,15 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/errors.h"
 #include "agents/new_volume.h"
 #include "base/buf.h"
+#include "base/digest.h"
 #include "base/json.h"
 #include "base/num.h"
-#include "observe/clone.h"
 #include "kube/patch.h"
+#include "observe/clone.h"
 #include "runtime/names.h"
-#include "agents/errors.h"
-#include "base/digest.h"
 
 /* A copy of what `from` has there; nothing when it has nothing. */
 static bool copy_member(json_t *to, const json_t *from, const char *key)
@@ -49,7 +49,7 @@ static json_t *source_note(const struct dc_hidden_claim_spec *spec)
         return NULL;
     const struct dc_hidden_claim_clone *c = spec->clone;
     if (c && !dc_json_put(note, "clone",
-                          json_pack("{ss ss ss ss so*}", "way", dc_clone_way_name(c->way),
+                          json_pack("{ss ss ss ss so*}", "way", dc_strategy_name(c->strategy),
                                     "why", c->why, "volume", c->volume, "origin", c->origin,
                                     "replays", c->replays ? json_true() : NULL)))
         return NULL;
@@ -73,7 +73,7 @@ int dc_hidden_claim_check_copied(const char *key, struct dc_err *err)
     return 0;
 }
 
-/* What U has of these keys goes to P. */
+/* What the claim has of these keys goes to the hidden claim. */
 static bool copy_keys(json_t *to, const json_t *claim, const char *where,
                       const struct dc_opt_list *keys)
 {
@@ -119,7 +119,7 @@ static bool node_notes(json_t *notes, const char *node, const char *from)
 /* No node has to be chosen first where a pod fills: the first fill's record is complete here too. */
 static bool mode_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
 {
-    if (!spec->worker || (spec->clone && spec->clone->way == DC_WAY_CSI))
+    if (!spec->worker || (spec->clone && spec->clone->strategy == DC_STRATEGY_CSI))
         return true;
     if (spec->from && spec->from[0] &&
         !dc_json_put(notes, DC_NOTE_FROM, json_string(spec->from)))
@@ -138,7 +138,8 @@ static bool clone_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
         return true;
     if (c->node[0] && !dc_json_put(notes, DC_NOTE_SELECTED_NODE, json_string(c->node)))
         return false;
-    return c->way != DC_WAY_CSI || dc_json_put(notes, DC_NOTE_GENERATION, json_string("0"));
+    return c->strategy != DC_STRATEGY_CSI ||
+           dc_json_put(notes, DC_NOTE_GENERATION, json_string("0"));
 }
 
 static bool volume_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
@@ -183,7 +184,7 @@ static json_t *make_metadata(const struct dc_hidden_claim_spec *spec)
     return dc_steal(meta);
 }
 
-/* Whether U can be written by nobody: its only mode is ReadOnlyMany. */
+/* Whether the claim can be written by nobody: its only mode is ReadOnlyMany. */
 static bool is_read_only(const json_t *claim)
 {
     const json_t *modes = dc_json_at(claim, "spec.accessModes"), *mode;
@@ -218,7 +219,7 @@ static json_t *make_spec(const json_t *claim, const struct dc_hidden_claim_clone
     for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
         if (!copy_member(to, from, copied[i]))
             return NULL;
-    if (clone && clone->way == DC_WAY_CSI &&
+    if (clone && clone->strategy == DC_STRATEGY_CSI &&
         !dc_json_put(to, "dataSource",
                      json_pack("{ss ss ss}", "apiGroup", DC_SNAPSHOT_GROUP, "kind",
                                "VolumeSnapshot", "name", clone->snapshot)))
@@ -240,7 +241,7 @@ int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,
     return 0;
 }
 
-/* P has annotations from the start, so "add" of one never lacks its parent. */
+/* The hidden claim has annotations from the start, so "add" of one never lacks its parent. */
 static void set_annotation(struct dc_kube_patch *patch, const char *key, json_t *value)
 {
     dc_kube_patch_add(patch, value, "metadata", "annotations", key);
@@ -303,8 +304,7 @@ int dc_hidden_claim_record_failed(const json_t *hidden, const struct dc_report *
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     test_attempt(&patch, hidden);
-    set_annotation(&patch, DC_NOTE_FAILED,
-                   text_of(dc_failure_make(report)));
+    set_annotation(&patch, DC_NOTE_FAILED, text_of(dc_failure_make(report)));
     return dc_kube_patch_take(&patch, ret, err);
 }
 
@@ -339,7 +339,7 @@ int dc_claim_mark(const json_t *claim, json_t **ret, struct dc_err *err)
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     /*
-     * Not a test of the version: the cluster writes U at this very moment. A former leader's
+     * Not a test of the version: the cluster writes the claim at this very moment. A former leader's
      * request that comes late may so mark a claim that is done; it is taken off again.
      */
     (void)dc_kube_patch_finalizer_add(&patch, claim, DC_CLAIM_FINALIZER);
@@ -383,7 +383,7 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
 
     dc_kube_patch_test_identity(&patch, volume, true);
     test_claim_uid(&patch, hidden);
-    /* Once Released, it is deleted whomever it names: P may go as soon as V is filled. */
+    /* Once Released, it is deleted whomever it names: the hidden claim may go as soon as the volume is filled. */
     dc_kube_patch_test(&patch, json_string("Bound"), "status", "phase");
     dc_kube_patch_replace(&patch, claim_ref(claim), "spec", "claimRef");
     /* In a class that retains volumes, each backup would leave a copy of its data behind. */

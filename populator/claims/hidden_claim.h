@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/hidden_claim.h - the objects and patches that we send: P, the marks on it, the rebind.
+ * claims/hidden_claim.h - the objects and patches that we send: the hidden claim, the marks on it, the rebind.
  *
- * P is made whole in one request and not written before it is Bound: kube-controller-manager's
+ * The hidden claim is made whole in one request and not written before it is Bound: kube-controller-manager's
  * own update of it would conflict, which it gets over only at its 15 s resync.
  *
- * P's annotation "source" says what S was when P was made, so that S is not needed any more:
- *     {"kind":"Import","name":N,"uid":U,"generation":G,"validator":V,"spec":{...}}
- * and of a Clone also "clone":{"way":"csi" or "copy","why":W,"volume":V,"origin":UID}, with "replays":true if so.
- * "labels" are those that a container image has for U. It holds names of Secrets, never their content.
+ * The hidden claim's annotation "source" says what the source was when the hidden claim was made, so that source is not needed any more:
+ *     {"kind":"Import","name":NAME,"uid":UID,"generation":N,"validator":ETAG,"spec":{...}}
+ * and of a Clone also "clone":{"way":"csi" or "copy","why":WHY,"volume":NAME,"origin":UID}, with "replays":true if so.
+ * "labels" are those that a container image has for the claim. It holds names of Secrets, never their content.
  */
 #pragma once
 #include <stdint.h>
@@ -20,35 +20,35 @@
 
 /* How a Clone is done. All "" where there is none. */
 struct dc_hidden_claim_clone {
-    enum dc_way way;
+    enum dc_strategy strategy;
     const char *why;
     bool replays;         /* COPY: a pod has that volume writable, for its journal */
-    const char *snapshot; /* CSI: of the hidden namespace                           */
-    const char *volume;   /* COPY: the PersistentVolume that is read                */
-    const char *origin;   /* UID of the claim or snapshot that S names              */
-    const char *node;     /* from where that, or the snapshot, can be reached       */
+    const char *snapshot; /* CSI: of the hidden namespace */
+    const char *volume;   /* COPY: the PersistentVolume that is read */
+    const char *origin;   /* UID of the claim or snapshot that the source names */
+    const char *node;     /* from where that, or the snapshot, can be reached */
 };
 
 struct dc_hidden_claim_spec {
-    const json_t *claim;    /* U                                                    */
-    const json_t *source;   /* S                                                    */
-    const char *volumes_ns; /* the hidden namespace                                 */
-    const struct dc_opt_list *copy_labels, *copy_annotations; /* keys; NULL: none   */
-    const char *node;      /* "": Immediate binding                                */
-    const char *from;      /* from where what is copied is read; "", NULL: node     */
-    const char *validator; /* of the source, from the probe                        */
-    json_t *labels;        /* ... that it has for U; NULL: none                     */
-    unsigned attempt;      /* from 1                                               */
-    bool defers;           /* no volume is made until it is asked for: new_volume.h */
-    bool worker;           /* a pod is to fill it                                  */
-    bool two_pods;         /* ... and another one to read what is copied           */
-    const struct dc_hidden_claim_clone *clone; /* NULL: S is no Clone                     */
+    const json_t *claim;                                      /* The claim */
+    const json_t *source;                                     /* The source */
+    const char *volumes_ns;                                   /* the hidden namespace */
+    const struct dc_opt_list *copy_labels, *copy_annotations; /* keys; NULL: none */
+    const char *node;                                         /* "": Immediate binding */
+    const char *from;      /* from where what is copied is read; "", NULL: node */
+    const char *validator; /* of the source, from the probe */
+    json_t *labels;        /* ... that it has for the claim; NULL: none */
+    unsigned attempt;      /* from 1 */
+    bool defers;           /* no volume is made until it is asked for: agents/new_volume.h */
+    bool worker;           /* a pod is to fill it */
+    bool two_pods;         /* ... and another one to read what is copied */
+    const struct dc_hidden_claim_clone *clone; /* NULL: the source is no Clone */
     const char *provisioner; /* who makes the volume; NULL: Kubernetes names it */
-    bool at_risk;            /* it alone may give P a volume: see new_volume.h  */
+    bool at_risk; /* it alone may give the hidden claim a volume: see agents/new_volume.h */
 };
 
 /*
- * Whether a label or annotation of this name may be copied from U to P: not those by which the
+ * Whether a label or annotation of this name may be copied from the claim to the hidden claim: not those by which the
  * cluster or we know what a claim is. DC_BAD_INPUT says why not.
  */
 int dc_hidden_claim_check_copied(const char *key, struct dc_err *err);
@@ -58,7 +58,7 @@ int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,
                          struct dc_err *err);
 
 /*
- * Bodies of JSON Patches, with tests that the object is still the one that was planned on: for P
+ * Bodies of JSON Patches, with tests that the object is still the one that was planned on: for the hidden claim
  * that no other attempt has been recorded.
  */
 int dc_hidden_claim_record_fill(const json_t *hidden, const struct dc_action *a,
@@ -66,30 +66,30 @@ int dc_hidden_claim_record_fill(const json_t *hidden, const struct dc_action *a,
                                 struct dc_err *err); /* starts_over: without a checkpoint */
 int dc_hidden_claim_record_checkpoint(const json_t *hidden, const char *text, json_t **ret,
                                       struct dc_err *err);
-int dc_hidden_claim_record_done(const json_t *hidden, const char *digest, bool releases,
-                                json_t **ret,
-                                struct dc_err *err); /* releases: our finalizer off P with it */
+int dc_hidden_claim_record_done(
+    const json_t *hidden, const char *digest, bool releases, json_t **ret,
+    struct dc_err *err); /* releases: our finalizer off the hidden claim with it */
 int dc_hidden_claim_record_failed(const json_t *hidden, const struct dc_report *report,
                                   json_t **ret, struct dc_err *err);
 /*
- * Our finalizer off P. unused: Kubernetes' own as well, so that P is gone at once: kube-controller-manager
+ * Our finalizer off the hidden claim. unused: Kubernetes' own as well, so that the claim is gone at once: kube-controller-manager
  * takes that off one claim after the other, and everybody's claims wait behind many of ours.
  */
 int dc_hidden_claim_release(const json_t *hidden, bool unused, json_t **ret,
                             struct dc_err *err);
-/* Our finalizer on U, and off; unused: as above. */
+/* Our finalizer on the claim, and off; unused: as above. */
 int dc_claim_mark(const json_t *claim, json_t **ret, struct dc_err *err);
 int dc_claim_release(const json_t *claim, bool unused, json_t **ret, struct dc_err *err);
 /*
- * V to U; holds only while V is unchanged, P's, and not about to be reclaimed. V gets U's access modes when none of them can be
- * written by: P asked for another one, to be filled.
+ * The volume to the claim; holds only while the volume is unchanged, the hidden claim's, and not about to be reclaimed. The volume gets the claim's access modes when none of them can be
+ * written by: the hidden claim asked for another one, to be filled.
  */
 int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
                      json_t **ret, struct dc_err *err);
-/* V's reclaim policy; holds only while V is P's. */
+/* The volume's reclaim policy; holds only while the volume is the hidden claim's. */
 int dc_volume_reclaim(const json_t *volume, const json_t *hidden, json_t **ret,
                       struct dc_err *err);
-/* The selected node off U; holds only while it is this node. */
+/* The selected node off the claim; holds only while it is this node. */
 int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret,
                         struct dc_err *err);
 
@@ -99,7 +99,7 @@ int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret,
  */
 #define DC_ATTACHMENT_NAME_SIZE 80
 
-/* "decant-" and 64 hex digits, of P's UID and the node: the same for each try there. "": failed. */
+/* "decant-" and 64 hex digits, of the hidden claim's UID and the node: the same for each try there. "": failed. */
 const char *dc_attachment_name(const char *hidden_uid, const char *node,
                                char ret[DC_ATTACHMENT_NAME_SIZE]);
 

@@ -69,13 +69,13 @@ static const struct dc_metric families[N_FAMILIES] = {
                      .kind = DC_METRIC_COUNTER},
 };
 
-struct dc_control_metrics {
+struct dc_claims_metrics {
     struct dc_family *family[N_FAMILIES]; /* of the runtime's registry, as are all series */
 
     /* Made at start: what has not happened is there as 0. */
     struct dc_series *action[DC_ACT_COUNT][2]; /* failed, done */
     struct dc_series *claims[DC_PHASE_COUNT];
-    struct dc_series *retry[DC_CONTROL_RETRY_COUNT];
+    struct dc_series *retry[DC_CLAIMS_RETRY_COUNT];
     struct dc_series *pulled, *durable, *ready, *delayed, *agents[2], *shared_pods;
     struct dc_series *claim_seconds, *fill_seconds, *queue_seconds, *queue_age;
 };
@@ -92,7 +92,7 @@ static void lower_name(const char *name, char *ret, size_t size)
     ret[i] = '\0';
 }
 
-static void make_actions(struct dc_control_metrics *m)
+static void make_actions(struct dc_claims_metrics *m)
 {
     char name[32];
 
@@ -105,11 +105,11 @@ static void make_actions(struct dc_control_metrics *m)
     }
 }
 
-static void make_series(struct dc_control_metrics *m, struct dc_family *retried)
+static void make_series(struct dc_claims_metrics *m, struct dc_family *retried)
 {
     static const char *const retries[] = {
 #define X(id, name) name,
-        DC_CONTROL_RETRIES(X)
+        DC_CLAIMS_RETRIES(X)
 #undef X
     };
 
@@ -117,7 +117,7 @@ static void make_series(struct dc_control_metrics *m, struct dc_family *retried)
     for (unsigned i = DC_PHASE_NONE + 1; i < DC_PHASE_COUNT; i++)
         m->claims[i] = dc_series_of(m->family[CLAIMS], dc_phase_name((enum dc_phase)i));
     m->claims[DC_PHASE_NONE] = dc_series_of(m->family[CLAIMS], "New");
-    for (unsigned i = 0; i < DC_CONTROL_RETRY_COUNT; i++)
+    for (unsigned i = 0; i < DC_CLAIMS_RETRY_COUNT; i++)
         m->retry[i] = dc_series_of(retried, retries[i]);
     m->pulled = dc_series_of(m->family[BYTES], "pulled");
     m->durable = dc_series_of(m->family[BYTES], "durable");
@@ -133,10 +133,10 @@ static void make_series(struct dc_control_metrics *m, struct dc_family *retried)
     m->queue_age = dc_series_of(m->family[QUEUE_AGE]);
 }
 
-int dc_control_metrics_new(struct dc_runtime_metrics *shared, struct dc_control_metrics **ret,
-                           struct dc_err *err)
+int dc_claims_metrics_new(struct dc_runtime_metrics *shared, struct dc_claims_metrics **ret,
+                          struct dc_err *err)
 {
-    dc_autofree struct dc_control_metrics *m = calloc(1, sizeof *m);
+    dc_autofree struct dc_claims_metrics *m = calloc(1, sizeof *m);
 
     if (!m)
         return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
@@ -149,27 +149,27 @@ int dc_control_metrics_new(struct dc_runtime_metrics *shared, struct dc_control_
     return 0;
 }
 
-void dc_control_metrics_free(struct dc_control_metrics *m)
+void dc_claims_metrics_free(struct dc_claims_metrics *m)
 {
     free(m);
 }
 
 /* --- As it happens --- */
 
-void dc_control_metrics_action(struct dc_control_metrics *m, enum dc_action_kind kind, bool ok)
+void dc_claims_metrics_action(struct dc_claims_metrics *m, enum dc_action_kind kind, bool ok)
 {
     if (m && m->action[kind][ok])
         dc_series_add(m->action[kind][ok], 1);
 }
 
-void dc_control_metrics_reconciled(struct dc_control_metrics *m, uint64_t waited_ms)
+void dc_claims_metrics_reconciled(struct dc_claims_metrics *m, uint64_t waited_ms)
 {
     if (m)
         dc_series_observe(m->queue_seconds, waited_ms * DC_NS_PER_MS);
 }
 
-void dc_control_metrics_claim(struct dc_control_metrics *m, const json_t *claim,
-                              uint64_t bound_ms)
+void dc_claims_metrics_claim(struct dc_claims_metrics *m, const json_t *claim,
+                             uint64_t bound_ms)
 {
     int64_t made_ms, then_ms = dc_clock_wall_ms() - (int64_t)bound_ms;
 
@@ -180,13 +180,13 @@ void dc_control_metrics_claim(struct dc_control_metrics *m, const json_t *claim,
     dc_series_observe(m->claim_seconds, ms * DC_NS_PER_MS);
 }
 
-void dc_control_metrics_retry(struct dc_control_metrics *m, enum dc_control_retry what)
+void dc_claims_metrics_retry(struct dc_claims_metrics *m, enum dc_claims_retry what)
 {
     if (m)
         dc_series_add(m->retry[what], 1);
 }
 
-void dc_control_metrics_bytes(struct dc_control_metrics *m, uint64_t pulled, uint64_t durable)
+void dc_claims_metrics_bytes(struct dc_claims_metrics *m, uint64_t pulled, uint64_t durable)
 {
     if (!m)
         return;
@@ -194,7 +194,7 @@ void dc_control_metrics_bytes(struct dc_control_metrics *m, uint64_t pulled, uin
     dc_series_add(m->durable, durable);
 }
 
-void dc_control_metrics_fill(struct dc_control_metrics *m, const char *reason)
+void dc_claims_metrics_fill(struct dc_claims_metrics *m, const char *reason)
 {
     if (m)
         dc_series_add(dc_series_of(m->family[FILLS],
@@ -202,13 +202,13 @@ void dc_control_metrics_fill(struct dc_control_metrics *m, const char *reason)
                       1);
 }
 
-void dc_control_metrics_fill_time(struct dc_control_metrics *m, uint64_t ms)
+void dc_claims_metrics_fill_time(struct dc_claims_metrics *m, uint64_t ms)
 {
     if (m)
         dc_series_observe(m->fill_seconds, ms * DC_NS_PER_MS);
 }
 
-void dc_control_metrics_shared_pod(struct dc_control_metrics *m, size_t claims)
+void dc_claims_metrics_shared_pod(struct dc_claims_metrics *m, size_t claims)
 {
     if (m)
         dc_series_add(m->shared_pods, claims);
@@ -216,8 +216,7 @@ void dc_control_metrics_shared_pod(struct dc_control_metrics *m, size_t claims)
 
 /* --- As it is just now --- */
 
-void dc_control_metrics_state(struct dc_control_metrics *m,
-                              const struct dc_control_state *state)
+void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims_state *state)
 {
     for (unsigned i = 0; i < DC_PHASE_COUNT; i++)
         dc_series_set(m->claims[i], state->claims[i]);

@@ -15,53 +15,52 @@
 #include "plan/plan.h"
 #include "runtime/metrics.h"
 
-struct dc_control_metrics;
+struct dc_claims_metrics;
 
 /* The numbers are shared's, and freed with it. */
-int dc_control_metrics_new(struct dc_runtime_metrics *shared, struct dc_control_metrics **ret,
-                           struct dc_err *err);
-void dc_control_metrics_free(struct dc_control_metrics *m); /* NULL is allowed */
+int dc_claims_metrics_new(struct dc_runtime_metrics *shared, struct dc_claims_metrics **ret,
+                          struct dc_err *err);
+void dc_claims_metrics_free(struct dc_claims_metrics *m); /* NULL is allowed */
 
 /* --- As it happens --- */
 
-void dc_control_metrics_action(struct dc_control_metrics *m, enum dc_action_kind kind, bool ok);
+void dc_claims_metrics_action(struct dc_claims_metrics *m, enum dc_action_kind kind, bool ok);
 /* A claim was looked at, so long after something about it had come. */
-void dc_control_metrics_reconciled(struct dc_control_metrics *m, uint64_t waited_ms);
+void dc_claims_metrics_reconciled(struct dc_claims_metrics *m, uint64_t waited_ms);
 /* This claim has had its volume for so long. */
-void dc_control_metrics_claim(struct dc_control_metrics *m, const json_t *claim,
-                              uint64_t bound_ms);
+void dc_claims_metrics_claim(struct dc_claims_metrics *m, const json_t *claim,
+                             uint64_t bound_ms);
 
 /* Something that was tried before is tried again. */
-#define DC_CONTROL_RETRIES(X) \
-    X(ACTION, "action")       \
-    X(PROBE, "probe")         \
-    X(FILL, "fill")           \
+#define DC_CLAIMS_RETRIES(X) \
+    X(ACTION, "action")      \
+    X(PROBE, "probe")        \
+    X(FILL, "fill")          \
     X(VOLUME, "volume")
-enum dc_control_retry {
-#define X(id, name) DC_CONTROL_RETRY_##id,
-    DC_CONTROL_RETRIES(X)
+enum dc_claims_retry {
+#define X(id, name) DC_CLAIMS_RETRY_##id,
+    DC_CLAIMS_RETRIES(X)
 #undef X
-        DC_CONTROL_RETRY_COUNT
+        DC_CLAIMS_RETRY_COUNT
 };
-void dc_control_metrics_retry(struct dc_control_metrics *m, enum dc_control_retry what);
+void dc_claims_metrics_retry(struct dc_claims_metrics *m, enum dc_claims_retry what);
 
 /* So many more bytes than at the last look are pulled, and durable. */
-void dc_control_metrics_bytes(struct dc_control_metrics *m, uint64_t pulled, uint64_t durable);
+void dc_claims_metrics_bytes(struct dc_claims_metrics *m, uint64_t pulled, uint64_t durable);
 /* An attempt to fill has ended. reason: that of the Event, "OK" when it went well. */
-void dc_control_metrics_fill(struct dc_control_metrics *m, const char *reason);
+void dc_claims_metrics_fill(struct dc_claims_metrics *m, const char *reason);
 /* One that went well took so long. */
-void dc_control_metrics_fill_time(struct dc_control_metrics *m, uint64_t ms);
+void dc_claims_metrics_fill_time(struct dc_claims_metrics *m, uint64_t ms);
 /* A pod is being made for so many. */
-void dc_control_metrics_shared_pod(struct dc_control_metrics *m, size_t claims);
+void dc_claims_metrics_shared_pod(struct dc_claims_metrics *m, size_t claims);
 
 /* --- As it is just now --- */
 
 #define DC_PHASE_COUNT (DC_PHASE_Failed + 1)
-struct dc_control_state {
+struct dc_claims_state {
     size_t claims[DC_PHASE_COUNT];
-    size_t ready, delayed; /* in the queue                                 */
-    uint64_t oldest_ms;    /* how long the first of the ready ones waits   */
+    size_t ready, delayed; /* in the queue */
+    uint64_t oldest_ms;    /* how long the first of the ready ones waits */
     size_t agents, agents_ready;
 };
-void dc_control_metrics_state(struct dc_control_metrics *m,
-                              const struct dc_control_state *state);
+void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims_state *state);

@@ -35,7 +35,8 @@ enum step { STEP_NONE, STEP_CREATE, STEP_PATCH, STEP_DELETE };
 struct dc_population {
     char *ns, *name;
     char fill_id[DC_UID_SIZE];
-    char *wanted;  /* the status as JSON, which takes a fifth of the memory of a tree; NULL: none yet */
+    char *
+        wanted; /* the status as JSON, which takes a fifth of the memory of a tree; NULL: none yet */
     bool unsent;   /* no request has had it */
     bool writes;   /* a request is under way */
     bool created;  /* the Population is there */
@@ -126,7 +127,7 @@ static json_t *make_error(const struct dc_report *report)
 json_t *dc_status_make(const struct dc_status_fields *f)
 {
     const char *done = f->report->phase == DC_PHASE_Succeeded ? "True" : "False";
-    bool clones = f->facts.way != DC_WAY_NONE;
+    bool clones = f->facts.strategy != DC_STRATEGY_NONE;
     json_t *status = json_pack("{ss s[{ss ss ss ss ss}]}", "phase",
                                dc_phase_name(f->report->phase), "conditions", "type",
                                "Populated", "status", done, "reason", f->report->reason,
@@ -141,7 +142,7 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     put_field(status, f, "attempt", number_or_null((uint64_t)f->facts.attempt));
     put_field(status, f, "digest", text_or_null(f->facts.digest));
     put_field(status, f, "strategy",
-              clones ? json_string(dc_clone_way_name(f->facts.way)) : NULL);
+              clones ? json_string(dc_strategy_name(f->facts.strategy)) : NULL);
     put_field(status, f, "strategyReason", clones ? text_or_null(f->facts.why) : NULL);
     /* These end with the fill, whatever was known. */
     json_t *gone = format_rate(f);
@@ -163,10 +164,14 @@ json_t *dc_population_make(const char *ns, const char *name, const char *uid)
 
 /* --- Events --- */
 
-static void log_failure(const struct dc_population *p, const char *what, const struct dc_err *err)
+static void log_failure(const struct dc_population *p, const char *what,
+                        const struct dc_err *err)
 {
-    const struct dc_field fields[] = {{"claim", p->name}, {"ns", p->ns}, {"uid", dc_work_key(p)},
-                                      {"fill", p->fill_id[0] ? p->fill_id : NULL}, {NULL, NULL}};
+    const struct dc_field fields[] = {{"claim", p->name},
+                                      {"ns", p->ns},
+                                      {"uid", dc_work_key(p)},
+                                      {"fill", p->fill_id[0] ? p->fill_id : NULL},
+                                      {NULL, NULL}};
 
     dc_log_err(DC_LOG_WARN, "control", what, err, fields);
 }
@@ -177,7 +182,8 @@ static void drop_waiting_event(struct dc_population *p)
     free(dc_steal(p->event.message));
 }
 
-static void report_event(struct dc_population *p, const struct dc_report *report, struct dc_outcome *out)
+static void report_event(struct dc_population *p, const struct dc_report *report,
+                         struct dc_outcome *out)
 {
     uint64_t hash = dc_hash_add_field(dc_hash_text(report->reason), report->message);
 
@@ -193,7 +199,8 @@ static void report_event(struct dc_population *p, const struct dc_report *report
         return;
     drop_waiting_event(p);
     p->event.any_sent = true;
-    dc_add_event(out, report->event == DC_EVENT_WARNING ? DC_KUBE_WARNING : DC_KUBE_NORMAL, report->reason, "%s", report->message);
+    dc_add_event(out, report->event == DC_EVENT_WARNING ? DC_KUBE_WARNING : DC_KUBE_NORMAL,
+                 report->reason, "%s", report->message);
 }
 
 static void send_waiting_event(struct dc_population *p, struct dc_outcome *out)
@@ -238,7 +245,8 @@ static const char *take_answer(const struct dc_view *view, struct dc_population 
         return dc_uid(a->body);
     }
     p->unsent = p->unsent || !done;
-    if (done || (view->step != STEP_CREATE && (a->answer == DC_KUBE_NOT_FOUND || a->answer == DC_KUBE_CONFLICT))) {
+    if (done || (view->step != STEP_CREATE &&
+                 (a->answer == DC_KUBE_NOT_FOUND || a->answer == DC_KUBE_CONFLICT))) {
         p->created = p->created && done;
         p->due_ms = view->now_ms + (is_last(p) ? 0 : WRITE_EVERY_MS);
         return NULL;
@@ -265,11 +273,13 @@ static bool take_turn(struct dc_claims *c, struct dc_population *p, uint64_t now
     return false;
 }
 
-static bool may_write(struct dc_claims *c, struct dc_population *p, uint64_t now_ms, struct dc_outcome *out)
+static bool may_write(struct dc_claims *c, struct dc_population *p, uint64_t now_ms,
+                      struct dc_outcome *out)
 {
     if (now_ms < p->due_ms)
         return false;
-    if (p->routine && !p->created && now_ms - p->begun_ms < DC_BACKLOG_MOST_MS && dc_backlog_lasts(&c->backlog, now_ms)) {
+    if (p->routine && !p->created && now_ms - p->begun_ms < DC_BACKLOG_MOST_MS &&
+        dc_backlog_lasts(&c->backlog, now_ms)) {
         if (!p->event.any_sent)
             send_waiting_event(p, out);
         p->due_ms = now_ms + WRITE_EVERY_MS;
@@ -284,7 +294,8 @@ static bool may_write(struct dc_claims *c, struct dc_population *p, uint64_t now
 
 static void write_population(struct dc_population *p, const char *older, struct dc_outcome *out)
 {
-    struct dc_kube_request request = {.ref = {DC_KUBE_POPULATION, p->ns, p->name, NULL}, .uid = older};
+    struct dc_kube_request request = {.ref = {DC_KUBE_POPULATION, p->ns, p->name, NULL},
+                                      .uid = older};
 
     if (older) {
         out->step = STEP_DELETE;
@@ -297,14 +308,16 @@ static void write_population(struct dc_population *p, const char *older, struct 
         out->step = STEP_PATCH;
         request.verb = DC_KUBE_MERGE_PATCH;
         request.ref.subresource = "status";
-        dc_add_request(out, &request, json_pack("{so}", "status", json_loads(p->wanted, 0, NULL)));
+        dc_add_request(out, &request,
+                       json_pack("{so}", "status", json_loads(p->wanted, 0, NULL)));
         p->unsent = false;
     }
     out->tolerant = true;
     send_waiting_event(p, out);
 }
 
-static void reconcile_population(struct dc_view *view, const json_t *claim, void *state, struct dc_outcome *out)
+static void reconcile_population(struct dc_view *view, const json_t *claim, void *state,
+                                 struct dc_outcome *out)
 {
     struct dc_claims *c = view->context;
     struct dc_population *p = state;
@@ -371,7 +384,8 @@ static struct dc_population *find_population(const struct dc_claims *c, const ch
 static void want_status(struct dc_population *p, json_t *status)
 {
     dc_autojson json_t *wanted = status;
-    dc_autojson json_t *before = p->wanted && p->phase >= DC_PHASE_Rebinding ? json_loads(p->wanted, 0, NULL) : NULL;
+    dc_autojson json_t *before =
+        p->wanted && p->phase >= DC_PHASE_Rebinding ? json_loads(p->wanted, 0, NULL) : NULL;
 
     (void)json_object_update_missing(wanted, before);
     dc_autofree char *text = wanted ? json_dumps(wanted, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
@@ -382,8 +396,10 @@ static void want_status(struct dc_population *p, json_t *status)
     p->unsent = true;
 }
 
-void dc_population_report(struct dc_claims *c, const struct dc_view *view, const struct dc_entry *e, const json_t *claim,
-                          const struct dc_report *report, const struct dc_status_facts *facts, struct dc_outcome *out)
+void dc_population_report(struct dc_claims *c, const struct dc_view *view,
+                          const struct dc_entry *e, const json_t *claim,
+                          const struct dc_report *report, const struct dc_status_facts *facts,
+                          struct dc_outcome *out)
 {
     if (report->phase == DC_PHASE_NONE)
         return;
@@ -395,9 +411,11 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view, const
     p->begun_ms = p->begun_ms ? p->begun_ms : view->now_ms;
     p->ending = p->gone = false;
     p->going = p->going || goes;
-    if (report->phase != p->phase || goes) /* a phase that passes at once is not worth a write */
+    if (report->phase != p->phase ||
+        goes) /* a phase that passes at once is not worth a write */
         p->due_ms = DC_MAX(p->due_ms, view->now_ms + (p->going ? GOING_MS : FIRST_MS));
-    if ((p->phase == DC_PHASE_Succeeded) != (report->phase == DC_PHASE_Succeeded) || !p->since[0])
+    if ((p->phase == DC_PHASE_Succeeded) != (report->phase == DC_PHASE_Succeeded) ||
+        !p->since[0])
         memcpy(p->since, view->now, sizeof p->since);
     bool ends = !was_last || report->phase != p->phase;
     p->phase = report->phase;
@@ -406,11 +424,16 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view, const
 
     memcpy(p->fill_id, e->fill_id, sizeof p->fill_id);
     if (report->event == DC_EVENT_WARNING || report->phase == DC_PHASE_Succeeded)
-        (void)dc_text_set(&p->last_error, report->phase == DC_PHASE_Succeeded ? "" : report->message);
+        (void)dc_text_set(&p->last_error,
+                          report->phase == DC_PHASE_Succeeded ? "" : report->message);
     p->routine = dc_backlog_is_routine(report) && !p->last_error;
     report_event(p, report, out);
-    want_status(p, dc_status_make(&(struct dc_status_fields){.report = report, .fill = &e->fill, .facts = *facts,
-                                                             .last_error = dc_text(p->last_error), .since = p->since}));
+    want_status(p,
+                dc_status_make(&(struct dc_status_fields){.report = report,
+                                                          .fill = &e->fill,
+                                                          .facts = *facts,
+                                                          .last_error = dc_text(p->last_error),
+                                                          .since = p->since}));
 }
 
 void dc_population_end(struct dc_claims *c, const char *uid, bool claim_gone)

@@ -16,14 +16,16 @@ extern const struct dc_reconciler dc_population_reconciler;
 /* What is known beside the report; "" and 0: not yet. */
 struct dc_status_facts {
     const char *node, *digest;
-    enum dc_way way; /* of a Clone          */
-    const char *why; /* that way; static, or the observation's */
+    enum dc_strategy strategy; /* of a Clone */
+    const char *why;           /* that strategy; static, or the observation's */
     int64_t attempt;
 };
 
 /* From the claim's reconcile. An Event goes into *out when reason or message differ from the last one's. */
-void dc_population_report(struct dc_claims *c, const struct dc_view *view, const struct dc_entry *e, const json_t *claim,
-                          const struct dc_report *report, const struct dc_status_facts *facts, struct dc_outcome *out);
+void dc_population_report(struct dc_claims *c, const struct dc_view *view,
+                          const struct dc_entry *e, const json_t *claim,
+                          const struct dc_report *report, const struct dc_status_facts *facts,
+                          struct dc_outcome *out);
 /* Nothing more will be reported. What is pending is still written, unless the claim is gone or going. */
 void dc_population_end(struct dc_claims *c, const char *uid, bool claim_gone);
 

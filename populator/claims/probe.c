@@ -26,7 +26,8 @@ static bool has_room(const struct dc_probes *p, const struct dc_entry *e)
     const struct dc_entry *other;
     unsigned all = 0, own = 0;
 
-    TAILQ_FOREACH (other, &p->running, probe_link) {
+    TAILQ_FOREACH(other, &p->running, probe_link)
+    {
         all++;
         own += strcmp(other->ns, e->ns) == 0;
     }
@@ -65,7 +66,8 @@ struct dc_entry *dc_probes_next(struct dc_probes *p)
     const char *full = ""; /* thousands in a row may be of one namespace */
     struct dc_entry *e;
 
-    TAILQ_FOREACH (e, &p->waiting, probe_link) {
+    TAILQ_FOREACH(e, &p->waiting, probe_link)
+    {
         if (strcmp(e->ns, full) != 0 && has_room(p, e)) {
             give_turn(p, e);
             return e;
@@ -77,7 +79,8 @@ struct dc_entry *dc_probes_next(struct dc_probes *p)
 
 /* --- An agent's answer --- */
 
-static void note_failure(struct dc_probe_findings *p, const char *reason, const struct dc_err *err, bool retryable)
+static void note_failure(struct dc_probe_findings *p, const char *reason,
+                         const struct dc_err *err, bool retryable)
 {
     p->state = DC_PROBE_FAILED;
     p->tries++;
@@ -104,7 +107,8 @@ static json_t *read_labels(const Decant__V1alpha1__ProbeSourceResponse *r)
     return labels;
 }
 
-static void take_source(struct dc_probe_findings *p, const Decant__V1alpha1__ProbeSourceResponse *r)
+static void take_source(struct dc_probe_findings *p,
+                        const Decant__V1alpha1__ProbeSourceResponse *r)
 {
     struct dc_err err = {0};
 
@@ -121,16 +125,19 @@ static void take_source(struct dc_probe_findings *p, const Decant__V1alpha1__Pro
     (void)dc_text_set(&p->digest, r->digest);
 }
 
-void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *answer, uint64_t now_ms)
+void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
+                   uint64_t now_ms)
 {
     const Decant__V1alpha1__ProbeSourceResponse *r = (const void *)answer->reply;
     struct dc_err refusal;
 
     if (!r) {
-        note_failure(p, dc_err_reason(answer->err.kind), &answer->err, dc_call_passes(answer->err.kind));
+        note_failure(p, dc_err_reason(answer->err.kind), &answer->err,
+                     dc_call_passes(answer->err.kind));
     } else if (r->refusal) {
         dc_fill_error_read(r->refusal, &refusal);
-        note_failure(p, r->refusal->reason[0] ? r->refusal->reason : "SourceRefused", &refusal, r->refusal->retryable);
+        note_failure(p, r->refusal->reason[0] ? r->refusal->reason : "SourceRefused", &refusal,
+                     r->refusal->retryable);
     } else {
         take_source(p, r);
     }
@@ -143,14 +150,14 @@ void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *an
 
 #define CONDITION "Probed"
 
-static const json_t *condition_of(const json_t *import)
+static const json_t *get_condition(const json_t *import)
 {
     return dc_json_find(dc_json_at(import, "status.conditions"), "type", CONDITION);
 }
 
 static bool is_final(const json_t *import)
 {
-    const json_t *probed = condition_of(import);
+    const json_t *probed = get_condition(import);
 
     return probed &&
            dc_json_int(probed, "observedGeneration") ==
@@ -201,7 +208,7 @@ static bool differ_in_numbers(const char *a, const char *b)
 static json_t *make_condition(const json_t *import, const struct dc_probe_findings *probe,
                               const char *now)
 {
-    const json_t *before = condition_of(import);
+    const json_t *before = get_condition(import);
     const char *status = probe->state == DC_PROBE_OK ? "True" : "False";
     const char *reason = probe->state == DC_PROBE_OK ? CONDITION : probe->reason;
     const char *said = dc_json_text_or_empty(before, "message");
@@ -225,28 +232,39 @@ static json_t *make_facts(const struct dc_probe_findings *probe)
     uint64_t n = ok && probe->virtual_bytes <= INT64_MAX / 2 ? probe->virtual_bytes : 0;
     /* Of an image in a registry, or what an object store says; what tells versions of other sources apart is no digest. */
     const char *digest = probe->digest ? probe->digest : dc_text(probe->validator);
-    json_t *status = json_pack("{ss* ss* ss*}", "format", probe->format[0] ? probe->format : NULL, "digest",
-                               ok && dc_oci_digest_valid(digest) ? digest : NULL, "validator", ok ? probe->validator : NULL);
+    json_t *status =
+        json_pack("{ss* ss* ss*}", "format", probe->format[0] ? probe->format : NULL, "digest",
+                  ok && dc_oci_digest_valid(digest) ? digest : NULL, "validator",
+                  ok ? probe->validator : NULL);
     char text[DC_SIZE_TEXT];
 
     if (n > 0)
-        (void)json_object_update_new(status, json_pack("{sI ss s{sI sI}}", "virtualSize", (json_int_t)n, "size", dc_size_text(n, text),
-            "requiredSize", "block", (json_int_t)dc_claim_needed_bytes(n, true), "filesystem", (json_int_t)dc_claim_needed_bytes(n, false)));
+        (void)json_object_update_new(
+            status, json_pack("{sI ss s{sI sI}}", "virtualSize", (json_int_t)n, "size",
+                              dc_size_text(n, text), "requiredSize", "block",
+                              (json_int_t)dc_claim_needed_bytes(n, true), "filesystem",
+                              (json_int_t)dc_claim_needed_bytes(n, false)));
     return status;
 }
 
-json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findings *probe, const char *now)
+json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findings *probe,
+                              const char *now)
 {
-    bool fresh = dc_json_int(condition_of(import), "observedGeneration") == dc_json_int(import, "metadata.generation");
-    bool keeps = probe->state != DC_PROBE_OK && probe->retryable && fresh && condition_of(import);
-    dc_autojson json_t *status = keeps ? json_deep_copy(json_object_get(import, "status")) : make_facts(probe);
+    bool fresh = dc_json_int(get_condition(import), "observedGeneration") ==
+                 dc_json_int(import, "metadata.generation");
+    bool keeps =
+        probe->state != DC_PROBE_OK && probe->retryable && fresh && get_condition(import);
+    dc_autojson json_t *status =
+        keeps ? json_deep_copy(json_object_get(import, "status")) : make_facts(probe);
     json_t *condition = make_condition(import, probe, now);
 
     if (!dc_json_put(status, "conditions", json_pack("[o]", condition)))
         return NULL;
     (void)json_object_del(status, "error");
     if (probe->cause.remedy != DC_REMEDY_NONE &&
-        !dc_json_put(status, "error", dc_error_make(probe->reason, dc_json_text_or_empty(condition, "message"), probe->cause)))
+        !dc_json_put(status, "error",
+                     dc_error_make(probe->reason, dc_json_text_or_empty(condition, "message"),
+                                   probe->cause)))
         return NULL;
     return dc_steal(status);
 }

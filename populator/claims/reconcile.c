@@ -54,8 +54,9 @@ static void report_status(const struct dc_action_run *run, const struct dc_actio
     const struct dc_entry *e = run->entry;
     const struct dc_status_facts facts = {
         .node = p->worker ? s->observed.worker.node : p->node,
-        .digest = p->populated[0] ? p->populated : dc_text(dc_json_annotation(s->volume, DC_NOTE_POPULATED)),
-        .way = p->exists ? p->way : action->way,
+        .digest = p->populated[0] ? p->populated
+                                  : dc_text(dc_json_annotation(s->volume, DC_NOTE_POPULATED)),
+        .strategy = p->exists ? p->strategy : action->strategy,
         .why = p->exists ? p->why : action->why,
         .attempt = p->exists ? p->attempt - 1 + DC_MAX(p->generation, 1) : 0,
     };
@@ -84,10 +85,11 @@ static void log_action(const struct dc_entry *e, const struct dc_action *action)
 /* --- Actions that wait for others --- */
 
 /*
- * Success is shown before U's finalizer goes: nobody comes back to a claim without one, so what
+ * Success is shown before the claim's finalizer goes: nobody comes back to a claim without one, so what
  * a crash left unwritten then would stay so. Not waited for when the API does not take it.
  */
-static bool must_settle(const struct dc_claims *c, struct dc_entry *e, uint64_t now_ms, const struct dc_action *action)
+static bool must_settle(const struct dc_claims *c, struct dc_entry *e, uint64_t now_ms,
+                        const struct dc_action *action)
 {
     if (action->kind != DC_ACT_DROP_FINALIZER || action->report.phase != DC_PHASE_Succeeded ||
         dc_population_is_written(c, e->uid))
@@ -101,7 +103,8 @@ static bool must_settle(const struct dc_claims *c, struct dc_entry *e, uint64_t 
 static bool must_yield(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
                        const struct dc_action *action)
 {
-    bool removes = action->kind == DC_ACT_DELETE_HIDDEN_CLAIM || action->kind == DC_ACT_RECLAIM_DELETE;
+    bool removes =
+        action->kind == DC_ACT_DELETE_HIDDEN_CLAIM || action->kind == DC_ACT_RECLAIM_DELETE;
     uint64_t now_ms = o->now_ms;
 
     if (action->kind == DC_ACT_ADD_FINALIZER) {
@@ -121,11 +124,12 @@ static bool must_yield(struct dc_claims *c, struct dc_entry *e, const struct dc_
 static uint64_t defer_ms(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
                          const struct dc_action *action)
 {
-    bool tidies = action->kind == DC_ACT_RELEASE_HIDDEN_CLAIM || action->kind == DC_ACT_DELETE_HIDDEN_CLAIM;
+    bool tidies = action->kind == DC_ACT_RELEASE_HIDDEN_CLAIM ||
+                  action->kind == DC_ACT_DELETE_HIDDEN_CLAIM;
 
     if (!tidies || action->report.phase != DC_PHASE_Succeeded)
         return 0;
-    /* These go after P, and the owner of what was cloned may wait for that. */
+    /* These go after the hidden claim, and the owner of what was cloned may wait for that. */
     if (o->copy_source.exists || o->shared_snapshot.exists)
         return 0;
     return dc_backlog_defer(&c->backlog, &e->backlog, o->now_ms);
@@ -187,7 +191,8 @@ static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
         dc_wake_in(run->out, wait_ms);
         return;
     }
-    if (action.kind == DC_ACT_PROBE && dc_import_share_probe(c, run->view, e, s->source, run->out))
+    if (action.kind == DC_ACT_PROBE &&
+        dc_import_share_probe(c, run->view, e, s->source, run->out))
         return;
     if (action.kind == DC_ACT_FORGET)
         forget_claim(run);
@@ -196,7 +201,8 @@ static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
         log_action(e, &action);
 }
 
-static void reconcile_claim(struct dc_view *view, const json_t *claim, void *state, struct dc_outcome *out)
+static void reconcile_claim(struct dc_view *view, const json_t *claim, void *state,
+                            struct dc_outcome *out)
 {
     struct dc_claims *c = view->context;
     struct dc_entry *e = state;
@@ -205,7 +211,7 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
 
     (void)claim;
     (void)snprintf(e->uid, sizeof e->uid, "%s", view->key);
-    dc_control_metrics_reconciled(c->metrics, view->queued_ms);
+    dc_claims_metrics_reconciled(c->metrics, view->queued_ms);
     if (!c->placed)
         dc_placements_load(&c->observer, view);
     c->placed = true;
@@ -241,9 +247,11 @@ static void clear_claim(void *context, void *state)
 /* Not those that were done before we came, or that we have let go. */
 static bool select_claim(const struct dc_runtime_config *config, const json_t *claim)
 {
-    bool finished = (dc_json_str(claim, "spec.volumeName") || dc_json_is_deleting(claim)) && !dc_kube_has_finalizer(claim, DC_CLAIM_FINALIZER);
+    bool finished = (dc_json_str(claim, "spec.volumeName") || dc_json_is_deleting(claim)) &&
+                    !dc_kube_has_finalizer(claim, DC_CLAIM_FINALIZER);
 
-    return !finished && !dc_is_hidden_claim(claim, config->volumes_ns) && (dc_is_our_claim(claim) || dc_dropped_source(claim) != DC_DROPPED_NOTHING);
+    return !finished && !dc_is_hidden_claim(claim, config->volumes_ns) &&
+           (dc_is_our_claim(claim) || dc_dropped_source(claim) != DC_DROPPED_NOTHING);
 }
 
 /* Names and labels may hold more than a UID can have. */
@@ -253,7 +261,8 @@ static void add_owner(struct dc_keys *ret, const char *uid)
         dc_keys_add(ret, NULL, uid);
 }
 
-static void add_claim_owner(const struct dc_runtime_config *config, const json_t *claim, struct dc_keys *ret)
+static void add_claim_owner(const struct dc_runtime_config *config, const json_t *claim,
+                            struct dc_keys *ret)
 {
     const char *uid;
 
@@ -263,15 +272,18 @@ static void add_claim_owner(const struct dc_runtime_config *config, const json_t
         add_owner(ret, dc_json_label(claim, DC_LABEL_CLAIM_UID));
 }
 
-static void add_volume_owner(const struct dc_runtime_config *config, const json_t *volume, struct dc_keys *ret)
+static void add_volume_owner(const struct dc_runtime_config *config, const json_t *volume,
+                             struct dc_keys *ret)
 {
     const char *uid;
 
-    if (dc_volume_is_returned(volume, config->volumes_ns, &uid) || (dc_second_volume_of(volume)[0] && dc_is_ours(volume, &uid)))
+    if (dc_volume_is_returned(volume, config->volumes_ns, &uid) ||
+        (dc_second_volume_of(volume)[0] && dc_is_ours(volume, &uid)))
         add_owner(ret, uid);
 }
 
-static void add_attachment_owner(const struct dc_runtime_config *config, const json_t *attachment, struct dc_keys *ret)
+static void add_attachment_owner(const struct dc_runtime_config *config,
+                                 const json_t *attachment, struct dc_keys *ret)
 {
     const char *uid;
 
@@ -280,7 +292,8 @@ static void add_attachment_owner(const struct dc_runtime_config *config, const j
         add_owner(ret, uid);
 }
 
-static void add_pod_owners(const struct dc_runtime_config *config, const json_t *pod, struct dc_keys *ret)
+static void add_pod_owners(const struct dc_runtime_config *config, const json_t *pod,
+                           struct dc_keys *ret)
 {
     const char *uid;
 
@@ -290,7 +303,8 @@ static void add_pod_owners(const struct dc_runtime_config *config, const json_t 
     dc_add_member_keys(pod, NULL, ret);
 }
 
-static void add_snapshot_owners(const struct dc_runtime_config *config, const json_t *object, struct dc_keys *ret)
+static void add_snapshot_owners(const struct dc_runtime_config *config, const json_t *object,
+                                struct dc_keys *ret)
 {
     const char *name;
 

@@ -22,11 +22,11 @@ enum step { STEP_NONE, STEP_PATCH_SECRET, STEP_CREATE_SECRET };
 
 /* Where the fill is that takes an upload, for the gateway. */
 struct dc_upload_target {
-    bool pod;          /* a worker pod takes it                            */
+    bool pod;          /* a worker pod takes it */
     bool passing;      /* ... will: an agent waits, and a token may name no node */
-    uint64_t capacity; /* of the volume                                    */
-    char node[256];    /* "": nowhere yet                                  */
-    char agent[DC_AGENT_TARGET_SIZE]; /* its address; "": a worker pod, or not known now  */
+    uint64_t capacity; /* of the volume */
+    char node[256];    /* "": nowhere yet */
+    char agent[DC_AGENT_TARGET_SIZE]; /* its address; "": a worker pod, or not known now */
 };
 
 /* The state of an entry. */
@@ -74,7 +74,8 @@ static void set_target(struct upload *u, const struct dc_upload_target *p)
 /* The volumes are deleted after the claims, which takes about as long again. */
 static uint64_t all_gone_ms(const struct dc_claims *c)
 {
-    return c->uploads.gone_ms + DC_MAX((uint64_t)GOING_MS, c->uploads.gone_ms - c->uploads.begun_ms);
+    return c->uploads.gone_ms +
+           DC_MAX((uint64_t)GOING_MS, c->uploads.gone_ms - c->uploads.begun_ms);
 }
 
 static void withdraw_upload(struct dc_claims *c, struct upload *u, bool filled, uint64_t now_ms)
@@ -85,7 +86,8 @@ static void withdraw_upload(struct dc_claims *c, struct upload *u, bool filled, 
         u->due_ms = 0;
         return;
     }
-    set_condition(u, false, "NoClaim", "no claim waits for this Upload: name it in a claim's dataSourceRef");
+    set_condition(u, false, "NoClaim",
+                  "no claim waits for this Upload: name it in a claim's dataSourceRef");
     if (u->going)
         return;
     u->going = true;
@@ -99,7 +101,8 @@ static void withdraw_upload(struct dc_claims *c, struct upload *u, bool filled, 
 
 void dc_upload_end(struct dc_claims *c, struct dc_entry *e, bool filled, uint64_t now_ms)
 {
-    struct upload *u = e->upload_uid[0] ? dc_wake_or_add(c->work, &dc_upload_reconciler, e->upload_uid) : NULL;
+    struct upload *u =
+        e->upload_uid[0] ? dc_wake_or_add(c->work, &dc_upload_reconciler, e->upload_uid) : NULL;
 
     e->upload_uid[0] = '\0';
     if (!u)
@@ -125,7 +128,7 @@ static bool takes_upload(const struct dc_fill_findings *f, const struct dc_obser
 }
 
 static void find_target(struct dc_view *view, const struct dc_observation *s,
-                      struct dc_upload_target *ret)
+                        struct dc_upload_target *ret)
 {
     const struct dc_obs_hidden_claim *p = &s->observed.hidden;
     const struct dc_obs_export *l = &s->observed.export;
@@ -146,8 +149,8 @@ static void find_target(struct dc_view *view, const struct dc_observation *s,
         dc_agent_target(&pod, ret->agent);
 }
 
-void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry *e, const struct dc_observation *s,
-                      const struct dc_report *report)
+void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry *e,
+                      const struct dc_observation *s, const struct dc_report *report)
 {
     const struct dc_observed *o = &s->observed;
     bool filled = o->hidden.populated[0] || o->volume.populated;
@@ -157,7 +160,8 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
         dc_upload_end(c, e, filled, view->now_ms);
         return;
     }
-    if (!s->source || !dc_upload_is(s) || report->phase == DC_PHASE_NONE || o->source.refusal[0])
+    if (!s->source || !dc_upload_is(s) || report->phase == DC_PHASE_NONE ||
+        o->source.refusal[0])
         return;
     struct upload *u = dc_wake_or_add(c->work, &dc_upload_reconciler, dc_uid(s->source));
     if (!u)
@@ -179,7 +183,8 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
     if (ready)
         (void)snprintf(u->fill_id, sizeof u->fill_id, "%s", o->hidden.uid);
     if (takes && !ready)
-        set_condition(u, false, "NoGateway",
+        set_condition(
+            u, false, "NoGateway",
             "the controller was not told where decant-gateway is: an administrator has to set "
             "--upload-url");
     else
@@ -189,7 +194,9 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
 /* An earlier controller has said where to send. If a claim still waits for that, the claim will report. */
 static void recall_upload(struct dc_view *view, const json_t *upload, struct upload *u)
 {
-    const json_t *claims = dc_claims_of_source(view, DC_KUBE_UPLOAD, dc_namespace(upload), dc_name(upload)), *claim;
+    const json_t *claims = dc_claims_of_source(view, DC_KUBE_UPLOAD, dc_namespace(upload),
+                                               dc_name(upload)),
+                 *claim;
     size_t i;
 
     json_array_foreach (claims, i, claim)
@@ -209,30 +216,34 @@ static const char *get_secret_name(const json_t *upload, char ret[NAME_SIZE])
 
 static json_t *make_url(const struct dc_view *view, const json_t *upload)
 {
-    return json_sprintf("%s/v1/upload/%s/%s", view->config->upload_url, dc_namespace(upload), dc_name(upload));
+    return json_sprintf("%s/v1/upload/%s/%s", view->config->upload_url, dc_namespace(upload),
+                        dc_name(upload));
 }
 
 /* Steals data. */
 static json_t *make_secret(const json_t *upload, const char *name, json_t *data)
 {
     return json_pack("{ss ss s{ss ss s{ss ss} s[{ss ss ss ss}]} ss so}", "apiVersion", "v1",
-                     "kind", "Secret", "metadata", "name", name, "namespace", dc_namespace(upload),
-                     "labels", "app.kubernetes.io/managed-by", DC_CONTROLLER,
-                     DC_LABEL_NO_BACKUP, "true", "ownerReferences", "apiVersion",
-                     DC_KUBE_GROUP "/v1alpha1", "kind", "Upload", "name", dc_name(upload), "uid",
-                     dc_uid(upload), "type", "Opaque", "stringData", data);
+                     "kind", "Secret", "metadata", "name", name, "namespace",
+                     dc_namespace(upload), "labels", "app.kubernetes.io/managed-by",
+                     DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "ownerReferences", "apiVersion",
+                     DC_KUBE_GROUP "/v1alpha1", "kind", "Upload", "name", dc_name(upload),
+                     "uid", dc_uid(upload), "type", "Opaque", "stringData", data);
 }
 
 /* Signed with the certificate by which the agents know this controller. */
-static int make_token(const struct dc_view *view, const json_t *upload, const struct upload *u, char **ret, struct dc_err *err)
+static int make_token(const struct dc_view *view, const json_t *upload, const struct upload *u,
+                      char **ret, struct dc_err *err)
 {
     const struct dc_claims *c = view->context;
     int64_t expires = view->wall_ms / 1000 + (int64_t)c->settings->token_s;
     bool passing = u->target.passing; /* the gateway looks at the status */
-    dc_autojson json_t *claims = json_pack(
-        "{ss so ss ss* ss* sI sI}", "use", "upload", "upload", json_sprintf("%s/%s", dc_namespace(upload), dc_name(upload)),
-        "fill", u->fill_id, "node", passing ? NULL : u->target.node, "agent", passing || !u->target.agent[0] ? NULL : u->target.agent,
-        "expires", (json_int_t)expires, "capacity", (json_int_t)u->target.capacity);
+    dc_autojson json_t *claims =
+        json_pack("{ss so ss ss* ss* sI sI}", "use", "upload", "upload",
+                  json_sprintf("%s/%s", dc_namespace(upload), dc_name(upload)), "fill",
+                  u->fill_id, "node", passing ? NULL : u->target.node, "agent",
+                  passing || !u->target.agent[0] ? NULL : u->target.agent, "expires",
+                  (json_int_t)expires, "capacity", (json_int_t)u->target.capacity);
     dc_autofree char *text = claims ? dc_json_text(claims) : NULL;
     const char *crt, *key;
 
@@ -249,11 +260,13 @@ static bool is_token_due(const struct upload *u, int64_t wall_ms)
 {
     if (!u->ready)
         return u->token.fill_id[0];
-    return strcmp(u->token.fill_id, u->fill_id) != 0 || u->token.moves != u->moves || wall_ms >= u->token.renew_ms;
+    return strcmp(u->token.fill_id, u->fill_id) != 0 || u->token.moves != u->moves ||
+           wall_ms >= u->token.renew_ms;
 }
 
 /* With a new token, or without any. */
-static void write_secret(const struct dc_view *view, const json_t *upload, struct upload *u, struct dc_outcome *out)
+static void write_secret(const struct dc_view *view, const json_t *upload, struct upload *u,
+                         struct dc_outcome *out)
 {
     const struct dc_claims *c = view->context;
     const struct dc_certs *certs = dc_work_runtime(c->work)->certs;
@@ -262,13 +275,17 @@ static void write_secret(const struct dc_view *view, const json_t *upload, struc
     char name[NAME_SIZE];
     const struct dc_kube_request request = {
         .verb = creates ? DC_KUBE_CREATE : DC_KUBE_MERGE_PATCH,
-        .ref = {DC_KUBE_SECRET, dc_namespace(upload), creates ? NULL : get_secret_name(upload, name), NULL}};
+        .ref = {DC_KUBE_SECRET, dc_namespace(upload),
+                creates ? NULL : get_secret_name(upload, name), NULL}};
 
     if (u->ready && make_token(view, upload, u, &token, &out->failure) != 0)
         return;
-    json_t *data = token ? json_pack("{ss so ss*}", "token", token, "url", make_url(view, upload), "ca.crt", certs ? dc_certs_edge_ca(certs) : NULL)
-                         : json_pack("{ss}", "token", "");
-    u->sent = (struct token){.moves = u->moves, .renew_ms = view->wall_ms + (int64_t)c->settings->token_s * 500};
+    json_t *data = token
+                       ? json_pack("{ss so ss*}", "token", token, "url", make_url(view, upload),
+                                   "ca.crt", certs ? dc_certs_edge_ca(certs) : NULL)
+                       : json_pack("{ss}", "token", "");
+    u->sent = (struct token){.moves = u->moves,
+                             .renew_ms = view->wall_ms + (int64_t)c->settings->token_s * 500};
     (void)snprintf(u->sent.fill_id, sizeof u->sent.fill_id, "%s", token ? u->fill_id : "");
     out->step = creates ? STEP_CREATE_SECRET : STEP_PATCH_SECRET;
     out->tolerant = true;
@@ -278,13 +295,15 @@ static void write_secret(const struct dc_view *view, const json_t *upload, struc
 static void take_answer(const struct dc_view *view, const json_t *upload, struct upload *u)
 {
     const struct dc_answer *a = &view->answers[0];
-    const struct dc_field fields[] = {{"upload", dc_name(upload)}, {"ns", dc_namespace(upload)}, {NULL, NULL}};
+    const struct dc_field fields[] = {
+        {"upload", dc_name(upload)}, {"ns", dc_namespace(upload)}, {NULL, NULL}};
 
     u->secret_missing = view->step == STEP_PATCH_SECRET && a->answer == DC_KUBE_NOT_FOUND;
     if (a->answer == DC_KUBE_DONE || (u->secret_missing && !u->sent.fill_id[0])) {
         u->token = u->sent;
     } else if (!u->secret_missing && a->answer != DC_KUBE_EXISTS) {
-        dc_log_err(DC_LOG_WARN, "control", "ignoring: an Upload could not be told its URL and token", &a->err, fields);
+        dc_log_err(DC_LOG_WARN, "control",
+                   "ignoring: an Upload could not be told its URL and token", &a->err, fields);
         u->due_ms = view->now_ms + RETRY_MS;
         if (u->ending) /* tokens expire on their own */
             u->token.fill_id[0] = '\0';
@@ -293,15 +312,19 @@ static void take_answer(const struct dc_view *view, const json_t *upload, struct
 
 /* --- The reconciler --- */
 
-static void write_status(const struct dc_view *view, const json_t *upload, const struct upload *u, struct dc_outcome *out)
+static void write_status(const struct dc_view *view, const json_t *upload,
+                         const struct upload *u, struct dc_outcome *out)
 {
     char name[NAME_SIZE];
 
-    dc_set_status(out, json_pack("{so* ss* ss ss sI}", "url", u->ready ? make_url(view, upload) : NULL, "tokenSecret",
-                                 u->ready ? get_secret_name(upload, name) : NULL, "node", u->target.node, "agent",
-                                 u->target.agent, "capacity", (json_int_t)u->target.capacity));
+    dc_set_status(out, json_pack("{so* ss* ss ss sI}", "url",
+                                 u->ready ? make_url(view, upload) : NULL, "tokenSecret",
+                                 u->ready ? get_secret_name(upload, name) : NULL, "node",
+                                 u->target.node, "agent", u->target.agent, "capacity",
+                                 (json_int_t)u->target.capacity));
     dc_set_condition(out, view, upload, "Ready", u->ready, u->reason, dc_text(u->message));
-    (void)dc_json_put(json_array_get(json_object_get(out->status, "conditions"), 0), "observedGeneration",
+    (void)dc_json_put(json_array_get(json_object_get(out->status, "conditions"), 0),
+                      "observedGeneration",
                       json_integer(dc_json_int(upload, "metadata.generation")));
 }
 
@@ -319,7 +342,8 @@ static void take_turn(struct dc_claims *c, struct upload *u, uint64_t now_ms)
 }
 
 /* The token comes first, so that the status never names a Secret that lacks it, and a crash leaves no token behind. */
-static void reconcile_upload(struct dc_view *view, const json_t *upload, void *state, struct dc_outcome *out)
+static void reconcile_upload(struct dc_view *view, const json_t *upload, void *state,
+                             struct dc_outcome *out)
 {
     struct upload *u = state;
 
@@ -329,7 +353,8 @@ static void reconcile_upload(struct dc_view *view, const json_t *upload, void *s
         return;
     if (view->step)
         take_answer(view, upload, u);
-    else if (!u->token.fill_id[0] && !u->sent.renew_ms && dc_json_str(upload, "status.tokenSecret"))
+    else if (!u->token.fill_id[0] && !u->sent.renew_ms &&
+             dc_json_str(upload, "status.tokenSecret"))
         (void)snprintf(u->token.fill_id, sizeof u->token.fill_id, "unknown");
     if (!u->reason)
         recall_upload(view, upload, u);

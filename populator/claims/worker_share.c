@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/source.h"
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/num.h"
-#include "agents/source.h"
 #include "plan/shared_worker.h"
 
 /* A fill of more may take longer than others should wait. */
@@ -24,16 +24,16 @@
 struct sharer {
     struct dc_key_item in_list;
     char uid[DC_UID_SIZE];
-    json_t *hidden, *volume; /* while it waits for others; owned                   */
-    char *alike;             /* what all have in common that may share a pod; owned  */
-    uint64_t coming_ms;      /* since when its volume is being made; 0: it is not    */
-    uint64_t since_ms;       /* ... since when; 0: it does not                      */
-    uint64_t taken_ms;       /* a pod is being made for it and others since; 0: no   */
-    uint64_t seen_ms;        /* since when that pod is known                         */
-    uint64_t runs_ms;        /* ... and runs; 0: it does not                         */
-    uint64_t done_ms;        /* since when it has no use for it; 0: it has           */
-    bool alone;              /* it had its turn to share: further pods are its own   */
-    char pod[DC_HIDDEN_CLAIM_NAME_SIZE]; /* of its last one, if that was shared      */
+    json_t *hidden, *volume; /* while it waits for others; owned */
+    char *alike;             /* what all have in common that may share a pod; owned */
+    uint64_t coming_ms;      /* since when its volume is being made; 0: it is not */
+    uint64_t since_ms;       /* ... since when; 0: it does not */
+    uint64_t taken_ms;       /* a pod is being made for it and others since; 0: no */
+    uint64_t seen_ms;        /* since when that pod is known */
+    uint64_t runs_ms;        /* ... and runs; 0: it does not */
+    uint64_t done_ms;        /* since when it has no use for it; 0: it has */
+    bool alone;              /* it had its turn to share: further pods are its own */
+    char pod[DC_HIDDEN_CLAIM_NAME_SIZE]; /* of its last one, if that was shared */
 };
 
 static struct sharer *find_sharer(const struct dc_key_list *sharers, const char *uid)
@@ -150,13 +150,13 @@ static uint64_t more_ms(const struct dc_claims *c, const struct sharer *with, ui
             strcmp(x->alike, with->alike) == 0)
             return COMING_MS;
     }
-    if (dc_work_stats(c->work, c->reconciler).ready > 0) /* after a restart, all that wait for pods are there at once */
+    if (dc_work_stats(c->work, c->reconciler).ready >
+        0) /* after a restart, all that wait for pods are there at once */
         return BEGIN_MS;
     return c->beginnings.row > 1 && begun_ms < BEGIN_MS ? BEGIN_MS - begun_ms : 0;
 }
 
-static uint64_t gather_ms(const struct dc_claims *c, const struct sharer *with,
-                          uint64_t now_ms)
+static uint64_t gather_ms(const struct dc_claims *c, const struct sharer *with, uint64_t now_ms)
 {
     struct dc_worker_crowd crowd = {.now_ms = now_ms,
                                     .first_ms = with->since_ms,
@@ -231,7 +231,7 @@ json_t *dc_worker_share_take(struct dc_claims *c, const struct dc_entry *e)
     stop_waiting(own);
     if (json_array_size(others) == 0)
         return NULL;
-    dc_control_metrics_shared_pod(c->metrics, json_array_size(others) + 1);
+    dc_claims_metrics_shared_pod(c->metrics, json_array_size(others) + 1);
     return dc_steal(others);
 }
 
@@ -258,10 +258,12 @@ static bool is_busy(const struct dc_claims *c, const char *uid)
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
     char name[DC_HIDDEN_CLAIM_NAME_SIZE];
     const json_t *claim = dc_view_by_uid(&view, DC_KUBE_PVC, uid);
-    const json_t *hidden = dc_view_get(&view, DC_KUBE_PVC, view.config->volumes_ns, dc_hidden_claim_name(uid, name));
+    const json_t *hidden = dc_view_get(&view, DC_KUBE_PVC, view.config->volumes_ns,
+                                       dc_hidden_claim_name(uid, name));
 
     return dc_find_claim(c, uid) && claim && !dc_json_is_deleting(claim) && hidden &&
-           !dc_json_annotation(hidden, DC_NOTE_POPULATED) && !dc_json_annotation(hidden, DC_NOTE_FAILED);
+           !dc_json_annotation(hidden, DC_NOTE_POPULATED) &&
+           !dc_json_annotation(hidden, DC_NOTE_FAILED);
 }
 
 /* When the last claim of the pod was done with it; 0: none is. */

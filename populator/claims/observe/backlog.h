@@ -34,7 +34,7 @@
 /* Embedded by each claim. Zero-initialise. */
 struct dc_backlog_claim {
     struct dc_queue_item turn; /* READY: to be tidied up later; RUNNING: it is its turn */
-    enum dc_phase waits_in;    /* DC_PHASE_NONE: it does not wait for the cluster       */
+    enum dc_phase waits_in;    /* DC_PHASE_NONE: it does not wait for the cluster */
 };
 
 /* Zero-initialise. */
@@ -70,7 +70,7 @@ uint64_t dc_backlog_wait_ms(const struct dc_backlog *backlog, uint64_t now_ms);
 
 /* Zero-initialise. */
 struct dc_burst {
-    uint64_t last_ms; /* when the last claim came                          */
+    uint64_t last_ms; /* when the last claim came */
     unsigned row;     /* so many, each within a pause after the one before */
 };
 

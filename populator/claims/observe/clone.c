@@ -22,19 +22,19 @@
 #include "plan/known_drivers.h"
 #include "runtime/claim_data.h"
 
-enum dc_way dc_clone_way(const char *name)
+enum dc_strategy dc_strategy_of(const char *name)
 {
     if (strcmp(name, "csi") == 0)
-        return DC_WAY_CSI;
-    return strcmp(name, "copy") == 0 ? DC_WAY_COPY : DC_WAY_NONE;
+        return DC_STRATEGY_CSI;
+    return strcmp(name, "copy") == 0 ? DC_STRATEGY_COPY : DC_STRATEGY_NONE;
 }
 
-const char *dc_clone_way_name(enum dc_way way)
+const char *dc_strategy_name(enum dc_strategy strategy)
 {
     static const char *const names[] = {
-        [DC_WAY_NONE] = "", [DC_WAY_CSI] = "csi", [DC_WAY_COPY] = "copy"};
+        [DC_STRATEGY_NONE] = "", [DC_STRATEGY_CSI] = "csi", [DC_STRATEGY_COPY] = "copy"};
 
-    return names[way];
+    return names[strategy];
 }
 
 struct dc_device_clone_spec dc_device_clone_of_copy(struct dc_view *view,
@@ -80,7 +80,8 @@ static void trace_snapshot(struct dc_view *view, const json_t *claim, char ret[D
     set_uid(ret, dc_json_annotation(snapshot, DC_NOTE_ORIGIN));
 }
 
-void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source, char ret[DC_UID_SIZE])
+void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source,
+                           char ret[DC_UID_SIZE])
 {
     const char *noted = dc_json_annotation(copy_source, DC_NOTE_ORIGIN);
 
@@ -90,7 +91,7 @@ void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source, char
         trace_snapshot(view, copy_source, ret);
 }
 
-/* Of the PersistentVolume that is copied: the source's own, its twin, or one from a snapshot. */
+/* Of the PersistentVolume that is copied: the source's own, a second one of that, or one from a snapshot. */
 static void trace_volume(struct dc_view *view, const char *name, char ret[DC_UID_SIZE])
 {
     const json_t *v = dc_view_get(view, DC_KUBE_PV, NULL, name);
@@ -107,13 +108,14 @@ static void trace_volume(struct dc_view *view, const char *name, char ret[DC_UID
         set_uid(ret, claim_uid);
 }
 
-void dc_hidden_claim_origin(struct dc_view *view, const struct dc_observation *s, char ret[DC_UID_SIZE])
+void dc_hidden_claim_origin(struct dc_view *view, const struct dc_observation *s,
+                            char ret[DC_UID_SIZE])
 {
     const char *noted = dc_json_str(s->used, "clone.origin");
 
     if (noted)
         set_uid(ret, noted);
-    else if (s->observed.hidden.way == DC_WAY_CSI)
+    else if (s->observed.hidden.strategy == DC_STRATEGY_CSI)
         trace_snapshot(view, s->hidden, ret);
     else
         trace_volume(view, s->observed.hidden.copied, ret);
@@ -144,8 +146,7 @@ static bool is_alike(const json_t *a, const json_t *b)
  * The driver's default one, else the first by name where the choice makes no difference. "": s->classless
  * says why there is none.
  */
-static const char *class_of(struct dc_view *view, const char *driver,
-                            struct dc_observation *s)
+static const char *class_of(struct dc_view *view, const char *driver, struct dc_observation *s)
 {
     const json_t *classes = dc_view_all(view, DC_KUBE_SNAPSHOTCLASS), *class, *best = NULL;
     bool differ = false;
@@ -178,8 +179,7 @@ static const char *class_of(struct dc_view *view, const char *driver,
     return s->classless[0] ? "" : dc_json_text_or_empty(best, "metadata.name");
 }
 
-const char *dc_clone_node(struct dc_view *view, const json_t *origin_volume,
-                          bool snapshot)
+const char *dc_clone_node(struct dc_view *view, const json_t *origin_volume, bool snapshot)
 {
     const char *label = dc_json_label(origin_volume, MANAGED_BY), *best = "";
 
@@ -189,7 +189,7 @@ const char *dc_clone_node(struct dc_view *view, const json_t *origin_volume,
         return "";
     const json_t *nodes = dc_view_all(view, DC_KUBE_NODE);
     for (size_t i = 0; i < json_array_size(nodes); i++) {
-const json_t *node = json_array_get(nodes, i);
+        const json_t *node = json_array_get(nodes, i);
         const char *name = dc_json_text_or_empty(node, "metadata.name");
 
         if (dc_volume_fits_node(origin_volume, node) && (!best[0] || strcmp(name, best) < 0))
@@ -198,8 +198,7 @@ const json_t *node = json_array_get(nodes, i);
     return best;
 }
 
-static bool is_on(struct dc_view *view, const json_t *v, bool snapshot,
-                  const char *selected)
+static bool is_on(struct dc_view *view, const json_t *v, bool snapshot, const char *selected)
 {
     const char *label = dc_json_label(v, MANAGED_BY);
     const json_t *node = selected[0] ? dc_view_get(view, DC_KUBE_NODE, NULL, selected) : NULL;
@@ -213,7 +212,8 @@ static void observe_snapshot(struct dc_view *view, struct dc_observation *s,
                              struct dc_obs_origin *o)
 {
     const char *content = dc_json_str(s->origin, "status.boundVolumeSnapshotContentName");
-    const json_t *v = content ? dc_view_get(view, DC_KUBE_SNAPSHOTCONTENT, NULL, content) : NULL;
+    const json_t *v =
+        content ? dc_view_get(view, DC_KUBE_SNAPSHOTCONTENT, NULL, content) : NULL;
 
     /* Both must name each other, or one could have another namespace's content. */
     if (v && !dc_json_text_is(v, "spec.volumeSnapshotRef.uid",
@@ -240,7 +240,7 @@ static const char *user_node(struct dc_observation *s, const char *node)
  * Whether the Clone is the one of a DataVolume, or of a claim with CDI's annotations: by the name in the claim's
  * dataSourceRef, which cannot be changed and ends in a UID.
  */
-static bool stands_for_cdi(const char *clone)
+static bool is_of_cdi(const char *clone)
 {
     static const char *const prefixes[] = {DC_DATAVOLUME_SOURCE_PREFIX, DC_CLAIM_SOURCE_PREFIX};
     const size_t uid_length = 36;
@@ -258,8 +258,7 @@ static bool stands_for_cdi(const char *clone)
  * Who has a claim's volume: what an agent reads must not be written meanwhile. A node that has it without a pod may not
  * have flushed it yet.
  */
-static const char *find_user(struct dc_view *view, struct dc_observation *s,
-                             bool *ret_writes)
+static const char *find_user(struct dc_view *view, struct dc_observation *s, bool *ret_writes)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
     const json_t *pod = dc_pod_writing_claim(view, o->ns, o->name);
@@ -283,7 +282,7 @@ static void observe_claim(struct dc_view *view, struct dc_observation *s,
 {
     const char *volume = dc_json_str(s->origin, "spec.volumeName");
     const json_t *v = volume ? dc_view_get(view, DC_KUBE_PV, NULL, volume) : NULL;
-    bool of_cdi = stands_for_cdi(s->observed.claim.source_name), writes;
+    bool of_cdi = is_of_cdi(s->observed.claim.source_name), writes;
 
     if (v && !dc_json_text_is(v, "spec.claimRef.uid",
                               dc_json_text_or_empty(s->origin, "metadata.uid")))
@@ -315,8 +314,7 @@ static void observe_grant(struct dc_view *view, struct dc_observation *s,
     o->covered = own || (s->grant && strcmp(since, made) <= 0);
 }
 
-static void observe_origin(struct dc_view *view, struct dc_observation *s,
-                           const json_t *spec)
+static void observe_origin(struct dc_view *view, struct dc_observation *s, const json_t *spec)
 {
     struct dc_obs_origin *o = &s->observed.origin;
     const char *ns = dc_json_str(spec, "source.namespace");
@@ -324,11 +322,11 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s,
     o->snapshot = dc_json_text_is(spec, "source.kind", "VolumeSnapshot");
     o->ns = ns ? ns : s->observed.claim.ns;
     o->name = dc_json_text_or_empty(spec, "source.name");
-    o->pinned = dc_clone_way(dc_json_text_or_empty(spec, "strategy"));
+    o->pinned = dc_strategy_of(dc_json_text_or_empty(spec, "strategy"));
     o->snapshots_known = dc_view_has_kind(view, DC_KUBE_SNAPSHOT);
     o->grants_known = dc_view_has_kind(view, DC_KUBE_REFERENCEGRANT);
     observe_grant(view, s, o);
-    /* With a P it was allowed then, and is looked at to see whether P has its data. */
+    /* With a hidden claim it was allowed then, and is looked at to see whether the hidden claim has its data. */
     if (!o->granted && !s->hidden)
         return; /* nothing of it is looked at */
     s->origin = dc_view_get(view, o->snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, o->ns, o->name);
@@ -345,8 +343,8 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s,
         is_on(view, s->origin_volume, o->snapshot, s->observed.claim.selected_node);
     o->node = s->origin_volume ? dc_clone_node(view, s->origin_volume, o->snapshot) : "";
     o->direct = dc_is_direct(s->observer, view, o->driver, "");
-    o->attaches = !json_is_false(
-        dc_json_at(dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, o->driver), "spec.attachRequired"));
+    o->attaches = !json_is_false(dc_json_at(
+        dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, o->driver), "spec.attachRequired"));
 }
 
 /*
@@ -382,7 +380,7 @@ static void observe_second_volume(struct dc_view *view, const struct dc_entry *e
     t->other = dc_json_is_deleting(v) && !t->deleting;
 }
 
-/* Of a twin both are made by us. */
+/* A second PersistentVolume and its claim are both made by us. */
 static void observe_copy_volume(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_copy_source *t = &s->observed.copy_source;
@@ -407,7 +405,7 @@ static void observe_copy_source(struct dc_view *view, const struct dc_entry *e,
     const char *uid;
 
     s->copy_source = dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
-                                       dc_copy_source_name(e->uid, name));
+                                 dc_copy_source_name(e->uid, name));
     if (!dc_copy_source_is_ours(s->copy_source, view->config->volumes_ns, &uid))
         s->copy_source = NULL;
     t->exists = s->copy_source != NULL;
@@ -428,8 +426,7 @@ static void observe_copy_source(struct dc_view *view, const struct dc_entry *e,
 }
 
 /* What a pod needs to read the source safely. */
-static void observe_reading(struct dc_view *view, struct dc_entry *e,
-                            struct dc_observation *s)
+static void observe_reading(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
     struct dc_obs_copy_source *t = &s->observed.copy_source;
@@ -447,7 +444,7 @@ static void note_origin(struct dc_entry *e, const struct dc_observation *s)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
     bool waits = o->exists && o->ready && !s->hidden && !s->observed.shared_snapshot.exists &&
-                 o->pinned != DC_WAY_COPY && o->block == s->observed.claim.block &&
+                 o->pinned != DC_STRATEGY_COPY && o->block == s->observed.claim.block &&
                  strcmp(o->driver, s->observed.class.provisioner) == 0;
 
     (void)snprintf(e->origin, sizeof e->origin, "%s",
@@ -461,12 +458,12 @@ static bool is_snapshot_gone(struct dc_view *view, const struct dc_observation *
 
     if (!name || s->observed.hidden.volume_name[0] || !dc_view_has_kind(view, DC_KUBE_SNAPSHOT))
         return false;
-    const json_t *snapshot = dc_view_get(view, DC_KUBE_SNAPSHOT, view->config->volumes_ns, name);
+    const json_t *snapshot =
+        dc_view_get(view, DC_KUBE_SNAPSHOT, view->config->volumes_ns, name);
     return !snapshot || dc_json_is_deleting(snapshot);
 }
 
-void dc_observe_clone(struct dc_view *view,
-                      struct dc_entry *e, struct dc_observation *s)
+void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
     const json_t *spec = dc_observation_source_spec(s);
@@ -488,11 +485,11 @@ void dc_observe_clone(struct dc_view *view,
                !s->observed.source.refusal[0];
     if (o->clone)
         observe_origin(view, s, spec);
-    e->at_rest = !o->snapshot && stands_for_cdi(s->observed.claim.source_name);
+    e->at_rest = !o->snapshot && is_of_cdi(s->observed.claim.source_name);
     dc_observe_clone_snapshot(view, e, s);
     observe_copy_source(view, e, s);
     observe_reading(view, e, s);
-    if (s->observed.hidden.way == DC_WAY_COPY && s->observed.hidden.copied[0])
+    if (s->observed.hidden.strategy == DC_STRATEGY_COPY && s->observed.hidden.copied[0])
         s->copied = dc_view_get(view, DC_KUBE_PV, NULL, s->observed.hidden.copied);
     if (o->clone && s->hidden) {
         dc_hidden_claim_origin(view, s, s->made_from);

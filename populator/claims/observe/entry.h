@@ -14,7 +14,6 @@
 #include "kube/object.h"
 #include "observe/backlog.h"
 #include "plan/plan.h"
-#include "plan/stall.h"
 #include "runtime/names.h"
 
 /* --- What was found out: by a probe, in Secrets, by the agent that fills --- */
@@ -53,19 +52,20 @@ struct dc_probe_findings {
 struct dc_secrets_findings {
     enum dc_secrets_state state;
     struct dc_credentials have;
-    char volume[DC_UID_SIZE]; /* UID of the V whose secrets are in it; "": the source's alone */
-    char *problem;            /* a text */
-    bool of_volume;           /* MISSING: the driver of a volume needs it */
+    char volume
+        [DC_UID_SIZE]; /* UID of the volume whose secrets are in it; "": the source's alone */
+    char *problem;     /* a text */
+    bool of_volume;    /* MISSING: the driver of a volume needs it */
     unsigned tries;
     uint64_t at_ms;
 };
 
-/* The fill that was last asked for. Void when P or the generation is another one by now. */
+/* The fill that was last asked for. Void when the hidden claim or the generation is another one by now. */
 struct dc_fill_findings {
     enum dc_obs_fill_state state;
     char hidden_uid[DC_UID_SIZE];
     int64_t generation;
-    uint64_t total_bytes, durable_bytes; /* of the volume; total 0: not known  */
+    uint64_t total_bytes, durable_bytes; /* of the volume; total 0: not known */
     uint64_t served_bytes, pulled_bytes; /* of the source; served 0: not known */
     uint64_t rate;                       /* durable bytes a second, over the last seconds */
     uint64_t rate_bytes, rate_ms;
@@ -77,20 +77,21 @@ struct dc_fill_findings {
     unsigned lost;
     uint64_t at_ms;
     char *checkpoint;  /* of a worker's fill, from malloc; NULL: none */
-    bool unsaved;      /* it is another one than that on P             */
-    bool starts_over;  /* what is there is of no use to the next try   */
-    uint64_t saved_ms; /* when it was last put there; 0: never         */
-    unsigned idle;     /* tries of P in a row before this one that brought nothing new */
-    uint64_t reached;  /* durable bytes, at most, of all tries before this one         */
-    uint64_t begun_ms; /* when it was first asked for, by this controller       */
+    bool unsaved;      /* it is another one than that on the hidden claim */
+    bool starts_over;  /* what is there is of no use to the next try */
+    uint64_t saved_ms; /* when it was last put there; 0: never */
+    unsigned
+        idle; /* tries of the hidden claim in a row before this one that brought nothing new */
+    uint64_t reached;                /* durable bytes, at most, of all tries before this one */
+    uint64_t begun_ms;               /* when it was first asked for, by this controller */
     bool upload_ready, upload_empty; /* an upload is awaited or coming; nothing has come */
     enum dc_volume_use use;
-    char *upload_problem; /* a text: why the last one was of no use       */
-    char *download_waits; /* a text: for what, and until when             */
+    char *upload_problem; /* a text: why the last one was of no use */
+    char *download_waits; /* a text: for what, and until when */
     bool export_over;     /* the agent elsewhere has let go of what was copied */
     unsigned export_lost;
     uint64_t export_ms;   /* lost: when */
-    char *export_message; /* a text     */
+    char *export_message; /* a text */
     /* claims/fills.c: what keeps this up to date, NULL: nothing does; others whose fills it reports */
     struct dc_fill_stream *stream;
     struct dc_entry *stream_next, *stream_prev;
@@ -99,7 +100,7 @@ struct dc_fill_findings {
     bool unheard;    /* it has not named this fill since it was asked for all */
 };
 
-/* The pod of U that goes, and the last that has gone. */
+/* The pod of the claim that goes, and the last that has gone. */
 struct dc_worker_findings {
     bool exists;
     char going[DC_UID_SIZE]; /* its UID */
@@ -114,7 +115,7 @@ void dc_secrets_forget(struct dc_secrets_findings *s);
 void dc_fill_forget(struct dc_fill_findings *f);
 
 /*
- * Tries in a row of this P that brought nothing new, before the last one; 0 as soon as that has. Those
+ * Tries in a row of this hidden claim that brought nothing new, before the last one; 0 as soon as that has. Those
  * of which nothing is known (pods that never ran, another controller's) brought nothing.
  */
 unsigned dc_fill_idle(const struct dc_fill_findings *f, const char *hidden_uid,

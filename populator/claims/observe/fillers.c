@@ -163,7 +163,7 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
 /* --- Agents and nodes --- */
 
 /*
- * Where a volume for U may be made when nobody is there who would choose; or where to wait for an upload, beside which
+ * Where a volume for the claim may be made when nobody is there who would choose; or where to wait for an upload, beside which
  * one is to be made.
  */
 static void observe_new_node(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
@@ -188,7 +188,7 @@ static void observe_new_node(struct dc_view *view, struct dc_entry *e, struct dc
     }
 }
 
-/* From where V may be filled, and what is copied be read. */
+/* From where the volume may be filled, and what is copied be read. */
 static const char *fit_node(struct dc_view *view, const struct dc_observation *s,
                             const json_t *other, bool attaches)
 {
@@ -201,8 +201,8 @@ static const char *fit_node(struct dc_view *view, const struct dc_observation *s
         .after = "",
         .spread = s->observed.claim.uid,
     };
-    bool is_due =
-        p->exists && !p->node[0] && !p->worker && p->way != DC_WAY_CSI && !p->failed_reason[0];
+    bool is_due = p->exists && !p->node[0] && !p->worker && p->strategy != DC_STRATEGY_CSI &&
+                  !p->failed_reason[0];
 
     if (!s->volume)
         return "";

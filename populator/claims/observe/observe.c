@@ -120,7 +120,7 @@ static enum dc_hidden_claim_phase phase_of(const json_t *p, const json_t *volume
                : DC_HIDDEN_CLAIM_PENDING;
 }
 
-/* Whether a pod has U or P, other than those that we make: asked when it is about to go. */
+/* Whether a pod has the claim or the hidden claim, other than those that we make: asked when it is about to go. */
 static bool is_used(struct dc_view *view, const char *ns, const json_t *claim)
 {
     return dc_json_is_deleting(claim) &&
@@ -159,7 +159,7 @@ static void observe_hidden_claim(struct dc_view *view, struct dc_observation *s,
         .source_generation = dc_json_int(s->used, "generation"),
         .retry = get_annotation(p, DC_NOTE_RETRY),
         .populated = get_annotation(p, DC_NOTE_POPULATED),
-        .way = dc_clone_way(dc_json_text_or_empty(s->used, "clone.way")),
+        .strategy = dc_strategy_of(dc_json_text_or_empty(s->used, "clone.way")),
         .why = dc_json_text_or_empty(s->used, "clone.why"),
         .copied = dc_json_text_or_empty(s->used, "clone.volume"),
         .origin = "",
@@ -305,7 +305,7 @@ void dc_observe_attachment(const json_t *attachment, struct dc_obs_attachment *r
     };
 }
 
-/* "namespace/name" of U, as P remembers it: U itself may be gone. */
+/* "namespace/name" of the claim, as the hidden claim remembers it: the claim itself may be gone. */
 static bool learn_from_hidden_claim(struct dc_entry *e, const json_t *hidden)
 {
     const char *claim = get_annotation(hidden, DC_NOTE_CLAIM);

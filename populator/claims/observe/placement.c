@@ -74,8 +74,7 @@ static struct dc_tally_groups get_volume_groups(const json_t *claim)
 
 /* --- Where volumes are --- */
 
-static void count_volume(struct dc_observer *observer,
-                         const json_t *claim, const char *node)
+static void count_volume(struct dc_observer *observer, const json_t *claim, const char *node)
 {
     const char *uid = dc_json_text_or_empty(claim, "metadata.uid");
     struct dc_node_tally *tally = &observer->volumes;
@@ -201,7 +200,7 @@ static bool must_stay(struct dc_view *view, const struct dc_observed *o)
 
     if (!s->node[0])
         return false;
-    if (s->pinned == DC_WAY_CSI || (s->snapshot && !o->copy_source.class[0]))
+    if (s->pinned == DC_STRATEGY_CSI || (s->snapshot && !o->copy_source.class[0]))
         return true;
     if (o->class.direct && s->direct && !s->attaches)
         return !dc_agent_pod_on(view, s->node, &pod);
@@ -238,7 +237,7 @@ static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, 
     }};
 }
 
-/* NULL: U names no such claim, or every node reaches its volume. */
+/* NULL: the claim names no such claim, or every node reaches its volume. */
 static const json_t *find_near_volume(struct dc_view *view, const struct dc_observation *s)
 {
     const char *name = dc_json_annotation(s->claim, DC_NOTE_NEAR_CLAIM);

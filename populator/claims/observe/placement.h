@@ -18,10 +18,11 @@
 /* Count all claims there are, once the caches are complete. */
 void dc_placements_load(struct dc_observer *observer, struct dc_view *view);
 /* From then on: a claim, hidden or not, has changed or is gone. */
-void dc_placements_note(struct dc_observer *observer, struct dc_view *view, const json_t *claim, bool gone);
+void dc_placements_note(struct dc_observer *observer, struct dc_view *view, const json_t *claim,
+                        bool gone);
 
 /*
- * For U, which has no node and no P yet: sets new_node and what goes with it in s->observed.agents, and for a Clone
+ * For the claim, which has no node and no hidden claim yet: sets new_node and what goes with it in s->observed.agents, and for a Clone
  * origin.node. needs: what the node must have.
  */
 void dc_place_volume(struct dc_view *view, struct dc_entry *e,
@@ -29,8 +30,8 @@ void dc_place_volume(struct dc_view *view, struct dc_entry *e,
 
 /* --- Fills --- */
 
-/* The node from which V is to be filled, while P names none; "": none suits. Borrowed from the view. */
+/* The node from which the volume is to be filled, while the hidden claim names none; "": none suits. Borrowed from the view. */
 const char *dc_place_fill(struct dc_view *view, const struct dc_node_needs *needs,
                           const struct dc_observation *s);
-/* Count the fill that P names, until it is over. */
+/* Count the fill that the hidden claim names, until it is over. */
 void dc_placements_note_fill(const struct dc_observation *s);

@@ -227,9 +227,9 @@ static bool names_origin(struct dc_view *view, const json_t *u, const char *uid)
            dc_json_text_is(origin, "metadata.uid", uid);
 }
 
-/* Whether U still needs this snapshot: its volume is being made from it, or is to be, unless it is spoilt. */
-static bool needs_snapshot(struct dc_view *view, const char *uid,
-                           const json_t *object, bool spoilt)
+/* Whether the claim still needs this snapshot: its volume is being made from it, or is to be, unless it is spoilt. */
+static bool needs_snapshot(struct dc_view *view, const char *uid, const json_t *object,
+                           bool spoilt)
 {
     char name[DC_HIDDEN_CLAIM_NAME_SIZE];
     const json_t *u = dc_view_by_uid(view, DC_KUBE_PVC, uid);
@@ -237,15 +237,16 @@ static bool needs_snapshot(struct dc_view *view, const char *uid,
 
     if (!u || dc_json_is_deleting(u) || dc_json_str(u, "spec.volumeName"))
         return false;
-    const json_t *p =
-        dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns, dc_hidden_claim_name(uid, name));
+    const json_t *p = dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
+                                  dc_hidden_claim_name(uid, name));
     if (p && !dc_json_is_deleting(p))
         return dc_json_text_is(p, "status.phase", "Pending");
     return !spoilt && names_origin(view, u, of ? of : "");
 }
 
 /* Each of them looks again when its own need ends, and the last one deletes: so none is woken by the others. */
-static bool is_shared(const struct dc_view *view, const char *uid, const json_t *object, bool spoilt)
+static bool is_shared(const struct dc_view *view, const char *uid, const json_t *object,
+                      bool spoilt)
 {
     char member[DC_UID_SIZE];
 
@@ -261,15 +262,17 @@ static bool is_shared(const struct dc_view *view, const char *uid, const json_t 
 /* An index does not know the hidden namespace, so the one that an object names is part of its keys. */
 static const char *namespace_of(const json_t *object)
 {
-    return dc_namespace(object)[0] ? dc_namespace(object) : dc_json_text_or_empty(object, "spec.volumeSnapshotRef.namespace");
+    return dc_namespace(object)[0]
+               ? dc_namespace(object)
+               : dc_json_text_or_empty(object, "spec.volumeSnapshotRef.namespace");
 }
 
 static void add_untaken_key(const json_t *snapshot, struct dc_keys *ret)
 {
     const char *name;
 
-    if (dc_shared_snapshot_is_ours(snapshot, namespace_of(snapshot), &name) && !dc_json_is_deleting(snapshot) &&
-        !dc_json_bool(snapshot, "status.readyToUse"))
+    if (dc_shared_snapshot_is_ours(snapshot, namespace_of(snapshot), &name) &&
+        !dc_json_is_deleting(snapshot) && !dc_json_bool(snapshot, "status.readyToUse"))
         dc_keys_add(ret, namespace_of(snapshot), dc_json_annotation(snapshot, DC_NOTE_ORIGIN));
 }
 
@@ -301,21 +304,26 @@ static void observe_snapshot(struct dc_view *view, const struct dc_entry *e,
     s->snapshot = s->content = NULL;
     if (!e->snapshot.name[0])
         return;
-    s->snapshot = dc_view_get(view, DC_KUBE_SNAPSHOT, view->config->volumes_ns, e->snapshot.name);
+    s->snapshot =
+        dc_view_get(view, DC_KUBE_SNAPSHOT, view->config->volumes_ns, e->snapshot.name);
     bool named =
         dc_json_str(s->snapshot, "spec.source.volumeSnapshotContentName") || !s->snapshot;
-    s->content = dc_view_get(view, DC_KUBE_SNAPSHOTCONTENT, NULL,
+    s->content = dc_view_get(
+        view, DC_KUBE_SNAPSHOTCONTENT, NULL,
         dc_shared_snapshot_content_name(
             e->snapshot.name, named ? NULL : dc_json_str(s->snapshot, "metadata.uid"), name));
     const json_t *known = s->snapshot ? s->snapshot : s->content;
     h->exists = known != NULL;
     h->complete = s->snapshot && s->content && !dc_json_is_deleting(s->snapshot) &&
                   !dc_json_is_deleting(s->content);
-    h->busy = !h->complete && e->snapshot.promised_ms > 0 && s->observed.now_ms - e->snapshot.promised_ms < SHARED_MS;
+    h->busy = !h->complete && e->snapshot.promised_ms > 0 &&
+              s->observed.now_ms - e->snapshot.promised_ms < SHARED_MS;
     h->deleting = dc_json_is_deleting(known);
     h->ready = h->complete && json_is_true(dc_json_at(s->snapshot, "status.readyToUse"));
     h->taking = is_being_taken(s->content);
-    h->spoilt = known && !s->hidden && (e->snapshot.spoilt || s->observed.origin.written || (e->at_rest && !e->snapshot.watched));
+    h->spoilt = known && !s->hidden &&
+                (e->snapshot.spoilt || s->observed.origin.written ||
+                 (e->at_rest && !e->snapshot.watched));
     h->shared = known && is_shared(view, e->uid, known, h->spoilt);
     h->other = known && origin[0] && !is_of(known, origin);
     h->error = dc_json_text_or_empty(s->content, "status.error.message");
@@ -326,14 +334,16 @@ static void add_member_keys(const json_t *object, struct dc_keys *ret)
     const char *name;
 
     /* The content of a claim's snapshot goes with that, and is not looked for by itself. */
-    if (dc_shared_snapshot_is_ours(object, namespace_of(object), &name) && !dc_json_at(object, "spec.source.volumeHandle"))
+    if (dc_shared_snapshot_is_ours(object, namespace_of(object), &name) &&
+        !dc_json_at(object, "spec.source.volumeHandle"))
         dc_add_member_keys(object, namespace_of(object), ret);
 }
 
 /* The name of a snapshot that is for the claim; "": none. origin: of that alone; NULL: of any. */
 static const char *find_snapshot(struct dc_view *view, const char *uid, const char *origin)
 {
-    static const struct dc_index indexes[] = {{DC_KUBE_SNAPSHOT, add_member_keys}, {DC_KUBE_SNAPSHOTCONTENT, add_member_keys}};
+    static const struct dc_index indexes[] = {{DC_KUBE_SNAPSHOT, add_member_keys},
+                                              {DC_KUBE_SNAPSHOTCONTENT, add_member_keys}};
     const char *ns = view->config->volumes_ns, *name;
     const json_t *object;
     size_t i;
@@ -342,7 +352,8 @@ static const char *find_snapshot(struct dc_view *view, const char *uid, const ch
         const json_t *found = dc_view_find(view, &indexes[k], ns, uid);
 
         json_array_foreach (found, i, object)
-            if (dc_shared_snapshot_is_ours(object, ns, &name) && (!origin || is_of(object, origin)))
+            if (dc_shared_snapshot_is_ours(object, ns, &name) &&
+                (!origin || is_of(object, origin)))
                 return name;
     }
     return "";
@@ -360,7 +371,8 @@ void dc_entry_take_snapshot(struct dc_entry *e, const char *name)
 static void follow_snapshot(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     observe_snapshot(view, e, s);
-    if (s->observed.shared_snapshot.exists || (e->snapshot.name[0] && !e->snapshot.seen && s->observed.shared_snapshot.busy))
+    if (s->observed.shared_snapshot.exists ||
+        (e->snapshot.name[0] && !e->snapshot.seen && s->observed.shared_snapshot.busy))
         return;
     const char *found = find_snapshot(view, e->uid, NULL);
     if (!found[0] && !e->snapshot.seen)

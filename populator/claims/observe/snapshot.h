@@ -2,14 +2,14 @@
 /*
  * observe/snapshot.h - the snapshot in the hidden namespace that a Clone goes through.
  *
- * A driver can restore a snapshot of P's own namespace only, so one is made there:
+ * A driver can restore a snapshot of the hidden claim's own namespace only, so one is made there:
  *     of a VolumeSnapshot   a content (Retain) with the handle of the other's content, and a
  *                           VolumeSnapshot that names it. The content is made first.
  *     of a claim            a VolumeSnapshot, and the content (Delete) that snapshot-controller would
  *                           make for it, with the handle of the claim's volume, which is not of this
  *                           namespace. csi-snapshotter takes the snapshot. The content is made second,
  *                           as its name has the UID of the other.
- * Both have our label, and say in an annotation for which U's they are.
+ * Both have our label, and say in an annotation which claim they are for.
  */
 #pragma once
 #include "base/json.h"
@@ -17,10 +17,10 @@
 #include "observe/observation.h"
 
 #define DC_CLONE_MEMBERS_MAX \
-    500 /* U's that share one snapshot: 37 bytes each in an annotation */
+    500 /* The claim's that share one snapshot: 37 bytes each in an annotation */
 
 /*
- * "clone-<uid>-<beginning of origin's>": the VolumeSnapshot that is made when U is the first who needs
+ * "clone-<uid>-<beginning of origin's>": the VolumeSnapshot that is made when the claim is the first who needs
  * it. What is of an earlier source may still be there, under another name.
  */
 const char *dc_shared_snapshot_name(const char *uid, const char *origin,
@@ -35,7 +35,8 @@ bool dc_shared_snapshot_is_ours(const json_t *object, const char *volumes_ns, co
 /* From now on this is the snapshot for the claim; "": none. */
 void dc_entry_take_snapshot(struct dc_entry *e, const char *name);
 /* Our snapshot as the plan sees it. What the Clone names is in *s already. */
-void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);
+void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
+                               struct dc_observation *s);
 
 /* Whether a VolumeSnapshotClass names Secrets by the snapshot. */
 bool dc_class_names_snapshot(const json_t *class);
@@ -46,10 +47,10 @@ bool dc_class_lists_with_secret(const json_t *class);
 
 /* What both objects are made of. */
 struct dc_shared_snapshot_spec {
-    const char *volumes_ns, *name; /* of our snapshot                              */
-    const char *members;           /* UIDs with blanks between                     */
-    const json_t *origin;          /* the claim, or the other snapshot             */
-    const json_t *origin_volume;   /* its PersistentVolume, or its content         */
+    const char *volumes_ns, *name; /* of our snapshot */
+    const char *members;           /* UIDs with blanks between */
+    const json_t *origin;          /* the claim, or the other snapshot */
+    const json_t *origin_volume;   /* its PersistentVolume, or its content */
     const json_t *class;           /* VolumeSnapshotClass: of a claim's; of the other content,
                                       NULL when it has none, or that is gone       */
     const char *node;              /* from where the volume can be reached; "": any */

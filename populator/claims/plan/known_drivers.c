@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/known_drivers.c - see known_drivers.h.
+ * plan/known_drivers.c - the table of CSI drivers whose volumes a node agent may fill.
  *
  * A driver is in the table if its sources and manifests show all of this:
  *
@@ -9,7 +9,7 @@
  *   request    it takes from the request alone what it needs: paths, capability, Secrets, and the publish
  *              context, which our VolumeAttachment has as kubelet's would
  *   no pods    it looks for no pod that uses the volume, and needs nothing of one
- *   the end    after unpublish, unstage and detach the volume can be staged anew, here or elsewhere
+ *   the end    after unpublish, unstage and detach the volume can be staged again, here or elsewhere
  *
  * Not in it, so that worker pods fill their volumes:
  *

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/observed_source.h - the part of observed.h about S: what it needs, what a Clone names. */
+/* plan/observed_source.h - the part of observed.h about the source: what it needs, what a Clone names. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,122 +17,122 @@ struct dc_obs_source {
     bool exists;
     const char *uid;
     int64_t generation;
-    const char *refusal; /* why its spec cannot be used; "": it can               */
+    const char *refusal; /* why its spec cannot be used; "": it can */
     bool node_pulls; /* an image that the node's container runtime pulls, for a pod of ours */
 };
 
 /* Secrets and ConfigMaps that the source names. */
 enum dc_secrets_state { DC_SECRETS_UNREAD, DC_SECRETS_READY, DC_SECRETS_MISSING };
 struct dc_obs_secrets {
-    enum dc_secrets_state state; /* READY also when none is named                 */
-    const char *problem;         /* MISSING: what is missing                      */
-    bool of_volume;              /* MISSING: V's driver needs it, not the source  */
-    unsigned tries;              /* MISSING: how often it was looked for          */
-    uint64_t at_ms;              /* MISSING: when it was last looked for          */
+    enum dc_secrets_state state; /* READY also when none is named */
+    const char *problem;         /* MISSING: what is missing */
+    bool of_volume;              /* MISSING: the volume's driver needs it, not the source */
+    unsigned tries;              /* MISSING: how often it was looked for */
+    uint64_t at_ms;              /* MISSING: when it was last looked for */
 };
 
 enum dc_probe_state { DC_PROBE_NONE, DC_PROBE_OK, DC_PROBE_FAILED };
 struct dc_obs_probe {          /* the look at the source's head */
-    enum dc_probe_state state; /* of S as it is now, else NONE                    */
-    uint64_t virtual_bytes;    /* 0: not known                                    */
+    enum dc_probe_state state; /* of the source as it is now, else NONE */
+    uint64_t virtual_bytes;    /* 0: not known */
     const char *reason, *message;
     bool retryable;
     struct dc_cause cause;
-    unsigned tries; /* FAILED: failures in a row                       */
-    uint64_t at_ms; /* FAILED: when                                    */
+    unsigned tries; /* FAILED: failures in a row */
+    uint64_t at_ms; /* FAILED: when */
 };
 
 /* How a Clone is done: by the driver, or by an agent that reads one volume and writes the other. */
-enum dc_way { DC_WAY_NONE, DC_WAY_CSI, DC_WAY_COPY };
+enum dc_strategy { DC_STRATEGY_NONE, DC_STRATEGY_CSI, DC_STRATEGY_COPY };
 
-/* What a Clone names: another claim, or a snapshot. All but clone is void when S is no Clone. */
+/* What a Clone names: another claim, or a snapshot. All but clone is void when the source is no Clone. */
 struct dc_obs_origin {
     bool clone;
-    bool snapshot; /* it names a VolumeSnapshot, else a claim                        */
+    bool snapshot; /* it names a VolumeSnapshot, else a claim */
     const char *ns, *name;
-    const char *uid;             /* "": it is not there                                     */
-    enum dc_way pinned;          /* spec.strategy                                           */
-    bool granted;                /* its namespace lets U's use it, or is U's                */
-    bool covered;                /* ... and has done so since before there was P            */
-    const char *ungranted;       /* what a DataVolume lacks to do without a grant; ""       */
-    bool grants_known;           /* the kind ReferenceGrant is in the cluster               */
-    bool snapshots_known;        /* the kinds of snapshots are                              */
-    bool exists;                 /* ... and is not going                                    */
-    bool ready;                  /* a claim: Bound to a volume; a snapshot: readyToUse      */
-    const char *problem;         /* why a snapshot is not ready, as its status says; ""     */
-    const char *driver, *volume; /* of CSI; volume: the claim's PersistentVolume     */
-    const char *snapshot_class;  /* a VolumeSnapshotClass of that driver; "": none   */
-    const char *classless;       /* why there is none that can be used               */
+    const char *uid;         /* "": it is not there */
+    enum dc_strategy pinned; /* spec.strategy */
+    bool granted;            /* its namespace lets the claim's use it, or is the claim's */
+    bool covered;            /* ... and has done so since before there was the hidden claim */
+    const char *ungranted;   /* what a DataVolume lacks to do without a grant; "" */
+    bool grants_known;       /* the kind ReferenceGrant is in the cluster */
+    bool snapshots_known;    /* the kinds of snapshots are */
+    bool exists;             /* ... and is not going */
+    bool ready;              /* a claim: Bound to a volume; a snapshot: readyToUse */
+    const char *problem;     /* why a snapshot is not ready, as its status says; "" */
+    const char *driver, *volume; /* of CSI; volume: the claim's PersistentVolume */
+    const char *snapshot_class;  /* a VolumeSnapshotClass of that driver; "": none */
+    const char *classless;       /* why there is none that can be used */
     bool block;
-    uint64_t bytes;   /* what a volume of it needs at least                          */
-    bool on_selected; /* U's selected node can reach it                              */
-    const char *node; /* where it is, when it is of one node; ""                     */
-    bool direct;      /* the agents may call its driver                              */
-    bool attaches;    /* its driver needs a VolumeAttachment                         */
+    uint64_t bytes;   /* what a volume of it needs at least */
+    bool on_selected; /* The claim's selected node can reach it */
+    const char *node; /* where it is, when it is of one node; "" */
+    bool direct;      /* the agents may call its driver */
+    bool attaches;    /* its driver needs a VolumeAttachment */
     const char *user; /* of a claim, who has it: "pod web-0", "node node-2"; "": nobody */
     bool
-        written; /* user can write to it, and the Clone stands for CDI's, which take only a disk at rest */
+        written; /* user can write to it, and the Clone is one of CDI's, which take only a disk at rest */
     bool
         skips_journal; /* its driver ignores the journal of a file system that a pod has read-only */
     bool unfilled; /* of a claim: its volume lacks the data of its own source */
 };
 
-/* What is next for the driver's clone of a twin that is a device: see claims/device_clone.h. */
+/* What is next for the driver's clone of a second PersistentVolume that is a device: see agents/device_clone.h. */
 enum dc_device_clone_step {
     DC_DEVICE_CLONE_NONE, /* none is needed */
     DC_DEVICE_CLONE_CREATE,
     DC_DEVICE_CLONE_WAIT,
     DC_DEVICE_CLONE_BIND,
     DC_DEVICE_CLONE_READY,
-    DC_DEVICE_CLONE_REFUSED, /* the pod has the twin itself */
+    DC_DEVICE_CLONE_REFUSED, /* the pod has the second volume itself */
 };
 
 /*
  * A claim in the hidden namespace from which is copied: of a volume that the source's driver makes from
- * a snapshot; or, for a pod, of a second PersistentVolume for the source's own volume, its twin.
+ * a snapshot; or, for a pod, of a second PersistentVolume for the source's own volume.
  */
 struct dc_obs_copy_source {
     bool exists, deleting;
-    bool ready;         /* Bound to a volume                                        */
-    bool made;          /* there is a volume for it that it has to name              */
-    bool foreign;       /* Bound to a volume that was not made for it               */
-    bool returned;      /* ... and that is not its any more                         */
-    const char *volume; /* that; ""                                                 */
+    bool ready;         /* Bound to a volume */
+    bool made;          /* there is a volume for it that it has to name */
+    bool foreign;       /* Bound to a volume that was not made for it */
+    bool returned;      /* ... and that is not its any more */
+    const char *volume; /* that; "" */
     const char
         *second_volume_of; /* the source's own PersistentVolume; "": made from a snapshot */
-    bool half;             /* claim or PersistentVolume of a twin is missing           */
-    bool other;            /* made from another snapshot's source than S names         */
-    const char *class;     /* in which one can be made; "": there is none              */
-    const char *problem;   /* the provisioner's; ""                                    */
-    enum dc_device_clone_step device; /* while there is no P */
+    bool half;             /* a second PersistentVolume lacks its claim */
+    bool other;            /* made from another snapshot's source than the source names */
+    const char *class;     /* in which one can be made; "": there is none */
+    const char *problem;   /* the provisioner's; "" */
+    enum dc_device_clone_step device; /* while there is no hidden claim */
 };
 
 /*
- * The snapshot in the hidden namespace from which the driver makes P's volume. One may serve
+ * The snapshot in the hidden namespace from which the driver makes the hidden claim's volume. One may serve
  * several claims.
  */
 struct dc_obs_shared_snapshot {
-    bool exists;       /* any of it, made for U (too)                                */
-    bool complete;     /* all of it, and none is going                               */
-    bool deleting;     /* nothing to do but wait for its end                         */
-    bool ready;        /* can be restored from                                       */
-    bool taking;       /* the driver is being asked for it                           */
-    bool shared;       /* another claim than U still needs it                        */
+    bool exists;       /* any of it, made for the claim (too) */
+    bool complete;     /* all of it, and none is going */
+    bool deleting;     /* nothing to do but wait for its end */
+    bool ready;        /* can be restored from */
+    bool taking;       /* the driver is being asked for it */
+    bool shared;       /* another claim than the claim still needs it */
     bool busy;         /* not complete: another claim's turn sees to it, or to one like it */
-    bool other;        /* of another source than S names                             */
-    bool spoilt;       /* origin.written was seen since it was asked for, and no P   */
-    const char *error; /* why it is not ready; ""                                    */
+    bool other;        /* of another source than the source names */
+    bool spoilt;       /* origin.written was seen since it was asked for, and no hidden claim */
+    const char *error; /* why it is not ready; "" */
 };
 
 /*
- * What is copied is read from another node than P's, whose agent exports it to the fill. Or an agent there waits
+ * What is copied is read from another node than the hidden claim's, whose agent exports it to the fill. Or an agent there waits
  * for the first bytes of an upload in place of a pod.
  */
 struct dc_obs_export {
-    const char *node;       /* P's note; "": it is not                                */
+    const char *node;       /* The hidden claim's note; "": it is not */
     bool agent, gone, down; /* a ready one there; no such node; one that is not up */
-    bool over;              /* of P's generation: that agent has let go of it         */
-    unsigned lost;          /* tries in a row to have it do so that failed            */
-    uint64_t at_ms;         /* lost: when                                             */
-    const char *message;    /* lost: why                                              */
+    bool over;              /* of the hidden claim's generation: that agent has let go of it */
+    unsigned lost;          /* tries in a row to have it do so that failed */
+    uint64_t at_ms;         /* lost: when */
+    const char *message;    /* lost: why */
 };

@@ -4,7 +4,7 @@
  *
  * Deletion comes before every look at the source, the class or the node: a claim that is going
  * must go, whatever else is missing. A claim that is bound comes next, and a volume that already
- * belongs to U before anything that P might say.
+ * belongs to the claim before anything that the hidden claim might say.
  */
 #include "plan/plan.h"
 

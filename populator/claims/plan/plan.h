@@ -3,7 +3,7 @@
  * plan/plan.h - from what is known about a claim to the one thing to do next, and what to tell.
  *
  * A pure function: no clock, no I/O, no log, no memory. Everything that could go wrong between
- * two steps (a crash, a stale snapshot, a reordered event) is met by planning again.
+ * two steps (a crash, a stale observation, a reordered event) is met by planning again.
  */
 #pragma once
 #include <stdbool.h>
@@ -12,40 +12,46 @@
 #include "plan/observed.h"
 
 /* What to do. Every write carries preconditions (UID, resourceVersion, claimRef). */
-#define DC_ACTIONS(X)                                                                        \
-    X(REST, "nothing, until something changes or wait_ms has passed")                        \
-    X(FORGET, "nothing, ever: drop what is kept in memory about U")                          \
-    X(ADD_FINALIZER, "our finalizer on U")                                                   \
-    X(READ_SECRETS, "read what the source names from U's namespace")                         \
-    X(PROBE, "look at the source's head from node")                                          \
-    X(SHARE_SNAPSHOT, "make the snapshot in the hidden namespace, or what of it is missing")      \
-    X(CREATE_COPY_SOURCE, "a volume from that snapshot, to be copied; for node when not empty")    \
-    X(CREATE_SECOND_VOLUME, "the source's volume under a second name, to be copied by a pod")         \
-    X(CLONE_DEVICE, "have the driver clone that twin, or name the volume that it has made")  \
-    X(CREATE_HIDDEN_CLAIM, "make P, whole; for node when that is not empty")                        \
-    X(ASK_VOLUME, "have a volume made for P, which has waited for somebody who sends")       \
-    X(BIND_HIDDEN, "name the volume that was made for a hidden claim in that claim")         \
-    X(RETURN_VOLUME, "take a volume that was not made for it from a hidden claim")           \
-    X(FREE_VOLUME, "take the reservation off a volume that was given back")                  \
-    X(STRIP_NODE, "take the selected node off U: the provisioner wants another one")         \
-    X(RECORD_FILL, "write node and generation on P, before any fill with them begins")       \
-    X(ATTACH, "our VolumeAttachment of V to node")                                           \
-    X(CREATE_WORKER, "the pod that fills V, with its certificate; or both, if it takes two") \
-    X(START_FILL, "tell the agent on node to fill, or find that it does; then watch it")     \
-    X(RECORD_CHECKPOINT, "on P, from where another pod can go on")                           \
-    X(RECORD_DONE, "the completion marker on P")                                             \
-    X(RECORD_FAILED, "reason and message on P: ended for good")                              \
-    X(REBIND, "give V to U")                                                                 \
-    X(END_EXPORT, "have the agent on node let go of what the fill takes from there")        \
-    X(CANCEL_FILL, "have the agent on node stop and let go of V")                            \
-    X(DELETE_WORKER, "delete the pod that fills V, and one that lends to it")                \
-    X(DETACH, "delete our VolumeAttachment of V")                                            \
-    X(RECLAIM_DELETE, "V's reclaim policy to Delete: it dies with P")                        \
-    X(DELETE_HIDDEN_CLAIM, "delete P")                                                              \
-    X(RELEASE_HIDDEN_CLAIM, "our finalizer off P")                                                  \
-    X(DELETE_COPY_SOURCE, "delete the hidden claim from which was copied, and a twin")               \
-    X(DELETE_SNAPSHOT, "delete the snapshot in the hidden namespace")                          \
-    X(DROP_FINALIZER, "our finalizer off U")
+#define DC_ACTIONS(X)                                                                         \
+    X(REST, "nothing, until something changes or wait_ms has passed")                         \
+    X(FORGET, "nothing, ever: drop what is kept in memory about the claim")                   \
+    X(ADD_FINALIZER, "our finalizer on the claim")                                            \
+    X(READ_SECRETS, "read what the source names from the claim's namespace")                  \
+    X(PROBE, "look at the source's head from node")                                           \
+    X(SHARE_SNAPSHOT, "make the snapshot in the hidden namespace, or what of it is missing")  \
+    X(CREATE_COPY_SOURCE,                                                                     \
+      "a volume from that snapshot, to be copied; for node when not empty")                   \
+    X(CREATE_SECOND_VOLUME, "the source's volume under a second name, to be copied by a pod") \
+    X(CLONE_DEVICE,                                                                           \
+      "have the driver clone that second volume, or name the volume that it has made")        \
+    X(CREATE_HIDDEN_CLAIM, "make the hidden claim, whole; for node when that is not empty")   \
+    X(ASK_VOLUME,                                                                             \
+      "have a volume made for the hidden claim, which has waited for somebody who sends")     \
+    X(BIND_HIDDEN, "name the volume that was made for a hidden claim in that claim")          \
+    X(RETURN_VOLUME, "take a volume that was not made for it from a hidden claim")            \
+    X(FREE_VOLUME, "take the reservation off a volume that was given back")                   \
+    X(STRIP_NODE, "take the selected node off the claim: the provisioner wants another one")  \
+    X(RECORD_FILL,                                                                            \
+      "write node and generation on the hidden claim, before any fill with them begins")      \
+    X(ATTACH, "our VolumeAttachment of the volume to node")                                   \
+    X(CREATE_WORKER,                                                                          \
+      "the pod that fills the volume, with its certificate; or both, if it takes two")        \
+    X(START_FILL, "tell the agent on node to fill, or find that it does; then watch it")      \
+    X(RECORD_CHECKPOINT, "on the hidden claim, from where another pod can go on")             \
+    X(RECORD_DONE, "the completion marker on the hidden claim")                               \
+    X(RECORD_FAILED, "reason and message on the hidden claim: ended for good")                \
+    X(REBIND, "give the volume to the claim")                                                 \
+    X(END_EXPORT, "have the agent on node let go of what the fill takes from there")          \
+    X(CANCEL_FILL, "have the agent on node stop and let go of the volume")                    \
+    X(DELETE_WORKER, "delete the pod that fills the volume, and one that exports for it")     \
+    X(DETACH, "delete our VolumeAttachment of the volume")                                    \
+    X(RECLAIM_DELETE, "the volume's reclaim policy to Delete: it dies with the hidden claim") \
+    X(DELETE_HIDDEN_CLAIM, "delete the hidden claim")                                         \
+    X(RELEASE_HIDDEN_CLAIM, "our finalizer off the hidden claim")                             \
+    X(DELETE_COPY_SOURCE,                                                                     \
+      "delete the hidden claim from which was copied, and a second volume")                   \
+    X(DELETE_SNAPSHOT, "delete the snapshot in the hidden namespace")                         \
+    X(DROP_FINALIZER, "our finalizer off the claim")
 
 enum dc_action_kind {
 #define X(name, text) DC_ACT_##name,
@@ -70,11 +76,11 @@ enum dc_event_type { DC_EVENT_NONE, DC_EVENT_NORMAL, DC_EVENT_WARNING, DC_EVENT_
 
 #define DC_REPORT_SIZE 640
 
-/* For U's owner: goes to the Population's condition and, with an event type, to an Event on U. */
+/* For the claim's owner: goes to the Population's condition and, with an event type, to an Event on the claim. */
 struct dc_report {
     enum dc_phase phase;
     enum dc_event_type event;
-    const char *reason; /* CamelCase; static, or borrowed from the snapshot */
+    const char *reason; /* CamelCase; static, or borrowed from the observation */
     char message[DC_REPORT_SIZE];
     /* The error that the message tells of, without advice; borrowed from the observation, or static. NULL: none. */
     const char *error; /* "": it is the whole message */
@@ -83,30 +89,28 @@ struct dc_report {
 
 struct dc_action {
     enum dc_action_kind kind;
-    uint64_t wait_ms; /* REST: plan again after so long; 0: only when something changes  */
-    const char *node; /* borrowed from the snapshot; "" where the action needs none      */
-    const char *from; /* CREATE_HIDDEN_CLAIM, RECORD_FILL: see struct dc_obs_export; "": there */
-    const char *provisioner; /* ASK_VOLUME: who makes it; borrowed                     */
-    int64_t generation; /* RECORD_FILL, *_FILL, CREATE_WORKER: fencing number              */
-    bool later;         /* START_FILL: without V, until somebody sends an upload           */
-    bool sends;         /* RECORD_FILL: somebody sends an upload, and V is attached for it */
-    bool defers;        /* CREATE_HIDDEN_CLAIM: no volume is made before somebody sends an upload */
-    bool worker;        /* CREATE_HIDDEN_CLAIM: a pod is to fill it                               */
-    bool two_pods;      /* ... and another one to read what is copied, where that is       */
-    bool releases;      /* RECORD_DONE: our finalizer off P with it                        */
+    uint64_t wait_ms; /* REST: plan again after so long; 0: only when something changes */
+    const char *node; /* borrowed from the observation; "" where the action needs none */
+    const char
+        *from; /* CREATE_HIDDEN_CLAIM, RECORD_FILL: see struct dc_obs_export; "": there */
+    const char *provisioner; /* ASK_VOLUME: who makes it; borrowed */
+    int64_t generation;      /* RECORD_FILL, *_FILL, CREATE_WORKER: fencing number */
+    bool later;  /* START_FILL: without the volume, until somebody sends an upload */
+    bool sends;  /* RECORD_FILL: somebody sends an upload, and the volume is attached for it */
+    bool defers; /* CREATE_HIDDEN_CLAIM: no volume is made before somebody sends an upload */
+    bool worker; /* CREATE_HIDDEN_CLAIM: a pod is to fill it */
+    bool two_pods; /* ... and another one to read what is copied, where that is */
+    bool releases; /* RECORD_DONE: our finalizer off the hidden claim with it */
     bool
         unused; /* RELEASE_HIDDEN_CLAIM, DROP_FINALIZER: and Kubernetes' own, which is for pods: none has it */
-    bool discards;   /* DELETE_HIDDEN_CLAIM: something went wrong and P will be made anew      */
-    bool rejects;    /* DELETE_HIDDEN_CLAIM: no volume could be made for the node of our choice */
-    bool by_pod;     /* DELETE_HIDDEN_CLAIM: the next one is for a pod, as agents cannot fill it */
-    enum dc_way way; /* CREATE_HIDDEN_CLAIM of a Clone                                         */
-    const char *why; /* that way; static                                                */
+    bool
+        discards; /* DELETE_HIDDEN_CLAIM: something went wrong and the hidden claim will be made again */
+    bool rejects; /* DELETE_HIDDEN_CLAIM: no volume could be made for the node of our choice */
+    bool by_pod;  /* DELETE_HIDDEN_CLAIM: the next one is for a pod, as agents cannot fill it */
+    enum dc_strategy strategy; /* CREATE_HIDDEN_CLAIM of a Clone */
+    const char *why;           /* that strategy; static */
     struct dc_report report;
 };
-
-/* In a report of a failure, between what was wrong and what a person can do about it. */
-#define DC_PLAN_REMEDY      "; correct "
-#define DC_PLAN_REMEDY_SIZE "; delete the claim and make it again with a larger size"
 
 /* Of copies and exports alike; takes the name of the claim that is read. */
 #define DC_PLAN_DEVICE_SHARED                                                                 \
@@ -131,3 +135,20 @@ bool dc_plan_passes(const char *reason, bool retryable);
 
 /* The wait before try n + 1, n >= 1: 0.5 s doubled each time up to 60 s, 25 % either way. */
 uint64_t dc_plan_backoff_ms(unsigned n, uint8_t jitter);
+
+/*
+ * An ordinary wait that does not end becomes a warning. No clock of its own.
+ *
+ * Provisioners, attachers, kubelet and kube-controller-manager say nothing when they do not run, or are stuck.
+ */
+#define DC_STALL_MINUTES 10u
+
+/* Of one claim. Zero-initialise. */
+struct dc_stall {
+    uint64_t hash,
+        since_ms; /* of what it waits for, and how far its fill is; 0: it does not wait */
+};
+
+/* After each plan: may turn the report into a warning with the same reason, and sets a time to look again. */
+void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_t pulled_bytes,
+                    struct dc_action *a);

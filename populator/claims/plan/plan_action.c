@@ -4,8 +4,10 @@
 #include <stdio.h>
 
 #include "base/backoff.h"
+#include "base/hash.h"
 #include "base/num.h"
 #include "base/text.h"
+#include "plan/plan.h"
 #include "plan/steps.h"
 
 const char *dc_action_name(enum dc_action_kind kind)
@@ -120,4 +122,102 @@ bool plan_record(const char *node, int64_t generation, struct dc_action *a)
     a->node = node;
     a->generation = generation;
     return plan_do(a, DC_ACT_RECORD_FILL);
+}
+
+/* --- Failures --- */
+
+/*
+ * Which failures end a fill, and what a person has to change after one.
+ *
+ * Only what a person alone can correct ends a fill: the source, its credentials, the size. All
+ * else gets better by itself, however long it takes (a driver that is away, a server that is down, a
+ * full node), and is tried for ever, as kubelet does. So is a reason that nobody has heard of.
+ */
+
+static enum dc_remedy find_remedy(const char *reason, bool retryable)
+{
+    struct dc_err err;
+
+    dc_err_from_record(&(struct dc_err_record){reason, "", "", .temporary = retryable}, &err);
+    return dc_err_remedy(&err);
+}
+
+bool dc_plan_passes(const char *reason, bool retryable)
+{
+    return find_remedy(reason, retryable) == DC_REMEDY_RETRY;
+}
+
+void plan_add_error(struct dc_action *a, const char *error, struct dc_cause cause)
+{
+    if (cause.remedy == DC_REMEDY_NONE)
+        cause.remedy = find_remedy(a->report.reason, a->report.phase != DC_PHASE_Failed);
+    a->report.error = error;
+    a->report.cause = cause;
+}
+
+void plan_report_remedy(const struct dc_observed *o, const char *reason, const char *message,
+                        struct dc_cause cause, struct dc_action *a)
+{
+    /* What of an Import is to be corrected; NULL: the claim's size. */
+    static const char *const advice[] = {
+        [DC_REMEDY_SOURCE] = "the file, or its url",
+        [DC_REMEDY_ACCESS] =
+            "its url, or the Secret in secretRef, or the ConfigMap in certConfigMap",
+        [DC_REMEDY_SPEC] = "the file, or the spec",
+        [DC_REMEDY_CONTENT] = "the file, or spec.checksum",
+        [DC_REMEDY_LARGER_VOLUME] = NULL,
+    };
+    const char *kind = o->claim.source_kind, *name = o->claim.source_name;
+    const char *what = advice[find_remedy(reason, false)];
+    bool import = plan_same(kind, "Import");
+
+    if (!what)
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
+                    "%.400s; delete the claim and make it again with a larger size", message);
+    else
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
+                    "%.300s; correct %s%s %s%s; to start over, change that %s or annotate the "
+                    "claim with populator.cdi.kubevirt.io/retry",
+                    message, import ? what : "", import ? " of Import" : kind, name,
+                    import ? "" : " or what it brings", kind);
+    plan_add_error(a, message, cause);
+}
+
+/* --- Stalls --- */
+
+#define STALL_MS (DC_STALL_MINUTES * UINT64_C(60000))
+
+/* A warning has said what is wrong; and people may take as long as they like. */
+static bool is_ordinary_wait(const struct dc_action *a)
+{
+    const struct dc_report *r = &a->report;
+
+    return a->kind == DC_ACT_REST && r->event != DC_EVENT_WARNING &&
+           r->phase != DC_PHASE_NONE && r->phase != DC_PHASE_Succeeded &&
+           r->phase != DC_PHASE_Failed && !plan_same(r->reason, "WaitForFirstConsumer") &&
+           !plan_same(r->reason, "WaitingForUpload");
+}
+
+void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_t pulled_bytes,
+                    struct dc_action *a)
+{
+    if (!is_ordinary_wait(a)) {
+        stall->hash = 0;
+        return;
+    }
+    const struct dc_report was = a->report;
+    uint64_t hash =
+        (dc_hash_text(was.message) + pulled_bytes + o->fill.durable_bytes) | UINT64_C(1) << 63;
+
+    if (hash != stall->hash)
+        *stall = (struct dc_stall){hash, o->now_ms};
+    if (o->now_ms - stall->since_ms < STALL_MS)
+        plan_wake_within(a, stall->since_ms + STALL_MS - o->now_ms);
+    else
+        plan_report(
+            a, was.phase, DC_EVENT_WARNING, was.reason,
+            "%.400s; nothing has moved for %u minutes: unless the storage is that slow, an "
+            "administrator has to look at the CSI driver and the events in the hidden "
+            "namespace",
+            was.message, DC_STALL_MINUTES);
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_cleanup.c - taking down: a claim that is deleted or gone, a P that is discarded.
+ * plan/plan_cleanup.c - taking down: a claim that is deleted or gone, a hidden claim that is discarded.
  *
- * Order: the fill first (no volume is pulled from under a writer), then V's reclaim policy, then
- * P, then our finalizer on P, and U's finalizer only when P is really gone, or U waited for an upload,
- * or that takes too long: what is hidden names U by its UID, and is taken down without it just as well.
+ * Order: the fill first (no volume is pulled from under a writer), then the volume's reclaim policy, then
+ * the hidden claim, then our finalizer on the hidden claim, and the claim's finalizer only when the hidden claim is really gone, or the claim waited for an upload,
+ * or that takes too long: what is hidden names the claim by its UID, and is taken down without it just as well.
  */
 #include "plan/steps.h"
 
@@ -40,7 +40,7 @@ bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, o->copy_source.deleting ? DC_ACT_REST : DC_ACT_DELETE_COPY_SOURCE);
 }
 
-/* V still belongs to P, so it dies with it. */
+/* The volume still belongs to the hidden claim, so it dies with it. */
 static bool names_hidden_claim(const struct dc_observed *o)
 {
     return plan_same(o->volume.claim_uid, o->hidden.uid);
@@ -84,7 +84,7 @@ bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_CANCEL_FILL);
 }
 
-/* One more action until nothing of ours writes V or holds it. False: nothing does. */
+/* One more action until nothing of ours writes the volume or holds it. False: nothing does. */
 static bool stop_using_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (plan_drop_worker(o, a))
@@ -98,7 +98,7 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
 
-    if (!p->ours) /* an attachment is of a P that was taken away by force */
+    if (!p->ours) /* an attachment is of a hidden claim that was taken away by force */
         return plan_drop_worker(o, a) || plan_detach(o, a) || plan_drop_copy_source(o, a) ||
                plan_drop_snapshot(o, a);
     if (stop_using_volume(o, a))
@@ -125,7 +125,7 @@ bool plan_start_over(const struct dc_observed *o, struct dc_action *a)
     return more;
 }
 
-/* U goes at once, as Kubernetes has nothing to protect either: no volume, and no pod that has U. */
+/* The claim goes at once, as Kubernetes has nothing to protect either: no volume, and no pod that has the claim. */
 static bool release_claim(const struct dc_observed *o, struct dc_action *a)
 {
     a->unused = !plan_set(o->claim.volume_name) && !o->claim.used;
@@ -161,10 +161,41 @@ bool plan_ending(const struct dc_observed *o, struct dc_action *a)
                 "the claim is deleted; its fill is stopped and discarded");
     bool held = u->exists && u->finalizer;
     bool awaits = o->hidden.ours && !plan_set(o->hidden.populated);
-    /* Thousands may wait for uploads, and be deleted together: P goes after U, as a volume does. */
+    /* Thousands may wait for uploads, and be deleted together: the hidden claim goes after the claim, as a volume does. */
     bool goes_first = held && awaits && plan_same(u->source_kind, "Upload");
 
     if (goes_first ? stop_using_volume(o, a) : plan_discard(o, a))
         return limit_hold(o, a);
     return held ? release_claim(o, a) : plan_do(a, DC_ACT_FORGET);
+}
+
+/* --- Uninstalling --- */
+
+/*
+ * Decant is being uninstalled: claims that are not filled are let go of.
+ *
+ * Without a controller nobody could delete a claim that has our finalizer, nor the namespace of hidden
+ * claims. A volume that is filled already goes to its claim in the usual way.
+ */
+
+/* The cluster has bound it, or is about to: what is left to do there takes a moment. */
+static bool is_filled(const struct dc_observed *o)
+{
+    const struct dc_obs_claim *u = &o->claim;
+
+    return plan_set(u->volume_name) || u->lost || plan_same(o->volume.claim_uid, u->uid) ||
+           (o->hidden.ours && plan_set(o->hidden.populated));
+}
+
+bool plan_release(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->releasing || is_filled(o))
+        return false;
+    plan_report(
+        a, DC_PHASE_Pending, DC_EVENT_WARNING, "Uninstalling",
+        "Decant is being uninstalled: nothing fills this claim until it is installed again; "
+        "then it starts over");
+    if (plan_discard(o, a))
+        return true;
+    return plan_do(a, o->claim.finalizer ? DC_ACT_DROP_FINALIZER : DC_ACT_FORGET);
 }

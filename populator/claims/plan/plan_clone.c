@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_clone.c - a Clone: who may, by which way, and the snapshot that it goes through. Where the
+ * plan/plan_clone.c - a Clone: who may, by which strategy, and the snapshot that it goes through. Where the
  * driver cannot, it is copied: plan_copy.c.
  *
  * Permission is asked before anything is looked at, so that nobody learns what there is in another
@@ -96,14 +96,14 @@ static const char *not_csi(const struct dc_observed *o)
     return NULL;
 }
 
-/* By which way; a->way and a->why say so. True: by none. */
-static bool choose_way(const struct dc_observed *o, struct dc_action *a)
+/* By which strategy; a->strategy and a->why say so. True: by none. */
+static bool choose_strategy(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
     const char *csi = not_csi(o);
-    bool copy = s->pinned == DC_WAY_COPY || csi;
+    bool copy = s->pinned == DC_STRATEGY_COPY || csi;
 
-    if (csi && s->pinned == DC_WAY_CSI) {
+    if (csi && s->pinned == DC_STRATEGY_CSI) {
         plan_report(
             a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
             "%s %s cannot be cloned by the driver: %s. Leave spec.strategy out to have it "
@@ -112,10 +112,10 @@ static bool choose_way(const struct dc_observed *o, struct dc_action *a)
             plan_origin_kind(o), s->name, csi);
         return plan_do(a, DC_ACT_REST);
     }
-    a->way = copy ? DC_WAY_COPY : DC_WAY_CSI;
-    a->why = s->pinned != DC_WAY_NONE ? "spec.strategy asks for it"
-             : csi                    ? csi
-                                      : "the driver of both volumes can";
+    a->strategy = copy ? DC_STRATEGY_COPY : DC_STRATEGY_CSI;
+    a->why = s->pinned != DC_STRATEGY_NONE ? "spec.strategy asks for it"
+             : csi                         ? csi
+                                           : "the driver of both volumes can";
     return false;
 }
 
@@ -124,7 +124,7 @@ static uint64_t least_bytes(const struct dc_observed *o, const struct dc_action 
 {
     const struct dc_obs_origin *s = &o->origin;
 
-    if (a->way == DC_WAY_CSI || s->block == o->claim.block)
+    if (a->strategy == DC_STRATEGY_CSI || s->block == o->claim.block)
         return s->bytes;
     return s->block ? dc_claim_least_bytes(s->bytes, false) : 0;
 }
@@ -166,7 +166,7 @@ static bool no_consumer(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* Of what S named before, or of a claim that has been made again since: of no use to U. */
+/* Of what the source named before, or of a claim that has been made again since: of no use to the claim. */
 static bool is_left_over(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->copy_source.other && !o->shared_snapshot.other)
@@ -204,7 +204,7 @@ bool plan_clone(const struct dc_observed *o, struct dc_action *a)
         return plan_let_go(o, a);
     if (wrong_origin(o, a) || is_left_over(o, a) || no_consumer(o, a))
         return true;
-    if (choose_way(o, a) || too_small(o, a) || is_written(o, a))
+    if (choose_strategy(o, a) || too_small(o, a) || is_written(o, a))
         return true;
-    return a->way == DC_WAY_CSI ? plan_share_snapshot(o, a) : plan_copy(o, a);
+    return a->strategy == DC_STRATEGY_CSI ? plan_share_snapshot(o, a) : plan_copy(o, a);
 }

@@ -228,7 +228,7 @@ bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_origin *s = &o->origin;
     const char *read = o->hidden.copied;
 
-    if (o->hidden.way != DC_WAY_COPY || o->fill.state == DC_FILL_SUCCEEDED)
+    if (o->hidden.strategy != DC_STRATEGY_COPY || o->fill.state == DC_FILL_SUCCEEDED)
         return false;
     if (o->hidden.worker && s->skips_journal && !o->hidden.replays) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "JournalNotReplayed",

@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_fill.c - P is Bound and V is its own: have an agent fill it.
+ * plan/plan_fill.c - the hidden claim is Bound and the volume is its own: have an agent fill it.
  *
- * The node and the generation are on P before any agent hears of them, so that whoever comes
+ * The node and the generation are on the hidden claim before any agent hears of them, so that whoever comes
  * after a crash asks the same agent and never a second one. A fill stays on its node; another
  * try there has a higher generation, which ends the one before.
  *
- * V is not attached for an upload that nobody sends:
+ * The volume is not attached for an upload that nobody sends:
  *
- *     fill without V -> somebody sends -> RECORD -> ATTACH -> fill with V -> nobody sends -> RECORD ->
- *     fill without V -> DETACH
+ *     fill without the volume -> somebody sends -> RECORD -> ATTACH -> fill with the volume -> nobody sends -> RECORD ->
+ *     fill without the volume -> DETACH
  *
- * The generation rises each time, so that no request which is late finds V attached for another one. Where V can be
+ * The generation rises each time, so that no request which is late finds the volume attached for another one. Where the volume can be
  * made at any time, there is none before the first time that somebody sends: plan_provision.c.
  */
 #include "base/num.h"
 #include "plan/steps.h"
 
-/* Each is a write of P. */
+/* Each is a write of the hidden claim. */
 #define CHECKPOINT_MS 10000u
 
-/* sends: V is attached for whoever sends an upload. */
+/* sends: the volume is attached for whoever sends an upload. */
 static bool record_next(const struct dc_observed *o, bool sends, struct dc_action *a)
 {
     a->sends = sends;
@@ -63,7 +63,7 @@ static bool choose_node(const struct dc_observed *o, struct dc_action *a)
     return plan_record(o->agents.fit_node, o->hidden.generation + 1, a);
 }
 
-/* Nothing writes on P's node any more: go on elsewhere, where V can be reached from elsewhere. */
+/* Nothing writes on the hidden claim's node any more: go on elsewhere, where the volume can be reached from elsewhere. */
 static bool node_gone(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -94,7 +94,7 @@ static void report_start(const struct dc_observed *o, struct dc_action *a)
                     "copying volume %s on node %s to volume %s on node %s (copy, from node to "
                     "node: %s)",
                     p->copied, o->export.node, p->volume_name, p->node, p->why);
-    else if (p->way == DC_WAY_COPY)
+    else if (p->strategy == DC_STRATEGY_COPY)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
                     "copying volume %s to volume %s on node %s (copy: %s)", p->copied,
                     p->volume_name, p->node, p->why);
@@ -106,7 +106,7 @@ static void report_start(const struct dc_observed *o, struct dc_action *a)
                     "filling volume %s on node %s", p->volume_name, p->node);
 }
 
-/* V came when somebody sent, and the provisioner need not have heeded where. The sender is told where to go on. */
+/* The volume came when somebody sent, and the provisioner need not have heeded where. The sender is told where to go on. */
 static bool follow_volume(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "NodeChanged",
@@ -182,7 +182,7 @@ static bool cancel_detached(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_CANCEL_FILL);
 }
 
-/* V comes when somebody sends. False: the fill has it. */
+/* The volume comes when somebody sends. False: the fill has it. */
 static bool follow_upload(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->fill.use == DC_USE_WANTS)
@@ -226,7 +226,7 @@ static bool follow_fill(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, checkpoint_due(o, a) ? DC_ACT_RECORD_CHECKPOINT : DC_ACT_REST);
 }
 
-/* The source is another one than was looked at: its size and all else must be asked anew. */
+/* The source is another one than was looked at: its size and all else must be asked again. */
 static bool source_changed(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "SourceChanged",
@@ -271,8 +271,8 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
 }
 
 /*
- * Nothing writes V any more, and where nothing holds it either, P need not be held: V is lost by no
- * race, as whoever gives it away and whoever reclaims it both write V itself, and one of them fails.
+ * Nothing writes the volume any more, and where nothing holds it either, the hidden claim need not be held: the volume is lost by no
+ * race, as whoever gives it away and whoever reclaims it both write the volume itself, and one of them fails.
  */
 static bool record_done(const struct dc_observed *o, struct dc_action *a)
 {
@@ -327,4 +327,77 @@ bool plan_fill(const struct dc_observed *o, struct dc_action *a)
         return record_next(o, o->hidden.sends, a);
     }
     return false;
+}
+
+/* --- Falling back to a worker pod --- */
+
+/*
+ * A fill that was to be direct, and becomes one of a worker pod.
+ *
+ * Agents call drivers that nobody listed where those are known to allow it. Where it does not work out, a pod
+ * fills, for which kubelet brings the volume. The hidden claim of the one cannot become that of the other: it goes, as
+ * after any failure, and the next one is made for a pod. So nothing of the agent's is left anywhere when the
+ * pod comes.
+ */
+
+/* A driver's plugin that is updated is away for a moment. */
+#define TRIES 3u
+
+static bool can_fall_back(const struct dc_observed *o)
+{
+    return !o->hidden.worker && !o->class.listed && o->worker.possible;
+}
+
+static bool start_over_by_pod(const struct dc_observed *o, struct dc_action *a)
+{
+    a->by_pod = true;
+    return plan_start_over(o, a);
+}
+
+/* A driver that has refused an agent for long enough is not called for other claims either. */
+static bool is_refused(const struct dc_observed *o)
+{
+    return o->fill.state == DC_FILL_FAILED && plan_set(o->fill.refused_by) &&
+           (!o->class.direct || o->idle + 1 >= TRIES);
+}
+
+/* kubelet may read what we may not. */
+static bool is_secret_missing(const struct dc_observed *o)
+{
+    const struct dc_obs_secrets *s = &o->secrets;
+
+    return s->state == DC_SECRETS_MISSING && s->of_volume &&
+           (!o->class.direct || s->tries >= TRIES);
+}
+
+bool plan_fall_back(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!can_fall_back(o))
+        return false;
+    if (is_refused(o))
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
+            "the decant-node agent on node %s cannot use CSI driver %s, so a worker pod "
+            "fills another volume: %.400s",
+            o->hidden.node, o->fill.refused_by, o->fill.message);
+    else if (is_secret_missing(o))
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
+                    "the CSI driver of volume %s needs a Secret that Decant cannot read, so a "
+                    "worker pod fills another volume: %.400s",
+                    o->hidden.volume_name, o->secrets.problem);
+    else
+        return false;
+    return start_over_by_pod(o, a);
+}
+
+bool plan_fall_back_unreached(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!can_fall_back(o))
+        return false;
+    plan_report(
+        a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
+        "no ready decant-node agent runs on a node that can reach volume %s, so a worker "
+        "pod fills another volume",
+        o->hidden.volume_name);
+    return start_over_by_pod(o, a);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/plan_provision.c - P exists and is not yet filled: until it is Bound, or has to go. */
+/* plan/plan_provision.c - the hidden claim exists and is not yet filled: until it is Bound, or has to go. */
 #include <inttypes.h>
 
 #include "base/num.h"
@@ -8,7 +8,7 @@
 /* What kube-controller-manager may still have in its cache of a hidden claim that is gone. */
 #define UNHELD_MS 5000u
 
-/* The provisioner took off P the node that we had chosen: try the next one. */
+/* The provisioner took off the hidden claim the node that we had chosen: try the next one. */
 static bool next_node(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeRejected",
@@ -20,7 +20,7 @@ static bool next_node(const struct dc_observed *o, struct dc_action *a)
     return more;
 }
 
-/* The provisioner or the scheduler wants another node than the one that P was made for. */
+/* The provisioner or the scheduler wants another node than the one that the hidden claim was made for. */
 static bool other_node(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -51,7 +51,7 @@ static bool other_node(const struct dc_observed *o, struct dc_action *a)
     return plan_start_over(o, a);
 }
 
-/* Somebody sends what P is to be filled with. */
+/* Somebody sends what the hidden claim is to be filled with. */
 static bool ask_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->class.exists) {
@@ -79,8 +79,9 @@ static bool await_volume(const struct dc_observed *o, struct dc_action *a)
         return plan_do(a, DC_ACT_BIND_HIDDEN);
     }
     if (p->snapshot_gone) {
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartingOver",
-                    "starting over, as the snapshot that the volume was to be made from was deleted");
+        plan_report(
+            a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartingOver",
+            "starting over, as the snapshot that the volume was to be made from was deleted");
         return plan_start_over(o, a);
     }
     if (o->agents.fill_node_gone) {
@@ -104,7 +105,7 @@ static bool await_volume(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* A failed fill is taken up again for a person's word; that of another source: plan_outdated.c. */
+/* A failed fill is taken up again for a person's word; that of another source by plan_outdated(). */
 static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -112,7 +113,7 @@ static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
     if (!plan_same(o->claim.retry, p->retry) || p->failed_passes) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                     p->failed_passes ? "starting over, as what was wrong may have passed"
-                               : "starting over, as a retry was asked for");
+                                     : "starting over, as a retry was asked for");
         return plan_start_over(o, a);
     }
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, p->failed_reason, "%s",
@@ -124,7 +125,7 @@ static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
     return plan_let_go(o, a);
 }
 
-/* V as it was made, before a byte is written to it. */
+/* The volume as it was made, before a byte is written to it. */
 static bool refuse_unfit(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_volume *v = &o->volume;
@@ -180,7 +181,7 @@ static bool check_bound(const struct dc_observed *o, struct dc_action *a)
     return refuse_unfit(o, a);
 }
 
-/* Nothing is written to it or read from it, and it does not go with P. */
+/* Nothing is written to it or read from it, and it does not go with the hidden claim. */
 static bool not_new(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->volume.foreign && !o->volume.returned)
@@ -193,7 +194,7 @@ static bool not_new(const struct dc_observed *o, struct dc_action *a)
     return plan_start_over(o, a);
 }
 
-/* While it is reserved nobody can use it; were it free too soon, it could be bound to P again. */
+/* While it is reserved nobody can use it; were it free too soon, it could be bound to the hidden claim again. */
 bool plan_returned(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_returned *r = &o->returned;
@@ -235,4 +236,74 @@ bool plan_provision(const struct dc_observed *o, struct dc_action *a)
     if (plan_set(p->failed_reason))
         return handle_failed(o, a);
     return p->phase == DC_HIDDEN_CLAIM_PENDING ? await_volume(o, a) : check_bound(o, a);
+}
+
+/* --- An outdated hidden claim --- */
+
+/*
+ * The hidden claim was made for another source than the one that the source is, or names, now.
+ *
+ * What the claim gets is what the source says when it gets it. So what was written for an earlier reading of the source, or read
+ * from a claim or snapshot that was deleted and made again under its name, is thrown away, however far
+ * it has come. An source that is gone says nothing, and the fill goes on with what the hidden claim has noted of it.
+ */
+
+static bool is_source_other(const struct dc_observed *o)
+{
+    const struct dc_obs_source *s = &o->source;
+
+    return s->exists && (!plan_same(s->uid, o->hidden.source_uid) ||
+                         s->generation != o->hidden.source_generation);
+}
+
+/*
+ * A grant is for what there is under a name. Where the claim or snapshot is gone, only one from before it
+ * went can have been for that.
+ */
+static bool is_origin_other(const struct dc_observed *o)
+{
+    const struct dc_obs_origin *s = &o->origin;
+
+    if (!s->clone)
+        return false;
+    return plan_set(s->uid) ? !plan_same(s->uid, o->hidden.origin) : !s->covered;
+}
+
+/*
+ * Nobody reads on what may not be read any more; a copy that is done waits for another grant. Without
+ * the kind it cannot be told.
+ */
+static bool is_withdrawn(const struct dc_observed *o)
+{
+    const struct dc_obs_hidden_claim *p = &o->hidden;
+
+    return p->strategy == DC_STRATEGY_COPY && o->origin.grants_known && !o->origin.granted &&
+           !plan_set(p->populated) && o->fill.state != DC_FILL_SUCCEEDED;
+}
+
+/* The volume is the claim's already, or somebody else's: nothing is to be thrown away. */
+static bool is_given(const struct dc_observed *o)
+{
+    return o->volume.exists && !plan_same(o->volume.claim_uid, o->hidden.uid);
+}
+
+bool plan_outdated(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->hidden.ours || is_given(o))
+        return false;
+    if (is_source_other(o)) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
+                    "starting over, as %s %s was changed or made again", o->claim.source_kind,
+                    o->claim.source_name);
+        return plan_start_over(o, a);
+    }
+    if (!is_origin_other(o) && !is_withdrawn(o))
+        return false;
+    /* Whether it is there is not told to who may not have it. */
+    if (!plan_not_granted(o, DC_PHASE_Pending, a))
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceGone",
+                    "%s %s in namespace %s was deleted before the claim had its data; starting "
+                    "over when there is one again",
+                    plan_origin_kind(o), o->origin.name, o->origin.ns);
+    return plan_start_over(o, a);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_rebind.c - from a filled P to a bound U, and what is left to do after that.
+ * plan/plan_rebind.c - from a filled hidden claim to a bound claim, and what is left to do after that.
  *
- * V's claimRef decides before anything that P says: once it names U, only the cluster's volume
- * controller acts. It has seen so when U is bound, and only then is P deleted.
+ * The volume's claimRef decides before anything that the hidden claim says: once it names the claim, only the cluster's volume
+ * controller acts. It has seen so when the claim is bound, and only then is the hidden claim deleted.
  */
 #include "plan/steps.h"
 
-/* V names U, and U is bound to it: done, but for tidying up. */
+/* The volume names the claim, and the claim is bound to it: done, but for tidying up. */
 static bool tidy_up(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -46,8 +46,8 @@ static void report_lost(const struct dc_observed *o, struct dc_action *a)
         o->claim.volume_name);
 }
 
-/* U is bound to another volume than P's, or Lost: nothing is filled for it any more. */
-static bool give_way(const struct dc_observed *o, struct dc_action *a)
+/* The claim is bound to another volume than the hidden claim's, or Lost: nothing is filled for it any more. */
+static bool give_up_claim(const struct dc_observed *o, struct dc_action *a)
 {
     bool ours = o->volume.populated && plan_same(o->volume.claim_uid, o->claim.uid);
 
@@ -61,7 +61,7 @@ static bool give_way(const struct dc_observed *o, struct dc_action *a)
 }
 
 /*
- * All is done, but for what a former leader asked for and came only now. Or somebody else bound U, which
+ * All is done, but for what a former leader asked for and came only now. Or somebody else bound claim, which
  * we have not stopped: that must be told.
  */
 static bool forget_claim(const struct dc_observed *o, struct dc_action *a)
@@ -87,9 +87,9 @@ bool plan_bound(const struct dc_observed *o, struct dc_action *a)
     if (!hidden && !u->finalizer)
         return forget_claim(o, a);
     if (!hidden || u->lost || !plan_same(o->hidden.volume_name, u->volume_name))
-        return give_way(o, a);
+        return give_up_claim(o, a);
     if (v->exists && !plan_same(v->claim_uid, u->uid))
-        return false; /* only U says so, and its owner may write that */
+        return false; /* only the claim says so, and its owner may write that */
     if (!v->exists || !u->bind_completed) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
                     "waiting for the cluster to finish binding volume %s", u->volume_name);
@@ -99,7 +99,7 @@ bool plan_bound(const struct dc_observed *o, struct dc_action *a)
     return tidy_up(o, a);
 }
 
-/* P carries the completion marker and V is still its own. */
+/* The hidden claim carries the completion marker and the volume is still its own. */
 static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
 {
     const char *volume = o->hidden.volume_name;
@@ -116,7 +116,7 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
                     "filled; waiting until the VolumeAttachment of volume %s is gone", volume);
         return plan_detach(o, a) || plan_do(a, DC_ACT_REST);
     }
-    /* Only now: while U waits for a grant, nothing of ours is in the way of the source's owner. */
+    /* Only now: while the claim waits for a grant, nothing of ours is in the way of the source's owner. */
     if (plan_not_granted(o, DC_PHASE_Rebinding, a))
         return plan_let_go(o, a);
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",

@@ -5,7 +5,7 @@
  *     an agent waits -> somebody sends -> RECORD -> a pod fills -> END_EXPORT: the sender goes on there
  *                                                -> nobody sends -> RECORD -> an agent waits, and the pod goes
  *
- * Any agent will do, as it has no volume: the node is on P before it hears of the fill. Where there is none, the
+ * Any agent will do, as it has no volume: the node is on the hidden claim before it hears of the fill. Where there is none, the
  * pod waits itself, and has the volume made for that.
  */
 #include "plan/steps.h"

@@ -10,7 +10,7 @@ bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_shared_snapshot *h = &o->shared_snapshot;
 
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "Snapshotting",
-                a->way == DC_WAY_COPY
+                a->strategy == DC_STRATEGY_COPY
                     ? "copying %s %s by way of a snapshot (copy: %s): waiting for that"
                     : "cloning %s %s by the driver (csi: %s): waiting for its snapshot",
                 plan_origin_kind(o), o->origin.name, a->why);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_validate.c - no P yet: everything that can be refused is refused here, before a
+ * plan/plan_validate.c - no hidden claim yet: everything that can be refused is refused here, before a
  * volume is made and before a byte is written, and everything that is waited for is told.
  */
 #include "base/claim_size.h"
@@ -129,7 +129,7 @@ static bool wrong_source(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
-/* The node for whose sake P is made ("": any), and from where to look at the source. */
+/* The node for whose sake the hidden claim is made ("": any), and from where to look at the source. */
 static bool no_node(const struct dc_observed *o, struct dc_action *a)
 {
     const char *selected = o->claim.selected_node;
@@ -268,7 +268,7 @@ static void defer_volume(const struct dc_observed *o, struct dc_action *a)
     a->defers = plan_set(a->worker ? a->from : a->node);
 }
 
-/* Make P; not at once when earlier ones were lost. */
+/* Make the hidden claim; not at once when earlier ones were lost. */
 static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "asking for a volume");
@@ -302,8 +302,8 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
 }
 
 /*
- * The cluster writes the provisioner's name on U as soon as a volume may be made. A write of ours
- * at that moment would make its own fail: a Warning on U, and the next try only seconds later.
+ * The cluster writes the provisioner's name on the claim as soon as a volume may be made. A write of ours
+ * at that moment would make its own fail: a Warning on the claim, and the next try only seconds later.
  */
 static bool add_finalizer(const struct dc_observed *o, struct dc_action *a)
 {
@@ -357,4 +357,38 @@ bool plan_misnamed(const struct dc_observed *o, struct dc_action *a)
             "this: its volume is empty; delete the claim and make it again with dataSourceRef "
             "in place of dataSource");
     return plan_do(a, plan_set(o->claim.volume_name) ? DC_ACT_FORGET : DC_ACT_REST);
+}
+
+/* --- An Import alone --- */
+
+/* An Import whose status does not say yet what its source is; no claim need name it. */
+
+/* Not even its secrets are read before the next try is due. */
+static bool must_wait_for_source(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_probe *p = &o->probe;
+
+    return p->state == DC_PROBE_FAILED &&
+           plan_must_wait(o, p->at_ms, dc_plan_backoff_ms(p->tries, o->jitter), a);
+}
+
+void dc_plan_import(const struct dc_observed *o, struct dc_action *ret)
+{
+    *ret = (struct dc_action){.kind = DC_ACT_REST, .node = "", .from = ""};
+    if (plan_set(o->source.refusal)) {
+        plan_report(ret, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource", "%s",
+                    o->source.refusal);
+        plan_add_error(ret, "", (struct dc_cause){.remedy = DC_REMEDY_SPEC});
+        return;
+    }
+    if (!plan_set(o->agents.any_node)) {
+        plan_report(ret, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
+                    "no decant-node agent is ready that could read the source: format and size "
+                    "show as soon as one is, or when a worker pod has filled a claim from it");
+        return;
+    }
+    if (must_wait_for_source(o, ret) || plan_secrets(o, DC_PHASE_Resolving, ret))
+        return;
+    ret->node = o->agents.any_node;
+    (void)plan_do(ret, DC_ACT_PROBE);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_worker.c - V is filled by a pod of ours: kubelet attaches and mounts, the pod fills.
+ * plan/plan_worker.c - the volume is filled by a pod of ours: kubelet attaches and mounts, the pod fills.
  *
- * The pod is named after U, so there is never a second one; it is gone, not merely going, before
- * another is made, before V changes hands and before P goes. Its container is started again in it,
+ * The pod is named after the claim, so there is never a second one; it is gone, not merely going, before
+ * another is made, before the volume changes hands and before the hidden claim goes. Its container is started again in it,
  * with its journal; a pod that is lost takes the journal with it, and the next one goes on from the
- * copy on P. What went wrong with one that runs is what plan_fill.c knows of agents.
+ * copy on the hidden claim. What went wrong with one that runs is what plan_fill.c knows of agents.
  *
- * Where the source of a copy cannot be reached from V's node, there are two pods, of which one lends
+ * Where the source of a copy cannot be reached from the volume's node, there are two pods, of which one exports
  * what the other writes. They are made, lost and deleted as one.
  */
 #include "plan/steps.h"
@@ -130,7 +130,7 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (plan_secrets(o, DC_PHASE_Filling, a))
         return true;
-    if (f->lost == 0 && o->hidden.way == DC_WAY_COPY)
+    if (f->lost == 0 && o->hidden.strategy == DC_STRATEGY_COPY)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
                     "copying %s %s to volume %s by a pod on node %s (copy%s: %s)",
                     plan_origin_kind(o), o->origin.name, o->hidden.volume_name, o->worker.node,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/shared_worker.c - see shared_worker.h. */
+/* plan/shared_worker.c - when a worker pod that several claims share is kept, replaced or deleted. */
 #include "plan/shared_worker.h"
 
 #include <string.h>

@@ -16,8 +16,8 @@
 struct dc_worker_crowd {
     uint64_t now_ms;
     uint64_t first_ms, last_ms; /* when the first and the last of them came */
-    unsigned n;                 /* so many, with the one that asks          */
-    uint64_t more_ms;           /* others may come for so long              */
+    unsigned n;                 /* so many, with the one that asks */
+    uint64_t more_ms;           /* others may come for so long */
 };
 /* How long to wait for more of them; 0: make the pod. */
 uint64_t dc_shared_worker_gather_ms(const struct dc_worker_crowd *crowd);
@@ -25,10 +25,10 @@ uint64_t dc_shared_worker_gather_ms(const struct dc_worker_crowd *crowd);
 /* A pod that one claim has no use for any more. */
 struct dc_worker_users {
     uint64_t now_ms;
-    uint64_t done_ms; /* since when that claim has none              */
-    uint64_t last_ms; /* ... and the last of all that have none      */
-    unsigned busy;    /* claims whose fills are not over             */
-    bool runs;        /* else nothing is written in it               */
+    uint64_t done_ms; /* since when that claim has none */
+    uint64_t last_ms; /* ... and the last of all that have none */
+    unsigned busy;    /* claims whose fills are not over */
+    bool runs;        /* else nothing is written in it */
 };
 /* How long it stays for the others; 0: delete it. */
 uint64_t dc_shared_worker_keep_ms(const struct dc_worker_users *users);

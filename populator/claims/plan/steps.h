@@ -20,15 +20,21 @@ static inline bool plan_set(const char *s)
 
 bool plan_returned(const struct dc_observed *o,
                    struct dc_action *a); /* a volume was given back and is not free yet */
-bool plan_ending(const struct dc_observed *o, struct dc_action *a);    /* U is going or gone  */
-bool plan_release(const struct dc_observed *o, struct dc_action *a);   /* we are uninstalled  */
-bool plan_misnamed(const struct dc_observed *o, struct dc_action *a);  /* U cannot be filled  */
-bool plan_bound(const struct dc_observed *o, struct dc_action *a);     /* U has a volume      */
-bool plan_outdated(const struct dc_observed *o, struct dc_action *a);  /* P is of another S   */
-bool plan_rebind(const struct dc_observed *o, struct dc_action *a);    /* P is filled         */
-bool plan_provision(const struct dc_observed *o, struct dc_action *a); /* P until it is Bound */
-bool plan_fill(const struct dc_observed *o, struct dc_action *a);      /* P is Bound          */
-bool plan_validate(const struct dc_observed *o, struct dc_action *a);  /* no P yet            */
+bool plan_ending(const struct dc_observed *o,
+                 struct dc_action *a); /* The claim is going or gone */
+bool plan_release(const struct dc_observed *o, struct dc_action *a); /* we are uninstalled */
+bool plan_misnamed(const struct dc_observed *o,
+                   struct dc_action *a); /* The claim cannot be filled */
+bool plan_bound(const struct dc_observed *o, struct dc_action *a); /* The claim has a volume */
+bool plan_outdated(const struct dc_observed *o,
+                   struct dc_action *a); /* The hidden claim is of another source */
+bool plan_rebind(const struct dc_observed *o,
+                 struct dc_action *a); /* The hidden claim is filled */
+bool plan_provision(const struct dc_observed *o,
+                    struct dc_action *a); /* The hidden claim until it is Bound */
+bool plan_fill(const struct dc_observed *o,
+               struct dc_action *a); /* The hidden claim is Bound */
+bool plan_validate(const struct dc_observed *o, struct dc_action *a); /* no hidden claim yet */
 /* The part of plan_fill where a pod of ours does it: until the pod fills. False: it does. */
 bool plan_worker(const struct dc_observed *o, struct dc_action *a);
 /* ... for an upload that nobody sends yet: an agent waits. False: the pod fills, or waits itself. */
@@ -37,36 +43,36 @@ bool plan_await_sender(const struct dc_observed *o, struct dc_action *a);
 bool plan_awaits_upload(const struct dc_observed *o, struct dc_action *a);
 
 /*
- * One more action towards a world without P, its fill and its V (V only where it is still P's
- * and was provisioned). False: nothing is left to discard. Keeps a->tell unless it must wait.
+ * One more action towards a world without the hidden claim, its fill and its volume (the volume only where it is still the hidden claim's
+ * and was provisioned). False: nothing is left to discard. Keeps a->report unless it must wait.
  */
 bool plan_discard(const struct dc_observed *o, struct dc_action *a);
 
-/* The same for a reason that is no failure, so that the next P need not wait. */
+/* The same for a reason that is no failure, so that the next hidden claim need not wait. */
 bool plan_start_over(const struct dc_observed *o, struct dc_action *a);
 
 /*
- * The agents cannot have V, and nobody has listed its driver: make another P, for a pod. False: they can, or the
+ * The agents cannot have the volume, and nobody has listed its driver: make another hidden claim, for a pod. False: they can, or the
  * driver is listed, or there are no pods.
  */
 bool plan_fall_back(const struct dc_observed *o, struct dc_action *a);
 /* The same where there is no agent that could. */
 bool plan_fall_back_unreached(const struct dc_observed *o, struct dc_action *a);
 
-/* Have the agent on P's node let go of V, and of who sends. False: there is no such node any more. */
+/* Have the agent on the hidden claim's node let go of the volume, and of who sends. False: there is no such node any more. */
 bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a);
 
-/* V has to be attached first: do it, or wait. False: it is, or need not be. */
+/* The volume has to be attached first: do it, or wait. False: it is, or need not be. */
 bool plan_attach(const struct dc_observed *o, struct dc_action *a);
-/* Our VolumeAttachment is there: delete it, or wait. False: it is gone. Keeps a->tell mostly. */
+/* Our VolumeAttachment is there: delete it, or wait. False: it is gone. Keeps a->report mostly. */
 bool plan_detach(const struct dc_observed *o, struct dc_action *a);
 
-/* The worker pod is there: delete it, or wait. False: it is gone. Keeps a->tell mostly. */
+/* The worker pod is there: delete it, or wait. False: it is gone. Keeps a->report mostly. */
 bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a);
 
-/* U is not to wait for a consumer, and no node can be named for it yet. False: agents.new_node can. */
+/* The claim is not to wait for a consumer, and no node can be named for it yet. False: agents.new_node can. */
 bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a);
-/* The node that U's volume is for cannot reach what a Clone names. */
+/* The node that the claim's volume is for cannot reach what a Clone names. */
 static inline bool plan_is_elsewhere(const struct dc_observed *o)
 {
     if (!o->class.wait_for_consumer)
@@ -74,7 +80,7 @@ static inline bool plan_is_elsewhere(const struct dc_observed *o)
     return plan_set(o->claim.selected_node) ? !o->origin.on_selected : o->agents.new_elsewhere;
 }
 
-/* A Clone before there is a P: all that is in the way. False: make P, as a->way says. */
+/* A Clone before there is a hidden claim: all that is in the way. False: make the hidden claim, as a->strategy says. */
 bool plan_clone(const struct dc_observed *o, struct dc_action *a);
 /* The part of it about a copy. */
 bool plan_copy(const struct dc_observed *o, struct dc_action *a);
@@ -85,29 +91,29 @@ static inline const char *plan_origin_kind(const struct dc_observed *o)
 {
     return o->origin.snapshot ? "VolumeSnapshot" : "PersistentVolumeClaim";
 }
-/* The owner of a Clone's source does not let U have it: told, and waited for. */
+/* The owner of a Clone's source does not let the claim have it: told, and waited for. */
 bool plan_not_granted(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a);
 /* The hidden claim that is read in a copy is there: delete it, or wait. False: it is gone. */
 bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a);
-/* Our snapshot is there, and only for U: delete it, or wait. False: it is gone, or others' too. */
+/* Our snapshot is there, and only for the claim: delete it, or wait. False: it is gone, or others' too. */
 bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a);
 /*
- * What was made of a source that U may not have, or that is gone: take down a bit more of it, and rest
- * when nothing is left but what others need. True always. Keeps a->tell.
+ * What was made of a source that the claim may not have, or that is gone: take down a bit more of it, and rest
+ * when nothing is left but what others need. True always. Keeps a->report.
  */
 bool plan_let_go(const struct dc_observed *o, struct dc_action *a);
 /* A copy is under way and what it reads is gone, another one, or in use: end it. False: it is not. */
 bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a);
-/* V and what is copied to it cannot be reached from one node: read it from another. */
+/* The volume and what is copied to it cannot be reached from one node: read it from another. */
 bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a);
 /* ... and there is no agent to read from. False: there is, or none is needed. */
 bool plan_no_exporter(const struct dc_observed *o, struct dc_action *a);
-/* What is copied may be lent on another node: end that, or wait. False: it is not. Keeps a->tell mostly. */
+/* What is copied may be exported on another node: end that, or wait. False: it is not. Keeps a->report mostly. */
 bool plan_end_export(const struct dc_observed *o, struct dc_action *a);
-/* P is Bound and the driver has put the data in it. */
+/* The hidden claim is Bound and the driver has put the data in it. */
 static inline bool plan_is_cloned(const struct dc_observed *o)
 {
-    return o->hidden.way == DC_WAY_CSI;
+    return o->hidden.strategy == DC_STRATEGY_CSI;
 }
 
 /* Secrets that are not at hand: read them, or tell and wait. False: they are. */
@@ -137,10 +143,10 @@ void plan_add_error(struct dc_action *a, const char *error, struct dc_cause caus
 void plan_report_remedy(const struct dc_observed *o, const char *reason, const char *message,
                         struct dc_cause cause, struct dc_action *a);
 
-/* Put node, generation and a->from on P. */
+/* Put node, generation and a->from on the hidden claim. */
 bool plan_record(const char *node, int64_t generation, struct dc_action *a);
 
-/* End an attempt for good, written on P. */
+/* End an attempt for good, written on the hidden claim. */
 #define plan_give_up(a, reason, ...)                                             \
     (plan_report((a), DC_PHASE_Failed, DC_EVENT_WARNING, (reason), __VA_ARGS__), \
      plan_do((a), DC_ACT_RECORD_FAILED))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/observe_fixture.h - one object of each kind, as they are while P is Bound and filled. */
+/* unit/claims/observe_fixture.h - one object of each kind, as they are while the hidden claim is Bound and filled. */
 #pragma once
 #include <setjmp.h>
 #include <stdarg.h>

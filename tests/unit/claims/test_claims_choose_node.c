@@ -17,14 +17,14 @@
 
 struct row {
     const char *what;
-    const char *class, *volume; /* as JSON; NULL: none                    */
+    const char *class, *volume; /* as JSON; NULL: none */
     const char *after;
-    const char *without;  /* nodes that do not have the driver        */
-    const char *cordoned; /* nodes that are                           */
+    const char *without;  /* nodes that do not have the driver */
+    const char *cordoned; /* nodes that are */
     const char *full;     /* nodes that have all the volumes they can */
     bool attaches;
     bool stranded;
-    const char *node; /* what is to come out                      */
+    const char *node; /* what is to come out */
 };
 
 #define TERM(key, values) "{\"key\":\"" key "\",\"values\":[" values "]}"

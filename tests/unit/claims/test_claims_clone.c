@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_clone.c - grants, and the objects by which a snapshot is handed over. */
+/* unit/claims/test_claims_clone.c - grants, and the objects by which a snapshot is shared. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/claim_entry.c: what a claim under way costs, and texts when there is no memory. */
+/* claims/observe/entry.c: what a claim under way costs, and texts when there is no memory. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -126,7 +126,7 @@ static void test_starts_over(void **state)
     (void)state;
     struct dc_runtime_metrics *shared = NULL;
     assert_int_equal(dc_runtime_metrics_new(&shared, &err), 0);
-    assert_int_equal(dc_control_metrics_new(shared, &c.metrics, &err), 0);
+    assert_int_equal(dc_claims_metrics_new(shared, &c.metrics, &err), 0);
     status.fill_id = (char[]){FILL};
     status.generation = 1;
     status.phase = DECANT__V1ALPHA1__FILL_PHASE__WRITING;
@@ -144,7 +144,7 @@ static void test_starts_over(void **state)
     dc_fill_renew(&e.fill, FILL, 2);
     assert_false(e.fill.starts_over);
     dc_fill_forget(&e.fill);
-    dc_control_metrics_free(c.metrics);
+    dc_claims_metrics_free(c.metrics);
     dc_runtime_metrics_free(shared);
 }
 

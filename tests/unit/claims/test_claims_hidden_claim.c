@@ -235,7 +235,7 @@ static void test_rebind(void **state)
         dc_json_str(op(fourth, "replace", "/spec/persistentVolumeReclaimPolicy"), "value"),
         "Delete");
 
-    /* V is given with the modes that U asked for, not with the one it was filled by. */
+    /* The volume is given with the modes that claim asked for, not with the one it was filled by. */
     dc_autojson json_t *reader = with_modes("ReadOnlyMany", NULL);
     dc_autojson json_t *third = NULL;
     assert_int_equal(dc_volume_rebind(volume, hidden, reader, &third, &err), 0);
@@ -266,16 +266,16 @@ static void test_records(void **state)
     assert_string_equal(dc_json_str(op(fill, "add", NOTE("generation")), "value"), "2");
     assert_null(op(fill, "add", NOTE("from")));
     assert_null(op(fill, "add", NOTE("sends")));
-    dc_autojson json_t *lent = NULL, *local = NULL;
+    dc_autojson json_t *exported = NULL, *local = NULL;
     assert_int_equal(dc_hidden_claim_record_fill(p,
                                                  &(struct dc_action){.node = "node-1",
                                                                      .from = "node-2",
                                                                      .generation = 2,
                                                                      .sends = true},
-                                                 false, &lent, &err),
+                                                 false, &exported, &err),
                      0);
-    assert_string_equal(dc_json_str(op(lent, "add", NOTE("from")), "value"), "node-2");
-    assert_string_equal(dc_json_str(op(lent, "add", NOTE("sends")), "value"), "2");
+    assert_string_equal(dc_json_str(op(exported, "add", NOTE("from")), "value"), "node-2");
+    assert_string_equal(dc_json_str(op(exported, "add", NOTE("sends")), "value"), "2");
     json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_NOTE_FROM,
                         json_string("node-2"));
     assert_int_equal(dc_hidden_claim_record_fill(

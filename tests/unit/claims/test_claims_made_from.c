@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * unit/claims/test_claims_made_from.c - whose data hidden objects have, as the plan sees it: noted, or traced
- * where an older release made them; and which snapshot is for U when its Clone names another source.
+ * where an older release made them; and which snapshot is for the claim when its Clone names another source.
  */
 #include "observe_fixture.h"
 
@@ -11,7 +11,7 @@
 #define GROUP "populator.cdi.kubevirt.io/"
 #define OURS  "'labels':{'" GROUP "managed-by':'decant-controller'}"
 
-/* U asks for the Clone `copy` of claim `golden` in namespace theirs; its volume is `theirs-1`. */
+/* The claim asks for the Clone `copy` of claim `golden` in namespace theirs; its volume is `theirs-1`. */
 static const char user[] =
     "{'metadata':{'namespace':'ns','name':'disk','uid':'u-1','resourceVersion':'10'},'spec':{"
     "'volumeMode':'Block','storageClassName':'fast','resources':{'requests':{'storage':'1Gi'}},"
@@ -54,7 +54,7 @@ static void grant(struct observe_world *w, const char *name, const char *since)
     observe_put(w, DC_KUBE_REFERENCEGRANT, text);
 }
 
-/* Our snapshot, for U and u-2, of the claim with that UID; its content has no handle yet. */
+/* Our snapshot, for the claim and u-2, of the claim with that UID; its content has no handle yet. */
 static void snapshot(struct observe_world *w, const char *name, const char *origin, bool taken)
 {
     char text[640];
@@ -73,7 +73,7 @@ static void snapshot(struct observe_world *w, const char *name, const char *orig
     observe_put(w, DC_KUBE_SNAPSHOTCONTENT, text);
 }
 
-/* P with this in its note of S and in its spec. */
+/* The hidden claim with this in its note of the source and in its spec. */
 static void hidden(struct observe_world *w, const char *how, const char *spec)
 {
     char text[1024];
@@ -154,7 +154,7 @@ static void traced_by_restored(void **state)
     assert_origin(w, "g-1");
 }
 
-/* Only a grant from before P can have been for what P has, when that is gone. */
+/* Only a grant from before the hidden claim can have been for what the hidden claim has, when that is gone. */
 static void covered(void **state)
 {
     struct dc_observation s = {0};
@@ -186,7 +186,7 @@ static void of_earlier_source(void **state)
     assert_true(s.observed.shared_snapshot.exists && s.observed.shared_snapshot.other &&
                 !s.observed.shared_snapshot.shared);
 
-    /* While the driver takes it, it cannot be deleted: U goes on with its own. */
+    /* While the driver takes it, it cannot be deleted: the claim goes on with its own. */
     snapshot(w, "slow", "g-1", false);
     (void)snprintf(w->e->snapshot.name, sizeof w->e->snapshot.name, "slow");
     observe_entry(w, &s);
@@ -235,7 +235,7 @@ static void shared(void **state)
     }
 }
 
-/* Another claim's turn makes one for U as well: its second half is left to that, too. */
+/* Another claim's turn makes one for the claim as well: its second half is left to that, too. */
 static void left_to_another(void **state)
 {
     struct observe_world *w = *state;

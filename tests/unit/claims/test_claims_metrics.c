@@ -17,19 +17,19 @@
 
 static struct dc_runtime_metrics *shared;
 
-static struct dc_control_metrics *begin(void)
+static struct dc_claims_metrics *begin(void)
 {
-    struct dc_control_metrics *m = NULL;
+    struct dc_claims_metrics *m = NULL;
     struct dc_err err = {0};
 
     assert_int_equal(dc_runtime_metrics_new(&shared, &err), 0);
-    assert_int_equal(dc_control_metrics_new(shared, &m, &err), 0);
+    assert_int_equal(dc_claims_metrics_new(shared, &m, &err), 0);
     return m;
 }
 
-static void end(struct dc_control_metrics *m)
+static void end(struct dc_claims_metrics *m)
 {
-    dc_control_metrics_free(m);
+    dc_claims_metrics_free(m);
     dc_runtime_metrics_free(shared);
 }
 
@@ -46,14 +46,14 @@ static void expect(const char *line)
 
 static void actions_by_result(void **state)
 {
-    struct dc_control_metrics *m = begin();
+    struct dc_claims_metrics *m = begin();
 
     (void)state;
     expect("decant_controller_actions_total{action=\"start_fill\",result=\"done\"} 0");
-    dc_control_metrics_action(m, DC_ACT_START_FILL, true);
-    dc_control_metrics_action(m, DC_ACT_START_FILL, true);
-    dc_control_metrics_action(m, DC_ACT_REBIND, false);
-    dc_control_metrics_action(m, DC_ACT_REST, true); /* is none */
+    dc_claims_metrics_action(m, DC_ACT_START_FILL, true);
+    dc_claims_metrics_action(m, DC_ACT_START_FILL, true);
+    dc_claims_metrics_action(m, DC_ACT_REBIND, false);
+    dc_claims_metrics_action(m, DC_ACT_REST, true); /* is none */
     expect("decant_controller_actions_total{action=\"start_fill\",result=\"done\"} 2");
     expect("decant_controller_actions_total{action=\"rebind\",result=\"failed\"} 1");
     expect("decant_controller_actions_total{action=\"rebind\",result=\"done\"} 0");
@@ -62,17 +62,17 @@ static void actions_by_result(void **state)
 
 static void fills_and_bytes(void **state)
 {
-    struct dc_control_metrics *m = begin();
+    struct dc_claims_metrics *m = begin();
 
     (void)state;
     expect("decant_controller_fills_total{result=\"succeeded\",reason=\"OK\"} 0");
-    dc_control_metrics_fill(m, "OK");
-    dc_control_metrics_fill(m, "ChecksumMismatch");
-    dc_control_metrics_fill(m, "ChecksumMismatch");
-    dc_control_metrics_bytes(m, 7, 5);
-    dc_control_metrics_bytes(m, 0, 6);
-    dc_control_metrics_fill_time(m, 1500);
-    dc_control_metrics_retry(m, DC_CONTROL_RETRY_FILL);
+    dc_claims_metrics_fill(m, "OK");
+    dc_claims_metrics_fill(m, "ChecksumMismatch");
+    dc_claims_metrics_fill(m, "ChecksumMismatch");
+    dc_claims_metrics_bytes(m, 7, 5);
+    dc_claims_metrics_bytes(m, 0, 6);
+    dc_claims_metrics_fill_time(m, 1500);
+    dc_claims_metrics_retry(m, DC_CLAIMS_RETRY_FILL);
     expect("decant_controller_fills_total{result=\"succeeded\",reason=\"OK\"} 1");
     expect("decant_controller_fills_total{result=\"failed\",reason=\"ChecksumMismatch\"} 2");
     expect("decant_controller_bytes_total{kind=\"pulled\"} 7");
@@ -87,7 +87,7 @@ static void fills_and_bytes(void **state)
 
 static void claims_by_their_age(void **state)
 {
-    struct dc_control_metrics *m = begin();
+    struct dc_claims_metrics *m = begin();
     char made[DC_RFC3339_SIZE];
 
     (void)state;
@@ -96,10 +96,10 @@ static void claims_by_their_age(void **state)
     dc_autojson json_t *later =
         json_pack("{s{ss}}", "metadata", "creationTimestamp", "2999-01-01T00:00:00Z");
     dc_autojson json_t *without = json_object();
-    dc_control_metrics_claim(m, claim, 0);
-    dc_control_metrics_claim(m, claim, 39000); /* it was tidied up late */
-    dc_control_metrics_claim(m, later, 0);     /* a clock that is wrong: at once */
-    dc_control_metrics_claim(m, without, 0);
+    dc_claims_metrics_claim(m, claim, 0);
+    dc_claims_metrics_claim(m, claim, 39000); /* it was tidied up late */
+    dc_claims_metrics_claim(m, later, 0);     /* a clock that is wrong: at once */
+    dc_claims_metrics_claim(m, without, 0);
     expect("decant_controller_claim_seconds_bucket{le=\"30\"} 2");
     expect("decant_controller_claim_seconds_bucket{le=\"60\"} 3");
     expect("decant_controller_claim_seconds_count 3");
@@ -108,18 +108,18 @@ static void claims_by_their_age(void **state)
 
 static void state_as_it_is(void **state)
 {
-    struct dc_control_metrics *m = begin();
-    struct dc_control_state s = {.claims = {[DC_PHASE_NONE] = 1, [DC_PHASE_Filling] = 3},
-                                 .ready = 2,
-                                 .delayed = 4,
-                                 .oldest_ms = 250,
-                                 .agents = 5,
-                                 .agents_ready = 3};
+    struct dc_claims_metrics *m = begin();
+    struct dc_claims_state s = {.claims = {[DC_PHASE_NONE] = 1, [DC_PHASE_Filling] = 3},
+                                .ready = 2,
+                                .delayed = 4,
+                                .oldest_ms = 250,
+                                .agents = 5,
+                                .agents_ready = 3};
 
     (void)state;
-    dc_control_metrics_state(m, &s);
+    dc_claims_metrics_state(m, &s);
     s.claims[DC_PHASE_NONE] = 0;
-    dc_control_metrics_state(m, &s);
+    dc_claims_metrics_state(m, &s);
     expect("decant_controller_claims{phase=\"New\"} 0");
     expect("decant_controller_claims{phase=\"Filling\"} 3");
     expect("decant_controller_claims{phase=\"Failed\"} 0");
@@ -135,22 +135,22 @@ static void state_as_it_is(void **state)
 static void without_memory(void **state)
 {
     (void)state;
-    dc_control_metrics_action(NULL, DC_ACT_PROBE, true);
-    dc_control_metrics_reconciled(NULL, 1);
-    dc_control_metrics_claim(NULL, NULL, 0);
-    dc_control_metrics_retry(NULL, DC_CONTROL_RETRY_ACTION);
-    dc_control_metrics_bytes(NULL, 1, 1);
-    dc_control_metrics_fill(NULL, "OK");
-    dc_control_metrics_fill_time(NULL, 1);
+    dc_claims_metrics_action(NULL, DC_ACT_PROBE, true);
+    dc_claims_metrics_reconciled(NULL, 1);
+    dc_claims_metrics_claim(NULL, NULL, 0);
+    dc_claims_metrics_retry(NULL, DC_CLAIMS_RETRY_ACTION);
+    dc_claims_metrics_bytes(NULL, 1, 1);
+    dc_claims_metrics_fill(NULL, "OK");
+    dc_claims_metrics_fill_time(NULL, 1);
     for (long nth = 0;; nth++) {
-        struct dc_control_metrics *m = NULL;
+        struct dc_claims_metrics *m = NULL;
         struct dc_err err = {0};
 
         shared = NULL;
         t_fault_arm(nth);
         int rc = dc_runtime_metrics_new(&shared, &err);
         if (rc == 0)
-            rc = dc_control_metrics_new(shared, &m, &err);
+            rc = dc_claims_metrics_new(shared, &m, &err);
         bool fired = t_fault_disarm();
 
         assert_int_equal(rc == 0, m != NULL);
@@ -167,7 +167,7 @@ static int print_page(void)
 {
     const struct dc_kube_ref claim = {DC_KUBE_PVC, "n", "c", NULL};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 20);
-    struct dc_control_metrics *m = begin();
+    struct dc_claims_metrics *m = begin();
 
     dc_runtime_metrics_api(shared, &(struct dc_kube_exchange){"get", &claim, 200, 2000000});
     dc_runtime_metrics_watch(shared, DC_KUBE_POD, &(struct dc_kube_watch_stats){.lists = 2});

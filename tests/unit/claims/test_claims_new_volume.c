@@ -48,7 +48,7 @@ static void test_at_risk(void **state)
     assert_true(dc_new_volume_at_risk(w->view, "now"));
 }
 
-/* Who makes the volume is named at once; only where another one could be taken does P look bound as well. */
+/* Who makes the volume is named at once; only where another one could be taken does the hidden claim look bound as well. */
 static void test_provisioner(void **state)
 {
     static const struct {
@@ -96,7 +96,7 @@ static void test_retained(void **state)
     assert_true(dc_new_volume_is_retained(w->view, "kept"));
 }
 
-/* P with the marks: it is Lost to Kubernetes, and to us waits for its own volume. */
+/* The hidden claim with the marks: it is Lost to Kubernetes, and to us waits for its own volume. */
 static void test_awaits(void **state)
 {
     struct dc_observation before = {0}, after = {0}, bound = {0};
@@ -186,7 +186,7 @@ static void test_deferred(void **state)
 
 static void test_foreign(void **state)
 {
-    /* Of V, as provisioners make it, and with one thing changed. */
+    /* Of the volume, as provisioners make it, and with one thing changed. */
     static const struct {
         const char *notes, *made, *uid;
         bool foreign;

@@ -32,7 +32,7 @@ static void test_all(void **state)
     assert_string_equal(o->agents.fit_node, "node-1");
     assert_true(o->agents.on_selected && o->agents.on_fill_node && !o->agents.fill_node_gone);
     assert_string_equal(o->any_direct, "other, csi.example");
-    /* P's note of S counts, not S as it is now: that one names a Secret. */
+    /* The hidden claim's note of the source counts, not the source as it is now: that one names a Secret. */
     assert_int_equal(o->secrets.state, DC_SECRETS_UNREAD);
 }
 
@@ -48,7 +48,7 @@ static void test_nothing(void **state)
     assert_int_equal(s.observed.secrets.state, DC_SECRETS_READY);
 }
 
-/* U is gone, by whatever force: P still says whose it was. */
+/* The claim is gone, by whatever force: the hidden claim still says whose it was. */
 static void test_orphan(void **state)
 {
     struct dc_observation s = {0};
@@ -192,7 +192,7 @@ static void test_problem(void **state)
     assert_string_equal(s.observed.hidden.problem, "no room");
 }
 
-/* A fill counts for its P and its generation only. */
+/* A fill counts for its hidden claim and its generation only. */
 static void test_fill_state(void **state)
 {
     struct dc_observation s = {0};
@@ -214,7 +214,7 @@ static void test_fill_state(void **state)
     assert_int_equal(s.observed.fill.state, DC_FILL_UNKNOWN);
 }
 
-/* Another generation of S makes what was found out about it void. */
+/* Another generation of the source makes what was found out about it void. */
 static void test_basis(void **state)
 {
     struct dc_observation s = {0};

@@ -46,7 +46,7 @@ static void test_nodes(void **state)
     assert_true(s.observed.agents.fill_node_gone && s.observed.agents.selected_node_gone);
 }
 
-/* U does not wait for a consumer: a node is chosen for it, until there is a P. */
+/* The claim does not wait for a consumer: a node is chosen for it, until there is a hidden claim. */
 static void test_new_node(void **state)
 {
     static const struct {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/claims/test_claims_observe_worker.c - what the pod that fills a volume tells, and one that lends to it. */
+/* unit/claims/test_claims_observe_worker.c - what the pod that fills a volume tells, and one that exports for it. */
 #include "agents/worker.h"
 #include "base/num.h"
 #include "observe/fillers.h"

@@ -98,7 +98,10 @@ static void test_strategy(void **state)
     struct dc_status_fields f = {
         .report = &report,
         .fill = &nothing,
-        .facts = {.node = "", .digest = "", .way = DC_WAY_COPY, .why = "so it was asked"},
+        .facts = {.node = "",
+                  .digest = "",
+                  .strategy = DC_STRATEGY_COPY,
+                  .why = "so it was asked"},
         .last_error = "",
         .since = "2026-01-31T12:00:00Z",
     };
@@ -107,7 +110,7 @@ static void test_strategy(void **state)
     (void)state;
     assert_string_equal(dc_json_str(copied, "strategy"), "copy");
     assert_string_equal(dc_json_str(copied, "strategyReason"), "so it was asked");
-    f.facts.way = DC_WAY_NONE;
+    f.facts.strategy = DC_STRATEGY_NONE;
     dc_autojson json_t *imported = dc_status_make(&f);
     assert_true(json_is_null(json_object_get(imported, "strategy")));
     assert_true(json_is_null(json_object_get(imported, "strategyReason")));

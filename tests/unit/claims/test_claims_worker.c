@@ -435,7 +435,7 @@ static void test_no_container(void **state)
     assert_null(pod);
 }
 
-/* For this P alone, trusted by who trusts the authority. */
+/* For this hidden claim alone, trusted by who trusts the authority. */
 static void test_secret(void **state)
 {
     dc_autojson json_t *p = observe_parse(hidden);

@@ -10,7 +10,7 @@
 
 void copies_see(const struct world *w, const struct objects *s, struct dc_observed *o)
 {
-    const struct stand_state *t = &s->t;
+    const struct copy_source_state *t = &s->t;
 
     o->claim.source_kind = "Clone";
     o->origin = (struct dc_obs_origin){.clone = true,
@@ -20,7 +20,7 @@ void copies_see(const struct world *w, const struct objects *s, struct dc_observ
                                        .ready = true,
                                        .block = true,
                                        .direct = !w->works,
-                                       .pinned = DC_WAY_COPY,
+                                       .pinned = DC_STRATEGY_COPY,
                                        .ns = "ns",
                                        .name = "golden",
                                        .uid = "g-1",
@@ -31,7 +31,7 @@ void copies_see(const struct world *w, const struct objects *s, struct dc_observ
                                        .classless = "",
                                        .node = "",
                                        .user = s->used ? "pod web-0" : ""};
-    o->hidden.way = s->p.exists ? DC_WAY_COPY : DC_WAY_NONE;
+    o->hidden.strategy = s->p.exists ? DC_STRATEGY_COPY : DC_STRATEGY_NONE;
     o->hidden.origin = "g-1";
     o->hidden.copied = w->works ? "twin" : "v-0";
     o->copy_source =
@@ -48,7 +48,7 @@ void copies_see(const struct world *w, const struct objects *s, struct dc_observ
 /* The volume first; one that is still going is in the way. */
 void copies_create(struct world *w, struct mind *m)
 {
-    struct stand_state *t = &w->api.t;
+    struct copy_source_state *t = &w->api.t;
 
     w->late = w->late || m != &w->mind[0];
     if (t->volume == 0)
@@ -60,7 +60,7 @@ void copies_create(struct world *w, struct mind *m)
 
 void copies_drop(struct world *w, struct mind *m)
 {
-    struct stand_state *t = &w->api.t;
+    struct copy_source_state *t = &w->api.t;
 
     t->volume = t->volume ? 2 : 0;
     t->claim = t->claim ? 2 : 0;
@@ -71,7 +71,7 @@ void copies_drop(struct world *w, struct mind *m)
 
 bool copies_bind(struct world *w)
 {
-    struct stand_state *t = &w->api.t;
+    struct copy_source_state *t = &w->api.t;
 
     if (t->claim != 1 || t->volume != 1 || t->bound)
         return false;
@@ -81,7 +81,7 @@ bool copies_bind(struct world *w)
 
 bool copies_go(struct world *w)
 {
-    struct stand_state *t = &w->api.t;
+    struct copy_source_state *t = &w->api.t;
 
     if (t->claim == 2 && !w->api.w.exists)
         t->claim = t->bound = 0;

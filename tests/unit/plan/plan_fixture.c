@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* U with everything that it needs, and no P. */
+/* The claim with everything that it needs, and no hidden claim. */
 void at_resolve(struct dc_observed *o)
 {
     *o = (struct dc_observed){
@@ -99,7 +99,7 @@ void at_pending(struct dc_observed *o)
     o->hidden.source_generation = 1;
 }
 
-/* P of a class that waits: made for node-1. */
+/* The hidden claim of a class that waits: made for node-1. */
 void at_pending_node(struct dc_observed *o)
 {
     at_consumer(o);
@@ -113,7 +113,7 @@ void at_pending_node(struct dc_observed *o)
     o->agents.on_fill_node = true;
 }
 
-/* P of an upload that nobody sends: an agent waits, and there is no V. */
+/* The hidden claim of an upload that nobody sends: an agent waits, and there is no volume. */
 void at_deferred(struct dc_observed *o)
 {
     at_pending(o);
@@ -174,14 +174,14 @@ void at_working(struct dc_observed *o)
     o->fill.durable_bytes = 16 * DC_MIB;
 }
 
-/* P carries the completion marker, and the pod is still there. */
+/* The hidden claim carries the completion marker, and the pod is still there. */
 void at_worked(struct dc_observed *o)
 {
     at_worker(o);
     o->hidden.populated = "sha256:ab";
 }
 
-/* U's class is of a driver that nobody listed. */
+/* The claim's class is of a driver that nobody listed. */
 void at_unlisted(struct dc_observed *o)
 {
     at_resolve(o);
@@ -189,7 +189,7 @@ void at_unlisted(struct dc_observed *o)
     o->worker.possible = true;
 }
 
-/* The same with a driver that attaches, and V is. */
+/* The same with a driver that attaches, and the volume is. */
 void at_attached(struct dc_observed *o)
 {
     at_fill(o);
@@ -222,7 +222,7 @@ void at_succeeded(struct dc_observed *o)
     o->fill.digest = "sha256:ab";
 }
 
-/* P carries the completion marker. */
+/* The hidden claim carries the completion marker. */
 void at_populated(struct dc_observed *o)
 {
     at_fill(o);
@@ -236,7 +236,7 @@ void at_rebound(struct dc_observed *o)
     o->volume.populated = true;
 }
 
-/* U is bound to V; P is still there. */
+/* The claim is bound to the volume; the hidden claim is still there. */
 void at_done(struct dc_observed *o)
 {
     at_rebound(o);

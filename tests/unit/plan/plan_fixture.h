@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * unit/plan/plan_fixture.h - snapshots of a claim at each station of its way, and tables of what the
+ * unit/plan/plan_fixture.h - observations of a claim at each station of its way, and tables of what the
  * plan makes of them with one thing changed.
  *
  *     X(name, station, action, phase, reason, change to *o)
@@ -17,27 +17,30 @@
 #include "base/num.h"
 #include "plan/plan.h"
 
-#define AT_MS 1000000u /* the present of all snapshots */
+#define AT_MS 1000000u /* the present of all observations */
 
-void at_resolve(struct dc_observed *o); /* U with everything that it needs, and no P */
+void at_resolve(
+    struct dc_observed *o); /* The claim with everything that it needs, and no hidden claim */
 void at_consumer(struct dc_observed *
                      o); /* the same, where the class waits for a pod, which was given node-1 */
-void at_pending(struct dc_observed *o);      /* P exists */
-void at_pending_node(struct dc_observed *o); /* P made for node-1 */
+void at_pending(struct dc_observed *o);      /* The hidden claim exists */
+void at_pending_node(struct dc_observed *o); /* The hidden claim made for node-1 */
 void at_deferred(struct dc_observed *o);
-void at_bound(struct dc_observed *o);    /* P is Bound to V */
-void at_fill(struct dc_observed *o);     /* node and generation are on P */
-void at_worker(struct dc_observed *o);   /* the same where a pod fills, which runs */
-void at_working(struct dc_observed *o);  /* ... and it does */
-void at_worked(struct dc_observed *o);   /* P carries the marker, and the pod is still there */
-void at_unlisted(struct dc_observed *o); /* no P; the driver is not listed */
+void at_bound(struct dc_observed *o);   /* The hidden claim is Bound to the volume */
+void at_fill(struct dc_observed *o);    /* node and generation are on the hidden claim */
+void at_worker(struct dc_observed *o);  /* the same where a pod fills, which runs */
+void at_working(struct dc_observed *o); /* ... and it does */
+void at_worked(struct dc_observed
+                   *o); /* The hidden claim carries the marker, and the pod is still there */
+void at_unlisted(struct dc_observed *o); /* no hidden claim; the driver is not listed */
 void at_attached(struct dc_observed *o);
 void at_running(struct dc_observed *o);
 void at_failed(struct dc_observed *o);
 void at_succeeded(struct dc_observed *o);
-void at_populated(struct dc_observed *o); /* P carries the completion marker */
-void at_rebound(struct dc_observed *o);   /* V names U */
-void at_done(struct dc_observed *o);      /* U is bound to V; P is still there */
+void at_populated(struct dc_observed *o); /* The hidden claim carries the completion marker */
+void at_rebound(struct dc_observed *o);   /* The volume names the claim */
+void at_done(struct dc_observed
+                 *o); /* The claim is bound to the volume; the hidden claim is still there */
 
 struct plan_case {
     const char *name;
@@ -60,6 +63,6 @@ struct plan_case {
 /*
  * Run all rows; the name of one that fails is printed. What the plan answers in full, words
  * included, is compared with tests/unit/plan/golden/plan_NAME.txt; PLAN_GOLDEN=accept in the environment
- * writes that file anew.
+ * writes that file again.
  */
 void plan_table(const char *name, const struct plan_case *cases, size_t n);

@@ -8,13 +8,13 @@
 
 static bool provision(struct world *w)
 {
-    struct prime_state *p = &w->api.p;
+    struct hidden_state *p = &w->api.p;
 
     if (!p->exists || p->deleting || p->phase != DC_HIDDEN_CLAIM_PENDING || p->deferred ||
         w->api.v.exists)
         return false;
     p->phase = DC_HIDDEN_CLAIM_BOUND;
-    w->api.v = (struct volume_state){.exists = 1, .epoch = p->epoch, .owner = PRIME};
+    w->api.v = (struct volume_state){.exists = 1, .epoch = p->epoch, .owner = HIDDEN};
     if (w->local)
         w->api.v.node = w->api.gone ? 2 : 1;
     if (w->strays)
@@ -89,11 +89,11 @@ static bool bind_user(struct world *w)
     return true;
 }
 
-static bool lose_prime(struct world *w)
+static bool lose_hidden(struct world *w)
 {
-    struct prime_state *p = &w->api.p;
+    struct hidden_state *p = &w->api.p;
     const struct volume_state *v = &w->api.v;
-    bool held = v->exists && v->owner == PRIME && v->epoch == p->epoch;
+    bool held = v->exists && v->owner == HIDDEN && v->epoch == p->epoch;
 
     if (!p->exists || p->phase != DC_HIDDEN_CLAIM_BOUND || held)
         return false;
@@ -108,7 +108,7 @@ static bool reclaim(struct world *w)
     bool hidden = w->api.p.exists && w->api.p.epoch == v->epoch;
     bool user = w->api.u.exists && w->api.u.uid == 1;
 
-    if (!v->exists || (v->owner == PRIME ? hidden : user))
+    if (!v->exists || (v->owner == HIDDEN ? hidden : user))
         return false;
     *v = (struct volume_state){0};
     return true;
@@ -225,7 +225,7 @@ static bool agent_restarts(struct world *w)
     return true;
 }
 
-static bool prime_is_deleted(struct world *w)
+static bool hidden_is_deleted(struct world *w)
 {
     if (w->left.primes == 0 || !w->api.p.exists)
         return false;
@@ -246,7 +246,7 @@ static bool attachment_is_deleted(struct world *w)
 
 static bool volume_is_deleted(struct world *w)
 {
-    if (w->left.volumes == 0 || !w->api.v.exists || w->api.v.owner != PRIME)
+    if (w->left.volumes == 0 || !w->api.v.exists || w->api.v.owner != HIDDEN)
         return false;
     w->left.volumes--;
     w->api.v = (struct volume_state){0};
@@ -296,7 +296,7 @@ const struct world_step world_steps[] = {
     STEP(fill_on_1),
     STEP(fill_on_2),
     STEP(bind_user),
-    STEP(lose_prime),
+    STEP(lose_hidden),
     STEP(reclaim),
     STEP(agent_returns),
     STEP(works_start),
@@ -318,7 +318,7 @@ const struct world_step world_steps[] = {
     STEP(source_changes),
     STEP(driver_refuses),
     STEP(agent_restarts),
-    STEP(prime_is_deleted),
+    STEP(hidden_is_deleted),
     STEP(volume_is_deleted),
     STEP(attachment_is_deleted),
     STEP(node_is_lost),

@@ -4,7 +4,7 @@
 
 void uploads_see(const struct world *w, const struct mind *m, struct dc_observed *o)
 {
-    const struct prime_state *p = &m->observed.p;
+    const struct hidden_state *p = &m->observed.p;
     bool known = m->fill.epoch == p->epoch && m->fill.generation == p->generation;
 
     o->claim.source_kind = "Upload";

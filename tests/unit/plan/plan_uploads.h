@@ -7,9 +7,9 @@
 #include "plan_world.h"
 
 void uploads_see(const struct world *w, const struct mind *m, struct dc_observed *o);
-void uploads_ask(struct world *w, struct mind *m); /* V is to be made */
+void uploads_ask(struct world *w, struct mind *m); /* The volume is to be made */
 /* The agent that has waited lets go. */
 void uploads_end(struct world *w, struct mind *m, const struct dc_action *a);
-bool uploads_holds(const struct agent_state *f); /* may it write V? */
+bool uploads_holds(const struct agent_state *f); /* may it write the volume? */
 bool uploads_begin(struct world *w);
 bool uploads_pause(struct world *w);

@@ -70,7 +70,8 @@ bool works_start(struct world *w)
     struct pod_state *pod = &w->api.w;
     const struct volume_state *v = &w->api.v;
     bool mounts = w->api.p.exists && w->api.p.epoch == pod->epoch && v->exists &&
-                  v->owner == PRIME && v->epoch == pod->epoch && (!w->copies || w->api.t.bound);
+                  v->owner == HIDDEN && v->epoch == pod->epoch &&
+                  (!w->copies || w->api.t.bound);
 
     if (!pod->exists || pod->deleting || pod->state != DC_WORKER_WAITS || !mounts)
         return false;

@@ -19,7 +19,7 @@ static const char *hidden_uid(uint8_t epoch)
 
 /* --- What a controller sees --- */
 
-static void see_prime(const struct prime_state *p, struct dc_obs_hidden_claim *ret)
+static void see_hidden(const struct hidden_state *p, struct dc_obs_hidden_claim *ret)
 {
     ret->exists = ret->ours = p->exists;
     ret->deleting = p->deleting;
@@ -75,7 +75,7 @@ static void see(const struct world *w, const struct mind *m, struct dc_observed 
     o->claim.finalizer = s->u.finalizer;
     o->claim.volume_name = s->u.bound ? "v" : "";
     o->claim.bind_completed = s->u.bound;
-    see_prime(&s->p, &o->hidden);
+    see_hidden(&s->p, &o->hidden);
     see_rest(w, s, o);
     if (m->fill.epoch == s->p.epoch && m->fill.generation == s->p.generation)
         o->fill = (struct dc_obs_fill){
@@ -102,7 +102,7 @@ static void see(const struct world *w, const struct mind *m, struct dc_observed 
 
 void world_settle(struct world *w)
 {
-    struct prime_state *p = &w->api.p;
+    struct hidden_state *p = &w->api.p;
     uint8_t epoch = p->epoch;
 
     if (w->api.u.exists && w->api.u.deleting && !w->api.u.finalizer)
@@ -110,7 +110,7 @@ void world_settle(struct world *w)
     /* Kubernetes keeps a claim that a pod uses. */
     bool used = w->api.w.exists && w->api.w.epoch == epoch;
     if (p->exists && p->deleting && !p->finalizer && !used)
-        *p = (struct prime_state){.epoch = epoch};
+        *p = (struct hidden_state){.epoch = epoch};
 }
 
 /* Holds only while UID and finalizers are as they were seen. */
@@ -127,15 +127,15 @@ static void write_claim(struct world *w, struct mind *m, uint8_t finalizer)
     m->observed.u = w->api.u;
 }
 
-static bool same_prime(const struct world *w, const struct mind *m)
+static bool same_hidden(const struct world *w, const struct mind *m)
 {
     return w->api.p.exists && w->api.p.epoch == m->observed.p.epoch;
 }
 
-/* The writes on P that hold only for the generation that was seen. */
+/* The writes on the hidden claim that hold only for the generation that was seen. */
 static bool same_attempt(const struct world *w, const struct mind *m)
 {
-    return same_prime(w, m) && w->api.p.generation == m->observed.p.generation;
+    return same_hidden(w, m) && w->api.p.generation == m->observed.p.generation;
 }
 
 static uint8_t node_number(const char *name)
@@ -143,20 +143,20 @@ static uint8_t node_number(const char *name)
     return !name[0] ? 0 : strcmp(name, "node-1") == 0 ? 1 : 2;
 }
 
-static void create_prime(struct world *w, struct mind *m, const struct dc_action *a)
+static void create_hidden(struct world *w, struct mind *m, const struct dc_action *a)
 {
     w->works = w->works || (w->refused && !w->api.p.exists);
     if (w->api.p.epoch == WORLD_PRIMES)
         w->wrong = TOO_MANY;
     else if (!w->api.p.exists)
-        w->api.p = (struct prime_state){.exists = 1,
-                                        .epoch = (uint8_t)(w->api.p.epoch + 1),
-                                        .finalizer = 1,
-                                        .node = node_number(a->node),
-                                        .generation = w->works || a->node[0],
-                                        .from = a->from[0] != '\0',
-                                        .deferred = a->defers,
-                                        .source = m->observed.source};
+        w->api.p = (struct hidden_state){.exists = 1,
+                                         .epoch = (uint8_t)(w->api.p.epoch + 1),
+                                         .finalizer = 1,
+                                         .node = node_number(a->node),
+                                         .generation = w->works || a->node[0],
+                                         .from = a->from[0] != '\0',
+                                         .deferred = a->defers,
+                                         .source = m->observed.source};
     m->observed.p = w->api.p;
 }
 
@@ -174,7 +174,7 @@ static void record_fill(struct world *w, struct mind *m, const struct dc_action 
     m->observed.p = w->api.p;
 }
 
-static void mark_prime(struct world *w, struct mind *m, const struct dc_action *a)
+static void mark_hidden(struct world *w, struct mind *m, const struct dc_action *a)
 {
     if (!same_attempt(w, m))
         return;
@@ -208,8 +208,8 @@ static void start_fill(struct world *w, struct mind *m, const struct dc_action *
     m->fill = (struct view_state){.epoch = epoch, .generation = generation, .waits = waits};
     if (!f)
         return; /* no answer */
-    /* Nothing is asked of an agent that is not on P already. */
-    if (same_prime(w, m) && a->generation > w->api.p.generation)
+    /* Nothing is asked of an agent that is not on the hidden claim already. */
+    if (same_hidden(w, m) && a->generation > w->api.p.generation)
         w->wrong = UNRECORDED;
     m->fill.state = DC_FILL_FAILED;
     m->fill.why = TRANSIENT;
@@ -299,7 +299,7 @@ static void detach(struct world *w, struct mind *m)
     m->observed.a = w->api.a;
 }
 
-/* A live look at U, S and our attachment; the patch itself, for the V that was seen, is the next step. */
+/* A live look at the claim, the source and our attachment; the patch itself, for the volume that was seen, is the next step. */
 static void look_and_rebind(struct world *w, struct mind *m)
 {
     const struct claim_state *u = &w->api.u;
@@ -318,17 +318,17 @@ static void rebind(struct world *w, struct mind *m)
     struct volume_state *v = &w->api.v;
 
     m->rebinds = 0;
-    if (v->exists && v->owner == PRIME && v->epoch == m->observed.p.epoch)
+    if (v->exists && v->owner == HIDDEN && v->epoch == m->observed.p.epoch)
         v->owner = USER;
     m->observed.v = *v;
 }
 
-/* I3: a P that V names goes only with what nobody waits for, and never under a writer. */
-static void check_end_of_prime(struct world *w)
+/* I3: a hidden claim that volume names goes only with what nobody waits for, and never under a writer. */
+static void check_end_of_hidden(struct world *w)
 {
     const struct volume_state *v = &w->api.v;
 
-    if (!v->exists || v->owner != PRIME || v->epoch != w->api.p.epoch)
+    if (!v->exists || v->owner != HIDDEN || v->epoch != w->api.p.epoch)
         return;
     if (w->api.p.populated && w->api.u.exists && w->api.u.uid == 1 && !w->api.u.deleting &&
         !w->api.p.deleting && w->api.p.source == w->api.source)
@@ -337,25 +337,25 @@ static void check_end_of_prime(struct world *w)
         check_writer(w, v->epoch);
 }
 
-/* Holds only for the P that was seen, unchanged. What refuses agents is left to pods from then on. */
-static void delete_prime(struct world *w, struct mind *m, const struct dc_action *a)
+/* Holds only for the hidden claim that was seen, unchanged. What refuses agents is left to pods from then on. */
+static void delete_hidden(struct world *w, struct mind *m, const struct dc_action *a)
 {
     w->refused = w->refused || a->by_pod;
     if (!m->observed.p.finalizer)
         release_fill(w, m);
-    if (same_prime(w, m) && memcmp(&w->api.p, &m->observed.p, sizeof w->api.p) == 0) {
-        check_end_of_prime(w);
+    if (same_hidden(w, m) && memcmp(&w->api.p, &m->observed.p, sizeof w->api.p) == 0) {
+        check_end_of_hidden(w);
         w->api.p.deleting = 1;
         world_settle(w);
     }
     m->observed.p = w->api.p;
 }
 
-static void release_prime(struct world *w, struct mind *m)
+static void release_hidden(struct world *w, struct mind *m)
 {
     release_fill(w, m);
     if (same_attempt(w, m)) {
-        check_end_of_prime(w);
+        check_end_of_hidden(w);
         w->api.p.finalizer = 0;
         world_settle(w);
     }
@@ -379,7 +379,7 @@ static bool act(struct world *w, struct mind *m)
         write_claim(w, m, a.kind == DC_ACT_ADD_FINALIZER);
         return true;
     case DC_ACT_CREATE_HIDDEN_CLAIM:
-        create_prime(w, m, &a);
+        create_hidden(w, m, &a);
         return true;
     case DC_ACT_ASK_VOLUME:
         uploads_ask(w, m);
@@ -392,7 +392,7 @@ static bool act(struct world *w, struct mind *m)
         return true;
     case DC_ACT_RECORD_DONE:
     case DC_ACT_RECORD_FAILED:
-        mark_prime(w, m, &a);
+        mark_hidden(w, m, &a);
         return true;
     case DC_ACT_REBIND:
         look_and_rebind(w, m);
@@ -423,10 +423,10 @@ static bool act(struct world *w, struct mind *m)
         detach(w, m);
         return true;
     case DC_ACT_DELETE_HIDDEN_CLAIM:
-        delete_prime(w, m, &a);
+        delete_hidden(w, m, &a);
         return true;
     case DC_ACT_RELEASE_HIDDEN_CLAIM:
-        release_prime(w, m);
+        release_hidden(w, m);
         return true;
     default:
         return false;

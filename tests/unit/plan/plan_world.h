@@ -5,7 +5,7 @@
  * The model has what is there (api), two minds, and an agent on each of two nodes. A mind is a
  * controller: what its watches and the answers to its own writes have brought (seen), and its
  * memory of the fill (view). The first leads; the second led before, sees nothing new, and has some
- * requests still under way. A new one lists everything anew, so it is not behind its beginning. A
+ * requests still under way. A new one lists everything again, so it is not behind its beginning. A
  * step is one action of the plan, one thing that the cluster does, one fault, or one cache that
  * catches up.
  */
@@ -14,7 +14,7 @@
 
 #define WORLD_PRIMES 4 /* as many may be made one after the other, and one more */
 
-enum owner { NOBODY, PRIME, USER };
+enum owner { NOBODY, HIDDEN, USER };
 enum why { NO_WHY, TRANSIENT, RESTARTED, CHANGED, FINAL, REFUSED };
 enum wrong {
     NO_WRONG,
@@ -30,9 +30,9 @@ enum wrong {
 struct claim_state {
     uint8_t exists, uid, deleting, finalizer, bound;
 };
-struct prime_state {
+struct hidden_state {
     uint8_t exists, epoch, deleting, finalizer, phase, node, generation, source;
-    /* from: an agent waits until somebody sends; deferred: no V is made before that */
+    /* from: an agent waits until somebody sends; deferred: no volume is made before that */
     uint8_t populated, failed, sends, from, deferred;
 };
 struct volume_state {
@@ -47,19 +47,19 @@ struct pod_state {
     uint8_t exists, epoch, generation, deleting, state; /* state: enum dc_worker_state */
 };
 /* The second name of what a pod copies: 0: not there, 1: there, 2: going. */
-struct stand_state {
+struct copy_source_state {
     uint8_t claim, volume, bound;
 };
 struct objects {
     struct claim_state u;
-    struct prime_state p;
+    struct hidden_state p;
     struct volume_state v;
     struct attachment_state a;
     struct pod_state w;
-    struct stand_state t;
+    struct copy_source_state t;
     uint8_t used;   /* what is copied, by somebody else */
     uint8_t source; /* generation */
-    uint8_t gone;   /* node-1                                */
+    uint8_t gone;   /* node-1 */
     uint8_t away;   /* its agent: not to be reached, but alive */
 };
 struct view_state {
@@ -71,7 +71,7 @@ struct mind {
     struct view_state fill;
     uint8_t rebinds; /* has looked, and sends the patch next */
 };
-/* What it does for the latest V, and what it must never begin again. */
+/* What it does for the latest the volume, and what it must never begin again. */
 struct agent_state {
     uint8_t epoch, state, why, use;
     uint8_t torn; /* what it copies was in use meanwhile */
@@ -80,16 +80,16 @@ struct agent_state {
 
 /* How many faults of each kind may still happen. */
 struct faults {
-    uint8_t failures, finals, changes;    /* of a fill                              */
+    uint8_t failures, finals, changes;    /* of a fill */
     uint8_t restarts, refusals;           /* of an agent; of an agent by the driver */
-    uint8_t primes, volumes, attachments; /* deleted by somebody                    */
+    uint8_t primes, volumes, attachments; /* deleted by somebody */
     uint8_t absences, nodes;              /* of an agent that goes on writing; lost */
-    uint8_t deaf;                         /* writes that are done, without answer   */
-    uint8_t edits;                        /* of the source                          */
-    uint8_t recreations;                  /* of U, under its name                   */
-    uint8_t leaders;                      /* that lose their lease and do not know  */
-    uint8_t requests;                     /* that such a one still has under way    */
-    uint8_t pods, evictions, forced;      /* of the pod; forced: without its end    */
+    uint8_t deaf;                         /* writes that are done, without answer */
+    uint8_t edits;                        /* of the source */
+    uint8_t recreations;                  /* of the claim, under its name */
+    uint8_t leaders;                      /* that lose their lease and do not know */
+    uint8_t requests;                     /* that such a one still has under way */
+    uint8_t pods, evictions, forced;      /* of the pod; forced: without its end */
     uint8_t uses, pauses; /* of what is copied, by somebody else; of who sends an upload */
 };
 
@@ -99,13 +99,13 @@ struct world {
     struct mind mind[2];
     struct agent_state agent[2];
     struct faults left;
-    uint8_t wrong;          /* enum wrong: what a write has broken                     */
-    uint8_t writes;         /* of U                                                    */
-    uint8_t late;           /* an old leader has marked U, or attached V               */
-    uint8_t attaches;       /* the driver does                                         */
-    uint8_t local;          /* a volume can be reached from one node alone             */
-    uint8_t works, refused; /* a pod fills; ... the next P, as agents could not        */
-    /* Another volume is copied; V is for an upload, and made where the agent that waits cannot reach it. */
+    uint8_t wrong;          /* enum wrong: what a write has broken */
+    uint8_t writes;         /* of the claim */
+    uint8_t late;           /* an old leader has marked the claim, or attached the volume */
+    uint8_t attaches;       /* the driver does */
+    uint8_t local;          /* a volume can be reached from one node alone */
+    uint8_t works, refused; /* a pod fills; ... the next hidden claim, as agents could not */
+    /* Another volume is copied; the volume is for an upload, and made where the agent that waits cannot reach it. */
     uint8_t copies, uploads, strays;
 };
 
@@ -136,7 +136,8 @@ bool world_new_leader(struct world *w);
 void works_see(const struct objects *s, struct dc_observed *o);
 void works_create(struct world *w, struct mind *m, const struct dc_action *a);
 void works_delete(struct world *w, struct mind *m);
-bool works_runs(const struct world *w, uint8_t epoch); /* and can be called for this P */
+bool works_runs(const struct world *w,
+                uint8_t epoch); /* and can be called for this hidden claim */
 bool works_start(struct world *w);
 bool works_end(struct world *w);
 bool works_collect(struct world *w);

@@ -33,7 +33,7 @@
       o->claim.finalizer = false; o->claim.deleting_ms = 1)                                    \
     X(pending_released, pending, REST, Failed, "ClaimDeleted", GOING;                          \
       o->hidden.deleting = true; o->hidden.finalizer = false)                                  \
-    X(foreign_prime, pending, DROP_FINALIZER, Failed, "ClaimDeleted", GOING;                   \
+    X(foreign_hidden, pending, DROP_FINALIZER, Failed, "ClaimDeleted", GOING;                  \
       o->hidden.ours = false)                                                                  \
     X(bound_no_fill, bound, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                \
     X(running, running, CANCEL_FILL, Failed, "ClaimDeleted", GOING)                            \

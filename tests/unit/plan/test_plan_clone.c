@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_clone.c - Clones: permission, the way, the snapshot, and what they wait for. */
+/* unit/plan/test_plan_clone.c - Clones: permission, the strategy, the snapshot, and what they wait for. */
 #include "plan_fixture.h"
 
-/* U names a Clone of a claim of 64 MiB of the same driver, which takes snapshots. */
+/* The claim names a Clone of a claim of 64 MiB of the same driver, which takes snapshots. */
 static void at_clone(struct dc_observed *o)
 {
     at_resolve(o);
@@ -43,7 +43,7 @@ static void at_cloned(struct dc_observed *o)
     o->origin.uid = o->hidden.origin = "g-1";
     o->origin.ns = "theirs";
     o->origin.name = "golden";
-    o->hidden.way = DC_WAY_CSI;
+    o->hidden.strategy = DC_STRATEGY_CSI;
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
@@ -65,7 +65,7 @@ static void at_copied(struct dc_observed *o)
     o->origin.name = "golden";
     o->origin.uid = o->hidden.origin = "g-1";
     o->origin.covered = o->origin.grants_known = true;
-    o->hidden.way = DC_WAY_COPY;
+    o->hidden.strategy = DC_STRATEGY_COPY;
     o->hidden.why = "because";
 }
 
@@ -79,7 +79,7 @@ static void at_copying(struct dc_observed *o)
 }
 
 /* What is copied is on another node. */
-static void at_lent(struct dc_observed *o)
+static void at_exported(struct dc_observed *o)
 {
     at_copying(o);
     o->agents.source_node = o->export.node = "node-2";
@@ -114,7 +114,7 @@ static void at_twinned(struct dc_observed *o)
     o->origin.name = "golden";
     o->origin.uid = o->hidden.origin = "g-1";
     o->origin.covered = o->origin.grants_known = true;
-    o->hidden.way = DC_WAY_COPY;
+    o->hidden.strategy = DC_STRATEGY_COPY;
     o->hidden.why = "because";
     o->hidden.copied = o->copy_source.volume = "twin";
     o->copy_source.exists = o->copy_source.ready = true;
@@ -130,7 +130,7 @@ static void at_copy_source(struct dc_observed *o)
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
-/* U is bound and let go, and a request of a former leader comes through. */
+/* The claim is bound and let go, and a request of a former leader comes through. */
 static void at_over(struct dc_observed *o)
 {
     at_done(o);
@@ -199,49 +199,49 @@ static void at_gone(struct dc_observed *o)
     X(other_driver, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->origin.driver = "csi.other") \
     X(pin_csi, clone, REST, Failed, "CloneRefused", \
-      (o->origin.snapshot_class = "", o->origin.pinned = DC_WAY_CSI)) \
+      (o->origin.snapshot_class = "", o->origin.pinned = DC_STRATEGY_CSI)) \
     X(pin_copy, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
-      o->origin.pinned = DC_WAY_COPY) \
-    X(pin_copy_snap, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_WAY_COPY) \
+      o->origin.pinned = DC_STRATEGY_COPY) \
+    X(pin_copy_snap, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_COPY) \
     X(snap_other, snapshot, REST, Failed, "CloneRefused", o->origin.driver = "csi.other") \
-    X(stand_snapshot, copy_source, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
+    X(copy_source_snapshot, copy_source, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       o->shared_snapshot.exists = false) \
-    X(stand_snapshot_taken, copy_source, REST, Provisioning, "Snapshotting", \
+    X(copy_source_snapshot_taken, copy_source, REST, Provisioning, "Snapshotting", \
       o->shared_snapshot.ready = false) \
-    X(stand_begin, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", ) \
-    X(stand_made, copy_source, REST, Provisioning, "Restoring", o->copy_source.exists = true) \
-    X(stand_awaits, copy_source, BIND_HIDDEN, Provisioning, "Restoring", \
+    X(copy_source_begin, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", ) \
+    X(copy_source_made, copy_source, REST, Provisioning, "Restoring", o->copy_source.exists = true) \
+    X(copy_source_awaits, copy_source, BIND_HIDDEN, Provisioning, "Restoring", \
       o->copy_source.exists = o->copy_source.made = true) \
-    X(stand_not_new, copy_source, RETURN_VOLUME, Provisioning, "VolumeNotNew", \
+    X(copy_source_not_new, copy_source, RETURN_VOLUME, Provisioning, "VolumeNotNew", \
       o->copy_source.exists = o->copy_source.foreign = true) \
-    X(stand_given_back, copy_source, DELETE_COPY_SOURCE, Provisioning, "VolumeNotNew", \
+    X(copy_source_given_back, copy_source, DELETE_COPY_SOURCE, Provisioning, "VolumeNotNew", \
       o->copy_source.exists = o->copy_source.returned = true) \
-    X(stand_problem, copy_source, REST, Provisioning, "ProvisioningFailed", \
+    X(copy_source_problem, copy_source, REST, Provisioning, "ProvisioningFailed", \
       (o->copy_source.exists = true, o->copy_source.problem = "full")) \
-    X(stand_ready, copy_source, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_source_ready, copy_source, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->copy_source.exists = o->copy_source.ready = true) \
-    X(stand_ready_alone, copy_source, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_source_ready_alone, copy_source, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->copy_source.exists = o->copy_source.ready = true, o->shared_snapshot.exists = false)) \
-    X(stand_going, copy_source, REST, Provisioning, "Restoring", \
+    X(copy_source_going, copy_source, REST, Provisioning, "Restoring", \
       o->copy_source.exists = o->copy_source.ready = o->copy_source.deleting = true) \
-    X(stand_no_class, copy_source, REST, Failed, "CloneRefused", o->copy_source.class = "") \
-    X(stand_in_use, copy, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
+    X(copy_source_no_class, copy_source, REST, Failed, "CloneRefused", o->copy_source.class = "") \
+    X(copy_source_in_use, copy, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->origin.user = "pod web-0", o->copy_source.class = "slow")) \
-    X(stand_in_use_no_kinds, copy, REST, Pending, "CloneSourceInUse", \
+    X(copy_source_in_use_no_kinds, copy, REST, Pending, "CloneSourceInUse", \
       (o->origin.user = "pod web-0", o->copy_source.class = "slow", \
        o->origin.snapshots_known = false)) \
-    X(stand_in_use_no_class, copy, REST, Pending, "CloneSourceInUse", \
+    X(copy_source_in_use_no_class, copy, REST, Pending, "CloneSourceInUse", \
       (o->origin.user = "pod web-0", o->copy_source.class = "slow", \
        o->origin.snapshot_class = "")) \
-    X(stand_copies, copying, REST, Filling, "Filling", \
+    X(copy_source_copies, copying, REST, Filling, "Filling", \
       (o->origin.user = "pod web-0", o->origin.volume = "v-9", o->copy_source.ready = true, \
        o->copy_source.volume = "v-0")) \
-    X(stand_lost, copying, CANCEL_FILL, Pending, "CloneSourceGone", \
+    X(copy_source_lost, copying, CANCEL_FILL, Pending, "CloneSourceGone", \
       (o->origin.volume = "v-9", o->copy_source.volume = "v-0")) \
-    X(stand_other, copying, CANCEL_FILL, Pending, "CloneSourceGone", \
+    X(copy_source_other, copying, CANCEL_FILL, Pending, "CloneSourceGone", \
       (o->origin.volume = "v-9", o->copy_source.ready = true, o->copy_source.volume = "v-8")) \
-    X(stand_drop, gone, DELETE_COPY_SOURCE, Failed, "ClaimDeleted", o->copy_source.exists = true) \
-    X(stand_drop_wait, gone, REST, Failed, "ClaimDeleted", \
+    X(copy_source_drop, gone, DELETE_COPY_SOURCE, Failed, "ClaimDeleted", o->copy_source.exists = true) \
+    X(copy_source_drop_wait, gone, REST, Failed, "ClaimDeleted", \
       o->copy_source.exists = o->copy_source.deleting = true) \
     X(copy_attaches, copy, REST, Pending, "DriverNotDirect", o->origin.attaches = true) \
     X(pod_attaches, copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
@@ -252,7 +252,7 @@ static void at_gone(struct dc_observed *o)
     X(pod_half, second_volume, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
       (o->copy_source.ready = false, o->copy_source.half = true)) \
     X(pod_waits, second_volume, REST, Provisioning, "Provisioning", o->copy_source.ready = false) \
-    X(pod_twin_going, second_volume, REST, Provisioning, "Provisioning", o->copy_source.deleting = true) \
+    X(pod_second_volume_going, second_volume, REST, Provisioning, "Provisioning", o->copy_source.deleting = true) \
     X(pod_ready, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
     X(pod_there, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->origin.on_selected = true, \
@@ -276,7 +276,7 @@ static void at_gone(struct dc_observed *o)
     X(pod_used, twinned, DELETE_WORKER, Pending, "CloneSourceInUse", \
       o->origin.user = "pod web-0") \
     X(pod_gone, twinned, DELETE_WORKER, Pending, "CloneSourceGone", o->origin.volume = "v-9") \
-    X(pod_twin_lost, twinned, DELETE_WORKER, Pending, "CloneSourceGone", \
+    X(pod_second_volume_lost, twinned, DELETE_WORKER, Pending, "CloneSourceGone", \
       o->copy_source.ready = false) \
     X(copy_to_closed, copy, REST, Pending, "DriverNotDirect", o->class.direct = false) \
     X(copy_of_closed, copy, REST, Pending, "DriverNotDirect", \
@@ -294,7 +294,7 @@ static void at_gone(struct dc_observed *o)
     X(copy_elsewhere, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->agents.on_selected = true, \
        o->claim.selected_node = "node-2", o->agents.source_node = "node-1")) \
-    X(stand_elsewhere, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", \
+    X(copy_source_elsewhere, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", \
       (o->class.wait_for_consumer = o->agents.on_selected = true, \
        o->claim.selected_node = "node-2", o->agents.source_node = "node-1")) \
     X(copy_selected_for_nothing, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
@@ -305,52 +305,52 @@ static void at_gone(struct dc_observed *o)
     X(copy_to_block, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       (o->origin.block = false, o->claim.request_bytes = DC_MIB)) \
     X(copy_same_small, clone, REST, Failed, "ClaimTooSmall", \
-      (o->origin.pinned = DC_WAY_COPY, o->claim.request_bytes = 63 * DC_MIB)) \
+      (o->origin.pinned = DC_STRATEGY_COPY, o->claim.request_bytes = 63 * DC_MIB)) \
     X(copied, copied, RECORD_FILL, NONE, "", ) \
     X(copy_apart, copied, REST, Filling, "CloneSourceElsewhere", \
       (o->agents.fit_node = "", o->agents.volume_only_node = "node-1")) \
-    X(copy_apart_lent, copied, RECORD_FILL, NONE, "", \
+    X(copy_apart_exported, copied, RECORD_FILL, NONE, "", \
       (o->agents.fit_node = "", o->agents.volume_only_node = "node-1", \
        o->agents.source_node = "node-2")) \
-    X(lend_starts, lent, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
-    X(lend_runs, lent, REST, Filling, "Filling", ) \
-    X(lend_done, lent, END_EXPORT, Rebinding, "Filled", o->fill.state = DC_FILL_SUCCEEDED) \
-    X(lend_ended, lent, RECORD_DONE, Rebinding, "Filled", \
+    X(export_starts, exported, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
+    X(export_runs, exported, REST, Filling, "Filling", ) \
+    X(export_done, exported, END_EXPORT, Rebinding, "Filled", o->fill.state = DC_FILL_SUCCEEDED) \
+    X(export_ended, exported, RECORD_DONE, Rebinding, "Filled", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->export.over = true)) \
-    X(lend_failed, lent, END_EXPORT, NONE, "", o->fill.state = DC_FILL_FAILED) \
-    X(lend_again, lent, RECORD_FILL, Filling, "Unavailable", \
+    X(export_failed, exported, END_EXPORT, NONE, "", o->fill.state = DC_FILL_FAILED) \
+    X(export_again, exported, RECORD_FILL, Filling, "Unavailable", \
       (o->fill.state = DC_FILL_FAILED, o->fill.retryable = o->export.over = true, \
        o->fill.reason = "Unavailable", o->fill.message = "no route")) \
-    X(lend_cancelled, lent, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED) \
-    X(lend_no_agent, lent, REST, Filling, "AgentLost", \
+    X(export_cancelled, exported, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED) \
+    X(export_no_agent, exported, REST, Filling, "AgentLost", \
       (o->fill.state = DC_FILL_UNKNOWN, o->export.agent = false)) \
-    X(lend_gone, lent, REST, Filling, "AgentLost", \
+    X(export_gone, exported, REST, Filling, "AgentLost", \
       (o->fill.state = DC_FILL_UNKNOWN, o->export.agent = false, o->export.gone = true, \
        o->agents.source_node = "")) \
-    X(lend_moves, lent, RECORD_FILL, NONE, "", \
+    X(export_moves, exported, RECORD_FILL, NONE, "", \
       (o->fill.state = DC_FILL_UNKNOWN, o->export.agent = false, o->export.gone = true)) \
-    X(lend_end_no_agent, lent, REST, Rebinding, "AgentLost", \
+    X(export_end_no_agent, exported, REST, Rebinding, "AgentLost", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->export.agent = false)) \
-    X(lend_end_gone, lent, RECORD_DONE, Rebinding, "Filled", \
+    X(export_end_gone, exported, RECORD_DONE, Rebinding, "Filled", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->export.agent = false, o->export.gone = true)) \
-    X(lend_end_lost, lent, REST, Rebinding, "AgentUnreachable", \
+    X(export_end_lost, exported, REST, Rebinding, "AgentUnreachable", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->export.lost = 1, o->export.at_ms = AT_MS, \
        o->export.message = "no route")) \
-    X(lend_end_tried, lent, END_EXPORT, Rebinding, "AgentUnreachable", \
+    X(export_end_tried, exported, END_EXPORT, Rebinding, "AgentUnreachable", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->export.lost = 1, o->export.message = "no route")) \
-    X(lend_deleted, lent, CANCEL_FILL, Failed, "ClaimDeleted", o->claim.deleting = true) \
-    X(lend_deleted_next, lent, END_EXPORT, Failed, "ClaimDeleted", \
+    X(export_deleted, exported, CANCEL_FILL, Failed, "ClaimDeleted", o->claim.deleting = true) \
+    X(export_deleted_next, exported, END_EXPORT, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED)) \
-    X(lend_deleted_last, lent, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
+    X(export_deleted_last, exported, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED, o->export.over = true)) \
-    X(lend_deleted_done, lent, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
+    X(export_deleted_done, exported, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_SUCCEEDED, \
        o->hidden.populated = "none asked")) \
-    X(lend_rebind, lent, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
-    X(lend_node_gone, lent, END_EXPORT, Filling, "NodeGone", \
+    X(export_rebind, exported, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
+    X(export_node_gone, exported, END_EXPORT, Filling, "NodeGone", \
       (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, \
        o->agents.fill_node_gone = true)) \
-    X(lend_node_moves, lent, RECORD_FILL, Filling, "NodeGone", \
+    X(export_node_moves, exported, RECORD_FILL, Filling, "NodeGone", \
       (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, o->export.over = true, \
        o->agents.fill_node_gone = true, o->agents.fit_node = "", \
        o->agents.volume_only_node = "node-3")) \
@@ -392,7 +392,7 @@ static void at_gone(struct dc_observed *o)
       o->origin.granted = o->origin.grants_known = false) \
     X(revoked_before, handed, DELETE_SNAPSHOT, Pending, "CloneNotGranted", \
       o->origin.granted = false) \
-    X(revoked_before_stand, copy_source, DELETE_COPY_SOURCE, Pending, "CloneNotGranted", \
+    X(revoked_before_copy_source, copy_source, DELETE_COPY_SOURCE, Pending, "CloneNotGranted", \
       (o->origin.granted = false, o->copy_source.exists = true)) \
     X(gone_before, handed, DELETE_SNAPSHOT, Pending, "CloneSourceNotFound", \
       o->origin.exists = false) \
@@ -421,14 +421,14 @@ static void at_gone(struct dc_observed *o)
       o->shared_snapshot.other = true) \
     X(edited_handed_shared, handed, REST, Provisioning, "StartingOver", \
       o->shared_snapshot.other = o->shared_snapshot.shared = true) \
-    X(edited_stand, copy_source, DELETE_COPY_SOURCE, Provisioning, "StartingOver", \
+    X(edited_copy_source, copy_source, DELETE_COPY_SOURCE, Provisioning, "StartingOver", \
       o->copy_source.exists = o->copy_source.ready = o->copy_source.other = true) \
     X(rebind, cloned, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
     X(discarded, cloned, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->hidden.node = "node-1")) \
     X(over, over, FORGET, NONE, "", ) \
-    X(late_stand, over, DELETE_COPY_SOURCE, NONE, "", o->copy_source.exists = true) \
-    X(late_handover, over, DELETE_SNAPSHOT, NONE, "", o->shared_snapshot.exists = true) \
+    X(late_copy_source, over, DELETE_COPY_SOURCE, NONE, "", o->copy_source.exists = true) \
+    X(late_snapshot, over, DELETE_SNAPSHOT, NONE, "", o->shared_snapshot.exists = true) \
     X(drop, gone, DELETE_SNAPSHOT, Failed, "ClaimDeleted", ) \
     X(drop_shared, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.shared = true) \
     X(drop_taken, gone, REST, Failed, "ClaimDeleted", o->shared_snapshot.taking = true) \
@@ -440,7 +440,7 @@ static void at_gone(struct dc_observed *o)
     X(consumer_there, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->origin.on_selected = true, \
        o->claim.selected_node = "node-1")) \
-    X(pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.pinned = DC_WAY_CSI) \
+    X(pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.pinned = DC_STRATEGY_CSI) \
     X(immediate_there, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->claim.immediate = true, o->origin.node = "node-2")) \
     X(immediate_elsewhere, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
@@ -485,7 +485,7 @@ static void table(void **state)
     plan_table("clone", cases, DC_LEN(cases));
 }
 
-static void says_which_way(void **state)
+static void names_its_strategy(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -493,16 +493,16 @@ static void says_which_way(void **state)
     (void)state;
     at_handed(&o);
     dc_plan_next(&o, &a);
-    assert_int_equal(a.way, DC_WAY_CSI);
+    assert_int_equal(a.strategy, DC_STRATEGY_CSI);
     assert_string_equal(a.why, "the driver of both volumes can");
     at_copy(&o);
     dc_plan_next(&o, &a);
-    assert_int_equal(a.way, DC_WAY_COPY);
+    assert_int_equal(a.strategy, DC_STRATEGY_COPY);
     assert_string_equal(a.why, "the source has another volumeMode");
     at_clone(&o);
-    o.origin.pinned = DC_WAY_COPY;
+    o.origin.pinned = DC_STRATEGY_COPY;
     dc_plan_next(&o, &a);
-    assert_int_equal(a.way, DC_WAY_COPY);
+    assert_int_equal(a.strategy, DC_STRATEGY_COPY);
     assert_string_equal(a.why, "spec.strategy asks for it");
 }
 
@@ -525,7 +525,7 @@ static void denied_is_denied(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(table),
-                                       cmocka_unit_test(says_which_way),
+                                       cmocka_unit_test(names_its_strategy),
                                        cmocka_unit_test(denied_is_denied)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_rebind.c - from a filled P to a bound U, and tidying up. */
+/* unit/plan/test_plan_rebind.c - from a filled hidden claim to a bound claim, and tidying up. */
 #include "plan_fixture.h"
 
 #define CASES(X)                                                                               \
@@ -81,7 +81,7 @@
       o->volume.claim_uid = "u-1")                                                             \
     X(bound_unseen, resolve, FORGET, NONE, "", o->claim.volume_name = "old";                   \
       o->claim.finalizer = false; o->volume.exists = true; o->volume.claim_uid = "p-1")        \
-    X(elsewhere_no_prime, resolve, DROP_FINALIZER, Failed, "ClaimBoundElsewhere",              \
+    X(elsewhere_no_hidden, resolve, DROP_FINALIZER, Failed, "ClaimBoundElsewhere",             \
       o->claim.volume_name = "old")                                                            \
     X(elsewhere, running, CANCEL_FILL, Failed, "ClaimBoundElsewhere",                          \
       o->claim.volume_name = "old";                                                            \

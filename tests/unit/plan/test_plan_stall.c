@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_stall.c - which waits become warnings, and when. */
-#include "plan/stall.h"
+#include "plan/plan.h"
 #include "plan_fixture.h"
 
 #define STALL_MS (DC_STALL_MINUTES * UINT64_C(60000))

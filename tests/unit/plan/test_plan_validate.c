@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/plan/test_plan_validate.c - what is refused, waited for and done before there is a P. */
+/* unit/plan/test_plan_validate.c - what is refused, waited for and done before there is a hidden claim. */
 #include "plan/known_drivers.h"
 #include "plan_fixture.h"
 
@@ -126,7 +126,7 @@ static void test_table(void **state)
     plan_table("validate", cases, DC_LEN(cases));
 }
 
-/* P is made for a node only where the class waits for one; the look is from there too. */
+/* The hidden claim is made for a node only where the class waits for one; the look is from there too. */
 static void test_node(void **state)
 {
     struct dc_observed o;
@@ -154,7 +154,7 @@ static void test_node(void **state)
     assert_string_equal(a.node, "node-2");
 }
 
-static void test_size_told(void **state)
+static void test_size_reported(void **state)
 {
     struct dc_observed o;
     struct dc_action a;
@@ -212,8 +212,8 @@ static void test_backoff(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_table),     cmocka_unit_test(test_node),
-        cmocka_unit_test(test_size_told), cmocka_unit_test(test_known_drivers),
+        cmocka_unit_test(test_table),         cmocka_unit_test(test_node),
+        cmocka_unit_test(test_size_reported), cmocka_unit_test(test_known_drivers),
         cmocka_unit_test(test_backoff),
     };
 

@@ -18,7 +18,7 @@
      (o)->volume.exists = false, (o)->hidden.awaits = (o)->hidden.deferred = true)
 
 #define CASES(X)                                                                               \
-    /* No P yet. */                                                                            \
+    /* No hidden claim yet. */                                                                 \
     X(unlisted, unlisted, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                 \
     X(unlisted_probe, unlisted, PROBE, Resolving, "Probing", o->probe.state = DC_PROBE_NONE)   \
     X(unlisted_no_agent, unlisted, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",          \
@@ -60,7 +60,7 @@
       o->probe.reason = "Unsupported")                                                         \
     X(pulled_corrupt, unlisted, REST, Failed, "SourceCorrupt", UNSEEN(o);                      \
       o->probe.reason = "SourceCorrupt")                                                       \
-    /* P is Bound, and there is no pod. */                                                     \
+    /* The hidden claim is Bound, and there is no pod. */                                      \
     X(no_generation, worker, RECORD_FILL, NONE, "", o->hidden.generation = 0)                  \
     X(no_pod, worker, CREATE_WORKER, Filling, "WorkerStarting", NO_POD(o))                     \
     X(no_pod_attaching, worker, CREATE_WORKER, Filling, "WorkerStarting", NO_POD(o);           \
@@ -301,7 +301,7 @@ static void test_worker(void **state)
     plan_table("worker", cases, DC_LEN(cases));
 }
 
-/* What P is made for is on P from the start. */
+/* What the hidden claim is made for is on the hidden claim from the start. */
 static void test_mode(void **state)
 {
     struct dc_observed o;

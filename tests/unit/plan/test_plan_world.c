@@ -53,7 +53,7 @@ static void print_state(const struct world *w)
 }
 
 /* The way to state i, in words; the first state has no way. */
-static void print_way(const struct states *all, size_t i)
+static void print_path(const struct states *all, size_t i)
 {
     size_t steps[256], n = 0;
 
@@ -99,7 +99,7 @@ static const char *broken(const struct world *w)
         return "I12: a third write of the claim";
     if (w->api.u.exists && w->api.u.uid != 1 && (w->api.u.finalizer || w->api.u.bound))
         return "another claim of the same name was touched";
-    /* Nothing of ours without a mark on U, so that U cannot go before it. */
+    /* Nothing of ours without a mark on the claim, so that claim cannot go before it. */
     if (w->api.p.exists && w->api.u.exists && w->api.u.uid == 1 && !w->api.u.bound &&
         !w->api.u.finalizer)
         return "I5: a hidden claim without our mark on the claim";
@@ -120,7 +120,7 @@ static void visit(struct states *all, const struct world *w, size_t from, size_t
     *slot = (uint32_t)i + 1;
     const char *why = broken(w);
     if (why) {
-        print_way(all, i);
+        print_path(all, i);
         fail_msg("%s", why);
     }
 }
@@ -174,7 +174,7 @@ static void all_end_well(struct states *all)
         while (!all->good[*slot_of(all, &w) - 1] && hops < 200 && go_on(&w))
             hops++;
         if (!all->good[*slot_of(all, &w) - 1] && !good_end(&w)) {
-            print_way(all, i);
+            print_path(all, i);
             print_message("and from there on without faults:\n");
             print_state(&w);
             fail_msg("I13: state %zu comes to no good end after %u steps", i, hops);

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * plan/plan_nodes.c - what ties a fill to nodes: an attachment, a node of our choice, a copy from another node.
+ *
+ * For drivers that attach volumes (CSIDriver attachRequired), our
+ * VolumeAttachment is made once node and generation are on the hidden claim, and is gone, not merely going,
+ * before the volume changes hands or the hidden claim goes: a later one of kubelet's for the same node would be undone by
+ * the deletion of ours. One that a former leader asked for, and that came only then, goes as soon as
+ * nobody else has the volume.
+ */
+#include "plan/steps.h"
+
+bool plan_attach(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_attachment *t = &o->attachment;
+    const char *volume = o->hidden.volume_name, *node = o->hidden.node;
+
+    if (t->exists && (t->deleting || !plan_same(t->node, node))) {
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "WaitingForDetach",
+                    "waiting until an older VolumeAttachment of volume %s is gone", volume);
+        return plan_detach(o, a);
+    }
+    if (!t->needed || (t->exists && t->attached))
+        return false;
+    if (plan_set(t->error)) {
+        plan_report(
+            a, DC_PHASE_Filling, DC_EVENT_WARNING, "AttachFailed",
+            "volume %s cannot be attached to node %s; the cluster tries again by itself: "
+            "%.300s",
+            volume, node, t->error);
+        return plan_do(a, DC_ACT_REST);
+    }
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Attaching",
+                "waiting for volume %s to be attached to node %s", volume, node);
+    if (t->exists)
+        return plan_do(a, DC_ACT_REST);
+    a->node = node;
+    return plan_do(a, DC_ACT_ATTACH);
+}
+
+bool plan_detach(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_attachment *t = &o->attachment;
+
+    if (!t->exists)
+        return false;
+    if (t->deleting) {
+        if (plan_set(t->error))
+            plan_report(a, a->report.phase, DC_EVENT_WARNING, "DetachFailed",
+                        "waiting until the volume is detached from node %s; the cluster tries "
+                        "again by itself: %.300s",
+                        t->node, t->error);
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (o->volume.attached && plan_same(o->volume.claim_uid, o->claim.uid))
+        return plan_do(a, DC_ACT_REST); /* The claim's pod has it: ours would take it away */
+    return plan_do(a, DC_ACT_DETACH);
+}
+
+/* --- A node of our choice --- */
+
+/* The claim is not to wait for a consumer: until there is a node of our choice for its volume. */
+
+bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_agents *g = &o->agents;
+
+    if (!plan_set(g->new_node)) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoNode",
+                    "the claim is not to wait for a consumer, but there is no node with driver "
+                    "%s%s that storage class %s allows: check %sthe driver's DaemonSet, and "
+                    "allowedTopologies of the class",
+                    o->class.provisioner,
+                    o->class.direct ? " and a ready decant-node agent" : "",
+                    o->claim.class_name, o->class.direct ? "the decant-node DaemonSet, " : "");
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (g->new_wait_ms == 0)
+        return false;
+    if (g->new_scheduled)
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_PASSING, "WaitForScheduler",
+            "a pod uses the claim: waiting some seconds for the scheduler to choose its node");
+    else
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_NORMAL, "NoAgent",
+            "waiting some seconds for the decant-node agent on node %s, which suits the "
+            "volume best",
+            g->new_node);
+    a->wait_ms = g->new_wait_ms;
+    return plan_do(a, DC_ACT_REST);
+}
+
+/* --- A copy between two nodes --- */
+
+/*
+ * A copy between two nodes: the agent of the one exports what that of the other reads.
+ *
+ * From where is on the hidden claim with node and generation, before any agent hears of it. The export has the same
+ * generation as the fill; START_FILL begins it, and it is over before the hidden claim is done, given up or thrown
+ * away: nothing of the source stays attached.
+ */
+
+bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!plan_set(o->agents.volume_only_node))
+        return false;
+    a->from = o->agents.source_node;
+    if (plan_set(a->from))
+        return plan_record(o->agents.volume_only_node, o->hidden.generation + 1, a);
+    plan_report(
+        a, DC_PHASE_Filling, DC_EVENT_WARNING, "CloneSourceElsewhere",
+        "no decant-node agent is ready on a node that reaches volume %s, which is to be "
+        "copied to volume %s: check the decant-node DaemonSet",
+        o->hidden.copied, o->hidden.volume_name);
+    return plan_do(a, DC_ACT_REST);
+}
+
+bool plan_no_exporter(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_export *l = &o->export;
+
+    if (!plan_set(l->node) || l->agent)
+        return false;
+    a->from = o->agents.source_node;
+    if (l->gone && plan_set(a->from))
+        return plan_record(o->hidden.node, o->hidden.generation + 1, a);
+    plan_report(
+        a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
+        "waiting for the decant-node agent on node %s, from where volume %s is copied: it "
+        "is not ready; %s",
+        l->node, o->hidden.copied,
+        l->gone ? "bring it back, or delete the claim if that volume is gone with its node"
+                : plan_agent_advice(l->down));
+    return plan_do(a, DC_ACT_REST);
+}
+
+/* The agent has no volume, and is waited for only while it may have the sender of an upload. */
+static bool end_waiting(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_export *l = &o->export;
+
+    if (!l->agent || (!plan_set(o->hidden.volume_name) && !o->hidden.awaits))
+        return false;
+    if (l->lost > 0) {
+        plan_report(
+            a, a->report.phase, DC_EVENT_WARNING, "AgentUnreachable",
+            "the decant-node agent on node %s, which has waited for the upload, does not "
+            "answer; trying again by itself (%s)",
+            l->node, l->message);
+        if (plan_must_wait(o, l->at_ms, dc_plan_backoff_ms(l->lost, o->jitter), a))
+            return true;
+    }
+    a->node = l->node;
+    a->generation = o->hidden.generation;
+    return plan_do(a, DC_ACT_END_EXPORT);
+}
+
+bool plan_end_export(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_export *l = &o->export;
+
+    if (!plan_set(l->node) || l->over || l->gone || plan_set(o->hidden.populated))
+        return false;
+    if (o->hidden.worker)
+        return end_waiting(o, a);
+    if (!l->agent) {
+        plan_report(
+            a, a->report.phase, DC_EVENT_WARNING, "AgentLost",
+            "waiting for the decant-node agent on node %s to let go of volume %s, which was "
+            "copied from there: %s",
+            l->node, o->hidden.copied, plan_agent_advice(l->down));
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (l->lost > 0) {
+        plan_report(
+            a, a->report.phase, DC_EVENT_WARNING, "AgentUnreachable",
+            "the decant-node agent on node %s, from where volume %s was copied, does not "
+            "answer; trying again by itself (%s)",
+            l->node, o->hidden.copied, l->message);
+        if (plan_must_wait(o, l->at_ms, dc_plan_backoff_ms(l->lost, o->jitter), a))
+            return true;
+    }
+    a->node = l->node;
+    a->generation = o->hidden.generation;
+    return plan_do(a, DC_ACT_END_EXPORT);
+}
