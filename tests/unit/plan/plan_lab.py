@@ -9,11 +9,12 @@ import subprocess
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parent.parent.parent
-PLAN = TOP / "populator" / "plan"
+PLAN = TOP / "populator/claims/plan"
 TABLES = sorted(p.stem.removeprefix("test_plan_") for p in HERE.glob("test_plan_*.c"))
 TABLES.remove("world")
 WARNINGS = ["-std=gnu17", "-w", "-fPIC", "-D_GNU_SOURCE"]
 INCLUDES = [f"-I{TOP / d}" for d in ("include", "populator/claims", "driver", "tests")]
+ONLY_USED = ["-ffunction-sections", "-fvisibility=hidden"]  # the rest of base needs libraries
 CPU_SECONDS = 120  # for one test: ten times what the longest takes
 CC = os.environ.get("CC", "gcc")
 
@@ -40,7 +41,7 @@ class Lab:
         self.dir = pathlib.Path(directory)
         self.flags = flags
         base = [
-            compile_object(TOP / "driver/base" / name, self.dir / f"base-{name}.o", "-O1")
+            compile_object(TOP / "driver/base" / name, self.dir / f"base-{name}.o", "-O1", *ONLY_USED)
             for name in ("backoff.c", "claim_size.c", "err.c", "num.c", "text.c")
         ]
         self.objects = {s.name: compile_object(s, self.dir / f"{s.stem}.o", *flags) for s in sources()}
@@ -51,7 +52,7 @@ class Lab:
 
     def link(self, objects, out):
         extra = ["--coverage"] if "--coverage" in self.flags else []
-        run(CC, "-shared", *extra, *objects, *self.base, "-o", out)
+        run(CC, "-shared", "-Wl,--gc-sections", *extra, *objects, *self.base, "-o", out)
         return out
 
     def program(self, name):
@@ -59,7 +60,7 @@ class Lab:
         parts += sorted(HERE.glob("plan_*.c")) if name == "world" else [HERE / "plan_fixture.c"]
         out = self.dir / f"test_plan_{name}"
         run(CC, *WARNINGS, *INCLUDES, "-O2", f'-DPLAN_GOLDEN_DIR="{self.dir / "golden"}"', *parts,
-            f"-L{self.dir}", "-lplan", "-lcmocka", *self.base, "-o", out)
+            f"-L{self.dir}", "-lplan", "-lcmocka", "-Wl,--gc-sections", *self.base, "-o", out)
         return out
 
     def run_test(self, name, library_dir=None):
