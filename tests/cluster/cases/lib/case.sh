@@ -94,7 +94,7 @@ eventually()
 {
     local begun waited pause limit=60000
     if [[ $1 == [0-9]* ]]; then
-        limit=$(($1 < 12 ? 60000 : $1 * 5000))
+        limit=$(($1 < 60 ? 60000 : $1 * 1000))
         shift
     fi
     begun=$(date +%s%3N)
@@ -295,9 +295,9 @@ nothing_mounted() { ! grep -q " $CLUSTER_DIR/[^ ]*/kubelet/plugins/kubernetes.io
 
 nothing_left()
 {
-    eventually 20 none_hidden
-    eventually 20 no_volume
-    eventually 10 nothing_mounted
-    eventually 10 no_journal || { journals | xargs -rd '\n' head -vc 500 >&2 && return 1; }
-    eventually 10 none_attached
+    eventually 100 none_hidden
+    eventually 100 no_volume
+    eventually nothing_mounted
+    eventually no_journal || { journals | xargs -rd '\n' head -vc 500 >&2 && return 1; }
+    eventually none_attached
 }

@@ -4,7 +4,7 @@
 # The snapshot controller begins after it has looked half a minute for the kinds of group snapshots,
 # which are not there. Clusters with nodes that run pods have none.
 snapshots_begun() { grep -q 'Starting snapshot controller' "$CLUSTER_DIR/log/snapshot-controller.log"; }
-[[ ! -e $CLUSTER_DIR/log/snapshot-controller.log ]] || eventually 45 snapshots_begun
+[[ ! -e $CLUSTER_DIR/log/snapshot-controller.log ]] || eventually 225 snapshots_begun
 
 # clone_of NAME KIND SOURCE [EXTRA-YAML-LINE...]: extra lines stand below spec (two spaces deep).
 clone_of()

@@ -72,8 +72,8 @@ start_foreign_drivers()
     for name in foreign attached; do
         kubectl -n decant-system rollout status daemonset/$name-csi --timeout=100s >/dev/null
     done
-    eventually 20 drivers_are 2 "${PLAIN[0]}"
-    eventually 20 drivers_are 1 "${ATTACHED[0]}"
+    eventually 100 drivers_are 2 "${PLAIN[0]}"
+    eventually 100 drivers_are 1 "${ATTACHED[0]}"
 }
 
 remove_foreign_drivers()

@@ -29,7 +29,7 @@ foreign_begin()
     trap foreign_end EXIT
     copy_process decant-csi.node-1 foreign-csi --driver-name "$FOREIGN" \
         --endpoint "unix://$socket" --data-dir "$data" "$@"
-    eventually 5 test -S "$socket"
+    eventually test -S "$socket"
     foreign_objects | apply
     copy_process csi-provisioner.node-1 foreign-provisioner --csi-address="unix://$socket"
     copy_process csi-attacher foreign-attacher --csi-address="unix://$socket"

@@ -13,7 +13,7 @@ start_google()
     openssl rsa -in "$at/key.pem" -pubout -out "$at/public.pem" 2>/dev/null
     (cd "$at" && exec python3 "$REPO/tests/cli/google_server") >"$at/log" 2>&1 &
     GOOGLE_PID=$!
-    eventually 20 test -s "$at/google_port"
+    eventually 100 test -s "$at/google_port"
     GOOGLE_URL=http://127.0.0.1:$(<"$at/google_port")/images/disk.img
     jq -n --rawfile key "$at/key.pem" --arg url "${GOOGLE_URL%/images*}/token" \
         '{type: "service_account", client_email: "reader@example", private_key_id: "1", private_key: $key, token_uri: $url}' \

@@ -3,7 +3,7 @@
 # File systems as a node's crash leaves them.
 
 # crash_in IMAGE: its ext4 gets the file "synced", with the text "durable", of which only the journal knows.
-crash_in() { eventually 5 try_crash_in "$1"; }
+crash_in() { eventually try_crash_in "$1"; }
 
 # A copy of the mounted image. Fails if the kernel has just written the directory to its place.
 try_crash_in()

@@ -62,7 +62,7 @@ node_begin()
         install_decant
     fi
     kubectl create namespace "$NS" >/dev/null
-    eventually 10 kubectl -n "$NS" get serviceaccount default
+    eventually kubectl -n "$NS" get serviceaccount default
 }
 
 # reader NAME CLAIM COMMAND [NODE]: a pod as a user has them; a Block claim is /dev/volume there, a

@@ -12,7 +12,7 @@ start_registry()
         storage: {filesystem: {rootdirectory: $dir}}, http: {addr: $address}}' >"$dir/config.yml"
     docker-registry serve "$dir/config.yml" >"$dir/log" 2>&1 &
     REGISTRY_PID=$!
-    eventually 20 curl -sf -o /dev/null "http://$REGISTRY/v2/"
+    eventually 100 curl -sf -o /dev/null "http://$REGISTRY/v2/"
     while read -r node; do
         certs=$CLUSTER_DIR/$node/certs.d/$REGISTRY
         mkdir -p "$certs"
@@ -70,7 +70,7 @@ start_disk_registry()
          auth: {htpasswd: {realm: "disks", path: "\($dir)/users"}}}' >"$1/config.yml"
     docker-registry serve "$1/config.yml" >"$1/log" 2>&1 &
     REGISTRY_PID=$!
-    eventually 20 curl -sf -o /dev/null --cacert "$IMAGES_CA" -u decant:let-me-in "https://$host/v2/"
+    eventually 100 curl -sf -o /dev/null --cacert "$IMAGES_CA" -u decant:let-me-in "https://$host/v2/"
     umoci init --layout "$1/layout" >/dev/null
     REGISTRY_IMAGE=$host/disk:1
     push_disk "$1" "$2"

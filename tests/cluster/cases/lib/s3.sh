@@ -20,7 +20,7 @@ start_s3()
     mkdir -p "$1/buckets/images"
     serve_buckets "$1"
     S3_URL=https://$S3_ADDRESS/images/disk.img
-    eventually 20 curl -sf -o /dev/null --cacert "$IMAGES_CA" --aws-sigv4 aws:amz:us-east-1:s3 -u decant:let-me-in \
+    eventually 100 curl -sf -o /dev/null --cacert "$IMAGES_CA" --aws-sigv4 aws:amz:us-east-1:s3 -u decant:let-me-in \
         -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -T "$2" "$S3_URL" \
         -H "x-amz-checksum-sha256: $(openssl dgst -sha256 -binary "$2" | base64)"
 }

@@ -39,7 +39,7 @@ second_begin()
     second_process decant-csi "decant-csi.$SECOND" --endpoint "unix://$socket" \
         --node-id "$SECOND" --data-dir "$SECOND_HOME/csi-data"
     second_agent
-    eventually 5 test -S "$socket"
+    eventually 60 test -S "$socket"
     second_process csi-provisioner "csi-provisioner.$SECOND" --csi-address="unix://$socket"
     second_process csi-snapshotter "csi-snapshotter.$SECOND" --csi-address="unix://$socket"
     second_objects | kubectl create -f - >/dev/null

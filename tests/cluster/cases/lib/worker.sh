@@ -21,7 +21,7 @@ worker_begin()
     trap worker_end EXIT
     copy_process decant-csi.node-1 worker-csi --driver-name "$WORKER_DRIVER" \
         --endpoint "unix://$socket" --data-dir "$WORKER_HOME/csi-data" "$@"
-    eventually 5 test -S "$socket"
+    eventually test -S "$socket"
     worker_objects | apply
     copy_process csi-provisioner.node-1 worker-provisioner --csi-address="unix://$socket"
     worker_template | apply
