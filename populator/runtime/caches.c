@@ -46,6 +46,8 @@ struct dc_caches {
     size_t n_marks, marks_max;
     unsigned n_indexes;
     char *gateway_ca;
+    void (*gone_back)(void *arg, const struct dc_err *err);
+    void *arg;
 };
 
 /* An object that an index lacks would look deleted, and a change that is not told would be waited for in vain. */
@@ -322,12 +324,18 @@ static void on_trouble(void *arg, const struct dc_err *err)
                NULL);
 }
 
-/* What was learned since etcd's backup has no ground any more. A new process has none of it. */
+void dc_caches_on_gone_back(struct dc_caches *c,
+                            void (*gone_back)(void *arg, const struct dc_err *err), void *arg)
+{
+    c->gone_back = gone_back;
+    c->arg = arg;
+}
+
 static void on_gone_back(void *arg, const struct dc_err *err)
 {
     const struct cached_kind *k = arg;
 
-    dc_runtime_fail(k->all->runtime, err);
+    k->all->gone_back(k->all->arg, err);
 }
 
 void dc_caches_listen(struct dc_caches *c, struct dc_listener *listener)

@@ -70,6 +70,10 @@ struct dc_listener {
 struct dc_caches *dc_caches_new(struct dc_runtime *runtime);
 void dc_caches_free(struct dc_caches *caches); /* NULL is allowed */
 
+/* etcd was restored from a backup: what was learned since has no ground any more. */
+void dc_caches_on_gone_back(struct dc_caches *caches,
+                            void (*gone_back)(void *arg, const struct dc_err *err), void *arg);
+
 /* From then on the kind is watched, as long as the process runs. If the cluster has lacked it, it is asked for at once. */
 int dc_caches_need(struct dc_caches *caches, enum dc_kube_kind kind, struct dc_err *err);
 /* Whether its first list is in, or it is known that the cluster lacks it. */

@@ -20,9 +20,6 @@ enum dc_claim_data {
 
 /* Either may be NULL. volume: the PersistentVolume that the claim names. */
 enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume);
-/* The same, with the volume from a cache of all. */
-enum dc_claim_data dc_claim_data_find(const struct dc_kube_cache *volumes, const json_t *claim);
-
 /* The same, with the volume from the view, which reads it only where it decides. */
 enum dc_claim_data dc_claim_data_see(struct dc_view *v, const json_t *claim);
 

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/controller.h - what a controller is to decant-controller: a folder that observes, plans and
- * applies, and offers one struct dc_controller.
+ * runtime/controller.h - what a controller is to decant-controller: a table of reconcilers, and of the kinds that they read.
  *
  *     main() -> its options are added and checked -> the cluster has its kinds, and they are ours ->
- *         start() -> it works on the loop -> stop()
+ *         open() -> its entries are reconciled -> close()
  *
  * A controller that --disable-controller names is never started. One whose kinds are missing, or belong
  * to somebody else, waits until that has changed; the others work meanwhile.
@@ -13,14 +12,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/buf.h"
 #include "base/opts.h"
 #include "decant/err.h"
 #include "runtime/reconciler.h"
 
 struct dc_runtime;
 
-/* All on the loop's thread, but report_unready. settings: as in struct dc_controller_entry. */
+/* All on the loop's thread. settings: as in struct dc_controller_entry. */
 struct dc_controller {
     const char *name; /* for --disable-controller and the log */
 
@@ -57,15 +55,8 @@ struct dc_controller {
     /* Optional. While it answers false, nothing is reconciled. Asked each time before the loop sleeps. */
     bool (*is_ready)(void *context);
 
-    /* Of one that has no reconcilers. *ret is given to the functions below. runtime and settings outlive it. */
-    int (*start)(struct dc_runtime *runtime, const void *settings, void **ret,
-                 struct dc_err *err);
-    /* Append a line for each reason why it could not lead yet. On any thread. */
-    void (*report_unready)(const void *controller, struct dc_buf *ret);
     /* Optional. Set the gauges: somebody is about to read them. */
     void (*measure)(void *context);
-    /* The loop does not run any more. */
-    void (*stop)(void *controller);
 };
 
 #define DC_CONTROLLER_OPTIONS 16

@@ -27,7 +27,6 @@ struct slot {
     const struct dc_controller *controller;
     const void *settings;
     struct dc_work *work; /* set before state says so */
-    void *running;        /* of its start(); set before state says so */
     _Atomic int state;    /* enum state */
     _Atomic size_t kind;  /* which of its kinds it is about */
     struct dc_kube_call *call;
@@ -43,12 +42,8 @@ struct dc_controllers {
 
 static int start_controller(struct slot *s, struct dc_err *err)
 {
-    if (s->controller->start
-            ? s->controller->start(s->runtime, s->settings, &s->running, err)
-            : dc_work_start(s->runtime, s->controller, s->settings, &s->work, err))
+    if (dc_work_start(s->runtime, s->controller, s->settings, &s->work, err) != 0)
         return -1;
-    if (s->work)
-        s->running = s->work->context;
     s->state = RUNNING;
     return 0;
 }
@@ -281,8 +276,6 @@ void dc_controllers_stop(struct dc_controllers *all)
         dc_kube_cancel(s->call);
         dc_loop_timer_disarm(s->runtime->loop, &s->timer);
         dc_work_stop(s->work);
-        if (s->state == RUNNING && !s->work)
-            s->controller->stop(s->running);
     }
     free(all);
 }
@@ -293,7 +286,7 @@ void dc_controllers_measure(struct dc_controllers *all)
 {
     for (size_t i = 0; i < all->n; i++)
         if (all->slots[i].state == RUNNING && all->slots[i].controller->measure)
-            all->slots[i].controller->measure(all->slots[i].running);
+            all->slots[i].controller->measure(all->slots[i].work->context);
 }
 
 static void report_off(const struct slot *s, struct dc_buf *ret)
@@ -321,10 +314,7 @@ void dc_controllers_report_unready(const struct dc_controllers *all, struct dc_b
         if (all->slots[i].state != RUNNING)
             continue;
         any = true;
-        if (all->slots[i].work)
-            dc_work_report_unready(all->slots[i].work, ret);
-        else
-            all->slots[i].controller->report_unready(all->slots[i].running, ret);
+        dc_work_report_unready(all->slots[i].work, ret);
     }
     for (size_t i = 0; !any && i < all->n; i++)
         report_off(&all->slots[i], ret);

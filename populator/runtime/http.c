@@ -8,12 +8,11 @@
  */
 #include "runtime/http.h"
 
-#include <pthread.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/num.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 #include "web/metrics.h"
 #include "web/web.h"
@@ -30,8 +29,7 @@ struct dc_runtime_http {
     struct dc_web *web;
     struct dc_web_route routes[4];
     struct dc_loop_work work; /* the question */
-    pthread_mutex_t lock;
-    pthread_cond_t answered;
+    struct dc_monitor lock;
     bool asked, stopping; /* under the lock */
 };
 
@@ -43,7 +41,6 @@ static void measure_all(struct dc_runtime_http *h)
 
     dc_controllers_measure(h->controllers);
     dc_caches_measure(h->runtime->caches, h->runtime->metrics);
-    dc_shared_watches_measure(&h->runtime->watches, h->runtime->metrics);
     dc_kube_stats(h->runtime->kube, &api);
     dc_runtime_metrics_update(h->runtime->metrics, &api, dc_leader_leads(&h->runtime->leader));
 }
@@ -53,21 +50,13 @@ static void update_state(struct dc_loop_work *w)
     struct dc_runtime_http *h = dc_container_of(w, struct dc_runtime_http, work);
 
     measure_all(h);
-    (void)pthread_mutex_lock(&h->lock);
+    dc_monitor_lock(&h->lock);
     h->asked = false;
-    (void)pthread_cond_broadcast(&h->answered);
-    (void)pthread_mutex_unlock(&h->lock);
+    dc_monitor_wake_all(&h->lock);
+    dc_monitor_unlock(&h->lock);
 }
 
 /* --- On the server's thread --- */
-
-static struct timespec get_deadline(void)
-{
-    uint64_t ns = dc_clock_ns() + HANG_MS * DC_NS_PER_MS;
-
-    return (struct timespec){.tv_sec = (time_t)(ns / DC_NS_PER_S),
-                             .tv_nsec = (long)(ns % DC_NS_PER_S)};
-}
 
 static bool is_hanging(const struct dc_runtime_http *h)
 {
@@ -77,18 +66,17 @@ static bool is_hanging(const struct dc_runtime_http *h)
 /* Whether the loop has answered; then the numbers are fresh. */
 static bool ask_loop(struct dc_runtime_http *h)
 {
-    struct timespec until = get_deadline();
-    int rc = 0;
+    const uint64_t until_ns = dc_clock_ns() + HANG_MS * DC_NS_PER_MS;
 
-    (void)pthread_mutex_lock(&h->lock);
+    dc_monitor_lock(&h->lock);
     if (!h->asked && !h->stopping) {
         h->asked = true;
         dc_loop_post(h->runtime->loop, &h->work);
     }
-    while (h->asked && !h->stopping && rc == 0)
-        rc = pthread_cond_timedwait(&h->answered, &h->lock, &until);
+    while (h->asked && !h->stopping && dc_monitor_wait_until(&h->lock, until_ns))
+        continue;
     bool heard = !h->asked && !h->stopping;
-    (void)pthread_mutex_unlock(&h->lock);
+    dc_monitor_unlock(&h->lock);
     return heard;
 }
 
@@ -134,22 +122,9 @@ static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
 
 /* --- Started and stopped --- */
 
-/* dc_clock_ns() is the clock that is waited by. */
-static void init_lock(struct dc_runtime_http *h)
-{
-    pthread_condattr_t monotonic;
-
-    (void)pthread_condattr_init(&monotonic);
-    (void)pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(&h->answered, &monotonic);
-    (void)pthread_condattr_destroy(&monotonic);
-    (void)pthread_mutex_init(&h->lock, NULL);
-}
-
 static void http_free(struct dc_runtime_http *h)
 {
-    (void)pthread_cond_destroy(&h->answered);
-    (void)pthread_mutex_destroy(&h->lock);
+    dc_monitor_done(&h->lock);
     free(h);
 }
 
@@ -172,7 +147,7 @@ int dc_runtime_http_start(const char *endpoint, struct dc_runtime *rt,
                    {"/readyz", "200 while it leads or could", NULL, answer_readyz, h, false},
                    {0}},
     };
-    init_lock(h);
+    dc_monitor_init(&h->lock);
     if (dc_web_start(endpoint, h->routes, &h->web, err) != 0) {
         http_free(h);
         return -1;
@@ -192,10 +167,10 @@ void dc_runtime_http_stop(struct dc_runtime_http *h)
 
     if (!h)
         return;
-    (void)pthread_mutex_lock(&h->lock);
+    dc_monitor_lock(&h->lock);
     h->stopping = true; /* no more questions */
-    (void)pthread_cond_broadcast(&h->answered);
-    (void)pthread_mutex_unlock(&h->lock);
+    dc_monitor_wake_all(&h->lock);
+    dc_monitor_unlock(&h->lock);
     dc_web_stop(h->web);
     /* The loop may still have one. */
     for (int i = 0; h->asked && i < LAST_TURNS; i++)

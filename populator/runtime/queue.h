@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/queue.h - which claim is to be looked at next.
+ * runtime/queue.h - items that wait for their turn.
  *
  * An item is in it at most once and is never run twice at a time: what comes while it runs makes
  * it run once more afterwards. Failures come back after a capped, jittered back-off; anything

@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
+#include "rpc/rpc.h"
 #include "runtime/names.h"
 
 #define TRIM_MS 5000
@@ -19,6 +20,9 @@ static void trim_heap(struct dc_loop_timer *t)
 {
     struct dc_runtime *rt = dc_container_of(t, struct dc_runtime, trim);
 
+    if (!rt->settled)
+        dc_rpc_settle();
+    rt->settled = true;
     (void)malloc_trim(0);
     dc_loop_timer_arm(rt->loop, t, TRIM_MS);
 }
@@ -104,7 +108,7 @@ void dc_runtime_fail(struct dc_runtime *rt, const struct dc_err *err)
     dc_loop_stop(rt->loop);
 }
 
-static void on_lease_lost(void *arg, const struct dc_err *err)
+static void end_process(void *arg, const struct dc_err *err)
 {
     dc_runtime_fail(arg, err);
 }
@@ -118,7 +122,7 @@ static int start_leader(struct dc_runtime *rt, struct dc_err *err)
         .duration_ms = (uint32_t)rt->config->lease_s * 1000,
         .takes_over = rt->config->release,
         .leads = on_leads,
-        .ended = on_lease_lost,
+        .ended = end_process,
         .arg = rt,
     };
 
@@ -164,6 +168,7 @@ static int start_shared(struct dc_runtime *rt, struct dc_err *err)
     rt->caches = dc_caches_new(rt);
     if (!rt->caches)
         return dc_fail(err, DC_NO_MEMORY, 0, "caches");
+    dc_caches_on_gone_back(rt->caches, end_process, rt);
     if (dc_runtime_metrics_new(&rt->metrics, err) != 0)
         return -1;
     dc_kube_on_exchange(rt->kube, dc_runtime_metrics_api, rt->metrics);
@@ -183,7 +188,7 @@ int dc_runtime_new(const struct dc_runtime_config *config, struct dc_loop *loop,
     *rt = (struct dc_runtime){.config = config,
                               .loop = loop,
                               .kube = kube,
-                              .watches = {.kube = kube, .loop = loop},
+
                               .trim.fire = trim_heap};
     dc_loop_timer_arm(loop, &rt->trim, TRIM_MS);
     if (start_shared(rt, err) != 0) {

@@ -18,7 +18,6 @@
 #include "runtime/certs.h"
 #include "runtime/leader.h"
 #include "runtime/metrics.h"
-#include "runtime/shared_watches.h"
 
 struct dc_runtime_config {
     const char *server;            /* the API server's URL                                 */
@@ -37,7 +36,6 @@ struct dc_runtime {
     struct dc_loop *loop;
     struct dc_kube *kube;
     struct dc_caches *caches;
-    struct dc_shared_watches watches;
     struct dc_kube_events *events;
     struct dc_runtime_metrics *metrics;
     struct dc_leader leader;
@@ -45,6 +43,7 @@ struct dc_runtime {
     struct dc_rpc_identity *identity;
     char *edge_names;          /* of decant-gateway, in its certificate */
     struct dc_loop_timer trim; /* of the heap */
+    bool settled;              /* the pages that only the start needed are given back */
     bool unreleased;           /* --release-claims: DataVolumes still have our finalizer */
     _Atomic bool ending;       /* asked to */
     struct dc_err end;         /* why the loop was stopped; DC_OK: it was asked to */

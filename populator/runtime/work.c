@@ -37,19 +37,30 @@ static struct dc_entry_head *find_entry(const struct dc_entries *all, const char
     return NULL;
 }
 
+/* NULL: out of memory. */
+static struct dc_entry_head *add_entry(struct dc_entries *all, const char *key)
+{
+    const size_t state_size = all->reconciler->state_size, key_size = strlen(key) + 1;
+    struct dc_entry_head *e = dc_due_reserve(&all->queue, all->by_key.count + 1)
+                                  ? calloc(1, sizeof *e + state_size + key_size)
+                                  : NULL;
+
+    if (!e)
+        return NULL;
+    e->entries = all;
+    memcpy((char *)e->state + state_size, key, key_size);
+    dc_map_add(&all->by_key, &e->by_key, dc_hash_text(key));
+    return e;
+}
+
 /* Without memory the process ends: an object without an entry would never be looked at. */
 static struct dc_entry_head *wake_or_add(struct dc_entries *all, const char *key)
 {
-    const size_t state_size = all->reconciler->state_size, key_size = strlen(key) + 1;
     struct dc_entry_head *e = find_entry(all, key);
     struct dc_err err = {0};
 
-    if (!e && dc_due_reserve(&all->queue, all->by_key.count + 1) &&
-        (e = calloc(1, sizeof *e + state_size + key_size))) {
-        e->entries = all;
-        memcpy((char *)e->state + state_size, key, key_size);
-        dc_map_add(&all->by_key, &e->by_key, dc_hash_text(key));
-    }
+    if (!e)
+        e = add_entry(all, key);
     if (e) {
         dc_entry_wake(e);
     } else {
@@ -150,13 +161,13 @@ struct owners {
 static void wake_owner(struct dc_keys *keys, const char *ns, const char *key)
 {
     const struct owners *owners = dc_container_of(keys, struct owners, keys);
-    struct dc_entry_head *e;
+    struct dc_entry_head *e = find_entry(owners->entries, key);
 
     (void)ns;
-    if (owners->adds)
-        (void)wake_or_add(owners->entries, key);
-    else if ((e = find_entry(owners->entries, key)))
+    if (e)
         dc_entry_wake(e);
+    else if (owners->adds)
+        (void)wake_or_add(owners->entries, key);
 }
 
 /* What is gone concerns nobody but who still waits for that. */
@@ -383,7 +394,8 @@ static int open_work(struct dc_work *w, const void *settings, struct dc_err *err
         if ((w->kinds & DC_KIND_BIT(kind)) &&
             dc_caches_need(w->runtime->caches, kind, err) != 0)
             return -1;
-    if (c->context_size > 0 && !(w->context = calloc(1, c->context_size)))
+    w->context = c->context_size > 0 ? calloc(1, c->context_size) : NULL;
+    if (c->context_size > 0 && !w->context)
         return dc_fail(err, DC_NO_MEMORY, 0, "controller %s", c->name);
     if (c->open && c->open(w->context, w, settings, err) != 0)
         return -1;

@@ -66,25 +66,20 @@ struct counts {
     unsigned started, stopped;
 };
 
-static int start(struct dc_runtime *rt, const void *settings, void **ret, struct dc_err *err)
+static int open_context(void *context, struct dc_work *work, const void *settings,
+                        struct dc_err *err)
 {
     struct counts *c = *(struct counts *const *)settings;
 
-    (void)rt, (void)err;
+    (void)work, (void)err;
     c->started++;
-    *ret = c;
+    *(struct counts **)context = c;
     return 0;
 }
 
-static void stop(void *controller)
+static void close_context(void *context)
 {
-    ((struct counts *)controller)->stopped++;
-}
-
-static void report_unready(const void *controller, struct dc_buf *ret)
-{
-    (void)controller;
-    dc_buf_adds(ret, "not yet\n");
+    (*(struct counts **)context)->stopped++;
 }
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_UPLOAD};
@@ -93,11 +88,13 @@ static const struct dc_controller first = {.name = "first",
                                            .kinds = kinds,
                                            .n_kinds = DC_LEN(kinds),
                                            .releases = true,
-                                           .start = start,
-                                           .report_unready = report_unready,
-                                           .stop = stop};
-static const struct dc_controller second = {
-    .name = "second", .start = start, .report_unready = report_unready, .stop = stop};
+                                           .context_size = sizeof(struct counts *),
+                                           .open = open_context,
+                                           .close = close_context};
+static const struct dc_controller second = {.name = "second",
+                                            .context_size = sizeof(struct counts *),
+                                            .open = open_context,
+                                            .close = close_context};
 
 struct running {
     struct kube_fixture fx;
@@ -169,7 +166,7 @@ static void kinds_that_are_ours(void **state)
         assert_non_null(strstr(t_server_request(r.fx.server, 1),
                                "/customresourcedefinitions/uploads.populator.cdi.kubevirt.io"));
         assert_int_equal(r.counts[1].started, 0);
-        expect_unready(&r, "not yet\n");
+        expect_unready(&r, "");
         end(&r);
     }
 }
@@ -258,7 +255,7 @@ static void one_that_runs_is_enough(void **state)
     (void)state;
     begin(&r, script, 1, false, &none);
     assert_int_equal(r.counts[1].started, 1); /* it needs no kinds */
-    expect_unready(&r, "not yet\n");
+    expect_unready(&r, "");
     end(&r);
 }
 

@@ -8,10 +8,6 @@ endforeach()
 decant_test(unit runtime_certs LINK decant_runtime PkgConfig::OPENSSL
     SOURCES ca_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
         ${PROJECT_SOURCE_DIR}/tests/unit/kube/kube_fixture.c)
-foreach(module runtime_batch runtime_shared_watches)
-    decant_test(unit ${module} LINK decant_runtime
-        SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c ${PROJECT_SOURCE_DIR}/tests/unit/kube/kube_fixture.c)
-endforeach()
 foreach(module runtime_metrics runtime_settings)
     decant_test(unit ${module} LINK decant_runtime)
 endforeach()
