@@ -425,11 +425,12 @@ static void check_volumes(const struct rule_place *at)
 
 static void check_scale(const struct rule_place *at)
 {
-    const json_t *set = sim_create("{kind: StatefulSet, metadata: {namespace: %s, name: s}, "
-                                   "spec: {replicas: 0, selector: {matchLabels: {k: v}}, "
-                                   "template: {metadata: {labels: {k: v}}, spec: {nodeSelector: {k: none}, "
-                                   "containers: [{name: c, image: none}]}}}}",
-                                   at->ns);
+    const json_t *set =
+        sim_create("{kind: StatefulSet, metadata: {namespace: %s, name: s}, "
+                   "spec: {replicas: 0, selector: {matchLabels: {k: v}}, "
+                   "template: {metadata: {labels: {k: v}}, spec: {nodeSelector: {k: none}, "
+                   "containers: [{name: c, image: none}]}}}}",
+                   at->ns);
 
     assert_text(set, "spec.persistentVolumeClaimRetentionPolicy.whenScaled", "Retain");
     assert_int_equal(MERGE(set, "{spec: {selector: {matchLabels: {k: w}}, template: {metadata: "

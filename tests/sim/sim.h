@@ -157,7 +157,7 @@ void sim_start_controller(const char *const *args);
 struct dc_runtime *sim_runtime(void); /* NULL while it is down */
 const char *sim_metrics(void);        /* its page /metrics; time passes until it runs */
 /* The controller's watches of this kind tell nothing until they are let go; then all, in order. */
-void sim_hold_watches(int kind, bool held);
+void sim_hold_watches(int kind, bool hold);
 /* The controller's requests fail and its watches break, for so long. It keeps its Lease. */
 void sim_cut_off(uint64_t ms);
 /* Take a kind out of the cluster with its objects, or bring it back. */

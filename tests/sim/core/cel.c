@@ -203,6 +203,11 @@ static json_t *call_on_authorizer(const char *name, const json_t *spec, const js
     return more;
 }
 
+static size_t measure(const json_t *value)
+{
+    return json_string_length(value) + json_array_size(value) + json_object_size(value);
+}
+
 static int compare_numbers(const json_t *a, const json_t *b)
 {
     return (json_number_value(a) > json_number_value(b)) -
@@ -220,8 +225,7 @@ static const json_t *call_function(struct reader *r, const char *name, const jso
     if (!target || !arguments || r->skipping)
         return NULL;
     if (is(name, "size"))
-        value = json_integer((json_int_t)(json_string_length(target) + json_array_size(target) +
-                                          json_object_size(target)));
+        value = json_integer((json_int_t)measure(target));
     else if (is(name, "compareTo"))
         value = json_integer(compare_numbers(target, first));
     else if (is(name, "isGreaterThan"))

@@ -81,13 +81,13 @@ static bool is_selectable(int kind, const char *field)
 {
     static const char *const fields[SIM_KINDS] = {
         [DC_KUBE_POD] =
-            " spec.nodeName spec.restartPolicy spec.serviceAccountName status.phase "
-            "status.podIP ",
+            (" spec.nodeName spec.restartPolicy spec.serviceAccountName status.phase "
+             "status.podIP "),
         [DC_KUBE_SECRET] = " type ",
         [DC_KUBE_NAMESPACE] = " status.phase ",
-        [DC_KUBE_EVENT] = " involvedObject.kind involvedObject.namespace involvedObject.name "
-                          "involvedObject.uid involvedObject.apiVersion reason type "
-                          "reportingComponent ",
+        [DC_KUBE_EVENT] = (" involvedObject.kind involvedObject.namespace involvedObject.name "
+                           "involvedObject.uid involvedObject.apiVersion reason type "
+                           "reportingComponent "),
     };
     const char *word = sim_text(" %.*s ", (int)strcspn(field, "!="), field);
 
