@@ -59,9 +59,7 @@ enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume)
     return has_data(claim, volume) || is_accepted(claim) ? DC_DATA_THERE : DC_DATA_MISSING;
 }
 
-enum dc_claim_data dc_claim_data_see(struct dc_view *v, const json_t *claim)
+const char *dc_claim_proving_volume(const json_t *claim)
 {
-    const char *name = needs_volume(claim) ? dc_json_str(claim, "spec.volumeName") : NULL;
-
-    return dc_claim_data_of(claim, dc_view_get(v, DC_KUBE_PV, NULL, name));
+    return needs_volume(claim) ? dc_json_str(claim, "spec.volumeName") : NULL;
 }

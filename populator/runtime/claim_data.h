@@ -20,8 +20,15 @@ enum dc_claim_data {
 
 /* Either may be NULL. volume: the PersistentVolume that the claim names. */
 enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume);
-/* The same, with the volume from the view, which reads it only where it decides. */
-enum dc_claim_data dc_claim_data_see(struct dc_view *v, const json_t *claim);
+/* The name of that volume, where it decides; else NULL. */
+const char *dc_claim_proving_volume(const json_t *claim);
+
+/* The same, with the volume from the view. Inline, as Velero's plugin links the rest and has no caches. */
+static inline enum dc_claim_data dc_claim_data_see(struct dc_view *v, const json_t *claim)
+{
+    return dc_claim_data_of(claim,
+                            dc_view_get(v, DC_KUBE_PV, NULL, dc_claim_proving_volume(claim)));
+}
 
 /* Whether the PersistentVolume was filled for the claim that it names. NULL is allowed. */
 bool dc_volume_is_filled(const json_t *volume);
