@@ -21,7 +21,7 @@ struct dc_broker {
     /* These answer a descriptor, or -1 with errno. */
     int (*open_source)(const char *path); /* for reading: the source, or a file that it names */
     int (*open_spill)(void);
-    /* A ring that reaches the target, as its fixed file 0, and nothing else. */
+    /* A ring that reaches the first fill's target, as its fixed file 0, and nothing else. */
     int (*open_ring)(struct io_uring_params *ret);
     /* A stream socket that does not block, and is being connected to that address. */
     int (*connect)(const struct sockaddr *to, socklen_t len);
@@ -35,13 +35,14 @@ struct dc_broker {
     int (*find_disk)(char **ret, struct dc_err *err);
     /* As meta_set_privileged(), in the target. One thread at a time. */
     int (*set_attribute)(const char *entry, const char *name, const void *value, size_t size);
-    /* keep: what is in a file stays. */
-    int (*open_target)(bool keep, struct dc_target *ret, struct dc_err *err);
-    int (*sync_target_name)(struct dc_err *err);
+
+    /* path: as the fill's spec has it. It only tells the fills of one process apart. keep: what is in a file stays. */
+    int (*open_target)(const char *path, bool keep, struct dc_target *ret, struct dc_err *err);
+    int (*sync_target_name)(const char *path, struct dc_err *err);
     /* *ret is from malloc; NULL: there is none. */
-    int (*read_journal)(char **ret, struct dc_err *err);
-    int (*write_journal)(const char *text, struct dc_err *err);
-    int (*remove_journal)(struct dc_err *err);
+    int (*read_journal)(const char *path, char **ret, struct dc_err *err);
+    int (*write_journal)(const char *path, const char *text, struct dc_err *err);
+    int (*remove_journal)(const char *path, struct dc_err *err);
 
     /* As net/machine.h. */
     bool (*is_machine)(bool gateway, int family, const uint8_t *address);

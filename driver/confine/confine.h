@@ -7,10 +7,11 @@
  *
  *   job.c  messages.c        what goes between the two
  *   syscalls.c  directory.c  seal.c           what the child gives up
- *   child.c                  its main(), and its end of base/broker.h
+ *   child.c  child_broker.c  its main(), and its end of base/broker.h
  *   authorities.c  network.c  inlet.c  requests.c      the parent's end: what the child may have
  *   process.c                starts it, logs its output, reaps it
- *   confine.c                one job from its start to done()
+ *   supervisor.c             its jobs from their start to done()
+ *   confine.c                whether a job gets a child
  */
 #pragma once
 #include <stdbool.h>
@@ -46,19 +47,33 @@ enum dc_confine_part {
 #define DC_CONFINE_PARTS_TEXT 80
 const char *dc_confine_name_parts(unsigned parts, char ret[DC_CONFINE_PARTS_TEXT]);
 
+/*
+ * Fills of one source that name the same group share a child, and in it their download. That child reaches all their targets, so a
+ * group is for one tenant. It begins as zeros, is used on one loop, and outlives its fills.
+ */
+struct dc_confined_group {
+    struct confine_supervisor *child; /* that further fills go to; NULL: none */
+};
+
+struct dc_confine_options {
+    enum dc_confinement mode;
+    const char *
+        program; /* the child's, which calls dc_confined_main() and is of this version; NULL: this one */
+    struct dc_confined_group *group; /* NULL: none */
+};
+
 /* A fill or a probe. It belongs to its loop's thread, which has to outlive it: the child dies with that thread. */
 struct dc_confined;
 
 /*
- * As dc_fill_start(); but a wrong spec may also come through done(). That is called when the child is gone. One that
- * crashes, hangs or says what it must not is DC_INTERNAL. A confined fill shares no download.
- * program: the child's, which calls dc_confined_main() and is of this version; NULL: this one. Borrowed until it returns.
+ * As dc_fill_start(); but a wrong spec may also come through done(). That is called when the child cannot reach the target any more.
+ * One that crashes, hangs or says what it must not is DC_INTERNAL. options is borrowed until it returns.
  */
-int dc_confined_fill_start(struct dc_loop *loop, enum dc_confinement mode, const char *program,
+int dc_confined_fill_start(struct dc_loop *loop, const struct dc_confine_options *options,
                            const struct dc_fill_spec *spec, const struct dc_fill_events *events,
                            struct dc_confined **ret, struct dc_err *err);
 /* As dc_probe_start(). ret_version: NULL, or as of dc_probe_ask_version(). */
-int dc_confined_probe_start(struct dc_loop *loop, enum dc_confinement mode, const char *program,
+int dc_confined_probe_start(struct dc_loop *loop, const struct dc_confine_options *options,
                             const struct dc_source_spec *spec,
                             const struct dc_probe_events *events, char *ret_version,
                             struct dc_confined **ret, struct dc_err *err);
@@ -68,10 +83,10 @@ void dc_confined_limit(struct dc_confined *c, uint64_t bytes_per_s);
 void dc_confined_cancel(struct dc_confined *c);
 
 /*
- * Start a child, and wait for it. *ret_missing has bit N for each part N that it lacks; DC_INTERNAL if mode forbids that. The lack
+ * Start a child, and wait for it. *ret_missing has bit N for each part N that it lacks; DC_INTERNAL if the mode forbids that. The lack
  * of DIRECTORY fails only the fills that need it.
  */
-int dc_confine_check(enum dc_confinement mode, const char *program, unsigned *ret_missing,
+int dc_confine_check(const struct dc_confine_options *options, unsigned *ret_missing,
                      struct dc_err *err);
 
 /*

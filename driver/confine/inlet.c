@@ -17,7 +17,7 @@ bool confine_is_inlet(const struct dc_source_spec *spec)
 static void wake_child(void *arg)
 {
     const struct confine_inlet *in = arg;
-    const struct confine_order order = {.wake = 1};
+    const struct confine_order order = {.type = CONFINE_WAKE};
 
     (void)confine_send(in->orders, &order, sizeof order, -1);
 }

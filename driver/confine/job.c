@@ -67,6 +67,12 @@ bool confine_job_has_directory(const struct confine_job *job)
     return job->kind == CONFINE_FILL && job->spec.target == DC_TARGET_DIRECTORY;
 }
 
+bool confine_is_on_web(const struct dc_source_spec *source)
+{
+    return source->kind == DC_SOURCE_HTTP || source->kind == DC_SOURCE_REGISTRY ||
+           source->kind == DC_SOURCE_FILES;
+}
+
 static const char **text_at(struct confine_job *job, size_t at)
 {
     return (const char **)(void *)((char *)job + at);

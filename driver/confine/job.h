@@ -18,7 +18,8 @@ struct confine_job {
     struct dc_fill_spec spec; /* PROBE: its source alone */
     bool required;            /* all parts, or nothing is read */
     bool has_login;           /* the first order is a struct confine_login */
-    bool keeps_user;
+    bool shares;              /* more fills of its source may be added to the child */
+    bool keeps_user;          /* root stays root */
     bool debug;
     pid_t parent;
 
@@ -30,6 +31,8 @@ struct confine_job {
 /* Whether a child can do it: the kinds of its source and target, and each field that is set, are known here. */
 bool confine_job_is_possible(const struct confine_job *job);
 bool confine_job_has_directory(const struct confine_job *job);
+/* Whether its source is on a web server, and may be reached through a proxy. */
+bool confine_is_on_web(const struct dc_source_spec *source);
 /* *ret is from malloc, holds the source's secrets, and no address of this process. */
 int confine_job_pack(const struct confine_job *job, char **ret, size_t *ret_len,
                      struct dc_err *err);

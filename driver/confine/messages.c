@@ -78,6 +78,7 @@ static const struct {
     FIELD(progress.validator, FOREIGN_TEXT),
     FIELD(progress.note, OUR_TEXT),
     FIELD(progress.waits, OUR_TEXT),
+    FIELD(progress.shared_with, OUR_TEXT),
     FIELD(info.format, OUR_TEXT),
     FIELD(info.validator, FOREIGN_TEXT),
     FIELD(info.seekable, FLAG),
@@ -132,7 +133,6 @@ static bool check_report(struct confine_report *r, uint32_t engine)
     if (state > DC_FILL_ENDED || engine >= DC_LEN(engines) || !is_engine_error(&r->error))
         return false;
     r->progress.engine = engines[engine];
-    r->progress.shared_with[0] = '\0';
     for (size_t i = 0; i < DC_LEN(fields); i++) {
         if (!check_field((char *)r + fields[i].at, fields[i].size, fields[i].kind))
             return false;
@@ -142,6 +142,8 @@ static bool check_report(struct confine_report *r, uint32_t engine)
 
 bool confine_message_check(struct confine_message *m)
 {
+    if (m->job > CONFINE_JOBS_MOST)
+        return false;
     switch (m->type) {
     case CONFINE_PROGRESS:
     case CONFINE_DONE:
@@ -168,12 +170,14 @@ bool confine_message_check(struct confine_message *m)
 
 /* --- Packets --- */
 
+union control {
+    struct cmsghdr header;
+    char bytes[CMSG_SPACE(sizeof(int))];
+};
+
 bool confine_send(int socket, const void *data, size_t len, int fd)
 {
-    union {
-        struct cmsghdr header;
-        char bytes[CMSG_SPACE(sizeof fd)];
-    } control = {.bytes = {0}};
+    union control control = {.bytes = {0}};
     struct iovec part = {.iov_base = (void *)(uintptr_t)data, .iov_len = len};
     struct msghdr packet = {.msg_iov = &part, .msg_iovlen = 1};
 
@@ -185,6 +189,28 @@ bool confine_send(int socket, const void *data, size_t len, int fd)
         packet.msg_controllen = sizeof control;
     }
     return sendmsg(socket, &packet, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)len;
+}
+
+ssize_t confine_receive(int socket, void *data, size_t len, int *ret_fd)
+{
+    union control control;
+    struct iovec part = {.iov_base = data, .iov_len = len};
+    struct msghdr packet = {.msg_iov = &part,
+                            .msg_iovlen = 1,
+                            .msg_control = &control,
+                            .msg_controllen = sizeof control};
+    ssize_t got;
+
+    do
+        got = recvmsg(socket, &packet, 0);
+    while (got < 0 && errno == EINTR);
+    *ret_fd = -1;
+    if (got >= 0 && packet.msg_controllen >= CMSG_LEN(sizeof *ret_fd))
+        memcpy(ret_fd, control.bytes + CMSG_LEN(0), sizeof *ret_fd);
+    if (got < 0 || !(packet.msg_flags & MSG_CTRUNC))
+        return got;
+    errno = EMFILE; /* the descriptor is lost */
+    return -1;
 }
 
 int confine_memory_file(const void *data, size_t len)

@@ -14,6 +14,9 @@
 /* The child's only argument. */
 #define CONFINE_ARGUMENT "--confined-child"
 
+/* Fills of one child, from its start to its end. They are numbered from 1. */
+#define CONFINE_JOBS_MOST 64
+
 /* Its descriptors. 0 is a source that is a stream; 1 and 2 are a pipe to the parent's log. */
 enum {
     CONFINE_FD_REQUESTS = 3, /* struct confine_message out, struct confine_answer in */
@@ -28,7 +31,7 @@ enum confine_type {
     CONFINE_READY, /* the first; number: the parts that are missing */
     CONFINE_ALIVE,
     CONFINE_PROGRESS,
-    CONFINE_DONE,         /* the last */
+    CONFINE_DONE,         /* the last of its job */
     CONFINE_JOURNAL_PART, /* text: what the next WRITE_JOURNAL writes goes on so */
 
     /* Answered: see base/broker.h. */
@@ -84,6 +87,7 @@ struct confine_report {
 
 struct confine_message {
     uint32_t type, number;
+    uint32_t job; /* 0: the oldest one that runs */
     union {
         char text[PATH_MAX];
         struct confine_name name;
@@ -125,13 +129,22 @@ struct confine_resolved {
     union confine_ip address[64];
 };
 
-struct confine_order {
-    uint64_t cancel, bytes_per_s;
-    uint64_t wake; /* a PULL that had to wait may have more */
+enum confine_order_type {
+    CONFINE_ADD, /* comes with a file in memory that is a packed job */
+    CONFINE_CANCEL,
+    CONFINE_LIMIT,
+    CONFINE_WAKE,  /* a PULL that had to wait may have more */
+    CONFINE_LOGIN, /* begins a struct confine_login */
 };
 
-/* Another packet among the orders, known by its size: struct dc_login, where "" is NULL. */
+struct confine_order {
+    uint32_t type, job;
+    uint64_t bytes_per_s;
+};
+
+/* struct dc_login, where "" is NULL. */
 struct confine_login {
+    struct confine_order order;
     char user[DC_LOGIN_KEY_SIZE], password[DC_LOGIN_KEY_SIZE], header[DC_LOGIN_HEADER_SIZE];
 };
 
@@ -150,5 +163,7 @@ bool confine_message_check(struct confine_message *m);
 
 /* One packet, with the descriptor fd unless that is -1. Never waits. */
 bool confine_send(int socket, const void *data, size_t len, int fd);
+/* Waits for one packet, and answers as recvmsg(2). *ret_fd: what has come with it, or -1. */
+ssize_t confine_receive(int socket, void *data, size_t len, int *ret_fd);
 /* A file in memory with these bytes; -1: see errno. */
 int confine_memory_file(const void *data, size_t len);

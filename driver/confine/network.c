@@ -17,6 +17,7 @@
 
 #include "base/num.h"
 #include "base/text.h"
+#include "confine/job.h"
 #include "decant/cleanup.h"
 #include "net/address.h"
 #include "net/proxy.h"
@@ -138,8 +139,7 @@ struct confine_network *confine_network_new(const struct dc_source_spec *source)
     const bool nbd = source->kind == DC_SOURCE_NBD;
     struct dc_err ignored = {0};
 
-    if (!source->url || (!nbd && source->kind != DC_SOURCE_HTTP &&
-                         source->kind != DC_SOURCE_REGISTRY && source->kind != DC_SOURCE_FILES))
+    if (!source->url || (!nbd && !confine_is_on_web(source)))
         return NULL;
     struct confine_network *n = calloc(1, sizeof *n);
     if (!n)

@@ -45,7 +45,6 @@ static int spawn_child(const char *program, const struct confine_job *job,
                        const int fds[CONFINE_FDS], pid_t *ret)
 {
     static char name[] = "decant-confined", argument[] = CONFINE_ARGUMENT;
-    const enum dc_source_kind kind = job->spec.source.kind;
     char *args[] = {name, argument, NULL}, *variables[VARIABLES_MOST + 1] = {0};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
@@ -54,8 +53,7 @@ static int spawn_child(const char *program, const struct confine_job *job,
     int rc = 0;
 
     for (char **v = environ; *v && n < VARIABLES_MOST; v++) {
-        if (is_passed_on(*v, kind == DC_SOURCE_HTTP || kind == DC_SOURCE_REGISTRY ||
-                                 kind == DC_SOURCE_FILES))
+        if (is_passed_on(*v, confine_is_on_web(&job->spec.source)))
             variables[n++] = *v;
     }
     /* A terminal sends them to both processes. The parent decides, and cancels. */
@@ -118,18 +116,15 @@ static bool pass_ring(int ring, int fds[CONFINE_FDS])
     return fds[CONFINE_FD_RING] >= 0;
 }
 
-static bool open_job(const struct confine_job *job, bool keeps_user, int *ret)
+static bool open_job(const struct confine_job *job, int *ret)
 {
-    memcpy(job->bytes + offsetof(struct confine_job, keeps_user), &keeps_user,
-           sizeof keeps_user);
     dc_autoclose int fd = confine_memory_file(job->bytes, job->len);
     *ret = fd >= 0 ? copy_aside(fd) : -1;
     return *ret >= 0;
 }
 
 int confine_process_start(struct confine_process *p, const char *program,
-                          const struct confine_job *job, bool keeps_user, int ring,
-                          struct dc_err *err)
+                          const struct confine_job *job, int ring, struct dc_err *err)
 {
     int fds[CONFINE_FDS] = {-1, -1, -1, -1, -1, -1, -1};
     pid_t pid = 0;
@@ -142,7 +137,7 @@ int confine_process_start(struct confine_process *p, const char *program,
     const bool opened = open_standard_streams(p, fds) && pass_ring(ring, fds) &&
                         open_channel(&p->requests, &fds[CONFINE_FD_REQUESTS]) &&
                         open_channel(&p->orders, &fds[CONFINE_FD_ORDERS]) &&
-                        open_job(job, keeps_user, &fds[CONFINE_FD_JOB]);
+                        open_job(job, &fds[CONFINE_FD_JOB]);
     const int rc = opened ? spawn_child(program, job, fds, &pid) : errno;
     for (int i = 0; i < CONFINE_FDS; i++)
         dc_close_at(&fds[i]);

@@ -22,24 +22,31 @@
 /* A fill needs one, and another when it starts over, which it does three times at most. */
 enum { SPILLS_MOST = 8 };
 
-void confine_requests_init(struct confine_requests *r, const struct confine_job *job)
+char *confine_find_source_path(const struct dc_source_spec *source)
 {
-    const struct dc_source_spec *source = &job->spec.source;
     struct dc_err ignored = {0}; /* the child finds the same, and says it */
     struct dc_reference image;
+    char *path = NULL;
 
+    if (source->url && source->kind == DC_SOURCE_FILE)
+        return strdup(source->url);
+    if (source->url && source->kind == DC_SOURCE_IMAGE_FILE)
+        (void)dc_reference_parse_archive(source->url, &path, &image, &ignored);
+    return path;
+}
+
+void confine_requests_init(struct confine_requests *r, const struct confine_job *job,
+                           struct confine_network *network)
+{
     *r = (struct confine_requests){.job = job,
-                                   .network = confine_network_new(source),
+                                   .network = network,
+                                   .source_path = confine_find_source_path(&job->spec.source),
                                    .target.fd = -1,
                                    .ring = -EACCES,
                                    .journal = DC_BUF(JOURNAL_TEXT_MOST)};
     if (job->kind == CONFINE_FILL && !confine_job_has_directory(job) &&
         job->spec.engine != DC_ENGINE_THREADS)
         r->ring = dc_sink_restricted_ring(&r->ring_params);
-    if (source->url && source->kind == DC_SOURCE_FILE)
-        r->source_path = strdup(source->url);
-    if (source->url && source->kind == DC_SOURCE_IMAGE_FILE)
-        (void)dc_reference_parse_archive(source->url, &r->source_path, &image, &ignored);
 }
 
 static void close_target(struct confine_requests *r)
@@ -49,9 +56,23 @@ static void close_target(struct confine_requests *r)
     dc_target_close(&r->target);
 }
 
+/*
+ * The claim on a device, and the lock on a file, belong to the open file that the child was given. It cannot drop them, and they last
+ * while it has that in any way: as a descriptor, a mapping, or a request in its ring. open(2), fcntl(2).
+ */
+bool confine_requests_take_back_target(struct confine_requests *r)
+{
+    struct dc_err ignored = {0};
+
+    close_target(r);
+    if (r->touched && dc_target_open(&r->job->spec, true, &r->target, &ignored) != 0)
+        return false;
+    dc_target_close(&r->target);
+    return true;
+}
+
 void confine_requests_done(struct confine_requests *r)
 {
-    confine_network_free(r->network);
     confine_inlet_close(&r->inlet);
     if (r->window)
         (void)munmap(r->window, sizeof *r->window);

@@ -7,13 +7,13 @@
 
 struct confine_requests {
     const struct confine_job *job;
-    struct confine_network *network;
-    char *source_path;             /* NULL: the source is no file                          */
-    struct confine_inlet inlet;    /* its owner opens it */
-    struct confine_window *window; /* NULL: not asked for yet */
-    struct dc_target target;       /* held until the child is gone; fd -1: not open        */
-    struct dc_buf journal;         /* the parts that have come                             */
-    int ring;                      /* the child has it too; else -errno */
+    struct confine_network *network; /* the child's, borrowed; NULL: it has none */
+    char *source_path;               /* NULL: the source is no file                          */
+    struct confine_inlet inlet;      /* its owner opens it */
+    struct confine_window *window;   /* NULL: not asked for yet */
+    struct dc_target target;         /* held until the job has ended; fd -1: not open        */
+    struct dc_buf journal;           /* the parts that have come                             */
+    int ring;                        /* the child has it too; else -errno */
     struct io_uring_params ring_params;
     unsigned spills;  /* so far */
     bool touched;     /* the child has had the target                         */
@@ -21,8 +21,14 @@ struct confine_requests {
 };
 
 /* job is borrowed. */
-void confine_requests_init(struct confine_requests *r, const struct confine_job *job);
+void confine_requests_init(struct confine_requests *r, const struct confine_job *job,
+                           struct confine_network *network);
 void confine_requests_done(struct confine_requests *r);
+/* The file of a local source, from malloc; NULL: there is none. */
+char *confine_find_source_path(const struct dc_source_spec *source);
+
+/* For a job that has ended in a child that lives on: close its target, and see whether the child has, too. */
+bool confine_requests_take_back_target(struct confine_requests *r);
 
 /* Do what a checked message asks for, and answer it on the socket. False: no child of ours asks this, or so. */
 bool confine_requests_serve(struct confine_requests *r, const struct confine_message *m,

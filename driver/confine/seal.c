@@ -15,6 +15,7 @@
 
 #include "base/num.h"
 #include "confine/confine.h"
+#include "confine/messages.h"
 
 /* --- Limits --- */
 
@@ -22,11 +23,12 @@
 #define BUFFERS_MOST     (1024 * DC_GIB)
 #define SPACE_BESIDE     (512 * DC_MIB) /* stacks and heaps, of which little is touched   */
 #define SPACE_CONNECTION (32 * DC_MIB)  /* the same for the threads of one connection     */
+#define SPACE_FOLLOWER   (16 * DC_MIB)  /* ... and of a fill that shares its download     */
 #define SPACE_SANITIZER  (4 * DC_GIB)
 #define STACK_BYTES      (2 * DC_MIB)
 
 enum {
-    DESCRIPTORS = 512, /* 32 connections have a few each */
+    DESCRIPTORS = 512, /* 32 connections, or 64 fills, have a few each */
     HEAPS = 2,         /* glibc reserves 64 MiB of addresses for each */
     NOBODY = 65534,
 };
@@ -65,13 +67,15 @@ static void bound_reservations(void)
 }
 
 /* Addresses, because RLIMIT_DATA does not count shared mappings. */
-static bool set_limits(const struct dc_fill_spec *spec)
+static bool set_limits(const struct confine_job *job)
 {
+    const struct dc_fill_spec *spec = &job->spec;
     const uint64_t used = read_address_space();
     const bool sanitized = used > 1024 * DC_GIB; /* only their shadow memory is that large */
     const uint64_t buffers = DC_MIN(DC_MAX(spec->memory_bytes, BUFFERS_USUAL), BUFFERS_MOST);
     const uint64_t more = 2 * buffers + SPACE_BESIDE + (sanitized ? SPACE_SANITIZER : 0) +
-                          SPACE_CONNECTION * DC_MAX(spec->connections, 4u);
+                          SPACE_CONNECTION * DC_MAX(spec->connections, 4u) +
+                          (job->shares ? SPACE_FOLLOWER * CONFINE_JOBS_MOST : 0);
 
     bound_reservations();
     return lower_limit(RLIMIT_CORE, 0) && lower_limit(RLIMIT_NOFILE, DESCRIPTORS) && used > 0 &&
@@ -159,7 +163,7 @@ unsigned confine_seal(const struct confine_job *job)
     const uint32_t kept = get_needed_capabilities(job) & (uint32_t)confine_get_capabilities();
     unsigned missing = 0;
 
-    if (!set_limits(&job->spec))
+    if (!set_limits(job))
         missing |= 1u << DC_CONFINE_LIMITS;
     if ((makes_files || job->kind == CONFINE_CHECK) && !confine_root_directory(job))
         missing |= 1u << DC_CONFINE_DIRECTORY;

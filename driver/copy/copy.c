@@ -109,8 +109,8 @@ static int start_copy(struct copy *c, struct dc_err *err)
     if (dc_loop_new(&c->loop, err) != 0 ||
         copy_stop_start(c->loop, on_stop, c, c->last_words, &c->stop, err) != 0)
         return -1;
-    return dc_confined_fill_start(c->loop, (enum dc_confinement)c->s->confinement, NULL,
-                                  &c->spec, &ev, &c->fill, err);
+    const struct dc_confine_options options = {.mode = (enum dc_confinement)c->s->confinement};
+    return dc_confined_fill_start(c->loop, &options, &c->spec, &ev, &c->fill, err);
 }
 
 static void run_copy(struct copy *c)
@@ -233,12 +233,13 @@ static void inspect_run(struct inspect *i, enum dc_confinement mode,
                         const struct dc_source_spec *spec)
 {
     const struct dc_probe_events ev = {.done = on_inspected, .arg = i};
+    const struct dc_confine_options options = {.mode = mode};
     struct dc_err err = {0};
 
     if (dc_loop_new(&i->loop, &err) != 0 ||
         copy_stop_start(i->loop, stop_inspecting, i, "\ndecant: interrupted\n", &i->stop,
                         &err) != 0 ||
-        dc_confined_probe_start(i->loop, mode, NULL, spec, &ev, NULL, &i->probe, &err) != 0 ||
+        dc_confined_probe_start(i->loop, &options, spec, &ev, NULL, &i->probe, &err) != 0 ||
         wait_for_probe(i, spec, &err) != 0)
         i->err = err;
     copy_stop_end(i->stop);

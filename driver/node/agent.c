@@ -173,8 +173,7 @@ static int make_table(struct dc_agent *agent, const struct dc_agent_config *conf
 /* What is missing is said now, and not with the first fill. */
 static int check_confinement(struct dc_agent *agent, struct dc_err *err)
 {
-    if (dc_confine_check(agent->confinement, agent->confined_program, &agent->missing_parts,
-                         err) != 0)
+    if (dc_confine_check(&agent->confinement, &agent->missing_parts, err) != 0)
         return -1;
     dc_node_metrics_confinement(agent->metrics, agent->missing_parts);
     return 0;
@@ -187,7 +186,7 @@ static int serve_http(struct dc_agent *agent, const struct dc_agent_config *conf
     if (!config->http_endpoint)
         return 0;
     return dc_node_http_start(config->http_endpoint, agent->table, agent->writers,
-                              agent->metrics, agent->confinement, agent->missing_parts,
+                              agent->metrics, agent->confinement.mode, agent->missing_parts,
                               &agent->http, err);
 }
 
@@ -206,8 +205,8 @@ int dc_agent_start_confined(const struct dc_agent_config *config,
         return dc_fail(err, DC_NO_MEMORY, 0, "agent");
     agent->lock_fd = -1;
     agent->run_job = dc_job_run;
-    agent->confinement = confinement;
-    agent->confined_program = config->confined_program;
+    agent->confinement.mode = confinement;
+    agent->confinement.program = config->confined_program;
     if (take_config(agent, config, err) != 0 ||
         dc_journal_open(config->state_dir, &agent->lock_fd, err) != 0 ||
         make_table(agent, config, err) != 0 || check_confinement(agent, err) != 0 ||

@@ -49,9 +49,8 @@ struct dc_agent {
     struct dc_driver_cache drivers;
     struct dc_clone_sources clone_sources;
     struct dc_served_exports served_exports;
-    enum dc_confinement confinement;
-    const char *confined_program; /* NULL: this one */
-    unsigned missing_parts;       /* of the confinement, as of dc_confine_check() */
+    struct dc_confine_options confinement; /* without a group */
+    unsigned missing_parts;                /* of the confinement, as of dc_confine_check() */
     uint32_t stop_ms;
     uint64_t fill_memory; /* bytes; 0: the fill's own choice */
     int lock_fd;          /* of state_dir */

@@ -204,10 +204,10 @@ static struct dc_opt *opts_rest(struct dc_opt *o, struct settings *s)
         .kind = DC_OPT_CHOICE,
         .value = &s->confinement,
         .arg = DC_CONFINEMENT_WORDS,
-        .help = "Read and parse each image, archive and tree of files in a child process that "
-                "can reach only its source and its volume. Such fills share no downloads. auto "
-                "uses what the kernel allows; required does not start, or fails the fill, if a "
-                "part is missing. Default: off."};
+        .help =
+            "Read and parse each image, archive and tree of files in a child process that "
+            "can reach only its source and its volume. auto uses what the kernel allows; "
+            "required does not start, or fails the fill, if a part is missing. Default: auto."};
     *o++ = (struct dc_opt){.name = "log-level",
                            .kind = DC_OPT_STRING,
                            .value = &s->log_level,
@@ -392,7 +392,7 @@ int main(int argc, char **argv)
                   .state_dir = "/var/lib/decant",
                   .stop_ms = STOP_MS},
         .writers = 2,
-        .confinement = DC_CONFINEMENT_OFF,
+        .confinement = DC_CONFINEMENT_AUTO,
         .log_level = "info",
     };
     sigset_t signals;

@@ -194,7 +194,7 @@ static const char *get_option(const json_t *container, const char *option, const
 static json_t *make_capabilities(const json_t *container, const struct dc_worker_spec *spec,
                                  bool root)
 {
-    const bool confines = strcmp(get_option(container, "--confinement", "off"), "off") != 0;
+    const bool confines = strcmp(get_option(container, "--confinement", "auto"), "off") != 0;
 
     if (root && spec->image[0]) /* disks in images belong to QEMU's user */
         return json_pack("{s[s] s[s]}", "drop", "ALL", "add", "DAC_OVERRIDE");

@@ -6,9 +6,8 @@
 
 #include "base/num.h"
 
-#define TOPIC  "parsers"
-#define OPTION "--confinement"
-#define PAGE   "deploy/docs/concepts/confinement.md"
+#define TOPIC "parsers"
+#define PAGE  "deploy/docs/concepts/confinement.md"
 
 static bool is_ready_agent(const json_t *pod)
 {
@@ -17,27 +16,18 @@ static bool is_ready_agent(const json_t *pod)
     return name && strcmp(name, "decant-node") == 0 && dc_json_has_condition(pod, "Ready");
 }
 
-/* With whichever value: the agent knows best. NULL: none. */
-static const json_t *find_confining_container(const json_t *pod)
-{
-    const json_t *container, *arg;
-    size_t i, k;
-
-    json_array_foreach (dc_json_at(pod, "spec.containers"), i, container)
-        json_array_foreach (json_object_get(container, "args"), k, arg)
-            if (json_is_string(arg) &&
-                strncmp(json_string_value(arg), OPTION, strlen(OPTION)) == 0)
-                return container;
-    return NULL;
-}
-
 int64_t cli_confinement_port(const json_t *pod)
 {
-    const json_t *ports = json_object_get(find_confining_container(pod), "ports");
+    const json_t *container;
+    size_t i;
 
-    return is_ready_agent(pod)
-               ? dc_json_int(dc_json_find(ports, "name", "http"), "containerPort")
-               : 0;
+    json_array_foreach (dc_json_at(pod, "spec.containers"), i, container) {
+        const json_t *port = dc_json_find(json_object_get(container, "ports"), "name", "http");
+
+        if (port && is_ready_agent(pod))
+            return dc_json_int(port, "containerPort");
+    }
+    return 0;
 }
 
 /* The agents of which one thing is to be said, and the first of them. */
@@ -57,7 +47,8 @@ static void add_agent(struct group groups[GROUPS], const json_t *pod,
                              ? q->err.msg
                              : "it has no port http, or its answer is not understood";
 
-    if (!find_confining_container(pod) || dc_json_text_is(q->body, "mode", "off")) {
+    /* Agents of 0.1.0 lack the page. */
+    if (q->answer == DC_KUBE_NOT_FOUND || dc_json_text_is(q->body, "mode", "off")) {
         g = &groups[UNCONFINED];
     } else if (missing) {
         g = &groups[missing[0] ? LACKING : WHOLE];
@@ -91,7 +82,8 @@ void cli_check_confinement(const struct cli_observation *s, struct cli_findings 
                         "%zu of %zu agents lack parts of the confinement; on node %s: %.80s",
                         groups[LACKING].n, n, groups[LACKING].node, groups[LACKING].detail);
     if (groups[UNCONFINED].n > 0)
-        cli_add_finding(f, CLI_NOTE, TOPIC, "give them " OPTION "=auto, as " PAGE " describes",
+        cli_add_finding(f, CLI_NOTE, TOPIC,
+                        "upgrade them, or remove --confinement=off; see " PAGE,
                         "%zu of %zu agents parse images in their own privileged process",
                         groups[UNCONFINED].n, n);
     if (groups[SILENT].n > 0)

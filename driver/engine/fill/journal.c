@@ -164,7 +164,7 @@ int journal_read_text(const char *path, char **ret, struct dc_err *err)
     DC_AUTO(place_close) struct place p = {.dir = -1};
 
     if (dc_broker())
-        return dc_broker()->read_journal(ret, err);
+        return dc_broker()->read_journal(path, ret, err);
     if (place_open(path, &p, err) != 0)
         return -1;
     return dc_file_read(p.dir, p.name, JOURNAL_TEXT_MOST, ret, err);
@@ -175,7 +175,7 @@ int journal_write_text(const char *path, const char *text, struct dc_err *err)
     DC_AUTO(place_close) struct place p = {.dir = -1};
 
     if (dc_broker())
-        return dc_broker()->write_journal(text, err);
+        return dc_broker()->write_journal(path, text, err);
     return place_open(path, &p, err) == 0 ? dc_file_write(p.dir, p.name, text, err) : -1;
 }
 
@@ -203,7 +203,7 @@ int journal_remove(const char *path, struct dc_err *err)
     DC_AUTO(place_close) struct place p = {.dir = -1};
 
     if (dc_broker())
-        return dc_broker()->remove_journal(err);
+        return dc_broker()->remove_journal(path, err);
     if (place_open(path, &p, err) != 0)
         return -1;
     if (unlinkat(p.dir, p.name, 0) != 0 && errno != ENOENT)

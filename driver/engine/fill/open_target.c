@@ -28,8 +28,11 @@ int fill_too_small(struct dc_fill *f, uint64_t need, const char *at_least)
 
 static int open_here_or_by_parent(struct dc_fill *f, bool keep)
 {
-    return dc_broker() ? dc_broker()->open_target(keep, &f->out.target, &f->err)
-                       : dc_target_open(&f->request.spec, keep, &f->out.target, &f->err);
+    const struct dc_fill_spec *spec = &f->request.spec;
+
+    return dc_broker()
+               ? dc_broker()->open_target(spec->target_path, keep, &f->out.target, &f->err)
+               : dc_target_open(spec, keep, &f->out.target, &f->err);
 }
 
 static int target_open(struct dc_fill *f, bool keep)

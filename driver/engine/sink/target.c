@@ -399,5 +399,6 @@ int dc_target_finish_file(struct dc_target *t, const char *path, uint64_t bytes,
         return dc_fail(err, io_request_err_kind(errno), errno, "set the size of %s", path);
     if (fsync(t->fd) != 0)
         return dc_fail(err, io_request_err_kind(errno), errno, "flush %s", path);
-    return dc_broker() ? dc_broker()->sync_target_name(err) : dc_target_sync_name(path, err);
+    return dc_broker() ? dc_broker()->sync_target_name(path, err)
+                       : dc_target_sync_name(path, err);
 }

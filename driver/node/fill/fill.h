@@ -8,6 +8,7 @@
 
 #include "base/checksum_list.h"
 #include "base/thread.h"
+#include "confine/confine.h"
 #include "decant/err.h"
 #include "decant/fill.h"
 #include "decant/source.h"
@@ -101,13 +102,15 @@ void dc_shared_downloads_done(struct dc_shared_downloads *s); /* no fill may run
 
 /*
  * A place for a fill of spec, which is read now and not kept. The group is whoever's is there, or
- * a new one on the next loop. Any thread. DC_NO_MEMORY.
+ * a new one on the next loop. Fills with another `tenant` are never in it. Any thread. DC_NO_MEMORY.
  */
-int dc_shared_download_enter(struct dc_shared_downloads *s, const struct dc_fill_spec *spec,
-                             struct dc_loop_threads *w, struct dc_shared_download **ret,
-                             struct dc_err *err);
+int dc_shared_download_enter(struct dc_shared_downloads *s, const char *tenant,
+                             const struct dc_fill_spec *spec, struct dc_loop_threads *w,
+                             struct dc_shared_download **ret, struct dc_err *err);
 struct dc_loop *dc_shared_download_loop(const struct dc_shared_download *share);
 struct dc_fill_group *dc_shared_download_group(const struct dc_shared_download *share);
+/* The same for fills that are confined. */
+struct dc_confined_group *dc_shared_download_child(struct dc_shared_download *share);
 /* The fill is over. NULL is allowed. Any thread. */
 void dc_shared_download_leave(struct dc_shared_download *share);
 

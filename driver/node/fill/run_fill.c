@@ -169,9 +169,11 @@ static void start_engine(struct dc_loop_task *task)
 {
     struct fill_run *r = dc_container_of(task, struct fill_run, task);
     const struct dc_fill_events events = {on_progress, on_done, r};
+    struct dc_confine_options options = r->agent->confinement;
 
-    if (dc_confined_fill_start(r->task.loop, r->agent->confinement, r->agent->confined_program,
-                               &r->spec, &events, &r->fill, &r->err) != 0) {
+    options.group = r->download ? dc_shared_download_child(r->download) : NULL;
+    if (dc_confined_fill_start(r->task.loop, &options, &r->spec, &events, &r->fill, &r->err) !=
+        0) {
         dc_loop_task_end(task);
         return;
     }
@@ -576,7 +578,12 @@ static int choose_loop(struct fill_run *r, struct dc_err *err)
         r->task.loop = dc_loop_threads_next(agent->writers);
         return 0;
     }
-    if (dc_shared_download_enter(&agent->shared_downloads, &r->spec, agent->writers,
+    /* A child reaches the volumes of all its fills, so two namespaces never share one. */
+    const char *claim =
+        agent->confinement.mode == DC_CONFINEMENT_OFF ? "" : r->job->record.claim;
+    char ns[DC_NODE_STR_MAX];
+    (void)snprintf(ns, sizeof ns, "%.*s", (int)strcspn(claim, "/"), claim);
+    if (dc_shared_download_enter(&agent->shared_downloads, ns, &r->spec, agent->writers,
                                  &r->download, err) != 0)
         return -1;
     r->task.loop = dc_shared_download_loop(r->download);

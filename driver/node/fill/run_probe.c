@@ -25,9 +25,8 @@ static void start_probe(struct dc_loop_task *task)
     struct dc_probe_run *p = dc_container_of(task, struct dc_probe_run, task);
     const struct dc_probe_events events = {on_done, p};
 
-    if (dc_confined_probe_start(task->loop, p->confinement, p->confined_program, &p->spec,
-                                &events, p->asks_version ? p->version : NULL, &p->probe,
-                                &p->err) != 0)
+    if (dc_confined_probe_start(task->loop, p->confinement, &p->spec, &events,
+                                p->asks_version ? p->version : NULL, &p->probe, &p->err) != 0)
         dc_loop_task_end(task);
 }
 
@@ -50,8 +49,7 @@ void dc_probe_run(struct dc_agent *agent, struct dc_probe_run *p)
                                     .monitor = &t->monitor,
                                     .start = start_probe,
                                     .cancel = cancel_probe};
-    p->confinement = agent->confinement;
-    p->confined_program = agent->confined_program;
+    p->confinement = &agent->confinement;
     dc_loop_task_post(&p->task);
     dc_monitor_lock(&t->monitor);
     while (!dc_loop_task_is_done(&p->task, p->is_stopped(p->arg) || t->stopping))

@@ -14,8 +14,7 @@ struct dc_probe_run {
     void *arg;
 
     struct dc_loop_task task;
-    enum dc_confinement confinement;
-    const char *confined_program;
+    const struct dc_confine_options *confinement;
     struct dc_confined *probe; /* the loop's thread only */
 
     /* The loop's thread until the task is done. */

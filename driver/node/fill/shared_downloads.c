@@ -14,6 +14,7 @@ struct dc_shared_download {
     struct dc_shared_download *next;
     char key[DC_DIGEST_TEXT];
     struct dc_fill_group *group;
+    struct dc_confined_group confined;
     struct dc_loop *loop;
     unsigned refs; /* under all->lock */
 };
@@ -63,13 +64,14 @@ static int add_source(struct dc_digest *d, const struct dc_source_spec *s, struc
 }
 
 /* The group looks again: what is wrongly put together here reads for itself there. */
-static int key_of(const struct dc_fill_spec *spec, char ret[DC_DIGEST_TEXT], struct dc_err *err)
+static int key_of(const char *tenant, const struct dc_fill_spec *spec, char ret[DC_DIGEST_TEXT],
+                  struct dc_err *err)
 {
     DC_AUTO(digest_free_at) struct dc_digest *d = NULL;
 
-    if (dc_digest_new("sha256", &d, err) != 0 || add_source(d, &spec->source, err) != 0 ||
-        add_text(d, spec->checksum, err) != 0 || add_text(d, spec->validator, err) != 0 ||
-        add_text(d, spec->format, err) != 0)
+    if (dc_digest_new("sha256", &d, err) != 0 || add_text(d, tenant, err) != 0 ||
+        add_source(d, &spec->source, err) != 0 || add_text(d, spec->checksum, err) != 0 ||
+        add_text(d, spec->validator, err) != 0 || add_text(d, spec->format, err) != 0)
         return -1;
     return dc_digest_finish(d, ret, err);
 }
@@ -105,13 +107,13 @@ static struct dc_shared_download *add_download(struct dc_shared_downloads *s, co
     return dc_steal(share);
 }
 
-int dc_shared_download_enter(struct dc_shared_downloads *s, const struct dc_fill_spec *spec,
-                             struct dc_loop_threads *w, struct dc_shared_download **ret,
-                             struct dc_err *err)
+int dc_shared_download_enter(struct dc_shared_downloads *s, const char *tenant,
+                             const struct dc_fill_spec *spec, struct dc_loop_threads *w,
+                             struct dc_shared_download **ret, struct dc_err *err)
 {
     char key[DC_DIGEST_TEXT];
 
-    if (key_of(spec, key, err) != 0)
+    if (key_of(tenant, spec, key, err) != 0)
         return -1;
     pthread_mutex_lock(&s->lock);
     struct dc_shared_download *share = find_download(s, key);
@@ -134,6 +136,11 @@ struct dc_loop *dc_shared_download_loop(const struct dc_shared_download *share)
 struct dc_fill_group *dc_shared_download_group(const struct dc_shared_download *share)
 {
     return share->group;
+}
+
+struct dc_confined_group *dc_shared_download_child(struct dc_shared_download *share)
+{
+    return &share->confined;
 }
 
 /* The last one's fill has ended on the loop, and its thread has seen that: nobody has the group. */

@@ -358,7 +358,7 @@ static void test_confined_archive(void **state)
         const char *option;
         bool changes_root;
     } cases[] = {
-        {"--fills=1", false}, {"--confinement=off", false}, {"--confinement=auto", true}};
+        {"--fills=1", true}, {"--confinement=off", false}, {"--confinement=auto", true}};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {

@@ -470,17 +470,17 @@ static void each_fault_is_told(void **state)
 static void confinement_is_told(void **state)
 {
     static const struct {
-        const char *pod, *answer; /* answer NULL: it is denied, if it is asked */
+        const char *pod,
+            *answer; /* answer NULL: it is denied, if it is asked; "": it has no such page */
         int64_t port;
     } agents[] = {
         {POD("c-1", "decant-controller", "a", "True"), NULL, 0},
-        {AGENT("a", "--confinement=auto", "True"), "{\"mode\":\"auto\",\"missing\":\"\"}",
-         9808},
+        {AGENT("a", "--fills=2", "True"), "{\"mode\":\"auto\",\"missing\":\"\"}", 9808},
         {AGENT("b", "--confinement", "True"), "{\"mode\":\"auto\",\"missing\":\"landlock\"}",
          9808},
         {AGENT("c", "--confinement=off", "True"), "{\"mode\":\"off\",\"missing\":\"process\"}",
          9808},
-        {AGENT("d", "--fills=2", "True"), NULL, 0},
+        {AGENT("d", "--fills=2", "True"), "", 9808},
         {AGENT("e", "--confinement=required", "True"), NULL, 9808},
         {AGENT("f", "--confinement=auto", "False"), NULL, 0},
     };
@@ -495,7 +495,9 @@ static void confinement_is_told(void **state)
 
         assert_int_equal(cli_confinement_port(pod), agents[i].port);
         assert_int_equal(json_array_append_new(s.list[CLI_PODS].body, pod), 0);
-        if (agents[i].answer)
+        if (agents[i].answer && !agents[i].answer[0])
+            take(&answers[i], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
+        else if (agents[i].answer)
             put(&answers[i], from(agents[i].answer));
         else if (agents[i].port != 0)
             take(&answers[i], DC_KUBE_DENIED, DC_DENIED);

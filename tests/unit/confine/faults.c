@@ -186,7 +186,7 @@ static int misuse_ring(const char *path)
     int other = dc_broker()->open_spill();
 
     MUST(io_uring_setup(4, &params) == -EPERM);
-    MUST(other >= 0 && dc_broker()->open_target(false, &target, &err) == 0);
+    MUST(other >= 0 && dc_broker()->open_target(NULL, false, &target, &err) == 0);
     const int fd = dc_broker()->open_ring(&params);
     if (fd < 0) /* this machine has none */
         return errno == EPERM || errno == ENOSYS ? 0 : __LINE__;
@@ -269,6 +269,8 @@ static int send_message(const char *what)
         m.type = CONFINE_SET_ATTRIBUTE;
     else if (strcmp(what, "disk") == 0)
         m.type = CONFINE_FIND_DISK;
+    else if (strcmp(what, "job") == 0)
+        m.job = 2;
     else if (strcmp(what, "endless") == 0)
         memset(m.report.progress.note, 'x', sizeof m.report.progress.note);
     else if (strcmp(what, "engine") == 0)
@@ -325,6 +327,16 @@ int __wrap_dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spe
                          : dc_fail(err, DC_CORRUPT, errno, "faults.c:%d got through", line);
     }
     return __real_dc_source_open(loop, spec, options, waker, ret, err);
+}
+
+__typeof__(dc_target_close) __real_dc_target_close, __wrap_dc_target_close;
+
+/* A mapping holds a file as a descriptor does, and /proc/PID/fd does not show it. */
+void __wrap_dc_target_close(struct dc_target *t)
+{
+    if (dc_broker() && t->fd >= 0 && getenv(FAULT_KEEPS_TARGET))
+        (void)mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, t->fd, 0);
+    __real_dc_target_close(t);
 }
 
 bool __real_confine_filter_syscalls(bool makes_files);

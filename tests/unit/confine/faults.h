@@ -10,3 +10,5 @@
 
 /* In a child with this in its environment the kernel has no seccomp. */
 #define FAULT_NO_SECCOMP "OPENSSL_TEST_NO_SECCOMP"
+/* ... and with this, the child keeps a target that it has closed. */
+#define FAULT_KEEPS_TARGET "OPENSSL_TEST_KEEPS_TARGET"

@@ -22,6 +22,7 @@
 bool hurries;
 int spawn_fails;
 pid_t last_child;
+unsigned children;
 const char *ca_bundle, *ca_folder;
 
 __typeof__(dc_loop_timer_arm) __real_dc_loop_timer_arm, __wrap_dc_loop_timer_arm;
@@ -39,6 +40,7 @@ int __wrap_posix_spawn(pid_t *ret, const char *path, const posix_spawn_file_acti
     int rc = spawn_fails ? spawn_fails : __real_posix_spawn(ret, path, files, attr, args, env);
 
     last_child = rc == 0 ? *ret : 0;
+    children += rc == 0;
     return rc;
 }
 
@@ -88,14 +90,22 @@ void on_probed(void *arg, const struct dc_source_info *info, const struct dc_err
     r->ended = true;
 }
 
-void start_fill(struct run *r, enum dc_confinement mode, const struct dc_fill_spec *spec)
+void start_fill_on(struct run *r, struct dc_loop *loop,
+                   const struct dc_confine_options *options, const struct dc_fill_spec *spec)
 {
     const struct dc_fill_events events = {on_progress, on_done, r};
 
-    *r = (struct run){0};
-    assert_int_equal(dc_loop_new(&r->loop, &r->err), 0);
-    r->ended =
-        dc_confined_fill_start(r->loop, mode, NULL, spec, &events, &r->job, &r->err) != 0;
+    *r = (struct run){.loop = loop};
+    r->ended = dc_confined_fill_start(loop, options, spec, &events, &r->job, &r->err) != 0;
+}
+
+void start_fill(struct run *r, enum dc_confinement mode, const struct dc_fill_spec *spec)
+{
+    struct dc_err err = {0};
+    struct dc_loop *loop;
+
+    assert_int_equal(dc_loop_new(&loop, &err), 0);
+    start_fill_on(r, loop, &(struct dc_confine_options){.mode = mode}, spec);
 }
 
 void step_loop(struct run *r)

@@ -38,6 +38,7 @@
 
 static char dir[FIXTURE_DIR], source[PATH_BYTES], target[PATH_BYTES], other[PATH_BYTES];
 static char image[IMAGE_BYTES], logged[16384];
+static const struct dc_confine_options usual = {.mode = DC_CONFINEMENT_AUTO};
 static unsigned missing; /* on this machine */
 
 static void keep_line(void *arg, enum dc_log_level level, const char *text, size_t len)
@@ -189,9 +190,8 @@ static void probes(void **state)
     (void)state;
     assert_int_equal(dc_loop_new(&r.loop, &r.err), 0);
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(dc_confined_probe_start(r.loop, DC_CONFINEMENT_AUTO, NULL, &spec,
-                                                 &events, NULL, &r.job, &r.err),
-                         0);
+        assert_int_equal(
+            dc_confined_probe_start(r.loop, &usual, &spec, &events, NULL, &r.job, &r.err), 0);
         if (i == 0)
             dc_confined_cancel(r.job);
     }
@@ -568,7 +568,7 @@ static void without_seccomp_landlock_holds(void **state)
 
     (void)state;
     assert_int_equal(setenv(FAULT_NO_SECCOMP, "1", 1), 0);
-    assert_int_equal(dc_confine_check(DC_CONFINEMENT_AUTO, NULL, &now, &err), 0);
+    assert_int_equal(dc_confine_check(&usual, &now, &err), 0);
     assert_int_equal(now, missing | 1u << DC_CONFINE_SECCOMP);
     assert_non_null(strstr(logged, "seccomp"));
     assert_fills(DC_CONFINEMENT_AUTO, &spec);
@@ -623,7 +623,7 @@ static void wrong_messages_end_it(void **state)
 {
     static const char *const wrong[] = {"success", "short",     "type",   "ready",
                                         "journal", "endless",   "engine", "kind",
-                                        "pull",    "attribute", "disk"};
+                                        "pull",    "attribute", "disk",   "job"};
 
     (void)state;
     assert_stopped(fault_of("message", "right"));
@@ -747,8 +747,7 @@ int main(int argc, char **argv)
     (void)setenv("no_proxy", "127.0.0.1", 1);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
-    if (dc_confine_check(DC_CONFINEMENT_AUTO, NULL, &missing, &err) != 0 ||
-        lacks(DC_CONFINE_SECCOMP)) {
+    if (dc_confine_check(&usual, &missing, &err) != 0 || lacks(DC_CONFINE_SECCOMP)) {
         (void)fprintf(stderr, "no process with a seccomp filter: %s\n", err.msg);
         return 1;
     }

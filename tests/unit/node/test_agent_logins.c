@@ -110,7 +110,8 @@ static void renews_in_a_child(void **state)
     unsigned missing;
 
     (void)state;
-    renew("s3", dc_confine_check(DC_CONFINEMENT_REQUIRED, NULL, &missing, &err) == 0
+    renew("s3", dc_confine_check(&(struct dc_confine_options){.mode = DC_CONFINEMENT_REQUIRED},
+                                 &missing, &err) == 0
                     ? DC_CONFINEMENT_REQUIRED
                     : DC_CONFINEMENT_AUTO);
 }

@@ -16,12 +16,14 @@
 enum { CLAIMS = 16 };
 
 static char *image; /* made once */
+static const enum dc_confinement *confinement;
 
 struct scene {
     struct agent_fixture f;
     struct t_reply reply;
     struct t_server *web;
     char url[128];
+    char claim[32]; /* of the next fill */
 };
 
 static void scene_open(struct scene *s, unsigned pace_ms)
@@ -33,7 +35,9 @@ static void scene_open(struct scene *s, unsigned pace_ms)
                                   .pace_ms = pace_ms}};
     s->web = t_server_start(&s->reply, 1);
     snprintf(s->url, sizeof s->url, "%s", t_server_url(s->web, "/x"));
+    snprintf(s->claim, sizeof s->claim, "ns/claim");
     agent_setup(&s->f);
+    s->f.confinement = confinement;
 }
 
 static void scene_close(struct scene *s)
@@ -59,6 +63,7 @@ static void begin(struct scene *s, int n, uint64_t bytes_per_s)
     r.volume.pv_name = volume;
     r.volume.capacity_bytes = 8 << 20;
     r.msg.bytes_per_s = bytes_per_s;
+    r.msg.claim = s->claim;
     begin_fill(&s->f, &r);
 }
 
@@ -225,31 +230,46 @@ static void other_rate(void **state)
     scene_close(&s);
 }
 
-static int setup(void **state)
+static void namespaces_share_no_child(void **state)
 {
+    static const char *const claims[] = {"a/one", "a/two", "ab/one", "ab/two"};
+    struct scene s;
+    char fill[16];
+
     (void)state;
-    image = t_image_new(IMAGE_BYTES, true);
-    dc_rpc_init();
-    return 0;
+    scene_open(&s, 20);
+    agent_start(&s.f);
+    for (int i = 0; i < 4; i++) {
+        snprintf(s.claim, sizeof s.claim, "%s", claims[i]);
+        begin(&s, i, 0);
+    }
+    for (int i = 0; i < 4; i++) {
+        name_of(fill, i);
+        expect_end(&s.f, fill, NULL);
+    }
+    assert_int_equal(readers(&s, 4), confinement ? 2 : 1);
+    scene_close(&s);
 }
 
-static int teardown(void **state)
+int main(int argc, char **argv)
 {
-    (void)state;
-    dc_rpc_exit();
-    free(image);
-    return 0;
-}
-
-int main(void)
-{
+    static const enum dc_confinement mode = DC_CONFINEMENT_AUTO;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(together_and_staggered),
         cmocka_unit_test(reader_is_cancelled),
         cmocka_unit_test(agent_is_stopped),
         cmocka_unit_test(bandwidth),
         cmocka_unit_test(other_rate),
+        cmocka_unit_test(namespaces_share_no_child),
     };
 
-    return cmocka_run_group_tests_name("agent_share", tests, setup, teardown);
+    dc_confined_main(argc, argv);
+    image = t_image_new(IMAGE_BYTES, true);
+    dc_rpc_init();
+    int failed = cmocka_run_group_tests_name("agent_share", tests, NULL, NULL);
+    confinement = &mode; /* this program is the child */
+    failed += cmocka_run_group_tests_name("agent_share, confined", tests, NULL, NULL);
+    dc_rpc_exit();
+    free(image);
+    return failed;
 }

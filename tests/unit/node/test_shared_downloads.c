@@ -40,7 +40,8 @@ static struct dc_shared_download *enter(struct scene *s, const struct dc_fill_sp
     struct dc_shared_download *share = NULL;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_shared_download_enter(&s->shares, spec, s->writers, &share, &err), 0);
+    assert_int_equal(dc_shared_download_enter(&s->shares, "ns", spec, s->writers, &share, &err),
+                     0);
     assert_non_null(dc_shared_download_group(share));
     assert_non_null(dc_shared_download_loop(share));
     return share;

@@ -1,0 +1,533 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * confine/supervisor.c - a child as its parent sees it.
+ *
+ *   starting -> running -> ending -> done() of its jobs
+ *
+ * READY ends the first state, and is believed: the child has read nothing foreign by then. The DONE of its last job ends the
+ * second, as does a crash, a long silence, or a message that must not come. While ending, the child is killed and reaped: so
+ * nothing writes to a target when its owner hears of the end. A job that ends before others of its child gets done() once
+ * the kernel shows that the child has closed that target.
+ */
+#include "confine/supervisor.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/wait.h>
+
+#include "base/num.h"
+#include "confine/process.h"
+#include "decant/log.h"
+#include "net/loop.h"
+#include "source/spec.h"
+
+/* Ticks are counted, not time: a parent that was stopped has not listened. */
+enum {
+    TICK_MS = 1000,
+    SILENT_TICKS =
+        300, /* a child's loop reports each second, and its longest steps take seconds */
+    CANCEL_TICKS = 30,
+    REAP_MOST_MS = 128,
+    RELEASE_TRIES = 100, /* each waits a millisecond longer: 5 s */
+};
+
+enum state { STARTING, RUNNING, ENDING };
+
+struct confine_supervisor {
+    struct dc_loop *loop;
+    struct dc_confined_group *group; /* NULL: no more jobs come */
+    enum state state;
+    struct confine_process process;
+    struct confine_network *network;
+    struct dc_loop_fd messages, output;
+    struct dc_loop_timer tick;
+    unsigned silent_ticks, reap_ms;
+    struct dc_confined *jobs[CONFINE_JOBS_MOST]; /* by number, less one; NULL: it has ended */
+    unsigned n_jobs;                             /* that it has been given */
+    struct dc_err err;                           /* why the parent has ended it */
+};
+
+/* --- Parts that are missing --- */
+
+const char *dc_confine_name_parts(unsigned parts, char ret[DC_CONFINE_PARTS_TEXT])
+{
+#define X(name, word) word,
+    static const char *const words[] = {DC_CONFINE_PARTS(X)};
+#undef X
+    int len = 0;
+
+    ret[0] = '\0';
+    for (unsigned i = 0; i < DC_LEN(words); i++) {
+        if (parts & 1u << i)
+            len += snprintf(ret + len, DC_CONFINE_PARTS_TEXT - (size_t)len, "%s%s",
+                            len ? "," : "", words[i]);
+    }
+    return ret;
+}
+
+int confine_accept_missing(const struct confine_job *job, unsigned missing, struct dc_err *err)
+{
+    static atomic_uint logged;
+    char parts[DC_CONFINE_PARTS_TEXT];
+
+    if (job->kind == CONFINE_CHECK)
+        missing &= ~(1u << DC_CONFINE_DIRECTORY);
+    if (missing && job->required)
+        return dc_fail(err, DC_INTERNAL, 0,
+                       "confinement is required, and these parts of it are not possible here: "
+                       "%s; allow them, or use --confinement=auto",
+                       dc_confine_name_parts(missing, parts));
+    if (missing & ~atomic_fetch_or(&logged, missing))
+        dc_log(DC_LOG_INFO, "confine",
+               "images are parsed without some parts of the confinement",
+               {"missing", dc_confine_name_parts(missing, parts)});
+    return 0;
+}
+
+/* --- Its jobs --- */
+
+/* One that has not said DONE. number 0: the oldest. NULL: there is none. */
+static struct dc_confined *find_running(const struct confine_supervisor *s, unsigned number)
+{
+    for (unsigned i = 0; i < s->n_jobs; i++) {
+        if (s->jobs[i] && !s->jobs[i]->reported && (number == 0 || number == i + 1))
+            return s->jobs[i];
+    }
+    return NULL;
+}
+
+/* For the child's output. */
+static const char *get_id(const struct confine_supervisor *s)
+{
+    for (unsigned i = 0; i < s->n_jobs; i++) {
+        if (s->jobs[i])
+            return s->jobs[i]->job.spec.id;
+    }
+    return NULL;
+}
+
+static void detach_job(struct dc_confined *c)
+{
+    dc_loop_timer_disarm(c->loop, &c->release);
+    if (c->requests.job)
+        confine_requests_done(&c->requests);
+    c->requests.job = NULL;
+    c->child = NULL;
+    confine_job_done(&c->job);
+}
+
+/* why: for one that has not said DONE. */
+static void finish_job(struct dc_confined *c, const struct dc_err *why)
+{
+    const struct dc_fill_events filling = c->fill_events;
+    const struct dc_probe_events probing = c->probe_events;
+    struct confine_report report = c->report;
+    struct dc_err err = *why;
+
+    if (c->reported) {
+        confine_error_unpack(&report.error, &err);
+        if (err.kind != DC_OK && c->requests.inlet.failed.kind != DC_OK)
+            err = c->requests.inlet.failed;
+    } else {
+        report.info = (struct dc_source_info){0};
+        report.version[0] = report.progress.digest[0] = '\0';
+        report.progress.touched = c->requests.touched;
+        if (!confine_job_has_directory(&c->job)) /* where the journal is the child's own */
+            report.progress.resumable = c->requests.has_journal;
+    }
+    if (!c->reported && c->cancel_ticks > CANCEL_TICKS) {
+        dc_err_clear(&err);
+        (void)dc_fail(&err, DC_CANCELLED, 0, "the fill was cancelled");
+    }
+    report.progress.state = DC_FILL_ENDED;
+    if (c->version)
+        memcpy(c->version, report.version, sizeof report.version);
+    detach_job(c);
+    free(c);
+    if (filling.done)
+        filling.done(filling.arg, &report.progress, &err);
+    else
+        probing.done(probing.arg, &report.info, &err);
+}
+
+/* --- The end --- */
+
+static void leave_group(struct confine_supervisor *s)
+{
+    if (s->group)
+        dc_steal(s->group)->child = NULL;
+}
+
+/* Not its jobs. */
+static void free_supervisor(struct confine_supervisor *s)
+{
+    leave_group(s);
+    dc_loop_timer_disarm(s->loop, &s->tick);
+    dc_loop_fd_remove(s->loop, &s->messages);
+    dc_loop_fd_remove(s->loop, &s->output);
+    confine_process_done(&s->process);
+    confine_network_free(s->network);
+    free(s);
+}
+
+static void explain_death(int status, struct dc_err *err)
+{
+    if (!WIFSIGNALED(status))
+        (void)dc_fail(err, DC_INTERNAL, 0,
+                      "the process that parses the image has ended with code %d and no result; "
+                      "see the log",
+                      WEXITSTATUS(status));
+    else if (WTERMSIG(status) == SIGKILL)
+        (void)dc_fail(
+            err, DC_INTERNAL, 0,
+            "the process that parses the image was killed, perhaps for lack of memory");
+    else
+        (void)dc_fail(err, DC_INTERNAL, 0,
+                      "the process that parses the image has crashed (%s); the image may be "
+                      "damaged or hostile",
+                      strsignal(WTERMSIG(status)));
+}
+
+static void finish_child(struct confine_supervisor *s)
+{
+    struct dc_confined *jobs[CONFINE_JOBS_MOST];
+    struct dc_err why = s->err;
+
+    while (confine_process_log(&s->process, get_id(s)) > 0)
+        continue;
+    if (why.kind == DC_OK)
+        explain_death(s->process.status, &why);
+    memcpy(jobs, s->jobs, sizeof jobs);
+    free_supervisor(s);
+    for (unsigned i = 0; i < CONFINE_JOBS_MOST; i++) {
+        if (jobs[i])
+            finish_job(jobs[i], &why);
+    }
+}
+
+static void begin_ending(struct confine_supervisor *s)
+{
+    s->state = ENDING;
+    leave_group(s);
+    dc_loop_fd_remove(s->loop, &s->messages);
+    dc_loop_timer_arm(s->loop, &s->tick, 0);
+}
+
+static void release_target(struct dc_loop_timer *t)
+{
+    struct dc_confined *c = dc_container_of(t, struct dc_confined, release);
+    struct confine_supervisor *s = c->child;
+
+    if (s->state == ENDING)
+        return;
+    if (confine_requests_take_back_target(&c->requests)) {
+        s->jobs[c->number - 1] = NULL;
+        finish_job(c, &s->err);
+    } else if (++c->release_tries < RELEASE_TRIES) {
+        dc_loop_timer_arm(s->loop, t, c->release_tries);
+    } else {
+        c->reported = false;
+        (void)dc_fail(&s->err, DC_INTERNAL, 0,
+                      "the process that parses the image has kept a volume after its fill, and "
+                      "was killed; the image may be hostile");
+        begin_ending(s);
+    }
+}
+
+/* --- What the child says --- */
+
+/* It has no result without the target, and is cancelled by nobody else. */
+static bool is_credible(const struct dc_confined *c, const struct confine_error *error)
+{
+    if (error->kind == DC_OK)
+        return c->job.kind != CONFINE_FILL || confine_job_has_directory(&c->job) ||
+               c->requests.target.fd >= 0;
+    return error->kind != DC_CANCELLED || c->cancelled;
+}
+
+static void take_ready(struct confine_supervisor *s, struct dc_confined *first,
+                       unsigned missing)
+{
+    s->state = RUNNING;
+    if (first->missing)
+        *first->missing = missing;
+    if (confine_accept_missing(&first->job, missing, &s->err) != 0)
+        begin_ending(s);
+    else
+        first->requests.touched = confine_job_has_directory(&first->job);
+}
+
+static void take_report(struct dc_confined *c, const struct confine_report *report)
+{
+    c->report = *report;
+    if (c->child->n_jobs == 1)
+        c->report.progress.shared_with[0] = '\0';
+}
+
+/* False: it must not come, or not now. */
+static bool take_message(struct confine_supervisor *s, const struct confine_message *m)
+{
+    struct dc_confined *c = find_running(s, m->job);
+
+    if (!c || (m->type == CONFINE_READY) != (s->state == STARTING))
+        return false;
+    switch (m->type) {
+    case CONFINE_READY:
+        take_ready(s, c, m->number & CONFINE_ALL_PARTS);
+        return true;
+    case CONFINE_ALIVE:
+        return true;
+    case CONFINE_PROGRESS:
+        if (c->job.kind != CONFINE_FILL || m->report.progress.state == DC_FILL_ENDED)
+            return false;
+        take_report(c, &m->report);
+        if (c->fill_events.progress)
+            c->fill_events.progress(c->fill_events.arg, &c->report.progress);
+        return true;
+    case CONFINE_DONE:
+        if (!is_credible(c, &m->report.error))
+            return false;
+        take_report(c, &m->report);
+        c->reported = true;
+        if (find_running(s, 0))
+            dc_loop_timer_arm(s->loop, &c->release, 0);
+        else
+            begin_ending(s);
+        return true;
+    default:
+        return confine_requests_serve(&c->requests, m, s->process.requests);
+    }
+}
+
+/* One message a turn: a child that floods does not keep the loop from the others. */
+static void on_message(struct dc_loop_fd *w, uint32_t events)
+{
+    struct confine_supervisor *s = dc_container_of(w, struct confine_supervisor, messages);
+    struct confine_message m;
+    const ssize_t got = recv(w->fd, &m, sizeof m, MSG_DONTWAIT | MSG_TRUNC);
+
+    (void)events;
+    /* ECONNRESET: it has left an answer unread. What it has sent comes after that. */
+    if (got < 0 && (errno == EAGAIN || errno == EINTR || errno == ECONNRESET))
+        return;
+    s->silent_ticks = 0;
+    if (got == (ssize_t)sizeof m && confine_message_check(&m) && take_message(s, &m))
+        return;
+    if (got > 0)
+        (void)dc_fail(&s->err, DC_INTERNAL, 0,
+                      "the process that parses the image has sent a message that is not "
+                      "allowed, and was killed; the image may be hostile");
+    begin_ending(s);
+}
+
+static void on_output(struct dc_loop_fd *w, uint32_t events)
+{
+    struct confine_supervisor *s = dc_container_of(w, struct confine_supervisor, output);
+
+    (void)events;
+    if (confine_process_log(&s->process, get_id(s)) == 0)
+        dc_loop_fd_remove(s->loop, w);
+}
+
+/* --- Orders --- */
+
+static bool send_order(const struct dc_confined *c, enum confine_order_type type,
+                       uint64_t bytes_per_s, int fd)
+{
+    const struct confine_order order = {type, c->number, bytes_per_s};
+
+    return confine_send(c->child->process.orders, &order, sizeof order, fd);
+}
+
+void confine_order_limit(struct dc_confined *c, uint64_t bytes_per_s)
+{
+    if (bytes_per_s != c->bytes_per_s && send_order(c, CONFINE_LIMIT, bytes_per_s, -1))
+        c->bytes_per_s = bytes_per_s;
+}
+
+void confine_order_cancel(struct dc_confined *c)
+{
+    c->cancelled = true;
+    (void)send_order(c, CONFINE_CANCEL, 0, -1);
+}
+
+/* False: the child lacks the present login, and the next tick tries again. */
+static bool pass_login(struct dc_confined *c)
+{
+    const unsigned version = dc_temporary_login_version(c->login);
+    DC_AUTO(dc_login_done) struct dc_login login = {0};
+    struct dc_err ignored = {0};
+
+    if (version == c->login_version)
+        return true;
+    if (dc_temporary_login_get(c->login, &login, &ignored) != 0 || !login.header)
+        return false;
+    struct confine_login order = {.order = {CONFINE_LOGIN, c->number, 0}};
+    (void)snprintf(order.user, sizeof order.user, "%s", login.user ? login.user : "");
+    (void)snprintf(order.password, sizeof order.password, "%s",
+                   login.password ? login.password : "");
+    (void)snprintf(order.header, sizeof order.header, "%s", login.header);
+    if (confine_send(c->child->process.orders, &order, sizeof order, -1))
+        c->login_version = version;
+    explicit_bzero(&order, sizeof order);
+    return c->login_version == version;
+}
+
+/* --- Each second --- */
+
+static void watch_job(struct confine_supervisor *s, struct dc_confined *c)
+{
+    (void)pass_login(c);
+    c->cancel_ticks += c->cancelled;
+    if (c->cancel_ticks > CANCEL_TICKS && s->err.kind == DC_OK)
+        (void)dc_fail(&s->err, DC_INTERNAL, 0,
+                      "the process that parses the image has not ended another fill of it that "
+                      "was cancelled, and was killed");
+}
+
+static void watch_child(struct confine_supervisor *s)
+{
+    dc_loop_timer_arm(s->loop, &s->tick, TICK_MS);
+    for (unsigned i = 0; i < s->n_jobs; i++) {
+        if (s->jobs[i] && !s->jobs[i]->reported)
+            watch_job(s, s->jobs[i]);
+    }
+    if (s->silent_ticks++ > 1 && confine_process_is_held(&s->process))
+        s->silent_ticks--;
+    if (s->silent_ticks > SILENT_TICKS && s->err.kind == DC_OK)
+        (void)dc_fail(&s->err, DC_INTERNAL, 0,
+                      "the process that parses the image has not answered for %d s, and was "
+                      "killed; the image may be damaged or hostile",
+                      SILENT_TICKS * TICK_MS / 1000);
+    if (s->err.kind != DC_OK)
+        begin_ending(s);
+}
+
+static void on_tick(struct dc_loop_timer *t)
+{
+    struct confine_supervisor *s = dc_container_of(t, struct confine_supervisor, tick);
+
+    if (s->state != ENDING) {
+        watch_child(s);
+    } else if (confine_process_reap(&s->process)) {
+        finish_child(s);
+    } else {
+        s->reap_ms += s->reap_ms < REAP_MOST_MS; /* by a millisecond more each time */
+        dc_loop_timer_arm(s->loop, t, s->reap_ms);
+    }
+}
+
+/* --- The start --- */
+
+static int prepare_job(struct dc_confined *c, const struct confine_job *job,
+                       struct confine_supervisor *s, struct dc_err *err)
+{
+    char *bytes;
+    size_t len;
+
+    if (confine_job_pack(job, &bytes, &len, err) != 0 ||
+        confine_job_unpack(bytes, len, &c->job, err) != 0)
+        return -1;
+    confine_requests_init(&c->requests, &c->job, s->network);
+    c->child = s;
+    c->number = s->n_jobs + 1;
+    c->release.fire = release_target;
+    c->bytes_per_s = job->spec.source.bytes_per_s;
+    return 0;
+}
+
+/* The child gets no other credentials and no other rights than it has. It tells its fills apart by their paths. */
+static bool can_take(const struct confine_supervisor *s, const struct confine_job *job)
+{
+    const struct dc_confined *running = find_running(s, 0);
+    struct dc_source_spec source = job->spec.source;
+
+    source.login = NULL; /* a job that shares has none in it */
+    for (unsigned i = 0; i < s->n_jobs; i++) {
+        if (s->jobs[i] &&
+            source_is_same_text(s->jobs[i]->job.spec.target_path, job->spec.target_path))
+            return false;
+    }
+    return s->n_jobs < CONFINE_JOBS_MOST && running->job.keeps_user == job->keeps_user &&
+           source_spec_same(&running->job.spec.source, &source);
+}
+
+/* Threads write its target: Linux sends no ring through a socket. */
+static bool join_child(struct dc_confined *c, struct confine_job job,
+                       struct confine_supervisor *s)
+{
+    struct dc_err ignored = {0};
+
+    job.spec.engine = DC_ENGINE_THREADS;
+    dc_autoclose int fd = prepare_job(c, &job, s, &ignored) == 0
+                              ? confine_memory_file(c->job.bytes, c->job.len)
+                              : -1;
+    if (fd < 0 || !send_order(c, CONFINE_ADD, 0, fd)) {
+        detach_job(c);
+        return false;
+    }
+    s->jobs[s->n_jobs++] = c;
+    return true;
+}
+
+static int start_child(struct confine_supervisor *s, struct dc_confined *c,
+                       const struct confine_job *job, const char *program, struct dc_err *err)
+{
+    if (prepare_job(c, job, s, err) != 0 ||
+        confine_process_start(&s->process, program, &c->job, c->requests.ring, err) != 0)
+        return -1;
+    if (confine_is_inlet(&job->spec.source) &&
+        confine_inlet_open(&c->requests.inlet, c->loop, &job->spec.source, s->process.orders,
+                           err) != 0)
+        return -1;
+    if (!pass_login(c))
+        return dc_fail(err, DC_INTERNAL, 0, "pass the login to the confined process");
+    s->jobs[s->n_jobs++] = c;
+    s->messages =
+        (struct dc_loop_fd){.ready = on_message, .fd = s->process.requests, .events = EPOLLIN};
+    s->output =
+        (struct dc_loop_fd){.ready = on_output, .fd = s->process.output, .events = EPOLLIN};
+    dc_loop_timer_arm(s->loop, &s->tick, TICK_MS);
+    return dc_loop_fd_add(s->loop, &s->messages, err) == 0
+               ? dc_loop_fd_add(s->loop, &s->output, err)
+               : -1;
+}
+
+int confine_supervise(struct dc_confined *c, const struct confine_job *job, const char *program,
+                      struct dc_confined_group *group, struct dc_err *err)
+{
+    struct confine_supervisor *s = job->shares ? group->child : NULL;
+
+    if (s && can_take(s, job) && join_child(c, *job, s))
+        return 0;
+    s = malloc(sizeof *s);
+    if (!s)
+        return dc_fail(err, DC_NO_MEMORY, 0, "fill");
+    *s = (struct confine_supervisor){.loop = c->loop,
+                                     .process = CONFINE_NO_PROCESS,
+                                     .network = confine_network_new(&job->spec.source),
+                                     .tick.fire = on_tick};
+    if (start_child(s, c, job, program, err) != 0) {
+        free_supervisor(s);
+        detach_job(c);
+        return -1;
+    }
+    if (!job->shares)
+        return 0;
+    if (group->child)
+        leave_group(group->child);
+    group->child = s;
+    s->group = group;
+    return 0;
+}
+
+void confine_abandon(struct dc_confined *c)
+{
+    free_supervisor(c->child);
+    detach_job(c);
+    free(c);
+}
