@@ -64,6 +64,19 @@ func (h holdingStore) UploadPart(ctx context.Context, part *s3.UploadPartInput) 
 	return nil, errors.New("the part was held")
 }
 
+func serveTokens(dir string, store *embedgw.Config) error {
+	return embedgw.RunIAMAPI(context.Background(), &embedgw.IAMConfig{
+		RootUserAccess:                 store.RootUserAccess,
+		RootUserSecret:                 store.RootUserSecret,
+		Ports:                          []string{dir + "/public"},
+		PrivatePorts:                   []string{dir + "/private"},
+		IAMDir:                         dir,
+		MaxConnections:                 100,
+		MaxRequests:                    100,
+		DisableOIDCThumbprintAutoFetch: true,
+	})
+}
+
 func main() {
 	cfg := &embedgw.Config{
 		RootUserAccess:    os.Getenv("ROOT_ACCESS_KEY"),
@@ -82,7 +95,12 @@ func main() {
 	versions := flag.String("versioning-dir", "", "for earlier versions of objects; Object Lock needs it")
 	metadata := flag.String("metadata-dir", "", "in place of extended attributes, which on ext4 hold no list of 1,000 parts")
 	hold := flag.String("hold", "", "while this file exists, parts after the second wait; then they fail")
+	flag.StringVar(&cfg.StandaloneIAMEndpoint, "token-service", "", "DIR/private of a token service, whose logins are accepted")
+	tokens := flag.String("serve-tokens", "", "DIR: serve no buckets, but IAM and STS at the socket DIR/public")
 	flag.Parse()
+	if *tokens != "" {
+		log.Fatal(serveTokens(*tokens, cfg))
+	}
 	if *address == "" {
 		*address = freeAddress()
 	}
