@@ -15,6 +15,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/md5_lanes.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 
@@ -117,6 +118,76 @@ int dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_e
     d->bytes += len;
     return 0;
 }
+
+/* --- Several MD5s at once --- */
+
+static void pass_bytes(struct dc_digest_part *p, size_t len)
+{
+    p->digest->bytes += len;
+    p->data += len;
+    p->len -= len;
+}
+
+static void add_alone(struct dc_digest_part *p, size_t len)
+{
+    (void)MD5_Update(&p->digest->c.md5, p->data, len); /* it cannot fail */
+    pass_bytes(p, len);
+}
+
+/* As many whole blocks as all have. Lanes that are not needed repeat the first. */
+static void add_in_lanes(struct dc_digest_part *parts, unsigned n)
+{
+    uint32_t state[DC_MD5_LANES][4];
+    const uint8_t *data[DC_MD5_LANES];
+    size_t blocks = SIZE_MAX;
+
+    for (unsigned i = 0; i < DC_MD5_LANES; i++) {
+        const struct dc_digest_part *p = &parts[i < n ? i : 0];
+        const MD5_CTX *c = &p->digest->c.md5;
+
+        memcpy(state[i], (uint32_t[]){c->A, c->B, c->C, c->D}, sizeof state[i]);
+        data[i] = p->data;
+        blocks = DC_MIN(blocks, p->len / DC_MD5_BLOCK);
+    }
+    dc_md5_run_lanes(state, data, blocks);
+    for (unsigned i = 0; i < n; i++) {
+        pass_bytes(&parts[i], blocks * DC_MD5_BLOCK);
+        const uint64_t bits = parts[i].digest->bytes * 8;
+        parts[i].digest->c.md5 = (MD5_CTX){.A = state[i][0],
+                                           .B = state[i][1],
+                                           .C = state[i][2],
+                                           .D = state[i][3],
+                                           .Nl = (uint32_t)bits,
+                                           .Nh = (uint32_t)(bits >> 32)};
+    }
+}
+
+void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n)
+{
+    struct dc_digest_part left[DC_MD5_LANES];
+
+    assert(n <= DC_MD5_LANES);
+    for (unsigned i = 0; i < n; i++) {
+        assert(parts[i].digest->algorithm->init == md5_init);
+        left[i] = parts[i];
+        add_alone(&left[i],
+                  DC_MIN(left[i].len, (size_t)(-left[i].digest->bytes % DC_MD5_BLOCK)));
+    }
+    while (n > 0) {
+        unsigned i = 0;
+
+        while (n > 1 && i < n && left[i].len >= DC_MD5_BLOCK)
+            i++;
+        if (i == n) {
+            add_in_lanes(left, n);
+        } else {
+            add_alone(&left[i], left[i].len);
+            left[i] = left[--n];
+        }
+    }
+}
+
+/* --- Results --- */
 
 /* ret has 2 * len + 1 bytes. */
 static void write_hex(const uint8_t *bytes, size_t len, char *ret)

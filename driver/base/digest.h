@@ -18,6 +18,14 @@ int dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_e
 int dc_digest_finish(const struct dc_digest *d, char ret[DC_DIGEST_TEXT], struct dc_err *err);
 void dc_digest_free(struct dc_digest *d); /* NULL is allowed */
 
+struct dc_digest_part {
+    struct dc_digest *digest;
+    const uint8_t *data;
+    size_t len;
+};
+/* Add each part to its own digest, which is an MD5. n: DC_MD5_LANES at most. */
+void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n);
+
 uint64_t dc_digest_bytes(const struct dc_digest *d); /* added so far */
 /* Both of one algorithm. Cheap: 250 bytes. */
 void dc_digest_copy(struct dc_digest *to, const struct dc_digest *from);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,9 +15,12 @@
 #include "base/num.h"
 
 #define GIT    "git:"
+#define MD5    "md5:"
 #define CRC32C "crc32c:"
 /* Files above this are handed to the disk while they come, so that checkpoints are short. */
 #define WRITE_BEHIND DC_MIB
+/* What is so far behind has reached the disk, as a rule. */
+#define DROP_BEHIND (8 * DC_MIB)
 
 mode_t file_meta_mode(const struct file_meta *m, bool is_executable)
 {
@@ -66,9 +70,15 @@ static int begin_digest(struct written_file *f, struct dc_err *err)
     return dc_digest_add(f->digest, text, (size_t)len + 1, err);
 }
 
-static int add_bytes(struct written_file *f, const char *data, size_t len, struct dc_err *err)
+static int add_bytes(struct file_writer *w, struct written_file *f, const char *data,
+                     size_t len, struct dc_err *err)
 {
     f->summed += len;
+    if (w->batches_md5 && len >= MD5_BATCH_LEAST && has_algorithm(f, MD5)) {
+        md5_batch_add(&w->md5, f->thread,
+                      (struct dc_digest_part){f->digest, (const uint8_t *)data, len});
+        return 0;
+    }
     if (f->digest)
         return dc_digest_add(f->digest, data, len, err);
     f->crc = dc_crc32c_add(f->crc, (const uint8_t *)data, len);
@@ -79,7 +89,7 @@ static int sum_job(struct file_writer *w, struct write_job *job, struct dc_err *
 {
     struct written_file *f = job->file;
 
-    if (job->off == f->summed && add_bytes(f, job->buf, job->len, err) != 0)
+    if (job->off == f->summed && add_bytes(w, f, job->buf, job->len, err) != 0)
         return -1;
     while (f->summed < job->complete) {
         const size_t len = (size_t)DC_MIN((uint64_t)job->cap, job->complete - f->summed);
@@ -88,7 +98,7 @@ static int sum_job(struct file_writer *w, struct write_job *job, struct dc_err *
             return dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
         if (dc_file_read_at(f->fd, job->buf, len, f->summed) < len)
             return dc_fail(err, DC_DEVICE, errno, "read it back");
-        if (add_bytes(f, job->buf, len, err) != 0)
+        if (add_bytes(w, f, job->buf, len, err) != 0)
             return -1;
     }
     return 0;
@@ -164,6 +174,17 @@ static int finish_file(const struct file_writer *w, struct written_file *f, stru
                                            : dc_fail(err, tree_kind(errno), errno, "close it");
 }
 
+/* Else a large file pushes the data of other programs out of memory. Pages that are not written yet stay. */
+static void drop_pages(struct written_file *f, uint64_t complete)
+{
+    if (complete < f->dropped + 2 * DROP_BEHIND)
+        return;
+    const uint64_t end = dc_align_down(complete, DROP_BEHIND) - DROP_BEHIND;
+    (void)posix_fadvise(f->fd, (off_t)f->dropped, (off_t)(end - f->dropped),
+                        POSIX_FADV_DONTNEED);
+    f->dropped = end;
+}
+
 static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
                    struct dc_err *err)
 {
@@ -180,6 +201,7 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
     f->skips_digest |= job->skips_digest;
     if (!f->skips_digest && sum_job(w, job, err) != 0)
         return -1;
+    drop_pages(f, job->complete);
     return job->complete == f->entry.size ? finish_file(w, f, err) : 0;
 }
 
@@ -203,6 +225,12 @@ static void run_thread(void *arg, unsigned index)
 int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
                      const struct file_meta *meta, struct dc_err *err)
 {
+    _Static_assert(DC_THREADS_MAX <= DC_MD5_LANES, "each thread has a lane");
+    cpu_set_t processors;
+
+    w->batches_md5 = sched_getaffinity(0, sizeof processors, &processors) == 0 &&
+                     CPU_COUNT(&processors) <= DC_THREADS_MAX;
+    md5_batch_init(&w->md5);
     w->loop = loop;
     w->meta = meta;
     w->threads = (struct dc_threads){.run = run_thread, .arg = w};
@@ -228,6 +256,7 @@ void file_writer_close(struct file_writer *w)
     for (unsigned i = 0; i < DC_THREADS_MAX; i++)
         dc_channel_end(&w->jobs[i]);
     dc_threads_join(&w->threads);
+    md5_batch_done(&w->md5);
     for (unsigned i = 0; i < DC_THREADS_MAX; i++) {
         dc_channel_done(&w->jobs[i]);
         tree_close(&w->trees[i]);

@@ -12,6 +12,7 @@
 #include "base/thread.h"
 #include "decant/loop.h"
 #include "files/file_list.h"
+#include "files/md5_batch.h"
 #include "files/single_file.h"
 
 struct file_meta {
@@ -35,7 +36,8 @@ struct written_file {
     int fd; /* begins as -1 */
     struct dc_digest *digest;
     uint32_t crc;
-    uint64_t summed; /* bytes */
+    uint64_t summed;  /* bytes */
+    uint64_t dropped; /* from the page cache, up to here */
     bool skips_digest;
     struct dc_err err;
 };
@@ -62,6 +64,8 @@ struct file_writer {
     struct dc_threads threads;
     struct dc_channel jobs[DC_THREADS_MAX];
     struct tree trees[DC_THREADS_MAX];
+    bool batches_md5; /* there are no processors to spare for the threads */
+    struct md5_batch md5;
 };
 
 /* Below the directory root, with up to DC_THREADS_MAX threads. w is zeroed, and is closed also after a failure. */
