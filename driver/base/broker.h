@@ -5,6 +5,7 @@
  * The engine calls these where it would open a file or a connection. driver/confine has both ends.
  */
 #pragma once
+#include <linux/limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
@@ -35,6 +36,8 @@ struct dc_broker {
     int (*find_disk)(char **ret, struct dc_err *err);
     /* As meta_set_privileged(), in the target. One thread at a time. */
     int (*set_attribute)(const char *entry, const char *name, const void *value, size_t size);
+    /* As attribute_read_below(), in the tree that is read. One thread at a time. */
+    ssize_t (*get_attribute)(const char *entry, const char *name, char ret[XATTR_SIZE_MAX]);
 
     /* path: as the fill's spec has it. It only tells the fills of one process apart. keep: what is in a file stays. */
     int (*open_target)(const char *path, bool keep, struct dc_target *ret, struct dc_err *err);

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(confine
-    SOURCES authorities.c confine.c directory.c inlet.c job.c messages.c network.c process.c requests.c seal.c supervisor.c syscalls.c
-    LINK decant_fill)
+    SOURCES authorities.c confine.c directory.c inlet.c job.c messages.c network.c process.c requests.c seal.c supervisor.c syscalls.c tree.c
+    LINK decant_export decant_fill)
 
 # For programs only: it replaces two functions of the C library.
-add_library(confined_child OBJECT child.c child_broker.c)
+add_library(confined_child OBJECT child.c child_broker.c child_tree.c)
 target_link_libraries(confined_child PRIVATE decant_confine)

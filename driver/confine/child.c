@@ -6,6 +6,7 @@
  */
 #include <curl/curl.h>
 #include <errno.h>
+#include <iconv.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "base/num.h"
 #include "base/startup.h"
 #include "confine/child_broker.h"
+#include "confine/child_tree.h"
 #include "confine/confine.h"
 #include "confine/seal.h"
 #include "decant/logging.h"
@@ -204,10 +206,17 @@ static int start_first_job(struct child *c, struct dc_err *err)
     return 0;
 }
 
-/* What libraries read from files when they are first used: the time zone, and OpenSSL's settings and providers. */
-static void prepare_libraries(void)
+/*
+ * What libraries read from files when they are first used: the time zone, character sets, and OpenSSL's settings and providers. Later
+ * they would find none, or those of the volume.
+ */
+static void prepare_libraries(const struct confine_job *job)
 {
     tzset();
+    if (confine_job_opens_files(job))
+        (void)iconv_open("UTF-8", "ASCII"); /* kept */
+    if (job->kind == CONFINE_READ_TREE)
+        return;
     dc_keep_openssl();
     (void)curl_global_init(CURL_GLOBAL_DEFAULT); /* who needs it tries again, and says why */
 }
@@ -217,7 +226,7 @@ static int enter_target(struct confine_job *job, struct dc_err *err)
 {
     struct tree target;
 
-    if (!confine_job_has_directory(job))
+    if (!confine_job_opens_files(job))
         return 0;
     if (!job->spec.target_path || !job->spec.target_path[0])
         return dc_fail(err, DC_BAD_INPUT, 0, "the fill has no target");
@@ -245,13 +254,15 @@ void dc_confined_main(int argc, char **argv)
     (void)prctl(PR_SET_NAME, "decant-confined", 0L, 0L, 0L);
     (void)signal(SIGPIPE, SIG_IGN);
     dc_log_set_threshold(job->debug ? DC_LOG_DEBUG : DC_LOG_WARN);
-    prepare_libraries();
+    prepare_libraries(job);
     dc_broker_set(&confine_broker);
 
     const bool has_target = enter_target(job, &err) == 0;
     /* Without one nothing is read, so nothing is missing. */
     const unsigned missing = has_target ? confine_seal(job) : 0;
     confine_tell_parent(&(struct confine_message){.type = CONFINE_READY, .number = missing});
+    if (job->kind == CONFINE_READ_TREE)
+        confine_serve_tree(&err);
     if (has_target && job->kind != CONFINE_CHECK && !(missing && job->required) &&
         start_first_job(&c, &err) == 0)
         (void)dc_loop_run(c.loop, &err);

@@ -33,8 +33,7 @@ void confine_tell_parent(const struct confine_message *m)
     }
 }
 
-/* The descriptor that has come with the answer, or -1 with errno. */
-static int ask_parent(const struct confine_message *m, struct confine_answer *ret)
+int confine_ask_parent(const struct confine_message *m, struct confine_answer *ret)
 {
     static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER;
     int fd;
@@ -53,7 +52,7 @@ static int ask_for_descriptor(const struct confine_message *m)
 {
     struct confine_answer answer;
 
-    return ask_parent(m, &answer);
+    return confine_ask_parent(m, &answer);
 }
 
 static int take_error(const struct confine_answer *answer, struct dc_err *err)
@@ -68,7 +67,7 @@ static int ask_to_do(const struct confine_message *m, struct dc_err *err)
 {
     struct confine_answer answer;
 
-    (void)ask_parent(m, &answer);
+    (void)confine_ask_parent(m, &answer);
     return take_error(&answer, err);
 }
 
@@ -145,7 +144,7 @@ static int open_ring(struct io_uring_params *ret)
 {
     struct confine_answer answer;
 
-    (void)ask_parent(&(struct confine_message){.type = CONFINE_OPEN_RING}, &answer);
+    (void)confine_ask_parent(&(struct confine_message){.type = CONFINE_OPEN_RING}, &answer);
     *ret = answer.ring;
     return answer.sys == 0 ? fcntl(CONFINE_FD_RING, F_DUPFD_CLOEXEC, 0) : -1;
 }
@@ -164,7 +163,7 @@ static int open_target(const char *path, bool keep, struct dc_target *ret, struc
     struct confine_answer answer;
 
     m.number = keep;
-    int fd = ask_parent(&m, &answer);
+    int fd = confine_ask_parent(&m, &answer);
     if (take_error(&answer, err) != 0)
         return -1;
     *ret = answer.target;
@@ -183,7 +182,7 @@ static int sync_target_name(const char *path, struct dc_err *err)
 static int ask_for_text(const struct confine_message *m, char **ret, struct dc_err *err)
 {
     struct confine_answer answer;
-    dc_autoclose int fd = ask_parent(m, &answer);
+    dc_autoclose int fd = confine_ask_parent(m, &answer);
     size_t len;
 
     if (take_error(&answer, err) != 0)
@@ -235,7 +234,7 @@ static bool is_machine(bool gateway, int family, const uint8_t *address)
         memcpy(&m.address.ip.v4.sin_addr, address, sizeof m.address.ip.v4.sin_addr);
     else
         memcpy(&m.address.ip.v6.sin6_addr, address, sizeof m.address.ip.v6.sin6_addr);
-    (void)ask_parent(&m, &answer);
+    (void)confine_ask_parent(&m, &answer);
     return answer.yes;
 }
 
@@ -257,7 +256,7 @@ static const char *get_authorities(bool of_curl)
 }
 
 /* NULL: there is no memory for it. */
-static struct confine_window *get_window(void)
+struct confine_window *confine_get_window(void)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
     static struct confine_window *window;
@@ -279,7 +278,7 @@ static struct confine_window *get_window(void)
 static int set_attribute(const char *entry, const char *name, const void *value, size_t size)
 {
     struct confine_message m = {.type = CONFINE_SET_ATTRIBUTE, .number = (uint32_t)size};
-    struct confine_window *window = get_window();
+    struct confine_window *window = confine_get_window();
     struct confine_answer answer;
 
     if (!window)
@@ -291,8 +290,24 @@ static int set_attribute(const char *entry, const char *name, const void *value,
         return ERANGE;
     if (size > 0)
         memcpy(window->value, value, size);
-    (void)ask_parent(&m, &answer);
+    (void)confine_ask_parent(&m, &answer);
     return answer.sys;
+}
+
+static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR_SIZE_MAX])
+{
+    struct confine_message m = {.type = CONFINE_GET_ATTRIBUTE};
+    struct confine_window *window = confine_get_window();
+    struct confine_answer answer;
+
+    if (!put_text(window->attribute, sizeof window->attribute, name) ||
+        !put_text(m.text, sizeof m.text, entry)) {
+        errno = ERANGE;
+        return -1;
+    }
+    (void)confine_ask_parent(&m, &answer);
+    memcpy(ret, window->value, answer.pulled.len);
+    return answer.sys == 0 ? (ssize_t)answer.pulled.len : -1;
 }
 
 /* --- A source that the parent pulls from: inlet.c. A job has one. --- */
@@ -309,7 +324,7 @@ static enum dc_pull pull_inlet(struct dc_stage *st, struct dc_span *span, struct
     const struct confine_pulled *p = &answer.pulled;
 
     (void)st;
-    (void)ask_parent(&m, &answer);
+    (void)confine_ask_parent(&m, &answer);
     if (take_error(&answer, err) != 0)
         return DC_PULL_FAIL;
     if (p->known) { /* the rest of info is the pipeline's */
@@ -324,7 +339,7 @@ static enum dc_pull pull_inlet(struct dc_stage *st, struct dc_span *span, struct
     span->off = p->off;
     span->len = p->len;
     if (p->kind == DC_SPAN_DATA)
-        memcpy(span->buf, get_window()->pulled, p->len);
+        memcpy(span->buf, confine_get_window()->pulled, p->len);
     inlet.src.pulled += p->len;
     return DC_PULL_SPAN;
 }
@@ -349,7 +364,7 @@ static int open_inlet(const char *name, const struct dc_waker *waker, struct dc_
     static struct dc_stage_ops ops = {
         .pull = pull_inlet, .seek = seek_inlet, .close = close_inlet};
 
-    if (!get_window())
+    if (!confine_get_window())
         return dc_fail(err, DC_NO_MEMORY, 0, "buffer of an upload");
     ops.name = name;
     inlet.src = (struct dc_source){.st.ops = &ops};
@@ -368,6 +383,7 @@ const struct dc_broker confine_broker = {
     .open_inlet = open_inlet,
     .find_disk = find_disk,
     .set_attribute = set_attribute,
+    .get_attribute = get_attribute,
     .open_source = open_source,
     .open_spill = open_spill,
     .open_ring = open_ring,

@@ -114,11 +114,7 @@ static int choose_and_start(struct dc_confined *c, const struct dc_confine_optio
     job->keeps_user = uses_fuse(&job->spec);
     if (confine_supervise(c, job, options->program, options->group, err) == 0)
         return 0;
-    if (err->kind != DC_UNSUPPORTED)
-        return -1;
-    dc_debug("confine", "%s", err->msg);
-    dc_err_clear(err);
-    if (confine_accept_missing(job, CONFINE_ALL_PARTS, err) != 0)
+    if (confine_do_without_child(job, err) != 0)
         return -1;
     return job->kind == CONFINE_CHECK ? 0 : start_here(c, job, err);
 }

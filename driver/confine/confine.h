@@ -11,12 +11,14 @@
  *   authorities.c  network.c  inlet.c  requests.c      the parent's end: what the child may have
  *   process.c                starts it, logs its output, reaps it
  *   supervisor.c             its jobs from their start to done()
+ *   child_tree.c  tree.c     both ends of a child that reads the files of a volume
  *   confine.c                whether a job gets a child
  */
 #pragma once
 #include <stdbool.h>
 
 #include "decant/fill.h"
+#include "export/tree_reader.h"
 #include "fill/probe.h"
 
 enum dc_confinement {
@@ -81,6 +83,12 @@ int dc_confined_probe_start(struct dc_loop *loop, const struct dc_confine_option
 void dc_confined_limit(struct dc_confined *c, uint64_t bytes_per_s);
 /* As dc_fill_cancel(), or as dc_probe_cancel(). */
 void dc_confined_cancel(struct dc_confined *c);
+
+/*
+ * Opens readers that work in a child each, which can read that directory and nothing else. One whose child crashes, hangs or says what
+ * it must not fails from then on, with DC_INTERNAL. options is borrowed.
+ */
+struct dc_tree_opener dc_confined_trees(const struct dc_confine_options *options);
 
 /*
  * Start a child, and wait for it. *ret_missing has bit N for each part N that it lacks; DC_INTERNAL if the mode forbids that. The lack

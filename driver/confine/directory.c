@@ -38,9 +38,11 @@ static bool change_root(bool gives_files)
 }
 
 /* Go to a copy of the mount, which no other process sees, and in which no device can be opened. Linux 5.12. */
-static bool forbid_devices(void)
+static bool forbid_devices(bool only_reads)
 {
-    struct mount_attr attr = {.attr_set = MOUNT_ATTR_NODEV, .propagation = MS_PRIVATE};
+    struct mount_attr attr = {.attr_set =
+                                  MOUNT_ATTR_NODEV | (only_reads ? MOUNT_ATTR_RDONLY : 0),
+                              .propagation = MS_PRIVATE};
     dc_autoclose int copy =
         (int)syscall(SYS_open_tree, (long)AT_FDCWD, ".",
                      (long)(OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE));
@@ -60,8 +62,11 @@ bool confine_root_directory(const struct confine_job *job)
     if (job->kind == CONFINE_CHECK)
         return chdir("/") == 0 && change_root(false);
 
-    const bool makes_devices =
-        job->spec.device_nodes && (confine_get_capabilities() & 1u << CAP_MKNOD);
-    const bool opens_devices = !forbid_devices();
-    return change_root(job->spec.owner != NULL) && !(makes_devices && opens_devices);
+    const bool only_reads = job->kind == CONFINE_READ_TREE;
+    /* A volume that is read may have devices already, which root can open. */
+    const bool has_devices =
+        only_reads ? geteuid() == 0
+                   : job->spec.device_nodes && (confine_get_capabilities() & 1u << CAP_MKNOD);
+    const bool opens_devices = !forbid_devices(only_reads);
+    return change_root(job->spec.owner != NULL) && !(has_devices && opens_devices);
 }

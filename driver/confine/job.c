@@ -67,6 +67,11 @@ bool confine_job_has_directory(const struct confine_job *job)
     return job->kind == CONFINE_FILL && job->spec.target == DC_TARGET_DIRECTORY;
 }
 
+bool confine_job_opens_files(const struct confine_job *job)
+{
+    return confine_job_has_directory(job) || job->kind == CONFINE_READ_TREE;
+}
+
 bool confine_is_on_web(const struct dc_source_spec *source)
 {
     return source->kind == DC_SOURCE_HTTP || source->kind == DC_SOURCE_REGISTRY ||

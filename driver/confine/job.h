@@ -9,7 +9,8 @@
 enum confine_job_kind {
     CONFINE_FILL,
     CONFINE_PROBE,
-    CONFINE_CHECK, /* nothing: only tell which parts are missing */
+    CONFINE_CHECK,     /* nothing: only tell which parts are missing */
+    CONFINE_READ_TREE, /* spec.target_path, as export/tree_reader.h */
 };
 
 struct confine_job {
@@ -30,7 +31,10 @@ struct confine_job {
 
 /* Whether a child can do it: the kinds of its source and target, and each field that is set, are known here. */
 bool confine_job_is_possible(const struct confine_job *job);
+/* Whether it is a fill of one. */
 bool confine_job_has_directory(const struct confine_job *job);
+/* Whether it opens files itself: it fills or reads a directory. */
+bool confine_job_opens_files(const struct confine_job *job);
 /* Whether its source is on a web server, and may be reached through a proxy. */
 bool confine_is_on_web(const struct dc_source_spec *source);
 /* *ret is from malloc, holds the source's secrets, and no address of this process. */

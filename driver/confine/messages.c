@@ -3,6 +3,7 @@
 #include "confine/messages.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
@@ -140,6 +141,20 @@ static bool check_report(struct confine_report *r, uint32_t engine)
     return true;
 }
 
+/* A version becomes part of an ETag. */
+static bool check_result(struct confine_result *r)
+{
+    char *version = r->file.version;
+
+    return is_engine_error(&r->error) &&
+           check_field(r->error.text, sizeof r->error.text, OUR_TEXT) &&
+           check_field(r->left_out, sizeof r->left_out, OUR_TEXT) &&
+           check_field((char *)&r->file.is_page, 1, FLAG) &&
+           has_end(version, sizeof r->file.version) &&
+           !version[strspn(version, "0123456789abcdef.")] && r->number <= INT64_MAX &&
+           r->file.size <= INT64_MAX;
+}
+
 bool confine_message_check(struct confine_message *m)
 {
     if (m->job > CONFINE_JOBS_MOST)
@@ -148,6 +163,11 @@ bool confine_message_check(struct confine_message *m)
     case CONFINE_PROGRESS:
     case CONFINE_DONE:
         return check_report(&m->report, m->number);
+    case CONFINE_RESULT:
+        return check_result(&m->result);
+    case CONFINE_OUTPUT:
+        return m->number <= sizeof(((struct confine_window *)0)->pulled);
+    case CONFINE_GET_ATTRIBUTE:
     case CONFINE_JOURNAL_PART:
     case CONFINE_OPEN_SOURCE:
     case CONFINE_CHECK_SIBLING:
@@ -218,4 +238,19 @@ int confine_memory_file(const void *data, size_t len)
     dc_autoclose int fd = memfd_create("decant", MFD_CLOEXEC);
 
     return fd >= 0 && dc_file_write_at(fd, data, len, 0) == len ? dc_steal_fd(&fd) : -1;
+}
+
+/* Sealed: if the child made it shorter, the parent would die of SIGBUS. */
+int confine_window_open(struct confine_window **ret)
+{
+    dc_autoclose int fd = memfd_create("decant", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+
+    if (fd < 0 || ftruncate(fd, sizeof **ret) != 0 ||
+        fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) != 0)
+        return -1;
+    void *at = mmap(NULL, sizeof **ret, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    if (at == MAP_FAILED)
+        return -1;
+    *ret = at;
+    return dc_steal_fd(&fd);
 }

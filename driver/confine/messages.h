@@ -6,7 +6,9 @@
 #include <netinet/in.h>
 #include <sys/un.h>
 
+#include "base/volume_content.h"
 #include "decant/stage.h"
+#include "export/tree_file.h"
 #include "fill/probe.h"
 #include "net/temporary_login.h"
 #include "sink/target.h"
@@ -53,6 +55,11 @@ enum confine_type {
     CONFINE_PULL,        /* range: its len is the most that is wanted */
     CONFINE_SEEK,        /* range */
     CONFINE_SET_ATTRIBUTE, /* text: the entry; number: bytes of the value. Name and value are in the window */
+
+    /* Of a child that reads a tree, beside READY and OPEN_WINDOW. */
+    CONFINE_GET_ATTRIBUTE, /* text: the entry. Name and value are in the window, and pulled.len has its bytes */
+    CONFINE_OUTPUT, /* number: bytes in the window. `yes`: more are wanted */
+    CONFINE_RESULT, /* result; not answered */
     CONFINE_TYPES,
 };
 
@@ -85,6 +92,15 @@ struct confine_report {
     struct confine_error error;
 };
 
+/* What a call of export/tree_reader.h has returned. Its bytes are in the window. */
+struct confine_result {
+    struct confine_error error;
+    uint64_t
+        number; /* whether disk.img is all; the size of the tar file; the pieces of a block */
+    struct dc_tree_file file;
+    char left_out[DC_LEFT_OUT_SIZE];
+};
+
 struct confine_message {
     uint32_t type, number;
     uint32_t job; /* 0: the oldest one that runs */
@@ -93,6 +109,7 @@ struct confine_message {
         struct confine_name name;
         union confine_address address;
         struct confine_report report;
+        struct confine_result result;
         struct {
             uint64_t off, len;
         } range;
@@ -142,6 +159,20 @@ struct confine_order {
     uint64_t bytes_per_s;
 };
 
+/* The orders of a child that reads a tree. */
+struct confine_call {
+    enum {
+        CONFINE_FIND_REST,
+        CONFINE_LIST,
+        CONFINE_READ,
+        CONFINE_CUT, /* len: blocks at most. Where they start is its output */
+        CONFINE_READ_FILE,
+        CONFINE_PACK,
+    } type;
+    uint64_t off, len;
+    char path[PATH_MAX];
+};
+
 /* struct dc_login, where "" is NULL. */
 struct confine_login {
     struct confine_order order;
@@ -167,3 +198,5 @@ bool confine_send(int socket, const void *data, size_t len, int fd);
 ssize_t confine_receive(int socket, void *data, size_t len, int *ret_fd);
 /* A file in memory with these bytes; -1: see errno. */
 int confine_memory_file(const void *data, size_t len);
+/* The descriptor of a new window, which is mapped at *ret; -1: see errno. */
+int confine_window_open(struct confine_window **ret);

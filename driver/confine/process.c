@@ -16,8 +16,7 @@
 #include "confine/messages.h"
 #include "decant/log.h"
 
-#define PROGRAM     "/proc/self/exe" /* also after an upgrade has replaced the file */
-#define LOGGED_MOST (64 * DC_KIB)    /* a sanitizer's report has some KiB           */
+#define PROGRAM "/proc/self/exe" /* also after an upgrade has replaced the file */
 
 enum { VARIABLES_MOST = 64 };
 
@@ -160,7 +159,7 @@ static void log_line(struct confine_process *p, const char *id)
     if (dc_log_threshold() == DC_LOG_DEBUG && strncmp(p->line, "time=", 5) == 0) {
         dc_log(DC_LOG_DEBUG, "confine", "the confined process logs", {"fill", id},
                {"text", p->line});
-    } else if (p->line_len > 0 && p->logged < LOGGED_MOST) {
+    } else if (p->line_len > 0 && p->logged < CONFINE_LOGGED_MOST) {
         p->logged += DC_MAX(p->line_len, 128u);
         dc_log(DC_LOG_WARN, "confine", "the confined process writes", {"fill", id},
                {"text", p->line});
@@ -199,14 +198,14 @@ bool confine_process_is_held(const struct confine_process *p)
 }
 
 /* Where SIGCHLD is ignored the kernel reaps, and the number is soon another process's: so ask first. */
-static bool kill_and_wait(struct confine_process *p, int flags)
+bool confine_process_reap(struct confine_process *p, bool waits)
 {
     pid_t got = p->pid > 0 ? waitpid(p->pid, &p->status, WNOHANG) : -1;
 
     if (got == 0) {
         (void)kill(p->pid, SIGKILL);
         do
-            got = waitpid(p->pid, &p->status, flags);
+            got = waitpid(p->pid, &p->status, waits ? 0 : WNOHANG);
         while (got < 0 && errno == EINTR);
     }
     if (got != 0)
@@ -214,14 +213,28 @@ static bool kill_and_wait(struct confine_process *p, int flags)
     return got != 0;
 }
 
-bool confine_process_reap(struct confine_process *p)
+void confine_process_explain(const struct confine_process *p, const char *input,
+                             struct dc_err *err)
 {
-    return kill_and_wait(p, WNOHANG);
+    if (!WIFSIGNALED(p->status))
+        (void)dc_fail(
+            err, DC_INTERNAL, 0,
+            "the process that parses %s has ended with code %d and no result; see the log",
+            input, WEXITSTATUS(p->status));
+    else if (WTERMSIG(p->status) == SIGKILL)
+        (void)dc_fail(err, DC_INTERNAL, 0,
+                      "the process that parses %s was killed, perhaps for lack of memory",
+                      input);
+    else
+        (void)dc_fail(
+            err, DC_INTERNAL, 0,
+            "the process that parses %s has crashed (%s); %s may be damaged or hostile", input,
+            strsignal(WTERMSIG(p->status)), input);
 }
 
 void confine_process_done(struct confine_process *p)
 {
-    (void)kill_and_wait(p, 0);
+    (void)confine_process_reap(p, true);
     if (p->stream >= 0) /* a child that was killed has left it not blocking */
         (void)fcntl(p->stream, F_SETFL, p->stream_flags);
     dc_close_at(&p->requests);

@@ -3,6 +3,11 @@
 #pragma once
 #include "confine/job.h"
 
+/* Of silence, after which it counts as hung. Its longest steps take seconds. */
+#define CONFINE_SILENT_S 300
+/* Bytes of its output. A sanitizer's report has some KiB. */
+#define CONFINE_LOGGED_MOST 65536u
+
 /* Begins as CONFINE_NO_PROCESS. */
 struct confine_process {
     pid_t pid;  /* 0: none, or reaped */
@@ -23,7 +28,10 @@ int confine_process_start(struct confine_process *p, const char *program,
 ssize_t confine_process_log(struct confine_process *p, const char *id);
 /* Whether it waits for a disk, or somebody has stopped it: then its silence is not its fault. */
 bool confine_process_is_held(const struct confine_process *p);
-/* Kill it, and see whether it is gone. */
-bool confine_process_reap(struct confine_process *p);
+/* Kill it, and see whether it is gone; or wait for that. */
+bool confine_process_reap(struct confine_process *p, bool waits);
+/* Why one that is reaped has given no result. input: "the image". */
+void confine_process_explain(const struct confine_process *p, const char *input,
+                             struct dc_err *err);
 /* Kills it and waits, unless it is reaped. */
 void confine_process_done(struct confine_process *p);

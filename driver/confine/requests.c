@@ -149,21 +149,6 @@ static int find_disk(struct confine_requests *r, struct dc_err *err)
 
 /* --- The window --- */
 
-/* Sealed: if the child made it shorter, the parent would die of SIGBUS. */
-static int open_window(struct confine_requests *r)
-{
-    dc_autoclose int fd = memfd_create("decant", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-
-    if (fd < 0 || ftruncate(fd, sizeof *r->window) != 0 ||
-        fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) != 0)
-        return -1;
-    void *at = mmap(NULL, sizeof *r->window, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (at == MAP_FAILED)
-        return -1;
-    r->window = at;
-    return dc_steal_fd(&fd);
-}
-
 /* --- The target --- */
 
 /* Answers 0 or an errno. */
@@ -290,7 +275,7 @@ static int do_request(struct confine_requests *r, const struct confine_message *
     case CONFINE_FIND_DISK:
         return find_disk(r, err);
     case CONFINE_OPEN_WINDOW:
-        return open_window(r);
+        return confine_window_open(&r->window);
     case CONFINE_PULL:
         confine_inlet_pull(&r->inlet, m->range.len, r->window, &answer->pulled, err);
         return -1;

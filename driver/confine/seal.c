@@ -100,6 +100,10 @@ static uint32_t get_needed_capabilities(const struct confine_job *job)
     const uint32_t for_files =
         1u << CAP_CHOWN | 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER | 1u << CAP_FSETID;
 
+    if (job->kind == CONFINE_READ_TREE) /* worker pods have only the second */
+        return 1u << (confine_get_capabilities() & 1u << CAP_DAC_READ_SEARCH
+                          ? CAP_DAC_READ_SEARCH
+                          : CAP_DAC_OVERRIDE);
     if (!confine_job_has_directory(job))
         return 0;
     return for_files | 1u << CAP_SETFCAP | (job->spec.device_nodes ? 1u << CAP_MKNOD : 0);
@@ -135,8 +139,10 @@ static bool allow_working_directory(int rules, uint64_t rights)
  * A set of rules that handles all there is, and allows nothing, or the working directory. Version 1 lets no file be linked or moved
  * into another directory. Linux, Documentation/userspace-api/landlock.rst.
  */
-static bool deny_by_landlock(bool makes_files)
+static bool deny_by_landlock(const struct confine_job *job)
 {
+    const uint64_t for_reading = LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR;
+    const bool makes_files = confine_job_has_directory(job);
     static const unsigned file_rights[] = {0, 13, 14, 15, 15, 16}; /* how many, by version */
     const long version =
         syscall(SYS_landlock_create_ruleset, NULL, 0L, (long)LANDLOCK_CREATE_RULESET_VERSION);
@@ -152,32 +158,34 @@ static bool deny_by_landlock(bool makes_files)
     };
     dc_autoclose int rules =
         (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0L);
-    return rules >= 0 && (!makes_files || allow_working_directory(rules, handled.files)) &&
+    return rules >= 0 &&
+           (!confine_job_opens_files(job) ||
+            allow_working_directory(rules, makes_files ? handled.files : for_reading)) &&
            syscall(SYS_landlock_restrict_self, (long)rules, 0L) == 0;
 }
 
 unsigned confine_seal(const struct confine_job *job)
 {
-    const bool makes_files = confine_job_has_directory(job);
+    const bool opens_files = confine_job_opens_files(job);
     /* Not later: a user namespace gives all. */
     const uint32_t kept = get_needed_capabilities(job) & (uint32_t)confine_get_capabilities();
     unsigned missing = 0;
 
     if (!set_limits(job))
         missing |= 1u << DC_CONFINE_LIMITS;
-    if ((makes_files || job->kind == CONFINE_CHECK) && !confine_root_directory(job))
+    if ((opens_files || job->kind == CONFINE_CHECK) && !confine_root_directory(job))
         missing |= 1u << DC_CONFINE_DIRECTORY;
     /* What no entry names belongs to the user who makes it, and file servers give their rights to that one. */
-    if (!makes_files && !leave_root(job->keeps_user))
+    if (!opens_files && !leave_root(job->keeps_user))
         missing |= 1u << DC_CONFINE_USER;
     if (!drop_capabilities(kept))
         missing |= 1u << DC_CONFINE_CAPABILITIES;
     /* After the change of the user, which clears it. No writer stays behind. */
     if (prctl(PR_SET_PDEATHSIG, (long)SIGKILL, 0L, 0L, 0L) != 0 || getppid() != job->parent)
         _exit(EXIT_FAILURE);
-    if (!deny_by_landlock(makes_files))
+    if (!deny_by_landlock(job))
         missing |= 1u << DC_CONFINE_LANDLOCK;
-    if (!confine_filter_syscalls(makes_files))
+    if (!confine_filter_syscalls(job))
         missing |= 1u << DC_CONFINE_SECCOMP;
     return missing;
 }

@@ -4,7 +4,7 @@
 #include "confine/job.h"
 
 /*
- * Before the first thread starts, and in the target if that is a directory. Answers bit N for each enum dc_confine_part N that
+ * Before the first thread starts, and in the directory that it fills or reads. Answers bit N for each enum dc_confine_part N that
  * could not be had.
  */
 unsigned confine_seal(const struct confine_job *job);
@@ -15,5 +15,5 @@ unsigned confine_seal(const struct confine_job *job);
 bool confine_root_directory(const struct confine_job *job);
 /* directory.c: bit N for each effective capability N. */
 uint64_t confine_get_capabilities(void);
-/* syscalls.c: the last one. makes_files: with the calls for that. */
-bool confine_filter_syscalls(bool makes_files);
+/* syscalls.c: the last one. */
+bool confine_filter_syscalls(const struct confine_job *job);

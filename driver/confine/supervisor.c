@@ -12,12 +12,10 @@
 #include "confine/supervisor.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/wait.h>
 
 #include "base/num.h"
 #include "confine/process.h"
@@ -28,8 +26,7 @@
 /* Ticks are counted, not time: a parent that was stopped has not listened. */
 enum {
     TICK_MS = 1000,
-    SILENT_TICKS =
-        300, /* a child's loop reports each second, and its longest steps take seconds */
+    SILENT_TICKS = CONFINE_SILENT_S, /* a child's loop reports each second */
     CANCEL_TICKS = 30,
     REAP_MOST_MS = 128,
     RELEASE_TRIES = 100, /* each waits a millisecond longer: 5 s */
@@ -86,6 +83,15 @@ int confine_accept_missing(const struct confine_job *job, unsigned missing, stru
                "images are parsed without some parts of the confinement",
                {"missing", dc_confine_name_parts(missing, parts)});
     return 0;
+}
+
+int confine_do_without_child(const struct confine_job *job, struct dc_err *err)
+{
+    if (err->kind != DC_UNSUPPORTED)
+        return -1;
+    dc_debug("confine", "%s", err->msg);
+    dc_err_clear(err);
+    return confine_accept_missing(job, CONFINE_ALL_PARTS, err);
 }
 
 /* --- Its jobs --- */
@@ -174,24 +180,6 @@ static void free_supervisor(struct confine_supervisor *s)
     free(s);
 }
 
-static void explain_death(int status, struct dc_err *err)
-{
-    if (!WIFSIGNALED(status))
-        (void)dc_fail(err, DC_INTERNAL, 0,
-                      "the process that parses the image has ended with code %d and no result; "
-                      "see the log",
-                      WEXITSTATUS(status));
-    else if (WTERMSIG(status) == SIGKILL)
-        (void)dc_fail(
-            err, DC_INTERNAL, 0,
-            "the process that parses the image was killed, perhaps for lack of memory");
-    else
-        (void)dc_fail(err, DC_INTERNAL, 0,
-                      "the process that parses the image has crashed (%s); the image may be "
-                      "damaged or hostile",
-                      strsignal(WTERMSIG(status)));
-}
-
 static void finish_child(struct confine_supervisor *s)
 {
     struct dc_confined *jobs[CONFINE_JOBS_MOST];
@@ -200,7 +188,7 @@ static void finish_child(struct confine_supervisor *s)
     while (confine_process_log(&s->process, get_id(s)) > 0)
         continue;
     if (why.kind == DC_OK)
-        explain_death(s->process.status, &why);
+        confine_process_explain(&s->process, "the image", &why);
     memcpy(jobs, s->jobs, sizeof jobs);
     free_supervisor(s);
     for (unsigned i = 0; i < CONFINE_JOBS_MOST; i++) {
@@ -413,7 +401,7 @@ static void on_tick(struct dc_loop_timer *t)
 
     if (s->state != ENDING) {
         watch_child(s);
-    } else if (confine_process_reap(&s->process)) {
+    } else if (confine_process_reap(&s->process, false)) {
         finish_child(s);
     } else {
         s->reap_ms += s->reap_ms < REAP_MOST_MS; /* by a millisecond more each time */

@@ -46,3 +46,5 @@ void confine_abandon(struct dc_confined *c);
 
 /* Log each of these parts once a process; DC_INTERNAL if the job requires all. */
 int confine_accept_missing(const struct confine_job *job, unsigned missing, struct dc_err *err);
+/* After a start that has failed with *err. 0, and err is clear: no child is possible here, and the job may run in this process. */
+int confine_do_without_child(const struct confine_job *job, struct dc_err *err);

@@ -7,6 +7,7 @@
  */
 #include "confine/seal.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/audit.h>
@@ -32,39 +33,77 @@
 
 #ifdef ARCHITECTURE
 
-/* With any arguments. The most frequent come first. */
-static const unsigned plain[] = {
-    /* Descriptors that it has. */
-    SYS_recvfrom, SYS_read, SYS_write, SYS_pread64, SYS_pwrite64, SYS_io_uring_enter,
-    SYS_recvmsg, SYS_writev, SYS_lseek, SYS_close, SYS_fstat, SYS_fstatfs, SYS_fsync,
-    SYS_fdatasync, SYS_ftruncate, SYS_fallocate, SYS_fadvise64, SYS_shutdown, SYS_getsockname,
-    SYS_getpeername,
-    /* Waiting. */
-    SYS_futex, SYS_epoll_pwait, SYS_epoll_ctl, SYS_epoll_create1, SYS_eventfd2, SYS_pipe2,
-    SYS_ppoll, SYS_clock_nanosleep, SYS_nanosleep, SYS_sched_yield, SYS_restart_syscall,
+/* Only older processors have these. Their C libraries use them in place of ppoll(2), epoll_pwait(2) and fchmodat(2). */
 #ifdef SYS_poll
-    SYS_poll, SYS_epoll_wait,
+#define AND_OLD(call) , call
+#else
+#define AND_OLD(call)
 #endif
-    /* Memory. */
-    SYS_brk, SYS_munmap, SYS_mremap, SYS_madvise,
-    /* Its own threads and signals. */
-    SYS_set_robust_list, SYS_rseq, SYS_sched_getaffinity, SYS_rt_sigaction, SYS_rt_sigprocmask,
-    SYS_rt_sigreturn, SYS_sigaltstack, SYS_getpid, SYS_gettid, SYS_exit, SYS_exit_group,
-    SYS_clock_gettime, SYS_gettimeofday, SYS_getrandom};
+
+/* --- With any arguments. The most frequent come first. --- */
+
+static const unsigned of_all[] = {
+    /* Descriptors that it has. */
+    SYS_read, SYS_write, SYS_pread64, SYS_recvmsg, SYS_lseek, SYS_close, SYS_fstat,
+    /* Memory, locks and time. */
+    SYS_futex, SYS_brk, SYS_munmap, SYS_mremap, SYS_madvise, SYS_clock_gettime,
+    /* Its own end; glibc says why with writev(2). */
+    SYS_exit_group, SYS_writev, SYS_getpid, SYS_gettid, SYS_rt_sigprocmask,
+    SYS_restart_syscall};
+
+/* The engine, with its loop and its threads. */
+static const unsigned of_engine[] = {
+    SYS_pwrite64,
+    SYS_io_uring_enter,
+    SYS_epoll_pwait AND_OLD(SYS_epoll_wait),
+    SYS_epoll_ctl,
+    SYS_epoll_create1,
+    SYS_eventfd2,
+    SYS_fsync,
+    SYS_fdatasync,
+    SYS_ftruncate,
+    SYS_fallocate,
+    SYS_fadvise64,
+    SYS_fstatfs,
+    SYS_sched_getaffinity,
+    SYS_rseq,
+    SYS_exit,
+    SYS_getrandom,
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    SYS_sigaltstack,
+    SYS_sched_yield,
+    SYS_nanosleep,
+    SYS_clock_nanosleep,
+    SYS_rt_sigaction,
+#endif
+};
+
+/* For a source on a server: libcurl and libnbd, with the sockets that the parent has connected. */
+static const unsigned of_network[] = {SYS_recvfrom,    SYS_ppoll AND_OLD(SYS_poll),
+                                      SYS_shutdown,    SYS_getsockname,
+                                      SYS_getpeername, SYS_pipe2,
+                                      SYS_gettimeofday};
+
+/* For a directory. The root directory and Landlock say where they lead. */
+static const unsigned of_reading[] = {SYS_newfstatat, SYS_statx, SYS_getdents64,
+                                      SYS_readlinkat};
 
 /* A C library whose fchmodat() tries it first goes on without it only after ENOSYS. The same on all processors. */
 #define CALL_FCHMODAT2 452
 
-/* Beside them, for a target that is a directory. The root directory and Landlock say where they lead. */
-static const unsigned of_directories[] = {
-#ifdef SYS_chmod
-    SYS_chmod,
-#endif
-    SYS_openat,    SYS_openat2,  SYS_newfstatat, SYS_statx,           SYS_getdents64,
-    SYS_fchdir,    SYS_mkdirat,  SYS_mknodat,    SYS_symlinkat,       SYS_linkat,
-    SYS_unlinkat,  SYS_renameat, SYS_renameat2,  SYS_fchown,          SYS_fchownat,
-    SYS_fchmod,    SYS_fchmodat, CALL_FCHMODAT2, SYS_utimensat,       SYS_fsetxattr,
-    SYS_lsetxattr, SYS_flock,    SYS_syncfs,     SYS_sync_file_range, SYS_geteuid};
+static const unsigned of_making[] = {SYS_openat,          SYS_openat2,
+                                     SYS_fchdir,          SYS_mkdirat,
+                                     SYS_mknodat,         SYS_symlinkat,
+                                     SYS_linkat,          SYS_unlinkat,
+                                     SYS_renameat,        SYS_renameat2,
+                                     SYS_fchown,          SYS_fchownat,
+                                     SYS_fchmod,          SYS_fchmodat AND_OLD(SYS_chmod),
+                                     CALL_FCHMODAT2,      SYS_utimensat,
+                                     SYS_fsetxattr,       SYS_lsetxattr,
+                                     SYS_flock,           SYS_syncfs,
+                                     SYS_sync_file_range, SYS_geteuid};
+
+/* --- With some arguments --- */
 
 /* The lower 32 bits of an argument, masked, have this value; mask 0: any. The kernel ignores the upper bits of these. */
 struct condition {
@@ -92,22 +131,30 @@ struct rule {
 
 #define THREAD (CLONE_THREAD | CLONE_VM | CLONE_FILES | CLONE_FS | CLONE_SIGHAND)
 
-static const struct rule rules[] = {
+static const struct rule rules_of_all[] = {
     /* Fast Open would connect a socket whose connection has failed, to any address. */
     {SYS_sendto, {LACKS(3, MSG_FASTOPEN)}},
     {SYS_mmap, {LACKS(2, PROT_EXEC)}},
-    {SYS_mprotect, {LACKS(2, PROT_EXEC)}},
-    {SYS_clone, {HAS(0, THREAD)}},
     /* fstat() of glibc. A filter cannot see that the path is empty. */
     {SYS_newfstatat, {HAS(3, AT_EMPTY_PATH)}},
-    {SYS_statx, {HAS(2, AT_EMPTY_PATH)}},
     /* Neither locks nor signals. */
     {SYS_fcntl, {IS(1, F_GETFL)}},
     {SYS_fcntl, {IS(1, F_SETFL), LACKS(2, O_ASYNC)}},
     {SYS_fcntl, {IS(1, F_GETFD)}},
     {SYS_fcntl, {IS(1, F_SETFD)}},
     {SYS_fcntl, {IS(1, F_DUPFD_CLOEXEC)}},
+};
+
+static const struct rule rules_of_engine[] = {
+    {SYS_mprotect, {LACKS(2, PROT_EXEC)}},
+    {SYS_clone, {HAS(0, THREAD)}},
+    {SYS_statx, {HAS(2, AT_EMPTY_PATH)}},
     {SYS_ioctl, {IS(1, (unsigned)BLKGETSIZE64)}},
+    {SYS_io_uring_register, {IS(1, IORING_REGISTER_BUFFERS)}},
+    {SYS_io_uring_register, {IS(1, IORING_UNREGISTER_BUFFERS)}},
+};
+
+static const struct rule rules_of_network[] = {
     /* One for datagrams could send to any socket that has a name. */
     {SYS_socketpair,
      {IS(0, AF_UNIX), {1, ~(unsigned)(SOCK_CLOEXEC | SOCK_NONBLOCK), SOCK_STREAM}}},
@@ -119,15 +166,16 @@ static const struct rule rules[] = {
     {SYS_setsockopt, {IS(1, IPPROTO_TCP), IS(2, TCP_KEEPIDLE)}},
     {SYS_setsockopt, {IS(1, IPPROTO_TCP), IS(2, TCP_KEEPINTVL)}},
     {SYS_setsockopt, {IS(1, IPPROTO_TCP), IS(2, TCP_KEEPCNT)}},
-    {SYS_io_uring_register, {IS(1, IORING_REGISTER_BUFFERS)}},
-    {SYS_io_uring_register, {IS(1, IORING_UNREGISTER_BUFFERS)}},
-    {SYS_prlimit64, {IS(0, 0)}}, /* its own, which it cannot raise */
 };
 
-enum {
-    RULE_STEPS = 9,
-    STEPS = 16 + 2 * (DC_LEN(plain) + DC_LEN(of_directories)) + RULE_STEPS * (DC_LEN(rules) + 1)
+/* The flags of openat2(2) are in memory; confined_tree.h does without it. */
+static const struct rule rules_of_reading[] = {
+    {SYS_openat, {LACKS(2, O_ACCMODE | O_CREAT | O_TRUNC)}},
 };
+
+/* --- The filter --- */
+
+enum { RULE_STEPS = 9, STEPS = 512 };
 
 struct filter {
     struct sock_filter step[STEPS];
@@ -136,6 +184,7 @@ struct filter {
 
 static void add_step(struct filter *f, unsigned short code, unsigned value, unsigned char skip)
 {
+    assert(f->n < STEPS);
     f->step[f->n++] = (struct sock_filter){.code = code, .jf = skip, .k = value};
 }
 
@@ -175,8 +224,17 @@ static void add_calls(struct filter *f, const unsigned *calls, size_t n)
     }
 }
 
-bool confine_filter_syscalls(bool makes_files)
+static void add_rules(struct filter *f, const struct rule *rules, size_t n)
 {
+    for (size_t i = 0; i < n; i++)
+        add_rule(f, &rules[i]);
+}
+
+bool confine_filter_syscalls(const struct confine_job *job)
+{
+    const bool reads_tree = job->kind == CONFINE_READ_TREE;
+    const bool has_network =
+        confine_is_on_web(&job->spec.source) || job->spec.source.kind == DC_SOURCE_NBD;
     const struct rule own_abort = {SYS_tgkill, {IS(0, (unsigned)getpid())}};
     struct filter f = {0};
 
@@ -184,14 +242,18 @@ bool confine_filter_syscalls(bool makes_files)
     f.step[f.n++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCHITECTURE, 1, 0);
     add_result(&f, SECCOMP_RET_KILL_PROCESS);
     add_load(&f, offsetof(struct seccomp_data, nr));
-    add_calls(&f, plain, DC_LEN(plain));
-    if (makes_files)
-        add_calls(&f, of_directories, DC_LEN(of_directories));
+    add_calls(&f, of_network, has_network ? DC_LEN(of_network) : 0);
+    add_calls(&f, of_all, DC_LEN(of_all));
+    add_calls(&f, of_engine, reads_tree ? 0 : DC_LEN(of_engine));
+    add_calls(&f, of_reading, confine_job_opens_files(job) ? DC_LEN(of_reading) : 0);
+    add_calls(&f, of_making, confine_job_has_directory(job) ? DC_LEN(of_making) : 0);
     /* Its flags are in memory, which a filter cannot read. With this answer glibc takes clone(2). */
     add_test(&f, SYS_clone3, 1);
     add_result(&f, SECCOMP_RET_ERRNO | ENOSYS);
-    for (size_t i = 0; i < DC_LEN(rules); i++)
-        add_rule(&f, &rules[i]);
+    add_rules(&f, rules_of_all, DC_LEN(rules_of_all));
+    add_rules(&f, rules_of_engine, reads_tree ? 0 : DC_LEN(rules_of_engine));
+    add_rules(&f, rules_of_network, has_network ? DC_LEN(rules_of_network) : 0);
+    add_rules(&f, rules_of_reading, reads_tree ? DC_LEN(rules_of_reading) : 0);
     add_rule(&f, &own_abort);
     add_result(&f, SECCOMP_RET_ERRNO | EPERM);
 
@@ -202,9 +264,9 @@ bool confine_filter_syscalls(bool makes_files)
 
 #else
 
-bool confine_filter_syscalls(bool makes_files)
+bool confine_filter_syscalls(const struct confine_job *job)
 {
-    (void)makes_files;
+    (void)job;
     return false;
 }
 

@@ -12,26 +12,16 @@
 
 #include "base/volume_content.h"
 #include "decant/err.h"
-
-struct dc_tar_file;
+#include "export/tree_reader.h"
 
 struct dc_export_disk {
-    int fd;                  /* -1: it is a tree */
-    struct dc_tar_file *tar; /* NULL: it is none */
+    int fd;                      /* -1: it is a tree */
+    struct dc_tree_reader *tree; /* NULL: it is none */
     uint64_t size;
     bool regular;            /* a file: it has holes, and a time of its last change */
     struct timespec changed; /* when it was opened */
     struct dc_volume_content content;
 };
-
-/* While something takes long. */
-struct dc_export_watch {
-    /* Called for each MiB, or file; true: stop, with *err if it is more than DC_CANCELLED. */
-    bool (*stopped)(void *arg, struct dc_err *err);
-    void *arg;
-};
-/* -1: it is to stop, and *err says why. */
-int dc_export_watch_check(const struct dc_export_watch *watch, struct dc_err *err);
 
 /* The disk.img of a directory. */
 struct dc_export_image {
@@ -39,11 +29,14 @@ struct dc_export_image {
         content; /* of an export of it alone; not known: there is no such disk */
     bool is_all; /* a tar file of the directory would keep nothing more */
 };
-int dc_export_image_find(int dir, struct dc_export_image *ret, struct dc_err *err);
+/* opener, here and below: as for dc_tree_reader_open(). */
+int dc_export_image_find(const char *directory, const struct dc_tree_opener *opener,
+                         struct dc_export_image *ret, struct dc_err *err);
 
 /* Of a directory the file disk.img if that is all of it, else all files. */
-int dc_export_disk_open(const char *path, const struct dc_export_watch *watch,
-                        struct dc_export_disk *ret, struct dc_err *err);
+int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
+                        const struct dc_export_watch *watch, struct dc_export_disk *ret,
+                        struct dc_err *err);
 void dc_export_disk_close(struct dc_export_disk *d);
 
 /* All len bytes, which must not go beyond the end. */
@@ -51,5 +44,5 @@ int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, 
                         struct dc_err *err);
 /* Bytes from off on, below the size, that are a hole; 0: they are data, or nobody knows. */
 uint64_t dc_export_disk_hole(const struct dc_export_disk *d, uint64_t off);
-/* DC_CHANGED: the file was written since it was opened. What writes to a device is not noticed here. */
+/* DC_CHANGED: the file was written since it was opened. What writes to a device is not noticed here. Also fails once a tree cannot be read any more. */
 int dc_export_disk_check(const struct dc_export_disk *d, struct dc_err *err);

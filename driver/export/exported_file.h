@@ -56,9 +56,10 @@ struct dc_exported_disk {
     struct dc_tree_cuts cuts;
 };
 
-/* path: as for dc_export_disk_open(). */
-int dc_exported_open(const char *path, const struct dc_export_watch *watch,
-                     struct dc_exported_disk *ret, struct dc_err *err);
+/* path, opener: as for dc_export_disk_open(). */
+int dc_exported_open(const char *path, const struct dc_tree_opener *opener,
+                     const struct dc_export_watch *watch, struct dc_exported_disk *ret,
+                     struct dc_err *err);
 void dc_exported_close(struct dc_exported_disk *e); /* nobody reads any more */
 
 bool dc_exported_ready(const struct dc_exported_disk *e, enum dc_export_format format);

@@ -45,7 +45,7 @@ static bool cut_tree(struct cutting *c, const struct dc_tar_file *tar)
     return cut_at(c, dc_tar_file_size(tar));
 }
 
-int dc_tree_cuts_make(const struct dc_export_disk *tree, size_t max_blocks,
+int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
                       struct dc_tree_cuts *ret, struct dc_err *err)
 {
     uint64_t *starts = calloc(max_blocks + 1, sizeof *starts);
@@ -57,14 +57,28 @@ int dc_tree_cuts_make(const struct dc_export_disk *tree, size_t max_blocks,
         struct cutting c = {
             .starts = starts, .max = max_blocks, .block = pieces * DC_PACKING_PIECE};
 
-        if (!cut_tree(&c, tree->tar))
+        if (!cut_tree(&c, tar))
             continue;
-        starts[c.n] = tree->size;
+        starts[c.n] = dc_tar_file_size(tar);
         *ret = (struct dc_tree_cuts){starts, c.n, pieces};
         return 0;
     }
     free(starts);
     return 0;
+}
+
+bool dc_tree_cuts_are_sound(const struct dc_tree_cuts *c, uint64_t size)
+{
+    if (c->blocks == 0 || c->block_pieces == 0 || c->block_pieces > BLOCK_PIECES_MAX ||
+        c->starts[0] != 0 || c->starts[c->blocks] != size)
+        return false;
+    for (size_t i = 0; i < c->blocks; i++) {
+        const uint64_t bytes = c->starts[i + 1] - c->starts[i];
+
+        if (bytes < c->block_pieces || bytes > c->block_pieces * DC_PACKING_PIECE)
+            return false;
+    }
+    return true;
 }
 
 void dc_tree_cuts_done(struct dc_tree_cuts *c)

@@ -59,67 +59,51 @@ static void add_entry(struct dc_buf *page, int dir, const char *name, bool top)
         add_link(page, name, S_ISDIR(st.st_mode));
 }
 
-static int make_page(struct dc_tree_file *f, bool top, struct dc_err *err)
+static int make_page(int dir, bool top, struct dc_buf *page, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(PAGE_MAX);
     struct dirent **names = NULL;
-    int n = scandirat(f->fd, ".", &names, NULL, compare_names);
+    int n = scandirat(dir, ".", &names, NULL, compare_names);
 
     if (n < 0)
         return dc_fail(err, DC_DEVICE, errno, "read a directory of the volume");
-    (void)dc_buf_adds(&page, "<!doctype html>\n<meta charset=\"utf-8\">\n<pre>\n");
+    (void)dc_buf_adds(page, "<!doctype html>\n<meta charset=\"utf-8\">\n<pre>\n");
     for (int i = 0; i < n; i++) {
-        add_entry(&page, f->fd, names[i]->d_name, top);
+        add_entry(page, dir, names[i]->d_name, top);
         free(names[i]);
     }
     free(names);
-    (void)dc_buf_adds(&page, "</pre>\n");
-    if (page.failed)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the directory has too many files to be listed; download the archive");
-    f->size = page.len;
-    f->page = dc_buf_steal(&page);
-    return 0;
+    (void)dc_buf_adds(page, "</pre>\n");
+    return page->failed
+               ? dc_fail(err, DC_UNSUPPORTED, 0,
+                         "the directory has too many files to be listed; download the archive")
+               : 0;
 }
 
-int dc_tree_file_open(const struct dc_export_disk *d, const char *path,
-                      struct dc_tree_file *ret, struct dc_err *err)
+int dc_tree_file_read(const struct dc_tar_file *tar, const char *path, uint64_t off, void *to,
+                      size_t cap, struct dc_tree_file *ret, struct dc_err *err)
 {
+    dc_autobuf struct dc_buf page = DC_BUF(PAGE_MAX);
+    dc_autoclose int fd = -1;
     struct stat st;
 
-    *ret = (struct dc_tree_file){.fd = -1};
-    if (dc_tar_file_find(d->tar, path, &st, &ret->fd, err) != 0)
+    if (dc_tar_file_find(tar, path, &st, &fd, err) != 0 ||
+        (S_ISDIR(st.st_mode) && make_page(fd, !path[0], &page, err) != 0))
         return -1;
-    ret->size = (uint64_t)st.st_size;
-    (void)snprintf(ret->version, sizeof ret->version, "%" PRIx64 ".%" PRIx64 ".%" PRIx64,
-                   (uint64_t)st.st_ino, (uint64_t)st.st_mtim.tv_sec,
-                   (uint64_t)st.st_mtim.tv_nsec);
-    if (!S_ISDIR(st.st_mode) || make_page(ret, !path[0], err) == 0)
-        return 0;
-    dc_tree_file_close(ret);
-    return -1;
-}
-
-int dc_tree_file_read(const struct dc_tree_file *f, uint64_t off, void *to, size_t cap,
-                      size_t *ret, struct dc_err *err)
-{
-    if (off > f->size)
+    struct dc_tree_file f = {.is_page = S_ISDIR(st.st_mode)};
+    f.size = f.is_page ? page.len : (uint64_t)st.st_size;
+    if (cap > 0 && off > f.size)
         return dc_fail(err, DC_BAD_INPUT, 0, "byte %" PRIu64 " is past the end of the file",
                        off);
-    size_t len = (size_t)DC_MIN(cap, f->size - off);
-    if (f->page)
-        memcpy(to, f->page + off, len);
-    else if (dc_file_read_at(f->fd, to, len, off) < len)
+    f.len = DC_MIN(cap, f.size - off);
+    if (f.is_page && f.len > 0)
+        memcpy(to, page.data + off, (size_t)f.len);
+    else if (dc_file_read_at(fd, to, (size_t)f.len, off) < f.len)
         return errno == 0
                    ? dc_fail(err, DC_CHANGED, 0, "the file became shorter while it was read")
                    : dc_fail(err, DC_DEVICE, errno, "read a file of the volume");
-    *ret = len;
+    (void)snprintf(f.version, sizeof f.version, "%" PRIx64 ".%" PRIx64 ".%" PRIx64,
+                   (uint64_t)st.st_ino, (uint64_t)st.st_mtim.tv_sec,
+                   (uint64_t)st.st_mtim.tv_nsec);
+    *ret = f;
     return 0;
-}
-
-void dc_tree_file_close(struct dc_tree_file *f)
-{
-    dc_close_at(&f->fd);
-    free(f->page);
-    f->page = NULL;
 }

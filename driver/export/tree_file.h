@@ -10,19 +10,19 @@
 #include <stdint.h>
 
 #include "decant/err.h"
-#include "export/disk.h"
+
+struct dc_tar_file;
 
 struct dc_tree_file {
-    int fd;
-    char *page; /* of a directory; NULL: it is a file */
     uint64_t size;
-    char version[56]; /* another one whenever it was written */
+    uint64_t len;     /* that were read */
+    bool is_page;     /* of a directory */
+    char version[56]; /* another one whenever it was written: hex digits and dots */
 };
 
-/* path: relative; "" is the tree itself. UNSUPPORTED: there is nothing, or nothing that can be read, as links are not followed. */
-int dc_tree_file_open(const struct dc_export_disk *d, const char *path,
-                      struct dc_tree_file *ret, struct dc_err *err);
-/* At most cap bytes from off on; BAD_INPUT: it ends before. */
-int dc_tree_file_read(const struct dc_tree_file *f, uint64_t off, void *to, size_t cap,
-                      size_t *ret, struct dc_err *err);
-void dc_tree_file_close(struct dc_tree_file *f);
+/*
+ * At most cap bytes from off on. path: relative; "" is the tree itself. UNSUPPORTED: there is nothing, or nothing that can be read, as
+ * links are not followed. BAD_INPUT: it ends before off, and cap is not 0.
+ */
+int dc_tree_file_read(const struct dc_tar_file *tar, const char *path, uint64_t off, void *to,
+                      size_t cap, struct dc_tree_file *ret, struct dc_err *err);

@@ -207,6 +207,7 @@ int dc_agent_start_confined(const struct dc_agent_config *config,
     agent->run_job = dc_job_run;
     agent->confinement.mode = confinement;
     agent->confinement.program = config->confined_program;
+    agent->trees = dc_confined_trees(&agent->confinement);
     if (take_config(agent, config, err) != 0 ||
         dc_journal_open(config->state_dir, &agent->lock_fd, err) != 0 ||
         make_table(agent, config, err) != 0 || check_confinement(agent, err) != 0 ||

@@ -8,6 +8,7 @@
 #include "confine/confine.h"
 #include "decant/agent.h"
 #include "decant/err.h"
+#include "export/tree_reader.h"
 #include "node/address_policy.h"
 #include "node/clone/clone.h"
 #include "node/export/export.h"
@@ -50,6 +51,7 @@ struct dc_agent {
     struct dc_clone_sources clone_sources;
     struct dc_served_exports served_exports;
     struct dc_confine_options confinement; /* without a group */
+    struct dc_tree_opener trees;           /* with that confinement */
     unsigned missing_parts;                /* of the confinement, as of dc_confine_check() */
     uint32_t stop_ms;
     uint64_t fill_memory; /* bytes; 0: the fill's own choice */

@@ -6,11 +6,13 @@
 
 #include <archive.h>
 #include <endian.h>
+#include <errno.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/xattr.h>
 
 #include "archive/entry_path.h"
 #include "base/num.h"
@@ -164,4 +166,31 @@ const char *attribute_path(int dir, const char *name, char ret[ATTRIBUTE_PATH])
 {
     (void)snprintf(ret, ATTRIBUTE_PATH, "/proc/self/fd/%d/%s", dir, name);
     return ret;
+}
+
+ssize_t attribute_read(int dir, const char *file, const char *name, char ret[XATTR_SIZE_MAX])
+{
+    _Static_assert(XATTR_LIST_MAX <= XATTR_SIZE_MAX, "a list fits where a value does");
+    char path[ATTRIBUTE_PATH];
+
+    (void)attribute_path(dir, file, path);
+    return name[0] ? lgetxattr(path, name, ret, XATTR_SIZE_MAX)
+                   : llistxattr(path, ret, XATTR_LIST_MAX);
+}
+
+ssize_t attribute_read_below(struct tree *t, const char *entry, const char *name,
+                             char ret[XATTR_SIZE_MAX])
+{
+    const enum attribute_kind kind = attribute_kind_of(name);
+    const bool is_kept = kind != ATTRIBUTE_IMPLIED && kind != ATTRIBUTE_OTHER;
+    struct dc_err err = {.sys = EPERM};
+    char path[PATH_MAX];
+    const char *file = NULL;
+    int dir = -1;
+
+    if ((is_kept || !name[0]) && entry_path_clean(entry, path, &err) == 0 &&
+        tree_find(t, path, &dir, &file, &err) == 0)
+        return attribute_read(dir, file, name, ret);
+    errno = err.sys ? err.sys : EINVAL;
+    return -1;
 }

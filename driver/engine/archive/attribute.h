@@ -5,8 +5,10 @@
 #pragma once
 #include <archive_entry.h>
 #include <limits.h>
+#include <linux/limits.h>
 #include <stdbool.h>
 
+#include "archive/confined_tree.h"
 #include "base/buf.h"
 #include "decant/err.h"
 
@@ -44,3 +46,12 @@ bool attribute_is_encoded(const char *name, const char *encoded);
 /* For lgetxattr(2) and its kin, which take no directory. */
 #define ATTRIBUTE_PATH (32 + NAME_MAX)
 const char *attribute_path(int dir, const char *name, char ret[ATTRIBUTE_PATH]);
+
+/* Of `file` in dir, as lgetxattr(2); with the name "", as llistxattr(2). */
+ssize_t attribute_read(int dir, const char *file, const char *name, char ret[XATTR_SIZE_MAX]);
+/*
+ * The same for a confined process, which sees no trusted.* itself: of an entry below t, through no link, and no value that an archive
+ * would not have.
+ */
+ssize_t attribute_read_below(struct tree *t, const char *entry, const char *name,
+                             char ret[XATTR_SIZE_MAX]);

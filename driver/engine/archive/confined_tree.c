@@ -113,7 +113,7 @@ static int step_into(const struct tree *t, int at, const char *name, bool make)
     }
     if (fd < 0)
         return -1;
-    if (fstat(fd, &st) != 0 || st.st_dev != t->dev) {
+    if (fstat(fd, &st) != 0 || (st.st_dev != t->dev && !t->crosses)) {
         (void)close(fd);
         errno = EXDEV;
         return -1;
@@ -151,8 +151,8 @@ static int dir_get(struct tree *t, const char *path, bool make, int *ret, struct
 {
     const struct open_how how = {
         .flags = O_PATH | O_DIRECTORY | O_CLOEXEC,
-        .resolve =
-            RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS | RESOLVE_NO_XDEV,
+        .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS |
+                   (t->crosses ? 0 : RESOLVE_NO_XDEV),
     };
 
     if (!t->no_openat2) {
@@ -202,6 +202,19 @@ int tree_place(struct tree *t, const char *path, int *ret_dir, const char **ret_
         return -1;
     *ret_dir = t->held;
     *ret_name = name;
+    return 0;
+}
+
+int tree_find(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
+              struct dc_err *err)
+{
+    size_t parent = 0;
+    const char *name = entry_path_last(path, &parent);
+
+    if (open_parent_dir(t, path, parent, false, err) != 0)
+        return -1;
+    *ret_dir = t->held;
+    *ret_name = *name ? name : ".";
     return 0;
 }
 

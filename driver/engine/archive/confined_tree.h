@@ -21,6 +21,7 @@ struct tree {
     int root;
     dev_t dev;
     bool no_openat2; /* the kernel or a seccomp filter does not know it           */
+    bool crosses;    /* set by an owner that only reads: other file systems are entered */
     int held;        /* the directory that was last used, O_PATH; -1: none        */
     char held_path[PATH_MAX];
 };
@@ -39,6 +40,10 @@ void tree_close(struct tree *t);
  */
 int tree_place(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
                struct dc_err *err);
+
+/* The same, but nothing is made, and "" is "." in the directory itself. */
+int tree_find(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
+              struct dc_err *err);
 
 /* What is there is replaced, but for directories; all for the caller alone at first. */
 int tree_make_file(struct tree *t, const char *path, int *ret_fd, struct dc_err *err);

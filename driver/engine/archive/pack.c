@@ -9,10 +9,8 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <locale.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,7 +19,6 @@
 #include "archive/pack_entry.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "decant/log.h"
 
 /* A descriptor and a buffer of the C library each. */
 #define LEVELS_MAX 256
@@ -34,12 +31,8 @@ struct level {
 };
 
 struct dc_pack {
-    int out, in; /* the two ends: we send, others read */
+    const struct dc_pack_out *out;
     int root;
-    pthread_t thread;
-    struct dc_err err; /* the thread's, until it is joined */
-
-    /* The thread's. */
     struct archive *writer;
     struct archive_entry *entry;
     struct pack_links links;
@@ -56,16 +49,12 @@ struct dc_pack {
 static la_ssize_t writer_out(struct archive *a, void *arg, const void *data, size_t len)
 {
     struct dc_pack *p = arg;
-    ssize_t n;
 
-    do
-        n = send(p->out, data, len, MSG_NOSIGNAL);
-    while (n < 0 && errno == EINTR);
-    if (n < 0) {
-        p->unwanted = true;
-        archive_set_error(a, errno, "the reader of the archive has stopped");
-    }
-    return n;
+    if (!p->unwanted && p->out->put(p->out->arg, data, len))
+        return (la_ssize_t)len;
+    p->unwanted = true;
+    archive_set_error(a, EPIPE, "the reader of the archive has stopped");
+    return -1;
 }
 
 static int writer_fail(struct dc_pack *p, struct dc_err *err)
@@ -292,15 +281,6 @@ static int tree_step(struct dc_pack *p, struct dc_err *err)
     return 0;
 }
 
-static void log_left_out(const struct dc_pack *p)
-{
-    char text[DC_LEFT_OUT_SIZE];
-
-    dc_left_out_text(&p->left, text);
-    if (text[0])
-        dc_log(DC_LOG_WARN, "archive", "something of the volume is not copied", {"what", text});
-}
-
 static int tree_write(struct dc_pack *p, struct dc_err *err)
 {
     struct stat st;
@@ -313,7 +293,6 @@ static int tree_write(struct dc_pack *p, struct dc_err *err)
     while (p->depth > 0)
         if (tree_step(p, err) != 0)
             return -1;
-    log_left_out(p);
     return archive_write_close(p->writer) == ARCHIVE_OK ? 0 : writer_fail(p, err);
 }
 
@@ -333,80 +312,29 @@ static int writer_open(struct dc_pack *p, struct dc_err *err)
     return 0;
 }
 
-static void *pack_run(void *arg)
+int dc_pack_write(const char *directory, const struct dc_pack_out *out,
+                  char ret_left_out[DC_LEFT_OUT_SIZE], struct dc_err *err)
 {
-    struct dc_pack *p = arg;
+    dc_autoclose int root = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (root < 0)
+        return dc_fail(err, tree_kind(errno), errno, "open %s", directory);
+    struct dc_pack p = {.out = out, .root = root};
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;
+    const int rc = writer_open(&p, err) == 0 ? tree_write(&p, err) : -1;
 
-    if (writer_open(p, &p->err) == 0)
-        (void)tree_write(p, &p->err); /* err says all */
-    while (p->depth > 0)
-        (void)closedir(p->level[--p->depth].dir);
-    dc_close_at(&p->out); /* first: what is freed below would make it look like a good end */
-    archive_entry_free(p->entry);
-    (void)archive_write_free(p->writer);
-    pack_links_done(&p->links);
-    free(p->chunk);
+    while (p.depth > 0)
+        (void)closedir(p.level[--p.depth].dir);
+    p.unwanted = true; /* freeing the writer would give a cut archive a good end */
+    archive_entry_free(p.entry);
+    (void)archive_write_free(p.writer);
+    pack_links_done(&p.links);
+    free(p.chunk);
     if (plain) {
         (void)uselocale(before);
         freelocale(plain);
     }
-    return NULL;
-}
-
-static void pack_free(struct dc_pack *p)
-{
-    dc_close_at(&p->in);
-    dc_close_at(&p->out);
-    dc_close_at(&p->root);
-    free(p);
-}
-
-static void pack_free_at(struct dc_pack **p)
-{
-    if (*p)
-        pack_free(*p);
-}
-
-int dc_pack_start(const char *directory, struct dc_pack **ret, struct dc_err *err)
-{
-    DC_AUTO(pack_free_at) struct dc_pack *p = calloc(1, sizeof *p);
-    int ends[2];
-
-    if (!p)
-        return dc_fail(err, DC_NO_MEMORY, 0, "pack %s", directory);
-    p->in = p->out = -1;
-    p->root = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (p->root < 0)
-        return dc_fail(err, errno == ENOENT ? DC_NOT_FOUND : tree_kind(errno), errno, "open %s",
-                       directory);
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "make a pair of sockets");
-    p->in = ends[0];
-    p->out = ends[1];
-    int rc = pthread_create(&p->thread, NULL, pack_run, p);
-    if (rc != 0)
-        return dc_fail(err, DC_NO_MEMORY, rc, "start a thread that packs");
-    *ret = dc_steal(p);
-    return 0;
-}
-
-int dc_pack_fd(const struct dc_pack *p)
-{
-    return p->in;
-}
-
-int dc_pack_end(struct dc_pack *p, struct dc_err *err)
-{
-    if (!p)
-        return 0;
-    dc_close_at(&p->in); /* a send that waits fails */
-    pthread_join(p->thread, NULL);
-    struct dc_err how = p->err;
-    pack_free(p);
-    if (how.kind == DC_OK || how.kind == DC_CANCELLED)
-        return 0;
-    *err = how;
-    return -1;
+    dc_left_out_text(&p.left, ret_left_out);
+    return rc;
 }

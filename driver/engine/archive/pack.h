@@ -8,21 +8,18 @@
  * which belongs to the file system. The tree is not to be changed meanwhile; a file that is, is noticed.
  */
 #pragma once
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/volume_content.h"
 #include "decant/err.h"
 
-struct dc_pack;
+/* Where the archive goes. put may block; false: nobody wants the rest. */
+struct dc_pack_out {
+    bool (*put)(void *arg, const void *data, size_t len);
+    void *arg;
+};
 
-/*
- * Begin, in a thread of its own, which blocks while nobody reads. NOT_FOUND, NO_MEMORY, DEVICE.
- */
-int dc_pack_start(const char *directory, struct dc_pack **ret, struct dc_err *err);
-
-/* Where the archive comes out: to be read to its end. Borrowed. */
-int dc_pack_fd(const struct dc_pack *p);
-
-/*
- * End and free it, also before its end. -1: why it could not be packed whole; that nobody wanted
- * the rest is no failure. CHANGED, UNSUPPORTED, REMOTE (what the disk says), NO_MEMORY. NULL is
- * allowed.
- */
-int dc_pack_end(struct dc_pack *p, struct dc_err *err);
+/* CANCELLED: the rest was not wanted. CHANGED, UNSUPPORTED, REMOTE (what the disk says), NO_MEMORY. */
+int dc_pack_write(const char *directory, const struct dc_pack_out *out,
+                  char ret_left_out[DC_LEFT_OUT_SIZE], struct dc_err *err);

@@ -13,11 +13,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "archive/attribute.h"
 #include "archive/confined_tree.h"
+#include "base/broker.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 
@@ -113,8 +113,15 @@ static int acl_take(struct archive_entry *e, int type, const char *value, size_t
     return 0;
 }
 
+static ssize_t attribute_get(struct archive_entry *e, int dir, const char *file,
+                             const char *name, char ret[XATTR_SIZE_MAX])
+{
+    return dc_broker() ? dc_broker()->get_attribute(archive_entry_pathname(e), name, ret)
+                       : attribute_read(dir, file, name, ret);
+}
+
 /* *room: what is left of ATTRIBUTE_BYTES. */
-static int attribute_take(struct archive_entry *e, const char *path, const char *name,
+static int attribute_take(struct archive_entry *e, int dir, const char *file, const char *name,
                           size_t *room, struct dc_left_out *left, struct dc_err *err)
 {
     const enum attribute_kind kind = attribute_kind_of(name);
@@ -128,7 +135,7 @@ static int attribute_take(struct archive_entry *e, const char *path, const char 
         dc_left_out_add(left, DC_LEFT_ATTRIBUTE, name, archive_entry_pathname(e));
         return 0;
     }
-    ssize_t len = lgetxattr(path, name, value, sizeof value);
+    ssize_t len = attribute_get(e, dir, file, name, value);
     if (len < 0)
         return errno == ENODATA
                    ? 0
@@ -166,16 +173,16 @@ static void note_flags(struct archive_entry *e, int dir, const char *name,
 int pack_attributes(struct archive_entry *e, int dir, const char *name,
                     struct dc_left_out *left, struct dc_err *err)
 {
-    char path[ATTRIBUTE_PATH], names[XATTR_LIST_MAX];
+    char names[XATTR_SIZE_MAX];
     size_t room = ATTRIBUTE_BYTES;
 
     note_flags(e, dir, name, left);
-    ssize_t len = llistxattr(attribute_path(dir, name, path), names, sizeof names);
+    ssize_t len = attribute_get(e, dir, name, "", names);
     if (len < 0)
         return errno == EOPNOTSUPP ? 0
                                    : dc_fail(err, tree_kind(errno), errno, "its attributes");
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
-        if (attribute_take(e, path, names + at, &room, left, err) != 0)
+        if (attribute_take(e, dir, name, names + at, &room, left, err) != 0)
             return -1;
     return 0;
 }

@@ -59,9 +59,9 @@ static int changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file 
                                struct dc_chain_index *index, struct dc_err *err)
 {
     struct dc_tree_cuts *cuts = &file->disk.cuts;
+    struct dc_tree_reader *tree = file->disk.disk.tree;
 
-    if (file->disk.disk.tar &&
-        dc_tree_cuts_make(&file->disk.disk, DC_CHAIN_BLOCKS_MAX, cuts, err) != 0)
+    if (tree && tree->ops->cut(tree, DC_CHAIN_BLOCKS_MAX, cuts, err) != 0)
         return -1;
     *c = (struct dc_changed_blocks){.file = file,
                                     .index = index,
@@ -686,13 +686,14 @@ static int open_push(struct push *p, struct dc_err *err)
 
     if (dc_bucket_open(&s->to, &server, &p->bucket, err) != 0 ||
         dc_bucket_check_writable(&p->bucket, err) != 0 ||
-        dc_disk_file_open(s->path, s->format, s->content, &watch, &p->file, err) != 0 ||
+        dc_disk_file_open(s->path, s->opener, s->format, s->content, &watch, &p->file, err) !=
+            0 ||
         dc_http_new(s->loop, &p->bucket.server.http, err) != 0 ||
         dc_http_route(p->bucket.server.http, &s->to, err) != 0 ||
         dc_lock_begin(&p->bucket, &s->lock, err) != 0)
         return -1;
     p->result.progress.disk_size = p->file.disk.disk.size;
-    p->result.tree = p->file.disk.disk.tar;
+    p->result.tree = p->file.disk.disk.tree;
     p->result.content = p->file.disk.disk.content;
     return s->to.key ? begin_encryption(p, err) : 0;
 }

@@ -36,6 +36,7 @@ enum dc_push_content { DC_PUSH_DISK, DC_PUSH_TREE, DC_PUSH_ANY };
 struct dc_push_spec {
     struct dc_loop *loop; /* nothing else hangs on it that needs to be quick */
     const char *path;     /* a disk, or a directory with disk.img or a tree of files */
+    const struct dc_tree_opener *opener; /* of a directory; NULL: this process reads it */
     enum dc_export_format format;
     enum dc_push_content content; /* anything else there is DC_PRECONDITION */
     const char *disk_name;        /* to a registry: of the file in the image */

@@ -99,14 +99,14 @@ static void disk_layer_close(struct dc_disk_layer *l)
     *l = (struct dc_disk_layer){0};
 }
 
-/* format: raw or qcow2. name: of the file, static. */
-static int disk_layer_open(const char *path, enum dc_export_format format, const char *name,
-                           const struct dc_export_watch *watch, struct dc_disk_layer *ret,
-                           struct dc_err *err)
+/* Its format is raw or qcow2. */
+static int disk_layer_open(const struct dc_push_spec *spec, const struct dc_export_watch *watch,
+                           struct dc_disk_layer *ret, struct dc_err *err)
 {
-    struct dc_disk_layer l = {.name = name};
+    struct dc_disk_layer l = {.name = spec->disk_name};
 
-    if (dc_disk_file_open(path, format, DC_PUSH_DISK, watch, &l.file, err) != 0)
+    if (dc_disk_file_open(spec->path, spec->opener, spec->format, DC_PUSH_DISK, watch, &l.file,
+                          err) != 0)
         return -1;
     l.plain = malloc(DC_PACKING_PIECE);
     l.packed = malloc(DC_PACKING_MAX);
@@ -492,8 +492,7 @@ static int open_layer(struct push *p, struct dc_err *err)
     const struct dc_export_watch watch = {.stopped = is_stopped, .arg = p};
 
     if (p->layer.digest ? disk_layer_rewind(&p->layer, err) != 0
-                        : disk_layer_open(p->spec->path, p->spec->format, p->spec->disk_name,
-                                          &watch, &p->layer, err) != 0)
+                        : disk_layer_open(p->spec, &watch, &p->layer, err) != 0)
         return -1;
     p->result.progress = (struct dc_push_progress){.disk_size = p->layer.file.disk.disk.size,
                                                    .retries = p->result.progress.retries};

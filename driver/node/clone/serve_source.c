@@ -7,12 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive/pack.h"
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decant/stage.h"
+#include "export/tree_stream.h"
 #include "node/agent.h"
 #include "node/clone/clone.h"
 #include "source/source.h"
@@ -28,13 +28,14 @@
 struct dc_clone_source {
     struct dc_job *job;
     const struct dc_source_volume *source_volume;
-    const char *dir;       /* of a tree; NULL: a device or disk */
-    struct dc_source *src; /* of these                          */
-    struct dc_pack *pack;  /* of a tree, while it is read       */
-    uint64_t packed;       /* so much of it has been read       */
-    bool ended;            /* ... and that is all               */
-    struct dc_err failure; /* nothing can be read any more      */
-    bool busy;             /* under the lock: a call is at it   */
+    const struct dc_tree_opener *opener;
+    const char *dir;             /* of a tree; NULL: a device or disk */
+    struct dc_source *src;       /* of these                          */
+    struct dc_tree_stream *pack; /* of a tree, while it is read       */
+    uint64_t packed;             /* so much of it has been read       */
+    bool ended;                  /* ... and that is all               */
+    struct dc_err failure;       /* nothing can be read any more      */
+    bool busy;                   /* under the lock: a call is at it   */
     struct dc_clone_source *next;
 };
 
@@ -101,7 +102,8 @@ int dc_clone_source_serve(struct dc_agent *agent, struct dc_job *job,
 {
     bool tree = !req->source_volume.block &&
                 req->msg->lend->mode == DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
-    struct dc_clone_source l = {.job = job, .source_volume = source_volume};
+    struct dc_clone_source l = {
+        .job = job, .source_volume = source_volume, .opener = &agent->trees};
     struct dc_err ignored = {0};
 
     if (tree)
@@ -113,7 +115,7 @@ int dc_clone_source_serve(struct dc_agent *agent, struct dc_job *job,
     while (!dc_job_sleep(agent->table, job, IDLE_MS))
         continue;
     remove_source(&agent->clone_sources, &l);
-    (void)dc_pack_end(l.pack, &ignored); /* nobody wants the rest */
+    (void)dc_tree_stream_end(l.pack, &ignored); /* nobody wants the rest */
     if (l.src)
         dc_stage_close(&l.src->st);
     return dc_fail(err, DC_CANCELLED, 0, "the volume is not served any more");
@@ -166,10 +168,11 @@ static int read_disk(struct dc_clone_source *l, uint64_t offset,
 
 static int pack_end(struct dc_clone_source *l, struct dc_err *err)
 {
-    struct dc_pack *pack = dc_steal(l->pack);
+    struct dc_tree_stream *pack = dc_steal(l->pack);
 
     l->ended = true;
-    return dc_pack_end(pack, err) == 0 ? 0 : dc_wrap(err, "read the volume that is copied");
+    return dc_tree_stream_end(pack, err) == 0 ? 0
+                                              : dc_wrap(err, "read the volume that is copied");
 }
 
 /* An archive is read in order; its beginning may be read again. */
@@ -186,10 +189,10 @@ static int pack_seek(struct dc_clone_source *l, uint64_t offset, struct dc_err *
             " of the archive is not available, because the archive is read in order: "
             "start over",
             offset);
-    (void)dc_pack_end(dc_steal(l->pack), &ignored);
+    (void)dc_tree_stream_end(dc_steal(l->pack), &ignored);
     l->packed = 0;
     l->ended = false;
-    return dc_pack_start(l->dir, &l->pack, err);
+    return dc_tree_stream_start(l->dir, l->opener, &l->pack, err);
 }
 
 static int read_tree(struct dc_clone_source *l, uint64_t offset,
@@ -200,7 +203,7 @@ static int read_tree(struct dc_clone_source *l, uint64_t offset,
     if (pack_seek(l, offset, err) != 0)
         return -1;
     while (!l->ended && n > 0 && r->data.len < DC_READ_VOLUME_MAX) {
-        n = read(dc_pack_fd(l->pack), r->data.data + r->data.len,
+        n = read(dc_tree_stream_fd(l->pack), r->data.data + r->data.len,
                  DC_READ_VOLUME_MAX - r->data.len);
         if (n < 0 && errno != EINTR)
             return dc_fail(err, DC_REMOTE, errno, "read the archive of the volume");

@@ -126,7 +126,7 @@ static int choose_disk(struct push_run *p, struct dc_push_spec *spec, struct dc_
         p->content.known = true;
         return errno == ENOTDIR ? 0 : dc_fail(err, DC_DEVICE, errno, "open the volume");
     }
-    if (dc_export_image_find(dir, &found, err) != 0)
+    if (dc_export_image_find(spec->path, spec->opener, &found, err) != 0)
         return -1;
     if (!found.content.known)
         return 0; /* the push refuses it */
@@ -155,6 +155,7 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     const char *format = asked[0] ? asked : image ? "qcow2" : "zstd";
     struct dc_push_spec spec = {.loop = p->loop,
                                 .path = p->job->record.source_volume.paths.target,
+                                .opener = &p->agent->trees,
                                 .format = dc_export_format_of(format, &tree),
                                 .content = DC_PUSH_ANY,
                                 .changes_since = since[0] ? since : NULL,

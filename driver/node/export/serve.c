@@ -15,7 +15,6 @@
 #include "decant/cleanup.h"
 #include "export/digest_file.h"
 #include "export/exported_file.h"
-#include "export/tree_file.h"
 #include "node/agent.h"
 #include "node/export/export.h"
 
@@ -115,7 +114,7 @@ static bool is_stopped(void *arg, struct dc_err *err)
 static void report_state(const struct dc_served_export *e)
 {
     struct dc_export_progress now = {.size = e->exported.disk.size,
-                                     .tree = e->exported.disk.tar != NULL};
+                                     .tree = e->exported.disk.tree != NULL};
 
     (void)snprintf(now.token_digest, sizeof now.token_digest, "%s", e->serve->token_digest);
     memcpy(now.digest, e->digest[DC_EXPORT_RAW], sizeof now.digest);
@@ -186,7 +185,8 @@ int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_
     const struct dc_export_watch watch = {is_stopped, &e};
 
     e.wanted[DC_EXPORT_RAW] = true;
-    if (dc_exported_open(job->record.source_volume.paths.target, &watch, &e.exported, err) != 0)
+    if (dc_exported_open(job->record.source_volume.paths.target, &agent->trees, &watch,
+                         &e.exported, err) != 0)
         return -1;
     if (make_etag(&e, err) == 0 &&
         dc_job_set_content(agent->table, job, &e.exported.disk.content, err) == 0) {
@@ -304,41 +304,28 @@ static int answer_file(const struct export_read *a, Decant__V1alpha1__ReadExport
 
 /* --- One file of a tree --- */
 
-static int read_path(const struct export_read *a, struct dc_tree_file *f,
-                     Decant__V1alpha1__ReadExportResponse *r, struct dc_err *err)
-{
-    r->ready = true;
-    r->total = f->size;
-    r->page = f->page != NULL;
-    r->etag = dc_asprintf("%.16s-%s", a->e->etag, f->version);
-    if (!r->etag)
-        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
-    if (a->req->length == 0)
-        return 0;
-    size_t cap = (size_t)DC_MIN(a->req->length, DATA_MAX);
-    r->data.data = malloc(cap);
-    if (!r->data.data)
-        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
-    if (dc_tree_file_read(f, a->req->offset, r->data.data, cap, &r->data.len, err) != 0)
-        return -1;
-    return check_unchanged(a->e, err);
-}
-
 static int answer_path(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
                        struct dc_err *err)
 {
+    struct dc_tree_reader *tree = a->e->exported.disk.tree;
+    const size_t cap = (size_t)DC_MIN(a->req->length, DATA_MAX);
     dc_autofree char *path = calloc(1, a->req->path.len + 1);
     struct dc_tree_file f;
 
-    if (!path)
+    if (check_token(a->e, a->req->token, err) != 0)
+        return -1;
+    if (!path || (cap > 0 && !(r->data.data = malloc(cap))))
         return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
     memcpy(path, a->req->path.data, a->req->path.len);
-    if (check_token(a->e, a->req->token, err) != 0 ||
-        dc_tree_file_open(&a->e->exported.disk, path + strspn(path, "/"), &f, err) != 0)
+    if (tree->ops->read_file(tree, path + strspn(path, "/"), a->req->offset, r->data.data, cap,
+                             &f, err) != 0)
         return -1;
-    int rc = read_path(a, &f, r, err);
-    dc_tree_file_close(&f);
-    return rc;
+    r->ready = true;
+    r->total = f.size;
+    r->page = f.is_page;
+    r->data.len = (size_t)f.len;
+    r->etag = dc_asprintf("%.16s-%s", a->e->etag, f.version);
+    return r->etag ? check_unchanged(a->e, err) : dc_fail(err, DC_NO_MEMORY, 0, "an answer");
 }
 
 /* It may be attached yet, or there is none. */
@@ -366,7 +353,7 @@ static int answer_kind(struct export_read *a, Decant__V1alpha1__ReadExportRespon
         a->format = dc_export_format_of(a->req->format, &tree);
     if (a->format == DC_EXPORT_FORMATS)
         return dc_fail(err, DC_BAD_INPUT, 0, "ReadExport: expected a format or a path");
-    if ((a->e->exported.disk.tar != NULL) != tree)
+    if ((a->e->exported.disk.tree != NULL) != tree)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the volume has %s; status.links has its URLs",
                        tree ? "a disk, and no other files" : "files, and no disk");
     return a->req->path.len > 0 ? answer_path(a, r, err) : answer_file(a, r, err);

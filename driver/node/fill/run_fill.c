@@ -13,7 +13,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "archive/pack.h"
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/digest.h"
@@ -22,6 +21,7 @@
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "decant/log.h"
+#include "export/tree_stream.h"
 #include "node/agent.h"
 #include "node/clone/clone.h"
 #include "node/fill/fill.h"
@@ -496,18 +496,18 @@ static int fill_files(struct fill_run *r, int lock, struct dc_err *err)
 /* All that is below a directory, by way of an archive. */
 static int copy_tree(struct fill_run *r, int lock, struct dc_err *err)
 {
-    struct dc_pack *pack = NULL;
+    struct dc_tree_stream *pack = NULL;
     struct dc_err own = {0};
 
-    if (dc_pack_start(r->tree, &pack, err) != 0)
+    if (dc_tree_stream_start(r->tree, &r->agent->trees, &pack, err) != 0)
         return -1;
     r->spec.source = (struct dc_source_spec){.kind = DC_SOURCE_STREAM,
                                              .url = "the volume",
-                                             .fd = dc_pack_fd(pack),
+                                             .fd = dc_tree_stream_fd(pack),
                                              .compression = "none"};
     r->spec.device_nodes = r->spec.outside_links = true;
     int rc = fill_tree(r, lock, err);
-    if (dc_pack_end(pack, &own) == 0)
+    if (dc_tree_stream_end(pack, &own) == 0)
         return rc;
     *err = own; /* why the archive was cut */
     return dc_wrap(err, "read the volume that is copied");

@@ -19,11 +19,11 @@
 
 #include <cmocka.h>
 
-#include "archive/pack.h"
 #include "archive/tar_file.h"
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "export/tree_stream.h"
 
 int __wrap_syncfs(int fd);
 int __wrap_syncfs(int fd)
@@ -120,12 +120,12 @@ static char *read_all(int fd, size_t *ret_len)
 
 static char *pack_stream(const char *dir, size_t *ret_len)
 {
-    struct dc_pack *p = NULL;
+    struct dc_tree_stream *p = NULL;
     struct dc_err err = {0};
 
-    assert_int_equal(dc_pack_start(dir, &p, &err), 0);
-    char *bytes = read_all(dc_pack_fd(p), ret_len);
-    if (dc_pack_end(p, &err) != 0)
+    assert_int_equal(dc_tree_stream_start(dir, NULL, &p, &err), 0);
+    char *bytes = read_all(dc_tree_stream_fd(p), ret_len);
+    if (dc_tree_stream_end(p, &err) != 0)
         fail_msg("%s", err.msg);
     return bytes;
 }
@@ -339,7 +339,7 @@ static void changed(void **state)
 {
     dc_autofree char *bytes = calloc(1, 8 * DC_MIB);
     char dir[FIXTURE_DIR], head[4096];
-    struct dc_pack *p = NULL;
+    struct dc_tree_stream *p = NULL;
     struct dc_err err = {0};
     size_t len = 0;
 
@@ -347,22 +347,22 @@ static void changed(void **state)
     fixture_dir(dir);
     memset(bytes, 'x', 8 * DC_MIB);
     put(dir, "large", bytes, 8 * DC_MIB, 0);
-    assert_int_equal(dc_pack_start(dir, &p, &err), 0);
-    assert_int_equal(read(dc_pack_fd(p), head, sizeof head), sizeof head);
+    assert_int_equal(dc_tree_stream_start(dir, NULL, &p, &err), 0);
+    assert_int_equal(read(dc_tree_stream_fd(p), head, sizeof head), sizeof head);
     put(dir, "large", "y", 1, 0);
-    free(read_all(dc_pack_fd(p), &len));
-    assert_int_equal(dc_pack_end(p, &err), -1);
+    free(read_all(dc_tree_stream_fd(p), &len));
+    assert_int_equal(dc_tree_stream_end(p, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
     assert_non_null(strstr(err.msg, "large"));
 
     /* Whoever does not want the rest is told of no failure. */
     err = (struct dc_err){0};
-    assert_int_equal(dc_pack_start(dir, &p, &err), 0);
-    assert_int_equal(read(dc_pack_fd(p), head, sizeof head), sizeof head);
-    assert_int_equal(dc_pack_end(p, &err), 0);
-    assert_int_equal(dc_pack_end(NULL, &err), 0);
+    assert_int_equal(dc_tree_stream_start(dir, NULL, &p, &err), 0);
+    assert_int_equal(read(dc_tree_stream_fd(p), head, sizeof head), sizeof head);
+    assert_int_equal(dc_tree_stream_end(p, &err), 0);
+    assert_int_equal(dc_tree_stream_end(NULL, &err), 0);
     fixture_remove(dir);
-    assert_int_equal(dc_pack_start(dir, &p, &err), -1);
+    assert_int_equal(dc_tree_stream_start(dir, NULL, &p, &err), -1);
     assert_int_equal(err.kind, DC_NOT_FOUND);
 }
 
@@ -388,7 +388,7 @@ static void many_pieces(void **state)
 static void too_deep(void **state)
 {
     char dir[FIXTURE_DIR];
-    struct dc_pack *p = NULL;
+    struct dc_tree_stream *p = NULL;
     struct dc_err err = {0};
     size_t len = 0;
 
@@ -400,9 +400,9 @@ static void too_deep(void **state)
         strncat(path, "/d", 4095 - strlen(path));
         assert_int_equal(mkdir(path, 0700), 0);
     }
-    assert_int_equal(dc_pack_start(dir, &p, &err), 0);
-    free(read_all(dc_pack_fd(p), &len));
-    assert_int_equal(dc_pack_end(p, &err), -1);
+    assert_int_equal(dc_tree_stream_start(dir, NULL, &p, &err), 0);
+    free(read_all(dc_tree_stream_fd(p), &len));
+    assert_int_equal(dc_tree_stream_end(p, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     fixture_remove(dir);
 }

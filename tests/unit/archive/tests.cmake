@@ -9,6 +9,7 @@ endforeach()
 # A kernel without openat2(2), a disk that cannot be flushed: these go through the tests.
 target_link_options(test_archive PRIVATE -Wl,--wrap=syscall -Wl,--wrap=syncfs)
 target_link_options(test_archive_meta PRIVATE -Wl,--wrap=fsetxattr -Wl,--wrap=fstatvfs -Wl,--wrap=syncfs)
+target_link_libraries(test_archive_pack PRIVATE decant_export)
 target_link_options(test_archive_pack PRIVATE -Wl,--wrap=syncfs -Wl,--wrap=llistxattr -Wl,--wrap=lgetxattr)
 target_link_options(test_archive_sink PRIVATE -Wl,--wrap=syncfs)
 foreach(call calloc fchmod fchmodat fchownat fsetxattr fstatat fstatvfs ftruncate futimens linkat malloc

@@ -10,6 +10,8 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -19,6 +21,7 @@
 
 #include "base/broker.h"
 #include "base/num.h"
+#include "confine/job.h"
 #include "confine/messages.h"
 #include "decant/cleanup.h"
 #include "source/source.h"
@@ -204,17 +207,17 @@ static int misuse_ring(const char *path)
 
 static int take_too_much(const char *nothing)
 {
-    int made = 0, ends[2];
+    int made = 0, last = -1;
 
     (void)nothing;
     MUST(syscall(SYS_mmap, NULL, 8 * DC_GIB, PROT_READ | PROT_WRITE,
                  MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1L, 0L) == -1 &&
          errno == ENOMEM);
     REFUSED(syscall(SYS_mmap, NULL, 4096L, PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1L, 0L));
-    while (made < 1000 && pipe2(ends, 0) == 0)
-        made += 2;
+    for (int fd; made < 1000 && (fd = eventfd(0, 0)) >= 0; made++)
+        last = fd;
     const int sys = errno;
-    for (int fd = ends[1]; fd > ends[1] - 8; fd--) /* the sanitizers need some */
+    for (int fd = last; fd > last - 8; fd--) /* the sanitizers need some */
         (void)close(fd);
     MUST(made < 512 && sys == EMFILE);
     return 0;
@@ -244,7 +247,8 @@ static int crash(const char *words)
 static int hang(const char *nothing)
 {
     (void)nothing;
-    return poll(NULL, 0, 600 * 1000) == 0 ? __LINE__ : 0;
+    return epoll_wait(epoll_create1(0), &(struct epoll_event){0}, 1, 600 * 1000) == 0 ? __LINE__
+                                                                                      : 0;
 }
 
 /* A message, and after it a proper end, which the parent must not get to. */
@@ -339,10 +343,10 @@ void __wrap_dc_target_close(struct dc_target *t)
     __real_dc_target_close(t);
 }
 
-bool __real_confine_filter_syscalls(bool makes_files);
-bool __wrap_confine_filter_syscalls(bool makes_files);
+bool __real_confine_filter_syscalls(const struct confine_job *job);
+bool __wrap_confine_filter_syscalls(const struct confine_job *job);
 
-bool __wrap_confine_filter_syscalls(bool makes_files)
+bool __wrap_confine_filter_syscalls(const struct confine_job *job)
 {
-    return !getenv(FAULT_NO_SECCOMP) && __real_confine_filter_syscalls(makes_files);
+    return !getenv(FAULT_NO_SECCOMP) && __real_confine_filter_syscalls(job);
 }

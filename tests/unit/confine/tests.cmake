@@ -7,3 +7,7 @@ foreach(module confine shared_child)
     target_link_options(test_${module} PRIVATE -Wl,--wrap=dc_source_open -Wl,--wrap=dc_target_close -Wl,--wrap=dc_loop_timer_arm
         -Wl,--wrap=confine_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=curl_version_info -Wl,--wrap=getaddrinfo)
 endforeach()
+
+decant_test(unit confined_tree SOURCES tree_faults.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_confine confined_child)
+target_link_options(test_confined_tree PRIVATE -Wl,--wrap=dc_tar_file_read -Wl,--wrap=dc_tree_file_read -Wl,--wrap=dc_tree_cuts_make
+    -Wl,--wrap=dc_pack_write -Wl,--wrap=confine_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=poll)

@@ -153,7 +153,7 @@ static void formats(void **state)
         struct dc_err err = {0};
 
         make_disk(&shapes[i], disk);
-        assert_int_equal(dc_exported_open(disk, &watch, &e, &err), 0);
+        assert_int_equal(dc_exported_open(disk, NULL, &watch, &e, &err), 0);
         assert_false(dc_exported_ready(&e, DC_EXPORT_QCOW2));
         /* Holes are not packed each time. */
         assert_true(e.packed[DC_EXPORT_GZIP].zeros_len > 0 &&
@@ -195,7 +195,7 @@ static void ranges(void **state)
 
     (void)state;
     make_disk(s, path_of("disk.img"));
-    assert_int_equal(dc_exported_open(path_of("disk.img"), &watch, &e, &err), 0);
+    assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
     for (unsigned f = 0; f < DC_EXPORT_FORMATS; f++) {
         assert_int_equal(dc_exported_digest(&e, f, &watch, digest, &err), 0);
         uint64_t size = dc_exported_size(&e, f);
@@ -262,7 +262,7 @@ static void tree(void **state)
     (void)state;
     (void)unlink(path_of("disk.img"));
     assert_int_equal(symlink("/etc/passwd", path_of("disk.img")), 0);
-    if (dc_exported_open(dir, &watch, &e, &err) != 0)
+    if (dc_exported_open(dir, NULL, &watch, &e, &err) != 0)
         fail_msg("%s", err.msg);
     assert_int_equal(dc_export_format_of("tar.gz", &is_tree), DC_EXPORT_GZIP);
     assert_true(is_tree);
@@ -285,7 +285,6 @@ static void tree_files(void **state)
     struct dc_tree_file f;
     struct dc_err err = {0};
     char bytes[1024] = "";
-    size_t len;
 
     (void)state;
     t_write_file(path_of("file"), "hello", 5);
@@ -293,21 +292,20 @@ static void tree_files(void **state)
     assert_int_equal(mkdir(path_of("lost+found"), 0700), 0);
     assert_int_equal(mkfifo(path_of("fifo"), 0600), 0);
     assert_int_equal(symlink("file", path_of("link")), 0);
-    assert_int_equal(dc_exported_open(dir, &watch, &e, &err), 0);
-    assert_int_equal(dc_tree_file_open(&e.disk, "./file", &f, &err), 0);
-    assert_int_equal(dc_tree_file_read(&f, 1, bytes, sizeof bytes, &len, &err), 0);
-    assert_int_equal(len, 4);
+    assert_int_equal(dc_exported_open(dir, NULL, &watch, &e, &err), 0);
+    assert_int_equal(
+        e.disk.tree->ops->read_file(e.disk.tree, "./file", 1, bytes, sizeof bytes, &f, &err),
+        0);
+    assert_int_equal(f.len, 4);
     assert_memory_equal(bytes, "ello", 4);
-    dc_tree_file_close(&f);
-    assert_int_equal(dc_tree_file_open(&e.disk, "", &f, &err), 0);
-    assert_int_equal(dc_tree_file_read(&f, 0, bytes, sizeof bytes - 1, &len, &err), 0);
+    assert_int_equal(
+        e.disk.tree->ops->read_file(e.disk.tree, "", 0, bytes, sizeof bytes - 1, &f, &err), 0);
     assert_non_null(strstr(bytes, "\n<a href=\"./%3C%26%3E/\">&#60;&#38;&#62;/</a>\n"));
     assert_non_null(strstr(bytes, "\n<a href=\"./file\">file</a>\n"));
     assert_null(strstr(bytes, "link\""));
     assert_null(strstr(bytes, "lost"));
-    dc_tree_file_close(&f);
     for (size_t i = 0; i < DC_LEN(refused); i++) {
-        if (dc_tree_file_open(&e.disk, refused[i], &f, &err) == 0)
+        if (e.disk.tree->ops->read_file(e.disk.tree, refused[i], 0, NULL, 0, &f, &err) == 0)
             fail_msg("%s", refused[i]);
         assert_int_equal(err.kind, DC_UNSUPPORTED);
         dc_err_clear(&err);
@@ -320,9 +318,9 @@ static bool is_disk(const char *volume, struct dc_volume_content *ret)
     struct dc_exported_disk e;
     struct dc_err err = {0};
 
-    if (dc_exported_open(volume, &watch, &e, &err) != 0)
+    if (dc_exported_open(volume, NULL, &watch, &e, &err) != 0)
         fail_msg("%s", err.msg);
-    bool disk = !e.disk.tar;
+    bool disk = !e.disk.tree;
     *ret = e.disk.content;
     dc_exported_close(&e);
     assert_true(ret->known && ret->has_disk_file == disk);
@@ -361,7 +359,7 @@ static void disk_or_tree(void **state)
     assert_string_equal(content.left_out, "sockets (1): \\xff\\x0a");
 
     /* For who asks for the disk all the same. */
-    assert_int_equal(dc_export_image_find(fd, &found, &err), 0);
+    assert_int_equal(dc_export_image_find(volume, NULL, &found, &err), 0);
     assert_string_equal(found.content.left_out, "files beside disk.img (1): \\xff\\x0a");
 }
 
@@ -381,7 +379,7 @@ static void changes(void **state)
 
     (void)state;
     make_disk(&shapes[4], path_of("disk.img"));
-    assert_int_equal(dc_exported_open(path_of("disk.img"), &watch, &e, &err), 0);
+    assert_int_equal(dc_exported_open(path_of("disk.img"), NULL, &watch, &e, &err), 0);
     assert_int_equal(dc_exported_digest(&e, DC_EXPORT_RAW, &one, digest, &err), -1);
     assert_int_equal(err.kind, DC_CANCELLED);
     assert_false(dc_exported_ready(&e, DC_EXPORT_QCOW2));

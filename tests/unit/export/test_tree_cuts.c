@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "export/disk.h"
 #include "export/packing.h"
 #include "export/tree_cuts.h"
 
@@ -51,14 +52,15 @@ static void blocks_grow_to_fit(void **state)
         assert_int_equal(write(fd, content, len), len);
         (void)close(fd);
     }
-    assert_int_equal(dc_export_disk_open(dir, &watch, &tree, &err), 0);
+    assert_int_equal(dc_export_disk_open(dir, NULL, &watch, &tree, &err), 0);
     for (size_t max = 64; max >= 4; max /= 2) {
         struct dc_tree_cuts c;
 
-        assert_int_equal(dc_tree_cuts_make(&tree, max, &c, &err), 0);
+        assert_int_equal(tree.tree->ops->cut(tree.tree, max, &c, &err), 0);
         assert_in_range(c.blocks, 1, max);
         assert_true(max > 16 ? c.block_pieces == 1 : c.block_pieces > 1);
         check_pieces(&c, tree.size);
+        assert_true(dc_tree_cuts_are_sound(&c, tree.size));
         dc_tree_cuts_done(&c);
     }
     dc_export_disk_close(&tree);

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+/* export/tree_reader.c - the reader that works in its own process. */
+#include "export/tree_reader.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+
+#include "archive/tar_file.h"
+#include "base/files.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+
+struct own_reader {
+    struct dc_tree_reader base;
+    struct dc_tar_file *tar; /* NULL: it is not listed */
+    char directory[];
+};
+
+static struct own_reader *own_of(struct dc_tree_reader *r)
+{
+    return dc_container_of(r, struct own_reader, base);
+}
+
+/* --- Beside disk.img --- */
+
+/* All but disk.img. */
+static int note_other_files(int dir, struct dc_left_out *left, struct dc_err *err)
+{
+    dc_autoclose int own = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DC_AUTO(dc_dir_close_at) DIR *d = own < 0 ? NULL : fdopendir(own);
+    const struct dirent *e;
+
+    if (!d)
+        return dc_fail(err, DC_DEVICE, errno, "open the directory of the volume");
+    (void)dc_steal_fd(&own);
+    while (errno = 0, (e = readdir(d)) != NULL)
+        if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
+            strcmp(e->d_name, DC_EXPORT_IMAGE) != 0 &&
+            !dc_is_unused_lost_found(dir, e->d_name, left))
+            dc_left_out_add(left, DC_LEFT_FILE, NULL, e->d_name);
+    return errno == 0 ? 0 : dc_fail(err, DC_DEVICE, errno, "read the directory of the volume");
+}
+
+/* *ret_any is set if it has some that only a tar file keeps. */
+static int note_attributes(int dir, const char *name, struct dc_left_out *left, bool *ret_any,
+                           struct dc_err *err)
+{
+    bool has;
+
+    if (dc_tar_has_attributes(dir, name, left, &has, err) != 0)
+        return dc_wrap(err, "%s", name);
+    if (has)
+        dc_left_out_add(left, DC_LEFT_ATTRIBUTE, "all", name);
+    *ret_any |= has;
+    return 0;
+}
+
+static int find_rest(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZE],
+                     bool *ret_is_all, struct dc_err *err)
+{
+    dc_autoclose int dir = open(own_of(r)->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct dc_left_out left = {0};
+    bool has_attributes = false;
+
+    if (dir < 0)
+        return dc_fail(err, DC_DEVICE, errno, "open the directory of the volume");
+    if (note_other_files(dir, &left, err) != 0 ||
+        note_attributes(dir, DC_EXPORT_IMAGE, &left, &has_attributes, err) != 0 ||
+        note_attributes(dir, ".", &left, &has_attributes, err) != 0)
+        return -1;
+    *ret_is_all = left.of[DC_LEFT_FILE].count == 0 && !has_attributes;
+    dc_left_out_text(&left, ret_left_out);
+    return 0;
+}
+
+/* --- All files --- */
+
+static int list_files(struct dc_tree_reader *r, const struct dc_export_watch *watch,
+                      uint64_t *ret_size, char ret_left_out[DC_LEFT_OUT_SIZE],
+                      struct dc_err *err)
+{
+    const struct dc_tar_watch same = {watch->stopped, watch->arg};
+    struct own_reader *own = own_of(r);
+
+    if (dc_tar_file_open(own->directory, &same, &own->tar, err) != 0)
+        return -1;
+    *ret_size = dc_tar_file_size(own->tar);
+    dc_left_out_text(dc_tar_file_left_out(own->tar), ret_left_out);
+    return 0;
+}
+
+static int read_tar(struct dc_tree_reader *r, uint64_t off, void *to, size_t len,
+                    struct dc_err *err)
+{
+    return dc_tar_file_read(own_of(r)->tar, off, to, len, err);
+}
+
+static int cut_tar(struct dc_tree_reader *r, size_t max_blocks, struct dc_tree_cuts *ret,
+                   struct dc_err *err)
+{
+    return dc_tree_cuts_make(own_of(r)->tar, max_blocks, ret, err);
+}
+
+static int read_file(struct dc_tree_reader *r, const char *path, uint64_t off, void *to,
+                     size_t cap, struct dc_tree_file *ret, struct dc_err *err)
+{
+    return dc_tree_file_read(own_of(r)->tar, path, off, to, cap, ret, err);
+}
+
+static int pack_files(struct dc_tree_reader *r, const struct dc_export_watch *watch,
+                      const struct dc_pack_out *out, char ret_left_out[DC_LEFT_OUT_SIZE],
+                      struct dc_err *err)
+{
+    (void)watch; /* each file puts something out */
+    return dc_pack_write(own_of(r)->directory, out, ret_left_out, err);
+}
+
+static int check_reader(struct dc_tree_reader *r, struct dc_err *err)
+{
+    (void)r, (void)err;
+    return 0;
+}
+
+static void close_reader(struct dc_tree_reader *r)
+{
+    dc_tar_file_close(own_of(r)->tar);
+    free(own_of(r));
+}
+
+int dc_tree_reader_open(const struct dc_tree_opener *opener, const char *directory,
+                        struct dc_tree_reader **ret, struct dc_err *err)
+{
+    static const struct dc_tree_reader_ops ops = {.find_rest = find_rest,
+                                                  .list = list_files,
+                                                  .read = read_tar,
+                                                  .cut = cut_tar,
+                                                  .read_file = read_file,
+                                                  .pack = pack_files,
+                                                  .check = check_reader,
+                                                  .close = close_reader};
+    const size_t size = strlen(directory) + 1;
+
+    if (opener)
+        return opener->open(opener->arg, directory, ret, err);
+    struct own_reader *own = calloc(1, sizeof *own + size);
+    if (!own)
+        return dc_fail(err, DC_NO_MEMORY, 0, "read %s", directory);
+    own->base.ops = &ops;
+    memcpy(own->directory, directory, size);
+    *ret = &own->base;
+    return 0;
+}
+
+void dc_tree_reader_close_at(struct dc_tree_reader **r)
+{
+    if (*r)
+        (*r)->ops->close(*r);
+    *r = NULL;
+}
