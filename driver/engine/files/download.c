@@ -15,7 +15,6 @@
 /* Each range is a request, and hubs count those. */
 #define RANGES_A_FILE 16
 #define RANGE_LEAST   (16 * DC_MIB)
-#define RANGE_MOST    DC_GIB
 
 struct open_file {
     bool is_open;
@@ -33,6 +32,7 @@ struct connection {
     bool writes;               /* the job is under way */
     bool is_opaque;            /* the ETag of the object is no MD5 */
     struct write_job job;
+    char *buffers; /* two: the job has one, and the source keeps the other */
 };
 
 struct download {
@@ -86,7 +86,7 @@ static struct open_file *open_file(struct download *d, const struct file_entry *
     f->out.entry.digest = memcpy(f->digest, e->digest, strlen(e->digest) + 1);
     f->is_open = true;
     f->readers = 0;
-    d->n_open++;
+    d->writer.backlog.expected = ++d->n_open;
     return f;
 }
 
@@ -198,7 +198,7 @@ static void take_written(struct connection *c)
         return;
     assert(f->readers == 0);
     f->is_open = false;
-    d->n_open--;
+    d->writer.backlog.expected = --d->n_open;
     d->counts.files += f->out.entry.kind == FILE_REGULAR;
     d->counts.unverified += f->out.skips_digest && f->digest[0];
 }
@@ -227,11 +227,11 @@ static void on_file_head(void *arg, const struct dc_http_head *head)
         c->is_opaque = true;
 }
 
-static struct file_gap take_range(struct open_file *f)
+static struct file_gap take_range(struct open_file *f, uint64_t limit)
 {
     const uint64_t size = f->out.entry.size;
     const uint64_t most =
-        DC_MIN(DC_MAX(dc_align_up(size / RANGES_A_FILE + 1, DC_MIB), RANGE_LEAST), RANGE_MOST);
+        DC_MIN(DC_MAX(dc_align_up(size / RANGES_A_FILE + 1, DC_MIB), RANGE_LEAST), limit);
     struct file_gap *gaps = f->begun.gaps, range = {size, size};
 
     if (f->begun.n_gaps == 0)
@@ -246,7 +246,7 @@ static struct file_gap take_range(struct open_file *f)
 static int begin_range(struct connection *c, struct open_file *f, struct dc_err *err)
 {
     struct dc_source_options options = c->d->lister->access.options;
-    const struct file_gap range = take_range(f);
+    const struct file_gap range = take_range(f, c->d->lister->ops->range_most);
 
     c->file = f;
     c->written = c->at = range.from;
@@ -259,7 +259,7 @@ static int begin_range(struct connection *c, struct open_file *f, struct dc_err 
     }
     options.window_at = c->at;
     options.window_bytes = c->end - c->at;
-    options.buffer_bytes = (size_t)DC_MIN(options.window_bytes, (uint64_t)options.buffer_bytes);
+    options.keeps = 1;
     options.on_head = on_file_head;
     options.arg = c;
     return lister_open_file(c->d->lister, &f->out.entry, &options, &c->source, err) == 0
@@ -270,9 +270,14 @@ static int begin_range(struct connection *c, struct open_file *f, struct dc_err 
 /* A source is read to its end, so that its connection serves the next one. What fails there does not matter. */
 static int pull_range(struct connection *c, struct dc_err *err)
 {
-    struct dc_span span = {.buf = c->job.buf, .cap = c->job.cap};
+    struct dc_span span = {.buf = c->job.buf, .cap = c->job.cap, .keep = true};
     struct dc_err why = {0};
     const enum dc_pull got = dc_stage_pull(&c->source->st, &span, &why);
+
+    if (span.buf)
+        c->job.buf = span.buf;
+    else
+        c->job.buf = c->buffers + (c->job.buf == c->buffers ? BUFFER_BYTES : 0);
 
     if (got == DC_PULL_SPAN) {
         assert(c->file && span.kind == DC_SPAN_DATA && span.len <= c->end - c->at);
@@ -398,7 +403,7 @@ void download_close(struct download *d)
             written_file_close(&d->files[i].out);
     }
     for (unsigned i = 0; i < d->n_connections; i++)
-        free(d->connections[i].job.buf);
+        free(d->connections[i].buffers);
     free(d);
 }
 
@@ -424,10 +429,11 @@ int download_open(struct lister *lister, const struct staging *staging, unsigned
     while (d->n_connections < connections) {
         struct connection *c = &d->connections[d->n_connections++];
 
-        *c = (struct connection){
-            .d = d,
-            .job = {.back.run = on_written, .buf = malloc(BUFFER_BYTES), .cap = BUFFER_BYTES}};
-        if (!c->job.buf)
+        c->d = d;
+        c->buffers = aligned_alloc(WRITE_BUFFER_ALIGN, 2 * BUFFER_BYTES);
+        c->job =
+            (struct write_job){.back.run = on_written, .buf = c->buffers, .cap = BUFFER_BYTES};
+        if (!c->buffers)
             return dc_fail(err, DC_NO_MEMORY, 0, "buffers for the files");
     }
     *ret = dc_steal(d);

@@ -2,8 +2,8 @@
 /*
  * files/download.h - reads the files of a list over several connections, and hands their bytes to the writer.
  *
- * A connection reads one range at a time: a small file, or a sixteenth of a large one. It has one buffer; while that is written, its
- * source goes on receiving.
+ * A connection reads one range at a time: a small file, or up to a sixteenth of a large one. It has two buffers: while one is written,
+ * its source fills the other.
  */
 #pragma once
 #include "files/lister.h"

@@ -70,15 +70,9 @@ static int begin_digest(struct written_file *f, struct dc_err *err)
     return dc_digest_add(f->digest, text, (size_t)len + 1, err);
 }
 
-static int add_bytes(struct file_writer *w, struct written_file *f, const char *data,
-                     size_t len, struct dc_err *err)
+static int add_bytes(struct written_file *f, const char *data, size_t len, struct dc_err *err)
 {
     f->summed += len;
-    if (w->batches_md5 && len >= MD5_BATCH_LEAST && has_algorithm(f, MD5)) {
-        md5_batch_add(&w->md5, f->thread,
-                      (struct dc_digest_part){f->digest, (const uint8_t *)data, len});
-        return 0;
-    }
     if (f->digest)
         return dc_digest_add(f->digest, data, len, err);
     f->crc = dc_crc32c_add(f->crc, (const uint8_t *)data, len);
@@ -89,7 +83,7 @@ static int sum_job(struct file_writer *w, struct write_job *job, struct dc_err *
 {
     struct written_file *f = job->file;
 
-    if (job->off == f->summed && add_bytes(w, f, job->buf, job->len, err) != 0)
+    if (job->off == f->summed && add_bytes(f, job->buf, job->len, err) != 0)
         return -1;
     while (f->summed < job->complete) {
         const size_t len = (size_t)DC_MIN((uint64_t)job->cap, job->complete - f->summed);
@@ -98,10 +92,29 @@ static int sum_job(struct file_writer *w, struct write_job *job, struct dc_err *
             return dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
         if (dc_file_read_at(f->fd, job->buf, len, f->summed) < len)
             return dc_fail(err, DC_DEVICE, errno, "read it back");
-        if (add_bytes(w, f, job->buf, len, err) != 0)
+        if (add_bytes(f, job->buf, len, err) != 0)
             return -1;
     }
     return 0;
+}
+
+static int sum_by_backlog(struct file_writer *w, const struct write_job *job,
+                          struct dc_err *err)
+{
+    struct written_file *f = job->file;
+    struct md5_chunks *chunks = &w->chunks[f->thread];
+    int rc = 0;
+
+    if (f->skips_digest) {
+        md5_backlog_leave(&w->backlog, &f->md5);
+    } else {
+        f->summed = md5_backlog_advance(&w->backlog, &f->md5, job->complete, chunks);
+        if (job->complete < f->entry.size)
+            return 0;
+        rc = md5_backlog_finish(&w->backlog, &f->md5, &w->stop, chunks, err);
+    }
+    f->md5.digest = NULL;
+    return rc;
 }
 
 static int compare_digest(const struct written_file *f, struct dc_err *err)
@@ -161,6 +174,17 @@ static int open_file(struct tree *t, const struct write_job *job, struct dc_err 
     return 0;
 }
 
+/* A file that comes in one piece is summed from its buffer. */
+static void join_backlog(struct file_writer *w, const struct write_job *job)
+{
+    struct written_file *f = job->file;
+
+    if (!w->chunks || !has_algorithm(f, MD5) || job->len == f->entry.size)
+        return;
+    f->md5 = (struct md5_file){.fd = f->fd, .digest = f->digest};
+    md5_backlog_join(&w->backlog, &f->md5);
+}
+
 static int finish_file(const struct file_writer *w, struct written_file *f, struct dc_err *err)
 {
     const mode_t mode = file_meta_mode(w->meta, f->frame && f->frame->is_executable);
@@ -192,16 +216,20 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
     const bool is_text = f->entry.kind == FILE_TEXT;
     const size_t len = is_text ? strlen(f->entry.version) : job->len;
 
-    if (f->fd < 0 && open_file(t, job, err) != 0)
-        return -1;
+    if (f->fd < 0) {
+        if (open_file(t, job, err) != 0)
+            return -1;
+        join_backlog(w, job);
+    }
     if (dc_file_write_at(f->fd, is_text ? f->entry.version : job->buf, len, job->off) < len)
         return dc_fail(err, tree_kind(errno), errno, "write its bytes at %" PRIu64, job->off);
     if (f->entry.size > WRITE_BEHIND && len > 0) /* the flush tells what fails */
         (void)sync_file_range(f->fd, (off_t)job->off, (off_t)len, SYNC_FILE_RANGE_WRITE);
     f->skips_digest |= job->skips_digest;
-    if (!f->skips_digest && sum_job(w, job, err) != 0)
+    if (f->md5.digest ? sum_by_backlog(w, job, err) != 0
+                      : !f->skips_digest && sum_job(w, job, err) != 0)
         return -1;
-    drop_pages(f, job->complete);
+    drop_pages(f, f->skips_digest ? job->complete : f->summed);
     return job->complete == f->entry.size ? finish_file(w, f, err) : 0;
 }
 
@@ -225,12 +253,14 @@ static void run_thread(void *arg, unsigned index)
 int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
                      const struct file_meta *meta, struct dc_err *err)
 {
-    _Static_assert(DC_THREADS_MAX <= DC_MD5_LANES, "each thread has a lane");
     cpu_set_t processors;
 
-    w->batches_md5 = sched_getaffinity(0, sizeof processors, &processors) == 0 &&
-                     CPU_COUNT(&processors) <= DC_THREADS_MAX;
-    md5_batch_init(&w->md5);
+    if (sched_getaffinity(0, sizeof processors, &processors) == 0 &&
+        CPU_COUNT(&processors) <= DC_THREADS_MAX)
+        w->chunks = aligned_alloc(WRITE_BUFFER_ALIGN,
+                                  DC_THREADS_MAX *
+                                      sizeof *w->chunks); /* it is slower without, no more */
+    md5_backlog_init(&w->backlog);
     w->loop = loop;
     w->meta = meta;
     w->threads = (struct dc_threads){.run = run_thread, .arg = w};
@@ -256,7 +286,8 @@ void file_writer_close(struct file_writer *w)
     for (unsigned i = 0; i < DC_THREADS_MAX; i++)
         dc_channel_end(&w->jobs[i]);
     dc_threads_join(&w->threads);
-    md5_batch_done(&w->md5);
+    md5_backlog_done(&w->backlog);
+    free(w->chunks);
     for (unsigned i = 0; i < DC_THREADS_MAX; i++) {
         dc_channel_done(&w->jobs[i]);
         tree_close(&w->trees[i]);

@@ -3,7 +3,8 @@
  * files/file_writer.h - threads that create, write and verify files.
  *
  * All jobs of one file go to one thread, and come back in their order. Its digest is computed from the buffers as long as they follow
- * each other; what came by other connections, or in an earlier run, is read back from the file.
+ * each other; what came by other connections, or in an earlier run, is read back from the file. So are all bytes for
+ * md5_backlog.h.
  */
 #pragma once
 #include <sys/types.h>
@@ -12,7 +13,7 @@
 #include "base/thread.h"
 #include "decant/loop.h"
 #include "files/file_list.h"
-#include "files/md5_batch.h"
+#include "files/md5_backlog.h"
 #include "files/single_file.h"
 
 struct file_meta {
@@ -36,13 +37,17 @@ struct written_file {
     int fd; /* begins as -1 */
     struct dc_digest *digest;
     uint32_t crc;
-    uint64_t summed;  /* bytes */
-    uint64_t dropped; /* from the page cache, up to here */
+    uint64_t summed;     /* bytes */
+    uint64_t dropped;    /* from the page cache, up to here */
+    struct md5_file md5; /* with a digest while it is in the backlog */
     bool skips_digest;
     struct dc_err err;
 };
 /* Of one whose last job will not come. */
 void written_file_close(struct written_file *f);
+
+/* Some of AMD's processors copy from and to the page cache at a third of their speed unless the buffer begins with a page. */
+#define WRITE_BUFFER_ALIGN 4096
 
 struct write_job {
     struct dc_link link;
@@ -64,8 +69,9 @@ struct file_writer {
     struct dc_threads threads;
     struct dc_channel jobs[DC_THREADS_MAX];
     struct tree trees[DC_THREADS_MAX];
-    bool batches_md5; /* there are no processors to spare for the threads */
-    struct md5_batch md5;
+    struct md5_backlog backlog;
+    struct md5_chunks
+        *chunks; /* for each thread; NULL: there are processors to spare, and no backlog */
 };
 
 /* Below the directory root, with up to DC_THREADS_MAX threads. w is zeroed, and is closed also after a failure. */

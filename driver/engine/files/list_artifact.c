@@ -304,6 +304,7 @@ static void close_artifact(struct lister *l)
 
 static const struct lister_ops artifact_ops = {
     .name = "artifact",
+    .range_most = DC_GIB,
     .take_page = take_part,
     .explain_page = explain_part,
     .address = address_layer,

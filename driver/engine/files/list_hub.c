@@ -283,6 +283,7 @@ static void close_hub(struct lister *l)
 
 static const struct lister_ops hub_ops = {
     .name = "hub",
+    .range_most = DC_GIB,
     .take_page = take_hub_page,
     .explain_page = explain_hub_page,
     .address = address_file,

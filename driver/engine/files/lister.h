@@ -40,6 +40,8 @@ struct lister;
 
 struct lister_ops {
     const char *name;
+    /* Bytes of one request. What arrives out of order is read back for its digest: from memory if ranges are short. */
+    uint64_t range_most;
     /* Take a whole page, which may be changed, and ask for the next one or set `ended`. */
     int (*take_page)(struct lister *l, char *page, struct dc_err *err);
     /* A page has not come, or was not taken: say better why, or clear *err and ask for another. */

@@ -2,4 +2,4 @@
 decant_test(unit files_fill SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
     LINK decant_fill)
 target_link_options(test_files_fill PRIVATE -Wl,--wrap=syncfs -Wl,--wrap=renameat)
-decant_test(unit md5_batch LINK decant_files)
+decant_test(unit md5_backlog LINK decant_files)
