@@ -20,6 +20,7 @@ struct open_file {
     bool is_open;
     struct begun_file begun; /* its gaps are those that no connection has taken */
     unsigned readers;
+    uint64_t summed; /* as the last job has told */
     struct written_file out;
     char path[PATH_MAX], version[FILE_VERSION_SIZE], digest[DC_DIGEST_TEXT];
 };
@@ -86,6 +87,7 @@ static struct open_file *open_file(struct download *d, const struct file_entry *
     f->out.entry.digest = memcpy(f->digest, e->digest, strlen(e->digest) + 1);
     f->is_open = true;
     f->readers = 0;
+    f->summed = 0;
     d->writer.backlog.expected = ++d->n_open;
     return f;
 }
@@ -128,6 +130,13 @@ static int reopen_files(struct download *d, const struct resume_point *point,
     return 0;
 }
 
+/* Bytes that are asked for and not in its digest. Files that are alike in this have their MD5s computed together. */
+static uint64_t count_ahead(const struct open_file *f)
+{
+    return f->readers == 0 ? 0
+                           : f->begun.gaps[0].from - DC_MIN(f->summed, f->begun.gaps[0].from);
+}
+
 /* *ret NULL: no file needs a connection. One without bytes to read needs one for its last job. */
 static int choose_file(struct download *d, struct open_file **ret, struct dc_err *err)
 {
@@ -138,7 +147,7 @@ static int choose_file(struct download *d, struct open_file **ret, struct dc_err
         if (!f->is_open || (f->begun.n_gaps == 0 && f->readers > 0))
             continue;
         wanting++;
-        best = !best || f->readers < best->readers ? f : best;
+        best = !best || count_ahead(f) < count_ahead(best) ? f : best;
     }
     if ((!best || best->readers > 0) && wanting < d->writer.threads.n &&
         d->n_open < FILES_OPEN_MAX && open_next_file(d, &next, err) != 0)
@@ -188,6 +197,7 @@ static void take_written(struct connection *c)
     struct download *d = c->d;
     struct open_file *f = c->file;
 
+    f->summed = c->job.summed;
     c->written = c->at;
     d->counts.written += c->job.len;
     if (c->written < c->end)

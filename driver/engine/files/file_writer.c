@@ -229,7 +229,8 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
     if (f->md5.digest ? sum_by_backlog(w, job, err) != 0
                       : !f->skips_digest && sum_job(w, job, err) != 0)
         return -1;
-    drop_pages(f, f->skips_digest ? job->complete : f->summed);
+    job->summed = f->skips_digest ? job->complete : f->summed;
+    drop_pages(f, job->summed);
     return job->complete == f->entry.size ? finish_file(w, f, err) : 0;
 }
 

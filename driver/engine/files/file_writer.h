@@ -58,6 +58,7 @@ struct write_job {
     uint64_t off;
     uint64_t
         complete; /* all bytes before this are written with it; the size: it is the last job */
+    uint64_t summed;   /* set by the thread: bytes that it will not read back any more */
     bool skips_digest; /* what the list has as the digest is none */
     struct dc_err err;
 };

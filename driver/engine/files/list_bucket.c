@@ -298,7 +298,7 @@ static void close_bucket(struct lister *l)
 
 static const struct lister_ops s3_ops = {
     .name = "s3",
-    .range_most = 32 * DC_MIB,
+    .range_most = 16 * DC_MIB,
     .take_page = take_s3_page,
     .explain_page = explain_s3_page,
     .address = address_object,
@@ -308,7 +308,7 @@ static const struct lister_ops s3_ops = {
 
 static const struct lister_ops google_ops = {
     .name = "google",
-    .range_most = 32 * DC_MIB,
+    .range_most = 16 * DC_MIB,
     .take_page = take_google_page,
     .explain_page = explain_google_page,
     .address = address_object,
