@@ -69,13 +69,6 @@ static const unsigned of_engine[] = {
     SYS_rseq,
     SYS_exit,
     SYS_getrandom,
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    SYS_sigaltstack,
-    SYS_sched_yield,
-    SYS_nanosleep,
-    SYS_clock_nanosleep,
-    SYS_rt_sigaction,
-#endif
 };
 
 /* For a source on a server: libcurl and libnbd, with the sockets that the parent has connected. */
@@ -102,6 +95,16 @@ static const unsigned of_making[] = {SYS_openat,          SYS_openat2,
                                      SYS_fsetxattr,       SYS_lsetxattr,
                                      SYS_flock,           SYS_syncfs,
                                      SYS_sync_file_range, SYS_geteuid};
+
+/* What the runtime of a sanitizer calls. */
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define IS_SANITIZED true
+#else
+#define IS_SANITIZED false
+#endif
+static const unsigned of_sanitizers[] = {
+    SYS_sigaltstack,  SYS_sched_yield,     SYS_nanosleep, SYS_clock_nanosleep, SYS_rt_sigaction,
+    SYS_rt_sigreturn, SYS_set_robust_list, SYS_pipe2,     SYS_gettimeofday,    SYS_getrandom};
 
 /* --- With some arguments --- */
 
@@ -171,6 +174,11 @@ static const struct rule rules_of_network[] = {
 /* The flags of openat2(2) are in memory; confined_tree.h does without it. */
 static const struct rule rules_of_reading[] = {
     {SYS_openat, {LACKS(2, O_ACCMODE | O_CREAT | O_TRUNC)}},
+};
+
+static const struct rule rules_of_sanitizers[] = {
+    {SYS_prlimit64, {IS(0, 0)}},
+    {SYS_mprotect, {LACKS(2, PROT_EXEC)}},
 };
 
 /* --- The filter --- */
@@ -244,6 +252,7 @@ bool confine_filter_syscalls(const struct confine_job *job)
     add_load(&f, offsetof(struct seccomp_data, nr));
     add_calls(&f, of_network, has_network ? DC_LEN(of_network) : 0);
     add_calls(&f, of_all, DC_LEN(of_all));
+    add_calls(&f, of_sanitizers, IS_SANITIZED ? DC_LEN(of_sanitizers) : 0);
     add_calls(&f, of_engine, reads_tree ? 0 : DC_LEN(of_engine));
     add_calls(&f, of_reading, confine_job_opens_files(job) ? DC_LEN(of_reading) : 0);
     add_calls(&f, of_making, confine_job_has_directory(job) ? DC_LEN(of_making) : 0);
@@ -254,6 +263,7 @@ bool confine_filter_syscalls(const struct confine_job *job)
     add_rules(&f, rules_of_engine, reads_tree ? 0 : DC_LEN(rules_of_engine));
     add_rules(&f, rules_of_network, has_network ? DC_LEN(rules_of_network) : 0);
     add_rules(&f, rules_of_reading, reads_tree ? DC_LEN(rules_of_reading) : 0);
+    add_rules(&f, rules_of_sanitizers, IS_SANITIZED ? DC_LEN(rules_of_sanitizers) : 0);
     add_rule(&f, &own_abort);
     add_result(&f, SECCOMP_RET_ERRNO | EPERM);
 

@@ -28,7 +28,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
         memset((char *)&m + at, data[3], DC_MIN((size_t)data[2], sizeof m - at));
     }
-    if (!confine_message_check(&m) || (m.type != CONFINE_PROGRESS && m.type != CONFINE_DONE))
+    if (!confine_message_check(&m))
+        return 0;
+    if (m.type == CONFINE_RESULT) {
+        check_shown(m.result.error.text, sizeof m.result.error.text);
+        check_shown(m.result.left_out, sizeof m.result.left_out);
+        check_shown(m.result.file.version, sizeof m.result.file.version);
+        assert(!strchr(m.result.file.version, '"'));
+    }
+    if (m.type != CONFINE_PROGRESS && m.type != CONFINE_DONE)
         return 0;
     confine_error_unpack(&r->error, &err);
     assert(dc_err_reason(err.kind) && dc_remedy_code(dc_err_remedy(&err)));
