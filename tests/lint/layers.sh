@@ -7,7 +7,7 @@ table=tests/lint/layers.txt
 
 # What comes with the C library and the kernel and is open to all.
 system='alloca|arpa/.*|asm/.*|assert|byteswap|ctype|dirent|dlfcn|endian|err|errno|execinfo|fcntl|float|fts'
-system+='|fnmatch|ftw|getopt|glob|grp|ifaddrs|inttypes|iso646|libgen|limits|linux/.*|locale'
+system+='|fnmatch|ftw|getopt|glob|grp|iconv|ifaddrs|inttypes|iso646|libgen|limits|linux/.*|locale'
 system+='|malloc|math|mntent|net/.*|netdb|netinet/.*|poll|pthread|pwd|regex|sched|search|semaphore'
 system+='|setjmp|signal|spawn|std[a-z]*|string|strings|sys/.*|syscall|sysexits|syslog|termios'
 system+='|threads|time|uchar|ucontext|unistd|utime|wchar|wctype|features|net/if'
