@@ -255,7 +255,6 @@ static const char *get_authorities(bool of_curl)
     return known;
 }
 
-/* NULL: there is no memory for it. */
 struct confine_window *confine_get_window(void)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;

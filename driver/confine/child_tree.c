@@ -16,15 +16,14 @@ struct tree_server {
     size_t held; /* bytes of output in the window */
 };
 
-/* False: the parent wants no more. */
-static bool flush_output(struct tree_server *s)
+/* A parent that wants no more kills it. */
+static void flush_output(struct tree_server *s)
 {
     const struct confine_message m = {.type = CONFINE_OUTPUT, .number = (uint32_t)s->held};
     struct confine_answer answer;
 
     s->held = 0;
     (void)confine_ask_parent(&m, &answer);
-    return answer.yes;
 }
 
 static bool put_output(void *arg, const void *data, size_t len)
@@ -35,8 +34,8 @@ static bool put_output(void *arg, const void *data, size_t len)
         n = DC_MIN(len - done, sizeof s->window->pulled - s->held);
         memcpy(s->window->pulled + s->held, (const char *)data + done, n);
         s->held += n;
-        if (s->held == sizeof s->window->pulled && !flush_output(s))
-            return false;
+        if (s->held == sizeof s->window->pulled)
+            flush_output(s);
     }
     return true;
 }
@@ -93,7 +92,7 @@ static void run_call(struct tree_server *s, const struct confine_call *call,
         break;
     }
     if (s->held > 0)
-        (void)flush_output(s);
+        flush_output(s);
 }
 
 void confine_serve_tree(const struct dc_err *failed)

@@ -58,7 +58,7 @@ enum confine_type {
 
     /* Of a child that reads a tree, beside READY and OPEN_WINDOW. */
     CONFINE_GET_ATTRIBUTE, /* text: the entry. Name and value are in the window, and pulled.len has its bytes */
-    CONFINE_OUTPUT, /* number: bytes in the window. `yes`: more are wanted */
+    CONFINE_OUTPUT, /* number: bytes in the window. Answered once they are taken */
     CONFINE_RESULT, /* result; not answered */
     CONFINE_TYPES,
 };

@@ -147,8 +147,6 @@ static int find_disk(struct confine_requests *r, struct dc_err *err)
     return fd >= 0 ? fd : dc_fail(err, DC_NO_MEMORY, errno, "path of the disk");
 }
 
-/* --- The window --- */
-
 /* --- The target --- */
 
 /* Answers 0 or an errno. */

@@ -147,15 +147,13 @@ static int serve_request(struct confined_tree *t, const struct dc_pack_out *out,
     dc_autoclose int fd = -1;
 
     memset(&answer, 0, sizeof answer); /* nothing of this stack goes to the child */
-    if (t->got.type == CONFINE_OPEN_WINDOW && !t->window)
+    if (t->got.type == CONFINE_OPEN_WINDOW && !t->window) {
         fd = confine_window_open(&t->window);
-    else if (t->got.type == CONFINE_GET_ATTRIBUTE && t->window)
+    } else if (t->got.type == CONFINE_GET_ATTRIBUTE && t->window) {
         pass_attribute(t, &answer);
-    else if (t->got.type == CONFINE_OUTPUT && t->window && out)
-        answer.yes = out->put(out->arg, t->window->pulled, t->got.number);
-    else
+    } else if (t->got.type != CONFINE_OUTPUT || !t->window || !out) {
         return end_for_lie(t, err);
-    if (t->got.type == CONFINE_OUTPUT && !answer.yes) {
+    } else if (!out->put(out->arg, t->window->pulled, t->got.number)) {
         (void)dc_fail(err, DC_CANCELLED, 0, "the rest of " INPUT " is not wanted");
         return end_child(t, err);
     }

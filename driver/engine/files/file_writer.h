@@ -46,7 +46,7 @@ struct written_file {
 /* Of one whose last job will not come. */
 void written_file_close(struct written_file *f);
 
-/* Some of AMD's processors copy from and to the page cache at a third of their speed unless the buffer begins with a page. */
+/* On an AMD EPYC, reading from the page cache was much slower into buffers from malloc than into these. */
 #define WRITE_BUFFER_ALIGN 4096
 
 struct write_job {
