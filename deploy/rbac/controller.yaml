@@ -203,7 +203,7 @@ rules:
     resources: [leases]
     resourceNames: [decant-controller]
     verbs: [get, update]
-  # The certificates of controller and agents: created by the permission for all namespaces, renewed here.
+  # The certificates of controller and agents: created by the permission for all namespaces, watched and renewed here.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames:
@@ -212,7 +212,7 @@ rules:
       - decant-node-tls
       - decant-gateway-tls
       - decant-upload-tls
-    verbs: [update]
+    verbs: [list, watch, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

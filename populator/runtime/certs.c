@@ -12,11 +12,14 @@
 #include "base/secret_text.h"
 #include "decant/log.h"
 #include "kube/transport.h"
+#include "kube/watch.h"
 #include "runtime/cert_secrets.h"
 #include "runtime/names.h"
 
-/* How soon a Secret that somebody has changed or deleted is seen: it is not watched. */
+/* How soon a Secret that somebody has changed or deleted is seen while it cannot be watched. */
 #define LOOK_S 60
+/* ... and otherwise: timers do not follow a wall clock that is set, and certificates do. */
+#define WATCHED_LOOK_S 3600
 /* After what has failed, as the API server being away. */
 #define AGAIN_MS 5000
 
@@ -30,6 +33,8 @@ struct dc_certs {
     struct dc_certs_spec spec;
     struct dc_loop_timer timer;
     struct dc_kube_call *call;
+    struct dc_kube_watch *watch[SECRETS];
+    bool outdated;              /* a Secret has changed since this look began            */
     unsigned at;                /* which of the Secrets the call is about                */
     enum dc_rotation_step step; /* what is being written                                 */
     json_t *object[SECRETS];    /* as seen last, without data; NULL: it is not there     */
@@ -140,6 +145,27 @@ const char *dc_certs_edge_ca(const struct dc_certs *c)
     return c->edge_ca;
 }
 
+static bool is_watched(const struct dc_certs *c)
+{
+    struct dc_kube_watch_stats stats;
+
+    for (size_t i = 0; i < SECRETS; i++) {
+        if (!c->watch[i])
+            return false;
+        dc_kube_watch_stats(c->watch[i], &stats);
+        if (!stats.connected)
+            return false;
+    }
+    return true;
+}
+
+static uint64_t rest_ms(const struct dc_certs *c, int64_t due_in_s)
+{
+    int64_t most = c->outdated ? 1 : is_watched(c) ? WATCHED_LOOK_S : LOOK_S;
+
+    return (uint64_t)DC_MIN(DC_MAX(due_in_s, 1), most) * 1000;
+}
+
 static void end_round(struct dc_certs *c, uint64_t wait_ms)
 {
     use_own(c);
@@ -235,7 +261,7 @@ static void decide_step(struct dc_certs *c)
     c->step = dc_rotation_next(&c->state, &c->spec.lifetimes, now, &due);
     if (c->step == DC_ROTATION_REST) {
         warn_foreign(c);
-        end_round(c, (uint64_t)DC_MIN(DC_MAX(due - now, 1), LOOK_S) * 1000);
+        end_round(c, rest_ms(c, due - now));
         return;
     }
     c->at = c->step == DC_ROTATION_LEAF_CONTROLLER ? CONTROLLER
@@ -297,12 +323,54 @@ static void read_secrets(struct dc_certs *c)
         c->object[i] = NULL;
     }
     c->at = CA;
+    c->outdated = false;
     read_one(c);
 }
 
 static void on_time(struct dc_loop_timer *t)
 {
     read_secrets(dc_container_of(t, struct dc_certs, timer));
+}
+
+/* --- Watching --- */
+
+static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    struct dc_certs *c = arg;
+
+    (void)change;
+    (void)old;
+    (void)now;
+    c->outdated = true;
+    if (!c->call)
+        dc_loop_timer_arm(c->spec.loop, &c->timer, 0);
+}
+
+static void on_trouble(void *arg, const struct dc_err *err)
+{
+    struct dc_certs *c = arg;
+
+    dc_log_err(DC_LOG_WARN, "control", "ignoring: a watch failed and is tried again", err,
+               NULL);
+    if (!c->call && c->timer.at_ns > dc_clock_ns() + LOOK_S * DC_NS_PER_S)
+        dc_loop_timer_arm(c->spec.loop, &c->timer, LOOK_S * 1000);
+}
+
+/* One for each name: RBAC allows a list of some Secrets only with a selector for one of them. */
+static void watch_secret(struct dc_certs *c, size_t i)
+{
+    const struct dc_kube_watch_events events = {
+        .changed = on_changed, .trouble = on_trouble, .arg = c};
+    char selector[64];
+    struct dc_err err = {0};
+
+    (void)snprintf(selector, sizeof selector, "metadata.name=%s", names[i]);
+    const struct dc_kube_watch_spec spec = {.kind = DC_KUBE_SECRET,
+                                            .ns = c->spec.ns,
+                                            .field_selector = selector,
+                                            .metadata_only = true};
+    if (dc_kube_watch_start(c->spec.kube, &spec, &events, &c->watch[i], &err) != 0)
+        dc_log_err(DC_LOG_WARN, "control", "ignoring: a Secret is not watched", &err, NULL);
 }
 
 /* --- From outside --- */
@@ -321,6 +389,9 @@ int dc_certs_new(const struct dc_certs_spec *spec, struct dc_certs **ret, struct
 
 void dc_certs_lead(struct dc_certs *c)
 {
+    for (size_t i = 0; c->spec.watches && i < SECRETS; i++)
+        if (!c->watch[i])
+            watch_secret(c, i);
     if (!c->call && !c->timer.armed)
         read_secrets(c);
 }
@@ -337,8 +408,10 @@ void dc_certs_free(struct dc_certs *c)
     dc_kube_cancel(c->call);
     dc_loop_timer_disarm(c->spec.loop, &c->timer);
     dc_rotation_done(&c->state);
-    for (size_t i = 0; i < SECRETS; i++)
+    for (size_t i = 0; i < SECRETS; i++) {
+        dc_kube_watch_stop(c->watch[i]);
         json_decref(c->object[i]);
+    }
     forget_own(c);
     free(c->edge_ca);
     free(c);

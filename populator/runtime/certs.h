@@ -10,7 +10,7 @@
  *     decant-upload-tls      what people's clients see of it, where nobody has brought another one
  *
  *     read the five -> what is next -> write one, if it is still what was read -> what is next
- *         -> ... -> nothing: forget the keys, look again later
+ *         -> ... -> nothing: forget the keys, look again when one changes or is due
  *
  * A Secret without our label was brought by somebody: it is used and never written. What fails
  * is told in the log and tried again; certificates that are there stay in use meanwhile.
@@ -33,6 +33,7 @@ struct dc_certs_spec {
     struct dc_kube *kube;
     const char *ns; /* of the Secrets; borrowed */
     struct dc_lifetimes lifetimes;
+    bool watches;           /* false: it looks at the Secrets each minute */
     const char *edge_names; /* "DNS:...": of decant-gateway to people; borrowed; NULL: none */
     struct dc_rpc_identity *identity; /* gets this controller's */
     /* Optional. Once: the identity is there, or the log says why it is not. */

@@ -81,6 +81,7 @@ static int start_certs(struct dc_runtime *rt, struct dc_err *err)
         .kube = rt->kube,
         .ns = rt->config->ns,
         .lifetimes = rt->config->lifetimes,
+        .watches = true,
         .edge_names = rt->edge_names,
         .identity = rt->identity,
         .edge_ca = on_edge_ca,

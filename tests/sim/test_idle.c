@@ -15,10 +15,9 @@
 
 /* Longer than the runtime's 10 minutes between two reconciles; a missing kind is asked for after an hour. */
 #define IDLE_MINUTES 45u
-#define CERTIFICATES 5u
 
 /* Watches are not counted. */
-static void expect_silence(size_t secret_reads)
+static void expect_silence(void)
 {
     static size_t before[DC_KUBE_DELETE + 1][DC_KUBE_KINDS];
 
@@ -30,9 +29,8 @@ static void expect_silence(size_t secret_reads)
     for (unsigned verb = 0; verb <= DC_KUBE_DELETE; verb++) {
         for (int kind = 0; kind < DC_KUBE_KINDS; kind++) {
             size_t sent = sim_requests(verb, kind) - before[verb][kind];
-            size_t most = verb == DC_KUBE_GET && kind == DC_KUBE_SECRET ? secret_reads : 0;
 
-            sim_require(kind == DC_KUBE_LEASE || sent <= most, "%zu requests for %s", sent,
+            sim_require(kind == DC_KUBE_LEASE || sent == 0, "%zu requests for %s", sent,
                         dc_kube_resource(kind)->plural);
         }
     }
@@ -52,7 +50,7 @@ static void leave_work_behind(void)
 static void rest_with_all_kinds(void)
 {
     leave_work_behind();
-    expect_silence(0);
+    expect_silence();
 }
 
 static void rest_without_optional_kinds(void)
@@ -69,12 +67,14 @@ static void rest_without_optional_kinds(void)
         sim_install_kind(optional[i], false);
     sim_start_controller(NULL);
     leave_work_behind();
-    expect_silence(0);
+    expect_silence();
 }
 
 static void rest_with_own_certificates(void)
 {
-    expect_silence((size_t)CERTIFICATES * IDLE_MINUTES);
+    expect_silence();
+    sim_delete(sim_get(DC_KUBE_SECRET, "decant-system", "decant-node-tls"));
+    sim_within(10 * SIM_SECOND, sim_get(DC_KUBE_SECRET, "decant-system", "decant-node-tls"));
 }
 
 static struct dc_claims_settings claims = {
