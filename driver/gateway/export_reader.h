@@ -2,7 +2,7 @@
 /*
  * gateway/export_reader.h - the bytes of an exported file, from the agent that has the volume.
  *
- * The VolumeExport's status says which agent that is. One piece comes while the one before is sent on, and each has
+ * The VolumeExport's status says which agent that is. Three pieces come while the one before is sent on, and each has
  * 512 KiB at most: that is all that a download needs here. An agent that is started again, or another one, goes on
  * in the same place while the file is the same.
  */
@@ -16,7 +16,7 @@
 #include "gateway/download_request.h"
 #include "proto/decant.pb-c.h"
 
-#define DC_GW_AHEAD 2 /* on their way at once */
+#define DC_GW_AHEAD 4 /* on their way at once */
 
 struct dc_gw_export_piece {
     bool asked, over;        /* asked for; answered, under the lock */

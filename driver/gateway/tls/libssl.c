@@ -9,9 +9,13 @@
  * CivetWeb also asks the system three times for each record of 16 KiB: is there anything, the
  * record's head, the record. Here records are read as many at once as have come. CivetWeb must then
  * not wait for the socket while something is left that has been read, so that counts as pending;
- * when it is a part of a record, it is SSL_read() that waits for the rest.
+ * when it is a part of a record, it is SSL_read() that waits for the rest. In the other direction, the
+ * records of one write share TCP segments.
  */
+#include <errno.h>
 #include <limits.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <stdbool.h>
@@ -70,4 +74,26 @@ PUBLIC int SSL_read(SSL *ssl, void *buf, int num)
         (void)poll(&pfd, 1, WAIT_MS);
     }
     return -1;
+}
+
+static void set_cork(const SSL *ssl, int on)
+{
+    const int before = errno; /* CivetWeb asks for that of the write */
+
+    (void)setsockopt(SSL_get_fd(ssl), IPPROTO_TCP, TCP_CORK, &on,
+                     sizeof on); /* or it is slower */
+    errno = before;
+}
+
+PUBLIC int SSL_write(SSL *ssl, const void *buf, int num)
+{
+    const bool has_records = num > SSL3_RT_MAX_PLAIN_LENGTH;
+    size_t n;
+
+    if (has_records)
+        set_cork(ssl, 1);
+    const bool written = SSL_write_ex(ssl, buf, (size_t)num, &n) == 1;
+    if (has_records)
+        set_cork(ssl, 0);
+    return written ? (int)n : -1;
 }
