@@ -88,10 +88,15 @@ void dc_rpc_bulk(const struct dc_rpc_call *call, size_t at, struct iovec *to, si
     }
 }
 
-void dc_rpc_reply_bulk(struct dc_rpc_call *call, const struct dc_rpc_bulk *bulk)
+void dc_rpc_reply_bytes(struct dc_rpc_call *call, uint32_t field, ProtobufCBinaryData *bytes)
 {
     assert(call->method->unary && !call->reply.release);
-    call->reply = *bulk;
+    call->reply = (struct dc_rpc_bulk){.field = field,
+                                       .data = bytes->data,
+                                       .len = bytes->len,
+                                       .release = free,
+                                       .arg = bytes->data};
+    *bytes = (ProtobufCBinaryData){0};
 }
 
 static void on_finished(struct dc_rpc_tag *tag, bool ok)

@@ -92,8 +92,8 @@ size_t dc_rpc_bulk_len(const struct dc_rpc_call *call);
 void dc_rpc_bulk(const struct dc_rpc_call *call, size_t at, struct iovec *to, size_t cap,
                  size_t *ret_n);
 
-/* Send a bytes field of a unary method's reply from where it is. Once a call; handler's thread only. */
-void dc_rpc_reply_bulk(struct dc_rpc_call *call, const struct dc_rpc_bulk *bulk);
+/* Take a bytes field out of a unary method's reply, and send it from where it is. Once a call; handler's thread only. */
+void dc_rpc_reply_bytes(struct dc_rpc_call *call, uint32_t field, ProtobufCBinaryData *bytes);
 
 struct dc_rpc_server;
 

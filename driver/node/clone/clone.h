@@ -21,7 +21,8 @@
 #define DC_READER_PREFIX "decant-copy-"
 
 /* Of data in one answer: half of what a message may have. */
-#define DC_READ_VOLUME_MAX (512u * 1024)
+#define DC_READ_VOLUME_MAX  (512u * 1024)
+#define DC_READ_VOLUME_DATA 5u /* the field `data` of ReadVolumeResponse */
 
 struct dc_clone_source;
 

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/thread.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/agent.h"
@@ -26,6 +27,17 @@
 #define AGAIN_NS (200 * DC_NS_PER_MS)
 #define IDLE_NS  (10 * DC_NS_PER_MS)
 #define READY_MS 200u
+/* Calls on their way at once: one is read and encrypted there, one travels, one is decrypted here. */
+#define AHEAD 3
+
+typedef Decant__V1alpha1__ReadVolumeResponse response;
+
+/* A call for whatever comes next. Under the source's monitor. */
+struct call_ahead {
+    struct dc_remote_source *source;
+    bool runs;
+    response *got; /* once it has ended; NULL: nothing */
+};
 
 struct dc_remote_source {
     struct dc_agent *agent;
@@ -37,9 +49,9 @@ struct dc_remote_source {
     struct dc_push_source *push_source;
     pthread_t thread;
     _Atomic bool over; /* the engine has ended */
+    struct dc_monitor monitor;
+    struct call_ahead ahead[AHEAD];
 };
-
-typedef Decant__V1alpha1__ReadVolumeResponse response;
 
 static void sleep_ns(uint64_t ns)
 {
@@ -50,14 +62,21 @@ static void sleep_ns(uint64_t ns)
 
 /* --- One answer --- */
 
-static int request_range(struct dc_remote_source *r, uint64_t offset, response **ret,
-                         struct dc_err *err)
+static Decant__V1alpha1__ReadVolumeRequest begin_request(const struct dc_remote_source *r)
 {
     Decant__V1alpha1__ReadVolumeRequest req = DECANT__V1ALPHA1__READ_VOLUME_REQUEST__INIT;
-    ProtobufCMessage *reply = NULL;
 
     req.fill_id = r->job->record.fill_id;
     req.generation = r->job->record.generation;
+    return req;
+}
+
+static int request_range(struct dc_remote_source *r, uint64_t offset, response **ret,
+                         struct dc_err *err)
+{
+    Decant__V1alpha1__ReadVolumeRequest req = begin_request(r);
+    ProtobufCMessage *reply = NULL;
+
     req.offset = offset;
     if (dc_rpc_call(r->client, &decant__v1alpha1__volumes__descriptor, "ReadVolume", &req.base,
                     CALL_MS, &reply, NULL, err) != 0)
@@ -107,6 +126,90 @@ static response *ask_until(struct dc_remote_source *r, uint64_t offset, struct d
     return NULL;
 }
 
+/* --- Answers that are asked for ahead. If one fails, the call by offset in its place says why. --- */
+
+static void on_answer(void *arg, ProtobufCMessage *msg)
+{
+    ((struct call_ahead *)arg)->got = (response *)msg;
+}
+
+static void on_call_done(void *arg, const struct dc_err *err)
+{
+    struct call_ahead *c = arg;
+    struct dc_monitor *monitor = &c->source->monitor;
+
+    if (err->kind != DC_OK && c->got)
+        protobuf_c_message_free_unpacked(&dc_steal(c->got)->base, NULL);
+    dc_monitor_lock(monitor);
+    c->runs = false;
+    dc_monitor_wake_all(monitor);
+    dc_monitor_unlock(monitor);
+}
+
+static void ask_ahead(struct dc_remote_source *r, struct call_ahead *c)
+{
+    const struct dc_rpc_events events = {.message = on_answer,
+                                         .done = on_call_done,
+                                         .arg = c,
+                                         .large = DC_READ_VOLUME_DATA,
+                                         .unary = true};
+    Decant__V1alpha1__ReadVolumeRequest req = begin_request(r);
+    struct dc_rpc_async *call = NULL;
+    struct dc_err err = {0};
+
+    dc_monitor_lock(&r->monitor);
+    const bool is_free = !c->runs && !c->got;
+    if (is_free)
+        *c = (struct call_ahead){.source = r, .runs = true};
+    dc_monitor_unlock(&r->monitor);
+    req.follows = true;
+    if (is_free &&
+        dc_rpc_async_start(r->client, &decant__v1alpha1__volumes__descriptor, "ReadVolume",
+                           &req.base, CALL_MS, &events, &call, &err) != 0)
+        on_call_done(c, &err);
+    dc_rpc_async_free(call);
+}
+
+/* Under the lock. */
+static response *find_ahead(struct dc_remote_source *r, uint64_t offset, bool *ret_runs)
+{
+    *ret_runs = false;
+    for (struct call_ahead *c = r->ahead; c < r->ahead + AHEAD; c++) {
+        *ret_runs |= c->runs;
+        if (!c->runs && c->got && c->got->ready && c->got->offset == offset)
+            return dc_steal(c->got);
+    }
+    return NULL;
+}
+
+/* Waits for them: one that was only cancelled could still move the other agent on. */
+static void drop_ahead(struct dc_remote_source *r)
+{
+    dc_monitor_lock(&r->monitor);
+    for (struct call_ahead *c = r->ahead; c < r->ahead + AHEAD; c++) {
+        while (c->runs)
+            dc_monitor_wait(&r->monitor);
+        if (c->got)
+            protobuf_c_message_free_unpacked(&dc_steal(c->got)->base, NULL);
+    }
+    dc_monitor_unlock(&r->monitor);
+}
+
+/* NULL: none begins there, and all are dropped. */
+static response *take_ahead(struct dc_remote_source *r, uint64_t offset)
+{
+    response *got;
+    bool runs;
+
+    dc_monitor_lock(&r->monitor);
+    while (!(got = find_ahead(r, offset, &runs)) && runs)
+        dc_monitor_wait(&r->monitor);
+    dc_monitor_unlock(&r->monitor);
+    if (!got)
+        drop_ahead(r);
+    return got;
+}
+
 /* --- The thread --- */
 
 static int check_same(const struct dc_remote_source *r, const response *got, struct dc_err *err)
@@ -153,10 +256,14 @@ static int put_range(struct dc_remote_source *r, uint64_t offset, const response
 
 static int copy_range(struct dc_remote_source *r, uint64_t offset, struct dc_err *err)
 {
-    response *got = ask_until(r, offset, err);
+    response *got = take_ahead(r, offset);
 
     if (!got)
+        got = ask_until(r, offset, err);
+    if (!got)
         return -1;
+    for (size_t i = 0; got->can_follow && !got->last && i < AHEAD; i++)
+        ask_ahead(r, &r->ahead[i]);
     int rc = check_same(r, got, err) == 0 ? put_range(r, offset, got, err) : -1;
     protobuf_c_message_free_unpacked(&got->base, NULL);
     if (rc == 0 || err->kind != DC_PRECONDITION)
@@ -181,6 +288,7 @@ static void *run_reader(void *arg)
     } while (!s.ready || s.ended || copy_range(r, s.wanted, &err) == 0);
     if (err.kind != DC_OK)
         dc_push_source_fail(r->push_source, &err);
+    drop_ahead(r);
     return NULL;
 }
 
@@ -226,6 +334,7 @@ int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
 
     if (!r)
         return dc_fail(err, DC_NO_MEMORY, 0, "the volume on another node");
+    dc_monitor_init(&r->monitor);
     r->agent = agent;
     r->job = job;
     if (connect_to(r, from, err) != 0 || read_volume_info(r, err) != 0)
@@ -242,6 +351,7 @@ void dc_remote_source_close(struct dc_remote_source *r)
         return;
     dc_rpc_client_free(r->client);
     dc_rpc_identity_free(r->identity);
+    dc_monitor_done(&r->monitor);
     free(r);
 }
 

@@ -21,6 +21,8 @@
 #define WAIT_MS 1000u
 /* How long one call looks for data: less than its caller waits. */
 #define LOOK_NS (DC_NS_PER_S / 2)
+/* How long one that follows others waits for them. */
+#define TURN_NS (5 * DC_NS_PER_S)
 /* Zeros are told apart in pieces of this size. */
 #define PIECE   ((size_t)64 * 1024)
 #define IDLE_MS 60000u
@@ -34,6 +36,7 @@ struct dc_clone_source {
     struct dc_tree_stream *pack; /* of a tree, while it is read       */
     uint64_t packed;             /* so much of it has been read       */
     bool ended;                  /* ... and that is all               */
+    uint64_t answered;           /* where the last answer ended       */
     struct dc_err failure;       /* nothing can be read any more      */
     bool busy;                   /* under the lock: a call is at it   */
     struct dc_clone_source *next;
@@ -211,8 +214,10 @@ static int read_tree(struct dc_clone_source *l, uint64_t offset,
         l->packed += n > 0 ? (size_t)n : 0;
         n = n < 0 ? 1 : n;
     }
-    if (n == 0 && pack_end(l, err) != 0)
+    if (n == 0 && pack_end(l, err) != 0) {
+        l->failure = *err; /* or the next call would be told that the archive is complete */
         return -1;
+    }
     r->last = l->ended;
     return 0;
 }
@@ -229,22 +234,38 @@ static int read_source(struct dc_clone_source *l, uint64_t offset,
     r->data.data = malloc(DC_READ_VOLUME_MAX);
     if (!r->data.data)
         return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
-    r->ready = true;
+    r->ready = r->can_follow = true;
+    r->offset = offset;
     if ((l->dir ? read_tree(l, offset, r, err) : read_disk(l, offset, r, err)) != 0)
         return -1;
+    l->answered = offset + r->zeros + r->data.len;
     return r->last ? dc_source_volume_check(l->source_volume, err) : 0;
 }
 
+/* Under the lock. */
+static struct dc_clone_source *find_source(const struct dc_clone_sources *all,
+                                           const struct dc_job *job)
+{
+    struct dc_clone_source *l = all->first;
+
+    while (l && l->job != job)
+        l = l->next;
+    return l;
+}
+
 /* *ret NULL: it is not served yet. */
-static int take_source(struct dc_clone_sources *all, const struct dc_job *job,
+static int take_source(struct dc_clone_sources *all, const struct dc_job *job, bool waits,
                        struct dc_clone_source **ret, struct dc_err *err)
 {
-    struct dc_clone_source *l;
+    const uint64_t until = dc_clock_ns() + TURN_NS;
     int rc = 0;
 
     dc_monitor_lock(&all->monitor);
-    for (l = all->first; l && l->job != job;)
-        l = l->next;
+    struct dc_clone_source *l = find_source(all, job);
+    while (waits && l && l->busy) {
+        waits = dc_monitor_wait_until(&all->monitor, until);
+        l = find_source(all, job);
+    }
     if (l && l->busy)
         rc = dc_fail(err, DC_BUSY, 0, "another call reads this volume; one at a time");
     else if (l)
@@ -308,11 +329,11 @@ static int read_of(struct dc_agent *agent, const struct dc_job *job,
     struct dc_clone_source *l = NULL;
 
     if (await_source(agent, job, req, err) != 0 ||
-        take_source(&agent->clone_sources, job, &l, err) != 0)
+        take_source(&agent->clone_sources, job, req->follows, &l, err) != 0)
         return -1;
     if (!l)
         return 0;
-    int rc = read_source(l, req->offset, reply, err);
+    int rc = read_source(l, req->follows ? l->answered : req->offset, reply, err);
     give_back_source(&agent->clone_sources, l);
     return rc;
 }
@@ -343,8 +364,11 @@ static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessa
     struct dc_job *job = dc_table_find(agent->table, req->fill_id);
     if (!job)
         return fail_not_served(req->fill_id, err);
-    int rc = read_of(agent, job, req, (Decant__V1alpha1__ReadVolumeResponse *)reply, err);
+    Decant__V1alpha1__ReadVolumeResponse *r = (Decant__V1alpha1__ReadVolumeResponse *)reply;
+    int rc = read_of(agent, job, req, r, err);
     dc_job_unref(agent->table, job);
+    if (rc == 0 && r->data.len > 0)
+        dc_rpc_reply_bytes(call, DC_READ_VOLUME_DATA, &r->data);
     return rc;
 }
 

@@ -359,17 +359,6 @@ static int answer_kind(struct export_read *a, Decant__V1alpha1__ReadExportRespon
     return a->req->path.len > 0 ? answer_path(a, r, err) : answer_file(a, r, err);
 }
 
-/* The field `data`, which is not copied again. */
-static void send_data(struct dc_rpc_call *call, ProtobufCBinaryData *data)
-{
-    dc_rpc_reply_bulk(call, &(struct dc_rpc_bulk){.field = DATA_FIELD,
-                                                  .data = data->data,
-                                                  .len = data->len,
-                                                  .release = free,
-                                                  .arg = data->data});
-    *data = (ProtobufCBinaryData){0};
-}
-
 static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                    ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -386,7 +375,7 @@ static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessa
     int rc = answer_kind(&a, r, err);
     give_back_export(a.all, a.e);
     if (rc == 0 && r->data.len > 0)
-        send_data(call, &r->data);
+        dc_rpc_reply_bytes(call, DATA_FIELD, &r->data);
     return rc;
 }
 

@@ -3,6 +3,7 @@
 #include "agent_fixture.h"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -227,6 +228,66 @@ static void answers(void **state)
     agent_teardown(&f);
 }
 
+struct follower {
+    struct agent_fixture *f;
+    pthread_t thread;
+    answer *got;
+};
+
+static void *ask_next(void *arg)
+{
+    Decant__V1alpha1__ReadVolumeRequest req = DECANT__V1ALPHA1__READ_VOLUME_REQUEST__INIT;
+    struct follower *one = arg;
+    ProtobufCMessage *reply = NULL;
+    struct dc_err err = {0};
+
+    req.fill_id = text("fill-1");
+    req.generation = 1;
+    req.follows = true;
+    (void)dc_rpc_call(one->f->client, &decant__v1alpha1__volumes__descriptor, "ReadVolume",
+                      &req.base, 60000, &reply, NULL, &err);
+    one->got = (answer *)reply;
+    return NULL;
+}
+
+/* Calls that overlap get each byte once, and those beyond the end get nothing. */
+static void overlapping_calls(void **state)
+{
+    struct follower all[6];
+    struct agent_fixture f;
+    struct dc_err err = {0};
+    struct lending l;
+
+    (void)state;
+    agent_setup(&f);
+    make_disk(&f);
+    agent_start(&f);
+    lend(&f, &l, 1);
+    wait_phase(&f, "fill-1", DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    answer *a = read_at(f.client, "fill-1", 1, 0, &err);
+    assert_true(a && a->can_follow);
+    uint64_t bytes = a->zeros + a->data.len;
+    protobuf_c_message_free_unpacked(&a->base, NULL);
+    for (size_t i = 0; i < DC_LEN(all); i++) {
+        all[i] = (struct follower){.f = &f};
+        assert_int_equal(pthread_create(&all[i].thread, NULL, ask_next, &all[i]), 0);
+    }
+    for (size_t i = 0; i < DC_LEN(all); i++) {
+        assert_int_equal(pthread_join(all[i].thread, NULL), 0);
+        a = all[i].got;
+        assert_non_null(a);
+        assert_true(a->offset >= DC_READ_VOLUME_MAX);
+        assert_int_equal(a->last, a->offset + a->zeros + a->data.len == SIZE);
+        if (a->data.len > 0)
+            assert_memory_equal(a->data.data, image + a->offset + a->zeros, a->data.len);
+        bytes += a->zeros + a->data.len;
+        protobuf_c_message_free_unpacked(&a->base, NULL);
+    }
+    assert_int_equal(bytes, SIZE);
+    end_lending(&f, 1);
+    agent_teardown(&f);
+}
+
 /* It is told that it is to ask again while the driver takes its time; and why it will not be. */
 static void attaching(void **state)
 {
@@ -363,10 +424,10 @@ static int group_teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copies),      cmocka_unit_test(worker_lends),
-        cmocka_unit_test(not_lent),    cmocka_unit_test(answers),
-        cmocka_unit_test(attaching),   cmocka_unit_test(wrong_requests),
-        cmocka_unit_test(certificates)};
+        cmocka_unit_test(copies),       cmocka_unit_test(worker_lends),
+        cmocka_unit_test(not_lent),     cmocka_unit_test(answers),
+        cmocka_unit_test(attaching),    cmocka_unit_test(wrong_requests),
+        cmocka_unit_test(certificates), cmocka_unit_test(overlapping_calls)};
 
     return cmocka_run_group_tests(tests, group_setup, group_teardown);
 }
