@@ -4,7 +4,7 @@
 
 RUNS.jsonl: an object a run, with way (http, https; "" for the device alone), format, method,
 seconds, cpu, memory. Writes OUT-DIR/results.md and OUT-DIR/results.svg. What is ours is the
-method whose name begins with "decant"; "curl to null" and "fio" are limits, not peers.
+method whose name begins with "decant"; "curl to null", "fio" and "sha256" are limits, not peers.
 """
 import html
 import json
@@ -12,7 +12,11 @@ import os
 import statistics
 import sys
 
-LIMITS = ("curl to null", "fio")
+LIMITS = ("curl to null", "fio", "sha256")
+ALONE = {
+    "fio": "The device alone (fio writes the data; the rest is zeroed, and all flushed)",
+    "sha256": "Hashing alone (openssl, on one core)",
+}
 ORDER = (
     "raw",
     "qcow2",
@@ -84,9 +88,9 @@ def markdown(groups, about):
         if formats_of(groups, way):
             lines += [f"Over {way}:", ""] + table(groups, way) + [""]
     for (_, _, method), runs in groups.items():
-        if method == "fio":
+        if method in ALONE:
             seconds = [run["seconds"] for run in runs]
-            lines += [f"The device alone (fio writes the data; the rest is zeroed, and all flushed): "
+            lines += [f"{ALONE[method]}: "
                       f"{median(runs, 'seconds'):.2f} s "
                       f"({min(seconds):.2f} .. {max(seconds):.2f}).", ""]
     return "\n".join(lines)
