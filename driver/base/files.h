@@ -12,6 +12,9 @@
 
 #include "decant/err.h"
 
+/* The disk in a Filesystem volume. */
+#define DC_IMAGE_NAME "disk.img"
+
 /* The kind that an errno of a file operation is told as. */
 enum dc_err_kind dc_file_kind(int sys);
 

@@ -11,6 +11,7 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "net/loop.h"
+#include "source/source.h"
 
 /* --- In this process --- */
 
@@ -88,7 +89,7 @@ static bool has_parser(const struct dc_fill_spec *spec)
 
 static bool can_share(const struct confine_job *job)
 {
-    return job->kind == CONFINE_FILL && confine_is_on_web(&job->spec.source) &&
+    return job->kind == CONFINE_FILL && dc_source_is_on_web(&job->spec.source) &&
            !confine_job_has_directory(job) && !job->has_login &&
            job->spec.engine != DC_ENGINE_URING;
 }

@@ -72,12 +72,6 @@ bool confine_job_opens_files(const struct confine_job *job)
     return confine_job_has_directory(job) || job->kind == CONFINE_READ_TREE;
 }
 
-bool confine_is_on_web(const struct dc_source_spec *source)
-{
-    return source->kind == DC_SOURCE_HTTP || source->kind == DC_SOURCE_REGISTRY ||
-           source->kind == DC_SOURCE_FILES;
-}
-
 static const char **text_at(struct confine_job *job, size_t at)
 {
     return (const char **)(void *)((char *)job + at);

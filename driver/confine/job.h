@@ -35,8 +35,6 @@ bool confine_job_is_possible(const struct confine_job *job);
 bool confine_job_has_directory(const struct confine_job *job);
 /* Whether it opens files itself: it fills or reads a directory. */
 bool confine_job_opens_files(const struct confine_job *job);
-/* Whether its source is on a web server, and may be reached through a proxy. */
-bool confine_is_on_web(const struct dc_source_spec *source);
 /* *ret is from malloc, holds the source's secrets, and no address of this process. */
 int confine_job_pack(const struct confine_job *job, char **ret, size_t *ret_len,
                      struct dc_err *err);

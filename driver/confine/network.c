@@ -22,6 +22,7 @@
 #include "net/address.h"
 #include "net/proxy.h"
 #include "source/nbd_url.h"
+#include "source/source.h"
 
 enum {
     LOOKUPS_MOST = 64, /* at once: each is a thread. A fill has up to 32 connections */
@@ -139,7 +140,7 @@ struct confine_network *confine_network_new(const struct dc_source_spec *source)
     const bool nbd = source->kind == DC_SOURCE_NBD;
     struct dc_err ignored = {0};
 
-    if (!source->url || (!nbd && !confine_is_on_web(source)))
+    if (!source->url || (!nbd && !dc_source_is_on_web(source)))
         return NULL;
     struct confine_network *n = calloc(1, sizeof *n);
     if (!n)

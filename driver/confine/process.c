@@ -15,6 +15,7 @@
 #include "base/num.h"
 #include "confine/messages.h"
 #include "decant/log.h"
+#include "source/source.h"
 
 #define PROGRAM "/proc/self/exe" /* also after an upgrade has replaced the file */
 
@@ -52,7 +53,7 @@ static int spawn_child(const char *program, const struct confine_job *job,
     int rc = 0;
 
     for (char **v = environ; *v && n < VARIABLES_MOST; v++) {
-        if (is_passed_on(*v, confine_is_on_web(&job->spec.source)))
+        if (is_passed_on(*v, dc_source_is_on_web(&job->spec.source)))
             variables[n++] = *v;
     }
     /* A terminal sends them to both processes. The parent decides, and cancels. */

@@ -24,6 +24,7 @@
 #include <sys/syscall.h>
 
 #include "base/num.h"
+#include "source/source.h"
 
 #if defined(__x86_64__)
 #define ARCHITECTURE AUDIT_ARCH_X86_64
@@ -242,7 +243,7 @@ bool confine_filter_syscalls(const struct confine_job *job)
 {
     const bool reads_tree = job->kind == CONFINE_READ_TREE;
     const bool has_network =
-        confine_is_on_web(&job->spec.source) || job->spec.source.kind == DC_SOURCE_NBD;
+        dc_source_is_on_web(&job->spec.source) || job->spec.source.kind == DC_SOURCE_NBD;
     const struct rule own_abort = {SYS_tgkill, {IS(0, (unsigned)getpid())}};
     struct filter f = {0};
 

@@ -48,8 +48,8 @@ static int find_image(const char *directory, const struct dc_tree_opener *opener
 
     /* Never through a link: whoever has written the file system has chosen where it leads. */
     if (dir < 0 || fstat(dir, &top) != 0 ||
-        (fstatat(dir, DC_EXPORT_IMAGE, &image, AT_SYMLINK_NOFOLLOW) != 0 && errno != ENOENT))
-        return dc_fail(err, DC_DEVICE, errno, "look for " DC_EXPORT_IMAGE " in the volume");
+        (fstatat(dir, DC_IMAGE_NAME, &image, AT_SYMLINK_NOFOLLOW) != 0 && errno != ENOENT))
+        return dc_fail(err, DC_DEVICE, errno, "look for " DC_IMAGE_NAME " in the volume");
     if (S_ISREG(image.st_mode) && image.st_size > 0) {
         found.content = (struct dc_volume_content){.known = true,
                                                    .has_disk_file = true,
@@ -96,7 +96,7 @@ static int take_stat(struct dc_export_disk *d, const struct stat *st, struct dc_
         return 0;
     if (!S_ISBLK(st->st_mode))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       DC_EXPORT_IMAGE " is neither a regular file nor a block device");
+                       DC_IMAGE_NAME " is neither a regular file nor a block device");
     if (ioctl(d->fd, BLKGETSIZE64, &d->size) != 0)
         return dc_fail(err, DC_DEVICE, errno, "size of the volume");
     return 0;
@@ -121,9 +121,9 @@ int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
             return -1;
         if (!image.is_all)
             return list_tree(&reader, watch, ret, err);
-        fd = openat(dir, DC_EXPORT_IMAGE, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+        fd = openat(dir, DC_IMAGE_NAME, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
         if (fd < 0 || fstat(fd, &st) != 0)
-            return dc_fail(err, DC_DEVICE, errno, "open " DC_EXPORT_IMAGE " of the volume");
+            return dc_fail(err, DC_DEVICE, errno, "open " DC_IMAGE_NAME " of the volume");
     }
     struct dc_export_disk d = {.fd = fd, .content = image.content};
     if (take_stat(&d, &st, err) != 0)

@@ -37,7 +37,7 @@ static int note_other_files(int dir, struct dc_left_out *left, struct dc_err *er
     (void)dc_steal_fd(&own);
     while (errno = 0, (e = readdir(d)) != NULL)
         if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
-            strcmp(e->d_name, DC_EXPORT_IMAGE) != 0 &&
+            strcmp(e->d_name, DC_IMAGE_NAME) != 0 &&
             !dc_is_unused_lost_found(dir, e->d_name, left))
             dc_left_out_add(left, DC_LEFT_FILE, NULL, e->d_name);
     return errno == 0 ? 0 : dc_fail(err, DC_DEVICE, errno, "read the directory of the volume");
@@ -67,7 +67,7 @@ static int find_rest(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZ
     if (dir < 0)
         return dc_fail(err, DC_DEVICE, errno, "open the directory of the volume");
     if (note_other_files(dir, &left, err) != 0 ||
-        note_attributes(dir, DC_EXPORT_IMAGE, &left, &has_attributes, err) != 0 ||
+        note_attributes(dir, DC_IMAGE_NAME, &left, &has_attributes, err) != 0 ||
         note_attributes(dir, ".", &left, &has_attributes, err) != 0)
         return -1;
     *ret_is_all = left.of[DC_LEFT_FILE].count == 0 && !has_attributes;

@@ -13,8 +13,6 @@
 #include "export/tree_file.h"
 #include "export/watch.h"
 
-#define DC_EXPORT_IMAGE "disk.img"
-
 struct dc_tree_reader {
     const struct dc_tree_reader_ops *ops;
 };

@@ -8,6 +8,7 @@
 
 #include "base/buf.h"
 #include "base/claim_size.h"
+#include "base/files.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "node/volume.h"

@@ -50,7 +50,6 @@ uint64_t dc_image_claim_needed(uint64_t image, bool block, uint64_t capacity, ui
 
 /* --- disk_image.c: room for it, and its owner --- */
 
-#define DC_IMAGE_NAME "disk.img"
 #define DC_IMAGE_MODE 0660
 
 /*

@@ -73,6 +73,12 @@ static int open_encrypted(struct dc_loop *loop, const struct dc_source_spec *spe
     return 0;
 }
 
+bool dc_source_is_on_web(const struct dc_source_spec *source)
+{
+    return source->kind == DC_SOURCE_HTTP || source->kind == DC_SOURCE_REGISTRY ||
+           source->kind == DC_SOURCE_FILES;
+}
+
 int dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                    const struct dc_source_options *options, struct dc_waker waker,
                    struct dc_source **ret, struct dc_err *err)

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/files.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"

@@ -28,6 +28,7 @@
 #include "node/fill/run_files.h"
 #include "node/state/journal.h"
 #include "node/volume.h"
+#include "source/source.h"
 
 /* What a journal keeps of a target's name is cut behind 255 bytes. */
 #define TARGET_NAME_SIZE 256
@@ -238,20 +239,13 @@ static int run_remote(struct fill_run *r, struct dc_err *err)
     return rc;
 }
 
-/* Its source comes over the network, from a server that others ask as well. */
-static bool is_download(const struct fill_run *r)
-{
-    return r->spec.source.kind == DC_SOURCE_HTTP || r->spec.source.kind == DC_SOURCE_REGISTRY ||
-           r->files;
-}
-
 /* Run the spec and wait for the end. Only downloads have a share of the bandwidth. */
 static int run_engine(struct fill_run *r, struct dc_err *err)
 {
     if (r->remote)
         return run_remote(r, err);
 
-    bool downloads = is_download(r);
+    bool downloads = dc_source_is_on_web(&r->spec.source);
 
     if (downloads)
         dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
@@ -574,7 +568,7 @@ static int choose_loop(struct fill_run *r, struct dc_err *err)
     struct dc_agent *agent = r->agent;
 
     r->spec.source.bytes_per_s = r->bandwidth.own;
-    if (!is_download(r) || r->archive || r->files) {
+    if (!dc_source_is_on_web(&r->spec.source) || r->archive || r->files) {
         r->task.loop = dc_loop_threads_next(agent->writers);
         return 0;
     }
