@@ -13,9 +13,11 @@ YAML
 }
 drop_strict_classes() { kubectl delete storageclass -l "case=$NS" >/dev/null; }
 
+# If it sees a claim bound before it sees the volume's new claimRef, it looks again only at its next resync: by default in 10 minutes.
 start_resizer()
 {
-    csi-resizer --kubeconfig="$KUBECONFIG" --csi-address="$CLUSTER_DIR/node-1/kubelet/plugins/csi.decant.dev/csi.sock" \
+    csi-resizer --kubeconfig="$KUBECONFIG" --resync-period=10s \
+        --csi-address="$CLUSTER_DIR/node-1/kubelet/plugins/csi.decant.dev/csi.sock" \
         >"$CLUSTER_DIR/log/csi-resizer.log" 2>&1 &
     resizer=$!
 }
