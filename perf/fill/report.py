@@ -12,11 +12,11 @@ import os
 import statistics
 import sys
 
-LIMITS = ("curl to null", "fio", "sha256")
 ALONE = {
     "fio": "The device alone (fio writes the data; the rest is zeroed, and all flushed)",
     "sha256": "Hashing alone (openssl, on one core)",
 }
+LIMITS = ("curl to null", *ALONE)
 ORDER = (
     "raw",
     "qcow2",
