@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(confine
-    SOURCES authorities.c confine.c directory.c inlet.c job.c messages.c network.c process.c requests.c seal.c supervisor.c syscalls.c tree.c
+    SOURCES authorities.c confine.c directory.c inlet.c job.c messages.c network.c process.c requests.c seal.c spare.c supervisor.c syscalls.c tree.c
     LINK decant_export decant_fill)
 
 # For programs only: it replaces two functions of the C library.

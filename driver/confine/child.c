@@ -20,9 +20,11 @@
 #include "confine/child_broker.h"
 #include "confine/child_tree.h"
 #include "confine/confine.h"
+#include "confine/process.h"
 #include "confine/seal.h"
 #include "decant/logging.h"
 #include "net/loop.h"
+#include "source/source.h"
 
 enum { ALIVE_MS = 1000 };
 
@@ -206,6 +208,12 @@ static int start_first_job(struct child *c, struct dc_err *err)
     return 0;
 }
 
+static void prepare_tls(void)
+{
+    dc_keep_openssl();
+    (void)curl_global_init(CURL_GLOBAL_DEFAULT); /* who needs it tries again, and says why */
+}
+
 /*
  * What libraries read from files when they are first used: the time zone, character sets, and OpenSSL's settings and providers. Later
  * they would find none, or those of the volume.
@@ -215,10 +223,26 @@ static void prepare_libraries(const struct confine_job *job)
     tzset();
     if (confine_job_opens_files(job))
         (void)iconv_open("UTF-8", "ASCII"); /* kept */
-    if (job->kind == CONFINE_READ_TREE)
-        return;
-    dc_keep_openssl();
-    (void)curl_global_init(CURL_GLOBAL_DEFAULT); /* who needs it tries again, and says why */
+    if (job->kind != CONFINE_READ_TREE)
+        prepare_tls();
+}
+
+/* Of a spare. It is left with what it would have had, had it been started for that job. */
+static void await_job(struct child_job *ret)
+{
+    struct confine_order order;
+    int fd;
+
+    (void)prctl(PR_SET_NAME, "decant-spare", 0L, 0L, 0L);
+    (void)close(CONFINE_FD_JOB);
+    prepare_tls();
+    if (confine_receive(CONFINE_FD_ORDERS, &order, sizeof order, &fd) <= 0)
+        _exit(EXIT_SUCCESS); /* the parent is gone */
+    read_job(fd, 1, ret);
+    if (!dc_source_is_on_web(&ret->job.spec.source))
+        confine_forget_proxies();
+    if (!confine_job_has_ring(&ret->job) && dup2(STDERR_FILENO, CONFINE_FD_RING) < 0)
+        _exit(EXIT_FAILURE);
 }
 
 /* From here on the target is ".". */
@@ -241,7 +265,9 @@ static int enter_target(struct confine_job *job, struct dc_err *err)
 
 void dc_confined_main(int argc, char **argv)
 {
-    if (argc != 2 || strcmp(argv[1], CONFINE_ARGUMENT) != 0)
+    const bool is_spare = argc == 2 && strcmp(argv[1], CONFINE_ARGUMENT_SPARE) == 0;
+
+    if (!is_spare && (argc != 2 || strcmp(argv[1], CONFINE_ARGUMENT) != 0))
         return;
 
     struct child c = {
@@ -250,7 +276,10 @@ void dc_confined_main(int argc, char **argv)
     struct confine_job *job = &c.jobs[0].job;
     struct dc_err err = {0};
 
-    read_job(CONFINE_FD_JOB, 1, c.jobs);
+    if (is_spare)
+        await_job(c.jobs);
+    else
+        read_job(CONFINE_FD_JOB, 1, c.jobs);
     (void)prctl(PR_SET_NAME, "decant-confined", 0L, 0L, 0L);
     (void)signal(SIGPIPE, SIG_IGN);
     dc_log_set_threshold(job->debug ? DC_LOG_DEBUG : DC_LOG_WARN);

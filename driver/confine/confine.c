@@ -113,7 +113,7 @@ static int choose_and_start(struct dc_confined *c, const struct dc_confine_optio
                              "cannot be confined; use --confinement=auto")
                    : start_here(c, job, err);
     job->keeps_user = uses_fuse(&job->spec);
-    if (confine_supervise(c, job, options->program, options->group, err) == 0)
+    if (confine_supervise(c, job, options, err) == 0)
         return 0;
     if (confine_do_without_child(job, err) != 0)
         return -1;

@@ -10,6 +10,7 @@
  *   child.c  child_broker.c  its main(), and its end of base/broker.h
  *   authorities.c  network.c  inlet.c  requests.c      the parent's end: what the child may have
  *   process.c                starts it, logs its output, reaps it
+ *   spare.c                  one that waits for its job
  *   supervisor.c             its jobs from their start to done()
  *   child_tree.c  tree.c     both ends of a child that reads the files of a volume
  *   confine.c                whether a job gets a child
@@ -57,11 +58,19 @@ struct dc_confined_group {
     struct confine_supervisor *child; /* that further fills go to; NULL: none */
 };
 
+/*
+ * Keeps one child started ahead, from the first job on, so that the next job need not wait for that. For any number of loops, which it
+ * outlives; none of their threads may end while another has a job. program: as in the options, borrowed. NULL: no memory.
+ */
+struct dc_confined_spare *dc_confined_spare_new(const char *program);
+void dc_confined_spare_free(struct dc_confined_spare *spare);
+
 struct dc_confine_options {
     enum dc_confinement mode;
     const char *
         program; /* the child's, which calls dc_confined_main() and is of this version; NULL: this one */
     struct dc_confined_group *group; /* NULL: none */
+    struct dc_confined_spare *spare; /* NULL: none */
 };
 
 /* A fill or a probe. It belongs to its loop's thread, which has to outlive it: the child dies with that thread. */

@@ -67,6 +67,12 @@ bool confine_job_has_directory(const struct confine_job *job)
     return job->kind == CONFINE_FILL && job->spec.target == DC_TARGET_DIRECTORY;
 }
 
+bool confine_job_has_ring(const struct confine_job *job)
+{
+    return job->kind == CONFINE_FILL && !confine_job_has_directory(job) &&
+           job->spec.engine != DC_ENGINE_THREADS;
+}
+
 bool confine_job_opens_files(const struct confine_job *job)
 {
     return confine_job_has_directory(job) || job->kind == CONFINE_READ_TREE;

@@ -33,6 +33,8 @@ struct confine_job {
 bool confine_job_is_possible(const struct confine_job *job);
 /* Whether it is a fill of one. */
 bool confine_job_has_directory(const struct confine_job *job);
+/* Whether io_uring may write its target. */
+bool confine_job_has_ring(const struct confine_job *job);
 /* Whether it opens files itself: it fills or reads a directory. */
 bool confine_job_opens_files(const struct confine_job *job);
 /* *ret is from malloc, holds the source's secrets, and no address of this process. */

@@ -13,8 +13,9 @@
 #include "net/temporary_login.h"
 #include "sink/target.h"
 
-/* The child's only argument. */
-#define CONFINE_ARGUMENT "--confined-child"
+/* The child's only argument. With the second one it is a spare: its job comes as the first order. */
+#define CONFINE_ARGUMENT       "--confined-child"
+#define CONFINE_ARGUMENT_SPARE "--confined-spare"
 
 /* Fills of one child, from its start to its end. They are numbered from 1. */
 #define CONFINE_JOBS_MOST 64

@@ -23,20 +23,35 @@ enum { VARIABLES_MOST = 64 };
 
 /* --- Its start --- */
 
+static bool is_about_proxies(const char *variable)
+{
+    static const char *const patterns[] = {"http_proxy=*", "https_proxy=*", "all_proxy=*",
+                                           "no_proxy=*", "REQUEST_METHOD=*"};
+    bool is = false;
+
+    for (size_t i = 0; i < DC_LEN(patterns); i++)
+        is = is || fnmatch(patterns[i], variable, FNM_CASEFOLD) == 0;
+    return is;
+}
+
+void confine_forget_proxies(void)
+{
+    for (char **v = environ; *v; v++) {
+        if (is_about_proxies(*v))
+            explicit_bzero(*v, strlen(*v));
+    }
+}
+
 /* The environment has credentials of other things than the source. */
 static bool is_passed_on(const char *variable, bool has_proxies)
 {
     static const char *const for_libraries[] = {"LD_LIBRARY_PATH=*", "OPENSSL_*",
                                                 "ASAN_OPTIONS=*",    "TSAN_OPTIONS=*",
                                                 "UBSAN_OPTIONS=*",   "GLIBC_TUNABLES=*"};
-    static const char *const for_proxies[] = {"http_proxy=*", "https_proxy=*", "all_proxy=*",
-                                              "no_proxy=*", "REQUEST_METHOD=*"};
-    bool passed = false;
+    bool passed = has_proxies && is_about_proxies(variable);
 
     for (size_t i = 0; i < DC_LEN(for_libraries); i++)
         passed = passed || fnmatch(for_libraries[i], variable, 0) == 0;
-    for (size_t i = 0; has_proxies && i < DC_LEN(for_proxies); i++)
-        passed = passed || fnmatch(for_proxies[i], variable, FNM_CASEFOLD) == 0;
     return passed;
 }
 
@@ -44,8 +59,10 @@ static bool is_passed_on(const char *variable, bool has_proxies)
 static int spawn_child(const char *program, const struct confine_job *job,
                        const int fds[CONFINE_FDS], pid_t *ret)
 {
-    static char name[] = "decant-confined", argument[] = CONFINE_ARGUMENT;
-    char *args[] = {name, argument, NULL}, *variables[VARIABLES_MOST + 1] = {0};
+    static char name[] = "decant-confined", argument[] = CONFINE_ARGUMENT,
+                of_spare[] = CONFINE_ARGUMENT_SPARE;
+    char *args[] = {name, job ? argument : of_spare, NULL},
+         *variables[VARIABLES_MOST + 1] = {0};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
     sigset_t stops;
@@ -53,7 +70,7 @@ static int spawn_child(const char *program, const struct confine_job *job,
     int rc = 0;
 
     for (char **v = environ; *v && n < VARIABLES_MOST; v++) {
-        if (is_passed_on(*v, dc_source_is_on_web(&job->spec.source)))
+        if (is_passed_on(*v, !job || dc_source_is_on_web(&job->spec.source)))
             variables[n++] = *v;
     }
     /* A terminal sends them to both processes. The parent decides, and cancels. */
@@ -118,7 +135,8 @@ static bool pass_ring(int ring, int fds[CONFINE_FDS])
 
 static bool open_job(const struct confine_job *job, int *ret)
 {
-    dc_autoclose int fd = confine_memory_file(job->bytes, job->len);
+    dc_autoclose int fd =
+        job ? confine_memory_file(job->bytes, job->len) : confine_memory_file("", 0);
     *ret = fd >= 0 ? copy_aside(fd) : -1;
     return *ret >= 0;
 }
@@ -130,7 +148,7 @@ int confine_process_start(struct confine_process *p, const char *program,
     pid_t pid = 0;
 
     program = program ? program : PROGRAM;
-    if (job->spec.source.kind == DC_SOURCE_STREAM) {
+    if (job && job->spec.source.kind == DC_SOURCE_STREAM) {
         p->stream_flags = fcntl(job->spec.source.fd, F_GETFL);
         p->stream = p->stream_flags >= 0 ? job->spec.source.fd : -1;
     }

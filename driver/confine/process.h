@@ -21,9 +21,11 @@ struct confine_process {
 #define CONFINE_NO_PROCESS \
     ((struct confine_process){.requests = -1, .orders = -1, .output = -1, .stream = -1})
 
-/* program: NULL for this one. job: unpacked. ring: negative if there is none. DC_UNSUPPORTED: it cannot be started here. */
+/* program: NULL for this one. job: unpacked, or NULL for a spare. ring: negative if there is none. DC_UNSUPPORTED: it cannot be started here. */
 int confine_process_start(struct confine_process *p, const char *program,
                           const struct confine_job *job, int ring, struct dc_err *err);
+/* In a spare whose job turns out to need none: erase the proxies, which may have passwords, from the environment. */
+void confine_forget_proxies(void);
 /* Log some of what it has written, as that of the fill `id`. Answers as read(2). */
 ssize_t confine_process_log(struct confine_process *p, const char *id);
 /* Whether it waits for a disk, or somebody has stopped it: then its silence is not its fault. */

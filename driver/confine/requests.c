@@ -44,8 +44,7 @@ void confine_requests_init(struct confine_requests *r, const struct confine_job 
                                    .target.fd = -1,
                                    .ring = -EACCES,
                                    .journal = DC_BUF(JOURNAL_TEXT_MOST)};
-    if (job->kind == CONFINE_FILL && !confine_job_has_directory(job) &&
-        job->spec.engine != DC_ENGINE_THREADS)
+    if (confine_job_has_ring(job))
         r->ring = dc_sink_restricted_ring(&r->ring_params);
 }
 

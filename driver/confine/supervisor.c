@@ -18,7 +18,7 @@
 #include <sys/epoll.h>
 
 #include "base/num.h"
-#include "confine/process.h"
+#include "confine/spare.h"
 #include "decant/log.h"
 #include "net/loop.h"
 #include "source/spec.h"
@@ -37,6 +37,8 @@ enum state { STARTING, RUNNING, ENDING };
 struct confine_supervisor {
     struct dc_loop *loop;
     struct dc_confined_group *group; /* NULL: no more jobs come */
+    struct dc_confined_spare
+        *spare; /* to be renewed after a second, or at the end: not while the job starts */
     enum state state;
     struct confine_process process;
     struct confine_network *network;
@@ -183,6 +185,7 @@ static void free_supervisor(struct confine_supervisor *s)
 static void finish_child(struct confine_supervisor *s)
 {
     struct dc_confined *jobs[CONFINE_JOBS_MOST];
+    struct dc_confined_spare *spare = s->spare;
     struct dc_err why = s->err;
 
     while (confine_process_log(&s->process, get_id(s)) > 0)
@@ -195,6 +198,7 @@ static void finish_child(struct confine_supervisor *s)
         if (jobs[i])
             finish_job(jobs[i], &why);
     }
+    confine_spare_renew(spare);
 }
 
 static void begin_ending(struct confine_supervisor *s)
@@ -380,6 +384,7 @@ static void watch_job(struct confine_supervisor *s, struct dc_confined *c)
 static void watch_child(struct confine_supervisor *s)
 {
     dc_loop_timer_arm(s->loop, &s->tick, TICK_MS);
+    confine_spare_renew(dc_steal(s->spare));
     for (unsigned i = 0; i < s->n_jobs; i++) {
         if (s->jobs[i] && !s->jobs[i]->reported)
             watch_job(s, s->jobs[i]);
@@ -465,7 +470,9 @@ static bool join_child(struct dc_confined *c, struct confine_job job,
 static int start_child(struct confine_supervisor *s, struct dc_confined *c,
                        const struct confine_job *job, const char *program, struct dc_err *err)
 {
-    if (prepare_job(c, job, s, err) != 0 ||
+    if (prepare_job(c, job, s, err) != 0)
+        return -1;
+    if (!confine_spare_take(s->spare, &c->requests, &s->process) &&
         confine_process_start(&s->process, program, &c->job, c->requests.ring, err) != 0)
         return -1;
     if (confine_is_inlet(&job->spec.source) &&
@@ -485,9 +492,10 @@ static int start_child(struct confine_supervisor *s, struct dc_confined *c,
                : -1;
 }
 
-int confine_supervise(struct dc_confined *c, const struct confine_job *job, const char *program,
-                      struct dc_confined_group *group, struct dc_err *err)
+int confine_supervise(struct dc_confined *c, const struct confine_job *job,
+                      const struct dc_confine_options *options, struct dc_err *err)
 {
+    struct dc_confined_group *group = options->group;
     struct confine_supervisor *s = job->shares ? group->child : NULL;
 
     if (s && can_take(s, job) && join_child(c, *job, s))
@@ -496,10 +504,11 @@ int confine_supervise(struct dc_confined *c, const struct confine_job *job, cons
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "fill");
     *s = (struct confine_supervisor){.loop = c->loop,
+                                     .spare = options->spare,
                                      .process = CONFINE_NO_PROCESS,
                                      .network = confine_network_new(&job->spec.source),
                                      .tick.fire = on_tick};
-    if (start_child(s, c, job, program, err) != 0) {
+    if (start_child(s, c, job, options->program, err) != 0) {
         free_supervisor(s);
         detach_job(c);
         return -1;

@@ -33,11 +33,11 @@ struct dc_confined {
 };
 
 /*
- * Run job in the child of group if that has the same source, or else in a new one. group and program may be NULL. c is from malloc,
+ * Run job in the child of the group if that has the same source, or else in the spare or a new one. c is from malloc,
  * and is freed before its done(). DC_UNSUPPORTED: no child can be started here.
  */
-int confine_supervise(struct dc_confined *c, const struct confine_job *job, const char *program,
-                      struct dc_confined_group *group, struct dc_err *err);
+int confine_supervise(struct dc_confined *c, const struct confine_job *job,
+                      const struct dc_confine_options *options, struct dc_err *err);
 /* Orders for a fill. A child that does not take them is killed in the end. */
 void confine_order_limit(struct dc_confined *c, uint64_t bytes_per_s);
 void confine_order_cancel(struct dc_confined *c);

@@ -176,6 +176,8 @@ static int check_confinement(struct dc_agent *agent, struct dc_err *err)
     if (dc_confine_check(&agent->confinement, &agent->missing_parts, err) != 0)
         return -1;
     dc_node_metrics_confinement(agent->metrics, agent->missing_parts);
+    if (!agent->local) /* without memory for it, each job starts its child */
+        agent->confinement.spare = dc_confined_spare_new(agent->confinement.program);
     return 0;
 }
 
@@ -267,6 +269,7 @@ bool dc_agent_stop(struct dc_agent *agent)
         return false;
     dc_node_http_stop(agent->http);
     dc_loop_threads_free(agent->writers);
+    dc_confined_spare_free(agent->confinement.spare);
     dc_table_free(agent->table);
     dc_node_metrics_free(agent->metrics);
     dc_fill_log_free(agent->fill_log);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module confine shared_child)
+foreach(module confine shared_child spare)
     decant_test(unit ${module} SOURCES faults.c run.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
-        ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
+        ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
         LINK decant_confine confined_child)
     # The fault stage, a clock that hurries, a kernel that lacks a part, and CAs and names of the test.
     target_link_options(test_${module} PRIVATE -Wl,--wrap=dc_source_open -Wl,--wrap=dc_target_close -Wl,--wrap=dc_loop_timer_arm

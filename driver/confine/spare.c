@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * confine/spare.c - none -> one that waits -> it gets a job, and is a child like any other -> none.
+ *
+ * While it waits it has read nothing, and belongs to no tenant. It is made with a ring, as none can be sent to it later.
+ */
+#include "confine/spare.h"
+
+#include "base/thread.h"
+#include "confine/messages.h"
+#include "sink/sinks.h"
+
+struct dc_confined_spare {
+    const char *program;
+    struct dc_monitor monitor; /* of the rest */
+    struct confine_process process;
+    int ring; /* negative: it has none */
+    struct io_uring_params ring_params;
+};
+
+struct dc_confined_spare *dc_confined_spare_new(const char *program)
+{
+    struct dc_confined_spare *spare = malloc(sizeof *spare);
+
+    if (!spare)
+        return NULL;
+    *spare = (struct dc_confined_spare){
+        .program = program, .process = CONFINE_NO_PROCESS, .ring = -1};
+    dc_monitor_init(&spare->monitor);
+    return spare;
+}
+
+static void end_process(struct dc_confined_spare *spare)
+{
+    confine_process_done(&spare->process);
+    dc_close_at(&spare->ring);
+}
+
+void dc_confined_spare_free(struct dc_confined_spare *spare)
+{
+    if (!spare)
+        return;
+    end_process(spare);
+    dc_monitor_done(&spare->monitor);
+    free(spare);
+}
+
+void confine_spare_renew(struct dc_confined_spare *spare)
+{
+    struct dc_err ignored = {0};
+
+    if (!spare)
+        return;
+    dc_monitor_lock(&spare->monitor);
+    if (spare->process.pid == 0) {
+        spare->ring = dc_sink_restricted_ring(&spare->ring_params);
+        if (confine_process_start(&spare->process, spare->program, NULL, spare->ring,
+                                  &ignored) != 0)
+            end_process(spare);
+    }
+    dc_monitor_unlock(&spare->monitor);
+}
+
+/* One that has died refuses the order. */
+static bool hand_over(struct dc_confined_spare *spare, struct confine_requests *r,
+                      struct confine_process *ret)
+{
+    const struct confine_order order = {.type = CONFINE_ADD, .job = 1};
+    dc_autoclose int job = confine_memory_file(r->job->bytes, r->job->len);
+
+    if (job < 0 || (r->ring >= 0 && spare->ring < 0) ||
+        !confine_send(spare->process.orders, &order, sizeof order, job))
+        return false;
+    if (r->ring >= 0) {
+        dc_close_at(&r->ring);
+        r->ring = dc_steal_fd(&spare->ring);
+        r->ring_params = spare->ring_params;
+    }
+    *ret = spare->process;
+    spare->process = CONFINE_NO_PROCESS;
+    return true;
+}
+
+bool confine_spare_take(struct dc_confined_spare *spare, struct confine_requests *r,
+                        struct confine_process *ret)
+{
+    if (!spare || r->job->spec.source.kind == DC_SOURCE_STREAM) /* that is inherited */
+        return false;
+    dc_monitor_lock(&spare->monitor);
+    const bool taken = spare->process.pid > 0 && hand_over(spare, r, ret);
+    end_process(spare);
+    dc_monitor_unlock(&spare->monitor);
+    return taken;
+}

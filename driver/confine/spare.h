@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/* confine/spare.h - a child that is started before its job is known, because loading its libraries takes longer than a small job. */
+#pragma once
+#include "confine/confine.h"
+#include "confine/process.h"
+#include "confine/requests.h"
+
+/* Give it the job of r, which then has its ring. False, also for NULL: there is none that can do it, and nothing has changed. */
+bool confine_spare_take(struct dc_confined_spare *spare, struct confine_requests *r,
+                        struct confine_process *ret);
+/* Start one, unless one waits or spare is NULL. Why that fails is told by the next job, which tries itself. */
+void confine_spare_renew(struct dc_confined_spare *spare);
