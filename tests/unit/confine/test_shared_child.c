@@ -19,6 +19,7 @@
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
+#include "lib/image.h"
 #include "net/loop.h"
 #include "unit/confine/faults.h"
 #include "unit/confine/run.h"
@@ -138,9 +139,9 @@ static void one_child_downloads_once(void **state)
 static void full_child_takes_no_more(void **state)
 {
     (void)state;
-    for (unsigned i = 0; i < FILLS_MOST; i++)
-        start_one(i, spec_of(i));
-    await_checkpoint(CONFINE_JOBS_MOST - 1);
+    start_and_hold(CONFINE_JOBS_MOST);
+    /* Not earlier: it could take all that the server sends before it holds back. */
+    start_one(CONFINE_JOBS_MOST, spec_of(CONFINE_JOBS_MOST));
     assert_filled(0, FILLS_MOST);
     assert_int_equal(children, 2);
 }
@@ -209,6 +210,41 @@ static void child_that_keeps_a_target_is_killed(void **state)
     assert_ends(0, DC_INTERNAL, "has kept a volume");
 }
 
+/* A device has no lock: its exclusive claim shows who has it. */
+static void cancel_fill_of_device(enum dc_err_kind kind, const char *text)
+{
+    struct dc_fill_spec spec = spec_of(1);
+    struct t_device device;
+
+    if (!t_device_open(&device, 2 * IMAGE_BYTES, 512))
+        skip();
+    spec.target = DC_TARGET_DEVICE;
+    spec.target_path = device.path;
+    start_one(0, spec_of(0));
+    start_one(1, spec);
+    await_checkpoint(1);
+    dc_confined_cancel(fills[1].run.job);
+    assert_ends(1, kind, text);
+    dc_autoclose int alone = open(device.path, O_RDONLY | O_EXCL | O_CLOEXEC);
+    assert_true(alone >= 0);
+    t_device_close(&device);
+}
+
+static void device_is_free_while_its_child_goes_on(void **state)
+{
+    (void)state;
+    cancel_fill_of_device(DC_CANCELLED, "");
+    assert_filled(0, 1);
+}
+
+static void child_that_keeps_a_device_is_killed(void **state)
+{
+    (void)state;
+    assert_int_equal(setenv(FAULT_KEEPS_TARGET, "1", 1), 0);
+    cancel_fill_of_device(DC_INTERNAL, "has kept a volume");
+    assert_ends(0, DC_INTERNAL, "has kept a volume");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(int argc, char **argv)
@@ -220,6 +256,8 @@ int main(int argc, char **argv)
         TEST(fills_end_alone),
         TEST(kill_ends_all_and_each_resumes),
         TEST(child_that_keeps_a_target_is_killed),
+        TEST(device_is_free_while_its_child_goes_on),
+        TEST(child_that_keeps_a_device_is_killed),
     };
 
     dc_confined_main(argc, argv);
