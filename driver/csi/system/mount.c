@@ -99,12 +99,12 @@ static bool same_path(const char *escaped, size_t len, const char *path)
     for (size_t i = 0; i < len; i++, path++) {
         char c = escaped[i];
 
-        if (c == '\\' && len - i > 3) {
+        if (c == '\\' && strspn(escaped + i + 1, "01234567") >= 3) {
             c = (char)((escaped[i + 1] - '0') << 6 | (escaped[i + 2] - '0') << 3 |
                        (escaped[i + 3] - '0'));
             i += 3;
         }
-        if (*path != c)
+        if (*path != c || c == '\0')
             return false;
     }
     return *path == '\0';
