@@ -25,7 +25,7 @@
 #include "unit/confine/run.h"
 
 #define IMAGE_BYTES (3 * DC_MIB)
-#define TRIES 600 /* of 100 ms */
+#define TRIES       600 /* of 100 ms */
 #define PROXY       "http://somebody:secret@127.0.0.1:1"
 
 static char image[IMAGE_BYTES], dir[FIXTURE_DIR], source[FIXTURE_DIR + 16],

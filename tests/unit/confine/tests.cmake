@@ -11,3 +11,7 @@ endforeach()
 decant_test(unit confined_tree SOURCES tree_faults.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_confine confined_child)
 target_link_options(test_confined_tree PRIVATE -Wl,--wrap=dc_tar_file_read -Wl,--wrap=dc_tree_file_read -Wl,--wrap=dc_tree_cuts_make
     -Wl,--wrap=dc_pack_write -Wl,--wrap=confine_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=poll)
+
+add_executable(tree_bench EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/perf/confinement/tree.c)
+target_link_libraries(tree_bench PRIVATE decant_confine confined_child)
+set_target_properties(tree_bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
