@@ -39,7 +39,8 @@ if(DECANT_FUZZ)
     add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 if(DECANT_SANITIZE)
-    add_compile_options(-fsanitize=${DECANT_SANITIZE})
+    # Else undefined behaviour is only printed, and its test passes.
+    add_compile_options(-fsanitize=${DECANT_SANITIZE} -fno-sanitize-recover=undefined)
     add_link_options(-fsanitize=${DECANT_SANITIZE})
     # Hundreds of files are compiled for it: reports need lines, no variables, and a function that checks an address
     # is called faster than its code is compiled for each access.

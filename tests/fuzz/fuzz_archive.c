@@ -36,7 +36,8 @@ static void wait_for(struct dc_sink *k)
 {
     struct pollfd p = {.fd = k->fd, .events = POLLIN};
 
-    assert(poll(&p, 1, 20000) == 1);
+    for (int tries = 0; poll(&p, 1, 1000) != 1; tries++) /* libFuzzer's alarm interrupts it */
+        assert(tries < 20);
 }
 
 static int feed(struct dc_sink *k, const uint8_t *data, size_t size, size_t piece,

@@ -121,7 +121,7 @@ static la_ssize_t reader_more(struct archive *a, void *arg, const void **ret)
         rc = refuse_header(&u->cause);
     if (rc == 0)
         rc = bytes_next(u, &p, &len, &u->cause);
-    if (rc == 0 && u->in_header)
+    if (rc == 0 && u->in_header && len > 0)
         u->header_lines += lines_in(p, len);
     if (rc != 0) {
         archive_set_error(a, EIO, "%s", u->cause.msg);
