@@ -81,10 +81,9 @@ static int list_files(struct dc_tree_reader *r, const struct dc_export_watch *wa
                       uint64_t *ret_size, char ret_left_out[DC_LEFT_OUT_SIZE],
                       struct dc_err *err)
 {
-    const struct dc_tar_watch same = {watch->stopped, watch->arg};
     struct own_reader *own = own_of(r);
 
-    if (dc_tar_file_open(own->directory, &same, &own->tar, err) != 0)
+    if (dc_tar_file_open(own->directory, watch, &own->tar, err) != 0)
         return -1;
     *ret_size = dc_tar_file_size(own->tar);
     dc_left_out_text(dc_tar_file_left_out(own->tar), ret_left_out);

@@ -9,9 +9,9 @@
  */
 #pragma once
 #include "archive/pack.h"
+#include "base/export_watch.h"
 #include "export/tree_cuts.h"
 #include "export/tree_file.h"
-#include "export/watch.h"
 
 struct dc_tree_reader {
     const struct dc_tree_reader_ops *ops;

@@ -421,14 +421,14 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
     return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-static int list_files(struct listing *l, FTS *walk, const struct dc_tar_watch *watch,
+static int list_files(struct listing *l, FTS *walk, const struct dc_export_watch *watch,
                       struct dc_err *err)
 {
     FTSENT *f;
 
     while (errno = 0, (f = fts_read(walk)) != NULL) {
-        if (watch->stopped(watch->arg, err))
-            return err->kind != DC_OK ? -1 : dc_fail(err, DC_CANCELLED, 0, "it was stopped");
+        if (dc_export_watch_check(watch, err) != 0)
+            return -1;
         if (f->fts_info == FTS_DNR || f->fts_info == FTS_ERR || f->fts_info == FTS_NS)
             return dc_fail(err, DC_REMOTE, f->fts_errno, "read the directory %s", f->fts_path);
         if (f->fts_info == FTS_DP)
@@ -447,7 +447,7 @@ static void close_at(struct dc_tar_file **t)
     dc_tar_file_close(*t);
 }
 
-int dc_tar_file_open(const char *directory, const struct dc_tar_watch *watch,
+int dc_tar_file_open(const char *directory, const struct dc_export_watch *watch,
                      struct dc_tar_file **ret, struct dc_err *err)
 {
     DC_AUTO(close_at) struct dc_tar_file *t = calloc(1, sizeof *t);

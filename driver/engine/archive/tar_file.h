@@ -12,16 +12,12 @@
 #include <sys/stat.h>
 
 #include "archive/left_out.h"
-#include "decant/err.h"
+#include "base/export_watch.h"
 
 struct dc_tar_file;
 
-/* stopped: called for each file; true: it ends with CANCELLED, or *err. UNSUPPORTED: too many files. */
-struct dc_tar_watch {
-    bool (*stopped)(void *arg, struct dc_err *err);
-    void *arg;
-};
-int dc_tar_file_open(const char *directory, const struct dc_tar_watch *watch,
+/* watch is asked for each file. UNSUPPORTED: too many files. */
+int dc_tar_file_open(const char *directory, const struct dc_export_watch *watch,
                      struct dc_tar_file **ret, struct dc_err *err);
 void dc_tar_file_close(struct dc_tar_file *t); /* NULL is allowed */
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/watch.h - how the owner of an export stops what takes long. */
+/* base/export_watch.h - how the owner of an export stops what takes long. */
 #pragma once
 #include <stdbool.h>
 
