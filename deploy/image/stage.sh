@@ -46,6 +46,16 @@ stage_static()
     strip "$2/usr/lib/decant/hand-over-root.static"
 }
 
+# The agent's child. It links no library that the agent does not. Older versions have none.
+stage_child()
+{
+    local program
+    program=$(dirname "$1")/../lib/decant/decant-confined
+    [[ ${1##*/} == decant-node && -f $program ]] || return 0
+    install -D -m 755 "$program" "$2/usr/lib/decant/decant-confined"
+    strip --strip-unneeded "$2/usr/lib/decant/decant-confined"
+}
+
 # What the gateway's HTTP server loads by name, and the program finds beside itself.
 stage_loaded()
 {
@@ -91,6 +101,7 @@ stage_root()
     install -m 755 "$program" "$root/usr/sbin/$name"
     stage_loaded "$program" "$root"
     stage_static "$program" "$root"
+    stage_child "$program" "$root"
     stage_zones "$program" "$root"
     strip --strip-unneeded "$root/usr/sbin/$name"
 

@@ -6,3 +6,8 @@ decant_room(confine
 # For programs only: it replaces two functions of the C library.
 add_library(confined_child OBJECT child.c child_broker.c child_tree.c)
 target_link_libraries(confined_child PRIVATE decant_confine)
+
+# decant-node and deploy/image/build find it here.
+decant_program(decant-confined confine SOURCES main.c FOLDER lib/decant)
+target_link_libraries(decant-confined PRIVATE confined_child)
+set_target_properties(decant-confined PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant)

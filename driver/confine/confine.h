@@ -2,7 +2,7 @@
 /*
  * confine/confine.h - a fill or a probe in a child process that can reach its source and its target, and nothing else.
  *
- * The child is this program once more, so it has nothing of the parent's memory. It reads its job, gives up its
+ * The child is a program that is started anew, this one or main.c, so it has nothing of the parent's memory. It reads its job, gives up its
  * rights, and runs the engine. The parent opens files and connections for it, and believes nothing that it says.
  *
  *   job.c  messages.c        what goes between the two

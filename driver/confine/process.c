@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/process.c - start this program once more, with seven descriptors and little of the environment. */
+/* confine/process.c - start the program of a child, with seven descriptors and little of the environment. */
 #include "confine/process.h"
 
 #include <errno.h>

@@ -20,5 +20,5 @@ set_target_properties(hand_over_root PROPERTIES OUTPUT_NAME hand-over-root.stati
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant
     COMPILE_OPTIONS "-O2;-Wall;-Wextra;-Werror" LINK_OPTIONS "-static;LINKER:-z,relro,-z,now"
     POSITION_INDEPENDENT_CODE OFF)
-add_dependencies(decant-node hand_over_root)
+add_dependencies(decant-node decant-confined hand_over_root)
 install(TARGETS hand_over_root RUNTIME DESTINATION lib/decant)

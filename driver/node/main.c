@@ -6,6 +6,8 @@
  * 3 a worker was told to stop before its fill was released, whose journal is left in its state.
  */
 #include <assert.h>
+#include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -352,6 +354,35 @@ static int check_proxies(struct dc_err *err)
     return 0;
 }
 
+/*
+ * lib/decant/decant-confined beside this program's folder; NULL: this program is its own child. The path leads through a descriptor
+ * that stays open, so that an upgrade that replaces the file does not change the child of a running agent.
+ */
+static const char *find_child_program(void)
+{
+    static char held[48];
+    dc_autofree char *own = realpath("/proc/self/exe", NULL);
+    const struct dc_confine_options options = {.mode = DC_CONFINEMENT_AUTO, .program = held};
+    struct dc_err err = {0};
+    char path[PATH_MAX];
+    unsigned missing;
+
+    if (!own)
+        return NULL;
+    (void)snprintf(path, sizeof path, "%s/../lib/decant/decant-confined", dirname(own));
+    dc_autoclose int fd = open(path, O_PATH | O_CLOEXEC);
+    if (fd < 0)
+        return NULL;
+    (void)snprintf(held, sizeof held, "/proc/%d/fd/%d", (int)getpid(), fd);
+    if (dc_confine_check(&options, &missing, &err) != 0 || missing & 1u << DC_CONFINE_PROCESS) {
+        dc_log(DC_LOG_WARN, "node", "this does not run, so decant-node is its own child",
+               {"path", path});
+        return NULL;
+    }
+    (void)dc_steal_fd(&fd);
+    return held;
+}
+
 static int run_agent(const struct settings *s, const sigset_t *signals)
 {
     struct dc_agent *agent;
@@ -416,6 +447,8 @@ int main(int argc, char **argv)
     s.agent.deny = s.denied;
 
     dc_block_stop_signals(&signals);
+    if (s.confinement != DC_CONFINEMENT_OFF)
+        s.agent.confined_program = find_child_program();
 
     dc_rpc_keep_memory();
     dc_rpc_init();
