@@ -36,24 +36,17 @@ put()
     [[ $asked == "$real" ]] || ln -sfn "$real" "$root$asked"
 }
 
-# What worker pods put into containers of others, which have no libraries. Older versions have none.
-stage_static()
+# The agent's child, which links no library that the agent does not; and what worker pods put into containers of others, which
+# have no libraries. Older versions lack them.
+stage_beside_agent()
 {
-    local program
-    program=$(dirname "$1")/../lib/decant/hand-over-root.static
-    [[ ${1##*/} == decant-node && -f $program ]] || return 0
-    install -D -m 755 "$program" "$2/usr/lib/decant/hand-over-root.static"
-    strip "$2/usr/lib/decant/hand-over-root.static"
-}
-
-# The agent's child. It links no library that the agent does not. Older versions have none.
-stage_child()
-{
-    local program
-    program=$(dirname "$1")/../lib/decant/decant-confined
-    [[ ${1##*/} == decant-node && -f $program ]] || return 0
-    install -D -m 755 "$program" "$2/usr/lib/decant/decant-confined"
-    strip --strip-unneeded "$2/usr/lib/decant/decant-confined"
+    local name program
+    for name in decant-confined hand-over-root.static; do
+        program=$(dirname "$1")/../lib/decant/$name
+        [[ ${1##*/} == decant-node && -f $program ]] || continue
+        install -D -m 755 "$program" "$2/usr/lib/decant/$name"
+        strip "$2/usr/lib/decant/$name"
+    done
 }
 
 # What the gateway's HTTP server loads by name, and the program finds beside itself.
@@ -100,8 +93,7 @@ stage_root()
     done
     install -m 755 "$program" "$root/usr/sbin/$name"
     stage_loaded "$program" "$root"
-    stage_static "$program" "$root"
-    stage_child "$program" "$root"
+    stage_beside_agent "$program" "$root"
     stage_zones "$program" "$root"
     strip --strip-unneeded "$root/usr/sbin/$name"
 
