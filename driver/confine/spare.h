@@ -5,7 +5,7 @@
 #include "confine/process.h"
 #include "confine/requests.h"
 
-/* Give it the job of r, which then has its ring. False, also for NULL: there is none that can do it, and nothing has changed. */
+/* Give it the job of r, which then has its ring. False, also for NULL: none can do it, and r is as it was. */
 bool confine_spare_take(struct dc_confined_spare *spare, struct confine_requests *r,
                         struct confine_process *ret);
 /* Start one, unless one waits or spare is NULL. Why that fails is told by the next job, which tries itself. */
