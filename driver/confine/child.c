@@ -22,6 +22,7 @@
 #include "confine/confine.h"
 #include "confine/process.h"
 #include "confine/seal.h"
+#include "confine/spare.h"
 #include "decant/logging.h"
 #include "net/loop.h"
 #include "source/source.h"
@@ -190,8 +191,7 @@ static int start_first_job(struct child *c, struct dc_err *err)
 {
     struct child_job *j = c->jobs;
 
-    if (dc_loop_new(&c->loop, err) != 0 ||
-        (j->job.shares && dc_fill_group_new(&c->group, err) != 0))
+    if (j->job.shares && dc_fill_group_new(&c->group, err) != 0)
         return -1;
     dc_loop_timer_arm(c->loop, &c->alive, ALIVE_MS);
     if (j->job.kind == CONFINE_PROBE)
@@ -227,18 +227,28 @@ static void prepare_libraries(const struct confine_job *job)
         prepare_tls();
 }
 
-/* Of a spare. It is left with what it would have had, had it been started for that job. */
-static void await_job(struct child_job *ret)
+/* -1: the order has come without one. */
+static int await_descriptor(void)
 {
     struct confine_order order;
     int fd;
 
+    if (confine_receive(CONFINE_FD_ORDERS, &order, sizeof order, &fd) <= 0)
+        _exit(EXIT_SUCCESS); /* the parent is gone */
+    return fd;
+}
+
+/* Of a spare. It is left with what it would have had, had it been started for that job. */
+static void await_job(struct child_job *ret)
+{
     (void)prctl(PR_SET_NAME, "decant-spare", 0L, 0L, 0L);
     (void)close(CONFINE_FD_JOB);
     prepare_tls();
-    if (confine_receive(CONFINE_FD_ORDERS, &order, sizeof order, &fd) <= 0)
-        _exit(EXIT_SUCCESS); /* the parent is gone */
-    read_job(fd, 1, ret);
+    read_job(await_descriptor(), 1, ret);
+    dc_autoclose int stream =
+        ret->job.spec.source.kind == DC_SOURCE_STREAM ? await_descriptor() : -1;
+    if (stream >= 0 && dup2(stream, STDIN_FILENO) < 0)
+        _exit(EXIT_FAILURE);
     if (!dc_source_is_on_web(&ret->job.spec.source))
         confine_forget_proxies();
     if (!confine_job_has_ring(&ret->job) && dup2(STDERR_FILENO, CONFINE_FD_RING) < 0)
@@ -263,13 +273,8 @@ static int enter_target(struct confine_job *job, struct dc_err *err)
     return err->kind == DC_OK ? 0 : -1;
 }
 
-void dc_confined_main(int argc, char **argv)
+static _Noreturn void run_child(bool is_spare)
 {
-    const bool is_spare = argc == 2 && strcmp(argv[1], CONFINE_ARGUMENT_SPARE) == 0;
-
-    if (!is_spare && (argc != 2 || strcmp(argv[1], CONFINE_ARGUMENT) != 0))
-        return;
-
     struct child c = {
         .alive.fire = tell_alive,
         .orders = {.ready = take_order, .fd = CONFINE_FD_ORDERS, .events = EPOLLIN}};
@@ -286,15 +291,33 @@ void dc_confined_main(int argc, char **argv)
     prepare_libraries(job);
     dc_broker_set(&confine_broker);
 
-    const bool has_target = enter_target(job, &err) == 0;
-    /* Without one nothing is read, so nothing is missing. */
-    const unsigned missing = has_target ? confine_seal(job) : 0;
+    const bool can_work = dc_loop_new(&c.loop, &err) == 0 && enter_target(job, &err) == 0;
+    /* Else nothing is read, so nothing is missing. */
+    const unsigned missing = can_work ? confine_seal(job) : 0;
     confine_tell_parent(&(struct confine_message){.type = CONFINE_READY, .number = missing});
     if (job->kind == CONFINE_READ_TREE)
         confine_serve_tree(&err);
-    if (has_target && job->kind != CONFINE_CHECK && !(missing && job->required) &&
+    if (can_work && job->kind != CONFINE_CHECK && !(missing && job->required) &&
         start_first_job(&c, &err) == 0)
         (void)dc_loop_run(c.loop, &err);
     fail_job(c.jobs, &err);
     _exit(EXIT_SUCCESS);
+}
+
+static void run_spare(void)
+{
+    run_child(true);
+}
+
+void dc_confined_main(int argc, char **argv)
+{
+    if (argc == 2 && strcmp(argv[1], CONFINE_ARGUMENT_SPARE) == 0)
+        run_spare();
+    if (argc == 2 && strcmp(argv[1], CONFINE_ARGUMENT) == 0)
+        run_child(false);
+}
+
+struct dc_confined_spare *dc_confined_spare_fork(char **argv)
+{
+    return confine_spare_fork(argv, run_spare);
 }

@@ -2,8 +2,8 @@
 /*
  * confine/confine.h - a fill or a probe in a child process that can reach its source and its target, and nothing else.
  *
- * The child is a program that is started anew, this one or main.c, so it has nothing of the parent's memory. It reads its job, gives up its
- * rights, and runs the engine. The parent opens files and connections for it, and believes nothing that it says.
+ * The child is a program that is started anew, this one or main.c, or a copy of one that has read nothing yet. It reads its job, gives up its
+ * privileges, and runs the engine. The parent opens files and connections for it, and believes nothing that it says.
  *
  *   job.c  messages.c        what goes between the two
  *   syscalls.c  directory.c  seal.c           what the child gives up
@@ -110,3 +110,8 @@ int dc_confine_check(const struct dc_confine_options *options, unsigned *ret_mis
  * child.c, which a program that confines has to link. First in main(): in a child it does the job and never returns.
  */
 void dc_confined_main(int argc, char **argv);
+/*
+ * child.c too. A spare for the one job of a command: a copy of this process, which need not load the libraries again. It erases argv, which
+ * is that of main(), and the environment, and has all other memory: so call it before a secret is read or a thread is started. NULL: no memory.
+ */
+struct dc_confined_spare *dc_confined_spare_fork(char **argv);

@@ -13,7 +13,7 @@
 #include "net/temporary_login.h"
 #include "sink/target.h"
 
-/* The child's only argument. With the second one it is a spare: its job comes as the first order. */
+/* The child's only argument. With the second one it is a spare: its job comes with the first order, and a stream with the second. */
 #define CONFINE_ARGUMENT       "--confined-child"
 #define CONFINE_ARGUMENT_SPARE "--confined-spare"
 

@@ -19,7 +19,9 @@
 
 #define PROGRAM "/proc/self/exe" /* also after an upgrade has replaced the file */
 
-enum { VARIABLES_MOST = 64 };
+#define NAME "decant-confined"
+
+enum { VARIABLES_MOST = 64, STACK_ERASED = 64 * 1024 };
 
 /* --- Its start --- */
 
@@ -55,17 +57,28 @@ static bool is_passed_on(const char *variable, bool has_proxies)
     return passed;
 }
 
+/* A terminal sends them to both processes. The parent decides, and cancels. */
+static sigset_t get_blocked_signals(void)
+{
+    sigset_t stops;
+
+    sigemptyset(&stops);
+    sigaddset(&stops, SIGINT);
+    sigaddset(&stops, SIGTERM);
+    return stops;
+}
+
 /* Answers 0 or an errno. fds: what become its first descriptors, none of which is among those. */
 static int spawn_child(const char *program, const struct confine_job *job,
                        const int fds[CONFINE_FDS], pid_t *ret)
 {
-    static char name[] = "decant-confined", argument[] = CONFINE_ARGUMENT,
+    static char name[] = NAME, argument[] = CONFINE_ARGUMENT,
                 of_spare[] = CONFINE_ARGUMENT_SPARE;
     char *args[] = {name, job ? argument : of_spare, NULL},
          *variables[VARIABLES_MOST + 1] = {0};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
-    sigset_t stops;
+    const sigset_t stops = get_blocked_signals();
     size_t n = 0;
     int rc = 0;
 
@@ -73,10 +86,6 @@ static int spawn_child(const char *program, const struct confine_job *job,
         if (is_passed_on(*v, !job || dc_source_is_on_web(&job->spec.source)))
             variables[n++] = *v;
     }
-    /* A terminal sends them to both processes. The parent decides, and cancels. */
-    sigemptyset(&stops);
-    sigaddset(&stops, SIGINT);
-    sigaddset(&stops, SIGTERM);
     (void)posix_spawnattr_init(&attr);
     (void)posix_spawnattr_setsigmask(&attr, &stops);
     (void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
@@ -141,24 +150,43 @@ static bool open_job(const struct confine_job *job, int *ret)
     return *ret >= 0;
 }
 
+/* False: see errno. */
+static bool open_descriptors(struct confine_process *p, const struct confine_job *job, int ring,
+                             int ret[CONFINE_FDS])
+{
+    for (int i = 0; i < CONFINE_FDS; i++)
+        ret[i] = -1;
+    return open_standard_streams(p, ret) && pass_ring(ring, ret) &&
+           open_channel(&p->requests, &ret[CONFINE_FD_REQUESTS]) &&
+           open_channel(&p->orders, &ret[CONFINE_FD_ORDERS]) &&
+           open_job(job, &ret[CONFINE_FD_JOB]);
+}
+
+static void close_descriptors(int fds[CONFINE_FDS])
+{
+    for (int i = 0; i < CONFINE_FDS; i++)
+        dc_close_at(&fds[i]);
+}
+
+void confine_process_note_stream(struct confine_process *p, const struct confine_job *job)
+{
+    if (!job || job->spec.source.kind != DC_SOURCE_STREAM)
+        return;
+    p->stream_flags = fcntl(job->spec.source.fd, F_GETFL);
+    p->stream = p->stream_flags >= 0 ? job->spec.source.fd : -1;
+}
+
 int confine_process_start(struct confine_process *p, const char *program,
                           const struct confine_job *job, int ring, struct dc_err *err)
 {
-    int fds[CONFINE_FDS] = {-1, -1, -1, -1, -1, -1, -1};
+    int fds[CONFINE_FDS];
     pid_t pid = 0;
 
     program = program ? program : PROGRAM;
-    if (job && job->spec.source.kind == DC_SOURCE_STREAM) {
-        p->stream_flags = fcntl(job->spec.source.fd, F_GETFL);
-        p->stream = p->stream_flags >= 0 ? job->spec.source.fd : -1;
-    }
-    const bool opened = open_standard_streams(p, fds) && pass_ring(ring, fds) &&
-                        open_channel(&p->requests, &fds[CONFINE_FD_REQUESTS]) &&
-                        open_channel(&p->orders, &fds[CONFINE_FD_ORDERS]) &&
-                        open_job(job, &fds[CONFINE_FD_JOB]);
-    const int rc = opened ? spawn_child(program, job, fds, &pid) : errno;
-    for (int i = 0; i < CONFINE_FDS; i++)
-        dc_close_at(&fds[i]);
+    confine_process_note_stream(p, job);
+    const int rc =
+        open_descriptors(p, job, ring, fds) ? spawn_child(program, job, fds, &pid) : errno;
+    close_descriptors(fds);
     if (rc == 0) {
         p->pid = pid;
         return 0;
@@ -167,6 +195,65 @@ int confine_process_start(struct confine_process *p, const char *program,
         rc == ENOENT || rc == ENOEXEC || rc == EACCES || rc == EPERM || rc == ENOSYS;
     return dc_fail(err, lasts ? DC_UNSUPPORTED : DC_INTERNAL, rc,
                    "start %s as a confined process", program);
+}
+
+/* --- Its start as a copy of this process --- */
+
+/* Functions that have returned may have left pieces of the environment there. */
+__attribute__((noinline)) static void erase_stack(void)
+{
+    char below[STACK_ERASED];
+
+    explicit_bzero(below, sizeof below);
+}
+
+/* The kernel lays the arguments out one after the other, and ps shows that place. */
+static void replace_arguments(char **argv)
+{
+    size_t room = 0;
+
+    for (char **word = argv; *word; word++) {
+        const size_t len = strlen(*word);
+
+        explicit_bzero(*word, len);
+        room += len + 1;
+    }
+    memcpy(argv[0], NAME, DC_MIN(strlen(NAME), room - 1));
+}
+
+/* What spawn_child() and exec(2) leave to a spare. */
+static void become_child(const int fds[CONFINE_FDS], char **argv)
+{
+    const sigset_t stops = get_blocked_signals();
+
+    (void)pthread_sigmask(SIG_SETMASK, &stops, NULL);
+    for (int i = 0; i < CONFINE_FDS; i++) {
+        if (dup2(fds[i], i) < 0)
+            _exit(EXIT_FAILURE);
+    }
+    closefrom(CONFINE_FDS);
+    for (char **v = environ; *v; v++) {
+        if (!is_passed_on(*v, true))
+            explicit_bzero(*v, strlen(*v));
+    }
+    replace_arguments(argv);
+    erase_stack();
+}
+
+bool confine_process_fork(struct confine_process *p, int ring, char **argv, void (*run)(void))
+{
+    int fds[CONFINE_FDS];
+
+    if (getenv("LD_PRELOAD")) /* such a library would need system calls of its own */
+        return false;
+    const pid_t pid = open_descriptors(p, NULL, ring, fds) ? fork() : -1;
+    if (pid == 0) {
+        become_child(fds, argv);
+        run();
+    }
+    close_descriptors(fds);
+    p->pid = DC_MAX(pid, 0);
+    return pid > 0;
 }
 
 /* --- Its output --- */

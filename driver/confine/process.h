@@ -24,6 +24,10 @@ struct confine_process {
 /* program: NULL for this one. job: unpacked, or NULL for a spare. ring: negative if there is none. DC_UNSUPPORTED: it cannot be started here. */
 int confine_process_start(struct confine_process *p, const char *program,
                           const struct confine_job *job, int ring, struct dc_err *err);
+/* A spare that is a copy of this process: see dc_confined_spare_fork(). It calls run(), which never returns. False: there is none. */
+bool confine_process_fork(struct confine_process *p, int ring, char **argv, void (*run)(void));
+/* Set p->stream, if the source of job is one. */
+void confine_process_note_stream(struct confine_process *p, const struct confine_job *job);
 /* In a spare whose job turns out to need none: erase the proxies, which may have passwords, from the environment. */
 void confine_forget_proxies(void);
 /* Log some of what it has written, as that of the fill `id`. Answers as read(2). */

@@ -12,6 +12,7 @@
 
 struct dc_confined_spare {
     const char *program;
+    bool is_last;
     struct dc_monitor monitor; /* of the rest */
     struct confine_process process;
     int ring; /* negative: it has none */
@@ -45,11 +46,24 @@ void dc_confined_spare_free(struct dc_confined_spare *spare)
     free(spare);
 }
 
+struct dc_confined_spare *confine_spare_fork(char **argv, void (*run)(void))
+{
+    struct dc_confined_spare *spare = dc_confined_spare_new(NULL);
+
+    if (!spare)
+        return NULL;
+    spare->is_last = true;
+    spare->ring = dc_sink_restricted_ring(&spare->ring_params);
+    if (!confine_process_fork(&spare->process, spare->ring, argv, run))
+        end_process(spare);
+    return spare;
+}
+
 void confine_spare_renew(struct dc_confined_spare *spare)
 {
     struct dc_err ignored = {0};
 
-    if (!spare)
+    if (!spare || spare->is_last)
         return;
     dc_monitor_lock(&spare->monitor);
     if (spare->process.pid == 0) {
@@ -71,6 +85,10 @@ static bool hand_over(struct dc_confined_spare *spare, struct confine_requests *
     if (job < 0 || (r->ring >= 0 && spare->ring < 0) ||
         !confine_send(spare->process.orders, &order, sizeof order, job))
         return false;
+    confine_process_note_stream(&spare->process, r->job);
+    if (r->job->spec.source.kind == DC_SOURCE_STREAM &&
+        !confine_send(spare->process.orders, &order, sizeof order, spare->process.stream))
+        return false;
     if (r->ring >= 0) {
         dc_close_at(&r->ring);
         r->ring = dc_steal_fd(&spare->ring);
@@ -84,7 +102,7 @@ static bool hand_over(struct dc_confined_spare *spare, struct confine_requests *
 bool confine_spare_take(struct dc_confined_spare *spare, struct confine_requests *r,
                         struct confine_process *ret)
 {
-    if (!spare || r->job->spec.source.kind == DC_SOURCE_STREAM) /* that is inherited */
+    if (!spare)
         return false;
     dc_monitor_lock(&spare->monitor);
     const bool taken = spare->process.pid > 0 && hand_over(spare, r, ret);

@@ -5,6 +5,8 @@
 #include "confine/process.h"
 #include "confine/requests.h"
 
+/* As dc_confined_spare_fork(), with the main function of the child. */
+struct dc_confined_spare *confine_spare_fork(char **argv, void (*run)(void));
 /* Give it the job of r, which then has its ring. False, also for NULL: none can do it, and r is as it was. */
 bool confine_spare_take(struct dc_confined_spare *spare, struct confine_requests *r,
                         struct confine_process *ret);

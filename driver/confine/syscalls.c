@@ -36,9 +36,11 @@
 
 /* Only older processors have these. Their C libraries use them in place of ppoll(2), epoll_pwait(2) and fchmodat(2). */
 #ifdef SYS_poll
-#define AND_OLD(call) , call
+#define OLD_OR(old, call) old
+#define AND_OLD(old)      , old
 #else
-#define AND_OLD(call)
+#define OLD_OR(old, call) call
+#define AND_OLD(old)
 #endif
 
 /* --- With any arguments. The most frequent come first. --- */
@@ -46,34 +48,28 @@
 static const unsigned of_all[] = {
     /* Descriptors that it has. */
     SYS_read, SYS_write, SYS_pread64, SYS_recvmsg, SYS_lseek, SYS_close, SYS_fstat,
-    /* Memory, locks and time. */
-    SYS_futex, SYS_brk, SYS_munmap, SYS_mremap, SYS_madvise, SYS_clock_gettime,
+    /* Memory, locks and time. Without mremap(2), realloc() copies. */
+    SYS_futex, SYS_brk, SYS_munmap, SYS_clock_gettime,
     /* Its own end; glibc says why with writev(2). */
     SYS_exit_group, SYS_writev, SYS_getpid, SYS_gettid, SYS_rt_sigprocmask,
     SYS_restart_syscall};
 
 /* The engine, with its loop and its threads. */
-static const unsigned of_engine[] = {
-    SYS_pwrite64,
-    SYS_io_uring_enter,
-    SYS_epoll_pwait AND_OLD(SYS_epoll_wait),
-    SYS_epoll_ctl,
-    SYS_epoll_create1,
-    SYS_eventfd2,
-    SYS_fsync,
-    SYS_fdatasync,
-    SYS_ftruncate,
-    SYS_fallocate,
-    SYS_fadvise64,
-    SYS_fstatfs,
-    SYS_sched_getaffinity,
-    SYS_rseq,
-    SYS_exit,
-    SYS_getrandom,
-};
+static const unsigned of_engine[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwait),
+                                     SYS_epoll_ctl,
+                                     SYS_eventfd2,
+                                     SYS_fadvise64,
+                                     SYS_sched_getaffinity,
+                                     SYS_rseq,
+                                     SYS_exit,
+                                     SYS_getrandom};
+
+/* For the target, and spill files. An inspection has neither. */
+static const unsigned of_fills[] = {SYS_pwrite64,  SYS_fsync,     SYS_fdatasync,
+                                    SYS_ftruncate, SYS_fallocate, SYS_fstatfs};
 
 /* For a source on a server: libcurl and libnbd, with the sockets that the parent has connected. */
-static const unsigned of_network[] = {SYS_recvfrom,    SYS_ppoll AND_OLD(SYS_poll),
+static const unsigned of_network[] = {SYS_recvfrom,    OLD_OR(SYS_poll, SYS_ppoll),
                                       SYS_shutdown,    SYS_getsockname,
                                       SYS_getpeername, SYS_pipe2,
                                       SYS_gettimeofday};
@@ -104,8 +100,9 @@ static const unsigned of_making[] = {SYS_openat,          SYS_openat2,
 #define IS_SANITIZED false
 #endif
 static const unsigned of_sanitizers[] = {
-    SYS_sigaltstack,  SYS_sched_yield,     SYS_nanosleep, SYS_clock_nanosleep, SYS_rt_sigaction,
-    SYS_rt_sigreturn, SYS_set_robust_list, SYS_pipe2,     SYS_gettimeofday,    SYS_getrandom};
+    SYS_sigaltstack,  SYS_sched_yield,  SYS_nanosleep,       SYS_clock_nanosleep,
+    SYS_rt_sigaction, SYS_rt_sigreturn, SYS_set_robust_list, SYS_pipe2,
+    SYS_gettimeofday, SYS_getrandom,    SYS_madvise};
 
 /* --- With some arguments --- */
 
@@ -139,6 +136,8 @@ static const struct rule rules_of_all[] = {
     /* Fast Open would connect a socket whose connection has failed, to any address. */
     {SYS_sendto, {LACKS(3, MSG_FASTOPEN)}},
     {SYS_mmap, {LACKS(2, PROT_EXEC)}},
+    {SYS_madvise, {IS(2, MADV_DONTNEED)}},
+    {SYS_madvise, {IS(2, MADV_HUGEPAGE)}},
     /* fstat() of glibc. A filter cannot see that the path is empty. */
     {SYS_newfstatat, {HAS(3, AT_EMPTY_PATH)}},
     /* Neither locks nor signals. */
@@ -152,8 +151,15 @@ static const struct rule rules_of_all[] = {
 static const struct rule rules_of_engine[] = {
     {SYS_mprotect, {LACKS(2, PROT_EXEC)}},
     {SYS_clone, {HAS(0, THREAD)}},
-    {SYS_statx, {HAS(2, AT_EMPTY_PATH)}},
     {SYS_ioctl, {IS(1, (unsigned)BLKGETSIZE64)}},
+};
+
+static const struct rule rules_of_fills[] = {
+    {SYS_statx, {HAS(2, AT_EMPTY_PATH)}},
+};
+
+static const struct rule rules_of_ring[] = {
+    {.call = SYS_io_uring_enter},
     {SYS_io_uring_register, {IS(1, IORING_REGISTER_BUFFERS)}},
     {SYS_io_uring_register, {IS(1, IORING_UNREGISTER_BUFFERS)}},
 };
@@ -242,6 +248,7 @@ static void add_rules(struct filter *f, const struct rule *rules, size_t n)
 bool confine_filter_syscalls(const struct confine_job *job)
 {
     const bool reads_tree = job->kind == CONFINE_READ_TREE;
+    const bool fills = job->kind == CONFINE_FILL;
     const bool has_network =
         dc_source_is_on_web(&job->spec.source) || job->spec.source.kind == DC_SOURCE_NBD;
     const struct rule own_abort = {SYS_tgkill, {IS(0, (unsigned)getpid())}};
@@ -255,13 +262,16 @@ bool confine_filter_syscalls(const struct confine_job *job)
     add_calls(&f, of_all, DC_LEN(of_all));
     add_calls(&f, of_sanitizers, IS_SANITIZED ? DC_LEN(of_sanitizers) : 0);
     add_calls(&f, of_engine, reads_tree ? 0 : DC_LEN(of_engine));
+    add_calls(&f, of_fills, fills ? DC_LEN(of_fills) : 0);
     add_calls(&f, of_reading, confine_job_opens_files(job) ? DC_LEN(of_reading) : 0);
     add_calls(&f, of_making, confine_job_has_directory(job) ? DC_LEN(of_making) : 0);
     /* Its flags are in memory, which a filter cannot read. With this answer glibc takes clone(2). */
     add_test(&f, SYS_clone3, 1);
     add_result(&f, SECCOMP_RET_ERRNO | ENOSYS);
+    add_rules(&f, rules_of_ring, confine_job_has_ring(job) ? DC_LEN(rules_of_ring) : 0);
     add_rules(&f, rules_of_all, DC_LEN(rules_of_all));
     add_rules(&f, rules_of_engine, reads_tree ? 0 : DC_LEN(rules_of_engine));
+    add_rules(&f, rules_of_fills, fills ? DC_LEN(rules_of_fills) : 0);
     add_rules(&f, rules_of_network, has_network ? DC_LEN(rules_of_network) : 0);
     add_rules(&f, rules_of_reading, reads_tree ? DC_LEN(rules_of_reading) : 0);
     add_rules(&f, rules_of_sanitizers, IS_SANITIZED ? DC_LEN(rules_of_sanitizers) : 0);

@@ -18,6 +18,7 @@
 
 struct copy {
     const struct copy_settings *s;
+    const struct dc_confine_options *confine;
     struct copy_source source;
     struct copy_target target;
     struct dc_fill_spec spec;
@@ -109,8 +110,7 @@ static int start_copy(struct copy *c, struct dc_err *err)
     if (dc_loop_new(&c->loop, err) != 0 ||
         copy_stop_start(c->loop, on_stop, c, c->last_words, &c->stop, err) != 0)
         return -1;
-    const struct dc_confine_options options = {.mode = (enum dc_confinement)c->s->confinement};
-    return dc_confined_fill_start(c->loop, &options, &c->spec, &ev, &c->fill, err);
+    return dc_confined_fill_start(c->loop, c->confine, &c->spec, &ev, &c->fill, err);
 }
 
 static void run_copy(struct copy *c)
@@ -149,9 +149,10 @@ static int prepare_copy(struct copy *c, struct dc_err *err)
     return copy_files_meta(c->s, &c->spec, err);
 }
 
-enum copy_exit copy_run_copy(const struct copy_settings *s)
+enum copy_exit copy_run_copy(const struct copy_settings *s,
+                             const struct dc_confine_options *confine)
 {
-    struct copy c = {.s = s};
+    struct copy c = {.s = s, .confine = confine};
     struct dc_err err = {0};
     enum copy_exit code;
 
@@ -229,24 +230,24 @@ static int wait_for_probe(struct inspect *i, const struct dc_source_spec *spec,
     return ret;
 }
 
-static void inspect_run(struct inspect *i, enum dc_confinement mode,
+static void inspect_run(struct inspect *i, const struct dc_confine_options *confine,
                         const struct dc_source_spec *spec)
 {
     const struct dc_probe_events ev = {.done = on_inspected, .arg = i};
-    const struct dc_confine_options options = {.mode = mode};
     struct dc_err err = {0};
 
     if (dc_loop_new(&i->loop, &err) != 0 ||
         copy_stop_start(i->loop, stop_inspecting, i, "\ndecant: interrupted\n", &i->stop,
                         &err) != 0 ||
-        dc_confined_probe_start(i->loop, &options, spec, &ev, NULL, &i->probe, &err) != 0 ||
+        dc_confined_probe_start(i->loop, confine, spec, &ev, NULL, &i->probe, &err) != 0 ||
         wait_for_probe(i, spec, &err) != 0)
         i->err = err;
     copy_stop_end(i->stop);
     dc_loop_free(i->loop);
 }
 
-enum copy_exit copy_run_inspect(const struct copy_settings *s)
+enum copy_exit copy_run_inspect(const struct copy_settings *s,
+                                const struct dc_confine_options *confine)
 {
     struct copy_source source = {0};
     struct inspect i = {.name = source.name, .quiet.fire = tell_wait};
@@ -258,7 +259,7 @@ enum copy_exit copy_run_inspect(const struct copy_settings *s)
         copy_source_done(&source);
         return err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_of(&err, "");
     }
-    inspect_run(&i, (enum dc_confinement)s->confinement, &source.spec);
+    inspect_run(&i, confine, &source.spec);
     enum copy_exit code = copy_exit_of(&i.err, i.info.format);
     if (!copy_report_inspect(source.name, &i.info, &i.err, code, (enum copy_output)s->output) &&
         code == COPY_EXIT_OK)

@@ -90,6 +90,10 @@ void copy_chosen(const struct copy_tables *t, struct copy_settings *s, size_t co
 
 /* --- What decant does, one function a command --- */
 
-enum copy_exit copy_run_copy(const struct copy_settings *s);
-enum copy_exit copy_run_inspect(const struct copy_settings *s);
+struct dc_confine_options;
+
+enum copy_exit copy_run_copy(const struct copy_settings *s,
+                             const struct dc_confine_options *confine);
+enum copy_exit copy_run_inspect(const struct copy_settings *s,
+                                const struct dc_confine_options *confine);
 enum copy_exit copy_run_push(const struct copy_settings *s);

@@ -78,15 +78,28 @@ static void program_init(struct program *p)
         .sections = p->sections};
 }
 
-static int run_command(struct program *p, size_t command)
+static int run_confined(const struct copy_settings *s, char **argv,
+                        enum copy_exit (*run)(const struct copy_settings *s,
+                                              const struct dc_confine_options *confine))
+{
+    struct dc_confine_options options = {.mode = (enum dc_confinement)s->confinement};
+
+    if (options.mode != DC_CONFINEMENT_OFF)
+        options.spare = dc_confined_spare_fork(argv);
+    const enum copy_exit code = run(s, &options);
+    dc_confined_spare_free(options.spare);
+    return (int)code;
+}
+
+static int run_command(struct program *p, size_t command, char **argv)
 {
     if (command < COPY_COMMANDS)
         copy_chosen(&p->copy_tables, &p->cli, command);
     switch (command) {
     case COPY_COMMAND_COPY:
-        return (int)copy_run_copy(&p->cli);
+        return run_confined(&p->cli, argv, copy_run_copy);
     case COPY_COMMAND_INSPECT:
-        return (int)copy_run_inspect(&p->cli);
+        return run_confined(&p->cli, argv, copy_run_inspect);
     case COPY_COMMAND_PUSH:
         return (int)copy_run_push(&p->cli);
     case COPY_COMMANDS + CLI_STATUS:
@@ -147,5 +160,5 @@ int main(int argc, char **argv)
     }
     copy_stop_block();
     (void)signal(SIGPIPE, SIG_IGN);
-    return run_command(&p, (size_t)(command - p.commands));
+    return run_command(&p, (size_t)(command - p.commands), argv);
 }
