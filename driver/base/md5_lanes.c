@@ -22,7 +22,7 @@ static const uint8_t rotations[4][4] = {
     {7, 12, 17, 22}, {5, 9, 14, 20}, {4, 11, 16, 23}, {6, 10, 15, 21}};
 
 /* Each step waits for b, the result of the last one: so b comes into each sum as late as it can. */
-static void run_block(words state[4], const words x[16])
+__attribute__((always_inline)) static inline void run_block(words state[4], const words x[16])
 {
     words a = state[0], b = state[1], c = state[2], d = state[3];
 
@@ -50,8 +50,8 @@ static void run_block(words state[4], const words x[16])
     state[3] += d;
 }
 
-void dc_md5_run_lanes(uint32_t state[DC_MD5_LANES][4], const uint8_t *const data[DC_MD5_LANES],
-                      size_t blocks)
+__attribute__((always_inline)) static inline void run_blocks(
+    uint32_t state[DC_MD5_LANES][4], const uint8_t *const data[DC_MD5_LANES], size_t blocks)
 {
     words all[4], x[16];
 
@@ -65,4 +65,25 @@ void dc_md5_run_lanes(uint32_t state[DC_MD5_LANES][4], const uint8_t *const data
     }
     for (unsigned i = 0; i < 4 * DC_MD5_LANES; i++)
         state[i / 4][i % 4] = all[i % 4][i / 4];
+}
+
+#ifdef __x86_64__
+/* It has one instruction for a rotation, and one for any function of three words. */
+__attribute__((target("avx512vl"))) static void run_with_avx512(
+    uint32_t state[DC_MD5_LANES][4], const uint8_t *const data[DC_MD5_LANES], size_t blocks)
+{
+    run_blocks(state, data, blocks);
+}
+#endif
+
+void dc_md5_run_lanes(uint32_t state[DC_MD5_LANES][4], const uint8_t *const data[DC_MD5_LANES],
+                      size_t blocks)
+{
+#ifdef __x86_64__
+    if (__builtin_cpu_supports("avx512vl")) {
+        run_with_avx512(state, data, blocks);
+        return;
+    }
+#endif
+    run_blocks(state, data, blocks);
 }

@@ -9,6 +9,8 @@
 
 #include "archive/entry_path.h"
 #include "base/num.h"
+#include "base/text.h"
+#include "files/s3_checksum.h"
 #include "net/http.h"
 
 #define BUFFER_BYTES (256 * DC_KIB)
@@ -21,6 +23,8 @@ struct open_file {
     struct begun_file begun; /* its gaps are those that no connection has taken */
     unsigned readers;
     uint64_t summed; /* as the last job has told */
+    bool has_jobs;   /* so its digest is settled */
+    struct s3_checksum stored;
     struct written_file out;
     char path[PATH_MAX], version[FILE_VERSION_SIZE], digest[DC_DIGEST_TEXT];
 };
@@ -31,7 +35,6 @@ struct connection {
     struct dc_source *source;  /* NULL: its answer has ended */
     uint64_t written, at, end; /* of the file: what is before `at` was given to the writer */
     bool writes;               /* the job is under way */
-    bool is_opaque;            /* the ETag of the object is no MD5 */
     struct write_job job;
     char *buffers; /* two: the job has one, and the source keeps the other */
 };
@@ -80,6 +83,7 @@ static struct open_file *open_file(struct download *d, const struct file_entry *
         f++;
     f->out = (struct written_file){.entry = *e,
                                    .frame = lister_find_frame(d->lister, e),
+                                   .parts = &f->stored.parts,
                                    .thread = choose_thread(d),
                                    .fd = -1};
     f->out.entry.path = memcpy(f->path, e->path, strlen(e->path) + 1);
@@ -88,6 +92,8 @@ static struct open_file *open_file(struct download *d, const struct file_entry *
     f->is_open = true;
     f->readers = 0;
     f->summed = 0;
+    f->has_jobs = false;
+    f->stored.state = s3_checksum_is_useful(e) ? CHECKSUM_ASKING : CHECKSUM_UNASKED;
     d->writer.backlog.expected = ++d->n_open;
     return f;
 }
@@ -127,6 +133,7 @@ static int reopen_files(struct download *d, const struct resume_point *point,
         f->out.exists = missing < e.size;
     }
     d->next = point->next;
+    d->counts.unverified = point->unverified;
     return 0;
 }
 
@@ -179,12 +186,24 @@ static uint64_t find_complete(const struct download *d, const struct open_file *
     return first;
 }
 
+/* The MD5 of the list gives way only to the long CRC, which takes a tenth of the time and needs no order. */
+static void settle_digest(struct open_file *f)
+{
+    if (!f->digest[0] || dc_starts_with(f->stored.digest, "crc64nvme:"))
+        memcpy(f->digest, f->stored.digest, sizeof f->digest);
+    else
+        s3_checksum_done(&f->stored);
+    f->has_jobs = true;
+}
+
 static void write_buffer(struct connection *c, size_t len)
 {
+    if (!c->file->has_jobs)
+        settle_digest(c->file);
     c->job.file = &c->file->out;
     c->job.off = c->at;
     c->job.len = len;
-    c->job.skips_digest = c->is_opaque;
+    c->job.needs_parts = false;
     c->at += len;
     c->job.complete = find_complete(c->d, c->file);
     c->writes = true;
@@ -198,8 +217,8 @@ static void take_written(struct connection *c)
     struct open_file *f = c->file;
 
     f->summed = c->job.summed;
+    d->counts.written += c->at - c->written;
     c->written = c->at;
-    d->counts.written += c->job.len;
     if (c->written < c->end)
         return;
     c->file = NULL;
@@ -210,7 +229,8 @@ static void take_written(struct connection *c)
     f->is_open = false;
     d->writer.backlog.expected = --d->n_open;
     d->counts.files += f->out.entry.kind == FILE_REGULAR;
-    d->counts.unverified += f->out.skips_digest && f->digest[0];
+    d->counts.unverified += f->out.entry.size > 0 && !f->digest[0];
+    s3_checksum_done(&f->stored);
 }
 
 static void on_written(struct dc_loop_work *work)
@@ -219,7 +239,9 @@ static void on_written(struct dc_loop_work *work)
     struct download *d = c->d;
 
     c->writes = false;
-    if (c->job.err.kind == DC_OK) {
+    if (c->job.err.kind == DC_OK && c->job.needs_parts) {
+        c->file->stored.state = CHECKSUM_ASKING;
+    } else if (c->job.err.kind == DC_OK) {
         take_written(c);
     } else if (d->err.kind == DC_OK) {
         d->err = c->job.err;
@@ -231,10 +253,13 @@ static void on_written(struct dc_loop_work *work)
 /* Other digests than the MD5 in an ETag hold however the object is encrypted. */
 static void on_file_head(void *arg, const struct dc_http_head *head)
 {
-    struct connection *c = arg;
+    struct open_file *f = ((struct connection *)arg)->file;
 
-    if (c->file && head->etag_is_opaque && c->file->version[0] == '"')
-        c->is_opaque = true;
+    if (!f || f->has_jobs || !head->etag_is_opaque || f->version[0] != '"')
+        return;
+    f->digest[0] = '\0';
+    if (f->stored.state == CHECKSUM_UNASKED)
+        f->stored.state = CHECKSUM_ASKING;
 }
 
 static struct file_gap take_range(struct open_file *f, uint64_t limit)
@@ -253,20 +278,21 @@ static struct file_gap take_range(struct open_file *f, uint64_t limit)
     return range;
 }
 
-static int begin_range(struct connection *c, struct open_file *f, struct dc_err *err)
+static void begin_range(struct connection *c, struct open_file *f)
 {
-    struct dc_source_options options = c->d->lister->access.options;
     const struct file_gap range = take_range(f, c->d->lister->ops->range_most);
 
     c->file = f;
     c->written = c->at = range.from;
     c->end = range.to;
-    c->is_opaque = false;
     f->readers++;
-    if (c->at == c->end) {
-        write_buffer(c, 0);
-        return 0;
-    }
+}
+
+static int request_range(struct connection *c, struct dc_err *err)
+{
+    struct dc_source_options options = c->d->lister->access.options;
+    struct open_file *f = c->file;
+
     options.window_at = c->at;
     options.window_bytes = c->end - c->at;
     options.keeps = 1;
@@ -307,18 +333,44 @@ static int pull_range(struct connection *c, struct dc_err *err)
     return name_file(c->file, err);
 }
 
+/* All connections of the file wait for it, and each may be the one that sees the answer. */
+static int await_checksum(struct download *d, struct open_file *f, struct dc_err *err)
+{
+    const enum dc_pull got = s3_checksum_step(&f->stored, d->lister, &f->out.entry, err);
+
+    if (got == DC_PULL_END)
+        d->lister->access.waker.wake(d->lister->access.waker.arg);
+    return got == DC_PULL_FAIL ? name_file(f, err) : 0;
+}
+
+static int step_range(struct connection *c, struct dc_err *err)
+{
+    if (c->file->stored.state == CHECKSUM_ASKING)
+        return await_checksum(c->d, c->file, err);
+    if (c->at == c->end) {
+        write_buffer(c, 0);
+        return 0;
+    }
+    return c->source || request_range(c, err) == 0 ? pull_range(c, err) : -1;
+}
+
 static int step_connection(struct connection *c, bool *has_work, struct dc_err *err)
 {
     struct open_file *f = NULL;
 
+    if (c->file)
+        return step_range(c, err);
     if (c->source && pull_range(c, err) != 0)
         return -1;
-    if (c->source || c->file || !*has_work)
+    if (c->source || !*has_work)
         return 0;
-    if (choose_file(c->d, &f, err) != 0 || (f && begin_range(c, f, err) != 0))
+    if (choose_file(c->d, &f, err) != 0)
         return -1;
     *has_work = f != NULL;
-    return c->source ? pull_range(c, err) : 0;
+    if (!f)
+        return 0;
+    begin_range(c, f);
+    return step_range(c, err);
 }
 
 /* --- All of them --- */
@@ -343,6 +395,8 @@ bool download_stop(struct download *d)
     bool rests = true;
 
     d->writer.stop = true;
+    for (unsigned i = 0; i < FILES_OPEN_MAX; i++)
+        s3_checksum_stop(&d->files[i].stored);
     for (unsigned i = 0; i < d->n_connections; i++) {
         close_source(&d->connections[i]);
         rests = rests && !d->connections[i].writes;
@@ -367,6 +421,7 @@ static void add_gap(struct begun_file *f, struct file_gap gap)
 void download_get_point(const struct download *d, struct resume_point *ret)
 {
     ret->next = d->next;
+    ret->unverified = d->counts.unverified;
     ret->n_begun = 0;
     for (const struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
         if (!f->is_open)
@@ -387,7 +442,9 @@ struct download_counts download_get_counts(const struct download *d)
     bool all_wait = true;
 
     for (unsigned i = 0; i < d->n_connections; i++) {
-        const struct dc_source *source = d->connections[i].source;
+        const struct connection *c = &d->connections[i];
+        const struct dc_source *source =
+            c->file && c->file->stored.request ? c->file->stored.request : c->source;
 
         if (!source)
             continue;
@@ -411,6 +468,7 @@ void download_close(struct download *d)
     for (unsigned i = 0; i < FILES_OPEN_MAX; i++) {
         if (d->files[i].is_open)
             written_file_close(&d->files[i].out);
+        s3_checksum_done(&d->files[i].stored);
     }
     for (unsigned i = 0; i < d->n_connections; i++)
         free(d->connections[i].buffers);

@@ -15,8 +15,7 @@ struct download;
 struct download_counts {
     uint64_t pulled, written; /* bytes */
     uint64_t files;           /* that are complete */
-    uint64_t
-        unverified; /* of these, those whose digest in the list has turned out to be none */
+    uint64_t unverified;      /* complete files that had no digest, also of earlier runs */
     uint32_t retries;
     unsigned connections; /* that read now */
     const char

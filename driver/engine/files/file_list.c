@@ -203,7 +203,6 @@ int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err
     l->entries++;
     l->files += e->kind == FILE_REGULAR;
     l->bytes += e->size;
-    l->unverified += e->size > 0 && !e->digest[0];
     return keep_record(l, e, path, err);
 }
 

@@ -33,7 +33,7 @@ struct file_entry {
     size_t name_at;      /* where in path the source's name for it begins */
     const char *version; /* for its lister; "": none */
     const char *
-        digest; /* "sha256:HEX", "sha512:HEX", "md5:HEX", "crc32c:HEX", "git:HEX" of a blob; "": none */
+        digest; /* "ALGORITHM:HEX" of base/digest.h or base/crc.h, "git:HEX" of a blob; "": none */
 };
 
 struct file_list {
@@ -41,7 +41,6 @@ struct file_list {
     uint64_t included, excluded; /* a bit for each pattern that has matched */
     uint64_t offered;            /* files of the source, taken or not */
     uint64_t entries, files, bytes;
-    uint64_t unverified; /* files with bytes and without a digest */
     struct dc_digest *digest;
     /* Layers that are tar archives, from the lowest up. What is in them is not in the list, and shows when they are unpacked. */
     struct dc_oci_blob *archives;

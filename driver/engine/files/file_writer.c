@@ -6,17 +6,13 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sched.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/crc32c.h"
 #include "base/files.h"
 #include "base/num.h"
+#include "base/text.h"
 
-#define GIT    "git:"
-#define MD5    "md5:"
-#define CRC32C "crc32c:"
 /* Files above this are handed to the disk while they come, so that checkpoints are short. */
 #define WRITE_BEHIND DC_MIB
 /* What is so far behind has reached the disk, as a rule. */
@@ -39,47 +35,26 @@ int file_meta_apply(const struct file_meta *m, int fd, mode_t mode, struct dc_er
 void written_file_close(struct written_file *f)
 {
     dc_close_at(&f->fd);
-    dc_digest_free(dc_steal(f->digest));
+    file_digest_done(&f->digest);
 }
 
 /* --- Digests --- */
 
-static bool has_algorithm(const struct written_file *f, const char *prefix)
-{
-    return strncmp(f->entry.digest, prefix, strlen(prefix)) == 0;
-}
-
-/* git's ID is the SHA-1 of "blob SIZE", a zero byte and the content. */
 static int begin_digest(struct written_file *f, struct dc_err *err)
 {
-    const char *digest = f->entry.digest;
-    char text[32];
-
-    f->crc = UINT32_MAX;
-    f->skips_digest = !digest[0];
-    if (f->skips_digest || has_algorithm(f, CRC32C))
-        return 0;
-    (void)snprintf(text, sizeof text, "%.*s", (int)strcspn(digest, ":"), digest);
-    if (dc_digest_new(has_algorithm(f, GIT) ? "sha1" : text, &f->digest, err) != 0)
-        return -1;
-    if (f->frame)
-        return dc_digest_add(f->digest, f->frame->head, f->frame->head_len, err);
-    if (!has_algorithm(f, GIT))
-        return 0;
-    int len = snprintf(text, sizeof text, "blob %" PRIu64, f->entry.size);
-    return dc_digest_add(f->digest, text, (size_t)len + 1, err);
+    file_digest_done(&f->digest);
+    f->summed = 0;
+    return f->entry.digest[0] ? file_digest_init(&f->digest, &f->entry, f->frame, f->parts, err)
+                              : 0;
 }
 
 static int add_bytes(struct written_file *f, const char *data, size_t len, struct dc_err *err)
 {
     f->summed += len;
-    if (f->digest)
-        return dc_digest_add(f->digest, data, len, err);
-    f->crc = dc_crc32c_add(f->crc, (const uint8_t *)data, len);
-    return 0;
+    return file_digest_add(&f->digest, f->summed - len, data, len, err);
 }
 
-static int sum_job(struct file_writer *w, struct write_job *job, struct dc_err *err)
+static int sum_in_order(struct file_writer *w, struct write_job *job, struct dc_err *err)
 {
     struct written_file *f = job->file;
 
@@ -103,37 +78,29 @@ static int sum_by_backlog(struct file_writer *w, const struct write_job *job,
 {
     struct written_file *f = job->file;
     struct md5_chunks *chunks = &w->chunks[f->thread];
-    int rc = 0;
 
-    if (f->skips_digest) {
-        md5_backlog_leave(&w->backlog, &f->md5);
-    } else {
-        f->summed = md5_backlog_advance(&w->backlog, &f->md5, job->complete, chunks);
-        if (job->complete < f->entry.size)
-            return 0;
-        rc = md5_backlog_finish(&w->backlog, &f->md5, &w->stop, chunks, err);
-    }
+    f->summed = md5_backlog_advance(&w->backlog, &f->md5, job->complete, chunks);
+    if (job->complete < f->entry.size)
+        return 0;
+    const int rc = md5_backlog_finish(&w->backlog, &f->md5, &w->stop, chunks, err);
     f->md5.digest = NULL;
     return rc;
 }
 
-static int compare_digest(const struct written_file *f, struct dc_err *err)
+static bool is_read_back(const struct written_file *f)
 {
-    static const char zeros[SINGLE_TAIL_MAX];
-    const char *expected = f->entry.digest;
-    char found[DC_DIGEST_TEXT];
+    return f->entry.digest[0] && (f->exists || !file_digest_takes_any_order(&f->digest));
+}
 
-    if (!f->digest)
-        (void)snprintf(found, sizeof found, CRC32C "%08" PRIx32, ~f->crc);
-    else if ((f->frame && dc_digest_add(f->digest, zeros, f->frame->tail_len, err) != 0) ||
-             dc_digest_finish(f->digest, found, err) != 0)
-        return -1;
-    if (strcmp(strchr(found, ':'), strchr(expected, ':')) == 0)
-        return 0;
-    return dc_fail(err, DC_CORRUPT, 0,
-                   "its checksum is %.*s%.65s, and the source lists %.72s; it is damaged "
-                   "there, or on the way",
-                   (int)strcspn(expected, ":"), expected, strchr(found, ':'), expected);
+static int sum_job(struct file_writer *w, struct write_job *job, struct dc_err *err)
+{
+    struct written_file *f = job->file;
+
+    if (is_read_back(f))
+        return f->md5.digest ? sum_by_backlog(w, job, err) : sum_in_order(w, job, err);
+    f->summed = job->complete;
+    return f->entry.digest[0] ? file_digest_add(&f->digest, job->off, job->buf, job->len, err)
+                              : 0;
 }
 
 /* --- One job --- */
@@ -179,20 +146,28 @@ static void join_backlog(struct file_writer *w, const struct write_job *job)
 {
     struct written_file *f = job->file;
 
-    if (!w->chunks || !has_algorithm(f, MD5) || job->len == f->entry.size)
+    if (!w->chunks || !dc_starts_with(f->entry.digest, "md5:") || f->parts->n > 0 ||
+        job->len == f->entry.size)
         return;
-    f->md5 = (struct md5_file){.fd = f->fd, .digest = f->digest};
+    f->md5 = (struct md5_file){.fd = f->fd, .digest = f->digest.of_bytes.hash};
     md5_backlog_join(&w->backlog, &f->md5);
 }
 
-static int finish_file(const struct file_writer *w, struct written_file *f, struct dc_err *err)
+static int finish_file(const struct file_writer *w, struct write_job *job, struct dc_err *err)
 {
+    struct written_file *f = job->file;
     const mode_t mode = file_meta_mode(w->meta, f->frame && f->frame->is_executable);
 
-    if ((!f->skips_digest && compare_digest(f, err) != 0) ||
-        file_meta_apply(w->meta, f->fd, mode, err) != 0)
+    if (f->entry.digest[0] && file_digest_compare(&f->digest, err) != 0) {
+        job->needs_parts = f->parts->are_guessed;
+        if (!job->needs_parts)
+            return -1;
+        dc_err_clear(err);
+        return begin_digest(f, err);
+    }
+    if (file_meta_apply(w->meta, f->fd, mode, err) != 0)
         return -1;
-    dc_digest_free(dc_steal(f->digest));
+    file_digest_done(&f->digest);
     /* NFS tells here what it could not write. */
     return close(dc_steal_fd(&f->fd)) == 0 ? 0
                                            : dc_fail(err, tree_kind(errno), errno, "close it");
@@ -225,13 +200,11 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
         return dc_fail(err, tree_kind(errno), errno, "write its bytes at %" PRIu64, job->off);
     if (f->entry.size > WRITE_BEHIND && len > 0) /* the flush tells what fails */
         (void)sync_file_range(f->fd, (off_t)job->off, (off_t)len, SYNC_FILE_RANGE_WRITE);
-    f->skips_digest |= job->skips_digest;
-    if (f->md5.digest ? sum_by_backlog(w, job, err) != 0
-                      : !f->skips_digest && sum_job(w, job, err) != 0)
+    if (sum_job(w, job, err) != 0)
         return -1;
-    job->summed = f->skips_digest ? job->complete : f->summed;
+    job->summed = f->summed;
     drop_pages(f, job->summed);
-    return job->complete == f->entry.size ? finish_file(w, f, err) : 0;
+    return job->complete == f->entry.size ? finish_file(w, job, err) : 0;
 }
 
 /* --- The threads --- */

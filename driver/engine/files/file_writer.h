@@ -2,8 +2,8 @@
 /*
  * files/file_writer.h - threads that create, write and verify files.
  *
- * All jobs of one file go to one thread, and come back in their order. Its digest is computed from the buffers as long as they follow
- * each other; what came by other connections, or in an earlier run, is read back from the file. So are all bytes for
+ * All jobs of one file go to one thread, and come back in their order. Its digest is computed from the buffers, unless it needs
+ * them in order and they are not; what came by other connections, or in an earlier run, is read back from the file. So are all bytes for
  * md5_backlog.h.
  */
 #pragma once
@@ -12,9 +12,8 @@
 #include "archive/confined_tree.h"
 #include "base/thread.h"
 #include "decant/loop.h"
-#include "files/file_list.h"
+#include "files/file_digest.h"
 #include "files/md5_backlog.h"
-#include "files/single_file.h"
 
 struct file_meta {
     uid_t uid; /* -1: the caller's */
@@ -31,16 +30,15 @@ int file_meta_apply(const struct file_meta *m, int fd, mode_t mode, struct dc_er
 struct written_file {
     struct file_entry entry;
     const struct file_frame *frame; /* that the digest covers too; NULL: none */
-    bool exists;                    /* with bytes of an earlier run */
+    const struct file_parts *parts;
+    bool exists; /* with bytes of an earlier run */
     unsigned thread;
 
     int fd; /* begins as -1 */
-    struct dc_digest *digest;
-    uint32_t crc;
+    struct file_digest digest;
     uint64_t summed;     /* bytes */
     uint64_t dropped;    /* from the page cache, up to here */
     struct md5_file md5; /* with a digest while it is in the backlog */
-    bool skips_digest;
     struct dc_err err;
 };
 /* Of one whose last job will not come. */
@@ -58,8 +56,9 @@ struct write_job {
     uint64_t off;
     uint64_t
         complete; /* all bytes before this are written with it; the size: it is the last job */
-    uint64_t summed;   /* set by the thread: bytes that it will not read back any more */
-    bool skips_digest; /* what the list has as the digest is none */
+    uint64_t summed; /* set by the thread: bytes that it will not read back any more */
+    bool
+        needs_parts; /* the same: its checksum differs with guessed parts. Set them, and put the job again without bytes */
     struct dc_err err;
 };
 

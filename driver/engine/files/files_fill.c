@@ -418,16 +418,13 @@ bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why)
 
 /* --- What it reports --- */
 
-static void note_unverified(const struct dc_files_fill *f, uint64_t more,
-                            struct dc_fill_progress *p)
+static void note_unverified(uint64_t n, struct dc_fill_progress *p)
 {
-    const uint64_t n = f->listing.list.unverified + more;
-
     if (n > 0)
         (void)snprintf(
             p->note, sizeof p->note,
             "%" PRIu64 " of %" PRIu64
-            " files could not be compared with a checksum, because the store lists none",
+            " files could not be compared with a checksum, because the store gives none",
             n, p->files);
 }
 
@@ -447,8 +444,7 @@ void dc_files_fill_progress(const struct dc_files_fill *f, struct dc_fill_progre
     p->retries = now.retries;
     p->connections = now.connections;
     (void)snprintf(p->waits, sizeof p->waits, "%s", waits[0] ? waits : now.waits);
-    if (f->download)
-        note_unverified(f, now.unverified, p);
+    note_unverified(now.unverified, p);
 }
 
 void dc_files_fill_limit(struct dc_files_fill *f, uint64_t bytes_per_s)

@@ -3,19 +3,19 @@
  * files/list_bucket.c - the objects below a prefix, in an S3 store or in Google Cloud Storage.
  *
  * S3: ListObjectsV2. An object is read with the ETag of the list as If-Match. That is its MD5 if it was uploaded in one part, and is
- * not encrypted with a key of KMS or of the customer ("Object" in Amazon's S3 API reference).
+ * not encrypted with a key of KMS or of the customer ("Object" in Amazon's S3 API reference). For others see files/s3_checksum.h.
  * Google: "Objects: list" of the JSON API. An object is read by its generation; composite objects have no MD5, but all have a CRC-32C.
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "base/base64.h"
 #include "base/err.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "base/text.h"
 #include "bucket/object_url.h"
 #include "bucket/xml.h"
+#include "files/file_digest.h"
 #include "files/lister.h"
 #include "net/url.h"
 
@@ -208,22 +208,6 @@ static int take_s3_page(struct lister *l, char *page, struct dc_err *err)
     return l->ended ? 0 : ask_page(bucket_of(l), token, err);
 }
 
-/* "NAME:HEX" of so many bytes in base64. False: they are none. */
-static bool take_base64(const char *name, const char *coded, size_t bytes,
-                        char ret[DC_DIGEST_TEXT])
-{
-    dc_autofree char *raw = NULL;
-    struct dc_err ignored = {0};
-    size_t len = 0;
-
-    if (!coded || dc_base64_decode(coded, &raw, &len, &ignored) != 0 || len != bytes)
-        return false;
-    int n = snprintf(ret, DC_DIGEST_TEXT, "%s:", name);
-    for (size_t i = 0; i < len; i++)
-        n += snprintf(ret + n, 3, "%02x", (unsigned char)raw[i]);
-    return true;
-}
-
 static int take_google_object(struct bucket_lister *b, const json_t *item, struct dc_err *err)
 {
     char digest[DC_DIGEST_TEXT] = "";
@@ -235,8 +219,8 @@ static int take_google_object(struct bucket_lister *b, const json_t *item, struc
         !dc_parse_u64(dc_json_text_or_empty(item, "size"), &e.size) ||
         strlen(e.version) >= FILE_VERSION_SIZE || !dc_parse_u64(e.version, &generation))
         return refuse_page(err);
-    if (!take_base64("md5", dc_json_str(item, "md5Hash"), 16, digest))
-        (void)take_base64("crc32c", dc_json_str(item, "crc32c"), 4, digest);
+    if (!file_digest_from_base64("md5", dc_json_str(item, "md5Hash"), digest))
+        (void)file_digest_from_base64("crc32c", dc_json_str(item, "crc32c"), digest);
     return add_object(b, dc_json_str(item, "name"), &e, err);
 }
 

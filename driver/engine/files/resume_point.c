@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/resume_point.c - {"version": 1, "fill": HEX, "complete": false, "next": N, "begun": [[POSITION, FROM, TO, ...], ...]}
+ * files/resume_point.c - {"version": 1, "fill": HEX, "complete": false, "next": N, "unverified": N, "begun": [[POSITION, FROM, TO, ...], ...]}
  * With archives also "layers": [N, FILES, BYTES, OFFERED, INCLUDED, EXCLUDED]; the last two are 64 bits, as signed numbers.
  */
 #include "files/resume_point.h"
@@ -21,8 +21,8 @@ char *resume_point_print(const struct resume_point *p)
 
     (void)dc_buf_addf(&text,
                       "{\"version\":%d,\"fill\":\"%s\",\"complete\":%s,\"next\":%" PRIu64
-                      ",\"begun\":[",
-                      VERSION, p->fill, p->complete ? "true" : "false", p->next);
+                      ",\"unverified\":%" PRIu64 ",\"begun\":[",
+                      VERSION, p->fill, p->complete ? "true" : "false", p->next, p->unverified);
     for (unsigned i = 0; i < p->n_begun; i++) {
         const struct begun_file *f = &p->begun[i];
 
@@ -93,6 +93,7 @@ bool resume_point_parse(const char *text, struct resume_point *ret)
         return false;
     memcpy(ret->fill, fill, sizeof ret->fill);
     ret->complete = dc_json_bool(root, "complete");
+    ret->unverified = (uint64_t)DC_MAX(dc_json_int(root, "unverified"), 0);
     ret->n_begun = (unsigned)json_array_size(begun);
     for (unsigned i = 0; i < ret->n_begun; i++) {
         if (!take_begun(json_array_get(begun, i), &ret->begun[i]))

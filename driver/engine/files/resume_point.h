@@ -36,6 +36,7 @@ struct resume_point {
     char fill[DC_SHA256_HEX]; /* of source, list, owner and modes */
     bool complete; /* all is verified and durable, and may be in part at its final place */
     uint64_t next; /* position of the first file that is not begun */
+    uint64_t unverified; /* complete files that had no digest */
     struct begun_file begun[FILES_OPEN_MAX];
     unsigned n_begun;
     struct merged_layers layers;

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/crc32c.h"
+#include "base/crc.h"
 #include "base/num.h"
 #include "format/image_load.h"
 
@@ -40,11 +40,13 @@ enum { ENTRY_BYTES = 32, ENTRIES_MAX = 2047, GUID = 16 };
 static bool checksum_fits(const uint8_t *p, size_t len)
 {
     static const uint8_t zeros[4];
-    uint32_t crc = dc_crc32c_add(UINT32_MAX, p, CHECKSUM_AT);
+    struct dc_crc c;
 
-    crc = dc_crc32c_add(crc, zeros, sizeof zeros);
-    crc = dc_crc32c_add(crc, p + CHECKSUM_AT + 4, len - CHECKSUM_AT - 4);
-    return ~crc == dc_le32(p + CHECKSUM_AT);
+    (void)dc_crc_init(&c, "crc32c");
+    const uint64_t head =
+        dc_crc_add(&c, dc_crc_add(&c, 0, p, CHECKSUM_AT), zeros, sizeof zeros);
+    return dc_crc_add(&c, head, p + CHECKSUM_AT + 4, len - CHECKSUM_AT - 4) ==
+           dc_le32(p + CHECKSUM_AT);
 }
 
 /* --- Headers --- */

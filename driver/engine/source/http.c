@@ -187,11 +187,13 @@ int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         s->from = s->got = s->out = options->window_at;
         s->to = options->window_at + options->window_bytes;
     }
-    if (options->validator)
+    if (options->validator && options->part_number == 0) /* a part has an ETag of its own too */
         snprintf(s->expected, sizeof s->expected, "%s", options->validator);
     s->options.validator = NULL; /* the caller's; ours is in expected */
     if (source_spec_copy(spec, &s->spec, err) != 0 || http_connect(s, err) != 0 ||
         source_object_open(spec, s->http, &s->object, err) != 0 ||
+        (options->part_number > 0 &&
+         source_object_choose_part(s->object, options->part_number, err) != 0) ||
         dc_url_parse(s->object ? s->object->request_url : spec->url, &url, err) != 0)
         return -1;
     memcpy(s->name, url.name, sizeof s->name);

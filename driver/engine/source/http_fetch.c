@@ -257,6 +257,7 @@ static bool on_head(void *arg, const struct dc_http_head *head)
                                    .ranged = s->ranged,
                                    .vouched = http_vouched(s),
                                    .skips = s->options.skips,
+                                   .only_head = s->options.only_head,
                                    .total = s->total,
                                    .validator = wanted_version(s)};
 
@@ -353,7 +354,7 @@ static void http_finish(struct source_http *s)
     /* A whole file without a length ends where it ends; a part of it may have been cut short. */
     bool known = s->total > 0 || s->part;
 
-    if (s->skip > 0 || (known && s->got < end)) {
+    if (s->skip > 0 || (known && s->got < end && !s->options.only_head)) {
         struct dc_err err = {0};
 
         (void)dc_fail(&err, DC_REMOTE, 0, "%s ended after %" PRIu64 " of %" PRIu64 " bytes",
@@ -562,7 +563,7 @@ static void range_text(const struct source_http *s, char ret[64])
 int source_http_ask(struct source_http *s, struct dc_err *err)
 {
     char range[64] = "", same[300] = "";
-    const char *plain[4] = {NULL};
+    const char *plain[5] = {NULL};
     size_t n = 0;
     const struct dc_source_spec *spec = &s->spec.spec;
 
@@ -577,13 +578,16 @@ int source_http_ask(struct source_http *s, struct dc_err *err)
         range_text(s, range);
         plain[n++] = range;
     }
+    if (s->options.only_head)
+        plain[n++] = SOURCE_ASK_CHECKSUM;
     if (http_vouched(s)) {
         bool match = s->object && http_validator(s)[0] == '"';
 
         snprintf(same, sizeof same, "If-%s: %s", match ? "Match" : "Range", http_validator(s));
         plain[n++] = same;
     }
-    struct dc_http_spec ask = {.url = spec->url,
+    struct dc_http_spec ask = {.method = s->options.only_head ? "HEAD" : NULL,
+                               .url = spec->url,
                                .headers = spec->headers,
                                .plain_headers = plain,
                                .user = spec->user,

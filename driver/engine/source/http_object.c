@@ -140,6 +140,19 @@ int source_object_open(const struct dc_source_spec *spec, struct dc_http *http,
     return 0;
 }
 
+/* Takes query, where NULL is out of memory. */
+static int set_query(struct source_object *o, char *query, struct dc_err *err)
+{
+    free(o->url.query);
+    o->url.query = query;
+    return query ? set_request_url(o, err) : dc_fail(err, DC_NO_MEMORY, 0, "url");
+}
+
+int source_object_choose_part(struct source_object *o, unsigned number, struct dc_err *err)
+{
+    return set_query(o, dc_asprintf("partNumber=%u", number), err);
+}
+
 void source_object_served(const struct source_object *o)
 {
     struct dc_bucket_session *session = dc_bucket_session(o->http);
@@ -278,7 +291,7 @@ static void on_done(void *arg, int status, const struct dc_err *err)
 int source_checksum_ask(struct source_object *o, const struct dc_http_spec *ask,
                         void (*done)(void *arg), void *arg, struct dc_err *err)
 {
-    static const char *const headers[] = {"x-amz-checksum-mode: ENABLED", NULL};
+    static const char *const headers[] = {SOURCE_ASK_CHECKSUM, NULL};
     const struct dc_http_events ev = {.head = on_head, .done = on_done, .arg = o};
     struct dc_http_spec look = *ask;
 
@@ -344,12 +357,10 @@ static int take_page(struct source_object *o, struct dc_err *err)
     if (!s->search.id[0])
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "%s: the bucket has no version of it; check the url", s->name);
-    free(o->url.query);
-    o->url.query = dc_asprintf("versionId=%s", s->search.id);
-    if (!o->url.query)
-        return dc_fail(err, DC_NO_MEMORY, 0, "url");
+    if (set_query(o, dc_asprintf("versionId=%s", s->search.id), err) != 0)
+        return -1;
     oldest_free(dc_steal(o->oldest));
-    return set_request_url(o, err);
+    return 0;
 }
 
 static void on_page_done(void *arg, int status, const struct dc_err *err)

@@ -11,6 +11,8 @@
 #include "decant/source.h"
 #include "net/http.h"
 
+#define SOURCE_ASK_CHECKSUM "x-amz-checksum-mode: ENABLED"
+
 struct source_object {
     struct dc_object_url url;
     struct dc_http *http; /* shared with other connections, which reuse region and token */
@@ -37,6 +39,8 @@ int source_object_open(const struct dc_source_spec *spec, struct dc_http *http,
                        struct source_object **ret, struct dc_err *err);
 void source_object_free(struct source_object *o); /* NULL is allowed */
 
+/* Its requests are for this part of the upload, from 1. Its url has no query. */
+int source_object_choose_part(struct source_object *o, unsigned number, struct dc_err *err);
 /* Cancel the request for the checksum, or for versions. */
 void source_object_stop(struct source_object *o);
 /* The store has accepted the token: if it refuses it later, it has expired. */

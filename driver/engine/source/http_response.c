@@ -201,9 +201,7 @@ int http_response_check(const struct dc_http_head *head, const struct http_wish 
                        wish->name, head->content_encoding);
     if (!nothing && version_check(head, wish, err) != 0)
         return -1;
-    if (part && part_check(head, wish, err) != 0)
-        return -1;
-    if (!part && !nothing && whole_check(head, wish, err) != 0)
+    if (!nothing && !wish->only_head && (part ? part_check : whole_check)(head, wish, err) != 0)
         return -1;
     *ret_skip = part || nothing ? 0 : wish->got;
     return 0;

@@ -16,6 +16,7 @@ struct http_wish {
     bool ranged;           /* a Range was sent                                             */
     bool vouched;          /* with If-Range                                                */
     bool skips;            /* the whole will do where a part was asked for                 */
+    bool only_head;        /* no body is wanted, so its place and size do not matter */
     uint64_t total;        /* of the earlier answer; 0: not told                           */
     const char *validator; /* of the earlier answer, or what the caller expects; "": any   */
 };

@@ -82,6 +82,8 @@ struct dc_http_head {
     const char *bucket_region;    /* x-amz-bucket-region; NULL: none                  */
     const char *version;          /* x-amz-version-id; NULL: none                     */
     const char *sha256;           /* x-amz-checksum-sha256, in base64; NULL: none     */
+    const char *checksum, *checksum_name; /* any x-amz-checksum-NAME; NULL: none */
+    bool checksum_is_whole;               /* x-amz-checksum-type: FULL_OBJECT */
     const char *range; /* of an upload, what the server has of it: "0-LAST"; NULL: none */
     uint64_t chunk_min, chunk_max; /* OCI-Chunk-Min-Length, -Max-Length; 0: not told */
     const char *link;     /* Link, if it has a rel="next"; NULL: none; "": too long      */

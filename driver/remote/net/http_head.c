@@ -140,6 +140,23 @@ static void head_field_files(struct http_head *h, const char *name, const char *
     }
 }
 
+#define CHECKSUM_FIELDS "x-amz-checksum-"
+
+/* name: the rest of it. An object has a checksum of one algorithm. */
+static void head_field_checksum(struct http_head *h, const char *name, const char *value)
+{
+    if (strcasecmp(name, "sha256") == 0)
+        h->say.sha256 = copy_value(h->sha256, sizeof h->sha256, value);
+    if (strcasecmp(name, "type") == 0) {
+        h->say.checksum_is_whole = strcmp(value, "FULL_OBJECT") == 0;
+    } else if (value[0] && strcasecmp(name, "algorithm") != 0 &&
+               strcasecmp(name, "mode") != 0) {
+        h->say.checksum_name = copy_value(h->checksum_name, sizeof h->checksum_name, name);
+        h->say.checksum =
+            h->say.checksum_name ? copy_value(h->checksum, sizeof h->checksum, value) : NULL;
+    }
+}
+
 /* What container registries and object stores say. A server may offer several ways to log in, one a line. */
 static void head_field_store(struct http_head *h, const char *name, const char *value)
 {
@@ -160,8 +177,8 @@ static void head_field_store(struct http_head *h, const char *name, const char *
         (void)dc_parse_u64(value, &h->say.chunk_max);
     } else if (strcasecmp(name, "range") == 0) {
         h->say.range = copy_value(h->range, sizeof h->range, value);
-    } else if (strcasecmp(name, "x-amz-checksum-sha256") == 0) {
-        h->say.sha256 = copy_value(h->sha256, sizeof h->sha256, value);
+    } else if (strncasecmp(name, CHECKSUM_FIELDS, strlen(CHECKSUM_FIELDS)) == 0) {
+        head_field_checksum(h, name + strlen(CHECKSUM_FIELDS), value);
     } else {
         head_field_files(h, name, value);
     }

@@ -11,7 +11,7 @@ struct http_head {
     char etag[256], last_modified[64], date[64], content_encoding[32];
     char content_type[128], authenticate[2048], image_digest[160], bucket_region[64],
         sha256[64], range[64], version[256];
-    char link[2048];
+    char link[2048], checksum[128], checksum_name[16];
     uint32_t limit_ends_s;     /* RateLimit: when requests are allowed again; 0: not told */
     char location[4096];       /* "": none */
     bool complete;             /* the empty line after a final status has come            */

@@ -13,7 +13,6 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
-#include "base/crc32c.h"
 #include "base/files.h"
 #include "base/num.h"
 #include "base/thread.h"
@@ -162,8 +161,8 @@ static void a_kill_costs_64_mib_at_most(void **state)
 {
     static const char list[] = LIST(OBJECT("large", 83886080, "t-2"));
     dc_autofree char *zeros = calloc(80, DC_MIB);
-    const struct t_reply script[] = {{REPLY(list)},
-                                     {.body = zeros, .len = 80 * DC_MIB, .etag = "\"t-2\""}};
+    const struct t_reply script[] = {
+        {REPLY(list)}, {.status = 501}, {.body = zeros, .len = 80 * DC_MIB, .etag = "\"t-2\""}};
     struct run *r = *state;
 
     r->server = t_server_start(script, DC_LEN(script));
@@ -296,6 +295,7 @@ static void etags_of_kms_are_no_md5(void **state)
         {REPLY(list)},
         {REPLY("abc"), .etag = "\"" OTHER_MD5 "\"",
          .headers = "x-amz-server-side-encryption: aws:kms\r\n"},
+        {.etag = "\"" OTHER_MD5 "\""},
         {REPLY(list)},
     };
     struct run *r = *state;
@@ -305,6 +305,76 @@ static void etags_of_kms_are_no_md5(void **state)
     assert_int_equal(run_fill(r), DC_OK);
     assert_non_null(strstr(r->progress.note, "1 of 1 files could not be compared"));
     assert_non_null(strstr(t_server_request(r->server, 3), "If-Match: \"" OTHER_MD5 "\""));
+}
+
+#define CRC_OF_ABC   "x-amz-checksum-crc32: NSRBwg==\r\n"
+#define CRC_OF_PARTS "x-amz-checksum-crc32: UDaNYg==-2\r\n" /* "ab" and "c" */
+#define IN_PARTS     .etag = "\"t-2\""
+
+static void objects_of_kms_have_a_checksum_all_the_same(void **state)
+{
+    static const char list[] = LIST(OBJECT("a", 3, OTHER_MD5));
+    const struct t_reply right = {REPLY("abc"), .etag = "\"" OTHER_MD5 "\"",
+                                  .headers = "x-amz-server-side-encryption: aws:kms\r\n"};
+    const struct t_reply wrong = {REPLY("abx"), .etag = right.etag, .headers = right.headers};
+    const struct t_reply head = {.etag = right.etag, .headers = CRC_OF_ABC};
+    const struct t_reply script[] = {{REPLY(list)}, wrong, head,         {REPLY(list)},
+                                     right,         head,  {REPLY(list)}};
+    struct run *r = *state;
+
+    r->server = t_server_start(script, DC_LEN(script));
+    assert_int_equal(run_fill(r), DC_CORRUPT);
+    assert_int_equal(run_fill(r), DC_OK);
+    assert_string_equal(r->progress.note, "");
+}
+
+/* The object is damaged each time. It passes only where the store has no checksum to give, and that is said. */
+static void a_checksum_is_not_given_up_lightly(void **state)
+{
+    static const char text[] = LIST(OBJECT("a", 3, "t-2"));
+    const struct t_reply list = {REPLY(text)}, file = {REPLY("abx"), IN_PARTS};
+    const struct t_reply whole = {IN_PARTS,
+                                  .headers = CRC_OF_ABC "x-amz-checksum-type: FULL_OBJECT\r\n"};
+    const struct t_reply composite = {IN_PARTS, .headers = CRC_OF_PARTS};
+    const struct {
+        enum dc_err_kind ends;
+        struct t_reply script[6];
+    } rows[] = {
+        {DC_CORRUPT, {list, {.status = 503}, whole, file}},
+        {DC_CHANGED, {list, {.etag = "\"u-2\""}}},
+        {DC_CORRUPT, {list, composite, {.more_length = 2}, file, {.more_length = 1}}},
+        {DC_DENIED, {list, composite, {.more_length = 2}, file, {.status = 403}}},
+        {DC_OK, {list, {.status = 403}, file, list}},
+        {DC_OK, {list, {IN_PARTS, .headers = CRC_OF_ABC}, file, list}},
+        {DC_OK, {list, {IN_PARTS, .headers = "x-amz-checksum-other: AAAA-2\r\n"}, file, list}},
+        {DC_OK, {list, composite, {.more_length = 3}, {.more_length = 3}, file, list}},
+    };
+    struct run *r = *state;
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        r->server = t_server_start(rows[i].script, DC_LEN(rows[i].script));
+        assert_int_equal(run_fill(r), rows[i].ends);
+        assert_int_equal(has_entry(r, "a"), rows[i].ends == DC_OK);
+        assert_int_equal(strstr(r->progress.note, "1 of 1 files") != NULL,
+                         rows[i].ends == DC_OK);
+        stop_server(r);
+        fixture_remove(r->dir);
+        fixture_dir(r->dir);
+    }
+}
+
+static void unverified_files_of_an_earlier_run_are_counted(void **state)
+{
+    static const char list[] = LIST(OBJECT("a", 3, "t"));
+    const struct t_reply script[] = {
+        {REPLY(list)}, {REPLY("abc"), .etag = "\"t\""}, {.status = 403}, {REPLY(list)}};
+    struct run *r = *state;
+
+    r->server = t_server_start(script, DC_LEN(script));
+    assert_int_equal(run_fill(r), DC_DENIED);
+    assert_int_equal(run_fill(r), DC_OK);
+    assert_int_equal(r->progress.resumed, 3);
+    assert_non_null(strstr(r->progress.note, "1 of 1 files could not be compared"));
 }
 
 /* --- Lists --- */
@@ -364,14 +434,6 @@ static void folders_end_with_a_slash(void **state)
     }
 }
 
-/* The check value of the catalogue of CRC algorithms. */
-static void crc32c_of_digits(void **state)
-{
-    (void)state;
-    assert_int_equal(dc_crc32c_add(UINT32_MAX, (const uint8_t *)"123456789", 9) ^ UINT32_MAX,
-                     0xe3069283);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -382,9 +444,14 @@ int main(void)
         cmocka_unit_test_setup_teardown(pages_of_s3_may_have_3_mib, begin_test, end_test),
         cmocka_unit_test_setup_teardown(deleted_files_are_noticed, begin_test, end_test),
         cmocka_unit_test_setup_teardown(etags_of_kms_are_no_md5, begin_test, end_test),
+        cmocka_unit_test_setup_teardown(objects_of_kms_have_a_checksum_all_the_same, begin_test,
+                                        end_test),
+        cmocka_unit_test_setup_teardown(a_checksum_is_not_given_up_lightly, begin_test,
+                                        end_test),
+        cmocka_unit_test_setup_teardown(unverified_files_of_an_earlier_run_are_counted,
+                                        begin_test, end_test),
         cmocka_unit_test_setup_teardown(long_lists_are_kept_in_a_file, begin_test, end_test),
         cmocka_unit_test(folders_end_with_a_slash),
-        cmocka_unit_test(crc32c_of_digits),
     };
 
     dc_monitor_init(&gate);

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+/* files/s3_checksum.c - the object -> [its first part -> [all other parts]] */
+#include "files/s3_checksum.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "net/http.h"
+
+#define PARTS_MAX 10000 /* as S3 allows */
+/* Above this, the MD5 of the list takes longer than a request for a CRC. */
+#define MD5_BYTES_MOST (16 * DC_MIB)
+
+/* The ETag of an object that was uploaded in parts ends with a dash and their number. */
+static bool has_parts(const struct file_entry *e)
+{
+    return strchr(e->version, '-') != NULL;
+}
+
+bool s3_checksum_is_useful(const struct file_entry *e)
+{
+    return e->version[0] == '"' && e->size > (has_parts(e) ? 0 : MD5_BYTES_MOST);
+}
+
+void s3_checksum_stop(struct s3_checksum *s)
+{
+    if (s->request)
+        dc_stage_close(&dc_steal(s->request)->st);
+}
+
+void s3_checksum_done(struct s3_checksum *s)
+{
+    s3_checksum_stop(s);
+    free(s->parts.ends);
+    *s = (struct s3_checksum){0};
+}
+
+/* "BASE64-PARTS" is composite. Without that number, the checksum of an object in parts counts only if it is surely of the bytes. */
+static void on_object_head(void *arg, const struct dc_http_head *head)
+{
+    struct s3_checksum *s = arg;
+    char coded[DC_DIGEST_TEXT];
+    uint64_t n = 0;
+
+    if (!head->checksum)
+        return;
+    const char *dash = strchr(head->checksum, '-');
+    const bool is_clear = dash ? dc_parse_u64(dash + 1, &n) && n > 0 && n <= PARTS_MAX
+                               : !s->is_multipart || head->checksum_is_whole ||
+                                     strcasecmp(head->checksum_name, "crc64nvme") == 0;
+    (void)snprintf(coded, sizeof coded, "%.*s", (int)strcspn(head->checksum, "-"),
+                   head->checksum);
+    if (is_clear && file_digest_from_base64(head->checksum_name, coded, s->digest))
+        s->parts.n = (unsigned)n;
+}
+
+static void on_part_head(void *arg, const struct dc_http_head *head)
+{
+    ((struct s3_checksum *)arg)->part_bytes = head->content_length;
+}
+
+static enum dc_pull ask_store(struct s3_checksum *s, struct lister *l,
+                              const struct file_entry *e, struct dc_err *err)
+{
+    struct dc_source_options options = l->access.options;
+    char unused;
+
+    options.only_head = true;
+    options.buffer_bytes = 0;
+    options.part_number = s->parts.ends ? s->sized + 1 : 0;
+    options.on_head = s->parts.ends ? on_part_head : on_object_head;
+    options.arg = s;
+    s->is_multipart = has_parts(e);
+    if (!s->request && lister_open_file(l, e, &options, &s->request, err) != 0)
+        return DC_PULL_FAIL;
+    const enum dc_pull got =
+        dc_stage_pull(&s->request->st, &(struct dc_span){.buf = &unused, .cap = 1}, err);
+    if (got != DC_PULL_WAIT)
+        s3_checksum_stop(s);
+    return got;
+}
+
+/* A store that ignores the number of a part answers with the size of the object. */
+static int take_part(struct s3_checksum *s, uint64_t size, struct dc_err *err)
+{
+    struct file_parts *p = &s->parts;
+    const uint64_t from = s->sized > 0 ? p->ends[s->sized - 1] : 0,
+                   bytes = (uint64_t)s->part_bytes;
+
+    if (bytes > size - from || (s->sized + 1 == p->n && from + bytes < size))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the store gives sizes of its parts that do not add up");
+    p->ends[s->sized++] = from + bytes;
+    if (s->sized == p->n) {
+        p->are_guessed = false;
+        s->state = CHECKSUM_ANSWERED;
+    } else if (s->sized == 1 && bytes > 0 && (size - 1) / bytes + 1 == p->n) {
+        for (unsigned i = 1; i < p->n; i++)
+            p->ends[i] = DC_MIN(p->ends[i - 1] + bytes, size);
+        p->are_guessed = true;
+        s->state = CHECKSUM_ANSWERED;
+    }
+    return 0;
+}
+
+static int take_answer(struct s3_checksum *s, uint64_t size, struct dc_err *err)
+{
+    if (s->parts.ends)
+        return take_part(s, size, err);
+    if (s->parts.n == 0) {
+        s->state = CHECKSUM_ANSWERED;
+        return 0;
+    }
+    s->parts.ends = calloc(s->parts.n, sizeof *s->parts.ends);
+    return s->parts.ends ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "its parts");
+}
+
+/*
+ * A store that does not know or allow the request has no checksum for us, and reading the object tells what else is wrong. But a
+ * checksum that has differed is not dropped, and neither is one that would come later.
+ */
+static bool can_do_without(const struct s3_checksum *s, const struct dc_err *err)
+{
+    return !s->parts.are_guessed && (err->kind == DC_DENIED || err->kind == DC_BAD_INPUT ||
+                                     err->kind == DC_UNSUPPORTED || err->kind == DC_NOT_FOUND);
+}
+
+enum dc_pull s3_checksum_step(struct s3_checksum *s, struct lister *l,
+                              const struct file_entry *e, struct dc_err *err)
+{
+    while (s->state == CHECKSUM_ASKING) {
+        const enum dc_pull got = ask_store(s, l, e, err);
+
+        if (got == DC_PULL_WAIT)
+            return got;
+        if (got == DC_PULL_END && take_answer(s, e->size, err) == 0)
+            continue;
+        if (!can_do_without(s, err))
+            return DC_PULL_FAIL;
+        dc_err_clear(err);
+        s3_checksum_done(s);
+        s->state = CHECKSUM_ANSWERED;
+    }
+    return DC_PULL_END;
+}
