@@ -75,7 +75,10 @@ int dc_file_spill(const char *dir, const void *owner)
     return at < 0 ? -1 : dc_file_unnamed(at, name);
 }
 
-static int replace_file(int dir, const char *name, const char *text, bool flush,
+enum flush { FLUSH_NOTHING, FLUSH_FILE, FLUSH_FILE_SYSTEM };
+
+/* syncfs(2) reports the errors since its descriptor was opened, so it gets dir, not the new file. */
+static int replace_file(int dir, const char *name, const char *text, enum flush flush,
                         struct dc_err *err)
 {
     char tmp[NAME_MAX + 1];
@@ -84,24 +87,31 @@ static int replace_file(int dir, const char *name, const char *text, bool flush,
     if ((size_t)snprintf(tmp, sizeof tmp, "%s.tmp", name) >= sizeof tmp)
         return dc_fail(err, DC_INTERNAL, 0, "file name %s is too long", name);
     dc_autoclose int fd = openat(dir, tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0 || dc_file_write_at(fd, text, len, 0) < len || (flush && fsync(fd) != 0) ||
+    if (fd < 0 || dc_file_write_at(fd, text, len, 0) < len ||
+        (flush == FLUSH_FILE && fsync(fd) != 0) ||
+        (flush == FLUSH_FILE_SYSTEM && syncfs(dir) != 0) ||
         renameat(dir, tmp, dir, name) != 0) {
         int sys = errno;
 
         (void)unlinkat(dir, tmp, 0); /* on a full disk it would keep what it has taken */
         return dc_fail(err, dc_file_kind(sys), sys, "write %s", name);
     }
-    return flush ? dc_dir_sync(dir, err) : 0;
+    return flush == FLUSH_FILE ? dc_dir_sync(dir, err) : 0;
 }
 
 int dc_file_write(int dir, const char *name, const char *text, struct dc_err *err)
 {
-    return replace_file(dir, name, text, true, err);
+    return replace_file(dir, name, text, FLUSH_FILE, err);
 }
 
 int dc_file_put(int dir, const char *name, const char *text, struct dc_err *err)
 {
-    return replace_file(dir, name, text, false, err);
+    return replace_file(dir, name, text, FLUSH_NOTHING, err);
+}
+
+int dc_file_write_after_all(int dir, const char *name, const char *text, struct dc_err *err)
+{
+    return replace_file(dir, name, text, FLUSH_FILE_SYSTEM, err);
 }
 
 int dc_file_read(int dir, const char *name, size_t max, char **ret, struct dc_err *err)

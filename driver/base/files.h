@@ -29,6 +29,11 @@ size_t dc_file_read_at(int fd, void *ret, size_t len, uint64_t off);
 int dc_file_write(int dir, const char *name, const char *text, struct dc_err *err);
 /* The same for what is of no use after a reboot: then it is the old, the new, or empty. */
 int dc_file_put(int dir, const char *name, const char *text, struct dc_err *err);
+/*
+ * The same once all that was written to its file system is durable, with one flush for both. Until the next flush, a reboot may bring
+ * the old one back.
+ */
+int dc_file_write_after_all(int dir, const char *name, const char *text, struct dc_err *err);
 
 /*
  * All of dir/name, at most max bytes, from malloc; *ret is NULL when it is absent. DC_CORRUPT when

@@ -117,7 +117,7 @@ static void start_checkpoint(struct dc_files_fill *f)
 {
     download_get_point(f->download, &f->staging.point);
     f->saved = download_get_counts(f->download);
-    start_task(f, staging_save);
+    start_task(f, staging_checkpoint);
 }
 
 static int merge_layer(struct staging *s, struct dc_err *err)

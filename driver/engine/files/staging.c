@@ -306,20 +306,23 @@ int staging_prepare(struct staging *s, struct dc_err *err)
 
 /* --- Going on --- */
 
-int staging_save(struct staging *s, struct dc_err *err)
+int staging_checkpoint(struct staging *s, struct dc_err *err)
 {
     dc_autofree char *text = resume_point_print(&s->point);
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "journal");
-    if (syncfs(s->dir) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "flush the files");
-    if (dc_file_write(s->dir, DC_FILES_JOURNAL, text, err) != 0) {
+    if (dc_file_write_after_all(s->dir, DC_FILES_JOURNAL, text, err) != 0) {
         err->kind = tree_kind(err->sys);
-        return -1;
+        return dc_wrap(err, "flush the files");
     }
     s->has_journal = true;
     return 0;
+}
+
+int staging_save(struct staging *s, struct dc_err *err)
+{
+    return staging_checkpoint(s, err) == 0 ? dc_dir_sync(s->dir, err) : -1;
 }
 
 /* --- Archives --- */

@@ -38,7 +38,9 @@ struct staging {
  * names conflict (DC_BAD_INPUT), the target has one of them (DC_EXISTS), or it is too small (DC_NO_SPACE). DC_BUSY: another fill runs.
  */
 int staging_prepare(struct staging *s, struct dc_err *err);
-/* Flush all that is written, and record s->point. */
+/* Flush all that is written, and record s->point. After a power failure the journal may have the point before it. */
+int staging_checkpoint(struct staging *s, struct dc_err *err);
+/* The same for good, which takes a second flush. */
 int staging_save(struct staging *s, struct dc_err *err);
 /* Make the folder for the next archive, empty. */
 int staging_begin_layer(struct staging *s, struct dc_err *err);
