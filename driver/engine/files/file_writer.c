@@ -13,10 +13,8 @@
 #include "base/num.h"
 #include "base/text.h"
 
-/* Files above this are handed to the disk while they come, so that checkpoints are short. */
-#define WRITE_BEHIND DC_MIB
-/* What is so far behind has reached the disk, as a rule. */
-#define DROP_BEHIND (8 * DC_MIB)
+/* Pages are dropped so many at once, and so far behind: as a rule, a checkpoint has written them by then. */
+#define DROP_BEHIND (32 * DC_MIB)
 
 mode_t file_meta_mode(const struct file_meta *m, bool is_executable)
 {
@@ -198,8 +196,6 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
     }
     if (dc_file_write_at(f->fd, is_text ? f->entry.version : job->buf, len, job->off) < len)
         return dc_fail(err, tree_kind(errno), errno, "write its bytes at %" PRIu64, job->off);
-    if (f->entry.size > WRITE_BEHIND && len > 0) /* the flush tells what fails */
-        (void)sync_file_range(f->fd, (off_t)job->off, (off_t)len, SYNC_FILE_RANGE_WRITE);
     if (sum_job(w, job, err) != 0)
         return -1;
     job->summed = f->summed;

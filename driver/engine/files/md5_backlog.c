@@ -87,6 +87,17 @@ static void run_batch(struct md5_backlog *b, struct md5_file *first, struct md5_
     dc_monitor_wake_all(&b->monitor);
 }
 
+static void remove_file(struct md5_backlog *b, const struct md5_file *f)
+{
+    struct md5_file **at = &b->first;
+
+    while (*at != f)
+        at = &(*at)->next;
+    *at = f->next;
+    while (f->is_taken)
+        dc_monitor_wait(&b->monitor);
+}
+
 /* --- By the owner of a file --- */
 
 void md5_backlog_join(struct md5_backlog *b, struct md5_file *f)
@@ -123,23 +134,10 @@ int md5_backlog_finish(struct md5_backlog *b, struct md5_file *f, const atomic_b
         else
             (void)dc_monitor_wait_until(&b->monitor, until);
     }
+    remove_file(b, f);
     dc_monitor_unlock(&b->monitor);
-    md5_backlog_leave(b, f);
     if (f->sys != 0)
         return dc_fail(err, DC_DEVICE, f->sys, "read it back");
     return f->summed == f->complete ? 0
                                     : dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
-}
-
-void md5_backlog_leave(struct md5_backlog *b, struct md5_file *f)
-{
-    struct md5_file **at = &b->first;
-
-    dc_monitor_lock(&b->monitor);
-    while (*at != f)
-        at = &(*at)->next;
-    *at = f->next;
-    while (f->is_taken)
-        dc_monitor_wait(&b->monitor);
-    dc_monitor_unlock(&b->monitor);
 }

@@ -5,7 +5,7 @@
  * That takes a third of the processor time, which is what a small machine lacks. The bytes of a file stay in the backlog
  * until three others have some too. Only at its end does its thread wait for them, and only for a moment.
  *
- *   join -> advance ... -> finish, or leave
+ *   join -> advance ... -> finish
  */
 #pragma once
 #include "base/digest.h"
@@ -44,8 +44,6 @@ void md5_backlog_join(struct md5_backlog *b, struct md5_file *f);
 /* The bytes before `complete` are written: do a few chunks, if that pays. Answers how many bytes of f are in its digest. */
 uint64_t md5_backlog_advance(struct md5_backlog *b, struct md5_file *f, uint64_t complete,
                              struct md5_chunks *chunks);
-/* Add all that is complete of f to its digest, and leave. DC_CANCELLED once *stop is set; DC_DEVICE. */
+/* Add all that is complete of f to its digest, and leave: no other thread uses it then. DC_CANCELLED once *stop is set; DC_DEVICE. */
 int md5_backlog_finish(struct md5_backlog *b, struct md5_file *f, const atomic_bool *stop,
                        struct md5_chunks *chunks, struct dc_err *err);
-/* After this no other thread uses its fd or its digest. */
-void md5_backlog_leave(struct md5_backlog *b, struct md5_file *f);

@@ -162,7 +162,7 @@ static void bytes_wait_for_others_and_failures_for_their_owner(void **state)
     stop = true;
     write_file(NULL, 2);
     stop = false;
-    md5_backlog_leave(&backlog, &files[3]);
+    assert_int_equal(md5_backlog_finish(&backlog, &files[3], &stop, chunks, &errors[3]), 0);
     assert_true(errors[0].kind == DC_DEVICE && errors[1].kind == DC_OK &&
                 errors[2].kind == DC_CANCELLED);
     assert_int_equal(dc_digest_bytes(together[1]), get_length(1));
