@@ -6,11 +6,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <linux/futex.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -247,8 +247,19 @@ static int crash(const char *words)
 static int hang(const char *nothing)
 {
     (void)nothing;
-    return epoll_wait(epoll_create1(0), &(struct epoll_event){0}, 1, 600 * 1000) == 0 ? __LINE__
-                                                                                      : 0;
+    (void)syscall(SYS_futex, &(int){0}, FUTEX_WAIT, 0, &(struct timespec){.tv_sec = 600});
+    return __LINE__;
+}
+
+/* Without the filter, each would fail for its descriptor. */
+static int write_in_inspection(const char *nothing)
+{
+    (void)nothing;
+    REFUSED(syscall(SYS_pwrite64, -1L, "", 0L, 0L));
+    REFUSED(syscall(SYS_ftruncate, -1L, 0L));
+    REFUSED(syscall(SYS_fallocate, -1L, 0L, 0L, 1L));
+    REFUSED(syscall(SYS_io_uring_enter, -1L, 0L, 0L, 0L, NULL, 0L));
+    return 0;
 }
 
 /* A message, and after it a proper end, which the parent must not get to. */
@@ -314,7 +325,7 @@ static const struct {
     {"crash", crash},           {"hang", hang},
     {"message", send_message},  {"leave", leave_directory},
     {"device", use_device},     {"attributes", ask_for_attributes},
-    {"inlet", misuse_inlet},
+    {"inlet", misuse_inlet},    {"write", write_in_inspection},
 };
 
 __typeof__(dc_source_open) __real_dc_source_open, __wrap_dc_source_open;

@@ -201,6 +201,20 @@ static void probes(void **state)
     assert_int_equal(r.info.virtual_bytes, sizeof image);
 }
 
+static void an_inspection_cannot_write(void **state)
+{
+    const struct dc_source_spec spec = fault_of("write", "").source;
+    struct run r = {0};
+    const struct dc_probe_events events = {on_probed, &r};
+
+    (void)state;
+    assert_int_equal(dc_loop_new(&r.loop, &r.err), 0);
+    assert_int_equal(
+        dc_confined_probe_start(r.loop, &usual, &spec, &events, NULL, &r.job, &r.err), 0);
+    await_end(&r);
+    assert_ends(&r, DC_DENIED, FAULT_STOPPED);
+}
+
 static void downloads_by_the_parent(void **state)
 {
     static const char *const loopback[] = {"127.0.0.0/8", NULL};
@@ -718,6 +732,7 @@ int main(int argc, char **argv)
         TEST(without_a_process_it_runs_here),
         TEST(fills_with_each_engine),
         TEST(probes),
+        TEST(an_inspection_cannot_write),
         TEST(downloads_by_the_parent),
         TEST(gathers_authorities),
         TEST(reads_what_the_node_has_pulled),

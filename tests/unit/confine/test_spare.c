@@ -115,6 +115,18 @@ static void does_one_job_like_any_child(void **state)
     }
 }
 
+static void takes_a_stream(void **state)
+{
+    dc_autoclose int stream = open(source, O_RDONLY | O_CLOEXEC);
+    struct dc_fill_spec spec = spec_of(DC_SOURCE_STREAM, "-");
+    struct run r;
+
+    (void)state;
+    spec.source.fd = stream;
+    start_by_spare(&r, spec);
+    assert_filled(&r);
+}
+
 static void is_confined(void **state)
 {
     struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
@@ -226,6 +238,7 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         TEST(does_one_job_like_any_child),
+        TEST(takes_a_stream),
         TEST(is_confined),
         TEST(is_renewed_during_a_long_job),
         TEST(one_that_has_died_fails_no_job),
