@@ -480,8 +480,8 @@ static void close_download_at(struct download **d)
     download_close(*d);
 }
 
-int download_open(struct lister *lister, const struct staging *staging, unsigned connections,
-                  struct download **ret, struct dc_err *err)
+int download_open(struct lister *lister, const struct download_request *request,
+                  unsigned connections, struct download **ret, struct dc_err *err)
 {
     DC_AUTO(close_download_at) struct download *d = calloc(1, sizeof *d);
 
@@ -489,10 +489,10 @@ int download_open(struct lister *lister, const struct staging *staging, unsigned
     if (!d)
         return dc_fail(err, DC_NO_MEMORY, 0, "download");
     d->lister = lister;
-    d->reader.list = staging->list;
-    if (file_writer_open(&d->writer, lister->access.loop, staging->tree.root, &staging->meta,
-                         err) != 0 ||
-        reopen_files(d, &staging->point, err) != 0)
+    d->reader.list = request->list;
+    if (file_writer_open(&d->writer, lister->access.loop, request->dir, request->meta, err) !=
+            0 ||
+        reopen_files(d, request->point, err) != 0)
         return -1;
     while (d->n_connections < connections) {
         struct connection *c = &d->connections[d->n_connections++];

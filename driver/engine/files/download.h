@@ -22,9 +22,16 @@ struct download_counts {
         *waits; /* what all of them wait for; "": not all do. Valid until the next call */
 };
 
-/* Goes on from staging->point. lister and staging are borrowed. */
-int download_open(struct lister *lister, const struct staging *staging, unsigned connections,
-                  struct download **ret, struct dc_err *err);
+struct download_request {
+    const struct file_list *list;
+    const struct file_meta *meta;
+    const struct resume_point *point; /* to go on from */
+    int dir;                          /* that gets the files */
+};
+
+/* lister, list and meta are borrowed until it is closed. */
+int download_open(struct lister *lister, const struct download_request *request,
+                  unsigned connections, struct download **ret, struct dc_err *err);
 /*
  * WAIT: the lister's waker runs when there is more to do. END: all files are complete. FAIL. No more is read once counts.pulled has
  * reached `until`.

@@ -2,10 +2,13 @@
 /*
  * files/files_fill.c - a fill of files as a state machine.
  *
- *   list -> prepare -> download -> [list again, or for each archive: unpack -> merge] -> publish -> done
+ *   list -> prepare -> download -> [list again, or for each archive: [copy] -> unpack -> merge] -> publish -> done
  *
  * A bucket has no version of a whole folder, and a list of it is no snapshot. But if it is the same before and after, and each object
  * was read in the version of the list, then the folder has been like that at one time.
+ *
+ * A compressed stream cannot be entered in its middle. So a large archive is first copied into the target like any other file, with
+ * checkpoints. If the registry has no ranges or the room runs out, the copy is dropped, and the archive is read as a stream.
  *
  * What blocks (staging.h) runs in a thread, one task at a time. Checkpoints are such tasks, and the download goes on meanwhile.
  */
@@ -18,6 +21,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "archive/entry_path.h"
 #include "base/clock.h"
 #include "base/num.h"
 #include "files/download.h"
@@ -37,7 +41,10 @@ enum files_state {
     FILES_DOWNLOAD,
     FILES_LIST_AGAIN,
     FILES_NEXT_LAYER,
+    FILES_COPY,
+    FILES_DROP_COPY,
     FILES_UNPACK,
+    FILES_MERGE,
     FILES_PUBLISH,
     FILES_TIDY,
     FILES_ENDED
@@ -51,6 +58,15 @@ struct staging_task {
     struct dc_err err;
 };
 
+/* The archive at hand. It may be written more than once: as a copy, from that, and as a stream. The furthest counts as progress. */
+struct layer_run {
+    const struct dc_oci_blob *blob;
+    bool has_copy;
+    struct file_list copy;   /* of that one file */
+    uint64_t resumed;        /* bytes of it */
+    uint64_t written, files; /* by what is closed, beyond those bytes */
+};
+
 struct dc_files_fill {
     enum files_state state;
     const struct dc_fill_spec *spec;
@@ -59,11 +75,12 @@ struct dc_files_fill {
     struct listing listing, again;
     struct staging staging; /* the task's while one runs */
     struct staging_task task;
-    struct download *download;
-    struct layer_unpack *unpack;     /* NULL: none runs */
-    struct layer_entries layer;      /* its thread's, then the task's */
-    struct download_counts unpacked; /* of the archives of this run that are done with */
-    struct download_counts saved;    /* when the last checkpoint began */
+    struct download *download;   /* of the list, then of a copy; NULL: none */
+    struct layer_unpack *unpack; /* NULL: none runs */
+    struct layer_entries layer;  /* its thread's, then the task's */
+    struct layer_run run;
+    struct download_counts past;  /* of the list and the archives that this run is done with */
+    struct download_counts saved; /* when the last checkpoint began */
     uint64_t saved_ns, durable;
     bool is_refused;               /* for what its archives have turned out to hold */
     struct dc_fill_progress known; /* what tasks have found */
@@ -113,58 +130,70 @@ static void start_task(struct dc_files_fill *f,
     (void)dc_fail(&f->task.err, DC_NO_MEMORY, rc, "start a thread for the files");
 }
 
-static void start_checkpoint(struct dc_files_fill *f)
+static int accept_layer(struct staging *s, struct dc_err *err)
 {
-    download_get_point(f->download, &f->staging.point);
-    f->saved = download_get_counts(f->download);
-    start_task(f, staging_checkpoint);
-}
-
-static int merge_layer(struct staging *s, struct dc_err *err)
-{
-    return staging_merge_layer(s, &dc_container_of(s, struct dc_files_fill, staging)->layer,
-                               err);
-}
-
-/* The other files are saved first, so that a kill costs one archive at most. */
-static int begin_layers(struct staging *s, struct dc_err *err)
-{
-    return staging_save(s, err) == 0 ? staging_begin_layer(s, err) : -1;
+    return staging_accept_layer(s, &dc_container_of(s, struct dc_files_fill, staging)->layer,
+                                err);
 }
 
 /* Of this run. */
 static struct download_counts get_counts(const struct dc_files_fill *f)
 {
-    struct download_counts sum =
-        f->download ? download_get_counts(f->download) : (struct download_counts){.waits = ""};
-    const struct download_counts more =
-        f->unpack ? layer_unpack_get_counts(f->unpack) : (struct download_counts){0};
+    struct download_counts now = {.waits = ""};
 
-    sum.pulled += f->unpacked.pulled + more.pulled;
-    sum.written += f->unpacked.written + more.written;
-    sum.files += f->unpacked.files + more.files;
-    sum.retries += f->unpacked.retries + more.retries;
-    sum.connections += more.connections;
-    sum.waits = more.waits ? more.waits : sum.waits;
-    return sum;
+    if (f->download) {
+        now = download_get_counts(f->download);
+        now.files = f->run.has_copy ? 0 : now.files;
+    } else if (f->unpack) {
+        now = layer_unpack_get_counts(f->unpack);
+        now.written -= DC_MIN(now.written, f->run.resumed);
+    }
+    now.pulled += f->past.pulled;
+    now.retries += f->past.retries;
+    now.written = f->past.written + DC_MAX(now.written, f->run.written);
+    now.files = f->past.files + DC_MAX(now.files, f->run.files);
+    return now;
 }
 
-static void close_unpack(struct dc_files_fill *f)
+/* The download, which has stopped, or the unpacking. Their counts stay. */
+static void close_transfer(struct dc_files_fill *f)
 {
-    if (!f->unpack)
-        return;
-    const struct download_counts more = layer_unpack_get_counts(f->unpack);
+    const struct download_counts now = get_counts(f);
 
-    f->unpacked.pulled += more.pulled;
-    f->unpacked.written += more.written;
-    f->unpacked.files += more.files;
-    f->unpacked.retries += more.retries;
+    f->past.pulled = now.pulled;
+    f->past.retries = now.retries;
+    f->run.written = now.written - f->past.written;
+    f->run.files = now.files - f->past.files;
+    download_close(dc_steal(f->download));
     layer_unpack_close(dc_steal(f->unpack));
+    file_list_done(&f->run.copy);
+}
+
+static void start_checkpoint(struct dc_files_fill *f)
+{
+    struct resume_point of_copy = {0};
+
+    download_get_point(f->download, f->run.has_copy ? &of_copy : &f->staging.point);
+    if (f->run.has_copy)
+        f->staging.point.copy = of_copy.begun[0];
+    f->saved = get_counts(f);
+    start_task(f, staging_checkpoint);
+}
+
+/* All that was written so far is saved before the next archive begins. */
+static enum files_state start_next_layer(struct dc_files_fill *f)
+{
+    close_transfer(f);
+    layer_entries_done(&f->layer);
+    f->saved = f->past = get_counts(f);
+    f->run = (struct layer_run){.resumed = f->run.blob ? 0 : f->staging.resumed_copy};
+    start_task(f, staging_begin_layer);
+    return FILES_NEXT_LAYER;
 }
 
 static bool is_checkpoint_due(const struct dc_files_fill *f)
 {
-    const struct download_counts now = download_get_counts(f->download);
+    const struct download_counts now = get_counts(f);
 
     return now.written - f->saved.written >= CHECKPOINT_BYTES ||
            ((now.written > f->saved.written || now.files > f->saved.files) &&
@@ -231,26 +260,35 @@ static enum files_state await_preparation(struct dc_files_fill *f, struct dc_err
         start_task(f, staging_publish);
         return FILES_PUBLISH;
     }
-    return download_open(f->listing.lister, &f->staging, count_connections(f->spec),
-                         &f->download, err) == 0
+    const struct download_request request = {.list = &f->listing.list,
+                                             .meta = &f->staging.meta,
+                                             .point = &f->staging.point,
+                                             .dir = f->staging.tree.root};
+    return download_open(f->listing.lister, &request, count_connections(f->spec), &f->download,
+                         err) == 0
                ? FILES_DOWNLOAD
                : FILES_PREPARE;
 }
 
-static enum files_state download_files(struct dc_files_fill *f, struct dc_err *err)
+/* True: all is written, and no task runs. */
+static bool step_download(struct dc_files_fill *f, struct dc_err *err)
 {
-    const enum dc_pull got = download_step(f->download, f->durable + UNSAVED_MAX, err);
+    const enum dc_pull got =
+        download_step(f->download, f->durable - f->past.written + UNSAVED_MAX, err);
 
     if (got == DC_PULL_WAIT && !f->task.run && is_checkpoint_due(f))
         start_checkpoint(f);
-    if (got != DC_PULL_END || f->task.run)
+    return got == DC_PULL_END && !f->task.run;
+}
+
+static enum files_state download_files(struct dc_files_fill *f, struct dc_err *err)
+{
+    if (!step_download(f, err))
         return FILES_DOWNLOAD;
     (void)download_stop(f->download);
     if (f->listing.list.n_archives > 0) {
         download_get_point(f->download, &f->staging.point);
-        f->saved = download_get_counts(f->download);
-        start_task(f, begin_layers);
-        return FILES_NEXT_LAYER;
+        return start_next_layer(f);
     }
     if (f->listing.lister->version[0]) {
         f->saved = download_get_counts(f->download);
@@ -292,6 +330,27 @@ static enum files_state end_layers(struct dc_files_fill *f, struct dc_err *err)
     return FILES_PUBLISH;
 }
 
+static int open_copy(struct dc_files_fill *f, struct dc_err *err)
+{
+    static const struct file_meta meta = {
+        .uid = (uid_t)-1, .gid = (gid_t)-1, .file_mode = 0600};
+    const struct file_entry e = {.size = f->run.blob->bytes,
+                                 .path = STAGING_COPY,
+                                 .version = "",
+                                 .digest = f->run.blob->digest};
+    struct file_list *list = &f->run.copy;
+
+    if (file_list_init(list, &(struct dc_source_spec){0}, -1, err) != 0 ||
+        file_list_add(list, &e, err) != 0)
+        return -1;
+    const struct resume_point point = {
+        .next = list->length, .begun[0] = f->staging.point.copy, .n_begun = 1};
+    const struct download_request request = {
+        .list = list, .meta = &meta, .point = &point, .dir = f->staging.dir};
+    return download_open(f->listing.lister, &request, count_connections(f->spec), &f->download,
+                         err);
+}
+
 static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err *err)
 {
     const struct file_list *list = &f->listing.list;
@@ -299,12 +358,16 @@ static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err 
 
     if (f->task.run)
         return FILES_NEXT_LAYER;
-    layer_entries_done(&f->layer);
     if (l->n == list->n_archives)
         return end_layers(f, err);
+    f->run.blob = &list->archives[l->n];
+    f->run.has_copy = f->staging.point.step == LAYER_COPY;
+    if (f->run.has_copy && f->staging.point.copy.n_gaps > 0)
+        return open_copy(f, err) == 0 ? FILES_COPY : FILES_NEXT_LAYER;
     const uint64_t used = l->n > 0 ? l->bytes : list->bytes, most = f->spec->max_bytes;
     const struct layer_request request = {.lister = f->listing.lister,
-                                          .blob = &list->archives[l->n],
+                                          .blob = f->run.blob,
+                                          .has_copy = f->run.has_copy,
                                           .entries = &f->layer,
                                           .dir = f->staging.dir,
                                           .memory_bytes = f->spec->memory_bytes,
@@ -317,14 +380,48 @@ static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err 
     return FILES_UNPACK;
 }
 
+static enum files_state copy_layer(struct dc_files_fill *f, struct dc_err *err)
+{
+    char show[ENTRY_PATH_SHOW];
+
+    if (step_download(f, err)) {
+        start_checkpoint(f);
+        close_transfer(f);
+        return FILES_NEXT_LAYER;
+    }
+    if (err->kind != DC_OK)
+        (void)dc_wrap(err, "layer %s", entry_path_show(f->run.blob->name, show));
+    return FILES_COPY;
+}
+
+static enum files_state drop_copy(struct dc_files_fill *f, struct dc_err *err)
+{
+    (void)err;
+    if ((f->download && !download_stop(f->download)) || f->task.run)
+        return FILES_DROP_COPY;
+    close_transfer(f);
+    layer_entries_done(&f->layer);
+    f->run.has_copy = false;
+    f->staging.point.step = LAYER_STREAM;
+    f->saved.written = f->durable;
+    start_task(f, staging_begin_layer);
+    return FILES_NEXT_LAYER;
+}
+
 static enum files_state unpack_layer(struct dc_files_fill *f, struct dc_err *err)
 {
     if (layer_unpack_step(f->unpack, err) != DC_PULL_END)
         return FILES_UNPACK;
-    close_unpack(f);
+    close_transfer(f);
     f->saved = get_counts(f);
-    start_task(f, merge_layer);
-    return FILES_NEXT_LAYER;
+    start_task(f, accept_layer);
+    return FILES_MERGE;
+}
+
+static enum files_state await_merge(struct dc_files_fill *f, struct dc_err *err)
+{
+    (void)err;
+    return f->task.run ? FILES_MERGE : start_next_layer(f);
 }
 
 static enum files_state await_end(struct dc_files_fill *f, struct dc_err *err)
@@ -342,7 +439,10 @@ static const struct {
     [FILES_DOWNLOAD] = {download_files, DC_FILL_WRITING},
     [FILES_LIST_AGAIN] = {list_again, DC_FILL_FLUSHING},
     [FILES_NEXT_LAYER] = {begin_next_layer, DC_FILL_WRITING},
+    [FILES_COPY] = {copy_layer, DC_FILL_WRITING},
+    [FILES_DROP_COPY] = {drop_copy, DC_FILL_WRITING},
     [FILES_UNPACK] = {unpack_layer, DC_FILL_WRITING},
+    [FILES_MERGE] = {await_merge, DC_FILL_WRITING},
     [FILES_PUBLISH] = {await_end, DC_FILL_FLUSHING},
     [FILES_TIDY] = {await_end, DC_FILL_FLUSHING},
     [FILES_ENDED] = {await_end, DC_FILL_ENDED},
@@ -353,7 +453,7 @@ static bool has_task_failed(const struct dc_files_fill *f)
     return !f->task.run && f->task.err.kind != DC_OK;
 }
 
-enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
+static enum dc_pull step_states(struct dc_files_fill *f, struct dc_err *err)
 {
     while (!has_task_failed(f)) {
         const enum files_state before = f->state;
@@ -366,6 +466,25 @@ enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
     }
     *err = f->task.err;
     return DC_PULL_FAIL;
+}
+
+static bool is_fault_of_copy(const struct dc_files_fill *f, const struct dc_err *err)
+{
+    return f->run.has_copy && (err->kind == DC_NO_SPACE ||
+                               (f->state == FILES_COPY && err->kind == DC_UNSUPPORTED));
+}
+
+enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
+{
+    const enum dc_pull got = step_states(f, err);
+
+    if (got != DC_PULL_FAIL || !is_fault_of_copy(f, err))
+        return got;
+    dc_err_clear(err);
+    if (!f->task.run)
+        dc_err_clear(&f->task.err);
+    f->state = FILES_DROP_COPY;
+    return step_states(f, err);
 }
 
 /* After a flush that has failed, the next one would report success for the same bytes. */
@@ -386,16 +505,25 @@ static void start_tidying(struct dc_files_fill *f, const struct dc_err *why)
         start_task(f, staging_discard);
 }
 
-/* Whole archives stay, unless the source is of no use as it is. What there is of the next one only takes room. */
+/* Whole archives and a copy stay, unless the source is of no use as it is. What is unpacked of the next one only takes room. */
 static void start_tidying_layers(struct dc_files_fill *f, const struct dc_err *why)
 {
     const bool is_wrong = f->is_refused || why->kind == DC_CORRUPT || why->kind == DC_CHANGED ||
                           why->kind == DC_BAD_INPUT || why->kind == DC_UNSUPPORTED;
-    const bool is_empty = f->staging.point.layers.n == 0 && f->staging.list->files == 0;
+    const bool has_copied =
+        f->staging.point.step == LAYER_COPY && f->run.resumed + get_counts(f).written > 0;
+    const bool is_empty =
+        f->staging.point.layers.n == 0 && f->staging.list->files == 0 && !has_copied;
+    const bool is_useless = is_wrong || is_empty || !f->staging.has_journal;
 
+    if (!is_useless && f->state == FILES_COPY && !has_task_failed(f)) {
+        start_checkpoint(f);
+        return;
+    }
+    close_transfer(f);
+    f->saved.written = f->durable;
     if (!f->staging.has_moved)
-        start_task(f, is_wrong || is_empty || !f->staging.has_journal ? staging_discard
-                                                                      : staging_begin_layer);
+        start_task(f, is_useless ? staging_discard : staging_clear_layer);
 }
 
 bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why)
@@ -404,12 +532,10 @@ bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why)
     if ((f->download && !download_stop(f->download)) || f->task.run)
         return false;
     if (f->state != FILES_TIDY) {
-        const bool has_layers = f->state == FILES_NEXT_LAYER || f->state == FILES_UNPACK;
+        const bool has_layers = f->state >= FILES_NEXT_LAYER && f->state <= FILES_MERGE;
 
-        f->state = FILES_TIDY;
-        close_unpack(f);
-        f->saved.written = has_layers ? f->durable : f->saved.written;
         (has_layers ? start_tidying_layers : start_tidying)(f, why);
+        f->state = FILES_TIDY;
     }
     if (!f->task.run)
         f->state = FILES_ENDED;
@@ -517,9 +643,8 @@ void dc_files_fill_close(struct dc_files_fill *f)
     if (!f)
         return;
     assert(!f->task.run);
-    close_unpack(f);
+    close_transfer(f);
     layer_entries_done(&f->layer);
-    download_close(f->download);
     listing_close(&f->again);
     listing_close(&f->listing);
     dc_http_free(f->access.http);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/layer_merge.c - delete -> clear the way of each directory, move each file. */
+/* files/layer_merge.c - delete -> clear the way of each entry -> move the files. */
 #include "files/layer_merge.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -19,12 +20,6 @@ struct measured_dir {
     struct tree_size *sum;
 };
 
-static struct tree_size size_of(const struct stat *st)
-{
-    return (struct tree_size){.files = 1,
-                              .bytes = S_ISREG(st->st_mode) ? (uint64_t)st->st_size : 0};
-}
-
 static int open_directory(int dir, const char *name, int *ret, struct dc_err *err)
 {
     *ret = openat(dir, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -35,41 +30,46 @@ static int open_directory(int dir, const char *name, int *ret, struct dc_err *er
 static int measure_name(void *arg, const char *name, struct dc_err *err)
 {
     const struct measured_dir *d = arg;
+
+    return tree_size_add(d->fd, name, d->sum, err);
+}
+
+int tree_size_add(int dir, const char *name, struct tree_size *sum, struct dc_err *err)
+{
     dc_autoclose int fd = -1;
     struct stat st;
 
-    if (fstatat(d->fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "count the files");
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return errno == ENOENT ? 0 : dc_fail(err, tree_kind(errno), errno, "count the files");
     if (S_ISDIR(st.st_mode))
-        return open_directory(d->fd, name, &fd, err) == 0 ? tree_size_add(fd, d->sum, err) : -1;
-    d->sum->files++;
-    d->sum->bytes += size_of(&st).bytes;
+        return open_directory(dir, name, &fd, err) == 0
+                   ? dc_dir_each(fd, measure_name, &(struct measured_dir){fd, sum}, err)
+                   : -1;
+    sum->files++;
+    sum->bytes += S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
     return 0;
-}
-
-int tree_size_add(int dir, struct tree_size *sum, struct dc_err *err)
-{
-    struct measured_dir d = {.fd = dir, .sum = sum};
-
-    return dc_dir_each(dir, measure_name, &d, err);
 }
 
 /* --- Deleting --- */
 
-static void subtract_size(struct layer_merge *m, struct tree_size gone)
-{
-    m->size.files -= gone.files;
-    m->size.bytes -= gone.bytes;
-}
+struct lower_dir {
+    int fd;
+    struct layer_merge *merge;
+};
 
-static int empty_directory(struct layer_merge *m, int dir, struct dc_err *err)
+static int set_aside(void *arg, const char *name, struct dc_err *err)
 {
-    struct tree_size gone = {0};
+    const struct lower_dir *d = arg;
+    char number[24], show[ENTRY_PATH_SHOW];
+    struct stat st;
 
-    if (tree_size_add(dir, &gone, err) != 0)
-        return -1;
-    subtract_size(m, gone);
-    return tree_clear(dir, NULL, err);
+    do /* an earlier run may have used some */
+        (void)snprintf(number, sizeof number, "%" PRIu64, d->merge->number++);
+    while (fstatat(d->merge->aside, number, &st, AT_SYMLINK_NOFOLLOW) == 0);
+    if (errno != ENOENT || renameat(d->fd, name, d->merge->aside, number) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "remove \"%s\" of a lower layer",
+                       entry_path_show(name, show));
+    return 0;
 }
 
 static int refuse_name(const char *path, bool is_mixed, struct dc_err *err)
@@ -91,7 +91,6 @@ static int remove_name(struct layer_merge *m, int dir, const char *name, const c
                        bool for_directory, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
-    dc_autoclose int fd = -1;
     struct stat st;
 
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
@@ -103,14 +102,7 @@ static int remove_name(struct layer_merge *m, int dir, const char *name, const c
         return 0;
     if (!m->replaces)
         return refuse_name(path, is_directory || for_directory, err);
-    if (!is_directory)
-        subtract_size(m, size_of(&st));
-    else if (open_directory(dir, name, &fd, err) != 0 || empty_directory(m, fd, err) != 0)
-        return -1;
-    if (unlinkat(dir, name, is_directory ? AT_REMOVEDIR : 0) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "remove what a lower layer has for \"%s\"",
-                       entry_path_show(path, show));
-    return 0;
+    return set_aside(&(struct lower_dir){dir, m}, name, err);
 }
 
 int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct dc_err *err)
@@ -135,40 +127,79 @@ int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct
     if (is_above)
         return remove_name(m, dir, name, e->path, true, err);
     if (strcmp(name, WHITEOUT_OPAQUE) == 0)
-        return empty_directory(m, dir, err);
+        return dc_dir_each(dir, set_aside, &(struct lower_dir){dir, m}, err);
     if (strncmp(name, WHITEOUT, strlen(WHITEOUT)) == 0)
         name += strlen(WHITEOUT);
     return remove_name(m, dir, name, e->path, e->kind == FILE_DIRECTORY, err);
 }
 
-/* --- Adding --- */
-
-int layer_merge_clear_way(struct layer_merge *m, const char *path, struct dc_err *err)
+int layer_merge_clear_way(struct layer_merge *m, const char *path, bool for_directory,
+                          struct dc_err *err)
 {
     const char *name = NULL;
     int dir = -1;
 
     return tree_place(m->to, path, &dir, &name, err) == 0
-               ? remove_name(m, dir, name, path, true, err)
+               ? remove_name(m, dir, name, path, for_directory, err)
                : -1;
 }
 
-int layer_merge_move(struct layer_merge *m, const char *path, struct dc_err *err)
+/* --- Moving --- */
+
+struct moved_dir {
+    int fd;
+    struct tree *to;
+    char *path; /* PATH_MAX bytes, for all levels */
+    size_t len; /* of its own path there */
+};
+
+static int move_name(void *arg, const char *name, struct dc_err *err);
+
+static int move_directory(int dir, const char *name, struct moved_dir d, struct dc_err *err)
 {
+    dc_autoclose int fd = -1;
+
+    if (open_directory(dir, name, &fd, err) != 0)
+        return -1;
+    d.fd = fd;
+    d.len = strlen(d.path);
+    if (dc_dir_each(fd, move_name, &d, err) != 0)
+        return -1;
+    if (unlinkat(dir, name, AT_REMOVEDIR) != 0) /* which proves that none was missed */
+        return dc_fail(err, DC_DEVICE, errno, "move all files out of their layer");
+    return 0;
+}
+
+static int move_name(void *arg, const char *name, struct dc_err *err)
+{
+    const struct moved_dir *d = arg;
+    const size_t room = PATH_MAX - d->len;
     char show[ENTRY_PATH_SHOW];
-    const char *name = NULL;
-    int from = -1, to = -1;
+    const char *last = NULL;
+    struct stat st;
+    int to = -1;
+
+    if ((size_t)snprintf(d->path + d->len, room, "%s%s", d->len > 0 ? "/" : "", name) >= room)
+        return dc_fail(err, DC_CHANGED, 0, "the unpacked files of a layer were renamed");
+    if (fstatat(d->fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "look for \"%s\"",
+                       entry_path_show(d->path, show));
+    if (S_ISDIR(st.st_mode))
+        return move_directory(d->fd, name, *d, err);
+    if (tree_place(d->to, d->path, &to, &last, err) != 0)
+        return -1;
+    if (renameat(d->fd, name, to, last) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "move \"%s\" out of its layer",
+                       entry_path_show(d->path, show));
+    return 0;
+}
+
+int layer_merge_move(int dir, const char *name, struct tree *to, struct dc_err *err)
+{
+    char path[PATH_MAX] = "";
     struct stat st;
 
-    if (tree_place(m->from, path, &from, &name, err) != 0 ||
-        tree_place(m->to, path, &to, &name, err) != 0 ||
-        remove_name(m, to, name, path, false, err) != 0)
-        return -1;
-    if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
-        renameat(from, name, to, name) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "move \"%s\" out of its layer",
-                       entry_path_show(path, show));
-    m->size.files++;
-    m->size.bytes += size_of(&st).bytes;
-    return 0;
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
+        return 0; /* an earlier run has come that far */
+    return move_directory(dir, name, (struct moved_dir){.to = to, .path = path}, err);
 }

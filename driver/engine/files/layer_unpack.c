@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/layer_unpack.c - http source -> registry layer -> archive sink */
+/* files/layer_unpack.c - http source, or the copy -> registry layer -> archive sink */
 #include "files/layer_unpack.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <sys/epoll.h>
 
 #include "archive/entry_path.h"
@@ -16,6 +18,7 @@
 struct layer_unpack {
     struct layer_request request;
     struct registry_layer layer;
+    int copy; /* -1: none */
     struct dc_sink *sink;
     struct dc_loop_fd watch; /* of the sink */
     bool has_ended;          /* the layer */
@@ -79,11 +82,11 @@ struct download_counts layer_unpack_get_counts(const struct layer_unpack *u)
     struct dc_archive_counts made;
 
     dc_sink_archive_counts(u->sink, &made);
-    return (struct download_counts){.pulled = source->pulled,
+    return (struct download_counts){.pulled = u->copy < 0 ? source->pulled : 0,
                                     .written = made.bytes,
                                     .files = u->request.entries->files,
                                     .retries = source->retries,
-                                    .connections = !u->has_ended,
+                                    .connections = u->copy < 0 && !u->has_ended,
                                     .waits = source->waits};
 }
 
@@ -94,6 +97,7 @@ void layer_unpack_close(struct layer_unpack *u)
     if (u->watch.added)
         dc_loop_fd_remove(u->request.lister->access.loop, &u->watch);
     registry_layer_close(&u->layer);
+    dc_close_at(&u->copy);
     dc_sink_close(u->sink);
     free(u);
 }
@@ -120,24 +124,39 @@ static int open_sink(struct layer_unpack *u, struct dc_err *err)
     return dc_loop_fd_add(u->request.lister->access.loop, &u->watch, err);
 }
 
+static int open_source(struct layer_unpack *u, struct dc_source_options *options,
+                       struct dc_source **ret, struct dc_err *err)
+{
+    const struct layer_request *r = &u->request;
+    const struct file_entry blob = {.size = r->blob->bytes, .digest = r->blob->digest};
+
+    if (!r->has_copy)
+        return lister_open_file(r->lister, &blob, options, ret, err);
+    u->copy = openat(r->dir, STAGING_COPY, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (u->copy < 0)
+        return dc_fail(err, tree_kind(errno), errno, "open the copy of a layer");
+    const struct dc_source_spec spec = {
+        .kind = DC_SOURCE_STREAM, .url = "the copy of a layer", .fd = u->copy};
+    return dc_source_stream_open(r->lister->access.loop, &spec, options,
+                                 r->lister->access.waker, ret, err);
+}
+
 int layer_unpack_open(const struct layer_request *request, struct layer_unpack **ret,
                       struct dc_err *err)
 {
     DC_AUTO(close_unpack_at) struct layer_unpack *u = calloc(1, sizeof *u);
     const struct lister_access *access = &request->lister->access;
-    const struct file_entry blob = {.size = request->blob->bytes,
-                                    .digest = request->blob->digest};
     struct dc_source_options options = access->options;
     struct dc_source *source = NULL;
 
     if (!u)
         return dc_fail(err, DC_NO_MEMORY, 0, "layer");
     u->request = *request;
+    u->copy = -1;
     options.unpack_bytes =
         request->memory_bytes > 0 ? request->memory_bytes / 2 : DECODER_BYTES;
     options.history_bytes = request->memory_bytes > 0 ? 0 : HISTORY_BYTES;
-    if (open_sink(u, err) != 0 ||
-        lister_open_file(request->lister, &blob, &options, &source, err) != 0 ||
+    if (open_sink(u, err) != 0 || open_source(u, &options, &source, err) != 0 ||
         registry_layer_open(&u->layer, access->loop, source, &options, access->waker,
                             request->blob, false, err) != 0)
         return -1;

@@ -2,7 +2,7 @@
 /*
  * files/layer_unpack.h - reads one layer that is an archive into the folder STAGING_LAYER.
  *
- * It is a stream on one connection: the archive itself takes no room, and what is cut short is read again from its start.
+ * It is a stream from one connection, or from the file STAGING_COPY. What is cut short is read again from its start.
  */
 #pragma once
 #include "files/download.h"
@@ -13,6 +13,7 @@ struct layer_request {
     const struct dc_oci_blob *blob;
     struct layer_entries *entries; /* another thread's meanwhile */
     int dir;                       /* that has the folder, which is empty */
+    bool has_copy;                 /* in dir */
     uint64_t memory_bytes;         /* as in struct dc_fill_spec */
     uint64_t max_bytes;            /* of its files; 0: no limit */
 };

@@ -2,6 +2,7 @@
 /*
  * files/resume_point.c - {"version": 1, "fill": HEX, "complete": false, "next": N, "unverified": N, "begun": [[POSITION, FROM, TO, ...], ...]}
  * With archives also "layers": [N, FILES, BYTES, OFFERED, INCLUDED, EXCLUDED]; the last two are 64 bits, as signed numbers.
+ * "step": N is left out where it is 0; LAYER_COPY has "copy": [0, FROM, TO, ...].
  */
 #include "files/resume_point.h"
 
@@ -14,6 +15,14 @@
 
 #define VERSION 1
 
+static void print_begun(struct dc_buf *text, const char *before, const struct begun_file *f)
+{
+    (void)dc_buf_addf(text, "%s[%" PRIu64, before, f->position);
+    for (unsigned k = 0; k < f->n_gaps; k++)
+        (void)dc_buf_addf(text, ",%" PRIu64 ",%" PRIu64, f->gaps[k].from, f->gaps[k].to);
+    (void)dc_buf_adds(text, "]");
+}
+
 char *resume_point_print(const struct resume_point *p)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
@@ -23,21 +32,20 @@ char *resume_point_print(const struct resume_point *p)
                       "{\"version\":%d,\"fill\":\"%s\",\"complete\":%s,\"next\":%" PRIu64
                       ",\"unverified\":%" PRIu64 ",\"begun\":[",
                       VERSION, p->fill, p->complete ? "true" : "false", p->next, p->unverified);
-    for (unsigned i = 0; i < p->n_begun; i++) {
-        const struct begun_file *f = &p->begun[i];
-
-        (void)dc_buf_addf(&text, "%s[%" PRIu64, i > 0 ? "," : "", f->position);
-        for (unsigned k = 0; k < f->n_gaps; k++)
-            (void)dc_buf_addf(&text, ",%" PRIu64 ",%" PRIu64, f->gaps[k].from, f->gaps[k].to);
-        (void)dc_buf_adds(&text, "]");
-    }
+    for (unsigned i = 0; i < p->n_begun; i++)
+        print_begun(&text, i > 0 ? "," : "", &p->begun[i]);
     if (l->n > 0)
         (void)dc_buf_addf(&text,
                           "],\"layers\":[%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64
                           ",%" PRId64 ",%" PRId64,
                           l->n, l->files, l->bytes, l->offered, (int64_t)l->included,
                           (int64_t)l->excluded);
-    (void)dc_buf_adds(&text, "]}\n");
+    (void)dc_buf_adds(&text, "]");
+    if (p->step != LAYER_UNDECIDED)
+        (void)dc_buf_addf(&text, ",\"step\":%d", (int)p->step);
+    if (p->step == LAYER_COPY)
+        print_begun(&text, ",\"copy\":", &p->copy);
+    (void)dc_buf_adds(&text, "}\n");
     return dc_buf_steal(&text);
 }
 
@@ -78,6 +86,17 @@ static bool take_layers(const json_t *numbers, struct merged_layers *l)
             take_number(json_array_get(numbers, 3), &l->offered));
 }
 
+static bool take_step(const json_t *root, struct resume_point *p)
+{
+    const int64_t step = dc_json_int(root, "step");
+
+    if (step < 0 || step > LAYER_MOVE || (step == LAYER_MOVE && p->layers.n == 0))
+        return false;
+    p->step = (enum layer_step)step;
+    return step != LAYER_COPY ||
+           (take_begun(json_object_get(root, "copy"), &p->copy) && p->copy.position == 0);
+}
+
 bool resume_point_parse(const char *text, struct resume_point *ret)
 {
     dc_autojson json_t *root = NULL;
@@ -99,5 +118,5 @@ bool resume_point_parse(const char *text, struct resume_point *ret)
         if (!take_begun(json_array_get(begun, i), &ret->begun[i]))
             return false;
     }
-    return take_layers(json_object_get(root, "layers"), &ret->layers);
+    return take_layers(json_object_get(root, "layers"), &ret->layers) && take_step(root, ret);
 }

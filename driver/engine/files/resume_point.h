@@ -32,6 +32,14 @@ struct merged_layers {
     uint64_t included, excluded; /* the same */
 };
 
+/* What is under way with archives. The numbers are in journals. */
+enum layer_step {
+    LAYER_UNDECIDED, /* the next one is read as a stream, unless another run has room for a copy */
+    LAYER_COPY,      /* the next one is copied into the target, and unpacked from there */
+    LAYER_STREAM,    /* that was tried: the registry has no ranges, or the target no room */
+    LAYER_MOVE, /* the last one counts as merged, and its files are on their way into the tree */
+};
+
 struct resume_point {
     char fill[DC_SHA256_HEX]; /* of source, list, owner and modes */
     bool complete; /* all is verified and durable, and may be in part at its final place */
@@ -40,6 +48,8 @@ struct resume_point {
     struct begun_file begun[FILES_OPEN_MAX];
     unsigned n_begun;
     struct merged_layers layers;
+    enum layer_step step;
+    struct begun_file copy; /* LAYER_COPY: what it lacks; its position is 0 */
 };
 
 /* From malloc; NULL: out of memory. */

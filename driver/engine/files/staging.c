@@ -18,18 +18,18 @@
 #include "files/layer_merge.h"
 #include "files/name_conflicts.h"
 
-#define TREE "tree"
+#define TREE     "tree"
+#define REPLACED "replaced"
 
 /* One pass over the list. */
 struct list_walk {
     struct staging *s;
     const struct file_list *list; /* NULL: that of s */
-    struct layer_merge
-        *merge;          /* while an archive is moved into the tree, which is not stopped */
-    uint64_t position;   /* of the entry */
-    char last[PATH_MAX]; /* the name, or folder, that was looked at last */
-    unsigned found;      /* positions of the journal */
-    bool lacks_file;     /* that the journal calls complete */
+    struct layer_merge *merge;    /* while way is made for an archive, which is not stopped */
+    uint64_t position;            /* of the entry */
+    char last[PATH_MAX];          /* the name, or folder, that was looked at last */
+    unsigned found;               /* positions of the journal */
+    bool lacks_file;              /* that the journal calls complete */
 };
 
 static int walk_list(struct list_walk *w,
@@ -83,6 +83,11 @@ static int check_top_name(struct list_walk *w, const struct file_entry *e, struc
     return check_absent(w->s, w->last, err);
 }
 
+static uint64_t count_free_bytes(const struct statvfs *fs)
+{
+    return (uint64_t)(geteuid() == 0 ? fs->f_bfree : fs->f_bavail) * fs->f_frsize;
+}
+
 /* File systems that cannot tell say 0 for all blocks, or all inodes. */
 static int check_room(const struct staging *s, struct dc_err *err)
 {
@@ -91,7 +96,7 @@ static int check_room(const struct staging *s, struct dc_err *err)
 
     if (fstatvfs(s->target.root, &fs) != 0)
         return 0;
-    const uint64_t room = (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize;
+    const uint64_t room = count_free_bytes(&fs);
     if (fs.f_blocks > 0 && s->list->bytes > room)
         return dc_fail(err, DC_NO_SPACE, 0,
                        "the files need %" PRIu64
@@ -136,11 +141,17 @@ static int make_folder(struct staging *s, struct dc_err *err)
     return lock_folder(s, err);
 }
 
+static int open_subfolder(struct staging *s, const char *name, struct tree *ret,
+                          struct dc_err *err)
+{
+    if (mkdirat(s->dir, name, 0700) != 0 && errno != EEXIST)
+        return dc_fail(err, tree_kind(errno), errno, "make a directory in the target");
+    return tree_open_below(s->dir, name, ret, err);
+}
+
 static int open_tree(struct staging *s, struct dc_err *err)
 {
-    if (mkdirat(s->dir, TREE, 0700) != 0 && errno != EEXIST)
-        return dc_fail(err, tree_kind(errno), errno, "make a directory in the target");
-    return tree_open_below(s->dir, TREE, &s->tree, err);
+    return open_subfolder(s, TREE, &s->tree, err);
 }
 
 /* The journal goes first, and for good: it must never speak of files that are gone. */
@@ -179,7 +190,7 @@ static int make_directories(struct list_walk *w, const struct file_entry *e, str
             continue;
         memcpy(w->last, e->path, end);
         w->last[end] = '\0';
-        if ((w->merge && layer_merge_clear_way(w->merge, w->last, err) != 0) ||
+        if ((w->merge && layer_merge_clear_way(w->merge, w->last, true, err) != 0) ||
             make_directory(w->s, w->last, err) != 0)
             return -1;
     }
@@ -225,7 +236,7 @@ static int count_resumed(struct list_walk *w, const struct file_entry *e, struct
     return 0;
 }
 
-/* They are in no list. Their number and size tell whether some were deleted, or a move into the tree was cut short. */
+/* They are in no list. Their number and size tell whether some were deleted. */
 static bool has_merged_files(struct staging *s)
 {
     const struct merged_layers *l = &s->point.layers;
@@ -238,9 +249,31 @@ static bool has_merged_files(struct staging *s)
     if (s->point.complete || s->list->n_archives == 0 ||
         (l->n == 0 && (s->point.n_begun > 0 || s->point.next < s->list->length)))
         return true;
-    return tree_size_add(s->tree.root, &found, &ignored) == 0 &&
+    return tree_size_add(s->dir, TREE, &found, &ignored) == 0 &&
+           tree_size_add(s->dir, s->point.step == LAYER_MOVE ? STAGING_LAYER : REPLACED, &found,
+                         &ignored) == 0 &&
            found.files == (l->n > 0 ? l->files : s->list->files) &&
            found.bytes == (l->n > 0 ? l->bytes : s->list->bytes);
+}
+
+/* A copy that is gone costs no more than itself. */
+static void resume_copy(struct staging *s)
+{
+    const struct begun_file *copy = &s->point.copy;
+    const uint64_t n = s->point.layers.n;
+    struct stat st;
+
+    if (n == s->list->n_archives ||
+        fstatat(s->dir, STAGING_COPY, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode) ||
+        (uint64_t)st.st_size != s->list->archives[n].bytes ||
+        (copy->n_gaps > 0 && copy->gaps[copy->n_gaps - 1].to > (uint64_t)st.st_size)) {
+        s->point.step = LAYER_UNDECIDED;
+        return;
+    }
+    s->resumed_copy = (uint64_t)st.st_size;
+    for (unsigned i = 0; i < copy->n_gaps; i++)
+        s->resumed_copy -= copy->gaps[i].to - copy->gaps[i].from;
+    s->resumed_bytes += s->resumed_copy;
 }
 
 /* Sets has_journal if it is of this fill, all its positions are those of files in the list, and its files are there. */
@@ -269,6 +302,8 @@ static int load_journal(struct staging *s, struct dc_err *err)
         s->resumed_files = s->point.layers.files;
         s->resumed_bytes = s->point.layers.bytes;
     }
+    if (s->has_journal && s->point.step == LAYER_COPY)
+        resume_copy(s);
     if (s->has_journal)
         return 0;
     s->point = (struct resume_point){0};
@@ -327,15 +362,52 @@ int staging_save(struct staging *s, struct dc_err *err)
 
 /* --- Archives --- */
 
+static int empty_subfolder(struct staging *s, const char *name, struct dc_err *err)
+{
+    DC_AUTO(tree_close) struct tree folder = {.root = -1, .held = -1};
+
+    return open_subfolder(s, name, &folder, err) == 0 ? tree_clear(folder.root, NULL, err) : -1;
+}
+
+int staging_clear_layer(struct staging *s, struct dc_err *err)
+{
+    if (s->point.step != LAYER_COPY && unlinkat(s->dir, STAGING_COPY, 0) != 0 &&
+        errno != ENOENT)
+        return dc_fail(err, DC_DEVICE, errno, "remove the copy of a layer");
+    return empty_subfolder(s, s->point.step == LAYER_MOVE ? REPLACED : STAGING_LAYER, err);
+}
+
+/* Unless patterns leave some out, its files are about as large as it is, or larger. */
+static bool is_worth_copying(const struct staging *s, uint64_t bytes)
+{
+    const struct file_list *l = s->list;
+    const bool has_patterns = (l->include && l->include[0]) || (l->exclude && l->exclude[0]);
+    struct statvfs fs;
+
+    return bytes > STAGING_STREAM_MAX &&
+           (fstatvfs(s->dir, &fs) != 0 || fs.f_blocks == 0 ||
+            count_free_bytes(&fs) > (has_patterns ? bytes : 2 * bytes));
+}
+
 int staging_begin_layer(struct staging *s, struct dc_err *err)
 {
-    DC_AUTO(tree_close) struct tree layer = {.root = -1, .held = -1};
+    struct resume_point *p = &s->point;
+    const uint64_t bytes =
+        p->layers.n < s->list->n_archives ? s->list->archives[p->layers.n].bytes : 0;
 
-    if (mkdirat(s->dir, STAGING_LAYER, 0700) != 0 && errno != EEXIST)
-        return dc_fail(err, tree_kind(errno), errno, "make a directory in the target");
-    if (tree_open_below(s->dir, STAGING_LAYER, &layer, err) != 0)
+    if (p->step == LAYER_MOVE) {
+        if (staging_clear_layer(s, err) != 0 ||
+            layer_merge_move(s->dir, STAGING_LAYER, &s->tree, err) != 0)
+            return -1;
+        p->step = LAYER_UNDECIDED;
+    }
+    if (staging_clear_layer(s, err) != 0)
         return -1;
-    return tree_clear(layer.root, NULL, err);
+    if (p->step == LAYER_UNDECIDED && is_worth_copying(s, bytes)) {
+        p->step = LAYER_COPY;
+        p->copy = (struct begun_file){.gaps[0].to = bytes, .n_gaps = 1};
+    }
+    return staging_save(s, err);
 }
 
 static int delete_entry(struct list_walk *w, const struct file_entry *e, struct dc_err *err)
@@ -343,46 +415,61 @@ static int delete_entry(struct list_walk *w, const struct file_entry *e, struct 
     return layer_merge_delete(w->merge, e, err);
 }
 
-static int move_entry(struct list_walk *w, const struct file_entry *e, struct dc_err *err)
+static int clear_way(struct list_walk *w, const struct file_entry *e, struct dc_err *err)
 {
     if (make_directories(w, e, err) != 0)
         return -1;
-    return e->kind == FILE_DIRECTORY ? 0 : layer_merge_move(w->merge, e->path, err);
+    return e->kind == FILE_DIRECTORY ? 0 : layer_merge_clear_way(w->merge, e->path, false, err);
 }
 
-int staging_merge_layer(struct staging *s, struct layer_entries *layer, struct dc_err *err)
+static int save_layer(struct staging *s, const struct file_list *taken, struct dc_err *err)
 {
-    DC_AUTO(tree_close) struct tree from = {.root = -1, .held = -1};
-    struct merged_layers *l = &s->point.layers;
-    struct layer_merge merge = {.from = &from,
-                                .to = &s->tree,
-                                .replaces = s->list->is_image,
-                                .size = {.files = l->n > 0 ? l->files : s->list->files,
-                                         .bytes = l->n > 0 ? l->bytes : s->list->bytes}};
+    const struct merged_layers l = s->point.layers;
+    const enum layer_step step = s->point.step;
+    struct tree_size gone = {0}, all = {.files = l.n > 0 ? l.files : s->list->files,
+                                        .bytes = l.n > 0 ? l.bytes : s->list->bytes};
+    const uint64_t files = all.files + taken->files;
+
+    if (tree_size_add(s->dir, STAGING_LAYER, &all, err) != 0 ||
+        tree_size_add(s->dir, REPLACED, &gone, err) != 0)
+        return -1;
+    if (all.files != files)
+        return dc_fail(err, DC_DEVICE, 0, "unpacked files are missing in " DC_FILES_STAGING);
+    if (files - gone.files > FILE_LIST_MAX)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the source has more than %u files; use patterns", FILE_LIST_MAX);
+    s->point.layers = (struct merged_layers){.n = l.n + 1,
+                                             .files = files - gone.files,
+                                             .bytes = all.bytes - gone.bytes,
+                                             .offered = l.offered + taken->offered,
+                                             .included = l.included | taken->included,
+                                             .excluded = l.excluded | taken->excluded};
+    s->point.step = LAYER_MOVE;
+    if (staging_save(s, err) == 0)
+        return 0;
+    s->point.layers = l;
+    s->point.step = step;
+    return -1;
+}
+
+int staging_accept_layer(struct staging *s, struct layer_entries *layer, struct dc_err *err)
+{
+    DC_AUTO(tree_close) struct tree replaced = {.root = -1, .held = -1};
     struct list_walk walk = {.s = s, .list = &layer->taken};
 
     tree_close(&s->tree); /* the directory that it holds may be deleted */
-    if (layer_entries_end(layer, err) != 0 ||
+    if (open_tree(s, err) != 0 || layer_entries_end(layer, err) != 0 ||
         name_conflicts_check(&layer->taken, &s->stop, err) != 0 ||
-        walk_list(&walk, check_top_name, err) != 0 || open_tree(s, err) != 0 ||
-        tree_open_below(s->dir, STAGING_LAYER, &from, err) != 0)
+        walk_list(&walk, check_top_name, err) != 0 ||
+        open_subfolder(s, REPLACED, &replaced, err) != 0)
         return -1;
+    struct layer_merge merge = {
+        .to = &s->tree, .replaces = s->list->is_image, .aside = replaced.root};
     walk = (struct list_walk){.s = s, .list = &layer->deleted, .merge = &merge};
     if (walk_list(&walk, delete_entry, err) != 0)
         return -1;
     walk.list = &layer->taken;
-    if (walk_list(&walk, move_entry, err) != 0)
-        return -1;
-    if (merge.size.files > FILE_LIST_MAX)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the source has more than %u files; use patterns", FILE_LIST_MAX);
-    *l = (struct merged_layers){.n = l->n + 1,
-                                .files = merge.size.files,
-                                .bytes = merge.size.bytes,
-                                .offered = l->offered + layer->taken.offered,
-                                .included = l->included | layer->taken.included,
-                                .excluded = l->excluded | layer->taken.excluded};
-    return staging_save(s, err) == 0 ? staging_begin_layer(s, err) : -1;
+    return walk_list(&walk, clear_way, err) == 0 ? save_layer(s, &layer->taken, err) : -1;
 }
 
 /* --- Ending --- */

@@ -5,16 +5,22 @@
  *   .decant-files/journal     what is durable: files/resume_point.h
  *   .decant-files/tree/       the files, which are moved up once all of them are verified
  *   .decant-files/layer/      the files of one archive, which are moved into the tree once it is verified
+ *   .decant-files/blob        a copy of that archive as it is served, if it is large and there is room
+ *   .decant-files/replaced/   what it takes out of the tree, until the journal says so
  *
  * So no file is seen under its name before all are there, two versions never mix, the next fill goes on wherever the target is mounted,
  * and nothing is ever deleted but what is in this folder.
  */
 #pragma once
+#include "base/num.h"
 #include "files/file_writer.h"
 #include "files/layer_entries.h"
 #include "files/resume_point.h"
 
 #define STAGING_LAYER "layer"
+#define STAGING_COPY  "blob"
+/* An archive up to this size is read as a stream: a kill costs all of it. */
+#define STAGING_STREAM_MAX (48 * DC_MIB)
 
 struct staging {
     /* Set by the owner. */
@@ -31,6 +37,7 @@ struct staging {
     bool restarted; /* it had one of another fill */
     bool has_moved; /* files may be at their final place */
     uint64_t resumed_files, resumed_bytes;
+    uint64_t resumed_copy; /* the part of those bytes that is in the copy of an archive */
 };
 
 /*
@@ -42,13 +49,15 @@ int staging_prepare(struct staging *s, struct dc_err *err);
 int staging_checkpoint(struct staging *s, struct dc_err *err);
 /* The same for good, which takes a second flush. */
 int staging_save(struct staging *s, struct dc_err *err);
-/* Make the folder for the next archive, empty. */
+/* Remove what there is of an archive and is of no use to s->point. */
+int staging_clear_layer(struct staging *s, struct dc_err *err);
+/* Finish a LAYER_MOVE, make the folder for the next archive, decide whether that is copied first, and save. */
 int staging_begin_layer(struct staging *s, struct dc_err *err);
 /*
- * All of it is there, and verified: move it into the tree, and save that. It fails as staging_prepare() does for names, and with
- * DC_UNSUPPORTED for too many files.
+ * All of it is there, and verified: make way for it in the tree, and save it as LAYER_MOVE. It fails as staging_prepare() does for
+ * names, and with DC_UNSUPPORTED for too many files; s->point is then as it was.
  */
-int staging_merge_layer(struct staging *s, struct layer_entries *layer, struct dc_err *err);
+int staging_accept_layer(struct staging *s, struct layer_entries *layer, struct dc_err *err);
 /* All files are complete: flush them, move them to their place, and remove the folder. */
 int staging_publish(struct staging *s, struct dc_err *err);
 /* Remove the folder, if this fill has it. */

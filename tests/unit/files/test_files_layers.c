@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/files/test_files_layers.c - layers of an image on a disk that fails or is full. tests/cli/files-layers has the real registry. */
+#include <errno.h>
+#include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdatomic.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "archive/confined_tree.h"
+#include "base/buf.h"
+#include "base/files.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "decant/fill.h"
+#include "decant/loop.h"
+#include "files/layer_merge.h"
+#include "files/resume_point.h"
+#include "lib/dir_fixture.h"
+#include "lib/http_server.h"
+#include "lib/tar.h"
+
+#define LARGE (49 * DC_MIB)
+
+/* --- The disk --- */
+
+static atomic_int renames_left = -1; /* until one fails; each journal is one */
+static atomic_int rename_error;
+
+int __real_renameat(int from, const char *name, int to, const char *new_name);
+int __wrap_renameat(int from, const char *name, int to, const char *new_name);
+int __wrap_syncfs(int fd);
+
+int __wrap_syncfs(int fd)
+{
+    (void)fd;
+    return 0;
+}
+
+/* It is full only while it has the copy of a layer. */
+int __wrap_renameat(int from, const char *name, int to, const char *new_name)
+{
+    const bool counts = rename_error != ENOSPC || faccessat(to, "blob", F_OK, 0) == 0;
+
+    errno = rename_error;
+    return counts && renames_left-- == 0 ? -1 : __real_renameat(from, name, to, new_name);
+}
+
+/* --- A registry with one image --- */
+
+struct run {
+    char path[FIXTURE_DIR];
+    int dir;
+    struct dc_loop *loop;
+    struct t_tar layers[2];
+    size_t n_layers;
+    bool ignores_ranges;
+    struct dc_buf manifest;
+    struct t_reply script[256];
+    struct t_server *server;
+    char *url;
+    bool is_done;
+    struct dc_fill_progress progress;
+    struct dc_err err;
+};
+
+static int begin_test(void **state)
+{
+    struct run *r = calloc(1, sizeof *r);
+
+    assert_non_null(r);
+    fixture_dir(r->path);
+    r->dir = open(r->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    r->manifest = (struct dc_buf)DC_BUF(DC_MIB);
+    renames_left = -1;
+    *state = r;
+    return dc_loop_new(&r->loop, &r->err);
+}
+
+static int end_test(void **state)
+{
+    struct run *r = *state;
+
+    t_server_stop(r->server);
+    dc_loop_free(r->loop);
+    dc_close_at(&r->dir);
+    fixture_remove(r->path);
+    for (size_t i = 0; i < r->n_layers; i++)
+        free(r->layers[i].data);
+    dc_buf_free(&r->manifest);
+    free(r->url);
+    free(r);
+    return 0;
+}
+
+static void add_file(struct run *r, size_t layer, const char *name, uint64_t size)
+{
+    t_tar_add(&r->layers[layer], &(struct t_tar_entry){.name = name, .size = size});
+    r->n_layers = layer + 1;
+}
+
+/* The next requests get the manifest, and the layers from this one on. */
+static void serve_from(struct run *r, size_t layer)
+{
+    size_t at = r->server ? t_server_requests(r->server) : 0;
+
+    r->script[at++] = (struct t_reply){.body = r->manifest.data, .len = r->manifest.len};
+    for (; at < DC_LEN(r->script); at++, layer++) {
+        const struct t_tar *tar = &r->layers[DC_MIN(layer, r->n_layers - 1)];
+
+        r->script[at] = (struct t_reply){
+            .body = tar->data, .len = tar->len, .ignore_range = r->ignores_ranges};
+    }
+}
+
+static void start_registry(struct run *r)
+{
+    char hex[DC_SHA256_HEX];
+
+    if (r->server)
+        t_server_stop(dc_steal(r->server));
+    dc_buf_reset(&r->manifest);
+    (void)dc_buf_adds(&r->manifest,
+                      "{\"schemaVersion\":2,\"config\":{\"mediaType\":"
+                      "\"application/vnd.oci.image.config.v1+json\"},\"layers\":[");
+    for (size_t i = 0; i < r->n_layers; i++) {
+        assert_int_equal(dc_sha256_hex(r->layers[i].data, r->layers[i].len, hex, &r->err), 0);
+        (void)dc_buf_addf(&r->manifest, "{\"digest\":\"sha256:%s\",\"size\":%zu}%s", hex,
+                          r->layers[i].len, i + 1 < r->n_layers ? "," : "]}");
+    }
+    serve_from(r, 0);
+    r->server = t_server_start(r->script, DC_LEN(r->script));
+    free(r->url);
+    r->url = dc_asprintf(
+        "docker%s", strchr(t_server_url(r->server, "/set:1?platform=&tls=off&disk="), ':'));
+}
+
+/* --- Fills --- */
+
+static void on_progress(void *arg, const struct dc_fill_progress *p)
+{
+    struct run *r = arg;
+
+    assert_in_range(p->durable, r->progress.durable, p->written);
+    assert_true(p->written >= r->progress.written && p->pulled >= r->progress.pulled);
+    r->progress = *p;
+}
+
+static void on_filled(void *arg, const struct dc_fill_progress *p, const struct dc_err *err)
+{
+    struct run *r = arg;
+
+    on_progress(r, p);
+    r->is_done = true;
+    r->err = *err;
+}
+
+static enum dc_err_kind await_end(struct run *r)
+{
+    struct dc_err err = {0};
+
+    for (r->is_done = false; !r->is_done;)
+        assert_int_equal(dc_loop_step(r->loop, 100, &err), 0);
+    return r->err.kind;
+}
+
+static enum dc_err_kind run_fill(struct run *r)
+{
+    const struct dc_fill_spec spec = {.source = {.kind = DC_SOURCE_FILES, .url = r->url},
+                                      .target = DC_TARGET_DIRECTORY,
+                                      .target_path = r->path};
+    const struct dc_fill_events events = {.progress = on_progress, .done = on_filled, .arg = r};
+    struct dc_fill *fill = NULL;
+
+    dc_err_clear(&r->err);
+    r->progress = (struct dc_fill_progress){0};
+    assert_int_equal(dc_fill_start(r->loop, &spec, &events, &fill, &r->err), 0);
+    return await_end(r);
+}
+
+static size_t count_merged(const struct run *r)
+{
+    dc_autofree char *text = NULL;
+    struct resume_point point = {0};
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_file_read(r->dir, ".decant-files/journal", DC_MIB, &text, &err), 0);
+    assert_true(!text || resume_point_parse(text, &point));
+    return point.layers.n;
+}
+
+/* As it reports them, and as they are. The target is emptied. */
+static void take_files(struct run *r, uint64_t files, uint64_t bytes)
+{
+    struct tree_size found = {0};
+
+    assert_string_equal(r->err.msg, "");
+    assert_int_equal(tree_size_add(r->dir, ".", &found, &r->err), 0);
+    assert_int_equal(found.files, files);
+    assert_int_equal(found.bytes, bytes);
+    assert_int_equal(r->progress.files_done, files);
+    assert_int_equal(r->progress.image, bytes);
+    assert_int_equal(tree_clear(r->dir, NULL, &r->err), 0);
+}
+
+/* Each size is a bit of its own, so their sum tells which files there are. */
+static void a_merge_goes_on_wherever_it_ends(void **state)
+{
+    static const char *const names[2][6] = {
+        {"kept", "changed", "gone/a", "opaque/a", "was-dir/a", "was-file"},
+        {"changed", "opaque/b", "was-dir", "was-file/a", ".wh.gone", "opaque/.wh..wh..opq"}};
+    struct run *r = *state;
+    size_t merged = 0;
+
+    for (size_t i = 0; i < 12; i++)
+        add_file(r, i / 6, names[i / 6][i % 6], UINT64_C(1) << i);
+    rename_error = EIO;
+    for (int nth = 0;; nth++) {
+        start_registry(r);
+        renames_left = nth;
+        if (run_fill(r) == DC_OK)
+            break;
+        assert_int_equal(r->err.kind, DC_DEVICE);
+        assert_true(count_merged(r) >= merged);
+        merged = count_merged(r);
+        serve_from(r, merged);
+        (void)run_fill(r);
+        assert_false(r->progress.restarted);
+        take_files(r, 5, 1 + 64 + 128 + 256 + 512);
+    }
+    assert_int_equal(merged, 2);
+}
+
+static void a_layer_without_ranges_is_streamed(void **state)
+{
+    struct run *r = *state;
+
+    add_file(r, 0, "large", LARGE);
+    r->ignores_ranges = true;
+    start_registry(r);
+    assert_int_equal(run_fill(r), DC_OK);
+    assert_true(t_server_requests(r->server) > 2);
+    take_files(r, 1, LARGE);
+}
+
+static void a_copy_gives_way_whenever_the_disk_is_full(void **state)
+{
+    struct run *r = *state;
+    int nth = 0;
+
+    add_file(r, 0, "large", LARGE);
+    rename_error = ENOSPC;
+    while (renames_left < 0) {
+        start_registry(r);
+        renames_left = nth++;
+        assert_int_equal(run_fill(r), DC_OK);
+        assert_in_range(r->progress.durable, LARGE, r->layers[0].len);
+        take_files(r, 1, LARGE);
+    }
+    assert_true(nth > 2);
+    assert_int_equal(r->progress.pulled, r->layers[0].len);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_merge_goes_on_wherever_it_ends, begin_test, end_test),
+        cmocka_unit_test_setup_teardown(a_layer_without_ranges_is_streamed, begin_test,
+                                        end_test),
+        cmocka_unit_test_setup_teardown(a_copy_gives_way_whenever_the_disk_is_full, begin_test,
+                                        end_test),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
