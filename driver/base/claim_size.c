@@ -108,11 +108,16 @@ bool dc_claim_fit_disk(json_t *claim, int64_t disk)
 }
 
 /* mke2fs makes an inode for each 16 KiB. That also covers the last block of each file, and the folders. */
-uint64_t dc_claim_needed_for_files(uint64_t bytes, uint64_t files)
+uint64_t dc_claim_room_for_files(uint64_t bytes, uint64_t files)
 {
     uint64_t more = 0;
 
     if (!dc_mul(files, 16 * DC_KIB, &more) || !dc_add(bytes, more, &bytes))
         return UINT64_MAX;
-    return dc_claim_needed_bytes(bytes, false);
+    return bytes;
+}
+
+uint64_t dc_claim_needed_for_files(uint64_t bytes, uint64_t files)
+{
+    return dc_claim_needed_bytes(dc_claim_room_for_files(bytes, files), false);
 }

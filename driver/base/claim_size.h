@@ -15,7 +15,10 @@ uint64_t dc_claim_needed_bytes(uint64_t disk, bool block);
 /* The same for a tree of files with so many bytes in all; 0 files: for a disk in a file system. */
 uint64_t dc_claim_needed_for_files(uint64_t bytes, uint64_t files);
 
-/* The same for XFS, which takes more of a small volume than ext4. */
+/* What those files take of a file system: the disk that needs the same claim. */
+uint64_t dc_claim_room_for_files(uint64_t bytes, uint64_t files);
+
+/* As dc_claim_needed_bytes() for XFS, which takes more of a small volume than ext4. */
 uint64_t dc_claim_needed_in_xfs(uint64_t disk);
 
 /* The claim below which no file system holds the disk: with 6 % on top, as CDI's default overhead. Else the same. */

@@ -13,6 +13,7 @@
 #include "copy/progress.h"
 #include "copy/report.h"
 #include "copy/signals.h"
+#include "files/files_probe.h"
 
 /* --- decant copy: one fill, watched --- */
 
@@ -259,6 +260,7 @@ enum copy_exit copy_run_inspect(const struct copy_settings *s,
         copy_source_done(&source);
         return err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_of(&err, "");
     }
+    source.spec.probe_bytes = DC_FILES_PROBE_BYTES;
     inspect_run(&i, confine, &source.spec);
     enum copy_exit code = copy_exit_of(&i.err, i.info.format);
     if (!copy_report_inspect(source.name, &i.info, &i.err, code, (enum copy_output)s->output) &&

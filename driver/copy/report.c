@@ -235,6 +235,8 @@ json_t *copy_inspect_json(const char *source, const struct dc_source_info *info,
                      "validator", copy_text_json(info->validator), "digest",
                      copy_text_json(info->digest), "image", image_json(&info->image));
     if (!j || !more || json_object_update(j, more) != 0 ||
+        (info->room_bytes > 0 &&
+         !dc_json_put(j, "room_bytes", number_or_null(info->room_bytes))) ||
         (info->files > 0 && !dc_json_put(j, "files", number_or_null(info->files)))) {
         json_decref(j);
         return NULL;
@@ -291,8 +293,10 @@ static void inspect_text(const char *source, const struct dc_source_info *info,
     print_row("format", info->format);
     if (info->files > 0) {
         copy_line(stdout, "%-14s%" PRIu64, "files", info->files);
-        copy_line(stdout, "%-14s%" PRIu64 " (%s)", "size", info->served_bytes,
-                  dc_size_text(info->served_bytes, size));
+        copy_line(stdout, "%-14s%" PRIu64 " (%s)", "size", info->virtual_bytes,
+                  dc_size_text(info->virtual_bytes, size));
+        if (info->room_bytes > 0)
+            size_row("room to fill", info->room_bytes);
         print_row("validator", info->validator);
         return;
     }

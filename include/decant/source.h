@@ -81,6 +81,11 @@ struct dc_source_spec {
         layout; /* FILES, hf://: "hub-cache" for the folders of its clients' cache; NULL: plain */
     /* Of a bucket: what replaces the login above; NULL: nothing. Borrowed until the fill is done (not of the API yet). */
     struct dc_temporary_login *login;
+    /*
+     * FILES, for a probe: layers that are tar archives are downloaded to count their files, if together they have at most so many
+     * bytes as served. After 2 minutes the probe ends without the count. 0: they are not read.
+     */
+    uint64_t probe_bytes;
 };
 
 /* What the header of an image says of itself; all 0 and "" where the format has no header. */
@@ -113,6 +118,8 @@ struct dc_source_info {
     /* A look at an object of an S3 store: "sha256:HEX" of it as served, if the store knows; "": not known */
     char digest[160];
     uint64_t files; /* FILES: how many; the sizes above are those of all of them together */
+    /* FILES, where archives were read: the most that a fill takes of a file system at one time; else 0 */
+    uint64_t room_bytes;
 };
 
 DC_API_END

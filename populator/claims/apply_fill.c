@@ -312,6 +312,8 @@ void dc_run_probe(struct dc_action_run *run)
     req.source = &source.source;
     req.content_type = source.content;
     req.asks_version = dc_cache_is_allowed(dc_observation_source_spec(run->s));
+    /* A claim does not wait for figures. But it gets no volume for names that its Import was refused for. */
+    req.reads_layers = e->import || dc_import_is_refused(run->s->source);
     req.checksum_file =
         borrow_text(dc_json_text_or_empty(dc_observation_source_spec(run->s), "checksumFile"));
     dc_call_agent(run->out, run->claims->agents, &pod, "ProbeSource", &req.base,

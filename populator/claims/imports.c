@@ -22,6 +22,7 @@ struct import {
     struct dc_probe_findings found; /* for the status: by its own probe, or by a claim */
     int64_t generation;             /* ... of which spec */
     char claim[DC_UID_SIZE];        /* the last one that has asked for a probe of its own */
+    char *uncounted; /* a text: the validator of layers that a claim has found, and not read */
 };
 
 /* How long what its own probe has found still serves claims; 0: not any more, or nothing was found. */
@@ -73,9 +74,18 @@ static void note_findings(struct dc_claims *c, const char *uid, int64_t generati
         i->generation = generation;
 }
 
+/* Counting the files of layers is a download. It is left to the Import's own probe, once for each version. */
 void dc_import_note_probe(struct dc_claims *c, const struct dc_entry *claim)
 {
-    note_findings(c, claim->source_uid, claim->source_generation, &claim->probe);
+    const struct dc_probe_findings *p = &claim->probe;
+
+    if (p->state != DC_PROBE_OK || p->files > 0 || strcmp(p->format, "files") != 0) {
+        note_findings(c, claim->source_uid, claim->source_generation, p);
+        return;
+    }
+    struct import *i = dc_wake_or_add(c->work, &dc_import_reconciler, claim->source_uid);
+    if (i)
+        (void)dc_text_set(&i->uncounted, dc_text(p->validator)); /* else with the next claim */
 }
 
 void dc_import_note_fill(struct dc_claims *c, const struct dc_entry *claim,
@@ -120,6 +130,12 @@ static bool stays_due(const json_t *import, const struct dc_outcome *out)
     return dc_import_is_due(next);
 }
 
+static bool is_outdated(const json_t *import, const struct import *i)
+{
+    return i->uncounted && !dc_json_is_deleting(import) &&
+           !dc_json_text_is(import, "status.validator", i->uncounted);
+}
+
 static void probe_import(struct dc_action_run *run, const json_t *import, struct import *i)
 {
     const struct dc_entry *claim = dc_find_claim(run->claims, i->claim);
@@ -128,7 +144,8 @@ static void probe_import(struct dc_action_run *run, const json_t *import, struct
 
     if (rest_ms > 0) {
         dc_wake_in(run->out, rest_ms);
-    } else if (run->view->config->release || !stays_due(import, run->out)) {
+    } else if (run->view->config->release ||
+               !(stays_due(import, run->out) || is_outdated(import, i))) {
         run->out->forget = true;
     } else if (claim && claim->probe_turn != DC_TURN_NONE) {
         dc_wake_in(run->out, CLAIM_MS);
@@ -159,6 +176,7 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
     if (dc_take_answers(&run)) {
         if (dc_probe_copy(&i->found, &e->probe))
             i->generation = e->source_generation;
+        free(dc_steal(i->uncounted));
         dc_secrets_forget(&e->secrets); /* nothing else needs them */
     }
     out->forget = !import;
@@ -182,6 +200,7 @@ static void clear_import(void *context, void *state)
 
     dc_probes_leave(&c->import_probes, &i->entry);
     dc_probe_forget(&i->found);
+    free(i->uncounted);
     dc_entry_done(&i->entry);
 }
 

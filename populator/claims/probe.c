@@ -136,6 +136,7 @@ static void take_source(struct dc_probe_findings *p,
     p->state = DC_PROBE_OK;
     p->virtual_bytes = r->virtual_bytes;
     p->files = r->files;
+    p->room_bytes = r->room_bytes;
     if (dc_text_set(&p->digest, r->digest)) /* which is part of the version */
         (void)dc_text_set(&p->version, r->version);
 }
@@ -187,6 +188,20 @@ bool dc_import_is_due(const json_t *import)
            !dc_json_at(import, "spec.blank") && !is_final(import);
 }
 
+bool dc_import_is_refused(const json_t *import)
+{
+    return is_final(import) && !dc_json_has_condition(import, CONDITION);
+}
+
+static uint64_t count_claim_for_files(const struct dc_probe_findings *probe)
+{
+    const uint64_t bytes = probe->room_bytes > 0
+                               ? dc_claim_needed_bytes(probe->room_bytes, false)
+                               : dc_claim_needed_for_files(probe->virtual_bytes, probe->files);
+
+    return DC_MIN(bytes, (uint64_t)INT64_MAX);
+}
+
 static void describe_probe(const struct dc_probe_findings *probe, char *ret, size_t size)
 {
     char image[DC_SIZE_TEXT];
@@ -195,12 +210,10 @@ static void describe_probe(const struct dc_probe_findings *probe, char *ret, siz
     if (probe->state != DC_PROBE_OK)
         (void)snprintf(ret, size, "%s", dc_text(probe->message));
     else if (probe->files > 0)
-        (void)snprintf(
-            ret, size, "%llu %s, %s; a claim needs %lluMi (Filesystem)",
-            (unsigned long long)probe->files, probe->files == 1 ? "file" : "files",
-            dc_size_text(probe->virtual_bytes, image),
-            (unsigned long long)(dc_claim_needed_for_files(probe->virtual_bytes, probe->files) /
-                                 DC_MIB));
+        (void)snprintf(ret, size, "%llu %s, %s; a claim needs %lluMi (Filesystem)",
+                       (unsigned long long)probe->files, probe->files == 1 ? "file" : "files",
+                       dc_size_text(probe->virtual_bytes, image),
+                       (unsigned long long)(count_claim_for_files(probe) / DC_MIB));
     else if (probe->virtual_bytes == 0)
         (void)snprintf(ret, size, "format %s; its size shows when it is read", format);
     else
@@ -267,7 +280,7 @@ static json_t *make_facts(const struct dc_probe_findings *probe)
             status,
             json_pack("{sI sI ss s{sI}}", "files", (json_int_t)probe->files, "virtualSize",
                       (json_int_t)n, "size", dc_size_text(n, text), "requiredSize",
-                      "filesystem", (json_int_t)dc_claim_needed_for_files(n, probe->files)));
+                      "filesystem", (json_int_t)count_claim_for_files(probe)));
     else if (n > 0)
         (void)json_object_update_new(
             status, json_pack("{sI ss s{sI sI}}", "virtualSize", (json_int_t)n, "size",

@@ -29,6 +29,8 @@ void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *an
 
 /* Whether this is an Import that says neither what the source of its spec is nor why it can never be used, and could. */
 bool dc_import_is_due(const json_t *import);
+/* Whether it says why the source of its spec cannot be used, and is not probed again. */
+bool dc_import_is_refused(const json_t *import);
 /*
  * Its whole status, a new reference; NULL: out of memory. Of a source that cannot be reached at present, what was found
  * before stays.

@@ -165,6 +165,46 @@ void probe_imports(void)
     assert_int_equal(sim_source(URL)->probes, probes);
 }
 
+static void expect_count(const json_t *import, unsigned reads)
+{
+    sim_run_for(SIM_MINUTE);
+    if (!sim_is_calm())
+        return;
+    assert_int_equal(sim_source(URL)->layer_reads, reads);
+    assert_int_equal(dc_json_int(sim_latest(import), "status.virtualSize"),
+                     sim_source(URL)->bytes);
+    assert_int_equal(dc_json_int(sim_latest(import), "status.requiredSize.filesystem"),
+                     100 * DC_GIB);
+}
+
+/* However many claims there are, probes download layers once for each version. */
+void count_layers_once(void)
+{
+    sim_source(URL)->has_layers = true;
+    sim_source(URL)->probe_ms = 5 * SIM_SECOND;
+    const json_t *import = create_import("image", URL);
+    const json_t *first = create_claim("first", import, "");
+    await_filled(create_claim("second", import, ""), URL);
+    await_filled(first, URL);
+    expect_count(import, 1);
+    await_filled(create_claim("later", import, ""), URL);
+    expect_count(import, 1);
+    sim_source(URL)->content = "newer";
+    sim_source(URL)->bytes = 2 * DC_MIB;
+    await_filled(create_claim("newer", import, ""), "newer");
+    expect_count(import, 2);
+
+    struct sim_source *bad = sim_source(URL "?bad");
+    bad->has_layers = bad->has_bad_name = true;
+    import = create_import("bad", URL "?bad");
+    sim_await(dc_json_at(sim_latest(import), "status.error") != NULL);
+    sim_run_for(SIM_MINUTE);
+    create_claim("refused", import, "");
+    sim_run_for(SIM_HOUR);
+    assert_int_equal(bad->fills, 0);
+    sim_require(!sim_is_calm() || bad->layer_reads == 2, "refused layers are read again");
+}
+
 #define SILENT "http://silent.example.org/disk.img"
 
 /* Servers that do not answer hold so many probes, on all agents, and keep no claim and no other namespace waiting. */

@@ -44,6 +44,7 @@ bool serve_refusals(const struct sim_request *request, struct sim_reply *ret);
 void survive_refused_populations(void);
 void defer_in_backlog(void);
 void probe_imports(void);
+void count_layers_once(void);
 void probe_fairly(void);
 void withdraw_uploads(void);
 void recall_uploads(void);

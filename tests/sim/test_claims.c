@@ -559,6 +559,7 @@ static const struct sim_scenario scenarios[] = {
     {CHECKED(replace_older_population, with_agents, 5)},
     {CHECKED(survive_refused_populations, with_agents, 1), .serve = serve_refusals},
     {CHECKED(defer_in_backlog, with_agents, 1)},
+    {CHECKED(count_layers_once, with_agents, 5)},
     {CHECKED(probe_imports, with_agents, 5)},
     {CHECKED(probe_fairly, with_agents, 1)},
     {CHECKED(withdraw_uploads, with_agents, 1), .certificates = true},

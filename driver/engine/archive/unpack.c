@@ -329,8 +329,10 @@ static int entry_of_layer(struct unpack *u, struct archive_entry *e, struct dc_e
     const char *name = skip_root(archive_entry_pathname(e));
     const char *link = skip_root(archive_entry_hardlink(e));
     char path[PATH_MAX], to[PATH_MAX], show[ENTRY_PATH_SHOW];
-    struct dc_layer_entry chosen = {
-        .path = path, .link = link ? to : NULL, .mode = archive_entry_mode(e)};
+    struct dc_layer_entry chosen = {.path = path,
+                                    .link = link ? to : NULL,
+                                    .size = (uint64_t)archive_entry_size(e),
+                                    .mode = archive_entry_mode(e)};
 
     if (entry_path_clean(name, path, err) != 0)
         return -1;
@@ -338,7 +340,7 @@ static int entry_of_layer(struct unpack *u, struct archive_entry *e, struct dc_e
         return dc_wrap(err, "a hard link to %s", entry_path_show(link, show));
     if (u->options->choose(u->options->arg, &chosen, err) != 0)
         return -1;
-    if (!chosen.is_taken)
+    if (!chosen.is_taken || u->tree->root < 0)
         return 0;
     archive_entry_set_perm(e, chosen.mode & 07777);
     archive_entry_set_uid(e, chosen.uid);

@@ -19,7 +19,7 @@ struct unpack_input {
     void *arg;
 };
 
-/* Unpack all of it below t. 0: everything is made, not yet durable. The input may have more bytes afterwards. */
+/* Unpack all of it below t; nothing of a layer, if t is closed. 0: everything is made, not yet durable. The input may have more bytes afterwards. */
 int unpack_run(const struct unpack_input *input, struct tree *t,
                const struct dc_archive_options *options, struct unpack_counts *counts,
                struct dc_err *err);

@@ -80,7 +80,7 @@ static int work_all(struct sink_archive *s, struct dc_err *err)
 
     if (unpack_run(&input, &s->tree, &s->options, &s->counts, err) != 0)
         return -1;
-    if (syncfs(s->tree.root) != 0)
+    if (s->tree.root >= 0 && syncfs(s->tree.root) != 0)
         return dc_fail(err, tree_kind(errno), errno, "flush what was unpacked");
     return 0;
 }
@@ -267,7 +267,7 @@ static int slots_make(struct sink_archive *s, struct dc_err *err)
     return 0;
 }
 
-/* dir -1: name is a path. */
+/* dir -1: name is a path. name NULL: there is no directory. */
 static int open_sink(int dir, const char *name, const struct dc_archive_options *options,
                      struct dc_sink **ret, struct dc_err *err)
 {
@@ -282,8 +282,9 @@ static int open_sink(int dir, const char *name, const struct dc_archive_options 
     s->thread = (struct dc_threads){.run = run_thread, .arg = s};
     dc_channel_init(&s->filled);
     dc_channel_init(&s->read);
-    if (slots_make(s, err) != 0 || (dir < 0 ? tree_open(name, &s->tree, err)
-                                            : tree_open_below(dir, name, &s->tree, err)) != 0)
+    if (slots_make(s, err) != 0 ||
+        (name && (dir < 0 ? tree_open(name, &s->tree, err)
+                          : tree_open_below(dir, name, &s->tree, err)) != 0))
         return -1;
     s->k.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (s->k.fd < 0)
@@ -307,6 +308,13 @@ int dc_sink_archive_open_below(int dir, const char *name,
 {
     assert(dir >= 0);
     return open_sink(dir, name, options, ret, err);
+}
+
+int dc_sink_archive_open_dry(const struct dc_archive_options *options, struct dc_sink **ret,
+                             struct dc_err *err)
+{
+    assert(options->choose && !options->verify);
+    return open_sink(-1, NULL, options, ret, err);
 }
 
 void dc_sink_archive_counts(struct dc_sink *k, struct dc_archive_counts *ret)

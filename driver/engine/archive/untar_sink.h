@@ -36,6 +36,7 @@
 struct dc_layer_entry {
     const char *path; /* of entry_path_clean(); "" is the directory itself */
     const char *link; /* of a hard link: the same of its target; else NULL */
+    uint64_t size;    /* of a regular file, with its holes */
     uint32_t mode;    /* as st_mode; a hard link has no type */
     uint32_t uid, gid;
     bool is_taken; /* begins as false */
@@ -86,6 +87,10 @@ int dc_sink_archive_open(const char *directory, const struct dc_archive_options 
 int dc_sink_archive_open_below(int dir, const char *name,
                                const struct dc_archive_options *options, struct dc_sink **ret,
                                struct dc_err *err);
+
+/* The same without a directory: options->choose sees each entry, and none is made. */
+int dc_sink_archive_open_dry(const struct dc_archive_options *options, struct dc_sink **ret,
+                             struct dc_err *err);
 
 /* k is of dc_sink_archive_open(). For its owner, at any time. */
 void dc_sink_archive_counts(struct dc_sink *k, struct dc_archive_counts *ret);

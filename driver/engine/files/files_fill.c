@@ -369,6 +369,7 @@ static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err 
                                           .blob = f->run.blob,
                                           .has_copy = f->run.has_copy,
                                           .entries = &f->layer,
+                                          .choose = layer_entries_choose,
                                           .dir = f->staging.dir,
                                           .memory_bytes = f->spec->memory_bytes,
                                           .max_bytes = most == 0     ? 0

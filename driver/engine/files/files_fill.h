@@ -11,6 +11,7 @@
  *   layer_entries.c  layer_merge.c                what is taken of a layer that is an archive, and how it changes the tree
  *   staging.c                                     the target
  *   download.c  layer_unpack.c                    which connection reads what; one archive, as a stream
+ *   name_tree.c  layer_probe.c                    what archives would leave in a target
  *   files_probe.c  files_fill.c                   what fill/ calls
  */
 #pragma once

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/files_probe.c - lists a source. Names that conflict are found here only if the list fits into memory. Archives are not read. */
+/* files/files_probe.c - lists a source, then reads its archives. Names that conflict are found here only if the list fits into memory. */
 #include "files/files_probe.h"
 
 #include <stdio.h>
 
+#include "files/layer_probe.h"
 #include "files/listing.h"
 #include "files/name_conflicts.h"
 #include "net/http.h"
@@ -13,12 +14,15 @@ struct dc_files_probe {
     struct source_spec spec;
     struct lister_access access;
     struct listing listing;
+    struct dc_source_info info;
+    struct layer_probe *layers; /* NULL: they are not read, or not yet */
 };
 
 void dc_files_probe_close(struct dc_files_probe *p)
 {
     if (!p)
         return;
+    layer_probe_close(p->layers);
     listing_close(&p->listing);
     dc_http_free(p->access.http);
     source_spec_done(&p->spec);
@@ -47,8 +51,7 @@ int dc_files_probe_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     return 0;
 }
 
-enum dc_pull dc_files_probe_step(struct dc_files_probe *p, struct dc_source_info *ret,
-                                 struct dc_err *err)
+static enum dc_pull list_source(struct dc_files_probe *p, struct dc_err *err)
 {
     const struct file_list *list = &p->listing.list;
     const enum dc_pull got = listing_step(&p->listing, err);
@@ -60,11 +63,27 @@ enum dc_pull dc_files_probe_step(struct dc_files_probe *p, struct dc_source_info
     if ((has_all && file_list_check_patterns(list, err) != 0) ||
         (!list->only_counts && name_conflicts_check(list, &never, err) != 0))
         return DC_PULL_FAIL;
-    *ret = (struct dc_source_info){.format = FILES_FORMAT,
-                                   .served_bytes = list->bytes + list->archive_bytes,
-                                   .virtual_bytes = has_all ? list->bytes : 0,
-                                   .seekable = true,
-                                   .files = has_all ? list->files : 0};
-    (void)snprintf(ret->validator, sizeof ret->validator, "%s", p->listing.validator);
-    return DC_PULL_END;
+    p->info = (struct dc_source_info){.format = FILES_FORMAT,
+                                      .served_bytes = list->bytes + list->archive_bytes,
+                                      .virtual_bytes = has_all ? list->bytes : 0,
+                                      .seekable = true,
+                                      .files = has_all ? list->files : 0};
+    (void)snprintf(p->info.validator, sizeof p->info.validator, "%s", p->listing.validator);
+    if (has_all || list->only_counts || p->spec.spec.probe_bytes == 0 ||
+        list->archive_bytes > p->spec.spec.probe_bytes)
+        return DC_PULL_END;
+    return layer_probe_open(p->listing.lister, &p->layers, err) == 0 ? DC_PULL_END
+                                                                     : DC_PULL_FAIL;
+}
+
+enum dc_pull dc_files_probe_step(struct dc_files_probe *p, struct dc_source_info *ret,
+                                 struct dc_err *err)
+{
+    enum dc_pull got = p->layers ? DC_PULL_END : list_source(p, err);
+
+    if (p->layers)
+        got = layer_probe_step(p->layers, &p->info, err);
+    if (got == DC_PULL_END)
+        *ret = p->info;
+    return got;
 }

@@ -5,6 +5,9 @@
 #include "decant/source.h"
 #include "decant/stage.h"
 
+/* For dc_source_spec.probe_bytes, where somebody needs the figures. */
+#define DC_FILES_PROBE_BYTES (UINT64_C(4) << 30)
+
 struct dc_files_probe;
 
 /* spec is copied. */

@@ -12,6 +12,7 @@
 #include "archive/entry_path.h"
 #include "base/files.h"
 #include "files/layer_entries.h"
+#include "files/name_conflicts.h"
 
 /* --- Sizes --- */
 
@@ -72,20 +73,6 @@ static int set_aside(void *arg, const char *name, struct dc_err *err)
     return 0;
 }
 
-static int refuse_name(const char *path, bool is_mixed, struct dc_err *err)
-{
-    char show[ENTRY_PATH_SHOW];
-
-    if (is_mixed)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "\"%s\" is both a file and a folder in the source; rename or exclude one of them",
-            entry_path_show(path, show));
-    return dc_fail(err, DC_BAD_INPUT, 0,
-                   "the source has two files with the name \"%s\"; expected one",
-                   entry_path_show(path, show));
-}
-
 /* Remove name in dir, if it is there, for the entry at path. A directory stays for a directory. */
 static int remove_name(struct layer_merge *m, int dir, const char *name, const char *path,
                        bool for_directory, struct dc_err *err)
@@ -101,7 +88,7 @@ static int remove_name(struct layer_merge *m, int dir, const char *name, const c
     if (is_directory && for_directory)
         return 0;
     if (!m->replaces)
-        return refuse_name(path, is_directory || for_directory, err);
+        return name_conflicts_refuse(path, is_directory || for_directory, err);
     return set_aside(&(struct lower_dir){dir, m}, name, err);
 }
 

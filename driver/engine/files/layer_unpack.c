@@ -115,9 +115,11 @@ static int open_sink(struct layer_unpack *u, struct dc_err *err)
     options.owners = u->request.entries->meta->uid != (uid_t)-1;
     options.xattrs = false;
     options.max_bytes = u->request.max_bytes;
-    options.choose = layer_entries_choose;
+    options.choose = u->request.choose;
     options.arg = u->request.entries;
-    if (dc_sink_archive_open_below(u->request.dir, STAGING_LAYER, &options, &u->sink, err) != 0)
+    if ((u->request.dir < 0 ? dc_sink_archive_open_dry(&options, &u->sink, err)
+                            : dc_sink_archive_open_below(u->request.dir, STAGING_LAYER,
+                                                         &options, &u->sink, err)) != 0)
         return -1;
     u->watch =
         (struct dc_loop_fd){.ready = on_sink_ready, .fd = u->sink->fd, .events = EPOLLIN};

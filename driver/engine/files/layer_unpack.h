@@ -12,10 +12,11 @@ struct layer_request {
     struct lister *lister;
     const struct dc_oci_blob *blob;
     struct layer_entries *entries; /* another thread's meanwhile */
-    int dir;                       /* that has the folder, which is empty */
-    bool has_copy;                 /* in dir */
-    uint64_t memory_bytes;         /* as in struct dc_fill_spec */
-    uint64_t max_bytes;            /* of its files; 0: no limit */
+    int (*choose)(void *entries, struct dc_layer_entry *e, struct dc_err *err);
+    int dir;               /* that has the folder, which is empty; -1: nothing is written */
+    bool has_copy;         /* in dir */
+    uint64_t memory_bytes; /* as in struct dc_fill_spec */
+    uint64_t max_bytes;    /* of its files; 0: no limit */
 };
 
 struct layer_unpack;

@@ -25,6 +25,20 @@ struct path_table {
     char folder[PATH_MAX]; /* that was looked up last */
 };
 
+int name_conflicts_refuse(const char *path, bool is_mixed, struct dc_err *err)
+{
+    char show[ENTRY_PATH_SHOW];
+
+    if (is_mixed)
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "\"%s\" is both a file and a folder in the source; rename or exclude one of them",
+            entry_path_show(path, show));
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "the source has two files with the name \"%s\"; expected one",
+                   entry_path_show(path, show));
+}
+
 /* Whether it was there already. */
 static bool find_path(struct path_table *t, const char *path, size_t len, bool add)
 {
@@ -44,18 +58,13 @@ static bool find_path(struct path_table *t, const char *path, size_t len, bool a
 
 static int add_file(struct path_table *t, const struct file_entry *e, struct dc_err *err)
 {
-    char show[ENTRY_PATH_SHOW];
-
     if (e->kind == FILE_DIRECTORY || !find_path(t, e->path, strlen(e->path), true))
         return 0;
-    return dc_fail(err, DC_BAD_INPUT, 0,
-                   "the source has two files with the name \"%s\"; expected one",
-                   entry_path_show(e->path + e->name_at, show));
+    return name_conflicts_refuse(e->path + e->name_at, false, err);
 }
 
 static int check_folders(struct path_table *t, const struct file_entry *e, struct dc_err *err)
 {
-    char show[ENTRY_PATH_SHOW];
     size_t len = strlen(e->path);
 
     if (e->kind != FILE_DIRECTORY)
@@ -68,10 +77,7 @@ static int check_folders(struct path_table *t, const struct file_entry *e, struc
         if ((end < len && e->path[end] != '/') || !find_path(t, e->path, end, false))
             continue;
         t->folder[end] = '\0';
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "\"%s\" is both a file and a folder in the source; rename or exclude one of them",
-            entry_path_show(t->folder, show));
+        return name_conflicts_refuse(t->folder, true, err);
     }
     return 0;
 }

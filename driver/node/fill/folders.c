@@ -10,6 +10,7 @@
 
 #include "archive/confined_tree.h"
 #include "base/buf.h"
+#include "base/claim_size.h"
 #include "base/files.h"
 #include "base/json.h"
 #include "base/num.h"
@@ -36,6 +37,7 @@ static int probe_folder(struct dc_folder *folder, struct dc_agent *agent,
                           &folder->lists, &p->err) != 0)
         return -1;
     dc_address_policy_apply(&agent->policy, &folder->source);
+    folder->source.probe_bytes = p->spec.probe_bytes;
     p->spec = folder->source;
     dc_probe_run(agent, p);
     if (p->cancelled)
@@ -49,13 +51,14 @@ void dc_folders_probe(struct dc_folders *f, struct dc_agent *agent,
 {
     dc_autobuf struct dc_buf validators = DC_BUF(DC_FOLDERS_MAX * DC_KIB);
     char hex[DC_SHA256_HEX];
-    bool knows_all = true;
+    bool knows_all = true, has_layers = false;
 
     while (f->n < files->n_folders) {
         const Decant__V1alpha1__Folder *from = files->folders[f->n];
         struct dc_folder *folder = &f->item[f->n++];
         struct dc_probe_run one = {.is_stopped = p->is_stopped, .arg = p->arg};
 
+        one.spec.probe_bytes = p->spec.probe_bytes;
         folder->name = from->name;
         if (probe_folder(folder, agent, from->source, &one) != 0) {
             p->cancelled = one.cancelled;
@@ -66,6 +69,12 @@ void dc_folders_probe(struct dc_folders *f, struct dc_agent *agent,
         (void)dc_buf_addf(&validators, "%s %s\n", folder->name, folder->validator);
         memcpy(f->info.format, one.info.format, sizeof f->info.format);
         f->info.served_bytes += one.info.served_bytes;
+        f->info.virtual_bytes += one.info.virtual_bytes;
+        f->info.room_bytes +=
+            one.info.room_bytes > 0
+                ? one.info.room_bytes
+                : dc_claim_room_for_files(one.info.virtual_bytes, one.info.files);
+        has_layers = has_layers || one.info.room_bytes > 0;
         f->info.files += one.info.files;
         knows_all = knows_all && one.info.files > 0;
     }
@@ -74,7 +83,8 @@ void dc_folders_probe(struct dc_folders *f, struct dc_agent *agent,
     if (validators.failed || dc_sha256_hex(validators.data, validators.len, hex, &p->err) != 0)
         return;
     (void)snprintf(f->info.validator, sizeof f->info.validator, "folders:%s", hex);
-    f->info.virtual_bytes = knows_all ? f->info.served_bytes : 0;
+    f->info.virtual_bytes = knows_all ? f->info.virtual_bytes : 0;
+    f->info.room_bytes = knows_all && has_layers ? f->info.room_bytes : 0;
     f->info.files = knows_all ? f->info.files : 0;
     f->info.seekable = p->has_info = true;
     p->info = f->info;

@@ -5,6 +5,7 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "files/files_probe.h"
 #include "node/fill/fill.h"
 #include "node/fill/folders.h"
 #include "node/service/service.h"
@@ -41,6 +42,7 @@ static int fill_response(const struct dc_probe_run *p, Decant__V1alpha1__ProbeSo
         r->virtual_bytes = p->info.virtual_bytes;
         r->seekable = p->info.seekable;
         r->files = p->info.files;
+        r->room_bytes = p->info.room_bytes;
     }
     if (p->err.kind != DC_OK)
         r->refusal = dc_fill_error_new(&p->err);
@@ -141,6 +143,7 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
         return dc_fail(err, DC_BAD_INPUT, 0, "a volume is inspected when it is attached");
     if (p.spec.kind == DC_SOURCE_BLANK)
         return answer_blank((Decant__V1alpha1__ProbeSourceResponse *)reply, err);
+    p.spec.probe_bytes = req->reads_layers ? DC_FILES_PROBE_BYTES : 0;
     dc_address_policy_apply(&agent->policy, &p.spec);
     if (dc_has_folders(req->source->files))
         probe_folders(agent, req->source->files, &p);

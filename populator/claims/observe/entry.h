@@ -38,8 +38,9 @@ static inline const char *dc_text(const char *text)
 struct dc_probe_findings {
     enum dc_probe_state state;
     uint64_t virtual_bytes;
-    uint64_t files;  /* of contentType files; else 0 */
-    char format[32]; /* "qcow2"; "": not known */
+    uint64_t files;      /* of contentType files; else 0 */
+    uint64_t room_bytes; /* see ProbeSourceResponse */
+    char format[32];     /* "qcow2"; "": not known */
     char reason[64];
     char *validator, *message; /* texts */
     char *digest;              /* a text: of the bytes as served */

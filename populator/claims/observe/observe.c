@@ -257,7 +257,8 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         o->secrets.state = DC_SECRETS_READY;
     o->probe = (struct dc_obs_probe){
         .state = e->probe.state,
-        .virtual_bytes = e->probe.virtual_bytes,
+        /* Layers may fit into less than their files have, by hard links and holes. */
+        .virtual_bytes = e->probe.room_bytes > 0 ? 0 : e->probe.virtual_bytes,
         .files = e->probe.files,
         .reason = e->probe.reason,
         .message = dc_text(e->probe.message),

@@ -143,6 +143,22 @@ static Decant__V1alpha1__FillError *make_error(const struct dc_err *err)
     return error;
 }
 
+/* As driver/engine/files/files_probe.c. */
+static void probe_layers(struct sim_source *source, bool reads,
+                         Decant__V1alpha1__ProbeSourceResponse *reply)
+{
+    struct dc_err err = {0};
+
+    source->layer_reads += reads;
+    reply->format = (char *)(uintptr_t) "files";
+    reply->files = reads;
+    reply->virtual_bytes = reads ? source->bytes : 0;
+    reply->room_bytes = reads ? 94 * DC_GIB : 0;
+    (void)dc_fail(&err, DC_BAD_INPUT, 0, "the name is not a path");
+    if (reads && source->has_bad_name)
+        reply->refusal = make_error(&err);
+}
+
 static void probe_source(struct sim_call *call)
 {
     const Decant__V1alpha1__ProbeSourceRequest *req = (const void *)call->request;
@@ -156,6 +172,8 @@ static void probe_source(struct sim_call *call)
         reply.validator = (char *)(uintptr_t)source->content;
         if (req->asks_version && !source->unversioned && !world.released)
             reply.version = reply.validator;
+        if (source->has_layers)
+            probe_layers(source, req->reads_layers, &reply);
     } else {
         reply.refusal = make_error(&err);
     }

@@ -27,7 +27,9 @@ struct sim_source {
     bool unversioned; /* probes find no version: see ProbeSourceResponse */
     const char *
         labels; /* FillStatus.labels; not NULL: only probes get http_status, as the node pulls it */
-    unsigned probes, fills; /* how many have begun */
+    unsigned probes, fills;        /* how many have begun */
+    bool has_layers, has_bad_name; /* files in archives, and what shows when those are read */
+    unsigned layer_reads;          /* by probes */
 };
 struct sim_source *sim_source(const char *url);
 

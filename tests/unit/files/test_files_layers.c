@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* unit/files/test_files_layers.c - layers of an image on a disk that fails or is full. tests/cli/files-layers has the real registry. */
+/* unit/files/test_files_layers.c - layers of an image on a disk that fails or is full, and their probe. tests/cli/files-layers has the real registry. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -24,6 +24,7 @@
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
 #include "lib/tar.h"
+#include "net/loop.h"
 
 #define LARGE (49 * DC_MIB)
 
@@ -51,6 +52,18 @@ int __wrap_renameat(int from, const char *name, int to, const char *new_name)
     return counts && renames_left-- == 0 ? -1 : __real_renameat(from, name, to, new_name);
 }
 
+/* --- The clock --- */
+
+static bool skips_minutes;
+
+void __real_dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t ms);
+void __wrap_dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t ms);
+
+void __wrap_dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t ms)
+{
+    __real_dc_loop_timer_arm(loop, t, skips_minutes && ms == 120000 ? 50 : ms);
+}
+
 /* --- A registry with one image --- */
 
 struct run {
@@ -64,6 +77,8 @@ struct run {
     struct t_reply script[256];
     struct t_server *server;
     char *url;
+    const char *const *exclude;
+    struct dc_source_info info;
     bool is_done;
     struct dc_fill_progress progress;
     struct dc_err err;
@@ -78,6 +93,7 @@ static int begin_test(void **state)
     r->dir = open(r->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     r->manifest = (struct dc_buf)DC_BUF(DC_MIB);
     renames_left = -1;
+    skips_minutes = false;
     *state = r;
     return dc_loop_new(&r->loop, &r->err);
 }
@@ -86,7 +102,8 @@ static int end_test(void **state)
 {
     struct run *r = *state;
 
-    t_server_stop(r->server);
+    if (r->server)
+        t_server_stop(r->server);
     dc_loop_free(r->loop);
     dc_close_at(&r->dir);
     fixture_remove(r->path);
@@ -171,9 +188,10 @@ static enum dc_err_kind await_end(struct run *r)
 
 static enum dc_err_kind run_fill(struct run *r)
 {
-    const struct dc_fill_spec spec = {.source = {.kind = DC_SOURCE_FILES, .url = r->url},
-                                      .target = DC_TARGET_DIRECTORY,
-                                      .target_path = r->path};
+    const struct dc_fill_spec spec = {
+        .source = {.kind = DC_SOURCE_FILES, .url = r->url, .exclude = r->exclude},
+        .target = DC_TARGET_DIRECTORY,
+        .target_path = r->path};
     const struct dc_fill_events events = {.progress = on_progress, .done = on_filled, .arg = r};
     struct dc_fill *fill = NULL;
 
@@ -266,6 +284,125 @@ static void a_copy_gives_way_whenever_the_disk_is_full(void **state)
     assert_int_equal(r->progress.pulled, r->layers[0].len);
 }
 
+/* --- Probes --- */
+
+static void on_probed(void *arg, const struct dc_source_info *info, const struct dc_err *err)
+{
+    struct run *r = arg;
+
+    r->is_done = true;
+    r->info = *info;
+    r->err = *err;
+}
+
+static enum dc_err_kind run_probe(struct run *r, uint64_t bytes)
+{
+    const struct dc_source_spec spec = {
+        .kind = DC_SOURCE_FILES, .url = r->url, .exclude = r->exclude, .probe_bytes = bytes};
+    const struct dc_probe_events events = {.done = on_probed, .arg = r};
+    struct dc_probe *probe = NULL;
+
+    dc_err_clear(&r->err);
+    assert_int_equal(dc_probe_start(r->loop, &spec, &events, &probe, &r->err), 0);
+    return await_end(r);
+}
+
+/* Of so few names that they meet. */
+static void draw_layer(struct t_tar *tar, unsigned *seed)
+{
+    static const char *const folders[] = {"", "a/", "b/", "a/a/", "a/b/", "b/a/"};
+    static const char *const names[] = {"a", "b",     "c",     "c",
+                                        "d", ".wh.a", ".wh.c", ".wh..wh..opq"};
+    char name[32], before[32] = "a";
+
+    tar->len = 0;
+    for (unsigned i = 0; i < 4; i++) {
+        const char type = "000000125"[rand_r(seed) % 9];
+        const char *folder = folders[rand_r(seed) % 6];
+
+        (void)snprintf(name, sizeof name, "%s%s", folder, names[rand_r(seed) % 8]);
+        t_tar_add(
+            tar, &(struct t_tar_entry){.name = name,
+                                       .type = type,
+                                       .link = type == '1' || type == '2' ? before : NULL,
+                                       .size = type == '0' ? (uint64_t)rand_r(seed) % 999 : 0});
+        memcpy(before, name, sizeof name);
+    }
+}
+
+static void probe_and_fill_agree(void **state)
+{
+    static const char *const patterns[][2] = {{NULL}, {"*a"}, {"a/b/"}, {"*c"}};
+    struct run *r = *state;
+    unsigned seed = 1, taken = 0;
+
+    r->n_layers = 2;
+    for (unsigned i = 0; i < 100; i++) {
+        draw_layer(&r->layers[0], &seed);
+        draw_layer(&r->layers[1], &seed);
+        r->exclude = patterns[i % DC_LEN(patterns)];
+        start_registry(r);
+        const bool is_taken = run_probe(r, DC_GIB) == DC_OK;
+        dc_err_clear(&r->err);
+        start_registry(r);
+        assert_int_equal(run_fill(r) == DC_OK, is_taken);
+        if (is_taken)
+            take_files(r, r->info.files, r->info.virtual_bytes);
+        taken += is_taken;
+        dc_err_clear(&r->err);
+        t_server_stop(dc_steal(r->server));
+    }
+    assert_true(taken > 10);
+}
+
+static void room_is_for_deleted_files_and_not_for_links(void **state)
+{
+    struct run *r = *state;
+
+    add_file(r, 0, "a", 1000);
+    t_tar_add(&r->layers[0], &(struct t_tar_entry){.name = "b", .type = '1', .link = "a"});
+    add_file(r, 0, "c", 200);
+    add_file(r, 1, ".wh.c", 0);
+    add_file(r, 1, "d/e", 30);
+    start_registry(r);
+    assert_int_equal(run_probe(r, DC_GIB), DC_OK);
+    assert_int_equal(r->info.virtual_bytes, 2030);
+    assert_int_equal(r->info.room_bytes, 1230 + 5 * (16 * DC_KIB));
+}
+
+static void expect_no_figures(struct run *r, uint64_t bytes)
+{
+    assert_int_equal(run_probe(r, bytes), DC_OK);
+    assert_int_equal(r->info.files + r->info.virtual_bytes + r->info.room_bytes, 0);
+    assert_true(r->info.validator[0]);
+}
+
+static void past_a_limit_nothing_is_known(void **state)
+{
+    struct run *r = *state;
+    char name[100];
+
+    add_file(r, 0, "a", 1);
+    start_registry(r);
+    expect_no_figures(r, r->layers[0].len - 1);
+    assert_int_equal(t_server_requests(r->server), 1);
+
+    start_registry(r);
+    r->script[1].stall = skips_minutes = true;
+    expect_no_figures(r, DC_GIB);
+    skips_minutes = false;
+
+    for (unsigned i = 0; i < 40000; i++) {
+        (void)snprintf(name, sizeof name, "%080u/1/2/3/4/5/6/7/8/9", i);
+        add_file(r, 1, name, 0);
+    }
+    start_registry(r);
+    expect_no_figures(r, DC_GIB);
+    r->exclude = (const char *[]){"*9", NULL}; /* they might replace what is below */
+    start_registry(r);
+    expect_no_figures(r, DC_GIB);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -274,6 +411,10 @@ int main(void)
                                         end_test),
         cmocka_unit_test_setup_teardown(a_copy_gives_way_whenever_the_disk_is_full, begin_test,
                                         end_test),
+        cmocka_unit_test_setup_teardown(probe_and_fill_agree, begin_test, end_test),
+        cmocka_unit_test_setup_teardown(room_is_for_deleted_files_and_not_for_links, begin_test,
+                                        end_test),
+        cmocka_unit_test_setup_teardown(past_a_limit_nothing_is_known, begin_test, end_test),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
