@@ -197,17 +197,25 @@ spec:
                         type: object
                         description: A folder in Amazon S3 or a compatible store.
                         required: [url]
+                        x-kubernetes-validations:
+                          - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
+                            message: secretRef and serviceAccountName are two logins; leave one out
                         properties:
                           url: {type: string, minLength: 1, maxLength: 2048, description: As in spec.s3.}
                           secretRef: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
+                          serviceAccountName: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
                           certConfigMap: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
                       gcs:
                         type: object
                         description: A folder in Google Cloud Storage.
                         required: [url]
+                        x-kubernetes-validations:
+                          - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
+                            message: secretRef and serviceAccountName are two logins; leave one out
                         properties:
                           url: {type: string, minLength: 1, maxLength: 2048, description: As in spec.gcs.}
                           secretRef: {type: string, minLength: 1, maxLength: 253, description: As in spec.gcs.}
+                          serviceAccountName: {type: string, minLength: 1, maxLength: 253, description: As in spec.gcs.}
                       registry:
                         type: object
                         description: An OCI artifact, or an image whose files are taken.

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #define DC_FOLDERS_MAX 8
+/* Logins of one transfer have a number. 0: of its source or destination itself; from 1: of its folders. */
+#define DC_LOGINS_MAX (1 + DC_FOLDERS_MAX)
 
 /* Neither a path, nor lost+found, nor one of the hidden names that a fill uses. */
 static inline bool dc_is_folder_name(const char *name)

@@ -588,11 +588,24 @@ static int take_source_volume(struct dc_request *r, const Decant__V1alpha1__Volu
     return 0;
 }
 
-static void take_login(struct dc_request *r, const Decant__V1alpha1__HttpSource *http)
+static void take_login(struct dc_login *to, const Decant__V1alpha1__HttpSource *http)
 {
     if (http->login_expires > 0 && http->n_headers == 1)
-        r->login = (struct dc_login){or_null(http->user), or_null(http->password),
-                                     http->headers[0], http->login_expires};
+        *to = (struct dc_login){or_null(http->user), or_null(http->password), http->headers[0],
+                                http->login_expires};
+}
+
+/* source has passed dc_request_source(). */
+static void take_source_logins(struct dc_request *r, const Decant__V1alpha1__Source *source)
+{
+    const size_t n_folders = source->files ? source->files->n_folders : 0;
+
+    for (size_t i = 0; i <= n_folders; i++) {
+        const Decant__V1alpha1__Source *s = i ? source->files->folders[i - 1]->source : source;
+
+        if (s->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_HTTP)
+            take_login(&r->login[i], s->http);
+    }
 }
 
 static int take_fill(struct dc_request *r, struct dc_err *err)
@@ -607,9 +620,10 @@ static int take_fill(struct dc_request *r, struct dc_err *err)
     if ((msg->volume && take_volume(msg->volume, &r->volume, &r->pairs, err) != 0) ||
         (from && take_source_volume(r, from->volume, err) != 0))
         return -1;
-    if (msg->source && msg->source->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_HTTP)
-        take_login(r, msg->source->http);
-    return dc_request_source(msg->source, msg->content_type, &r->source, &r->headers, err);
+    if (dc_request_source(msg->source, msg->content_type, &r->source, &r->headers, err) != 0)
+        return -1;
+    take_source_logins(r, msg->source);
+    return 0;
 }
 
 static int take_export(struct dc_request *r, struct dc_err *err)
@@ -625,7 +639,7 @@ static int take_export(struct dc_request *r, struct dc_err *err)
     if (!to)
         return 0;
     if (to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET)
-        take_login(r, to->bucket);
+        take_login(&r->login[0], to->bucket);
     int rc = to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET
                  ? http_source(to->bucket, &r->destination, &r->headers, err)
                  : registry_source(false, to->registry, &r->destination, err);

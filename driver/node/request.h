@@ -21,9 +21,9 @@ struct dc_request {
     struct dc_source_spec
         destination; /* of a push or chain                                   */
     struct dc_source_spec source;
-    struct dc_login login; /* of either, if it is temporary; else its header is NULL */
-    struct dc_kv *pairs, *source_pairs; /* of all maps */
-    const char **headers;               /* NULL-terminated    */
+    struct dc_login login[DC_LOGINS_MAX]; /* header NULL: it is not a temporary one */
+    struct dc_kv *pairs, *source_pairs;   /* of all maps */
+    const char **headers;                 /* NULL-terminated    */
 };
 
 /*

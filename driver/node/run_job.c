@@ -152,7 +152,7 @@ static int write_volume(struct job_run *r, struct dc_err *err)
     if (check_cancelled(r, err) != 0)
         return -1;
     if (dc_run_fill(r->agent, r->job, r->req, err) != 0) {
-        dc_temporary_login_explain(r->job->login, err);
+        dc_temporary_login_explain(r->job->login[0], err);
         return -1;
     }
     return dc_source_volume_check(&r->source_volume, err);

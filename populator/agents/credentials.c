@@ -432,14 +432,21 @@ static int take_driver_secret(json_t **texts, const struct dc_need *need, json_t
     return *texts ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "Secret %s/%s", need->ns, need->name);
 }
 
-static int take_for_folder(struct dc_credentials *c, const struct dc_need *need, json_t *data,
-                           struct dc_err *err)
+/* folder: from 1. NULL: out of memory. */
+static struct dc_credentials *get_folder(struct dc_credentials *c, size_t folder)
 {
     if (!c->folders)
         c->folders = calloc(DC_FOLDERS_MAX, sizeof *c->folders);
-    if (!c->folders)
+    return c->folders ? &c->folders[folder - 1] : NULL;
+}
+
+static int take_for_folder(struct dc_credentials *c, const struct dc_need *need, json_t *data,
+                           struct dc_err *err)
+{
+    struct dc_credentials *own = get_folder(c, need->folder);
+
+    if (!own)
         return dc_fail(err, DC_NO_MEMORY, 0, "credentials");
-    struct dc_credentials *own = &c->folders[need->folder - 1];
     int rc = need->kind == DC_NEEDS_CA ? take_ca(&own->ca_pem, need, data, err)
                                        : take_login(own, need, data, err);
     return rc == 0 ? 0 : dc_wrap(err, "spec.folders[%zu]", need->folder - 1);
@@ -477,9 +484,13 @@ int dc_credentials_take(struct dc_credentials *c, const struct dc_need *need,
 }
 
 /* The spec names no Secret for a login beside it, and has no other headers. */
-int dc_credentials_take_login(struct dc_credentials *c, const struct dc_login *login,
-                              struct dc_err *err)
+int dc_credentials_take_login(struct dc_credentials *c, size_t folder,
+                              const struct dc_login *login, struct dc_err *err)
 {
+    if (folder > 0)
+        c = get_folder(c, folder);
+    if (!c)
+        return dc_fail(err, DC_NO_MEMORY, 0, "login");
     if (c->user || c->password || c->n_headers > 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "secretRef cannot be combined with serviceAccountName");

@@ -24,7 +24,7 @@ struct dc_credentials {
     struct dc_credentials *folders; /* NULL, or DC_FOLDERS_MAX: for each of spec.folders */
     json_t *stage, *publish;        /* of the volume's driver: objects of texts; NULL: none */
     json_t *copied_stage, *copied_publish; /* of the driver of what is copied */
-    /* Of a temporary login; else 0. When it ends, in seconds since 1970; and when it is due, by dc_clock_ms(). */
+    /* Of a temporary login; else 0. When it ends, in seconds since 1970; and when it, or the first of the folders', is due, by dc_clock_ms(). */
     int64_t expires_s;
     uint64_t renew_ms;
 };
@@ -87,10 +87,10 @@ size_t dc_volume_needs(const json_t *volume, bool copied, struct dc_need ret[DC_
  */
 int dc_credentials_take(struct dc_credentials *c, const struct dc_need *need,
                         const json_t *object, struct dc_err *err);
-/* The same of what a token service has given. */
+/* The same of what a token service has given. folder: as in struct dc_need. */
 struct dc_login;
-int dc_credentials_take_login(struct dc_credentials *c, const struct dc_login *login,
-                              struct dc_err *err);
+int dc_credentials_take_login(struct dc_credentials *c, size_t folder,
+                              const struct dc_login *login, struct dc_err *err);
 
 #define DC_DOCKER_KEY ".dockerconfigjson" /* of Secret.data */
 

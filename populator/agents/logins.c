@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/source.h"
 #include "base/clock.h"
 #include "base/num.h"
 #include "base/secret_text.h"
@@ -25,14 +26,19 @@ struct dc_login_job {
     enum { JOB_IDLE, JOB_WAITS, JOB_RUNS } state;
     TAILQ_ENTRY(dc_login_job) link;
 
-    char ns[64], account[254], session[65];
+    char ns[64];
+    json_t *spec;
+
+    /* Of the login that is being made. */
+    size_t at; /* its number; DC_LOGINS_MAX: all are made */
+    char account[254], session[65];
     struct dc_token_service service; /* url NULL: there is none, and err says why */
     char *role, *token;
     struct dc_credentials trust; /* its ca_pem */
     struct dc_kube_call *call;
     struct dc_exchange *exchange;
 
-    struct dc_login login;
+    struct dc_login login[DC_LOGINS_MAX]; /* header NULL: none is needed */
     struct dc_err err;
 };
 
@@ -63,12 +69,63 @@ static void leave_queue(struct dc_login_job *j)
         dc_loop_timer_arm(l->runtime->loop, &l->turn, 0);
 }
 
+static void join_queue(struct dc_login_job *j)
+{
+    struct dc_logins *l = j->logins;
+
+    TAILQ_INSERT_TAIL(&l->waiting, j, link);
+    j->state = JOB_WAITS;
+    dc_loop_timer_arm(l->runtime->loop, &l->turn, 0);
+}
+
 /* With j->login, or j->err. */
 static void end_job(struct dc_login_job *j)
 {
     leave_queue(j);
     dc_secret_free(&j->token);
     dc_job_done(&j->job, NULL);
+}
+
+/* --- Which login is next --- */
+
+/* Nothing of one account or service is left for the next. */
+static void forget_account(struct dc_login_job *j)
+{
+    j->service = (struct dc_token_service){0};
+    free(dc_steal(j->role));
+    dc_secret_free(&j->token);
+    dc_credentials_done(&j->trust);
+}
+
+/* What fails here, run_job() reports. */
+static void find_service(struct dc_login_job *j, const json_t *source)
+{
+    dc_autojson json_t *spec = j->at > 0 ? dc_folder_spec_new(source) : json_incref(j->spec);
+
+    if (spec)
+        (void)dc_token_service_find(j->logins->services, spec, &j->service, &j->err);
+    else
+        (void)dc_fail(&j->err, DC_NO_MEMORY, 0, "login");
+}
+
+/* From j->at on. False: there is none. */
+static bool find_next_account(struct dc_login_job *j)
+{
+    const json_t *folders = json_object_get(j->spec, "folders");
+
+    forget_account(j);
+    for (; j->at < DC_LOGINS_MAX; j->at++) {
+        const json_t *source = j->at > 0 ? json_array_get(folders, j->at - 1) : j->spec;
+        const char *account = dc_source_account(source);
+
+        if (!account)
+            continue;
+        (void)snprintf(j->account, sizeof j->account, "%s", account);
+        (void)snprintf(j->session, sizeof j->session, "decant@%.28s.%.28s", j->ns, account);
+        find_service(j, source);
+        return true;
+    }
+    return false;
 }
 
 /* --- The steps, from the last to the first --- */
@@ -105,9 +162,18 @@ static void on_exchanged(void *arg, struct dc_login *login, const struct dc_err 
     struct dc_login_job *j = arg;
 
     j->exchange = NULL;
-    j->login = *login;
+    j->login[j->at] = *login;
     j->err = *err;
-    end_job(j);
+    if (err->kind != DC_OK) {
+        end_job(j);
+        return;
+    }
+    leave_queue(j);
+    j->at++;
+    if (find_next_account(j))
+        join_queue(j);
+    else
+        end_job(j);
 }
 
 static int start_exchange(struct dc_login_job *j, const char *token, struct dc_err *err)
@@ -252,12 +318,11 @@ static void give_turn(struct dc_loop_timer *timer)
 static int start_job(struct dc_job *job, void *context, struct dc_err *err)
 {
     struct dc_login_job *j = (struct dc_login_job *)job;
-    struct dc_logins *l = j->logins;
 
-    (void)context, (void)err;
-    TAILQ_INSERT_TAIL(&l->waiting, j, link);
-    j->state = JOB_WAITS;
-    dc_loop_timer_arm(l->runtime->loop, &l->turn, 0);
+    (void)context;
+    if (!find_next_account(j)) /* the spec has one, unless it could not be copied */
+        return dc_fail(err, DC_NO_MEMORY, 0, "login");
+    join_queue(j);
     return 0;
 }
 
@@ -269,10 +334,10 @@ static void clear_job(struct dc_job *job)
         leave_queue(j);
     dc_kube_cancel(j->call);
     dc_exchange_cancel(j->exchange);
-    free(j->role);
-    dc_secret_free(&j->token);
-    dc_credentials_done(&j->trust);
-    dc_login_done(&j->login);
+    forget_account(j);
+    json_decref(j->spec);
+    for (size_t i = 0; i < DC_LOGINS_MAX; i++)
+        dc_login_done(&j->login[i]);
 }
 
 void dc_logins_init(struct dc_logins *l, const struct dc_runtime *runtime,
@@ -293,9 +358,7 @@ void dc_logins_done(struct dc_logins *l)
 
 void dc_log_in(struct dc_outcome *out, struct dc_logins *l, const char *ns, const json_t *spec)
 {
-    const char *account = dc_source_account(spec);
-
-    if (!account)
+    if (!dc_source_has_account(spec))
         return;
     struct dc_login_job *j = calloc(1, sizeof *j);
     dc_start_job(out, j ? &j->job : NULL);
@@ -304,9 +367,7 @@ void dc_log_in(struct dc_outcome *out, struct dc_logins *l, const char *ns, cons
     j->job = (struct dc_job){.start = start_job, .clear = clear_job, .interruptible = true};
     j->logins = l;
     (void)snprintf(j->ns, sizeof j->ns, "%s", ns);
-    (void)snprintf(j->account, sizeof j->account, "%s", account);
-    (void)snprintf(j->session, sizeof j->session, "decant@%.28s.%.28s", ns, account);
-    (void)dc_token_service_find(l->services, spec, &j->service, &j->err); /* run_job() tells */
+    j->spec = json_deep_copy(spec);
 }
 
 static const struct dc_login_job *find_job(const struct dc_view *view)
@@ -320,7 +381,8 @@ bool dc_login_is_answered(const struct dc_view *view, const json_t *spec)
 {
     const struct dc_login_job *j = find_job(view);
 
-    return !dc_source_account(spec) || (j && (j->login.header || j->err.kind != DC_OK));
+    return !dc_source_has_account(spec) ||
+           (j && (j->at == DC_LOGINS_MAX || j->err.kind != DC_OK));
 }
 
 int dc_login_take(const struct dc_view *view, struct dc_credentials *c, struct dc_err *err)
@@ -331,8 +393,17 @@ int dc_login_take(const struct dc_view *view, struct dc_credentials *c, struct d
         return 0;
     if (j->err.kind != DC_OK) {
         *err = j->err;
-        return dc_wrap(err, "ServiceAccount %.100s cannot log in", j->account);
+        (void)dc_wrap(err, "ServiceAccount %.100s cannot log in", j->account);
+        return j->at > 0 ? dc_wrap(err, "spec.folders[%zu]", j->at - 1) : -1;
     }
-    c->renew_ms = view->now_ms + dc_login_renewal_ms(&j->login, view->wall_ms / 1000);
-    return dc_credentials_take_login(c, &j->login, err);
+    for (size_t i = 0; i < DC_LOGINS_MAX; i++) {
+        if (!j->login[i].header)
+            continue;
+        const uint64_t due_ms =
+            view->now_ms + dc_login_renewal_ms(&j->login[i], view->wall_ms / 1000);
+        c->renew_ms = c->renew_ms > 0 ? DC_MIN(c->renew_ms, due_ms) : due_ms;
+        if (dc_credentials_take_login(c, i, &j->login[i], err) != 0)
+            return -1;
+    }
+    return 0;
 }

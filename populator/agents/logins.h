@@ -4,6 +4,8 @@
  *
  *     wait for a turn -> read the ServiceAccount -> [read the service's CA] -> ask for a token -> exchange it
  *
+ * Each of spec.folders that names an account takes these steps for its own login, one folder after the other.
+ *
  * The token stays in this process, until the exchange is over. Agents get the login as they get that of a Secret, and a new one
  * with the same call again.
  */
@@ -35,5 +37,5 @@ void dc_logins_done(struct dc_logins *l); /* after its jobs; a zeroed one is all
 void dc_log_in(struct dc_outcome *out, struct dc_logins *l, const char *ns, const json_t *spec);
 /* In the reconcile after that. False: spec needs a login, and the job has not ended, or was interrupted. */
 bool dc_login_is_answered(const struct dc_view *view, const json_t *spec);
-/* Once it is: put the login into *c, if there was a job. The error is for users, and says what to do. */
+/* Once it is: put the logins into *c, if there was a job. The error is for users, and says what to do. */
 int dc_login_take(const struct dc_view *view, struct dc_credentials *c, struct dc_err *err);

@@ -230,8 +230,7 @@ static int check_files(const json_t *spec, const char *kind, bool block, struct 
                    kind);
 }
 
-/* An item of spec.folders as the spec of an Import, which shares its members. NULL: out of memory. */
-static json_t *make_folder_spec(const json_t *folder)
+json_t *dc_folder_spec_new(const json_t *folder)
 {
     dc_autojson json_t *spec = json_copy((json_t *)(uintptr_t)folder);
 
@@ -247,7 +246,7 @@ static int check_folder(const json_t *folders, size_t i, bool block, struct dc_e
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "expected a name of its own that is no path, and exactly one of s3, "
                        "gcs, registry, huggingFace");
-    dc_autojson json_t *spec = make_folder_spec(folder);
+    dc_autojson json_t *spec = dc_folder_spec_new(folder);
     return spec ? check_files(spec, kind, block, err)
                 : dc_fail(err, DC_NO_MEMORY, 0, "out of memory");
 }
@@ -564,7 +563,7 @@ void dc_source_message_folders(const json_t *spec, const struct dc_credentials *
     const json_t *folders = json_object_get(spec, "folders");
 
     for (size_t i = 0; i < DC_MIN(json_array_size(folders), (size_t)DC_FOLDERS_MAX); i++) {
-        dc_autojson json_t *own = make_folder_spec(json_array_get(folders, i));
+        dc_autojson json_t *own = dc_folder_spec_new(json_array_get(folders, i));
         struct dc_credentials login = c->folders ? c->folders[i] : (struct dc_credentials){0};
         Decant__V1alpha1__Folder *folder = &storage->folder[i];
 

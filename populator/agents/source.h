@@ -26,6 +26,9 @@ bool dc_source_is_tree(const json_t *spec);
 /* Whether the container runtime of a node is to pull its image, for a pod there that fills. */
 bool dc_source_node_pulls(const json_t *spec);
 
+/* An item of spec.folders as the spec of an Import, which shares its members. NULL: out of memory. */
+json_t *dc_folder_spec_new(const json_t *folder);
+
 #define DC_MAX_PATTERNS 32
 
 /* The message for an agent, borrowing from spec and credentials. Storage for it is in *m. */

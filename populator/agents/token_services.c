@@ -135,6 +135,17 @@ const char *dc_source_account(const json_t *spec)
     return name ? name : dc_json_str(spec, "gcs.serviceAccountName");
 }
 
+bool dc_source_has_account(const json_t *spec)
+{
+    const json_t *folder;
+    size_t i;
+
+    json_array_foreach (json_object_get(spec, "folders"), i, folder)
+        if (dc_source_account(folder))
+            return true;
+    return dc_source_account(spec) != NULL;
+}
+
 /* origin NULL: Amazon's store. */
 static bool is_for_store(const char *item, const char *origin)
 {

@@ -27,6 +27,8 @@ struct dc_token_service {
 
 /* The ServiceAccount that the spec of an Import, or the destination of an export, logs in with; NULL: none. Borrowed. */
 const char *dc_source_account(const json_t *spec);
+/* Whether it, or one of its folders, has one. */
+bool dc_source_has_account(const json_t *spec);
 /* The service for the store of that spec. DC_DENIED: none is named, and the text has the option. */
 int dc_token_service_find(const struct dc_token_services *s, const json_t *spec,
                           struct dc_token_service *ret, struct dc_err *err);

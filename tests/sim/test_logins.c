@@ -29,6 +29,7 @@
 
 static struct {
     unsigned asked, given, silent;
+    unsigned google_s; /* how long its logins last */
     bool down, refuses, wants_ca;
     const char *last; /* the header that an agent has got last */
     json_t *ends;     /* by the id of a fill or export: of the login that it has */
@@ -110,7 +111,8 @@ static struct sim_reply serve_google(const struct dc_http_spec *r)
     world.given++;
     return (struct sim_reply){
         .status = 200,
-        .body = sim_yaml("{access_token: " SECRET "-federated, expires_in: 3600}")};
+        .body =
+            sim_yaml("{access_token: " SECRET "-federated, expires_in: %u}", world.google_s)};
 }
 
 static struct sim_reply serve_google_account(const struct dc_http_spec *r)
@@ -225,6 +227,7 @@ static void run_for_hours(unsigned hours)
 static void begin(void)
 {
     memset(&world, 0, sizeof world);
+    world.google_s = 3600;
     world.ends = sim_keep(json_object());
     sim_serve_web(serve_web);
     sim_watch_calls(check_call);
@@ -422,6 +425,80 @@ static void logs_in_at_google(void)
     assert_string_equal(world.last, "Authorization: Bearer " SECRET "-own");
 }
 
+/* --- Folders --- */
+
+static void check_folder_call(const struct sim_call *call)
+{
+    const Decant__V1alpha1__StartFillRequest *fill =
+        strcmp(call->method, "StartFill") == 0 ? (const void *)call->request : NULL;
+    const Decant__V1alpha1__ProbeSourceRequest *probe =
+        strcmp(call->method, "ProbeSource") == 0 ? (const void *)call->request : NULL;
+
+    if (!fill && !probe)
+        return;
+    const Decant__V1alpha1__Files *files = (fill ? fill->source : probe->source)->files;
+    for (size_t i = 0; i < files->n_folders; i++) {
+        const char *name = files->folders[i]->name;
+        const Decant__V1alpha1__HttpSource *http = files->folders[i]->source->http;
+        const bool is_s3 = strcmp(name, "s3") == 0;
+
+        assert_string_equal(http->user, is_s3 ? "ID" : "");
+        if (strcmp(name, "public") == 0) {
+            assert_true(http->n_headers == 0 && !http->password[0] && !http->login_expires);
+            continue;
+        }
+        assert_int_equal(http->n_headers, 1);
+        assert_non_null(strstr(http->headers[0], is_s3 ? "x-amz-security-token: " SECRET
+                                                       : "Bearer " SECRET "-federated"));
+        if (fill)
+            assert_true(dc_json_put(world.ends, name, json_integer(http->login_expires)));
+    }
+}
+
+static const json_t *import_folders(const char *name, const char *last)
+{
+    return sim_create("{kind: Import, metadata: {namespace: app, name: %s}, spec: "
+                      "{contentType: files, folders: ["
+                      "{name: s3, s3: {url: '" STORE "/data/a/', serviceAccountName: reader}}, "
+                      "{name: public, s3: {url: '" STORE "/data/b/'}}, {name: last, %s}]}}",
+                      name, last);
+}
+
+/* The login that ends first says when. */
+static void renews_each_folder(void)
+{
+    prepare();
+    sim_watch_calls(check_folder_call);
+    world.google_s = 1200;
+    sim_source("blank")->fill_ms = 2 * SIM_HOUR; /* the agent's double takes folders for that */
+    const json_t *claim = create_claim(
+        "all", import_folders("all", "gcs: {url: 'gs://data/c/', serviceAccountName: reader}"),
+        "");
+
+    sim_await(is_filling(claim));
+    run_for_hours(1);
+    assert_int_equal(json_object_size(world.ends), 2);
+    sim_within(2 * SIM_HOUR, is_bound(claim));
+    assert_int_equal(sim_source("blank")->fills, 1);
+}
+
+static void lends_no_login_to_another_folder(void)
+{
+    prepare();
+    const json_t *store = import_folders(
+        "store", "s3: {url: 'https://s3.example.net/data/c/', serviceAccountName: reader}");
+    const json_t *account =
+        import_folders("account", "s3: {url: '" STORE "/data/c/', serviceAccountName: other}");
+
+    sim_await(says(sim_latest(store),
+                   "spec.folders[2]: ServiceAccount reader cannot log in: no token service"));
+    sim_await(says(sim_latest(account),
+                   "spec.folders[2]: ServiceAccount other cannot log in: it does not exist"));
+    assert_int_equal(sim_probes_on("node-1") + sim_probes_on("node-2"), 0);
+}
+
+/* --- Tokens --- */
+
 static int ask_for_token(const char *spec)
 {
     return sim_send(&(struct sim_request){.user = SIM_CONTROLLER,
@@ -530,6 +607,8 @@ static const struct sim_scenario scenarios[] = {
     {CLAIMS(trusts_the_named_ca, with_ca, 1)},
     {CLAIMS(passes_a_silent_service, with_agents, 1)},
     {CLAIMS(logs_in_at_google, with_agents, 3)},
+    {CLAIMS(renews_each_folder, with_agents, 12)},
+    {CLAIMS(lends_no_login_to_another_folder, with_agents, 1)},
     {CLAIMS(gets_no_token_for_the_api, with_agents, 1)},
     {EXPORTS(renews_a_push, 3)},
     {EXPORTS(backs_up_and_drills, 2)},

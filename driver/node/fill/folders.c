@@ -30,16 +30,37 @@ void dc_folders_done(struct dc_folders *f)
 
 /* --- Probing --- */
 
+/* The login in the message may have ended while the fill waited, and a confined probe is sent no other. */
+static void probe_with_present_login(struct dc_agent *agent, struct dc_probe_run *p)
+{
+    DC_AUTO(dc_login_done) struct dc_login login = {0};
+    const struct dc_source_spec given = p->spec;
+
+    if (dc_temporary_login_get(given.login, &login, &p->err) != 0)
+        return;
+    const char *const headers[] = {login.header, NULL};
+    if (login.header) {
+        p->spec.user = login.user;
+        p->spec.password = login.password;
+        p->spec.headers = headers;
+    }
+    dc_probe_run(agent, p);
+    dc_login_explain(login.expires_s, &p->err);
+    p->spec = given;
+}
+
 static int probe_folder(struct dc_folder *folder, struct dc_agent *agent,
-                        const Decant__V1alpha1__Source *source, struct dc_probe_run *p)
+                        const Decant__V1alpha1__Source *source,
+                        struct dc_temporary_login *login, struct dc_probe_run *p)
 {
     if (dc_request_source(source, DECANT__V1ALPHA1__CONTENT_TYPE__FILES, &folder->source,
                           &folder->lists, &p->err) != 0)
         return -1;
     dc_address_policy_apply(&agent->policy, &folder->source);
     folder->source.probe_bytes = p->spec.probe_bytes;
+    folder->source.login = login;
     p->spec = folder->source;
-    dc_probe_run(agent, p);
+    probe_with_present_login(agent, p);
     if (p->cancelled)
         return dc_fail(&p->err, DC_CANCELLED, 0, "the inspection of the source was cancelled");
     (void)snprintf(folder->validator, sizeof folder->validator, "%.159s", p->info.validator);
@@ -55,12 +76,13 @@ void dc_folders_probe(struct dc_folders *f, struct dc_agent *agent,
 
     while (f->n < files->n_folders) {
         const Decant__V1alpha1__Folder *from = files->folders[f->n];
+        struct dc_temporary_login *login = f->logins ? f->logins[f->n] : NULL;
         struct dc_folder *folder = &f->item[f->n++];
         struct dc_probe_run one = {.is_stopped = p->is_stopped, .arg = p->arg};
 
         one.spec.probe_bytes = p->spec.probe_bytes;
         folder->name = from->name;
-        if (probe_folder(folder, agent, from->source, &one) != 0) {
+        if (probe_folder(folder, agent, from->source, login, &one) != 0) {
             p->cancelled = one.cancelled;
             p->err = one.err;
             (void)dc_wrap(&p->err, "folder %s", folder->name);
@@ -208,8 +230,12 @@ int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, int v
          save_record(f, fill, volume, err) != 0))
         return -1;
     while (f->done < f->n) {
-        if (fill_folder(&f->item[f->done], *spec, volume, engine, err) != 0)
-            return dc_wrap(err, "folder %s", f->item[f->done].name);
+        const struct dc_folder *folder = &f->item[f->done];
+
+        if (fill_folder(folder, *spec, volume, engine, err) != 0) {
+            dc_temporary_login_explain(folder->source.login, err);
+            return dc_wrap(err, "folder %s", folder->name);
+        }
         f->done++;
         f->past.files_done += f->last.files;
         f->past.durable += f->last.image;

@@ -11,8 +11,10 @@
 #include "node/fill/run_probe.h"
 #include "proto/decant.pb-c.h"
 
-/* Begins as zero. */
+/* Begins as zero, except for logins. */
 struct dc_folders {
+    /* The job's, one for each folder, or NULL for it. NULL: those in the message are used. */
+    struct dc_temporary_login *const *logins;
     struct dc_folder {
         const char *name;
         struct dc_source_spec source; /* borrows from the message */

@@ -35,7 +35,7 @@ static int fill_folders(const struct dc_files_run *r, const struct dc_fill_spec 
     struct dc_probe_run probe = {.is_stopped = is_cancelled, .arg = r->job};
     struct dc_fill_progress all = {.state = DC_FILL_ENDED};
 
-    *r->folders = (struct dc_folders){0};
+    *r->folders = (struct dc_folders){.logins = &r->job->login[1]};
     dc_folders_probe(r->folders, r->agent, r->files, &probe);
     *err = probe.err;
     if (err->kind == DC_OK && dc_folders_fill(r->folders, spec, lock, &r->engine, err) == 0) {

@@ -95,7 +95,8 @@ __attribute__((noinline)) static void unref(struct dc_job *job)
         return;
     free(job->content);
     free(job->labels);
-    dc_temporary_login_free(job->login);
+    for (size_t i = 0; i < DC_LOGINS_MAX; i++)
+        dc_temporary_login_free(job->login[i]);
     free(job);
 }
 
@@ -511,7 +512,8 @@ bool dc_table_over(struct dc_table *t)
 
 static void end_job(struct dc_table *t, struct dc_job *job, const struct dc_err *err)
 {
-    dc_temporary_login_close(job->login);
+    for (size_t i = 0; i < DC_LOGINS_MAX; i++)
+        dc_temporary_login_close(job->login[i]);
     t->n_running -= job->turn;
     t->n_waiting -= job->status.waiting;
     job->turn = job->wants_turn = job->parked = job->status.waiting = false;

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/digest.h"
+#include "base/folder_name.h"
 #include "base/thread.h"
 #include "base/volume_content.h"
 #include "decant/fill.h"
@@ -94,7 +95,7 @@ struct dc_job {
     char *labels; /* FillStatus.labels: its thread's until it has SUCCEEDED; owned; NULL */
     bool upload;  /* takes what people send */
     bool later;   /* ... and has no volume: it waits for them and never runs             */
-    struct dc_temporary_login *login; /* owned, and empty once it has ended; NULL: none */
+    struct dc_temporary_login *login[DC_LOGINS_MAX]; /* owned, emptied at its end; NULL: none */
 
     /* Under the table's lock. */
     struct dc_job_status status;

@@ -96,6 +96,15 @@ static int accept_job(struct dc_agent *agent, struct dc_job *fresh, struct dc_re
     return reply_status(agent, fresh, reply, err);
 }
 
+static int set_logins(struct dc_job *job, const struct dc_request *req, struct dc_err *err)
+{
+    for (size_t i = 0; i < DC_LOGINS_MAX; i++)
+        if (job->login[i] && req->login[i].header &&
+            dc_temporary_login_set(job->login[i], &req->login[i], err) != 0)
+            return -1;
+    return 0;
+}
+
 /* Takes req, also on failure. */
 static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_job *fresh,
                      struct dc_request *req, ProtobufCMessage *reply, struct dc_err *err)
@@ -116,8 +125,8 @@ static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
     }
     if (answer == DC_ADMIT_NEW)
         return accept_job(agent, fresh, req, reply, err);
-    if (answer == DC_ADMIT_KNOWN && other->login && req->login.header)
-        rc = dc_temporary_login_set(other->login, &req->login, err);
+    if (answer == DC_ADMIT_KNOWN)
+        rc = set_logins(other, req, err);
     dc_request_free(req);
     if (answer == DC_ADMIT_FAIL)
         return -1;
@@ -237,13 +246,17 @@ static int record_of(const struct dc_agent *agent, const struct dc_request *req,
     return dc_csi_paths(agent->kubelet_dir, volume, req->id, &ret->paths, err);
 }
 
-static int keep_login(struct dc_job *job, struct dc_request *req, struct dc_err *err)
+static int keep_logins(struct dc_job *job, struct dc_request *req, struct dc_err *err)
 {
-    if (!req->login.header)
-        return 0;
-    job->login = req->source.login = req->destination.login = dc_temporary_login_new();
-    return job->login ? dc_temporary_login_set(job->login, &req->login, err)
-                      : dc_fail(err, DC_NO_MEMORY, 0, "login");
+    for (size_t i = 0; i < DC_LOGINS_MAX; i++) {
+        if (!req->login[i].header)
+            continue;
+        job->login[i] = dc_temporary_login_new();
+        if (!job->login[i])
+            return dc_fail(err, DC_NO_MEMORY, 0, "login");
+    }
+    req->source.login = req->destination.login = job->login[0];
+    return set_logins(job, req, err);
 }
 
 /* Takes req, also on failure. */
@@ -254,7 +267,7 @@ static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
     struct dc_job *fresh =
         record_of(agent, req, &record, err) == 0 ? dc_job_new(&record) : NULL;
 
-    if (!fresh || keep_login(fresh, req, err) != 0) {
+    if (!fresh || keep_logins(fresh, req, err) != 0) {
         dc_job_unref(agent->table, fresh);
         dc_request_free(req);
         return err->kind != DC_OK ? -1 : dc_fail(err, DC_NO_MEMORY, 0, "fill");

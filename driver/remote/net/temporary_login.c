@@ -133,16 +133,13 @@ void dc_temporary_login_close(struct dc_temporary_login *t)
     (void)pthread_mutex_unlock(&t->lock);
 }
 
-void dc_temporary_login_explain(struct dc_temporary_login *t, struct dc_err *err)
+void dc_login_explain(int64_t expires_s, struct dc_err *err)
 {
     const int status = dc_err_http_status(err);
     char when[DC_RFC3339_SIZE];
 
-    if (!t || (status != 400 && status != 401 && status != 403))
+    if (status != 400 && status != 401 && status != 403)
         return;
-    (void)pthread_mutex_lock(&t->lock);
-    const int64_t expires_s = t->login.expires_s;
-    (void)pthread_mutex_unlock(&t->lock);
     if (expires_s <= 0 || dc_clock_wall_ms() / 1000 + SPARE_S < expires_s)
         return;
     dc_clock_rfc3339(expires_s * 1000, false, when);
@@ -151,4 +148,14 @@ void dc_temporary_login_explain(struct dc_temporary_login *t, struct dc_err *err
                        "the store answers %d to a temporary login that ends at %s and was not "
                        "renewed in time; the next try has a new one",
                        status, when);
+}
+
+void dc_temporary_login_explain(struct dc_temporary_login *t, struct dc_err *err)
+{
+    if (!t)
+        return;
+    (void)pthread_mutex_lock(&t->lock);
+    const int64_t expires_s = t->login.expires_s;
+    (void)pthread_mutex_unlock(&t->lock);
+    dc_login_explain(expires_s, err);
 }

@@ -45,3 +45,5 @@ void dc_temporary_login_close(struct dc_temporary_login *t);
  * *err becomes an error that passes. NULL is allowed.
  */
 void dc_temporary_login_explain(struct dc_temporary_login *t, struct dc_err *err);
+/* The same for a copy that ends then; 0: it is not temporary. */
+void dc_login_explain(int64_t expires_s, struct dc_err *err);

@@ -253,7 +253,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
     size_t n = dc_observation_needs(view, s, needs);
     n = dc_volume_needs(volume, false, needs, n);
     n = dc_volume_needs(o->hidden.worker ? NULL : s->copied, true, needs, n);
-    if (!spec || (n == 0 && !dc_source_account(spec)))
+    if (!spec || (n == 0 && !dc_source_has_account(spec)))
         o->secrets.state = DC_SECRETS_READY;
     o->probe = (struct dc_obs_probe){
         .state = e->probe.state,

@@ -172,7 +172,7 @@ static int unpublish(void *service, struct dc_rpc_call *call, const ProtobufCMes
 
     (void)call, (void)reply, (void)err;
     snprintf(file, sizeof file, "%s/disk.img", req->target_path);
-    (void)rename(file, p->kept);
+    (void)rename(p->has_tree ? req->target_path : file, p->kept);
     (void)remove(req->target_path);
     mark(&p->are_published, req->volume_id, false, &p->published);
     p->unpublishes++;

@@ -85,6 +85,8 @@ static void related_objects(void **state)
          "secrets n/s, configmaps n/m, secrets n/h1, secrets n/h2"},
         {OBJECT(OURS, "Import", "i", "'folders':[{'name':'a','s3':{'secretRef':'s'}}]"),
          "secrets n/s"},
+        {OBJECT(OURS, "Import", "i", "'folders':[{'gcs':{'serviceAccountName':'a'}}]"),
+         "serviceaccounts n/a"},
         {OBJECT(OURS, "Import", "i", "'blank':{}"), ""},
         {OBJECT(OURS, "Clone", "k", "'source':{'kind':'PersistentVolumeClaim','name':'g'}"),
          "persistentvolumeclaims n/g"},
