@@ -120,7 +120,7 @@ spec:
         .name(variables.source.pvc.name).check("create").allowed()
       messageExpression: >-
         "insufficient permissions in clone source namespace " + variables.sourceNamespace + ": ServiceAccount " +
-        variables.account + " needs the right to create datavolumes/source of cdi.kubevirt.io there"
+        variables.account + " needs permission to create datavolumes/source of cdi.kubevirt.io there"
       message: insufficient permissions in clone source namespace
       reason: Forbidden
 ---

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 BETTER = {
     r"rights|(?:the|no) right to": "permission, or RBAC",
     r"alerts? rings?|rings when": "fires",
-    r"behind the end|one behind the other": "after, or past",
+    r"behind (?:the |its )?(?:end|URL)|one behind the other": "after, or past",
     r"anew": "again",
 }
 WORDS = re.compile("|".join(rf"\b({words})\b" for words in BETTER), re.I)

@@ -198,7 +198,7 @@ static int read_header(struct dc_age_reader *r, struct dc_err *err)
 int dc_age_reader_add(struct dc_age_reader *r, size_t len, struct dc_err *err)
 {
     if (r->has_all)
-        return dc_fail(err, DC_CORRUPT, 0, "the encrypted file has bytes behind its end");
+        return dc_fail(err, DC_CORRUPT, 0, "the encrypted file has bytes after its end");
     r->have += len;
     if (r->payload.start == 0)
         return read_header(r, err);

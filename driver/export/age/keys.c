@@ -164,7 +164,7 @@ int dc_age_keys_read(const char *path, char **ret, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, sys, "read the key %s", path);
     if (len > DC_AGE_KEYS_TEXT || strlen(text) != len)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s is no text of up to 64 KiB; expected what age-keygen writes", path);
+                       "%s is not text of up to 64 KiB; expected what age-keygen writes", path);
     if (dc_age_keys_check(text, err) != 0)
         return dc_wrap(err, "%s", path);
     *ret = dc_steal(text);

@@ -92,7 +92,7 @@ int dc_lock_read(struct dc_bucket *b, const char *version, struct dc_object_lock
     const char *text = dc_call_text(&c.call);
     if (dc_xml_text(text, NULL, "RetainUntilDate", date, sizeof date) && date[0] &&
         !dc_clock_parse(date, &until_ms))
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s is locked until \"%s\", which is no date",
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s is locked until \"%s\", which is not a date",
                        b->name, date);
     *ret = (struct dc_object_lock){.until_s = until_ms > 0 ? (until_ms + 999) / 1000 : 0,
                                    .compliance = has_element(text, "Mode", "COMPLIANCE")};

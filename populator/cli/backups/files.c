@@ -178,7 +178,7 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
                             "%.200s is a link to %.200s; name the file itself", path,
                             e->symlink);
     if (!S_ISREG(e->mode))
-        return backups_fail(&r->store, USAGE, err, "%.300s is no regular file", path);
+        return backups_fail(&r->store, USAGE, err, "%.300s is not a regular file", path);
     r->found = SAVED;
     if (dc_tar_entries_save(tar, r->fd, err) != 0)
         return -1;

@@ -47,7 +47,7 @@ static int refuse_backup(struct recover *r, struct dc_err *err)
                        hint, good ? good : "");
     return backups_fail(
         &r->store, WRONG, err,
-        "the latest backup, %s, lacks %s; name the one to recover behind the URL%s%s", b->name,
+        "the latest backup, %s, lacks %s; name the one to recover after the URL%s%s", b->name,
         backups_join_names(b->missing, names, sizeof names), hint, good ? good : "");
 }
 

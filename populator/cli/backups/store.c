@@ -227,7 +227,7 @@ int backups_check_one_schedule(struct backups_store *store, struct dc_err *err)
         if (len != dc_backup_schedule_len(first) || strncmp(first, b->name, len) != 0)
             return backups_fail(store, USAGE, err,
                                 "this URL has backups of different schedules, such as %s and "
-                                "%s; name one behind the URL",
+                                "%s; name one after the URL",
                                 first, b->name);
     }
     return 0;
