@@ -269,7 +269,7 @@ spec:
                   description: >-
                     Of a WorkloadSnapshot with a destination: what the manifests have beside the workload. The Services
                     that select its pods; the ServiceAccounts, ConfigMaps and Secrets that it names; the schedule,
-                    suspended, and its VolumeExport. Whoever adds a word has to be allowed to read these. It can be changed.
+                    suspended, and its VolumeExport. To add a value, you need permission to read these. It can be changed.
                 drill:
                   type: object
                   required: [schedule]
