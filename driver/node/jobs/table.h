@@ -241,10 +241,7 @@ void dc_job_awaited(struct dc_table *t, struct dc_job *job);
 /* The generations of a fill that were seen and cancelled. */
 void dc_table_remember(struct dc_table *t, const char *fill_id, int64_t seen,
                        int64_t cancelled);
-/*
- * A fill that was not released. It had ended as `ended` says; with NULL it ran, and is
- * shown as RESTARTED: a StartFill of the same generation goes on with it.
- */
+/* A fill that was not released. ended NULL: it ran, is shown as RESTARTED, and a StartFill of the same generation resumes it. */
 void dc_table_restore(struct dc_table *t, struct dc_job *fresh,
                       const struct dc_job_status *ended);
 /* A job that is still attached: it is in the way of its fill and of its volume until it ends. */
