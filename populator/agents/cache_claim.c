@@ -9,6 +9,7 @@
 
 #include "agents/nodes.h"
 #include "agents/pods.h"
+#include "agents/token_services.h"
 #include "base/digest.h"
 #include "base/num.h"
 #include "runtime/claim_data.h"
@@ -61,10 +62,32 @@ static bool hash_json(json_t *stolen, char ret[DC_CACHE_HASH_SIZE])
     return true;
 }
 
+/*
+ * A probe of files only lists them, which hubs and buckets may allow to a login that cannot read them. In a registry, one permission
+ * covers manifest and layers.
+ */
+static bool may_list_without_reading(const json_t *source)
+{
+    return dc_source_account(source) || dc_json_at(source, "huggingFace.secretRef") ||
+           dc_json_at(source, "s3.secretRef") || dc_json_at(source, "gcs.secretRef");
+}
+
+static bool has_guarded_files(const json_t *spec)
+{
+    const json_t *folder;
+    size_t i;
+
+    json_array_foreach (json_object_get(spec, "folders"), i, folder)
+        if (may_list_without_reading(folder))
+            return true;
+    return dc_json_text_is(spec, "contentType", "files") && may_list_without_reading(spec);
+}
+
 /* A header that nobody sees may choose another file under the same URL. */
 bool dc_cache_is_shared(const json_t *source, const struct dc_opt_list *namespaces)
 {
     if (!dc_json_text_is(source, "kind", "Import") ||
+        has_guarded_files(json_object_get(source, "spec")) ||
         json_array_size(dc_json_at(source, "spec.http.secretExtraHeaders")) > 0)
         return false;
     for (size_t i = 0; namespaces && i < namespaces->n; i++)
