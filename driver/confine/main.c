@@ -7,6 +7,6 @@
 int main(int argc, char **argv)
 {
     dc_confined_main(argc, argv);
-    (void)fputs("decant-confined is started by decant-node, and is no command\n", stderr);
+    (void)fputs("decant-confined is started by decant-node, and is not a command\n", stderr);
     return 2;
 }

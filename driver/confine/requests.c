@@ -114,7 +114,7 @@ static char *locate_sibling(const struct confine_requests *r, const char *name,
     if (source->kind == DC_SOURCE_FILE && r->source_path && name[0] && name[0] != '.' &&
         !strchr(name, '/'))
         return source_sibling_locate(source, name, err);
-    (void)dc_fail(err, DC_DENIED, 0, "%s is no file beside the source", name);
+    (void)dc_fail(err, DC_DENIED, 0, "%s is not a file beside the source", name);
     return NULL;
 }
 
