@@ -34,3 +34,8 @@ add_test(NAME pipeline/cli-agent-store
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/agent-store $<TARGET_FILE:decant> $<TARGET_FILE:agent_store>)
 set_tests_properties(pipeline/cli-agent-store PROPERTIES LABELS pipeline TIMEOUT 900
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
+
+# Only without a sanitizer can it search all of the child's memory.
+if(NOT DECANT_SANITIZE)
+    set_tests_properties(pipeline/cli-confinement PROPERTIES LABELS "pipeline;plain")
+endif()

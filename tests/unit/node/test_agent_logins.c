@@ -149,10 +149,10 @@ static void only_an_ended_login_is_tried_again(void **state)
 #define N_FOLDERS 3
 #define LISTING                                                                                \
     "<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>d/a</Key><Size>3</Size>" \
-    "<ETag>\"v-1\"</ETag></Contents></ListBucketResult>"
+    "<ETag>\"v1\"</ETag></Contents></ListBucketResult>"
 
 static const struct t_reply listing = {.body = LISTING, .len = sizeof LISTING - 1},
-                            file = {.body = "abc", .len = 3, .etag = "\"v-1\""};
+                            file = {.body = "abc", .len = 3, .etag = "\"v1\""};
 
 struct folder_message {
     Decant__V1alpha1__Folder folder;
