@@ -186,7 +186,7 @@ static uint64_t find_complete(const struct download *d, const struct open_file *
     return first;
 }
 
-/* The MD5 of the list gives way only to the long CRC, which takes a tenth of the time and needs no order. */
+/* The MD5 of the list gives way only to the long CRC, which is much faster and needs no order. */
 static void settle_digest(struct open_file *f)
 {
     if (!f->digest[0] || dc_starts_with(f->stored.digest, "crc64nvme:"))
