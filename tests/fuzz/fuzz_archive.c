@@ -1,36 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * fuzz/fuzz_archive.c - tar archives, unpacked for real into DIR/in, where DIR is empty but for
- * that: nothing may ever appear beside it. The first byte chooses pieces and ways.
- */
-#include <dirent.h>
-#include <ftw.h>
-#include <limits.h>
+/* fuzz/fuzz_archive.c - tar archives, unpacked for real: nothing may appear outside the target. The first byte chooses pieces and options. */
 #include <poll.h>
-#include <stdio.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "archive/untar_sink.h"
 #include "base/num.h"
 #include "fuzz/fuzz.h"
-
-int __wrap_syncfs(int fd);
-
-/* What is thrown away at once need not be on a disk. */
-int __wrap_syncfs(int fd)
-{
-    (void)fd;
-    return 0;
-}
-
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-    (void)st;
-    (void)type;
-    (void)ftw;
-    return remove(path);
-}
+#include "fuzz/scratch_dir.h"
 
 static void wait_for(struct dc_sink *k)
 {
@@ -75,22 +50,6 @@ static void settle(struct dc_sink *k, struct dc_err *err)
         wait_for(k);
 }
 
-/* DIR holds "in" and nothing else, and "in" holds no file that its limits forbid. */
-static void nothing_beside(const char *dir)
-{
-    DIR *d = opendir(dir);
-    unsigned n = 0;
-
-    assert(d);
-    for (struct dirent *e = readdir(d); e; e = readdir(d)) {
-        n++;
-        assert(strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
-               strcmp(e->d_name, "in") == 0);
-    }
-    assert(n == 3);
-    (void)closedir(d);
-}
-
 /* As a layer of an image. */
 static int take_entry(void *arg, struct dc_layer_entry *e, struct dc_err *err)
 {
@@ -104,8 +63,7 @@ static int take_entry(void *arg, struct dc_layer_entry *e, struct dc_err *err)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const size_t pieces[] = {SIZE_MAX, 61, 511, 512};
-    const char *tmp = getenv("TMPDIR");
-    char dir[PATH_MAX - 4], in[PATH_MAX];
+    struct scratch_dir dir;
     unsigned choice = fuzz_choice(&data, &size);
     struct dc_archive_options options;
     struct dc_sink *k = NULL;
@@ -117,15 +75,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     options.max_entries = 100;
     options.owners = options.owners && (choice & 4);
     options.choose = choice & 8 ? take_entry : NULL;
-    (void)snprintf(dir, sizeof dir, "%s/fuzz-archive.XXXXXX", tmp ? tmp : "/tmp");
-    assert(mkdtemp(dir));
-    (void)snprintf(in, sizeof in, "%s/in", dir);
-    assert(mkdir(in, 0700) == 0);
-    assert(dc_sink_archive_open(in, &options, &k, &err) == 0);
+    scratch_dir_make(&dir);
+    assert(dc_sink_archive_open(dir.path, &options, &k, &err) == 0);
     if (feed(k, data, size, pieces[choice % 4], &err) == 0)
         settle(k, &err);
     dc_sink_close(k);
-    nothing_beside(dir);
-    (void)nftw(dir, remove_one, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    scratch_dir_remove(&dir);
     return 0;
 }

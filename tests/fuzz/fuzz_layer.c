@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_layer.c - a layer of an image: its entries, in pieces of a size that the first byte says. */
+#include "files/single_file.h"
 #include "fuzz/fuzz.h"
 #include "source/disk_search.h"
 
@@ -40,6 +41,17 @@ static struct result read_layer(const uint8_t *data, size_t size, size_t step)
     return r;
 }
 
+/* The file is later read as a range of the layer. */
+static void find_single_file(const uint8_t *data, size_t size)
+{
+    struct single_file f;
+
+    if (single_file_find((const char *)data, size, size, &f))
+        assert(f.path[0] && f.frame.head_len <= SINGLE_HEAD_MAX &&
+               f.frame.tail_len <= SINGLE_TAIL_MAX &&
+               f.frame.head_len + f.size + f.frame.tail_len == size);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size == 0)
@@ -49,5 +61,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     assert(whole.kind == pieces.kind && whole.entries == pieces.entries);
     assert(strcmp(whole.found, pieces.found) == 0);
+    find_single_file(data + 1, size - 1);
     return 0;
 }

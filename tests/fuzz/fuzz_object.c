@@ -75,12 +75,12 @@ static void read_login(const char *text, enum dc_exchange_step step, int status)
 }
 
 /* What a server says of its region becomes a part of a host's name at Amazon's. */
-static void read_url(const char *text)
+static void read_url(const char *text, bool is_folder)
 {
     struct dc_object_url u = {0};
     struct dc_err err = {0};
 
-    if (dc_object_url_parse(text, &u, &err) != 0) {
+    if ((is_folder ? dc_folder_url_parse : dc_object_url_parse)(text, &u, &err) != 0) {
         assert(err.kind == DC_BAD_INPUT);
         return;
     }
@@ -106,7 +106,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         read_login(text, (enum dc_exchange_step)step, 200);
         read_login(text, (enum dc_exchange_step)step, 400);
     }
-    read_url(text);
+    read_url(text, false);
+    read_url(text, true);
     free(text);
     return 0;
 }
