@@ -255,11 +255,11 @@ static void on_file_head(void *arg, const struct dc_http_head *head)
 {
     struct open_file *f = ((struct connection *)arg)->file;
 
-    if (!f || f->has_jobs || !head->etag_is_opaque || f->version[0] != '"')
+    if (!f || f->has_jobs || f->version[0] != '"')
         return;
-    f->digest[0] = '\0';
-    if (f->stored.state == CHECKSUM_UNASKED)
-        f->stored.state = CHECKSUM_ASKING;
+    if (head->etag_is_opaque)
+        f->digest[0] = '\0';
+    s3_checksum_take_head(&f->stored, &f->out.entry, head);
 }
 
 static struct file_gap take_range(struct open_file *f, uint64_t limit)

@@ -55,6 +55,30 @@ static void on_object_head(void *arg, const struct dc_http_head *head)
         s->parts.n = (unsigned)n;
 }
 
+static bool has_all_bytes(const struct file_entry *e, const struct dc_http_head *head)
+{
+    return head->status == 200 ||
+           (head->has_range && head->range_first == 0 && head->range_last + 1 == e->size);
+}
+
+/* An answer to HEAD has no text: only a GET that is served tells a login that had just ended from a store that refuses. */
+void s3_checksum_take_head(struct s3_checksum *s, const struct file_entry *e,
+                           const struct dc_http_head *head)
+{
+    if (s->state == CHECKSUM_REFUSED) {
+        s->state = CHECKSUM_ASKING;
+        s->is_second_try = true;
+    }
+    if (s->state != CHECKSUM_UNASKED)
+        return;
+    if (has_all_bytes(e, head) && head->checksum && !strchr(head->checksum, '-'))
+        on_object_head(s, head);
+    if (s->digest[0])
+        s->state = CHECKSUM_ANSWERED;
+    else if (head->etag_is_opaque)
+        s->state = CHECKSUM_ASKING;
+}
+
 static void on_part_head(void *arg, const struct dc_http_head *head)
 {
     ((struct s3_checksum *)arg)->part_bytes = head->content_length;
@@ -138,9 +162,10 @@ enum dc_pull s3_checksum_step(struct s3_checksum *s, struct lister *l,
             continue;
         if (!can_do_without(s, err))
             return DC_PULL_FAIL;
+        const bool may_pass = got == DC_PULL_FAIL && !s->is_second_try;
         dc_err_clear(err);
         s3_checksum_done(s);
-        s->state = CHECKSUM_ANSWERED;
+        s->state = may_pass ? CHECKSUM_REFUSED : CHECKSUM_ANSWERED;
     }
     return DC_PULL_END;
 }

@@ -578,7 +578,9 @@ int source_http_ask(struct source_http *s, struct dc_err *err)
         range_text(s, range);
         plain[n++] = range;
     }
-    if (s->options.only_head)
+    if (s->options.only_head ||
+        (s->object && source_object_asks_checksum(
+                          s->object, s->options.on_head && s->got == 0 && s->to == s->total)))
         plain[n++] = SOURCE_ASK_CHECKSUM;
     if (http_vouched(s)) {
         bool match = s->object && http_validator(s)[0] == '"';

@@ -157,8 +157,22 @@ void source_object_served(const struct source_object *o)
 {
     struct dc_bucket_session *session = dc_bucket_session(o->http);
 
-    if (session)
-        session->served = true;
+    if (!session)
+        return;
+    session->served = true;
+    session->refuses_checksums |= o->get == GET_AGAIN_PLAIN;
+}
+
+bool source_object_asks_checksum(struct source_object *o, bool is_wanted)
+{
+    const struct dc_bucket_session *session = dc_bucket_session(o->http);
+
+    if (o->get != GET_AGAIN_PLAIN)
+        o->get =
+            is_wanted && o->url.store == DC_STORE_S3 && session && !session->refuses_checksums
+                ? GET_WITH_CHECKSUM
+                : GET_PLAIN;
+    return o->get == GET_WITH_CHECKSUM;
 }
 
 bool source_object_needs_login(const struct source_object *o)
@@ -255,6 +269,12 @@ bool source_object_explain(struct source_object *o, const char *name, struct dc_
 
     if (has_expired(o) || source_object_moved(o))
         return true;
+    /* To a header that they do not know, Backblaze B2 answers 400 and Cloudflare R2 501. */
+    if (o->get == GET_WITH_CHECKSUM && (o->status == 400 || o->status == 501)) {
+        o->get = GET_AGAIN_PLAIN;
+        return true;
+    }
+    o->get = GET_PLAIN;
     dc_refusal_parse(o->refusal.data ? o->refusal.data : "", &why);
     dc_refusal_explain(&why, name, o->login || o->has_bearer, err);
     return false;

@@ -31,6 +31,7 @@ struct source_object {
     void (*look_done)(void *arg);
     void *look_arg;
     bool looked;
+    enum { GET_PLAIN, GET_WITH_CHECKSUM, GET_AGAIN_PLAIN } get; /* its last request */
     char digest[DC_DIGEST_TEXT]; /* checksum of the object from the store; "": unknown */
 };
 
@@ -47,6 +48,8 @@ void source_object_stop(struct source_object *o);
 void source_object_served(const struct source_object *o);
 /* Whether a token is needed first: see dc_google_login_start(). */
 bool source_object_needs_login(const struct source_object *o);
+/* Whether the next GET is to have SOURCE_ASK_CHECKSUM. Before each request. is_wanted: it is for all bytes, and somebody reads its head. */
+bool source_object_asks_checksum(struct source_object *o, bool is_wanted);
 /* Add to ask what the store needs: URL, signature or token. Before each request. */
 int source_object_ask(struct source_object *o, struct dc_http_spec *ask, struct dc_err *err);
 /* Whether this is an error response, whose body is read for the reason. */
@@ -56,8 +59,8 @@ enum dc_http_take source_object_read_refusal(struct source_object *o, const void
 /* Whether the error response has named another region, where the next request goes. */
 bool source_object_moved(struct source_object *o);
 /*
- * Once the error response is complete. True: send the request again at once, because the bucket is in another region
- * or the token has expired. False: *err has the reason.
+ * Once the error response is complete. True: send the request again at once, because the bucket is in another region,
+ * the token has expired, or the store may not know checksums. False: *err has the reason.
  */
 bool source_object_explain(struct source_object *o, const char *name, struct dc_err *err);
 

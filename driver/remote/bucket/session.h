@@ -15,7 +15,8 @@ struct dc_bucket_session {
     char *token;            /* bearer token; NULL: none                                   */
     uint64_t since_ms;      /* when the token was received; identifies it */
     uint64_t until_ms;
-    bool served; /* the store has accepted the token at least once */
+    bool served;            /* the store has accepted the token at least once */
+    bool refuses_checksums; /* it serves an object only if its checksum is not asked for */
 };
 
 /* NULL: out of memory. */

@@ -65,6 +65,7 @@ struct run {
     char dir[FIXTURE_DIR];
     struct dc_loop *loop;
     struct t_server *server;
+    unsigned connections; /* 0: as usual */
     bool is_google;
     struct dc_fill *fill;
     struct dc_fill_progress progress;
@@ -128,7 +129,8 @@ static void start_fill(struct run *r)
         dc_asprintf("%s+%s", r->is_google ? "gs" : "s3", t_server_url(r->server, "/bucket/"));
     const struct dc_fill_spec spec = {.source = {.kind = DC_SOURCE_FILES, .url = url},
                                       .target = DC_TARGET_DIRECTORY,
-                                      .target_path = r->dir};
+                                      .target_path = r->dir,
+                                      .connections = r->connections};
     const struct dc_fill_events events = {.progress = on_progress, .done = on_done, .arg = r};
 
     r->err = (struct dc_err){0};
@@ -328,6 +330,58 @@ static void objects_of_kms_have_a_checksum_all_the_same(void **state)
     assert_string_equal(r->progress.note, "");
 }
 
+static void small_objects_bring_their_checksum_along(void **state)
+{
+    static const char list[] = LIST(OBJECT("a", 3, OTHER_MD5));
+    const struct t_reply right = {REPLY("abc"), .etag = "\"" OTHER_MD5 "\"",
+                                  .headers =
+                                      CRC_OF_ABC "x-amz-server-side-encryption: aws:kms\r\n"};
+    const struct t_reply wrong = {REPLY("abx"), .etag = right.etag, .headers = right.headers};
+    const struct t_reply script[] = {{REPLY(list)}, wrong, {REPLY(list)}, right, {REPLY(list)}};
+    struct run *r = *state;
+
+    r->server = t_server_start(script, DC_LEN(script));
+    assert_int_equal(run_fill(r), DC_CORRUPT);
+    assert_int_equal(run_fill(r), DC_OK);
+    assert_string_equal(r->progress.note, "");
+    assert_non_null(strstr(t_server_request(r->server, 3), "x-amz-checksum-mode: ENABLED"));
+    assert_int_equal(t_server_requests(r->server), DC_LEN(script));
+}
+
+#define MD5_OF_ABC "900150983cd24fb0d6963f7d28e17f72"
+
+static void a_store_without_checksums_is_asked_once(void **state)
+{
+    static const char text[] = LIST(OBJECT("a", 3, MD5_OF_ABC) OBJECT("b", 3, MD5_OF_ABC));
+    const struct t_reply list = {REPLY(text)},
+                         file = {REPLY("abc"), .etag = "\"" MD5_OF_ABC "\""};
+    const struct t_reply wrong = {REPLY("abx"), .etag = file.etag};
+    const struct {
+        enum dc_err_kind ends;
+        size_t requests;
+        struct t_reply script[5];
+    } rows[] = {
+        {DC_OK, 5, {list, {.status = 400}, file, file, list}},
+        {DC_OK, 5, {list, {.status = 501}, file, file, list}},
+        {DC_CORRUPT, 4, {list, {.status = 400}, file, wrong}},
+        {DC_BAD_INPUT, 3, {list, {.status = 400}, {.status = 400}}},
+    };
+    struct run *r = *state;
+
+    r->connections = 1;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        r->server = t_server_start(rows[i].script, DC_LEN(rows[i].script));
+        assert_int_equal(run_fill(r), rows[i].ends);
+        assert_int_equal(t_server_requests(r->server), rows[i].requests);
+        for (size_t k = 0; k < rows[i].requests; k++)
+            assert_int_equal(strstr(t_server_request(r->server, k), "checksum-mode") != NULL,
+                             k == 1);
+        stop_server(r);
+        fixture_remove(r->dir);
+        fixture_dir(r->dir);
+    }
+}
+
 /* The object is damaged each time. It passes only where the store has no checksum to give, and that is said. */
 static void a_checksum_is_not_given_up_lightly(void **state)
 {
@@ -344,7 +398,8 @@ static void a_checksum_is_not_given_up_lightly(void **state)
         {DC_CHANGED, {list, {.etag = "\"u-2\""}}},
         {DC_CORRUPT, {list, composite, {.more_length = 2}, file, {.more_length = 1}}},
         {DC_DENIED, {list, composite, {.more_length = 2}, file, {.status = 403}}},
-        {DC_OK, {list, {.status = 403}, file, list}},
+        {DC_CORRUPT, {list, {.status = 400}, file, whole}}, /* its login had ended */
+        {DC_OK, {list, {.status = 403}, file, {.status = 403}, list}},
         {DC_OK, {list, {IN_PARTS, .headers = CRC_OF_ABC}, file, list}},
         {DC_OK, {list, {IN_PARTS, .headers = "x-amz-checksum-other: AAAA-2\r\n"}, file, list}},
         {DC_OK, {list, composite, {.more_length = 3}, {.more_length = 3}, file, list}},
@@ -445,6 +500,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(deleted_files_are_noticed, begin_test, end_test),
         cmocka_unit_test_setup_teardown(etags_of_kms_are_no_md5, begin_test, end_test),
         cmocka_unit_test_setup_teardown(objects_of_kms_have_a_checksum_all_the_same, begin_test,
+                                        end_test),
+        cmocka_unit_test_setup_teardown(small_objects_bring_their_checksum_along, begin_test,
+                                        end_test),
+        cmocka_unit_test_setup_teardown(a_store_without_checksums_is_asked_once, begin_test,
                                         end_test),
         cmocka_unit_test_setup_teardown(a_checksum_is_not_given_up_lightly, begin_test,
                                         end_test),
