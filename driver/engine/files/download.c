@@ -401,6 +401,8 @@ bool download_stop(struct download *d)
         close_source(&d->connections[i]);
         rests = rests && !d->connections[i].writes;
     }
+    if (rests)
+        file_writer_rest(&d->writer);
     return rests;
 }
 

@@ -13,9 +13,6 @@
 #include "base/num.h"
 #include "base/text.h"
 
-/* Pages are dropped so many at once, and so far behind: as a rule, a checkpoint has written them by then. */
-#define DROP_BEHIND (32 * DC_MIB)
-
 mode_t file_meta_mode(const struct file_meta *m, bool is_executable)
 {
     return m->file_mode | (is_executable ? (m->file_mode & 0444) >> 2 : 0);
@@ -151,7 +148,7 @@ static void join_backlog(struct file_writer *w, const struct write_job *job)
     md5_backlog_join(&w->backlog, &f->md5);
 }
 
-static int finish_file(const struct file_writer *w, struct write_job *job, struct dc_err *err)
+static int finish_file(struct file_writer *w, struct write_job *job, struct dc_err *err)
 {
     struct written_file *f = job->file;
     const mode_t mode = file_meta_mode(w->meta, f->frame && f->frame->is_executable);
@@ -166,20 +163,10 @@ static int finish_file(const struct file_writer *w, struct write_job *job, struc
     if (file_meta_apply(w->meta, f->fd, mode, err) != 0)
         return -1;
     file_digest_done(&f->digest);
+    page_drop_add(&w->drops[f->thread], f->fd, f->entry.size - f->dropped);
     /* NFS tells here what it could not write. */
     return close(dc_steal_fd(&f->fd)) == 0 ? 0
                                            : dc_fail(err, tree_kind(errno), errno, "close it");
-}
-
-/* Else a large file pushes the data of other programs out of memory. Pages that are not written yet stay. */
-static void drop_pages(struct written_file *f, uint64_t complete)
-{
-    if (complete < f->dropped + 2 * DROP_BEHIND)
-        return;
-    const uint64_t end = dc_align_down(complete, DROP_BEHIND) - DROP_BEHIND;
-    (void)posix_fadvise(f->fd, (off_t)f->dropped, (off_t)(end - f->dropped),
-                        POSIX_FADV_DONTNEED);
-    f->dropped = end;
 }
 
 static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
@@ -199,7 +186,7 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
     if (sum_job(w, job, err) != 0)
         return -1;
     job->summed = f->summed;
-    drop_pages(f, job->summed);
+    page_drop_behind(f->fd, f->summed, &f->dropped);
     return job->complete == f->entry.size ? finish_file(w, job, err) : 0;
 }
 
@@ -249,6 +236,12 @@ int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
 void file_writer_put(struct file_writer *w, struct write_job *job)
 {
     (void)dc_channel_put(&w->jobs[job->file->thread], &job->link);
+}
+
+void file_writer_rest(struct file_writer *w)
+{
+    for (unsigned i = 0; i < DC_THREADS_MAX; i++)
+        page_drop_done(&w->drops[i]);
 }
 
 void file_writer_close(struct file_writer *w)

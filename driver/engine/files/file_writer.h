@@ -14,6 +14,7 @@
 #include "decant/loop.h"
 #include "files/file_digest.h"
 #include "files/md5_backlog.h"
+#include "files/page_drop.h"
 
 struct file_meta {
     uid_t uid; /* -1: the caller's */
@@ -69,6 +70,7 @@ struct file_writer {
     struct dc_threads threads;
     struct dc_channel jobs[DC_THREADS_MAX];
     struct tree trees[DC_THREADS_MAX];
+    struct page_drop drops[DC_THREADS_MAX];
     struct md5_backlog backlog;
     struct md5_chunks
         *chunks; /* for each thread; NULL: there are processors to spare, and no backlog */
@@ -78,5 +80,7 @@ struct file_writer {
 int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
                      const struct file_meta *meta, struct dc_err *err);
 void file_writer_put(struct file_writer *w, struct write_job *job);
-/* Once all jobs are back. */
+/* Once all jobs are back: no complete file stays open. A share cannot move or delete a folder with open files. */
+void file_writer_rest(struct file_writer *w);
+/* After that. */
 void file_writer_close(struct file_writer *w);

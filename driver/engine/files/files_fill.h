@@ -7,7 +7,7 @@
  *   list_bucket.c  list_hub.c  list_artifact.c    one lister for each kind of source
  *   listing.c                                     which of them, and the version of what it has found
  *   file_digest.c  s3_checksum.c                  the checksum of a file: as computed, and as S3 keeps it
- *   resume_point.c  file_writer.c                 the journal; the threads that write
+ *   resume_point.c  page_drop.c  file_writer.c    the journal; the page cache; the threads that write
  *   layer_entries.c  layer_merge.c                what is taken of a layer that is an archive, and how it changes the tree
  *   staging.c                                     the target
  *   download.c  layer_unpack.c                    which connection reads what; one archive, as a stream

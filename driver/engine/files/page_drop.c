@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+/* files/page_drop.c - advice to the kernel, so nothing here can fail. */
+#include "files/page_drop.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/num.h"
+
+/* Within a file: so many at once, and so far behind. */
+#define STEP_BYTES (32 * DC_MIB)
+/* Of later files. Those of four threads together are more than a fill has unsaved. */
+#define DISTANCE_BYTES (15 * DC_MIB)
+/* For smaller files the system calls cost more than the pages. */
+#define FILE_LEAST (256 * DC_KIB)
+
+void page_drop_behind(int fd, uint64_t used, uint64_t *dropped)
+{
+    if (used < *dropped + 2 * STEP_BYTES)
+        return;
+    const uint64_t end = dc_align_down(used, STEP_BYTES) - STEP_BYTES;
+    (void)posix_fadvise(fd, (off_t)*dropped, (off_t)(end - *dropped), POSIX_FADV_DONTNEED);
+    *dropped = end;
+}
+
+static void drop_oldest(struct page_drop *d)
+{
+    (void)posix_fadvise(d->files[0].fd, 0, 0, POSIX_FADV_DONTNEED);
+    (void)close(d->files[0].fd);
+    d->bytes -= d->files[0].bytes;
+    memmove(d->files, d->files + 1, --d->n * sizeof d->files[0]);
+}
+
+void page_drop_add(struct page_drop *d, int fd, uint64_t bytes)
+{
+    const int copy = bytes >= FILE_LEAST ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+
+    if (copy < 0)
+        return;
+    d->files[d->n].fd = copy;
+    d->files[d->n++].bytes = bytes;
+    d->bytes += bytes;
+    while (d->n == PAGE_DROP_FILES || d->bytes - d->files[0].bytes >= DISTANCE_BYTES)
+        drop_oldest(d);
+}
+
+void page_drop_done(struct page_drop *d)
+{
+    while (d->n > 0)
+        (void)close(d->files[--d->n].fd);
+    d->bytes = 0;
+}
