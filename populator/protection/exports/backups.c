@@ -292,11 +292,11 @@ bool dc_ex_is_child(const json_t *export, const json_t *other)
         !is_wanted(export, other, snapshot))
         return false;
     dc_autojson json_t *to = dc_ex_object_destination(dc_ex_destination(export), snapshot);
-    return json_equal(dc_json_at(to, "s3"), dc_json_at(other, "spec.destination.s3")) &&
-           dc_json_text_is(other, "spec.destination.format",
-                           dc_json_text_or_empty(to, "format")) &&
-           (!base || dc_json_text_is(last_of(list), "name", base) ||
-            dc_json_text_is(last_of(list), "name", snapshot));
+    dc_autojson json_t *has = json_deep_copy(dc_json_at(other, "spec.destination"));
+    (void)json_object_del(to, "changesSince");
+    (void)json_object_del(has, "changesSince");
+    return json_equal(to, has) && (!base || dc_json_text_is(last_of(list), "name", base) ||
+                                   dc_json_text_is(last_of(list), "name", snapshot));
 }
 
 static void name_wanted_child(const json_t *export, struct dc_keys *ret)

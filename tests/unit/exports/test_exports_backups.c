@@ -56,6 +56,7 @@ static void owner_references_prove_nothing(void **state)
         {"spec.destination.s3", "url", "'s3://other/db/" SNAPSHOT "'"},
         {"spec.destination.s3", "secretRef", "'other'"},
         {"spec.destination", "format", "'gzip'"},
+        {"spec.destination", "encryption", "{'secretRef':'other'}"},
         {"spec.destination", "changesSince", "'other'"}};
     dc_autojson json_t *export = make_export(), *older = make_export();
     dc_autojson json_t *child = dc_ex_scheduled_make(export, SNAPSHOT);
@@ -76,6 +77,18 @@ static void owner_references_prove_nothing(void **state)
     set(child, "metadata", "ownerReferences", "[]");
     assert_true(dc_ex_is_child(export, child));
     assert_false(dc_ex_is_child(older, child));
+}
+
+static void a_plain_export_is_no_child_of_an_encrypted_one(void **state)
+{
+    dc_autojson json_t *export = make_export();
+    dc_autojson json_t *plain = dc_ex_scheduled_make(export, SNAPSHOT);
+
+    (void)state;
+    set(export, "spec.destination", "encryption", "{'secretRef':'key'}");
+    dc_autojson json_t *child = dc_ex_scheduled_make(export, SNAPSHOT);
+    assert_false(dc_ex_is_child(export, plain));
+    assert_true(dc_ex_is_child(export, child));
 }
 
 static void order_is_not_by_name(void **state)
@@ -262,6 +275,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(owner_references_prove_nothing),
+        cmocka_unit_test(a_plain_export_is_no_child_of_an_encrypted_one),
         cmocka_unit_test(order_is_not_by_name),
         cmocka_unit_test(names_its_objects),
         cmocka_unit_test(partial_backups_replace_no_complete_one),
