@@ -3,6 +3,7 @@
 #include "base/err.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -233,6 +234,11 @@ enum dc_remedy dc_err_remedy(const struct dc_err *err)
 
     return set > 0 && set < DC_LEN(remedy_codes) ? (enum dc_remedy)set
                                                  : get_kind_remedy(err->kind);
+}
+
+bool dc_err_is_full(const struct dc_err *err)
+{
+    return err->kind == DC_NO_SPACE && (err->sys == ENOSPC || err->sys == EDQUOT);
 }
 
 bool dc_err_is_temporary(const struct dc_err *err)

@@ -50,6 +50,8 @@ int dc_err_http_status(const struct dc_err *err); /* 0: no HTTP response has cau
 /* The source as a whole has another checksum than the one that was asked for. */
 bool dc_err_checksum_differs(const struct dc_err *err);
 enum dc_remedy dc_err_remedy(const struct dc_err *err);
+/* A write has found no room; not: something is known to be too large. */
+bool dc_err_is_full(const struct dc_err *err);
 /* Trying again can help: its kind says so, or the remedy that was set. */
 bool dc_err_is_temporary(const struct dc_err *err);
 

@@ -225,12 +225,6 @@ static int attach_and_work(struct job_run *r, struct dc_err *err)
     return attach_volumes(r, err) == 0 ? do_work(r, err) : -1;
 }
 
-/* The storage behind the volume is full, which is no matter of the volume's size: room may be made. */
-static bool is_full(const struct dc_err *err)
-{
-    return err->kind == DC_NO_SPACE && (err->sys == ENOSPC || err->sys == EDQUOT);
-}
-
 /* A driver that was restarted may be elsewhere, or be another: look for it again each time. */
 static int detach_once(struct job_run *r, struct dc_err *err)
 {
@@ -341,6 +335,8 @@ static bool park_job(struct job_run *r, struct dc_job **ret, struct dc_err *err)
 
 static struct dc_job *job_run(struct job_run *r)
 {
+    const bool fills_files =
+        r->req && r->job->kind == DC_JOB_FILL && r->req->msg->source->files;
     struct dc_job *next = NULL;
     struct dc_err err = {0};
 
@@ -350,7 +346,8 @@ static struct dc_job *job_run(struct job_run *r)
     if (r->req) {
         if (dc_source_volume_begin(&r->source_volume, r->agent, r->job, &err) == 0)
             (void)attach_and_work(r, &err); /* err says all */
-        if (is_full(&err))
+        /* The storage behind the volume is full, which is no matter of its size: room may be made. */
+        if (dc_err_is_full(&err))
             (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
         if (is_final(&err))
             dc_progress_forget(r->agent->state_dir, r->job->record.fill_id);
@@ -377,6 +374,8 @@ static struct dc_job *job_run(struct job_run *r)
         dc_upload_forget(r->agent, r->job);
     log_end(r, &err);
     write_end(r, &err);
+    if (fills_files && err.kind == DC_OK)
+        dc_progress_forget(r->agent->state_dir, r->job->record.fill_id);
     return dc_job_end_next(r->agent->table, r->job, &err);
 }
 

@@ -9,9 +9,12 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include "archive/confined_tree.h"
+#include "base/err.h"
 #include "base/files.h"
+#include "base/num.h"
 #include "decant/cleanup.h"
 
 /* The volume's root while an archive is being unpacked into it. */
@@ -59,6 +62,16 @@ int dc_volume_lock(const char *dir, int *ret, struct dc_err *err)
                        dir);
     *ret = dc_steal_fd(&fd); /* a file system without locks has one node's fills at most */
     return 0;
+}
+
+/* Drivers round a claim up to whole GiB. */
+void dc_volume_blame_size(int lock, uint64_t capacity, struct dc_err *err)
+{
+    struct statvfs fs;
+
+    if (dc_err_is_full(err) && !dc_err_is_temporary(err) && fstatvfs(lock, &fs) == 0 &&
+        (uint64_t)fs.f_blocks * fs.f_frsize <= capacity + DC_GIB)
+        err->sys = 0;
 }
 
 /* --- Removing what was unpacked --- */

@@ -28,6 +28,12 @@ int dc_volume_unpack_begin(int lock, struct dc_err *err);
 /* All of the archive is durable. On success so is that. */
 int dc_volume_unpack_end(int lock, struct dc_err *err);
 
+/*
+ * After tree_blame_storage(). A file system that is the volume's own and has run full stays so: that error is made final. In one that
+ * is shared with others, room may be made. capacity: what the claim asked for.
+ */
+void dc_volume_blame_size(int lock, uint64_t capacity, struct dc_err *err);
+
 /* --- disk_image.c: how large disk.img may be in a file system, and what a claim must ask for --- */
 
 struct dc_image_size {

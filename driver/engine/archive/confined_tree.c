@@ -7,11 +7,26 @@
 #include <linux/openat2.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 
 #include "archive/entry_path.h"
+#include "base/err.h"
 #include "base/files.h"
+#include "base/num.h"
 #include "decant/cleanup.h"
+
+/* File systems that cannot tell say 0 for all blocks, or all inodes. */
+void tree_blame_storage(int dir, struct dc_err *err)
+{
+    struct statvfs fs;
+
+    if (!dc_err_is_full(err) || fstatvfs(dir, &fs) != 0)
+        return;
+    if ((fs.f_blocks == 0 || (uint64_t)fs.f_bavail * fs.f_frsize > DC_MIB) &&
+        (fs.f_files == 0 || fs.f_favail > 0))
+        (void)dc_err_set_remedy(err, DC_REMEDY_RETRY);
+}
 
 enum dc_err_kind tree_kind(int sys)
 {

@@ -28,6 +28,11 @@ struct tree {
 
 /* What an errno of a file operation means for an entry. */
 enum dc_err_kind tree_kind(int sys);
+/*
+ * After a failure, before anything is deleted. If room has run out although the file system of dir has some, the storage behind it is
+ * full: that error gets DC_REMEDY_RETRY.
+ */
+void tree_blame_storage(int dir, struct dc_err *err);
 
 int tree_open(const char *directory, struct tree *ret, struct dc_err *err);
 /* The directory of this name in dir, which is no link. */

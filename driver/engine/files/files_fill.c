@@ -477,15 +477,17 @@ static bool is_fault_of_copy(const struct dc_files_fill *f, const struct dc_err 
 
 enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
 {
-    const enum dc_pull got = step_states(f, err);
+    enum dc_pull got = step_states(f, err);
 
-    if (got != DC_PULL_FAIL || !is_fault_of_copy(f, err))
-        return got;
-    dc_err_clear(err);
-    if (!f->task.run)
-        dc_err_clear(&f->task.err);
-    f->state = FILES_DROP_COPY;
-    return step_states(f, err);
+    if (got == DC_PULL_FAIL && is_fault_of_copy(f, err)) {
+        dc_err_clear(err);
+        if (!f->task.run)
+            dc_err_clear(&f->task.err);
+        f->state = FILES_DROP_COPY;
+        got = step_states(f, err);
+    }
+    tree_blame_storage(f->staging.target.root, err);
+    return got;
 }
 
 /* After a flush that has failed, the next one would report success for the same bytes. */

@@ -123,20 +123,26 @@ static void add_texts(struct dc_buf *text, const char *const *list)
     (void)dc_buf_add(text, "", 1);
 }
 
-/* Of all that decides what the volume holds in the end. */
-static int name_fill(const struct dc_folders *f, const struct dc_fill_spec *spec,
-                     char ret[DC_SHA256_HEX], struct dc_err *err)
+static void add_source(struct dc_buf *text, const struct dc_source_spec *source)
+{
+    add_texts(text, (const char *[]){source->url, source->layout, NULL});
+    add_texts(text, source->include);
+    add_texts(text, source->exclude);
+}
+
+int dc_folders_name_content(const struct dc_folders *f, const struct dc_fill_spec *spec,
+                            char ret[DC_SHA256_HEX], struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(4 * DC_MIB);
+    const char *version = f->n > 0 ? f->info.validator : spec->validator;
 
-    (void)dc_buf_addf(&text, "%s %s %o %o\n", f->info.validator, spec->owner ? spec->owner : "",
-                      spec->file_mode, spec->directory_mode);
-    for (size_t i = 0; i < f->n; i++) {
-        const struct dc_source_spec *source = &f->item[i].source;
-
-        add_texts(&text, (const char *[]){source->url, source->layout, NULL});
-        add_texts(&text, source->include);
-        add_texts(&text, source->exclude);
+    (void)dc_buf_addf(&text, "%s %s %o %o\n", version ? version : "",
+                      spec->owner ? spec->owner : "", spec->file_mode, spec->directory_mode);
+    for (size_t i = 0; i < f->n; i++)
+        add_source(&text, &f->item[i].source);
+    if (f->n == 0) {
+        add_source(&text, &spec->source);
+        add_texts(&text, (const char *[]){spec->source.endpoint, NULL});
     }
     return text.failed ? dc_fail(err, DC_NO_MEMORY, 0, "folders")
                        : dc_sha256_hex(text.data, text.len, ret, err);
@@ -214,16 +220,9 @@ static int fill_folder(const struct dc_folder *folder, struct dc_fill_spec spec,
                                                                : -1;
 }
 
-int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, int volume,
-                    const struct dc_files_engine *engine, struct dc_err *err)
+int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const char *fill,
+                    int volume, const struct dc_files_engine *engine, struct dc_err *err)
 {
-    char fill[DC_SHA256_HEX];
-
-    if (spec->validator && strcmp(spec->validator, f->info.validator) != 0)
-        return dc_fail(err, DC_CHANGED, 0,
-                       "the source of a folder has changed since it was first listed");
-    if (name_fill(f, spec, fill, err) != 0)
-        return -1;
     /* The old record goes first, and for good: it must never speak of files that are gone. */
     if (!load_record(f, fill, volume) &&
         (remove_record(volume, err) != 0 || dc_volume_unpack_begin(volume, err) != 0 ||

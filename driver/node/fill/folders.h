@@ -44,11 +44,14 @@ struct dc_files_engine {
     int (*run)(void *arg, const struct dc_fill_spec *spec, struct dc_err *err);
     void *arg;
 };
+/* A hash of all that decides what the volume holds in the end. After the probe; of a zeroed f, for the one source of spec. */
+int dc_folders_name_content(const struct dc_folders *f, const struct dc_fill_spec *spec,
+                            char ret[DC_SHA256_HEX], struct dc_err *err);
 /*
- * After the probe. spec: for the whole volume, whose top directory is open and locked. DC_CHANGED: it has another validator.
+ * After the probe. spec: for the whole volume, whose top directory is open and locked. fill: that hash.
  * The volume keeps the mark of dc_volume_unpack_begin().
  */
-int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, int volume,
-                    const struct dc_files_engine *engine, struct dc_err *err);
+int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const char *fill,
+                    int volume, const struct dc_files_engine *engine, struct dc_err *err);
 /* Note the progress of the folder that is being filled, and make it that of the volume. */
 void dc_folders_take_progress(struct dc_folders *f, struct dc_fill_progress *p);

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/run_files.c - mark the volume -> run the engine, once or for each folder -> give the top directory away. */
+/* node/fill/run_files.c - mark the volume -> run the engine, once or for each folder -> give the top directory away -> record it. */
 #include "node/fill/run_files.h"
 
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "files/file_options.h"
 #include "files/files_fill.h"
+#include "node/fill/filled_record.h"
 #include "node/volume.h"
 
 /* The engine replaces nothing, so what a try has moved to its place is removed here. */
@@ -29,28 +33,83 @@ static bool is_cancelled(void *job)
     return ((const struct dc_job *)job)->cancel;
 }
 
-static int fill_folders(const struct dc_files_run *r, const struct dc_fill_spec *spec, int lock,
-                        struct dc_err *err)
+static int probe_folders(const struct dc_files_run *r, const char *validator,
+                         struct dc_err *err)
 {
     struct dc_probe_run probe = {.is_stopped = is_cancelled, .arg = r->job};
-    struct dc_fill_progress all = {.state = DC_FILL_ENDED};
 
     *r->folders = (struct dc_folders){.logins = &r->job->login[1]};
     dc_folders_probe(r->folders, r->agent, r->files, &probe);
     *err = probe.err;
-    if (err->kind == DC_OK && dc_folders_fill(r->folders, spec, lock, &r->engine, err) == 0) {
-        dc_folders_take_progress(r->folders, &all);
-        dc_job_progress(r->agent->table, r->job, &all);
-    }
-    dc_folders_done(r->folders);
+    if (err->kind == DC_OK && validator && strcmp(validator, r->folders->info.validator) != 0)
+        return dc_fail(err, DC_CHANGED, 0,
+                       "the source of a folder has changed since it was first listed");
     return err->kind == DC_OK ? 0 : -1;
+}
+
+static int write_files(const struct dc_files_run *r, const struct dc_fill_spec *spec,
+                       const struct dc_filled_record *record, struct dc_fill_progress *ret,
+                       struct dc_err *err)
+{
+    struct dc_job_status v = {.progress.state = DC_FILL_ENDED};
+
+    if (dc_has_folders(r->files)) {
+        if (dc_folders_fill(r->folders, spec, record->content, record->volume, &r->engine,
+                            err) != 0)
+            return -1;
+        dc_folders_take_progress(r->folders, &v.progress);
+    } else {
+        if (fill_whole(&r->engine, spec, record->volume, err) != 0)
+            return -1;
+        dc_job_get_status(r->agent->table, r->job, &v);
+    }
+    *ret = v.progress;
+    ret->note[0] = '\0'; /* nothing was left out, whatever the engine has noted */
+    return 0;
+}
+
+/* Whoever owns the files can add to them. A pod that is not root owns all in the volume but this directory. */
+static int give_top_directory(const struct dc_fill_spec *spec, int lock,
+                              struct dc_fill_progress *p, struct dc_err *err)
+{
+    if (dc_files_give_directory(spec, lock, err) == 0)
+        return 0;
+    if (err->sys != EPERM)
+        return dc_wrap(err, "the top directory of the volume");
+    dc_err_clear(err);
+    (void)snprintf(
+        p->note, sizeof p->note,
+        "the top directory of the volume keeps its owner and permissions: user %u may "
+        "not change them",
+        (unsigned)geteuid());
+    return 0;
+}
+
+static int fill_unless_filled(const struct dc_files_run *r, const struct dc_fill_spec *spec,
+                              int lock, struct dc_err *err)
+{
+    char content[DC_SHA256_HEX];
+    const struct dc_filled_record record = {r->agent->state_dir, r->job->record.fill_id,
+                                            content, lock};
+    struct dc_fill_progress progress;
+
+    if ((dc_has_folders(r->files) && probe_folders(r, spec->validator, err) != 0) ||
+        dc_folders_name_content(r->folders, spec, content, err) != 0)
+        return -1;
+    if (!dc_filled_load(&record, &progress) &&
+        write_files(r, spec, &record, &progress, err) != 0)
+        return -1;
+    if (give_top_directory(spec, lock, &progress, err) != 0 ||
+        dc_volume_unpack_end(lock, err) != 0)
+        return -1;
+    dc_filled_save(&record, &progress);
+    dc_job_progress(r->agent->table, r->job, &progress);
+    return 0;
 }
 
 int dc_run_files(const struct dc_files_run *r, struct dc_fill_spec spec, int lock,
                  struct dc_err *err)
 {
-    struct dc_job_status v;
-
     spec.target = DC_TARGET_DIRECTORY;
     spec.target_path = r->job->record.paths.target;
     spec.journal_path = NULL;
@@ -58,14 +117,7 @@ int dc_run_files(const struct dc_files_run *r, struct dc_fill_spec spec, int loc
     spec.owner = r->files->owner[0] ? r->files->owner : NULL;
     spec.file_mode = r->files->file_mode;
     spec.directory_mode = r->files->directory_mode;
-    if ((dc_has_folders(r->files) ? fill_folders(r, &spec, lock, err)
-                                  : fill_whole(&r->engine, &spec, lock, err)) != 0)
-        return -1;
-    dc_job_get_status(r->agent->table, r->job, &v);
-    v.progress.note[0] = '\0'; /* nothing was left out, whatever the engine has noted */
-    dc_job_progress(r->agent->table, r->job, &v.progress);
-    /* Whoever owns the files can add to them. */
-    if (dc_files_give_directory(&spec, lock, err) != 0)
-        return dc_wrap(err, "the top directory of the volume");
-    return dc_volume_unpack_end(lock, err);
+    const int rc = fill_unless_filled(r, &spec, lock, err);
+    dc_folders_done(r->folders);
+    return rc;
 }

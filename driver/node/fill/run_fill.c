@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "archive/confined_tree.h"
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/digest.h"
@@ -459,8 +460,11 @@ static int fill_tree(struct fill_run *r, int lock, struct dc_err *err)
     r->spec.target_path = r->job->record.paths.target;
     r->spec.journal_path = NULL;
     r->spec.preallocate = false;
-    if (dc_volume_unpack_begin(lock, err) != 0 || run_engine(r, err) != 0)
+    if (dc_volume_unpack_begin(lock, err) != 0 || run_engine(r, err) != 0) {
+        tree_blame_storage(lock, err);
+        dc_volume_blame_size(lock, r->capacity, err);
         return -1;
+    }
     if (!r->archive && allocate_image(r, err) != 0)
         return -1;
     if (r->exact && geteuid() != 0)
@@ -484,7 +488,10 @@ static int fill_files(struct fill_run *r, int lock, struct dc_err *err)
 {
     const struct dc_files_run run = {r->agent, r->job, r->files, &r->folders, {run_files, r}};
 
-    return dc_run_files(&run, r->spec, lock, err);
+    if (dc_run_files(&run, r->spec, lock, err) == 0)
+        return 0;
+    dc_volume_blame_size(lock, r->capacity, err);
+    return -1;
 }
 
 /* All that is below a directory, by way of an archive. */

@@ -14,6 +14,7 @@
 #include "base/buf.h"
 #include "base/files.h"
 #include "base/json.h"
+#include "base/num.h"
 #include "base/text.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -295,15 +296,20 @@ char *dc_progress_path(const char *dir, const char *fill_id)
     return dc_asprintf("%s/%s" DC_PROGRESS_SUFFIX, dir, fill_id);
 }
 
+/* The progress goes last: the others speak of it. */
+static const char *const progress_suffixes[] = {DC_UPLOAD_SUFFIX, DC_FILLED_SUFFIX,
+                                                DC_PROGRESS_SUFFIX};
+
 int dc_progress_remove(const char *dir, const char *fill_id, struct dc_err *err)
 {
     char name[NAME_SIZE];
 
-    (void)snprintf(name, sizeof name, "%s" DC_UPLOAD_SUFFIX, fill_id);
-    if (remove_name(dir, name, err) != 0)
-        return -1;
-    (void)snprintf(name, sizeof name, "%s" DC_PROGRESS_SUFFIX, fill_id);
-    return remove_name(dir, name, err);
+    for (size_t i = 0; i < DC_LEN(progress_suffixes); i++) {
+        (void)snprintf(name, sizeof name, "%s%s", fill_id, progress_suffixes[i]);
+        if (remove_name(dir, name, err) != 0)
+            return -1;
+    }
+    return 0;
 }
 
 void dc_progress_forget(const char *dir, const char *fill_id)
@@ -329,8 +335,12 @@ static bool is_stale(const struct sweep *s, const char *name)
         return false;
     if (dc_ends_with(name, TMP))
         return true;
-    return (dc_ends_with(name, DC_PROGRESS_SUFFIX) || dc_ends_with(name, DC_UPLOAD_SUFFIX)) &&
-           fstatat(s->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_mtime < s->oldest;
+    for (size_t i = 0; i < DC_LEN(progress_suffixes); i++) {
+        if (dc_ends_with(name, progress_suffixes[i]))
+            return fstatat(s->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+                   st.st_mtime < s->oldest;
+    }
+    return false;
 }
 
 static int sweep_one(void *arg, const char *name, struct dc_err *err)

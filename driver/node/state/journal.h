@@ -84,6 +84,8 @@ void dc_progress_forget(const char *dir, const char *fill_id);
 
 /* What an upload keeps beside that, and what is removed with it. */
 #define DC_UPLOAD_SUFFIX ".upload"
+/* The same of a fill of files: node/fill/filled_record.h. */
+#define DC_FILLED_SUFFIX ".filled"
 
 #define DC_PROGRESS_DAYS 7u
 /*

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/files.h"
 #include "base/num.h"
 #include "base/thread.h"
@@ -27,7 +28,7 @@
 
 static struct dc_monitor gate;
 static bool flush_waits;
-static atomic_bool flush_fails;
+static atomic_int flush_error;     /* of the next one */
 static atomic_int moves_left = -1; /* until one fails */
 
 int __real_renameat(int from, const char *name, int to, const char *new_name);
@@ -41,8 +42,8 @@ int __wrap_syncfs(int fd)
     while (flush_waits)
         dc_monitor_wait(&gate);
     dc_monitor_unlock(&gate);
-    errno = EIO;
-    return atomic_exchange(&flush_fails, false) ? -1 : 0;
+    errno = atomic_exchange(&flush_error, 0);
+    return errno != 0 ? -1 : 0;
 }
 
 int __wrap_renameat(int from, const char *name, int to, const char *new_name)
@@ -213,9 +214,23 @@ static void a_failed_flush_is_not_repeated(void **state)
     struct run *r = *state;
 
     r->server = t_server_start(script, DC_LEN(script));
-    flush_fails = true;
+    flush_error = EIO;
     assert_int_equal(run_fill(r), DC_DEVICE);
     assert_false(has_entry(r, "a") || has_entry(r, ".decant-files"));
+}
+
+/* As a thin pool reports it, while the file system has room. */
+static void full_storage_is_worth_another_try(void **state)
+{
+    static const char list[] = LIST(OBJECT("a", 3, "t"));
+    const struct t_reply script[] = {
+        {REPLY(list)}, {REPLY("abc"), .etag = "\"t\""}, {REPLY(list)}};
+    struct run *r = *state;
+
+    r->server = t_server_start(script, DC_LEN(script));
+    flush_error = ENOSPC;
+    assert_int_equal(run_fill(r), DC_NO_SPACE);
+    assert_true(dc_err_is_temporary(&r->err));
 }
 
 static void a_folder_that_grows_is_not_taken(void **state)
@@ -495,6 +510,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_kill_costs_64_mib_at_most, begin_test, end_test),
         cmocka_unit_test_setup_teardown(moves_go_on_after_a_crash, begin_test, end_test),
         cmocka_unit_test_setup_teardown(a_failed_flush_is_not_repeated, begin_test, end_test),
+        cmocka_unit_test_setup_teardown(full_storage_is_worth_another_try, begin_test,
+                                        end_test),
         cmocka_unit_test_setup_teardown(a_folder_that_grows_is_not_taken, begin_test, end_test),
         cmocka_unit_test_setup_teardown(pages_of_s3_may_have_3_mib, begin_test, end_test),
         cmocka_unit_test_setup_teardown(deleted_files_are_noticed, begin_test, end_test),

@@ -25,7 +25,7 @@ struct plugin {
     const char *device; /* NULL: a directory is published */
     char kept[128];
     bool lasting;  /* what was kept is in the directory that is published next */
-    bool has_tree; /* what is kept is the whole directory, once */
+    bool has_tree; /* what is kept is the whole directory; once, unless it is lasting */
     _Atomic int stages, publishes, unpublishes, unstages; /* calls that succeeded     */
     _Atomic int fail_stage, fail_unstage;                 /* calls to fail, from now */
     _Atomic bool hang_stage;                              /* calls do not answer      */

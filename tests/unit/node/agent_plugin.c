@@ -156,7 +156,8 @@ static int publish(void *service, struct dc_rpc_call *call, const ProtobufCMessa
         return dc_fail(err, DC_INTERNAL, errno, "publish at %s", req->target_path);
     snprintf(file, sizeof file, "%s/disk.img", req->target_path);
     if (p->lasting)
-        (void)rename(p->kept, file); /* the first time there is none */
+        (void)rename(p->kept,
+                     p->has_tree ? req->target_path : file); /* the first time there is none */
     mark(&p->are_published, req->volume_id, true, &p->published);
     p->publishes++;
     return 0;

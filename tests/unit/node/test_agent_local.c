@@ -2,11 +2,13 @@
 /* test_agent_local.c - one volume that is attached already, and all that can be put on it. */
 #include "agent_fixture.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -473,6 +475,145 @@ static void files_of_a_hub(void **state)
     t_server_stop(hub);
 }
 
+/* A hub with the one file "a", and a request for it. */
+struct hub_fill {
+    struct t_reply script[5];
+    struct t_server *hub;
+    Decant__V1alpha1__Files files;
+    char endpoint[128];
+};
+
+static void ask_for_hub(struct hub_fill *h, struct fill_request *r)
+{
+    static const char tree[] = "[" HUB_FILE("a") "]";
+    static char url[] = "hf://o/n@" COMMIT;
+    const struct t_reply list = {.body = tree, .len = sizeof tree - 1},
+                         file = {.body = "abc", .len = 3};
+
+    *h = (struct hub_fill){.script = {list, file, list, list, file},
+                           .files = DECANT__V1ALPHA1__FILES__INIT};
+    h->hub = t_server_start(h->script, DC_LEN(h->script));
+    snprintf(h->endpoint, sizeof h->endpoint, "%s", t_server_url(h->hub, ""));
+    h->files.endpoint = h->endpoint;
+    r->source.files = &h->files;
+    r->msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
+    r->http.url = url;
+}
+
+/* The agent stops while it cannot detach. The next one reads the files again only if they are to be others, or were touched. */
+static void filled_files_outlast_the_agent(void **state)
+{
+    enum { SAME, OTHER_MODE, TOUCHED, CASES };
+
+    (void)state;
+    for (int i = 0; i < CASES; i++) {
+        struct agent_fixture f;
+        struct fill_request r;
+        struct hub_fill h;
+        char path[160];
+
+        agent_setup(&f);
+        f.plugin.has_tree = f.plugin.lasting = true;
+        f.plugin.fail_unstage = 1000;
+        agent_start(&f);
+        fill_request(&r, "fill-1", 1, false, "");
+        ask_for_hub(&h, &r);
+        begin_fill(&f, &r);
+        assert_true(soon_there(f.plugin.kept));
+        agent_stop(&f);
+        snprintf(path, sizeof path, "%s/a", f.plugin.kept);
+        if (i == TOUCHED)
+            assert_int_equal(utimensat(AT_FDCWD, f.plugin.kept, (struct timespec[2]){0}, 0), 0);
+        h.files.file_mode = i == OTHER_MODE ? 0600 : 0;
+        f.plugin.fail_unstage = 0;
+        agent_start(&f);
+        r.msg.generation = 2;
+        begin_fill(&f, &r);
+        expect_end(&f, "fill-1", NULL);
+        assert_int_equal(t_server_requests(h.hub), i == SAME ? 2 : 5);
+        assert_true(t_same(path, "abc", 3, 3));
+        Decant__V1alpha1__FillStatus *status = call_list_one(&f, "fill-1");
+        assert_true(status->written_files == 1 && status->durable_bytes == 3);
+        free_status(status);
+        agent_teardown(&f);
+        t_server_stop(h.hub);
+    }
+}
+
+static _Atomic ino_t foreign_directory;
+
+int __real_fchmod(int fd, mode_t mode);
+int __wrap_fchmod(int fd, mode_t mode);
+int __wrap_fchmod(int fd, mode_t mode)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) != 0 || st.st_ino != foreign_directory)
+        return __real_fchmod(fd, mode);
+    errno = EPERM;
+    return -1;
+}
+
+/* As in a worker pod that is not root. */
+static void top_directory_of_another_user(void **state)
+{
+    struct hub_fill h;
+    struct local l;
+    struct stat st;
+
+    (void)state;
+    up(&l, "", 0);
+    assert_int_equal(stat(l.volume, &st), 0);
+    foreign_directory = st.st_ino;
+    agent_start(&l.f);
+    ask_for_hub(&h, ask(&l, "fill-1", 1, false));
+    h.files.directory_mode = 0750;
+    begin_fill(&l.f, &l.r);
+    expect_end(&l.f, "fill-1", NULL);
+    Decant__V1alpha1__FillStatus *status = call_list_one(&l.f, "fill-1");
+    assert_non_null(strstr(status->content->left_out, "top directory"));
+    free_status(status);
+    foreign_directory = 0;
+    down(&l);
+    t_server_stop(h.hub);
+}
+
+/* Trying again helps only where the file system is larger than the claim, and so shared with others. */
+static void volume_runs_full(void **state)
+{
+    static const struct {
+        const char *options;
+        bool has_files, is_retried;
+    } rows[] = {{"size=8m,nr_inodes=3", false, false},
+                {"size=8m,nr_inodes=4", true, false},
+                {"size=4g,nr_inodes=3", false, true},
+                {"size=4g,nr_inodes=4", true, true}};
+    struct t_tar tar = some_tar();
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct hub_fill h = {0};
+        struct local l;
+
+        up(&l, tar.data, tar.len);
+        assert_int_equal(mount("none", l.volume, "tmpfs", 0, rows[i].options), 0);
+        agent_start(&l.f);
+        archive(ask(&l, "fill-1", 1, false));
+        if (rows[i].has_files)
+            ask_for_hub(&h, &l.r);
+        begin_fill(&l.f, &l.r);
+        expect_end(&l.f, "fill-1", dc_err_reason(DC_NO_SPACE));
+        Decant__V1alpha1__FillStatus *status = call_list_one(&l.f, "fill-1");
+        assert_int_equal(umount2(l.volume, MNT_DETACH), 0);
+        assert_int_equal(status->error->retryable, rows[i].is_retried);
+        free_status(status);
+        down(&l);
+        if (h.hub)
+            t_server_stop(h.hub);
+    }
+    free(tar.data);
+}
+
 /* A folder that is complete is not read again, unless the files that are taken are others. */
 static void folders_of_two_sources(void **state)
 {
@@ -735,6 +876,9 @@ int main(void)
         cmocka_unit_test(archives),
         cmocka_unit_test(no_archive),
         cmocka_unit_test(files_of_a_hub),
+        cmocka_unit_test(filled_files_outlast_the_agent),
+        cmocka_unit_test(top_directory_of_another_user),
+        cmocka_unit_test(volume_runs_full),
         cmocka_unit_test(folders_of_two_sources),
         cmocka_unit_test(probed),
         cmocka_unit_test(refused_addresses),

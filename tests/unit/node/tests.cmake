@@ -25,7 +25,7 @@ add_dependencies(test_agent_confined decant)
 target_link_libraries(test_agent_logins PRIVATE confined_child)
 target_link_libraries(test_agent_share PRIVATE confined_child)
 target_link_libraries(test_agent_upload PRIVATE confined_child)
-target_link_options(test_agent_local PRIVATE LINKER:--wrap=pread)
+target_link_options(test_agent_local PRIVATE LINKER:--wrap=pread,--wrap=fchmod)
 target_sources(test_agent_registry PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/oci_image.c
     ${PROJECT_SOURCE_DIR}/tests/lib/pack.c)
 target_compile_definitions(test_agent_registry PRIVATE HAND_OVER_ROOT="$<TARGET_FILE:hand_over_root>")
