@@ -126,15 +126,17 @@ bool dc_cache_hash_origin(struct dc_view *view, const json_t *clone,
     bool is_at_rest = snapshot ? dc_json_bool(origin, "status.readyToUse")
                                : dc_claim_data_see(view, origin) == DC_DATA_THERE &&
                                      !dc_pod_writing_claim(view, ns, dc_name(origin));
-    return is_at_rest && dc_cache_hash_version(dc_uid(origin), "", ret);
+    return is_at_rest && dc_cache_hash_version(dc_uid(origin), "", "", ret);
 }
 
-bool dc_cache_hash_version(const char *version, const char *digest,
+bool dc_cache_hash_version(const char *version, const char *digest, const char *architecture,
                            char ret[DC_CACHE_HASH_SIZE])
 {
     /* An ETag need not be UTF-8. */
-    return hash_json(
-        json_pack("[oo]", json_string_nocheck(version), json_string_nocheck(digest)), ret);
+    return hash_json(json_pack("[oos*]", json_string_nocheck(version),
+                               json_string_nocheck(digest),
+                               architecture[0] ? architecture : NULL),
+                     ret);
 }
 
 static bool copy_member(json_t *to, const json_t *from, const char *key)

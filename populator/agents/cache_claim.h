@@ -53,7 +53,7 @@ struct dc_copied_keys {
 };
 /* These answer false without memory; the first also for a source without spec.cache. */
 bool dc_cache_hash_source(const json_t *source, bool shared, char ret[DC_CACHE_HASH_SIZE]);
-bool dc_cache_hash_version(const char *version, const char *digest,
+bool dc_cache_hash_version(const char *version, const char *digest, const char *architecture,
                            char ret[DC_CACHE_HASH_SIZE]);
 /* The version of what a Clone names. False also: it has no data, or a pod can write to it. */
 bool dc_cache_hash_origin(struct dc_view *view, const json_t *clone,

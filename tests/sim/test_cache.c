@@ -317,6 +317,41 @@ static void refuse_without_version(void)
     assert_int_equal(sim_copies(URL), 1);
 }
 
+#define IMAGE "docker://registry.example.org/disk:1"
+
+static void await_claim_of_image(const char *name, const json_t *import, unsigned fills)
+{
+    await_filled(create_claim(name, import, ""), IMAGE);
+    sim_settle();
+    assert_fills(IMAGE, fills);
+}
+
+static void set_architecture(const char *node, const char *architecture)
+{
+    sim_patch(sim_get(DC_KUBE_NODE, NULL, node),
+              "{metadata: {labels: {kubernetes.io/arch: %s}}}", architecture);
+    sim_settle();
+}
+
+/* A node takes the image of its own architecture from an index. */
+static void keep_architectures_apart(void)
+{
+    const json_t *import = sim_create("{kind: Import, metadata: {namespace: app, name: image}, "
+                                      "spec: {registry: {url: '" IMAGE "'}, cache: {}}}");
+
+    await_claim_of_image("first", import, 1);
+    await_claim_of_image("cached", import, 1);
+    set_architecture("node-1", "arm64");
+    await_claim_of_image("mixed", import, 2);
+    await_event(sim_get(DC_KUBE_PVC, "app", "mixed"), "NotCached");
+    set_architecture("node-2", "arm64");
+    await_claim_of_image("moved", import, 3);
+    set_architecture("node-1", "amd64");
+    sim_patch(import, "{spec: {registry: {platform: {architecture: amd64}}}}");
+    await_claim_of_image("chosen", import, 4);
+    await_claim_of_image("chosen-again", import, 4);
+}
+
 static void refuse_encrypted(void)
 {
     const json_t *import =
@@ -710,6 +745,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(share_within_namespace, roomy, 1)},
     {WITH_CDI(share_among_datavolumes, 1)},
     {SCENARIO(refuse_without_version, roomy, 1)},
+    {SCENARIO(keep_architectures_apart, roomy, 1)},
     {SCENARIO(refuse_encrypted, roomy, 1)},
     {SCENARIO(ignore_plain_import, roomy, 1)},
     {SCENARIO(share_among_namespaces, roomy, 2), .args = SHARING},

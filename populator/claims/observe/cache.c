@@ -55,6 +55,35 @@ static bool may_clone(struct dc_view *view, const json_t *clone)
            dc_clone_permit(view, &wish, NULL);
 }
 
+static bool lacks_platform(const json_t *source)
+{
+    return dc_json_at(source, "registry") && !dc_json_at(source, "registry.platform");
+}
+
+/*
+ * The digest of an index stands for several images, of which a node takes that of its own architecture. "": the Import leaves it no
+ * choice. NULL: the nodes differ.
+ */
+static const char *find_architecture(struct dc_view *view, const json_t *import)
+{
+    const json_t *spec = json_object_get(import, "spec"), *item;
+    const char *found = "";
+    bool is_open = lacks_platform(spec);
+    size_t i;
+
+    json_array_foreach (json_object_get(spec, "folders"), i, item)
+        is_open = is_open || lacks_platform(item);
+    const json_t *nodes = is_open ? dc_view_all(view, DC_KUBE_NODE) : NULL;
+    json_array_foreach (nodes, i, item) {
+        const char *own = dc_json_label(item, "kubernetes.io/arch");
+
+        if (own && found[0] && strcmp(own, found) != 0)
+            return NULL;
+        found = own ? own : found;
+    }
+    return found;
+}
+
 static bool find_version(struct dc_view *view, const struct dc_entry *e,
                          struct dc_observation *s)
 {
@@ -64,9 +93,18 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
     if (s->observed.cache.of_clone)
         return s->source && may_clone(view, s->source) &&
                dc_cache_hash_origin(view, s->source, version);
+    const char *architecture = find_architecture(view, s->source);
+    if (!architecture) {
+        s->observed.cache.state = DC_CACHED_UNUSABLE;
+        s->observed.cache.problem =
+            "the nodes differ in their architecture, and may get different "
+            "images; set registry.platform.architecture";
+        return false;
+    }
     /* Without an agent the source cannot be asked again. */
     return dc_choose_node(view, &any)[0] && e->probe.state == DC_PROBE_OK && e->probe.version &&
-           dc_cache_hash_version(e->probe.version, dc_text(e->probe.digest), version);
+           dc_cache_hash_version(e->probe.version, dc_text(e->probe.digest), architecture,
+                                 version);
 }
 
 static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_observation *s)
