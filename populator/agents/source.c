@@ -9,6 +9,10 @@
 #include "base/json.h"
 #include "base/num.h"
 #include "net/header.h"
+#include "rpc/rpc.h"
+
+/* A call also describes the volume. */
+#define MESSAGE_MAX (DC_RPC_MAX_MESSAGE - 16u * 1024)
 
 /* The one source kind of the spec; NULL: none or more than one. */
 static const char *kind_of(const json_t *spec)
@@ -554,6 +558,19 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
             m->header[m->http.n_headers++] = empty_if_null(json_string_value(item));
     for (i = 0; i < c->n_headers; i++)
         m->header[m->http.n_headers++] = c->header[i];
+}
+
+int dc_source_message_check(const struct dc_source_message *m, struct dc_err *err)
+{
+    const size_t bytes = protobuf_c_message_get_packed_size(&m->source.base);
+
+    if (bytes <= MESSAGE_MAX)
+        return 0;
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "the certificates and logins of the source have %zu KiB, with those of the "
+                   "proxy once for each folder; limit: %u KiB; keep only the certificates that "
+                   "are needed in certConfigMap and trustedCAProxy",
+                   bytes >> 10, MESSAGE_MAX >> 10);
 }
 
 void dc_source_message_folders(const json_t *spec, const struct dc_credentials *c,

@@ -76,3 +76,5 @@ struct dc_folder_messages {
 void dc_source_message_folders(const json_t *spec, const struct dc_credentials *c,
                                const struct dc_plain_registries *plain,
                                struct dc_folder_messages *storage, struct dc_source_message *m);
+/* DC_BAD_INPUT: m is too large for a call. */
+int dc_source_message_check(const struct dc_source_message *m, struct dc_err *err);

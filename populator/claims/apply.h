@@ -33,8 +33,9 @@ struct dc_action_run {
     const struct dc_observation *s;
     const struct dc_action *action; /* during dc_apply_action() */
     struct dc_outcome *out;
-    enum dc_step step; /* that was just answered, if the action goes on from it */
-    bool probes;       /* it needs its turn to probe */
+    enum dc_step step;    /* that was just answered, if the action goes on from it */
+    bool probes;          /* it needs its turn to probe */
+    bool call_has_failed; /* before it was made */
 };
 
 /* --- apply.c, in this order --- */

@@ -210,6 +210,7 @@ void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answe
 static void fail_call(struct dc_action_run *run, const struct dc_err *err)
 {
     dc_take_agent_answer(run, &(struct dc_agent_answer){.err = *err});
+    run->call_has_failed = true;
     dc_plan_again(run);
 }
 
@@ -251,8 +252,8 @@ static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *r
                    dc_export_pod_name(run->entry->uid, name));
 }
 
-static void describe_source(const struct dc_action_run *run, struct dc_folder_messages *folders,
-                            struct dc_source_message *ret)
+static int describe_source(const struct dc_action_run *run, struct dc_folder_messages *folders,
+                           struct dc_source_message *ret, struct dc_err *err)
 {
     const struct dc_plain_registries plain = {
         &run->claims->settings->agents.plain_registries,
@@ -262,6 +263,7 @@ static void describe_source(const struct dc_action_run *run, struct dc_folder_me
                       ret);
     dc_source_message_folders(dc_observation_source_spec(run->s), &run->entry->secrets.have,
                               &plain, folders, ret);
+    return dc_source_message_check(ret, err);
 }
 
 static int describe_volume(const struct dc_action_run *run, const json_t *volume,
@@ -304,11 +306,11 @@ void dc_run_probe(struct dc_action_run *run)
         return;
     if (e->probe.tries > 0)
         dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_PROBE);
-    if (find_callee(run, &pod, &err) != 0) {
+    if (find_callee(run, &pod, &err) != 0 ||
+        describe_source(run, &folders, &source, &err) != 0) {
         fail_call(run, &err);
         return;
     }
-    describe_source(run, &folders, &source);
     req.source = &source.source;
     req.content_type = source.content;
     req.asks_version = dc_cache_is_allowed(dc_observation_source_spec(run->s));
@@ -373,9 +375,9 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     struct dc_agent_pod pod;
 
     if (find_callee(run, &pod, err) != 0 ||
-        (!run->action->later && describe_volume(run, s->volume, &pod, &volume, err) != 0))
+        (!run->action->later && describe_volume(run, s->volume, &pod, &volume, err) != 0) ||
+        describe_source(run, &folders, &source, err) != 0)
         return -1;
-    describe_source(run, &folders, &source);
     if (remote) {
         dc_source_message_remote(remote, &source);
     } else if (s->copied) {

@@ -136,6 +136,14 @@ static bool is_outdated(const json_t *import, const struct import *i)
            !dc_json_text_is(import, "status.validator", i->uncounted);
 }
 
+static void keep_own_findings(struct import *i)
+{
+    if (dc_probe_copy(&i->found, &i->entry.probe))
+        i->generation = i->entry.source_generation;
+    free(dc_steal(i->uncounted));
+    dc_secrets_forget(&i->entry.secrets); /* nothing else needs them */
+}
+
 static void probe_import(struct dc_action_run *run, const json_t *import, struct import *i)
 {
     const struct dc_entry *claim = dc_find_claim(run->claims, i->claim);
@@ -154,6 +162,8 @@ static void probe_import(struct dc_action_run *run, const json_t *import, struct
         if (action.report.reason)
             report_problem(run->view, import, &action.report, run->out);
         dc_apply_action(run, &action);
+        if (run->call_has_failed)
+            keep_own_findings(i);
         if (action.kind != DC_ACT_PROBE || !run->out->job)
             return;
         dc_log(DC_LOG_INFO, "control", "probing an Import", {"import", dc_name(import)},
@@ -173,12 +183,8 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
 
     e->import = true;
     (void)snprintf(e->uid, sizeof e->uid, "%s", view->key);
-    if (dc_take_answers(&run)) {
-        if (dc_probe_copy(&i->found, &e->probe))
-            i->generation = e->source_generation;
-        free(dc_steal(i->uncounted));
-        dc_secrets_forget(&e->secrets); /* nothing else needs them */
-    }
+    if (dc_take_answers(&run))
+        keep_own_findings(i);
     out->forget = !import;
     if (import && dc_observe_import(view, e, run.claims->probed_from, &s, &out->failure) == 0) {
         if (i->found.state != DC_PROBE_NONE && i->generation == e->source_generation)

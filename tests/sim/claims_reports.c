@@ -2,6 +2,7 @@
 /* sim/claims_reports.c - scenarios about what people are told, and what that costs: Populations, Imports, Uploads. */
 #include <string.h>
 
+#include "base/buf.h"
 #include "base/num.h"
 #include "sim/claims_world.h"
 
@@ -121,6 +122,30 @@ void defer_in_backlog(void)
 static bool is_probed(const json_t *import)
 {
     return dc_json_has_condition(sim_latest(import), "Probed");
+}
+
+/* Each bundle is within its limit, and a call cannot carry them all. */
+void refuse_large_certificates(void)
+{
+    static const char s3[] = "{url: 's3://bucket/set/', certConfigMap: ca}";
+    dc_autobuf struct dc_buf pem = DC_BUF(DC_MIB);
+
+    while (pem.len < 400 * DC_KIB)
+        (void)dc_buf_adds(&pem,
+                          "-----BEGIN CERTIFICATE-----\nAA==\n-----END CERTIFICATE-----\n");
+    sim_create_json(
+        sim_keep(json_pack("{ss s{ss ss} s{ss}}", "kind", "ConfigMap", "metadata", "namespace",
+                           "app", "name", "ca", "data", "ca.crt", pem.data)));
+    const json_t *import =
+        sim_create("{kind: Import, metadata: {namespace: app, name: files}, spec: "
+                   "{contentType: files, folders: ["
+                   "{name: a, s3: %s}, {name: b, s3: %s}, {name: c, s3: %s}]}}",
+                   s3, s3, s3);
+    const json_t *claim = create_claim("files", import, "");
+
+    sim_await(strcmp(reason_of(sim_latest(import)), "InvalidSource") == 0);
+    sim_await(is_waiting_for(claim, "InvalidSource"));
+    assert_null(hidden_claim_of(claim));
 }
 
 void probe_imports(void)

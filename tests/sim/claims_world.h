@@ -43,6 +43,7 @@ void replace_older_population(void);
 bool serve_refusals(const struct sim_request *request, struct sim_reply *ret);
 void survive_refused_populations(void);
 void defer_in_backlog(void);
+void refuse_large_certificates(void);
 void probe_imports(void);
 void count_layers_once(void);
 void probe_fairly(void);

@@ -560,6 +560,7 @@ static const struct sim_scenario scenarios[] = {
     {CHECKED(survive_refused_populations, with_agents, 1), .serve = serve_refusals},
     {CHECKED(defer_in_backlog, with_agents, 1)},
     {CHECKED(count_layers_once, with_agents, 5)},
+    {CHECKED(refuse_large_certificates, with_agents, 1)},
     {CHECKED(probe_imports, with_agents, 5)},
     {CHECKED(probe_fairly, with_agents, 1)},
     {CHECKED(withdraw_uploads, with_agents, 1), .certificates = true},
