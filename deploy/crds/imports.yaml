@@ -150,6 +150,9 @@ spec:
                       minimum: 1
                       maximum: 511
                       description: "Permissions of the files as a number: 288 is 0440. Default: 0644."
+                      x-kubernetes-validations:
+                        - rule: "!(self in [400, 440, 444])"
+                          message: this number is decimal, and would make the files writable; write 0400, 0440 or 0444, with the zero
                     directoryMode:
                       type: integer
                       minimum: 448
@@ -201,7 +204,16 @@ spec:
                           - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
                             message: secretRef and serviceAccountName are two logins; leave one out
                         properties:
-                          url: {type: string, minLength: 1, maxLength: 2048, description: As in spec.s3.}
+                          url:
+                            type: string
+                            minLength: 1
+                            maxLength: 2048
+                            description: As in spec.s3.
+                            x-kubernetes-validations: &no_login
+                              - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
+                                message: >-
+                                  this holds a user name or password, which everyone who can read this object could see;
+                                  put them into a Secret and name it in secretRef
                           secretRef: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
                           serviceAccountName: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
                           certConfigMap: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
@@ -213,7 +225,7 @@ spec:
                           - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
                             message: secretRef and serviceAccountName are two logins; leave one out
                         properties:
-                          url: {type: string, minLength: 1, maxLength: 2048, description: As in spec.gcs.}
+                          url: {type: string, minLength: 1, maxLength: 2048, description: As in spec.gcs., x-kubernetes-validations: *no_login}
                           secretRef: {type: string, minLength: 1, maxLength: 253, description: As in spec.gcs.}
                           serviceAccountName: {type: string, minLength: 1, maxLength: 253, description: As in spec.gcs.}
                       registry:
@@ -238,7 +250,7 @@ spec:
                           url: {type: string, minLength: 1, maxLength: 2048, description: As in spec.huggingFace.}
                           secretRef: {type: string, minLength: 1, maxLength: 253, description: As in spec.huggingFace.}
                           certConfigMap: {type: string, minLength: 1, maxLength: 253, description: As in spec.huggingFace.}
-                          endpoint: {type: string, minLength: 1, maxLength: 512, description: As in spec.huggingFace.}
+                          endpoint: {type: string, minLength: 1, maxLength: 512, description: As in spec.huggingFace., x-kubernetes-validations: *no_login}
                           layout: {type: string, enum: [plain, hubCache], description: As in spec.huggingFace.}
                 deviceNodes:
                   type: string
