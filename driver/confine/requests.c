@@ -59,15 +59,13 @@ static void close_target(struct confine_requests *r)
  * The claim on a device, and the lock on a file, belong to the open file that the child was given. It cannot drop them, and they last
  * while it has that in any way: as a descriptor, a mapping, or a request in its ring. open(2), fcntl(2).
  */
-bool confine_requests_take_back_target(struct confine_requests *r)
+int confine_requests_take_back_target(struct confine_requests *r, struct dc_err *err)
 {
-    struct dc_err ignored = {0};
-
     close_target(r);
-    if (r->touched && dc_target_open(&r->job->spec, true, &r->target, &ignored) != 0)
-        return false;
+    if (r->touched && dc_target_open(&r->job->spec, true, &r->target, err) != 0)
+        return -1;
     dc_target_close(&r->target);
-    return true;
+    return 0;
 }
 
 void confine_requests_done(struct confine_requests *r)

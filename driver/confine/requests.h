@@ -27,8 +27,8 @@ void confine_requests_done(struct confine_requests *r);
 /* The file of a local source, from malloc; NULL: there is none. */
 char *confine_find_source_path(const struct dc_source_spec *source);
 
-/* For a job that has ended in a child that lives on: close its target, and see whether the child has, too. */
-bool confine_requests_take_back_target(struct confine_requests *r);
+/* For a job that has ended in a child that lives on: close its target. DC_BUSY: the child has not. Else the target is broken. */
+int confine_requests_take_back_target(struct confine_requests *r, struct dc_err *err);
 
 /* Do what a checked message asks for, and answer it on the socket. False: no child of ours asks this, or so. */
 bool confine_requests_serve(struct confine_requests *r, const struct confine_message *m,

@@ -66,6 +66,16 @@ static void bound_reservations(void)
     (void)pthread_attr_destroy(&attr);
 }
 
+/* If its control group runs out of memory, the kernel kills this process before its parent. Anybody may raise the score. proc(5) */
+static void offer_to_oom_killer(void)
+{
+    static const char first[] = "1000";
+    dc_autoclose int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+
+    if (fd >= 0)
+        (void)!write(fd, first, strlen(first));
+}
+
 /* Addresses, because RLIMIT_DATA does not count shared mappings. */
 static bool set_limits(const struct confine_job *job)
 {
@@ -78,6 +88,7 @@ static bool set_limits(const struct confine_job *job)
                           (job->shares ? SPACE_FOLLOWER * CONFINE_JOBS_MOST : 0);
 
     bound_reservations();
+    offer_to_oom_killer();
     return lower_limit(RLIMIT_CORE, 0) && lower_limit(RLIMIT_NOFILE, DESCRIPTORS) && used > 0 &&
            lower_limit(RLIMIT_AS, used + more);
 }

@@ -147,10 +147,6 @@ static void finish_job(struct dc_confined *c, const struct dc_err *why)
         if (!confine_job_has_directory(&c->job)) /* where the journal is the child's own */
             report.progress.resumable = c->requests.has_journal;
     }
-    if (!c->reported && c->cancel_ticks > CANCEL_TICKS) {
-        dc_err_clear(&err);
-        (void)dc_fail(&err, DC_CANCELLED, 0, "the fill was cancelled");
-    }
     report.progress.state = DC_FILL_ENDED;
     if (c->version)
         memcpy(c->version, report.version, sizeof report.version);
@@ -209,14 +205,18 @@ static void begin_ending(struct confine_supervisor *s)
     dc_loop_timer_arm(s->loop, &s->tick, 0);
 }
 
+/* A target that is broken is no fault of the child or of its other jobs. It goes to nobody, as its fill fails. */
 static void release_target(struct dc_loop_timer *t)
 {
     struct dc_confined *c = dc_container_of(t, struct dc_confined, release);
     struct confine_supervisor *s = c->child;
+    struct dc_err err = {0};
 
     if (s->state == ENDING)
         return;
-    if (confine_requests_take_back_target(&c->requests)) {
+    if (confine_requests_take_back_target(&c->requests, &err) == 0 || err.kind != DC_BUSY) {
+        if (c->report.error.kind == DC_OK)
+            confine_error_pack(&err, &c->report.error);
         s->jobs[c->number - 1] = NULL;
         finish_job(c, &s->err);
     } else if (++c->release_tries < RELEASE_TRIES) {
@@ -371,14 +371,22 @@ static bool pass_login(struct dc_confined *c)
 
 /* --- Each second --- */
 
+static bool has_wanted_job(const struct confine_supervisor *s)
+{
+    for (unsigned i = 0; i < s->n_jobs; i++) {
+        if (s->jobs[i] && !s->jobs[i]->reported && !s->jobs[i]->cancelled)
+            return true;
+    }
+    return false;
+}
+
+/* A cancelled job may wait for a volume that hangs. The others end first: a kill would take them, too. */
 static void watch_job(struct confine_supervisor *s, struct dc_confined *c)
 {
     (void)pass_login(c);
-    c->cancel_ticks += c->cancelled;
+    c->cancel_ticks += c->cancelled && !has_wanted_job(s);
     if (c->cancel_ticks > CANCEL_TICKS && s->err.kind == DC_OK)
-        (void)dc_fail(&s->err, DC_INTERNAL, 0,
-                      "the process that parses the image has not ended another fill of it that "
-                      "was cancelled, and was killed");
+        (void)dc_fail(&s->err, DC_CANCELLED, 0, "the fill was cancelled");
 }
 
 static void watch_child(struct confine_supervisor *s)

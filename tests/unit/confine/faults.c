@@ -354,6 +354,14 @@ void __wrap_dc_target_close(struct dc_target *t)
     __real_dc_target_close(t);
 }
 
+__typeof__(dc_fill_cancel) __real_dc_fill_cancel, __wrap_dc_fill_cancel;
+
+void __wrap_dc_fill_cancel(struct dc_fill *fill)
+{
+    if (!getenv(FAULT_IGNORES_CANCEL))
+        __real_dc_fill_cancel(fill);
+}
+
 bool __real_confine_filter_syscalls(const struct confine_job *job);
 bool __wrap_confine_filter_syscalls(const struct confine_job *job);
 

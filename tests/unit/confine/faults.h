@@ -12,3 +12,5 @@
 #define FAULT_NO_SECCOMP "OPENSSL_TEST_NO_SECCOMP"
 /* ... and with this, the child keeps a target that it has closed. */
 #define FAULT_KEEPS_TARGET "OPENSSL_TEST_KEEPS_TARGET"
+/* ... and with this, a fill that is cancelled does not end, as on a volume that hangs. */
+#define FAULT_IGNORES_CANCEL "OPENSSL_TEST_IGNORES_CANCEL"

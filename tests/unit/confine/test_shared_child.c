@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <cmocka.h>
 
@@ -56,6 +57,8 @@ static int tear_down(void **state)
     assert_null(group.child);
     assert_true(waitpid(-1, NULL, WNOHANG) < 0 && errno == ECHILD);
     (void)unsetenv(FAULT_KEEPS_TARGET);
+    (void)unsetenv(FAULT_IGNORES_CANCEL);
+    hurries = false;
     dc_loop_free(loop);
     t_server_stop(server);
     fixture_remove(dir);
@@ -210,6 +213,58 @@ static void child_that_keeps_a_target_is_killed(void **state)
     assert_ends(0, DC_INTERNAL, "has kept a volume");
 }
 
+static void broken_target_ends_one_fill(void **state)
+{
+    (void)state;
+    start_and_hold(2);
+    assert_true(unlink(fills[1].target) == 0 && mkdir(fills[1].target, 0700) == 0);
+    dc_confined_cancel(fills[1].run.job);
+    assert_ends(1, DC_CANCELLED, "");
+    assert_filled(0, 1);
+}
+
+/* Each step takes a tick of the parent, or a message: several times as many as a cancelled fill is given. */
+static void cancel_and_wait(unsigned i)
+{
+    assert_int_equal(setenv(FAULT_IGNORES_CANCEL, "1", 1), 0);
+    start_and_hold(2);
+    dc_confined_cancel(fills[i].run.job);
+    hurries = true;
+    for (unsigned k = 0; k < 100 && !fills[i].run.ended; k++)
+        step_loop(&fills[i].run);
+    hurries = false;
+}
+
+static void hanging_fill_does_not_end_the_others(void **state)
+{
+    (void)state;
+    cancel_and_wait(1);
+    assert_filled(0, 2);
+}
+
+static void hanging_fills_end_once_none_is_wanted(void **state)
+{
+    (void)state;
+    cancel_and_wait(1);
+    dc_confined_cancel(fills[0].run.job);
+    hurries = true;
+    assert_ends(0, DC_CANCELLED, "");
+    assert_ends(1, DC_CANCELLED, "");
+}
+
+static void child_is_killed_first_for_memory(void **state)
+{
+    char path[64], text[8] = "";
+
+    (void)state;
+    start_and_hold(1);
+    (void)snprintf(path, sizeof path, "/proc/%d/oom_score_adj", (int)last_child);
+    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
+    assert_true(read(fd, text, sizeof text - 1) > 0);
+    assert_string_equal(text, "1000\n");
+    assert_filled(0, 1);
+}
+
 /* A device has no lock: its exclusive claim shows who has it. */
 static void cancel_fill_of_device(enum dc_err_kind kind, const char *text)
 {
@@ -256,6 +311,10 @@ int main(int argc, char **argv)
         TEST(fills_end_alone),
         TEST(kill_ends_all_and_each_resumes),
         TEST(child_that_keeps_a_target_is_killed),
+        TEST(broken_target_ends_one_fill),
+        TEST(hanging_fill_does_not_end_the_others),
+        TEST(hanging_fills_end_once_none_is_wanted),
+        TEST(child_is_killed_first_for_memory),
         TEST(device_is_free_while_its_child_goes_on),
         TEST(child_that_keeps_a_device_is_killed),
     };

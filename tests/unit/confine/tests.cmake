@@ -4,7 +4,7 @@ foreach(module confine shared_child spare)
         ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
         LINK decant_confine confined_child)
     # The fault stage, a clock that hurries, a kernel that lacks a part, and CAs and names of the test.
-    target_link_options(test_${module} PRIVATE -Wl,--wrap=dc_source_open -Wl,--wrap=dc_target_close -Wl,--wrap=dc_loop_timer_arm
+    target_link_options(test_${module} PRIVATE -Wl,--wrap=dc_source_open -Wl,--wrap=dc_target_close -Wl,--wrap=dc_fill_cancel -Wl,--wrap=dc_loop_timer_arm
         -Wl,--wrap=confine_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=curl_version_info -Wl,--wrap=getaddrinfo)
 endforeach()
 
