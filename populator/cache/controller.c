@@ -77,7 +77,7 @@ static const struct dc_metric metrics[FAMILIES] = {
 };
 
 struct cache {
-    const struct dc_cache_limits *limits; /* first member: see dc_cache_limits_of() */
+    struct dc_cache_context shared; /* first member */
     struct dc_work *work;
     struct dc_family *family[FAMILIES];
 };
@@ -88,17 +88,24 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     struct cache *c = context;
 
     c->work = work;
-    c->limits = settings;
+    c->shared = (struct dc_cache_context){settings, json_object()};
+    if (!c->shared.refusals)
+        return dc_fail(err, DC_NO_MEMORY, 0, "cache");
     if (dc_metrics_add_all(dc_work_runtime(work)->metrics->all, metrics, FAMILIES, c->family,
                            err) != 0)
         return -1;
-    dc_series_set(dc_series_of(c->family[LIMIT]), c->limits->cluster_bytes);
+    dc_series_set(dc_series_of(c->family[LIMIT]), c->shared.limits->cluster_bytes);
     (void)dc_series_of(c->family[HITS], "volume");
     (void)dc_series_of(c->family[HITS], "spare");
     (void)dc_series_of(c->family[DELETIONS], "evicted");
     (void)dc_series_of(c->family[VOLUMES], "volume");
     (void)dc_series_of(c->family[VOLUMES], "spare");
     return 0;
+}
+
+static void close_context(void *context)
+{
+    json_decref(((struct cache *)context)->shared.refusals);
 }
 
 static void set_gauges(const struct cache *c, const struct dc_cache_world *w)
@@ -134,8 +141,11 @@ static void count_hit(void *context, const json_t *old, const json_t *now)
 
 /* --- The reconciler --- */
 
+#define REFUSAL_KEPT_MS 300000
+
 struct store {
     const char *deletes; /* why; static */
+    char spare_of[256];  /* the cached volume for which it has asked for a spare */
 };
 
 static void refuse_claim(const struct dc_view *view, const json_t *claim,
@@ -184,6 +194,42 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
     }
 }
 
+/* Other caches go on meanwhile. */
+static void note_spare(struct dc_view *view, const struct store *store)
+{
+    const struct cache *c = view->context;
+    const struct dc_answer *a = view->answers;
+
+    if (dc_is_refusal(view, a))
+        (void)dc_json_put(
+            c->shared.refusals, store->spare_of,
+            json_pack("{sI ss}", "at", (json_int_t)view->wall_ms, "message", a->err.msg));
+    else if (a->answer != DC_KUBE_DONE ||
+             json_object_del(c->shared.refusals, store->spare_of) != 0)
+        return;
+    dc_wake_topic(c->work, DC_CACHE_REFUSALS);
+}
+
+/* Of cached volumes that are gone, or need no spare any more: those that do have asked again by then. */
+static void forget_refusals(struct dc_view *view, struct dc_outcome *out)
+{
+    const struct cache *c = view->context;
+    const char *name;
+    json_t *refusal;
+    void *next;
+
+    json_object_foreach_safe (c->shared.refusals, next, name, refusal) {
+        const int64_t left_ms = dc_json_int(refusal, "at") + REFUSAL_KEPT_MS - view->wall_ms;
+
+        if (left_ms > 0) {
+            dc_wake_in(out, (uint64_t)left_ms);
+            continue;
+        }
+        (void)json_object_del(c->shared.refusals, name);
+        dc_wake_topic(c->work, DC_CACHE_REFUSALS);
+    }
+}
+
 static void reconcile_store(struct dc_view *view, const json_t *object, void *state,
                             struct dc_outcome *out)
 {
@@ -195,16 +241,21 @@ static void reconcile_store(struct dc_view *view, const json_t *object, void *st
     (void)object;
     if (view->step == DC_CACHE_DELETE && view->answers[0].answer == DC_KUBE_DONE)
         dc_series_add(dc_series_of(c->family[DELETIONS], store->deletes), 1);
+    if (view->step == DC_CACHE_ADD_SPARE && view->n_answers > 0)
+        note_spare(view, store);
+    forget_refusals(view, out);
     bool seen = dc_cache_observe(view, NULL, &s);
-    const struct dc_cache_world world = {s.items, s.n, c->limits, view->wall_ms};
+    const struct dc_cache_world world = {s.items, s.n, c->shared.limits, view->wall_ms};
 
     if (!seen || !dc_cache_plan_next(&world, &plan)) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "claims of the cache");
         return;
     }
     set_gauges(c, &world);
-    apply_plan(view, plan.item ? json_array_get(s.claims, (size_t)(plan.item - s.items)) : NULL,
-               &plan, out);
+    const json_t *claim =
+        plan.item ? json_array_get(s.claims, (size_t)(plan.item - s.items)) : NULL;
+    apply_plan(view, claim, &plan, out);
+    (void)snprintf(store->spare_of, sizeof store->spare_of, "%s", dc_name(claim));
     store->deletes = plan.why;
     out->step = (int)plan.step;
 }
@@ -238,4 +289,5 @@ const struct dc_controller dc_cache_controller = {
     .n_watches = DC_LEN(watches),
     .context_size = sizeof(struct cache),
     .open = open_context,
+    .close = close_context,
 };

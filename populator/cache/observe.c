@@ -147,7 +147,6 @@ static struct dc_cache_item observe_item(struct dc_view *view, const json_t *cla
     enum dc_cache_content content = dc_cache_content_of(view, claim, &volume);
     bool spare = dc_cache_role_of(claim, view->config->volumes_ns) == DC_CACHE_SPARE;
     bool copy = dc_json_label(claim, DC_LABEL_COPY_OF) != NULL;
-    const struct sources sources = find_sources(view, claim);
     int64_t made_ms = view->wall_ms;
     uint64_t number = 0;
 
@@ -163,21 +162,28 @@ static struct dc_cache_item observe_item(struct dc_view *view, const json_t *cla
         .seen_ms = dc_cache_time(claim, DC_NOTE_CACHE_SEEN),
         .used_ms = dc_cache_time(claim, DC_NOTE_CACHE_USED),
         .number = (unsigned)number,
-        .spares = spare || copy ? 0 : (unsigned)count_spares(sources.best, claim),
-        .spares_ns = dc_namespace(sources.best),
+        .spare_refused_ms = dc_json_int(dc_cache_refusal_of(view, claim), "at"),
         .spare = spare,
         .copy = copy,
         .admitted = dc_json_annotation(claim, DC_NOTE_CACHE_ADMITTED) != NULL,
         .filled = content == DC_CONTENT_FILLED,
         .going = dc_json_is_deleting(claim),
-        .busy = !view->config->release &&
-                (spare ? dc_spare_is_promised(view, claim) : is_being_cloned(view, claim)),
-        .unwanted = !is_wanted(view, claim, &sources),
         .lost = content == DC_CONTENT_GONE,
-        .replaced = is_replaced(view, claim, sources.best),
         .given_up = dc_json_annotation(claim, DC_NOTE_CACHE_REASON) != NULL,
         .changed = dc_cache_is_outdated(claim),
     };
+}
+
+static void observe_users(struct dc_view *view, const json_t *claim, struct dc_cache_item *item)
+{
+    const struct sources sources = find_sources(view, claim);
+
+    item->spares = item->spare || item->copy ? 0 : (unsigned)count_spares(sources.best, claim);
+    item->spares_ns = dc_namespace(sources.best);
+    item->busy = !view->config->release && (item->spare ? dc_spare_is_promised(view, claim)
+                                                        : is_being_cloned(view, claim));
+    item->unwanted = !is_wanted(view, claim, &sources);
+    item->replaced = is_replaced(view, claim, sources.best);
 }
 
 /* The view has sorted them by name. */
@@ -218,6 +224,8 @@ bool dc_cache_observe(struct dc_view *view, const char *source,
     ret->n = json_array_size(claims);
     json_array_foreach (claims, i, claim) {
         ret->items[i] = observe_item(view, claim);
+        if (!source)
+            observe_users(view, claim, &ret->items[i]);
         ret->items[i].of = find_item(ret, dc_cache_parent_of(claim));
     }
     return true;

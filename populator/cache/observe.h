@@ -10,7 +10,10 @@ struct dc_cache_observation {
     size_t n;
 };
 
-/* source NULL: of all. False: out of memory. */
+/*
+ * source NULL: of all, for the plan. Else for the status of one Import, without what depends on other Imports and on users: each of
+ * them would read all the others. False: out of memory.
+ */
 bool dc_cache_observe(struct dc_view *view, const char *source,
                       struct dc_cache_observation *ret);
 void dc_cache_observation_done(struct dc_cache_observation *s);
@@ -18,8 +21,23 @@ void dc_cache_observation_done(struct dc_cache_observation *s);
 /* Of the Imports or Clones with the source of this cache claim, the one that asks for most spares; NULL: there is none. */
 const json_t *dc_cache_find_source(struct dc_view *view, const json_t *claim);
 
-/* The context of the controller begins with them. */
+/* The context of the controller begins with it. */
+struct dc_cache_context {
+    const struct dc_cache_limits *limits;
+    json_t *
+        refusals; /* {"NAME": {"at", "message"}}: cached volumes whose last spare the API server has refused */
+};
+/* For dc_view_follow(): they have changed. */
+#define DC_CACHE_REFUSALS "refused spares"
+
 static inline const struct dc_cache_limits *dc_cache_limits_of(const struct dc_view *view)
 {
-    return *(const struct dc_cache_limits *const *)view->context;
+    return ((const struct dc_cache_context *)view->context)->limits;
+}
+
+/* NULL: there is none for this cached volume. */
+static inline const json_t *dc_cache_refusal_of(const struct dc_view *view, const json_t *claim)
+{
+    return json_object_get(((const struct dc_cache_context *)view->context)->refusals,
+                           dc_name(claim));
 }

@@ -343,7 +343,9 @@ static bool add_spare(const struct survey *s, struct dc_cache_plan *p)
             continue;
         while (number < wanted && (standing->spares >> number & 1))
             number++;
-        if (number == wanted || standing->outdated)
+        if (number == wanted || standing->outdated ||
+            (item->spare_refused_ms > 0 &&
+             !has_passed(s->w, item->spare_refused_ms, REFUSED_MS, p)))
             continue;
         const struct room own = find_room(s, item->spares_ns);
         if (!fits(&own, own.used, item->bytes) || !fits(&s->all, s->all.used, item->bytes))

@@ -23,6 +23,8 @@ struct dc_cache_item {
     unsigned number;                   /* of a spare */
     unsigned spares;                   /* of a cached volume: how many it is to have */
     const char *spares_ns;             /* ... and against whose limit they count */
+    int64_t
+        spare_refused_ms; /* ... and when the API server has last refused one; 0: it has not */
     bool spare;
     bool copy; /* a local copy */
     bool admitted, filled, going;

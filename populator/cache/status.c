@@ -10,32 +10,37 @@
 #include "runtime/runtime.h"
 
 struct summary {
-    json_int_t volumes, spares, wanted_spares;
+    json_int_t volumes, spares;
     uint64_t bytes;
     int64_t used_ms;
     bool fills;
-    const json_t *given_up, *failed_spare; /* cache claims */
+    const json_t *given_up;    /* a cache claim */
+    const char *spare_failure; /* NULL: there is none */
 };
 
-static struct summary sum_up(const struct dc_cache_observation *s)
+static struct summary sum_up(const struct dc_view *view, const struct dc_cache_observation *s)
 {
     struct summary sum = {0};
 
     for (size_t i = 0; i < s->n; i++) {
         const struct dc_cache_item *item = &s->items[i];
+        const json_t *claim = json_array_get(s->claims, i);
 
         if (item->going || item->lost || item->changed)
             continue;
         sum.bytes += item->admitted ? item->bytes : 0;
         if (item->copy) /* claims do without one */
             continue;
-        if (item->given_up) {
-            *(item->spare ? &sum.failed_spare : &sum.given_up) = json_array_get(s->claims, i);
+        if (item->spare_refused_ms > 0)
+            sum.spare_failure = dc_json_str(dc_cache_refusal_of(view, claim), "message");
+        if (item->given_up && item->spare) {
+            sum.spare_failure = dc_json_annotation(claim, DC_NOTE_CACHE_MESSAGE);
+        } else if (item->given_up) {
+            sum.given_up = claim;
         } else if (item->spare) {
             sum.spares += item->filled;
         } else if (item->filled) {
             sum.volumes++;
-            sum.wanted_spares += item->spares;
             sum.used_ms = DC_MAX(sum.used_ms, item->used_ms);
         } else {
             sum.fills = true;
@@ -76,14 +81,14 @@ static json_t *describe(const json_t *import, const struct summary *sum)
         return make_state("Filling", "a volume is being filled, and claims wait for it");
     if (sum->volumes == 0)
         return make_state("Empty", "the next claim fills the cache");
-    if (sum->failed_spare)
+    if (sum->spare_failure)
         return json_pack("{ss ss+}", "state", "Ready", "message",
-                         "a spare could not be made, and is tried again: ",
-                         dc_json_annotation(sum->failed_spare, DC_NOTE_CACHE_MESSAGE));
-    return make_state("Ready", sum->spares < sum->wanted_spares
-                                   ? "claims are made from the cache; further spares are made "
-                                     "as far as its limits allow"
-                                   : "claims are made from the cache");
+                         "a spare could not be made, and is tried again: ", sum->spare_failure);
+    return make_state("Ready",
+                      sum->spares < sum->volumes * dc_json_int(import, "spec.cache.spares")
+                          ? "claims are made from the cache; further spares are made "
+                            "as far as its limits allow"
+                          : "claims are made from the cache");
 }
 
 static json_t *make_cache(const json_t *import, const struct summary *sum)
@@ -126,8 +131,9 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
     bool shared = dc_cache_is_shared(import, &dc_cache_limits_of(view)->shared);
     bool seen =
         dc_cache_hash_source(import, shared, source) && dc_cache_observe(view, source, &s);
-    const struct summary sum = sum_up(&s);
+    const struct summary sum = sum_up(view, &s);
 
+    dc_view_follow(view, DC_CACHE_REFUSALS);
     if (!seen || !dc_json_put(status, "cache", make_cache(import, &sum))) {
         dc_set_status(out, NULL);
         return;

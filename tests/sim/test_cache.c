@@ -304,6 +304,34 @@ static void share_among_datavolumes(void)
     sim_await(sim_copies(URL) == 0);
 }
 
+static size_t imports_read;
+
+__typeof__(dc_view_find) __real_dc_view_find, __wrap_dc_view_find;
+
+const json_t *__wrap_dc_view_find(struct dc_view *v, const struct dc_index *index,
+                                  const char *ns, const char *key)
+{
+    const json_t *found = __real_dc_view_find(v, index, ns, key);
+
+    imports_read += index->kind == DC_KUBE_IMPORT ? json_array_size(found) : 0;
+    return found;
+}
+
+/* Each DataVolume of one image has its own Import. A change of one must not make each of them read all the others. */
+static void scale_with_imports(void)
+{
+    const size_t n = 30;
+    const json_t *import = prepare_cache(0, "");
+
+    for (size_t i = 1; i < n; i++)
+        create_cached("app", sim_text("image-%zu", i), URL, 0);
+    sim_settle();
+    imports_read = 0;
+    sim_patch(import, "{metadata: {labels: {changed: 'yes'}}}");
+    sim_settle();
+    assert_in_range(imports_read, n, 4 * n);
+}
+
 static void refuse_without_version(void)
 {
     const json_t *import = create_cached("app", "image", URL, 1);
@@ -596,6 +624,46 @@ static void evict_spares_first(void)
 
 /* --- Spares --- */
 
+static bool has_quota;
+
+static bool refuse_spares_of_app(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (!has_quota || request->kind != DC_KUBE_PVC || request->verb != DC_KUBE_CREATE ||
+        dc_cache_role_of(request->body, HIDDEN) != DC_CACHE_SPARE ||
+        !dc_cache_label_is(request->body, DC_LABEL_CLAIM_NS, "app"))
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "exceeded quota");
+    return true;
+}
+
+static bool says_quota(const json_t *import)
+{
+    return strstr(dc_json_text_or_empty(sim_latest(import), "status.cache.message"),
+                  "exceeded quota");
+}
+
+/* Several are refused, so that one of them comes before the other cache in any order. */
+static void go_on_beside_refused_spares(void)
+{
+    const json_t *refused[4];
+    const json_t *other = use_image("other", "b", "disk", "");
+
+    for (size_t i = 0; i < DC_LEN(refused); i++)
+        refused[i] = use_image("app", sim_text("a%zu", i), sim_text("disk-%zu", i), "");
+    has_quota = true;
+    for (size_t i = 0; i < DC_LEN(refused); i++) {
+        sim_patch(refused[i], "{spec: {cache: {spares: 1}}}");
+        sim_within(SIM_MINUTE, says_quota(refused[i]));
+    }
+    sim_patch(other, "{spec: {cache: {spares: 1}}}");
+    sim_within(2 * SIM_MINUTE, dc_json_int(sim_latest(other), "status.cache.spares") == 1);
+    has_quota = false;
+    for (size_t i = 0; i < DC_LEN(refused); i++)
+        sim_within(2 * SIM_MINUTE,
+                   dc_json_int(sim_latest(refused[i]), "status.cache.spares") == 1 &&
+                       !says_quota(refused[i]));
+}
+
 static void take_spares(void)
 {
     allow_worker_pods();
@@ -744,6 +812,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(keep_teams_apart, roomy, 1)},
     {SCENARIO(share_within_namespace, roomy, 1)},
     {WITH_CDI(share_among_datavolumes, 1)},
+    {SCENARIO(scale_with_imports, roomy, 1)},
     {SCENARIO(refuse_without_version, roomy, 1)},
     {SCENARIO(keep_architectures_apart, roomy, 1)},
     {SCENARIO(refuse_encrypted, roomy, 1)},
@@ -774,6 +843,7 @@ static const struct sim_scenario scenarios[] = {
      .args = (const char *const[]){"--disable-controller=cache", NULL}},
     {SCENARIO(evict_least_used, tight, 1)},
     {SCENARIO(evict_spares_first, tight, 1)},
+    {SCENARIO(go_on_beside_refused_spares, roomy, 1), .serve = refuse_spares_of_app},
     {SCENARIO(take_spares, roomy, 8)},
     {BY_PODS(take_spares, 1)},
     {SCENARIO(take_spare_of_node, roomy, 1), .certificates = true},
