@@ -354,6 +354,9 @@ static void end_job(void *arg, const struct dc_err *err)
     dc_job_done(&j->job, NULL);
 }
 
+/* The call has its own deadline, whose end is an answer. That of its job comes so much later. */
+#define LATE_MS 60000u
+
 static int start_job(struct dc_job *job, void *context, struct dc_err *err)
 {
     struct call_job *j = (struct call_job *)job;
@@ -391,7 +394,9 @@ void dc_call_agent(struct dc_outcome *out, struct dc_agents *agents,
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "call of an agent");
         return;
     }
-    *j = (struct call_job){.job = {.start = start_job, .clear = clear_job},
+    *j = (struct call_job){.job = {.start = start_job,
+                                   .clear = clear_job,
+                                   .timeout_ms = (uint64_t)timeout_ms + LATE_MS},
                            .agents = agents,
                            .port = pod->port,
                            .method = method,

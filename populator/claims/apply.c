@@ -21,7 +21,7 @@
 /* --- Answers --- */
 
 /* What lasts is for the claim's owner to hear of. */
-static void note_failure(struct dc_action_run *run, const struct dc_err *err)
+static void note_failure(struct dc_action_run *run, const struct dc_err *err, bool lasts)
 {
     struct dc_last_action *last = &run->entry->last;
     bool creates =
@@ -31,7 +31,7 @@ static void note_failure(struct dc_action_run *run, const struct dc_err *err)
 
     dc_claims_metrics_action(run->claims->metrics, last->kind, false);
     dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_ACTION);
-    if (err->kind != DC_DENIED && err->kind != DC_BAD_INPUT && !no_namespace)
+    if (!lasts && err->kind != DC_DENIED && err->kind != DC_BAD_INPUT && !no_namespace)
         return;
     (void)snprintf(text, sizeof text, "retrying automatically%s: %.500s",
                    no_namespace ? "; an administrator has to create the hidden namespace again"
@@ -41,7 +41,8 @@ static void note_failure(struct dc_action_run *run, const struct dc_err *err)
 }
 
 /* What is there already, or gone already, is no failure. NULL: there is none. */
-static const struct dc_err *find_failure(const struct dc_view *view, enum dc_action_kind kind)
+static const struct dc_answer *find_failure(const struct dc_view *view,
+                                            enum dc_action_kind kind)
 {
     bool creates = view->step != DC_STEP_AUTHORITY &&
                    (kind == DC_ACT_CREATE_HIDDEN_CLAIM || kind == DC_ACT_CREATE_WORKER);
@@ -49,7 +50,7 @@ static const struct dc_err *find_failure(const struct dc_view *view, enum dc_act
     for (const struct dc_answer *a = view->answers; a < view->answers + view->n_answers; a++)
         if (a->answer != DC_KUBE_DONE && a->answer != DC_KUBE_EXISTS &&
             (a->answer != DC_KUBE_NOT_FOUND || creates))
-            return &a->err;
+            return a;
     return NULL;
 }
 
@@ -95,12 +96,12 @@ bool dc_take_answers(struct dc_action_run *run)
     /* Their actions judge what was refused. */
     bool tolerant =
         step == DC_STEP_SECRETS || step == DC_STEP_CERTIFICATE || step == DC_STEP_LABELS;
-    const struct dc_err *failure =
+    const struct dc_answer *failure =
         step && !tolerant ? find_failure(run->view, run->entry->last.kind) : NULL;
 
     run->entry->fill.starting = false;
     if (failure) {
-        note_failure(run, failure);
+        note_failure(run, &failure->err, dc_is_refusal(run->view, failure));
     } else if (step == DC_STEP_LAST) {
         finish_action(run);
         if (answer)
@@ -396,7 +397,7 @@ void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
     actions[a->kind](run);
     run->action = NULL;
     if (out->failure.kind != DC_OK)
-        note_failure(run, &out->failure);
+        note_failure(run, &out->failure, false);
     else if (!out->step && (out->n_requests > 0 || out->job))
         out->step = DC_STEP_LAST;
 }

@@ -20,6 +20,9 @@
 
 enum step { STEP_NONE, STEP_PATCH_SECRET, STEP_CREATE_SECRET };
 
+/* The runtime counts none: between two, the entry rests. */
+#define FAILURES_MAX 3u
+
 /* Where the fill is that takes an upload, for the gateway. */
 struct dc_upload_target {
     bool pod;          /* a worker pod takes it */
@@ -43,6 +46,7 @@ struct upload {
     bool has_turn;      /* going: to be reported next */
     uint64_t latest_ms; /* going: when to report it at the latest */
 
+    unsigned failures;   /* of writing the Secret, in a row */
     bool secret_missing; /* to be created, not patched */
     struct token {
         char fill_id[DC_UID_SIZE]; /* "": there is none */
@@ -292,7 +296,18 @@ static void write_secret(const struct dc_view *view, const json_t *upload, struc
     dc_add_request(out, &request, make_secret(upload, get_secret_name(upload, name), data));
 }
 
-static void take_answer(const struct dc_view *view, const json_t *upload, struct upload *u)
+/* Its claim tells people to send the image, so this has to say why they cannot. */
+static void report_refusal(const struct dc_view *view, const json_t *upload,
+                           const struct dc_err *why, struct dc_outcome *out)
+{
+    dc_autofree char *message = dc_asprintf("retrying automatically: %s", why->msg);
+
+    dc_set_condition(out, view, upload, "Ready", false, "TokenRefused", dc_text(message));
+    dc_add_event(out, DC_KUBE_WARNING, "TokenRefused", "%s", dc_text(message));
+}
+
+static void take_answer(const struct dc_view *view, const json_t *upload, struct upload *u,
+                        struct dc_outcome *out)
 {
     const struct dc_answer *a = &view->answers[0];
     const struct dc_field fields[] = {
@@ -301,10 +316,14 @@ static void take_answer(const struct dc_view *view, const json_t *upload, struct
     u->secret_missing = view->step == STEP_PATCH_SECRET && a->answer == DC_KUBE_NOT_FOUND;
     if (a->answer == DC_KUBE_DONE || (u->secret_missing && !u->sent.fill_id[0])) {
         u->token = u->sent;
+        u->failures = 0;
     } else if (!u->secret_missing && a->answer != DC_KUBE_EXISTS) {
         dc_log_err(DC_LOG_WARN, "control",
                    "ignoring: an Upload could not be given its URL and token", &a->err, fields);
         u->due_ms = view->now_ms + RETRY_MS;
+        if (u->ready && strcmp(u->token.fill_id, u->fill_id) != 0 &&
+            (dc_is_refusal(view, a) || ++u->failures >= FAILURES_MAX))
+            report_refusal(view, upload, &a->err, out);
         if (u->ending) /* tokens expire on their own */
             u->token.fill_id[0] = '\0';
     }
@@ -352,7 +371,7 @@ static void reconcile_upload(struct dc_view *view, const json_t *upload, void *s
     if (!upload)
         return;
     if (view->step)
-        take_answer(view, upload, u);
+        take_answer(view, upload, u, out);
     else if (!u->token.fill_id[0] && !u->sent.renew_ms &&
              dc_json_str(upload, "status.tokenSecret"))
         (void)snprintf(u->token.fill_id, sizeof u->token.fill_id, "unknown");

@@ -136,7 +136,9 @@ json_t *dc_kube_status_of_text(const char *text, size_t len)
 bool dc_kube_status_wants_role(const json_t *body)
 {
     /* Not our text: the API server has one reason, Forbidden, for roles and for admission. */
-    return strstr(dc_json_text_or_empty(body, "message"), " cannot ") != NULL;
+    const char *user = strstr(dc_json_text_or_empty(body, "message"), "User \"");
+
+    return user && strstr(user, "\" cannot ") != NULL;
 }
 
 static int fail_denied(const struct dc_kube_asked *asked, int http, const char *target,

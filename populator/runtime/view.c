@@ -6,6 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define UNANSWERED_MAX 3
+
+bool dc_is_refusal(const struct dc_view *v, const struct dc_answer *a)
+{
+    return a->answer == DC_KUBE_DENIED || a->answer == DC_KUBE_INVALID ||
+           (a->answer == DC_KUBE_UNKNOWN && v->failures >= UNANSWERED_MAX);
+}
+
 struct dc_view dc_view_open(struct dc_caches *caches, const struct dc_runtime_config *config)
 {
     struct dc_view v = {

@@ -63,6 +63,12 @@ struct dc_view {
 struct dc_view dc_view_open(struct dc_caches *caches, const struct dc_runtime_config *config);
 void dc_view_close(struct dc_view *v);
 
+/*
+ * Whether the object's owner is to hear of this answer: the API server has refused the request, or has failed it several times in a
+ * row, as it does while an admission webhook is down.
+ */
+bool dc_is_refusal(const struct dc_view *v, const struct dc_answer *a);
+
 /* The kind must be in the controller's table. NULL: not there; so for a name that is NULL. ns NULL: cluster-scoped. */
 const json_t *dc_view_get(struct dc_view *v, enum dc_kube_kind kind, const char *ns,
                           const char *name);

@@ -690,6 +690,25 @@ static void waits_for_a_quota(void)
     sim_within(SIM_MINUTE, has_phase(dv, "Succeeded"));
 }
 
+static bool fail_claims(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (!refuse_claims(request, ret))
+        return false;
+    *ret = sim_refusal(500, "InternalError", "failed calling webhook");
+    return true;
+}
+
+static void waits_for_a_webhook(void)
+{
+    has_quota = true;
+    const json_t *dv = create_datavolume("late", BLANK, SIZED);
+
+    sim_within(PROMPTLY,
+               has_condition(dv, "Bound", "False/ErrClaimNotValid", "failed calling webhook"));
+    has_quota = false;
+    sim_within(SIM_MINUTE, has_phase(dv, "Succeeded"));
+}
+
 /* --- Claims stay when the kind goes --- */
 
 static const json_t *prepare_machine(void)
@@ -791,6 +810,7 @@ const struct sim_scenario datavolume_scenarios[] = {
     {SCENARIO(two_want_one_claim), .max_runs = 8},
     {SCENARIO(feature_gate_adopts), .max_runs = 1},
     {SCENARIO(claim_and_datavolume_are_deleted), .max_runs = 8},
+    {SCENARIO(waits_for_a_webhook), .serve = fail_claims, .max_runs = 1},
     {SCENARIO(waits_for_a_quota), .serve = refuse_claims, .max_runs = 2},
     /* Controllers look for a kind that is missing again and again. */
     {SCENARIO(machine_keeps_its_disk), .allows = SIM_POLLING},

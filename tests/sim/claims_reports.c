@@ -63,14 +63,31 @@ void replace_older_population(void)
 static struct {
     int kind; /* -1: none */
     enum dc_kube_verb verb;
+    bool by_webhook; /* that is down */
 } refused = {.kind = -1};
 
 bool serve_refusals(const struct sim_request *request, struct sim_reply *ret)
 {
-    if (request->kind != refused.kind || request->verb != refused.verb)
+    if (request->kind != refused.kind || request->verb != refused.verb ||
+        (request->kind == DC_KUBE_SECRET && strcmp(request->ns, "app") != 0))
         return false;
-    *ret = sim_refusal(403, "Forbidden", "exceeded quota");
+    *ret = refused.by_webhook ? sim_refusal(500, "InternalError", "failed calling webhook")
+                              : sim_refusal(403, "Forbidden", "exceeded quota");
     return true;
+}
+
+void report_failing_webhook(void)
+{
+    refused.kind = DC_KUBE_PVC;
+    refused.verb = DC_KUBE_CREATE;
+    refused.by_webhook = true;
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_within(2 * SIM_SECOND, sim_events(claim, "HiddenClaimRefused") > 0 &&
+                                   is_waiting_for(claim, "HiddenClaimRefused"));
+    refused.kind = -1;
+    refused.by_webhook = false;
+    await_filled(claim, URL);
 }
 
 /* They are for display: the claim is bound all the same, and they are not asked for for ever. A hidden claim is needed. */
@@ -122,6 +139,19 @@ void defer_in_backlog(void)
 static bool is_probed(const json_t *import)
 {
     return dc_json_has_condition(sim_latest(import), "Probed");
+}
+
+/* The list of ten million files takes its time. */
+void await_long_listing(void)
+{
+    sim_source("s3+http://store.example.org/bucket/set/")->probe_ms = 20 * SIM_MINUTE;
+    const json_t *import =
+        sim_create("{kind: Import, metadata: {namespace: app, name: files}, spec: "
+                   "{contentType: files, s3: {url: 'http://store.example.org/bucket/set/'}}}");
+
+    sim_run_for(19 * SIM_MINUTE);
+    assert_false(is_probed(import));
+    sim_within(2 * SIM_MINUTE, is_probed(import));
 }
 
 /* Each bundle is within its limit, and a call cannot carry them all. */
@@ -306,6 +336,23 @@ void withdraw_uploads(void)
     assert_true(is_ready(uploads[0]) && has_token(uploads[0]));
     for (size_t i = 0; i < 3; i++)
         sim_within(SIM_SECOND, is_withdrawn(uploads[i], "NoClaim"));
+}
+
+void report_refused_token(void)
+{
+    for (int by_webhook = 0; by_webhook < 2; by_webhook++) {
+        const json_t *upload = create_upload(sim_text("image-%d", by_webhook));
+
+        refused.kind = DC_KUBE_SECRET;
+        refused.verb = DC_KUBE_CREATE;
+        refused.by_webhook = by_webhook;
+        create_claim(sim_text("disk-%d", by_webhook), upload, "");
+        sim_within(15 * SIM_SECOND, is_withdrawn(upload, "TokenRefused") &&
+                                        sim_events(upload, "TokenRefused") > 0);
+        refused.kind = -1;
+        refused.by_webhook = false;
+        sim_await(is_ready(upload) && has_token(upload));
+    }
 }
 
 /* A controller has ended before it could say that a claim is gone. */

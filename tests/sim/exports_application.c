@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "base/buf.h"
 #include "base/num.h"
 #include "sim/exports_fixture.h"
 
@@ -255,6 +256,36 @@ void goes_on_without_some_objects(void)
     assert_non_null(
         strstr(status, "ConfigMap huge: with it, the manifests would have more than"));
     assert_non_null(strstr(status, "Decant may not create and delete Imports"));
+}
+
+static void create_large_map(const char *name, const char *line, size_t bytes)
+{
+    json_t *map = sim_yaml(
+        "{apiVersion: v1, kind: ConfigMap, metadata: {namespace: " NS ", name: %s}}", name);
+    dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
+
+    while (text.len < bytes)
+        (void)dc_buf_adds(&text, line);
+    sim_put(map, "data.a", json_string(text.data));
+    sim_create_json(map);
+}
+
+/* Manifests and certificates are each within their limit. */
+void reports_a_call_that_is_too_large(void)
+{
+    const json_t *schedule = create_schedule(NS, "db", "@yearly");
+    const json_t *export =
+        create_export(NS, "db", WORKLOAD, "db",
+                      "include: [ConfigMaps], destination: {s3: {url: '" BUCKET
+                      "/db', secretRef: login, certConfigMap: ca}}");
+
+    create_application();
+    create_large_map("huge", "x", 700 * DC_KIB);
+    create_large_map("ca", "-----BEGIN CERTIFICATE-----\nAA==\n-----END CERTIFICATE-----\n",
+                     400 * DC_KIB);
+    const char *name = take_with_workload(schedule);
+    sim_await(export_says(sim_get(DC_KUBE_VOLUMEEXPORT, NS, name), "are sent"));
+    assert_false(has_backup(export, name));
 }
 
 static int send_as_user(enum dc_kube_verb verb, const char *more)

@@ -11,4 +11,5 @@ void stores_secrets_encrypted(void);
 void stores_an_instance_type(void);
 void keeps_the_first_manifests(void);
 void goes_on_without_some_objects(void);
+void reports_a_call_that_is_too_large(void);
 void checks_who_asks(void);

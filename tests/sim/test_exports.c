@@ -516,6 +516,28 @@ static bool refuse_exports(const struct sim_request *request, struct sim_reply *
     return true;
 }
 
+static bool refuse_secrets(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (!has_quota || request->kind != DC_KUBE_SECRET || request->verb != DC_KUBE_CREATE)
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "exceeded quota");
+    return true;
+}
+
+static void reports_a_refused_token(void)
+{
+    sim_create_filled_claim("shop", "disk", "monday");
+    has_quota = true;
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
+
+    sim_within(2 * SIM_SECOND, export_is(export, "Pending", "TokenRefused") &&
+                                   export_says(export, "exceeded quota"));
+    sim_run_for(5 * SIM_MINUTE);
+    assert_in_range(sim_requests(DC_KUBE_CREATE, DC_KUBE_SECRET), 2, 50);
+    has_quota = false;
+    sim_await(serves(export, "monday"));
+}
+
 static const json_t *create_vmexport(const char *name, const char *ttl)
 {
     return sim_create(
@@ -636,6 +658,7 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(serves_a_claim, .max_runs = 10),
     WITH_AGENTS(notices_writers, .max_runs = 1),
     WITH_AGENTS(waits_for_its_token, .max_runs = 6),
+    WITH_AGENTS(reports_a_refused_token, .serve = refuse_secrets, .max_runs = 1),
     WITH_AGENTS(serves_a_snapshot, .allows = SIM_FORBIDDEN, .max_runs = 6),
     WITH_AGENTS(serves_a_workload, .max_runs = 6),
     WITH_AGENTS(finds_orphans, .max_runs = 8),
@@ -674,6 +697,7 @@ static const struct sim_scenario scenarios[] = {
     APPLICATION(stores_secrets_encrypted, .max_runs = 1),
     APPLICATION(stores_an_instance_type, .max_runs = 1),
     APPLICATION(keeps_the_first_manifests, .max_runs = 1),
+    APPLICATION(reports_a_call_that_is_too_large, .max_runs = 1),
     APPLICATION(goes_on_without_some_objects, .allows = SIM_FORBIDDEN, .max_runs = 1),
     APPLICATION(checks_who_asks, .max_runs = 1),
     DRILL(proves_a_backup, .max_runs = 12),

@@ -12,12 +12,13 @@
 #include "datavolumes/observe.h"
 
 /* Why the API server has refused the last request goes into the status, until it accepts one. */
-static void note_answer(const struct dc_answer *a, struct dc_dv_state *state)
+static void note_answer(const struct dc_view *v, struct dc_dv_state *state)
 {
-    if (a->answer == DC_KUBE_UNKNOWN)
-        return;
-    state->refusal = DC_DV_ACCEPTED;
-    if (a->answer != DC_KUBE_DENIED && a->answer != DC_KUBE_INVALID)
+    const struct dc_answer *a = v->answers;
+
+    if (a->answer != DC_KUBE_UNKNOWN)
+        state->refusal = DC_DV_ACCEPTED;
+    if (!dc_is_refusal(v, a))
         return;
     /* Not our text: the quota plugin has no reason of its own (apiserver, plugin/resourcequota). */
     bool quota = strstr(dc_json_text_or_empty(a->body, "message"), "exceeded quota") != NULL;
@@ -144,7 +145,7 @@ static void reconcile_datavolume(struct dc_view *v, const json_t *dv, void *memo
     if (dc_json_is_deleting(dv)) /* Kubernetes deletes what it owns */
         return;
     if (v->n_answers > 0)
-        note_answer(&v->answers[0], state);
+        note_answer(v, state);
     dc_dv_observe(v, dv, state, &s);
     dc_dv_plan_next(&s.observed, &plan);
     state->before = plan.step;

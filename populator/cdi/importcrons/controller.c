@@ -69,7 +69,7 @@ static void note_answer(const struct dc_view *v, struct state *state, struct dc_
         announce_action(v->step, state->image, out);
         if (refusal == state->memory.datasource_refusal)
             refusal[0] = '\0';
-    } else if (refusal && (a->answer == DC_KUBE_DENIED || a->answer == DC_KUBE_INVALID)) {
+    } else if (refusal && dc_is_refusal(v, a)) {
         (void)snprintf(refusal, DC_IC_TEXT_SIZE, "%s", a->err.msg);
     }
 }

@@ -111,8 +111,7 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
     (void)state;
     out->finished = bound;
     /* What the API server refuses is in the annotations: whoever wrote them looks at the claim. */
-    if (v->n_answers > 0 &&
-        (v->answers[0].answer == DC_KUBE_INVALID || v->answers[0].answer == DC_KUBE_DENIED))
+    if (v->n_answers > 0 && dc_is_refusal(v, v->answers))
         dc_add_event(out, DC_KUBE_WARNING, "InvalidSource", "%s", v->answers[0].err.msg);
     if (!name || dc_json_is_deleting(claim) || (bound && data == DC_DATA_AWAITED))
         return;

@@ -96,6 +96,8 @@ bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, 
             m->released = true;
         else if (answer)
             note_silence(v, memories, &answer->err, out);
+        else if (v->trouble) /* the call could not be made */
+            note_silence(v, memories, v->trouble, out);
         return false;
     }
     if (m->released)

@@ -151,6 +151,8 @@ const ProtobufCMessage *dc_ex_note_call(struct dc_view *v, struct dc_ex_bucket *
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
 
+    if (!answer && v->trouble) /* the call could not be made */
+        dc_ex_note_failure(failure, v, dc_err_reason(v->trouble->kind), v->trouble->msg);
     if (!answer)
         return NULL;
     const struct dc_err *err = &answer->err;

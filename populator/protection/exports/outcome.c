@@ -8,8 +8,6 @@
 
 #define RETRY_MIN_S 2
 #define RETRY_MAX_S 60
-/* A request without an answer is reported when so many have failed in a row. */
-#define UNANSWERED_MAX 3
 
 /* --- Failures --- */
 
@@ -41,10 +39,7 @@ const struct dc_answer *dc_ex_find_refusal(const struct dc_view *v)
 {
     const struct dc_answer *a = v->n_answers > 0 ? v->answers : NULL;
 
-    if (!a || a->answer == DC_KUBE_DONE || a->answer == DC_KUBE_EXISTS ||
-        a->answer == DC_KUBE_CONFLICT)
-        return NULL;
-    return a->answer != DC_KUBE_UNKNOWN || v->failures >= UNANSWERED_MAX ? a : NULL;
+    return a && (dc_is_refusal(v, a) || a->answer == DC_KUBE_NOT_FOUND) ? a : NULL;
 }
 
 void dc_ex_note_refusal(struct dc_ex_failure *f, const struct dc_view *v, const char *what)

@@ -28,6 +28,7 @@ struct state {
     enum dc_ex_token token;
     char digest[DC_DIGEST_TEXT]; /* READY */
     int64_t read_s;
+    char refusal[256]; /* of its Secret */
 };
 
 /* --- The plan --- */
@@ -43,6 +44,9 @@ static bool waits_for_token(const struct dc_ex_observed *o, const struct dc_ex_s
         return true;
     }
     if (s->token == DC_EX_TOKEN_MISSING && s->makes_token) {
+        if (s->refusal && s->refusal[0])
+            dc_ex_plan_report(p, DC_EX_PENDING, "TokenRefused", "retrying automatically: %s",
+                              s->refusal);
         p->action = DC_EX_MAKE_TOKEN;
         return true;
     }
@@ -225,6 +229,8 @@ static void note_token(const struct dc_view *v, struct state *s)
 
     if (v->step == DC_EX_STEP_MAKE_TOKEN) {
         s->token = DC_EX_TOKEN_UNREAD; /* also after a failure: it may have been made */
+        (void)snprintf(s->refusal, sizeof s->refusal, "%.255s",
+                       dc_is_refusal(v, v->answers) ? v->answers->err.msg : "");
     } else if (answer == DC_KUBE_DONE || answer == DC_KUBE_NOT_FOUND) {
         s->token = answer == DC_KUBE_DONE ? read_token(v->answers->body, s->digest)
                                           : DC_EX_TOKEN_MISSING;
@@ -296,6 +302,7 @@ static struct dc_ex_serving observe_serving(const struct dc_view *v, const json_
                                   .ca = certs ? dc_certs_edge_ca(certs) : NULL,
                                   .secret = secret ? secret : dc_ex_id(export, id),
                                   .makes_token = !secret,
+                                  .refusal = s->refusal,
                                   .token = s->token,
                                   .token_s = next_reading(s, created_s, dc_ex_now(v))};
 }

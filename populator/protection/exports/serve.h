@@ -23,7 +23,8 @@ struct dc_ex_serving {
     const char *ca;  /* PEM: who has signed its certificate; NULL: clients know it */
 
     const char *secret;
-    bool makes_token; /* the Secret is ours to make */
+    bool makes_token;    /* the Secret is ours to make */
+    const char *refusal; /* why the API server has not let it be made; "", NULL: it has */
     enum dc_ex_token token;
     int64_t token_s; /* when it is to be read again */
 };

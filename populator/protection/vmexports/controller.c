@@ -82,9 +82,9 @@ static void reconcile_vmexport(struct dc_view *v, const json_t *vmexport, void *
         return; /* Kubernetes deletes what it owns */
     if (v->step == STEP_CREATE) {
         const struct dc_answer *a = v->answers;
-        const bool refused = a->answer == DC_KUBE_DENIED || a->answer == DC_KUBE_INVALID;
 
-        (void)snprintf(s->refusal, sizeof s->refusal, "%.511s", refused ? a->err.msg : "");
+        (void)snprintf(s->refusal, sizeof s->refusal, "%.511s",
+                       dc_is_refusal(v, a) ? a->err.msg : "");
     }
     (void)snprintf(name, sizeof name, "vmexport-%.39s", dc_uid(vmexport));
     const json_t *export = dc_view_get(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(vmexport), name);

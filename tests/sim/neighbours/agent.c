@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "rpc/fill_error.h"
+#include "rpc/rpc.h"
 #include "rpc/rpc_client.h"
 #include "sim/neighbours/neighbours.h"
 
@@ -587,9 +588,13 @@ int __wrap_dc_rpc_async_start(struct dc_rpc_client *client,
 {
     const ProtobufCMethodDescriptor *known =
         protobuf_c_service_descriptor_get_method_by_name(service, method);
-    struct dc_rpc_async *call = malloc(sizeof *call);
+    const size_t bytes = protobuf_c_message_get_packed_size(req);
 
-    (void)timeout_ms, (void)err;
+    (void)timeout_ms;
+    if (bytes > DC_RPC_MAX_MESSAGE) /* as dc_rpc_pack() */
+        return dc_fail(err, DC_INTERNAL, 0, "%s has %zu bytes, and at most %u are sent",
+                       req->descriptor->name, bytes, DC_RPC_MAX_MESSAGE);
+    struct dc_rpc_async *call = malloc(sizeof *call);
     assert_non_null(call);
     sim_require(known && known->input == req->descriptor, "%s is called with another message",
                 method);

@@ -54,6 +54,8 @@ static const struct row {
      "a Role or ClusterRole must allow verb \"patch\" on resource \"persistentvolumeclaims\" "
      "in API "
      "group \"\""},
+    {403, false, STATUS("Forbidden", "claims cannot use this class", "{}"), DC_KUBE_DENIED,
+     DC_DENIED, "n/c: claims cannot use this class"},
     {403, false, STATUS("Forbidden", "exceeded quota: q", "{}"), DC_KUBE_DENIED, DC_DENIED,
      "n/c: exceeded quota: q"},
     {401, false, STATUS("Unauthorized", "Unauthorized", "{}"), DC_KUBE_DENIED, DC_DENIED,
