@@ -486,6 +486,45 @@ static void writes_are_refused(void)
     await_version(cron, "v2");
 }
 
+static void digest_cannot_be_noted(void)
+{
+    refused_kind = SIM_KINDS;
+    const json_t *cron = prepare_cron(ONCE);
+
+    refused_kind = DC_KUBE_IMPORTCRON;
+    sim_source(IMAGE)->content = "v2";
+    ask_for_poll(cron);
+    sim_await(has_condition(cron, "UpToDate", "False/Outdated", "denied by a policy"));
+    refused_kind = SIM_KINDS;
+    await_version(cron, "v2");
+}
+
+static bool refuse_delete(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->kind != refused_kind || request->verb != DC_KUBE_DELETE)
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "denied by a policy");
+    return true;
+}
+
+/* Neither a poll nor an old image that stays keeps the new version out. */
+static void deletes_are_refused(void)
+{
+    refused_kind = SIM_KINDS;
+    const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1"), *first = get_image();
+
+    refused_kind = DC_KUBE_IMPORT;
+    sim_source(IMAGE)->content = "v2";
+    ask_for_poll(cron);
+    sim_await(sim_count(DC_KUBE_DATAVOLUME, NS) == 2);
+    refused_kind = DC_KUBE_DATAVOLUME;
+    await_version(cron, "v2");
+    sim_await(has_condition(cron, "UpToDate", "True/UpToDate", "cannot be deleted"));
+    refused_kind = SIM_KINDS;
+    sim_await(!sim_latest(first) &&
+              !has_condition(cron, "UpToDate", "True/UpToDate", "cannot be deleted"));
+}
+
 static void specs_that_cannot_work(void)
 {
     const json_t *never = create_cron("schedule: '0 0 30 2 *', managedDataSource: os");
@@ -584,6 +623,8 @@ const struct sim_scenario cron_scenarios[] = {
     {SCENARIO(crons_share_a_poll), .max_runs = 4},
     {SCENARIO(nobody_answers_the_poll), .max_runs = 1},
     {SCENARIO(writes_are_refused), .serve = refuse_kind, .max_runs = 2},
+    {SCENARIO(digest_cannot_be_noted), .serve = refuse_kind, .max_runs = 2},
+    {SCENARIO(deletes_are_refused), .serve = refuse_delete, .max_runs = 2},
     {SCENARIO(specs_that_cannot_work), .max_runs = 1},
     {SCENARIO(names_what_has_no_effect), .max_runs = 1},
     {SCENARIO(profile_has_wishes_for_images), .max_runs = 1},

@@ -57,17 +57,25 @@ static char *find_refusal(int action, struct dc_ic_memory *m)
     if (action == DC_IC_CREATE_DATASOURCE || action == DC_IC_TOUCH_IMAGE ||
         action == DC_IC_MOVE_DATASOURCE)
         return m->datasource_refusal;
+    if (action == DC_IC_WRITE_DIGEST || action == DC_IC_END_POLL)
+        return m->poll_refusal;
+    if (action == DC_IC_REMOVE_IMAGE || action == DC_IC_REMOVE_CLAIM)
+        return m->removal_refusal;
     return NULL;
 }
 
 static void note_answer(const struct dc_view *v, struct state *state, struct dc_outcome *out)
 {
     const struct dc_answer *a = &v->answers[0];
-    char *refusal = find_refusal(v->step, &state->memory);
+    struct dc_ic_memory *m = &state->memory;
+    char *refusal = find_refusal(v->step, m);
 
+    if (refusal)
+        m->poll_gives_way =
+            (refusal == m->poll_problem || refusal == m->poll_refusal) && dc_is_refusal(v, a);
     if (a->answer == DC_KUBE_DONE) {
         announce_action(v->step, state->image, out);
-        if (refusal == state->memory.datasource_refusal)
+        if (refusal && refusal != m->poll_problem && refusal != m->refusal)
             refusal[0] = '\0';
     } else if (refusal && dc_is_refusal(v, a)) {
         (void)snprintf(refusal, DC_IC_TEXT_SIZE, "%s", a->err.msg);
@@ -241,10 +249,14 @@ static void reconcile_cron(struct dc_view *v, const json_t *cron, void *memory,
         return;
     if (v->n_answers > 0)
         note_answer(v, state, out);
-    if (read_right(v, cron) == RIGHT_LACKING)
+    if (read_right(v, cron) == RIGHT_LACKING) {
         dc_ic_right_describe(cron, state->memory.refusal, sizeof state->memory.refusal);
+        state->memory.poll_gives_way = false;
+    }
     dc_ic_observe(v, cron, &state->memory, &s);
     dc_ic_plan_next(&s.observed, &plan);
+    if (plan.action == DC_IC_REST)
+        state->memory.removal_refusal[0] = '\0';
 
     state->outdated = dc_series_of(c->outdated, dc_namespace(cron), dc_name(cron), "false");
     dc_series_set(state->outdated, !plan.up_to_date.is);

@@ -239,7 +239,11 @@ void dc_ic_observe(struct dc_view *v, const json_t *cron, struct dc_ic_memory *m
     observe_digest(v, cron, ret);
     o->poll.state = observe_poll(v, cron, ret, memory);
     o->poll.digest = ret->found;
-    o->poll.problem = memory->poll_problem;
+    if (o->poll.state == DC_IC_POLL_NONE || o->poll.state == DC_IC_POLL_ENDING)
+        memory->poll_refusal[0] = '\0';
+    o->poll.problem = memory->poll_problem[0] ? memory->poll_problem : memory->poll_refusal;
+    o->poll.gives_way = memory->poll_gives_way;
+    o->removal_refusal = memory->removal_refusal[0] ? memory->removal_refusal : NULL;
     ret->storage = dc_dv_choose_storage(v, dc_json_at(cron, "spec.template"));
     observe_datasource(v, cron, ret);
     o->datasource.refusal = memory->datasource_refusal[0] ? memory->datasource_refusal : NULL;

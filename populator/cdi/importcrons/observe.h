@@ -9,6 +9,9 @@ struct dc_ic_memory {
     char poll_problem[DC_IC_TEXT_SIZE];
     char refusal[DC_IC_TEXT_SIZE];
     char datasource_refusal[DC_IC_TEXT_SIZE];
+    char poll_refusal[DC_IC_TEXT_SIZE]; /* to note what it found, or to end it */
+    char removal_refusal[DC_IC_TEXT_SIZE];
+    bool poll_gives_way; /* the last request was about it, and was refused */
 };
 
 /* Borrowed from the view and the memory. */

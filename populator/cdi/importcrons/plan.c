@@ -286,6 +286,11 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
     else if (!is_complete(o))
         set_condition(c, false, "ImportProgressing", "%s %s is not complete yet",
                       o->image.snapshot ? "VolumeSnapshot" : "DataVolume", o->image.name);
+    else if (o->poll.state == DC_IC_POLL_FOUND && o->poll.problem[0] &&
+             strcmp(o->digest, o->poll.digest) != 0)
+        set_condition(c, false, "Outdated",
+                      "the source has a new version, which cannot be noted: %s",
+                      o->poll.problem);
     else if (is_overdue(o))
         set_condition(
             c, false, "PollFailed", "%s",
@@ -320,6 +325,16 @@ static void plan_event(const struct dc_ic_observed *o, struct dc_ic_plan *p)
     }
 }
 
+static void describe_refused_removal(const struct dc_ic_observed *o, struct dc_ic_plan *p)
+{
+    char *message = p->up_to_date.message;
+    const size_t len = strlen(message);
+
+    if (p->victim && o->removal_refusal)
+        (void)snprintf(message + len, DC_IC_TEXT_SIZE - len, "; %s cannot be deleted: %s",
+                       p->victim, o->removal_refusal);
+}
+
 void dc_ic_plan_next(const struct dc_ic_observed *o, struct dc_ic_plan *ret)
 {
     *ret = (struct dc_ic_plan){.wake_s = DC_SCHEDULE_NEVER};
@@ -330,10 +345,11 @@ void dc_ic_plan_next(const struct dc_ic_observed *o, struct dc_ic_plan *ret)
     if (o->datasource.state == DC_IC_OTHER_CRON)
         return;
     ret->action = plan_poll(o, ret);
-    if (ret->action == DC_IC_REST)
+    if (ret->action == DC_IC_REST || (o->poll.gives_way && plan_image(o) != DC_IC_REST))
         ret->action = plan_image(o);
     if (ret->action == DC_IC_REST)
         ret->action = plan_removal(o, ret);
+    describe_refused_removal(o, ret);
     if (ret->action == DC_IC_REST && lacks_snapshot(o) && !o->name_taken)
         ret->action = DC_IC_CREATE_SNAPSHOT;
 }

@@ -66,7 +66,8 @@ struct dc_ic_observed {
     const char *digest;  /* that the image has to have                                  */
     struct {
         enum dc_ic_poll state;
-        bool shared; /* it is of another cron with the same source, which ends it */
+        bool shared;    /* it is of another cron with the same source, which ends it */
+        bool gives_way; /* it is stuck: an action for the image goes first, once */
         int64_t begun_s;
         const char *digest, *problem;
     } poll;
@@ -81,11 +82,12 @@ struct dc_ic_observed {
     struct dc_ic_image image;
     const struct dc_ic_image *images; /* all, that one too */
     size_t n_images;
-    bool name_taken;      /* by somebody else's object; refusal says so */
-    const char *refusal;  /* what the API server said to the image that was to be created */
-    bool wants_snapshots; /* the StorageProfile would have images kept as such */
-    bool lacks_class;     /* ... but there is no VolumeSnapshotClass           */
-    bool keeps_all;       /* garbageCollect: Never */
+    bool name_taken;     /* by somebody else's object; refusal says so */
+    const char *refusal; /* what the API server said to the image that was to be created */
+    const char *removal_refusal; /* ... and to the last delete of an old one; NULL: none */
+    bool wants_snapshots;        /* the StorageProfile would have images kept as such */
+    bool lacks_class;            /* ... but there is no VolumeSnapshotClass           */
+    bool keeps_all;              /* garbageCollect: Never */
     unsigned keep;
 };
 
