@@ -277,6 +277,29 @@ void schedule_makes_room(void)
     sim_delete(schedule);
 }
 
+static bool deletes_an_early_one(const struct sim_request *r)
+{
+    return r->verb == DC_KUBE_DELETE && r->kind == DC_KUBE_WORKLOADSNAPSHOT &&
+           strcmp(r->name, "db-20260105-030000") < 0;
+}
+
+void schedule_deletes_what_it_may(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
+
+    snapshot_world.refuses = deletes_an_early_one;
+    sim_allow_faults(false);
+    for (int64_t number = 1; number <= 4; number++)
+        (void)await_member(schedule, number);
+    sim_within(20 * SIM_MINUTE, strcmp(list_members(schedule), "1 2 4") == 0);
+    sim_await(has_message(schedule, "db-20260105-010000 cannot be deleted"));
+    assert_true(has_reason(schedule, "OnSchedule") && has_message(schedule, "exceeded quota"));
+    snapshot_world.refuses = NULL;
+    sim_within(20 * SIM_MINUTE, strcmp(list_members(schedule), "4") == 0);
+    sim_await(!has_message(schedule, "cannot be deleted"));
+    sim_delete(schedule);
+}
+
 void schedule_that_never_comes(void)
 {
     const json_t *schedule = create_schedule("schedule: '0 0 30 2 *'");

@@ -42,5 +42,6 @@ void schedule_spares_last_copies(void);
 void schedule_spares_what_is_read(void);
 void schedule_outlasts_hung_storage(void);
 void schedule_makes_room(void);
+void schedule_deletes_what_it_may(void);
 void schedule_that_never_comes(void);
 void time_to_live(void);

@@ -572,6 +572,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(schedule_spares_what_is_read, .max_runs = 1),
     SCENARIO(schedule_outlasts_hung_storage, .max_runs = 1),
     SCENARIO(schedule_makes_room, .max_runs = 1),
+    SCENARIO(schedule_deletes_what_it_may, .max_runs = 1),
     SCENARIO(schedule_that_never_comes, .max_runs = 1),
     SCENARIO(time_to_live, .max_runs = 1),
 };

@@ -18,7 +18,10 @@ enum { STARTING = 1, REMOVING }; /* view->step */
 struct memory {
     int64_t due_s; /* of the snapshot that it starts, and its name */
     char starting[DC_SCHEDULED_NAME_SIZE];
-    char refusal[DC_WS_TEXT_SIZE]; /* of that snapshot, by the API server; "": none */
+    char refusal[DC_WS_TEXT_SIZE];         /* of that snapshot, by the API server; "": none */
+    char removing[DC_SCHEDULED_NAME_SIZE]; /* the last one that it tried to delete */
+    char refused[DC_SCHEDULED_NAME_SIZE];  /* the last one whose delete was refused */
+    char undeleted[DC_SCHEDULED_NAME_SIZE], why_undeleted[DC_WS_TEXT_SIZE]; /* the first */
 };
 
 static bool is_in_phase(const json_t *object, const char *one, const char *other)
@@ -246,6 +249,36 @@ static void note_answer(const struct dc_view *v, struct memory *m)
         m->refusal[0] = '\0';
 }
 
+/* --- Deletes that are refused --- */
+
+static void note_refused_delete(const struct dc_view *v, struct memory *m)
+{
+    if (v->n_answers == 0 || v->step != REMOVING || !dc_is_refusal(v, v->answers))
+        return;
+    memcpy(m->refused, m->removing, sizeof m->refused);
+    if (m->undeleted[0])
+        return;
+    memcpy(m->undeleted, m->removing, sizeof m->undeleted);
+    (void)snprintf(m->why_undeleted, sizeof m->why_undeleted, "%s", v->answers[0].err.msg);
+}
+
+/* The status names the same one until it is gone, or it would change with each try. */
+static void observe_refused(struct memory *m, struct dc_ws_taken *taken,
+                            struct dc_ws_scheduled *o)
+{
+    bool was_tried = false;
+
+    for (size_t i = o->n_taken; i-- > 0;) {
+        was_tried |= strcmp(taken[i].name, m->refused) == 0;
+        taken[i].was_tried = was_tried;
+        if (strcmp(taken[i].name, m->undeleted) == 0 && !taken[i].held)
+            o->undeleted = m->undeleted;
+    }
+    o->why_undeleted = m->why_undeleted;
+    if (!o->undeleted)
+        m->undeleted[0] = '\0';
+}
+
 /* --- Requests --- */
 
 /* NULL: there is none that the status lacks. */
@@ -330,6 +363,8 @@ static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *
     if (plan->action == DC_WS_SCHEDULE_TAKE && find_new_request(schedule))
         dc_add_event(out, DC_KUBE_NORMAL, "BackupRequested", "snapshot %s is taken on request",
                      m->starting);
+    if (plan->victim)
+        (void)snprintf(m->removing, sizeof m->removing, "%s", plan->victim->name);
     out->step = plan->action == DC_WS_SCHEDULE_REMOVE ? REMOVING : STARTING;
     if (plan->action == DC_WS_SCHEDULE_CREATE)
         dc_create(out, DC_KUBE_WORKLOADSNAPSHOT, dc_ws_scheduled_make(schedule, m->starting));
@@ -373,6 +408,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         dc_json_at(schedule, "spec.retention"))
         o.keep = (struct dc_retention){0};
     note_answer(v, m);
+    note_refused_delete(v, m);
+    observe_refused(m, taken, &o);
     o.starting = observe_starting(v, m, schedule, o.last_s);
     o.starts_request =
         dc_json_str(schedule, "spec.backupRequest") && find_request(schedule, m->starting);

@@ -71,10 +71,12 @@ const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, siz
         const struct dc_ws_taken *t = &taken[i];
         const bool is_beyond = t->succeeded ? !series[--succeeded].kept : ended > 0;
 
-        if (is_beyond && !dc_ws_must_stay(taken, n, i))
-            victim = t;
-        else if (is_beyond && dc_ws_find_last_copy(taken, n, i))
+        if (is_beyond && !dc_ws_must_stay(taken, n, i)) {
+            if (!victim || victim->was_tried || !t->was_tried)
+                victim = t;
+        } else if (is_beyond && dc_ws_find_last_copy(taken, n, i)) {
             *ret_spared = t;
+        }
         ended += t->ended;
     }
     return victim;
@@ -193,6 +195,14 @@ static void describe_spared(const struct dc_ws_scheduled *o, const struct dc_ws_
                    dc_ws_find_last_copy(o->taken, o->n_taken, (size_t)(spared - o->taken)));
 }
 
+static void describe_undeleted(const struct dc_ws_scheduled *o, struct dc_ws_schedule_plan *p)
+{
+    const size_t len = strlen(p->message);
+
+    (void)snprintf(p->message + len, sizeof p->message - len, "; %s cannot be deleted: %s",
+                   o->undeleted, o->why_undeleted);
+}
+
 /* One that is due answers a request as well. */
 static void plan_time(const struct dc_ws_scheduled *o, const struct sum *s,
                       struct dc_ws_schedule_plan *p)
@@ -224,6 +234,8 @@ void dc_ws_plan_schedule(const struct dc_ws_scheduled *o, struct dc_ws_schedule_
     describe_health(o, &s, ret);
     if (spared)
         describe_spared(o, spared, ret);
+    if (victim && o->undeleted)
+        describe_undeleted(o, ret);
     /* One that is on its way is completed even if the schedule was suspended meanwhile: it may exist already. */
     ret->is_starting = o->starting == DC_WS_STARTING_UNMARKED ||
                        (o->starting == DC_WS_STARTING_ABSENT &&

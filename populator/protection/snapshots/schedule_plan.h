@@ -32,6 +32,7 @@ struct dc_ws_taken {
     bool ready;            /* it can be restored                           */
     bool whole;            /* ... and has all claims                       */
     bool in_use;           /* a restore or an export reads it              */
+    bool was_tried;        /* its delete was refused, or that of a later one: others go first */
     bool held;             /* spec.hold */
     const char *missing;   /* a claim that it has left out; NULL: none     */
     const json_t *volumes; /* status.volumes                               */
@@ -76,6 +77,7 @@ struct dc_ws_scheduled {
     bool starts_request; /* the one that is starting is for it */
     enum dc_ws_starting starting;
     const char *refusal; /* what the API server said to the last request; "": it was done */
+    const char *undeleted, *why_undeleted; /* one whose delete it has refused; NULL: none */
 };
 
 enum dc_ws_schedule_action {
