@@ -369,6 +369,24 @@ static void wait_for_the_target(void)
     sim_pause(&sim_workloads, false);
 }
 
+/* The workload is stopped by then, and nobody else would start it. */
+static void go_on_when_the_namespace_grows(void)
+{
+    prepare(1, 1, "Retain");
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+    sim_set_finalizer(pod, SLOW, true);
+
+    const json_t *restore = create_restore("back", STOP);
+    sim_await(says(restore, "InProgress", "InUse", "pod db-0"));
+    for (unsigned i = 0; i <= 2000; i++)
+        sim_create("{kind: Clone, metadata: {namespace: " NS ", name: other-%u}, spec: "
+                   "{source: {kind: PersistentVolumeClaim, name: other}}}",
+                   i);
+    sim_set_finalizer(pod, SLOW, false);
+    sim_await(has_ended(restore));
+    assert_true(says(restore, "Succeeded", "Complete", ""));
+}
+
 static void delete_the_namespace_meanwhile(void)
 {
     prepare(1, 1, "Retain");
@@ -589,6 +607,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(name_what_is_in_the_way, .max_runs = 3, .allows = SIM_FORBIDDEN),
     SCENARIO(refuse_another_selector, .max_runs = 3, .allows = SIM_INVALID),
     SCENARIO(wait_for_the_target, .max_runs = 3),
+    SCENARIO(go_on_when_the_namespace_grows, .max_runs = 1),
     SCENARIO(delete_the_namespace_meanwhile, .max_runs = 6, .allows = SIM_FORBIDDEN),
     SCENARIO(spare_a_claim_made_meanwhile, .max_runs = 3),
     SCENARIO(undo_a_restore, .max_runs = 1),

@@ -4,7 +4,9 @@
 #include "restores/restores.h"
 #include "snapshots/workload.h"
 
-#define OBJECTS_MAX 2000 /* of a namespace, in one answer */
+/* Of one kind in a namespace, in one answer. A restore that has begun adds its own, and may have stopped a workload. */
+#define OBJECTS_MAX       2000
+#define OBJECTS_MAX_BEGUN 20000
 
 /* --- The namespace --- */
 
@@ -33,7 +35,7 @@ void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
             .ref = {reads[i].kind,
                     dc_kube_resource(reads[i].kind)->namespaced ? dc_namespace(restore) : NULL,
                     reads[i].name ? dc_json_text_or_empty(restore, reads[i].name) : NULL, NULL},
-            .limit = OBJECTS_MAX,
+            .limit = dc_json_at(restore, "status.phase") ? OBJECTS_MAX_BEGUN : OBJECTS_MAX,
         };
 
         if (i + 1 < DC_LEN(reads) || dc_wr_workload_kind(restore, &request.ref.kind))
@@ -55,8 +57,8 @@ static int keep_reply(json_t *found, size_t i, const struct dc_answer *reply,
         return -1;
     }
     if (dc_json_text_or_empty(reply->body, "metadata.continue")[0])
-        return dc_fail(err, DC_EXHAUSTED, 0, "the namespace has more than %d %s; delete some",
-                       OBJECTS_MAX, dc_kube_resource(reads[i].kind)->plural);
+        return dc_fail(err, DC_EXHAUSTED, 0, "the namespace has more than %zu %s; delete some",
+                       json_array_size(body), dc_kube_resource(reads[i].kind)->plural);
     if (json_object_set(found, reads[i].member, body) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
     return 0;
