@@ -371,21 +371,25 @@ static bool pass_login(struct dc_confined *c)
 
 /* --- Each second --- */
 
-static bool has_wanted_job(const struct confine_supervisor *s)
+/* One is wanted, or was cancelled a moment ago. */
+static bool has_job_in_time(const struct confine_supervisor *s)
 {
     for (unsigned i = 0; i < s->n_jobs; i++) {
-        if (s->jobs[i] && !s->jobs[i]->reported && !s->jobs[i]->cancelled)
+        if (s->jobs[i] && !s->jobs[i]->reported && s->jobs[i]->cancel_ticks <= CANCEL_TICKS)
             return true;
     }
     return false;
 }
 
-/* A cancelled job may wait for a volume that hangs. The others end first: a kill would take them, too. */
+/* A cancelled job may wait for a volume that hangs. The others end first, as a kill would take them, too; no new one joins. */
 static void watch_job(struct confine_supervisor *s, struct dc_confined *c)
 {
     (void)pass_login(c);
-    c->cancel_ticks += c->cancelled && !has_wanted_job(s);
-    if (c->cancel_ticks > CANCEL_TICKS && s->err.kind == DC_OK)
+    c->cancel_ticks += c->cancelled;
+    if (c->cancel_ticks <= CANCEL_TICKS)
+        return;
+    leave_group(s);
+    if (!has_job_in_time(s) && s->err.kind == DC_OK)
         (void)dc_fail(&s->err, DC_CANCELLED, 0, "the fill was cancelled");
 }
 

@@ -242,6 +242,16 @@ static void hanging_fill_does_not_end_the_others(void **state)
     assert_filled(0, 2);
 }
 
+/* Each of them would make the cancelled one wait longer. */
+static void child_with_a_hanging_fill_takes_no_more(void **state)
+{
+    (void)state;
+    cancel_and_wait(1);
+    start_one(2, spec_of(2));
+    assert_filled(0, 3);
+    assert_int_equal(children, 2);
+}
+
 static void hanging_fills_end_once_none_is_wanted(void **state)
 {
     (void)state;
@@ -313,6 +323,7 @@ int main(int argc, char **argv)
         TEST(child_that_keeps_a_target_is_killed),
         TEST(broken_target_ends_one_fill),
         TEST(hanging_fill_does_not_end_the_others),
+        TEST(child_with_a_hanging_fill_takes_no_more),
         TEST(hanging_fills_end_once_none_is_wanted),
         TEST(child_is_killed_first_for_memory),
         TEST(device_is_free_while_its_child_goes_on),
