@@ -64,17 +64,26 @@ int dc_volume_lock(const char *dir, int *ret, struct dc_err *err)
     return 0;
 }
 
-/* Drivers round a claim up to whole GiB. */
+/* Drivers round a claim up to whole GiB. A dataset of ZFS shrinks to what it holds when its pool is full. */
 void dc_volume_blame_size(int lock, uint64_t capacity, struct dc_err *err)
 {
     struct statvfs fs;
 
-    if (dc_err_is_full(err) && !dc_err_is_temporary(err) && fstatvfs(lock, &fs) == 0 &&
-        (uint64_t)fs.f_blocks * fs.f_frsize <= capacity + DC_GIB)
+    if (!dc_err_is_full(err) || dc_err_is_temporary(err) || fstatvfs(lock, &fs) != 0)
+        return;
+    const uint64_t size = (uint64_t)fs.f_blocks * fs.f_frsize;
+    if (size >= capacity / 2 && size <= capacity + DC_GIB)
         err->sys = 0;
 }
 
 /* --- Removing what was unpacked --- */
+
+bool dc_volume_is_unpacking(int lock)
+{
+    struct stat st;
+
+    return fstatat(lock, MARK, &st, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT;
+}
 
 int dc_volume_unpack_begin(int lock, struct dc_err *err)
 {

@@ -25,6 +25,8 @@ int dc_volume_lock(const char *dir, int *ret, struct dc_err *err);
  * dc_volume_lock(). What was there before the first try stays, and so does lost+found.
  */
 int dc_volume_unpack_begin(int lock, struct dc_err *err);
+/* A try has begun and not ended; true, too, if that cannot be told. */
+bool dc_volume_is_unpacking(int lock);
 /* All of the archive is durable. On success so is that. */
 int dc_volume_unpack_end(int lock, struct dc_err *err);
 

@@ -16,6 +16,7 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/state/journal.h"
+#include "node/volume.h"
 
 #define VERSION 1
 
@@ -59,7 +60,7 @@ bool dc_filled_load(const struct dc_filled_record *r, struct dc_fill_progress *r
         dc_json_parse(text, strlen(text), &record, &ignored) != 0 ||
         dc_json_int(record, "version") != VERSION ||
         !dc_json_text_is(record, "content", r->content) || changed < 0 ||
-        dc_json_int(record, "changed") != changed)
+        dc_volume_is_unpacking(r->volume) || dc_json_int(record, "changed") != changed)
         return false;
     *ret = (struct dc_fill_progress){.state = DC_FILL_ENDED};
     ret->files = ret->files_done = (uint64_t)dc_json_int(record, "files");

@@ -40,6 +40,7 @@ struct fill_run {
     struct dc_loop_task task;
     struct dc_fill_spec spec;
     uint64_t capacity;   /* of the claim */
+    int volume;          /* its top directory, while files are written; borrowed */
     uint64_t disk_bytes; /* that it wants disk.img to have; 0: all there is room for */
     bool block, archive, preallocate;
     const Decant__V1alpha1__Exact
@@ -481,6 +482,8 @@ static int run_files(void *arg, const struct dc_fill_spec *spec, struct dc_err *
     r->spec.source.bytes_per_s = r->bandwidth.own;
     int rc = run_engine(r, err);
     r->spec = all;
+    if (rc != 0)
+        dc_volume_blame_size(r->volume, r->capacity, err);
     return rc;
 }
 
@@ -488,10 +491,8 @@ static int fill_files(struct fill_run *r, int lock, struct dc_err *err)
 {
     const struct dc_files_run run = {r->agent, r->job, r->files, &r->folders, {run_files, r}};
 
-    if (dc_run_files(&run, r->spec, lock, err) == 0)
-        return 0;
-    dc_volume_blame_size(lock, r->capacity, err);
-    return -1;
+    r->volume = lock;
+    return dc_run_files(&run, r->spec, lock, err);
 }
 
 /* All that is below a directory, by way of an archive. */

@@ -16,6 +16,7 @@
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/tar.h"
+#include "node/volume.h"
 
 #define IMAGE_BYTES (1u << 20)
 #define CAPACITY    (8u << 20)
@@ -500,10 +501,22 @@ static void ask_for_hub(struct hub_fill *h, struct fill_request *r)
     r->http.url = url;
 }
 
+/* Another node begins a try, in a file system whose directories keep their times. */
+static void begin_elsewhere(const char *volume)
+{
+    dc_autoclose int dir = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct dc_err err = {0};
+    struct stat st;
+
+    assert_int_equal(fstat(dir, &st), 0);
+    assert_int_equal(dc_volume_unpack_begin(dir, &err), 0);
+    assert_int_equal(futimens(dir, (struct timespec[]){st.st_atim, st.st_mtim}), 0);
+}
+
 /* The agent stops while it cannot detach. The next one reads the files again only if they are to be others, or were touched. */
 static void filled_files_outlast_the_agent(void **state)
 {
-    enum { SAME, OTHER_MODE, TOUCHED, CASES };
+    enum { SAME, OTHER_MODE, TOUCHED, MARKED, CASES };
 
     (void)state;
     for (int i = 0; i < CASES; i++) {
@@ -524,13 +537,17 @@ static void filled_files_outlast_the_agent(void **state)
         snprintf(path, sizeof path, "%s/a", f.plugin.kept);
         if (i == TOUCHED)
             assert_int_equal(utimensat(AT_FDCWD, f.plugin.kept, (struct timespec[2]){0}, 0), 0);
+        if (i == MARKED) {
+            begin_elsewhere(f.plugin.kept);
+            h.script[3] = h.script[4]; /* the mark has the volume cleared at once: one list */
+        }
         h.files.file_mode = i == OTHER_MODE ? 0600 : 0;
         f.plugin.fail_unstage = 0;
         agent_start(&f);
         r.msg.generation = 2;
         begin_fill(&f, &r);
         expect_end(&f, "fill-1", NULL);
-        assert_int_equal(t_server_requests(h.hub), i == SAME ? 2 : 5);
+        assert_int_equal(t_server_requests(h.hub), i == SAME ? 2 : i == MARKED ? 4 : 5);
         assert_true(t_same(path, "abc", 3, 3));
         Decant__V1alpha1__FillStatus *status = call_list_one(&f, "fill-1");
         assert_true(status->written_files == 1 && status->durable_bytes == 3);
@@ -578,7 +595,7 @@ static void top_directory_of_another_user(void **state)
     t_server_stop(h.hub);
 }
 
-/* Trying again helps only where the file system is larger than the claim, and so shared with others. */
+/* Trying again helps only where the file system has another size than the claim, and so is shared with others. */
 static void volume_runs_full(void **state)
 {
     static const struct {
@@ -586,6 +603,7 @@ static void volume_runs_full(void **state)
         bool has_files, is_retried;
     } rows[] = {{"size=8m,nr_inodes=3", false, false},
                 {"size=8m,nr_inodes=4", true, false},
+                {"size=1m,nr_inodes=3", false, true},
                 {"size=4g,nr_inodes=3", false, true},
                 {"size=4g,nr_inodes=4", true, true}};
     struct t_tar tar = some_tar();
@@ -596,7 +614,11 @@ static void volume_runs_full(void **state)
         struct local l;
 
         up(&l, tar.data, tar.len);
-        assert_int_equal(mount("none", l.volume, "tmpfs", 0, rows[i].options), 0);
+        if (mount("none", l.volume, "tmpfs", 0, rows[i].options) != 0) {
+            down(&l);
+            free(tar.data);
+            skip(); /* needs the right to mount */
+        }
         agent_start(&l.f);
         archive(ask(&l, "fill-1", 1, false));
         if (rows[i].has_files)
