@@ -70,3 +70,14 @@ const json_t *prepare_cache(unsigned spares, const char *more)
     sim_allow_faults(true);
     return import;
 }
+
+const json_t *use_image(const char *ns, const char *image, const char *name, const char *more)
+{
+    const char *url = sim_text("http://images.example.org/%s", image);
+    const json_t *import = sim_get(DC_KUBE_IMPORT, ns, image);
+
+    import = import ? import : create_cached(ns, image, url, 0);
+    await_filled(create_claim(name, import, more), url);
+    sim_settle();
+    return import;
+}

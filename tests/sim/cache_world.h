@@ -25,6 +25,15 @@ void await_event(const json_t *object, const char *reason);
 void assert_metric(const char *line);
 /* An Import whose cache is filled by its first claim, without faults. */
 const json_t *prepare_cache(unsigned spares, const char *more);
+const json_t *use_image(const char *ns, const char *image, const char *name, const char *more);
+
+/* cache_spares.c */
+bool refuse_spares_of_app(const struct sim_request *request, struct sim_reply *ret);
+void go_on_beside_refused_spares(void);
+void take_spares(void);
+void take_spare_of_node(void);
+void lose_spare_while_taking(void);
+void drop_spares_of_old_version(void);
 
 /* cache_nodes.c */
 void spread_over_nodes(void);

@@ -4,16 +4,19 @@
 #include "sim/neighbours/agent.h"
 #include "sim/neighbours/neighbours.h"
 
-#define NS    "app"
-#define IMAGE "http://images.example.org/disk.img"
-#define HTTP  "{http: {url: '" IMAGE "'}}"
-#define CDI   "cdi.kubevirt.io/"
+#define NS       "app"
+#define IMAGE    "http://images.example.org/disk.img"
+#define HTTP     "{http: {url: '" IMAGE "'}}"
+#define CDI      "cdi.kubevirt.io/"
+#define OF_DISK  "{pvc: {name: disk}}"
+#define PROMPTLY (2 * SIM_SECOND)
+#define HIDDEN   "decant-volumes"
 /* Members of spec.storage. */
 #define BLOCK "volumeMode: Block, accessModes: [ReadWriteOnce]"
 #define SIZED BLOCK ", resources: {requests: {storage: 1Gi}}"
 
 /* test_cdi.c gives each the controllers, their arguments and the neighbours. */
-extern const struct sim_scenario datavolume_scenarios[],
+extern const struct sim_scenario datavolume_scenarios[], writer_scenarios[],
     cron_scenarios[]; /* no name ends them */
 #define SCENARIO(function) .name = #function, .run = function
 /* Of every scenario; one that has its own check calls it. */
@@ -23,6 +26,10 @@ void check_invariants(const struct sim_change *change);
 const json_t *guard_object(const json_t *object);
 
 const json_t *create_datavolume(const char *name, const char *source, const char *storage);
+/* The DataVolume "disk", done with; no fault is looked for on the way there. */
+const json_t *prepare_disk(const char *content);
+/* An event is sent once, and dies with the controller. */
+void await_event(const json_t *object, const char *reason);
 /* An empty, Available volume with the name "static". */
 void create_static_volume(const char *class);
 /* A running pod that can write to the claim. */

@@ -5,9 +5,8 @@
 #include "base/num.h"
 #include "sim/cdi.h"
 
-#define LABEL    CDI "dataImportCron"
-#define ONCE     "schedule: '', managedDataSource: os"
-#define PROMPTLY (2 * SIM_SECOND)
+#define LABEL CDI "dataImportCron"
+#define ONCE  "schedule: '', managedDataSource: os"
 
 static const json_t *create_cron_in(const char *ns, const char *name, const char *source,
                                     const char *spec)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * test_cdi.c - the controllers of DataVolumes, kept claims and DataImportCrons, beside those of claims, DataSources and
- * profiles, on which they build. Here are the invariants; the scenarios are in cdi_datavolumes.c and cdi_importcrons.c.
+ * profiles, on which they build. Here are the invariants; the scenarios are in cdi_*.c.
  */
 #include <string.h>
 
@@ -183,7 +183,8 @@ static bool is_own_write(const struct sim_request *r)
 int main(int argc, char **argv)
 {
     static const char *const args[] = {"--upload-url=https://gateway.example.org", NULL};
-    const struct sim_scenario *const lists[] = {datavolume_scenarios, cron_scenarios};
+    const struct sim_scenario *const lists[] = {datavolume_scenarios, writer_scenarios,
+                                                cron_scenarios};
     struct sim_scenario all[64];
     size_t n = 0;
 

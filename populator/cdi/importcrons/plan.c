@@ -258,6 +258,12 @@ static const char *why_no_snapshot(const struct dc_ic_observed *o)
     return o->image.has_snapshot ? o->image.problem : o->refusal;
 }
 
+static bool cannot_note_version(const struct dc_ic_observed *o)
+{
+    return o->poll.state == DC_IC_POLL_FOUND && o->poll.problem[0] &&
+           strcmp(o->digest, o->poll.digest) != 0;
+}
+
 static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_condition *c)
 {
     const char *datasource = o->datasource.name;
@@ -286,8 +292,7 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
     else if (!is_complete(o))
         set_condition(c, false, "ImportProgressing", "%s %s is not complete yet",
                       o->image.snapshot ? "VolumeSnapshot" : "DataVolume", o->image.name);
-    else if (o->poll.state == DC_IC_POLL_FOUND && o->poll.problem[0] &&
-             strcmp(o->digest, o->poll.digest) != 0)
+    else if (cannot_note_version(o))
         set_condition(c, false, "Outdated",
                       "the source has a new version, which cannot be noted: %s",
                       o->poll.problem);

@@ -7,7 +7,7 @@ decant_test(unit clone_source LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tes
 decant_test(unit volume LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image.c)
 
 # The whole agent with a CSI plugin and a web server of the test's own.
-foreach(module agent agent_confined agent_export agent_faults agent_http agent_left agent_lend agent_local agent_log agent_logins
+foreach(module agent agent_confined agent_export agent_faults agent_files agent_http agent_left agent_lend agent_local agent_log agent_logins
         agent_restart agent_next_worker agent_rates agent_registry agent_resume agent_share agent_turns agent_upload agent_volumes agent_watch)
     decant_test(pipeline ${module} LINK decant_node PkgConfig::OPENSSL
         SOURCES agent_fixture.c agent_plugin.c resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
@@ -25,7 +25,10 @@ add_dependencies(test_agent_confined decant)
 target_link_libraries(test_agent_logins PRIVATE confined_child)
 target_link_libraries(test_agent_share PRIVATE confined_child)
 target_link_libraries(test_agent_upload PRIVATE confined_child)
-target_link_options(test_agent_local PRIVATE LINKER:--wrap=pread,--wrap=fchmod)
+target_sources(test_agent_files PRIVATE ${CMAKE_CURRENT_LIST_DIR}/local_fixture.c)
+target_link_options(test_agent_files PRIVATE LINKER:--wrap=fchmod)
+target_sources(test_agent_local PRIVATE ${CMAKE_CURRENT_LIST_DIR}/local_fixture.c)
+target_link_options(test_agent_local PRIVATE LINKER:--wrap=pread)
 target_sources(test_agent_registry PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/oci_image.c
     ${PROJECT_SOURCE_DIR}/tests/lib/pack.c)
 target_compile_definitions(test_agent_registry PRIVATE HAND_OVER_ROOT="$<TARGET_FILE:hand_over_root>")

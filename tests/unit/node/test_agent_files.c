@@ -1,0 +1,324 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_agent_files.c - an agent fills a volume with files. */
+#include "local_fixture.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "lib/image.h"
+#include "node/volume.h"
+
+#define COMMIT "1111111111111111111111111111111111111111"
+/* git's ID of a blob with "abc". */
+#define HUB_FILE(name)                                                                    \
+    "{\"type\":\"file\",\"size\":3,\"oid\":\"f2ba8f84ab5c1bce84a7b441cb1959cfc7093b7f\"," \
+    "\"path\":\"" name "\"}"
+
+/* The version that was probed is taken, and a try replaces what an earlier one has moved to its place. */
+static void files_of_a_hub(void **state)
+{
+    static const char tree[] = "[" HUB_FILE("d/a") "," HUB_FILE("b.bin") "]";
+    static char url[] = "hf://o/n", token[] = "hf_x", commit[] = COMMIT, pattern[] = "*.bin",
+                *exclude[] = {pattern};
+    const struct t_reply list = {.body = tree, .len = sizeof tree - 1},
+                         file = {.body = "abc", .len = 3};
+    const struct t_reply script[] = {list, file, list, list, file};
+    struct t_server *hub = t_server_start(script, DC_LEN(script));
+    Decant__V1alpha1__Files files = DECANT__V1ALPHA1__FILES__INIT;
+    char endpoint[128], path[160];
+    struct local l;
+    struct stat st;
+
+    (void)state;
+    up(&l, "", 0);
+    agent_start(&l.f);
+    snprintf(endpoint, sizeof endpoint, "%s", t_server_url(hub, ""));
+    files.endpoint = endpoint;
+    files.exclude = exclude;
+    files.n_exclude = 1;
+    files.directory_mode = 0710;
+    ask(&l, "fill-1", 1, false)->source.files = &files;
+    refused(&l, &l.r, DC_BAD_INPUT, "with FILES, and only then");
+    l.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
+    l.r.msg.validator = commit;
+    l.r.http.url = url;
+    l.r.http.password = token;
+    for (l.r.msg.generation = 1; l.r.msg.generation <= 2; l.r.msg.generation++) {
+        begin_fill(&l.f, &l.r);
+        expect_end(&l.f, "fill-1", NULL);
+        snprintf(path, sizeof path, "%s/d/a", l.volume);
+        assert_true(t_same(path, "abc", 3, 3));
+    }
+    Decant__V1alpha1__FillStatus *status = call_list_one(&l.f, "fill-1");
+    assert_true(status->total_files == 1 && status->written_files == 1 &&
+                status->durable_bytes == 3);
+    free_status(status);
+    assert_non_null(strstr(t_server_request(hub, 1), "GET /o/n/resolve/" COMMIT "/d/a "));
+    assert_non_null(strstr(t_server_request(hub, 1), "Authorization: Bearer hf_x\r\n"));
+    assert_int_equal(stat(l.volume, &st), 0);
+    assert_int_equal(st.st_mode & 07777, 0710);
+    snprintf(path, sizeof path, "%s/.decant-unpacking", l.volume);
+    assert_false(there(path));
+    down(&l);
+    t_server_stop(hub);
+}
+
+/* A hub with the one file "a", and a request for it. */
+struct hub_fill {
+    struct t_reply script[5];
+    struct t_server *hub;
+    Decant__V1alpha1__Files files;
+    char endpoint[128];
+};
+
+static void ask_for_hub(struct hub_fill *h, struct fill_request *r)
+{
+    static const char tree[] = "[" HUB_FILE("a") "]";
+    static char url[] = "hf://o/n@" COMMIT;
+    const struct t_reply list = {.body = tree, .len = sizeof tree - 1},
+                         file = {.body = "abc", .len = 3};
+
+    *h = (struct hub_fill){.script = {list, file, list, list, file},
+                           .files = DECANT__V1ALPHA1__FILES__INIT};
+    h->hub = t_server_start(h->script, DC_LEN(h->script));
+    snprintf(h->endpoint, sizeof h->endpoint, "%s", t_server_url(h->hub, ""));
+    h->files.endpoint = h->endpoint;
+    r->source.files = &h->files;
+    r->msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
+    r->http.url = url;
+}
+
+/* Another node begins a try, in a file system whose directories keep their times. */
+static void begin_elsewhere(const char *volume)
+{
+    dc_autoclose int dir = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct dc_err err = {0};
+    struct stat st;
+
+    assert_int_equal(fstat(dir, &st), 0);
+    assert_int_equal(dc_volume_unpack_begin(dir, &err), 0);
+    assert_int_equal(futimens(dir, (struct timespec[]){st.st_atim, st.st_mtim}), 0);
+}
+
+/* The agent stops while it cannot detach. The next one reads the files again only if they are to be others, or were touched. */
+static void filled_files_outlast_the_agent(void **state)
+{
+    enum { SAME, OTHER_MODE, TOUCHED, MARKED, CASES };
+
+    (void)state;
+    for (int i = 0; i < CASES; i++) {
+        struct agent_fixture f;
+        struct fill_request r;
+        struct hub_fill h;
+        char path[160];
+
+        agent_setup(&f);
+        f.plugin.has_tree = f.plugin.lasting = true;
+        f.plugin.fail_unstage = 1000;
+        agent_start(&f);
+        fill_request(&r, "fill-1", 1, false, "");
+        ask_for_hub(&h, &r);
+        begin_fill(&f, &r);
+        assert_true(soon_there(f.plugin.kept));
+        agent_stop(&f);
+        snprintf(path, sizeof path, "%s/a", f.plugin.kept);
+        if (i == TOUCHED)
+            assert_int_equal(utimensat(AT_FDCWD, f.plugin.kept, (struct timespec[2]){0}, 0), 0);
+        if (i == MARKED) {
+            begin_elsewhere(f.plugin.kept);
+            h.script[3] = h.script[4]; /* the mark has the volume cleared at once: one list */
+        }
+        h.files.file_mode = i == OTHER_MODE ? 0600 : 0;
+        f.plugin.fail_unstage = 0;
+        agent_start(&f);
+        r.msg.generation = 2;
+        begin_fill(&f, &r);
+        expect_end(&f, "fill-1", NULL);
+        assert_int_equal(t_server_requests(h.hub), i == SAME ? 2 : i == MARKED ? 4 : 5);
+        assert_true(t_same(path, "abc", 3, 3));
+        Decant__V1alpha1__FillStatus *status = call_list_one(&f, "fill-1");
+        assert_true(status->written_files == 1 && status->durable_bytes == 3);
+        free_status(status);
+        agent_teardown(&f);
+        t_server_stop(h.hub);
+    }
+}
+
+static _Atomic ino_t foreign_directory;
+
+int __real_fchmod(int fd, mode_t mode);
+int __wrap_fchmod(int fd, mode_t mode);
+int __wrap_fchmod(int fd, mode_t mode)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) != 0 || st.st_ino != foreign_directory)
+        return __real_fchmod(fd, mode);
+    errno = EPERM;
+    return -1;
+}
+
+/* As in a worker pod that is not root. */
+static void top_directory_of_another_user(void **state)
+{
+    struct hub_fill h;
+    struct local l;
+    struct stat st;
+
+    (void)state;
+    up(&l, "", 0);
+    assert_int_equal(stat(l.volume, &st), 0);
+    foreign_directory = st.st_ino;
+    agent_start(&l.f);
+    ask_for_hub(&h, ask(&l, "fill-1", 1, false));
+    h.files.directory_mode = 0750;
+    begin_fill(&l.f, &l.r);
+    expect_end(&l.f, "fill-1", NULL);
+    Decant__V1alpha1__FillStatus *status = call_list_one(&l.f, "fill-1");
+    assert_non_null(strstr(status->content->left_out, "top directory"));
+    free_status(status);
+    foreign_directory = 0;
+    down(&l);
+    t_server_stop(h.hub);
+}
+
+/* Trying again helps only where the file system has another size than the claim, and so is shared with others. */
+static void volume_runs_full(void **state)
+{
+    static const struct {
+        const char *options;
+        bool has_files, is_retried;
+    } rows[] = {{"size=8m,nr_inodes=3", false, false},
+                {"size=8m,nr_inodes=4", true, false},
+                {"size=1m,nr_inodes=3", false, true},
+                {"size=4g,nr_inodes=3", false, true},
+                {"size=4g,nr_inodes=4", true, true}};
+    struct t_tar tar = some_tar();
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct hub_fill h = {0};
+        struct local l;
+
+        up(&l, tar.data, tar.len);
+        if (mount("none", l.volume, "tmpfs", 0, rows[i].options) != 0) {
+            down(&l);
+            free(tar.data);
+            skip(); /* needs the right to mount */
+        }
+        agent_start(&l.f);
+        archive(ask(&l, "fill-1", 1, false));
+        if (rows[i].has_files)
+            ask_for_hub(&h, &l.r);
+        begin_fill(&l.f, &l.r);
+        expect_end(&l.f, "fill-1", dc_err_reason(DC_NO_SPACE));
+        Decant__V1alpha1__FillStatus *status = call_list_one(&l.f, "fill-1");
+        assert_int_equal(umount2(l.volume, MNT_DETACH), 0);
+        assert_int_equal(status->error->retryable, rows[i].is_retried);
+        free_status(status);
+        down(&l);
+        if (h.hub)
+            t_server_stop(h.hub);
+    }
+    free(tar.data);
+}
+
+/* A folder that is complete is not read again, unless the files that are taken are others. */
+static void folders_of_two_sources(void **state)
+{
+    static const char tree[] = "[" HUB_FILE("d/a") "]";
+    static char url[] = "hf://o/n@" COMMIT,
+                texts[][8] = {"one", "two", "hf_1", "hf_2", "../up"}, other[] = "folders:0";
+    const struct t_reply list = {.body = tree, .len = sizeof tree - 1},
+                         file = {.body = "abc", .len = 3}, no = {.status = 403};
+    const struct t_reply script[] = {list, list,                       /* another version */
+                                     list, list, list, file, list, no, /* the second fails */
+                                     list, list, list, file, list, no, /* with other modes */
+                                     list, list, list, file};
+    struct t_server *hub = t_server_start(script, DC_LEN(script));
+    Decant__V1alpha1__Files all = DECANT__V1ALPHA1__FILES__INIT,
+                            own = DECANT__V1ALPHA1__FILES__INIT;
+    Decant__V1alpha1__Folder folders[2], *both[] = {&folders[0], &folders[1]};
+    Decant__V1alpha1__Source sources[2];
+    Decant__V1alpha1__HttpSource https[2];
+    char endpoint[128], path[160];
+    struct local l;
+    struct stat st;
+
+    (void)state;
+    up(&l, "", 0);
+    agent_start(&l.f);
+    snprintf(endpoint, sizeof endpoint, "%s", t_server_url(hub, ""));
+    own.endpoint = endpoint;
+    for (size_t i = 0; i < 2; i++) {
+        decant__v1alpha1__folder__init(&folders[i]);
+        decant__v1alpha1__source__init(&sources[i]);
+        decant__v1alpha1__http_source__init(&https[i]);
+        folders[i].name = texts[0];
+        folders[i].source = &sources[i];
+        sources[i].kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
+        sources[i].http = &https[i];
+        sources[i].files = &own;
+        https[i].url = url;
+        https[i].password = texts[2 + i];
+    }
+    all.folders = both;
+    all.n_folders = 2;
+    ask(&l, "fill-1", 1, false)->source.files = &all;
+    l.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
+    refused(&l, &l.r, DC_BAD_INPUT, "no source or patterns beside them");
+    l.r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET;
+    refused(&l, &l.r, DC_BAD_INPUT, "folders[1]: expected a name of its own");
+    folders[1].name = texts[4];
+    refused(&l, &l.r, DC_BAD_INPUT, "folders[1]: expected a name of its own");
+    folders[1].name = texts[1];
+    l.r.msg.validator = other;
+    begin_fill(&l.f, &l.r);
+    expect_end(&l.f, "fill-1", "SourceChanged");
+    other[0] = '\0';
+    for (l.r.msg.generation = 2; l.r.msg.generation <= 4; l.r.msg.generation++) {
+        all.directory_mode = l.r.msg.generation == 2 ? 0 : 0710;
+        begin_fill(&l.f, &l.r);
+        expect_end(&l.f, "fill-1", l.r.msg.generation < 4 ? "AccessDenied" : NULL);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        snprintf(path, sizeof path, "%s/%s/d/a", l.volume, texts[i]);
+        assert_true(t_same(path, "abc", 3, 3));
+        snprintf(path, sizeof path, "%s/%s", l.volume, texts[i]);
+        assert_true(stat(path, &st) == 0 && (st.st_mode & 07777) == 0710);
+    }
+    Decant__V1alpha1__FillStatus *status = call_list_one(&l.f, "fill-1");
+    assert_true(status->total_files == 2 && status->written_files == 2 &&
+                status->durable_bytes == 6 && status->resumed_bytes == 3);
+    free_status(status);
+    assert_non_null(strstr(t_server_request(hub, 11), "Bearer hf_1\r\n"));
+    assert_non_null(strstr(t_server_request(hub, 17), "Bearer hf_2\r\n"));
+    snprintf(path, sizeof path, "%s/.decant-folders", l.volume);
+    assert_false(there(path));
+    down(&l);
+    t_server_stop(hub);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(files_of_a_hub),
+        cmocka_unit_test(filled_files_outlast_the_agent),
+        cmocka_unit_test(top_directory_of_another_user),
+        cmocka_unit_test(volume_runs_full),
+        cmocka_unit_test(folders_of_two_sources),
+    };
+
+    dc_rpc_init();
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    dc_rpc_exit();
+    return failed;
+}
