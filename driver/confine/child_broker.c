@@ -299,6 +299,10 @@ static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR
     struct confine_window *window = confine_get_window();
     struct confine_answer answer;
 
+    if (!window) {
+        errno = ENOMEM;
+        return -1;
+    }
     if (!put_text(window->attribute, sizeof window->attribute, name) ||
         !put_text(m.text, sizeof m.text, entry)) {
         errno = ERANGE;
@@ -313,6 +317,7 @@ static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR
 
 static struct {
     struct dc_source src;
+    const struct confine_window *window;
     struct dc_waker waker; /* its wake is NULL while it is not open */
 } inlet;
 
@@ -338,7 +343,7 @@ static enum dc_pull pull_inlet(struct dc_stage *st, struct dc_span *span, struct
     span->off = p->off;
     span->len = p->len;
     if (p->kind == DC_SPAN_DATA)
-        memcpy(span->buf, confine_get_window()->pulled, p->len);
+        memcpy(span->buf, inlet.window->pulled, p->len);
     inlet.src.pulled += p->len;
     return DC_PULL_SPAN;
 }
@@ -363,7 +368,8 @@ static int open_inlet(const char *name, const struct dc_waker *waker, struct dc_
     static struct dc_stage_ops ops = {
         .pull = pull_inlet, .seek = seek_inlet, .close = close_inlet};
 
-    if (!confine_get_window())
+    inlet.window = confine_get_window();
+    if (!inlet.window)
         return dc_fail(err, DC_NO_MEMORY, 0, "buffer of an upload");
     ops.name = name;
     inlet.src = (struct dc_source){.st.ops = &ops};

@@ -218,7 +218,8 @@ static void replace_arguments(char **argv)
         explicit_bzero(*word, len);
         room += len + 1;
     }
-    memcpy(argv[0], NAME, DC_MIN(strlen(NAME), room - 1));
+    if (room > 0)
+        memcpy(argv[0], NAME, DC_MIN(strlen(NAME), room - 1));
 }
 
 /* What spawn_child() and exec(2) leave to a spare. */

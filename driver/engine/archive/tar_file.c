@@ -217,7 +217,8 @@ static int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, siz
 {
     size_t n = off < e->head_len ? (size_t)DC_MIN(len, e->head_len - off) : 0;
 
-    memcpy(to, e->head + DC_MIN(off, e->head_len), n);
+    if (n > 0)
+        memcpy(to, e->head + off, n);
     off += n;
     to += n;
     len -= n;

@@ -100,7 +100,9 @@ static struct dc_ws_taken *observe_members(struct dc_view *v, const char *ns,
         members ? calloc(json_array_size(members) + 1, sizeof *taken) : NULL;
     size_t i;
 
-    json_array_foreach (taken ? members : NULL, i, member)
+    if (!taken)
+        return NULL;
+    json_array_foreach (members, i, member)
         taken[i] = observe_taken(member, is_read_by_any(member, restores) ||
                                              is_read_by_any(member, exports));
     return taken;

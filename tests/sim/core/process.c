@@ -254,7 +254,7 @@ bool sim_advance(uint64_t limit)
         crash();
     } else if (process.ended) {
         end_process();
-    } else if (timer_at <= world.now) {
+    } else if (world.timers && timer_at <= world.now) {
         fire_timer();
     } else if (loop_at <= world.now) {
         turn_loop();

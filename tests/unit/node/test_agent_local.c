@@ -195,7 +195,7 @@ static void copies(void **state)
 /* A tree is copied with its holes, which are filled afterwards; not those behind a link. */
 static void copy_is_preallocated(void **state)
 {
-    Decant__V1alpha1__Volume from;
+    static Decant__V1alpha1__Volume from;
     char source[96], disk[160];
     struct stat st, original;
     struct local l;

@@ -103,7 +103,7 @@ static void chooses_descriptors(void **state)
         for (bool is = false; (name = strsep(&at, " ")); disk = is ? name : disk)
             assert_int_equal(choice_add(&c, name, *name == 'L' ? DC_GIB : 500, &is, &err), 0);
         if (choice_check(&c, "tar", &err) == 0
-                ? !rows[r].disk || strcmp(disk, rows[r].disk) != 0
+                ? !rows[r].disk || !disk || strcmp(disk, rows[r].disk) != 0
                 : !rows[r].says || !strstr(err.msg, rows[r].says))
             fail_msg("%s: %s", rows[r].files, err.msg);
     }
