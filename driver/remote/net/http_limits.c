@@ -108,10 +108,20 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl
     return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
 }
 
+/* curl may close a socket before it says CURL_POLL_REMOVE, and the parent of a confined child may still have its copy. */
+static int on_close_socket(void *loop, curl_socket_t fd)
+{
+    return dc_loop_close_fd(loop, fd);
+}
+
 CURLcode http_limits_setup(struct dc_http_req *req)
 {
     CURLcode rc = curl_easy_setopt(req->easy, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
 
+    if (rc == CURLE_OK)
+        rc = curl_easy_setopt(req->easy, CURLOPT_CLOSESOCKETFUNCTION, on_close_socket);
+    if (rc == CURLE_OK)
+        rc = curl_easy_setopt(req->easy, CURLOPT_CLOSESOCKETDATA, req->http->loop);
     return rc == CURLE_OK ? curl_easy_setopt(req->easy, CURLOPT_OPENSOCKETDATA, req) : rc;
 }
 

@@ -209,12 +209,18 @@ void dc_loop_fd_remove(struct dc_loop *loop, struct dc_loop_fd *w)
     if (!w->added)
         return;
     w->added = false;
-    /* May fail when its owner has closed it already: the kernel has forgotten it then. */
+    /* May fail when its owner has closed it already, with dc_loop_close_fd(). */
     (void)epoll_ctl(loop->epfd, EPOLL_CTL_DEL, w->fd, NULL);
     for (int i = loop->batch_at; i < loop->batch_n; i++) {
         if (loop->batch[i].data.ptr == w)
             loop->batch[i].data.ptr = NULL;
     }
+}
+
+int dc_loop_close_fd(struct dc_loop *loop, int fd)
+{
+    (void)epoll_ctl(loop->epfd, EPOLL_CTL_DEL, fd, NULL); /* it may have no watcher */
+    return close(fd);
 }
 
 void dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t delay_ms)

@@ -24,6 +24,8 @@ int dc_loop_fd_change(struct dc_loop *loop, struct dc_loop_fd *w, uint32_t event
                       struct dc_err *err);
 /* Before the fd is closed. Safe inside any callback, also for other watchers. */
 void dc_loop_fd_remove(struct dc_loop *loop, struct dc_loop_fd *w);
+/* close() for a library that may remove the watcher only afterwards. While another process has a copy of fd, epoll goes on reporting it. */
+int dc_loop_close_fd(struct dc_loop *loop, int fd);
 
 /* --- Timers: one shot, monotonic. The struct is the caller's and stays put while armed. --- */
 

@@ -254,6 +254,27 @@ static void hooks_run_before_sleep(void **state)
     dc_loop_free(loop);
 }
 
+static void never_ready(struct dc_loop_fd *w, uint32_t events)
+{
+    fail_msg("descriptor %d is reported with %u after it was closed", w->fd, events);
+}
+
+static void closed_descriptor_has_a_copy(void **state)
+{
+    struct dc_loop *loop = make();
+    struct dc_loop_fd w = {.ready = never_ready, .fd = eventfd(1, 0), .events = EPOLLIN};
+    dc_autoclose int copy = dup(w.fd);
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_true(copy >= 0);
+    assert_int_equal(dc_loop_fd_add(loop, &w, &err), 0);
+    assert_int_equal(dc_loop_close_fd(loop, w.fd), 0);
+    dc_loop_fd_remove(loop, &w);
+    assert_int_equal(dc_loop_step(loop, 0, &err), 0);
+    dc_loop_free(loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -263,6 +284,7 @@ int main(void)
         cmocka_unit_test(a_timer_may_disarm_another_and_rearm_itself),
         cmocka_unit_test(work_comes_from_other_threads),
         cmocka_unit_test(hooks_run_before_sleep),
+        cmocka_unit_test(closed_descriptor_has_a_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
