@@ -17,6 +17,9 @@
 #define CONFINE_ARGUMENT       "--confined-child"
 #define CONFINE_ARGUMENT_SPARE "--confined-spare"
 
+/* Set and not empty: a system call that the filter refuses unexpectedly ends the child. */
+#define CONFINE_STRICT_VARIABLE "DECANT_STRICT_FILTER"
+
 /* Fills of one child, from its start to its end. They are numbered from 1. */
 #define CONFINE_JOBS_MOST 64
 

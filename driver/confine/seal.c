@@ -146,20 +146,10 @@ static bool allow_working_directory(int rules, uint64_t rights)
                                (long)LANDLOCK_RULE_PATH_BENEATH, &rule, 0L) == 0;
 }
 
-/*
- * A set of rules that handles all there is, and allows nothing, or the working directory. Version 1 lets no file be linked or moved
- * into another directory. Linux, Documentation/userspace-api/landlock.rst.
- */
-static bool deny_by_landlock(const struct confine_job *job)
+/* A set of rules that handles all that this version knows, and allows nothing; -1: refused. */
+static int make_rules(long version, uint64_t *ret_files)
 {
-    const uint64_t for_reading = LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR;
-    const bool makes_files = confine_job_has_directory(job);
     static const unsigned file_rights[] = {0, 13, 14, 15, 15, 16}; /* how many, by version */
-    const long version =
-        syscall(SYS_landlock_create_ruleset, NULL, 0L, (long)LANDLOCK_CREATE_RULESET_VERSION);
-
-    if (version < (makes_files ? 2 : 1))
-        return false;
     const struct {
         uint64_t files, network, scopes;
     } handled = {
@@ -167,11 +157,34 @@ static bool deny_by_landlock(const struct confine_job *job)
         .network = version >= 4 ? 3 : 0, /* bind and connect by TCP */
         .scopes = version >= 6 ? 3 : 0,  /* abstract sockets, and signals */
     };
-    dc_autoclose int rules =
-        (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0L);
+
+    *ret_files = handled.files;
+    return (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0L);
+}
+
+/*
+ * Allow nothing, or the working directory. Some kernels of RHEL 9 report a version whose rules
+ * they refuse, so each lower one is tried. Version 1 lets no file be linked or moved into
+ * another directory; there, the root directory alone keeps in a child that makes files.
+ * Linux, Documentation/userspace-api/landlock.rst.
+ */
+static bool deny_by_landlock(const struct confine_job *job, bool has_root_directory)
+{
+    const uint64_t for_reading = LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR;
+    const bool makes_files = confine_job_has_directory(job);
+    long version =
+        syscall(SYS_landlock_create_ruleset, NULL, 0L, (long)LANDLOCK_CREATE_RULESET_VERSION);
+    dc_autoclose int rules = -1;
+    uint64_t handled = 0;
+
+    for (; version > 0 && rules < 0; version--) {
+        if (version == 1 && makes_files)
+            return has_root_directory;
+        rules = make_rules(version, &handled);
+    }
     return rules >= 0 &&
            (!confine_job_opens_files(job) ||
-            allow_working_directory(rules, makes_files ? handled.files : for_reading)) &&
+            allow_working_directory(rules, makes_files ? handled : for_reading)) &&
            syscall(SYS_landlock_restrict_self, (long)rules, 0L) == 0;
 }
 
@@ -194,7 +207,7 @@ unsigned confine_seal(const struct confine_job *job)
     /* After the change of the user, which clears it. No writer stays behind. */
     if (prctl(PR_SET_PDEATHSIG, (long)SIGKILL, 0L, 0L, 0L) != 0 || getppid() != job->parent)
         _exit(EXIT_FAILURE);
-    if (!deny_by_landlock(job))
+    if (!deny_by_landlock(job, !(missing & 1u << DC_CONFINE_DIRECTORY)))
         missing |= 1u << DC_CONFINE_LANDLOCK;
     if (!confine_filter_syscalls(job))
         missing |= 1u << DC_CONFINE_SECCOMP;

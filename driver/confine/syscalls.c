@@ -2,8 +2,10 @@
 /*
  * confine/syscalls.c - the system calls of a confined process, as a seccomp filter.
  *
- * None of them makes a descriptor that leads out of the process, but those for a directory. All others fail with EPERM and do not kill:
- * libraries look for files of settings, and for IPv6, and do without.
+ * None of them makes a descriptor that leads out of the process, but those for a directory.
+ * All others fail with EPERM and do not kill, because a newer library may try a call that it
+ * can do without. A caller that ignores the error goes wrong in silence, though: with
+ * CONFINE_STRICT_VARIABLE, a refusal that `harmless` does not list ends the process.
  */
 #include "confine/seal.h"
 
@@ -18,12 +20,15 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sched.h>
+#include <signal.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
 #include "base/num.h"
+#include "confine/messages.h"
 #include "source/source.h"
 
 #if defined(__x86_64__)
@@ -61,8 +66,7 @@ static const unsigned of_engine[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwait),
                                      SYS_fadvise64,
                                      SYS_sched_getaffinity,
                                      SYS_rseq,
-                                     SYS_exit,
-                                     SYS_getrandom};
+                                     SYS_exit, SYS_getrandom, SYS_uname};
 
 /* For the target, and spill files. An inspection has neither. */
 static const unsigned of_fills[] = {SYS_pwrite64,  SYS_fsync,     SYS_fdatasync,
@@ -103,6 +107,17 @@ static const unsigned of_sanitizers[] = {
     SYS_sigaltstack,  SYS_sched_yield,  SYS_nanosleep,       SYS_clock_nanosleep,
     SYS_rt_sigaction, SYS_rt_sigreturn, SYS_set_robust_list, SYS_pipe2,
     SYS_gettimeofday, SYS_getrandom,    SYS_madvise};
+
+/* Refused in ordinary work, by callers that do without. */
+static const unsigned harmless[] = {
+    SYS_openat,          /* glibc counts processors, jansson seeds its hash: both have another way */
+    SYS_socket,          /* libcurl looks for IPv6; the parent resolves both families anyway */
+    SYS_mremap,          /* realloc() copies */
+    SYS_rt_sigaction,    /* no thread is cancelled, and SIGPIPE is ignored already */
+    SYS_set_robust_list, /* no mutex is robust */
+    SYS_sysinfo,         /* qsort() asks how much memory it may take */
+    SYS_openat2,         /* see rules_of_reading */
+};
 
 /* --- With some arguments --- */
 
@@ -190,7 +205,7 @@ static const struct rule rules_of_sanitizers[] = {
 
 /* --- The filter --- */
 
-enum { RULE_STEPS = 9, STEPS = 512 };
+enum { RULE_STEPS = 9, STEPS = 576 };
 
 struct filter {
     struct sock_filter step[STEPS];
@@ -245,6 +260,33 @@ static void add_rules(struct filter *f, const struct rule *rules, size_t n)
         add_rule(f, &rules[i]);
 }
 
+static void report_refusal(int signal, siginfo_t *info, void *context)
+{
+    char text[64];
+    const int len = snprintf(text, sizeof text, "the filter has refused system call %d\n", info->si_syscall);
+
+    (void)context;
+    (void)!write(STDERR_FILENO, text, (size_t)len);
+    _exit(128 + signal);
+}
+
+static void add_refusals(struct filter *f)
+{
+    const struct sigaction reports = {.sa_sigaction = report_refusal, .sa_flags = SA_SIGINFO};
+    const char *strict = getenv(CONFINE_STRICT_VARIABLE);
+
+    if (!strict || !strict[0] || sigaction(SIGSYS, &reports, NULL) != 0) {
+        add_result(f, SECCOMP_RET_ERRNO | EPERM);
+        return;
+    }
+    add_load(f, offsetof(struct seccomp_data, nr));
+    for (size_t i = 0; i < DC_LEN(harmless); i++) {
+        add_test(f, harmless[i], 1);
+        add_result(f, SECCOMP_RET_ERRNO | EPERM);
+    }
+    add_result(f, SECCOMP_RET_TRAP);
+}
+
 bool confine_filter_syscalls(const struct confine_job *job)
 {
     const bool reads_tree = job->kind == CONFINE_READ_TREE;
@@ -276,7 +318,7 @@ bool confine_filter_syscalls(const struct confine_job *job)
     add_rules(&f, rules_of_reading, reads_tree ? DC_LEN(rules_of_reading) : 0);
     add_rules(&f, rules_of_sanitizers, IS_SANITIZED ? DC_LEN(rules_of_sanitizers) : 0);
     add_rule(&f, &own_abort);
-    add_result(&f, SECCOMP_RET_ERRNO | EPERM);
+    add_refusals(&f);
 
     const struct sock_fprog program = {.len = f.n, .filter = f.step};
     return syscall(SYS_seccomp, (long)SECCOMP_SET_MODE_FILTER, (long)SECCOMP_FILTER_FLAG_TSYNC,

@@ -8,6 +8,7 @@ here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 decant=$(realpath "$1")
 dir=$(mktemp -d /var/tmp/decant-cli.XXXXXX)
 bad=0 devices=() servers=() mounts=()
+export DECANT_STRICT_FILTER=1
 unset http_proxy https_proxy all_proxy REGISTRY_AUTH_FILE
 export XDG_RUNTIME_DIR=$dir XDG_CONFIG_HOME=$dir/settings DOCKER_CONFIG=$dir/docker # no login of this machine
 stop()

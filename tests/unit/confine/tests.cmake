@@ -12,6 +12,9 @@ decant_test(unit confined_tree SOURCES tree_faults.c ${PROJECT_SOURCE_DIR}/tests
 target_link_options(test_confined_tree PRIVATE -Wl,--wrap=dc_tar_file_read -Wl,--wrap=dc_tree_file_read -Wl,--wrap=dc_tree_cuts_make
     -Wl,--wrap=dc_pack_write -Wl,--wrap=confine_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=poll)
 
+# Their children make forbidden calls on purpose, and check the errors.
+set_tests_properties(unit/confine unit/shared_child unit/spare unit/confined_tree PROPERTIES ENVIRONMENT DECANT_STRICT_FILTER=)
+
 add_executable(tree_bench EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/perf/confinement/tree.c)
 target_link_libraries(tree_bench PRIVATE decant_confine confined_child)
 set_target_properties(tree_bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
