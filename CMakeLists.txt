@@ -24,7 +24,8 @@ if(NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE RelWithDebInfo)
 endif()
 
-option(DECANT_WERROR "Warnings are errors" ON)
+# The tests set it. Another compiler has other warnings, which must not stop a user's build.
+option(DECANT_WERROR "Warnings are errors" OFF)
 option(DECANT_TESTS "Build the tests" ON)
 option(DECANT_FUZZ "Build the targets of tests/fuzz for libFuzzer (clang)" OFF)
 set(DECANT_SANITIZE "" CACHE STRING "address,undefined or thread; empty: none")

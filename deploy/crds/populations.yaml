@@ -95,7 +95,7 @@ spec:
                       maxLength: 64
                       description: >-
                         What has to happen: Retry (Decant retries), CorrectSource, CorrectAccess, CorrectSpec,
-                        CorrectContent or UseLargerVolume. Later versions may add values.
+                        CorrectContent, CorrectStorage or UseLargerVolume. Later versions may add values.
                     httpStatus: {type: integer, description: Status of the HTTP response that caused the error.}
                     checksumDiffers: {type: boolean, description: The source does not have the expected checksum.}
                     refusedBy:

@@ -7,3 +7,4 @@
 
 #define DC_OPTION_OR_FIELD(option, field) option " (decant copy) or " field " (Import, Upload)"
 #define DC_MORE_MEMORY                    "allow more with --memory (decant copy) or --fill-memory (decant-node)"
+#define DC_OWNERS_REFUSED                 "as the storage refuses them: NFS may squash users"

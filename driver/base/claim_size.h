@@ -12,7 +12,7 @@
  */
 uint64_t dc_claim_needed_bytes(uint64_t disk, bool block);
 
-/* The same for a tree of files with so many bytes in all; 0 files: for a disk in a file system. */
+/* The same for so many files and folders with so many bytes; 0 of them: for a disk.img. */
 uint64_t dc_claim_needed_for_files(uint64_t bytes, uint64_t files);
 
 /* What those files take of a file system: the disk that needs the same claim. */

@@ -220,9 +220,10 @@ bool dc_err_checksum_differs(const struct dc_err *err)
 static enum dc_remedy get_kind_remedy(enum dc_err_kind kind)
 {
     static const enum dc_remedy remedies[DC_LEN(kinds)] = {
-        [DC_BAD_INPUT] = DC_REMEDY_SOURCE, [DC_NOT_FOUND] = DC_REMEDY_SOURCE,
-        [DC_DENIED] = DC_REMEDY_ACCESS,    [DC_UNSUPPORTED] = DC_REMEDY_SPEC,
-        [DC_CORRUPT] = DC_REMEDY_CONTENT,  [DC_NO_SPACE] = DC_REMEDY_LARGER_VOLUME,
+        [DC_BAD_INPUT] = DC_REMEDY_SOURCE,  [DC_NOT_FOUND] = DC_REMEDY_SOURCE,
+        [DC_DENIED] = DC_REMEDY_ACCESS,     [DC_UNSUPPORTED] = DC_REMEDY_SPEC,
+        [DC_CORRUPT] = DC_REMEDY_CONTENT,   [DC_NO_SPACE] = DC_REMEDY_LARGER_VOLUME,
+        [DC_NOT_EMPTY] = DC_REMEDY_STORAGE, [DC_TARGET_DENIED] = DC_REMEDY_STORAGE,
     };
 
     return kind == DC_OK || remedies[kind] ? remedies[kind] : DC_REMEDY_RETRY;

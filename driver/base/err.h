@@ -17,7 +17,8 @@
     X(ACCESS, "CorrectAccess")          /* url, credentials or CA            */ \
     X(SPEC, "CorrectSpec")              /* the file, or what is asked for    */ \
     X(CONTENT, "CorrectContent")        /* the file, or its checksum         */ \
-    X(LARGER_VOLUME, "UseLargerVolume") /* the size of the claim             */
+    X(LARGER_VOLUME, "UseLargerVolume") /* the size of the claim             */ \
+    X(STORAGE, "CorrectStorage")        /* the storage class, or its server  */
 
 enum dc_remedy {
     DC_REMEDY_NONE, /* nothing has failed; of a code: it is not known */

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/file_system.h"
 #include "decant/cleanup.h"
 
 enum dc_err_kind dc_file_kind(int sys)
@@ -86,11 +87,11 @@ static int replace_file(int dir, const char *name, const char *text, enum flush 
 
     if ((size_t)snprintf(tmp, sizeof tmp, "%s.tmp", name) >= sizeof tmp)
         return dc_fail(err, DC_INTERNAL, 0, "file name %s is too long", name);
+    const bool at_once = flush == FLUSH_FILE_SYSTEM && dc_fs_has(dir, DC_FS_SYNCS);
     dc_autoclose int fd = openat(dir, tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0 || dc_file_write_at(fd, text, len, 0) < len ||
-        (flush == FLUSH_FILE && fsync(fd) != 0) ||
-        (flush == FLUSH_FILE_SYSTEM && syncfs(dir) != 0) ||
-        renameat(dir, tmp, dir, name) != 0) {
+        (flush != FLUSH_NOTHING && (at_once ? syncfs(dir) : fsync(fd)) != 0) ||
+        close(dc_steal_fd(&fd)) != 0 || renameat(dir, tmp, dir, name) != 0) {
         int sys = errno;
 
         (void)unlinkat(dir, tmp, 0); /* on a full disk it would keep what it has taken */

@@ -31,7 +31,7 @@ int dc_file_write(int dir, const char *name, const char *text, struct dc_err *er
 int dc_file_put(int dir, const char *name, const char *text, struct dc_err *err);
 /*
  * The same once all that was written to its file system is durable, with one flush for both. Until the next flush, a reboot may bring
- * the old one back.
+ * the old one back. Without DC_FS_SYNCS, the caller has flushed the other files one by one.
  */
 int dc_file_write_after_all(int dir, const char *name, const char *text, struct dc_err *err);
 

@@ -295,8 +295,10 @@ static _Noreturn void run_child(bool is_spare)
     /* Else nothing is read, so nothing is missing. */
     const unsigned missing = can_work ? confine_seal(job) : 0;
     confine_tell_parent(&(struct confine_message){.type = CONFINE_READY, .number = missing});
-    if (job->kind == CONFINE_READ_TREE)
+    if (job->kind == CONFINE_READ_TREE) {
+        (void)tree_blame_source(&err);
         confine_serve_tree(&err);
+    }
     if (can_work && job->kind != CONFINE_CHECK && !(missing && job->required) &&
         start_first_job(&c, &err) == 0)
         (void)dc_loop_run(c.loop, &err);

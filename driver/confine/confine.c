@@ -3,10 +3,10 @@
 #include "confine/confine.h"
 
 #include <libgen.h>
-#include <linux/magic.h>
 #include <string.h>
 #include <sys/vfs.h>
 
+#include "base/file_system.h"
 #include "confine/supervisor.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -56,26 +56,34 @@ static int start_here(struct dc_confined *c, const struct confine_job *job, stru
 
 /* --- The start --- */
 
-/* FUSE refuses fstat(2) and ftruncate(2) to other users than the one who has mounted it, also with a descriptor. */
-static bool is_on_fuse(const char *path)
+/* Of the file system where path is, or will be made. */
+static unsigned find_traits(const char *path)
 {
     dc_autofree char *copy = path ? strdup(path) : NULL;
     struct statfs fs;
 
-    return copy && (statfs(copy, &fs) == 0 || statfs(dirname(copy), &fs) == 0) &&
-           fs.f_type == FUSE_SUPER_MAGIC;
+    return copy && (statfs(copy, &fs) == 0 || statfs(dirname(copy), &fs) == 0)
+               ? dc_fs_traits(&fs)
+               : DC_FS_LOCAL;
 }
 
-static bool uses_fuse(const struct dc_fill_spec *spec)
+/*
+ * An open descriptor does not carry its permissions everywhere: FUSE refuses fstat(2) and
+ * ftruncate(2) to other users, and an NFS server judges fallocate(2) by its caller.
+ */
+static void choose_user(struct confine_job *job)
 {
+    const struct dc_fill_spec *spec = &job->spec;
     dc_autofree char *source_path = confine_find_source_path(&spec->source);
-    struct statfs fs;
+    const unsigned of_target =
+        find_traits(spec->target == DC_TARGET_FILE ? spec->target_path : NULL);
+    const unsigned of_source = find_traits(source_path),
+                   of_spill = find_traits(spec->spill_dir);
 
-    if (spec->source.kind == DC_SOURCE_STREAM && fstatfs(spec->source.fd, &fs) == 0 &&
-        fs.f_type == FUSE_SUPER_MAGIC)
-        return true;
-    return is_on_fuse(source_path) || is_on_fuse(spec->spill_dir) ||
-           (spec->target == DC_TARGET_FILE && is_on_fuse(spec->target_path));
+    job->keeps_user =
+        ((of_target | of_source | of_spill) & DC_FS_ONE_USER) ||
+        (spec->source.kind == DC_SOURCE_STREAM && dc_fs_has(spec->source.fd, DC_FS_ONE_USER));
+    job->keeps_file_user = !(of_target & of_source & of_spill & DC_FS_LOCAL);
 }
 
 /* Zeros, and the bytes of a volume that go to a device or file as they are, meet no parser. */
@@ -112,7 +120,7 @@ static int choose_and_start(struct dc_confined *c, const struct dc_confine_optio
                              "confinement is required, and this kind of source or content "
                              "cannot be confined; use --confinement=auto")
                    : start_here(c, job, err);
-    job->keeps_user = uses_fuse(&job->spec);
+    choose_user(job);
     if (confine_supervise(c, job, options, err) == 0)
         return 0;
     if (confine_do_without_child(job, err) != 0)

@@ -59,7 +59,7 @@ bool confine_job_is_possible(const struct confine_job *job)
 
     return (unsigned)spec->source.kind < 32 && (kinds & 1u << spec->source.kind) &&
            (unsigned)spec->target <= DC_TARGET_DIRECTORY &&
-           IS_ZERO_BEHIND(&spec->source, probe_bytes) && IS_ZERO_BEHIND(spec, directory_mode);
+           IS_ZERO_BEHIND(&spec->source, probe_bytes) && IS_ZERO_BEHIND(spec, volume_bytes);
 }
 
 bool confine_job_has_directory(const struct confine_job *job)

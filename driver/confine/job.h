@@ -21,6 +21,7 @@ struct confine_job {
     bool has_login;           /* the first order is a struct confine_login */
     bool shares;              /* more fills of its source may be added to the child */
     bool keeps_user;          /* root stays root */
+    bool keeps_file_user;     /* ... or only in the eyes of a file server */
     bool debug;
     pid_t parent;
 

@@ -117,21 +117,23 @@ static bool check_field(char *field, size_t size, enum field_kind kind)
 /* The kinds behind these say what has happened to an agent, and the controller acts on them. */
 bool confine_is_engine_kind(uint32_t kind)
 {
-    return kind <= DC_TIMEOUT && kind != DC_FENCED;
+    return (kind <= DC_TIMEOUT && kind != DC_FENCED) || kind == DC_TARGET_DENIED;
 }
 
 static bool is_engine_error(const struct confine_error *e)
 {
-    return confine_is_engine_kind(e->kind) && e->remedy <= DC_REMEDY_LARGER_VOLUME;
+    return confine_is_engine_kind(e->kind) && e->remedy <= DC_REMEDY_STORAGE;
 }
 
 static bool check_report(struct confine_report *r, uint32_t engine)
 {
-    uint32_t state;
+    uint32_t state, wait;
 
     _Static_assert(sizeof state == sizeof r->progress.state, "read as a number");
     memcpy(&state, &r->progress.state, sizeof state);
-    if (state > DC_FILL_ENDED || engine >= DC_LEN(engines) || !is_engine_error(&r->error))
+    memcpy(&wait, &r->progress.waits_for, sizeof wait);
+    if (state > DC_FILL_ENDED || wait > DC_WAIT_TARGET || engine >= DC_LEN(engines) ||
+        !is_engine_error(&r->error))
         return false;
     r->progress.engine = engines[engine];
     for (size_t i = 0; i < DC_LEN(fields); i++) {

@@ -9,6 +9,7 @@
 #include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
+#include <sys/fsuid.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -95,14 +96,31 @@ static bool set_limits(const struct confine_job *job)
 
 /* --- User and capabilities --- */
 
-/* Without CAP_KILL the parent, which has the same capabilities, could not end a child of another user. */
-static bool leave_root(bool keeps_user)
+static bool set_capabilities(uint32_t kept)
 {
-    if (getuid() != 0 && geteuid() != 0)
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {
+        {.effective = kept, .permitted = kept}};
+
+    return syscall(SYS_capset, &header, sets) == 0;
+}
+
+/* Without CAP_KILL the parent, which has the same capabilities, could not end a child of another user. */
+static bool leave_root(const struct confine_job *job)
+{
+    const uid_t opener = geteuid();
+
+    if (getuid() != 0 && opener != 0)
         return true;
-    return !keeps_user && (confine_get_capabilities() & 1u << CAP_KILL) &&
-           setgroups(0, NULL) == 0 && setresgid(NOBODY, NOBODY, NOBODY) == 0 &&
-           setresuid(NOBODY, NOBODY, NOBODY) == 0;
+    if (job->keeps_user || !(confine_get_capabilities() & 1u << CAP_KILL))
+        return false;
+    (void)prctl(PR_SET_KEEPCAPS, (long)job->keeps_file_user, 0L, 0L, 0L);
+    if (setgroups(0, NULL) != 0 || setresgid(NOBODY, NOBODY, NOBODY) != 0 ||
+        setresuid(NOBODY, NOBODY, NOBODY) != 0)
+        return false;
+    if (job->keeps_file_user && set_capabilities(1u << CAP_SETUID))
+        (void)setfsuid(opener);
+    return true;
 }
 
 /* For owners, for what belongs to others then, for set-id bits and for the capabilities of programs. */
@@ -123,10 +141,7 @@ static uint32_t get_needed_capabilities(const struct confine_job *job)
 /* Not dumpable: other processes of its user cannot read the source's credentials. */
 static bool drop_capabilities(uint32_t kept)
 {
-    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {
-        {.effective = kept, .permitted = kept}};
-    const bool dropped = syscall(SYS_capset, &header, sets) == 0;
+    const bool dropped = set_capabilities(kept);
 
     return prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
            prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) == 0 && dropped;
@@ -200,7 +215,7 @@ unsigned confine_seal(const struct confine_job *job)
     if ((opens_files || job->kind == CONFINE_CHECK) && !confine_root_directory(job))
         missing |= 1u << DC_CONFINE_DIRECTORY;
     /* What no entry names belongs to the user who makes it, and file servers give their rights to that one. */
-    if (!opens_files && !leave_root(job->keeps_user))
+    if (!opens_files && !leave_root(job))
         missing |= 1u << DC_CONFINE_USER;
     if (!drop_capabilities(kept))
         missing |= 1u << DC_CONFINE_CAPABILITIES;

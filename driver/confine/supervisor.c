@@ -44,7 +44,7 @@ struct confine_supervisor {
     struct confine_network *network;
     struct dc_loop_fd messages, output;
     struct dc_loop_timer tick;
-    unsigned silent_ticks, reap_ms;
+    unsigned silent_ticks, held_ticks, reap_ms;  /* held: silent, but not by its own fault */
     struct dc_confined *jobs[CONFINE_JOBS_MOST]; /* by number, less one; NULL: it has ended */
     unsigned n_jobs;                             /* that it has been given */
     struct dc_err err;                           /* why the parent has ended it */
@@ -306,7 +306,7 @@ static void on_message(struct dc_loop_fd *w, uint32_t events)
     /* ECONNRESET: it has left an answer unread. What it has sent comes after that. */
     if (got < 0 && (errno == EAGAIN || errno == EINTR || errno == ECONNRESET))
         return;
-    s->silent_ticks = 0;
+    s->silent_ticks = s->held_ticks = 0;
     if (got == (ssize_t)sizeof m && confine_message_check(&m) && take_message(s, &m))
         return;
     if (got > 0)
@@ -393,6 +393,20 @@ static void watch_job(struct confine_supervisor *s, struct dc_confined *c)
         (void)dc_fail(&s->err, DC_CANCELLED, 0, "the fill was cancelled");
 }
 
+/* A child whose loop hangs in a system call cannot say so itself. */
+static void report_held(const struct confine_supervisor *s)
+{
+    for (unsigned i = 0; i < s->n_jobs; i++) {
+        const struct dc_confined *c = s->jobs[i];
+
+        if (!c || c->reported || !c->fill_events.progress || !c->requests.touched)
+            continue;
+        struct dc_fill_progress progress = c->report.progress;
+        dc_target_note_still(&progress);
+        c->fill_events.progress(c->fill_events.arg, &progress);
+    }
+}
+
 static void watch_child(struct confine_supervisor *s)
 {
     dc_loop_timer_arm(s->loop, &s->tick, TICK_MS);
@@ -401,8 +415,11 @@ static void watch_child(struct confine_supervisor *s)
         if (s->jobs[i] && !s->jobs[i]->reported)
             watch_job(s, s->jobs[i]);
     }
-    if (s->silent_ticks++ > 1 && confine_process_is_held(&s->process))
+    if (s->silent_ticks++ > 1 && confine_process_is_held(&s->process)) {
         s->silent_ticks--;
+        if (++s->held_ticks == DC_TARGET_STILL_S)
+            report_held(s);
+    }
     if (s->silent_ticks > SILENT_TICKS && s->err.kind == DC_OK)
         (void)dc_fail(&s->err, DC_INTERNAL, 0,
                       "the process that parses the image has not answered for %d s, and was "
@@ -458,6 +475,7 @@ static bool can_take(const struct confine_supervisor *s, const struct confine_jo
             return false;
     }
     return s->n_jobs < CONFINE_JOBS_MOST && running->job.keeps_user == job->keeps_user &&
+           running->job.keeps_file_user == job->keeps_file_user &&
            source_spec_same(&running->job.spec.source, &source);
 }
 

@@ -66,7 +66,9 @@ static const unsigned of_engine[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwait),
                                      SYS_fadvise64,
                                      SYS_sched_getaffinity,
                                      SYS_rseq,
-                                     SYS_exit, SYS_getrandom, SYS_uname};
+                                     SYS_exit,
+                                     SYS_getrandom,
+                                     SYS_uname};
 
 /* For the target, and spill files. An inspection has neither. */
 static const unsigned of_fills[] = {SYS_pwrite64,  SYS_fsync,     SYS_fdatasync,
@@ -79,8 +81,8 @@ static const unsigned of_network[] = {SYS_recvfrom,    OLD_OR(SYS_poll, SYS_ppol
                                       SYS_gettimeofday};
 
 /* For a directory. The root directory and Landlock say where they lead. */
-static const unsigned of_reading[] = {SYS_newfstatat, SYS_statx, SYS_getdents64,
-                                      SYS_readlinkat};
+static const unsigned of_reading[] = {SYS_newfstatat, SYS_statx, SYS_getdents64, SYS_readlinkat,
+                                      SYS_fstatfs};
 
 /* A C library whose fchmodat() tries it first goes on without it only after ENOSYS. The same on all processors. */
 #define CALL_FCHMODAT2 452
@@ -110,9 +112,9 @@ static const unsigned of_sanitizers[] = {
 
 /* Refused in ordinary work, by callers that do without. */
 static const unsigned harmless[] = {
-    SYS_openat,          /* glibc counts processors, jansson seeds its hash: both have another way */
-    SYS_socket,          /* libcurl looks for IPv6; the parent resolves both families anyway */
-    SYS_mremap,          /* realloc() copies */
+    SYS_openat, /* glibc counts processors, jansson seeds its hash: both have another way */
+    SYS_socket, /* libcurl looks for IPv6; the parent resolves both families anyway */
+    SYS_mremap, /* realloc() copies */
     SYS_rt_sigaction,    /* no thread is cancelled, and SIGPIPE is ignored already */
     SYS_set_robust_list, /* no mutex is robust */
     SYS_sysinfo,         /* qsort() asks how much memory it may take */
@@ -263,7 +265,8 @@ static void add_rules(struct filter *f, const struct rule *rules, size_t n)
 static void report_refusal(int signal, siginfo_t *info, void *context)
 {
     char text[64];
-    const int len = snprintf(text, sizeof text, "the filter has refused system call %d\n", info->si_syscall);
+    const int len = snprintf(text, sizeof text, "the filter has refused system call %d\n",
+                             info->si_syscall);
 
     (void)context;
     (void)!write(STDERR_FILENO, text, (size_t)len);

@@ -373,6 +373,7 @@ static int open_reader(const void *arg, const char *directory, struct dc_tree_re
         *ret = &t->base;
         return 0;
     }
+    (void)tree_blame_source(err);
     close_reader(&t->base);
     return confine_do_without_child(&job, err) == 0
                ? dc_tree_reader_open(NULL, directory, ret, err)

@@ -23,6 +23,8 @@ enum copy_exit copy_exit_of(const struct dc_err *err, const char *format)
     case DC_BUSY:
     case DC_NO_SPACE:
     case DC_DEVICE:
+    case DC_NOT_EMPTY:
+    case DC_TARGET_DENIED:
         return COPY_EXIT_TARGET;
     case DC_CANCELLED:
         return COPY_EXIT_INTERRUPTED;

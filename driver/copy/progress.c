@@ -317,7 +317,8 @@ void copy_display_open(struct copy_display *d, struct dc_loop *loop, enum copy_p
 void copy_display_take(struct copy_display *d, const struct dc_fill_progress *p)
 {
     if (p->restarted && !d->last.restarted && d->mode == COPY_PROGRESS_BAR)
-        fprintf(stderr, "\r\033[Kdecant: the source has changed: starting over\n");
+        fprintf(stderr,
+                "\r\033[Kdecant: the target or the source has changed: starting over\n");
     /* Said in every mode: who sees nothing happen should know why. */
     if (p->waits[0] && strcmp(p->waits, d->last.waits) != 0 && d->mode != COPY_PROGRESS_JSON)
         fprintf(stderr, "%sdecant: waiting: %s\n", d->drawn ? "\r\033[K" : "", p->waits);

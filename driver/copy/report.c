@@ -155,7 +155,7 @@ static void print_copy_text(const struct copy_result *r)
     if (p->digest[0])
         printf("  digest  %s\n", p->digest);
     if (p->restarted)
-        printf("  journal the source had changed: started over\n");
+        printf("  journal the target or the source had changed: started over\n");
     else if (p->resumed > 0)
         printf("  journal %s were there from an earlier run\n", dc_size_text(p->resumed, data));
     if (p->note[0])

@@ -18,7 +18,7 @@ target_link_libraries(decant-node PRIVATE confined_child)
 add_executable(hand_over_root hand_over_root.c)
 set_target_properties(hand_over_root PROPERTIES OUTPUT_NAME hand-over-root.static
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant
-    COMPILE_OPTIONS "-O2;-Wall;-Wextra;-Werror" LINK_OPTIONS "-static;LINKER:-z,relro,-z,now"
+    COMPILE_OPTIONS "-O2;-Wall;-Wextra;$<$<BOOL:${DECANT_WERROR}>:-Werror>" LINK_OPTIONS "-static;LINKER:-z,relro,-z,now"
     POSITION_INDEPENDENT_CODE OFF)
 add_dependencies(decant-node decant-confined hand_over_root)
 install(TARGETS hand_over_root RUNTIME DESTINATION lib/decant)

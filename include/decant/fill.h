@@ -58,7 +58,8 @@ struct dc_fill_spec {
     /*
      * Where a fill that is killed goes on: a file of its own, which the fill makes, keeps up to
      * date and removes once it has ended well; NULL: none. Another source or target in it is
-     * DC_PRECONDITION; a source that has changed starts over.
+     * DC_PRECONDITION; a source or a target that has changed starts over. Without journal_target
+     * and group, a fill that has resumed reads the image back at its end.
      */
     const char *journal_path;
     /* Names the target in it, where its path may change; cut at 255 bytes; NULL: the path. */
@@ -83,6 +84,11 @@ struct dc_fill_spec {
      */
     const char *owner;                  /* "UID:GID" of files and folders; NULL: the caller's */
     uint32_t file_mode, directory_mode; /* permissions; 0: 0644 and 0755 */
+    /*
+     * DIRECTORY: the size of the volume. Files and folders are counted against it, because not
+     * all storage enforces it: DC_NO_SPACE. 0: the file system alone decides.
+     */
+    uint64_t volume_bytes;
 };
 
 struct dc_fill_events {

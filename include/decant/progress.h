@@ -12,6 +12,12 @@ enum dc_fill_state {
     DC_FILL_ENDED,
 };
 
+enum dc_fill_wait {
+    DC_WAIT_SOURCE,
+    DC_WAIT_TARGET, /* it has completed no write or flush for seconds */
+    DC_WAIT_MEMORY, /* of an agent, which other fills hold */
+};
+
 /*
  * A copy of where a fill stands. Bytes; only durable is progress that survives a crash. It falls back
  * where the source has to be read anew, which counts as one of the retries.
@@ -37,8 +43,8 @@ struct dc_fill_progress {
     char digest[160]; /* "sha256:HEX" of the bytes as served, once ENDED well; "": not asked */
     char validator[256]; /* of the source */
     char note[320];      /* what of the source was left out, for people; "": nothing */
-    char waits
-        [256]; /* what the download waits for, and until when, once that takes seconds; "" */
+    char waits[256];     /* what the fill waits for, once that takes seconds; "": nothing */
     uint64_t files,
         files_done; /* of DC_SOURCE_FILES: all, and those that are written; else 0 */
+    enum dc_fill_wait waits_for; /* the kind of `waits` */
 };

@@ -120,6 +120,7 @@ struct dc_source_info {
     uint64_t files; /* FILES: how many; the sizes above are those of all of them together */
     /* FILES, where archives were read: the most that a fill takes of a file system at one time; else 0 */
     uint64_t room_bytes;
+    uint64_t folders; /* FILES, without archives: how many hold the files */
 };
 
 DC_API_END

@@ -149,6 +149,7 @@ int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_
     v->fs_type = borrow_text(dc_json_str(csi, "fsType"));
     v->access_mode = borrow_text(json_string_value(json_array_get(modes, 0)));
     v->capacity_bytes = capacity;
+    v->provisioned_bytes = dc_json_quantity(objects->volume, "spec.capacity.storage");
     if (disk)
         (void)dc_parse_quantity(disk, &v->disk_bytes);
     v->temporary = objects->temporary;

@@ -134,6 +134,7 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     f->pulled_bytes = status->pulled_bytes;
     take_upload(f, status->upload);
     (void)dc_text_set(&f->download_waits, status->download_waits);
+    f->waits_for = (enum dc_fill_wait)status->waits_for; /* numbered alike */
     dc_fill_take_checkpoint(f, status->checkpoint);
     measure_rate(f, dc_clock_ms());
     if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED) {

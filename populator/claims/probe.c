@@ -137,6 +137,7 @@ static void take_source(struct dc_probe_findings *p,
     p->virtual_bytes = r->virtual_bytes;
     p->files = r->files;
     p->room_bytes = r->room_bytes;
+    p->folders = r->folders;
     if (dc_text_set(&p->digest, r->digest)) /* which is part of the version */
         (void)dc_text_set(&p->version, r->version);
 }
@@ -195,9 +196,10 @@ bool dc_import_is_refused(const json_t *import)
 
 static uint64_t count_claim_for_files(const struct dc_probe_findings *probe)
 {
-    const uint64_t bytes = probe->room_bytes > 0
-                               ? dc_claim_needed_bytes(probe->room_bytes, false)
-                               : dc_claim_needed_for_files(probe->virtual_bytes, probe->files);
+    const uint64_t bytes =
+        probe->room_bytes > 0
+            ? dc_claim_needed_bytes(probe->room_bytes, false)
+            : dc_claim_needed_for_files(probe->virtual_bytes, probe->files + probe->folders);
 
     return DC_MIN(bytes, (uint64_t)INT64_MAX);
 }

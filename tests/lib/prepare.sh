@@ -107,6 +107,8 @@ build()
     local preset=$1 dir=$REPO/build
     shift
     [[ $preset == release ]] || dir=$REPO/build/$preset
-    [[ -f $dir/build.ninja ]] || step "configured ($preset)" cmake -S "$REPO" --preset "$preset"
+    if [[ ! -f $dir/build.ninja ]] || ! grep -qx DECANT_WERROR:BOOL=ON "$dir/CMakeCache.txt"; then
+        step "configured ($preset)" cmake -S "$REPO" --preset "$preset" -DDECANT_WERROR=ON
+    fi
     step "built ($preset)" cmake --build "$dir" --target "${@:-all}"
 }

@@ -11,7 +11,9 @@
 #include <sys/syscall.h>
 
 #include "archive/entry_path.h"
+#include "base/advice.h"
 #include "base/err.h"
+#include "base/file_system.h"
 #include "base/files.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
@@ -21,7 +23,8 @@ void tree_blame_storage(int dir, struct dc_err *err)
 {
     struct statvfs fs;
 
-    if (!dc_err_is_full(err) || fstatvfs(dir, &fs) != 0)
+    /* A quota is the volume's own, whatever room is shown: CephFS counts the holes of files. */
+    if (!dc_err_is_full(err) || err->sys == EDQUOT || fstatvfs(dir, &fs) != 0)
         return;
     if ((fs.f_blocks == 0 || (uint64_t)fs.f_bavail * fs.f_frsize > DC_MIB) &&
         (fs.f_files == 0 || fs.f_favail > 0))
@@ -37,8 +40,7 @@ enum dc_err_kind tree_kind(int sys)
         return DC_NO_SPACE;
     case EACCES:
     case EPERM:
-    case EROFS:
-        return DC_DENIED;
+        return DC_TARGET_DENIED;
     case ENAMETOOLONG:
     case EINVAL: /* names and numbers that this file system does not take */
     case EILSEQ:
@@ -54,6 +56,82 @@ enum dc_err_kind tree_kind(int sys)
     }
 }
 
+enum dc_err_kind tree_source_kind(int sys)
+{
+    return tree_kind(sys) == DC_TARGET_DENIED ? DC_DENIED : tree_kind(sys);
+}
+
+int tree_blame_source(struct dc_err *err)
+{
+    if (err->kind == DC_TARGET_DENIED)
+        err->kind = DC_DENIED;
+    return -1;
+}
+
+/* NFS 4 answers EINVAL to an ID that its server cannot map. */
+bool tree_refuses_owner(int sys)
+{
+    return sys == EPERM || sys == EACCES || sys == EINVAL || sys == EOPNOTSUPP || sys == ENOSYS;
+}
+
+int tree_fail_owner(int sys, uid_t uid, gid_t gid, struct dc_err *err)
+{
+    (void)dc_fail(err, tree_refuses_owner(sys) ? DC_TARGET_DENIED : tree_kind(sys), sys,
+                  "cannot give it to %u:%u in the target", (unsigned)uid, (unsigned)gid);
+    if (tree_refuses_owner(sys))
+        dc_err_append(err, "; that takes root, and a server that squashes no users; or leave "
+                           "out " DC_OPTION_OR_FIELD("--owner", "owner"));
+    return -1;
+}
+
+int tree_flush_entry(const struct tree *t, int fd, struct dc_err *err)
+{
+    if (t->flushes_each && fsync(fd) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "cannot flush the target");
+    return 0;
+}
+
+/* dir may be O_PATH, which fsync(2) does not take. -1: errno. */
+static int flush_directory(const struct tree *t, int dir)
+{
+    if (!t->flushes_each)
+        return 0;
+    dc_autoclose int fd = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd < 0 ? -1 : fsync(fd);
+}
+
+int tree_flush_directory(const struct tree *t, int dir, struct dc_err *err)
+{
+    if (flush_directory(t, dir) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "cannot flush a directory of the target");
+    return 0;
+}
+
+int tree_flush_names(struct tree *t, struct dc_err *err)
+{
+    if (t->held_has_changed && tree_flush_directory(t, t->held, err) != 0)
+        return -1;
+    t->held_has_changed = false;
+    return 0;
+}
+
+int tree_close_file(const struct tree *t, int *fd, struct dc_err *err)
+{
+    if (tree_flush_entry(t, *fd, err) != 0)
+        return -1;
+    return close(dc_steal_fd(fd)) == 0
+               ? 0
+               : dc_fail(err, tree_kind(errno), errno, "cannot close it in the target");
+}
+
+static struct tree describe_tree(int root, const struct stat *st)
+{
+    return (struct tree){.root = root,
+                         .dev = st->st_dev,
+                         .held = -1,
+                         .flushes_each = !dc_fs_has(root, DC_FS_SYNCS)};
+}
+
 int tree_open(const char *directory, struct tree *ret, struct dc_err *err)
 {
     dc_autoclose int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -67,7 +145,7 @@ int tree_open(const char *directory, struct tree *ret, struct dc_err *err)
                        "%s is not a directory; an archive is unpacked into one", directory);
     if (fd < 0 || fstat(fd, &st) != 0)
         return dc_fail(err, tree_kind(errno), errno, "open %s", directory);
-    *ret = (struct tree){.root = dc_steal_fd(&fd), .dev = st.st_dev, .held = -1};
+    *ret = describe_tree(dc_steal_fd(&fd), &st);
     return 0;
 }
 
@@ -78,7 +156,7 @@ int tree_open_below(int dir, const char *name, struct tree *ret, struct dc_err *
 
     if (fd < 0 || fstat(fd, &st) != 0)
         return dc_fail(err, tree_kind(errno), errno, "open %s", name);
-    *ret = (struct tree){.root = dc_steal_fd(&fd), .dev = st.st_dev, .held = -1};
+    *ret = describe_tree(dc_steal_fd(&fd), &st);
     return 0;
 }
 
@@ -87,6 +165,7 @@ static void held_drop(struct tree *t)
     if (t->held >= 0)
         (void)close(t->held);
     t->held = -1;
+    t->held_has_changed = false;
 }
 
 void tree_close(struct tree *t)
@@ -115,15 +194,16 @@ static int way_fail(int sys, struct dc_err *err)
 }
 
 /* From one directory into the next; -1: errno. */
-static int step_into(const struct tree *t, int at, const char *name, bool make)
+static int step_into(struct tree *t, int at, const char *name, bool make)
 {
     enum { WAY = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
     struct stat st;
     int fd = openat(at, name, WAY);
 
     if (fd < 0 && errno == ENOENT && make) {
-        if (mkdirat(at, name, 0755) != 0 && errno != EEXIST)
+        if ((mkdirat(at, name, 0755) != 0 && errno != EEXIST) || flush_directory(t, at) != 0)
             return -1;
+        t->dirs_made++;
         fd = openat(at, name, WAY);
     }
     if (fd < 0)
@@ -137,7 +217,7 @@ static int step_into(const struct tree *t, int at, const char *name, bool make)
 }
 
 /* Go component by component. */
-static int open_components(const struct tree *t, const char *path, bool make, int *ret,
+static int open_components(struct tree *t, const char *path, bool make, int *ret,
                            struct dc_err *err)
 {
     dc_autoclose int at = openat(t->root, ".", O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -194,6 +274,8 @@ static int open_parent_dir(struct tree *t, const char *path, size_t len, bool ma
 
     if (t->held >= 0 && strlen(t->held_path) == len && memcmp(t->held_path, path, len) == 0)
         return 0;
+    if (tree_flush_names(t, err) != 0)
+        return -1;
     held_drop(t);
     memcpy(t->held_path, path, len);
     t->held_path[len] = '\0';
@@ -217,6 +299,7 @@ int tree_place(struct tree *t, const char *path, int *ret_dir, const char **ret_
         return -1;
     *ret_dir = t->held;
     *ret_name = name;
+    t->held_has_changed = true;
     return 0;
 }
 
@@ -333,8 +416,10 @@ int tree_make_dir(struct tree *t, const char *path, struct dc_err *err)
         return 0;
     if (tree_place(t, path, &dir, &name, err) != 0)
         return -1;
-    if (mkdirat(dir, name, 0700) == 0)
+    if (mkdirat(dir, name, 0700) == 0) {
+        t->dirs_made++;
         return 0;
+    }
     if (errno != EEXIST)
         return dc_fail(err, tree_kind(errno), errno, "make the directory");
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
@@ -399,7 +484,8 @@ static enum step clear_dir(DIR *d, const char *const *kept, int *ret_child, stru
         if (*ret_child >= 0)
             return STEP_DOWN;
         (void)dc_fail(err, dc_file_kind(sys), sys,
-                      "remove %s, which an earlier try has unpacked", e->d_name);
+                      "cannot remove %s, which an earlier try has left in the target",
+                      e->d_name);
         return STEP_FAIL;
     }
     if (errno == 0)

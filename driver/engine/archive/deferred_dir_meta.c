@@ -171,7 +171,7 @@ static int dir_give(const struct later_dir *d, struct tree *t, struct dc_err *er
         return dc_fail(err, tree_kind(errno), errno, "set its permissions");
     if (futimens(fd, times) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its time");
-    return 0;
+    return tree_flush_entry(t, fd, err);
 }
 
 /* Of directories that were named twice the last word comes first: *last is the one before. */

@@ -77,6 +77,8 @@ int file_readback_compare(struct file_readback *r, struct dc_err *err)
 {
     if (r->n_pieces > 0 && syncfs(r->tree->root) != 0)
         return dc_fail(err, tree_kind(errno), errno, "flush before reading back");
+    if (r->n_pieces > 0 && tree_flush_entry(r->tree, r->files[r->n_files - 1].fd, err) != 0)
+        return -1;
     /* Only what is dropped from the page cache comes back from the device. It is a hint, and may do nothing. */
     for (size_t i = 0; i < r->n_files; i++)
         (void)posix_fadvise(r->files[i].fd, 0, 0, POSIX_FADV_DONTNEED);

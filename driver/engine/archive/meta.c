@@ -34,19 +34,26 @@ static int read_meta(struct archive_entry *e, bool owners, struct meta *ret, str
         .mode = archive_entry_mode(e) & kept,
         .uid = owners ? (uid_t)uid : (uid_t)-1,
         .gid = owners ? (gid_t)gid : (gid_t)-1,
+        .has_owner = owners,
         .times = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = archive_entry_mtime(e), .tv_nsec = nsec}},
     };
     return 0;
 }
 
-static int set_owner(int dir, const char *name, const struct meta *m, bool owners,
+/* The owner of a layer's entry is the user's own wish, and so is not left out. */
+static int set_owner(int dir, const char *name, struct meta *m,
+                     const struct dc_archive_options *options, struct meta_left *left,
                      struct dc_err *err)
 {
-    if (!owners ||
+    if (!m->has_owner ||
         fchownat(dir, name, m->uid, m->gid, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH) == 0)
         return 0;
-    return dc_fail(err, tree_kind(errno), errno, "give it to %u:%u", (unsigned)m->uid,
-                   (unsigned)m->gid);
+    if (options->choose || !tree_refuses_owner(errno))
+        return tree_fail_owner(errno, m->uid, m->gid, err);
+    m->has_owner = false;
+    m->mode &= ~(mode_t)(S_ISUID | S_ISGID); /* they would be for somebody else */
+    left->owners++;
+    return 0;
 }
 
 /*
@@ -131,11 +138,12 @@ static int attribute_set(int fd, struct archive_entry *e, const char *name, cons
                    alone ? ", which this file system does not take" : "");
 }
 
-static bool attribute_wanted(const char *name, const struct dc_archive_options *options)
+static bool attribute_wanted(const char *name, const struct meta *m,
+                             const struct dc_archive_options *options)
 {
     const enum attribute_kind kind = attribute_kind_of(name);
 
-    return kind == ATTRIBUTE_USER || (kind == ATTRIBUTE_CAPABILITY && options->owners) ||
+    return kind == ATTRIBUTE_USER || (kind == ATTRIBUTE_CAPABILITY && m->has_owner) ||
            (kind == ATTRIBUTE_PRIVILEGED && options->of_volume);
 }
 
@@ -175,8 +183,9 @@ static struct xattr take_xattr(struct archive_entry *e, struct xattr *ahead)
 }
 
 /* What the file system does not take is left out and counted, as tar does: the file is of use. */
-static int set_xattrs(int fd, struct archive_entry *e, const struct dc_archive_options *options,
-                      struct meta_left *left, struct dc_err *err)
+static int set_xattrs(int fd, struct archive_entry *e, const struct meta *m,
+                      const struct dc_archive_options *options, struct meta_left *left,
+                      struct dc_err *err)
 {
     if (!options->xattrs)
         return 0;
@@ -184,7 +193,7 @@ static int set_xattrs(int fd, struct archive_entry *e, const struct dc_archive_o
     for (struct xattr ahead = read_xattr(e); ahead.name;) {
         const struct xattr x = take_xattr(e, &ahead);
 
-        if (!attribute_wanted(x.name, options) ||
+        if (!attribute_wanted(x.name, m, options) ||
             attribute_set(fd, e, x.name, x.value, x.size, err) == 0)
             continue;
         if (err->kind != DC_UNSUPPORTED)
@@ -217,8 +226,8 @@ int meta_file(int fd, struct archive_entry *e, const struct dc_archive_options *
     struct meta m;
 
     if (read_meta(e, options->owners, &m, err) != 0 ||
-        set_owner(fd, "", &m, options->owners, err) != 0 ||
-        set_xattrs(fd, e, options, left, err) != 0)
+        set_owner(fd, "", &m, options, left, err) != 0 ||
+        set_xattrs(fd, e, &m, options, left, err) != 0)
         return -1;
     if (fchmod(fd, m.mode) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its permissions");
@@ -239,17 +248,19 @@ int meta_dir(int fd, const char *path, struct archive_entry *e,
     struct meta m;
 
     if (read_meta(e, options->owners, &m, err) != 0 ||
-        set_owner(fd, "", &m, options->owners, err) != 0 ||
-        set_xattrs(fd, e, options, left, err) != 0)
+        set_owner(fd, "", &m, options, left, err) != 0 ||
+        set_xattrs(fd, e, &m, options, left, err) != 0)
         return -1;
     if (fstat(fd, &st) != 0)
         return dc_fail(err, tree_kind(errno), errno, "look at the directory");
     /* A directory that hands its group down was made so by the volume's owner. */
-    if (!options->owners)
+    if (!m.has_owner)
         m.mode |= st.st_mode & S_ISGID;
-    /* Passable while it is filled. */
+    /* Passable while it is filled. The top of a share may be somebody else's, and stays so. */
     if (fchmod(fd, m.mode | S_IRWXU) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "set its permissions");
+        return !path[0] && errno == EPERM
+                   ? 0
+                   : dc_fail(err, tree_kind(errno), errno, "set its permissions");
     if (access_list(fd, e, options, &listed, err) != 0)
         return -1;
     /* The group's bits are the list's mask, which some archives do not have in the mode. */
@@ -293,12 +304,13 @@ static int set_mode_by_name(int dir, const char *name, mode_t mode)
 }
 
 int meta_name(int dir, const char *name, struct archive_entry *e,
-              const struct dc_archive_options *options, struct dc_err *err)
+              const struct dc_archive_options *options, struct meta_left *left,
+              struct dc_err *err)
 {
     struct meta m;
 
     if (read_meta(e, options->owners, &m, err) != 0 ||
-        set_owner(dir, name, &m, options->owners, err) != 0)
+        set_owner(dir, name, &m, options, left, err) != 0)
         return -1;
     if (archive_entry_filetype(e) != AE_IFLNK && set_mode_by_name(dir, name, m.mode) != 0)
         return dc_fail(err, tree_kind(errno), errno, "set its permissions");

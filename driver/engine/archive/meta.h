@@ -61,6 +61,7 @@ struct meta {
     mode_t mode; /* permissions, and set-id and sticky bits as far as they are kept */
     uid_t uid;
     gid_t gid;
+    bool has_owner;           /* it is wanted, and the storage has not refused it */
     struct timespec times[2]; /* for utimensat: access is left alone */
 };
 
@@ -71,7 +72,8 @@ struct meta {
  */
 struct meta_left {
     _Atomic uint64_t n;
-    char first[META_LEFT]; /* "user.colour of dir/file", for display */
+    char first[META_LEFT];   /* "user.colour of dir/file", for display */
+    _Atomic uint64_t owners; /* that it did not take either */
 };
 
 /* A regular file, open for writing; the last thing that is done to it. */
@@ -89,4 +91,5 @@ int meta_set_privileged(const char *directory, const char *entry, const char *na
                         const void *value, size_t size);
 /* A symbolic link, device node or fifo. */
 int meta_name(int dir, const char *name, struct archive_entry *e,
-              const struct dc_archive_options *options, struct dc_err *err);
+              const struct dc_archive_options *options, struct meta_left *left,
+              struct dc_err *err);

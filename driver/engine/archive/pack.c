@@ -193,7 +193,7 @@ static int level_enter(struct dc_pack *p, int fd, struct dc_err *err)
         int sys = errno;
 
         dc_close_at(&own);
-        return dc_fail(err, tree_kind(sys), sys, "open the directory");
+        return dc_fail(err, tree_source_kind(sys), sys, "open the directory");
     }
     p->level[p->depth++] = (struct level){dir, strlen(p->path)};
     return 0;
@@ -254,7 +254,7 @@ static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_er
     p->path[len] = '/';
     memcpy(p->path + len + 1, name, add + 1);
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "look at %s",
+        return dc_fail(err, tree_source_kind(errno), errno, "look at %s",
                        entry_path_show(p->path, show));
     if (S_ISSOCK(st.st_mode)) {
         dc_left_out_add(&p->left, DC_LEFT_SOCKET, NULL, p->path);
@@ -287,7 +287,7 @@ static int tree_write(struct dc_pack *p, struct dc_err *err)
 
     memcpy(p->path, ".", 2);
     if (fstat(p->root, &st) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "look at the volume");
+        return dc_fail(err, tree_source_kind(errno), errno, "look at the volume");
     if (entry_write(p, p->root, ".", &st, err) != 0)
         return -1;
     while (p->depth > 0)
@@ -318,7 +318,7 @@ int dc_pack_write(const char *directory, const struct dc_pack_out *out,
     dc_autoclose int root = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (root < 0)
-        return dc_fail(err, tree_kind(errno), errno, "open %s", directory);
+        return dc_fail(err, tree_source_kind(errno), errno, "open %s", directory);
     struct dc_pack p = {.out = out, .root = root};
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;

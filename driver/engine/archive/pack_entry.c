@@ -40,7 +40,7 @@ int pack_open(int dir, const char *name, struct stat *st, int *ret, struct dc_er
         return 0;
     *ret = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (*ret < 0 || fstat(*ret, &now) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "open it");
+        return dc_fail(err, tree_source_kind(errno), errno, "open it");
     if (now.st_ino != st->st_ino || (now.st_mode & S_IFMT) != (st->st_mode & S_IFMT))
         return dc_fail(err, DC_CHANGED, 0, "it was replaced while it was read");
     *st = now;
@@ -137,9 +137,9 @@ static int attribute_take(struct archive_entry *e, int dir, const char *file, co
     }
     ssize_t len = attribute_get(e, dir, file, name, value);
     if (len < 0)
-        return errno == ENODATA
-                   ? 0
-                   : dc_fail(err, tree_kind(errno), errno, "read its attribute %.64s", name);
+        return errno == ENODATA ? 0
+                                : dc_fail(err, tree_source_kind(errno), errno,
+                                          "read its attribute %.64s", name);
     if (kind == ATTRIBUTE_ACL)
         return acl_take(e,
                         strcmp(name, ACL_ACCESS) == 0 ? ARCHIVE_ENTRY_ACL_TYPE_ACCESS
@@ -179,8 +179,9 @@ int pack_attributes(struct archive_entry *e, int dir, const char *name,
     note_flags(e, dir, name, left);
     ssize_t len = attribute_get(e, dir, name, "", names);
     if (len < 0)
-        return errno == EOPNOTSUPP ? 0
-                                   : dc_fail(err, tree_kind(errno), errno, "its attributes");
+        return errno == EOPNOTSUPP
+                   ? 0
+                   : dc_fail(err, tree_source_kind(errno), errno, "its attributes");
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
         if (attribute_take(e, dir, name, names + at, &room, left, err) != 0)
             return -1;

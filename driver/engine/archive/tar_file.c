@@ -327,7 +327,7 @@ static int open_dir(const struct dc_tar_file *t, const char *path, int *ret, str
 
     if (entry_path_clean(path, clean, err) != 0)
         return -1;
-    return tree_open_dir(&root, clean, ret, err);
+    return tree_open_dir(&root, clean, ret, err) == 0 ? 0 : tree_blame_source(err);
 }
 
 static int open_file(const struct dc_tar_file *t, uint32_t i, struct place *p,
@@ -461,7 +461,7 @@ int dc_tar_file_open(const char *directory, const struct dc_export_watch *watch,
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     t->root.root = t->root.held = -1;
     if (tree_open(directory, &t->root, err) != 0)
-        return -1;
+        return tree_blame_source(err);
     FTS *walk = fts_open(paths, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
     if (!walk)
         return dc_fail(err, DC_NO_MEMORY, errno, "list of files");

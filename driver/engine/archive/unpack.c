@@ -39,6 +39,8 @@ struct unpack {
     struct archive *reader;
     struct deferred_dirs deferred;
     struct file_readback *readback; /* NULL: nothing is read back */
+    uint64_t entries_made; /* a layer may have many more, which are not taken          */
+    uint64_t dir_bytes;    /* that a directory takes in the target                     */
     uint64_t given;        /* bytes of the archive that were read                      */
     uint64_t filled;       /* where the last one that is not zero ends                 */
     uint64_t header_from;  /* what was given when the header at hand began             */
@@ -159,6 +161,33 @@ static int reader_fail(struct unpack *u, struct dc_err *err)
 
 /* --- Entries out --- */
 
+/*
+ * An entry counts as much as its header. A directory counts what the file system takes for it;
+ * but not in a backup, which has to fit a volume of the size of its tar file.
+ */
+static int check_room(const struct unpack *u, struct dc_err *err)
+{
+    const uint64_t room = u->options->room_bytes;
+    char text[DC_SIZE_TEXT];
+
+    if (room == 0 ||
+        u->counts->bytes + u->entries_made * BLOCK + u->tree->dirs_made * u->dir_bytes <= room)
+        return 0;
+    return dc_fail(err, DC_NO_SPACE, 0,
+                   "the files and folders of the archive need more than the %s that the volume "
+                   "has for them",
+                   dc_size_text(room, text));
+}
+
+static uint64_t measure_directory(const struct unpack *u)
+{
+    struct stat st;
+
+    if (u->options->of_volume || u->tree->root < 0 || fstat(u->tree->root, &st) != 0)
+        return 0;
+    return DC_MIN((uint64_t)DC_MAX(st.st_blocks, 1) * BLOCK, 4 * DC_KIB);
+}
+
 static int count_bytes(struct unpack *u, size_t len, struct dc_err *err)
 {
     uint64_t bytes = u->counts->bytes;
@@ -169,7 +198,7 @@ static int count_bytes(struct unpack *u, size_t len, struct dc_err *err)
                        "allowed; allow more",
                        (unsigned long long)u->options->max_bytes);
     u->counts->bytes = bytes + len;
-    return 0;
+    return check_room(u, err);
 }
 
 static int write_at(int fd, const char *p, size_t len, uint64_t off, struct dc_err *err)
@@ -224,9 +253,10 @@ static int entry_file(struct unpack *u, const char *path, struct archive_entry *
         return dc_fail(err, tree_kind(errno == EINVAL ? EFBIG : errno), errno,
                        "make it %lld bytes long", (long long)size);
     if ((u->readback && file_readback_begin(u->readback, path, err) != 0) ||
-        content_write(u, fd, (uint64_t)size, err) != 0)
+        content_write(u, fd, (uint64_t)size, err) != 0 ||
+        meta_file(fd, e, u->options, &u->counts->left, err) != 0)
         return -1;
-    return meta_file(fd, e, u->options, &u->counts->left, err);
+    return tree_close_file(u->tree, &fd, err);
 }
 
 static int entry_dir(struct unpack *u, const char *path, struct archive_entry *e,
@@ -248,7 +278,7 @@ static int entry_named(struct unpack *u, const char *path, struct archive_entry 
 
     if (tree_place(u->tree, path, &dir, &name, err) != 0)
         return -1;
-    return meta_name(dir, name, e, u->options, err);
+    return meta_name(dir, name, e, u->options, &u->counts->left, err);
 }
 
 /* As it is, wherever it leads: the tree goes through none. */
@@ -294,6 +324,7 @@ static int entry_make(struct unpack *u, struct archive_entry *e, const char *nam
 
     if (entry_path_clean(name, path, err) != 0)
         return -1;
+    u->entries_made++;
     /* A user's file of this name takes the place of the empty directory that mkfs has made. */
     if (u->options->of_volume && strcmp(path, "lost+found") == 0 &&
         archive_entry_filetype(e) != AE_IFDIR)
@@ -380,7 +411,7 @@ static int entry_take(struct unpack *u, struct archive_entry *e, struct dc_err *
     u->counts->entries++;
     if ((u->options->choose ? entry_of_layer(u, e, err)
                             : entry_make(u, e, name, archive_entry_hardlink(e), err)) == 0)
-        return 0;
+        return check_room(u, err);
     if (err->kind == DC_CANCELLED)
         return -1;
     return dc_wrap(err, "entry %s", entry_path_show(name ? name : "", show));
@@ -471,8 +502,10 @@ static int archive_unpack(struct unpack *u, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "set the tar reader up");
     u->reader = reader;
     u->readback = readback;
+    u->dir_bytes = measure_directory(u);
     if (reader_open(u, err) != 0 || entries_read(u, err) != 0 || tail_check(u, err) != 0 ||
-        (readback && file_readback_compare(readback, err) != 0))
+        (readback && file_readback_compare(readback, err) != 0) ||
+        tree_flush_names(u->tree, err) != 0)
         return -1;
     return deferred_dirs_apply(&u->deferred, u->tree, err);
 }

@@ -321,8 +321,10 @@ void dc_sink_archive_counts(struct dc_sink *k, struct dc_archive_counts *ret)
 {
     struct unpack_counts *c = &archive_of(k)->counts;
 
-    *ret = (struct dc_archive_counts){
-        .entries = c->entries, .bytes = c->bytes, .attributes_left = c->left.n};
+    *ret = (struct dc_archive_counts){.entries = c->entries,
+                                      .bytes = c->bytes,
+                                      .attributes_left = c->left.n,
+                                      .owners_left = c->left.owners};
     if (ret->attributes_left > 0)
         memcpy(ret->first_left, c->left.first, sizeof ret->first_left);
 }

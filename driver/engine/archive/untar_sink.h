@@ -21,7 +21,7 @@
  *                in all their details; what the file system cannot hold
  *   CORRUPT      what is no entry; an archive that is cut, or goes on after its end
  *   NO_SPACE     full disks and quotas, files larger than the file system takes
- *   DENIED, NO_MEMORY, DEVICE  what the kernel says to an entry
+ *   TARGET_DENIED, NO_MEMORY, DEVICE  what the kernel says to an entry
  *
  * The text names the entry. What was unpacked before stays: the target is then of no use.
  */
@@ -46,10 +46,12 @@ struct dc_archive_options {
     unsigned slots;       /* buffers, 1..64                                               */
     size_t slot_bytes;    /* of each                                                      */
     uint64_t max_bytes;   /* of all files together; 0: no limit. Holes cost nothing       */
+    uint64_t room_bytes;  /* for these and the folders; more is NO_SPACE. 0: no limit     */
     uint64_t max_entries; /* 0: no limit                                                  */
     /*
      * Numeric owners, with set-id bits, security.capability and access lists: for who may give
      * files away. Without: all belongs to the caller, permissions and sticky bits are kept.
+     * Owners that the storage refuses are counted, and left out with the set-id bits.
      */
     bool owners;
     bool xattrs;       /* user.*, and with owners what is named there                  */
@@ -72,6 +74,7 @@ struct dc_archive_counts {
     uint64_t entries, bytes;
     /* Extended attributes that the file system has no room for, or does not take at all. */
     uint64_t attributes_left;
+    uint64_t owners_left; /* entries whose owner the storage has refused */
     char first_left[200]; /* "user.colour of dir/file"; "": none */
 };
 

@@ -448,6 +448,7 @@ struct download_counts download_get_counts(const struct download *d)
         const struct dc_source *source =
             c->file && c->file->stored.request ? c->file->stored.request : c->source;
 
+        counts.writes = counts.writes || c->writes;
         if (!source)
             continue;
         counts.connections++;

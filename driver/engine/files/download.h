@@ -18,6 +18,7 @@ struct download_counts {
     uint64_t unverified;      /* complete files that had no digest, also of earlier runs */
     uint32_t retries;
     unsigned connections; /* that read now */
+    bool writes;          /* a thread has bytes to write */
     const char
         *waits; /* what all of them wait for; "": not all do. Valid until the next call */
 };

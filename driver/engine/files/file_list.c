@@ -185,6 +185,20 @@ static int keep_record(struct file_list *l, const struct file_entry *e, const ch
     return 0;
 }
 
+/* Each slash ends the name of a folder; those of the entry before are counted already. */
+static void count_folders(struct file_list *l, const char *path)
+{
+    const char *last = strrchr(path, '/');
+    const int len = last ? (int)(last + 1 - path) : 0;
+    int at = 0;
+
+    while (at < len && path[at] == l->last_folder[at])
+        at++;
+    for (; at < len; at++)
+        l->folders += path[at] == '/';
+    (void)snprintf(l->last_folder, sizeof l->last_folder, "%.*s", len, path);
+}
+
 int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err *err)
 {
     char path[PATH_MAX];
@@ -200,6 +214,7 @@ int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err
             FILE_LIST_MAX);
     if (e->size > BYTES_MAX - l->bytes)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the files of the source have more than 1 EiB");
+    count_folders(l, e->path);
     l->entries++;
     l->files += e->kind == FILE_REGULAR;
     l->bytes += e->size;

@@ -41,6 +41,8 @@ struct file_list {
     uint64_t included, excluded; /* a bit for each pattern that has matched */
     uint64_t offered;            /* files of the source, taken or not */
     uint64_t entries, files, bytes;
+    uint64_t folders;           /* one counts again if the list comes back to it */
+    char last_folder[PATH_MAX]; /* of the last entry, with a slash at its end */
     struct dc_digest *digest;
     /* Layers that are tar archives, from the lowest up. What is in them is not in the list, and shows when they are unpacked. */
     struct dc_oci_blob *archives;

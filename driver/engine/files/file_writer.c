@@ -21,8 +21,7 @@ mode_t file_meta_mode(const struct file_meta *m, bool is_executable)
 int file_meta_apply(const struct file_meta *m, int fd, mode_t mode, struct dc_err *err)
 {
     if (m->uid != (uid_t)-1 && fchown(fd, m->uid, m->gid) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "give it to %u:%u", (unsigned)m->uid,
-                       (unsigned)m->gid);
+        return tree_fail_owner(errno, m->uid, m->gid, err);
     return fchmod(fd, mode) == 0 ? 0
                                  : dc_fail(err, tree_kind(errno), errno, "set its permissions");
 }
@@ -148,7 +147,8 @@ static void join_backlog(struct file_writer *w, const struct write_job *job)
     md5_backlog_join(&w->backlog, &f->md5);
 }
 
-static int finish_file(struct file_writer *w, struct write_job *job, struct dc_err *err)
+static int finish_file(struct file_writer *w, struct tree *t, struct write_job *job,
+                       struct dc_err *err)
 {
     struct written_file *f = job->file;
     const mode_t mode = file_meta_mode(w->meta, f->frame && f->frame->is_executable);
@@ -164,9 +164,7 @@ static int finish_file(struct file_writer *w, struct write_job *job, struct dc_e
         return -1;
     file_digest_done(&f->digest);
     page_drop_add(&w->drops[f->thread], f->fd, f->entry.size - f->dropped);
-    /* NFS tells here what it could not write. */
-    return close(dc_steal_fd(&f->fd)) == 0 ? 0
-                                           : dc_fail(err, tree_kind(errno), errno, "close it");
+    return tree_close_file(t, &f->fd, err) == 0 ? tree_flush_names(t, err) : -1;
 }
 
 static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
@@ -187,7 +185,7 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
         return -1;
     job->summed = f->summed;
     page_drop_behind(f->fd, f->summed, &f->dropped);
-    return job->complete == f->entry.size ? finish_file(w, job, err) : 0;
+    return job->complete == f->entry.size ? finish_file(w, t, job, err) : 0;
 }
 
 /* --- The threads --- */

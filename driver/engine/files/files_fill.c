@@ -351,6 +351,12 @@ static int open_copy(struct dc_files_fill *f, struct dc_err *err)
                          err);
 }
 
+/* Of a limit where 0 is none. */
+static uint64_t count_rest(uint64_t most, uint64_t used)
+{
+    return most == 0 ? 0 : most > used ? most - used : 1;
+}
+
 static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err *err)
 {
     const struct file_list *list = &f->listing.list;
@@ -364,7 +370,7 @@ static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err 
     f->run.has_copy = f->staging.point.step == LAYER_COPY;
     if (f->run.has_copy && f->staging.point.copy.n_gaps > 0)
         return open_copy(f, err) == 0 ? FILES_COPY : FILES_NEXT_LAYER;
-    const uint64_t used = l->n > 0 ? l->bytes : list->bytes, most = f->spec->max_bytes;
+    const uint64_t used = l->n > 0 ? l->bytes : list->bytes;
     const struct layer_request request = {.lister = f->listing.lister,
                                           .blob = f->run.blob,
                                           .has_copy = f->run.has_copy,
@@ -372,9 +378,9 @@ static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err 
                                           .choose = layer_entries_choose,
                                           .dir = f->staging.dir,
                                           .memory_bytes = f->spec->memory_bytes,
-                                          .max_bytes = most == 0     ? 0
-                                                       : most > used ? most - used
-                                                                     : 1};
+                                          .max_bytes = count_rest(f->spec->max_bytes, used),
+                                          .room_bytes =
+                                              count_rest(f->spec->volume_bytes, used)};
     if (layer_entries_init(&f->layer, list, &f->staging.meta, f->staging.dir, err) != 0 ||
         layer_unpack_open(&request, &f->unpack, err) != 0)
         return FILES_NEXT_LAYER;
@@ -576,6 +582,11 @@ void dc_files_fill_progress(const struct dc_files_fill *f, struct dc_fill_progre
     note_unverified(now.unverified, p);
 }
 
+bool dc_files_fill_is_writing(const struct dc_files_fill *f)
+{
+    return f->task.run || get_counts(f).writes;
+}
+
 void dc_files_fill_limit(struct dc_files_fill *f, uint64_t bytes_per_s)
 {
     f->source.bytes_per_s = bytes_per_s; /* each range brings it */
@@ -673,6 +684,7 @@ int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
     struct staging *s = &f->staging;
     s->dir = s->target.root = s->target.held = s->tree.root = s->tree.held = -1;
     s->list = &f->listing.list;
+    s->volume_bytes = spec->volume_bytes;
     f->spec = spec;
     f->source = spec->source;
     if (take_meta(spec, &s->meta, err) != 0 ||

@@ -30,6 +30,8 @@ enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err);
 bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why);
 void dc_files_fill_limit(struct dc_files_fill *f, uint64_t bytes_per_s);
 void dc_files_fill_progress(const struct dc_files_fill *f, struct dc_fill_progress *p);
+/* Whether the target has work of it. */
+bool dc_files_fill_is_writing(const struct dc_files_fill *f);
 /* After END, or once it is aborted. NULL is allowed. */
 void dc_files_fill_close(struct dc_files_fill *f);
 

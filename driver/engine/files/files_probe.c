@@ -67,7 +67,8 @@ static enum dc_pull list_source(struct dc_files_probe *p, struct dc_err *err)
                                       .served_bytes = list->bytes + list->archive_bytes,
                                       .virtual_bytes = has_all ? list->bytes : 0,
                                       .seekable = true,
-                                      .files = has_all ? list->files : 0};
+                                      .files = has_all ? list->files : 0,
+                                      .folders = has_all ? list->folders : 0};
     (void)snprintf(p->info.validator, sizeof p->info.validator, "%s", p->listing.validator);
     if (has_all || list->only_counts || p->spec.spec.probe_bytes == 0 ||
         list->archive_bytes > p->spec.spec.probe_bytes)

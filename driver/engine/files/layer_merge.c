@@ -70,7 +70,7 @@ static int set_aside(void *arg, const char *name, struct dc_err *err)
     if (errno != ENOENT || renameat(d->fd, name, d->merge->aside, number) != 0)
         return dc_fail(err, tree_kind(errno), errno, "remove \"%s\" of a lower layer",
                        entry_path_show(name, show));
-    return 0;
+    return tree_flush_directory(d->merge->to, d->fd, err);
 }
 
 /* Remove name in dir, if it is there, for the entry at path. A directory stays for a directory. */

@@ -87,6 +87,7 @@ struct download_counts layer_unpack_get_counts(const struct layer_unpack *u)
                                     .files = u->request.entries->files,
                                     .retries = source->retries,
                                     .connections = u->copy < 0 && !u->has_ended,
+                                    .writes = u->sink->in_flight > 0 || u->has_ended,
                                     .waits = source->waits};
 }
 
@@ -115,6 +116,7 @@ static int open_sink(struct layer_unpack *u, struct dc_err *err)
     options.owners = u->request.entries->meta->uid != (uid_t)-1;
     options.xattrs = false;
     options.max_bytes = u->request.max_bytes;
+    options.room_bytes = u->request.room_bytes;
     options.choose = u->request.choose;
     options.arg = u->request.entries;
     if ((u->request.dir < 0 ? dc_sink_archive_open_dry(&options, &u->sink, err)

@@ -17,6 +17,7 @@ struct layer_request {
     bool has_copy;         /* in dir */
     uint64_t memory_bytes; /* as in struct dc_fill_spec */
     uint64_t max_bytes;    /* of its files; 0: no limit */
+    uint64_t room_bytes;   /* as in struct dc_archive_options */
 };
 
 struct layer_unpack;

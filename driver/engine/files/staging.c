@@ -9,9 +9,9 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "archive/entry_path.h"
+#include "base/file_system.h"
 #include "base/files.h"
 #include "base/num.h"
 #include "files/file_options.h"
@@ -20,6 +20,8 @@
 
 #define TREE     "tree"
 #define REPLACED "replaced"
+/* No file system keeps a file or a folder, with its name, in much less. */
+#define ENTRY_BYTES 512u
 
 /* One pass over the list. */
 struct list_walk {
@@ -83,31 +85,39 @@ static int check_top_name(struct list_walk *w, const struct file_entry *e, struc
     return check_absent(w->s, w->last, err);
 }
 
-static uint64_t count_free_bytes(const struct statvfs *fs)
+/* What is left for files when so many bytes are ours. One that cannot tell says 0 for all blocks. */
+static uint64_t count_free_bytes(const struct staging *s, uint64_t used)
 {
-    return (uint64_t)(geteuid() == 0 ? fs->f_bfree : fs->f_bavail) * fs->f_frsize;
+    const uint64_t left =
+        s->volume_bytes > 0 ? s->volume_bytes - DC_MIN(used, s->volume_bytes) : UINT64_MAX;
+    struct statfs fs;
+
+    if (fstatfs(s->target.root, &fs) != 0 || fs.f_blocks == 0 ||
+        dc_fs_is_quota(&fs, s->volume_bytes))
+        return left;
+    return DC_MIN(left, (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) *
+                            (uint64_t)fs.f_frsize);
 }
 
-/* File systems that cannot tell say 0 for all blocks, or all inodes. */
 static int check_room(const struct staging *s, struct dc_err *err)
 {
+    const uint64_t entries = s->list->files + s->list->folders;
+    const uint64_t room = count_free_bytes(s, entries * ENTRY_BYTES);
     char needed[DC_SIZE_TEXT], has[DC_SIZE_TEXT];
-    struct statvfs fs;
+    struct statfs fs;
 
-    if (fstatvfs(s->target.root, &fs) != 0)
-        return 0;
-    const uint64_t room = count_free_bytes(&fs);
-    if (fs.f_blocks > 0 && s->list->bytes > room)
+    if (s->list->bytes > room || room == 0)
         return dc_fail(err, DC_NO_SPACE, 0,
                        "the files need %" PRIu64
                        " bytes (%s) and the file system has room for %s; use a larger volume",
                        s->list->bytes, dc_size_text(s->list->bytes, needed),
                        dc_size_text(room, has));
-    if (fs.f_files > 0 && s->list->files > fs.f_favail)
+    if (fstatfs(s->target.root, &fs) == 0 && fs.f_files > 0 && entries > fs.f_ffree)
         return dc_fail(err, DC_NO_SPACE, 0,
-                       "there are %" PRIu64 " files and the file system has %" PRIu64
+                       "there are %" PRIu64 " files and %" PRIu64
+                       " folders, and the file system has %" PRIu64
                        " free inodes; use a larger volume",
-                       s->list->files, (uint64_t)fs.f_favail);
+                       s->list->files, s->list->folders, (uint64_t)fs.f_ffree);
     return 0;
 }
 
@@ -170,7 +180,8 @@ static int make_directory(struct staging *s, const char *path, struct dc_err *er
 
     if (tree_make_dir(&s->tree, path, err) != 0 ||
         tree_open_dir(&s->tree, path, &fd, err) != 0 ||
-        file_meta_apply(&s->meta, fd, s->meta.directory_mode, err) != 0)
+        file_meta_apply(&s->meta, fd, s->meta.directory_mode, err) != 0 ||
+        tree_flush_entry(&s->tree, fd, err) != 0)
         return dc_wrap(err, "folder %s", entry_path_show(path, show));
     return 0;
 }
@@ -341,12 +352,49 @@ int staging_prepare(struct staging *s, struct dc_err *err)
 
 /* --- Going on --- */
 
+/* A file that is missing has no bytes yet. One that may not be written is complete, and flushed. */
+static int flush_begun_file(const struct staging *s, int dir, const char *name,
+                            struct dc_err *err)
+{
+    dc_autoclose int fd = openat(dir, name, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+    if (fd >= 0)
+        return tree_close_file(&s->tree, &fd, err);
+    return errno == ENOENT || errno == EACCES
+               ? 0
+               : dc_fail(err, tree_kind(errno), errno,
+                         "cannot open a file of the target to flush it");
+}
+
+/* In place of syncfs(2). The complete files were flushed as they were closed. */
+static int flush_begun(struct staging *s, struct dc_err *err)
+{
+    struct file_reader reader = {.list = s->list};
+
+    for (unsigned i = 0; i < s->point.n_begun; i++) {
+        uint64_t at = s->point.begun[i].position;
+        const char *name = NULL;
+        struct file_entry e;
+        int dir = -1;
+
+        if (file_reader_next(&reader, &at, &e, err) != 0 ||
+            tree_place(&s->tree, e.path, &dir, &name, err) != 0 ||
+            flush_begun_file(s, dir, name, err) != 0)
+            return -1;
+    }
+    if (s->point.step == LAYER_COPY && flush_begun_file(s, s->dir, STAGING_COPY, err) != 0)
+        return -1;
+    return tree_flush_names(&s->tree, err);
+}
+
 int staging_checkpoint(struct staging *s, struct dc_err *err)
 {
     dc_autofree char *text = resume_point_print(&s->point);
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "journal");
+    if (s->tree.flushes_each && flush_begun(s, err) != 0)
+        return -1;
     if (dc_file_write_after_all(s->dir, DC_FILES_JOURNAL, text, err) != 0) {
         err->kind = tree_kind(err->sys);
         return dc_wrap(err, "flush the files");
@@ -382,11 +430,10 @@ static bool is_worth_copying(const struct staging *s, uint64_t bytes)
 {
     const struct file_list *l = s->list;
     const bool has_patterns = (l->include && l->include[0]) || (l->exclude && l->exclude[0]);
-    struct statvfs fs;
+    const uint64_t used = s->point.layers.n > 0 ? s->point.layers.bytes : l->bytes;
 
     return bytes > STAGING_STREAM_MAX &&
-           (fstatvfs(s->dir, &fs) != 0 || fs.f_blocks == 0 ||
-            count_free_bytes(&fs) > (has_patterns ? bytes : 2 * bytes));
+           count_free_bytes(s, used) > (has_patterns ? bytes : 2 * bytes);
 }
 
 int staging_begin_layer(struct staging *s, struct dc_err *err)
@@ -487,15 +534,18 @@ static int move_up(void *arg, const char *name, struct dc_err *err)
     return 0;
 }
 
+static int remove_folder(const struct staging *s, struct dc_err *err)
+{
+    if (unlinkat(s->target.root, DC_FILES_STAGING, AT_REMOVEDIR) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "remove " DC_FILES_STAGING " from the target");
+    return dc_dir_sync(s->target.root, err);
+}
+
 int staging_discard(struct staging *s, struct dc_err *err)
 {
     if (s->dir < 0)
         return 0;
-    if (empty_folder(s, err) != 0)
-        return -1;
-    if (unlinkat(s->target.root, DC_FILES_STAGING, AT_REMOVEDIR) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "remove " DC_FILES_STAGING " from the target");
-    return dc_dir_sync(s->target.root, err);
+    return empty_folder(s, err) == 0 ? remove_folder(s, err) : -1;
 }
 
 int staging_publish(struct staging *s, struct dc_err *err)
@@ -509,9 +559,17 @@ int staging_publish(struct staging *s, struct dc_err *err)
     if (dc_dir_each(s->tree.root, move_up, s, err) != 0 ||
         dc_dir_sync(s->target.root, err) != 0)
         return -1;
+    /* SMB cannot flush a directory. With a file, a server's journal flushes the moves before it. */
+    if (s->tree.flushes_each && staging_checkpoint(s, err) != 0)
+        return -1;
     if (unlinkat(s->dir, TREE, AT_REMOVEDIR) != 0) /* which proves that none was missed */
         return dc_fail(err, DC_DEVICE, errno, "move all files to their place");
-    return staging_discard(s, err);
+    /* Only the journal says that the files are ours: it goes last, in one flush with its folder. */
+    if (tree_clear(s->dir, (const char *[]){DC_FILES_JOURNAL, NULL}, err) != 0 ||
+        tree_clear(s->dir, NULL, err) != 0)
+        return -1;
+    s->has_journal = false;
+    return remove_folder(s, err);
 }
 
 void staging_close(struct staging *s)

@@ -27,7 +27,8 @@ struct staging {
     struct tree target;
     const struct file_list *list;
     struct file_meta meta;
-    atomic_bool stop; /* by any thread: what takes long fails with DC_CANCELLED */
+    uint64_t volume_bytes; /* as in struct dc_fill_spec */
+    atomic_bool stop;      /* by any thread: what takes long fails with DC_CANCELLED */
     struct resume_point
         point; /* `fill` before staging_prepare(), which sets the rest; then what is to be saved */
 

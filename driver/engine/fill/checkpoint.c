@@ -5,11 +5,16 @@
  * A journal of another source or target is refused: what it says would be wrong here. One of the
  * same source in an older version is of no use any more, and the fill starts over. Without a
  * validator nobody can say whether it is the same: that starts over as well.
+ *
+ * The target is known by its content: fill/samples.h. With those samples it resumes under any
+ * device number, and without them it starts over. Samples cannot tell a disk that was changed
+ * in a few places, so a target that no agent holds for the fill is also read back at the end.
  */
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/num.h"
 #include "decant/cleanup.h"
@@ -141,42 +146,110 @@ static int digest_give(const struct dc_fill *f, struct journal *j, struct dc_err
     return j->digest_state ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "journal");
 }
 
-int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+/* UINT64_MAX for a device. */
+static uint64_t find_length(const struct dc_target *t)
 {
+    struct stat st;
+
+    if (t->device)
+        return UINT64_MAX;
+    return fstat(t->fd, &st) == 0 ? (uint64_t)st.st_size : 0;
+}
+
+/* Whether the target has what the journal says; a failure, if it is another one altogether. */
+static enum useful compare_target(const struct dc_fill *f, const struct journal *j,
+                                  struct dc_err *err)
+{
+    bool same = false;
+
+    if (samples_compare(&j->samples, &f->out.target, &same, err) != 0)
+        return USE_FAILED;
+    const bool is_renumbered =
+        same && j->samples.n > 0 && j->sum[0] && !f->request.journal_target;
+    if (is_renumbered || strcmp(j->target, f->checkpoint.target) == 0)
+        return same && find_length(&f->out.target) >= j->length ? USEFUL : USELESS;
+    (void)dc_fail(err, DC_PRECONDITION, 0,
+                  "the journal %s is of another target; remove it to start over, or name "
+                  "another journal",
+                  f->request.journal_path);
+    return USE_FAILED;
+}
+
+/*
+ * For a journal with neither samples nor a sum, as version 0.2.0 has written them: a file that
+ * ends too early is not believed, nor a disk that begins like a new volume.
+ */
+static bool is_plausible(const struct dc_fill *f)
+{
+    const struct dc_target *t = &f->out.target;
+    const size_t len = (size_t)DC_MIN((uint64_t)DC_ZERO_GRANULE_MIN, t->size);
+
+    if (!t->device || f->request.journal_target)
+        return find_length(t) >= written_end(&f->checkpoint.written);
+    dc_autofree char *head = aligned_alloc(BLOCK_LEAST, DC_ZERO_GRANULE_MIN);
+    return head && dc_target_read(t, head, len, 0) == (ssize_t)len && !dc_all_zero(head, len);
+}
+
+/* Sets f->checkpoint.written, which is empty, to what is durable. */
+static enum useful resume_from(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+{
+    struct written_map *written = &f->checkpoint.written;
+    enum useful use = compare_target(f, j, err);
+
+    if (use != USEFUL)
+        return use;
+    if (!same_version(f, j) || j->volume != written->size ||
+        (written->sums && !dc_sum_parse(j->sum, &written->sum)))
+        return USELESS;
+    if (!(j->bits ? written_read_bits(written, j->bits) : written_read(written, j->durable))) {
+        (void)dc_fail(err, DC_PRECONDITION, 0, "the journal %s says what cannot be; remove it",
+                      f->request.journal_path);
+        return USE_FAILED;
+    }
+    if (j->samples.n == 0 && !written->sums && !is_plausible(f))
+        return USELESS;
+    use = digest_take(f, j, err);
+    if (use == USE_FAILED)
+        (void)dc_wrap(err, "journal %s", f->request.journal_path);
+    return use;
+}
+
+/* Nothing is written yet. j: the journal that it is to be filled from; NULL: none. */
+static int open_map(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+{
+    const struct dc_fill_spec *spec = &f->request.spec;
+    const bool may_prove =
+        spec->journal_path && !spec->journal_target && !spec->group && (!j || j->sum[0]);
     /* An image that tells no size may have any: what the file system has room for may change. */
     uint64_t size = f->out.target.device            ? f->out.target.size
                     : f->image.state >= IMAGE_SIZED ? f->image.bytes
                                                     : WRITTEN_UNSIZED;
 
-    if (j && j->volume == WRITTEN_UNSIZED) /* older versions remember no more, of any volume */
+    if (j && j->volume == WRITTEN_UNSIZED) /* in older journals, also that of a larger volume */
         size = DC_MIN(size, WRITTEN_UNSIZED);
-    if (target_name(f, err) != 0 ||
-        written_open(size, f->request.spec.verify, &f->checkpoint.written, err) != 0)
+    written_close(&f->checkpoint.written);
+    f->checkpoint.samples = j ? j->samples : (struct samples){0};
+    f->checkpoint.proves = j && may_prove;
+    return written_open(size, spec->verify || may_prove, &f->checkpoint.written, err);
+}
+
+int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+{
+    if (target_name(f, err) != 0 || open_map(f, j, err) != 0)
         return -1;
     if (!j)
         return 0;
-    if (strcmp(j->target, f->checkpoint.target) != 0)
-        return dc_fail(err, DC_PRECONDITION, 0,
-                       "the journal %s is of another target; remove it to start over, or name "
-                       "another journal",
-                       f->request.journal_path);
-    bool useful = same_version(f, j) && j->volume == f->checkpoint.written.size &&
-                  (!f->request.spec.verify || dc_sum_parse(j->sum, &f->checkpoint.written.sum));
-    enum useful use = useful ? digest_take(f, j, err) : USELESS;
+    const enum useful use = resume_from(f, j, err);
     if (use == USE_FAILED)
-        return dc_wrap(err, "journal %s", f->request.journal_path);
+        return -1;
     if (use == USELESS) {
         f->checkpoint.restarted = true;
         /* Should the source be what it was again, by then the target would not be. */
-        if (journal_remove(f->request.journal_path, err) != 0)
+        if (open_map(f, NULL, err) != 0 || journal_remove(f->request.journal_path, err) != 0)
             return -1;
         f->checkpoint.saved = false;
         return f->out.target.device ? 0 : dc_target_empty(&f->out.target, err);
     }
-    if (!(j->bits ? written_read_bits(&f->checkpoint.written, j->bits)
-                  : written_read(&f->checkpoint.written, j->durable)))
-        return dc_fail(err, DC_PRECONDITION, 0, "the journal %s says what cannot be; remove it",
-                       f->request.journal_path);
     f->checkpoint.resumed = f->checkpoint.written.there;
     f->out.touched = true;
     return 0;
@@ -192,6 +265,12 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
         return 0;
     if (f->sharing.leader && f->request.spec.verify)
         return 0; /* the sums of what it has are known at the end alone */
+    if (f->sharing.leader)
+        samples_adopt(&f->checkpoint.samples, &f->sharing.leader->checkpoint.samples,
+                      &f->checkpoint.written);
+    j.samples = f->checkpoint.samples;
+    if (!f->out.target.device) /* holes at its end are durable without making it longer */
+        j.length = DC_MIN(find_length(&f->out.target), written_end(&f->checkpoint.written));
     memcpy(j.source, f->request.source_name, sizeof j.source);
     memcpy(j.target, f->checkpoint.target, sizeof j.target);
     if (!source_has_moved(f->sharing.leader ? f->sharing.leader : f)) /* else it starts over */

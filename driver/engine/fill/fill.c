@@ -23,6 +23,7 @@
 #include <string.h>
 
 #include "archive/untar_sink.h"
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/err.h"
@@ -54,12 +55,21 @@ static void note_left_out(struct dc_sink *k, struct dc_fill_progress *p)
     struct dc_archive_counts c;
 
     dc_sink_archive_counts(k, &c);
+    char owners[112] = "";
+
+    if (c.owners_left > 0)
+        (void)snprintf(owners, sizeof owners,
+                       "the owners of %" PRIu64 " files were not kept, " DC_OWNERS_REFUSED "%s",
+                       c.owners_left, c.attributes_left > 0 ? "; " : "");
     if (c.attributes_left > 0)
-        (void)snprintf(
-            p->note, sizeof p->note,
-            "%" PRIu64 " extended %s left out, which the file system does not take: %s%s",
-            c.attributes_left, c.attributes_left == 1 ? "attribute was" : "attributes were",
-            c.first_left, c.attributes_left == 1 ? "" : " and others");
+        (void)snprintf(p->note, sizeof p->note,
+                       "%s%" PRIu64
+                       " extended %s left out, which the file system does not take: %.100s%s",
+                       owners, c.attributes_left,
+                       c.attributes_left == 1 ? "attribute was" : "attributes were",
+                       c.first_left, c.attributes_left == 1 ? "" : " and others");
+    else
+        memcpy(p->note, owners, sizeof owners);
 }
 
 /* shown: the state that users see. What has not changed since the last report stays. */
@@ -70,6 +80,7 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
 
     *p = f->report;
     p->state = shown;
+    p->waits_for = DC_WAIT_SOURCE;
     if (f->files) {
         dc_files_fill_progress(f->files, p);
         return;
@@ -118,7 +129,7 @@ static bool progress_is_same(const struct dc_fill_progress *a, const struct dc_f
 
 /* --- The state machine --- */
 
-enum { TICK_MS = 100 };
+enum { TICK_MS = 100, STILL_TICKS = DC_TARGET_STILL_S * 1000 / TICK_MS };
 
 /* --- The states; each returns the next, or itself when it has to wait --- */
 
@@ -244,12 +255,13 @@ static enum fill_state fill_sync(struct dc_fill *f)
     f->sharing.copied_durable = f->sharing.copied;
     bool all = f->image.state >= IMAGE_ENDED && connections_over(f);
     /* What is over in a moment has no use for a journal, and that costs a small fill a tenth. */
-    bool over = all && !f->request.spec.verify && !f->sharing.followers;
+    bool reads_back = f->request.spec.verify || f->checkpoint.proves;
+    bool over = all && !reads_back && !f->sharing.followers;
     if (!over && checkpoint_save(f, &f->err) != 0)
         return FILL_ABORT;
     if (!all)
         return f->sharing.yields ? FILL_START_OVER : FILL_WRITE;
-    return f->request.spec.verify ? FILL_VERIFY : FILL_FINISH;
+    return reads_back ? FILL_VERIFY : FILL_FINISH;
 }
 
 static enum fill_state fill_finish(struct dc_fill *f)
@@ -303,12 +315,15 @@ static bool can_start_over(struct dc_fill *f)
     const bool other_way = !f->source.in_order && (needs_order(f) || needs_ranges(f));
     struct dc_err ignored = {0};
 
-    if (f->cancelled || !(late || other_way) || f->request.spec.target == DC_TARGET_DIRECTORY ||
+    if (f->cancelled || !(late || other_way || f->verify.doubts) ||
+        f->request.spec.target == DC_TARGET_DIRECTORY ||
         (f->checkpoint.saved && journal_remove(f->request.journal_path, &ignored) != 0))
         return false;
     dc_debug("fill", "%s: starts over: %s", f->request.id, f->err.msg);
     f->checkpoint.saved = false;
-    if (late) {
+    if (f->verify.doubts) {
+        f->checkpoint.restarted = true;
+    } else if (late) {
         f->source.learnt = dc_vmdk_layout_ref(late);
     } else {
         f->source.sum_first = needs_ranges(f);
@@ -484,11 +499,27 @@ static void sink_ready(struct dc_loop_fd *w, uint32_t events)
 
     (void)events;
     f->out.answered_ns = dc_clock_ns();
+    f->still_ticks = 0;
     if (dc_sink_reap(f->out.sink, &err) != 0 && f->err.kind == DC_OK)
         f->err = err;
     if (f->sharing.leader && f->sharing.leader->sharing.starved)
         fill_wake(f->sharing.leader);
     fill_run(f);
+}
+
+/* A request cannot be taken back from the kernel, so a target that hangs can only be named. */
+static void watch_target(struct dc_fill *f, struct dc_fill_progress *now)
+{
+    const bool has_work = f->files
+                              ? dc_files_fill_is_writing(f->files)
+                              : f->out.sink && (f->out.sink->in_flight > 0 || f->out.syncing);
+    const bool has_moved = now->written != f->report.written ||
+                           now->durable != f->report.durable ||
+                           now->files_done != f->report.files_done;
+
+    f->still_ticks = has_work && !has_moved && !now->waits[0] ? f->still_ticks + 1 : 0;
+    if (f->still_ticks >= STILL_TICKS)
+        dc_target_note_still(now);
 }
 
 static void on_tick(struct dc_loop_timer *t)
@@ -498,6 +529,7 @@ static void on_tick(struct dc_loop_timer *t)
 
     dc_loop_timer_arm(f->loop, t, TICK_MS);
     progress_read(f, states[f->state].shown, &now);
+    watch_target(f, &now);
     if (f->ev.progress && !progress_is_same(&now, &f->report)) {
         f->report = now;
         f->ev.progress(f->ev.arg, &now);

@@ -24,13 +24,17 @@
  */
 static json_t *journal_json(const struct journal *j)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:s*, s:s*, s:s*, s:I, s:s*, s:s*, s:I}",
-                     "source", j->source, "target", j->target, "validator", j->validator,
-                     "format", j->format, "served", (json_int_t)j->served, "volume",
+    char samples[SAMPLES_TEXT];
+
+    samples_print(&j->samples, samples);
+    return json_pack("{ss ss ss ss sI sI ss* ss* ss* sI ss* ss* sI ss sI}", "source", j->source,
+                     "target", j->target, "validator", j->validator, "format", j->format,
+                     "served", (json_int_t)j->served, "volume",
                      (json_int_t)(j->bits ? 0 : j->volume), "sum", j->sum[0] ? j->sum : NULL,
                      "durable", j->durable, "digest", j->digest[0] ? j->digest : NULL,
                      "digestAt", (json_int_t)j->digest_at, "digestState", j->digest_state,
-                     "bits", j->bits, "bitsVolume", (json_int_t)(j->bits ? j->volume : 0));
+                     "bits", j->bits, "bitsVolume", (json_int_t)(j->bits ? j->volume : 0),
+                     "samples", samples, "length", (json_int_t)j->length);
 }
 
 char *journal_print(const struct journal *j, struct dc_err *err)
@@ -89,7 +93,8 @@ static bool journal_take(const json_t *root, struct journal *j)
            take_text(root, "format", j->format, sizeof j->format) &&
            take_text(root, "digest", j->digest, sizeof j->digest) &&
            take_text(root, "sum", j->sum, sizeof j->sum) &&
-           take_bytes(root, "served", &j->served) &&
+           take_bytes(root, "served", &j->served) && take_bytes(root, "length", &j->length) &&
+           samples_parse(dc_json_text_or_empty(root, "samples"), &j->samples) &&
            take_bytes(root, "digestAt", &j->digest_at) && take_durable(root, j) &&
            take_copy(root, "digestState", &j->digest_state);
 }

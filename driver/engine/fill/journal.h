@@ -13,6 +13,7 @@
 #include "base/digest.h"
 #include "decant/err.h"
 #include "decant/source.h"
+#include "fill/samples.h"
 #include "sink/content_checksum.h"
 
 struct journal {
@@ -28,6 +29,8 @@ struct journal {
     char digest[16];            /* algorithm; "": none                                  */
     uint64_t digest_at;         /* bytes of the source in digest_state                   */
     char *digest_state;         /* hexadecimal; malloc'ed, NULL: none                    */
+    struct samples samples;     /* of what is durable; none in journals of version 0.2.0 */
+    uint64_t length;            /* bytes that a file has at least; 0: not known          */
 };
 
 /*

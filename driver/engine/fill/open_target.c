@@ -48,6 +48,7 @@ static int target_open(struct dc_fill *f, bool keep)
         if (open_here_or_by_parent(f, keep) != 0)
             return -1;
         f->out.limit = f->out.target.size;
+        f->out.tail_end = spec->keep_tail ? 0 : f->out.target.size;
     } else {
         f->out.limit = spec->max_bytes > 0 ? spec->max_bytes : INT64_MAX;
     }
@@ -64,7 +65,11 @@ static int preallocate_target(struct dc_fill *f)
 
     if (!f->request.spec.preallocate)
         return 0;
-    return dc_target_preallocate(&f->out.target, bytes, &done, &f->err);
+    if (dc_target_preallocate(&f->out.target, bytes, &done, &f->err) != 0)
+        return -1;
+    if (!done)
+        f->out.tail_end = DC_MIN(bytes, f->out.target.size);
+    return 0;
 }
 
 int fill_sink_watch(struct dc_fill *f)
@@ -89,6 +94,7 @@ static int sink_open(struct dc_fill *f)
     options.slots = f->out.options.slots;
     options.slot_bytes = f->out.options.slot_bytes;
     options.max_bytes = f->request.spec.max_bytes;
+    options.room_bytes = f->request.spec.volume_bytes;
     options.device_nodes = f->request.spec.device_nodes;
     options.verify = f->request.verifies_files;
     options.of_volume = f->request.spec.source.compression != NULL;

@@ -205,11 +205,11 @@ static enum fill_state finish_following(struct dc_fill *f)
         written_sum_all(&l->checkpoint.written, &f->checkpoint.written.sum);
     sharing_leave(f);
     tail.off = dc_align_up(f->image.bytes, f->out.sink->block); /* the last block was padded */
-    if (!f->out.target.device || tail.off >= f->out.target.size)
+    if (tail.off >= f->out.tail_end)
         return FILL_DRAIN;
-    tail.len = dc_align_up(f->out.target.size - tail.off, f->out.sink->block);
+    tail.len = dc_align_up(f->out.tail_end - tail.off, f->out.sink->block);
     f->out.touched = true;
-    f->out.zeroed += f->out.target.size - tail.off;
+    f->out.zeroed += f->out.tail_end - tail.off;
     return dc_sink_put(f->out.sink, &tail, &f->err) == 0 ? FILL_DRAIN : FILL_ABORT;
 }
 
@@ -239,6 +239,7 @@ static void undo_following(struct dc_fill *f)
     dc_target_close(&f->out.target);
     catchup_close(&f->sharing.catchup);
     written_close(&f->checkpoint.written);
+    f->verify = (struct verification){0};
     f->sharing.role = SHARING_READS;
     f->out.syncing = f->sharing.unsettled = f->sharing.yields = false;
     f->out.zeroed = f->sharing.copied = f->sharing.copied_durable = f->checkpoint.resumed = 0;

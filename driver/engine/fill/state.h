@@ -2,7 +2,7 @@
 /*
  * fill/state.h - one fill, and the files of this folder. Each calls only those above it:
  *
- *   written_map.c  journal.c  catchup_map.c      what is written, and what a follower lacks
+ *   written_map.c  samples.c  journal.c  catchup_map.c      what is written, and what a follower lacks
  *   archive_extents.c  descriptor.c              a VMDK image in several files
  *   pipeline.c  fill_spec.c                      stages of one connection; what is asked for
  *   connections.c      the source: memory, connections as they open and close
@@ -66,6 +66,7 @@ struct sharing {
 struct verification {
     struct dc_readback *readback; /* NULL: none is under way */
     bool done;
+    bool doubts;       /* what an earlier run has left may be why the target differs */
     uint64_t bytes;    /* to be read          */
     uint64_t verified; /* of these, at the end */
 };
@@ -77,7 +78,9 @@ struct dc_fill;
 struct checkpoint {
     struct written_map written; /* n 0: none is kept                                       */
     uint64_t resumed;           /* bytes that an earlier run has left                      */
-    bool restarted;             /* the source has changed since then                       */
+    struct samples samples;     /* of what is written                                      */
+    bool proves;                /* the image is read back at the end, as it has resumed    */
+    bool restarted;             /* the source or the target has changed since then         */
     bool saved;                 /* there is a journal file                                 */
     uint64_t next_ns;           /* of a follower: not before then is it written again      */
     char target[256];           /* its name in the journal                                 */
@@ -100,6 +103,7 @@ struct fill_target {
     struct dc_sink_options options;
     struct dc_loop_fd watch; /* of the sink                                            */
     uint64_t limit;          /* bytes that the image may have                          */
+    uint64_t tail_end;       /* zeros are put from the image's end up to here          */
     uint64_t zeroed;         /* bytes put as zeros                                     */
     bool touched;            /* something has been written, in this run or an earlier one */
     bool syncing;            /* a flush is under way                                   */
@@ -181,6 +185,7 @@ struct dc_fill {
     struct dc_fill_events ev;
     struct dc_loop_timer wake, tick; /* run soon; progress and checkpoints */
     struct dc_fill_progress report;  /* the last one                       */
+    unsigned still_ticks; /* for which the target has had work, and nothing has moved */
 
     struct fill_request request;
     struct fill_source source;

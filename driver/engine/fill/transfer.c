@@ -57,6 +57,8 @@ static int put_span(struct dc_fill *f, struct dc_span *span, uint64_t image_byte
     if (f->checkpoint.written.sums && span->kind == DC_SPAN_DATA)
         written_sum(&f->checkpoint.written, off, span->buf, (size_t)span->len,
                     f->out.sink->block);
+    if (f->checkpoint.written.n > 0 && span->kind == DC_SPAN_DATA)
+        samples_take(&f->checkpoint.samples, off, span->buf, (size_t)image_bytes);
     if (dc_sink_put(f->out.sink, span, &f->err) != 0)
         return -1;
     f->out.touched = true;
@@ -294,11 +296,11 @@ static void tail_add(struct dc_fill *f)
     struct connection *c = &f->source.connections[0];
 
     f->image.state = IMAGE_ENDED;
-    if (!f->out.target.device || f->request.spec.keep_tail || from >= f->out.target.size)
+    if (from >= f->out.tail_end)
         return;
     c->over = false;
-    c->pos = c->end = f->out.target.size;
-    zero_add(c, from, f->out.target.size - from);
+    c->pos = c->end = f->out.tail_end;
+    zero_add(c, from, f->out.tail_end - from);
 }
 
 static bool checkpoint_due(const struct dc_fill *f)
@@ -397,6 +399,8 @@ static void on_verified(void *arg, const struct dc_err *err)
 
     f->verify.readback = NULL; /* it has freed itself */
     f->verify.done = true;
+    f->verify.doubts = f->checkpoint.proves && !f->request.spec.verify &&
+                       err->kind == DC_DEVICE && err->sys == 0;
     f->verify.verified = err->kind == DC_OK ? f->verify.bytes : f->report.verified;
     if (f->err.kind == DC_OK)
         f->err = *err;
@@ -413,7 +417,7 @@ static int verify_start(struct dc_fill *f)
         f->out.sink->block; /* sums are of these: they may be larger than the target's */
     f->verify.bytes = dc_align_up(f->image.bytes, f->out.sink->block);
     f->verify.bytes = DC_MIN(f->verify.bytes, f->out.target.size);
-    if (f->out.target.device && !f->request.spec.keep_tail)
+    if (f->request.spec.verify && f->out.target.device && !f->request.spec.keep_tail)
         f->verify.bytes = f->out.target.size;
     written_sum_all(&f->checkpoint.written, &want);
     return dc_readback_start(f->loop, &target, f->verify.bytes, f->source.unpack_bytes, &want,

@@ -158,6 +158,15 @@ bool written_gap(const struct written_map *c, uint64_t from, uint64_t *ret_off,
     return true;
 }
 
+uint64_t written_end(const struct written_map *c)
+{
+    size_t n = c->n;
+
+    while (n > 0 && c->missing[n - 1] > 0)
+        n--;
+    return DC_MIN((uint64_t)n * c->granule, c->size);
+}
+
 size_t written_ranges(const struct written_map *c)
 {
     size_t ranges = 0;

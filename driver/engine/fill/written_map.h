@@ -48,6 +48,8 @@ bool written_gap(const struct written_map *c, uint64_t from, uint64_t *ret_off,
 /* Of granule number i; the last one may be shorter. */
 uint32_t written_granule_bytes(const struct written_map *c, size_t i);
 
+/* Where the last granule ends that is there; 0: none is. */
+uint64_t written_end(const struct written_map *c);
 /* How many ranges are there, with gaps between them. */
 size_t written_ranges(const struct written_map *c);
 /* "0+40000 100000+10000", hexadecimal bytes, the first max_ranges; malloc'ed. NULL: no memory. */

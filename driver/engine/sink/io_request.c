@@ -21,6 +21,9 @@
 #define ZERO_FAST_NS (10 * DC_NS_PER_S / 1000)
 #define ZERO_SLOW_NS (200 * DC_NS_PER_S / 1000)
 
+/* Signals and a short lack of memory pass with a few. Any more would only spin. */
+#define REFUSALS_MAX 100u
+
 uint64_t io_request_zero_pace(uint64_t bytes, uint64_t took_ns)
 {
     if (took_ns < ZERO_FAST_NS)
@@ -32,6 +35,8 @@ uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes)
 {
     uint64_t most = s->how == IO_PUNCH || s->how == IO_ZERO_RANGE ? s->zero_most : buf_bytes;
 
+    if (s->how == IO_PUNCH && s->punches_chunks)
+        most = DC_MIN(most, s->len - s->done) / s->chunk * s->chunk;
     if (s->how == IO_READ)
         most = s->buf_end - s->done;
     if (s->how == IO_WRITE_ZEROS && s->zeros_end > s->done)
@@ -53,6 +58,14 @@ enum io_request_how io_request_next_way(const struct io_request *s)
 }
 
 /* --- Zeros by hand --- */
+
+void io_request_plan_edges(struct io_request *s)
+{
+    if (s->punches_chunks && s->done >= s->buf_end)
+        s->how = (s->off + s->done) % s->chunk == 0 && s->len - s->done >= s->chunk
+                     ? IO_PUNCH
+                     : IO_WRITE_ZEROS;
+}
 
 static void plan_write(struct io_request *s, uint64_t end)
 {
@@ -165,9 +178,26 @@ static enum io_request_next slot_fail(const struct io_request *s, int res, uint6
                       " of the image; make room there or use a larger volume",
                       s->off + s->done);
     else
-        (void)dc_fail(err, DC_DEVICE, sys, "%s %" PRIu64 " bytes at %" PRIu64 " (result %d)",
-                      doing[s->how], requested, s->off + s->done, res);
+        (void)dc_fail(err, DC_DEVICE, sys,
+                      "cannot %s %" PRIu64 " bytes at %" PRIu64 " of the target", doing[s->how],
+                      requested, s->off + s->done);
     return IO_FAILED;
+}
+
+bool io_request_is_unsupported(int res)
+{
+    return res == -EOPNOTSUPP || res == -EINVAL || res == -ENOSYS || res == -ENOTTY ||
+           res == -EACCES || res == -EPERM;
+}
+
+bool io_request_may_repeat(unsigned *refusals, int res)
+{
+    const bool may = res == -EINVAL
+                         ? *refusals == 0
+                         : (res == -EAGAIN || res == -EINTR) && *refusals < REFUSALS_MAX;
+
+    *refusals = may ? *refusals + 1 : 0;
+    return may;
 }
 
 enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t requested,
@@ -175,10 +205,12 @@ enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t 
 {
     bool by_range = s->how == IO_PUNCH || s->how == IO_ZERO_RANGE;
 
-    if (res == -EAGAIN || res == -EINTR)
-        return IO_RESUBMIT;
-    if (by_range && (res == -EOPNOTSUPP || res == -EINVAL || res == -ENOSYS || res == -ENOTTY))
+    if (by_range && io_request_is_unsupported(res)) {
+        s->punches_chunks = false;
         return IO_DEGRADE;
+    }
+    if (io_request_may_repeat(&s->refusals, res))
+        return IO_RESUBMIT;
     if (s->how == IO_READ)
         take_read(s, res > 0 && (uint64_t)res == requested);
     else if (by_range ? res != 0 : res <= 0)

@@ -5,6 +5,9 @@
  * A device that cannot zero by command is read, and only what is not zero is written: a thin volume stays thin. Only whole
  * chunks are treated so. A thin pool that does not clear new chunks (lvcreate --zero n) shows zeros until the first
  * write into a chunk, and old data in the rest of it from then on; so zeros that share a chunk with anything else are written.
+ *
+ * So are they where a device zeroes by command, but discards in large granules: some acknowledge
+ * the command for a part of a granule, and keep the old data.
  */
 #pragma once
 #include <stdbool.h>
@@ -37,6 +40,8 @@ struct io_request {
     uint64_t off, len, done;  /* bytes; done of len are home */
     uint64_t zero_most;       /* bytes that one request may zero without a transfer */
     uint32_t chunk;           /* of a device, see dc_target; 0: a file, which is not read */
+    bool punches_chunks;      /* PUNCH is for whole chunks, and the edges are written */
+    unsigned refusals;        /* results in a row that have moved nothing */
     uint64_t buf_at, buf_end; /* READ, WRITE_ZEROS: the bytes of len that buf stands for */
     uint64_t zeros_end;       /* WRITE_ZEROS: of these, where the ones end that are written */
     uint64_t ready_ns;        /* since when the request waits or is at work         */
@@ -59,6 +64,11 @@ uint64_t io_request_zero_pace(uint64_t bytes, uint64_t took_ns);
 /* How many bytes of it the next request is for. */
 uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes);
 
+/* Whether a result of fallocate(2) says that the target, or its server, does not do this. */
+bool io_request_is_unsupported(int res);
+/* Whether a request with this result is made again, which is counted. EINVAL: without O_DIRECT. */
+bool io_request_may_repeat(unsigned *refusals, int res);
+
 /* What a result means, apart from asking for it. */
 enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t requested,
                                         struct dc_err *err);
@@ -67,6 +77,9 @@ enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t 
 enum io_request_how io_request_first_way(const struct dc_target *t);
 /* After DEGRADE. Devices skip ZERO_RANGE, for which Linux writes all zeros where PUNCH is refused (block/fops.c). */
 enum io_request_how io_request_next_way(const struct io_request *s);
+
+/* Before each request of zeros: with punches_chunks, choose between an edge and whole chunks. */
+void io_request_plan_edges(struct io_request *s);
 
 /* Whether these zeros need the request's buffer. */
 static inline bool io_request_zeros_by_hand(const struct io_request *s)

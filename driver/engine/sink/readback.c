@@ -23,7 +23,7 @@ struct dc_readback {
     struct dc_loop_work ended;
     struct dc_sum want;
     int fd; /* borrowed */
-    bool device, direct;
+    bool device;
     uint32_t block;
     uint64_t bytes;
     char *mem;
@@ -48,7 +48,7 @@ struct dc_readback {
 static int cache_drop(struct dc_readback *rb)
 {
     rb->prepared = true;
-    if (rb->direct)
+    if (fcntl(rb->fd, F_GETFL) & O_DIRECT)
         return 0;
     if (fdatasync(rb->fd) != 0)
         return dc_fail(&rb->err, DC_DEVICE, errno, "flush before reading back");
@@ -227,7 +227,6 @@ int dc_readback_start(struct dc_loop *loop, const struct dc_target *target, uint
     rb->want = *want;
     rb->fd = target->fd;
     rb->device = target->device;
-    rb->direct = target->direct;
     rb->block = target->block;
     rb->bytes = bytes;
     rb->buffer = (size_t)dc_align_down(DC_MAX(most, least), DC_MAX(ALIGN, target->block));

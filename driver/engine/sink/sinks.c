@@ -91,10 +91,6 @@ static int open_auto(const struct dc_target *target, const struct dc_sink_option
 
     if (dc_sink_uring_open(target, options, ret, &why) == 0)
         return 0;
-    if (why.kind != DC_UNSUPPORTED && why.kind != DC_NO_MEMORY) {
-        *err = why;
-        return -1;
-    }
     if (!dc_broker()) /* else the parent has */
         dc_sink_log_fallback(why.msg);
     return dc_sink_threads_open(target, options, ret, err);

@@ -26,8 +26,8 @@ struct dc_sink_options {
 void dc_sink_options_default(struct dc_sink_options *ret);
 
 /*
- * The engine that options->engine names; DC_DEVICE when that is not allowed. AUTO: the ring, and the threads where this process may not
- * use io_uring or has no memory for one; the log then says so once a process.
+ * The engine that options->engine names; DC_DEVICE when that is not allowed. AUTO: the ring,
+ * and the threads wherever no ring can be had; the log then says so once a process.
  */
 int dc_sink_open(const struct dc_target *target, const struct dc_sink_options *options,
                  struct dc_sink **ret, struct dc_err *err);

@@ -18,6 +18,7 @@
 #include <sys/vfs.h>
 
 #include "base/broker.h"
+#include "base/file_system.h"
 #include "base/files.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
@@ -28,6 +29,8 @@
 
 enum {
     GRANULE_MAX = 1024 * 1024, /* the largest buffer: zeros are looked for inside one */
+    PAGE = 4096,
+    EDGE_MAX = 16 * 1024 * 1024, /* zeros that may be written at each end of a hole */
 };
 
 static uint64_t sysfs_number(const char *path)
@@ -92,15 +95,46 @@ static uint32_t find_chunk(int fd, uint64_t discards)
                                                                        : DC_ZERO_GRANULE_MIN;
 }
 
-/* Alone; through the page cache where the device cannot do without. */
-static int open_alone(const char *path, bool *ret_direct)
+/* Through the page cache where the target cannot do without. SMB heeds O_DIRECT only here. */
+static int open_direct(const char *path, int flags, mode_t mode, bool *ret_direct)
 {
-    int fd = open(path, O_RDWR | O_DIRECT | O_EXCL | O_CLOEXEC);
+    int fd = open(path, flags | O_RDWR | O_DIRECT | O_CLOEXEC, mode);
 
     *ret_direct = fd >= 0;
     if (fd < 0 && errno == EINVAL)
-        fd = open(path, O_RDWR | O_EXCL | O_CLOEXEC);
+        fd = open(path, flags | O_RDWR | O_CLOEXEC, mode);
     return fd;
+}
+
+static int clear_flag(int fd, int flag)
+{
+    const int flags = fcntl(fd, F_GETFL);
+
+    return flags < 0 ? -1 : fcntl(fd, F_SETFL, flags & ~flag);
+}
+
+void dc_target_leave_direct(int fd)
+{
+    (void)clear_flag(fd, O_DIRECT); /* else the next request fails again, and says so */
+}
+
+ssize_t dc_target_read(const struct dc_target *t, void *buf, size_t len, uint64_t off)
+{
+    size_t got = 0;
+
+    for (unsigned refusals = 0; got < len && got % t->block == 0;) {
+        const ssize_t n = pread(t->fd, (char *)buf + got, len - got, (off_t)(off + got));
+
+        if (n == 0)
+            break;
+        if (n > 0)
+            got += (size_t)n;
+        else if (!io_request_may_repeat(&refusals, -errno))
+            return -1;
+        else if (errno == EINVAL)
+            dc_target_leave_direct(t->fd);
+    }
+    return (ssize_t)got;
 }
 
 int dc_target_open_device(const char *path, struct dc_target *ret, struct dc_err *err)
@@ -115,7 +149,7 @@ int dc_target_open_device(const char *path, struct dc_target *ret, struct dc_err
     if (!S_ISBLK(st.st_mode))
         return dc_fail(err, DC_DEVICE, 0, "target %s is not a block device", path);
 
-    dc_autoclose int fd = open_alone(path, &direct);
+    dc_autoclose int fd = open_direct(path, O_EXCL, 0, &direct);
     if (fd < 0 && errno == EBUSY)
         return dc_fail(err, DC_BUSY, 0,
                        "device %s is mounted or held by another program; it must be free to be "
@@ -140,6 +174,8 @@ int dc_target_open_device(const char *path, struct dc_target *ret, struct dc_err
                               .block = (uint32_t)block,
                               .zero_granule = zero_granule(discards),
                               .chunk = chunk,
+                              .zeroes_chunks =
+                                  discards > PAGE && chunk % discards == 0 && chunk <= EDGE_MAX,
                               .device = true,
                               .direct = direct};
     return 0;
@@ -149,6 +185,15 @@ void dc_target_close(struct dc_target *t)
 {
     dc_close_at(&t->fd);
     t->fd = -1;
+}
+
+void dc_target_note_still(struct dc_fill_progress *p)
+{
+    p->waits_for = DC_WAIT_TARGET;
+    (void)snprintf(p->waits, sizeof p->waits,
+                   "the target has completed no write or flush for %d s or more; unless it is "
+                   "that slow, its pool is full or its server is down",
+                   DC_TARGET_STILL_S);
 }
 
 /* --- Open a file without a change to it, alone; and know it again --- */
@@ -187,15 +232,27 @@ static int loops_refuse(const char *path, const struct stat *file, struct dc_err
     return 0;
 }
 
+/* False: another program has a lock there. File systems that know no locks are used without. */
+static bool lock_range(int fd, short type, off_t from, off_t len)
+{
+    struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = from, .l_len = len};
+
+    return fcntl(fd, F_OFD_SETLK, &range) == 0 || (errno != EAGAIN && errno != EACCES);
+}
+
 /*
- * Programs that run virtual machines lock their images, and so do we: two that write at once leave
- * a mixture. File systems that know no locks are used without.
+ * Programs that run virtual machines lock their images, and so do we: two that write at once
+ * leave a mixture. A mandatory lock would shut out our own confined child, so there the content
+ * is only tested for locks, and a byte far past its end stays locked.
  */
 static int file_lock(int fd, const char *path, struct dc_err *err)
 {
-    struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    const off_t far = INT64_MAX / 2;
 
-    if (fcntl(fd, F_OFD_SETLK, &whole) == 0 || (errno != EAGAIN && errno != EACCES))
+    if (dc_fs_has(fd, DC_FS_MANDATORY_LOCKS)
+            ? lock_range(fd, F_WRLCK, far, 1) && lock_range(fd, F_WRLCK, 0, far) &&
+                  lock_range(fd, F_UNLCK, 0, far)
+            : lock_range(fd, F_WRLCK, 0, 0))
         return 0;
     return dc_fail(err, DC_BUSY, 0, "%s is locked by another program that uses it", path);
 }
@@ -222,16 +279,16 @@ int dc_target_reopen_file(const char *path, uint64_t max_bytes, struct dc_target
     struct stat st = {0};
     const uint64_t most = (uint64_t)INT64_MAX - FILE_BLOCK;
     uint64_t size = max_bytes == 0 || max_bytes > most ? most : max_bytes;
+    bool direct = false;
 
+    /* O_NONBLOCK is for the open alone: with it, io_uring gets EAGAIN from device-mapper. */
     dc_autoclose int fd =
-        open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, FILE_MODE);
-    if (fd < 0)
+        open_direct(path, O_CREAT | O_NOFOLLOW | O_NONBLOCK, FILE_MODE, &direct);
+    if (fd < 0 || clear_flag(fd, O_NONBLOCK) != 0)
         return dc_fail(err, open_err_kind(errno), errno, "open %s", path);
     if (file_claim(fd, path, &st, err) != 0)
         return -1;
 
-    int flags = fcntl(fd, F_GETFL);
-    bool direct = flags >= 0 && fcntl(fd, F_SETFL, flags | O_DIRECT) == 0;
     *ret = (struct dc_target){.fd = dc_steal_fd(&fd),
                               .size = dc_align_up(size, FILE_BLOCK),
                               .block = FILE_BLOCK,
@@ -357,13 +414,17 @@ int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
         t->keep_space = true;
         t->chunk = 0; /* also those that read as zeros are written */
     }
-    if (t->device || bytes == 0)
+    if (t->device)
         return 0;
     if (fstat(t->fd, &st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat the target");
-    int rc = bytes > INT64_MAX ? EFBIG : allocate_space(t->fd, bytes);
-    if (rc == EOPNOTSUPP || rc == ENOSYS)
+    /* Of an image whose size is not known, fallocate(2) can take nothing ahead. */
+    int rc = bytes == 0 ? EINVAL : bytes > INT64_MAX ? EFBIG : allocate_space(t->fd, bytes);
+    if (io_request_is_unsupported(-rc)) {
+        t->keep_space = true;
+        t->reads_zero = false;
         return 0;
+    }
     if (rc != 0) {
         /* What was taken behind its end is given back; no data is lost where it was longer. */
         if (ftruncate(t->fd, st.st_size) != 0)
@@ -397,7 +458,8 @@ int dc_target_finish_file(struct dc_target *t, const char *path, uint64_t bytes,
 {
     if (ftruncate(t->fd, (off_t)bytes) != 0)
         return dc_fail(err, io_request_err_kind(errno), errno, "set the size of %s", path);
-    if (fsync(t->fd) != 0)
+    /* Each close(2) has FUSE and NFS hand the file to their server, and says if that fails. */
+    if (fsync(t->fd) != 0 || close(fcntl(t->fd, F_DUPFD_CLOEXEC, 0)) != 0)
         return dc_fail(err, io_request_err_kind(errno), errno, "flush %s", path);
     return dc_broker() ? dc_broker()->sync_target_name(path, err)
                        : dc_target_sync_name(path, err);

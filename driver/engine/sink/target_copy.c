@@ -68,51 +68,20 @@ static uint64_t piece_take(struct dc_target_copy *r, uint64_t *ret_off)
 static int piece_read(const struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                       struct dc_err *err)
 {
-    size_t want = (size_t)dc_align_up(len, r->from.block), got = 0;
+    const size_t want = (size_t)dc_align_up(len, r->from.block);
+    const ssize_t got = dc_target_read(&r->from, buf, want, off);
 
-    while (got < want && got % r->from.block == 0) {
-        ssize_t n = pread(r->from.fd, buf + got, want - got, (off_t)(off + got));
-
-        if (n < 0 && errno == EINTR && !atomic_load(&r->cancelled))
-            continue;
-        if (n < 0)
-            return dc_fail(err, DC_DEVICE, errno, "read %zu bytes at %" PRIu64 " to share them",
-                           want - got, off + got);
-        if (n == 0)
-            break;
-        got += (size_t)n;
-    }
-    memset(buf + got, 0, want - got);
+    if (got < 0)
+        return dc_fail(err, DC_DEVICE, errno, "read %zu bytes at %" PRIu64 " to share them",
+                       want, off);
+    memset(buf + got, 0, want - (size_t)got);
     return 0;
 }
 
-static int piece_write(const struct dc_target_copy *r, const char *buf, uint64_t off,
-                       uint64_t len, struct dc_err *err)
+static int run_request(struct dc_target_copy *r, struct io_request *s, struct dc_err *err)
 {
-    for (uint64_t done = 0; done < len;) {
-        ssize_t n = pwrite(r->to.fd, buf + done, len - done, (off_t)(off + done));
-
-        if (n < 0 && errno == EINTR && !atomic_load(&r->cancelled))
-            continue;
-        if (n <= 0) {
-            int sys = n < 0 ? errno : EIO;
-
-            return dc_fail(err, io_request_err_kind(sys), sys,
-                           "write %" PRIu64 " bytes at %" PRIu64, len - done, off + done);
-        }
-        done += (uint64_t)n;
-    }
-    return 0;
-}
-
-/* The zeros that were gathered in s, in the way that leaves the volume as thin as it may be. */
-static int put_zeros(struct dc_target_copy *r, struct io_request *s, struct dc_err *err)
-{
-    s->how = io_request_first_way(&r->to);
-    if (atomic_load(&r->no_range))
-        s->how = IO_WRITE_ZEROS;
-    s->done = s->buf_end = s->zeros_end = 0;
-    while (s->done < s->len && !r->to.reads_zero && !atomic_load(&r->cancelled)) {
+    while (s->done < s->len && !atomic_load(&r->cancelled)) {
+        io_request_plan_edges(s);
         if (io_request_zeros_by_hand(s))
             io_request_plan_zeros(s, DC_TARGET_COPY_BUFFER);
         int res = io_request_run(s, r->to.fd, DC_TARGET_COPY_BUFFER);
@@ -124,8 +93,29 @@ static int put_zeros(struct dc_target_copy *r, struct io_request *s, struct dc_e
         if (next == IO_DEGRADE) {
             atomic_store(&r->no_range, true);
             s->how = IO_WRITE_ZEROS;
+        } else if (res == -EINVAL) {
+            dc_target_leave_direct(r->to.fd);
         }
     }
+    return 0;
+}
+
+static int piece_write(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
+                       struct dc_err *err)
+{
+    struct io_request data = {.how = IO_WRITE, .buf = buf, .off = off, .len = len};
+
+    return run_request(r, &data, err);
+}
+
+/* The zeros that were gathered in s, in the way that leaves the volume as thin as it may be. */
+static int put_zeros(struct dc_target_copy *r, struct io_request *s, struct dc_err *err)
+{
+    s->how = atomic_load(&r->no_range) ? IO_WRITE_ZEROS : io_request_first_way(&r->to);
+    s->punches_chunks = s->how == IO_PUNCH && r->to.zeroes_chunks;
+    s->done = s->buf_end = s->zeros_end = 0;
+    if (!r->to.reads_zero && run_request(r, s, err) != 0)
+        return -1;
     s->len = 0;
     return 0;
 }
@@ -147,7 +137,7 @@ static uint64_t run_of(const char *buf, uint64_t len, bool *ret_zero)
 }
 
 /* Zeros at the end of the buffer stay in *zeros: more may follow. */
-static int put_buffer(struct dc_target_copy *r, const char *buf, uint64_t off, uint64_t len,
+static int put_buffer(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                       struct io_request *zeros, struct dc_target_copy_end *end)
 {
     for (uint64_t at = 0, run; at < len; at += run) {

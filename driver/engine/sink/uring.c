@@ -51,8 +51,9 @@ static void slot_prep(struct sink_uring *u, struct io_request *s)
         break;
     case IO_PUNCH:
     case IO_ZERO_RANGE:
-        io_uring_prep_fallocate(sqe, u->w.target, io_request_fallocate_mode(s), (off_t)off,
-                                (off_t)len);
+        /* The mask suits each liburing: 2.3 takes signed numbers here, and 2.9 unsigned ones. */
+        io_uring_prep_fallocate(sqe, u->w.target, io_request_fallocate_mode(s), off & INT64_MAX,
+                                len & INT64_MAX);
         break;
     case IO_WRITE:
     case IO_WRITE_ZEROS:
@@ -118,9 +119,9 @@ static int uring_submit(struct dc_sink *k, struct dc_err *err)
     for (int tries = 0; io_uring_sq_ready(&u->ring) > 0; tries++) {
         int rc = io_uring_submit(&u->ring);
 
-        if (rc < 0 &&
-            ((rc != -EINTR && rc != -EAGAIN && rc != -EBUSY) || tries >= SUBMIT_TRIES))
-            return submit_failed(u, rc, err);
+        if ((rc < 0 && rc != -EINTR && rc != -EAGAIN && rc != -EBUSY) ||
+            (rc <= 0 && tries >= SUBMIT_TRIES))
+            return submit_failed(u, rc < 0 ? rc : -EAGAIN, err);
     }
     return 0;
 }
@@ -135,8 +136,14 @@ static int uring_reap(struct dc_sink *k, struct dc_err *err)
     (void)io_uring_get_events(
         &u->ring); /* runs what the kernel has not yet put into the ring */
     io_uring_for_each_cqe (&u->ring, head, cqe) {
+        struct io_request *s = io_uring_cqe_get_data(cqe);
+        /* What the ring would not wait for twice in a row, an ordinary system call does. */
+        const bool by_hand = cqe->res == -EAGAIN && s->refusals > 0 && !u->w.failed;
+
         seen++;
-        write_buffers_completed(&u->w, io_uring_cqe_get_data(cqe), cqe->res, err);
+        write_buffers_completed(
+            &u->w, s, by_hand ? io_request_run(s, u->w.target, u->w.slot_bytes) : cqe->res,
+            err);
     }
     io_uring_cq_advance(&u->ring, seen);
     return write_buffers_reaped(&u->w, failed_before, err);
@@ -243,7 +250,9 @@ static int map_restricted_ring(struct sink_uring *u)
 
     if (rc < 0)
         return rc;
-    (void)dc_steal_fd(&fd); /* closed with the ring */
+    /* Versions of liburing differ in which of these members they have set by then. */
+    u->ring.ring_fd = u->ring.enter_ring_fd = dc_steal_fd(&fd);
+    u->ring.flags = params.flags;
     u->ring.features = params.features;
     u->restricted = true;
     note_ring_mapped();
@@ -285,7 +294,8 @@ static int ring_open(struct sink_uring *u, struct dc_err *err)
         return dc_fail(err, DC_DEVICE, -rc, "set up io_uring");
     note_ring_mapped();
     u->ring_open = true;
-    return 0;
+    rc = io_uring_get_events(&u->ring); /* a ring that can be made may still be of no use */
+    return rc >= 0 ? 0 : dc_fail(err, DC_DEVICE, -rc, "enter io_uring");
 }
 
 int dc_sink_uring_open(const struct dc_target *target, const struct dc_sink_options *options,

@@ -47,6 +47,7 @@ static bool take_buffer(struct write_buffers *w, struct io_request *s)
 
 static void slot_ready(struct write_buffers *w, struct io_request *s)
 {
+    io_request_plan_edges(s);
     if (io_request_zeros_by_hand(s) && !take_buffer(w, s))
         return;
     if (io_request_zeros_by_hand(s))
@@ -111,6 +112,7 @@ static void target_take(struct write_buffers *w, const struct dc_target *t,
     w->target = t->fd;
     w->device = t->device;
     w->chunk = t->chunk;
+    w->zeroes_chunks = t->zeroes_chunks;
     w->reads_zero = t->reads_zero;
     w->zero_how = io_request_first_way(t);
 }
@@ -230,6 +232,7 @@ int write_buffers_put(struct dc_sink *k, struct dc_span *span, struct dc_err *er
     }
     s->borrowed = false;
     s->how = span->kind == DC_SPAN_DATA ? IO_WRITE : w->zero_how;
+    s->punches_chunks = s->how == IO_PUNCH && w->zeroes_chunks;
     s->off = span->off;
     s->len = span->len;
     s->done = s->buf_end = s->zeros_end = 0;
@@ -278,7 +281,7 @@ static void flush_failed(struct write_buffers *w, int res, struct dc_err *err)
 
 static void flush_completed(struct write_buffers *w, int res, struct dc_err *err)
 {
-    if ((res == -EINTR || res == -EAGAIN) && !w->failed) {
+    if (res != -EINVAL && io_request_may_repeat(&w->flush.refusals, res) && !w->failed) {
         slot_ready(w, &w->flush);
         return;
     }
@@ -315,6 +318,8 @@ void write_buffers_completed(struct write_buffers *w, struct io_request *s, int 
         slot_home(w, s);
         return;
     case IO_RESUBMIT:
+        if (res == -EINVAL)
+            dc_target_leave_direct(w->target);
         slot_ready(w, s);
         return;
     case IO_DEGRADE:

@@ -38,6 +38,7 @@ struct write_buffers {
     struct dc_sink *buffer_owner; /* NULL: the buffers are ours                        */
     bool device;                  /* it is a block device                              */
     uint32_t chunk;               /* see dc_target                                     */
+    bool zeroes_chunks;           /* the same                                          */
     bool reads_zero;              /* zeros need no request                             */
     bool failed;                  /* from now on slots are only counted home           */
     enum io_request_how zero_how; /* the first way that this target has not refused    */

@@ -92,10 +92,11 @@ void dc_folders_probe(struct dc_folders *f, struct dc_agent *agent,
         memcpy(f->info.format, one.info.format, sizeof f->info.format);
         f->info.served_bytes += one.info.served_bytes;
         f->info.virtual_bytes += one.info.virtual_bytes;
-        f->info.room_bytes +=
-            one.info.room_bytes > 0
-                ? one.info.room_bytes
-                : dc_claim_room_for_files(one.info.virtual_bytes, one.info.files);
+        f->info.room_bytes += one.info.room_bytes > 0
+                                  ? one.info.room_bytes
+                                  : dc_claim_room_for_files(one.info.virtual_bytes,
+                                                            one.info.files + one.info.folders);
+        f->info.folders += one.info.folders;
         has_layers = has_layers || one.info.room_bytes > 0;
         f->info.files += one.info.files;
         knows_all = knows_all && one.info.files > 0;

@@ -42,6 +42,7 @@ static int fill_response(const struct dc_probe_run *p, Decant__V1alpha1__ProbeSo
         r->virtual_bytes = p->info.virtual_bytes;
         r->seekable = p->info.seekable;
         r->files = p->info.files;
+        r->folders = p->info.folders;
         r->room_bytes = p->info.room_bytes;
     }
     if (p->err.kind != DC_OK)

@@ -208,6 +208,7 @@ static bool describe_fill(struct parts *p, Decant__V1alpha1__FillStatus *ret)
         return true;
     }
     ret->download_waits = now->waits;
+    ret->waits_for = (Decant__V1alpha1__FillWait)now->waits_for; /* numbered alike */
     p->checkpoint = p->agent->local ? dc_checkpoint_report(p->agent, job) : NULL;
     if (p->checkpoint)
         ret->checkpoint = p->checkpoint;

@@ -38,9 +38,9 @@ static inline const char *dc_text(const char *text)
 struct dc_probe_findings {
     enum dc_probe_state state;
     uint64_t virtual_bytes;
-    uint64_t files;      /* of contentType files; else 0 */
-    uint64_t room_bytes; /* see ProbeSourceResponse */
-    char format[32];     /* "qcow2"; "": not known */
+    uint64_t files;               /* of contentType files; else 0 */
+    uint64_t room_bytes, folders; /* see ProbeSourceResponse */
+    char format[32];              /* "qcow2"; "": not known */
     char reason[64];
     char *validator, *message; /* texts */
     char *digest;              /* a text: of the bytes as served */
@@ -95,7 +95,8 @@ struct dc_fill_findings {
     enum dc_volume_use use;
     char *upload_problem; /* a text: why the last one was of no use */
     char *download_waits; /* a text: for what, and until when */
-    bool export_over;     /* the agent elsewhere has let go of what was copied */
+    enum dc_fill_wait waits_for;
+    bool export_over; /* the agent elsewhere has let go of what was copied */
     unsigned export_lost;
     uint64_t export_ms;   /* lost: when */
     char *export_message; /* a text */

@@ -260,6 +260,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         /* Layers may fit into less than their files have, by hard links and holes. */
         .virtual_bytes = e->probe.room_bytes > 0 ? 0 : e->probe.virtual_bytes,
         .files = e->probe.files,
+        .folders = e->probe.folders,
         .reason = e->probe.reason,
         .message = dc_text(e->probe.message),
         .retryable = e->probe.retryable,
@@ -290,6 +291,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         .use = f->use,
         .rejected = f->upload_problem,
         .download_waits = f->download_waits,
+        .waits_for = f->waits_for,
         .changed = strcmp(f->reason, dc_err_reason(DC_CHANGED)) == 0,
         .restarted = strcmp(f->reason, dc_err_reason(DC_RESTARTED)) == 0,
         .lost = f->lost,

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "decant/progress.h"
 #include "plan/observed_cache.h"
 #include "plan/observed_source.h"
 #include "plan/observed_worker.h"
@@ -161,15 +162,16 @@ struct dc_obs_fill {
     const char *reason, *message; /* FAILED; SUCCEEDED: message is what was left out */
     const char
         *refused_by; /* FAILED: the CSI driver that did not let the agent have a volume; "" */
-    struct dc_cause cause;      /* FAILED */
-    bool retryable, waits;      /* waits: RUNNING, for an upload of which nothing has come */
-    const char *rejected;       /* ... and why the last one was of no use; NULL: it was not */
-    enum dc_volume_use use;     /* RUNNING; FAILED and not WRITES: for no other reason */
-    const char *download_waits; /* RUNNING: for what, and until when; NULL: it does not */
-    bool changed;               /* FAILED because the source is not the one that was probed */
-    bool restarted;             /* FAILED because the agent was: the same attempt may go on */
-    unsigned lost;              /* NONE: contacts in a row that failed */
-    uint64_t at_ms;             /* FAILED, NONE with lost: when */
+    struct dc_cause cause;       /* FAILED */
+    bool retryable, waits;       /* waits: RUNNING, for an upload of which nothing has come */
+    const char *rejected;        /* ... and why the last one was of no use; NULL: it was not */
+    enum dc_volume_use use;      /* RUNNING; FAILED and not WRITES: for no other reason */
+    const char *download_waits;  /* RUNNING: for what, and until when; NULL: it does not */
+    enum dc_fill_wait waits_for; /* the kind of download_waits */
+    bool changed;                /* FAILED because the source is not the one that was probed */
+    bool restarted;              /* FAILED because the agent was: the same attempt may go on */
+    unsigned lost;               /* NONE: contacts in a row that failed */
+    uint64_t at_ms;              /* FAILED, NONE with lost: when */
 };
 
 struct dc_observed {

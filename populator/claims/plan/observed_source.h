@@ -40,8 +40,9 @@ struct dc_obs_probe {          /* the look at the source's head */
     const char *reason, *message;
     bool retryable;
     struct dc_cause cause;
-    unsigned tries; /* FAILED: failures in a row */
-    uint64_t at_ms; /* FAILED: when */
+    unsigned tries;   /* FAILED: failures in a row */
+    uint64_t at_ms;   /* FAILED: when */
+    uint64_t folders; /* that hold the files */
 };
 
 /* How a Clone is done: by the driver, or by an agent that reads one volume and writes the other. */

@@ -158,7 +158,7 @@ void plan_add_error(struct dc_action *a, const char *error, struct dc_cause caus
 void plan_report_remedy(const struct dc_observed *o, const char *reason, const char *message,
                         struct dc_cause cause, struct dc_action *a)
 {
-    /* What of an Import is to be corrected; NULL: the claim's size. */
+    /* What of an Import is to be corrected; NULL: the claim's size or class. */
     static const char *const advice[] = {
         [DC_REMEDY_SOURCE] = "the file, or its url",
         [DC_REMEDY_ACCESS] =
@@ -166,12 +166,19 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
         [DC_REMEDY_SPEC] = "the file, or the spec",
         [DC_REMEDY_CONTENT] = "the file, or spec.checksum",
         [DC_REMEDY_LARGER_VOLUME] = NULL,
+        [DC_REMEDY_STORAGE] = NULL,
     };
     const char *kind = o->claim.source_kind, *name = o->claim.source_name;
-    const char *what = advice[find_remedy(reason, false)];
+    const enum dc_remedy remedy = find_remedy(reason, false);
+    const char *what = advice[remedy];
     bool import = plan_same(kind, "Import");
 
-    if (!what)
+    if (remedy == DC_REMEDY_STORAGE)
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
+                    "%.400s; use another storage class, or correct the storage and annotate "
+                    "the claim with populator.cdi.kubevirt.io/retry",
+                    message);
+    else if (!what)
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
                     "%.400s; delete the claim and make it again with a larger size", message);
     else

@@ -200,6 +200,19 @@ static bool checkpoint_due(const struct dc_observed *o, struct dc_action *a)
            !plan_must_wait(o, o->worker.saved_ms, CHECKPOINT_MS, a);
 }
 
+static void report_wait(const struct dc_obs_fill *f, struct dc_action *a)
+{
+    if (f->waits_for == DC_WAIT_MEMORY)
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WaitingForMemory", "waiting: %s",
+                    f->download_waits);
+    else if (f->waits_for == DC_WAIT_TARGET)
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WaitingForStorage", "waiting: %s",
+                    f->download_waits);
+    else
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WaitingForSource", "waiting: %s",
+                    f->download_waits);
+}
+
 static bool follow_fill(const struct dc_observed *o, struct dc_action *a)
 {
     const char *node = o->hidden.worker ? o->worker.node : o->hidden.node;
@@ -211,8 +224,7 @@ static bool follow_fill(const struct dc_observed *o, struct dc_action *a)
     if (o->fill.waits && !o->hidden.sends)
         return plan_awaits_upload(o, a);
     if (o->fill.download_waits)
-        plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WaitingForSource", "waiting: %s",
-                    o->fill.download_waits);
+        report_wait(&o->fill, a);
     else if (o->fill.total_bytes > 0)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling", "%s of %s are durable",
                     dc_size_text(o->fill.durable_bytes, done),

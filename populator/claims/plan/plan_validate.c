@@ -239,8 +239,9 @@ static bool probe_source(const struct dc_observed *o, struct dc_action *a)
 static bool too_small(const struct dc_observed *o, struct dc_action *a)
 {
     uint64_t image = o->probe.virtual_bytes;
-    uint64_t needed = o->claim.block ? dc_claim_needed_bytes(image, true)
-                                     : dc_claim_needed_for_files(image, o->probe.files);
+    uint64_t needed = o->claim.block
+                          ? dc_claim_needed_bytes(image, true)
+                          : dc_claim_needed_for_files(image, o->probe.files + o->probe.folders);
     /* A device needs no rounding, and not every file system takes as much as ext4. */
     uint64_t least = o->claim.block ? image : dc_claim_least_bytes(image, false);
     char has[DC_SIZE_TEXT], holds[DC_SIZE_TEXT], wants[DC_SIZE_TEXT];

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/* base/file_system.c - a table of file systems, by the numbers of statfs(2). */
+#include "base/file_system.h"
+
+#include <linux/magic.h>
+
+#include "base/num.h"
+
+#define ZFS_MAGIC 0x2fc12fc1 /* OpenZFS is not part of Linux */
+#define ON_DISK   (DC_FS_LOCAL | DC_FS_SYNCS)
+
+static const struct {
+    uint32_t magic;
+    unsigned traits;
+} known[] = {
+    {EXT4_SUPER_MAGIC, ON_DISK},
+    {XFS_SUPER_MAGIC, ON_DISK},
+    {BTRFS_SUPER_MAGIC, ON_DISK},
+    {F2FS_SUPER_MAGIC, ON_DISK},
+    {ZFS_MAGIC, ON_DISK},
+    {TMPFS_MAGIC, ON_DISK},
+    {OVERLAYFS_SUPER_MAGIC, ON_DISK},
+    {NFS_SUPER_MAGIC, DC_FS_SYNCS},
+    {CEPH_SUPER_MAGIC, DC_FS_SYNCS},
+    {CIFS_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS},
+    {SMB2_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS},
+    {FUSE_SUPER_MAGIC, DC_FS_ONE_USER},
+};
+
+unsigned dc_fs_traits(const struct statfs *fs)
+{
+    for (size_t i = 0; i < DC_LEN(known); i++) {
+        if (known[i].magic == (uint32_t)fs->f_type)
+            return known[i].traits;
+    }
+    return 0;
+}
+
+bool dc_fs_has(int fd, enum dc_fs_trait trait)
+{
+    struct statfs fs;
+
+    return fstatfs(fd, &fs) == 0 && (dc_fs_traits(&fs) & trait);
+}
+
+bool dc_fs_is_quota(const struct statfs *fs, uint64_t volume_bytes)
+{
+    return !(dc_fs_traits(fs) & DC_FS_LOCAL) && fs->f_blocks > 0 && fs->f_frsize > 0 &&
+           fs->f_blocks == volume_bytes / (uint64_t)fs->f_frsize;
+}
