@@ -3,11 +3,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "archive/confined_tree.h"
 #include "base/buf.h"
 #include "base/claim_size.h"
+#include "base/file_system.h"
 #include "base/files.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
@@ -18,20 +19,27 @@
 /* KubeVirt's VMs run as this user and group (STO-1, STO-6). */
 #define QEMU_ID 107
 
-/* What an earlier try left is room for this one: it is written over, or it is removed first. */
-int dc_image_prepare(const char *path, const char *dir, uint64_t capacity, bool resume,
-                     struct dc_image_size *ret, struct dc_err *err)
+/* The room is measured before the old file goes, as file systems count what is freed late. */
+int dc_image_prepare(const char *path, const char *dir, uint64_t capacity,
+                     uint64_t volume_bytes, bool resume, struct dc_image_size *ret,
+                     struct dc_err *err)
 {
     struct stat old = {0};
-    struct statvfs fs;
-    bool keep = resume && lstat(path, &old) == 0 && S_ISREG(old.st_mode);
+    struct statfs fs;
+    const bool keep = lstat(path, &old) == 0 && S_ISREG(old.st_mode) && resume;
 
+    if (statfs(dir, &fs) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "free space of %s", dir);
     if (!keep && unlink(path) != 0 && errno != ENOENT)
         return dc_fail(err, DC_DEVICE, errno, "remove the old %s", path);
-    if (statvfs(dir, &fs) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "free space of %s", dir);
-    uint64_t taken = keep ? (uint64_t)old.st_blocks * STAT_BLOCK : 0;
-    *ret = dc_image_size_of((uint64_t)fs.f_bavail * fs.f_frsize + taken, capacity);
+    const uint64_t size = (uint64_t)fs.f_blocks * (uint64_t)fs.f_frsize;
+    const uint64_t room =
+        (uint64_t)fs.f_bavail * (uint64_t)fs.f_frsize + (uint64_t)old.st_blocks * STAT_BLOCK;
+    *ret = dc_image_size_of(size == 0 || dc_fs_is_quota(&fs, volume_bytes) ? volume_bytes
+                                                                           : DC_MIN(room, size),
+                            capacity);
+    if (volume_bytes > 0)
+        ret->max = DC_MIN(ret->max, volume_bytes);
     return 0;
 }
 
@@ -66,6 +74,9 @@ int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *ar
     if (fd < 0 || fstat(fd, &st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", path);
 
+    /* On a share, posix_fallocate() would go over all that the engine has written once more. */
+    if (!dc_fs_has(fd, DC_FS_LOCAL) && st.st_blocks * STAT_BLOCK >= st.st_size)
+        return 0;
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, st.st_mtim};
     int sys = allocate_file(fd, (uint64_t)st.st_size, is_cancelled, arg);
     if (sys == ECANCELED)
@@ -81,30 +92,29 @@ int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *ar
     return 0;
 }
 
-int dc_image_finish(const char *path, struct dc_err *err)
+int dc_image_give(const char *path, const Decant__V1alpha1__FileStat *s, bool *lacks_owner,
+                  struct dc_err *err)
 {
-    dc_autoclose int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    const struct timespec times[2] = {
+        {.tv_nsec = UTIME_OMIT},
+        {.tv_sec = s ? s->mtime : 0, .tv_nsec = s ? s->mtime_nanoseconds : UTIME_OMIT}};
+    dc_autoclose int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    mode_t mode = s ? s->mode & 07777 : DC_IMAGE_MODE;
 
     if (fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", path);
-    if (fchown(fd, QEMU_ID, QEMU_ID) != 0 || fchmod(fd, DC_IMAGE_MODE) != 0 || fsync(fd) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "owner %d:%d and mode %o of %s", QEMU_ID, QEMU_ID,
-                       DC_IMAGE_MODE, path);
-    return 0;
-}
-
-int dc_image_restore(const char *path, const Decant__V1alpha1__FileStat *s, struct dc_err *err)
-{
-    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
-                                      {.tv_sec = s->mtime, .tv_nsec = s->mtime_nanoseconds}};
-    dc_autoclose int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-
-    if (fd < 0)
-        return dc_fail(err, DC_DEVICE, errno, "open %s", path);
-    if (fchown(fd, s->uid, s->gid) != 0 || fchmod(fd, s->mode & 07777) != 0 ||
-        futimens(fd, times) != 0 || fsync(fd) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "owner %u:%u, mode %o and time of %s", s->uid,
-                       s->gid, s->mode, path);
+    if (fchown(fd, s ? s->uid : QEMU_ID, s ? s->gid : QEMU_ID) != 0) {
+        if (!tree_refuses_owner(errno))
+            return dc_fail(err, DC_DEVICE, errno, "cannot set the owner of %s", path);
+        *lacks_owner = true;
+        mode &= ~(mode_t)(S_ISUID | S_ISGID);
+    }
+    /* Where the server decides whose it is, it may decide the rest, too. */
+    if (((fchmod(fd, mode) != 0 || futimens(fd, times) != 0) &&
+         !(*lacks_owner && tree_refuses_owner(errno))) ||
+        fsync(fd) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "cannot set mode %o and the time of %s", mode,
+                       path);
     return 0;
 }
 

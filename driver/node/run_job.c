@@ -335,8 +335,6 @@ static bool park_job(struct job_run *r, struct dc_job **ret, struct dc_err *err)
 
 static struct dc_job *job_run(struct job_run *r)
 {
-    const bool fills_files =
-        r->req && r->job->kind == DC_JOB_FILL && r->req->msg->source->files;
     struct dc_job *next = NULL;
     struct dc_err err = {0};
 
@@ -374,8 +372,6 @@ static struct dc_job *job_run(struct job_run *r)
         dc_upload_forget(r->agent, r->job);
     log_end(r, &err);
     write_end(r, &err);
-    if (fills_files && err.kind == DC_OK)
-        dc_progress_forget(r->agent->state_dir, r->job->record.fill_id);
     return dc_job_end_next(r->agent->table, r->job, &err);
 }
 

@@ -5,21 +5,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <string.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "archive/confined_tree.h"
 #include "base/err.h"
-#include "base/files.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
-
-/* The volume's root while an archive is being unpacked into it. */
-#define MARK       ".decant-unpacking"
-#define MARK_BYTES 0xdeca /* a hole, whose size tells the mark from a file of the archive */
 
 int dc_volume_inspect(const char *path, bool *ret_block, struct dc_err *err)
 {
@@ -74,47 +67,4 @@ void dc_volume_blame_size(int lock, uint64_t capacity, struct dc_err *err)
     const uint64_t size = (uint64_t)fs.f_blocks * fs.f_frsize;
     if (size >= capacity / 2 && size <= capacity + DC_GIB)
         err->sys = 0;
-}
-
-/* --- Removing what was unpacked --- */
-
-bool dc_volume_is_unpacking(int lock)
-{
-    struct stat st;
-
-    return fstatat(lock, MARK, &st, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT;
-}
-
-int dc_volume_unpack_begin(int lock, struct dc_err *err)
-{
-    struct stat st;
-
-    if (fstatat(lock, MARK, &st, AT_SYMLINK_NOFOLLOW) == 0) {
-        if (tree_clear(lock, (const char *[]){MARK, "lost+found", NULL}, err) != 0)
-            return -1;
-    } else if (errno != ENOENT) {
-        return dc_fail(err, DC_DEVICE, errno, "look for %s in the volume", MARK);
-    }
-    dc_autoclose int mark =
-        openat(lock, MARK, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (mark < 0 || ftruncate(mark, MARK_BYTES) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "make %s in the volume", MARK);
-    return dc_dir_sync(lock, err);
-}
-
-int dc_volume_unpack_end(int lock, struct dc_err *err)
-{
-    struct stat top, mark;
-
-    if (fstat(lock, &top) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "look at the volume");
-    /* The archive may have put a file of its own in the place of the mark. */
-    if (fstatat(lock, MARK, &mark, AT_SYMLINK_NOFOLLOW) == 0 &&
-        (!S_ISREG(mark.st_mode) || mark.st_size != MARK_BYTES))
-        return dc_dir_sync(lock, err);
-    if (unlinkat(lock, MARK, 0) != 0 && errno != ENOENT)
-        return dc_fail(err, DC_DEVICE, errno, "remove %s from the volume", MARK);
-    /* The time that the archive gave it; only its owner may. */
-    (void)futimens(lock, (struct timespec[]){{.tv_nsec = UTIME_OMIT}, top.st_mtim});
-    return dc_dir_sync(lock, err);
 }

@@ -20,17 +20,6 @@ int dc_volume_bytes(const char *path, uint64_t *ret, struct dc_err *err);
 int dc_volume_lock(const char *dir, int *ret, struct dc_err *err);
 
 /*
- * An archive cannot be gone on with: what a try that did not end has unpacked is removed by the
- * next one, on whatever node. A mark in the volume says that there was one. lock: of
- * dc_volume_lock(). What was there before the first try stays, and so does lost+found.
- */
-int dc_volume_unpack_begin(int lock, struct dc_err *err);
-/* A try has begun and not ended; true, too, if that cannot be told. */
-bool dc_volume_is_unpacking(int lock);
-/* All of the archive is durable. On success so is that. */
-int dc_volume_unpack_end(int lock, struct dc_err *err);
-
-/*
  * After tree_blame_storage(). A file system that is the volume's own and has run full stays so: that error is made final. In one that
  * is shared with others, room may be made. capacity: what the claim asked for.
  */
@@ -61,18 +50,22 @@ uint64_t dc_image_claim_needed(uint64_t image, bool block, uint64_t capacity, ui
 #define DC_IMAGE_MODE 0660
 
 /*
- * How large the file at path in dir may be, for a claim of that capacity. What is there already is
- * removed, or with `resume` counted as room. DC_DEVICE.
+ * How large the file at path in dir may be, for a claim of that capacity and a volume of
+ * volume_bytes (0: as many as the file system has). What an earlier try has left there counts
+ * as room, and is removed unless `resume` is set. DC_DEVICE.
  */
-int dc_image_prepare(const char *path, const char *dir, uint64_t capacity, bool resume,
-                     struct dc_image_size *ret, struct dc_err *err);
+int dc_image_prepare(const char *path, const char *dir, uint64_t capacity,
+                     uint64_t volume_bytes, bool resume, struct dc_image_size *ret,
+                     struct dc_err *err);
 /*
  * Take the space of all holes in the disk.img of dir, if it has one, durably. Where the file system cannot, they are
  * written, which takes long: is_cancelled is asked in between. DC_NO_SPACE, DC_DEVICE, DC_CANCELLED.
  */
 int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *arg,
                       struct dc_err *err);
-/* Its owner and permissions, on stable storage. DC_DEVICE. */
-int dc_image_finish(const char *path, struct dc_err *err);
-/* Instead of that, the owner, permissions and time that it had when it was exported; also of its directory. DC_DEVICE. */
-int dc_image_restore(const char *path, const Decant__V1alpha1__FileStat *s, struct dc_err *err);
+/*
+ * Give disk.img, or its directory, the owner, permissions and time that it had when it was
+ * exported, durably. s NULL: those for KubeVirt. *lacks_owner is set if the owner is refused.
+ */
+int dc_image_give(const char *path, const Decant__V1alpha1__FileStat *s, bool *lacks_owner,
+                  struct dc_err *err);

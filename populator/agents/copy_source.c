@@ -41,7 +41,8 @@ static bool is_usable_class(const json_t *class, const char *driver)
 
     return dc_json_text_is(class, "provisioner", driver) &&
            !dc_json_text_is(class, "reclaimPolicy", "Retain") &&
-           !dc_class_names_claim(class, ignored, sizeof ignored);
+           !dc_class_names_claim(class, ignored, sizeof ignored) &&
+           !dc_class_shares_storage(class, ignored, sizeof ignored);
 }
 
 const char *dc_copy_source_next_class(struct dc_view *view, const char *driver,

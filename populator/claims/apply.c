@@ -181,7 +181,9 @@ static void reclaim_volume(struct dc_action_run *run)
 {
     json_t *ops = NULL;
 
-    if (dc_volume_reclaim(run->s->volume, run->s->hidden, &ops, &run->out->failure) == 0)
+    if (dc_volume_reclaim(run->s->volume, run->s->hidden,
+                          run->action->kind == DC_ACT_RECLAIM_RETAIN, &ops,
+                          &run->out->failure) == 0)
         dc_add_patch(run->out, DC_KUBE_PV, run->s->volume, ops);
 }
 
@@ -335,6 +337,7 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_DELETE_WORKER] = delete_worker,
     [DC_ACT_DETACH] = detach_volume,
     [DC_ACT_RECLAIM_DELETE] = reclaim_volume,
+    [DC_ACT_RECLAIM_RETAIN] = reclaim_volume,
     [DC_ACT_DELETE_HIDDEN_CLAIM] = delete_hidden_claim,
     [DC_ACT_RELEASE_HIDDEN_CLAIM] = release_hidden_claim,
     [DC_ACT_DELETE_COPY_SOURCE] = delete_copy_source,

@@ -17,6 +17,7 @@
 #include "kube/patch.h"
 #include "observe/clone.h"
 #include "runtime/names.h"
+#include "runtime/private_storage.h"
 
 /* A copy of what `from` has there; nothing when it has nothing. */
 static bool copy_member(json_t *to, const json_t *from, const char *key)
@@ -411,14 +412,17 @@ static void test_claim_uid(struct dc_kube_patch *patch, const json_t *hidden)
                        "uid");
 }
 
-/* A volume of the cache goes with its claim, whoever deletes that. A spare that is taken is as its class has made it. */
+/*
+ * A private volume of the cache goes with its claim, whoever deletes that. A spare that is taken
+ * is as its class has made it.
+ */
 static void set_cache_policy(struct dc_kube_patch *patch, const json_t *volume,
-                             const json_t *hidden, const json_t *claim)
+                             const json_t *hidden, const json_t *claim, bool is_private)
 {
     static const char field[] = "persistentVolumeReclaimPolicy";
     const char *noted = dc_json_annotation(volume, DC_NOTE_RECLAIM_POLICY);
 
-    if (dc_cache_role_of(claim, dc_namespace(hidden)) != DC_CACHE_USER) {
+    if (is_private && dc_cache_role_of(claim, dc_namespace(hidden)) != DC_CACHE_USER) {
         set_annotation(patch, DC_NOTE_RECLAIM_POLICY,
                        json_deep_copy(json_object_get(json_object_get(volume, "spec"), field)));
         dc_kube_patch_replace(patch, json_string("Delete"), "spec", field);
@@ -468,7 +472,7 @@ static void hand_on_expansion(struct dc_kube_patch *patch, const json_t *volume,
 }
 
 int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
-                     json_t **ret, struct dc_err *err)
+                     bool is_private, json_t **ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
     const char *digest = dc_json_annotation(hidden, DC_NOTE_POPULATED);
@@ -479,7 +483,7 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
     dc_kube_patch_test(&patch, json_string("Bound"), "status", "phase");
     dc_kube_patch_replace(&patch, claim_ref(claim), "spec", "claimRef");
     /* In a class that retains volumes, each backup would leave a copy of its data behind. */
-    if (is_of_export(claim) || is_of_drill(claim))
+    if (is_private && (is_of_export(claim) || is_of_drill(claim)))
         dc_kube_patch_replace(&patch, json_string("Delete"), "spec",
                               "persistentVolumeReclaimPolicy");
     if (is_read_only(claim))
@@ -488,7 +492,9 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
     if (!json_object_get(json_object_get(volume, "metadata"), "annotations"))
         dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
     hand_on_expansion(&patch, volume, hidden);
-    set_cache_policy(&patch, volume, hidden, claim);
+    set_cache_policy(&patch, volume, hidden, claim, is_private);
+    if (is_private)
+        set_annotation(&patch, DC_NOTE_PRIVATE, json_string("true"));
     set_annotation(&patch, DC_NOTE_POPULATED_FROM,
                    json_sprintf("%s/%s", dc_json_text_or_empty(claim, "metadata.namespace"),
                                 dc_json_text_or_empty(claim, "spec.dataSourceRef.name")));
@@ -496,14 +502,16 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-int dc_volume_reclaim(const json_t *volume, const json_t *hidden, json_t **ret,
+int dc_volume_reclaim(const json_t *volume, const json_t *hidden, bool retain, json_t **ret,
                       struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     dc_kube_patch_test_identity(&patch, volume, false);
     test_claim_uid(&patch, hidden);
-    dc_kube_patch_replace(&patch, json_string("Delete"), "spec",
+    if (retain) /* it outlasts the hidden claim, and what the controller remembers */
+        set_annotation(&patch, DC_NOTE_PRIVATE, json_string("false"));
+    dc_kube_patch_replace(&patch, json_string(retain ? "Retain" : "Delete"), "spec",
                           "persistentVolumeReclaimPolicy");
     return dc_kube_patch_take(&patch, ret, err);
 }

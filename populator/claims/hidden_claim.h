@@ -96,11 +96,12 @@ int dc_claim_release(const json_t *claim, bool unused, json_t **ret, struct dc_e
  * The volume to the claim; holds only while the volume is unchanged, the hidden claim's, and not about to be reclaimed. The volume gets the claim's access modes when none of them can be
  * written by: the hidden claim asked for another one, to be filled. What a node has not done yet of an expansion is handed on to the claim.
  * The volume of a spare that the hidden claim names is taken from that spare's claim.
+ * is_private: as of dc_volume_is_private(); without it no reclaim policy is weakened.
  */
 int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
-                     json_t **ret, struct dc_err *err);
+                     bool is_private, json_t **ret, struct dc_err *err);
 /* The volume's reclaim policy; holds only while the volume is the hidden claim's. */
-int dc_volume_reclaim(const json_t *volume, const json_t *hidden, json_t **ret,
+int dc_volume_reclaim(const json_t *volume, const json_t *hidden, bool retain, json_t **ret,
                       struct dc_err *err);
 /* The selected node off the claim; holds only while it is this node. */
 int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret,

@@ -203,7 +203,7 @@ void dc_run_rebind(struct dc_action_run *run)
         run->step == DC_STEP_LABELS ? take_labels(run) : pass_checks(run) && !add_labels(run);
     json_t *ops = NULL;
 
-    if (ready &&
-        dc_volume_rebind(s->volume, s->hidden, s->claim, &ops, &run->out->failure) == 0)
+    if (ready && dc_volume_rebind(s->volume, s->hidden, s->claim, s->observed.volume.is_private,
+                                  &ops, &run->out->failure) == 0)
         dc_add_patch(run->out, DC_KUBE_PV, s->volume, ops);
 }

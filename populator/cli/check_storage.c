@@ -11,6 +11,7 @@
 #include "cli/claims.h"
 #include "cli/text.h"
 #include "plan/known_drivers.h"
+#include "runtime/private_storage.h"
 
 #define OPTION      "--direct-driver"
 #define LISTED_ONLY "--listed-drivers-only"
@@ -108,7 +109,15 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
     const char *name = dc_json_text_or_empty(class, "metadata.name"),
                *driver = dc_json_text_or_empty(class, "provisioner");
     const struct cli_question *deployment = &s->object[CLI_DEPLOYMENT];
+    char shared[128];
 
+    if (dc_class_shares_storage(class, shared, sizeof shared)) {
+        cli_add_finding(f, CLI_NOTE, "drivers",
+                        "use a class that has the name of the volume or the claim in that path",
+                        "class %s: its claims are not filled, as all would get one place (%s)",
+                        name, shared);
+        return false;
+    }
     if (!has_driver(s->list[CLI_DRIVERS].body, driver)) {
         cli_add_finding(
             f, CLI_NOTE, "drivers", "claims that name a source need a class of a CSI driver",

@@ -16,11 +16,10 @@
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/state/journal.h"
-#include "node/volume.h"
 
 #define VERSION 1
 
-/* Each try begins with a mark in the top directory, and so changes its time. -1: not known. */
+/* Each try begins with a folder in the top directory, and so changes its time. -1: not known. */
 static json_int_t find_change_ns(int volume)
 {
     struct stat st;
@@ -60,7 +59,7 @@ bool dc_filled_load(const struct dc_filled_record *r, struct dc_fill_progress *r
         dc_json_parse(text, strlen(text), &record, &ignored) != 0 ||
         dc_json_int(record, "version") != VERSION ||
         !dc_json_text_is(record, "content", r->content) || changed < 0 ||
-        dc_volume_is_unpacking(r->volume) || dc_json_int(record, "changed") != changed)
+        dc_json_int(record, "changed") != changed)
         return false;
     *ret = (struct dc_fill_progress){.state = DC_FILL_ENDED};
     ret->files = ret->files_done = (uint64_t)dc_json_int(record, "files");

@@ -14,9 +14,9 @@
 #include "base/files.h"
 #include "base/json.h"
 #include "base/num.h"
+#include "files/file_options.h"
 #include "files/files_fill.h"
 #include "node/request.h"
-#include "node/volume.h"
 
 #define RECORD         ".decant-folders"
 #define RECORD_VERSION 1
@@ -191,9 +191,37 @@ static bool load_record(struct dc_folders *f, const char *fill, int volume)
     return true;
 }
 
+void dc_folders_list_old(const struct dc_folders *f, const char *fill, int volume,
+                         const char *ret[DC_FOLDERS_MAX + 2])
+{
+    struct dc_folders old = {.n = f->n};
+
+    if (f->n == 0) {
+        *ret++ = DC_FILES_STAGING;
+    } else if (load_record(&old, fill, volume)) {
+        for (size_t i = 0; i < f->n && i <= old.done; i++)
+            *ret++ = f->item[i].name;
+        *ret++ = RECORD;
+    }
+    *ret = NULL;
+}
+
 /* --- Filling --- */
 
-/* A try that ended while it moved the files to their place has left names that the engine does not replace. */
+/* A try that has moved files to their place leaves names that the engine does not replace. */
+int dc_files_engine_run(const struct dc_files_engine *engine, const struct dc_fill_spec *spec,
+                        int dir, struct dc_err *err)
+{
+    const bool resumes = faccessat(dir, DC_FILES_STAGING "/" DC_FILES_JOURNAL, F_OK, 0) == 0;
+
+    if (resumes && engine->run(engine->arg, spec, err) == 0)
+        return 0;
+    if (resumes && err->kind != DC_EXISTS)
+        return -1;
+    dc_err_clear(err);
+    return tree_clear(dir, NULL, err) == 0 ? engine->run(engine->arg, spec, err) : -1;
+}
+
 static int fill_folder(const struct dc_folder *folder, struct dc_fill_spec spec, int volume,
                        const struct dc_files_engine *engine, struct dc_err *err)
 {
@@ -209,13 +237,8 @@ static int fill_folder(const struct dc_folder *folder, struct dc_fill_spec spec,
     spec.source = folder->source;
     spec.validator = folder->validator;
     spec.target_path = path;
-    if (engine->run(engine->arg, &spec, err) != 0) {
-        if (err->kind != DC_EXISTS)
-            return -1;
-        dc_err_clear(err);
-        if (tree_clear(tree.root, NULL, err) != 0 || engine->run(engine->arg, &spec, err) != 0)
-            return -1;
-    }
+    if (dc_files_engine_run(engine, &spec, tree.root, err) != 0)
+        return -1;
     spec.directory_mode = spec.directory_mode ? spec.directory_mode : 0755;
     return dc_files_give_directory(&spec, tree.root, err) == 0 ? dc_dir_sync(tree.root, err)
                                                                : -1;
@@ -226,13 +249,16 @@ int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const
 {
     /* The old record goes first, and for good: it must never speak of files that are gone. */
     if (!load_record(f, fill, volume) &&
-        (remove_record(volume, err) != 0 || dc_volume_unpack_begin(volume, err) != 0 ||
+        (remove_record(volume, err) != 0 || tree_clear(volume, NULL, err) != 0 ||
          save_record(f, fill, volume, err) != 0))
         return -1;
     while (f->done < f->n) {
         const struct dc_folder *folder = &f->item[f->done];
+        struct dc_fill_spec rest = *spec;
 
-        if (fill_folder(folder, *spec, volume, engine, err) != 0) {
+        if (rest.volume_bytes > 0) /* 0 would be no limit */
+            rest.volume_bytes -= DC_MIN(f->past.durable, rest.volume_bytes - 1);
+        if (fill_folder(folder, rest, volume, engine, err) != 0) {
             dc_temporary_login_explain(folder->source.login, err);
             return dc_wrap(err, "folder %s", folder->name);
         }

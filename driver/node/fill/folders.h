@@ -44,12 +44,17 @@ struct dc_files_engine {
     int (*run)(void *arg, const struct dc_fill_spec *spec, struct dc_err *err);
     void *arg;
 };
+/* The same into dir, a folder that only this fill writes. */
+int dc_files_engine_run(const struct dc_files_engine *engine, const struct dc_fill_spec *spec,
+                        int dir, struct dc_err *err);
+/* What version 0.2.0 has written of this fill in the top directory; NULL-terminated. */
+void dc_folders_list_old(const struct dc_folders *f, const char *fill, int volume,
+                         const char *ret[DC_FOLDERS_MAX + 2]);
 /* A hash of all that decides what the volume holds in the end. After the probe; of a zeroed f, for the one source of spec. */
 int dc_folders_name_content(const struct dc_folders *f, const struct dc_fill_spec *spec,
                             char ret[DC_SHA256_HEX], struct dc_err *err);
 /*
- * After the probe. spec: for the whole volume, whose top directory is open and locked. fill: that hash.
- * The volume keeps the mark of dc_volume_unpack_begin().
+ * After the probe. spec: for the work folder, which is open as `volume`. fill: that hash.
  */
 int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const char *fill,
                     int volume, const struct dc_files_engine *engine, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/run_files.c - mark the volume -> run the engine, once or for each folder -> give the top directory away -> record it. */
+/* node/fill/run_files.c - run the engine, once or for each folder -> move up -> record it. */
 #include "node/fill/run_files.h"
 
 #include <errno.h>
@@ -7,26 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "files/file_options.h"
+#include "base/files.h"
 #include "files/files_fill.h"
 #include "node/fill/filled_record.h"
-#include "node/volume.h"
-
-/* The engine replaces nothing, so what a try has moved to its place is removed here. */
-static int fill_whole(const struct dc_files_engine *engine, const struct dc_fill_spec *spec,
-                      int lock, struct dc_err *err)
-{
-    const bool resumes = faccessat(lock, DC_FILES_STAGING "/" DC_FILES_JOURNAL, F_OK, 0) == 0;
-
-    if (!resumes && dc_volume_unpack_begin(lock, err) != 0)
-        return -1;
-    if (engine->run(engine->arg, spec, err) == 0)
-        return 0;
-    if (err->kind != DC_EXISTS)
-        return -1;
-    dc_err_clear(err);
-    return dc_volume_unpack_begin(lock, err) == 0 ? engine->run(engine->arg, spec, err) : -1;
-}
 
 static bool is_cancelled(void *job)
 {
@@ -48,24 +31,29 @@ static int probe_folders(const struct dc_files_run *r, const char *validator,
 }
 
 static int write_files(const struct dc_files_run *r, const struct dc_fill_spec *spec,
-                       const struct dc_filled_record *record, struct dc_fill_progress *ret,
-                       struct dc_err *err)
+                       const char *content, struct dc_work_folder *work,
+                       struct dc_fill_progress *ret, struct dc_err *err)
 {
     struct dc_job_status v = {.progress.state = DC_FILL_ENDED};
+    const char *old[DC_FOLDERS_MAX + 2];
+
+    dc_folders_list_old(r->folders, content, work->volume, old);
+    if (dc_work_folder_adopt(work, old, err) != 0 ||
+        dc_work_folder_begin(work, false, err) != 0)
+        return -1;
 
     if (dc_has_folders(r->files)) {
-        if (dc_folders_fill(r->folders, spec, record->content, record->volume, &r->engine,
-                            err) != 0)
+        if (dc_folders_fill(r->folders, spec, content, work->fd, &r->engine, err) != 0)
             return -1;
         dc_folders_take_progress(r->folders, &v.progress);
     } else {
-        if (fill_whole(&r->engine, spec, record->volume, err) != 0)
+        if (dc_files_engine_run(&r->engine, spec, work->fd, err) != 0)
             return -1;
         dc_job_get_status(r->agent->table, r->job, &v);
     }
     *ret = v.progress;
     ret->note[0] = '\0'; /* nothing was left out, whatever the engine has noted */
-    return 0;
+    return dc_work_folder_end(work, err);
 }
 
 /* Whoever owns the files can add to them. A pod that is not root owns all in the volume but this directory. */
@@ -86,38 +74,38 @@ static int give_top_directory(const struct dc_fill_spec *spec, int lock,
 }
 
 static int fill_unless_filled(const struct dc_files_run *r, const struct dc_fill_spec *spec,
-                              int lock, struct dc_err *err)
+                              struct dc_work_folder *work, struct dc_err *err)
 {
     char content[DC_SHA256_HEX];
     const struct dc_filled_record record = {r->agent->state_dir, r->job->record.fill_id,
-                                            content, lock};
+                                            content, work->volume};
     struct dc_fill_progress progress;
 
     if ((dc_has_folders(r->files) && probe_folders(r, spec->validator, err) != 0) ||
         dc_folders_name_content(r->folders, spec, content, err) != 0)
         return -1;
-    if (!dc_filled_load(&record, &progress) &&
-        write_files(r, spec, &record, &progress, err) != 0)
+    if ((dc_work_folder_exists(work) || !dc_filled_load(&record, &progress)) &&
+        write_files(r, spec, content, work, &progress, err) != 0)
         return -1;
-    if (give_top_directory(spec, lock, &progress, err) != 0 ||
-        dc_volume_unpack_end(lock, err) != 0)
+    if (give_top_directory(spec, work->volume, &progress, err) != 0 ||
+        dc_dir_sync(work->volume, err) != 0)
         return -1;
     dc_filled_save(&record, &progress);
     dc_job_progress(r->agent->table, r->job, &progress);
     return 0;
 }
 
-int dc_run_files(const struct dc_files_run *r, struct dc_fill_spec spec, int lock,
-                 struct dc_err *err)
+int dc_run_files(const struct dc_files_run *r, struct dc_fill_spec spec,
+                 struct dc_work_folder *work, struct dc_err *err)
 {
     spec.target = DC_TARGET_DIRECTORY;
-    spec.target_path = r->job->record.paths.target;
+    spec.target_path = work->path;
     spec.journal_path = NULL;
     spec.preallocate = false;
     spec.owner = r->files->owner[0] ? r->files->owner : NULL;
     spec.file_mode = r->files->file_mode;
     spec.directory_mode = r->files->directory_mode;
-    const int rc = fill_unless_filled(r, &spec, lock, err);
+    const int rc = fill_unless_filled(r, &spec, work, err);
     dc_folders_done(r->folders);
     return rc;
 }

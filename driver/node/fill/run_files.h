@@ -2,6 +2,7 @@
 /* node/fill/run_files.h - fills a volume with the files of one source, or of several. Their journals are in the volume. */
 #pragma once
 #include "node/fill/folders.h"
+#include "node/fill/work_folder.h"
 #include "node/jobs/table.h"
 
 struct dc_files_run {
@@ -13,6 +14,6 @@ struct dc_files_run {
     struct dc_files_engine engine;
 };
 
-/* spec: with the source and its validator. lock: the top directory of the volume. */
-int dc_run_files(const struct dc_files_run *r, struct dc_fill_spec spec, int lock,
-                 struct dc_err *err);
+/* spec: with the source and its validator. work: open, and not begun. */
+int dc_run_files(const struct dc_files_run *r, struct dc_fill_spec spec,
+                 struct dc_work_folder *work, struct dc_err *err);

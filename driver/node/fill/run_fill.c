@@ -10,13 +10,14 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "archive/confined_tree.h"
+#include "base/advice.h"
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/digest.h"
+#include "base/err.h"
 #include "base/files.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
@@ -39,9 +40,9 @@ struct fill_run {
     struct dc_job *job;
     struct dc_loop_task task;
     struct dc_fill_spec spec;
-    uint64_t capacity;   /* of the claim */
-    int volume;          /* its top directory, while files are written; borrowed */
-    uint64_t disk_bytes; /* that it wants disk.img to have; 0: all there is room for */
+    uint64_t capacity;          /* of the claim */
+    struct dc_work_folder work; /* of a file system, during a try */
+    uint64_t disk_bytes;        /* that it wants disk.img to have; 0: all there is room for */
     bool block, archive, preallocate;
     const Decant__V1alpha1__Exact
         *exact; /* what the export of the source has recorded; NULL: nothing */
@@ -82,7 +83,7 @@ static void log_resumed(struct fill_run *r, const struct dc_fill_progress *p)
     r->resume_logged = true;
     (void)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)p->resumed);
     dc_log(DC_LOG_INFO, "node",
-           p->restarted ? "the source or a size has changed: the fill starts over"
+           p->restarted ? "the volume, the source or a size has changed: the fill starts over"
                         : "the fill resumes where it was stopped",
            {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
            {"resumed", bytes});
@@ -123,8 +124,11 @@ static void log_wait(const struct fill_run *r, const struct dc_fill_progress *p)
     const struct dc_fill_progress *before = &r->job->status.progress;
 
     if (p->waits[0] && strcmp(p->waits, before->waits) != 0)
-        dc_log(DC_LOG_WARN, "node", "the download waits", {"fill", r->job->record.fill_id},
-               {"claim", r->job->record.claim}, {"for", p->waits});
+        dc_log(DC_LOG_WARN, "node",
+               p->waits_for == DC_WAIT_SOURCE ? "the download waits"
+                                              : "the fill waits for its volume",
+               {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
+               {"for", p->waits});
 }
 
 static void report_progress(struct fill_run *r, struct dc_fill_progress p)
@@ -342,17 +346,21 @@ static int check_size(const struct fill_run *r, struct dc_err *err)
         (unsigned long long)v.progress.image, (unsigned long long)size);
 }
 
-/* A worker pod that may not run as root. */
 static void note_lost_owners(struct fill_run *r)
 {
     struct dc_job_status v;
 
     dc_job_get_status(r->agent->table, r->job, &v);
-    (void)snprintf(
-        v.progress.note, sizeof v.progress.note,
-        "the files belong to user %u, not to their recorded owners: the worker pod does "
-        "not run as root",
-        (unsigned)geteuid());
+    if (r->exact && geteuid() != 0)
+        (void)snprintf(
+            v.progress.note, sizeof v.progress.note,
+            "the files belong to user %u, not to their recorded owners: the worker pod does "
+            "not run as root",
+            (unsigned)geteuid());
+    else
+        (void)snprintf(v.progress.note, sizeof v.progress.note,
+                       "the owner and group of " DC_IMAGE_NAME
+                       " were not set, " DC_OWNERS_REFUSED);
     dc_job_progress(r->agent->table, r->job, &v.progress);
 }
 
@@ -364,32 +372,33 @@ static bool is_cancelled(void *arg)
 }
 
 /* What the engine has not taken: it unpacks a tree with its holes, and not every file system has fallocate(2). */
-static int allocate_image(struct fill_run *r, struct dc_err *err)
+static int allocate_image(struct fill_run *r, const char *dir, struct dc_err *err)
 {
-    return r->preallocate ? dc_image_allocate(r->job->record.paths.target, is_cancelled, r, err)
-                          : 0;
+    return r->preallocate ? dc_image_allocate(dir, is_cancelled, r, err) : 0;
 }
 
 static int finish_file(struct fill_run *r, const char *dir, const char *path,
                        struct dc_err *err)
 {
     const Decant__V1alpha1__DiskFile *file = r->exact ? r->exact->disk_file : NULL;
+    const bool may_restore =
+        file &&
+        (geteuid() == 0 || (file->file->uid == geteuid() && file->file->gid == getegid()));
+    bool lacks_owner = file && !may_restore;
 
     if (check_size(r, err) != 0)
         return -1;
     if (r->exact && r->exact->size > 0 && truncate(path, (off_t)r->exact->size) != 0)
         return dc_fail(err, dc_file_kind(errno), errno, "set the size of %s", path);
-    if (allocate_image(r, err) != 0)
+    if (allocate_image(r, dir, err) != 0 ||
+        dc_image_give(path, may_restore ? file->file : NULL, &lacks_owner, err) != 0 ||
+        dc_work_folder_end(&r->work, err) != 0)
         return -1;
-    if (file && geteuid() == 0)
-        return dc_image_restore(path, file->file, err) == 0
-                   ? dc_image_restore(dir, file->directory, err)
-                   : -1;
-    if (file && file->file->uid == geteuid() && file->file->gid == getegid())
-        return dc_image_restore(path, file->file, err);
-    if (file)
+    if (file && geteuid() == 0 && dc_image_give(dir, file->directory, &lacks_owner, err) != 0)
+        return -1;
+    if (lacks_owner)
         note_lost_owners(r);
-    return dc_image_finish(path, err);
+    return 0;
 }
 
 /* An image above the size that the claim wants ends at a whole MiB, too, if that is within `most`. */
@@ -426,7 +435,9 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
 
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", DC_IMAGE_NAME);
-    if (dc_image_prepare(path, dir, r->capacity, resume, &space, err) != 0)
+    if (dc_work_folder_begin(&r->work, resume, err) != 0 ||
+        dc_image_prepare(path, dir, r->capacity, r->spec.volume_bytes, resume, &space, err) !=
+            0)
         return -1;
     if (space.max == 0)
         return dc_fail(err, DC_NO_SPACE, 0, "the file system at %s is full", dir);
@@ -455,22 +466,22 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
 }
 
 /* What went before is removed: an archive has no journal. */
-static int fill_tree(struct fill_run *r, int lock, struct dc_err *err)
+static int fill_tree(struct fill_run *r, struct dc_err *err)
 {
     r->spec.target = DC_TARGET_DIRECTORY;
-    r->spec.target_path = r->job->record.paths.target;
+    r->spec.target_path = r->work.path;
     r->spec.journal_path = NULL;
     r->spec.preallocate = false;
-    if (dc_volume_unpack_begin(lock, err) != 0 || run_engine(r, err) != 0) {
-        tree_blame_storage(lock, err);
-        dc_volume_blame_size(lock, r->capacity, err);
+    if (dc_work_folder_begin(&r->work, false, err) != 0 || run_engine(r, err) != 0) {
+        tree_blame_storage(r->work.volume, err);
+        dc_volume_blame_size(r->work.volume, r->capacity, err);
         return -1;
     }
-    if (!r->archive && allocate_image(r, err) != 0)
+    if (!r->archive && allocate_image(r, r->work.path, err) != 0)
         return -1;
     if (r->exact && geteuid() != 0)
         note_lost_owners(r);
-    return dc_volume_unpack_end(lock, err);
+    return dc_work_folder_end(&r->work, err);
 }
 
 static int run_files(void *arg, const struct dc_fill_spec *spec, struct dc_err *err)
@@ -483,20 +494,19 @@ static int run_files(void *arg, const struct dc_fill_spec *spec, struct dc_err *
     int rc = run_engine(r, err);
     r->spec = all;
     if (rc != 0)
-        dc_volume_blame_size(r->volume, r->capacity, err);
+        dc_volume_blame_size(r->work.volume, r->capacity, err);
     return rc;
 }
 
-static int fill_files(struct fill_run *r, int lock, struct dc_err *err)
+static int fill_files(struct fill_run *r, struct dc_err *err)
 {
     const struct dc_files_run run = {r->agent, r->job, r->files, &r->folders, {run_files, r}};
 
-    r->volume = lock;
-    return dc_run_files(&run, r->spec, lock, err);
+    return dc_run_files(&run, r->spec, &r->work, err);
 }
 
 /* All that is below a directory, by way of an archive. */
-static int copy_tree(struct fill_run *r, int lock, struct dc_err *err)
+static int copy_tree(struct fill_run *r, struct dc_err *err)
 {
     struct dc_tree_stream *pack = NULL;
     struct dc_err own = {0};
@@ -508,7 +518,7 @@ static int copy_tree(struct fill_run *r, int lock, struct dc_err *err)
                                              .fd = dc_tree_stream_fd(pack),
                                              .compression = "none"};
     r->spec.device_nodes = r->spec.outside_links = true;
-    int rc = fill_tree(r, lock, err);
+    int rc = fill_tree(r, err);
     if (dc_tree_stream_end(pack, &own) == 0)
         return rc;
     *err = own; /* why the archive was cut */
@@ -516,30 +526,56 @@ static int copy_tree(struct fill_run *r, int lock, struct dc_err *err)
 }
 
 /* The same from another node, where it is made into an archive. */
-static int copy_remote_tree(struct fill_run *r, int lock, struct dc_err *err)
+static int copy_remote_tree(struct fill_run *r, struct dc_err *err)
 {
     r->spec.source.compression = "none";
     r->spec.device_nodes = r->spec.outside_links = true;
-    return fill_tree(r, lock, err);
+    return fill_tree(r, err);
 }
 
 /* --- With what an earlier try has left, or without --- */
 
+static int fill_file_system(struct fill_run *r, bool resume, struct dc_err *err)
+{
+    if (r->files)
+        return fill_files(r, err);
+    if (r->tree)
+        return copy_tree(r, err);
+    if (r->remote_tree)
+        return copy_remote_tree(r, err);
+    return r->archive ? fill_tree(r, err) : fill_file(r, resume, err);
+}
+
+/* Storage that others share must not keep the remains of a fill. Another upload may follow. */
+static void discard_if_final(struct fill_run *r, const struct dc_err *why)
+{
+    const struct dc_field fields[] = {{"fill", r->job->record.fill_id}, {NULL, NULL}};
+    const enum dc_remedy remedy = dc_err_remedy(why);
+    struct dc_err err = {0};
+
+    if (remedy == DC_REMEDY_RETRY || dc_err_is_full(why) ||
+        (r->upload && remedy != DC_REMEDY_STORAGE))
+        return;
+    if (dc_work_folder_discard(&r->work, &err) != 0)
+        dc_log_err(DC_LOG_WARN, "node", "ignoring what a failed fill has left", &err, fields);
+}
+
 static int fill_volume(struct fill_run *r, bool resume, struct dc_err *err)
 {
-    dc_autoclose int lock = -1;
+    const struct dc_journal_record *rec = &r->job->record;
 
     if (r->block)
         return fill_block(r, err);
-    if (dc_volume_lock(r->job->record.paths.target, &lock, err) != 0)
-        return -1;
-    if (r->files)
-        return fill_files(r, lock, err);
-    if (r->tree)
-        return copy_tree(r, lock, err);
-    if (r->remote_tree)
-        return copy_remote_tree(r, lock, err);
-    return r->archive ? fill_tree(r, lock, err) : fill_file(r, resume, err);
+    r->work = DC_NO_WORK_FOLDER;
+    r->work.content = r->files                                  ? DC_WORK_FILES
+                      : r->archive || r->tree || r->remote_tree ? DC_WORK_ARCHIVE
+                                                                : DC_WORK_DISK;
+    if (dc_work_folder_open(&r->work, rec->paths.target, r->agent->state_dir, rec->fill_id,
+                            err) == 0 &&
+        fill_file_system(r, resume, err) != 0)
+        discard_if_final(r, err);
+    dc_work_folder_close(&r->work);
+    return err->kind == DC_OK ? 0 : -1;
 }
 
 /*
@@ -739,6 +775,9 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
 
     if (!journal)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of the fill's journal");
+    /* A volume that is copied may hold more than its size, by compression or for want of a quota. */
+    if (req->source.kind != DC_SOURCE_VOLUME && req->source.kind != DC_SOURCE_REMOTE)
+        r.spec.volume_bytes = DC_MAX(r.capacity, msg->volume->provisioned_bytes);
     if (r.exact && !req->source.compression)
         r.spec.format = r.exact->format;
     if (agent->local && msg->checkpoint[0] && req->source.kind != DC_SOURCE_INLET)

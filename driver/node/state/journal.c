@@ -298,7 +298,7 @@ char *dc_progress_path(const char *dir, const char *fill_id)
 
 /* The progress goes last: the others speak of it. */
 static const char *const progress_suffixes[] = {DC_UPLOAD_SUFFIX, DC_FILLED_SUFFIX,
-                                                DC_PROGRESS_SUFFIX};
+                                                DC_NAMES_SUFFIX, DC_PROGRESS_SUFFIX};
 
 int dc_progress_remove(const char *dir, const char *fill_id, struct dc_err *err)
 {

@@ -86,6 +86,8 @@ void dc_progress_forget(const char *dir, const char *fill_id);
 #define DC_UPLOAD_SUFFIX ".upload"
 /* The same of a fill of files: node/fill/filled_record.h. */
 #define DC_FILLED_SUFFIX ".filled"
+/* The names that a fill has put into its volume: node/fill/work_folder.h. */
+#define DC_NAMES_SUFFIX ".names"
 
 #define DC_PROGRESS_DAYS 7u
 /*

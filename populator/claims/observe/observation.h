@@ -83,7 +83,7 @@ struct dc_observation {
     } cache;
     /* Texts that `observed` borrows. */
     char drivers[256], refusal[512], user[320], why[512], made_from[DC_UID_SIZE], secret[256],
-        classless[320];
+        shared[256], classless[320];
 };
 
 /* The spec of the source to work with: as the hidden claim has noted it, if there is one. NULL: none. */

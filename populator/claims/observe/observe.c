@@ -19,7 +19,9 @@
 #include "observe/cache.h"
 #include "observe/clone.h"
 #include "observe/fillers.h"
+#include "plan/known_drivers.h"
 #include "runtime/claim_data.h"
+#include "runtime/private_storage.h"
 
 static const char *get_annotation(const json_t *object, const char *key)
 {
@@ -100,7 +102,9 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .csi = driver != NULL,
         .provisioner = provisioner,
         .secret = s->secret,
+        .shared = s->shared,
     };
+    (void)dc_class_shares_storage(class, s->shared, sizeof s->shared);
     (void)dc_class_names_claim(class, s->secret, sizeof s->secret);
     ret->listed = dc_is_listed(s->observer->agents, provisioner);
     ret->direct = ret->listed || (!e->by_pod && dc_is_direct(s->observer, view, provisioner,
@@ -192,6 +196,17 @@ static bool is_filled_for(const json_t *volume, const json_t *claim)
             (source && dc_json_text_is(claim, "spec.dataSourceRef.name", source + 1)));
 }
 
+/* By the volume's own class: the claim may be gone. */
+static bool is_private(struct dc_view *view, const json_t *volume)
+{
+    const json_t *class = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL,
+                                      dc_json_text_or_empty(volume, "spec.storageClassName"));
+
+    return dc_volume_is_private(
+        volume, class,
+        dc_driver_isolates_volumes(dc_json_text_or_empty(volume, "spec.csi.driver")));
+}
+
 /* Whether somebody else has attached it is asked when it is about to change hands. */
 static void observe_volume(struct dc_view *view, const char *ns, const struct dc_observation *s,
                            struct dc_obs_volume *ret)
@@ -205,6 +220,7 @@ static void observe_volume(struct dc_view *view, const char *ns, const struct dc
         .deleting = dc_json_is_deleting(v),
         .provisioned = dc_json_annotation(v, DC_NOTE_PROVISIONED_BY) != NULL,
         .retain = dc_json_text_is(v, "spec.persistentVolumeReclaimPolicy", "Retain"),
+        .is_private = v && is_private(view, v),
         .foreign = dc_volume_is_foreign(v, s->hidden),
         .returned = dc_volume_is_returned(v, ns, &of),
         .attached = asked && dc_attached_to(view, dc_json_text_or_empty(v, "metadata.name")),

@@ -10,6 +10,7 @@
  *              context, which our VolumeAttachment has as kubelet's would
  *   no pods    it looks for no pod that uses the volume, and needs nothing of one
  *   the end    after unpublish, unstage and detach the volume can be staged again, here or elsewhere
+ *   its own    no class can make two volumes one place: runtime/private_storage.h
  *
  * Not in it, so that worker pods fill their volumes:
  *
@@ -92,6 +93,12 @@ static const struct driver *find_driver(const char *driver)
 bool dc_driver_is_known(const char *driver)
 {
     return find_driver(driver);
+}
+
+bool dc_driver_isolates_volumes(const char *driver)
+{
+    return find_driver(driver) || strcmp(driver, "driver.longhorn.io") == 0 ||
+           strcmp(driver, "csi.decant.dev") == 0;
 }
 
 bool dc_driver_stages_devices(const char *driver)

@@ -41,6 +41,7 @@ struct dc_obs_class {
     bool direct;  /* the agents may call this driver, and fill; else worker pods do */
     bool listed;  /* ... because somebody has said so, and so they do in any case */
     const char *provisioner, *secret; /* secret: names one by the claim, "KEY: VALUE"; "" */
+    const char *shared;               /* what makes its volumes one place, "KEY: VALUE"; "" */
 };
 
 /* The hidden claim. What we wrote on it is truth: users have no rights there. */
@@ -89,6 +90,7 @@ struct dc_obs_volume {
     bool exists, deleting;
     bool provisioned; /* made by a provisioner, which may delete it */
     bool retain;      /* reclaim policy */
+    bool is_private;  /* it is proven that no other volume has its storage */
     bool foreign;     /* The hidden claim's, but not made for it: it was there before */
     bool returned;    /* ... and is not the hidden claim's any more */
     bool attached;    /* a VolumeAttachment that is not ours names it */

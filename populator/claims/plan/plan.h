@@ -47,6 +47,7 @@
     X(DELETE_WORKER, "delete the pod that fills the volume, and one that exports for it")     \
     X(DETACH, "delete our VolumeAttachment of the volume")                                    \
     X(RECLAIM_DELETE, "the volume's reclaim policy to Delete: it dies with the hidden claim") \
+    X(RECLAIM_RETAIN, "the volume's reclaim policy to Retain: it holds data of others")       \
     X(DELETE_HIDDEN_CLAIM, "delete the hidden claim")                                         \
     X(RELEASE_HIDDEN_CLAIM, "our finalizer off the hidden claim")                             \
     X(DELETE_COPY_SOURCE,                                                                     \

@@ -12,6 +12,8 @@
 #define STUCK_MS 30000u
 /* How long a claim that is deleted, and so its namespace, waits for a node or a driver. */
 #define HOLD_MS 120000u
+/* If so many new volumes in a row are not empty, the next one will not be either. */
+#define VOLUMES_TRIED 3
 
 bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a)
 {
@@ -113,6 +115,35 @@ static bool stop_using_volume(const struct dc_observed *o, struct dc_action *a)
     return plan_end_export(o, a) || plan_detach(o, a);
 }
 
+bool plan_may_have_filled(const struct dc_observed *o)
+{
+    /* A pod that was deleted while no controller ran is replaced within its generation. */
+    return (o->hidden.generation > 1 || o->hidden.worker) && o->hidden.attempt < VOLUMES_TRIED;
+}
+
+/* An agent has found content, and nothing proves that an earlier try of ours has left it. */
+static bool holds_data_of_others(const struct dc_observed *o)
+{
+    const char *not_empty = dc_err_reason(DC_NOT_EMPTY);
+
+    if (plan_set(o->class.shared) || plan_same(o->hidden.failed_reason, not_empty))
+        return true;
+    return o->fill.state == DC_FILL_FAILED && plan_same(o->fill.reason, not_empty) &&
+           !(o->volume.is_private && plan_may_have_filled(o));
+}
+
+/* A volume that nobody has had goes, if it is private; and one with the data of others stays. */
+static bool settle_policy(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_volume *v = &o->volume;
+
+    if (!names_hidden_claim(o) || !v->provisioned)
+        return false;
+    if (holds_data_of_others(o))
+        return !v->retain && plan_do(a, DC_ACT_RECLAIM_RETAIN);
+    return v->retain && v->is_private && plan_do(a, DC_ACT_RECLAIM_DELETE);
+}
+
 bool plan_discard(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -124,8 +155,8 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (names_hidden_claim(o) && o->volume.foreign)
         return plan_do(a, DC_ACT_RETURN_VOLUME);
-    if (names_hidden_claim(o) && o->volume.provisioned && o->volume.retain)
-        return plan_do(a, DC_ACT_RECLAIM_DELETE);
+    if (settle_policy(o, a))
+        return true;
     if (!p->deleting) {
         a->discards = true;
         return plan_do(a, DC_ACT_DELETE_HIDDEN_CLAIM);

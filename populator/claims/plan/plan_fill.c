@@ -264,6 +264,11 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
     }
     if (f->changed)
         return source_changed(o, a);
+    if (plan_same(f->reason, dc_err_reason(DC_NOT_EMPTY)) && plan_may_have_filled(o)) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, f->reason,
+                    "starting over with another volume: %s", f->message);
+        return plan_discard(o, a);
+    }
     if (!dc_plan_passes(f->reason, f->retryable)) {
         plan_report_remedy(o, f->reason, f->message, f->cause, a);
         return plan_do(a, DC_ACT_RECORD_FAILED);

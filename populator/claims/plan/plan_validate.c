@@ -70,6 +70,15 @@ static bool wrong_class(const struct dc_observed *o, struct dc_action *a)
             o->claim.class_name, c->provisioner);
         return plan_do(a, DC_ACT_REST);
     }
+    if (plan_set(c->shared)) {
+        plan_report(
+            a, DC_PHASE_Failed, DC_EVENT_WARNING, "SharedStorage",
+            "storage class %s would put the filled volumes of all namespaces into one place "
+            "(%.200s), where they would overwrite and delete each other's data. Recreate the "
+            "claim with a class that has the name of the volume or the claim in that path",
+            o->claim.class_name, c->shared);
+        return plan_do(a, DC_ACT_REST);
+    }
     if (plan_set(c->secret)) {
         plan_report(
             a, DC_PHASE_Failed, DC_EVENT_WARNING, "SecretOfClaim",

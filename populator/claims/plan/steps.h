@@ -52,6 +52,11 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a);
 
 /* The same for a reason that is no failure, so that the next hidden claim need not wait. */
 bool plan_start_over(const struct dc_observed *o, struct dc_action *a);
+/*
+ * Whether content in the volume may be the work of an earlier try, whose record has gone with
+ * its pod or node. An agent cannot tell that from the data of others; another volume does.
+ */
+bool plan_may_have_filled(const struct dc_observed *o);
 
 /*
  * The agents cannot have the volume, and nobody has listed its driver: make another hidden claim, for a pod. False: they can, or the

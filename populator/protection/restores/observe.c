@@ -9,6 +9,7 @@
 #include "kube/patch.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
+#include "runtime/private_storage.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
 
@@ -181,7 +182,9 @@ static void observe_pv(const struct dc_wr_observation *s, const struct dc_wr_obj
         named && !(taken && dc_json_text_is(x->pv, "status.phase", "Released"));
     ret->volume.settled =
         dc_json_text_is(x->pv, POLICY, dc_json_text_or_empty(x->volume, "reclaimPolicy"));
-    ret->volume.disposable = is_filled(s, x->volume, x->pv) && !(named && taken);
+    ret->volume.disposable = is_filled(s, x->volume, x->pv) && !(named && taken) &&
+                             (dc_volume_is_private(x->pv, NULL, false) ||
+                              dc_json_text_is(x->volume, "reclaimPolicy", "Delete"));
     ret->volume.dropped = taken && dc_json_text_is(x->pv, POLICY, "Delete");
 }
 

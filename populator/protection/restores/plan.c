@@ -56,7 +56,7 @@ static bool is_given_up(const struct dc_wr_observed *o)
     return o->phase == DC_WR_FAILED || (o->deleting && !o->replacing);
 }
 
-/* The reclaim policy was changed to keep it. What no claim has used goes, whatever its class says. */
+/* The reclaim policy was changed to keep it. What no claim has used goes, if it is private. */
 static enum dc_wr_step return_volume(const struct dc_wr_volume *v)
 {
     if (!v->noted || !v->volume.exists)

@@ -1,0 +1,371 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/fill/work_folder.c - look -> make the folder -> ... -> look -> record -> move up -> remove it.
+ *
+ * The record is RECORD_HEAD and then each name, all ended by a NUL.
+ */
+#include "node/fill/work_folder.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+
+#include "archive/attribute.h"
+#include "archive/confined_tree.h"
+#include "archive/entry_path.h"
+#include "base/buf.h"
+#include "base/digest.h"
+#include "base/file_system.h"
+#include "base/files.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "node/state/journal.h"
+#include "node/volume.h"
+
+#define RECORD_HEAD "decant-names 1"
+/* Of version 0.2.0: a hole, whose size tells it from a user's file. */
+#define OLD_MARK       ".decant-unpacking"
+#define OLD_MARK_BYTES 0xdeca
+
+static int fail_in_volume(const char *doing, const char *name, struct dc_err *err)
+{
+    const int sys = errno;
+    char show[ENTRY_PATH_SHOW];
+
+    return dc_fail(err, tree_kind(sys), sys, "cannot %s \"%s\" in the volume", doing,
+                   entry_path_show(name, show));
+}
+
+static bool has_name(int dir, const char *name)
+{
+    struct stat st;
+
+    return fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT;
+}
+
+/* --- Looking --- */
+
+/* What file systems and file servers keep in an empty volume, as patterns. */
+static const char *const of_storage[] = {
+    "lost+found", "aquota.user", "aquota.group", ".snapshot", ".snapshots", "~snapshot",
+    "#snapshot", ".snap", ".zfs", ".ckpt", ".etc", ".trashcan", ".vast_trash", "#recycle",
+    "@Recycle", "@Recently-Snapshot", "@eaDir", "$RECYCLE.BIN", "System Volume Information",
+    /* Files that were deleted while they were open. */
+    ".nfs[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*", ".fuse_hidden*"};
+
+static int refuse_name(const char *name, struct dc_err *err)
+{
+    char show[ENTRY_PATH_SHOW];
+
+    return dc_fail(
+        err, DC_NOT_EMPTY, 0,
+        "the new volume is not empty: it has \"%s\", which this fill has no record of and "
+        "leaves alone. Its storage may be shared with other volumes, or was used before",
+        entry_path_show(name, show));
+}
+
+struct look {
+    const char *folder, *file; /* file NULL: none is ours */
+    const char *const *more;   /* NULL-terminated; NULL: none */
+};
+
+static int check_name(void *arg, const char *name, struct dc_err *err)
+{
+    const struct look *l = arg;
+    bool is_known = strcmp(name, l->folder) == 0 || (l->file && strcmp(name, l->file) == 0);
+
+    for (size_t i = 0; !is_known && l->more && l->more[i]; i++)
+        is_known = strcmp(name, l->more[i]) == 0;
+    for (size_t i = 0; !is_known && i < DC_LEN(of_storage); i++)
+        is_known = fnmatch(of_storage[i], name, 0) == 0;
+    return is_known ? 0 : refuse_name(name, err);
+}
+
+static int check_empty(const struct dc_work_folder *w, bool has_begun, struct dc_err *err)
+{
+    struct look look = {.folder = w->name,
+                        .file = has_begun && w->content == DC_WORK_DISK ? DC_IMAGE_NAME : NULL};
+
+    return dc_dir_each(w->volume, check_name, &look, err);
+}
+
+/* --- Moving --- */
+
+/* NFS and some of FUSE lack RENAME_NOREPLACE. -1: errno. */
+static int rename_to_free(int from, int to, const char *name)
+{
+    const int rc = renameat2(from, name, to, name, RENAME_NOREPLACE);
+
+    if (rc == 0 || errno != EINVAL)
+        return rc;
+    if (!has_name(to, name))
+        return renameat(from, name, to, name);
+    errno = EEXIST;
+    return -1;
+}
+
+/* Whoever is not root can move a directory only while it may write to it: rename(2). */
+static int move_name(int from, int to, const char *name)
+{
+    const int rc = rename_to_free(from, to, name);
+    struct stat st;
+
+    if (rc == 0 || errno != EACCES || fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+        fchmodat(from, name, (st.st_mode & 07777) | S_IWUSR, AT_SYMLINK_NOFOLLOW) != 0 ||
+        rename_to_free(from, to, name) != 0)
+        return rc;
+    return fchmodat(to, name, st.st_mode & 07777, AT_SYMLINK_NOFOLLOW);
+}
+
+static int move_up(const struct dc_work_folder *w, const char *name, struct dc_err *err)
+{
+    /* That of the source takes the place of the empty one that mkfs has made. */
+    if (strcmp(name, "lost+found") == 0)
+        (void)unlinkat(w->volume, name, AT_REMOVEDIR);
+    if (move_name(w->fd, w->volume, name) == 0)
+        return 0;
+    return errno == EEXIST ? refuse_name(name, err) : fail_in_volume("move", name, err);
+}
+
+/* A name that the folder still has was never moved up: what has it there is not ours. */
+static int move_back(const struct dc_work_folder *w, const char *name, struct dc_err *err)
+{
+    if (move_name(w->volume, w->fd, name) == 0 || errno == ENOENT || errno == EEXIST)
+        return 0;
+    return fail_in_volume("take back", name, err);
+}
+
+/* --- The record --- */
+
+static void close_stream_at(FILE **f)
+{
+    if (*f)
+        (void)fclose(*f);
+}
+
+static int add_name(void *record, const char *name, struct dc_err *err)
+{
+    if (fwrite(name, strlen(name) + 1, 1, record) != 1)
+        return dc_fail(err, dc_file_kind(errno), errno, "cannot write to the state directory");
+    return 0;
+}
+
+static int write_record(const struct dc_work_folder *w, struct dc_err *err)
+{
+    DC_AUTO(close_stream_at) FILE *f = fopen(w->record, "we");
+
+    if (f && (add_name(f, RECORD_HEAD, err) != 0 || dc_dir_each(w->fd, add_name, f, err) != 0))
+        return -1;
+    if (!f || fflush(f) != 0 || fsync(fileno(f)) != 0)
+        return dc_fail(err, dc_file_kind(errno), errno, "cannot write %s", w->record);
+    return 0;
+}
+
+/* A name without its NUL was cut by a crash, before anything was moved. */
+static int move_recorded(const struct dc_work_folder *w,
+                         int (*move)(const struct dc_work_folder *w, const char *name,
+                                     struct dc_err *err),
+                         struct dc_err *err)
+{
+    DC_AUTO(close_stream_at) FILE *f = fopen(w->record, "re");
+    dc_autofree char *name = NULL;
+    size_t room = 0;
+    const bool is_known =
+        f && getdelim(&name, &room, '\0', f) > 0 && strcmp(name, RECORD_HEAD) == 0;
+
+    while (is_known && getdelim(&name, &room, '\0', f) > 0 && !feof(f)) {
+        if (move(w, name, err) != 0)
+            return -1;
+    }
+    if (!f || ferror(f))
+        return dc_fail(err, DC_DEVICE, errno, "cannot read %s", w->record);
+    return 0;
+}
+
+static int take_back(const struct dc_work_folder *w, struct dc_err *err)
+{
+    if (!has_name(AT_FDCWD, w->record))
+        return 0;
+    if (move_recorded(w, move_back, err) != 0 || dc_dir_sync(w->volume, err) != 0)
+        return -1;
+    return unlink(w->record) == 0
+               ? 0
+               : dc_fail(err, DC_DEVICE, errno, "cannot remove %s", w->record);
+}
+
+/* --- The top directory of an archive --- */
+
+/* The top of a share, or of the volume of a pod that is not root, is somebody else's. */
+static bool has_failed(int rc)
+{
+    return rc != 0 && !tree_refuses_owner(errno);
+}
+
+/* Owner, access lists and attributes; st is of `from`. */
+static int copy_ownership(int from, const struct stat *st, int to, struct dc_err *err)
+{
+    dc_autofree char *names = malloc(XATTR_LIST_MAX), *value = malloc(XATTR_SIZE_MAX);
+
+    if (!names || !value)
+        return dc_fail(err, DC_NO_MEMORY, 0, "attributes of the volume");
+    const ssize_t len = flistxattr(from, names, XATTR_LIST_MAX);
+    if (has_failed(len < 0) || has_failed(fchown(to, st->st_uid, st->st_gid)))
+        return fail_in_volume("set the owner of", ".", err);
+    (void)fremovexattr(to, ACL_ACCESS); /* a new folder inherits one; mostly there is none */
+    for (const char *name = names; name - names < len; name += strlen(name) + 1) {
+        const enum attribute_kind kind = attribute_kind_of(name);
+
+        if (kind == ATTRIBUTE_IMPLIED || kind == ATTRIBUTE_OTHER)
+            continue;
+        const ssize_t size = fgetxattr(from, name, value, XATTR_SIZE_MAX);
+        if (has_failed(size < 0 ? -1 : fsetxattr(to, name, value, (size_t)size, 0)))
+            return fail_in_volume("set the attribute", name, err);
+    }
+    return 0;
+}
+
+static int copy_mode_and_time(const struct stat *st, int to, struct dc_err *err)
+{
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, st->st_mtim};
+
+    if (has_failed(fchmod(to, st->st_mode & 07777)) || has_failed(futimens(to, times)))
+        return fail_in_volume("set the permissions of", ".", err);
+    return 0;
+}
+
+/* The top gets all back in the end: an archive without the entry "." leaves it as it was. */
+static int imitate_top(const struct dc_work_folder *w, struct dc_err *err)
+{
+    struct stat top;
+
+    if (fstat(w->volume, &top) != 0)
+        return fail_in_volume("look at", ".", err);
+    return copy_ownership(w->volume, &top, w->fd, err) == 0
+               ? copy_mode_and_time(&top, w->fd, err)
+               : -1;
+}
+
+/* --- The folder --- */
+
+int dc_work_folder_open(struct dc_work_folder *w, const char *dir, const char *state_dir,
+                        const char *fill_id, struct dc_err *err)
+{
+    char hash[DC_SHA256_HEX];
+
+    if (dc_sha256_hex(fill_id, strlen(fill_id), hash, err) != 0)
+        return -1;
+    (void)snprintf(w->name, sizeof w->name, ".decant-fill-%.16s", hash);
+    w->path = dc_asprintf("%s/%s", dir, w->name);
+    w->record = dc_asprintf("%s/%s" DC_NAMES_SUFFIX, state_dir, fill_id);
+    if (!w->path || !w->record)
+        return dc_fail(err, DC_NO_MEMORY, 0, "path in the volume");
+    return dc_volume_lock(dir, &w->volume, err);
+}
+
+void dc_work_folder_close(struct dc_work_folder *w)
+{
+    dc_fd_close(&w->fd);
+    dc_fd_close(&w->volume);
+    free(dc_steal(w->path));
+    free(dc_steal(w->record));
+}
+
+bool dc_work_folder_exists(const struct dc_work_folder *w)
+{
+    return has_name(w->volume, w->name);
+}
+
+static int make_folder(struct dc_work_folder *w, struct dc_err *err)
+{
+    dc_fd_close(&w->fd);
+    if (mkdirat(w->volume, w->name, 0700) == 0 || errno == EEXIST)
+        w->fd = openat(w->volume, w->name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    return w->fd >= 0 ? dc_dir_sync(w->volume, err) : fail_in_volume("make", w->name, err);
+}
+
+static int remove_folder(struct dc_work_folder *w, struct dc_err *err)
+{
+    dc_fd_close(&w->fd); /* SMB removes nothing that is open */
+    return unlinkat(w->volume, w->name, AT_REMOVEDIR) == 0
+               ? 0
+               : fail_in_volume("remove", w->name, err);
+}
+
+int dc_work_folder_adopt(struct dc_work_folder *w, const char *const *names, struct dc_err *err)
+{
+    struct stat mark;
+
+    if (fstatat(w->volume, OLD_MARK, &mark, AT_SYMLINK_NOFOLLOW) != 0 ||
+        !S_ISREG(mark.st_mode) || mark.st_size != OLD_MARK_BYTES)
+        return 0;
+    if (dc_dir_each(w->volume, check_name, &(struct look){w->name, OLD_MARK, names}, err) !=
+            0 ||
+        make_folder(w, err) != 0)
+        return -1;
+    for (; *names; names++) {
+        if (move_back(w, *names, err) != 0)
+            return -1;
+    }
+    return unlinkat(w->volume, OLD_MARK, 0) == 0 ? 0 : fail_in_volume("remove", OLD_MARK, err);
+}
+
+int dc_work_folder_begin(struct dc_work_folder *w, bool resumes, struct dc_err *err)
+{
+    const bool has_begun = resumes || dc_work_folder_exists(w) || has_name(AT_FDCWD, w->record);
+
+    if ((!has_begun && check_empty(w, false, err) != 0) || make_folder(w, err) != 0 ||
+        take_back(w, err) != 0)
+        return -1;
+    /* Of two fills that have both found one directory empty, the later one sees the other here. */
+    if (check_empty(w, has_begun, err) != 0) {
+        if (!has_begun) /* the folder would say that a disk.img is ours */
+            (void)remove_folder(w, &(struct dc_err){0});
+        return -1;
+    }
+    if (w->content != DC_WORK_ARCHIVE)
+        return 0;
+    return imitate_top(w, err) == 0 ? tree_clear(w->fd, NULL, err) : -1;
+}
+
+/* SMB cannot flush a directory. With a file, a server's journal flushes the moves before it. */
+static int flush_moves(const struct dc_work_folder *w, struct dc_err *err)
+{
+    if (w->content == DC_WORK_DISK || dc_fs_has(w->fd, DC_FS_SYNCS))
+        return 0;
+    if (dc_file_write(w->fd, w->name, "\n", err) != 0)
+        return -1;
+    return unlinkat(w->fd, w->name, 0) == 0 ? 0 : fail_in_volume("remove", w->name, err);
+}
+
+int dc_work_folder_end(struct dc_work_folder *w, struct dc_err *err)
+{
+    const bool gives_top = w->content == DC_WORK_ARCHIVE;
+    struct stat top;
+
+    if (fstat(w->fd, &top) != 0 || has_failed(fchmod(w->fd, (top.st_mode & 07777) | S_IRWXU)))
+        return fail_in_volume("enter", w->name, err);
+    if (check_empty(w, true, err) != 0 || write_record(w, err) != 0 ||
+        move_recorded(w, move_up, err) != 0 || flush_moves(w, err) != 0)
+        return -1;
+    if ((gives_top && copy_ownership(w->fd, &top, w->volume, err) != 0) ||
+        remove_folder(w, err) != 0 ||
+        (gives_top && copy_mode_and_time(&top, w->volume, err) != 0))
+        return -1;
+    return dc_dir_sync(w->volume, err);
+}
+
+int dc_work_folder_discard(struct dc_work_folder *w, struct dc_err *err)
+{
+    if (w->fd < 0)
+        return 0;
+    if (w->content == DC_WORK_DISK && unlinkat(w->volume, DC_IMAGE_NAME, 0) != 0 &&
+        errno != ENOENT)
+        return fail_in_volume("remove", DC_IMAGE_NAME, err);
+    if (take_back(w, err) != 0 || tree_clear(w->fd, NULL, err) != 0)
+        return -1;
+    return remove_folder(w, err);
+}
