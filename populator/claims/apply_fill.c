@@ -498,6 +498,16 @@ static void fail_export(struct dc_action_run *run, struct dc_err *err)
     fail_call(run, err);
 }
 
+/* An earlier controller has ended the lending, so only the fill's agent knows the outcome. */
+static bool is_lending_over(const struct dc_agent_answer *answer)
+{
+    const Decant__V1alpha1__FillStatus *status = (const void *)answer->reply;
+
+    if (!status)
+        return answer->err.kind == DC_FENCED;
+    return status->error && strcmp(status->error->reason, dc_err_reason(DC_CANCELLED)) == 0;
+}
+
 static void copy_from_elsewhere(struct dc_action_run *run)
 {
     const struct dc_agent_answer *answer =
@@ -512,6 +522,10 @@ static void copy_from_elsewhere(struct dc_action_run *run)
             fail_export(run, &err);
     } else if (!answer) {
         dc_run_read_authority(run);
+    } else if (is_lending_over(answer)) {
+        dc_err_clear(&err);
+        if (start_remote_fill(run, &err) != 0)
+            fail_call(run, &err);
     } else if (!status) {
         fail_export(run, &err);
     } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED && status->error) {
