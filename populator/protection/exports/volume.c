@@ -183,6 +183,9 @@ bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memorie
         free(memories->all);
         *memories = (struct dc_ex_memories){.all = calloc(n, sizeof *memories->all)};
         memories->n = memories->all ? (unsigned)n : 0;
+        /* A pod may have written the claim, and gone, while no controller watched the push. */
+        if (memories->all && dc_ex_is_of_claim(export) && dc_ex_destination(export))
+            memories->all[0].used = dc_json_int(dc_ex_server(export, 0), "generation");
     }
     *ret = (struct dc_ex_export){.view = v,
                                  .object = export,
