@@ -395,8 +395,11 @@ static void claim_has_the_name_of_an_image(void)
         guard_object(sim_create_filled_claim(NS, "os-000000000000", "theirs"));
 
     ask_for_zeros(cron);
-    sim_within(PROMPTLY, has_condition(cron, "UpToDate", "False/Outdated",
-                                       "claim os-000000000000 exists and has no label"));
+    /* With a cache that lags, it is the DataVolume that finds the claim. */
+    sim_within(PROMPTLY,
+               has_condition(cron, "UpToDate", "False/Outdated",
+                             "claim os-000000000000 exists and has no label") ||
+                   (!sim_is_calm() && sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(claim))));
     sim_settle();
     assert_null(dc_json_at(sim_latest(claim), "metadata.ownerReferences"));
     assert_true(holds_content(get_image(), "v1"));

@@ -54,6 +54,9 @@ static bool is_adoptable(struct dc_view *v, const json_t *dv, const json_t *clai
         return true;
     if (has_note(claim, DC_DV_NOTE_CREATED_FOR, dc_uid(dv)))
         return false;
+    /* A DataImportCron looks for a user's claim of the name first, but its cache may lag. */
+    if (dc_json_label(dv, DC_DS_LABEL_CRON) && !dc_json_label(claim, DC_DS_LABEL_CRON))
+        return false;
     return allowed ? strcmp(allowed, "true") == 0
                    : has_feature_gate(v, "DataVolumeClaimAdoption");
 }
