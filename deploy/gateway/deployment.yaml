@@ -42,7 +42,7 @@ spec:
           matchLabelKeys: [pod-template-hash]
       containers:
         - name: decant-gateway
-          image: registry.decant.dev/decant-gateway:0.2.0
+          image: registry.decant.dev/decant-gateway:0.3.0
           command: [decant-gateway]
           args:
             - --listen=0.0.0.0:8443

@@ -37,7 +37,7 @@ spec:
       terminationGracePeriodSeconds: 60
       containers:
         - name: decant-node
-          image: registry.decant.dev/decant-node:0.2.0
+          image: registry.decant.dev/decant-node:0.3.0
           command: [decant-node]
           args:
             - --node-name=$(NODE_NAME)
@@ -79,7 +79,7 @@ spec:
             failureThreshold: 6
           resources:
             requests: {cpu: 50m, memory: 96Mi}
-            # A fill needs at most 64 MiB; several run at once.
+            # Fills wait for their part of this limit, so it decides how many run at once.
             limits: {memory: 1Gi}
           securityContext:
             # Opens block devices of the node, with io_uring.
