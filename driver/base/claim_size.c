@@ -107,7 +107,10 @@ bool dc_claim_fit_disk(json_t *claim, int64_t disk)
     return dc_json_put(requests, "storage", json_sprintf("%lld", (long long)disk));
 }
 
-/* mke2fs makes an inode for each 16 KiB. That also covers the last block of each file, and the block of a folder. */
+/*
+ * mke2fs makes an inode for each 16 KiB. That also covers the last block of each file, and the
+ * block of a folder.
+ */
 uint64_t dc_claim_room_for_files(uint64_t bytes, uint64_t files)
 {
     uint64_t more = 0;

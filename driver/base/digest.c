@@ -366,7 +366,8 @@ static int digits_check(const struct algorithm *a, const char *hex, size_t len,
                        "the checksum has several lines; keep that of the file");
     if (!a)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "checksum \"%.160s\" has no algorithm, and none has %zu digits; write "
+                       "checksum \"%.160s\" names no algorithm, and no known algorithm has %zu "
+                       "digits; write "
                        "it as ALGORITHM:HEX, for example sha256:9f86d0…",
                        hex, len);
     if (len != a->bytes * 2)

@@ -14,6 +14,8 @@ enum dc_fs_trait {
     DC_FS_MANDATORY_LOCKS = 1 << 2,
     /* Only the user who has mounted it may use it, also with a descriptor. */
     DC_FS_ONE_USER = 1 << 3,
+    /* fallocate(2) succeeds, and the server may still keep a hole. */
+    DC_FS_FEIGNS_SPACE = 1 << 4,
 };
 
 /* A file system that is not known has no trait, and so gets the most careful treatment. */

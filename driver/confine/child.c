@@ -15,6 +15,7 @@
 #include <time.h>
 
 #include "archive/confined_tree.h"
+#include "base/memory.h"
 #include "base/num.h"
 #include "base/startup.h"
 #include "confine/child_broker.h"
@@ -32,6 +33,7 @@ enum { ALIVE_MS = 1000 };
 struct child_job {
     struct confine_job job;
     unsigned number;
+    struct dc_memory_account memory;
     struct dc_fill *fill; /* NULL: none runs */
     char version[DC_SOURCE_VERSION_SIZE];
 };
@@ -46,6 +48,17 @@ struct child {
 
 /* --- Jobs --- */
 
+static bool ask_for_memory(struct dc_memory_account *account, uint64_t bytes)
+{
+    const struct child_job *j = dc_container_of(account, struct child_job, memory);
+    const struct confine_message m = {
+        .type = CONFINE_COVER_MEMORY, .job = j->number, .range.len = bytes};
+    struct confine_answer answer;
+
+    (void)confine_ask_parent(&m, &answer);
+    return answer.yes;
+}
+
 static void read_job(int fd, unsigned number, struct child_job *ret)
 {
     struct dc_err err = {0};
@@ -58,6 +71,8 @@ static void read_job(int fd, unsigned number, struct child_job *ret)
     }
     (void)close(fd);
     ret->number = number;
+    ret->memory.covers = ask_for_memory;
+    ret->job.spec.source.memory = ret->job.asks_for_memory ? &ret->memory : NULL;
     ret->job.spec.source.fd = STDIN_FILENO;
 }
 

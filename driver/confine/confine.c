@@ -108,6 +108,7 @@ static int choose_and_start(struct dc_confined *c, const struct dc_confine_optio
     job->required = options->mode == DC_CONFINEMENT_REQUIRED;
     job->debug = dc_log_threshold() == DC_LOG_DEBUG;
     job->parent = getpid();
+    job->asks_for_memory = job->spec.source.memory != NULL;
     job->has_login =
         job->kind == CONFINE_FILL && dc_temporary_login_version(job->spec.source.login) > 0;
     job->shares = options->group && can_share(job);

@@ -59,7 +59,7 @@ bool confine_job_is_possible(const struct confine_job *job)
 
     return (unsigned)spec->source.kind < 32 && (kinds & 1u << spec->source.kind) &&
            (unsigned)spec->target <= DC_TARGET_DIRECTORY &&
-           IS_ZERO_BEHIND(&spec->source, probe_bytes) && IS_ZERO_BEHIND(spec, volume_bytes);
+           IS_ZERO_BEHIND(&spec->source, memory) && IS_ZERO_BEHIND(spec, volume_bytes);
 }
 
 bool confine_job_has_directory(const struct confine_job *job)
@@ -121,6 +121,7 @@ int confine_job_pack(const struct confine_job *job, char **ret, size_t *ret_len,
     bare.spec.group = NULL;
     bare.spec.source.inlet = NULL;
     bare.spec.source.login = NULL;
+    bare.spec.source.memory = NULL;
     memcpy(b.data, &bare, sizeof bare);
     *ret_len = b.len;
     *ret = dc_buf_steal(&b);

@@ -51,13 +51,14 @@ enum confine_type {
     CONFINE_WRITE_JOURNAL,
     CONFINE_REMOVE_JOURNAL,
     CONFINE_RESOLVE, /* name; number: AI_ADDRCONFIG or 0. A socket, which brings a struct confine_resolved */
-    CONFINE_CONNECT,     /* address         */
-    CONFINE_IS_MACHINE,  /* address; number: gateway */
-    CONFINE_AUTHORITIES, /* number: of curl */
-    CONFINE_FIND_DISK,   /* a file in memory with its path */
-    CONFINE_OPEN_WINDOW, /* a file in memory that is a struct confine_window */
-    CONFINE_PULL,        /* range: its len is the most that is wanted */
-    CONFINE_SEEK,        /* range */
+    CONFINE_CONNECT,      /* address         */
+    CONFINE_IS_MACHINE,   /* address; number: gateway */
+    CONFINE_AUTHORITIES,  /* number: of curl */
+    CONFINE_FIND_DISK,    /* a file in memory with its path */
+    CONFINE_OPEN_WINDOW,  /* a file in memory that is a struct confine_window */
+    CONFINE_PULL,         /* range: its len is the most that is wanted */
+    CONFINE_SEEK,         /* range */
+    CONFINE_COVER_MEMORY, /* range: its len is what the job wants to use in all */
     CONFINE_SET_ATTRIBUTE, /* text: the entry; number: bytes of the value. Name and value are in the window */
 
     /* Of a child that reads a tree, beside READY and OPEN_WINDOW. */

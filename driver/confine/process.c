@@ -50,7 +50,8 @@ static bool is_passed_on(const char *variable, bool has_proxies)
     static const char *const for_libraries[] = {"LD_LIBRARY_PATH=*", "OPENSSL_*",
                                                 "ASAN_OPTIONS=*",    "TSAN_OPTIONS=*",
                                                 "UBSAN_OPTIONS=*",   "GLIBC_TUNABLES=*"};
-    bool passed = (has_proxies && is_about_proxies(variable)) || fnmatch(CONFINE_STRICT_VARIABLE "=*", variable, 0) == 0;
+    bool passed = (has_proxies && is_about_proxies(variable)) ||
+                  fnmatch(CONFINE_STRICT_VARIABLE "=*", variable, 0) == 0;
 
     for (size_t i = 0; i < DC_LEN(for_libraries); i++)
         passed = passed || fnmatch(for_libraries[i], variable, 0) == 0;

@@ -11,6 +11,7 @@
 
 #include "archive/meta.h"
 #include "base/files.h"
+#include "base/memory.h"
 #include "chain/names.h"
 #include "fill/fill_spec.h"
 #include "fill/journal.h"
@@ -241,6 +242,8 @@ static bool is_of_job(const struct confine_requests *r, uint32_t type)
     case CONFINE_SET_ATTRIBUTE:
         return r->window && directory && r->job->spec.target_path &&
                r->job->spec.source.compression;
+    case CONFINE_COVER_MEMORY:
+        return r->memory;
     case CONFINE_OPEN_SPILL:
         return fills;
     case CONFINE_OPEN_TARGET:
@@ -279,6 +282,9 @@ static int do_request(struct confine_requests *r, const struct confine_message *
         return -1;
     case CONFINE_SET_ATTRIBUTE:
         errno = set_attribute(r, m->text, m->number);
+        return -1;
+    case CONFINE_COVER_MEMORY:
+        answer->yes = r->memory->covers(r->memory, m->range.len);
         return -1;
     case CONFINE_OPEN_SPILL:
         return open_spill(r);

@@ -7,13 +7,14 @@
 
 struct confine_requests {
     const struct confine_job *job;
-    struct confine_network *network; /* the child's, borrowed; NULL: it has none */
-    char *source_path;               /* NULL: the source is no file                          */
-    struct confine_inlet inlet;      /* its owner opens it */
-    struct confine_window *window;   /* NULL: not asked for yet */
-    struct dc_target target;         /* held until the job has ended; fd -1: not open        */
-    struct dc_buf journal;           /* the parts that have come                             */
-    int ring;                        /* the child has it too; else -errno */
+    struct confine_network *network;  /* the child's, borrowed; NULL: it has none */
+    struct dc_memory_account *memory; /* set by its owner, borrowed; NULL: none */
+    char *source_path;                /* NULL: the source is no file                          */
+    struct confine_inlet inlet;       /* its owner opens it */
+    struct confine_window *window;    /* NULL: not asked for yet */
+    struct dc_target target;          /* held until the job has ended; fd -1: not open        */
+    struct dc_buf journal;            /* the parts that have come                             */
+    int ring;                         /* the child has it too; else -errno */
     struct io_uring_params ring_params;
     unsigned spills;  /* so far */
     bool touched;     /* the child has had the target                         */

@@ -455,6 +455,7 @@ static int prepare_job(struct dc_confined *c, const struct confine_job *job,
         confine_job_unpack(bytes, len, &c->job, err) != 0)
         return -1;
     confine_requests_init(&c->requests, &c->job, s->network);
+    c->requests.memory = job->spec.source.memory;
     c->child = s;
     c->number = s->n_jobs + 1;
     c->release.fire = release_target;

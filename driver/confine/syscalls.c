@@ -68,6 +68,7 @@ static const unsigned of_engine[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwait),
                                      SYS_rseq,
                                      SYS_exit,
                                      SYS_getrandom,
+                                     SYS_geteuid,
                                      SYS_uname};
 
 /* For the target, and spill files. An inspection has neither. */
@@ -87,17 +88,17 @@ static const unsigned of_reading[] = {SYS_newfstatat, SYS_statx, SYS_getdents64,
 /* A C library whose fchmodat() tries it first goes on without it only after ENOSYS. The same on all processors. */
 #define CALL_FCHMODAT2 452
 
-static const unsigned of_making[] = {SYS_openat,          SYS_openat2,
-                                     SYS_fchdir,          SYS_mkdirat,
-                                     SYS_mknodat,         SYS_symlinkat,
-                                     SYS_linkat,          SYS_unlinkat,
-                                     SYS_renameat,        SYS_renameat2,
-                                     SYS_fchown,          SYS_fchownat,
-                                     SYS_fchmod,          SYS_fchmodat AND_OLD(SYS_chmod),
-                                     CALL_FCHMODAT2,      SYS_utimensat,
-                                     SYS_fsetxattr,       SYS_lsetxattr,
-                                     SYS_flock,           SYS_syncfs,
-                                     SYS_sync_file_range, SYS_geteuid};
+static const unsigned of_making[] = {SYS_openat,         SYS_openat2,
+                                     SYS_fchdir,         SYS_mkdirat,
+                                     SYS_mknodat,        SYS_symlinkat,
+                                     SYS_linkat,         SYS_unlinkat,
+                                     SYS_renameat,       SYS_renameat2,
+                                     SYS_fchown,         SYS_fchownat,
+                                     SYS_fchmod,         SYS_fchmodat AND_OLD(SYS_chmod),
+                                     CALL_FCHMODAT2,     SYS_utimensat,
+                                     SYS_fsetxattr,      SYS_lsetxattr,
+                                     SYS_flock,          SYS_syncfs,
+                                     SYS_sync_file_range};
 
 /* What the runtime of a sanitizer calls. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)

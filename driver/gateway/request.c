@@ -281,6 +281,7 @@ static int status_of(const struct dc_err *err, bool useless)
         return 409;
     case DC_DENIED:
         return 403;
+    case DC_NO_MEMORY:
     case DC_EXHAUSTED:
     case DC_UNAVAILABLE:
     case DC_TIMEOUT:

@@ -84,7 +84,7 @@ static void refuse_upload(struct dc_gw_request *r, const struct dc_gw_sender *s,
 {
     if (err->kind == DC_CANCELLED)
         return;
-    if (err->kind == DC_BUSY || err->kind == DC_NOT_FOUND)
+    if (err->kind == DC_BUSY || err->kind == DC_NOT_FOUND || err->kind == DC_NO_MEMORY)
         dc_gw_reply(r, 503, dc_err_reason(err->kind), "Retry-After: 2\r\n", "%s", err->msg);
     else if (s && s->useless)
         dc_gw_reply(r, 400, dc_err_reason(err->kind), NULL, "Saving stream failed: %s",

@@ -3,9 +3,9 @@ decant_room(node
     SOURCES address_policy.c agent.c disk_image.c driver_cache.c http.c job_threads.c metrics.c request.c run_job.c source_volume.c volume.c
         clone/remote_source.c clone/serve_source.c
         export/push.c export/serve.c
-        fill/bandwidth.c fill/checksum_file.c fill/filled_record.c fill/folders.c fill/image_root.c fill/loop_threads.c fill/run_files.c fill/run_fill.c
+        fill/bandwidth.c fill/checksum_file.c fill/filled_record.c fill/folders.c fill/image_root.c fill/loop_threads.c fill/run_engine.c fill/run_files.c fill/run_fill.c
         fill/run_probe.c fill/shared_downloads.c fill/work_folder.c
-        jobs/job_status.c jobs/run_queue.c jobs/table.c
+        jobs/budget.c jobs/job_status.c jobs/run_queue.c jobs/table.c
         service/fills.c service/objects.c service/probe.c service/status.c service/watch.c
         state/fill_log.c state/journal.c state/restart_records.c state/worker_checkpoint.c
         upload/service.c upload/upload.c

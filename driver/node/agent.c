@@ -162,6 +162,7 @@ static int make_table(struct dc_agent *agent, const struct dc_agent_config *conf
     if (dc_table_new(&agent->table, err) != 0 || dc_node_metrics_new(&agent->metrics, err) != 0)
         return -1;
     agent->table->metrics = agent->metrics;
+    agent->table->memory.bytes = dc_budget_of_limit(dc_memory_find_limit(""));
     agent->table->single = agent->local && !agent->local_many;
     if (config->fills_max > 0)
         agent->table->running_max = config->fills_max;

@@ -84,6 +84,15 @@ int dc_job_detach(struct dc_agent *agent, struct dc_job *job, struct dc_err *err
 /* After waiting jobs were asked to end: end them, and begin those whose turn has come. */
 void dc_jobs_turn(struct dc_agent *agent);
 
+/* Lower what a hold has to so many bytes, and begin the fills that have waited for that. */
+void dc_jobs_give_back(struct dc_agent *agent, struct dc_hold *hold, uint64_t keeps);
+/*
+ * For what is no fill: wait until the hold has what it wants. is_stopped is asked under the
+ * table's lock.
+ */
+bool dc_jobs_await_memory(struct dc_agent *agent, struct dc_hold *hold,
+                          bool (*is_stopped)(void *arg), void *arg);
+
 /*
  * run_job.c: one job from its turn to its end; req NULL: only detach. Takes req and the reference.
  * Returns the job whose turn it is then, or NULL: agent may be gone.

@@ -7,6 +7,8 @@
  */
 #include <stdlib.h>
 
+#include "base/clock.h"
+#include "base/num.h"
 #include "decant/log.h"
 #include "node/agent.h"
 
@@ -99,6 +101,65 @@ void dc_jobs_turn(struct dc_agent *agent)
     }
 }
 
+/* --- Memory --- */
+
+/* A child with its connections, its job's thread, and the map of what is written. */
+#define FILL_BYTES (6 * DC_MIB)
+/* What an archive notes of its directories; and all buffers and lists of a tree of files. */
+#define ARCHIVE_BYTES (24 * DC_MIB)
+#define FILES_BYTES   (40 * DC_MIB)
+/* The engine asks for these first: fill/connections.c. */
+#define BUFFER_BYTES        (18 * DC_MIB)
+#define UPLOAD_BUFFER_BYTES (6 * DC_MIB)
+#define LOOK_NS             (200 * DC_NS_PER_MS) /* a call that is given up wakes nobody */
+
+static void estimate_memory(struct dc_agent *agent, struct dc_job *job,
+                            const struct dc_request *req)
+{
+    const bool copies =
+        req->source.kind == DC_SOURCE_VOLUME || req->source.kind == DC_SOURCE_REMOTE;
+    const bool unpacks =
+        dc_request_is_archive(req->msg->content_type) || (copies && !req->volume.block);
+    const uint64_t usual = job->upload ? UPLOAD_BUFFER_BYTES : BUFFER_BYTES;
+    const uint64_t buffers = agent->fill_memory > 0 ? DC_MIN(usual, agent->fill_memory) : usual;
+    struct dc_table *t = agent->table;
+
+    dc_monitor_lock(&t->monitor);
+    if (req->msg->source->files)
+        dc_hold_init(&job->memory, &t->memory, FILL_BYTES + FILES_BYTES, 0);
+    else
+        dc_hold_init(&job->memory, &t->memory, FILL_BYTES + (unpacks ? ARCHIVE_BYTES : 0),
+                     buffers);
+    job->memory.claim = job->record.claim;
+    job->memory.is_upload = job->upload;
+    dc_monitor_unlock(&t->monitor);
+}
+
+void dc_jobs_give_back(struct dc_agent *agent, struct dc_hold *hold, uint64_t keeps)
+{
+    dc_monitor_lock(&agent->table->monitor);
+    dc_hold_set(hold, DC_MIN(keeps, hold->held));
+    dc_monitor_unlock(&agent->table->monitor);
+    dc_jobs_turn(agent);
+}
+
+bool dc_jobs_await_memory(struct dc_agent *agent, struct dc_hold *hold,
+                          bool (*is_stopped)(void *arg), void *arg)
+{
+    struct dc_table *t = agent->table;
+
+    dc_monitor_lock(&t->monitor);
+    while (!dc_hold_fits(hold) && !is_stopped(arg) && !t->stopping)
+        (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + LOOK_NS);
+    const bool fits = dc_hold_fits(hold);
+    if (fits)
+        dc_hold_set(hold, hold->wanted);
+    dc_monitor_unlock(&t->monitor);
+    return fits;
+}
+
+/* --- Starting --- */
+
 static void start_on_thread(struct dc_agent *agent, struct dc_job *job, struct dc_request *req)
 {
     struct dc_err err = {0};
@@ -116,6 +177,7 @@ void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request 
         start_on_thread(agent, job, req);
         return;
     }
+    estimate_memory(agent, job, req);
     if (!job->upload || !dc_upload_await(agent, job, req))
         dc_table_queue(agent->table, job, req);
     dc_jobs_turn(agent); /* also for one that was asked to end before it was parked */

@@ -31,6 +31,8 @@ enum family {
     SHARED,
     WAITING,
     FILLS_MAX,
+    MEMORY_HELD,
+    MEMORY_BUDGET,
     CSI_SECONDS,
     ENGINE,
     CONFINEMENT,
@@ -66,6 +68,13 @@ static const struct dc_metric families[N_FAMILIES] = {
     [FILLS_MAX] = {.name = "decant_node_fills_max",
                    .help = "Fills that may run at once.",
                    .kind = DC_METRIC_GAUGE},
+    [MEMORY_HELD] = {.name = "decant_node_memory_held_bytes",
+                     .help =
+                         "Memory that is set aside for running fills, inspections and pushes.",
+                     .kind = DC_METRIC_GAUGE},
+    [MEMORY_BUDGET] = {.name = "decant_node_memory_budget_bytes",
+                       .help = "Memory that they may hold together; 0 without a limit.",
+                       .kind = DC_METRIC_GAUGE},
     [CSI_SECONDS] = {.name = "decant_node_csi_call_seconds",
                      .help = "Calls to CSI drivers, including retries.",
                      .labels = {"method", "code"},
@@ -290,7 +299,7 @@ static enum phase phase_of(const struct dc_job *job)
         [DECANT__V1ALPHA1__FILL_PHASE__FAILED] = P_FAILED,
     };
 
-    if (job->status.waiting)
+    if (job->status.waiting || job->wants_turn)
         return P_WAITING;
     if (job->recovering && !dc_phase_ended(job->status.phase))
         return P_RECOVERING;
@@ -316,13 +325,15 @@ int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct 
         return dc_fail(err, DC_TIMEOUT, 0, "the table of fills does not answer");
     for (const struct dc_job *job = t->jobs; job; job = job->next)
         n[phase_of(job)]++;
-    uint64_t max = t->running_max;
+    const uint64_t max = t->running_max, held = t->memory.held, budget = t->memory.bytes;
     dc_monitor_unlock(&t->monitor);
 
     for (size_t i = 0; i < N_PHASES; i++)
         dc_series_set(m->phase[i], n[i]);
     dc_series_set(m->waiting, n[P_WAITING]);
     dc_series_set(m->fills_max, max);
+    dc_series_set(dc_series_of(m->family[MEMORY_HELD]), held);
+    dc_series_set(dc_series_of(m->family[MEMORY_BUDGET]), budget);
     dc_process_metrics_update(&m->process);
     dc_metrics_write(m->all, out);
     return 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/metrics.h - what the agent counts of its fills and CSI calls. deploy/docs/tasks/operations.md lists
- * the names, which stay.
+ * node/metrics.h - what the agent counts of its fills and CSI calls.
+ * deploy/docs/reference/metrics.md lists the names, which stay.
  *
  * The functions that count may be called from any thread, and but one from under any lock; m may
  * be NULL.

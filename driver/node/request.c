@@ -128,7 +128,8 @@ static int http_source(const Decant__V1alpha1__HttpSource *http, struct dc_sourc
         return -1;
     if (http->login_expires != 0 && (http->n_headers != 1 || http->login_expires < 0))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "source.http.login_expires: expected a time, and one header with it");
+                       "source.http.login_expires: expected seconds since 1970, and the "
+                       "session token as the only entry of source.http.headers");
     for (size_t i = 0; i < http->n_headers; i++)
         if (dc_header_check(http->headers[i], err) != 0)
             return dc_wrap(err, "source.http.headers");
@@ -268,8 +269,8 @@ static int folders_source(const Decant__V1alpha1__Source *msg, struct dc_source_
             is_good = is_good && strcmp(f->name, files->folders[k]->name) != 0;
         if (!is_good)
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "source.files.folders[%zu]: expected a name of its own that is no "
-                           "path, and one source of files",
+                           "source.files.folders[%zu]: each folder needs a unique name without "
+                           "a slash, and one source of files",
                            i);
     }
     *ret = (struct dc_source_spec){.kind = DC_SOURCE_FILES, .url = "folders"};
@@ -382,8 +383,9 @@ static int check_remote(const Decant__V1alpha1__StartFillRequest *req, struct dc
     if (!s || s->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_REMOTE)
         return 0;
     if (!s->remote->endpoint[0])
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "source.remote.endpoint: expected that of an agent");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "source.remote.endpoint: expected the address of the agent that has the source");
     if (s->remote->mode != DECANT__V1ALPHA1__VOLUME_MODE__BLOCK &&
         s->remote->mode != DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM)
         return dc_fail(err, DC_BAD_INPUT, 0,

@@ -344,6 +344,7 @@ static struct dc_job *job_run(struct job_run *r)
     if (r->req) {
         if (dc_source_volume_begin(&r->source_volume, r->agent, r->job, &err) == 0)
             (void)attach_and_work(r, &err); /* err says all */
+        dc_jobs_give_back(r->agent, &r->job->memory, 0);
         /* The storage behind the volume is full, which is no matter of its size: room may be made. */
         if (dc_err_is_full(&err))
             (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);

@@ -58,8 +58,8 @@ struct dc_fill_spec {
     /*
      * Where a fill that is killed goes on: a file of its own, which the fill makes, keeps up to
      * date and removes once it has ended well; NULL: none. Another source or target in it is
-     * DC_PRECONDITION; a source or a target that has changed starts over. Without journal_target
-     * and group, a fill that has resumed reads the image back at its end.
+     * DC_PRECONDITION; a source or a target that has changed starts over. Without
+     * journal_target and group, a fill that has resumed reads the image back at its end.
      */
     const char *journal_path;
     /* Names the target in it, where its path may change; cut at 255 bytes; NULL: the path. */

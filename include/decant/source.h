@@ -86,6 +86,8 @@ struct dc_source_spec {
      * bytes as served. After 2 minutes the probe ends without the count. 0: they are not read.
      */
     uint64_t probe_bytes;
+    /* Whom the engine asks for memory; NULL: nobody. Borrowed, and not of the API. */
+    struct dc_memory_account *memory;
 };
 
 /* What the header of an image says of itself; all 0 and "" where the format has no header. */

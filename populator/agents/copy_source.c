@@ -7,6 +7,7 @@
 
 #include "agents/new_volume.h"
 #include "kube/resource.h"
+#include "runtime/private_storage.h"
 
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
 {

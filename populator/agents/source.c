@@ -247,9 +247,10 @@ static int check_folder(const json_t *folders, size_t i, bool block, struct dc_e
     const char *name = dc_json_text_or_empty(folder, "name"), *kind = kind_of(folder);
 
     if (!dc_is_folder_name(name) || dc_json_find(folders, "name", name) != folder || !kind)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "expected a name of its own that is no path, and exactly one of s3, "
-                       "gcs, registry, huggingFace");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "each folder needs a unique name without a slash, and exactly one of s3, "
+            "gcs, registry, huggingFace");
     dc_autojson json_t *spec = dc_folder_spec_new(folder);
     return spec ? check_files(spec, kind, block, err)
                 : dc_fail(err, DC_NO_MEMORY, 0, "out of memory");

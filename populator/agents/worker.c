@@ -478,9 +478,10 @@ int dc_worker_make(const struct dc_worker_spec *spec, json_t **ret, struct dc_er
     json_t *container = json_array_get(json_object_get(pod, "containers"), 0);
 
     if (!container)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "PodTemplate " DC_WORKER_TEMPLATE " has no container: expected that of "
-                       "deploy/worker");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "PodTemplate " DC_WORKER_TEMPLATE
+            " has no container; apply deploy/worker, or upgrade the chart, to restore it");
     dc_autojson json_t *meta = make_metadata(spec);
     bool ok = meta && add_spec(pod, container, spec);
     json_t *made = ok ? json_pack("{ss ss sO sO}", "apiVersion", "v1", "kind", "Pod",

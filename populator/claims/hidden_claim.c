@@ -413,8 +413,8 @@ static void test_claim_uid(struct dc_kube_patch *patch, const json_t *hidden)
 }
 
 /*
- * A private volume of the cache goes with its claim, whoever deletes that. A spare that is taken
- * is as its class has made it.
+ * A private volume of the cache goes with its claim, whoever deletes that. A spare that is
+ * taken is as its class has made it.
  */
 static void set_cache_policy(struct dc_kube_patch *patch, const json_t *volume,
                              const json_t *hidden, const json_t *claim, bool is_private)

@@ -196,7 +196,8 @@ static int find_existing(const struct dc_kube_cache *cache, const json_t *object
     const char *name = dc_json_str(object, "metadata.name");
 
     if (!name || !dc_json_text_or_empty(object, "metadata.uid")[0])
-        return dc_fail(err, DC_CORRUPT, 0, "an object without a name or without a UID");
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the API server has sent an object without a name or without a UID");
     *ret = dc_kube_store_find(&cache->store, dc_json_str(object, "metadata.namespace"), name);
     return 0;
 }

@@ -232,7 +232,8 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
     uint32_t at = 0;
 
     if (!name || !*uid)
-        return dc_fail(err, DC_CORRUPT, 0, "an object without a name or without a UID");
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the API server has sent an object without a name or without a UID");
     const struct dc_kube_own_values own = {{name, uid, version}};
     dc_autofree char *text = packs ? text_of(s, object, &own) : NULL;
     size_t text_len = text ? strlen(text) : 0;

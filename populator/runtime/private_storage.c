@@ -13,8 +13,8 @@ static const struct place {
     const char *parameter; /* drivers take it in any case of letters */
     const char *driver;    /* NULL: none in particular */
     bool of_any_driver;    /* the word means the same wherever it is used */
-    const char
-        *only_if_false; /* another parameter, which makes places unique unless it is "false" */
+    /* Another parameter, which makes places unique unless it is "false". */
+    const char *only_if_false;
 } places[] = {
     {"subDir", "nfs.csi.k8s.io", true, NULL},
     {"subDir", "smb.csi.k8s.io", true, NULL},

@@ -41,7 +41,7 @@ endforeach()
 # The thread sanitizer has nothing to say of what has one thread: not of these, which take long.
 if(DECANT_SANITIZE STREQUAL "thread")
     set_tests_properties(unit/archive_deferred_dir_meta unit/archive_refused unit/fill_table unit/flat_images unit/image_read
-        unit/raw unit/runtime_cert_rotation unit/source_file unit/vhdx_read unit/vmdk_stream unit/volume
+        unit/raw unit/runtime_cert_rotation unit/source_file unit/vhdx_read unit/vmdk_stream unit/volume unit/work_folder
         PROPERTIES LABELS one-thread)
 endif()
 

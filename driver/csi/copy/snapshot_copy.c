@@ -118,8 +118,10 @@ static int open_part(const struct dc_snapshot_copy *t, struct dc_image_copy *p,
     if ((of_volume(p) ? open_volume(t, p, err) : open_snapshot(t, p, err)) != 0)
         return -1;
     if (p->was.size > p->item.size)
-        return dc_fail(err, DC_BUSY, 0, "%s has grown to %llu bytes meanwhile: repeat",
-                       p->item.source, (unsigned long long)p->was.size);
+        return dc_fail(
+            err, DC_BUSY, 0,
+            "the source %s has grown to %llu bytes since the copy was planned; repeat the call",
+            p->item.source, (unsigned long long)p->was.size);
     if (dc_object_dir_begin(p->item.objects, p->item.id, &p->dir, err) != 0)
         return -1;
     return dc_object_dir_make_image(p->dir, &p->image, err);

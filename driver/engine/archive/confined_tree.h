@@ -33,7 +33,9 @@ struct tree {
     uint64_t dirs_made;
 };
 
-/* What an errno of a file operation means for an entry of the target, and for one that is read. */
+/*
+ * What an errno of a file operation means for an entry of the target, and for one that is read.
+ */
 enum dc_err_kind tree_kind(int sys);
 enum dc_err_kind tree_source_kind(int sys);
 /* For the failures of the functions below, in a tree that is read. Returns -1. */

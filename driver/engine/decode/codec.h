@@ -30,6 +30,8 @@ struct dc_codec_room {
     uint64_t most;     /* the same where its input cannot be unpacked with fewer   */
     uint64_t parallel; /* the same where it unpacks several blocks at once       */
     unsigned threads;
+    struct dc_memory_part
+        *window; /* to grow before it allocates megabytes; outlives the codec */
 };
 
 struct dc_codec {

@@ -56,7 +56,8 @@ struct decode {
     uint64_t out; /* bytes handed down             */
 
     /* Of the codec's user. */
-    void *state;         /* the codec's */
+    void *state; /* the codec's */
+    struct dc_memory_part window;
     uint64_t used, made; /* bytes of both sides, for messages */
     enum dc_codec_at where;
     uint64_t behind;    /* bytes behind the data, from the first that is not zero */
@@ -329,6 +330,7 @@ void dc_decode_close(struct dc_stage *st)
     }
     dc_wakeup_close(&d->wakeup);
     d->codec->close(d->state);
+    dc_memory_release(&d->window);
     input_queue_done(&d->input);
     free(d);
 }
@@ -381,6 +383,7 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
         return dc_fail(err, DC_NO_MEMORY, 0, "decoder");
     d->st = (struct dc_stage){.ops = &codec->stage, .up = up, .keeps = KEEPS};
     d->codec = codec;
+    d->window.account = options->account;
     if (dc_wakeup_open(&d->wakeup, options->loop, options->waker, err) != 0 ||
         input_queue_init(&d->input, up, options->memory_bytes, &taken, err) != 0)
         return -1;
@@ -388,7 +391,8 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
     const struct dc_codec_room room = {.memory = memory,
                                        .most = DC_MAX(memory, options->history_bytes),
                                        .parallel = DC_MAX(memory, options->parallel_bytes),
-                                       .threads = threads_of(options)};
+                                       .threads = threads_of(options),
+                                       .window = &d->window};
     if (codec->open(&room, &d->state, err) != 0)
         return -1;
     d->thread = (struct dc_threads){.run = run_decoder, .arg = d};

@@ -12,6 +12,7 @@
 #pragma once
 #include <stdint.h>
 
+#include "base/memory.h"
 #include "decant/stage.h"
 
 struct dc_codec;
@@ -23,6 +24,7 @@ struct dc_decode_options {
                                cannot be unpacked with less; 0: memory_bytes              */
     uint64_t
         parallel_bytes; /* ... or where it is faster: xz in blocks, side by side; 0: memory_bytes */
+    struct dc_memory_account *account; /* is asked for windows; NULL: nobody is */
     unsigned threads;     /* where a format can use them; 0: one per processor, up to 4  */
     struct dc_loop *loop; /* where waker runs; NULL, for tests: nobody is woken           */
     struct dc_waker waker;

@@ -20,9 +20,15 @@
 /* Stream header and the largest block header: sections 2.1.1 and 3.1. */
 enum { HEAD_MAX = 12 + 1024 };
 
+/* The rest of a decoder is far less than this. */
+#define BESIDE_DICTIONARY DC_MIB
+#define USUAL_DICTIONARY  (8 * DC_MIB) /* xz -6 */
+
 struct xz {
     lzma_stream z;
     uint64_t memory, most; /* bytes for several blocks at once, and for one */
+    uint64_t allowed;      /* for one block, so far: liblzma stops if it needs more */
+    struct dc_memory_part *window;
     bool ended;
     unsigned threads;
     uint8_t head[HEAD_MAX]; /* the first bytes, to name what their dictionary needs */
@@ -34,11 +40,11 @@ static lzma_ret stream_open(struct xz *x, unsigned threads)
     const lzma_mt options = {.flags = LZMA_CONCATENATED,
                              .threads = threads,
                              .memlimit_threading = x->memory,
-                             .memlimit_stop = x->most};
+                             .memlimit_stop = x->allowed};
 
     if (threads > 1)
         return lzma_stream_decoder_mt(&x->z, &options);
-    return lzma_stream_decoder(&x->z, x->most, LZMA_CONCATENATED);
+    return lzma_stream_decoder(&x->z, x->allowed, LZMA_CONCATENATED);
 }
 
 static int xz_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
@@ -50,7 +56,14 @@ static int xz_open(const struct dc_codec_room *room, void **ret, struct dc_err *
     *x = (struct xz){.z = LZMA_STREAM_INIT,
                      .memory = DC_MAX(room->parallel, 1u), /* 0: no limit */
                      .most = DC_MAX(room->most, 1u),
+                     .window = room->window,
                      .threads = room->threads};
+    /* Speed is not worth waiting for: without memory for several blocks, one at a time. */
+    if (dc_memory_grow(x->window, x->memory, &(struct dc_err){0}) != 0)
+        x->memory = DC_MIN(x->memory, USUAL_DICTIONARY + BESIDE_DICTIONARY);
+    x->allowed = DC_MIN(x->memory, x->most);
+    if (dc_memory_grow(x->window, x->memory, err) != 0)
+        return -1;
     if (stream_open(x, room->threads) != LZMA_OK) {
         lzma_end(&x->z);
         return dc_fail(err, DC_NO_MEMORY, 0, "xz decoder");
@@ -67,16 +80,15 @@ static uint64_t head_needs(const struct xz *x)
 
     one.next_in = x->head;
     one.avail_in = x->head_len;
-    if (lzma_stream_decoder(&one, x->most, 0) == LZMA_OK &&
+    if (lzma_stream_decoder(&one, x->allowed, 0) == LZMA_OK &&
         lzma_code(&one, LZMA_RUN) == LZMA_MEMLIMIT_ERROR)
         needs = lzma_memusage(&one);
     lzma_end(&one);
     return needs;
 }
 
-static void dictionary_refuse(struct xz *x, struct dc_err *err)
+static void dictionary_refuse(const struct xz *x, uint64_t needs, struct dc_err *err)
 {
-    uint64_t needs = x->threads > 1 ? head_needs(x) : lzma_memusage(&x->z);
     char exactly[48] = "more"; /* a later block's, with several threads */
 
     if (needs > x->most)
@@ -87,11 +99,9 @@ static void dictionary_refuse(struct xz *x, struct dc_err *err)
                   exactly, (unsigned long long)x->most);
 }
 
-static enum dc_codec_at xz_fail(struct xz *x, lzma_ret rc, struct dc_err *err)
+static enum dc_codec_at xz_fail(lzma_ret rc, struct dc_err *err)
 {
-    if (rc == LZMA_MEMLIMIT_ERROR)
-        dictionary_refuse(x, err);
-    else if (rc == LZMA_MEM_ERROR)
+    if (rc == LZMA_MEM_ERROR)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "xz decoder");
     else if (rc == LZMA_OPTIONS_ERROR)
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
@@ -103,6 +113,23 @@ static enum dc_codec_at xz_fail(struct xz *x, lzma_ret rc, struct dc_err *err)
         (void)dc_fail(err, DC_CORRUPT, 0,
                       "broken xz data, a wrong checksum, or something after its end");
     return DC_CODEC_FAIL;
+}
+
+/* What the dictionary needs, or the most if that is not known. liblzma can go on after it. */
+static int allow_more(struct xz *x, struct dc_err *err)
+{
+    const uint64_t needs = x->threads > 1 ? head_needs(x) : lzma_memusage(&x->z);
+
+    if (needs > x->most || x->allowed == x->most) {
+        dictionary_refuse(x, needs, err);
+        return -1;
+    }
+    x->allowed = needs > x->allowed ? DC_MIN(needs + BESIDE_DICTIONARY, x->most) : x->most;
+    if (dc_memory_grow(x->window, x->allowed, err) != 0)
+        return -1;
+    (void)lzma_memlimit_set(&x->z,
+                            x->allowed); /* too little still: the next call stops again */
+    return 0;
 }
 
 static enum dc_codec_at xz_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
@@ -120,6 +147,11 @@ static enum dc_codec_at xz_step(void *codec, struct dc_codec_io *io, struct dc_e
     x->z.next_out = io->out;
     x->z.avail_out = io->out_left;
     lzma_ret rc = lzma_code(&x->z, io->last ? LZMA_FINISH : LZMA_RUN);
+    while (rc == LZMA_MEMLIMIT_ERROR) {
+        if (allow_more(x, err) != 0)
+            return DC_CODEC_FAIL;
+        rc = lzma_code(&x->z, io->last ? LZMA_FINISH : LZMA_RUN);
+    }
     io->in = x->z.next_in;
     io->in_left = x->z.avail_in;
     io->out = x->z.next_out;
@@ -130,7 +162,7 @@ static enum dc_codec_at xz_step(void *codec, struct dc_codec_io *io, struct dc_e
     if (x->ended)
         return DC_CODEC_BETWEEN;
     /* BUF_ERROR: nothing could be done with what was borrowed; decode.c knows whether that is bad. */
-    return rc == LZMA_OK || rc == LZMA_BUF_ERROR ? DC_CODEC_INSIDE : xz_fail(x, rc, err);
+    return rc == LZMA_OK || rc == LZMA_BUF_ERROR ? DC_CODEC_INSIDE : xz_fail(rc, err);
 }
 
 static void xz_close(void *codec)

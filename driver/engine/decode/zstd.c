@@ -19,6 +19,7 @@ enum { HEADER_MAX = 18 }; /* magic and all of section 3.1.1.1 */
 
 struct zstd {
     ZSTD_DStream *z;
+    struct dc_memory_part *window;
     uint64_t memory, frames;  /* bytes allowed; frames that have ended          */
     uint8_t head[HEADER_MAX]; /* the first bytes of this frame, to name its size */
     size_t head_len;
@@ -40,7 +41,7 @@ static int zstd_open(const struct dc_codec_room *room, void **ret, struct dc_err
     struct zstd *z = calloc(1, sizeof *z);
     if (!z)
         return dc_fail(err, DC_NO_MEMORY, 0, "zstd decoder");
-    *z = (struct zstd){.z = ZSTD_createDStream(), .memory = room->most};
+    *z = (struct zstd){.z = ZSTD_createDStream(), .window = room->window, .memory = room->most};
     if (!z->z || ZSTD_isError(ZSTD_DCtx_setParameter(z->z, ZSTD_d_windowLogMax, log))) {
         ZSTD_freeDStream(z->z);
         free(z);
@@ -88,12 +89,14 @@ static enum dc_codec_at window_refuse(const struct zstd *z, struct dc_err *err)
     return DC_CODEC_FAIL;
 }
 
-static bool window_fits(const struct zstd *z)
+/* Of the frame at hand, as far as its header has come. */
+static uint64_t find_window(const struct zstd *z)
 {
     static const uint8_t magic[] = {0x28, 0xb5, 0x2f, 0xfd}; /* others are skipped over */
 
-    return z->head_len < sizeof magic || memcmp(z->head, magic, sizeof magic) != 0 ||
-           window_of(z->head, z->head_len) <= z->memory - BESIDE_WINDOW;
+    return z->head_len < sizeof magic || memcmp(z->head, magic, sizeof magic) != 0
+               ? 0
+               : window_of(z->head, z->head_len);
 }
 
 static enum dc_codec_at zstd_fail(const struct zstd *z, size_t rc, struct dc_err *err)
@@ -132,8 +135,11 @@ static enum dc_codec_at zstd_step(void *codec, struct dc_codec_io *io, struct dc
     size_t known = DC_MIN(io->in_left, HEADER_MAX - z->head_len);
     memcpy(z->head + z->head_len, io->in, known);
     z->head_len += known;
-    if (known > 0 && !window_fits(z))
+    const uint64_t window = known > 0 ? find_window(z) : 0;
+    if (window > z->memory - BESIDE_WINDOW)
         return window_refuse(z, err);
+    if (dc_memory_grow(z->window, window + BESIDE_WINDOW, err) != 0)
+        return DC_CODEC_FAIL;
 
     ZSTD_inBuffer in = {.src = io->in, .size = io->in_left};
     ZSTD_outBuffer out = {.dst = io->out, .size = io->out_left};

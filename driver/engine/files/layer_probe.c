@@ -113,14 +113,14 @@ static enum dc_pull read_layers(struct layer_probe *p, struct dc_err *err)
     return DC_PULL_END;
 }
 
-/* It has no failure that a caller would retry, as each try reads the layers again. */
+/* Each try reads the layers again: so the only failure to retry is a lack of memory. */
 enum dc_pull layer_probe_step(struct layer_probe *p, struct dc_source_info *info,
                               struct dc_err *err)
 {
     if (p->is_late)
         return DC_PULL_END;
     const enum dc_pull got = read_layers(p, err);
-    if (got == DC_PULL_FAIL && err->kind != DC_BAD_INPUT &&
+    if (got == DC_PULL_FAIL && err->kind != DC_BAD_INPUT && err->kind != DC_NO_MEMORY &&
         !(err->kind == DC_UNSUPPORTED && p->is_refused)) {
         dc_err_clear(err);
         return DC_PULL_END;

@@ -23,6 +23,7 @@ int listing_connect(struct dc_loop *loop, const struct dc_source_spec *spec,
     ret->first_tries = ret->options.max_tries;
     ret->options.max_tries = TRIES;
     ret->options.http = ret->http;
+    ret->options.memory = spec->memory;
     ret->options.buffer_bytes = 256 * DC_KIB;
     ret->options.denial_is_final = true;
     dc_http_limit(ret->http, spec->bytes_per_s);

@@ -114,7 +114,8 @@ static int take_part(struct s3_checksum *s, uint64_t size, struct dc_err *err)
 
     if (bytes > size - from || (s->sized + 1 == p->n && from + bytes < size))
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the store gives sizes of its parts that do not add up");
+                       "the sizes that the store reports for the object's parts do not add up "
+                       "to the object's size");
     p->ends[s->sized++] = from + bytes;
     if (s->sized == p->n) {
         p->are_guessed = false;

@@ -85,7 +85,10 @@ static int check_top_name(struct list_walk *w, const struct file_entry *e, struc
     return check_absent(w->s, w->last, err);
 }
 
-/* What is left for files when so many bytes are ours. One that cannot tell says 0 for all blocks. */
+/*
+ * What is left for files when so many bytes are ours. One that cannot tell says 0 for all
+ * blocks.
+ */
 static uint64_t count_free_bytes(const struct staging *s, uint64_t used)
 {
     const uint64_t left =
@@ -352,7 +355,10 @@ int staging_prepare(struct staging *s, struct dc_err *err)
 
 /* --- Going on --- */
 
-/* A file that is missing has no bytes yet. One that may not be written is complete, and flushed. */
+/*
+ * A file that is missing has no bytes yet. One that may not be written is complete, and
+ * flushed.
+ */
 static int flush_begun_file(const struct staging *s, int dir, const char *name,
                             struct dc_err *err)
 {
@@ -559,12 +565,18 @@ int staging_publish(struct staging *s, struct dc_err *err)
     if (dc_dir_each(s->tree.root, move_up, s, err) != 0 ||
         dc_dir_sync(s->target.root, err) != 0)
         return -1;
-    /* SMB cannot flush a directory. With a file, a server's journal flushes the moves before it. */
+    /*
+     * SMB cannot flush a directory. With a file, a server's journal flushes the moves before
+     * it.
+     */
     if (s->tree.flushes_each && staging_checkpoint(s, err) != 0)
         return -1;
     if (unlinkat(s->dir, TREE, AT_REMOVEDIR) != 0) /* which proves that none was missed */
         return dc_fail(err, DC_DEVICE, errno, "move all files to their place");
-    /* Only the journal says that the files are ours: it goes last, in one flush with its folder. */
+    /*
+     * Only the journal says that the files are ours: it goes last, in one flush with its
+     * folder.
+     */
     if (tree_clear(s->dir, (const char *[]){DC_FILES_JOURNAL, NULL}, err) != 0 ||
         tree_clear(s->dir, NULL, err) != 0)
         return -1;

@@ -85,6 +85,11 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
     uint64_t unpack_bytes = memory_divide(f);
     enum dc_source_kind kind = f->request.source.spec.kind;
 
+    f->source.buffers.account = f->source.tables.account = f->source.options.memory =
+        f->request.source.spec.memory;
+    if (dc_memory_grow(&f->source.buffers,
+                       (f->out.options.slots + CARRIED) * f->out.options.slot_bytes, err) != 0)
+        return -1;
     if (kind == DC_SOURCE_HTTP || kind == DC_SOURCE_REGISTRY || kind == DC_SOURCE_NBD) {
         if (dc_http_new(f->loop, &f->source.http, err) != 0)
             return -1;
@@ -167,6 +172,8 @@ void fill_source_close(struct dc_fill *f)
         connection_close(f, &f->source.connections[i]);
         f->source.connections[i] = (struct connection){0};
     }
+    dc_memory_release(&f->source.buffers);
+    dc_memory_release(&f->source.tables);
     dc_wrapped_unref(f->source.disk);
     f->source.disk = NULL;
     dc_vmdk_layout_unref(dc_steal(f->source.beside));

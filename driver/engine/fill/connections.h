@@ -51,10 +51,11 @@ struct fill_source {
     /* Of a descriptor that came too late in an archive, for the second pass. Outlasts fill_source_close(). */
     struct dc_vmdk_layout *learnt;
     struct connection connections[CONNECTIONS_MOST];
-    unsigned n_connections;  /* that have ever been opened                             */
-    bool raw_by_guess;       /* see struct pipeline */
-    bool sum_first;          /* see struct pipeline */
-    bool in_order;           /* it is to be read from its start to its end             */
+    unsigned n_connections; /* that have ever been opened                             */
+    bool raw_by_guess;      /* see struct pipeline */
+    bool sum_first;         /* see struct pipeline */
+    bool in_order;          /* it is to be read from its start to its end             */
+    struct dc_memory_part buffers, tables; /* of the account of the spec */
     uint64_t unpack_bytes;   /* memory for decoders and tables                         */
     uint64_t pulled_closed;  /* by connections that are closed                         */
     uint64_t pulled_aside;   /* for tables, before the source began as a stream        */

@@ -17,7 +17,8 @@
 #define REQUEST_BYTES DC_MIB        /* come while another range is asked for */
 #define SHARE_BYTES   (64 * DC_MIB) /* of the file: a new request for each is nothing */
 #define SPILL_BYTES   (4 * DC_GIB)
-enum { SHARES_MOST = 64 };
+#define USUAL_CLUSTER (64 * DC_KIB)
+enum { SHARES_MOST = 64, CLUSTERS_HELD = 48 };
 
 static bool is_run_durable(void *arg, const struct dc_image_run *run, uint64_t at,
                            uint64_t *ret_len)
@@ -27,13 +28,28 @@ static bool is_run_durable(void *arg, const struct dc_image_run *run, uint64_t a
     return written_alike(&f->checkpoint.written, run->guest + at, ret_len);
 }
 
+/*
+ * At worst each cluster is a run of the map. The threads that unpack hold some clusters, too.
+ */
+static int take_memory(struct dc_fill *f, struct dc_err *err)
+{
+    const struct dc_image_head *head = &f->tables.head;
+    const uint64_t clusters =
+        head->virtual_bytes / (head->cluster_bytes ? head->cluster_bytes : USUAL_CLUSTER);
+    const uint64_t bytes = DC_MIN(clusters, MAP_MEMORY / sizeof(struct dc_image_run)) *
+                               sizeof(struct dc_image_run) +
+                           (uint64_t)CLUSTERS_HELD * head->cluster_bytes;
+
+    return dc_memory_grow(&f->source.tables, DC_MIN(bytes, f->source.unpack_bytes), err);
+}
+
 static int load_open(struct dc_fill *f, struct dc_err *err)
 {
     struct connection *c = &f->source.connections[f->source.connections[0].aside ? 1 : 0];
     uint64_t memory = f->source.unpack_bytes / 2;
     bool http = f->request.source.spec.kind == DC_SOURCE_HTTP;
 
-    if (!c->pipe.top && connection_open(f, c, err) != 0)
+    if (take_memory(f, err) != 0 || (!c->pipe.top && connection_open(f, c, err) != 0))
         return -1;
     const struct dc_image_load_options options = {.file_bytes = source_file_bytes(f),
                                                   .gap_bytes = http ? REQUEST_BYTES : 0,
@@ -169,6 +185,8 @@ int image_read_stream(struct dc_fill *f, struct connection *c, struct dc_err *er
         .spill_bytes = spec->spill_bytes > 0 ? spec->spill_bytes : SPILL_BYTES,
         .advice = spill_advice(f)};
 
+    if (take_memory(f, err) != 0)
+        return -1;
     return pipeline_build_image_stream(&c->pipe, &options, f->out.options.slot_bytes,
                                        f->out.target.zero_granule, err);
 }

@@ -312,6 +312,7 @@ int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
                          .waker = waker,
                          .forward = spec->kind == DC_SOURCE_INLET,
                          .local = spec->kind == DC_SOURCE_FILE,
+                         .memory = spec->memory,
                          .wanted = spec->disk};
 
     take_name(&p, spec);

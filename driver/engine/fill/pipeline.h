@@ -52,6 +52,7 @@ struct pipeline {
     uint64_t
         history_bytes; /* as in dc_decode_options; to be set with unpack_bytes            */
     uint64_t parallel_bytes; /* the same                                                     */
+    struct dc_memory_account *memory; /* of the spec */
     enum pipeline_want want; /* to be set before the first pipeline_head() as well           */
     const struct dc_image_format *named; /* NAMED: this one                                */
     bool
@@ -95,6 +96,7 @@ static inline struct dc_decode_options pipeline_decode_options(const struct pipe
                                           p->unpack_bytes / 3 * (below == 0 ? 2 : 1),
                                       .history_bytes = p->history_bytes,
                                       .parallel_bytes = p->parallel_bytes,
+                                      .account = p->memory,
                                       .loop = p->loop,
                                       .waker = p->waker};
 }

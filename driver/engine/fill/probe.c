@@ -180,6 +180,7 @@ static int start_probe(struct dc_loop *loop, const struct dc_source_spec *spec,
         return dc_fail(err, DC_NO_MEMORY, 0, "probe");
     *p = (struct dc_probe){.loop = loop, .ev = *events, .kick.fire = probe_run};
     dc_source_options_default(&options);
+    options.memory = spec->memory;
     options.head_bytes = HEAD_BYTES;
     options.buffer_bytes = 64 * DC_KIB;
     const struct dc_waker waker = {probe_wake, p};

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/samples.c - the first and the latest span always have a sample; the rest is thinned out. */
+/*
+ * fill/samples.c - the first and the latest span always have a sample; the rest is thinned out.
+ */
 #include "fill/samples.h"
 
 #include <errno.h>
@@ -45,7 +47,8 @@ void samples_take(struct samples *s, uint64_t off, const void *data, size_t len)
     }
 }
 
-void samples_adopt(struct samples *s, const struct samples *other, const struct written_map *written)
+void samples_adopt(struct samples *s, const struct samples *other,
+                   const struct written_map *written)
 {
     struct samples here = {0};
 
@@ -57,7 +60,8 @@ void samples_adopt(struct samples *s, const struct samples *other, const struct 
         *s = here;
 }
 
-int samples_compare(const struct samples *s, const struct dc_target *target, bool *ret_same, struct dc_err *err)
+int samples_compare(const struct samples *s, const struct dc_target *target, bool *ret_same,
+                    struct dc_err *err)
 {
     dc_autofree char *block = aligned_alloc(ALIGN, (size_t)dc_align_up(target->block, ALIGN));
     bool same = true;
@@ -66,10 +70,12 @@ int samples_compare(const struct samples *s, const struct dc_target *target, boo
         return dc_fail(err, DC_NO_MEMORY, 0, "compare the target with its journal");
     for (unsigned i = 0; same && i < s->n; i++) {
         const size_t within = (size_t)(s->item[i].off % target->block);
-        const ssize_t got = dc_target_read(target, block, target->block, s->item[i].off - within);
+        const ssize_t got =
+            dc_target_read(target, block, target->block, s->item[i].off - within);
 
         if (got < 0)
-            return dc_fail(err, DC_DEVICE, errno, "cannot read the target to compare it with its journal");
+            return dc_fail(err, DC_DEVICE, errno,
+                           "cannot read the target to compare it with its journal");
         same = (size_t)got >= within + SECTOR && hash_sector(block + within) == s->item[i].hash;
     }
     *ret_same = same;
@@ -82,7 +88,8 @@ void samples_print(const struct samples *s, char ret[SAMPLES_TEXT])
 
     ret[0] = '\0';
     for (unsigned i = 0; i < s->n; i++)
-        len += (size_t)snprintf(ret + len, SAMPLES_TEXT - len, "%" PRIx64 ":%" PRIx32 " ", s->item[i].off, s->item[i].hash);
+        len += (size_t)snprintf(ret + len, SAMPLES_TEXT - len, "%" PRIx64 ":%" PRIx32 " ",
+                                s->item[i].off, s->item[i].hash);
 }
 
 bool samples_parse(const char *text, struct samples *ret)

@@ -49,7 +49,7 @@ enum io_request_how io_request_first_way(const struct dc_target *t)
 {
     if (!t->keep_space)
         return IO_PUNCH;
-    return t->device ? IO_WRITE_ZEROS : IO_ZERO_RANGE;
+    return t->device || t->feigns_space ? IO_WRITE_ZEROS : IO_ZERO_RANGE;
 }
 
 enum io_request_how io_request_next_way(const struct io_request *s)

@@ -6,8 +6,8 @@
  * chunks are treated so. A thin pool that does not clear new chunks (lvcreate --zero n) shows zeros until the first
  * write into a chunk, and old data in the rest of it from then on; so zeros that share a chunk with anything else are written.
  *
- * So are they where a device zeroes by command, but discards in large granules: some acknowledge
- * the command for a part of a granule, and keep the old data.
+ * So are they where a device zeroes by command, but discards in large granules: some
+ * acknowledge the command for a part of a granule, and keep the old data.
  */
 #pragma once
 #include <stdbool.h>
@@ -66,7 +66,9 @@ uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes);
 
 /* Whether a result of fallocate(2) says that the target, or its server, does not do this. */
 bool io_request_is_unsupported(int res);
-/* Whether a request with this result is made again, which is counted. EINVAL: without O_DIRECT. */
+/*
+ * Whether a request with this result is made again, which is counted. EINVAL: without O_DIRECT.
+ */
 bool io_request_may_repeat(unsigned *refusals, int res);
 
 /* What a result means, apart from asking for it. */
@@ -78,7 +80,9 @@ enum io_request_how io_request_first_way(const struct dc_target *t);
 /* After DEGRADE. Devices skip ZERO_RANGE, for which Linux writes all zeros where PUNCH is refused (block/fops.c). */
 enum io_request_how io_request_next_way(const struct io_request *s);
 
-/* Before each request of zeros: with punches_chunks, choose between an edge and whole chunks. */
+/*
+ * Before each request of zeros: with punches_chunks, choose between an edge and whole chunks.
+ */
 void io_request_plan_edges(struct io_request *s);
 
 /* Whether these zeros need the request's buffer. */

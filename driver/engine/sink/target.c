@@ -420,7 +420,8 @@ int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
         return dc_fail(err, DC_DEVICE, errno, "stat the target");
     /* Of an image whose size is not known, fallocate(2) can take nothing ahead. */
     int rc = bytes == 0 ? EINVAL : bytes > INT64_MAX ? EFBIG : allocate_space(t->fd, bytes);
-    if (io_request_is_unsupported(-rc)) {
+    t->feigns_space = dc_fs_has(t->fd, DC_FS_FEIGNS_SPACE);
+    if (io_request_is_unsupported(-rc) || (rc == 0 && t->feigns_space)) {
         t->keep_space = true;
         t->reads_zero = false;
         return 0;

@@ -28,6 +28,7 @@ struct dc_target {
     bool zeroes_chunks; /* it is asked to zero whole chunks only: see io_request.h        */
     bool reads_zero;    /* what is not written reads as zeros: a file that was just made     */
     bool keep_space;    /* zeroing does not give back the space that was taken beforehand    */
+    bool feigns_space;  /* only a write takes space: DC_FS_FEIGNS_SPACE */
 };
 
 /*
@@ -65,7 +66,9 @@ void dc_target_close(struct dc_target *t);
  * go through the page cache. Any thread.
  */
 void dc_target_leave_direct(int fd);
-/* Read whole blocks into an aligned buffer. How many bytes the target has of them; -1: errno. */
+/*
+ * Read whole blocks into an aligned buffer. How many bytes the target has of them; -1: errno.
+ */
 ssize_t dc_target_read(const struct dc_target *t, void *buf, size_t len, uint64_t off);
 
 /* Say in p->waits that the target stands still. */

@@ -51,7 +51,9 @@ static void slot_prep(struct sink_uring *u, struct io_request *s)
         break;
     case IO_PUNCH:
     case IO_ZERO_RANGE:
-        /* The mask suits each liburing: 2.3 takes signed numbers here, and 2.9 unsigned ones. */
+        /*
+         * The mask suits each liburing: 2.3 takes signed numbers here, and 2.9 unsigned ones.
+         */
         io_uring_prep_fallocate(sqe, u->w.target, io_request_fallocate_mode(s), off & INT64_MAX,
                                 len & INT64_MAX);
         break;

@@ -23,7 +23,8 @@ int registry_layer_open(struct registry_layer *l, struct dc_loop *loop,
                                  .loop = loop,
                                  .waker = waker,
                                  .unpack_bytes = options->unpack_bytes,
-                                 .history_bytes = options->history_bytes};
+                                 .history_bytes = options->history_bytes,
+                                 .memory = options->memory};
     (void)snprintf(algorithm, sizeof algorithm, "%.6s", blob->digest); /* sha256, sha512 */
     if (dc_filter_digest_open(l->top, algorithm, loop, waker, &l->digest, err) != 0)
         return -1;
@@ -42,6 +43,7 @@ static enum dc_pull choose_decoder(struct registry_layer *l, struct dc_err *err)
 {
     const struct dc_decode_options options = {.memory_bytes = l->unpack_bytes,
                                               .history_bytes = l->history_bytes,
+                                              .account = l->memory,
                                               .loop = l->loop,
                                               .waker = l->waker};
     struct dc_source_info is = {0};

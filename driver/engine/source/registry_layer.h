@@ -12,6 +12,7 @@ struct registry_layer {
     struct dc_loop *loop;
     struct dc_waker waker;
     uint64_t unpack_bytes, history_bytes;
+    struct dc_memory_account *memory;
 };
 
 /*

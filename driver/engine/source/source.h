@@ -69,6 +69,7 @@ struct dc_source_options {
     const char *checksum;
     /* REGISTRY: for unpacking layers, and history_bytes as in dc_decode_options. */
     uint64_t unpack_bytes, history_bytes;
+    struct dc_memory_account *memory; /* of its decoders */
 
     /* HTTP, for one of many files. */
     uint64_t window_at, window_bytes; /* as after a seek; 0 bytes: the whole file */

@@ -23,10 +23,12 @@
 /* How often it looks whether the export has ended, while nothing comes from the server. */
 #define LOOK_MS 500u
 /* Pushes of one agent at once, and what each may have: an agent has little memory. */
-#define PUSHES_MAX  2u
-#define MEMORY      (32 * DC_MIB)
-#define MAX_TRIES   10u
-#define LAST_DATE_S INT64_C(253402300799) /* of the year 9999 */
+#define PUSHES_MAX 2u
+#define MEMORY     (32 * DC_MIB)
+/* Its child, its compressors, and the index of a chain. */
+#define MEMORY_BESIDE (48 * DC_MIB)
+#define MAX_TRIES     10u
+#define LAST_DATE_S   INT64_C(253402300799) /* of the year 9999 */
 
 struct push_run {
     struct dc_agent *agent;
@@ -198,22 +200,32 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
                               p->content.known ? &p->content : &result.content, err);
 }
 
+static bool has_ended(void *job)
+{
+    return ((const struct dc_job *)job)->cancel;
+}
+
 int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                    const struct dc_source_volume *volume, struct dc_err *err)
 {
     struct push_run p = {
         .agent = agent, .job = job, .source_volume = volume, .look.fire = look_again};
+    struct dc_hold hold;
 
     dc_job_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
     if (take_turn(&p, err) != 0)
         return -1;
-    if (dc_loop_new(&p.loop, err) == 0) {
+    dc_hold_init(&hold, &agent->table->memory, MEMORY + MEMORY_BESIDE, 0);
+    if (!dc_jobs_await_memory(agent, &hold, has_ended, job)) {
+        (void)dc_fail(err, DC_CANCELLED, 0, "the export has ended");
+    } else if (dc_loop_new(&p.loop, err) == 0) {
         dc_loop_timer_arm(p.loop, &p.look, LOOK_MS);
         (void)run_push(&p, req, err);
         dc_loop_timer_disarm(p.loop, &p.look);
         dc_loop_free(p.loop);
     }
     free(p.image);
+    dc_jobs_give_back(agent, &hold, 0);
     end_turn(agent->table);
     return err->kind == DC_OK ? 0 : -1;
 }

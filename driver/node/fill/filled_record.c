@@ -19,7 +19,9 @@
 
 #define VERSION 1
 
-/* Each try begins with a folder in the top directory, and so changes its time. -1: not known. */
+/*
+ * Each try begins with a folder in the top directory, and so changes its time. -1: not known.
+ */
 static json_int_t find_change_ns(int volume)
 {
     struct stat st;

@@ -19,7 +19,7 @@ static bool is_cancelled(void *job)
 static int probe_folders(const struct dc_files_run *r, const char *validator,
                          struct dc_err *err)
 {
-    struct dc_probe_run probe = {.is_stopped = is_cancelled, .arg = r->job};
+    struct dc_probe_run probe = {.is_of_fill = true, .is_stopped = is_cancelled, .arg = r->job};
 
     *r->folders = (struct dc_folders){.logins = &r->job->login[1]};
     dc_folders_probe(r->folders, r->agent, r->files, &probe);

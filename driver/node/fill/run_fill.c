@@ -27,241 +27,11 @@
 #include "node/agent.h"
 #include "node/clone/clone.h"
 #include "node/fill/fill.h"
+#include "node/fill/run_engine.h"
 #include "node/fill/run_files.h"
 #include "node/state/journal.h"
 #include "node/volume.h"
 #include "source/source.h"
-
-/* What a journal keeps of a target's name is cut behind 255 bytes. */
-#define TARGET_NAME_SIZE 256
-
-struct fill_run {
-    struct dc_agent *agent;
-    struct dc_job *job;
-    struct dc_loop_task task;
-    struct dc_fill_spec spec;
-    uint64_t capacity;          /* of the claim */
-    struct dc_work_folder work; /* of a file system, during a try */
-    uint64_t disk_bytes;        /* that it wants disk.img to have; 0: all there is room for */
-    bool block, archive, preallocate;
-    const Decant__V1alpha1__Exact
-        *exact; /* what the export of the source has recorded; NULL: nothing */
-    const Decant__V1alpha1__Files *files; /* NULL: the source is no tree of files */
-    struct dc_folders folders;            /* n 0: it has one source */
-    const char *tree; /* of a volume that is copied, as it is mounted; NULL: none */
-    struct dc_remote_source
-        *remote;              /* the volume that is copied is elsewhere; NULL: it is not */
-    bool remote_tree;         /* ... and its whole tree is                                */
-    struct dc_upload *upload; /* the source is sent here; NULL: it is not                 */
-    struct dc_shared_download *download; /* whom it may share a download with */
-    struct dc_bandwidth_share bandwidth; /* its part of the bandwidth */
-    char target[TARGET_NAME_SIZE];
-
-    /* The loop's thread only. */
-    struct dc_confined *fill;
-    struct dc_loop_timer share; /* looks at what its part is now */
-    bool resume_logged, shares;
-
-    /* The loop's thread while the fill is there, else the job's. */
-    bool joined; /* it has a part of the bandwidth */
-
-    uint64_t check_ns; /* upload: when to look for its sender; the job's thread */
-
-    struct dc_err err; /* of a run, once its task is done */
-};
-
-/* --- One run of the engine on a loop, waited for by the job's thread --- */
-
-#define SHARE_MS 200u
-
-static void log_resumed(struct fill_run *r, const struct dc_fill_progress *p)
-{
-    char bytes[24];
-
-    if (r->resume_logged || (p->resumed == 0 && !p->restarted))
-        return;
-    r->resume_logged = true;
-    (void)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)p->resumed);
-    dc_log(DC_LOG_INFO, "node",
-           p->restarted ? "the volume, the source or a size has changed: the fill starts over"
-                        : "the fill resumes where it was stopped",
-           {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
-           {"resumed", bytes});
-}
-
-/* Who uses another's download needs no part of the bandwidth, until that one fails. */
-static void note_shared(struct fill_run *r, const struct dc_fill_progress *p)
-{
-    bool shares = p->shared_with[0];
-
-    if (shares == r->shares)
-        return;
-    r->shares = shares;
-    if (shares && r->joined)
-        dc_bandwidth_leave(&r->agent->bandwidth, &r->bandwidth);
-    else if (!shares && !r->joined)
-        dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
-    r->joined = !shares;
-    dc_log(DC_LOG_INFO, "node",
-           shares ? "the fill shares the download of another one"
-                  : "the fill continues with a download of its own",
-           {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
-           {"with", shares ? p->shared_with : NULL});
-}
-
-static void log_note(const struct fill_run *r, const struct dc_fill_progress *p)
-{
-    if (p->note[0])
-        dc_log(DC_LOG_WARN, "node",
-               r->files ? "not all files have a checksum"
-                        : "something of the source was left out",
-               {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
-               {"what", p->note});
-}
-
-static void log_wait(const struct fill_run *r, const struct dc_fill_progress *p)
-{
-    const struct dc_fill_progress *before = &r->job->status.progress;
-
-    if (p->waits[0] && strcmp(p->waits, before->waits) != 0)
-        dc_log(DC_LOG_WARN, "node",
-               p->waits_for == DC_WAIT_SOURCE ? "the download waits"
-                                              : "the fill waits for its volume",
-               {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
-               {"for", p->waits});
-}
-
-static void report_progress(struct fill_run *r, struct dc_fill_progress p)
-{
-    if (r->folders.n > 0)
-        dc_folders_take_progress(&r->folders, &p);
-    dc_job_progress(r->agent->table, r->job, &p);
-}
-
-static void on_progress(void *arg, const struct dc_fill_progress *progress)
-{
-    struct fill_run *r = arg;
-
-    log_resumed(r, progress);
-    note_shared(r, progress);
-    log_wait(r, progress);
-    report_progress(r, *progress);
-}
-
-static void on_done(void *arg, const struct dc_fill_progress *progress,
-                    const struct dc_err *err)
-{
-    struct fill_run *r = arg;
-
-    r->fill = NULL;
-    dc_loop_timer_disarm(r->task.loop, &r->share);
-    log_resumed(r, progress);
-    note_shared(r, progress);
-    log_note(r, progress);
-    report_progress(r, *progress);
-    r->err = *err;
-    dc_loop_task_end(&r->task);
-}
-
-/* Fills come and go, and the shares of the others with them. */
-static void share_fire(struct dc_loop_timer *timer)
-{
-    struct fill_run *r = dc_container_of(timer, struct fill_run, share);
-
-    dc_confined_limit(r->fill, dc_bandwidth_get_share(&r->agent->bandwidth, &r->bandwidth));
-    dc_loop_timer_arm(r->task.loop, timer, SHARE_MS);
-}
-
-static void start_engine(struct dc_loop_task *task)
-{
-    struct fill_run *r = dc_container_of(task, struct fill_run, task);
-    const struct dc_fill_events events = {on_progress, on_done, r};
-    struct dc_confine_options options = r->agent->confinement;
-
-    options.group = r->download ? dc_shared_download_child(r->download) : NULL;
-    if (dc_confined_fill_start(r->task.loop, &options, &r->spec, &events, &r->fill, &r->err) !=
-        0) {
-        dc_loop_task_end(task);
-        return;
-    }
-    dc_confined_limit(r->fill, dc_bandwidth_get_share(&r->agent->bandwidth, &r->bandwidth));
-    if (r->agent->bandwidth.total > 0)
-        dc_loop_timer_arm(r->task.loop, &r->share, SHARE_MS);
-}
-
-static void cancel_engine(struct dc_loop_task *task)
-{
-    struct fill_run *r = dc_container_of(task, struct fill_run, task);
-
-    if (r->fill)
-        dc_confined_cancel(r->fill);
-}
-
-/* Under the table's lock, which it lets go of. */
-static void wait_upload(struct fill_run *r)
-{
-    struct dc_table *t = r->agent->table;
-    uint64_t now = dc_clock_ns();
-
-    if (now < r->check_ns) {
-        (void)dc_monitor_wait_until(&t->monitor, r->check_ns);
-        return;
-    }
-    r->check_ns = now + DC_UPLOAD_LOOK_MS * DC_NS_PER_MS;
-    dc_monitor_unlock(&t->monitor);
-    if (dc_upload_check_idle(r->upload))
-        dc_jobs_turn(r->agent);
-    dc_monitor_lock(&t->monitor);
-}
-
-static int run_and_wait(struct fill_run *r, struct dc_err *err)
-{
-    struct dc_table *t = r->agent->table;
-
-    r->err = (struct dc_err){0};
-    r->task.monitor = &t->monitor;
-    r->task.start = start_engine;
-    r->task.cancel = cancel_engine;
-    r->share.fire = share_fire;
-    dc_loop_task_post(&r->task);
-    dc_monitor_lock(&t->monitor);
-    while (!dc_loop_task_is_done(&r->task, r->job->cancel)) {
-        if (r->upload)
-            wait_upload(r);
-        else
-            dc_monitor_wait(&t->monitor);
-    }
-    dc_monitor_unlock(&t->monitor);
-    *err = r->err;
-    return err->kind == DC_OK ? 0 : -1;
-}
-
-static int run_remote(struct fill_run *r, struct dc_err *err)
-{
-    if (dc_remote_source_begin(r->remote, &r->spec.source.inlet, err) != 0)
-        return -1;
-    int rc = run_and_wait(r, err);
-    dc_remote_source_end(r->remote);
-    return rc;
-}
-
-/* Run the spec and wait for the end. Only downloads have a share of the bandwidth. */
-static int run_engine(struct fill_run *r, struct dc_err *err)
-{
-    if (r->remote)
-        return run_remote(r, err);
-
-    bool downloads = dc_source_is_on_web(&r->spec.source);
-
-    if (downloads)
-        dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
-    r->joined = downloads;
-    r->shares = false;
-    int rc = run_and_wait(r, err);
-    if (r->joined)
-        dc_bandwidth_leave(&r->agent->bandwidth, &r->bandwidth);
-    return rc;
-}
 
 /* The engine knows the image and the file; what the claim must ask for is more than either. */
 static void explain_no_space(struct fill_run *r, struct dc_err *err)
@@ -422,7 +192,7 @@ static int fill_block(struct fill_run *r, struct dc_err *err)
         return -1;
     r->spec.target = DC_TARGET_DEVICE;
     r->spec.target_path = path;
-    if (name_target(r, "", err) != 0 || run_engine(r, err) != 0)
+    if (name_target(r, "", err) != 0 || dc_run_engine(r, err) != 0)
         return -1;
     return check_size(r, err);
 }
@@ -459,7 +229,7 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
                        "the file system at %s has no room for a disk; use a larger claim", dir);
     if (is_blank(r))
         r->spec.source.blank_bytes = r->spec.file_bytes;
-    if (run_engine(r, err) == 0)
+    if (dc_run_engine(r, err) == 0)
         return round_file(r, path, space.file, err) == 0 ? finish_file(r, dir, path, err) : -1;
     explain_no_space(r, err);
     return -1;
@@ -472,7 +242,7 @@ static int fill_tree(struct fill_run *r, struct dc_err *err)
     r->spec.target_path = r->work.path;
     r->spec.journal_path = NULL;
     r->spec.preallocate = false;
-    if (dc_work_folder_begin(&r->work, false, err) != 0 || run_engine(r, err) != 0) {
+    if (dc_work_folder_begin(&r->work, false, err) != 0 || dc_run_engine(r, err) != 0) {
         tree_blame_storage(r->work.volume, err);
         dc_volume_blame_size(r->work.volume, r->capacity, err);
         return -1;
@@ -491,7 +261,7 @@ static int run_files(void *arg, const struct dc_fill_spec *spec, struct dc_err *
 
     r->spec = *spec;
     r->spec.source.bytes_per_s = r->bandwidth.own;
-    int rc = run_engine(r, err);
+    int rc = dc_run_engine(r, err);
     r->spec = all;
     if (rc != 0)
         dc_volume_blame_size(r->work.volume, r->capacity, err);
@@ -546,14 +316,17 @@ static int fill_file_system(struct fill_run *r, bool resume, struct dc_err *err)
     return r->archive ? fill_tree(r, err) : fill_file(r, resume, err);
 }
 
-/* Storage that others share must not keep the remains of a fill. Another upload may follow. */
+/*
+ * Storage that others share must not keep the remains of a fill. But another upload may follow,
+ * and with another login the fill goes on.
+ */
 static void discard_if_final(struct fill_run *r, const struct dc_err *why)
 {
     const struct dc_field fields[] = {{"fill", r->job->record.fill_id}, {NULL, NULL}};
     const enum dc_remedy remedy = dc_err_remedy(why);
     struct dc_err err = {0};
 
-    if (remedy == DC_REMEDY_RETRY || dc_err_is_full(why) ||
+    if (remedy == DC_REMEDY_RETRY || why->kind == DC_DENIED || dc_err_is_full(why) ||
         (r->upload && remedy != DC_REMEDY_STORAGE))
         return;
     if (dc_work_folder_discard(&r->work, &err) != 0)
@@ -629,7 +402,7 @@ static int choose_loop(struct fill_run *r, struct dc_err *err)
     return 0;
 }
 
-static int run_fill(struct fill_run *r, struct dc_err *err)
+static int try_fill(struct fill_run *r, struct dc_err *err)
 {
     bool resume = r->spec.journal_path && access(r->spec.journal_path, F_OK) == 0;
 
@@ -638,6 +411,23 @@ static int run_fill(struct fill_run *r, struct dc_err *err)
     if (fill_volume(r, resume, err) == 0)
         return 0;
     return resume && is_journal_wrong(r, err) ? start_over(r, err) : -1;
+}
+
+/* An upload cannot be read again: its sender is told to try later. */
+static int run_fill(struct fill_run *r, struct dc_err *err)
+{
+    struct dc_table *t = r->agent->table;
+
+    while (try_fill(r, err) != 0) {
+        if (err->kind != DC_NO_MEMORY || r->upload || !dc_table_requeue(t, r->job))
+            return -1;
+        dc_err_clear(err);
+        dc_job_phase(t, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+        dc_jobs_turn(r->agent);
+        if (dc_table_await_turn(t, r->job, err) != 0)
+            return -1;
+    }
+    return 0;
 }
 
 /* Until one upload is what it should be; job->parks: another one is awaited. */
@@ -775,7 +565,10 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
 
     if (!journal)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of the fill's journal");
-    /* A volume that is copied may hold more than its size, by compression or for want of a quota. */
+    /*
+     * A volume that is copied may hold more than its size, by compression or for want of a
+     * quota.
+     */
     if (req->source.kind != DC_SOURCE_VOLUME && req->source.kind != DC_SOURCE_REMOTE)
         r.spec.volume_bytes = DC_MAX(r.capacity, msg->volume->provisioned_bytes);
     if (r.exact && !req->source.compression)

@@ -41,7 +41,7 @@ static void cancel_probe(struct dc_loop_task *task)
     dc_loop_task_end(task);
 }
 
-void dc_probe_run(struct dc_agent *agent, struct dc_probe_run *p)
+static void run_and_wait(struct dc_agent *agent, struct dc_probe_run *p)
 {
     struct dc_table *t = agent->table;
 
@@ -55,4 +55,33 @@ void dc_probe_run(struct dc_agent *agent, struct dc_probe_run *p)
     while (!dc_loop_task_is_done(&p->task, p->is_stopped(p->arg) || t->stopping))
         (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + LOOK_MS * DC_NS_PER_MS);
     dc_monitor_unlock(&t->monitor);
+}
+
+/* A child; with a list of files; and with the names in the layers of an image. */
+static uint64_t estimate_memory(const struct dc_source_spec *spec)
+{
+    if (spec->kind != DC_SOURCE_FILES)
+        return 6 * DC_MIB;
+    return spec->probe_bytes > 0 ? 40 * DC_MIB : 16 * DC_MIB;
+}
+
+void dc_probe_run(struct dc_agent *agent, struct dc_probe_run *p)
+{
+    struct dc_hold hold;
+
+    if (p->is_of_fill) {
+        run_and_wait(agent, p);
+        return;
+    }
+    dc_hold_init(&hold, &agent->table->memory, estimate_memory(&p->spec), 0);
+    p->spec.memory = dc_hold_account(&hold);
+    for (bool again = true; again;) {
+        dc_err_clear(&p->err);
+        p->cancelled = !dc_jobs_await_memory(agent, &hold, p->is_stopped, p->arg);
+        if (!p->cancelled)
+            run_and_wait(agent, p);
+        again = p->err.kind == DC_NO_MEMORY && dc_hold_may_wait(&hold);
+        dc_jobs_give_back(agent, &hold, 0);
+    }
+    p->spec.memory = NULL;
 }

@@ -10,6 +10,7 @@ struct dc_probe_run {
     /* Set by the caller; the rest begins as zero. */
     struct dc_source_spec spec;
     bool asks_version;
+    bool is_of_fill;               /* whose memory covers it */
     bool (*is_stopped)(void *arg); /* called with the lock of the table */
     void *arg;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/fill/work_folder.c - look -> make the folder -> ... -> look -> record -> move up -> remove it.
+ * node/fill/work_folder.c - look -> make -> ... -> look -> record -> move up -> remove.
  *
  * The record is RECORD_HEAD and then each name, all ended by a NUL.
  */
@@ -320,7 +320,9 @@ int dc_work_folder_begin(struct dc_work_folder *w, bool resumes, struct dc_err *
     if ((!has_begun && check_empty(w, false, err) != 0) || make_folder(w, err) != 0 ||
         take_back(w, err) != 0)
         return -1;
-    /* Of two fills that have both found one directory empty, the later one sees the other here. */
+    /*
+     * Of two fills that have both found one directory empty, the later one sees the other here.
+     */
     if (check_empty(w, has_begun, err) != 0) {
         if (!has_begun) /* the folder would say that a disk.img is ours */
             (void)remove_folder(w, &(struct dc_err){0});

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/fill/work_folder.h - what of a file system belongs to a fill, and that nothing else is there.
+ * node/fill/work_folder.h - what in a volume belongs to a fill; nothing else may be there.
  *
  * A new volume need not be empty, or ours alone (I18): many may be one directory of a share. So
  * a fill looks first, and then makes the folder .decant-fill-HASH, which is named by its id.
@@ -15,8 +15,8 @@
 
 enum dc_work_content {
     DC_WORK_DISK,
-    DC_WORK_ARCHIVE, /* each try begins with an empty folder, which stands for the top directory */
-    DC_WORK_FILES, /* a try goes on with what is in the folder */
+    DC_WORK_ARCHIVE, /* a try begins with an empty folder, which stands for the top */
+    DC_WORK_FILES,   /* a try goes on with what is in the folder */
 };
 
 struct dc_work_folder {
@@ -48,7 +48,9 @@ int dc_work_folder_adopt(struct dc_work_folder *w, const char *const *names,
  * storage's own. resumes: the fill has a journal of disk.img.
  */
 int dc_work_folder_begin(struct dc_work_folder *w, bool resumes, struct dc_err *err);
-/* All is durable: move it to its place, and remove the folder, durably. DC_NOT_EMPTY as above. */
+/*
+ * All is durable: move it to its place, and remove the folder, durably. DC_NOT_EMPTY as above.
+ */
 int dc_work_folder_end(struct dc_work_folder *w, struct dc_err *err);
 /* No try will follow: remove what the fill has written. */
 int dc_work_folder_discard(struct dc_work_folder *w, struct dc_err *err);

@@ -5,10 +5,15 @@
  * Each fill that waits has a round: the present one, or that after the last one of its namespace. The
  * lowest goes first, so a namespace with one fill does not wait for all those of another one.
  *
+ * A turn needs memory, too: node/jobs/budget.h. Smaller fills do not pass one that lacks it,
+ * or a large one would never run; but the first fill of another namespace does.
+ *
  * One that waits has no thread. Whoever tells it to end, or ends a fill that ran, asks
  * dc_table_turn() afterwards and does what it says.
  */
 #include "node/jobs/run_queue.h"
+
+#include <stdio.h>
 
 #include "base/clock.h"
 #include "base/fair.h"
@@ -58,6 +63,47 @@ static struct dc_job *find_next(const struct dc_table *t, bool (*may)(const stru
     return found;
 }
 
+/*
+ * An upload that has paused holds its memory already, and may be what the first one waits for.
+ */
+static bool may_pass(const struct dc_job *job, const struct dc_job *first)
+{
+    if (!dc_hold_may_wait(&job->memory))
+        return true;
+    return !dc_same_namespace(job->record.claim, first->record.claim) &&
+           dc_hold_fits(&job->memory) && dc_hold_is_first(&job->memory);
+}
+
+/* NULL: none waits, or there is no memory for it. */
+static struct dc_job *find_fitting(const struct dc_table *t)
+{
+    struct dc_job *first = find_next(t, may_run), *found = NULL;
+
+    if (!first || dc_hold_fits(&first->memory))
+        return first;
+    for (struct dc_job *job = t->jobs; job; job = job->next)
+        if (may_run(job) && (!found || job->round <= found->round) && may_pass(job, first))
+            found = job;
+    return found;
+}
+
+static void show_memory_wait(struct dc_table *t, struct dc_job *job, bool waits)
+{
+    struct dc_fill_progress *p = &job->status.progress;
+    char all[DC_SIZE_TEXT];
+
+    if (waits == (p->waits_for == DC_WAIT_MEMORY))
+        return;
+    p->waits_for = waits ? DC_WAIT_MEMORY : DC_WAIT_SOURCE;
+    p->waits[0] = '\0';
+    if (waits)
+        (void)snprintf(p->waits, sizeof p->waits,
+                       "other fills hold the %s of memory that the agent has for them; this "
+                       "one continues in its turn",
+                       dc_size_text(t->memory.bytes, all));
+    dc_job_changed(t, job, true);
+}
+
 /* All that want a turn get one as soon as they ask. */
 static bool has_room(const struct dc_table *t)
 {
@@ -71,7 +117,8 @@ static bool has_room(const struct dc_table *t)
 bool dc_table_lacks_turn(struct dc_table *t, const struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
-    bool lacks = job->status.waiting && !has_room(t);
+    bool lacks = job->status.waiting &&
+                 (!has_room(t) || job->status.progress.waits_for == DC_WAIT_MEMORY);
     dc_monitor_unlock(&t->monitor);
     return lacks;
 }
@@ -86,6 +133,8 @@ static void wait_over(struct dc_table *t, struct dc_job *job)
 
 static void take_turn(struct dc_table *t, struct dc_job *job)
 {
+    dc_hold_set(&job->memory, DC_MAX(job->memory.wanted, job->memory.held));
+    show_memory_wait(t, job, false);
     job->turn = true;
     job->wants_turn = false;
     t->n_running++;
@@ -97,7 +146,7 @@ struct dc_job *dc_turn_give(struct dc_table *t)
 {
     struct dc_job *job;
 
-    while (t->n_running < t->running_max && (job = find_next(t, may_run)) != NULL) {
+    while (t->n_running < t->running_max && (job = find_fitting(t)) != NULL) {
         bool has_thread = job->wants_turn;
 
         take_turn(t, job);
@@ -106,6 +155,9 @@ struct dc_job *dc_turn_give(struct dc_table *t)
         wait_over(t, job);
         return job;
     }
+    for (job = t->jobs; job && t->n_running < t->running_max; job = job->next)
+        if (may_run(job))
+            show_memory_wait(t, job, true);
     return NULL;
 }
 
@@ -126,6 +178,31 @@ enum dc_turn dc_table_turn(struct dc_table *t, struct dc_job **ret)
         *ret = job;
     dc_monitor_unlock(&t->monitor);
     return turn;
+}
+
+bool dc_table_requeue(struct dc_table *t, struct dc_job *job)
+{
+    dc_monitor_lock(&t->monitor);
+    const bool waits = dc_hold_may_wait(&job->memory);
+    if (waits) {
+        dc_hold_set(&job->memory, 0);
+        t->n_running -= job->turn;
+        job->turn = false;
+        job->wants_turn = true;
+    }
+    dc_monitor_unlock(&t->monitor);
+    return waits;
+}
+
+int dc_table_await_turn(struct dc_table *t, struct dc_job *job, struct dc_err *err)
+{
+    dc_monitor_lock(&t->monitor);
+    while (!job->turn && !job->cancel)
+        dc_monitor_wait(&t->monitor);
+    const bool has_turn = job->turn;
+    job->wants_turn = false;
+    dc_monitor_unlock(&t->monitor);
+    return has_turn ? 0 : dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
 }
 
 /* --- Those that wait for a person --- */
@@ -150,8 +227,7 @@ int dc_table_resume(struct dc_table *t, struct dc_job *job, uint32_t timeout_ms,
         dc_turn_queue(t, job);
         job->wants_turn = true;
     }
-    if (!job->turn && t->n_running < t->running_max &&
-        (has_room(t) || find_next(t, may_run) == job))
+    if (!job->turn && t->n_running < t->running_max && (has_room(t) || find_fitting(t) == job))
         take_turn(t, job);
     while (!job->turn && !job->cancel && dc_monitor_wait_until(&t->monitor, until))
         continue;
@@ -166,6 +242,7 @@ static bool park_job(struct dc_table *t, struct dc_job *job, struct dc_request *
 {
     if (job->cancel)
         return false;
+    dc_hold_set(&job->memory, 0);
     t->n_waiting -= job->status.waiting;
     t->n_running -= job->turn;
     job->turn = job->wants_turn = job->status.waiting = false;

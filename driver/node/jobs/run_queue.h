@@ -42,6 +42,14 @@ int dc_table_resume(struct dc_table *t, struct dc_job *job, uint32_t timeout_ms,
                     struct dc_err *err);
 
 /*
+ * A job whose run was refused memory gives back its turn and what it holds, and is the next to
+ * get both. False: it could never have enough. Else ask dc_table_turn(), and then await it.
+ */
+bool dc_table_requeue(struct dc_table *t, struct dc_job *job);
+/* DC_CANCELLED. */
+int dc_table_await_turn(struct dc_table *t, struct dc_job *job, struct dc_err *err);
+
+/*
  * An admitted job, or one whose thread is done with it, waits for a person: req is the table's. False: it
  * was asked to end, and nothing has happened.
  */

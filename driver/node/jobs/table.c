@@ -83,6 +83,7 @@ int dc_table_new(struct dc_table **ret, struct dc_err *err)
     if (!t)
         return dc_fail(err, DC_NO_MEMORY, 0, "job table");
     t->running_max = DC_TABLE_RUNNING_MAX;
+    t->memory.monitor = &t->monitor;
     dc_monitor_init(&t->monitor);
     *ret = t;
     return 0;
@@ -514,6 +515,7 @@ static void end_job(struct dc_table *t, struct dc_job *job, const struct dc_err 
 {
     for (size_t i = 0; i < DC_LOGINS_MAX; i++)
         dc_temporary_login_close(job->login[i]);
+    dc_hold_set(&job->memory, 0);
     t->n_running -= job->turn;
     t->n_waiting -= job->status.waiting;
     job->turn = job->wants_turn = job->parked = job->status.waiting = false;

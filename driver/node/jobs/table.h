@@ -5,7 +5,6 @@
  * One monitor guards the table and what is shared of each job, and is woken at every change. Only a login's lock is taken under it.
  */
 #pragma once
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/digest.h"
@@ -13,6 +12,7 @@
 #include "base/thread.h"
 #include "base/volume_content.h"
 #include "decant/fill.h"
+#include "node/jobs/budget.h"
 #include "node/state/journal.h"
 #include "proto/decant.pb-c.h"
 
@@ -100,6 +100,7 @@ struct dc_job {
     /* Under the table's lock. */
     struct dc_job_status status;
     struct dc_volume_content *content; /* of an export; owned; NULL: not known */
+    struct dc_hold memory;             /* of a fill: from its turn until its run has ended */
     uint64_t since_ns;
     bool cancel, abandoned; /* abandoned: no later attempt will come          */
     bool shown;             /* recovering: the controller has not released it */
@@ -117,10 +118,11 @@ struct dc_table {
     struct dc_monitor monitor;
     struct dc_job *jobs;
     struct dc_fences fences;
-    unsigned running_max; /* 1 to DC_TABLE_RUNNING_MAX; set before the first job   */
-    bool single;          /* for one fill and no other; set before the first job */
-    bool begun;           /* single: there has been a fill                        */
-    unsigned n_live;      /* not ended: waiting, running or being detached        */
+    struct dc_budget memory; /* its bytes are set before the first job */
+    unsigned running_max;    /* 1 to DC_TABLE_RUNNING_MAX; set before the first job   */
+    bool single;             /* for one fill and no other; set before the first job */
+    bool begun;              /* single: there has been a fill                        */
+    unsigned n_live;         /* not ended: waiting, running or being detached        */
     unsigned n_running, n_waiting, n_ended, n_pushing;
     _Atomic bool stopping; /* changed under the lock, read without it, too */
     uint64_t round;        /* of the last turn                                    */

@@ -182,7 +182,8 @@ static int fail_unready(const struct put *p, struct dc_err *err)
         return dc_fail(err, DC_NOT_FOUND, 0, "the fill has ended: look at the claim's events");
     if (lacks_turn(p))
         return dc_fail(err, DC_EXHAUSTED, 0,
-                       "this node runs its maximum number of fills, and this one is queued "
+                       "this node runs its maximum number of fills, or all that it has memory "
+                       "for, and this one is queued "
                        "after them; try again soon");
     return dc_fail(err, DC_UNAVAILABLE, 0, "the fill is not ready yet; try again");
 }

@@ -394,7 +394,8 @@ static enum dc_upload_next next_of(const struct dc_upload *u, const struct dc_er
         return DC_UPLOAD_ENDS;
     if (u->restart)
         return u->left ? DC_UPLOAD_AWAITS : DC_UPLOAD_AGAIN;
-    return u->active && is_content(err) ? DC_UPLOAD_AWAITS : DC_UPLOAD_ENDS;
+    return u->active && (is_content(err) || err->kind == DC_NO_MEMORY) ? DC_UPLOAD_AWAITS
+                                                                       : DC_UPLOAD_ENDS;
 }
 
 enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)

@@ -5,7 +5,9 @@
 
 /* Whether the sources of this CSI driver show that its node plugin serves any caller as it serves kubelet. */
 bool dc_driver_is_known(const char *driver);
-/* Whether it is known to make a disk, a subvolume or a directory for each volume, in any class. */
+/*
+ * Whether it is known to make a disk, a subvolume or a directory for each volume, in any class.
+ */
 bool dc_driver_isolates_volumes(const char *driver);
 /* Whether it may keep something of a Block volume at the staging path. True of all that are not known. */
 bool dc_driver_stages_devices(const char *driver);

@@ -132,7 +132,9 @@ static bool holds_data_of_others(const struct dc_observed *o)
            !(o->volume.is_private && plan_may_have_filled(o));
 }
 
-/* A volume that nobody has had goes, if it is private; and one with the data of others stays. */
+/*
+ * A volume that nobody has had goes, if it is private; and one with the data of others stays.
+ */
 static bool settle_policy(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_volume *v = &o->volume;

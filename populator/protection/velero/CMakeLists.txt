@@ -13,8 +13,9 @@ else()
         list(APPEND archives $<TARGET_FILE:decant_${room}>)
     endforeach()
     # What gRPC consists of differs between its versions: pkg-config knows, and takes a second for it.
+    # For gRPC it leaves out the parts of Abseil that a recent re2 needs.
     if(NOT DEFINED GRPC_STATIC_LIBRARIES)
-        execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --static --libs grpc OUTPUT_VARIABLE found
+        execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --static --libs grpc re2 OUTPUT_VARIABLE found
             OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
         separate_arguments(found UNIX_COMMAND ${found})
         list(REMOVE_DUPLICATES found)

@@ -205,7 +205,7 @@ static void test_rebind(void **state)
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_volume_rebind(volume, hidden, claim, &patch, &err), 0);
+    assert_int_equal(dc_volume_rebind(volume, hidden, claim, true, &patch, &err), 0);
     assert_string_equal(dc_json_str(op(patch, "test", "/metadata/resourceVersion"), "value"),
                         "7");
     assert_string_equal(dc_json_str(op(patch, "test", "/metadata/uid"), "value"), "v-1");
@@ -222,7 +222,7 @@ static void test_rebind(void **state)
     assert_null(op(patch, "add", "/metadata/annotations"));
     assert_null(op(patch, "replace", "/spec/accessModes"));
 
-    assert_int_equal(dc_volume_rebind(bare, hidden, claim, &other, &err), 0);
+    assert_int_equal(dc_volume_rebind(bare, hidden, claim, true, &other, &err), 0);
     assert_non_null(op(other, "add", "/metadata/annotations"));
 
     assert_null(op(patch, "replace", "/spec/persistentVolumeReclaimPolicy"));
@@ -230,7 +230,7 @@ static void test_rebind(void **state)
         parse("{\"metadata\":{\"name\":\"export-e-1.0\",\"ownerReferences\":[{\"kind\":"
               "\"VolumeExport\",\"uid\":\"e-1\"}]}}");
     dc_autojson json_t *fourth = NULL;
-    assert_int_equal(dc_volume_rebind(volume, hidden, temporary, &fourth, &err), 0);
+    assert_int_equal(dc_volume_rebind(volume, hidden, temporary, true, &fourth, &err), 0);
     assert_string_equal(
         dc_json_str(op(fourth, "replace", "/spec/persistentVolumeReclaimPolicy"), "value"),
         "Delete");
@@ -238,7 +238,7 @@ static void test_rebind(void **state)
     /* The volume is given with the modes that claim asked for, not with the one it was filled by. */
     dc_autojson json_t *reader = with_modes("ReadOnlyMany", NULL);
     dc_autojson json_t *third = NULL;
-    assert_int_equal(dc_volume_rebind(volume, hidden, reader, &third, &err), 0);
+    assert_int_equal(dc_volume_rebind(volume, hidden, reader, true, &third, &err), 0);
     const json_t *modes = op(third, "replace", "/spec/accessModes");
     assert_string_equal(json_string_value(json_array_get(json_object_get(modes, "value"), 0)),
                         "ReadOnlyMany");

@@ -68,6 +68,21 @@ static void sizes_and_format(void **state)
                      3);
 }
 
+/* ext4 has an inode for each 16 KiB, and a folder takes one as a file does. */
+static void folders_need_room(void **state)
+{
+    const struct dc_probe_findings probe = {.state = DC_PROBE_OK,
+                                            .format = "files",
+                                            .virtual_bytes = 1500,
+                                            .files = 1500,
+                                            .folders = 75000};
+    dc_autojson json_t *import = import_of(3);
+    dc_autojson json_t *after = with_status(import, &probe, NOW);
+
+    (void)state;
+    assert_true(dc_json_int(after, "status.requiredSize.filesystem") >= INT64_C(76500) * 16384);
+}
+
 /* Of an image in a registry; an ETag is none. */
 static void digest_of_an_image(void **state)
 {
@@ -240,13 +255,10 @@ static void nobody_is_kept_out(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sizes_and_format),
-        cmocka_unit_test(digest_of_an_image),
-        cmocka_unit_test(nothing_new_is_not_written),
-        cmocka_unit_test(unknown_size),
-        cmocka_unit_test(failures),
-        cmocka_unit_test(known_ones),
-        cmocka_unit_test(nobody_is_kept_out),
+        cmocka_unit_test(sizes_and_format),   cmocka_unit_test(folders_need_room),
+        cmocka_unit_test(digest_of_an_image), cmocka_unit_test(nothing_new_is_not_written),
+        cmocka_unit_test(unknown_size),       cmocka_unit_test(failures),
+        cmocka_unit_test(known_ones),         cmocka_unit_test(nobody_is_kept_out),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

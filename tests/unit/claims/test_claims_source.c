@@ -117,10 +117,10 @@ static void test_check_folders(void **state)
         {"{'folders':[{'name':'a','s3':{'url':'s3://b'}}]}", DC_BAD_INPUT,
          "with contentType files"},
         {"{'contentType':'files','folders':[{'name':'a/b','s3':{'url':'s3://b'}}]}",
-         DC_BAD_INPUT, "spec.folders[0]: expected a name"},
+         DC_BAD_INPUT, "spec.folders[0]: each folder needs a unique name"},
         {"{'contentType':'files','folders':[{'name':'a','s3':{'url':'s3://"
          "b'}},{'name':'a','s3':{'url':'s3://c'}}]}",
-         DC_BAD_INPUT, "spec.folders[1]: expected a name"},
+         DC_BAD_INPUT, "spec.folders[1]: each folder needs a unique name"},
         {"{'contentType':'files','folders':[{'name':'a','s3':{'url':'https://me:pw@h/b/'}}]}",
          DC_BAD_INPUT, "holds a user name"},
     };

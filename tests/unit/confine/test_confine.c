@@ -572,6 +572,20 @@ static void has_no_rights_and_inherits_nothing(void **state)
     assert_stopped(fault_of("rights", number));
 }
 
+static void strict_filter_ends_the_child(void **state)
+{
+    char number[16];
+
+    (void)state;
+    snprintf(number, sizeof number, "%d", (int)getpid());
+    const struct dc_fill_spec spec = fault_of("process", number);
+    assert_int_equal(setenv("DECANT_STRICT_FILTER", "1", 1), 0);
+    const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    assert_int_equal(unsetenv("DECANT_STRICT_FILTER"), 0);
+    assert_ends(&r, DC_INTERNAL, "no result");
+    assert_non_null(strstr(logged, "the filter has refused system call"));
+}
+
 /* --- Parts that are missing --- */
 
 static void without_seccomp_landlock_holds(void **state)
@@ -728,6 +742,7 @@ int main(int argc, char **argv)
     static const struct dc_log_writer writer = {.line = keep_line};
     /* A missing part is logged once: the tests that look for that come first. */
     const struct CMUnitTest tests[] = {
+        TEST(strict_filter_ends_the_child),
         TEST(without_seccomp_landlock_holds),
         TEST(without_a_process_it_runs_here),
         TEST(fills_with_each_engine),

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <ftw.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +53,16 @@ void agent_setup(struct agent_fixture *f)
     plugin_up(f);
 }
 
+/* Fills are confined, as decant-node's are. The thread sanitizer sees more in one process. */
+static const char *choose_child(const struct agent_fixture *f)
+{
+#if defined(DECANT) && !defined(__SANITIZE_THREAD__)
+    if (!f->confined_program && !f->confinement && !f->in_process)
+        return DECANT;
+#endif
+    return f->confined_program;
+}
+
 void agent_start(struct agent_fixture *f)
 {
     static const char *const allow[] = {"127.0.0.0/8", NULL};
@@ -69,7 +80,7 @@ void agent_start(struct agent_fixture *f)
                                            .local_many = f->local_many,
                                            .allow = f->no_loopback ? NULL : allow,
                                            .http_endpoint = f->http,
-                                           .confined_program = f->confined_program,
+                                           .confined_program = choose_child(f),
                                            .stop_ms = f->stop_ms ? f->stop_ms : 20000};
     struct dc_err err = {0};
 
@@ -93,6 +104,19 @@ static int remove_one(const char *path, const struct stat *st, int flag, struct 
     return remove(path);
 }
 
+/* What a fill has put into its volume is recorded until its release, which few tests call. */
+static void remove_records_of_content(const struct agent_fixture *f)
+{
+    char pattern[128];
+    glob_t found = {0};
+
+    snprintf(pattern, sizeof pattern, "%s/*.{names,filled}", f->state);
+    (void)glob(pattern, GLOB_BRACE, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        assert_int_equal(unlink(found.gl_pathv[i]), 0);
+    globfree(&found);
+}
+
 void agent_teardown(struct agent_fixture *f)
 {
     char lock[128];
@@ -108,7 +132,8 @@ void agent_teardown(struct agent_fixture *f)
     }
     snprintf(lock, sizeof lock, "%s/spill", f->state);
     assert_int_equal(rmdir(lock), 0);
-    assert_int_equal(rmdir(f->state), 0); /* no record is left */
+    remove_records_of_content(f);
+    assert_int_equal(rmdir(f->state), 0); /* no other record is left */
     (void)nftw(f->dir, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }
 

@@ -50,6 +50,7 @@ struct agent_fixture {
     bool no_loopback; /* sources on this machine are refused, as by default */
     const enum dc_confinement *confinement; /* NULL: started as by libdecant */
     const char *confined_program;
+    bool in_process; /* without those two: no child, as is libdecant's default */
     struct plugin plugin;
     struct dc_rpc_service services[2];
     struct dc_agent *agent;

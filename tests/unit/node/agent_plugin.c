@@ -154,6 +154,9 @@ static int publish(void *service, struct dc_rpc_call *call, const ProtobufCMessa
     rc = p->device ? symlink(p->device, req->target_path) : mkdir(req->target_path, 0755);
     if (rc != 0)
         return dc_fail(err, DC_INTERNAL, errno, "publish at %s", req->target_path);
+    snprintf(file, sizeof file, "%s.rest-%u", p->kept, (unsigned)p->unpublishes);
+    if (p->lasting)
+        (void)rename(file, req->target_path);
     snprintf(file, sizeof file, "%s/disk.img", req->target_path);
     if (p->lasting)
         (void)rename(p->kept,
@@ -174,9 +177,11 @@ static int unpublish(void *service, struct dc_rpc_call *call, const ProtobufCMes
     (void)call, (void)reply, (void)err;
     snprintf(file, sizeof file, "%s/disk.img", req->target_path);
     (void)rename(p->has_tree ? req->target_path : file, p->kept);
-    (void)remove(req->target_path);
+    /* An unfinished fill has its folder beside disk.img. */
+    snprintf(file, sizeof file, "%s.rest-%u", p->kept, (unsigned)++p->unpublishes);
+    if (remove(req->target_path) != 0)
+        (void)rename(req->target_path, file);
     mark(&p->are_published, req->volume_id, false, &p->published);
-    p->unpublishes++;
     return 0;
 }
 

@@ -2,6 +2,7 @@
 /* local_fixture.c - the volume is a directory of the fixture. */
 #include "local_fixture.h"
 
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -16,6 +17,17 @@ void up(struct local *l, const void *body, size_t len)
     snprintf(l->file, sizeof l->file, "%s/disk.img", l->volume);
     assert_int_equal(mkdir(l->volume, 0755), 0);
     l->f.local = l->volume;
+}
+
+bool holds(const struct local *l, const char *pattern)
+{
+    char path[200];
+    glob_t found;
+
+    snprintf(path, sizeof path, "%s/%s", l->volume, pattern);
+    const int rc = glob(path, 0, NULL, &found);
+    globfree(&found);
+    return rc == 0;
 }
 
 void down(struct local *l)

@@ -115,6 +115,7 @@ static void stop_leaves_no_child(void **state)
     await_checkpoint(&w);
     agent_stop(&w.f);
     assert_true(there(w.progress));
+    w.f.in_process = true;
     agent_start(&w.f); /* one that does not confine goes on with the journal */
     expect_metric(&w.f, "decant_node_confinement{part=\"process\"} 0\n");
     resume_begin(&w, 2, false);

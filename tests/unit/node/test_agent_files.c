@@ -14,7 +14,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/image.h"
-#include "node/volume.h"
+#include "node/fill/work_folder.h"
 
 #define COMMIT "1111111111111111111111111111111111111111"
 /* git's ID of a blob with "abc". */
@@ -65,7 +65,10 @@ static void files_of_a_hub(void **state)
     assert_non_null(strstr(t_server_request(hub, 1), "Authorization: Bearer hf_x\r\n"));
     assert_int_equal(stat(l.volume, &st), 0);
     assert_int_equal(st.st_mode & 07777, 0710);
-    snprintf(path, sizeof path, "%s/.decant-unpacking", l.volume);
+    assert_false(holds(&l, ".decant*"));
+    snprintf(path, sizeof path, "%s/fill-1.names", l.f.state);
+    assert_true(there(path));
+    assert_int_equal(call_release(&l.f, "fill-1"), DC_OK);
     assert_false(there(path));
     down(&l);
     t_server_stop(hub);
@@ -73,7 +76,7 @@ static void files_of_a_hub(void **state)
 
 /* A hub with the one file "a", and a request for it. */
 struct hub_fill {
-    struct t_reply script[5];
+    struct t_reply script[4];
     struct t_server *hub;
     Decant__V1alpha1__Files files;
     char endpoint[128];
@@ -86,7 +89,7 @@ static void ask_for_hub(struct hub_fill *h, struct fill_request *r)
     const struct t_reply list = {.body = tree, .len = sizeof tree - 1},
                          file = {.body = "abc", .len = 3};
 
-    *h = (struct hub_fill){.script = {list, file, list, list, file},
+    *h = (struct hub_fill){.script = {list, file, list, file},
                            .files = DECANT__V1ALPHA1__FILES__INIT};
     h->hub = t_server_start(h->script, DC_LEN(h->script));
     snprintf(h->endpoint, sizeof h->endpoint, "%s", t_server_url(h->hub, ""));
@@ -104,7 +107,10 @@ static void begin_elsewhere(const char *volume)
     struct stat st;
 
     assert_int_equal(fstat(dir, &st), 0);
-    assert_int_equal(dc_volume_unpack_begin(dir, &err), 0);
+    struct dc_work_folder work = DC_NO_WORK_FOLDER;
+    assert_int_equal(dc_work_folder_open(&work, volume, "/elsewhere", "fill-1", &err), 0);
+    assert_int_equal(mkdir(work.path, 0700), 0);
+    dc_work_folder_close(&work);
     assert_int_equal(futimens(dir, (struct timespec[]){st.st_atim, st.st_mtim}), 0);
 }
 
@@ -132,17 +138,15 @@ static void filled_files_outlast_the_agent(void **state)
         snprintf(path, sizeof path, "%s/a", f.plugin.kept);
         if (i == TOUCHED)
             assert_int_equal(utimensat(AT_FDCWD, f.plugin.kept, (struct timespec[2]){0}, 0), 0);
-        if (i == MARKED) {
+        if (i == MARKED)
             begin_elsewhere(f.plugin.kept);
-            h.script[3] = h.script[4]; /* the mark has the volume cleared at once: one list */
-        }
         h.files.file_mode = i == OTHER_MODE ? 0600 : 0;
         f.plugin.fail_unstage = 0;
         agent_start(&f);
         r.msg.generation = 2;
         begin_fill(&f, &r);
         expect_end(&f, "fill-1", NULL);
-        assert_int_equal(t_server_requests(h.hub), i == SAME ? 2 : i == MARKED ? 4 : 5);
+        assert_int_equal(t_server_requests(h.hub), i == SAME ? 2 : 4);
         assert_true(t_same(path, "abc", 3, 3));
         Decant__V1alpha1__FillStatus *status = call_list_one(&f, "fill-1");
         assert_true(status->written_files == 1 && status->durable_bytes == 3);
@@ -276,9 +280,9 @@ static void folders_of_two_sources(void **state)
     l.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
     refused(&l, &l.r, DC_BAD_INPUT, "no source or patterns beside them");
     l.r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET;
-    refused(&l, &l.r, DC_BAD_INPUT, "folders[1]: expected a name of its own");
+    refused(&l, &l.r, DC_BAD_INPUT, "folders[1]: each folder needs a unique name");
     folders[1].name = texts[4];
-    refused(&l, &l.r, DC_BAD_INPUT, "folders[1]: expected a name of its own");
+    refused(&l, &l.r, DC_BAD_INPUT, "folders[1]: each folder needs a unique name");
     folders[1].name = texts[1];
     l.r.msg.validator = other;
     begin_fill(&l.f, &l.r);

@@ -236,9 +236,10 @@ static void blank_disks(void **state)
     (void)state;
     for (int taken = 0; taken < 2; taken++) {
         up(&l, image, IMAGE_BYTES);
-        write_file(l.file, image, IMAGE_BYTES); /* of an earlier try */
         agent_start(&l.f);
-        blank(ask(&l, "fill-1", 1, false))->msg.preallocate = taken;
+        begin_fill(&l.f, ask(&l, "fill-1", 1, false)); /* an earlier try leaves data */
+        expect_end(&l.f, "fill-1", NULL);
+        blank(ask(&l, "fill-1", 2, false))->msg.preallocate = taken;
         begin_fill(&l.f, &l.r);
         expect_end(&l.f, "fill-1", NULL);
         assert_true(t_same(l.file, nothing, 0, FILE_BYTES));
@@ -335,18 +336,52 @@ static void archives(void **state)
     assert_int_equal(st.st_uid, 1234);
     assert_int_equal(st.st_gid, 5678);
     assert_int_equal(st.st_mode & 07777, 0640);
-    snprintf(path, sizeof path, "%s/.decant-unpacking", l.volume);
-    assert_false(there(path));
+    assert_false(holds(&l, ".decant*"));
 
-    write_file(left, "x", 1); /* a try that did not end, here or on another node */
-    write_file(path, "", 0);
-    archive(ask(&l, "fill-1", 3, false))->msg.device_nodes = true;
+    l.r.msg.generation = 3; /* the success has not reached the controller */
     begin_fill(&l.f, &l.r);
     expect_end(&l.f, "fill-1", NULL);
-    assert_false(there(left));
-    assert_false(there(path));
+    assert_true(there(path));
+    write_file(left, "x", 1); /* by somebody whose volume is the same directory */
+    l.r.msg.generation = 4;
+    begin_fill(&l.f, &l.r);
+    expect_end(&l.f, "fill-1", "VolumeNotEmpty");
+    assert_true(there(left));
+    assert_false(there(path) || holds(&l, ".decant*"));
     down(&l);
     free(tar.data);
+}
+
+/* The volume is a folder of a large file system, as on a share that enforces no quota. */
+static void archive_is_counted_against_the_volume(void **state)
+{
+    static const struct {
+        unsigned bytes, folders;
+        const char *reason;
+    } cases[] = {{CAPACITY - (1 << 20), 10, NULL},
+                 {CAPACITY + (1 << 20), 0, "VolumeTooSmall"},
+                 {CAPACITY - (1 << 20), 3000, "VolumeTooSmall"}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        struct t_tar tar = {0};
+        struct local l;
+        char name[16];
+
+        t_tar_add(&tar, &(struct t_tar_entry){.name = "file", .size = cases[i].bytes});
+        for (unsigned n = 0; n < cases[i].folders; n++) {
+            snprintf(name, sizeof name, "%u/", n);
+            t_tar_add(&tar, &(struct t_tar_entry){.name = name, .type = '5', .mode = 0755});
+        }
+        t_tar_end(&tar);
+        up(&l, tar.data, tar.len);
+        agent_start(&l.f);
+        begin_fill(&l.f, archive(ask(&l, "fill-1", 1, false)));
+        expect_end(&l.f, "fill-1", cases[i].reason);
+        assert_int_equal(holds(&l, "file"), !cases[i].reason);
+        down(&l);
+        free(tar.data);
+    }
 }
 
 static _Atomic bool storage_lies;
@@ -372,6 +407,7 @@ static void read_back(const void *body, size_t len, Decant__V1alpha1__ContentTyp
     exact.format = raw;
     exact.verify = true;
     up(&l, body, len);
+    l.f.in_process = true; /* where pread() is wrapped */
     agent_start(&l.f);
     for (int64_t generation = 1; generation <= 2; generation++) {
         ask(&l, "fill-1", generation, false)->source.exact = &exact;
@@ -399,15 +435,13 @@ static void volumes_are_read_back(void **state)
 static void no_archive(void **state)
 {
     struct local l;
-    char path[200];
 
     (void)state;
     up(&l, image, IMAGE_BYTES);
-    snprintf(path, sizeof path, "%s/.decant-unpacking", l.volume);
     agent_start(&l.f);
     begin_fill(&l.f, archive(ask(&l, "fill-1", 1, false)));
     expect_end(&l.f, "fill-1", "InvalidSource");
-    assert_true(there(path)); /* the next try knows that there was one */
+    assert_false(holds(&l, ".decant*")); /* no try follows */
     down(&l);
 }
 
@@ -533,6 +567,7 @@ int main(void)
         cmocka_unit_test(volumes_are_read_back),
         cmocka_unit_test(blank_is_nothing_else),
         cmocka_unit_test(archives),
+        cmocka_unit_test(archive_is_counted_against_the_volume),
         cmocka_unit_test(no_archive),
         cmocka_unit_test(probed),
         cmocka_unit_test(refused_addresses),

@@ -327,6 +327,81 @@ static void single(void **state)
     dc_table_free(t);
 }
 
+/* --- Memory: the table has 100 bytes, of which 25 are the reserve --- */
+
+static struct dc_table *new_table_with_memory(void)
+{
+    struct dc_table *t;
+
+    assert_int_equal(dc_table_new(&t, &(struct dc_err){0}), 0);
+    t->running_max = 64;
+    t->memory.bytes = 100;
+    return t;
+}
+
+/* The table keeps the job that is returned. */
+static struct dc_job *queue_wanting(struct dc_table *t, const char *fill, uint64_t bytes)
+{
+    admit(t, fill, DC_ADMIT_NEW);
+    struct dc_job *job = dc_table_find(t, fill);
+
+    dc_hold_init(&job->memory, &t->memory, 0, bytes);
+    job->memory.claim = job->record.claim;
+    queue(t, fill);
+    dc_job_unref(t, job);
+    return job;
+}
+
+static void one_namespace_leaves_memory_for_another(void **state)
+{
+    struct dc_table *t = new_table_with_memory();
+
+    (void)state;
+    queue_wanting(t, "a/1", 60);
+    const struct dc_job *second = queue_wanting(t, "a/2", 30);
+    queue_wanting(t, "a/3", 1);
+    expect_turn(t, DC_TURN_RUN, "a/1");
+    expect_turn(t, DC_TURN_NONE, NULL);
+    assert_int_equal(second->status.progress.waits_for, DC_WAIT_MEMORY);
+    queue_wanting(t, "b/1", 40);
+    expect_turn(t, DC_TURN_RUN, "b/1");
+    queue_wanting(t, "c/1", 1);
+    expect_turn(t, DC_TURN_NONE, NULL);
+    finish(t, "a/1");
+    expect_turn(t, DC_TURN_RUN, "c/1");
+    expect_turn(t, DC_TURN_RUN, "a/2");
+    expect_turn(t, DC_TURN_RUN, "a/3");
+    assert_string_equal(second->status.progress.waits, "");
+    assert_int_equal(t->memory.held, 72);
+    dc_table_free(t);
+}
+
+static void refused_fill_waits_without_memory(void **state)
+{
+    struct dc_table *t = new_table_with_memory();
+    struct dc_job *job = queue_wanting(t, "a/1", 10);
+    struct dc_memory_part window = {.account = dc_hold_account(&job->memory)};
+
+    (void)state;
+    queue_wanting(t, "b/1", 50);
+    expect_turn(t, DC_TURN_RUN, "a/1");
+    expect_turn(t, DC_TURN_RUN, "b/1");
+    assert_int_equal(dc_memory_grow(&window, 70, &(struct dc_err){0}), -1);
+    assert_true(dc_table_requeue(t, job));
+    expect_turn(t, DC_TURN_NONE, NULL);
+    assert_int_equal(t->memory.held, 50);
+    finish(t, "b/1");
+    expect_turn(t, DC_TURN_NONE, NULL); /* the job has its thread */
+    assert_true(job->turn);
+    assert_int_equal(t->memory.held, 70);
+    assert_int_equal(dc_memory_grow(&window, 70, &(struct dc_err){0}), 0);
+
+    /* What can never fit does not wait. */
+    assert_int_equal(dc_memory_grow(&window, 101, &(struct dc_err){0}), -1);
+    assert_false(dc_table_requeue(t, job));
+    dc_table_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -338,6 +413,8 @@ int main(void)
         cmocka_unit_test(cancelled_on_its_way),
         cmocka_unit_test(stopped_before_their_turn),
         cmocka_unit_test(single),
+        cmocka_unit_test(one_namespace_leaves_memory_for_another),
+        cmocka_unit_test(refused_fill_waits_without_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_volume.c - a volume held alone, and cleared of what an earlier try has unpacked. */
+/* test_volume.c - a volume is held alone, and measured. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,32 +18,6 @@
 #include "node/volume.h"
 
 static char dir[64];
-static int root = -1;
-
-static bool there(const char *name)
-{
-    return faccessat(root, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
-}
-
-static void touch(const char *name)
-{
-    dc_autoclose int fd = openat(root, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0400);
-
-    assert_true(fd >= 0);
-}
-
-static void make(const char *name)
-{
-    assert_int_equal(mkdirat(root, name, 0700), 0);
-}
-
-static void begin(int lock)
-{
-    struct dc_err err = {0};
-
-    if (dc_volume_unpack_begin(lock, &err) != 0)
-        fail_msg("%s", err.msg);
-}
 
 static int hold(void)
 {
@@ -52,91 +26,6 @@ static int hold(void)
 
     assert_int_equal(dc_volume_lock(dir, &lock, &err), 0);
     return lock;
-}
-
-/* Only what comes behind the mark of an unfinished try is removed. */
-static void cleared(void **state)
-{
-    struct dc_err err = {0};
-    dc_autoclose int lock = hold();
-
-    (void)state;
-    touch("before");
-    make("lost+found");
-    begin(lock);
-    assert_true(there("before"));
-    assert_true(there(".decant-unpacking"));
-    assert_int_equal(dc_volume_unpack_end(lock, &err), 0);
-    assert_false(there(".decant-unpacking"));
-    assert_true(there("before"));
-
-    begin(lock);
-    make("a");
-    make("a/lost+found");
-    touch("a/lost+found/x");
-    make("a/b");
-    make("empty");
-    touch("a/b/x");
-    touch("outside");
-    assert_int_equal(symlinkat("/tmp", root, "link"), 0);
-    assert_int_equal(symlinkat("nowhere", root, "a/b/broken"), 0);
-    touch("lost+found/kept");
-    begin(lock);
-    assert_false(there("a") || there("empty") || there("link") || there("outside"));
-    assert_true(there("lost+found/kept"));
-    assert_true(there(".decant-unpacking"));
-    assert_int_equal(access("/tmp", F_OK), 0);
-    begin(lock); /* and again, with nothing to do */
-    assert_int_equal(dc_volume_unpack_end(lock, &err), 0);
-    assert_int_equal(dc_volume_unpack_end(lock, &err), 0); /* twice does no harm */
-    begin(lock);
-    assert_int_equal(unlinkat(root, ".decant-unpacking", 0), 0);
-    touch(".decant-unpacking"); /* an empty file of the archive */
-    assert_int_equal(dc_volume_unpack_end(lock, &err), 0);
-    assert_int_equal(unlinkat(root, ".decant-unpacking", 0), 0);
-    assert_int_equal(unlinkat(root, "lost+found/kept", 0), 0);
-    assert_int_equal(unlinkat(root, "lost+found", AT_REMOVEDIR), 0);
-}
-
-/* Deeper than any path can be long, and more names than one read brings. */
-static void deep_and_wide(void **state)
-{
-    enum { DEPTH = 3000, WIDTH = 1500 };
-    dc_autoclose int lock = hold();
-    char name[32];
-
-    (void)state;
-    begin(lock);
-    int at = dup(root);
-    for (int i = 0; i < DEPTH; i++) {
-        assert_int_equal(mkdirat(at, "down", 0700), 0);
-        int next = openat(at, "down", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        assert_true(next >= 0);
-        close(at);
-        at = next;
-    }
-    close(at);
-    for (int i = 0; i < WIDTH; i++) {
-        snprintf(name, sizeof name, "f%d", i);
-        touch(name);
-    }
-    begin(lock);
-    assert_false(there("down") || there("f0") || there("f1499"));
-    assert_int_equal(unlinkat(root, ".decant-unpacking", 0), 0);
-}
-
-/* What stands in the mark's place is not written through. */
-static void no_mark(void **state)
-{
-    dc_autoclose int lock = hold();
-    struct dc_err err = {0};
-
-    (void)state;
-    assert_int_equal(symlinkat("/tmp/decant-elsewhere", root, ".decant-unpacking"), 0);
-    assert_int_equal(dc_volume_unpack_begin(lock, &err), -1);
-    assert_int_equal(err.kind, DC_DEVICE);
-    assert_int_equal(access("/tmp/decant-elsewhere", F_OK), -1);
-    assert_int_equal(unlinkat(root, ".decant-unpacking", 0), 0);
 }
 
 static void held_once(void **state)
@@ -189,17 +78,12 @@ static int setup(void **state)
 {
     (void)state;
     snprintf(dir, sizeof dir, "/tmp/decant-volume.XXXXXX");
-    if (!mkdtemp(dir))
-        return -1;
-    root = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return root >= 0 ? 0 : -1;
+    return mkdtemp(dir) ? 0 : -1;
 }
 
 static int teardown(void **state)
 {
     (void)state;
-    (void)unlinkat(root, "before", 0);
-    close(root);
     return rmdir(dir);
 }
 
@@ -207,8 +91,7 @@ static int teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(cleared), TEST(deep_and_wide), TEST(no_mark),
-                                       TEST(held_once), TEST(looked_at)};
+    const struct CMUnitTest tests[] = {TEST(held_once), TEST(looked_at)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@ foreach(module journal fill_log bandwidth node_metrics node_request shared_downl
 endforeach()
 decant_test(unit address_policy LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
 decant_test(unit clone_source LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)
+decant_test(unit work_folder LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)
 decant_test(unit volume LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image.c)
 
 # The whole agent with a CSI plugin and a web server of the test's own.
@@ -15,13 +16,13 @@ foreach(module agent agent_confined agent_export agent_faults agent_files agent_
             ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c)
     # The plugin's directory is none: mounting takes rights that these tests do without.
     target_link_options(test_${module} PRIVATE LINKER:--wrap=dc_paths_is_mount)
+    target_compile_definitions(test_${module} PRIVATE DECANT="$<TARGET_FILE:decant>")
+    add_dependencies(test_${module} decant)
     set_tests_properties(pipeline/${module} PROPERTIES
         ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 endforeach()
 
 target_link_libraries(test_agent_confined PRIVATE confined_child)
-target_compile_definitions(test_agent_confined PRIVATE DECANT="$<TARGET_FILE:decant>")
-add_dependencies(test_agent_confined decant)
 target_link_libraries(test_agent_logins PRIVATE confined_child)
 target_link_libraries(test_agent_share PRIVATE confined_child)
 target_link_libraries(test_agent_upload PRIVATE confined_child)

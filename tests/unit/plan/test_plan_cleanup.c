@@ -59,16 +59,20 @@
       o->fill.restarted = true)                                                                \
     X(succeeded, succeeded, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                \
     X(retained, failed, RECLAIM_DELETE, Failed, "ClaimDeleted", GOING;                         \
+      o->volume.is_private = o->volume.retain = true)                                          \
+    X(retained_unproven, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;           \
       o->volume.retain = true)                                                                 \
+    X(of_shared_class, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", GOING;                  \
+      o->class.shared = "subDir: all")                                                         \
     X(retained_static, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;             \
-      o->volume.retain = true; o->volume.provisioned = false)                                  \
+      o->volume.is_private = o->volume.retain = true; o->volume.provisioned = false)           \
     X(not_new, failed, RETURN_VOLUME, Failed, "ClaimDeleted", GOING; o->volume.foreign = true) \
     X(retained_dying, failed, RECLAIM_DELETE, Failed, "ClaimDeleted", GOING;                   \
-      o->volume.retain = o->volume.deleting = true)                                            \
+      o->volume.is_private = o->volume.retain = o->volume.deleting = true)                     \
     X(retained_rebound, rebound, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;           \
-      o->volume.retain = true)                                                                 \
+      o->volume.is_private = o->volume.retain = true)                                          \
     X(retained_taken, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;              \
-      o->volume.retain = true; o->volume.claim_uid = "x")                                      \
+      o->volume.is_private = o->volume.retain = true; o->volume.claim_uid = "x")               \
     X(populated, populated, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                \
     X(rebound, rebound, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                    \
     X(done, done, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                          \

@@ -307,6 +307,8 @@ static const struct {
     {DC_TIMEOUT, NULL},
     {DC_RESTARTED, NULL},
     {DC_NOT_REPLAYED, NULL},
+    {DC_NOT_EMPTY, "use another storage class"},
+    {DC_TARGET_DENIED, "use another storage class"},
 };
 
 static void check_decision(const struct dc_observed *o, const char *correct)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_rpc_example.c - holds the example of deploy/docs/reference/rpc.md, and runs it. */
+/* test_rpc_example.c - holds the example of deploy/docs/contributing/rpc.md, and runs it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -89,7 +89,7 @@ static void works(void **state)
 static void is_in_the_manual(void **state)
 {
     char *source = slurp(DECANT_SOURCE_DIR "/tests/unit/rpc/test_rpc_example.c");
-    char *page = slurp(DECANT_SOURCE_DIR "/deploy/docs/reference/rpc.md");
+    char *page = slurp(DECANT_SOURCE_DIR "/deploy/docs/contributing/rpc.md");
     char *begin = strstr(source, "/* example: begin */\n");
     char *end = strstr(source, "/* example: end */\n");
 

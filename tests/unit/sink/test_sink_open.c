@@ -92,7 +92,7 @@ static void a_kernel_that_refuses(void **state)
         {DC_ENGINE_AUTO, {.init = -EACCES}, DC_OK, DC_OK, "threads"},
         {DC_ENGINE_AUTO, {.init = -ENOSYS}, DC_OK, DC_OK, "threads"},
         {DC_ENGINE_AUTO, {.init = -ENOMEM}, DC_OK, DC_OK, "threads"},
-        {DC_ENGINE_AUTO, {.init = -EMFILE}, DC_DEVICE, DC_OK, NULL},
+        {DC_ENGINE_AUTO, {.init = -EMFILE}, DC_OK, DC_OK, "threads"},
         /* An older kernel: a plain ring. */
         {DC_ENGINE_AUTO, {.init_flags = -EINVAL}, DC_OK, DC_OK, "uring"},
         /* Little memory may be locked. */

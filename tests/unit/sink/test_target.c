@@ -303,7 +303,7 @@ static void space_that_cannot_be_taken(void **state)
         (void)dc_target_preallocate(&p.target, rows[i].bytes, &done, &err);
         assert_int_equal(err.kind, rows[i].want);
         assert_int_equal(done, rows[i].done);
-        assert_int_equal(p.target.keep_space, rows[i].done);
+        assert_int_equal(p.target.keep_space, rows[i].want == DC_OK); /* or by zeros */
         p.target.keep_space = false;
         if (err.kind == DC_NO_SPACE)
             assert_non_null(strstr(err.msg, "bytes"));

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/fill/run_engine.c - start on the loop -> progress, bandwidth, cancellation -> end. */
+#include "node/fill/run_engine.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/num.h"
+#include "decant/log.h"
+#include "source/source.h"
+
+#define SHARE_MS 200u
+
+static void log_resumed(struct fill_run *r, const struct dc_fill_progress *p)
+{
+    char bytes[24];
+
+    if (r->resume_logged || (p->resumed == 0 && !p->restarted))
+        return;
+    r->resume_logged = true;
+    (void)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)p->resumed);
+    dc_log(DC_LOG_INFO, "node",
+           p->restarted ? "the volume, the source or a size has changed: the fill starts over"
+                        : "the fill resumes where it was stopped",
+           {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
+           {"resumed", bytes});
+}
+
+/* Who uses another's download needs no part of the bandwidth, until that one fails. */
+static void note_shared(struct fill_run *r, const struct dc_fill_progress *p)
+{
+    bool shares = p->shared_with[0];
+
+    if (shares == r->shares)
+        return;
+    r->shares = shares;
+    if (shares && r->joined)
+        dc_bandwidth_leave(&r->agent->bandwidth, &r->bandwidth);
+    else if (!shares && !r->joined)
+        dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
+    r->joined = !shares;
+    if (shares) /* it writes from the other's buffers */
+        dc_jobs_give_back(r->agent, &r->job->memory, r->job->memory.beside);
+    dc_log(DC_LOG_INFO, "node",
+           shares ? "the fill shares the download of another one"
+                  : "the fill continues with a download of its own",
+           {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
+           {"with", shares ? p->shared_with : NULL});
+}
+
+static void log_note(const struct fill_run *r, const struct dc_fill_progress *p)
+{
+    if (p->note[0])
+        dc_log(DC_LOG_WARN, "node",
+               r->files ? "not all files have a checksum"
+                        : "something of the source was left out",
+               {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
+               {"what", p->note});
+}
+
+static void log_wait(const struct fill_run *r, const struct dc_fill_progress *p)
+{
+    const struct dc_fill_progress *before = &r->job->status.progress;
+
+    if (p->waits[0] && strcmp(p->waits, before->waits) != 0)
+        dc_log(DC_LOG_WARN, "node",
+               p->waits_for == DC_WAIT_SOURCE ? "the download waits"
+                                              : "the fill waits for its volume",
+               {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
+               {"for", p->waits});
+}
+
+static void report_progress(struct fill_run *r, struct dc_fill_progress p)
+{
+    if (r->folders.n > 0)
+        dc_folders_take_progress(&r->folders, &p);
+    dc_job_progress(r->agent->table, r->job, &p);
+}
+
+static void on_progress(void *arg, const struct dc_fill_progress *progress)
+{
+    struct fill_run *r = arg;
+
+    log_resumed(r, progress);
+    note_shared(r, progress);
+    log_wait(r, progress);
+    report_progress(r, *progress);
+}
+
+static void on_done(void *arg, const struct dc_fill_progress *progress,
+                    const struct dc_err *err)
+{
+    struct fill_run *r = arg;
+
+    r->fill = NULL;
+    dc_loop_timer_disarm(r->task.loop, &r->share);
+    log_resumed(r, progress);
+    note_shared(r, progress);
+    log_note(r, progress);
+    report_progress(r, *progress);
+    r->err = *err;
+    dc_loop_task_end(&r->task);
+}
+
+/* Fills come and go, and the shares of the others with them. */
+static void share_fire(struct dc_loop_timer *timer)
+{
+    struct fill_run *r = dc_container_of(timer, struct fill_run, share);
+
+    dc_confined_limit(r->fill, dc_bandwidth_get_share(&r->agent->bandwidth, &r->bandwidth));
+    dc_loop_timer_arm(r->task.loop, timer, SHARE_MS);
+}
+
+static void start_engine(struct dc_loop_task *task)
+{
+    struct fill_run *r = dc_container_of(task, struct fill_run, task);
+    const struct dc_fill_events events = {on_progress, on_done, r};
+    struct dc_confine_options options = r->agent->confinement;
+
+    r->spec.source.memory = dc_hold_account(&r->job->memory);
+    options.group = r->download ? dc_shared_download_child(r->download) : NULL;
+    if (dc_confined_fill_start(r->task.loop, &options, &r->spec, &events, &r->fill, &r->err) !=
+        0) {
+        dc_loop_task_end(task);
+        return;
+    }
+    dc_confined_limit(r->fill, dc_bandwidth_get_share(&r->agent->bandwidth, &r->bandwidth));
+    if (r->agent->bandwidth.total > 0)
+        dc_loop_timer_arm(r->task.loop, &r->share, SHARE_MS);
+}
+
+static void cancel_engine(struct dc_loop_task *task)
+{
+    struct fill_run *r = dc_container_of(task, struct fill_run, task);
+
+    if (r->fill)
+        dc_confined_cancel(r->fill);
+}
+
+/* Under the table's lock, which it lets go of. */
+static void wait_upload(struct fill_run *r)
+{
+    struct dc_table *t = r->agent->table;
+    uint64_t now = dc_clock_ns();
+
+    if (now < r->check_ns) {
+        (void)dc_monitor_wait_until(&t->monitor, r->check_ns);
+        return;
+    }
+    r->check_ns = now + DC_UPLOAD_LOOK_MS * DC_NS_PER_MS;
+    dc_monitor_unlock(&t->monitor);
+    if (dc_upload_check_idle(r->upload))
+        dc_jobs_turn(r->agent);
+    dc_monitor_lock(&t->monitor);
+}
+
+static int run_and_wait(struct fill_run *r, struct dc_err *err)
+{
+    struct dc_table *t = r->agent->table;
+
+    r->err = (struct dc_err){0};
+    r->task.monitor = &t->monitor;
+    r->task.start = start_engine;
+    r->task.cancel = cancel_engine;
+    r->share.fire = share_fire;
+    dc_loop_task_post(&r->task);
+    dc_monitor_lock(&t->monitor);
+    while (!dc_loop_task_is_done(&r->task, r->job->cancel)) {
+        if (r->upload)
+            wait_upload(r);
+        else
+            dc_monitor_wait(&t->monitor);
+    }
+    dc_monitor_unlock(&t->monitor);
+    *err = r->err;
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+static int run_remote(struct fill_run *r, struct dc_err *err)
+{
+    if (dc_remote_source_begin(r->remote, &r->spec.source.inlet, err) != 0)
+        return -1;
+    int rc = run_and_wait(r, err);
+    dc_remote_source_end(r->remote);
+    return rc;
+}
+
+/* Only downloads have a share of the bandwidth. */
+int dc_run_engine(struct fill_run *r, struct dc_err *err)
+{
+    if (r->remote)
+        return run_remote(r, err);
+
+    bool downloads = dc_source_is_on_web(&r->spec.source);
+
+    if (downloads)
+        dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
+    r->joined = downloads;
+    r->shares = false;
+    int rc = run_and_wait(r, err);
+    if (r->joined)
+        dc_bandwidth_leave(&r->agent->bandwidth, &r->bandwidth);
+    return rc;
+}

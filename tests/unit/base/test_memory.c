@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_memory.c - the limit of a control group, as hosts and containers show it. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include <cmocka.h>
+
+#include "base/memory.h"
+#include "lib/dir_fixture.h"
+
+static char root[FIXTURE_DIR];
+
+static void put(const char *name, const char *line)
+{
+    char path[256];
+
+    snprintf(path, sizeof path, "%s/%s", root, name);
+    for (char *at = path + strlen(root); (at = strchr(at + 1, '/')) != NULL; *at = '/') {
+        *at = '\0';
+        (void)mkdir(path, 0700);
+    }
+    FILE *f = fopen(path, "we");
+    assert_non_null(f);
+    fprintf(f, "%s\n", line);
+    assert_int_equal(fclose(f), 0);
+}
+
+static void lowest_limit_of_version_2(void **state)
+{
+    (void)state;
+    fixture_dir(root);
+    assert_int_equal(dc_memory_find_limit(root), 0);
+    put("proc/self/cgroup", "0::/pod/agent");
+    put("sys/fs/cgroup/pod/agent/memory.max", "max");
+    assert_int_equal(dc_memory_find_limit(root), 0);
+    put("sys/fs/cgroup/pod/memory.max", "8192");
+    assert_int_equal(dc_memory_find_limit(root), 8192);
+    put("sys/fs/cgroup/pod/agent/memory.max", "4096");
+    assert_int_equal(dc_memory_find_limit(root), 4096);
+    put("proc/self/cgroup", "0::/"); /* in a cgroup namespace */
+    put("sys/fs/cgroup/memory.max", "16384");
+    assert_int_equal(dc_memory_find_limit(root), 16384);
+    fixture_remove(root);
+}
+
+/* A container has its own group mounted at the top, and is told the host's path. */
+static void container_of_version_1(void **state)
+{
+    (void)state;
+    fixture_dir(root);
+    put("proc/self/cgroup", "5:cpu,cpuacct:/pod/agent\n4:memory:/pod/agent\n0::/");
+    put("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
+    assert_int_equal(dc_memory_find_limit(root), 0);
+    put("sys/fs/cgroup/memory/memory.limit_in_bytes", "4096");
+    assert_int_equal(dc_memory_find_limit(root), 4096);
+    fixture_remove(root);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(lowest_limit_of_version_2),
+                                       cmocka_unit_test(container_of_version_1)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * test_runtime_private_storage.c - which classes share a place, and what proves the opposite.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "runtime/private_storage.h"
+
+#define NFS "nfs.csi.k8s.io"
+
+static void parameters_decide(void **state)
+{
+    static const struct {
+        const char *driver, *key, *value;
+        bool shares, is_private;
+    } cases[] = {
+        {NFS, "share", "/export", false, true},
+        {NFS, "subDir", "", false, true},
+        {NFS, "subDir", "all", true, false},
+        {NFS, "subdir", "${pvc.metadata.namespace}", true, false},
+        {NFS, "subDir", "${pvc.metadata.namespace}/${pvc.metadata.name}", false, true},
+        {"smb.csi.k8s.io", "subDir", "x-${pv.metadata.name}", false, true},
+        {"example.org/nfs", "pathPattern", "${.PVC.namespace}/${.PVC.labels.a}", true, false},
+        {"example.org/nfs", "pathPattern", "${.PVC.namespace}-${.PVC.name}", false, false},
+        {"rancher.io/local-path", "pathPattern", "{{ .PVC.Namespace }}", true, false},
+        {"efs.csi.aws.com", "subPathPattern", "${.PVC.namespace}", false, true},
+        {"file.csi.azure.com", "shareName", "all", true, false},
+        {"csi.example.org", "shareName", "all", false, false},
+    };
+    char why[128];
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        json_auto_t *volume = json_object();
+        json_auto_t *class = json_pack("{s:s, s:{s:s}}", "provisioner", cases[i].driver,
+                                       "parameters", cases[i].key, cases[i].value);
+
+        if (dc_class_shares_storage(class, why, sizeof why) != cases[i].shares ||
+            dc_volume_is_private(volume, class, false) != cases[i].is_private)
+            fail_msg("%s with %s: %s", cases[i].driver, cases[i].key, cases[i].value);
+        assert_true(!cases[i].shares || strstr(why, cases[i].value));
+    }
+}
+
+static json_t *new_declared(const char *word)
+{
+    return json_pack("{s:{s:{s:s}}}", "metadata", "annotations", DC_NOTE_PRIVATE, word);
+}
+
+static void other_proofs(void **state)
+{
+    json_auto_t *yes = new_declared("True"), *no = new_declared("false");
+    json_auto_t *block = json_pack("{s:{s:s}}", "spec", "volumeMode", "Block");
+    json_auto_t *plain =
+        json_pack("{s:{s:s}}", "metadata", "creationTimestamp", "2026-01-01T00:00:00Z");
+    json_auto_t *later_class = json_pack("{s:s, s:{s:s}}", "provisioner", NFS, "metadata",
+                                         "creationTimestamp", "2026-02-01T00:00:00Z");
+
+    (void)state;
+    assert_true(dc_volume_is_private(block, NULL, false));
+    assert_true(dc_volume_is_private(plain, NULL, true));
+    assert_true(dc_volume_is_private(plain, yes, false));
+    assert_false(dc_volume_is_private(plain, NULL, false));
+    assert_false(dc_volume_is_private(plain, later_class, false));
+    assert_false(dc_volume_is_private(block, no, true));
+    assert_false(dc_volume_is_private(no, yes, true));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(parameters_decide),
+                                       cmocka_unit_test(other_proofs)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
