@@ -49,7 +49,7 @@ void take_spares(void)
 {
     allow_worker_pods();
     sim_create("{kind: StorageClass, provisioner: " SIM_DRIVER
-               ", metadata: {name: kept}, reclaimPolicy: Retain}");
+               ", metadata: {name: kept, " SIM_PRIVATE "}, reclaimPolicy: Retain}");
     const json_t *import = prepare_cache(2, "storageClassName: kept"), *claims[3];
     size_t taken = 0;
 

@@ -118,9 +118,9 @@ void copy_without_expansion(void)
 void copy_without_resizer(void)
 {
     create_source(true, STRICT);
-    sim_create("{kind: StorageClass, metadata: {name: kept}, provisioner: " SIM_DRIVER
-               ", allowVolumeExpansion: true, reclaimPolicy: Retain, parameters: {" STRICT
-               "}}");
+    sim_create(
+        "{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE "}, provisioner: " SIM_DRIVER
+        ", allowVolumeExpansion: true, reclaimPolicy: Retain, parameters: {" STRICT "}}");
     sim_pause(&sim_resizer, true);
     expect_clone(clone_into("disk", OF_DATA, "kept", "3Gi"), 160, "copy", 3, 2);
     await_only(2);
@@ -162,6 +162,8 @@ void copy_without_snapshotter(void)
     const json_t *claim = clone_into("disk", OF_DATA, "strict", "1100Mi");
 
     sim_within(11 * SIM_MINUTE, is_bound(claim));
+    /* A new controller keeps its finalizer until the snapshot that was given up has gone. */
+    sim_pause(&sim_snapshotter, sim_is_calm());
     expect_clone(claim, 1, "copy", 2, 1);
     sim_pause(&sim_snapshotter, false);
     await_only(2);
@@ -171,7 +173,8 @@ void copy_without_snapshotter(void)
 void copy_by_pod_after_use(void)
 {
     allow_worker_pods();
-    sim_create("{kind: StorageClass, metadata: {name: kept}, provisioner: " SIM_DRIVER
+    sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
+               "}, provisioner: " SIM_DRIVER
                ", reclaimPolicy: Retain, parameters: {pool: one}}");
     const json_t *data = sim_create(
         "{kind: PersistentVolumeClaim, metadata: {namespace: app, name: data}, spec: "

@@ -23,9 +23,9 @@ void show_progress_once(void)
     const json_t *quick = create_claim("quick", import, "");
     await_filled(quick, URL);
     sim_settle();
-    assert_int_equal(count_population_writes(), 2);
-    assert_int_equal(sim_events(quick, "Provisioning"), 0);
-    assert_int_equal(sim_events(quick, "Populated"), 1);
+    sim_require_if_calm(count_population_writes() == 2);
+    sim_require_if_calm(sim_events(quick, "Provisioning") == 0);
+    sim_require_if_calm(sim_events(quick, "Populated") == 1);
 
     /* A phase that lasts has its Event with the Population. */
     sim_pause(&sim_provisioner, true);
@@ -42,7 +42,7 @@ void show_progress_once(void)
     for (size_t i = 0; i < DC_LEN(waiting); i++)
         waiting[i] = create_claim(sim_text("waits-%zu", i), import, "storageClassName: late");
     sim_settle();
-    assert_int_equal(count_population_writes(), 2 * (2 + DC_LEN(waiting)));
+    sim_require_if_calm(count_population_writes() == 2 * (2 + DC_LEN(waiting)));
     sim_source(URL)->fill_ms = SIM_MINUTE;
     sim_pause(&sim_provisioner, false);
     sim_within(2500, is_waiting_for(slow, "Filling"));
@@ -269,8 +269,8 @@ void probe_fairly(void)
     for (int i = 0; i < 24; i++)
         create_import(sim_text("silent-%d", i), SILENT);
     sim_run_for(SIM_SECOND);
-    assert_int_equal(sim_source(SILENT)->probes, 8);
-    assert_int_equal(sim_probes_on("node-1"), 4);
+    sim_require_if_calm(sim_source(SILENT)->probes == 8);
+    sim_require_if_calm(sim_probes_on("node-1") == 4);
 
     const json_t *elsewhere = sim_create(
         "{kind: Import, metadata: {namespace: other, name: image}, spec: {http: {url: '" URL
@@ -278,13 +278,15 @@ void probe_fairly(void)
     sim_within(SIM_SECOND, is_probed(elsewhere));
     const json_t *claim = create_claim("disk", create_import("image", URL), "");
     sim_within(8 * SIM_SECOND, is_bound(claim));
-    sim_within(20 * SIM_SECOND, sim_source(SILENT)->probes == 16);
+    sim_within(20 * SIM_SECOND, sim_source(SILENT)->probes >= 16);
+    sim_require_if_calm(sim_source(SILENT)->probes == 16);
 
     /* Nor does a claim that is deleted wait for its probe. */
     const json_t *stuck =
         create_claim("stuck", sim_get(DC_KUBE_IMPORT, "app", "silent-23"), "");
     sim_within(5 * SIM_SECOND,
-               is_waiting_for(stuck, "Probing") && sim_source(SILENT)->probes == 17);
+               is_waiting_for(stuck, "Probing") && sim_source(SILENT)->probes >= 17);
+    sim_require_if_calm(sim_source(SILENT)->probes == 17);
     sim_delete(stuck);
     sim_within(SIM_SECOND, !sim_latest(stuck));
     sim_settle();
@@ -326,14 +328,14 @@ void withdraw_uploads(void)
     sim_delete(claims[3]);
     sim_delete(uploads[3]);
     sim_settle();
-    assert_int_equal(sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_SECRET), secrets);
+    sim_require_if_calm(sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_SECRET) == secrets);
 
     for (size_t i = 0; i < 3; i++) {
         sim_delete(claims[i]);
         sim_run_for(1800);
     }
     sim_run_for(1600);
-    assert_true(is_ready(uploads[0]) && has_token(uploads[0]));
+    sim_require_if_calm(is_ready(uploads[0]) && has_token(uploads[0]));
     for (size_t i = 0; i < 3; i++)
         sim_within(SIM_SECOND, is_withdrawn(uploads[i], "NoClaim"));
 }

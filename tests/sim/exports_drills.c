@@ -186,8 +186,8 @@ static void await_drill(void)
 /* In a class that retains its volumes. */
 void proves_a_backup(void)
 {
-    sim_create("{kind: StorageClass, metadata: {name: kept}, provisioner: " SIM_DRIVER
-               ", reclaimPolicy: Retain}");
+    sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
+               "}, provisioner: " SIM_DRIVER ", reclaimPolicy: Retain}");
     begin_backups("");
     const char *name = store_backup();
     start_drills("storageClassName: kept");

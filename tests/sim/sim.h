@@ -153,7 +153,11 @@ enum sim_fault {
 enum sim_fault sim_draw_fault(const char *what);
 /* Off while a scenario prepares what others explore: those writes get no faults. On at the start. */
 void sim_allow_faults(bool allowed);
-bool sim_is_calm(void); /* this run has no faults and no lags */
+bool sim_is_calm(void);
+/* For counts of requests and exact times, which a fault rightly changes. */
+#define sim_require_if_calm(condition)                                          \
+    sim_require(!sim_is_calm() || (condition), "%s:%d: %s", __FILE__, __LINE__, \
+                #condition) /* this run has no faults and no lags */
 uint32_t sim_random(uint32_t below);
 
 /* The controller runs from the start. Stopping is a crash; args NULL: the scenario's. */
@@ -226,7 +230,7 @@ struct sim_scenario {
     /* Optional. False: this write gets no faults, such as that of a controller with scenarios of its own. */
     bool (*explores)(const struct sim_request *request);
     unsigned allows;   /* enum sim_allowance                                              */
-    unsigned max_runs; /* so many, spread over all that there are; 0: all; 1: the calm one */
+    unsigned max_runs; /* so many, with the calm one, and never fewer than 3; 0: all */
     bool certificates; /* the controller makes its own; else it has a --tls-dir           */
 };
 
@@ -234,7 +238,7 @@ struct sim_scenario {
  * The cluster has the CRDs, namespaces and roles of deploy/, and the CRDs of snapshots and KubeVirt. Arguments
  * name the scenarios to run; none: all. In the environment, SIM_REPLAY=SCENARIO:RUN repeats one run with its
  * whole trace and the controller's log; SIM_SEEDS=N asks for N seeded runs and lifts max_runs; SIM_RUNS=N allows
- * at most N beside the calm one.
+ * at most N beside the calm one. SIM_SAMPLE=N picks other runs than the number in tests/seed.
  */
 int sim_main(const struct sim_scenario *scenarios, size_t n, int argc, char **argv);
 #define SIM_MAIN(scenarios)                                                              \

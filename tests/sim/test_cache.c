@@ -120,7 +120,7 @@ static void copy_from_cache(void)
     sim_delete(sim_get(DC_KUBE_SNAPSHOTCLASS, NULL, "snapshots"));
     allow_worker_pods();
     sim_create("{kind: StorageClass, provisioner: " SIM_DRIVER
-               ", metadata: {name: kept}, reclaimPolicy: Retain, "
+               ", metadata: {name: kept, " SIM_PRIVATE "}, reclaimPolicy: Retain, "
                "volumeBindingMode: WaitForFirstConsumer}");
     sim_settle();
     sim_allow_faults(true);

@@ -305,8 +305,8 @@ static void delete_export_volume(void)
         sim_create("{kind: VolumeExport, metadata: {namespace: app, name: backup}, spec: "
                    "{source: {kind: VolumeSnapshot, name: shot}}}");
 
-    sim_create("{kind: StorageClass, metadata: {name: kept}, provisioner: " SIM_DRIVER
-               ", reclaimPolicy: Retain}");
+    sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
+               "}, provisioner: " SIM_DRIVER ", reclaimPolicy: Retain}");
     assert_false(
         is_retained(sim_text(DC_EXPORT_ID_PREFIX "%s", sim_uid(export)), import, export));
     assert_true(is_retained("export-of-mine", import, export));
@@ -340,6 +340,79 @@ static void ignore_forged_labels(void)
     sim_delete(content);
 }
 
+/* --- Storage that may be shared (I18) --- */
+
+static void refuse_shared_class(void)
+{
+    sim_create("{kind: StorageClass, metadata: {name: teams}, provisioner: " SIM_DRIVER
+               ", parameters: {subDir: '${pvc.metadata.namespace}'}}");
+    const json_t *claim =
+        create_claim("disk", create_import("image", URL), "storageClassName: teams");
+
+    sim_await(is_waiting_for(claim, "SharedStorage"));
+    sim_settle();
+    assert_null(hidden_claim_of(claim));
+    assert_int_equal(sim_count(DC_KUBE_PV, NULL), 0);
+}
+
+/* An administrator removes them in the end. */
+static void expect_volumes_retained(const json_t *claim)
+{
+    sim_delete(claim);
+    sim_await(!sim_latest(claim) && sim_count(DC_KUBE_PVC, HIDDEN) == 0);
+    sim_settle();
+    assert_in_range(sim_count(DC_KUBE_PV, NULL), 1, 3);
+    sim_each (volume, DC_KUBE_PV, NULL) {
+        assert_string_equal(dc_json_str(volume, "spec.persistentVolumeReclaimPolicy"),
+                            "Retain");
+        sim_patch(volume, "{spec: {persistentVolumeReclaimPolicy: Delete}}");
+    }
+}
+
+static void retain_without_proof(void)
+{
+    sim_create("{kind: StorageClass, metadata: {name: kept}, provisioner: " SIM_DRIVER
+               ", reclaimPolicy: Retain}");
+    sim_source(URL)->fill_ms = SIM_DAY;
+    const json_t *claim =
+        create_claim("disk", create_import("image", URL), "storageClassName: kept");
+
+    sim_await(is_filling(claim));
+    expect_volumes_retained(claim);
+}
+
+static bool find_content(struct sim_call *call)
+{
+    Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
+    struct dc_err err = {0};
+
+    if (!find_start(call))
+        return false;
+    (void)dc_fail(&err, DC_NOT_EMPTY, 0, "it has \"thesis.tex\"");
+    status.phase = DECANT__V1ALPHA1__FILL_PHASE__FAILED;
+    status.error = dc_fill_error_new(&err);
+    answer_start(call, &status);
+    protobuf_c_message_free_unpacked(&status.error->base, NULL);
+    return true;
+}
+
+/* The class deletes volumes, and would delete that content. */
+static void retain_content_of_others(void)
+{
+    sim_serve_calls(find_content);
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_await(is_waiting_for(claim, "VolumeNotEmpty") &&
+              dc_json_text_is(population_of(claim), "status.phase", "Failed"));
+    expect_volumes_retained(claim);
+}
+
+static void retain_content_found_by_pod(void)
+{
+    allow_worker_pods();
+    retain_content_of_others();
+}
+
 /* --- Scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -367,6 +440,10 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(recover_by_pod, with_pods, 1), .certificates = true},
     {SCENARIO(delete_export_volume, with_agents, 5)},
     {SCENARIO(ignore_forged_labels, with_agents, 1)},
+    {SCENARIO(refuse_shared_class, with_agents, 0)},
+    {SCENARIO(retain_without_proof, with_agents, 0)},
+    {SCENARIO(retain_content_of_others, with_agents, 0)},
+    {SCENARIO(retain_content_found_by_pod, with_pods, 8), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

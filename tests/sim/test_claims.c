@@ -115,8 +115,8 @@ static void lose_agent_and_source(void)
 /* The volume of a class that retains goes too: it holds half an image. */
 static void delete_while_filling(void)
 {
-    sim_create("{kind: StorageClass, metadata: {name: kept}, provisioner: " SIM_DRIVER
-               ", reclaimPolicy: Retain}");
+    sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
+               "}, provisioner: " SIM_DRIVER ", reclaimPolicy: Retain}");
     sim_source(URL)->fill_ms = SIM_DAY;
     const json_t *claim =
         create_claim("disk", create_import("image", URL), "storageClassName: kept");
@@ -183,8 +183,8 @@ static void spare_foreign_volume(void)
 /* I13: a kept volume proves the source that it was filled from, and no other. */
 static void distrust_kept_volume(void)
 {
-    sim_create("{kind: StorageClass, metadata: {name: kept}, provisioner: " SIM_DRIVER
-               ", reclaimPolicy: Retain}");
+    sim_create("{kind: StorageClass, metadata: {name: kept, " SIM_PRIVATE
+               "}, provisioner: " SIM_DRIVER ", reclaimPolicy: Retain}");
     const json_t *first =
         create_claim("disk", create_import("image", URL), "storageClassName: kept");
 

@@ -329,9 +329,10 @@ static void end_jobs_that_hang(void)
     assert_int_equal(world.cleared, 0);
     sim_within(5 * SIM_SECOND, says(source, "TimedOut"));
     sim_run_for(SIM_SECOND);
-    assert_int_equal(world.cleared, 1);
+    sim_require_if_calm(world.cleared == 1);
     sim_delete(source);
-    sim_within(SIM_SECOND, world.cleared == 2);
+    sim_within(SIM_SECOND, world.cleared >= 2);
+    sim_require_if_calm(world.cleared == 2);
 }
 
 static void wait_five_minutes(struct dc_view *v, const json_t *object, struct dc_outcome *out)

@@ -340,6 +340,7 @@ static void outlasts_an_outage(void)
     run_for_hours(1);
     assert_true(is_waiting_for(claim, "Filling"));
 
+    sim_allow_faults(false); /* a new controller needs a login to follow the fill */
     sim_delete(binding);
     const unsigned asked = world.asked;
     sim_await(says(population_of(claim), "kubectl create rolebinding"));

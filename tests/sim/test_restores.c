@@ -542,6 +542,8 @@ static void go_on_when_the_undo_is_refused(void)
 
 static const json_t *create_strict_class(const char *parameters)
 {
+    /* Before prepare(), the guard of the last run would look for that run's claims. */
+    world.guards_later = world.guards_later && sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS) > 0;
     return sim_create("{kind: StorageClass, metadata: {name: strict}, provisioner: " SIM_DRIVER
                       ", parameters: {sizeStep: 1Gi, restoreSize: exact, %s}}",
                       parameters);

@@ -20,6 +20,7 @@
 #include "sim/core/core.h"
 
 #define SEEDS          4
+#define FAULT_RUNS_MIN 2 /* of each scenario */
 #define SEEDED_FAULTS  4 /* in one run, so that it comes to an end */
 #define STALE_MS       (3 * SIM_SECOND)
 #define NEIGHBOURS_MAX 32
@@ -55,11 +56,12 @@ static struct state {
 /* What a child tells its parent. */
 static struct progress {
     struct plan plan;
-    unsigned runs;
+    unsigned runs, possible_runs;
     bool finished;
 } * progress;
 
 static FILE *trace;
+static unsigned long sample; /* the seed that picks the runs of a scenario with max_runs */
 
 /* --- The trace --- */
 
@@ -351,6 +353,16 @@ static void run_once(const struct sim_scenario *scenario, struct plan plan)
 
 /* --- All runs --- */
 
+/* The same for one seed and scenario, whichever others run. The next seed moves on by one. */
+static size_t pick_between(const struct sim_scenario *scenario, size_t from, size_t to)
+{
+    size_t hash = from;
+
+    for (const char *c = scenario->name; *c; c++)
+        hash = hash * 31 + (unsigned char)*c;
+    return from + (hash + sample) % (to - from);
+}
+
 static void explore(const struct sim_scenario *scenario)
 {
     const char *asked = getenv("SIM_SEEDS"), *most = getenv("SIM_RUNS");
@@ -359,6 +371,7 @@ static void explore(const struct sim_scenario *scenario)
     run_once(scenario, (struct plan){CALM, 0});
     dc_autofree struct plan *plans =
         calloc(3 * state.writes + SIM_KINDS + seeds, sizeof *plans);
+    const size_t writes = state.writes;
     size_t n = 0;
 
     sim_require(plans, "out of memory");
@@ -370,11 +383,19 @@ static void explore(const struct sim_scenario *scenario)
             plans[n++] = (struct plan){STALE, kind};
     for (unsigned seed = 1; seed <= seeds; seed++)
         plans[n++] = (struct plan){SEED, seed};
-    size_t runs = scenario->max_runs && !asked ? DC_MIN(n, scenario->max_runs - 1) : n;
+    progress->possible_runs = 1 + (unsigned)n;
+    const size_t wanted = DC_MAX(scenario->max_runs, 1u + FAULT_RUNS_MIN) - 1;
+    size_t runs = scenario->max_runs && !asked ? DC_MIN(n, wanted) : n;
     if (most)
         runs = DC_MIN(runs, strtoul(most, NULL, 10));
-    for (size_t i = 1; i <= runs; i++)
-        run_once(scenario, plans[i * n / runs - 1]);
+    for (size_t i = 0; i < runs; i++) {
+        /* The first is a crash: a stale cache or a seeded run may do a scenario no harm. */
+        const size_t end = (i + 1) * n / runs;
+
+        run_once(scenario,
+                 plans[pick_between(scenario, i * n / runs,
+                                    i == 0 && writes > 0 ? DC_MIN(end, writes) : end)]);
+    }
 }
 
 static const char *name_plan(struct plan plan, char ret[2 * NAME_SIZE])
@@ -453,7 +474,8 @@ static bool test_scenario(const struct sim_scenario *scenario, const char *progr
     double seconds;
 
     if (run_in_child(scenario, (struct plan){0}, NULL, &seconds)) {
-        printf("ok     %s: %u runs, %.2f s\n", scenario->name, progress->runs, seconds);
+        printf("ok     %s: explored %u of %u runs, %.2f s\n", scenario->name, progress->runs,
+               progress->possible_runs, seconds);
         return true;
     }
     if (progress->finished) {
@@ -475,6 +497,18 @@ static bool is_named(const char *name, int argc, char **argv)
     return argc == 1;
 }
 
+static void read_sample(void)
+{
+    const char *asked = getenv("SIM_SAMPLE");
+    FILE *file = fopen(DECANT_SOURCE_DIR "/tests/seed", "re");
+    char kept[32] = "";
+
+    sim_require(file && fgets(kept, sizeof kept, file), "cannot read tests/seed");
+    (void)fclose(file);
+    sample = strtoul(asked ? asked : kept, NULL, 10);
+    printf("the seed of the sample is %lu\n", sample);
+}
+
 static void prepare(void)
 {
     static const struct dc_log_writer log = {.line = trace_log};
@@ -485,6 +519,7 @@ static void prepare(void)
     (void)setenv("CMOCKA_TEST_ABORT", "1",
                  1); /* else an assertion outside its tests says nothing */
     dc_log_to(&log);
+    read_sample();
     sim_run.actor = "test";
     sim_install();
     sim_store_save();

@@ -4,6 +4,11 @@
 #include "sim/sim.h"
 
 #define SIM_DRIVER "csi.example.org"
+/*
+ * For the metadata of a class: nothing else tells Decant that this driver's volumes are
+ * private.
+ */
+#define SIM_PRIVATE "annotations: {populator.cdi.kubevirt.io/private-storage: 'true'}"
 
 /* Binds claims and volumes. Their protection is in every cluster. */
 extern const struct sim_neighbour sim_binder;

@@ -1,0 +1,6 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Gate: each mutant of the simulation still applies to the sources.
+. "${BASH_SOURCE[0]%/*}/lib.sh"
+need_tool python3 python3
+said=$(tests/sim/mutate --check 2>&1) || echo "$said"
