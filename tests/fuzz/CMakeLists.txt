@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # decant_fuzz(NAME LINK ... [SOURCES ...] [OPTIONS ...]): tests/fuzz/fuzz_NAME.c, one target a
 # parser, and a test that runs each file of tests/fuzz/corpus/NAME through it. How to look
-# for more: deploy/docs/tasks/contributing.md.
+# for more: deploy/docs/contributing/README.md.
 function(decant_fuzz name)
     cmake_parse_arguments(FUZZ "" "" "SOURCES;LINK;OPTIONS" ${ARGN})
     set(target fuzz_${name})

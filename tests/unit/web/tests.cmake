@@ -18,11 +18,11 @@ add_test(NAME unit/metrics_page
     COMMAND ${CMAKE_CURRENT_LIST_DIR}/metrics_page.py $<TARGET_FILE:test_metrics> --page)
 add_test(NAME unit/node_metrics_page
     COMMAND ${CMAKE_CURRENT_LIST_DIR}/metrics_page.py
-        --table ${PROJECT_SOURCE_DIR}/deploy/docs/tasks/operations.md
+        --table ${PROJECT_SOURCE_DIR}/deploy/docs/reference/metrics.md
         $<TARGET_FILE:test_node_metrics> --page)
 add_test(NAME unit/claims_metrics_page
     COMMAND ${CMAKE_CURRENT_LIST_DIR}/metrics_page.py
-        --part-of-table ${PROJECT_SOURCE_DIR}/deploy/docs/tasks/operations.md
+        --part-of-table ${PROJECT_SOURCE_DIR}/deploy/docs/reference/metrics.md
         $<TARGET_FILE:test_claims_metrics> --page)
 set_tests_properties(unit/metrics_page unit/node_metrics_page unit/claims_metrics_page PROPERTIES
     LABELS unit TIMEOUT 900 SKIP_RETURN_CODE 77)
