@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # What users install: each script is a test. 77 is "cannot be tried on this machine".
-foreach(name IN ITEMS abi chart images manifests monitoring openshift debian clone)
-    add_test(NAME package/${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name})
+# SCRIPT-VERSION holds this version against that release.
+foreach(name IN ITEMS abi-0.1.0 abi-0.2.0 journals-0.1.0 journals-0.2.0 chart images manifests monitoring openshift debian clone)
+    string(REPLACE - ";" command ${name})
+    add_test(NAME package/${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${command})
     set_tests_properties(package/${name} PROPERTIES
         LABELS package TIMEOUT 900 SKIP_RETURN_CODE 77
         ENVIRONMENT DECANT_BUILD=${CMAKE_BINARY_DIR})
