@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/tar.h"
+#include "node/fill/work_folder.h"
 #include "node/metrics.h"
 
 #define IMAGE_BYTES (3u << 20)
@@ -175,8 +176,12 @@ static void unpacks_an_archive_in_a_child(void **state)
     resume_setup(&w, tar.data, tar.len);
     w.reply[0].hold_after = 2 << 20;
     (void)snprintf(volume, sizeof volume, "%s/volume", w.f.dir);
-    (void)snprintf(file, sizeof file, "%s/a/file", volume);
     assert_int_equal(mkdir(volume, 0755), 0);
+    struct dc_work_folder work = DC_NO_WORK_FOLDER;
+    assert_int_equal(
+        dc_work_folder_open(&work, volume, w.f.state, "fill-1", &(struct dc_err){0}), 0);
+    (void)snprintf(file, sizeof file, "%s/a/file", work.path);
+    dc_work_folder_close(&work);
     w.f.local = volume;
     start_confined(&w, DC_CONFINEMENT_AUTO);
     fill_request(&w.r, "fill-1", 1, false, w.url);
@@ -187,6 +192,7 @@ static void unpacks_an_archive_in_a_child(void **state)
     assert_int_equal(count_children(&child), 1);
     t_server_go(w.web);
     expect_end(&w.f, "fill-1", NULL);
+    (void)snprintf(file, sizeof file, "%s/a/file", volume);
     assert_true(stat(file, &st) == 0 && st.st_size == IMAGE_BYTES);
     end_test(&w);
     free(tar.data);

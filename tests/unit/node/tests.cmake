@@ -16,12 +16,17 @@ foreach(module agent agent_confined agent_export agent_faults agent_files agent_
             ${PROJECT_SOURCE_DIR}/tests/lib/image.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c)
     # The plugin's directory is none: mounting takes rights that these tests do without.
     target_link_options(test_${module} PRIVATE LINKER:--wrap=dc_paths_is_mount)
-    target_compile_definitions(test_${module} PRIVATE DECANT="$<TARGET_FILE:decant>")
-    add_dependencies(test_${module} decant)
     set_tests_properties(pipeline/${module} PROPERTIES
         ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 endforeach()
 
+# These confine their fills. The others have confined cases of their own, or measure times that
+# the start of a child with sanitizers would spoil.
+foreach(module agent agent_confined agent_files agent_left agent_lend agent_local agent_log
+        agent_registry agent_restart agent_resume agent_volumes)
+    target_compile_definitions(test_${module} PRIVATE DECANT="$<TARGET_FILE:decant>")
+    add_dependencies(test_${module} decant)
+endforeach()
 target_link_libraries(test_agent_confined PRIVATE confined_child)
 target_link_libraries(test_agent_logins PRIVATE confined_child)
 target_link_libraries(test_agent_share PRIVATE confined_child)
