@@ -20,7 +20,7 @@
 #include "sim/core/core.h"
 
 #define SEEDS          4
-#define FAULT_RUNS_MIN 2 /* of each scenario */
+#define FAULT_RUNS_MIN 2 /* of each scenario, unless SIM_RUNS asks for a quick pass */
 #define SEEDED_FAULTS  4 /* in one run, so that it comes to an end */
 #define STALE_MS       (3 * SIM_SECOND)
 #define NEIGHBOURS_MAX 32
@@ -384,7 +384,7 @@ static void explore(const struct sim_scenario *scenario)
     for (unsigned seed = 1; seed <= seeds; seed++)
         plans[n++] = (struct plan){SEED, seed};
     progress->possible_runs = 1 + (unsigned)n;
-    const size_t wanted = DC_MAX(scenario->max_runs, 1u + FAULT_RUNS_MIN) - 1;
+    const size_t wanted = DC_MAX(scenario->max_runs, most ? 1u : 1u + FAULT_RUNS_MIN) - 1;
     size_t runs = scenario->max_runs && !asked ? DC_MIN(n, wanted) : n;
     if (most)
         runs = DC_MIN(runs, strtoul(most, NULL, 10));
