@@ -3,6 +3,7 @@
 #include "base/memory.h"
 
 #include <limits.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -79,7 +80,8 @@ int dc_memory_grow(struct dc_memory_part *part, uint64_t bytes, struct dc_err *e
 
     if (!account || bytes <= part->bytes)
         return 0;
-    const uint64_t more = bytes - part->bytes, all = account->used += more;
+    const uint64_t more = bytes - part->bytes;
+    const uint64_t all = atomic_fetch_add(&account->used, more) + more;
     if (account->covers(account, all)) {
         part->bytes = bytes;
         return 0;

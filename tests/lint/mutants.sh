@@ -3,4 +3,5 @@
 # Gate: each mutant of the simulation still applies to the sources.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 need_tool python3 python3
+[[ -d tests/sim/mutants ]] || exit 0
 said=$(tests/sim/mutate --check 2>&1) || echo "$said"

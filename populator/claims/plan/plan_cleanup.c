@@ -141,9 +141,10 @@ static bool settle_policy(const struct dc_observed *o, struct dc_action *a)
 
     if (!names_hidden_claim(o) || !v->provisioned)
         return false;
-    if (holds_data_of_others(o))
-        return !v->retain && plan_do(a, DC_ACT_RECLAIM_RETAIN);
-    return v->retain && v->is_private && plan_do(a, DC_ACT_RECLAIM_DELETE);
+    const bool retains = holds_data_of_others(o) || (v->retain && !v->is_private);
+    if (retains == v->retain)
+        return false;
+    return plan_do(a, retains ? DC_ACT_RECLAIM_RETAIN : DC_ACT_RECLAIM_DELETE);
 }
 
 bool plan_discard(const struct dc_observed *o, struct dc_action *a)

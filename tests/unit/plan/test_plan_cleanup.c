@@ -2,6 +2,10 @@
 /* unit/plan/test_plan_cleanup.c - a claim that is deleted, at every station of its way. */
 #include "plan_fixture.h"
 
+#define NOT_EMPTY                      \
+    GOING;                             \
+    o->fill.reason = "VolumeNotEmpty"; \
+    o->volume.is_private = true
 #define GOING o->claim.deleting = true
 #define GONE  o->claim.exists = o->claim.finalizer = false
 
@@ -64,6 +68,15 @@
       o->volume.retain = true)                                                                 \
     X(of_shared_class, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", GOING;                  \
       o->class.shared = "subDir: all")                                                         \
+    X(content_recorded, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", GOING;                 \
+      o->hidden.failed_reason = "VolumeNotEmpty")                                              \
+    X(content_unproven, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", NOT_EMPTY;             \
+      o->volume.is_private = false; o->hidden.generation = 2)                                  \
+    X(content_at_first_try, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", NOT_EMPTY)         \
+    X(content_of_a_pod, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", NOT_EMPTY;        \
+      o->hidden.worker = true; o->hidden.attempt = 2)                                          \
+    X(content_in_third_volume, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", NOT_EMPTY;      \
+      o->hidden.generation = 2; o->hidden.attempt = 3)                                         \
     X(retained_static, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;             \
       o->volume.is_private = o->volume.retain = true; o->volume.provisioned = false)           \
     X(not_new, failed, RETURN_VOLUME, Failed, "ClaimDeleted", GOING; o->volume.foreign = true) \

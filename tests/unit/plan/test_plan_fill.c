@@ -192,6 +192,15 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(upload_awaited, running, REST, Filling, "WaitingForUpload", o->fill.waits = true)        \
     X(source_silent, running, REST, Filling, "WaitingForSource",                               \
       o->fill.download_waits = "the server has sent nothing for 2 s")                          \
+    X(lacks_memory, running, REST, Filling, "WaitingForMemory",                                \
+      o->fill.download_waits = "other fills hold it";                                          \
+      o->fill.waits_for = DC_WAIT_MEMORY)                                                      \
+    X(volume_hangs, running, REST, Filling, "WaitingForStorage",                               \
+      o->fill.download_waits = "no write completes";                                           \
+      o->fill.waits_for = DC_WAIT_TARGET)                                                      \
+    X(content_of_lost_pod, failed, DELETE_HIDDEN_CLAIM, Pending, "VolumeNotEmpty",             \
+      o->fill.reason = "VolumeNotEmpty";                                                       \
+      o->volume.is_private = true; o->hidden.generation = 2)                                   \
     X(upload_rejected, running, REST, Filling, "UploadRejected", o->fill.waits = true;         \
       o->fill.rejected = "damaged")                                                            \
     X(upload_failed, failed, RECORD_FAILED, Failed, "VolumeTooSmall",                          \

@@ -3,119 +3,120 @@
 #include "plan/known_drivers.h"
 #include "plan_fixture.h"
 
-#define CASES(X)                                                                              \
-    X(all_there, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                \
-    X(finalizer_first, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false)          \
-    X(finalizer_before_source, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false;  \
-      o->source.exists = false)                                                               \
-    X(not_announced, resolve, REST, Pending, "WaitForCluster",                                \
-      o->claim.finalizer = o->claim.announced = false)                                        \
-    X(not_announced_node, consumer, REST, Pending, "WaitForCluster",                          \
-      o->claim.finalizer = o->claim.announced = false)                                        \
-    X(not_announced_no_node, consumer, ADD_FINALIZER, NONE, "",                               \
-      o->claim.finalizer = o->claim.announced = false;                                        \
-      o->claim.selected_node = "")                                                            \
-    X(announcement_gone, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",          \
-      o->claim.announced = false)                                                             \
-    X(clone, resolve, REST, Failed, "Unsupported", o->claim.source_kind = "Copy")             \
-    X(clone_of_ours, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
-      o->claim.source_kind = "Clone")                                                         \
-    X(upload, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                     \
-      o->claim.source_kind = "Upload")                                                        \
-    X(upload_no_node, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",             \
-      o->claim.source_kind = "Upload";                                                        \
-      o->agents.new_node = "")                                                                \
-    X(upload_consumer, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",           \
-      o->claim.source_kind = "Upload")                                                        \
-    X(other_namespace, resolve, REST, Failed, "CrossNamespaceSource",                         \
-      o->claim.source_ns = "elsewhere")                                                       \
-    X(own_namespace, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
-      o->claim.source_ns = "ns")                                                              \
-    X(selector, resolve, REST, Failed, "SelectorUnsupported", o->claim.selector = true)       \
-    X(empty_class, resolve, REST, Failed, "NoDynamicProvisioning", o->claim.class_name = "")  \
-    X(no_class, resolve, REST, Pending, "NoStorageClass", o->claim.class_name = NULL)         \
-    X(missing_class, resolve, REST, Pending, "StorageClassNotFound", o->class.exists = false) \
-    X(secret_of_claim, resolve, REST, Failed, "SecretOfClaim",                                \
-      o->class.secret = "csi.storage.k8s.io/node-stage-secret-name: ${pvc.name}")             \
-    X(not_csi, resolve, REST, Pending, "NotCSI", o->class.csi = false;                        \
-      o->claim.finalizer = false)                                                             \
-    X(not_direct, resolve, REST, Pending, "DriverNotDirect", o->class.direct = false)         \
-    X(node_gone, consumer, STRIP_NODE, Pending, "NodeGone", o->agents.on_selected = false;    \
-      o->agents.selected_node_gone = true)                                                    \
-    X(missing_source, resolve, REST, Pending, "SourceObjectNotFound",                         \
-      o->source.exists = false)                                                               \
-    X(bad_source, resolve, REST, Failed, "InvalidSource", o->source.refusal = "no url")       \
-    X(no_agent, resolve, REST, Pending, "NoAgent", o->agents.any_node = "")                   \
-    X(no_pod_yet, consumer, REST, Pending, "WaitForFirstConsumer",                            \
-      o->claim.selected_node = "")                                                            \
-    X(no_pod_wished, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",             \
-      o->claim.selected_node = "";                                                            \
-      o->claim.immediate = true; o->agents.on_selected = false)                               \
-    X(no_pod_tainted, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "NodeTainted",             \
-      o->claim.selected_node = "";                                                            \
-      o->claim.immediate = o->agents.new_unusable = true)                                     \
-    X(no_pod_agent_away, consumer, REST, Pending, "NoAgent", o->claim.selected_node = "";     \
-      o->claim.immediate = true; o->agents.new_wait_ms = 900)                                 \
-    X(pod_unscheduled, consumer, REST, Pending, "WaitForScheduler",                           \
-      o->claim.selected_node = "";                                                            \
-      o->claim.immediate = o->agents.new_scheduled = true; o->agents.new_wait_ms = 900)       \
-    X(no_pod_no_node, consumer, REST, Pending, "NoNode", o->claim.selected_node = "";         \
-      o->claim.immediate = true; o->agents.new_node = "")                                     \
-    X(rejected, consumer, REST, Provisioning, "NodeRejected", o->claim.selected_node = "";    \
-      o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS)                   \
-    X(rejected_before, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "NodeRejected",           \
-      o->claim.selected_node = "";                                                            \
-      o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS - 1000)            \
-    X(rejected_then_chosen, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",      \
-      o->claim.immediate = true;                                                              \
-      o->rejections = 1; o->rejected_ms = AT_MS)                                              \
-    X(chosen_counts, consumer, REST, Pending, "NoAgent", o->claim.immediate = true;           \
-      o->agents.on_selected = false)                                                          \
-    X(misnamed, resolve, REST, Failed, "DataSourceIgnored", o->claim.misnamed = true;         \
-      o->claim.finalizer = false; o->claim.source_kind = "")                                  \
-    X(cross_namespace, resolve, REST, Failed, "DataSourceIgnored",                            \
-      o->claim.misnamed = o->claim.cross_namespace = true;                                    \
-      o->claim.finalizer = false)                                                             \
-    X(misnamed_bound, resolve, FORGET, Failed, "DataSourceIgnored", o->claim.misnamed = true; \
-      o->claim.finalizer = false; o->claim.volume_name = "v")                                 \
-    X(no_agent_there, consumer, REST, Pending, "NoAgent", o->agents.on_selected = false)      \
-    X(consumer, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                \
-    X(secrets, resolve, READ_SECRETS, NONE, "", o->secrets.state = DC_SECRETS_UNREAD)         \
-    X(missing_secret, resolve, REST, Resolving, "SecretNotFound",                             \
-      o->secrets.state = DC_SECRETS_MISSING;                                                  \
-      o->secrets.tries = 1; o->secrets.at_ms = AT_MS)                                         \
-    X(secret_again, resolve, READ_SECRETS, Resolving, "SecretNotFound",                       \
-      o->secrets.state = DC_SECRETS_MISSING;                                                  \
-      o->secrets.tries = 1; o->secrets.at_ms = AT_MS - 1000)                                  \
-    X(not_probed, resolve, PROBE, Resolving, "Probing", o->probe.state = DC_PROBE_NONE)       \
-    X(probe_wrong, resolve, REST, Failed, "SourceNotFound", o->probe.state = DC_PROBE_FAILED; \
-      o->probe.reason = "SourceNotFound"; o->probe.tries = 1)                                 \
-    X(probe_waits, resolve, REST, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;     \
-      o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1;             \
-      o->probe.at_ms = AT_MS)                                                                 \
-    X(probe_again, resolve, PROBE, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;    \
-      o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1;             \
-      o->probe.at_ms = AT_MS - 1000)                                                          \
-    X(probe_for_long, resolve, PROBE, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED; \
-      o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1000;          \
-      o->probe.at_ms = 0)                                                                     \
-    X(too_small, resolve, REST, Failed, "ClaimTooSmall", o->probe.virtual_bytes++)            \
-    X(too_small_for_files, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false)    \
-    X(too_small_for_tree, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false;     \
-      o->probe.files = 2)                                                                     \
-    X(fits_with_overhead, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",         \
-      o->claim.block = false;                                                                 \
-      o->claim.request_bytes = 69 * DC_MIB)                                                   \
-    X(size_unknown, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",               \
-      o->probe.virtual_bytes = 0)                                                             \
-    X(lost_one, resolve, REST, Provisioning, "Provisioning", o->restarts = 1;                 \
-      o->discarded_ms = AT_MS)                                                                \
-    X(lost_one_before, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",            \
-      o->restarts = 1;                                                                        \
-      o->discarded_ms = AT_MS - 1000)                                                         \
-    X(forgiven, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                   \
-      o->discarded_ms = AT_MS)                                                                \
-    X(lost_many, resolve, REST, Provisioning, "Provisioning", o->restarts = 1000;             \
+#define CASES(X)                                                                               \
+    X(all_there, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                 \
+    X(finalizer_first, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false)           \
+    X(finalizer_before_source, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false;   \
+      o->source.exists = false)                                                                \
+    X(not_announced, resolve, REST, Pending, "WaitForCluster",                                 \
+      o->claim.finalizer = o->claim.announced = false)                                         \
+    X(not_announced_node, consumer, REST, Pending, "WaitForCluster",                           \
+      o->claim.finalizer = o->claim.announced = false)                                         \
+    X(not_announced_no_node, consumer, ADD_FINALIZER, NONE, "",                                \
+      o->claim.finalizer = o->claim.announced = false;                                         \
+      o->claim.selected_node = "")                                                             \
+    X(announcement_gone, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",           \
+      o->claim.announced = false)                                                              \
+    X(clone, resolve, REST, Failed, "Unsupported", o->claim.source_kind = "Copy")              \
+    X(clone_of_ours, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",               \
+      o->claim.source_kind = "Clone")                                                          \
+    X(upload, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                      \
+      o->claim.source_kind = "Upload")                                                         \
+    X(upload_no_node, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
+      o->claim.source_kind = "Upload";                                                         \
+      o->agents.new_node = "")                                                                 \
+    X(upload_consumer, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",            \
+      o->claim.source_kind = "Upload")                                                         \
+    X(other_namespace, resolve, REST, Failed, "CrossNamespaceSource",                          \
+      o->claim.source_ns = "elsewhere")                                                        \
+    X(own_namespace, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",               \
+      o->claim.source_ns = "ns")                                                               \
+    X(selector, resolve, REST, Failed, "SelectorUnsupported", o->claim.selector = true)        \
+    X(empty_class, resolve, REST, Failed, "NoDynamicProvisioning", o->claim.class_name = "")   \
+    X(no_class, resolve, REST, Pending, "NoStorageClass", o->claim.class_name = NULL)          \
+    X(missing_class, resolve, REST, Pending, "StorageClassNotFound", o->class.exists = false)  \
+    X(shared_storage, resolve, REST, Failed, "SharedStorage", o->class.shared = "subDir: all") \
+    X(secret_of_claim, resolve, REST, Failed, "SecretOfClaim",                                 \
+      o->class.secret = "csi.storage.k8s.io/node-stage-secret-name: ${pvc.name}")              \
+    X(not_csi, resolve, REST, Pending, "NotCSI", o->class.csi = false;                         \
+      o->claim.finalizer = false)                                                              \
+    X(not_direct, resolve, REST, Pending, "DriverNotDirect", o->class.direct = false)          \
+    X(node_gone, consumer, STRIP_NODE, Pending, "NodeGone", o->agents.on_selected = false;     \
+      o->agents.selected_node_gone = true)                                                     \
+    X(missing_source, resolve, REST, Pending, "SourceObjectNotFound",                          \
+      o->source.exists = false)                                                                \
+    X(bad_source, resolve, REST, Failed, "InvalidSource", o->source.refusal = "no url")        \
+    X(no_agent, resolve, REST, Pending, "NoAgent", o->agents.any_node = "")                    \
+    X(no_pod_yet, consumer, REST, Pending, "WaitForFirstConsumer",                             \
+      o->claim.selected_node = "")                                                             \
+    X(no_pod_wished, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
+      o->claim.selected_node = "";                                                             \
+      o->claim.immediate = true; o->agents.on_selected = false)                                \
+    X(no_pod_tainted, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "NodeTainted",              \
+      o->claim.selected_node = "";                                                             \
+      o->claim.immediate = o->agents.new_unusable = true)                                      \
+    X(no_pod_agent_away, consumer, REST, Pending, "NoAgent", o->claim.selected_node = "";      \
+      o->claim.immediate = true; o->agents.new_wait_ms = 900)                                  \
+    X(pod_unscheduled, consumer, REST, Pending, "WaitForScheduler",                            \
+      o->claim.selected_node = "";                                                             \
+      o->claim.immediate = o->agents.new_scheduled = true; o->agents.new_wait_ms = 900)        \
+    X(no_pod_no_node, consumer, REST, Pending, "NoNode", o->claim.selected_node = "";          \
+      o->claim.immediate = true; o->agents.new_node = "")                                      \
+    X(rejected, consumer, REST, Provisioning, "NodeRejected", o->claim.selected_node = "";     \
+      o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS)                    \
+    X(rejected_before, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "NodeRejected",            \
+      o->claim.selected_node = "";                                                             \
+      o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS - 1000)             \
+    X(rejected_then_chosen, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",       \
+      o->claim.immediate = true;                                                               \
+      o->rejections = 1; o->rejected_ms = AT_MS)                                               \
+    X(chosen_counts, consumer, REST, Pending, "NoAgent", o->claim.immediate = true;            \
+      o->agents.on_selected = false)                                                           \
+    X(misnamed, resolve, REST, Failed, "DataSourceIgnored", o->claim.misnamed = true;          \
+      o->claim.finalizer = false; o->claim.source_kind = "")                                   \
+    X(cross_namespace, resolve, REST, Failed, "DataSourceIgnored",                             \
+      o->claim.misnamed = o->claim.cross_namespace = true;                                     \
+      o->claim.finalizer = false)                                                              \
+    X(misnamed_bound, resolve, FORGET, Failed, "DataSourceIgnored", o->claim.misnamed = true;  \
+      o->claim.finalizer = false; o->claim.volume_name = "v")                                  \
+    X(no_agent_there, consumer, REST, Pending, "NoAgent", o->agents.on_selected = false)       \
+    X(consumer, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                 \
+    X(secrets, resolve, READ_SECRETS, NONE, "", o->secrets.state = DC_SECRETS_UNREAD)          \
+    X(missing_secret, resolve, REST, Resolving, "SecretNotFound",                              \
+      o->secrets.state = DC_SECRETS_MISSING;                                                   \
+      o->secrets.tries = 1; o->secrets.at_ms = AT_MS)                                          \
+    X(secret_again, resolve, READ_SECRETS, Resolving, "SecretNotFound",                        \
+      o->secrets.state = DC_SECRETS_MISSING;                                                   \
+      o->secrets.tries = 1; o->secrets.at_ms = AT_MS - 1000)                                   \
+    X(not_probed, resolve, PROBE, Resolving, "Probing", o->probe.state = DC_PROBE_NONE)        \
+    X(probe_wrong, resolve, REST, Failed, "SourceNotFound", o->probe.state = DC_PROBE_FAILED;  \
+      o->probe.reason = "SourceNotFound"; o->probe.tries = 1)                                  \
+    X(probe_waits, resolve, REST, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;      \
+      o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1;              \
+      o->probe.at_ms = AT_MS)                                                                  \
+    X(probe_again, resolve, PROBE, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;     \
+      o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1;              \
+      o->probe.at_ms = AT_MS - 1000)                                                           \
+    X(probe_for_long, resolve, PROBE, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;  \
+      o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1000;           \
+      o->probe.at_ms = 0)                                                                      \
+    X(too_small, resolve, REST, Failed, "ClaimTooSmall", o->probe.virtual_bytes++)             \
+    X(too_small_for_files, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false)     \
+    X(too_small_for_tree, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false;      \
+      o->probe.files = 2)                                                                      \
+    X(fits_with_overhead, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",          \
+      o->claim.block = false;                                                                  \
+      o->claim.request_bytes = 69 * DC_MIB)                                                    \
+    X(size_unknown, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                \
+      o->probe.virtual_bytes = 0)                                                              \
+    X(lost_one, resolve, REST, Provisioning, "Provisioning", o->restarts = 1;                  \
+      o->discarded_ms = AT_MS)                                                                 \
+    X(lost_one_before, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",             \
+      o->restarts = 1;                                                                         \
+      o->discarded_ms = AT_MS - 1000)                                                          \
+    X(forgiven, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                    \
+      o->discarded_ms = AT_MS)                                                                 \
+    X(lost_many, resolve, REST, Provisioning, "Provisioning", o->restarts = 1000;              \
       o->discarded_ms = AT_MS)
 
 CASES(PLAN_CHANGE)
@@ -191,6 +192,10 @@ static void test_known_drivers(void **state)
     for (size_t i = 0; i < DC_LEN(yes); i++)
         if (!dc_driver_is_known(yes[i]))
             fail_msg("%s is not known", yes[i]);
+    assert_true(dc_driver_isolates_volumes(yes[0]));
+    assert_true(dc_driver_isolates_volumes("driver.longhorn.io"));
+    assert_true(dc_driver_isolates_volumes("csi.decant.dev"));
+    assert_false(dc_driver_isolates_volumes("nfs.csi.k8s.io"));
     for (size_t i = 0; i < DC_LEN(no); i++)
         if (dc_driver_is_known(no[i]))
             fail_msg("'%s' is known", no[i]);
