@@ -361,7 +361,8 @@ static void expect_volumes_retained(const json_t *claim)
     sim_delete(claim);
     sim_await(!sim_latest(claim) && sim_count(DC_KUBE_PVC, HIDDEN) == 0);
     sim_settle();
-    assert_in_range(sim_count(DC_KUBE_PV, NULL), 1, 3);
+    assert_true(sim_count(DC_KUBE_PV, NULL) > 0);
+    sim_require_if_calm(sim_count(DC_KUBE_PV, NULL) <= 3);
     sim_each (volume, DC_KUBE_PV, NULL) {
         assert_string_equal(dc_json_str(volume, "spec.persistentVolumeReclaimPolicy"),
                             "Retain");

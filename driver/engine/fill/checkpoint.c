@@ -164,8 +164,10 @@ static enum useful compare_target(const struct dc_fill *f, const struct journal 
 
     if (samples_compare(&j->samples, &f->out.target, &same, err) != 0)
         return USE_FAILED;
-    const bool is_renumbered =
-        same && j->samples.n > 0 && j->sum[0] && !f->request.journal_target;
+    const bool is_renumbered = same && j->sum[0] && !f->request.journal_target;
+    /* Zeros alone prove no target, and cost little to write again. */
+    if (is_renumbered && j->samples.n == 0 && strcmp(j->target, f->checkpoint.target) != 0)
+        return USELESS;
     if (is_renumbered || strcmp(j->target, f->checkpoint.target) == 0)
         return same && find_length(&f->out.target) >= j->length ? USEFUL : USELESS;
     (void)dc_fail(err, DC_PRECONDITION, 0,

@@ -384,11 +384,14 @@ static void explore(const struct sim_scenario *scenario)
     for (unsigned seed = 1; seed <= seeds; seed++)
         plans[n++] = (struct plan){SEED, seed};
     progress->possible_runs = 1 + (unsigned)n;
-    const size_t wanted = DC_MAX(scenario->max_runs, most ? 1u : 1u + FAULT_RUNS_MIN) - 1;
+    const size_t wanted = DC_MAX(scenario->max_runs, 1u + FAULT_RUNS_MIN) - 1;
     size_t runs = scenario->max_runs && !asked ? DC_MIN(n, wanted) : n;
-    if (most)
-        runs = DC_MIN(runs, strtoul(most, NULL, 10));
-    for (size_t i = 0; i < runs; i++) {
+    /* SIM_RUNS takes a part of the same sample. */
+    size_t taken = most ? DC_MIN(runs, strtoul(most, NULL, 10)) : runs;
+    if (most && scenario->max_runs)
+        taken = DC_MIN(taken, scenario->max_runs - 1);
+    for (size_t k = 1; k <= taken; k++) {
+        const size_t i = k * runs / taken - 1;
         /* The first is a crash: a stale cache or a seeded run may do a scenario no harm. */
         const size_t end = (i + 1) * n / runs;
 
