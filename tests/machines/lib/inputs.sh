@@ -16,7 +16,7 @@ make_tree()
     tar -C tree --owner=1234 --group=5678 -cf tree.tar .
     {
         echo '<ListBucketResult><Name>bucket</Name><IsTruncated>false</IsTruncated>'
-        # shellcheck disable=SC2046 # name, size, and the two numbers of nginx's ETag
+        # shellcheck disable=SC2046,SC2183 # name, size, and the two numbers of nginx's ETag
         printf '<Contents><Key>%s</Key><Size>%d</Size><ETag>"%x-%x"</ETag></Contents>\n' \
             $(find bucket -type f -printf '%P %s %Ts %s\n' | LC_ALL=C sort)
         echo '</ListBucketResult>'
