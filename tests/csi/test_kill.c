@@ -97,6 +97,8 @@ static void compare(struct driver *d, const struct order *o, const char *image)
     (void)snprintf(file, sizeof file, "%s%s", paths.target, o->block ? "" : "/disk.img");
     assert_int_equal(stat(file, &st), 0);
     assert_true(t_same(file, image, IMAGE, o->block ? o->capacity : (size_t)st.st_size));
+    if (!o->block) /* the next fill takes only an empty volume */
+        assert_int_equal(unlink(file), 0);
     if (fd >= 0)
         assert_int_equal(close(fd), 0);
     assert_int_equal(dc_csi_detach(node, o->volume_id, &paths, &attach_state, &err), 0);
