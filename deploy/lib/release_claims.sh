@@ -39,11 +39,12 @@ detach_hidden()
 
 # discard_volume VOLUME CLAIM-UID: one that was made for the hidden claim, and is still its own, is
 # half-written and goes with it. One that was given to a user's claim stays, and so does one that somebody
-# else had made.
+# else had made. So does a file system, whose directory other volumes may share.
 discard_volume()
 {
     kubectl get pv "$1" -o json --ignore-not-found | jq -e --arg uid "$2" '.spec.claimRef.uid == $uid and
-        .spec.persistentVolumeReclaimPolicy == "Retain" and
+        .spec.persistentVolumeReclaimPolicy == "Retain" and .spec.volumeMode == "Block" and
+        (.metadata.annotations["pv.kubernetes.io/bound-by-controller"] | not) and
         .metadata.annotations["pv.kubernetes.io/provisioned-by"]' >/dev/null || return 0
     kubectl patch pv "$1" -p '{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}'
 }
