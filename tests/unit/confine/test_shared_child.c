@@ -233,13 +233,24 @@ static void cancel_and_wait(unsigned i)
     for (unsigned k = 0; k < 100 && !fills[i].run.ended; k++)
         step_loop(&fills[i].run);
     hurries = false;
+    assert_false(fills[i].run.ended);
+}
+
+/* Once the wanted fills have ended, a cancelled one has until the parent's next tick. */
+static void assert_filled_or_killed(unsigned i)
+{
+    while (!fills[i].run.ended)
+        step_loop(&fills[i].run);
+    if (fills[i].run.err.kind != DC_CANCELLED)
+        assert_filled(i, i + 1);
 }
 
 static void hanging_fill_does_not_end_the_others(void **state)
 {
     (void)state;
     cancel_and_wait(1);
-    assert_filled(0, 2);
+    assert_filled(0, 1);
+    assert_filled_or_killed(1);
 }
 
 /* Each of them would make the cancelled one wait longer. */
@@ -248,7 +259,9 @@ static void child_with_a_hanging_fill_takes_no_more(void **state)
     (void)state;
     cancel_and_wait(1);
     start_one(2, spec_of(2));
-    assert_filled(0, 3);
+    assert_filled(0, 1);
+    assert_filled_or_killed(1);
+    assert_filled(2, 3);
     assert_int_equal(children, 2);
 }
 
