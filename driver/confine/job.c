@@ -35,6 +35,7 @@ static const size_t texts[] = {
     AT(source.http_proxy),
     AT(source.https_proxy),
     AT(source.no_proxy),
+    AT(source.service_namespace),
     AT(source.proxy_ca_pem),
     AT(source.key),
     AT(source.endpoint),

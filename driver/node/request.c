@@ -158,6 +158,7 @@ static void take_connection(const Decant__V1alpha1__Connection *from, struct dc_
     to->http_proxy = or_null(from->http_proxy);
     to->https_proxy = or_null(from->https_proxy);
     to->no_proxy = or_null(from->no_proxy);
+    to->service_namespace = or_null(from->service_namespace);
     to->proxy_ca_pem = or_null(from->proxy_ca_bundle);
 }
 
@@ -645,6 +646,7 @@ static int take_export(struct dc_request *r, struct dc_err *err)
     int rc = to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET
                  ? http_source(to->bucket, &r->destination, &r->headers, err)
                  : registry_source(false, to->registry, &r->destination, err);
+    r->destination.service_namespace = or_null(to->service_namespace);
     return rc == 0 ? 0 : dc_wrap(err, "StartExport: destination");
 }
 

@@ -84,6 +84,8 @@ struct dc_fill_spec {
      */
     const char *owner;                  /* "UID:GID" of files and folders; NULL: the caller's */
     uint32_t file_mode, directory_mode; /* permissions; 0: 0644 and 0755 */
+    /* DEVICE: the caller knows that all of it reads as zeros, so none are written. */
+    bool reads_as_zeros;
     /*
      * DIRECTORY: the size of the volume. Files and folders are counted against it, because not
      * all storage enforces it: DC_NO_SPACE. 0: the file system alone decides.

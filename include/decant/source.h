@@ -88,6 +88,8 @@ struct dc_source_spec {
     uint64_t probe_bytes;
     /* Whom the engine asks for memory; NULL: nobody. Borrowed, and not of the API. */
     struct dc_memory_account *memory;
+    /* In a pod: a host without dots is first a Service of this namespace; NULL: of none. */
+    const char *service_namespace;
 };
 
 /* What the header of an image says of itself; all 0 and "" where the format has no header. */

@@ -137,6 +137,31 @@ static void only_zeros(void **state)
     t_device_close(&d);
 }
 
+static void the_tail_is_zeroed_in_pieces_unless_it_is_known_to_be(void **state)
+{
+    const struct t_reply reply = {.body = "\x9c", .len = 1};
+    struct t_device d;
+    struct t_fill t;
+
+    (void)state;
+    if (!t_device_open(&d, 129 * DC_MIB + 512, 512))
+        skip();
+    fill_one(&d, &reply);
+
+    struct t_server *s = t_server_start(&reply, 1);
+    struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
+    unsigned char last = 0;
+
+    t_device_dirty(&d);
+    spec.reads_as_zeros = true;
+    t_fill_run(&t, &spec, DC_OK);
+    assert_int_equal(t.progress.durable, d.bytes);
+    assert_int_equal(pread(d.fd, &last, 1, (off_t)d.bytes - 1), 1);
+    assert_int_equal(last, 0xa5);
+    t_server_stop(s);
+    t_device_close(&d);
+}
+
 static void little_memory_is_enough(void **state)
 {
     struct t_device d;
@@ -408,6 +433,7 @@ int main(void)
         cmocka_unit_test(every_size_on_4096),
         cmocka_unit_test(every_fragment),
         cmocka_unit_test(only_zeros),
+        cmocka_unit_test(the_tail_is_zeroed_in_pieces_unless_it_is_known_to_be),
         cmocka_unit_test(little_memory_is_enough),
         cmocka_unit_test(too_large_is_refused_first),
         cmocka_unit_test(too_large_is_found_late),

@@ -141,7 +141,8 @@ static int digest_give(const struct dc_fill *f, struct journal *j, struct dc_err
     size_t len = dc_filter_digest_save(digest, state, &j->digest_at);
     memcpy(j->digest, f->request.algorithm, sizeof j->digest);
     j->digest_state = hex_of(state, len);
-    if (reader->ranges.order == READ_RANGES)
+    const bool has_all = f->image.state >= IMAGE_ENDED && j->digest_at >= f->image.bytes;
+    if (reader->ranges.order == READ_RANGES && !has_all)
         durable_cut(j->durable, j->digest_at);
     return j->digest_state ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "journal");
 }

@@ -85,7 +85,7 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
         dc_files_fill_progress(f->files, p);
         return;
     }
-    if (f->image.state >= IMAGE_ENDED && shown == DC_FILL_WRITING)
+    if (fill_is_all_put(f) && shown == DC_FILL_WRITING)
         p->state = DC_FILL_FLUSHING;
     p->total = f->source.info.served_bytes;
     p->image = f->image.state >= IMAGE_SIZED ? f->image.bytes : 0;
@@ -229,7 +229,7 @@ static enum fill_state fill_settle(struct dc_fill *f)
 
 static enum fill_state fill_drain(struct dc_fill *f)
 {
-    bool all = f->image.state >= IMAGE_ENDED && connections_over(f);
+    bool all = fill_is_all_put(f);
 
     if (f->out.sink->in_flight > 0)
         return FILL_DRAIN;
@@ -253,7 +253,7 @@ static enum fill_state fill_sync(struct dc_fill *f)
     }
     f->out.synced_ns = dc_clock_ns();
     f->sharing.copied_durable = f->sharing.copied;
-    bool all = f->image.state >= IMAGE_ENDED && connections_over(f);
+    bool all = fill_is_all_put(f);
     /* What is over in a moment has no use for a journal, and that costs a small fill a tenth. */
     bool reads_back = f->request.spec.verify || f->checkpoint.proves;
     bool over = all && !reads_back && !f->sharing.followers;
@@ -383,7 +383,7 @@ static const struct {
                     DC_FILL_WRITING},
     [FILL_SETTLE] = {"settle", fill_settle, TO(WRITE) | TO(ABORT), DC_FILL_WRITING},
     [FILL_JOIN] = {"join", fill_join, TO(FOLLOW) | TO(START_OVER) | TO(ABORT), DC_FILL_OPENING},
-    [FILL_FOLLOW] = {"follow", fill_follow, TO(DRAIN) | TO(START_OVER) | TO(ABORT),
+    [FILL_FOLLOW] = {"follow", fill_follow, TO(WRITE) | TO(DRAIN) | TO(START_OVER) | TO(ABORT),
                      DC_FILL_WRITING},
     [FILL_START_OVER] = {"start over", fill_start_over, TO(START) | TO(ABORT), DC_FILL_OPENING},
     [FILL_DRAIN] = {"drain", fill_drain, TO(SYNC) | TO(ABORT), DC_FILL_WRITING},

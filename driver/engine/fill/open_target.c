@@ -48,6 +48,8 @@ static int target_open(struct dc_fill *f, bool keep)
         if (open_here_or_by_parent(f, keep) != 0)
             return -1;
         f->out.limit = f->out.target.size;
+        f->out.target.reads_zero = spec->reads_as_zeros && !keep;
+        f->request.spec.reads_as_zeros = false; /* a fill that starts over opens it again */
         f->out.tail_end = spec->keep_tail ? 0 : f->out.target.size;
     } else {
         f->out.limit = spec->max_bytes > 0 ? spec->max_bytes : INT64_MAX;

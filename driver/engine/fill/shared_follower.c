@@ -195,7 +195,6 @@ static int flush_target(struct dc_fill *f)
 static enum fill_state finish_following(struct dc_fill *f)
 {
     const struct dc_fill *l = f->sharing.leader;
-    struct dc_span tail = {.kind = DC_SPAN_ZERO};
 
     f->source.info = l->source.info;
     f->image.bytes = l->image.bytes;
@@ -204,13 +203,9 @@ static enum fill_state finish_following(struct dc_fill *f)
     if (l->checkpoint.written.sums)
         written_sum_all(&l->checkpoint.written, &f->checkpoint.written.sum);
     sharing_leave(f);
-    tail.off = dc_align_up(f->image.bytes, f->out.sink->block); /* the last block was padded */
-    if (tail.off >= f->out.tail_end)
-        return FILL_DRAIN;
-    tail.len = dc_align_up(f->out.tail_end - tail.off, f->out.sink->block);
-    f->out.touched = true;
-    f->out.zeroed += f->out.tail_end - tail.off;
-    return dc_sink_put(f->out.sink, &tail, &f->err) == 0 ? FILL_DRAIN : FILL_ABORT;
+    f->out.tail_at =
+        dc_align_up(f->image.bytes, f->out.sink->block); /* the last block was padded */
+    return fill_is_all_put(f) ? FILL_DRAIN : FILL_WRITE;
 }
 
 enum fill_state fill_follow(struct dc_fill *f)

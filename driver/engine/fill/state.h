@@ -104,6 +104,7 @@ struct fill_target {
     struct dc_loop_fd watch; /* of the sink                                            */
     uint64_t limit;          /* bytes that the image may have                          */
     uint64_t tail_end;       /* zeros are put from the image's end up to here          */
+    uint64_t tail_at;        /* ... and have been up to here */
     uint64_t zeroed;         /* bytes put as zeros                                     */
     bool touched;            /* something has been written, in this run or an earlier one */
     bool syncing;            /* a flush is under way                                   */

@@ -17,6 +17,8 @@ enum fill_state fill_read_tables(struct dc_fill *f);
 
 /* Move spans from the connections to the sink until all of them have to wait. */
 enum fill_state fill_write(struct dc_fill *f);
+/* Whether the sink has been given the whole image, and the zeros behind it. */
+bool fill_is_all_put(const struct dc_fill *f);
 enum fill_state fill_verify(struct dc_fill *f);
 
 /* --- shared_follower.c --- */

@@ -20,6 +20,8 @@ enum {
 };
 /* A run of zeros this long is put, and no longer one at once, so that progress shows it. */
 #define ZERO_RUN_MAX (4 * DC_GIB)
+/* The first zeros behind the image after a checkpoint. Each further piece doubles the sum. */
+#define TAIL_PIECE_LEAST (64 * DC_MIB)
 /* What a crash loses, and how far "durable" lags behind. */
 #define CHECKPOINT_NS (1 * DC_NS_PER_S)
 
@@ -288,21 +290,6 @@ static enum step connection_step(struct dc_fill *f, struct connection *c)
 
 /* --- All of them --- */
 
-/* The image has ended: what the volume has more reads as zeros. One more connection, of zeros alone. */
-static void tail_add(struct dc_fill *f)
-{
-    uint64_t from =
-        dc_align_up(f->image.bytes, f->out.sink->block); /* the last block was padded */
-    struct connection *c = &f->source.connections[0];
-
-    f->image.state = IMAGE_ENDED;
-    if (from >= f->out.tail_end)
-        return;
-    c->over = false;
-    c->pos = c->end = f->out.tail_end;
-    zero_add(c, from, f->out.tail_end - from);
-}
-
 static bool checkpoint_due(const struct dc_fill *f)
 {
     return f->sharing.yields ||
@@ -310,16 +297,63 @@ static bool checkpoint_due(const struct dc_fill *f)
             dc_clock_ns() - f->out.synced_ns >= CHECKPOINT_NS);
 }
 
-static bool all_put(struct dc_fill *f)
+bool fill_is_all_put(const struct dc_fill *f)
 {
-    if (!connections_over(f))
-        return false;
-    if (f->image.state < IMAGE_ENDED)
-        tail_add(f);
-    if (!connections_over(f))
-        return false;
+    return f->image.state >= IMAGE_ENDED && f->out.tail_at >= f->out.tail_end;
+}
+
+/* The next zeros behind the image, unless an earlier run has written them. The sink is idle. */
+static int put_tail_piece(struct dc_fill *f)
+{
+    const struct written_map *written = &f->checkpoint.written;
+    struct dc_sink *sink = f->out.sink;
+    const uint64_t off = f->out.tail_at;
+    const uint64_t wanted =
+        dc_align_up(off + sink->submitted - sink->durable + 1, TAIL_PIECE_LEAST);
+    uint64_t len = DC_MIN(wanted, f->out.tail_end) - off;
+    const bool is_written = f->checkpoint.resumed > 0 && off + len <= written->size &&
+                            written_alike(written, off, &len);
+    struct dc_span span = {0};
+
+    if (is_written) {
+        f->out.tail_at += len;
+        return 0;
+    }
+    /* The sink of a fill that has followed another one has no buffers of its own. */
+    if (f->sharing.role != SHARING_FOLLOWS && !dc_sink_borrow(sink, &span))
+        return 0;
+    f->out.tail_at += len;
+    f->out.zeroed += len;
+    span.kind = DC_SPAN_ZERO;
+    span.off = off;
+    span.len = dc_align_up(len, sink->block);
+    return put_span(f, &span, len);
+}
+
+/*
+ * What the volume has behind the image reads as zeros. Network storage takes minutes for a
+ * terabyte of them, so they go piece by piece, with checkpoints between.
+ */
+static enum fill_state write_tail(struct dc_fill *f)
+{
+    if (f->image.state < IMAGE_ENDED) {
+        f->image.state = IMAGE_ENDED;
+        f->out.tail_at =
+            dc_align_up(f->image.bytes, f->out.sink->block); /* the last block was padded */
+    }
+    while (!fill_is_all_put(f)) {
+        const uint64_t before = f->out.tail_at;
+
+        if (checkpoint_due(f))
+            return FILL_DRAIN;
+        if (f->out.sink->in_flight == 0 && put_tail_piece(f) != 0)
+            return FILL_ABORT;
+        f->sharing.starved = f->out.tail_at == before;
+        if (f->sharing.starved)
+            return FILL_WRITE;
+    }
     dc_sink_end(f->out.sink);
-    return true;
+    return FILL_DRAIN;
 }
 
 /* What has been gathered would not be in the journal. False: for want of a buffer, or failed. */
@@ -362,13 +396,13 @@ enum fill_state fill_write(struct dc_fill *f)
     uint64_t until = f->out.sink->submitted + BYTES_A_TURN;
 
     f->sharing.starved = false;
+    if (f->image.state >= IMAGE_ENDED)
+        return write_tail(f);
     if (!connections_over(f))
         dc_sink_flush_ahead(f->out.sink);
     for (int i = 0; i < SPANS_A_TURN && f->out.sink->submitted < until; i++) {
-        if (connections_over(f) && image_has_more(f))
-            return FILL_READ_TABLES;
-        if (all_put(f))
-            return FILL_DRAIN;
+        if (connections_over(f))
+            return image_has_more(f) ? FILL_READ_TABLES : write_tail(f);
         if (checkpoint_due(f))
             return zeros_put(f) ? FILL_DRAIN : f->err.kind == DC_OK ? FILL_WRITE : FILL_ABORT;
         if (f->sharing.unsettled)

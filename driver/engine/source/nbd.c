@@ -260,6 +260,7 @@ static int connect_begin(struct source_nbd *s, struct dc_err *err)
                                         .allow = spec->allow,
                                         .deny = spec->deny,
                                         .ca_pem = spec->ca_pem,
+                                        .service_namespace = spec->service_namespace,
                                         .insecure = spec->insecure,
                                         .timeout_s = s->options.stall_timeout_s};
 

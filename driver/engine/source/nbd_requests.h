@@ -46,7 +46,8 @@ struct nbd_socket;
 struct nbd_socket_spec {
     const struct dc_nbd_url *url;
     const char *const *allow, *const *deny; /* as in dc_source_spec */
-    const char *ca_pem;                     /* NULL: the system's  */
+    const char *service_namespace;
+    const char *ca_pem; /* NULL: the system's  */
     bool insecure;
     unsigned timeout_s;
 };

@@ -21,6 +21,7 @@
 #include "base/broker.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "net/service_name.h"
 #include "net/tls_pipe.h"
 #include "source/spec.h"
 
@@ -28,6 +29,7 @@
 struct nbd_socket {
     struct dc_nbd_url url;
     struct dc_addresses *policy;
+    char service[DC_SERVICE_NAME_SIZE]; /* tried before url.host; "": nothing is */
     char *ca_pem;
     bool insecure;
     unsigned timeout_s;
@@ -115,7 +117,9 @@ static int connect_host(const struct nbd_socket *c, struct dc_err *err)
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG};
     struct addrinfo *list = NULL;
     const char *rule = NULL;
-    int rc = getaddrinfo(c->url.host, c->url.port, &hints, &list), fd = -1;
+    const bool is_service =
+        c->service[0] && getaddrinfo(c->service, c->url.port, &hints, &list) == 0;
+    int rc = is_service ? 0 : getaddrinfo(c->url.host, c->url.port, &hints, &list), fd = -1;
 
     if (rc != 0)
         return dc_fail(err, DC_REMOTE, rc == EAI_SYSTEM ? errno : 0, "resolve %s: %s",
@@ -270,6 +274,8 @@ int nbd_socket_open(struct dc_loop *loop, const struct nbd_socket_spec *spec,
     pthread_mutex_init(&c->lock, NULL);
     c->watch = (struct dc_loop_fd){.ready = on_told, .fd = c->told, .events = EPOLLIN};
     c->url.tls = spec->url->tls;
+    if (spec->url->host && !strchr(spec->url->host, ':'))
+        (void)dc_service_name(spec->url->host, spec->service_namespace, c->service);
     bool copied = source_copy_text(spec->url->host, &c->url.host) &&
                   source_copy_text(spec->url->port, &c->url.port) &&
                   source_copy_text(spec->url->socket, &c->url.socket) &&

@@ -28,6 +28,7 @@ void source_spec_done(struct source_spec *s)
     dc_secret_free(&s->http_proxy);
     dc_secret_free(&s->https_proxy);
     free(s->no_proxy);
+    free(s->service_namespace);
     free(s->proxy_ca_pem);
     free(s->user);
     free(s->ca_pem);
@@ -75,6 +76,7 @@ int source_spec_copy(const struct dc_source_spec *from, struct source_spec *ret,
         !source_copy_text(from->http_proxy, &s.http_proxy) ||
         !source_copy_text(from->https_proxy, &s.https_proxy) ||
         !source_copy_text(from->no_proxy, &s.no_proxy) ||
+        !source_copy_text(from->service_namespace, &s.service_namespace) ||
         !source_copy_text(from->proxy_ca_pem, &s.proxy_ca_pem) ||
         !copy_list(from->headers, &s.headers) || !copy_list(from->allow, &s.allow) ||
         !copy_list(from->deny, &s.deny) || !copy_list(from->include, &s.include) ||
@@ -96,6 +98,7 @@ int source_spec_copy(const struct dc_source_spec *from, struct source_spec *ret,
     s.spec.http_proxy = s.http_proxy;
     s.spec.https_proxy = s.https_proxy;
     s.spec.no_proxy = s.no_proxy;
+    s.spec.service_namespace = s.service_namespace;
     s.spec.proxy_ca_pem = s.proxy_ca_pem;
     s.spec.allow = (const char *const *)s.allow;
     s.spec.deny = (const char *const *)s.deny;
@@ -151,6 +154,7 @@ bool source_spec_same(const struct dc_source_spec *a, const struct dc_source_spe
            source_is_same_text(a->http_proxy, b->http_proxy) &&
            source_is_same_text(a->https_proxy, b->https_proxy) &&
            source_is_same_text(a->no_proxy, b->no_proxy) &&
+           source_is_same_text(a->service_namespace, b->service_namespace) &&
            source_is_same_text(a->proxy_ca_pem, b->proxy_ca_pem) &&
            list_same(a->headers, b->headers) && list_same(a->allow, b->allow) &&
            list_same(a->deny, b->deny) && list_same(a->include, b->include) &&

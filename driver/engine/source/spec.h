@@ -9,7 +9,7 @@
 struct source_spec {
     struct dc_source_spec spec; /* points into what stands below */
     char *url, *user, *password, *ca_pem, *disk, *compression, *key;
-    char *http_proxy, *https_proxy, *no_proxy, *proxy_ca_pem;
+    char *http_proxy, *https_proxy, *no_proxy, *proxy_ca_pem, *service_namespace;
     char **headers, **allow, **deny; /* NULL-terminated, or NULL */
     char **include, **exclude, *endpoint, *layout;
 };

@@ -173,6 +173,7 @@ static int run_and_wait(struct fill_run *r, struct dc_err *err)
             dc_monitor_wait(&t->monitor);
     }
     dc_monitor_unlock(&t->monitor);
+    r->spec.reads_as_zeros = false; /* another upload may follow one that was rejected */
     *err = r->err;
     return err->kind == DC_OK ? 0 : -1;
 }

@@ -545,6 +545,7 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
                  .journal_path = blank ? NULL : journal,
                  .preallocate = msg->preallocate,
                  .device_nodes = msg->device_nodes,
+                 .reads_as_zeros = msg->volume->reads_as_zeros,
                  .verify = msg->source->exact && msg->source->exact->verify,
                  .memory_bytes = agent->fill_memory,
                  .fast_unpack = is_alone(agent),

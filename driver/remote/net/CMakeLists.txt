@@ -2,5 +2,5 @@
 decant_room(net
     SOURCES call.c address.c curl_loop.c header.c http.c http_err.c http_head.c http_limits.c
         http_proxy.c http_setup.c http_transfer.c loop.c proxy.c
-        temporary_login.c tls_pipe.c url.c wakeup.c
+        service_name.c temporary_login.c tls_pipe.c url.c wakeup.c
     LINK decant_base PkgConfig::CURL PkgConfig::OPENSSL_SSL)

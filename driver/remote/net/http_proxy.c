@@ -87,6 +87,8 @@ int dc_http_route(struct dc_http *http, const struct dc_source_spec *spec, struc
         (!http->proxies_read && dc_proxies_take(spec, &http->proxies, err) != 0))
         return -1;
     http->proxies_read = true;
+    (void)snprintf(http->service_namespace, sizeof http->service_namespace, "%s",
+                   spec->service_namespace ? spec->service_namespace : "");
     return 0;
 }
 
@@ -99,7 +101,8 @@ int http_proxy_setup(struct dc_http_req *req, struct dc_err *err)
             return -1;
         http->proxies_read = true;
     }
-    req->proxy = req->proxied ? dc_proxies_find(&http->proxies, &req->url) : NULL;
+    req->proxy =
+        req->proxied && !req->to_service ? dc_proxies_find(&http->proxies, &req->url) : NULL;
     req->looking = req->proxy && dc_addresses_matter(http->addresses) &&
                    !find_looked(http, req->url.origin);
     return set_proxy_options(req, err);

@@ -261,11 +261,53 @@ static void set_parents_trust(struct setter *s, CURLoption blob_option, CURLopti
     SET(s, path_option, NULL);
 }
 
+/* to: "HOST:[PORT]"; NULL: as the url says. Host header and TLS name stay those of the url. */
+static int set_way(struct dc_http_req *req, const char *to, struct dc_err *err)
+{
+    dc_autofree char *way = to ? dc_asprintf("::%s", to) : NULL;
+
+    curl_slist_free_all(req->way);
+    req->way = way ? curl_slist_append(NULL, way) : NULL;
+    if (curl_easy_setopt(req->easy, CURLOPT_CONNECT_TO, req->way) != CURLE_OK ||
+        (to && !req->way))
+        return dc_fail(err, DC_NO_MEMORY, 0, "http request");
+    return 0;
+}
+
+static bool name_service(const struct dc_http_req *req, char ret[DC_SERVICE_NAME_SIZE])
+{
+    return dc_service_name(strstr(req->url.origin, "://") + strlen("://"),
+                           req->http->service_namespace, ret);
+}
+
+static int lead_to_service(struct dc_http_req *req, struct dc_err *err)
+{
+    char name[DC_SERVICE_NAME_SIZE] = "", to[DC_SERVICE_NAME_SIZE + 1];
+
+    if (!req->http->service_namespace[0])
+        return 0;
+    req->to_service = name_service(req, name) && strcmp(name, req->http->no_service) != 0;
+    (void)snprintf(to, sizeof to, "%s:", name);
+    return set_way(req, req->to_service ? to : NULL, err);
+}
+
+bool http_misses_service(struct dc_http_req *req, CURLcode rc, bool connected)
+{
+    const bool has_no_address = rc == CURLE_COULDNT_RESOLVE_HOST ||
+                                (rc == CURLE_OPERATION_TIMEDOUT && !connected && !req->tried);
+
+    if (req->to_service)
+        return has_no_address && name_service(req, req->http->no_service);
+    if (rc != CURLE_OK && !req->stopped) /* the Service may exist by the next try */
+        req->http->no_service[0] = '\0';
+    return false;
+}
+
 int http_setup_url(struct dc_http_req *req, struct dc_err *err)
 {
     struct setter s = {.easy = req->easy};
 
-    if (http_proxy_setup(req, err) != 0)
+    if (lead_to_service(req, err) != 0 || http_proxy_setup(req, err) != 0)
         return -1;
     SET(&s, CURLOPT_URL, req->url.text);
     if (dc_broker() && req->url.https && !req->own_trust)
@@ -289,20 +331,6 @@ void http_forget_secrets(struct dc_http_req *req)
     curl_easy_setopt(req->easy, CURLOPT_SSLKEY_BLOB, NULL);
 }
 
-/* Name, port and TLS stay as the url says them. */
-static int set_way(struct dc_http_req *req, const struct dc_http_spec *spec, struct dc_err *err)
-{
-    dc_autofree char *way = NULL;
-
-    if (!spec->connect_to)
-        return 0;
-    way = dc_asprintf("::%s", spec->connect_to);
-    req->way = way ? curl_slist_append(NULL, way) : NULL;
-    if (!req->way || curl_easy_setopt(req->easy, CURLOPT_CONNECT_TO, req->way) != CURLE_OK)
-        return dc_fail(err, DC_NO_MEMORY, 0, "http request");
-    return 0;
-}
-
 static void set_auth(struct setter *s, const struct dc_http_spec *spec)
 {
     char scope[100];
@@ -323,7 +351,8 @@ int http_setup(struct dc_http_req *req, const struct dc_http_spec *spec, struct 
     DC_AUTO(dc_login_done) struct dc_login login = {0};
 
     if (dc_temporary_login_get(spec->login, &login, err) != 0 ||
-        set_headers(req, spec, login.header, err) != 0 || set_way(req, spec, err) != 0)
+        set_headers(req, spec, login.header, err) != 0 ||
+        set_way(req, spec->connect_to, err) != 0)
         return -1;
     if (login.user) {
         user = login.user;

@@ -281,6 +281,12 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
             http_end_request(req, &err);
         return; /* taken up by the outermost http_leave() */
     }
+    if (http_misses_service(req, rc, asked > 0)) {
+        req->detail[0] = '\0';
+        if (http_setup_url(req, &err) != 0)
+            http_end_request(req, &err);
+        return;
+    }
     if (req->head.complete && is_redirect(req) &&
         (rc == CURLE_OK || req->dropped > MAX_REDIRECT_BODY)) {
         if (req_follow(req, &err) != 0)

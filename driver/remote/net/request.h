@@ -19,6 +19,7 @@
 #include "net/http.h"
 #include "net/http_head.h"
 #include "net/proxy.h"
+#include "net/service_name.h"
 #include "net/url.h"
 
 /*
@@ -56,6 +57,8 @@ struct dc_http {
     struct dc_addresses *addresses; /* NULL: all are allowed                     */
     struct dc_proxies proxies; /* of a source, or of the environment once one is asked for */
     bool proxies_read;
+    char service_namespace[DC_LABEL_LENGTH + 1]; /* see service_name.h */
+    char no_service[DC_SERVICE_NAME_SIZE];       /* the last such name that did not exist */
     char *proxy_ca;      /* PEM that is trusted beside all else; NULL: none */
     struct http_looked { /* a host that may be asked for through a proxy */
         char host[DC_URL_NAME];
@@ -135,7 +138,8 @@ struct dc_http_req {
     bool proxied;   /* proxies of the environment hold                           */
     /* Of this hop: the proxy that it goes through; NULL: none. */
     const struct dc_proxy *proxy;
-    bool looking; /* for now only the host's addresses are wanted, no connection */
+    bool to_service; /* `way` leads to the Service that the host may stand for */
+    bool looking;    /* for now only the host's addresses are wanted, no connection */
     long connect_timeout_ms;
     char *first;   /* the url that was asked for, when its mirror is to be kept; else NULL */
     bool mirrored; /* it began at a mirror that was kept                                 */
@@ -167,6 +171,10 @@ bool http_limits_holds(struct dc_http_req *req);
 bool http_release_held(struct dc_http *http);
 /* Point curl at req->url. */
 int http_setup_url(struct dc_http_req *req, struct dc_err *err);
+/*
+ * Whether the request ended for want of a Service: http_setup_url() then takes the host itself.
+ */
+bool http_misses_service(struct dc_http_req *req, CURLcode rc, bool connected);
 
 /* --- http_transfer.c --- */
 
