@@ -22,6 +22,7 @@ struct dc_csi_driver {
     struct dc_volume_locks locks;
     struct dc_copy_jobs copies;
 
+    bool no_topology;               /* it is announced, and no node or volume has any */
     bool attach_required;           /* PUBLISH_UNPUBLISH_VOLUME is claimed           */
     bool no_stage;                  /* STAGE_UNSTAGE_VOLUME is not                   */
     bool no_recovery;               /* read-only targets skip the journal */

@@ -25,7 +25,7 @@ struct settings {
     const char *endpoint, *node_id, *data_dir, *driver_name, *registration, *log_level;
     struct dc_opt_list other_nodes;
     uint64_t max_volumes, delay_ms;
-    bool attach_required, no_stage, no_block, no_recovery;
+    bool attach_required, no_stage, no_block, no_recovery, no_topology;
     unsigned default_fs; /* index into file_systems */
 };
 
@@ -118,6 +118,7 @@ static int run_driver(const struct settings *s, const sigset_t *stop, struct dc_
         return dc_fail(err, DC_BAD_INPUT, 0, "--endpoint '%s': expected unix:///PATH.sock",
                        s->endpoint);
     d.attach_required = s->attach_required;
+    d.no_topology = s->no_topology;
     d.no_stage = s->no_stage || s->no_recovery;
     d.no_recovery = s->no_recovery;
     d.no_block = s->no_block;
@@ -163,102 +164,130 @@ static int run_program(const struct settings *s)
     return rc == 0 ? 0 : 1;
 }
 
+static struct dc_opt *add_options(struct dc_opt *o, struct settings *s)
+{
+    *o++ = (struct dc_opt){
+        .name = "endpoint",
+        .kind = DC_OPT_STRING,
+        .value = &s->endpoint,
+        .arg = "unix:///PATH.sock",
+        .required = s->endpoint == NULL,
+        .help = "Socket on which the driver serves CSI. Default: $CSI_ENDPOINT."};
+    *o++ = (struct dc_opt){
+        .name = "node-id",
+        .kind = DC_OPT_STRING,
+        .value = &s->node_id,
+        .arg = "NAME",
+        .required = true,
+        .help = "Name of this node. It is the node_id in NodeGetInfo and the value of the "
+                "topology key topology.DRIVER/node, which ties volumes to their node."};
+    *o++ = (struct dc_opt){
+        .name = "data-dir",
+        .kind = DC_OPT_STRING,
+        .value = &s->data_dir,
+        .arg = "DIR",
+        .required = true,
+        .help = "Directory for the volumes, used by this driver only, on a file system that "
+                "supports sparse files. Its last component is created if it is missing."};
+    *o++ = (struct dc_opt){
+        .name = "driver-name",
+        .kind = DC_OPT_STRING,
+        .value = &s->driver_name,
+        .arg = "NAME",
+        .help = "Name of the CSI driver, at most 54 bytes. Default: csi.decant.dev."};
+    *o++ = (struct dc_opt){
+        .name = "kubelet-registration",
+        .kind = DC_OPT_STRING,
+        .value = &s->registration,
+        .arg = "PATH",
+        .help = "Socket for registering with kubelet, so that no registrar sidecar is needed; "
+                "or a directory, usually /var/lib/kubelet/plugins_registry, in which "
+                "DRIVER-reg.sock is created. Default: none."};
+    *o++ = (struct dc_opt){
+        .name = "default-fs",
+        .kind = DC_OPT_CHOICE,
+        .value = &s->default_fs,
+        .arg = "ext4|xfs",
+        .help = "File system for a new volume if the storage class does not name one. ext4 "
+                "can only grow while it is mounted if the driver has CAP_SYS_RESOURCE. "
+                "Default: ext4."};
+    *o++ = (struct dc_opt){
+        .name = "attach-required",
+        .kind = DC_OPT_FLAG,
+        .value = &s->attach_required,
+        .help = "Require ControllerPublishVolume before a volume is staged, as drivers for "
+                "network storage do. Set attachRequired in the CSIDriver object to the same "
+                "value. Default: off."};
+    *o++ = (struct dc_opt){
+        .name = "max-volumes",
+        .kind = DC_OPT_U64,
+        .value = &s->max_volumes,
+        .arg = "N",
+        .max = 65536,
+        .help = "Maximum number of volumes on a node, reported by NodeGetInfo and enforced "
+                "with --attach-required. 0 means no limit. Default: 0."};
+    *o++ = (struct dc_opt){.name = "log-level",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->log_level,
+                           .arg = "LEVEL",
+                           .help = "debug, info, warn or error. Default: info."};
+    return o;
+}
+
+static struct dc_opt *add_test_options(struct dc_opt *o, struct settings *s)
+{
+    *o++ = (struct dc_opt){
+        .name = "no-topology",
+        .kind = DC_OPT_FLAG,
+        .value = &s->no_topology,
+        .help =
+            "For testing. Announce topology and report none, as Ceph RBD does. Default: off."};
+    *o++ = (struct dc_opt){
+        .name = "other-node",
+        .kind = DC_OPT_LIST,
+        .value = &s->other_nodes,
+        .arg = "NAME",
+        .help =
+            "For testing. With --attach-required: name of a further node to which volumes may "
+            "be attached, although their data stays here. May be repeated. Default: none."};
+    *o++ = (struct dc_opt){
+        .name = "no-recovery",
+        .kind = DC_OPT_FLAG,
+        .value = &s->no_recovery,
+        .help = "For testing. As --no-stage; read-only mounts get norecovery. Default: off."};
+    *o++ = (struct dc_opt){
+        .name = "no-stage",
+        .kind = DC_OPT_FLAG,
+        .value = &s->no_stage,
+        .help = "For testing. Do not announce STAGE_UNSTAGE_VOLUME; publishing a volume then "
+                "includes staging. Default: off."};
+    *o++ = (struct dc_opt){.name = "no-block",
+                           .kind = DC_OPT_FLAG,
+                           .value = &s->no_block,
+                           .help = "For testing. Refuse block volumes. Default: off."};
+    *o++ = (struct dc_opt){
+        .name = "delay",
+        .kind = DC_OPT_U64,
+        .value = &s->delay_ms,
+        .arg = "MS",
+        .max = 60000,
+        .help = "For testing. Minimum milliseconds of each call that changes a volume; other "
+                "calls for that volume meanwhile fail with ABORTED. Default: 0."};
+    return o;
+}
+
 int main(int argc, char **argv)
 {
     struct settings s = {.endpoint = getenv("CSI_ENDPOINT"),
                          .driver_name = "csi.decant.dev",
                          .log_level = "info"};
-    const struct dc_opt opts[] = {
-        {.name = "endpoint",
-         .kind = DC_OPT_STRING,
-         .value = &s.endpoint,
-         .arg = "unix:///PATH.sock",
-         .required = s.endpoint == NULL,
-         .help = "Socket on which the driver serves CSI. Default: $CSI_ENDPOINT."},
-        {.name = "node-id",
-         .kind = DC_OPT_STRING,
-         .value = &s.node_id,
-         .arg = "NAME",
-         .required = true,
-         .help = "Name of this node. It is the node_id in NodeGetInfo and the value of the "
-                 "topology key topology.DRIVER/node, which ties volumes to their node."},
-        {.name = "data-dir",
-         .kind = DC_OPT_STRING,
-         .value = &s.data_dir,
-         .arg = "DIR",
-         .required = true,
-         .help = "Directory for the volumes, used by this driver only, on a file system that "
-                 "supports sparse files. Its last component is created if it is missing."},
-        {.name = "driver-name",
-         .kind = DC_OPT_STRING,
-         .value = &s.driver_name,
-         .arg = "NAME",
-         .help = "Name of the CSI driver, at most 54 bytes. Default: csi.decant.dev."},
-        {.name = "kubelet-registration",
-         .kind = DC_OPT_STRING,
-         .value = &s.registration,
-         .arg = "PATH",
-         .help = "Socket for registering with kubelet, so that no registrar sidecar is needed; "
-                 "or a directory, usually /var/lib/kubelet/plugins_registry, in which "
-                 "DRIVER-reg.sock is created. Default: none."},
-        {.name = "default-fs",
-         .kind = DC_OPT_CHOICE,
-         .value = &s.default_fs,
-         .arg = "ext4|xfs",
-         .help = "File system for a new volume if the storage class does not name one. ext4 "
-                 "can only grow while it is mounted if the driver has CAP_SYS_RESOURCE. "
-                 "Default: ext4."},
-        {.name = "attach-required",
-         .kind = DC_OPT_FLAG,
-         .value = &s.attach_required,
-         .help = "Require ControllerPublishVolume before a volume is staged, as drivers for "
-                 "network storage do. Set attachRequired in the CSIDriver object to the same "
-                 "value. Default: off."},
-        {.name = "other-node",
-         .kind = DC_OPT_LIST,
-         .value = &s.other_nodes,
-         .arg = "NAME",
-         .help =
-             "For testing. With --attach-required: name of a further node to which volumes may "
-             "be attached, although their data stays here. May be repeated. Default: none."},
-        {.name = "max-volumes",
-         .kind = DC_OPT_U64,
-         .value = &s.max_volumes,
-         .arg = "N",
-         .max = 65536,
-         .help = "Maximum number of volumes on a node, reported by NodeGetInfo and enforced "
-                 "with --attach-required. 0 means no limit. Default: 0."},
-        {.name = "no-recovery",
-         .kind = DC_OPT_FLAG,
-         .value = &s.no_recovery,
-         .help = "For testing. As --no-stage; read-only mounts get norecovery. Default: off."},
-        {.name = "no-stage",
-         .kind = DC_OPT_FLAG,
-         .value = &s.no_stage,
-         .help = "For testing. Do not announce STAGE_UNSTAGE_VOLUME; publishing a volume then "
-                 "includes staging. Default: off."},
-        {.name = "no-block",
-         .kind = DC_OPT_FLAG,
-         .value = &s.no_block,
-         .help = "For testing. Refuse block volumes. Default: off."},
-        {.name = "delay",
-         .kind = DC_OPT_U64,
-         .value = &s.delay_ms,
-         .arg = "MS",
-         .max = 60000,
-         .help = "For testing. Minimum milliseconds of each call that changes a volume; other "
-                 "calls for that volume meanwhile fail with ABORTED. Default: 0."},
-        {.name = "log-level",
-         .kind = DC_OPT_STRING,
-         .value = &s.log_level,
-         .arg = "LEVEL",
-         .help = "debug, info, warn or error. Default: info."},
-        {.name = NULL},
-    };
+    struct dc_opt opts[23] = {0};
     const struct dc_program program = {
         .name = "decant-csi",
         .summary = "CSI driver whose volumes are sparse files on one node",
         .opts = opts};
+
+    (void)add_test_options(add_options(opts, &s), &s);
     enum dc_opts_answer answer = dc_opts_parse(&program, argc, argv);
     if (answer != DC_OPTS_RUN)
         return answer == DC_OPTS_EXIT_OK ? 0 : 2;

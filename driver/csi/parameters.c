@@ -45,6 +45,22 @@ static int parse_entry(const struct dc_msg_entry *e, struct dc_parameters *p,
             return 0;
         return refuse_value(e, "a name of at most 63 bytes", err);
     }
+    if (strcmp(e->key, "directory") == 0) {
+        if (!strchr(e->value, '/') && (size_t)snprintf(p->directory, sizeof p->directory, "%s",
+                                                       e->value) < sizeof p->directory)
+            return 0;
+        return refuse_value(e, "a name of at most 63 bytes, without a slash", err);
+    }
+    if (strcmp(e->key, "snapshotLimit") == 0) {
+        if (dc_parse_u64(e->value, &p->snapshot_limit) && p->snapshot_limit > 0 &&
+            p->snapshot_limit <= 1000)
+            return 0;
+        return refuse_value(e, "a number from 1 to 1000", err);
+    }
+    if (strcmp(e->key, "oldData") == 0)
+        return parse_choice(e, "false", "true", &p->old_data, err);
+    if (strcmp(e->key, "restores") == 0)
+        return parse_choice(e, "exact", "lossy", &p->lossy, err);
     if (strcmp(e->key, "restoreSize") == 0)
         return parse_choice(e, "any", "exact", &p->exact_restore, err);
     if (strcmp(e->key, "snapshots") == 0)
@@ -55,7 +71,7 @@ static int parse_entry(const struct dc_msg_entry *e, struct dc_parameters *p,
         return 0;
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "parameter '%.100s' is not known: expected sizeStep, pool, restoreSize, "
-                   "snapshots or readOnlyMount",
+                   "restores, snapshots, snapshotLimit, oldData, directory or readOnlyMount",
                    e->key);
 }
 

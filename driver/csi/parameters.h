@@ -27,6 +27,20 @@ struct dc_parameters {
      * call finds the mount. internal/driver/node.go, nodePublishFilesystemVolume.
      */
     bool fails_read_only;
+    /* oldData: a new Block volume is not all zeros, as one of thick LVM. */
+    bool old_data;
+    /*
+     * directory: all Filesystem volumes with this name are one, as with the NFS driver's
+     * subDir.
+     */
+    char directory[DC_POOL_SIZE];
+    /* restores: lossy. A writable copy lacks ACLs and attributes, as a clone of CephFS. */
+    bool lossy;
+    /*
+     * snapshotLimit, of each volume. As in RBD, a deleted one counts while its restore lives.
+     */
+    uint64_t snapshot_limit;
+    char parent[DC_POOL_SIZE]; /* for that count: the volume from whose snapshot this one is */
 };
 
 /* entries: a map<string, string>. Keys of the sidecars are ignored. DC_BAD_INPUT names what is not known. */

@@ -235,6 +235,8 @@ static int get_info(void *service, struct dc_rpc_call *call, const ProtobufCMess
     if (dc_msg_text(&r->node_id, d->node_id, err) != 0)
         return -1;
     r->max_volumes_per_node = (int64_t)d->max_volumes;
+    if (d->no_topology)
+        return 0;
     r->accessible_topology = dc_csi_topology(d);
     return r->accessible_topology ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "node info");
 }

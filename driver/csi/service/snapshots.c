@@ -57,11 +57,37 @@ int dc_csi_snapshot_parameters(size_t n, void *entries, struct dc_err *err)
     return dc_check_map_field("parameters", n, entries, err);
 }
 
+/* The snapshots of a volume, and one for each volume that was restored from a deleted one. */
+static uint64_t count_snapshots(const struct dc_csi_driver *d, const char *volume)
+{
+    struct dc_ids snapshots = {0}, volumes = {0};
+    struct dc_snapshot s;
+    struct dc_volume v;
+    uint64_t n = 0;
+
+    (void)dc_snapshot_list(d->store, &snapshots, &(struct dc_err){0});
+    (void)dc_store_list(d->store, &volumes, &(struct dc_err){0});
+    for (size_t i = 0; i < snapshots.n; i++)
+        n += dc_snapshot_load(d->store, snapshots.id[i], &s, &(struct dc_err){0}) == 0 &&
+             strcmp(s.volume, volume) == 0;
+    for (size_t i = 0; i < volumes.n; i++)
+        n += dc_store_load(d->store, volumes.id[i], &v, &(struct dc_err){0}) == 0 &&
+             strcmp(v.parameters.parent, volume) == 0 &&
+             dc_snapshot_load(d->store, v.source, &s, &(struct dc_err){0}) != 0;
+    dc_ids_free(&snapshots);
+    dc_ids_free(&volumes);
+    return n;
+}
+
 int dc_csi_load_for_snapshot(const struct dc_csi_driver *d, const char *id,
                              struct dc_volume *ret, struct dc_err *err)
 {
     if (dc_store_load(d->store, id, ret, err) != 0)
         return -1;
+    if (ret->parameters.snapshot_limit &&
+        count_snapshots(d, id) >= ret->parameters.snapshot_limit)
+        return dc_fail(err, DC_EXHAUSTED, 0,
+                       "volume %s has as many snapshots as its snapshotLimit allows", id);
     if (ret->parameters.no_snapshots)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "volume %s is of a storage class with snapshots: \"false\"", id);

@@ -5,6 +5,7 @@
 
 #include "csi/request.h"
 #include "csi/service/service.h"
+#include "csi/stage/habits.h"
 #include "csi/stage/stage.h"
 #include "csi/system/filesystem.h"
 #include "decant/log.h"
@@ -112,6 +113,16 @@ static int choose_size(const Csi__V1__CapacityRange *asked, const struct dc_copi
     return dc_capacity_choose(&range, source->capacity, ret, err);
 }
 
+static void note_parent(const struct dc_csi_driver *d, struct dc_volume *v)
+{
+    struct dc_err ignored = {0};
+    struct dc_snapshot s;
+
+    if (v->parameters.snapshot_limit &&
+        dc_snapshot_load(d->store, v->source, &s, &ignored) == 0)
+        (void)snprintf(v->parameters.parent, sizeof v->parameters.parent, "%s", s.volume);
+}
+
 /* Make the volume from its source, or find it in the making. */
 static int create_from(struct dc_csi_driver *d, struct dc_rpc_call *call, struct dc_volume *v,
                        struct dc_err *err)
@@ -137,6 +148,7 @@ static int create_from(struct dc_csi_driver *d, struct dc_rpc_call *call, struct
     memcpy(v->fs, was.fs, sizeof v->fs);
     memcpy(v->formatting, was.formatting, sizeof v->formatting);
     v->grow = v->size > was.size;
+    note_parent(d, v);
     if (dc_store_commit(d->store, v, err) == 0)
         return 0;
     (void)dc_object_dir_abandon(item.objects, v->id, &ignored); /* the first failure counts */
@@ -180,8 +192,15 @@ static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
     v->capacity = capacity.capacity;
     if (dc_disk_space_check(d->store, 0, err) != 0)
         return -1;
+    if (req->volume_capabilities[0]->access_mode->mode ==
+        CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__MULTI_NODE_READER_ONLY)
+        v->parameters.lossy = false;
     rc =
         v->source[0] != '\0' ? create_from(d, call, v, err) : dc_store_create(d->store, v, err);
+    if (rc == 0 && v->parameters.old_data && !v->source[0] &&
+        req->volume_capabilities[0]->access_type_case ==
+            CSI__V1__VOLUME_CAPABILITY__ACCESS_TYPE_BLOCK)
+        rc = dc_leave_old_data(d->store, v, err);
     if (rc != 0)
         return -1;
     dc_log(DC_LOG_INFO, "csi", "volume created", {"volume", v->id}, {"name", v->name},
@@ -242,14 +261,15 @@ Csi__V1__Volume *dc_csi_volume_message(const struct dc_csi_driver *d, const stru
     if (!m)
         return NULL;
     m->capacity_bytes = (int64_t)v->capacity;
-    if (dc_msg_text(&m->volume_id, v->id, &ignored) == 0 &&
-        dc_msg_list(1, &m->accessible_topology, &ignored) == 0) {
+    const bool has_id = dc_msg_text(&m->volume_id, v->id, &ignored) == 0;
+    if (has_id && !d->no_topology && dc_msg_list(1, &m->accessible_topology, &ignored) == 0) {
         m->accessible_topology[0] = dc_csi_topology(d);
         m->n_accessible_topology = m->accessible_topology[0] ? 1 : 0;
     }
     if (v->source[0] != '\0')
         m->content_source = source_message(v->source);
-    if (m->n_accessible_topology == 1 && (v->source[0] == '\0' || m->content_source))
+    if (has_id && (d->no_topology || m->n_accessible_topology == 1) &&
+        (v->source[0] == '\0' || m->content_source))
         return m;
     protobuf_c_message_free_unpacked(&m->base, NULL);
     return NULL;

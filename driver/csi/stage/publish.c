@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/buf.h"
+#include "csi/stage/habits.h"
 #include "csi/stage/stage.h"
 #include "csi/stage/volume_session.h"
 #include "csi/system/loop_device.h"
@@ -103,7 +104,11 @@ static int bind_target(struct dc_session *session, const struct dc_location *wan
     if (find_source(session, want, source, sizeof source, &dev, err) != 0 ||
         dc_path_inspect(want->path, &info, err) != 0)
         return -1;
-    if (info.mounted && (info.is_block ? info.rdev : info.dev) == dev)
+    const bool is_shared = !want->block && session->v.parameters.directory[0];
+    if (is_shared &&
+        dc_shared_directory(session->store, &session->v, source, sizeof source, err) != 0)
+        return -1;
+    if (info.mounted && (is_shared || (info.is_block ? info.rdev : info.dev) == dev))
         return 0;
     if (info.mounted)
         return dc_fail(err, DC_PRECONDITION, 0, "%s is a mount point of something else",

@@ -6,6 +6,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 
+#include "csi/stage/habits.h"
 #include "csi/stage/prepare_fs.h"
 #include "csi/stage/stage.h"
 #include "csi/stage/volume_session.h"
@@ -85,6 +86,8 @@ static int stage_mount(struct dc_session *session, const struct dc_stage_request
             dc_mount_fs(lo->path, want->path, session->v.fs, opts, err) != 0)
             return -1;
     }
+    if (writable && dc_lose_metadata(session->store, &session->v, want->path, err) != 0)
+        return -1;
     return writable ? dc_grow_restored_mounted(session->store, &session->v, want->path, err)
                     : 0;
 }

@@ -79,7 +79,8 @@ int dc_session_is_ours(struct dc_session *session, const char *path,
     if (dc_loop_device_find(session->image, false, &rw, &have_rw, err) != 0 ||
         dc_loop_device_find(session->image, true, &ro, &have_ro, err) != 0)
         return -1;
-    *ret = (have_rw && dev == rw.rdev) || (have_ro && dev == ro.rdev);
+    *ret = (have_rw && dev == rw.rdev) || (have_ro && dev == ro.rdev) ||
+           (session->v.parameters.directory[0] && dc_locations_at(&session->locations, path));
     return 0;
 }
 

@@ -73,6 +73,11 @@ static bool put_parameters(json_t *j, const struct dc_parameters *p)
     return put_pool(j, p->pool) &&
            (!p->size_step ||
             dc_json_put(j, "sizeStep", json_integer((json_int_t)p->size_step))) &&
+           (!p->directory[0] || dc_json_put(j, "directory", json_string(p->directory))) &&
+           (!p->lossy || dc_json_put(j, "lossy", json_true())) &&
+           (!p->snapshot_limit ||
+            dc_json_put(j, "snapshotLimit", json_integer((json_int_t)p->snapshot_limit))) &&
+           (!p->parent[0] || dc_json_put(j, "parent", json_string(p->parent))) &&
            (!p->no_snapshots || dc_json_put(j, "noSnapshots", json_true())) &&
            (!p->fails_read_only || dc_json_put(j, "failsReadOnly", json_true()));
 }
@@ -81,6 +86,11 @@ static void read_parameters(const json_t *j, struct dc_parameters *ret)
 {
     (void)snprintf(ret->pool, sizeof ret->pool, "%s", dc_json_text_or_empty(j, "pool"));
     ret->size_step = (uint64_t)DC_MAX(dc_json_int(j, "sizeStep"), (int64_t)0);
+    (void)snprintf(ret->directory, sizeof ret->directory, "%s",
+                   dc_json_text_or_empty(j, "directory"));
+    (void)snprintf(ret->parent, sizeof ret->parent, "%s", dc_json_text_or_empty(j, "parent"));
+    ret->lossy = dc_json_bool(j, "lossy");
+    ret->snapshot_limit = (uint64_t)DC_MAX(dc_json_int(j, "snapshotLimit"), (int64_t)0);
     ret->no_snapshots = dc_json_bool(j, "noSnapshots");
     ret->fails_read_only = dc_json_bool(j, "failsReadOnly");
 }
