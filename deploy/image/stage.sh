@@ -41,7 +41,7 @@ put()
 stage_beside_agent()
 {
     local name program
-    for name in decant-confined hand-over-root.static; do
+    for name in decant-confined decant-witness hand-over-root.static; do
         program=$(dirname "$1")/../lib/decant/$name
         [[ ${1##*/} == decant-node && -f $program ]] || continue
         install -D -m 755 "$program" "$2/usr/lib/decant/$name"

@@ -2,6 +2,7 @@
 /* base/file_system.c - a table of file systems, by the numbers of statfs(2). */
 #include "base/file_system.h"
 
+#include <fnmatch.h>
 #include <linux/magic.h>
 
 #include "base/num.h"
@@ -47,4 +48,20 @@ bool dc_fs_is_quota(const struct statfs *fs, uint64_t volume_bytes)
 {
     return !(dc_fs_traits(fs) & DC_FS_LOCAL) && fs->f_blocks > 0 && fs->f_frsize > 0 &&
            fs->f_blocks == volume_bytes / (uint64_t)fs->f_frsize;
+}
+
+/* What file systems and file servers keep in an empty volume, as patterns. */
+static const char *const of_storage[] = {
+    "lost+found", "aquota.user", "aquota.group", ".snapshot", ".snapshots", "~snapshot",
+    "#snapshot", ".snap", ".zfs", ".ckpt", ".etc", ".trashcan", ".vast_trash", "#recycle",
+    "@Recycle", "@Recently-Snapshot", "@eaDir", "$RECYCLE.BIN", "System Volume Information",
+    /* Files that were deleted while they were open. */
+    ".nfs[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*", ".fuse_hidden*"};
+
+bool dc_fs_is_own_name(const char *name)
+{
+    for (size_t i = 0; i < DC_LEN(of_storage); i++)
+        if (fnmatch(of_storage[i], name, 0) == 0)
+            return true;
+    return false;
 }

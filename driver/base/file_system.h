@@ -27,3 +27,6 @@ bool dc_fs_has(int fd, enum dc_fs_trait trait);
  * then be seconds old, as CephFS counts with a delay: an empty volume has all of its size.
  */
 bool dc_fs_is_quota(const struct statfs *fs, uint64_t volume_bytes);
+
+/* Whether a volume that has this name in its top directory is empty all the same. */
+bool dc_fs_is_own_name(const char *name);

@@ -76,6 +76,15 @@ bool dc_json_put(json_t *object, const char *key, json_t *value)
     return value && json_object_set_new(object, key, value) == 0;
 }
 
+json_t *dc_json_object_at(json_t *object, const char *key)
+{
+    json_t *value = json_object_get(object, key);
+
+    if (json_is_object(value))
+        return value;
+    return dc_json_put(object, key, json_object()) ? json_object_get(object, key) : NULL;
+}
+
 bool dc_json_append(json_t *object, const char *key, json_t *value)
 {
     json_t *array = json_object_get(object, key);

@@ -43,6 +43,8 @@ uint64_t dc_json_quantity(const json_t *j, const char *path);
 bool dc_json_put(json_t *object, const char *key, json_t *value);
 /* The same at the end of object[key], an array that is made where there is none. */
 bool dc_json_append(json_t *object, const char *key, json_t *value);
+/* The member that is an object, which is added if need be. Borrowed; NULL: out of memory. */
+json_t *dc_json_object_at(json_t *object, const char *key);
 
 /* In an array of objects the first whose text under key is value: a condition by its type. */
 json_t *dc_json_find(const json_t *array, const char *key, const char *value);

@@ -22,3 +22,9 @@ set_target_properties(hand_over_root PROPERTIES OUTPUT_NAME hand-over-root.stati
     POSITION_INDEPENDENT_CODE OFF)
 add_dependencies(decant-node decant-confined hand_over_root)
 install(TARGETS hand_over_root RUNTIME DESTINATION lib/decant)
+
+add_executable(decant-witness witness.c)
+target_link_libraries(decant-witness PRIVATE decant_base)
+set_target_properties(decant-witness PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant)
+add_dependencies(decant-node decant-witness)
+install(TARGETS decant-witness RUNTIME DESTINATION lib/decant)

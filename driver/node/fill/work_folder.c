@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -49,14 +48,6 @@ static bool has_name(int dir, const char *name)
 
 /* --- Looking --- */
 
-/* What file systems and file servers keep in an empty volume, as patterns. */
-static const char *const of_storage[] = {
-    "lost+found", "aquota.user", "aquota.group", ".snapshot", ".snapshots", "~snapshot",
-    "#snapshot", ".snap", ".zfs", ".ckpt", ".etc", ".trashcan", ".vast_trash", "#recycle",
-    "@Recycle", "@Recently-Snapshot", "@eaDir", "$RECYCLE.BIN", "System Volume Information",
-    /* Files that were deleted while they were open. */
-    ".nfs[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*", ".fuse_hidden*"};
-
 static int refuse_name(const char *name, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
@@ -80,9 +71,7 @@ static int check_name(void *arg, const char *name, struct dc_err *err)
 
     for (size_t i = 0; !is_known && l->more && l->more[i]; i++)
         is_known = strcmp(name, l->more[i]) == 0;
-    for (size_t i = 0; !is_known && i < DC_LEN(of_storage); i++)
-        is_known = fnmatch(of_storage[i], name, 0) == 0;
-    return is_known ? 0 : refuse_name(name, err);
+    return is_known || dc_fs_is_own_name(name) ? 0 : refuse_name(name, err);
 }
 
 static int check_empty(const struct dc_work_folder *w, bool has_begun, struct dc_err *err)

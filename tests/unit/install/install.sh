@@ -26,6 +26,7 @@ version=$(sed -n 's/^CMAKE_PROJECT_VERSION:[A-Z]*=//p' "$build/CMakeCache.txt")
     printf 'share/man/man8/decant-%s.8\n' controller csi gateway node
     printf 'lib/systemd/system/%s.service\n' decant-csi@ decant-node
     echo lib/decant/decant-confined
+    echo lib/decant/decant-witness
     echo lib/decant/hand-over-root.static
     printf "$lib/decant/%s.so\n" libcrypto libssl # by these names the gateway's server looks for them
     cd "$repo/deploy"
