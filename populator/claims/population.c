@@ -344,6 +344,13 @@ static void reconcile_population(struct dc_view *view, const json_t *claim, void
     leave_line(c, p);
     const char *older = view->step ? take_answer(view, p) : NULL;
     out->finished = true;
+    /*
+     * Nobody reports on a finished claim, and a late write would reach the next one of its
+     * name.
+     */
+    if (p->ending && p->unsent &&
+        strcmp(dc_uid(dc_view_get(view, DC_KUBE_PVC, p->ns, p->name)), view->key) != 0)
+        p->gone = true;
     if (p->gone || !p->unsent) {
         out->forget = p->gone || p->ending;
         if (view->step && e && e->settle_ms)

@@ -321,8 +321,9 @@ static void take_answer(const struct dc_view *view, const json_t *upload, struct
         dc_log_err(DC_LOG_WARN, "control",
                    "ignoring: an Upload could not be given its URL and token", &a->err, fields);
         u->due_ms = view->now_ms + RETRY_MS;
-        if (u->ready && strcmp(u->token.fill_id, u->fill_id) != 0 &&
-            (dc_is_refusal(view, a) || ++u->failures >= FAILURES_MAX))
+        if (!dc_is_refusal(view, a) && ++u->failures < FAILURES_MAX)
+            return;
+        if (u->ready && strcmp(u->token.fill_id, u->fill_id) != 0)
             report_refusal(view, upload, &a->err, out);
         if (u->ending) /* tokens expire on their own */
             u->token.fill_id[0] = '\0';
