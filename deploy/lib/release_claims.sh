@@ -58,6 +58,8 @@ discard_hidden()
         drop_finalizer "$VOLUMES" "$name" "$PRIME_FINALIZER"
     done < <(kubectl -n "$VOLUMES" get pvc -l "$MADE" -o json |
         jq -r '.items[] | "\(.metadata.name) \(.metadata.uid) \(.spec.volumeName // "")"')
+    kubectl delete pvc --all-namespaces -l populator.cdi.kubevirt.io/provisions-for --wait=false >/dev/null
+    kubectl delete storageclasses -l "$MADE" --wait=false >/dev/null
     # Second names of volumes that were copied: their policy is Retain, so that the volumes themselves stay.
     # shellcheck disable=SC2016 # jq's own variable
     remove_made pv '.spec.claimRef.namespace == $ns'

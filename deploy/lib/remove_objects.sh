@@ -23,7 +23,7 @@ manifests()
         echo ---
         kubectl kustomize "$DEPLOY/vmexport"
         for file in "$DEPLOY"/monitoring/{podmonitor,rules}.yaml "$DEPLOY"/openshift/constraints.yaml \
-            "$DEPLOY"/optional/{gateway-ingress,gateway-tlsroute,snapshotclass,volumepopulators}.yaml; do
+            "$DEPLOY"/optional/{front-classes,gateway-ingress,gateway-tlsroute,host-directories,snapshotclass,volumepopulators}.yaml; do
             echo ---
             cat "$file"
         done

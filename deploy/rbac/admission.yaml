@@ -45,6 +45,10 @@ spec:
         request.namespace in ["decant-system", "decant-volumes"] && has(variables.was.metadata.labels) &&
         variables.was.metadata.labels[?"populator.cdi.kubevirt.io/managed-by"].orValue("") ==
         "decant-controller"
+    - name: path
+      expression: object.spec.?hostPath.?path.orValue(object.spec.?local.?path.orValue("/"))
+    - name: directory
+      expression: variables.path.find("^.*/")
   validations:
     - expression: "!variables.isSecret || object.type in ['Opaque', 'kubernetes.io/tls']"
       message: decant-controller writes Secrets of type Opaque and kubernetes.io/tls only
@@ -54,8 +58,21 @@ spec:
         decant-controller writes its own Secrets only: certificates in its namespaces, and tokens that
         belong to an Upload or a VolumeExport
       reason: Forbidden
-    - expression: "variables.isSecret || has(object.spec.csi)"
-      message: decant-controller writes PersistentVolumes of CSI drivers only
+    # A volume without CSI changes hands only if it was made for a claim, or a hidden claim has it.
+    - expression: >-
+        variables.isSecret || has(object.spec.csi) || oldObject == null ||
+        oldObject.spec.?claimRef.?namespace.orValue("") == "decant-volumes" ||
+        has(oldObject.metadata.annotations) && "pv.kubernetes.io/provisioned-by" in oldObject.metadata.annotations
+      message: decant-controller changes no static PersistentVolume without CSI that a hidden claim does not have
+      reason: Forbidden
+    - expression: >-
+        variables.isSecret || has(object.spec.csi) || oldObject != null || has(object.spec.nfs) ||
+        variables.path.matches("./[^/.][^/]*$") &&
+        authorizer.group("populator.cdi.kubevirt.io").resource("hostdirectories").name(variables.directory).check("use").allowed()
+      messageExpression: >-
+        "decant-controller writes PersistentVolumes of CSI drivers only, of NFS, and of listed directories; to have volumes in " +
+        variables.directory + " read, an administrator applies deploy/optional/host-directories.yaml with it"
+      message: decant-controller writes PersistentVolumes of CSI drivers only, of NFS, and of listed directories
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

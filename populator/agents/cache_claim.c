@@ -9,10 +9,12 @@
 
 #include "agents/nodes.h"
 #include "agents/pods.h"
+#include "agents/source.h"
 #include "agents/token_services.h"
 #include "base/digest.h"
 #include "base/num.h"
 #include "runtime/claim_data.h"
+#include "runtime/new_claim.h"
 #include "runtime/runtime.h"
 
 bool dc_cache_label_is(const json_t *claim, const char *label, const char *value)
@@ -88,6 +90,7 @@ bool dc_cache_is_shared(const json_t *source, const struct dc_opt_list *namespac
 {
     if (!dc_json_text_is(source, "kind", "Import") ||
         has_guarded_files(json_object_get(source, "spec")) ||
+        dc_source_names_service(json_object_get(source, "spec")) ||
         json_array_size(dc_json_at(source, "spec.http.secretExtraHeaders")) > 0)
         return false;
     for (size_t i = 0; namespaces && i < namespaces->n; i++)
@@ -286,7 +289,7 @@ bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t
 }
 
 /* The selector, which no volume matches, keeps Kubernetes from binding the claim to one that is Available. */
-void dc_cache_ask(const struct dc_view *view, const struct dc_cache_wish *wish,
+void dc_cache_ask(struct dc_view *view, const struct dc_cache_wish *wish,
                   struct dc_outcome *out)
 {
     const struct dc_cache_key *key = wish->key;
@@ -322,7 +325,7 @@ void dc_cache_ask(const struct dc_view *view, const struct dc_cache_wish *wish,
                               dc_json_str(wish->claim, "spec.dataSourceRef.name"), "selector",
                               "matchLabels", DC_LABEL_CACHE, "none"));
 
-    dc_create(out, DC_KUBE_PVC, made ? dc_steal(claim) : NULL);
+    dc_create_claim(view, wish->claim, made ? dc_steal(claim) : NULL, out);
 }
 
 const char *dc_spare_name(const json_t *cached, unsigned number, char ret[DC_CACHE_NAME_SIZE])
@@ -359,8 +362,8 @@ static json_t *copy_lasting_notes(const json_t *cached)
 }
 
 /* Spares are spread over the nodes like the replicas of a workload. */
-void dc_spare_create(const json_t *cached, const json_t *source, unsigned number,
-                     struct dc_outcome *out)
+void dc_spare_create(struct dc_view *view, const json_t *cached, const json_t *source,
+                     unsigned number, struct dc_outcome *out)
 {
     char name[DC_CACHE_NAME_SIZE];
     dc_autojson json_t *claim = json_pack(
@@ -381,7 +384,7 @@ void dc_spare_create(const json_t *cached, const json_t *source, unsigned number
 
     (void)json_object_del(json_object_get(claim, "spec"), "volumeName");
     (void)json_object_del(json_object_get(claim, "spec"), "dataSource");
-    dc_create(out, DC_KUBE_PVC, made ? dc_steal(claim) : NULL);
+    dc_create_claim(view, cached, made ? dc_steal(claim) : NULL, out);
 }
 
 void dc_cache_note_time(const struct dc_view *view, const json_t *claim, const char *note,

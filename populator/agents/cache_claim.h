@@ -94,11 +94,11 @@ struct dc_cache_wish {
 bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t *node,
                         char ret[DC_CACHE_NAME_SIZE]);
 /* These add a request. The name of each claim follows from what it is to hold, so there are never two. */
-void dc_cache_ask(const struct dc_view *view, const struct dc_cache_wish *wish,
+void dc_cache_ask(struct dc_view *view, const struct dc_cache_wish *wish,
                   struct dc_outcome *out);
 /* It is admitted from the start. */
-void dc_spare_create(const json_t *cached, const json_t *source, unsigned number,
-                     struct dc_outcome *out);
+void dc_spare_create(struct dc_view *view, const json_t *cached, const json_t *source,
+                     unsigned number, struct dc_outcome *out);
 const char *dc_spare_name(const json_t *cached, unsigned number, char ret[DC_CACHE_NAME_SIZE]);
 void dc_cache_note_time(const struct dc_view *view, const json_t *claim, const char *note,
                         struct dc_outcome *out);

@@ -8,6 +8,7 @@
 #include "agents/new_volume.h"
 #include "kube/resource.h"
 #include "runtime/private_storage.h"
+#include "runtime/storage_class.h"
 
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
 {
@@ -33,10 +34,10 @@ bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const c
 bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns)
 {
     return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns) &&
-           !dc_second_volume_of(volume)[0];
+           !dc_second_volume_of(volume)[0] && !dc_is_read_only(volume);
 }
 
-static bool is_usable_class(const json_t *class, const char *driver)
+bool dc_class_suits_temporaries(const json_t *class, const char *driver)
 {
     char ignored[256];
 
@@ -44,6 +45,12 @@ static bool is_usable_class(const json_t *class, const char *driver)
            !dc_json_text_is(class, "reclaimPolicy", "Retain") &&
            !dc_class_names_claim(class, ignored, sizeof ignored) &&
            !dc_class_shares_storage(class, ignored, sizeof ignored);
+}
+
+static bool is_usable_class(const json_t *class, const char *driver)
+{
+    return class && dc_class_suits_temporaries(class, driver) &&
+           !dc_class_has_tenant_keys(class);
 }
 
 const char *dc_copy_source_next_class(struct dc_view *view, const char *driver,
@@ -68,8 +75,16 @@ const char *dc_copy_source_class(struct dc_view *view, const char *driver, const
 {
     const json_t *class = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, own);
 
-    return is_usable_class(class, driver) ? dc_name(class)
-                                          : dc_copy_source_next_class(view, driver, "");
+    if (is_usable_class(class, driver))
+        return dc_name(class);
+    const json_t *classes = dc_view_all(view, DC_KUBE_STORAGECLASS), *other;
+    size_t i;
+
+    json_array_foreach (classes, i, other)
+        if (is_usable_class(other, driver) &&
+            strcmp(dc_class_fs_type(other), dc_class_fs_type(class)) == 0)
+            return dc_name(other);
+    return dc_copy_source_next_class(view, driver, "");
 }
 
 unsigned dc_copy_source_count_classes(struct dc_view *view, const char *driver)
@@ -92,12 +107,12 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
                   "namespace", spec->volumes_ns, "labels", DC_LABEL_MANAGED_BY, DC_CONTROLLER,
                   DC_LABEL_NO_BACKUP, "true", "annotations", DC_NOTE_ORIGIN, spec->origin,
                   DC_NOTE_SELECTED_NODE, spec->node[0] ? spec->node : NULL);
-    json_t *body = json_pack("{s[s] ss ss s{s{so}} s{ss ss ss}}", "accessModes",
-                             "ReadWriteOnce", "storageClassName", spec->class, "volumeMode",
-                             spec->block ? "Block" : "Filesystem", "resources", "requests",
-                             "storage", json_sprintf("%llu", (unsigned long long)spec->bytes),
-                             "dataSource", "apiGroup", DC_SNAPSHOT_GROUP, "kind",
-                             "VolumeSnapshot", "name", spec->snapshot);
+    json_t *body = json_pack(
+        "{s[s] ss ss s{s{so}} s{ss ss ss}}", "accessModes",
+        spec->read_only ? "ReadOnlyMany" : "ReadWriteOnce", "storageClassName", spec->class,
+        "volumeMode", spec->block ? "Block" : "Filesystem", "resources", "requests", "storage",
+        json_sprintf("%llu", (unsigned long long)spec->bytes), "dataSource", "apiGroup",
+        DC_SNAPSHOT_GROUP, "kind", "VolumeSnapshot", "name", spec->snapshot);
     json_t *made = json_pack("{ss ss so so}", "apiVersion", "v1", "kind",
                              "PersistentVolumeClaim", "metadata", meta, "spec", body);
 
@@ -153,8 +168,9 @@ static json_t *make_volume_name(const struct dc_second_volume_spec *spec)
 int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
                           struct dc_err *err)
 {
-    static const char *const same[] = {"capacity", "csi", "volumeMode", "mountOptions",
-                                       "nodeAffinity"};
+    static const char *const same[] = {"capacity",     "csi",         "hostPath",
+                                       "local",        "nfs",         "volumeMode",
+                                       "mountOptions", "nodeAffinity"};
     json_t *body = json_pack("{so ss s{ss ss ss ss}}", "accessModes", modes_of(spec->origin),
                              "persistentVolumeReclaimPolicy", "Retain", "claimRef",
                              "apiVersion", "v1", "kind", "PersistentVolumeClaim", "namespace",
@@ -199,22 +215,4 @@ int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t
         return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", spec->claim);
     *ret = made;
     return 0;
-}
-
-bool dc_class_names_claim(const json_t *class, char *ret, size_t size)
-{
-    const char *key;
-    json_t *value;
-
-    ret[0] = '\0';
-    json_object_foreach (json_object_get(class, "parameters"), key, value) {
-        const char *text = json_string_value(value);
-
-        /* Drivers have templates of their own for other things, by which a hidden claim is as good. */
-        if (!text || !strcasestr(key, "secret") || !strstr(text, "${pvc."))
-            continue;
-        (void)snprintf(ret, size, "%s: %s", key, text);
-        return true;
-    }
-    return false;
 }

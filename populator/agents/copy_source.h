@@ -22,10 +22,15 @@ const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAM
 /* Whether a claim is one; then *ret is the UID of the claim. */
 bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const char **ret);
 
-/* Whether a PersistentVolume that is copied was restored for that, and is nobody else's. */
+/* Whether a PersistentVolume that is copied was restored for that, and may be written. */
 bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns);
 
-/* A class of the driver whose volumes go with their claims: own, or else the first by name. "": none. Borrowed. */
+/* Whether the volumes of this class are the driver's, their own, and go with their claims. */
+bool dc_class_suits_temporaries(const json_t *class, const char *driver);
+/*
+ * Such a class that serves the hidden namespace: own, else the first by name with own's file
+ * system, else the first. "": none. Borrowed.
+ */
 const char *dc_copy_source_class(struct dc_view *view, const char *driver, const char *own);
 /* The next such class by name, and after the last one the first; and how many there are. */
 const char *dc_copy_source_next_class(struct dc_view *view, const char *driver,
@@ -39,6 +44,7 @@ struct dc_copy_source_spec {
     const char *class;
     const char *provisioner; /* as of struct dc_hidden_claim_spec */
     const char *node;        /* from where it is to be reached; "": any */
+    bool read_only;          /* it is a view of the snapshot */
     bool block;
     uint64_t bytes;
 };
@@ -63,9 +69,3 @@ int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret
                           struct dc_err *err);
 int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,
                                 struct dc_err *err);
-
-/*
- * The parameter of a StorageClass by which its volumes' Secrets depend on the claim, "KEY: VALUE", as
- * external-provisioner resolves them; false: none.
- */
-bool dc_class_names_claim(const json_t *class, char *ret, size_t size);

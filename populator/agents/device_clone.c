@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/num.h"
 #include "plan/known_drivers.h"
+#include "runtime/new_claim.h"
 
 /* Nothing else tells that a driver cannot clone. csi-provisioner tries so often in about 15 seconds. */
 #define FAILURES_MAX 5
@@ -71,7 +72,8 @@ static enum dc_device_clone_step check_bound(const struct dc_device_clone_spec *
 
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec)
 {
-    if (!spec->claim || !dc_json_text_is(spec->volume, "spec.volumeMode", "Block") ||
+    if (!spec->claim || !get_driver(spec)[0] ||
+        !dc_json_text_is(spec->volume, "spec.volumeMode", "Block") ||
         !dc_driver_stages_devices(get_driver(spec)))
         return DC_DEVICE_CLONE_NONE;
     const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
@@ -92,6 +94,16 @@ enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec
         return DC_DEVICE_CLONE_REFUSED;
     return dc_json_text_is(spec->claim, "status.phase", "Bound") ? DC_DEVICE_CLONE_CREATE
                                                                  : DC_DEVICE_CLONE_WAIT;
+}
+
+const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec)
+{
+    const char *problem =
+        dc_latest_problem(spec->view, dc_device_clone_find(spec->view, spec->claim));
+
+    if (!choose_class(spec)[0])
+        return "it has no storage class for temporary volumes";
+    return problem[0] ? problem : "nothing was reported in time";
 }
 
 const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
@@ -163,5 +175,5 @@ void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_
     if (clone)
         dc_new_volume_bind(clone, dc_new_volume_find(spec->view, clone), out);
     else if (make_claim(spec, get_name(spec->claim, name), &body, &out->failure) == 0)
-        dc_create(out, DC_KUBE_PVC, body);
+        dc_create_claim(spec->view, spec->claim, body, out);
 }

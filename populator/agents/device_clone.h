@@ -32,6 +32,9 @@ struct dc_device_clone_spec {
 
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec);
 
+/* Why the step is REFUSED, for people. */
+const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec);
+
 /* Add the request for CREATE or BIND. */
 void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_outcome *out);
 

@@ -5,7 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/nodes.h"
 #include "base/clock.h"
+#include "base/num.h"
+#include "base/text_list.h"
+#include "kube/object.h"
 #include "kube/patch.h"
 #include "runtime/names.h"
 
@@ -17,7 +21,7 @@
 /* The annotation came before the field, and has precedence: GetPersistentVolumeClass(). */
 static const char *class_of(const json_t *volume)
 {
-    const char *old = dc_json_annotation(volume, "volume.beta.kubernetes.io/storage-class");
+    const char *old = dc_json_annotation(volume, DC_NOTE_BETA_CLASS);
 
     return old ? old : dc_json_text_or_empty(volume, "spec.storageClassName");
 }
@@ -29,9 +33,10 @@ static void add_available_key(const json_t *volume, struct dc_keys *ret)
         dc_keys_add(ret, NULL, class_of(volume));
 }
 
+static const struct dc_index available = {DC_KUBE_PV, add_available_key};
+
 bool dc_new_volume_at_risk(struct dc_view *view, const char *class)
 {
-    static const struct dc_index available = {DC_KUBE_PV, add_available_key};
     const json_t *c = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, class);
 
     return !dc_json_text_is(c, "volumeBindingMode", "WaitForFirstConsumer") &&
@@ -64,7 +69,8 @@ bool dc_new_volume_is_awaited(const json_t *claim)
 
 bool dc_new_volume_is_deferred(const json_t *claim)
 {
-    return dc_new_volume_is_awaited(claim) && !dc_json_annotation(claim, DC_NOTE_PROVISIONER);
+    return dc_new_volume_is_awaited(claim) && !dc_json_annotation(claim, DC_NOTE_PROVISIONER) &&
+           !dc_json_annotation(claim, DC_NOTE_MADE_IN);
 }
 
 void dc_new_volume_ask(const json_t *claim, const char *provisioner, struct dc_outcome *out)
@@ -114,6 +120,75 @@ void dc_new_volume_bind(const json_t *claim, const json_t *volume, struct dc_out
     dc_patch(out, DC_KUBE_PVC, claim, &patch);
 }
 
+bool dc_is_read_only(const json_t *object)
+{
+    const json_t *modes = dc_json_at(object, "spec.accessModes"), *mode;
+    size_t i;
+
+    json_array_foreach (modes, i, mode)
+        if (!json_is_string(mode) || strcmp(json_string_value(mode), "ReadOnlyMany") != 0)
+            return false;
+    return json_array_size(modes) > 0;
+}
+
+json_t *dc_claim_ref(const json_t *claim)
+{
+    return json_pack("{ss ss ss ss ss ss}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
+                     "namespace", dc_namespace(claim), "name", dc_name(claim), "uid",
+                     dc_uid(claim), "resourceVersion",
+                     dc_json_text_or_empty(claim, "metadata.resourceVersion"));
+}
+
+/* --- Static volumes --- */
+
+static bool is_marked(const json_t *volume)
+{
+    const char *mark = dc_json_label(volume, DC_LABEL_FILLABLE);
+
+    return mark && strcmp(mark, "true") == 0;
+}
+
+/* The hidden claim of a claim that is only read asks for ReadWriteOnce. */
+static bool has_access_modes(const json_t *volume, const json_t *claim)
+{
+    const json_t *offered = dc_json_at(volume, "spec.accessModes"), *mode;
+    size_t i;
+
+    if (dc_is_read_only(claim))
+        return dc_json_texts_have(offered, "ReadWriteOnce");
+    json_array_foreach (dc_json_at(claim, "spec.accessModes"), i, mode)
+        if (!dc_json_texts_have(offered, json_string_value(mode)))
+            return false;
+    return true;
+}
+
+/* What Kubernetes checks before it binds: pv_controller.go, checkVolumeSatisfyClaim. */
+static bool can_hold(const json_t *volume, const json_t *claim)
+{
+    static const char *const same[] = {"spec.volumeMode", "spec.volumeAttributesClassName"};
+
+    for (size_t i = 0; i < DC_LEN(same); i++)
+        if (!dc_json_text_is(volume, same[i], dc_json_text_or_empty(claim, same[i])))
+            return false;
+    return !dc_json_is_deleting(volume) && has_access_modes(volume, claim) &&
+           dc_json_quantity(volume, "spec.capacity.storage") >=
+               dc_json_quantity(claim, "spec.resources.requests.storage");
+}
+
+const char *dc_marked_volume_find(struct dc_view *view, const char *class, const json_t *claim)
+{
+    static const char size[] = "spec.capacity.storage";
+    const json_t *volumes = dc_view_find(view, &available, NULL, class), *volume, *best = NULL;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        if (is_marked(volume) && can_hold(volume, claim) &&
+            (!best || dc_json_quantity(volume, size) < dc_json_quantity(best, size)) &&
+            !dc_volume_stranded(view, volume))
+            best = volume;
+    return dc_name(best);
+}
+
 /* --- A volume of somebody else --- */
 
 static bool is_older(const json_t *volume, const json_t *claim)
@@ -137,6 +212,8 @@ bool dc_volume_is_foreign(const json_t *volume, const json_t *claim)
 
     if (!uid[0] || !dc_json_text_is(volume, "spec.claimRef.uid", uid))
         return false;
+    if (dc_json_annotation(claim, DC_NOTE_STATIC))
+        return !is_marked(volume);
     return dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER) ||
            !dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) || is_older(volume, claim);
 }

@@ -48,7 +48,17 @@ const json_t *dc_new_volume_find(struct dc_view *view, const json_t *claim);
 /* Patch the claim so that it names that volume. */
 void dc_new_volume_bind(const json_t *claim, const json_t *volume, struct dc_outcome *out);
 
-/* Whether the claim is bound to a volume that was not made for it. */
+/*
+ * The smallest static volume of the class that is marked, free, and fits the claim; "": none.
+ */
+const char *dc_marked_volume_find(struct dc_view *view, const char *class, const json_t *claim);
+
+/* Whether the only access mode of a claim or a volume is ReadOnlyMany. */
+bool dc_is_read_only(const json_t *object);
+/* A new claimRef that names the claim; NULL: out of memory. */
+json_t *dc_claim_ref(const json_t *claim);
+
+/* Whether the claim is bound to a volume that was neither made nor marked for it. */
 bool dc_volume_is_foreign(const json_t *volume, const json_t *claim);
 /* Whether the volume was given back by a hidden claim; then *ret_uid is the UID of its claim, borrowed. */
 bool dc_volume_is_returned(const json_t *volume, const char *volumes_ns, const char **ret_uid);

@@ -17,6 +17,7 @@
 #include "base/text_list.h"
 #include "decant/cleanup.h"
 #include "runtime/names.h"
+#include "runtime/storage_class.h"
 
 /* Kubernetes documentation, "Non-graceful node shutdown". */
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
@@ -114,9 +115,15 @@ static bool is_tolerated(const json_t *taint, const json_t *placement)
     return false;
 }
 
-enum dc_node_standing dc_node_standing(const json_t *node, const json_t *placement)
+bool dc_taint_reserves(const json_t *taint)
 {
     static const char own[] = "node.kubernetes.io/";
+
+    return strncmp(dc_json_text_or_empty(taint, "key"), own, sizeof own - 1) != 0;
+}
+
+enum dc_node_standing dc_node_standing(const json_t *node, const json_t *placement)
+{
     bool cordoned = dc_json_bool(node, "spec.unschedulable");
     const json_t *taint;
     size_t i;
@@ -127,7 +134,7 @@ enum dc_node_standing dc_node_standing(const json_t *node, const json_t *placeme
         if (dc_json_text_is(taint, "effect", "PreferNoSchedule") ||
             is_tolerated(taint, placement))
             continue;
-        if (strncmp(dc_json_text_or_empty(taint, "key"), own, sizeof own - 1) != 0)
+        if (dc_taint_reserves(taint))
             return DC_NODE_TAINTED;
         cordoned = true;
     }
@@ -214,6 +221,28 @@ static const json_t *driver_on(const json_t *csinode, const char *driver)
     return dc_json_find(dc_json_at(csinode, "spec.drivers"), "name", driver);
 }
 
+bool dc_node_has_driver(struct dc_view *view, const char *node, const char *driver)
+{
+    return !driver[0] || driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, node), driver);
+}
+
+static void add_driver_keys(const json_t *csinode, struct dc_keys *ret)
+{
+    const json_t *driver;
+    size_t i;
+
+    json_array_foreach (dc_json_at(csinode, "spec.drivers"), i, driver)
+        dc_keys_add(ret, NULL, dc_json_str(driver, "name"));
+}
+
+bool dc_driver_is_installed(struct dc_view *view, const char *driver)
+{
+    static const struct dc_index by_driver = {DC_KUBE_CSINODE, add_driver_keys};
+
+    return dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, driver) ||
+           dc_view_count(view, &by_driver, NULL, driver) > 0;
+}
+
 /* The driver's name takes the place of a namespace. */
 static void add_slot_keys(const json_t *attachment, struct dc_keys *ret)
 {
@@ -284,8 +313,8 @@ static bool is_suitable_node(struct dc_view *view, const struct dc_node_needs *n
         return false;
     if (needs->other && !can_reach_volume(view, needs->other, name, node))
         return false;
-    return !needs->driver[0] ||
-           driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, name), needs->driver);
+    return dc_node_has_driver(view, name, needs->driver) ||
+           dc_class_needs_front(view, needs->class);
 }
 
 /* FNV-1a, 32 bits: each claim prefers its own node, whichever others there are. */

@@ -29,6 +29,14 @@ enum dc_node_standing {
 };
 enum dc_node_standing dc_node_standing(const json_t *node, const json_t *placement);
 
+/* Whether a taint keeps its node for some pods, unlike Kubernetes' own, which pass. */
+bool dc_taint_reserves(const json_t *taint);
+
+/* Whether kubelet has registered the CSI driver there. True of "". */
+bool dc_node_has_driver(struct dc_view *view, const char *node, const char *driver);
+/* Whether it has a CSIDriver object or, as some drivers do without one, a node. */
+bool dc_driver_is_installed(struct dc_view *view, const char *driver);
+
 /* Smaller numbers are better, and each counts more than all behind it. */
 struct dc_node_rank {
     unsigned by[13];

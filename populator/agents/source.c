@@ -4,11 +4,13 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "agents/token_services.h"
 #include "base/json.h"
 #include "base/num.h"
 #include "net/header.h"
+#include "net/service_name.h"
 #include "rpc/rpc.h"
 
 /* A call also describes the volume. */
@@ -338,6 +340,38 @@ bool dc_source_node_pulls(const json_t *spec)
     return dc_json_text_is(spec, "registry.pullMethod", "node");
 }
 
+/* What follows other schemes is a bucket or an owner; "docker://fedora:40" is an image. */
+static bool has_short_host(const char *text)
+{
+    const char *url = without_blanks(text), *host = strstr(url, "://");
+
+    if (!host)
+        return false;
+    host += strlen("://");
+    const bool has_port = host[strcspn(host, ":/")] == ':' && strchr(host, '/');
+    return (has_port || strncasecmp(url, "http", 4) == 0 || strncasecmp(url, "nbd", 3) == 0) &&
+           dc_host_is_short(host);
+}
+
+static bool names_short_host(const json_t *spec)
+{
+    const json_t *source = json_object_get(spec, kind_of(spec));
+
+    return has_short_host(dc_json_text_or_empty(source, "url")) ||
+           has_short_host(dc_json_text_or_empty(source, "endpoint"));
+}
+
+bool dc_source_names_service(const json_t *spec)
+{
+    const json_t *folder;
+    size_t i;
+
+    json_array_foreach (json_object_get(spec, "folders"), i, folder)
+        if (names_short_host(folder))
+            return true;
+    return names_short_host(spec);
+}
+
 static char *empty_if_null(const char *s)
 {
     /* protobuf-c has no const; the message is only packed. */
@@ -361,7 +395,7 @@ void dc_source_message_remote(Decant__V1alpha1__RemoteSource *remote,
     m->content = DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
 }
 
-static bool is_insecure(const struct dc_plain_registries *hosts, const char *url)
+static bool is_insecure(const struct dc_server_settings *hosts, const char *url)
 {
     struct dc_reference image;
     struct dc_err ignored = {0};
@@ -377,32 +411,36 @@ static bool is_insecure(const struct dc_plain_registries *hosts, const char *url
     return false;
 }
 
-static bool may_be_plain(const struct dc_plain_registries *hosts, const char *url)
+static bool may_be_plain(const struct dc_server_settings *hosts, const char *url)
 {
     struct dc_reference image;
     struct dc_err ignored = {0};
 
     if (!hosts || dc_reference_parse(url, &image, &ignored) != 0)
         return false;
-    for (size_t i = 0; i < hosts->given->n; i++)
+    for (size_t i = 0; hosts->given && i < hosts->given->n; i++)
         if (dc_reference_is_at(&image, hosts->given->item[i]))
             return true;
     return is_insecure(hosts, url);
 }
 
 static void connection_message(const json_t *spec, const struct dc_credentials *c,
-                               const struct dc_plain_registries *hosts,
+                               const struct dc_server_settings *hosts,
                                struct dc_source_message *m)
 {
     const json_t *proxy = dc_import_proxy(hosts ? hosts->config : NULL, spec);
     const bool skips = dc_json_bool(spec, "http.insecureSkipVerify") ||
                        is_insecure(hosts, dc_json_str(spec, "registry.url"));
 
-    if (!proxy && !skips)
+    /* No other source gets the namespace, so that fills of several can share its download. */
+    const char *ns = hosts && names_short_host(spec) ? hosts->ns : NULL;
+
+    if (!proxy && !skips && !ns)
         return;
     decant__v1alpha1__connection__init(&m->connection);
     m->source.connection = &m->connection;
     m->connection.insecure_skip_verify = skips;
+    m->connection.service_namespace = empty_if_null(ns);
     m->connection.http_proxy = empty_if_null(dc_json_str(proxy, "HTTPProxy"));
     m->connection.https_proxy = empty_if_null(dc_json_str(proxy, "HTTPSProxy"));
     m->connection.no_proxy = empty_if_null(dc_json_str(proxy, "noProxy"));
@@ -410,7 +448,7 @@ static void connection_message(const json_t *spec, const struct dc_credentials *
 }
 
 static void registry_message(const json_t *registry, const struct dc_credentials *c,
-                             const struct dc_plain_registries *plain,
+                             const struct dc_server_settings *plain,
                              struct dc_source_message *m)
 {
     const char *url = dc_json_text_or_empty(registry, "url");
@@ -497,7 +535,7 @@ static void files_message(const json_t *spec, struct dc_source_message *m)
 }
 
 void dc_source_message(const json_t *spec, const struct dc_credentials *c,
-                       const struct dc_plain_registries *plain, struct dc_source_message *m)
+                       const struct dc_server_settings *plain, struct dc_source_message *m)
 {
     const json_t *registry = json_object_get(spec, "registry");
     const json_t *http = json_object_get(spec, "http"), *bucket = NULL;
@@ -575,7 +613,7 @@ int dc_source_message_check(const struct dc_source_message *m, struct dc_err *er
 }
 
 void dc_source_message_folders(const json_t *spec, const struct dc_credentials *c,
-                               const struct dc_plain_registries *plain,
+                               const struct dc_server_settings *plain,
                                struct dc_folder_messages *storage, struct dc_source_message *m)
 {
     const json_t *folders = json_object_get(spec, "folders");

@@ -26,6 +26,9 @@ bool dc_source_is_tree(const json_t *spec);
 /* Whether the container runtime of a node is to pull its image, for a pod there that fills. */
 bool dc_source_node_pulls(const json_t *spec);
 
+/* Whether it has a host without dots, and so means another server in each namespace. */
+bool dc_source_names_service(const json_t *spec);
+
 /* An item of spec.folders as the spec of an Import, which shares its members. NULL: out of memory. */
 json_t *dc_folder_spec_new(const json_t *folder);
 
@@ -58,14 +61,15 @@ void dc_source_message_copy(const Decant__V1alpha1__Volume *volume,
 void dc_source_message_remote(Decant__V1alpha1__RemoteSource *remote,
                               struct dc_source_message *m);
 /* What an administrator says of servers: registries that are read without TLS, "HOST[:PORT]", and proxies. */
-struct dc_plain_registries {
+struct dc_server_settings {
     const struct dc_opt_list *given; /* by option */
     /* The CDIConfig, or NULL. It repeats what is in the CDI object, which only an administrator may write. */
     const json_t *config;
+    const char *ns; /* of the source, in which a host without dots is a Service; NULL: none */
 };
 /* plain: NULL: none. */
 void dc_source_message(const json_t *spec, const struct dc_credentials *c,
-                       const struct dc_plain_registries *plain, struct dc_source_message *m);
+                       const struct dc_server_settings *plain, struct dc_source_message *m);
 
 /* Storage for the messages of spec.folders. */
 struct dc_folder_messages {
@@ -74,7 +78,7 @@ struct dc_folder_messages {
 };
 /* Add them to m, which dc_source_message() has made of the same spec; nothing if it has none. */
 void dc_source_message_folders(const json_t *spec, const struct dc_credentials *c,
-                               const struct dc_plain_registries *plain,
+                               const struct dc_server_settings *plain,
                                struct dc_folder_messages *storage, struct dc_source_message *m);
 /* DC_BAD_INPUT: m is too large for a call. */
 int dc_source_message_check(const struct dc_source_message *m, struct dc_err *err);

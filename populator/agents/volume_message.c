@@ -7,6 +7,7 @@
 
 #include "base/json.h"
 #include "base/num.h"
+#include "kube/object.h"
 #include "runtime/names.h"
 
 /* protobuf-c has no const; the message is only packed. */
@@ -135,13 +136,11 @@ int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_
 
     *ret = (struct dc_volume_message){0};
     decant__v1alpha1__volume__init(v);
-    if (!csi)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "volume %s is not a CSI volume",
-                       dc_json_text_or_empty(volume, "metadata.name"));
     (void)dc_parse_quantity(
         dc_json_text_or_empty(objects->claim, "spec.resources.requests.storage"), &capacity);
-    v->driver = borrow_text(dc_json_str(csi, "driver"));
-    v->volume_handle = borrow_text(dc_json_str(csi, "volumeHandle"));
+    /* Requests need a driver and a handle, though a worker pod has its volume from kubelet. */
+    v->driver = borrow_text(csi ? dc_json_str(csi, "driver") : "none");
+    v->volume_handle = borrow_text(csi ? dc_json_str(csi, "volumeHandle") : dc_name(volume));
     v->pv_name = borrow_text(dc_json_str(volume, "metadata.name"));
     v->mode = dc_json_text_is(volume, "spec.volumeMode", "Block")
                   ? DECANT__V1ALPHA1__VOLUME_MODE__BLOCK

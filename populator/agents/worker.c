@@ -78,15 +78,6 @@ static bool set_default(json_t *object, const char *key, json_t *value)
     return true;
 }
 
-static json_t *object_at(json_t *object, const char *key)
-{
-    json_t *value = json_object_get(object, key);
-
-    if (json_is_object(value))
-        return value;
-    return dc_json_put(object, key, json_object()) ? json_object_get(object, key) : NULL;
-}
-
 /* Of an Upload: by this name decant-gateway finds the pod and knows it. */
 static bool upload_host(const json_t *hidden, char ret[DC_UPLOAD_HOST_SIZE])
 {
@@ -150,7 +141,7 @@ static bool drop_fs_group(json_t *pod)
 
 static bool secure_pod(json_t *pod, bool root)
 {
-    json_t *context = object_at(pod, "securityContext");
+    json_t *context = dc_json_object_at(pod, "securityContext");
     json_int_t uid = root ? 0 : QEMU_UID;
 
     if (!context ||
@@ -224,7 +215,7 @@ static bool has_state_volume(const json_t *container)
 
 static bool secure_container(json_t *container, const struct dc_worker_spec *spec, bool root)
 {
-    json_t *context = object_at(container, "securityContext");
+    json_t *context = dc_json_object_at(container, "securityContext");
 
     return context && set_default(context, "allowPrivilegeEscalation", json_false()) &&
            set_default(context, "readOnlyRootFilesystem",

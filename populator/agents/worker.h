@@ -15,6 +15,7 @@
 #include "registry/reference.h"
 #include "runtime/cert_rotation.h"
 #include "runtime/names.h"
+#include "runtime/reconciler.h"
 #include "runtime/view.h"
 
 #define DC_WORKER_TEMPLATE "decant-worker"
@@ -65,6 +66,8 @@ struct dc_worker_spec {
 };
 /* The objects to create. DC_BAD_INPUT: the template has no container. */
 int dc_worker_make(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err);
+/* Create that pod, which is stolen, on the nodes where it can have its volumes. */
+void dc_worker_create(const struct dc_view *view, json_t *pod, struct dc_outcome *out);
 /* It holds a key: dc_secret_wipe(). ca: as Secret decant-ca has it. DC_BAD_INPUT: it cannot sign. */
 int dc_worker_secret(const struct dc_worker_spec *spec, const struct dc_rotation *ca,
                      uint64_t life_s, int64_t now_s, json_t **ret, struct dc_err *err);

@@ -189,7 +189,7 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
         dc_cache_note_time(view, claim, DC_NOTE_CACHE_USED, out);
         break;
     case DC_CACHE_ADD_SPARE:
-        dc_spare_create(claim, dc_cache_find_source(view, claim), plan->number, out);
+        dc_spare_create(view, claim, dc_cache_find_source(view, claim), plan->number, out);
         break;
     }
 }
@@ -271,6 +271,7 @@ static const struct dc_reconciler *const reconcilers[] = {&store_reconciler,
                                                           &dc_cache_status_reconciler};
 static const struct dc_watch watches[] = {{DC_KUBE_PVC, .changed = count_hit},
                                           {.kind = DC_KUBE_PV},
+                                          {.kind = DC_KUBE_STORAGECLASS},
                                           {.kind = DC_KUBE_POD},
                                           {DC_KUBE_NODE, .matters = dc_node_matters},
                                           {.kind = DC_KUBE_SNAPSHOT},

@@ -14,6 +14,7 @@
 #include "claims/worker_share.h"
 #include "observe/clone.h"
 #include "observe/fallback.h"
+#include "observe/tenant_claim.h"
 
 /* Volumes that are lost more seldom than this are no series of losses, and the next one is made at once. */
 #define CALM_MS 600000u
@@ -82,6 +83,8 @@ static void finish_action(struct dc_action_run *run)
     dc_claims_metrics_action(run->claims->metrics, e->last.kind, true);
     free(dc_steal(e->last.refusal));
     json_decref(dc_steal(e->last.others));
+    if (written && e->last.kind == DC_ACT_CREATE_HIDDEN_CLAIM)
+        (void)snprintf(e->unwritten, sizeof e->unwritten, "%s", dc_uid(view->answers[0].body));
     if (written && e->last.kind == DC_ACT_DELETE_HIDDEN_CLAIM)
         learn_from_deletion(run);
     if (written && e->last.kind == DC_ACT_DROP_FINALIZER && e->last.phase == DC_PHASE_Succeeded)
@@ -217,12 +220,16 @@ static void delete_hidden_claim(struct dc_action_run *run)
         .resource_version = dc_json_str(s->hidden, "metadata.resourceVersion"),
     };
     const char *driver = e->fill.refused_by;
+    const json_t *refused = !driver || dc_json_text_is(s->volume, "spec.csi.driver", driver)
+                                ? s->volume
+                                : s->copied;
+    const bool was_refused = a->by_pod && (driver || e->secrets.state == DC_SECRETS_MISSING);
 
-    if (!driver && e->secrets.state == DC_SECRETS_MISSING)
-        driver = dc_json_str(s->volume, "spec.csi.driver");
     e->last.discards = a->discards;
     e->last.by_pod = a->by_pod;
-    (void)dc_text_set(&e->last.refused_by, a->by_pod ? dc_text(driver) : "");
+    (void)dc_text_set(&e->last.refused_by,
+                      was_refused ? dc_json_text_or_empty(refused, "spec.storageClassName")
+                                  : "");
     (void)dc_text_set(&e->last.rejected, a->rejects ? s->observed.hidden.node : "");
     if (!s->observed.hidden.finalizer)
         release_fill_later(run); /* no later action will */
@@ -248,6 +255,11 @@ static void clone_device(struct dc_action_run *run)
     const struct dc_device_clone_spec spec = dc_device_clone_of_copy(run->view, run->s);
 
     dc_device_clone_advance(&spec, run->out);
+}
+
+static void advance_tenant_claim(struct dc_action_run *run)
+{
+    dc_tenant_claim_advance(run->view, run->s, run->out);
 }
 
 static void delete_worker(struct dc_action_run *run)
@@ -277,7 +289,7 @@ static void delete_snapshot(struct dc_action_run *run)
 
 static void ask_cache(struct dc_action_run *run)
 {
-    const struct dc_view *view = run->view;
+    struct dc_view *view = run->view;
     const struct dc_observation *s = run->s;
     struct dc_cache_wish wish = {
         .claim = s->claim,
@@ -319,6 +331,7 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_CLONE_DEVICE] = clone_device,
     [DC_ACT_CREATE_HIDDEN_CLAIM] = dc_run_create_hidden_claim,
     [DC_ACT_ASK_VOLUME] = ask_for_volume,
+    [DC_ACT_TENANT_CLAIM] = advance_tenant_claim,
     [DC_ACT_BIND_HIDDEN] = dc_run_patch_binding,
     [DC_ACT_EXPAND_VOLUME] = expand_volume,
     [DC_ACT_RETURN_VOLUME] = dc_run_patch_binding,

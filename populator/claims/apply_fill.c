@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "agents/class_traits.h"
 #include "agents/copy_source.h"
 #include "agents/errors.h"
 #include "agents/source.h"
@@ -201,6 +202,8 @@ void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answe
             e->fill.use = DC_USE_WANTS;
         if (answer->reply)
             e->fill.renew_ms = e->secrets.have.renew_ms;
+        if (answer->reply && !e->last.later)
+            e->unwritten[0] = '\0';
         dc_secrets_forget(&e->secrets);
         dc_fill_started(e, &answer->err);
     }
@@ -255,9 +258,9 @@ static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *r
 static int describe_source(const struct dc_action_run *run, struct dc_folder_messages *folders,
                            struct dc_source_message *ret, struct dc_err *err)
 {
-    const struct dc_plain_registries plain = {
+    const struct dc_server_settings plain = {
         &run->claims->settings->agents.plain_registries,
-        dc_view_get(run->view, DC_KUBE_CDICONFIG, NULL, "config")};
+        dc_view_get(run->view, DC_KUBE_CDICONFIG, NULL, "config"), run->s->source_ns};
 
     dc_source_message(dc_observation_source_spec(run->s), &run->entry->secrets.have, &plain,
                       ret);
@@ -359,6 +362,21 @@ static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_ru
     return req;
 }
 
+/*
+ * Only the first try can rely on the zeros of a new volume. A call without an answer may have
+ * begun one: the next call relies on them too, if it is bound to write the same bytes.
+ */
+static bool take_zeros(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const bool is_unwritten = strcmp(run->entry->unwritten, dc_uid(s->hidden)) == 0;
+
+    if (!dc_json_text_or_empty(s->used, "validator")[0] && !s->copied &&
+        !dc_json_at(s->used, "spec.blank"))
+        run->entry->unwritten[0] = '\0';
+    return is_unwritten && dc_volume_is_zeroed(s->volume, s->class);
+}
+
 /* remote NULL: what is copied, if anything is, is on the same node. */
 static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource *remote,
                       struct dc_err *err)
@@ -391,6 +409,7 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
         source.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD;
         source.source.upload = &upload;
     }
+    volume.volume.reads_as_zeros = !run->action->later && take_zeros(run);
     req.volume = run->action->later ? NULL : &volume.volume;
     req.attach_later = run->action->later;
     req.upload_begun = s->observed.hidden.sends;

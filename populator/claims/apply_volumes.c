@@ -17,7 +17,9 @@
 #include "claims/worker_share.h"
 #include "observe/clone.h"
 #include "observe/snapshot.h"
+#include "observe/tenant_claim.h"
 #include "runtime/cert_secrets.h"
+#include "runtime/new_claim.h"
 
 #define MEMBERS_BYTES (DC_CLONE_MEMBERS_MAX * (DC_UID_SIZE + 1))
 
@@ -41,6 +43,15 @@ static void take_from_cache(const struct dc_action_run *run, struct dc_hidden_cl
     spec->worker = false;
 }
 
+/* Takes claim. With tenant_ns its volume is made there, from origin unless that is NULL. */
+static void create_claim(struct dc_action_run *run, json_t *claim, const char *tenant_ns,
+                         const json_t *origin)
+{
+    if (tenant_ns && !dc_tenant_claim_ask(claim, tenant_ns, origin))
+        json_decref(dc_steal(claim));
+    dc_create_claim(run->view, run->s->claim, claim, run->out);
+}
+
 void dc_run_create_hidden_claim(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
@@ -50,7 +61,8 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
         .strategy = a->strategy,
         .why = a->why,
         .replays = a->worker && o->skips_journal,
-        .bytes = a->bytes,
+        .read_only = a->strategy == DC_STRATEGY_CSI && o->lossy,
+        .claim = o->by_volume ? dc_name(s->copy_source) : NULL,
         .expands = a->bytes > 0 && a->bytes < s->observed.claim.request_bytes,
         .snapshot = run->entry->snapshot.name,
         .volume = s->observed.copy_source.ready && !s->observed.copy_source.deleting
@@ -67,8 +79,9 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
         .claim = s->claim,
         .source = s->source,
         .volumes_ns = run->view->config->volumes_ns,
-        .copy_labels = &run->claims->settings->copy_labels,
-        .copy_annotations = &run->claims->settings->copy_annotations,
+        .class = class,
+        .marked = s->observed.class.is_static ? s->observed.class.marked : NULL,
+        .bytes = a->bytes,
         .node = a->node,
         .from = a->from,
         .validator = dc_text(run->entry->probe.validator),
@@ -85,7 +98,9 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
     if (s->cache.clone || a->spare)
         take_from_cache(run, &spec);
     if (dc_hidden_claim_make(&spec, &hidden, &run->out->failure) == 0)
-        dc_create(run->out, DC_KUBE_PVC, hidden);
+        create_claim(run, hidden,
+                     s->observed.class.per_tenant && !a->spare ? s->source_ns : NULL,
+                     a->strategy == DC_STRATEGY_CSI ? s->origin : NULL);
 }
 
 /* The claim that is copied from comes before the hidden claim, and is looked at while there is none. */
@@ -212,13 +227,16 @@ void dc_run_create_copy_source(struct dc_action_run *run)
         .provisioner =
             dc_new_volume_at_risk(run->view, s->observed.copy_source.class) ? o->driver : NULL,
         .node = dc_copy_source_node(run->view, &s->observed, run->action->node),
+        .read_only = o->lossy,
         .block = o->block,
         .bytes = o->bytes > 0 ? o->bytes : s->observed.claim.request_bytes,
     };
     json_t *claim = NULL;
 
     if (dc_copy_source_make(&spec, &claim, &run->out->failure) == 0)
-        dc_create(run->out, DC_KUBE_PVC, claim);
+        create_claim(run, claim,
+                     dc_class_has_tenant_keys(dc_class_of(run->view, claim)) ? o->ns : NULL,
+                     s->origin);
 }
 
 /* The PersistentVolume first: whatever a crash leaves, its label or the claim's name says for whom it was. */
@@ -233,8 +251,12 @@ void dc_run_create_second_volume(struct dc_action_run *run)
     json_t *object = NULL;
 
     if ((has_volume ? dc_second_volume_make_claim
-                    : dc_second_volume_make)(&spec, &object, &run->out->failure) == 0)
-        dc_create(run->out, has_volume ? DC_KUBE_PVC : DC_KUBE_PV, object);
+                    : dc_second_volume_make)(&spec, &object, &run->out->failure) != 0)
+        return;
+    if (has_volume)
+        dc_create_claim(run->view, run->s->claim, object, run->out);
+    else
+        dc_create(run->out, DC_KUBE_PV, object);
 }
 
 /* --- Worker pods --- */
@@ -301,7 +323,7 @@ static void create_pod(struct dc_action_run *run, const struct dc_worker_spec *s
                       "administrator has to delete it",
                       dc_name(pod));
     else
-        dc_create(run->out, DC_KUBE_POD, dc_steal(pod));
+        dc_worker_create(run->view, dc_steal(pod), run->out);
 }
 
 /* Read the authority -> a certificate for this hidden claim, in a Secret -> the pod -> the export pod, if it takes two. */

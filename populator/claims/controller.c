@@ -4,6 +4,7 @@
 
 #include "base/num.h"
 #include "claims/fills.h"
+#include "claims/front_classes.h"
 #include "claims/hidden_claim.h"
 #include "claims/imports.h"
 #include "claims/leftovers.h"
@@ -44,21 +45,6 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
             "Container registry that Imports may read and exports write without TLS, such as "
             "registry.example.org:5000. Others on the network can then read passwords and "
             "change images. May be repeated. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "copy-label",
-        .kind = DC_OPT_LIST,
-        .value = &s->copy_labels,
-        .arg = "KEY",
-        .help = "Label to copy from a claim to its hidden claim, for drivers and policies that "
-                "read labels. May be repeated. Default: none."};
-    *o++ = (struct dc_opt){
-        .name = "copy-annotation",
-        .kind = DC_OPT_LIST,
-        .value = &s->copy_annotations,
-        .arg = "KEY",
-        .help =
-            "Annotation to copy from a claim to its hidden claim, for example one that the "
-            "Secret templates of a storage class refer to. May be repeated. Default: none."};
     *o++ = (struct dc_opt){.name = "upload-token-seconds",
                            .kind = DC_OPT_U64,
                            .value = &s->token_s,
@@ -70,22 +56,11 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
     return dc_token_services_options(o, &s->agents.token_services);
 }
 
-static int check_copied(const char *option, const struct dc_opt_list *keys, struct dc_err *err)
-{
-    for (size_t i = 0; i < keys->n; i++)
-        if (dc_hidden_claim_check_copied(keys->item[i], err) != 0)
-            return dc_wrap(err, "%s", option);
-    return 0;
-}
-
 static int check_options(const void *settings, struct dc_err *err)
 {
     const struct dc_claims_settings *s = settings;
 
-    if (check_copied("--copy-label", &s->copy_labels, err) != 0 ||
-        dc_token_services_check(&s->agents.token_services, err) != 0)
-        return -1;
-    return check_copied("--copy-annotation", &s->copy_annotations, err);
+    return dc_token_services_check(&s->agents.token_services, err);
 }
 
 /* --- Watches --- */
@@ -146,7 +121,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     c->settings = settings;
     c->observer.agents = &c->settings->agents;
     c->observer.copied =
-        (struct dc_copied_keys){&c->settings->copy_labels, &c->settings->copy_annotations};
+        (struct dc_copied_keys){&rt->config->copy_labels, &rt->config->copy_annotations};
     c->observer.shared_caches = c->settings->shared_caches;
     c->backlog_timer.fire = dc_continue_backlog;
     c->release_timer.fire = dc_release_give_up;
@@ -202,7 +177,8 @@ static void measure_claims(void *context)
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_CLONE, DC_KUBE_UPLOAD};
 static const struct dc_reconciler *const reconcilers[] = {
     &dc_claim_reconciler,  &dc_upload_reconciler, &dc_population_reconciler,
-    &dc_import_reconciler, &dc_orphan_reconciler, &dc_release_reconciler};
+    &dc_import_reconciler, &dc_orphan_reconciler, &dc_front_reconciler,
+    &dc_release_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -8,9 +8,8 @@
 
 struct dc_claims_settings {
     struct dc_agent_settings agents;
-    struct dc_opt_list copy_labels, copy_annotations; /* from a claim to its hidden claim */
-    const struct dc_opt_list *shared_caches;          /* see dc_cache_is_shared() */
-    uint64_t token_s;                                 /* how long a token for an upload holds */
+    const struct dc_opt_list *shared_caches; /* see dc_cache_is_shared() */
+    uint64_t token_s;                        /* how long a token for an upload holds */
 };
 #define DC_CLAIMS_DEFAULTS ((struct dc_claims_settings){.token_s = 3600})
 

@@ -62,35 +62,6 @@ static json_t *source_note(const struct dc_hidden_claim_spec *spec)
     return text_of(dc_steal(note));
 }
 
-int dc_hidden_claim_check_copied(const char *key, struct dc_err *err)
-{
-    static const char *const reserved[] = {DC_PREFIX, "volume.kubernetes.io/",
-                                           "volume.beta.kubernetes.io/", "pv.kubernetes.io/",
-                                           "kubectl.kubernetes.io/"};
-
-    for (size_t i = 0; i < DC_LEN(reserved); i++)
-        if (strncmp(key, reserved[i], strlen(reserved[i])) == 0)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "%s cannot be copied to hidden claims: names that begin with %s say "
-                           "what a claim is; copy others",
-                           key, reserved[i]);
-    if (!key[0] || strcmp(key, DC_LABEL_NO_BACKUP) == 0)
-        return dc_fail(err, DC_BAD_INPUT, 0, "\"%s\" cannot be copied to hidden claims", key);
-    return 0;
-}
-
-/* What the claim has of these keys goes to the hidden claim. */
-static bool copy_keys(json_t *to, const json_t *claim, const char *where,
-                      const struct dc_opt_list *keys)
-{
-    const json_t *from = dc_json_at(claim, where);
-
-    for (size_t i = 0; keys && i < keys->n; i++)
-        if (!copy_member(to, from, keys->item[i]))
-            return false;
-    return true;
-}
-
 static json_t *make_labels(const struct dc_hidden_claim_spec *spec)
 {
     const json_t *claim = spec->claim;
@@ -104,8 +75,7 @@ static json_t *make_labels(const struct dc_hidden_claim_spec *spec)
         !dc_json_put(l, DC_LABEL_CLAIM_NAME, json_string(name)) ||
         !dc_json_put(l, DC_LABEL_CLAIM_UID,
                      json_string(dc_json_text_or_empty(claim, "metadata.uid"))) ||
-        !dc_json_put(l, DC_LABEL_NO_BACKUP, json_string("true")) ||
-        !copy_keys(l, claim, "metadata.labels", spec->copy_labels))
+        !dc_json_put(l, DC_LABEL_NO_BACKUP, json_string("true")))
         return NULL;
     if (spec->cached && !dc_json_put(l, DC_LABEL_CACHED_IN, json_string(spec->cached)))
         return NULL;
@@ -155,6 +125,8 @@ static bool clone_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
 
 static bool volume_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
 {
+    if (spec->marked)
+        return dc_json_put(notes, DC_NOTE_STATIC, json_string("true"));
     if (spec->defers || spec->at_risk)
         return dc_new_volume_mark(notes, spec->defers ? NULL : spec->provisioner);
     return !spec->provisioner || dc_new_volume_announce(notes, spec->provisioner);
@@ -181,8 +153,7 @@ static json_t *make_annotations(const struct dc_hidden_claim_spec *spec)
         !dc_json_put(notes, DC_NOTE_ATTEMPT, json_sprintf("%u", spec->attempt)) ||
         !node_notes(notes, spec->node, spec->from) || !clone_notes(notes, spec) ||
         !mode_notes(notes, spec) || !volume_notes(notes, spec) ||
-        !spare_notes(notes, spec->spare) ||
-        !copy_keys(notes, spec->claim, "metadata.annotations", spec->copy_annotations))
+        !spare_notes(notes, spec->spare))
         return NULL;
     if (retry && !dc_json_put(notes, DC_NOTE_RETRY, json_string(retry)))
         return NULL;
@@ -204,49 +175,47 @@ static json_t *make_metadata(const struct dc_hidden_claim_spec *spec)
     return dc_steal(meta);
 }
 
-/* Whether the claim can be written by nobody: its only mode is ReadOnlyMany. */
-static bool is_read_only(const json_t *claim)
-{
-    const json_t *modes = dc_json_at(claim, "spec.accessModes"), *mode;
-    size_t i;
-
-    json_array_foreach (modes, i, mode)
-        if (!json_is_string(mode) || strcmp(json_string_value(mode), "ReadOnlyMany") != 0)
-            return false;
-    return json_array_size(modes) > 0;
-}
-
 /*
  * What is only read has to be written once. Beside ReadOnlyMany no other mode would do: attachers
  * refuse the two together.
  */
-static json_t *choose_access_modes(const json_t *claim)
+static json_t *choose_access_modes(const json_t *claim,
+                                   const struct dc_hidden_claim_clone *clone)
 {
-    if (is_read_only(claim))
+    if (dc_is_read_only(claim) && !(clone && clone->read_only))
         return json_pack("[s]", "ReadWriteOnce");
     return json_deep_copy(dc_json_at(claim, "spec.accessModes"));
 }
 
-static json_t *make_spec(const json_t *claim, const struct dc_hidden_claim_clone *clone)
+static json_t *make_data_source(const struct dc_hidden_claim_clone *clone)
+{
+    if (clone->claim)
+        return json_pack("{ss ss}", "kind", "PersistentVolumeClaim", "name", clone->claim);
+    return json_pack("{ss ss ss}", "apiGroup", DC_SNAPSHOT_GROUP, "kind", "VolumeSnapshot",
+                     "name", clone->snapshot);
+}
+
+static json_t *make_spec(const struct dc_hidden_claim_spec *spec)
 {
     static const char *const copied[] = {"resources", "storageClassName", "volumeMode",
                                          "volumeAttributesClassName"};
-    const json_t *from = json_object_get(claim, "spec");
+    const struct dc_hidden_claim_clone *clone = spec->clone;
+    const json_t *from = json_object_get(spec->claim, "spec");
     dc_autojson json_t *to = json_object();
 
-    if (!dc_json_put(to, "accessModes", choose_access_modes(claim)))
+    if (!dc_json_put(to, "accessModes", choose_access_modes(spec->claim, clone)))
         return NULL;
     for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
         if (!copy_member(to, from, copied[i]))
             return NULL;
-    if (clone && clone->bytes > 0 &&
-        !dc_json_put(dc_json_at(to, "resources.requests"), "storage",
-                     json_sprintf("%" PRIu64, clone->bytes)))
+    if (json_object_update_new(to, json_pack("{ss* ss*}", "storageClassName", spec->class,
+                                             "volumeName", spec->marked)) != 0)
+        return NULL;
+    if (spec->bytes > 0 && !dc_json_put(dc_json_at(to, "resources.requests"), "storage",
+                                        json_sprintf("%" PRIu64, spec->bytes)))
         return NULL;
     if (clone && clone->strategy == DC_STRATEGY_CSI &&
-        !dc_json_put(to, "dataSource",
-                     json_pack("{ss ss ss}", "apiGroup", DC_SNAPSHOT_GROUP, "kind",
-                               "VolumeSnapshot", "name", clone->snapshot)))
+        !dc_json_put(to, "dataSource", make_data_source(clone)))
         return NULL;
     return dc_steal(to);
 }
@@ -259,7 +228,7 @@ int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,
     if (!dc_json_put(p, "apiVersion", json_string("v1")) ||
         !dc_json_put(p, "kind", json_string("PersistentVolumeClaim")) ||
         !dc_json_put(p, "metadata", make_metadata(spec)) ||
-        !dc_json_put(p, "spec", make_spec(spec->claim, spec->clone)))
+        !dc_json_put(p, "spec", make_spec(spec)))
         return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim");
     *ret = dc_steal(p);
     return 0;
@@ -394,16 +363,6 @@ int dc_claim_mark(const json_t *claim, json_t **ret, struct dc_err *err)
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-static json_t *claim_ref(const json_t *claim)
-{
-    const char *ns = dc_json_text_or_empty(claim, "metadata.namespace");
-
-    return json_pack("{ss ss ss ss ss ss}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
-                     "namespace", ns, "name", dc_json_text_or_empty(claim, "metadata.name"),
-                     "uid", dc_json_text_or_empty(claim, "metadata.uid"), "resourceVersion",
-                     dc_json_text_or_empty(claim, "metadata.resourceVersion"));
-}
-
 static void test_claim_uid(struct dc_kube_patch *patch, const json_t *hidden)
 {
     const char *spare = dc_json_label(hidden, DC_LABEL_SPARE);
@@ -471,6 +430,19 @@ static void hand_on_expansion(struct dc_kube_patch *patch, const json_t *volume,
                        json_deep_copy(dc_json_at(hidden, "status.capacity.storage")));
 }
 
+/*
+ * The mark on a static volume is good for one fill. Kubernetes' note that it has chosen the
+ * claim goes too, since dc_volume_is_filled() reads it as the sign of an older fill.
+ */
+static void use_up_mark(struct dc_kube_patch *patch, const json_t *volume, const json_t *hidden)
+{
+    if (!dc_json_annotation(hidden, DC_NOTE_STATIC))
+        return;
+    dc_kube_patch_remove(patch, "metadata", "labels", DC_LABEL_FILLABLE);
+    if (dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER))
+        dc_kube_patch_remove(patch, "metadata", "annotations", DC_NOTE_BOUND_BY_CONTROLLER);
+}
+
 int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
                      bool is_private, json_t **ret, struct dc_err *err)
 {
@@ -481,17 +453,18 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
     test_claim_uid(&patch, hidden);
     /* Once Released, it is deleted whomever it names: the hidden claim may go as soon as the volume is filled. */
     dc_kube_patch_test(&patch, json_string("Bound"), "status", "phase");
-    dc_kube_patch_replace(&patch, claim_ref(claim), "spec", "claimRef");
+    dc_kube_patch_replace(&patch, dc_claim_ref(claim), "spec", "claimRef");
     /* In a class that retains volumes, each backup would leave a copy of its data behind. */
     if (is_private && (is_of_export(claim) || is_of_drill(claim)))
         dc_kube_patch_replace(&patch, json_string("Delete"), "spec",
                               "persistentVolumeReclaimPolicy");
-    if (is_read_only(claim))
+    if (dc_is_read_only(claim))
         dc_kube_patch_replace(&patch, json_deep_copy(dc_json_at(claim, "spec.accessModes")),
                               "spec", "accessModes");
     if (!json_object_get(json_object_get(volume, "metadata"), "annotations"))
         dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
     hand_on_expansion(&patch, volume, hidden);
+    use_up_mark(&patch, volume, hidden);
     set_cache_policy(&patch, volume, hidden, claim, is_private);
     if (is_private)
         set_annotation(&patch, DC_NOTE_PRIVATE, json_string("true"));

@@ -26,26 +26,29 @@ struct dc_hidden_claim_clone {
     const char *why;
     bool replays;         /* COPY: a pod has that volume writable, for its journal */
     bool expands;         /* CSI: its volume is expanded once it is bound */
-    uint64_t bytes;       /* what it asks for; 0: what the claim does */
+    bool read_only;       /* CSI: its volume is a view of the snapshot, and is never written */
     const char *snapshot; /* CSI: of the hidden namespace */
+    const char *claim;    /* CSI: what is cloned in place of a snapshot; NULL: nothing */
     const char *volume;   /* COPY: the PersistentVolume that is read */
     const char *origin;   /* UID of the claim or snapshot that the source names */
     const char *node;     /* from where that, or the snapshot, can be reached */
 };
 
 struct dc_hidden_claim_spec {
-    const json_t *claim;                                      /* The claim */
-    const json_t *source;                                     /* The source */
-    const char *volumes_ns;                                   /* the hidden namespace */
-    const struct dc_opt_list *copy_labels, *copy_annotations; /* keys; NULL: none */
-    const char *node;                                         /* "": Immediate binding */
-    const char *from;      /* from where what is copied is read; "", NULL: node */
-    const char *validator; /* of the source, from the probe */
-    json_t *labels;        /* ... that it has for the claim; NULL: none */
-    unsigned attempt;      /* from 1 */
-    bool defers;           /* no volume is made until it is asked for: agents/new_volume.h */
-    bool worker;           /* a pod is to fill it */
-    bool two_pods;         /* ... and another one to read what is copied */
+    const json_t *claim;    /* The claim */
+    const json_t *source;   /* The source */
+    const char *volumes_ns; /* the hidden namespace */
+    const char *class;      /* in which its volume is made; NULL: the claim's */
+    const char *marked;     /* the static volume that it takes; NULL: none */
+    uint64_t bytes;         /* what it asks for; 0: what the claim does */
+    const char *node;       /* "": Immediate binding */
+    const char *from;       /* from where what is copied is read; "", NULL: node */
+    const char *validator;  /* of the source, from the probe */
+    json_t *labels;         /* ... that it has for the claim; NULL: none */
+    unsigned attempt;       /* from 1 */
+    bool defers;            /* no volume is made until it is asked for: agents/new_volume.h */
+    bool worker;            /* a pod is to fill it */
+    bool two_pods;          /* ... and another one to read what is copied */
     const struct dc_hidden_claim_clone *clone; /* NULL: the source is no Clone */
     const char
         *cached; /* the claim of the cached volume that the data comes from; NULL: none */
@@ -54,12 +57,6 @@ struct dc_hidden_claim_spec {
     const char *provisioner;   /* who makes the volume; NULL: Kubernetes names it */
     bool at_risk; /* it alone may give the hidden claim a volume: see agents/new_volume.h */
 };
-
-/*
- * Whether a label or annotation of this name may be copied from the claim to the hidden claim: not those by which the
- * cluster or we know what a claim is. DC_BAD_INPUT says why not.
- */
-int dc_hidden_claim_check_copied(const char *key, struct dc_err *err);
 
 /* All of these: *ret is a new reference; DC_NO_MEMORY. */
 int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,

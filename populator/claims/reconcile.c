@@ -26,6 +26,7 @@
 #include "observe/observe.h"
 #include "observe/placement.h"
 #include "observe/snapshot.h"
+#include "observe/tenant_claim.h"
 
 /* How long the finalizer of a filled claim waits for its Population. */
 #define SETTLE_MS 2000
@@ -275,6 +276,8 @@ static void add_claim_owner(const struct dc_runtime_config *config, const json_t
         add_owner(ret, uid);
     else if (dc_is_hidden_claim(claim, config->volumes_ns))
         add_owner(ret, dc_json_label(claim, DC_LABEL_CLAIM_UID));
+    else
+        add_owner(ret, dc_tenant_claim_owner(claim));
 }
 
 static void add_volume_owner(const struct dc_runtime_config *config, const json_t *volume,

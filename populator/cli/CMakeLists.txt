@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The roles that decant doctor asks about are those that are installed: the manifests themselves.
 set(manifests ${PROJECT_SOURCE_DIR}/deploy/rbac/controller.yaml
+    ${PROJECT_SOURCE_DIR}/deploy/rbac/classes.yaml
     ${PROJECT_SOURCE_DIR}/deploy/rbac/gateway.yaml)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${manifests})
 set(rbac "")
@@ -17,6 +18,7 @@ decant_room(cli
         cache.c gateway_client.c hold.c images.c locate.c options.c protect.c snapshots.c status.c status_table.c text.c upload.c upload_claim.c upload_file.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
         backups/create.c backups/files.c backups/list.c backups/options.c backups/prune.c backups/prune_plan.c backups/recover.c
         backups/recovery.c backups/store.c backups/verify.c backups/volume.c
+        proof/checks.c proof/leftovers.c proof/objects.c proof/programs.c proof/proof.c proof/report.c
     LINK decant_base decant_net decant_copy decant_kube decant_plan decant_runtime)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE confined_child)

@@ -187,12 +187,14 @@ static void add_rule(struct cli_rights *r, const json_t *rule, struct cli_right 
         }
 }
 
-/* A role is called as the account that has it. */
 static void add_role(struct cli_rights *r, const json_t *role, const char *ns,
                      const char *volumes_ns)
 {
     const char *in = dc_json_str(role, "metadata.namespace");
-    struct cli_right right = {.account = dc_json_text_or_empty(role, "metadata.name"),
+    const json_t *binding = dc_json_find(r->manifests, "roleRef.name",
+                                         dc_json_text_or_empty(role, "metadata.name"));
+    const json_t *subject = json_array_get(json_object_get(binding, "subjects"), 0);
+    struct cli_right right = {.account = dc_json_text_or_empty(subject, "name"),
                               .needed = true};
     const json_t *rule;
     size_t i;
@@ -218,10 +220,11 @@ int cli_rights_read(const char *ns, const char *volumes_ns, struct cli_rights *r
             return dc_wrap(err, "the manifests of deploy/rbac");
         if (json_array_append_new(ret->manifests, manifest) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "rights");
-        add_role(ret, manifest, ns, volumes_ns);
         if (!next)
             break;
     }
+    for (size_t i = 0; i < json_array_size(ret->manifests); i++)
+        add_role(ret, json_array_get(ret->manifests, i), ns, volumes_ns);
     for (size_t i = 0; i < DC_LEN(agent); i++)
         add_right(ret, &(struct cli_right){.account = AGENT,
                                            .group = "",

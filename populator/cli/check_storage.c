@@ -12,6 +12,7 @@
 #include "cli/text.h"
 #include "plan/known_drivers.h"
 #include "runtime/private_storage.h"
+#include "runtime/storage_class.h"
 
 #define OPTION      "--direct-driver"
 #define LISTED_ONLY "--listed-drivers-only"
@@ -102,6 +103,29 @@ static bool check_worker(const struct cli_observation *s, const char *class, con
     return false;
 }
 
+static void add_direct_class(const char *name, const char *driver, struct cli_findings *f)
+{
+    dc_autofree char *advice =
+        dc_asprintf("prove it: kubectl decant doctor --storage-class %s", name);
+
+    if (dc_driver_is_known(driver) && !dc_driver_was_run(driver))
+        cli_add_finding(
+            f, CLI_NOTE, "drivers", advice,
+            "class %s: driver %s; its direct mode rests on reading its source alone", name,
+            driver);
+    else
+        cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s", name, driver);
+}
+
+/* The controller's options decide, unless the class does. */
+static bool is_by_worker(const struct cli_question *deployment, const json_t *class)
+{
+    if (dc_json_annotation(class, DC_NOTE_FILL_MODE))
+        return !dc_is_declared(class, DC_NOTE_FILL_MODE, "direct");
+    return deployment->answer == DC_KUBE_DONE &&
+           !is_direct(deployment->body, dc_json_text_or_empty(class, "provisioner"));
+}
+
 /* Whether claims of the class can be filled, as far as can be seen. */
 static bool check_class(const struct cli_observation *s, const json_t *class,
                         struct cli_findings *f)
@@ -109,25 +133,42 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
     const char *name = dc_json_text_or_empty(class, "metadata.name"),
                *driver = dc_json_text_or_empty(class, "provisioner");
     const struct cli_question *deployment = &s->object[CLI_DEPLOYMENT];
-    char shared[128];
+    char shared[128], front[DC_CLASS_NAME_SIZE];
 
-    if (dc_class_shares_storage(class, shared, sizeof shared)) {
+    if (dc_class_behind(class)) /* the class behind it has the finding */
+        return false;
+    if (dc_class_names_claim(class, shared, sizeof shared)) {
+        cli_add_finding(
+            f, CLI_NOTE, "drivers", "name Secrets by the claim's namespace or annotations",
+            "class %s: its claims are neither filled nor backed up (%s)", name, shared);
+        return false;
+    }
+    if (dc_class_shares_storage(class, shared, sizeof shared) &&
+        dc_class_mixes_namespaces(class)) {
         cli_add_finding(f, CLI_NOTE, "drivers",
                         "use a class that has the name of the volume or the claim in that path",
                         "class %s: its claims are not filled, as all would get one place (%s)",
                         name, shared);
         return false;
     }
+    if (dc_class_behind(dc_json_find(s->list[CLI_CLASSES].body, "metadata.name",
+                                     dc_front_name(name, front)))) {
+        cli_add_finding(f, CLI_OK, "drivers", NULL,
+                        "class %s has no CSI driver: claims with a source name class %s", name,
+                        front);
+        return check_worker(s, front, driver, f);
+    }
     if (!has_driver(s->list[CLI_DRIVERS].body, driver)) {
         cli_add_finding(
-            f, CLI_NOTE, "drivers", "claims that name a source need a class of a CSI driver",
+            f, CLI_NOTE, "drivers",
+            "install the driver; a class without CSI gets a front class from the controller",
             "class %s: there is no CSIDriver %s, so it is not a CSI driver or is not installed",
             name, driver);
         return false;
     }
-    if (deployment->answer == DC_KUBE_DONE && !is_direct(deployment->body, driver))
+    if (is_by_worker(deployment, class))
         return check_worker(s, name, driver, f);
-    cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s", name, driver);
+    add_direct_class(name, driver, f);
     return true;
 }
 

@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "base/num.h"
 #include "cli/text.h"
+#include "kube/object.h"
 
 /* A person waits. */
 #define ASK_MS 15000u
@@ -245,4 +246,16 @@ int cli_print_result(unsigned output, const char *name, const char *message, str
         return cli_print_json(json_pack("{ss* ss}", "name", name, "message", message), err);
     dc_autofree char *line = dc_asprintf("%s\n", message);
     return line ? cli_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "result");
+}
+
+bool cli_find_front(struct cli_session *s, const char *class, char ret[DC_CLASS_NAME_SIZE])
+{
+    const struct dc_kube_request list = {.ref.kind = DC_KUBE_STORAGECLASS};
+    dc_autojson json_t *classes = NULL;
+    struct dc_err ignored = {0}; /* the admission policy tells those who may not list classes */
+
+    (void)cli_list(s, &list, &classes, &ignored);
+    dc_front_name(class ? class : dc_name(dc_default_class(classes, DC_NOTE_DEFAULT_CLASS)),
+                  ret);
+    return dc_class_behind(dc_json_find(classes, "metadata.name", ret));
 }

@@ -11,6 +11,7 @@
 #include "copy/signals.h"
 #include "decant/err.h"
 #include "kube/client.h"
+#include "runtime/storage_class.h"
 
 struct cli_session {
     struct dc_kube_config config;
@@ -56,6 +57,9 @@ enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request
 enum dc_kube_answer cli_set_spec(struct cli_session *s, enum dc_kube_kind kind,
                                  const json_t *object, const char *member, json_t *value,
                                  struct dc_err *err);
+/* Whether the class, or for NULL the default one, has a front class; ret is then its name. */
+bool cli_find_front(struct cli_session *s, const char *class, char ret[DC_CLASS_NAME_SIZE]);
+
 /* message as a line, or an object with it and name, which may be NULL. output: enum cli_output. */
 int cli_print_result(unsigned output, const char *name, const char *message,
                      struct dc_err *err);

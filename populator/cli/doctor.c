@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "cli/check.h"
 #include "cli/locate.h"
+#include "cli/proof/proof.h"
 #include "cli/text.h"
 
 #define PODS       "app.kubernetes.io/name in (decant-node,decant-controller)"
@@ -301,25 +302,36 @@ static int print_findings(const struct cli_findings *f, enum cli_output output,
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "findings") : cli_print(page.data, err);
 }
 
-static int examine_cluster(struct cli_session *session, const struct cli_settings *settings,
-                           struct cli_findings *f, struct dc_err *err)
+static enum copy_exit report_findings(const struct cli_findings *f,
+                                      const struct cli_settings *settings, struct dc_err *err)
 {
+    (void)print_findings(f, (enum cli_output)settings->output, err);
+    return cli_findings_count(f, CLI_WRONG) > 0 ? COPY_EXIT_WRONG : COPY_EXIT_OK;
+}
+
+/* The answer counts only while *err is not set. */
+static enum copy_exit examine_cluster(struct cli_session *session,
+                                      const struct cli_settings *settings,
+                                      struct cli_findings *f, struct dc_err *err)
+{
+    DC_AUTO(observed_done)
     struct cli_observation s = {.now_ms = dc_clock_wall_ms(),
                                 .patience_s = settings->patience_s};
     dc_autofree char *ns = NULL;
 
     if (find_ns(session, settings, &ns, f, err) != 0)
-        return -1;
+        return COPY_EXIT_CLUSTER;
     if (!ns)
-        return 0;
+        return report_findings(f, settings, err);
     s.ns = ns;
     ask_deployment(session, &s);
     s.volumes_ns = settings->volumes_ns ? settings->volumes_ns : volumes_ns(&s);
-    int rc = observe_cluster(session, &s, err);
-    if (rc == 0)
-        run_checks(&s, f);
-    observed_done(&s);
-    return rc;
+    if (settings->storage_class)
+        return cli_prove_class(session, settings, ns, s.volumes_ns, err);
+    if (observe_cluster(session, &s, err) != 0)
+        return COPY_EXIT_CLUSTER;
+    run_checks(&s, f);
+    return report_findings(f, settings, err);
 }
 
 enum copy_exit cli_doctor(const struct cli_settings *settings)
@@ -331,11 +343,8 @@ enum copy_exit cli_doctor(const struct cli_settings *settings)
 
     if (!f)
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "findings");
-    else if (cli_session_open(&session, settings, &err) == 0 &&
-             examine_cluster(&session, settings, f, &err) == 0) {
-        code = cli_findings_count(f, CLI_WRONG) > 0 ? COPY_EXIT_WRONG : COPY_EXIT_OK;
-        (void)print_findings(f, (enum cli_output)settings->output, &err);
-    }
+    else if (cli_session_open(&session, settings, &err) == 0)
+        code = examine_cluster(&session, settings, f, &err);
     if (f)
         cli_findings_done(f);
     cli_session_close(&session);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* cli/options.c - the tables of the commands that need a cluster. */
 #include "cli/options.h"
+#include "base/num.h"
 
 #include <assert.h>
 
@@ -27,6 +28,8 @@ static const struct dc_manual_row examples[] = {
     {"kubectl decant restore db-20260131-120000 --stop -n shop -w", "Bring it back."},
     {"kubectl decant backup db -n shop -w", "Back up now, and wait until the bucket has it."},
     {"kubectl decant doctor", "Check the installation in this cluster."},
+    {"kubectl decant doctor --storage-class fast",
+     "Prove that Decant works with a storage class."},
     {NULL, NULL},
 };
 
@@ -190,7 +193,40 @@ static struct dc_opt *opts_doctor(struct dc_opt *o, struct cli_settings *s)
         .value = &s->patience_s,
         .arg = "SECONDS",
         .max = 365ull * 86400,
-        .help = "Report claims that have been waiting for longer than this. Default: 300."};
+        .help =
+            "Report claims that have been waiting for longer than this. With --storage-class: "
+            "how long each step may take. Default: 300."};
+    *o++ = (struct dc_opt){
+        .name = "storage-class",
+        .kind = DC_OPT_STRING,
+        .value = &s->storage_class,
+        .arg = "NAME",
+        .help = "Prove this class instead: fill, clone, snapshot and export volumes of it, and "
+                "have pods read them back. It takes a few minutes, and an administrator's "
+                "permissions."};
+    *o++ = (struct dc_opt){.name = "size",
+                           .kind = DC_OPT_SIZE,
+                           .value = &s->size,
+                           .arg = "SIZE",
+                           .min = 32 * DC_MIB,
+                           .max = 1024 * DC_GIB,
+                           .help = "With --storage-class: size of the volumes. Default: 1Gi."};
+    *o++ = (struct dc_opt){
+        .name = "proof-namespace",
+        .kind = DC_OPT_STRING,
+        .value = &s->proof_ns,
+        .arg = "NAME",
+        .help = "With --storage-class: an existing namespace for the claims and pods, such as "
+                "one with the Secrets that the class needs. Default: a new one."};
+    *o++ = (struct dc_opt){.name = "forward",
+                           .kind = DC_OPT_FLAG,
+                           .value = &s->forward,
+                           .help = "With --storage-class: as for `decant upload`."};
+    *o++ = (struct dc_opt){.name = "ca-file",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->ca_file,
+                           .arg = "FILE",
+                           .help = "With --storage-class: as for `decant upload`."};
     return o;
 }
 
@@ -228,7 +264,8 @@ static struct dc_opt *opts_upload_claim(struct dc_opt *o, struct cli_settings *s
                            .value = &s->volume_mode,
                            .arg = "auto|block|filesystem",
                            .help = "With --size: volumeMode of the claim. auto means "
-                                   "filesystem for archives, otherwise block. Default: auto."};
+                                   "filesystem for archives and in classes without CSI, "
+                                   "otherwise block. Default: auto."};
     *o++ = (struct dc_opt){
         .name = "access-mode",
         .kind = DC_OPT_CHOICE,

@@ -8,7 +8,7 @@ enum cli_output { CLI_OUTPUT_TEXT, CLI_OUTPUT_JSON }; /* in the order of the opt
 /* Strings are borrowed from argv. */
 struct cli_settings {
     const char *kubeconfig, *context, *ns; /* NULL: not given                    */
-    const char *volumes_ns;                /* doctor                             */
+    const char *volumes_ns, *proof_ns;     /* doctor                             */
     const char *claim;                     /* status, NULL: all; upload          */
     bool everywhere, watch;                /* status, images, snapshots          */
     uint64_t patience_s;                   /* doctor, upload                     */

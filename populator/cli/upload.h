@@ -55,6 +55,8 @@ struct cli_upload_claim {
     char *url, *token, *ca; /* as last read; ca NULL: the system's           */
     json_t *observed;       /* the Upload as it was then                         */
     char reported[512];     /* what a person was last told it waits for     */
+    bool has_front;         /* the class of a new claim has no CSI, and so this front class */
+    char front[DC_CLASS_NAME_SIZE];
 };
 
 enum cli_awaits {

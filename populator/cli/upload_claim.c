@@ -51,7 +51,7 @@ json_t *cli_upload_make_claim(const struct cli_upload_claim *a)
                                          "ReadWriteOncePod"};
     const struct cli_settings *s = a->settings;
     bool files = s->volume_mode == CLI_MODE_FILESYSTEM ||
-                 (s->volume_mode == CLI_MODE_AUTO && is_archive(a));
+                 (s->volume_mode == CLI_MODE_AUTO && (is_archive(a) || a->has_front));
     char size[24];
 
     (void)snprintf(size, sizeof size, "%" PRIu64, s->size);
@@ -59,8 +59,9 @@ json_t *cli_upload_make_claim(const struct cli_upload_claim *a)
                      "kind", "PersistentVolumeClaim", "metadata", "name", a->claim, "namespace",
                      a->ns, "spec", "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind",
                      "Upload", "name", a->upload, "volumeMode", files ? "Filesystem" : "Block",
-                     "storageClassName", s->storage_class, "accessModes",
-                     access[s->access_mode], "resources", "requests", "storage", size);
+                     "storageClassName", a->has_front ? a->front : s->storage_class,
+                     "accessModes", access[s->access_mode], "resources", "requests", "storage",
+                     size);
 }
 
 /* --- One request --- */
@@ -116,6 +117,7 @@ static int take_claim(struct cli_upload_claim *a, json_t **ret, struct dc_err *e
     a->upload = strdup(a->claim);
     if (!a->upload)
         return no_memory(err);
+    a->has_front = cli_find_front(a->session, a->settings->storage_class, a->front);
     return create_object(a, DC_KUBE_PVC, cli_upload_make_claim(a), ret, err);
 }
 

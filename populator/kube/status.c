@@ -136,9 +136,12 @@ json_t *dc_kube_status_of_text(const char *text, size_t len)
 bool dc_kube_status_wants_role(const json_t *body)
 {
     /* Not our text: the API server has one reason, Forbidden, for roles and for admission. */
-    const char *user = strstr(dc_json_text_or_empty(body, "message"), "User \"");
+    const char *message = dc_json_text_or_empty(body, "message");
+    const char *user = strstr(message, "User \"");
 
-    return user && strstr(user, "\" cannot ") != NULL;
+    /* For claims, the policy of deploy/rbac/admission-classes.yaml asks in place of RBAC. */
+    return (user && strstr(user, "\" cannot ")) ||
+           strstr(message, "decant-controller needs the role");
 }
 
 static int fail_denied(const struct dc_kube_asked *asked, int http, const char *target,

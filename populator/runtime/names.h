@@ -43,6 +43,15 @@
     DC_PREFIX "checkpoint" /* of the pod that fills: from where another one can go on */
 #define DC_NOTE_MODE DC_PREFIX "mode" /* "worker": a pod of ours fills it; "workers": two */
 
+/* The namespace in which its volume is made: see observe/tenant_claim.h. */
+#define DC_NOTE_MADE_IN DC_PREFIX "made-in"
+/* It names a static volume that has the label DC_LABEL_FILLABLE. */
+#define DC_NOTE_STATIC DC_PREFIX "static"
+/* Label of a static PersistentVolume, "true": an administrator allows one fill of it. */
+#define DC_LABEL_FILLABLE DC_PREFIX "fillable"
+/* Label of our claims in users' namespaces that belong to no workload. */
+#define DC_LABEL_TEMPORARY DC_PREFIX "temporary"
+
 /* Annotations of U. */
 #define DC_NOTE_IMMEDIATE     DC_PREFIX "immediate" /* fill it before anybody uses it */
 #define DC_NOTE_CDI_IMMEDIATE "cdi.kubevirt.io/storage.bind.immediate.requested" /* the same */
@@ -86,6 +95,7 @@
 #define DC_NOTE_SELECTED_NODE       "volume.kubernetes.io/selected-node"
 #define DC_NOTE_BIND_COMPLETED      "pv.kubernetes.io/bind-completed"
 #define DC_NOTE_PROVISIONED_BY      "pv.kubernetes.io/provisioned-by"
+#define DC_NOTE_BETA_CLASS          "volume.beta.kubernetes.io/storage-class"
 #define DC_NOTE_BETA_PROVISIONER    "volume.beta.kubernetes.io/storage-provisioner"
 #define DC_NOTE_BOUND_BY_CONTROLLER "pv.kubernetes.io/bound-by-controller"
 

@@ -7,34 +7,23 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/storage_class.h"
 
 /* Without its parameter, each of these drivers names the place after the volume. */
 static const struct place {
     const char *parameter; /* drivers take it in any case of letters */
-    const char *driver;    /* NULL: none in particular */
-    bool of_any_driver;    /* the word means the same wherever it is used */
+    const char *driver;
+    bool of_any_driver; /* the word means the same wherever it is used */
     /* Another parameter, which makes places unique unless it is "false". */
     const char *only_if_false;
 } places[] = {
     {"subDir", "nfs.csi.k8s.io", true, NULL},
     {"subDir", "smb.csi.k8s.io", true, NULL},
-    {"pathPattern", NULL, true, NULL},
+    {"pathPattern", "rancher.io/local-path", true, NULL},
     {"subPathPattern", "efs.csi.aws.com", false, "ensureUniqueDirectory"},
     {"shareName", "file.csi.azure.com", false, NULL},
     {"containerName", "blob.csi.azure.com", false, NULL},
 };
-
-static const char *find_parameter(const json_t *class, const char *name)
-{
-    const char *key;
-    json_t *value;
-
-    json_object_foreach (json_object_get(class, "parameters"), key, value) {
-        if (strcasecmp(key, name) == 0)
-            return json_string_value(value);
-    }
-    return NULL;
-}
 
 /* The names of a volume and of a hidden claim have a UID in them. A namespace's has not. */
 static bool has_unique_name(const char *pattern)
@@ -54,12 +43,12 @@ static bool has_unique_name(const char *pattern)
 
 static bool is_of_driver(const struct place *p, const json_t *class)
 {
-    return p->driver && dc_json_text_is(class, "provisioner", p->driver);
+    return dc_json_text_is(class, "provisioner", p->driver);
 }
 
 static bool is_shared_place(const struct place *p, const json_t *class, const char *value)
 {
-    const char *unique = p->only_if_false ? find_parameter(class, p->only_if_false) : NULL;
+    const char *unique = p->only_if_false ? dc_class_parameter(class, p->only_if_false) : NULL;
 
     if (!value || !(p->of_any_driver || is_of_driver(p, class)) || has_unique_name(value))
         return false;
@@ -68,9 +57,7 @@ static bool is_shared_place(const struct place *p, const json_t *class, const ch
 
 static bool is_declared(const json_t *object, const char *word)
 {
-    const char *said = dc_json_annotation(object, DC_NOTE_PRIVATE);
-
-    return said && strcasecmp(said, word) == 0;
+    return dc_is_declared(object, DC_NOTE_PRIVATE, word);
 }
 
 bool dc_class_shares_storage(const json_t *class, char *ret, size_t size)
@@ -78,12 +65,20 @@ bool dc_class_shares_storage(const json_t *class, char *ret, size_t size)
     (void)snprintf(ret, size, "%s",
                    is_declared(class, "false") ? DC_NOTE_PRIVATE ": false" : "");
     for (size_t i = 0; i < DC_LEN(places) && !is_declared(class, "true"); i++) {
-        const char *value = find_parameter(class, places[i].parameter);
+        const char *value = dc_class_parameter(class, places[i].parameter);
 
         if (is_shared_place(&places[i], class, value))
             (void)snprintf(ret, size, "%s: %s", places[i].parameter, value);
     }
     return ret[0];
+}
+
+bool dc_class_mixes_namespaces(const json_t *class)
+{
+    char place[512];
+
+    return dc_class_shares_storage(class, place, sizeof place) &&
+           !(dc_class_is_per_tenant(class) && dc_names_namespace(place));
 }
 
 bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver_isolates)

@@ -16,6 +16,8 @@
 
 /* Whether this class would put hidden claims into one place; ret says by what, "KEY: VALUE". */
 bool dc_class_shares_storage(const json_t *class, char *ret, size_t size);
+/* Whether that place would be the same for the claims of different namespaces. */
+bool dc_class_mixes_namespaces(const json_t *class);
 /*
  * Whether it is proven that deleting this provisioned volume deletes no other's data. class may
  * be NULL. driver_isolates: its driver is known to make a disk or a subvolume for each volume.

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/opts.h"
 #include "decant/err.h"
 #include "kube/client.h"
 #include "kube/event.h"
@@ -28,7 +29,8 @@ struct dc_runtime_config {
     const char *instance;          /* this process, as no other is called                  */
     const char *upload_url;        /* of decant-gateway; NULL: nobody has said             */
     uint64_t lease_s;              /* how long the Lease lasts                             */
-    bool release;                  /* --release-claims: see controller.h                   */
+    bool release;                  /* --release-claims: see controller.h */
+    struct dc_opt_list copy_labels, copy_annotations; /* keys: see new_claim.h */
 };
 
 struct dc_runtime {

@@ -10,9 +10,10 @@
 
 #include "decant/log.h"
 #include "runtime/names.h"
+#include "runtime/new_claim.h"
 
 /* Room for our own and those of four controllers. */
-enum { OPTIONS = 16 + 4 * DC_CONTROLLER_OPTIONS };
+enum { OPTIONS = 20 + 4 * DC_CONTROLLER_OPTIONS };
 
 static struct dc_opt *add_place(struct dc_opt *o, struct dc_settings *s)
 {
@@ -92,6 +93,35 @@ static struct dc_opt *add_certificates(struct dc_opt *o, struct dc_settings *s)
     return o;
 }
 
+static struct dc_opt *add_copied(struct dc_opt *o, struct dc_settings *s)
+{
+    *o++ = (struct dc_opt){
+        .name = "copy-label",
+        .kind = DC_OPT_LIST,
+        .value = &s->config.copy_labels,
+        .arg = "KEY",
+        .help =
+            "Label to copy from a claim to every claim that Decant creates for its sake, for "
+            "drivers and policies that read labels. May be repeated. Default: none."};
+    *o++ = (struct dc_opt){
+        .name = "copy-annotation",
+        .kind = DC_OPT_LIST,
+        .value = &s->config.copy_annotations,
+        .arg = "KEY",
+        .help =
+            "Annotation to copy in the same way. Those that the parameters of a storage class "
+            "refer to are always copied. May be repeated. Default: none."};
+    return o;
+}
+
+static int check_copied(const char *option, const struct dc_opt_list *keys, struct dc_err *err)
+{
+    for (size_t i = 0; i < keys->n; i++)
+        if (dc_check_copied_key(keys->item[i], err) != 0)
+            return dc_wrap(err, "%s", option);
+    return 0;
+}
+
 #define NAMES_SIZE 256 /* of all controllers, with commas */
 
 /* "claims, volumes" */
@@ -146,6 +176,7 @@ static enum dc_opts_answer parse_options(struct dc_settings *s, const char *summ
     const struct dc_program program = {.name = DC_CONTROLLER, .summary = summary, .opts = opts};
 
     end = add_work(add_certificates(add_place(end, s), s), s, entries);
+    end = add_copied(end, s);
     for (const struct dc_controller_entry *e = entries; e->controller; e++) {
         assert(end + DC_CONTROLLER_OPTIONS <= opts + OPTIONS);
         if (e->controller->add_options)
@@ -184,6 +215,8 @@ static int check_options(struct dc_settings *s, const struct dc_controller_entry
     dc_log_set_threshold((enum dc_log_level)level);
     if (dc_lifetimes_parse(s->certificate_life, s->authority_life, &s->config.lifetimes, err) !=
             0 ||
+        check_copied("--copy-label", &s->config.copy_labels, err) != 0 ||
+        check_copied("--copy-annotation", &s->config.copy_annotations, err) != 0 ||
         check_disabled(&s->disabled, entries, err) != 0)
         return -1;
     for (const struct dc_controller_entry *e = entries; e->controller; e++)

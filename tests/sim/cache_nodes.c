@@ -14,7 +14,7 @@ static void add_node_and_class(void)
                "kubernetes.io/hostname: "
                "node-3}}}\n---\n"
                "{kind: CSINode, metadata: {name: node-3}, spec: {drivers: [{name: " SIM_DRIVER
-               ", nodeID: node-3}]}}\n---\n"
+               ", nodeID: node-3, topologyKeys: [kubernetes.io/hostname]}]}}\n---\n"
                "{kind: StorageClass, provisioner: " SIM_DRIVER
                ", metadata: {name: local}, parameters: {defaultNode: node-1}}");
     sim_patch_status(

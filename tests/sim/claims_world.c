@@ -161,8 +161,9 @@ void check_invariants(const struct sim_change *change)
         return;
     if (change->kind == DC_KUBE_PVC && !dc_json_is_deleting(before) &&
         (!after || dc_json_is_deleting(after)))
-        sim_require(strcmp(sim_namespace(before), HIDDEN) == 0, "I15: claim %s is deleted",
-                    sim_name(before));
+        sim_require(strcmp(sim_namespace(before), HIDDEN) == 0 ||
+                        dc_json_label(before, DC_LABEL_TEMPORARY),
+                    "I15: claim %s is deleted", sim_name(before));
     if (change->kind != DC_KUBE_PV || !after)
         return;
     if (!dc_json_annotation(before, DC_NOTE_PROVISIONED_BY))

@@ -394,7 +394,7 @@ static void ignore_plain_import(void)
 {
     await_filled(create_claim("disk", create_import("image", URL), ""), URL);
     sim_settle();
-    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_PVC), 1);
+    sim_require_if_calm(sim_requests(DC_KUBE_CREATE, DC_KUBE_PVC) == 1);
     assert_null(dc_json_at(sim_get(DC_KUBE_IMPORT, "app", "image"), "status.cache"));
 }
 

@@ -345,7 +345,7 @@ static void ignore_forged_labels(void)
 static void refuse_shared_class(void)
 {
     sim_create("{kind: StorageClass, metadata: {name: teams}, provisioner: " SIM_DRIVER
-               ", parameters: {subDir: '${pvc.metadata.namespace}'}}");
+               ", parameters: {subDir: all}}");
     const json_t *claim =
         create_claim("disk", create_import("image", URL), "storageClassName: teams");
 

@@ -85,6 +85,8 @@ static void notices_writers(void)
     const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
 
     sim_await(serves(export, "monday"));
+    sim_allow_faults(false); /* a download knows only of pods that a controller has seen */
+    sim_run_for(SIM_MINUTE);
     sim_hold_watches(DC_KUBE_POD, true);
     const json_t *writer = run_writer("disk");
     sim_set_content(claim, "tuesday");
@@ -92,6 +94,7 @@ static void notices_writers(void)
     sim_hold_watches(DC_KUBE_POD, false);
     sim_await(serves(export, "tuesday"));
 
+    sim_allow_faults(true);
     const int64_t generation = get_generation(export);
     sim_start_controller(NULL);
     sim_run_for(SIM_MINUTE);
@@ -379,7 +382,7 @@ static bool delay_success(const struct sim_request *request, struct sim_reply *r
     sim_bucket_is.unreachable = "StartExport";
     sim_hold_watches(DC_KUBE_POD, false);
     *ret = sim_refusal(409, "Conflict", "the object has been modified");
-    ret->delay_ms = SIM_SECOND;
+    ret->delay_ms = 4 * SIM_SECOND; /* more than a stale watch lags */
     return true;
 }
 
@@ -433,6 +436,7 @@ static void refuses_an_unfilled_copy(void)
     sim_pause(&copier, true);
     const json_t *export = back_up("shop", "monday", "db");
     sim_await(dc_json_text_is(sim_get(DC_KUBE_PV, NULL, "other"), "status.phase", "Bound"));
+    sim_run_for(SIM_MINUTE); /* the binder writes the claim after the volume */
     sim_pause(&copier, false);
     sim_await(export_is(export, "Pending", "Unsupported") && export_says(export, "not filled"));
 

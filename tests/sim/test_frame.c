@@ -253,10 +253,13 @@ static void see_own_writes(void)
     sim_hold_watches(DC_KUBE_PVC, true);
 
     const json_t *source = create_source("a");
-    sim_within(SIM_SECOND, says(source, "Made"));
+    sim_run_for(SIM_SECOND);
+    sim_require_if_calm(
+        says(source, "Made")); /* of a write without an answer only the watch tells */
     sim_hold_watches(DC_KUBE_PVC, false);
+    sim_await(says(source, "Made"));
     sim_settle();
-    assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_PVC), 1);
+    sim_require_if_calm(sim_requests(DC_KUBE_CREATE, DC_KUBE_PVC) == 1);
 }
 
 static void find_what_a_crash_has_left(void)

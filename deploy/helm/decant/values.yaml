@@ -45,6 +45,10 @@ cdi:
 vmexport:
   enabled: false # Serve the kind that `virtctl vmexport` uses. Only for clusters without KubeVirt; see deploy/docs/tasks/exports.md.
 
+classesWithoutCsi:
+  rewriteClaims: false # Give claims the front class instead of refusing them. It needs Kubernetes 1.36; see deploy/docs/tasks/kind-and-k3s.md.
+  hostDirectories: [] # Further directories of the nodes whose volumes may be cloned and exported.
+
 openshift:
   enabled: false # Let OpenShift admit the pods. Not tried there; see deploy/docs/tasks/openshift.md.
 

@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "datavolumes/cache.h"
 #include "datavolumes/observe.h"
+#include "runtime/new_claim.h"
 
 /* Why the API server has refused the last request goes into the status, until it accepts one. */
 static void note_answer(const struct dc_view *v, struct dc_dv_state *state)
@@ -51,11 +52,12 @@ static void create_source(const struct dc_dv_observation *s, struct dc_outcome *
 }
 
 /* What cannot be had is said once, and not again while the claim is refused. */
-static void create_claim(const struct dc_dv_observation *s, struct dc_outcome *out)
+static void create_claim(struct dc_view *v, const struct dc_dv_observation *s,
+                         struct dc_outcome *out)
 {
     struct dc_ignored ignored = {0};
 
-    dc_create(out, DC_KUBE_PVC, dc_dv_claim_make(s->dv, &s->defaults));
+    dc_create_claim(v, s->dv, dc_dv_claim_make(s->dv, &s->defaults), out);
     if (s->observed.refusal.kind != DC_DV_ACCEPTED)
         return;
     dc_dv_list_ignored(s->dv, &s->defaults, &ignored);
@@ -97,8 +99,9 @@ static void retry_source(const struct dc_dv_observation *s, const struct dc_dv_p
         dc_delete(out, DC_KUBE_IMPORT, s->source);
 }
 
-static void add_action(const struct dc_dv_observation *s, const struct dc_dv_plan *plan,
-                       struct dc_dv_state *state, struct dc_outcome *out)
+static void add_action(struct dc_view *v, const struct dc_dv_observation *s,
+                       const struct dc_dv_plan *plan, struct dc_dv_state *state,
+                       struct dc_outcome *out)
 {
     switch (plan->action) {
     case DC_DV_REST:
@@ -111,7 +114,7 @@ static void add_action(const struct dc_dv_observation *s, const struct dc_dv_pla
         create_source(s, out);
         break;
     case DC_DV_CREATE_CLAIM:
-        create_claim(s, out);
+        create_claim(v, s, out);
         break;
     case DC_DV_ADD_FINALIZER:
         dc_merge(out, DC_KUBE_DATAVOLUME, s->dv, dc_dv_hold_make(s->dv));
@@ -155,7 +158,7 @@ static void reconcile_datavolume(struct dc_view *v, const json_t *dv, void *memo
         add_events(&plan, state, out);
     else
         state->reported = true;
-    add_action(&s, &plan, state, out);
+    add_action(v, &s, &plan, state, out);
 }
 
 static const struct dc_reconciler datavolumes = {

@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "runtime/claim_data.h"
+#include "runtime/storage_class.h"
 
 /* --- Whose it is --- */
 
@@ -218,10 +219,10 @@ static const char *class_of(struct dc_view *v, const char *ns, const char *name)
 {
     const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
     const char *noted = dc_json_annotation(snapshot, DC_IC_NOTE_CLASS);
+    const char *class =
+        noted ? noted : dc_claim_class_name(v, dc_view_get(v, DC_KUBE_PVC, ns, name));
 
-    return noted ? noted
-                 : dc_json_text_or_empty(dc_view_get(v, DC_KUBE_PVC, ns, name),
-                                         "spec.storageClassName");
+    return class ? class : "";
 }
 
 /* When the default class changes, the image is imported again there. The one of the other class is used until then. */

@@ -7,8 +7,8 @@
 #include "base/num.h"
 #include "runtime/condition.h"
 #include "runtime/ignored.h"
+#include "runtime/storage_class.h"
 
-#define NOTE_STRATEGY               "cdi.kubevirt.io/clone-strategy" /* on a StorageClass */
 #define NOTE_DEFAULT_SNAPSHOT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
 
 /* --- Volumes --- */
@@ -79,7 +79,7 @@ uint64_t dc_profile_least_bytes(const json_t *class, const json_t *profile)
 const char *dc_profile_strategy(const json_t *class, const json_t *profile)
 {
     const char *given = dc_json_str(profile, "spec.cloneStrategy");
-    const char *note = dc_json_annotation(class, NOTE_STRATEGY);
+    const char *note = dc_json_annotation(class, DC_NOTE_CLONE_STRATEGY);
     const struct dc_driver_traits *driver;
 
     (void)dc_driver_find(class, &driver);
@@ -142,7 +142,8 @@ static const char *choose_strategy(const json_t *class, const json_t *profile, b
 {
     const char *strategy = dc_profile_strategy(class, profile);
 
-    if (dc_json_str(profile, "spec.cloneStrategy") || dc_json_annotation(class, NOTE_STRATEGY))
+    if (dc_json_str(profile, "spec.cloneStrategy") ||
+        dc_json_annotation(class, DC_NOTE_CLONE_STRATEGY))
         return strategy;
     if (!strategy)
         strategy = "snapshot";

@@ -7,32 +7,11 @@
 #include "base/claim_size.h"
 #include "base/num.h"
 #include "profiles/profiles.h"
+#include "runtime/storage_class.h"
 
 /* --- The class --- */
 
 #define NOTE_DEFAULT_VIRT_CLASS "storageclass.kubevirt.io/is-default-virt-class"
-#define NOTE_DEFAULT_CLASS      "storageclass.kubernetes.io/is-default-class"
-
-/*
- * The newest one with this annotation, and of those the first by name, as Kubernetes chooses
- * (pkg/volume/util/storageclass.go, GetDefaultClass). NULL: there is none.
- */
-static const json_t *find_default(const json_t *classes, const char *note)
-{
-    static const char created[] = "metadata.creationTimestamp";
-    const json_t *class, *newest = NULL;
-    size_t i;
-
-    json_array_foreach (classes, i, class) {
-        const char *value = dc_json_annotation(class, note);
-
-        if (value && strcmp(value, "true") == 0 &&
-            (!newest || strcmp(dc_json_text_or_empty(class, created),
-                               dc_json_text_or_empty(newest, created)) > 0))
-            newest = class;
-    }
-    return newest;
-}
 
 struct dc_dv_storage dc_dv_find_storage(dc_dv_get_fn *get, void *arg, const json_t *dv)
 {
@@ -40,11 +19,14 @@ struct dc_dv_storage dc_dv_find_storage(dc_dv_get_fn *get, void *arg, const json
     const char *name =
         dc_json_str(pvc ? pvc : dc_json_at(dv, "spec.storage"), "storageClassName");
     const json_t *classes = name ? NULL : get(arg, DC_KUBE_STORAGECLASS, NULL);
-    const json_t *virt = pvc ? NULL : find_default(classes, NOTE_DEFAULT_VIRT_CLASS);
+    const json_t *virt = pvc ? NULL : dc_default_class(classes, NOTE_DEFAULT_VIRT_CLASS);
     const json_t *config = get(arg, DC_KUBE_CDICONFIG, DC_CDI_CONFIG_NAME);
 
     if (!name)
-        name = dc_name(virt ? virt : find_default(classes, NOTE_DEFAULT_CLASS));
+        name = dc_name(virt ? virt : dc_default_class(classes, DC_NOTE_DEFAULT_CLASS));
+    const char *behind = dc_class_behind(get(arg, DC_KUBE_STORAGECLASS, name));
+    if (behind)
+        name = behind;
     return (struct dc_dv_storage){
         .class_name = dc_name(virt),
         .class = get(arg, DC_KUBE_STORAGECLASS, name),
@@ -77,20 +59,12 @@ static bool parse_size(const json_t *size, uint64_t *ret)
     return json_is_string(size) && dc_parse_quantity(json_string_value(size), ret);
 }
 
-/* Drivers that follow external-provisioner have the file system in this parameter of the class; else it is ext4. */
-static bool is_xfs(const json_t *class)
-{
-    const char *type = json_string_value(
-        json_object_get(dc_json_at(class, "parameters"), "csi.storage.k8s.io/fstype"));
-
-    return type && strcmp(type, "xfs") == 0;
-}
-
 /* In a file system Decant itself leaves as much free as dc_claim_needed_bytes() says, or refuses the claim. */
 static uint64_t add_overhead(const struct dc_dv_defaults *d, uint64_t bytes, bool block)
 {
-    uint64_t least = !block && is_xfs(d->storage.class) ? dc_claim_needed_in_xfs(bytes)
-                                                        : dc_claim_needed_bytes(bytes, block);
+    uint64_t least = !block && strcmp(dc_class_fs_type(d->storage.class), "xfs") == 0
+                         ? dc_claim_needed_in_xfs(bytes)
+                         : dc_claim_needed_bytes(bytes, block);
     uint64_t wanted;
 
     /* CDI and KubeVirt add the share to the disk (pkg/storage/types, GetSizeIncludingFSOverhead). */

@@ -114,6 +114,13 @@ static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_o
     bool shared = dc_cache_is_shared(s->source, s->observer->shared_caches);
     struct dc_cache_key *key = &s->cache.key;
 
+    if (s->observed.class.is_static || s->observed.class.apart ||
+        dc_class_has_tenant_keys(class)) {
+        s->observed.cache.state = DC_CACHED_UNUSABLE;
+        s->observed.cache.problem =
+            "the storage class has static volumes, or a directory or key for each namespace";
+        return false;
+    }
     return find_version(view, e, s) && dc_cache_hash_source(s->source, shared, key->source) &&
            dc_cache_hash_shape(s->claim, class, &s->observer->copied, key->shape);
 }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/class_traits.h"
 #include "agents/copy_source.h"
 #include "agents/device_clone.h"
 #include "agents/new_volume.h"
@@ -358,7 +359,8 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
     o->on_selected =
         is_on(view, s->origin_volume, o->snapshot, s->observed.claim.selected_node);
     o->node = s->origin_volume ? dc_clone_node(view, s->origin_volume, o->snapshot) : "";
-    o->direct = dc_is_direct(s->observer, view, o->driver, "");
+    o->direct = dc_is_direct(s->observer, view, o->driver,
+                             o->snapshot ? s->class : dc_class_of(view, s->origin_volume), "");
     o->attaches = !json_is_false(dc_json_at(
         dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, o->driver), "spec.attachRequired"));
 }
@@ -449,6 +451,8 @@ static void observe_reading(struct dc_view *view, struct dc_entry *e, struct dc_
     o->skips_journal = !o->block && (e->skips_journal || dc_driver_skips_journal(o->driver));
     if (t->ready && !s->hidden)
         t->device = dc_device_clone_next(&device);
+    if (t->device == DC_DEVICE_CLONE_REFUSED)
+        t->problem = dc_device_clone_problem(&device);
 }
 
 /* The claim that the Clone names, or that its snapshot was taken of. NULL: there is none any more. */
@@ -488,12 +492,32 @@ static void observe_size(const json_t *source_claim, struct dc_observation *s)
     o->rounding_bytes = find_rounding(source_claim, o->bytes);
 }
 
+/* What the driver would make of the source, as far as the source's claim tells. */
+static void observe_traits(struct dc_view *view, const json_t *source_claim,
+                           struct dc_observation *s)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+    const json_t *volume =
+        dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(source_claim, "spec.volumeName"));
+    const json_t *class = dc_class_of(view, source_claim);
+    const char *type = dc_json_str(volume, "spec.csi.fsType");
+
+    if (!o->exists)
+        return;
+    o->other_fs =
+        !o->block && volume && !o->same_class &&
+        strcmp(type ? type : dc_class_fs_type(class), dc_class_fs_type(s->class)) != 0;
+    o->lossy = !o->block && dc_restores_lose_metadata(o->driver, class ? class : s->class);
+    o->by_volume = !o->snapshot && !o->lossy && dc_class_clones_volumes(view, s->class);
+}
+
 /* So that one snapshot finds all who wait for one. */
 static void note_origin(struct dc_entry *e, const struct dc_observation *s)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
     bool waits = o->exists && o->ready && !s->hidden && !s->observed.shared_snapshot.exists &&
-                 o->pinned != DC_STRATEGY_COPY && !o->allocates &&
+                 o->pinned != DC_STRATEGY_COPY && !o->allocates && !o->by_volume && !o->lossy &&
+                 !o->other_fs && !s->observed.class.per_tenant &&
                  o->refused <= DC_REFUSED_SIZE && o->block == s->observed.claim.block &&
                  strcmp(o->driver, s->observed.class.provisioner) == 0;
 
@@ -506,10 +530,16 @@ static bool is_snapshot_gone(struct dc_view *view, const struct dc_observation *
 {
     const char *name = dc_json_str(s->hidden, "spec.dataSource.name");
 
-    if (!name || s->observed.hidden.volume_name[0] || !dc_view_has_kind(view, DC_KUBE_SNAPSHOT))
+    const bool of_claim =
+        dc_json_text_is(s->hidden, "spec.dataSource.kind", "PersistentVolumeClaim");
+    const enum dc_kube_kind kind = of_claim ? DC_KUBE_PVC : DC_KUBE_SNAPSHOT;
+    const char *ns = dc_json_annotation(s->hidden, DC_NOTE_MADE_IN);
+
+    if (!name || s->observed.hidden.volume_name[0] || !dc_view_has_kind(view, kind))
         return false;
-    const json_t *snapshot =
-        dc_view_get(view, DC_KUBE_SNAPSHOT, view->config->volumes_ns, name);
+    if (of_claim && !s->observed.origin.exists) /* the second volume does not keep its data */
+        return true;
+    const json_t *snapshot = dc_view_get(view, kind, ns ? ns : view->config->volumes_ns, name);
     return !snapshot || dc_json_is_deleting(snapshot);
 }
 
@@ -544,6 +574,7 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
     observe_size(source_claim, s);
     dc_observe_fallback(view, e, dc_json_text_or_empty(source_claim, "spec.storageClassName"),
                         s);
+    observe_traits(view, source_claim, s);
     observe_reading(view, e, s);
     if (s->observed.hidden.strategy == DC_STRATEGY_COPY && s->observed.hidden.copied[0])
         s->copied = dc_view_get(view, DC_KUBE_PV, NULL, s->observed.hidden.copied);

@@ -155,7 +155,7 @@ struct dc_last_action {
     char *refusal;                /* a text: why the API server refuses it */
     char *
         rejected; /* a text: the node for which the hidden claim that it deletes got no volume */
-    char *refused_by;  /* a text: the driver for which that is left to a pod */
+    char *refused_by;  /* a text: the class for which that is left to a pod */
     char *export_node; /* a text: where the export is that it ends */
     char *release_on;  /* a text: the agent on this node is to forget the fill */
     json_t *others;    /* the hidden claims for which the pod is made, too */
@@ -185,6 +185,8 @@ struct dc_entry {
     struct dc_secrets_findings secrets;
     struct dc_fill_findings fill;
     struct dc_worker_findings worker;
+    char
+        unwritten[DC_UID_SIZE]; /* a hidden claim that this process made, and no fill has had */
 
     /* Of a Clone. */
     struct {

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "agents/copy_source.h"
+#include "agents/new_volume.h"
 #include "agents/pods.h"
 #include "base/hash.h"
 #include "base/num.h"
@@ -39,6 +40,10 @@ static void wait_for_claim(struct dc_view *view, struct dc_entry *e, const json_
 {
     o->driver_wait.failures = dc_count_problems(view, claim, reason);
     o->driver_wait.problem = dc_latest_problem(view, claim);
+    /* Events of users' namespaces are not watched, so only time tells a refusal there. */
+    if (dc_json_annotation(claim, DC_NOTE_MADE_IN) && dc_new_volume_is_awaited(claim))
+        o->driver_wait = (struct dc_obs_driver_wait){
+            .slow = true, .failures = 1, .problem = "no volume was made in time"};
     time_wait(&e->fallback, claim, reason, o);
 }
 
@@ -85,8 +90,13 @@ static void observe_class(struct dc_view *view, const struct dc_fallback_finding
     const char *driver = s->observed.origin.driver;
     const char *wanted = source_class[0] ? source_class : dc_text(s->observed.claim.class_name);
 
+    const json_t *own = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, wanted);
+
     if (is_temporary_awaited(t))
         t->class = dc_json_text_or_empty(s->copy_source, "spec.storageClassName");
+    else if (s->observed.origin.snapshot && dc_class_has_tenant_keys(own) &&
+             dc_class_suits_temporaries(own, driver))
+        t->class = wanted; /* by a tenant claim beside the snapshot */
     else
         t->class = dc_copy_source_class(view, driver, f->class ? f->class : wanted);
     if (strcmp(t->class, source_class) == 0)

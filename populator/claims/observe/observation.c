@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/class_traits.h"
 #include "agents/pods.h"
 #include "base/num.h"
 #include "plan/known_drivers.h"
@@ -14,37 +15,38 @@
 /* Long beside what a failed try costs, and short beside what it takes to put a driver right. */
 #define REFUSED_MS 600000u
 
-void dc_refusals_add(struct dc_refusals *r, const char *driver, uint64_t now_ms)
+void dc_refusals_add(struct dc_refusals *r, const char *class, uint64_t now_ms)
 {
     struct dc_refusal *to = &r->item[0];
 
     for (size_t i = 0; i < DC_LEN(r->item); i++) {
-        if (strcmp(r->item[i].driver, driver) == 0) {
+        if (strcmp(r->item[i].class, class) == 0) {
             to = &r->item[i];
             break;
         }
         if (r->item[i].until_ms < to->until_ms)
             to = &r->item[i];
     }
-    (void)snprintf(to->driver, sizeof to->driver, "%s", driver);
+    (void)snprintf(to->class, sizeof to->class, "%s", class);
     to->until_ms = now_ms + REFUSED_MS;
 }
 
-bool dc_refusals_has(const struct dc_refusals *r, const char *driver, uint64_t now_ms)
+bool dc_refusals_has(const struct dc_refusals *r, const char *class, uint64_t now_ms)
 {
     for (size_t i = 0; i < DC_LEN(r->item); i++)
-        if (now_ms < r->item[i].until_ms && strcmp(r->item[i].driver, driver) == 0)
+        if (now_ms < r->item[i].until_ms && strcmp(r->item[i].class, class) == 0)
             return true;
     return false;
 }
 
 bool dc_is_direct(const struct dc_observer *observer, struct dc_view *view, const char *driver,
-                  const char *node)
+                  const json_t *class, const char *node)
 {
-    if (dc_is_listed(observer->agents, driver))
-        return true;
-    return !observer->agents->listed_only && dc_driver_is_known(driver) &&
-           !dc_refusals_has(&observer->refusals, driver, view->now_ms) &&
+    const enum dc_fill_mode mode = dc_fill_mode_of(observer->agents, driver, class);
+
+    if (mode != DC_MODE_KNOWN)
+        return mode == DC_MODE_LISTED;
+    return !dc_refusals_has(&observer->refusals, dc_name(class), view->now_ms) &&
            dc_count_agents(view, node[0] ? node : DC_ANY_NODE, true) > 0;
 }
 

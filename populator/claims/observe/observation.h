@@ -3,7 +3,8 @@
  * observe/observation.h - a claim as the plan sees it, the objects behind that, and what observing remembers across claims.
  *
  * Agents fill the volumes of drivers that are listed, and of those that are known to allow it (plan/known_drivers.h)
- * where there is an agent. A known driver that has refused an agent is left to worker pods for a while.
+ * where there is an agent. A class whose known driver has refused an agent is left to worker
+ * pods for a while.
  */
 #pragma once
 #include <stdbool.h>
@@ -16,22 +17,26 @@
 #include "observe/entry.h"
 #include "observe/node_tally.h"
 #include "runtime/runtime.h"
+#include "runtime/storage_class.h"
 #include "runtime/view.h"
 
-/* Drivers of a cluster that may be refusing agents at a time; a further one takes the place of the oldest. */
+/*
+ * Classes of a cluster that may be refusing agents at a time; a further one takes the place of
+ * the oldest.
+ */
 #define DC_REFUSALS_MAX 8
 
 /* In memory alone: a new controller tries again. */
 struct dc_refusals {
     struct dc_refusal {
-        char driver[DC_CSI_NAME_MAX + 1]; /* "": free */
+        char class[DC_CLASS_NAME_SIZE]; /* "": free */
         uint64_t until_ms;
     } item[DC_REFUSALS_MAX];
 };
 
-/* This driver has refused an agent: it is not called by agents for a while. */
-void dc_refusals_add(struct dc_refusals *r, const char *driver, uint64_t now_ms);
-bool dc_refusals_has(const struct dc_refusals *r, const char *driver, uint64_t now_ms);
+/* An agent was refused a volume of this class: agents leave the class alone for a while. */
+void dc_refusals_add(struct dc_refusals *r, const char *class, uint64_t now_ms);
+bool dc_refusals_has(const struct dc_refusals *r, const char *class, uint64_t now_ms);
 
 /* Zero-initialise, and set agents, copied and shared_caches. */
 struct dc_observer {
@@ -47,7 +52,7 @@ void dc_observer_done(struct dc_observer *observer);
 
 /* Whether agents are to fill the volumes of this driver. node: where the volume is to be; "": that is open. */
 bool dc_is_direct(const struct dc_observer *observer, struct dc_view *view, const char *driver,
-                  const char *node);
+                  const json_t *class, const char *node);
 
 /* Valid as long as the view is. Objects are NULL where there is none. */
 struct dc_observation {
@@ -67,6 +72,8 @@ struct dc_observation {
     const json_t
         *copy_source_volume;     /* its PersistentVolume, or the one that was made for it */
     const json_t *second_volume; /* the same, if that is a second one of the origin's volume */
+    const json_t *class;         /* in which the claim's volume is made */
+    const json_t *tenant;        /* the tenant claim that observed.tenant is about */
     const json_t *returned;      /* a volume that was given back for the claim */
     const json_t *copied;        /* the PersistentVolume that is copied */
     const json_t *used;          /* what the hidden claim has noted of the source */

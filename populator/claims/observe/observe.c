@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/class_traits.h"
 #include "agents/copy_source.h"
 #include "agents/errors.h"
 #include "agents/new_volume.h"
@@ -19,6 +20,7 @@
 #include "observe/cache.h"
 #include "observe/clone.h"
 #include "observe/fillers.h"
+#include "observe/tenant_claim.h"
 #include "plan/known_drivers.h"
 #include "runtime/claim_data.h"
 #include "runtime/private_storage.h"
@@ -50,9 +52,9 @@ static bool is_requested(const json_t *object, const char *key)
     return value && strcmp(value, "false") != 0;
 }
 
-static void observe_claim(const struct dc_entry *e, const json_t *u, struct dc_obs_claim *ret)
+static void observe_claim(struct dc_view *view, const struct dc_entry *e, const json_t *u,
+                          struct dc_obs_claim *ret)
 {
-    const json_t *class = dc_json_at(u, "spec.storageClassName");
     enum dc_dropped dropped = dc_dropped_source(u);
 
     *ret = (struct dc_obs_claim){
@@ -76,7 +78,8 @@ static void observe_claim(const struct dc_entry *e, const json_t *u, struct dc_o
         .source_kind = dc_json_text_or_empty(u, "spec.dataSourceRef.kind"),
         .source_name = dc_json_text_or_empty(u, "spec.dataSourceRef.name"),
         .source_ns = dc_json_text_or_empty(u, "spec.dataSourceRef.namespace"),
-        .class_name = json_string_value(class),
+        .class_name = dc_claim_class_name(view, u),
+        .read_only = dc_is_read_only(u),
         .attributes = dc_json_text_or_empty(u, "spec.volumeAttributesClassName"),
         .selected_node = get_annotation(u, DC_NOTE_SELECTED_NODE),
         .retry = get_annotation(u, DC_NOTE_RETRY),
@@ -87,28 +90,36 @@ static void observe_claim(const struct dc_entry *e, const json_t *u, struct dc_o
 static void observe_class(struct dc_view *view, const struct dc_entry *e,
                           struct dc_observation *s, struct dc_obs_class *ret)
 {
-    const char *name = s->observed.claim.class_name;
-    const json_t *class =
-        name && name[0] ? dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, name) : NULL;
+    const json_t *named = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL,
+                                      dc_json_str(s->claim, "spec.storageClassName"));
+    const json_t *class = dc_class_of(view, s->claim);
     const char *provisioner = dc_json_text_or_empty(class, "provisioner");
-    const json_t *driver =
-        provisioner[0] ? dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, provisioner) : NULL;
 
+    s->class = class;
     *ret = (struct dc_obs_class){
         .exists = class != NULL,
         .wait_for_consumer =
-            dc_json_text_is(class, "volumeBindingMode", "WaitForFirstConsumer"),
+            dc_json_text_is(named, "volumeBindingMode", "WaitForFirstConsumer"),
         .expands = dc_json_bool(class, "allowVolumeExpansion"),
-        .csi = driver != NULL,
+        .csi = class && dc_driver_is_installed(view, provisioner),
+        .fronted = dc_class_behind(named) != NULL,
+        .is_static = dc_class_is_static(class),
+        .per_tenant = dc_class_is_per_tenant(class),
+        .marked = "",
+        .header_bytes = s->observed.claim.block ? dc_class_header_bytes(class) : 0,
         .provisioner = provisioner,
         .secret = s->secret,
         .shared = s->shared,
     };
-    (void)dc_class_shares_storage(class, s->shared, sizeof s->shared);
+    if (ret->is_static && !s->hidden)
+        ret->marked = dc_marked_volume_find(view, dc_name(class), s->claim);
+    ret->apart = dc_class_shares_storage(class, s->shared, sizeof s->shared) &&
+                 !dc_class_mixes_namespaces(class);
     (void)dc_class_names_claim(class, s->secret, sizeof s->secret);
-    ret->listed = dc_is_listed(s->observer->agents, provisioner);
-    ret->direct = ret->listed || (!e->by_pod && dc_is_direct(s->observer, view, provisioner,
-                                                             s->observed.claim.selected_node));
+    ret->listed = dc_fill_mode_of(s->observer->agents, provisioner, class) == DC_MODE_LISTED;
+    ret->direct =
+        ret->listed || (!e->by_pod && dc_is_direct(s->observer, view, provisioner, class,
+                                                   s->observed.claim.selected_node));
     /* The scheduler finds a worker pod a node that is allowed and reaches the volume, if there is one. */
     const json_t *selected =
         s->placement ? dc_view_get(view, DC_KUBE_NODE, NULL, s->observed.claim.selected_node)
@@ -199,12 +210,13 @@ static bool is_filled_for(const json_t *volume, const json_t *claim)
 /* By the volume's own class: the claim may be gone. */
 static bool is_private(struct dc_view *view, const json_t *volume)
 {
-    const json_t *class = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL,
-                                      dc_json_text_or_empty(volume, "spec.storageClassName"));
+    const json_t *class = dc_class_of(view, volume);
 
-    return dc_volume_is_private(
-        volume, class,
-        dc_driver_isolates_volumes(dc_json_text_or_empty(volume, "spec.csi.driver")));
+    /* A static volume keeps its reclaim policy (I3). */
+    return !dc_json_label(volume, DC_LABEL_FILLABLE) &&
+           dc_volume_is_private(
+               volume, class,
+               dc_driver_isolates_volumes(dc_json_text_or_empty(volume, "spec.csi.driver")));
 }
 
 /* Whether somebody else has attached it is asked when it is about to change hands. */
@@ -532,7 +544,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     o->rejected_ms = e->rejected_ms;
     if (e->deleting_ms == 0 && dc_json_is_deleting(ret->claim))
         e->deleting_ms = view->now_ms;
-    observe_claim(e, ret->claim, &o->claim);
+    observe_claim(view, e, ret->claim, &o->claim);
     observe_class(view, e, ret, &o->class);
     observe_source(view, e, ret);
     observe_hidden_claim(view, ret, e, &o->hidden);
@@ -546,6 +558,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
         o->attachment.needed && !o->hidden.worker && !o->hidden.sends && dc_upload_is(ret);
     dc_observe_cache(view, e, ret);
     dc_observe_clone(view, e, ret);
+    dc_observe_tenant_claim(view, ret);
     observe_returned(view, e, ret);
     dc_observe_worker(view, e, ret);
     dc_observe_nodes(view, e, ret);

@@ -29,18 +29,23 @@
 
 static const struct driver {
     const char *name;
-    bool prefixed; /* installed under "NAMESPACE.name", too */
-    bool pathless; /* the staging path is nothing to its Block volumes */
-    bool exact;    /* CreateVolume refuses a snapshot for a volume of another size */
-    bool slow;     /* ... answers ABORTED until it has copied the snapshot's data */
+    bool prefixed;            /* installed under "NAMESPACE.name", too */
+    bool pathless;            /* the staging path is nothing to its Block volumes */
+    bool exact;               /* CreateVolume refuses a snapshot for a volume of another size */
+    bool slow;                /* ... answers ABORTED until it has copied the snapshot's data */
+    bool rbd, lossy, was_run; /* see known_drivers.h */
 } drivers[] = {
     /*
      * Ceph. Stages into a directory below the staging path and keeps there what it needs to unmap the
      * image; both need the Secret of the class. Rook puts its namespace before the names.
      * internal/rbd/nodeserver.go, internal/cephfs/nodeserver.go; deploy/{rbd,cephfs}/kubernetes
      */
-    {.name = "rbd.csi.ceph.com", .prefixed = true},
-    {.name = "cephfs.csi.ceph.com", .prefixed = true, .slow = true},
+    {.name = "rbd.csi.ceph.com", .prefixed = true, .rbd = true, .was_run = true},
+    {.name = "cephfs.csi.ceph.com",
+     .prefixed = true,
+     .slow = true,
+     .lossy = true,
+     .was_run = true},
     /* Devices are found by the publish context's devicePath. pkg/driver/node.go; deploy/kubernetes/base/node.yaml */
     {.name = "ebs.csi.aws.com", .pathless = true},
     /*
@@ -70,7 +75,7 @@ static const struct driver {
     {.name = "zfs.csi.openebs.io", .pathless = true, .exact = true},
     {.name = "io.openebs.csi-mayastor", .exact = true},
     /* Staging does nothing; publishing binds a directory or a loop device. pkg/hostpath/nodeserver.go */
-    {.name = "hostpath.csi.k8s.io"},
+    {.name = "hostpath.csi.k8s.io", .was_run = true},
 };
 
 static bool is_prefixed(const char *driver, const char *name)
@@ -120,6 +125,27 @@ bool dc_driver_restores_slowly(const char *driver)
     const struct driver *known = find_driver(driver);
 
     return known && known->slow;
+}
+
+bool dc_driver_is_rbd(const char *driver)
+{
+    const struct driver *known = find_driver(driver);
+
+    return known && known->rbd;
+}
+
+bool dc_driver_loses_metadata(const char *driver)
+{
+    const struct driver *known = find_driver(driver);
+
+    return known && known->lossy;
+}
+
+bool dc_driver_was_run(const char *driver)
+{
+    const struct driver *known = find_driver(driver);
+
+    return known && known->was_run;
 }
 
 /* pkg/client/linstor.go, Mount. */

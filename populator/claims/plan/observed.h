@@ -18,6 +18,7 @@
 struct dc_obs_claim {
     bool exists; /* an object with this UID; all else is void when not */
     bool deleting, finalizer, lost, bind_completed, block, selector;
+    bool read_only;       /* its only access mode is ReadOnlyMany */
     bool used;            /* deleting: a pod has it */
     bool announced;       /* the cluster has written on it which provisioner is to serve it */
     bool immediate;       /* annotation: do not wait for a consumer */
@@ -36,12 +37,33 @@ struct dc_obs_claim {
 /* The claim's storage class and its CSI driver. */
 struct dc_obs_class {
     bool exists, wait_for_consumer;
-    bool expands; /* allowVolumeExpansion */
-    bool csi;     /* there is a CSIDriver object of that name */
-    bool direct;  /* the agents may call this driver, and fill; else worker pods do */
-    bool listed;  /* ... because somebody has said so, and so they do in any case */
+    bool expands;    /* allowVolumeExpansion */
+    bool csi;        /* that driver is installed */
+    bool fronted;    /* the claim names the front class of this one */
+    bool is_static;  /* its volumes are made by hand */
+    bool per_tenant; /* its volumes are made in the claim's namespace */
+    bool direct;     /* the agents may call this driver, and fill; else worker pods do */
+    bool listed;     /* ... because somebody has said so, and so they do in any case */
     const char *provisioner, *secret; /* secret: names one by the claim, "KEY: VALUE"; "" */
     const char *shared;               /* what makes its volumes one place, "KEY: VALUE"; "" */
+    bool apart;                       /* ... which is another one for each namespace */
+    const char *marked;    /* is_static: a volume that the claim can have; "": none */
+    uint64_t header_bytes; /* what encryption takes of a device */
+};
+
+/* What is next for the claim by which a volume is made: see observe/tenant_claim.h. */
+enum dc_tenant_step {
+    DC_TENANT_NONE,
+    DC_TENANT_CREATE,
+    DC_TENANT_WAIT,
+    DC_TENANT_MOVE,
+    DC_TENANT_DELETE
+};
+
+struct dc_obs_tenant_claim {
+    enum dc_tenant_step step;
+    const char *ns, *name; /* CREATE, WAIT */
+    uint64_t settling_ms;  /* WAIT: for so long a volume is likely to appear */
 };
 
 /* The hidden claim. What we wrote on it is truth: users have no rights there. */
@@ -197,6 +219,7 @@ struct dc_observed {
     struct dc_obs_secrets secrets;
     struct dc_obs_probe probe;
     struct dc_obs_hidden_claim hidden;
+    struct dc_obs_tenant_claim tenant;
     struct dc_obs_volume volume;
     struct dc_obs_returned returned;
     struct dc_obs_attachment attachment;

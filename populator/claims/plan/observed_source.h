@@ -88,7 +88,10 @@ struct dc_obs_origin {
     uint64_t bytes;          /* what a volume of it needs at least */
     uint64_t rounding_bytes; /* ... of which its own claim has not asked for so many */
     bool same_class;         /* it is known to be of the claim's storage class */
-    bool allocates;          /* spec.preallocation */
+    bool other_fs; /* it is known to have another file system than the claim's class makes */
+    bool lossy;    /* only a read-only volume from its snapshot has all metadata of its files */
+    bool by_volume; /* the driver is to clone the claim's volume, without a snapshot */
+    bool allocates; /* spec.preallocation */
     enum dc_refused refused;
     bool on_selected; /* The claim's selected node can reach it */
     const char *node; /* where it is, when it is of one node; "" */

@@ -16,8 +16,9 @@
 void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
 {
     static bool (*const steps[])(const struct dc_observed *o, struct dc_action *a) = {
-        plan_returned, plan_ending, plan_release,   plan_misnamed, plan_bound,    plan_cached,
-        plan_outdated, plan_rebind, plan_provision, plan_fill,     plan_validate,
+        plan_returned, plan_tenant_claim, plan_ending, plan_release,
+        plan_misnamed, plan_bound,        plan_cached, plan_outdated,
+        plan_rebind,   plan_provision,    plan_fill,   plan_validate,
     };
 
     *ret = (struct dc_action){

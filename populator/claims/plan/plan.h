@@ -27,6 +27,7 @@
     X(CREATE_HIDDEN_CLAIM, "make the hidden claim, whole; for node when that is not empty")   \
     X(ASK_VOLUME,                                                                             \
       "have a volume made for the hidden claim, which has waited for somebody who sends")     \
+    X(TENANT_CLAIM, "create or delete the claim in the user's namespace, or take its volume") \
     X(BIND_HIDDEN, "name the volume that was made for a hidden claim in that claim")          \
     X(EXPAND_VOLUME, "raise the request of the hidden claim to that of the claim")            \
     X(RETURN_VOLUME, "take a volume that was not made for it from a hidden claim")            \
@@ -120,11 +121,11 @@ struct dc_action {
     struct dc_report report;
 };
 
-/* Of copies and exports alike; takes the name of the claim that is read. */
+/* Of copies and exports alike; takes the name of the claim that is read, and the cause. */
 #define DC_PLAN_DEVICE_SHARED                                                                 \
     "the CSI driver has not cloned claim %s, so a worker pod reads its own device: if a pod " \
     "of that claim starts on the same node meanwhile and stays in ContainerCreating, delete " \
-    "that pod once"
+    "that pod once (%.300s)"
 
 /* Of claims and Imports alike. */
 #define DC_PLAN_ENCRYPTED "what is encrypted is not kept in a cache"

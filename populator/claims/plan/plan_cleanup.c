@@ -118,7 +118,8 @@ static bool stop_using_volume(const struct dc_observed *o, struct dc_action *a)
 bool plan_may_have_filled(const struct dc_observed *o)
 {
     /* A pod that was deleted while no controller ran is replaced within its generation. */
-    return (o->hidden.generation > 1 || o->hidden.worker) && o->hidden.attempt < VOLUMES_TRIED;
+    return (o->hidden.generation > 1 || o->hidden.worker) &&
+           o->hidden.attempt < VOLUMES_TRIED && !o->class.is_static && !o->class.apart;
 }
 
 /* An agent has found content, and nothing proves that an earlier try of ours has left it. */
@@ -156,6 +157,11 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
                drop_last_snapshot(o, a);
     if (stop_using_volume(o, a))
         return true;
+    /* A volume that appears after its claim has gone is deleted, and its directory with it. */
+    if (o->class.apart && o->tenant.settling_ms > 0) {
+        a->wait_ms = o->tenant.settling_ms;
+        return plan_do(a, DC_ACT_REST);
+    }
     if (names_hidden_claim(o) && o->volume.foreign)
         return plan_do(a, DC_ACT_RETURN_VOLUME);
     if (settle_policy(o, a))
@@ -200,7 +206,9 @@ static bool limit_hold(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CleanupDelayed",
                 "the claim does not wait any longer for what was made for it in the hidden "
                 "namespace, which is removed as soon as it can be: %.400s",
-                was.message);
+                o->fill.waits_for == DC_WAIT_TARGET
+                    ? "the storage completes no write; see whether it is full"
+                    : was.message);
     return release_claim(o, a);
 }
 

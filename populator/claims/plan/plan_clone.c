@@ -78,16 +78,43 @@ static bool wrong_origin(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
+/*
+ * Why the driver's clone would be wrong, though the driver might make it; NULL: it would not.
+ */
+static const char *find_flaw(const struct dc_observed *o)
+{
+    const struct dc_obs_origin *s = &o->origin;
+
+    if (s->other_fs)
+        return "the source has another file system";
+    if (o->class.apart)
+        return "the volumes of a namespace share a directory, which a restore would overwrite";
+    if (o->class.per_tenant &&
+        (!plan_same(s->ns, o->claim.ns) || !(s->snapshot || s->by_volume)))
+        return "the volume is made in the claim's namespace, and the source is no snapshot "
+               "there";
+    if (o->class.header_bytes > 0 && o->claim.request_bytes > s->bytes)
+        return "an encrypted volume would not read as zeros behind the source's end";
+    if (s->lossy && !o->claim.read_only && s->pinned != DC_STRATEGY_CSI)
+        return "the driver's clones lose ACLs, attributes and hard links";
+    return NULL;
+}
+
 /* Why the driver cannot do it; NULL: it can. */
 static const char *not_csi(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
 
     if (!plan_same(s->driver, o->class.provisioner))
-        return "the source is another driver's";
+        return plan_set(s->driver) ? "the source is another driver's"
+                                   : "the source has no CSI driver";
     if (s->block != o->claim.block)
         return "the source has another volumeMode";
-    if (!s->snapshots_known || (!s->snapshot && !plan_set(s->snapshot_class)))
+    const char *flaw = find_flaw(o);
+    if (flaw)
+        return flaw;
+    if (!s->by_volume &&
+        (!s->snapshots_known || (!s->snapshot && !plan_set(s->snapshot_class))))
         return s->classless;
     if (s->allocates)
         return "spec.preallocation asks for all blocks to be allocated";
@@ -213,5 +240,9 @@ bool plan_clone(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (choose_strategy(o, a) || too_small(o, a) || is_written(o, a))
         return true;
-    return a->strategy == DC_STRATEGY_CSI ? plan_share_snapshot(o, a) : plan_copy(o, a);
+    if (a->strategy == DC_STRATEGY_COPY)
+        return plan_copy(o, a);
+    if (o->class.per_tenant) /* the tenant claim names the source itself */
+        return false;
+    return o->origin.by_volume ? plan_second_volume(o, a) : plan_share_snapshot(o, a);
 }

@@ -51,7 +51,8 @@ static bool no_pod(const struct dc_observed *o, const char *why, struct dc_actio
         return plan_do(a, DC_ACT_REST);
     }
     /* A pod that only reads needs no group, so the source keeps its owners though it is writable. */
-    a->two_pods = plan_is_elsewhere(o) || (s->skips_journal && o->worker.regroups);
+    a->two_pods =
+        plan_is_elsewhere(o) || o->class.is_static || (s->skips_journal && o->worker.regroups);
     return false;
 }
 
@@ -153,9 +154,19 @@ static void await_second_volume(const struct dc_observed *o, struct dc_action *a
     const struct dc_obs_copy_source *t = &o->copy_source;
 
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
-                "waiting for a hidden claim by which a pod can read volume %s",
-                o->origin.volume);
+                "waiting for a hidden claim by which volume %s can be read", o->origin.volume);
     (void)plan_do(a, t->exists && !t->half ? DC_ACT_REST : DC_ACT_CREATE_SECOND_VOLUME);
+}
+
+bool plan_second_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_copy_source *t = &o->copy_source;
+
+    if (t->exists && (t->deleting || !plan_same(t->second_volume_of, o->origin.volume)))
+        return plan_drop_copy_source(o, a);
+    if (!t->ready)
+        await_second_volume(o, a);
+    return !t->ready;
 }
 
 /* False: a pod can begin. */
@@ -208,7 +219,8 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     if (o->copy_source.ready && !o->copy_source.deleting)
         return await_device_clone(o, a);
     if (needs_snapshot(o)) {
-        if (!plan_share_snapshot(o, a) && !plan_copy_source_refused(o, a))
+        if (!plan_share_snapshot(o, a) && !plan_copy_source_refused(o, a) &&
+            !plan_await_tenant(o, a))
             await_restore(o, a);
         return true;
     }

@@ -225,6 +225,12 @@ static bool follow_fill(const struct dc_observed *o, struct dc_action *a)
         return plan_awaits_upload(o, a);
     if (o->fill.download_waits)
         report_wait(&o->fill, a);
+    else if (o->fill.total_bytes > 0 && o->fill.durable_bytes > o->fill.total_bytes &&
+             o->claim.block)
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
+                    "zeroing the volume behind the image: %s of %s are durable",
+                    dc_size_text(o->fill.durable_bytes, done),
+                    dc_size_text(o->volume.capacity_bytes, total));
     else if (o->fill.total_bytes > 0)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling", "%s of %s are durable",
                     dc_size_text(o->fill.durable_bytes, done),
@@ -302,7 +308,7 @@ bool plan_fill(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (plan_is_cloned(o)) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Cloned",
-                    "the driver has made volume %s from a snapshot (csi: %s)",
+                    "the driver has made volume %s from the source (csi: %s)",
                     o->hidden.volume_name, o->hidden.why);
         return record_done(o, a);
     }

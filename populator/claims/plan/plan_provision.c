@@ -67,6 +67,21 @@ static bool ask_volume(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_ASK_VOLUME);
 }
 
+/* Why the pending hidden claim cannot get the volume that it has asked for; NULL: it can. */
+static const char *find_loss(const struct dc_observed *o)
+{
+    const struct dc_obs_volume *v = &o->volume;
+
+    if (o->hidden.snapshot_gone)
+        return "the snapshot that the volume was to be made from was deleted";
+    if (o->origin.by_volume && o->origin.written)
+        return "the source came into use before it was cloned";
+    if (o->class.is_static &&
+        (!v->exists || (plan_set(v->claim_uid) && !plan_same(v->claim_uid, o->hidden.uid))))
+        return "the marked volume is gone, or another claim has it";
+    return NULL;
+}
+
 static bool await_volume(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -80,10 +95,10 @@ static bool await_volume(const struct dc_observed *o, struct dc_action *a)
                     "waiting for the volume that was made to be bound");
         return plan_do(a, DC_ACT_BIND_HIDDEN);
     }
-    if (p->snapshot_gone) {
-        plan_report(
-            a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartingOver",
-            "starting over, as the snapshot that the volume was to be made from was deleted");
+    const char *loss = find_loss(o);
+    if (loss) {
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartingOver",
+                    "starting over, as %s", loss);
         return plan_start_over(o, a);
     }
     if (o->agents.fill_node_gone) {
@@ -92,11 +107,12 @@ static bool await_volume(const struct dc_observed *o, struct dc_action *a)
                     p->node);
         return plan_start_over(o, a);
     }
-    if (other_node(o, a) || plan_restore_refused(o, a))
+    if (other_node(o, a) || plan_restore_refused(o, a) || plan_await_tenant(o, a))
         return true;
     const char *driver =
         plan_set(o->class.provisioner) ? o->class.provisioner : "the storage driver";
-    if (plan_set(p->problem))
+    /* Not our text: with ABORTED such a driver says that it is still copying. */
+    if (plan_set(p->problem) && !(o->driver_wait.slow && strstr(p->problem, "code = Aborted")))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
                     "%s cannot provision a volume and retries automatically: %.400s", driver,
                     p->problem);

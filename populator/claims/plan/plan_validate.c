@@ -62,15 +62,15 @@ static bool wrong_class(const struct dc_observed *o, struct dc_action *a)
                     "waiting for storage class %s, which does not exist", o->claim.class_name);
         return plan_do(a, DC_ACT_REST);
     }
-    if (!c->csi) {
+    if (!c->csi && !c->fronted) {
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "NotCSI",
             "storage class %s uses provisioner %s, for which there is no CSIDriver object: "
-            "only CSI drivers can be filled; use another class, or install the driver",
-            o->claim.class_name, c->provisioner);
+            "install the driver or, if it has no CSI, recreate the claim with class %s-decant",
+            o->claim.class_name, c->provisioner, o->claim.class_name);
         return plan_do(a, DC_ACT_REST);
     }
-    if (plan_set(c->shared)) {
+    if (plan_set(c->shared) && !c->apart) {
         plan_report(
             a, DC_PHASE_Failed, DC_EVENT_WARNING, "SharedStorage",
             "storage class %s would put the filled volumes of all namespaces into one place "
@@ -83,9 +83,8 @@ static bool wrong_class(const struct dc_observed *o, struct dc_action *a)
         plan_report(
             a, DC_PHASE_Failed, DC_EVENT_WARNING, "SecretOfClaim",
             "storage class %s names Secrets by the claim (%.200s), and volumes to be filled "
-            "are "
-            "made for another claim, in another namespace: they would get other Secrets, or "
-            "none. Recreate the claim with a class whose Secrets have fixed names",
+            "are made for another claim: they would get other Secrets, or none. Recreate the "
+            "claim with a class that names them by the claim's namespace or annotations",
             o->claim.class_name, c->secret);
         return plan_do(a, DC_ACT_REST);
     }
@@ -277,20 +276,46 @@ static void defer_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (a->worker)
         a->from = o->agents.any_node;
-    if (o->class.wait_for_consumer)
+    if (o->class.wait_for_consumer || o->class.per_tenant || o->class.fronted)
         return;
     if (!a->worker)
         a->node = o->agents.new_node;
     a->defers = plan_set(a->worker ? a->from : a->node);
 }
 
+static bool await_marked_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->class.is_static || plan_set(o->class.marked))
+        return false;
+    plan_report(
+        a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoMarkedVolume",
+        "waiting for an Available volume of storage class %s that fits the claim and may "
+        "be overwritten; an administrator marks one with: kubectl label pv NAME "
+        "populator.cdi.kubevirt.io/fillable=true",
+        o->claim.class_name);
+    return plan_do(a, DC_ACT_REST);
+}
+
+/* An encrypted device is smaller than its volume, so what just fits the claim needs more. */
+static void add_header(const struct dc_observed *o, struct dc_action *a)
+{
+    const uint64_t content = o->origin.clone ? o->origin.bytes : o->probe.virtual_bytes;
+
+    if (o->class.header_bytes > 0 && a->strategy != DC_STRATEGY_CSI &&
+        content + o->class.header_bytes > o->claim.request_bytes)
+        a->bytes = DC_MAX(a->bytes, o->claim.request_bytes) + o->class.header_bytes;
+}
+
 /* Make the hidden claim; not at once when earlier ones were lost. */
 static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a)
 {
+    if (await_marked_volume(o, a))
+        return true;
+    add_header(o, a);
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "asking for a volume");
-    if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED)
+    if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED && a->worker)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "DeviceShared",
-                    DC_PLAN_DEVICE_SHARED, o->origin.name);
+                    DC_PLAN_DEVICE_SHARED, o->origin.name, o->copy_source.problem);
     if (o->agents.new_unusable)
         plan_report(
             a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeTainted",

@@ -122,8 +122,11 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
         wait_ms = dc_plan_backoff_ms(f->lost - SILENT_MAX, o->jitter);
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WorkerUnreachable",
                     "the pod on node %s that fills volume %s does not answer; retrying "
-                    "automatically; if that node is gone for good, delete its Node object (%s)",
-                    o->worker.node, o->hidden.volume_name, f->message);
+                    "automatically%s (%s)",
+                    o->worker.node, o->hidden.volume_name,
+                    o->worker.down ? "; if that node is gone for good, delete its Node object"
+                                   : "",
+                    f->message);
     }
     if (f->lost > 0 && plan_must_wait(o, f->at_ms, wait_ms, a))
         return true;

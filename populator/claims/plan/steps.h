@@ -20,6 +20,8 @@ static inline bool plan_set(const char *s)
 
 bool plan_returned(const struct dc_observed *o,
                    struct dc_action *a); /* a volume was given back and is not free yet */
+bool plan_tenant_claim(const struct dc_observed *o,
+                       struct dc_action *a); /* a claim in the user's namespace has served */
 bool plan_ending(const struct dc_observed *o,
                  struct dc_action *a); /* The claim is going or gone */
 bool plan_release(const struct dc_observed *o, struct dc_action *a); /* we are uninstalled */
@@ -110,6 +112,10 @@ void plan_report_cache(const struct dc_observed *o, struct dc_action *a);
 bool plan_clone(const struct dc_observed *o, struct dc_action *a);
 /* The part of it about a copy. */
 bool plan_copy(const struct dc_observed *o, struct dc_action *a);
+/* The source's volume under a second name, for the driver to clone. False: it is ready. */
+bool plan_second_volume(const struct dc_observed *o, struct dc_action *a);
+/* A volume is to be made in the user's namespace: ask for it, or wait. False: none is. */
+bool plan_await_tenant(const struct dc_observed *o, struct dc_action *a);
 /* The snapshot in the hidden namespace: make it, or wait for it. False: it is ready. */
 bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a);
 

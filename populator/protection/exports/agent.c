@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "agents/new_volume.h"
 #include "agents/volume_message.h"
 #include "exports/layout.h"
 #include "exports/released_agent.h"
@@ -37,7 +38,7 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     const struct dc_volume_objects objects = {
         .volume = volume->volume,
         .claim = volume->claim,
-        .temporary = volume->snapshot[0],
+        .temporary = volume->snapshot[0] && !dc_is_read_only(volume->volume),
         .driver = dc_view_get(x->view, DC_KUBE_CSIDRIVER, NULL,
                               dc_json_str(volume->volume, "spec.csi.driver")),
         .pod = volume->agent.pod};

@@ -135,7 +135,8 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
     if (call->step != DC_EX_STEP_MANIFESTS && call->step != DC_EX_STEP_LOCKED_MANIFESTS &&
         call->step != DC_EX_STEP_ADOPT)
         (void)json_object_del(to, "encryption");
-    dc_source_message(to, &bucket->login, NULL, &source);
+    dc_source_message(to, &bucket->login,
+                      &(struct dc_server_settings){.ns = dc_namespace(export)}, &source);
     if (!dc_ends_with(call->object, DC_BACKUP_HOLD)) /* which has to be released at any time */
         dc_ex_lock_message(export, &lock, &source.http);
     *call->where = &source.source;

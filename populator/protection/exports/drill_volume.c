@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "exports/layout.h"
 #include "runtime/claim_data.h"
+#include "runtime/new_claim.h"
 
 const char *dc_ex_drill_name(const json_t *export, int64_t id, int64_t volume,
                              char ret[DC_EX_DRILL_NAME_SIZE])
@@ -54,8 +55,9 @@ static json_t *make_import_spec(const json_t *export, const char *backup, const 
 /* The labels of the stored claim would make it part of the workload. */
 static json_t *make_labels(const json_t *export)
 {
-    return json_pack("{ss ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
-                     DC_LABEL_DRILL_OF, dc_uid(export), DC_LABEL_NO_BACKUP, "true");
+    return json_pack("{ss ss ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
+                     DC_LABEL_TEMPORARY, "true", DC_LABEL_DRILL_OF, dc_uid(export),
+                     DC_LABEL_NO_BACKUP, "true");
 }
 
 /* NULL: the default of the cluster. */
@@ -88,9 +90,11 @@ void dc_ex_drill_create(struct dc_view *v, const json_t *export, const char *nam
                         const char *backup, const json_t *volume, struct dc_outcome *out)
 {
     const json_t *import = dc_view_get(v, DC_KUBE_IMPORT, dc_namespace(export), name);
+    const json_t *user =
+        dc_view_get(v, DC_KUBE_PVC, dc_namespace(export), dc_json_str(volume, "name"));
 
     if (import)
-        dc_create(out, DC_KUBE_PVC, make_claim(v, export, import, volume));
+        dc_create_claim(v, user ? user : export, make_claim(v, export, import, volume), out);
     else
         dc_create(out, DC_KUBE_IMPORT,
                   json_pack("{ss ss so so}", "apiVersion",

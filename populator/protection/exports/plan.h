@@ -29,6 +29,7 @@ enum dc_ex_served {
 
 /* The worker pod of a volume, with its claim and PersistentVolume. */
 struct dc_ex_worker {
+    bool remains;   /* its pod, claim or second volume is there */
     bool wanted;    /* it serves the volume, and no agent                             */
     bool removable; /* one of the three exists, and is not being deleted yet          */
     bool stale;     /* claim or PersistentVolume are of no use: all three have to go  */
@@ -49,7 +50,8 @@ struct dc_ex_observed {
     bool exists, bound;
     const char *copy_trouble; /* what its fill last warned of, while that lasts; "": nothing */
     bool copy_has_failed;     /* ... and it waits for a person */
-    bool copy_is_late;       /* the claim that is made of a snapshot is not bound after hours */
+    bool has_own_copy; /* the claim is one that we have made from a snapshot, and may delete */
+    bool copy_is_late; /* the claim that is made of a snapshot is not bound after hours */
     const char *unsupported; /* why nobody can read the volume; "": somebody can */
     const char *user;        /* a pod that uses the claim; "": none           */
 
@@ -82,6 +84,7 @@ enum dc_ex_action {
     DC_EX_CREATE_WORKER, /* the next of its objects that is missing */
     DC_EX_REPLACE_POD,   /* delete the pod alone */
     DC_EX_REMOVE_WORKER, /* the next of its objects that is there */
+    DC_EX_DELETE_COPY,   /* the claim that was made from a snapshot */
     DC_EX_DELETE,        /* the export */
     /* Of serve.c. */
     DC_EX_READ_TOKEN,

@@ -108,6 +108,8 @@ static void plan_end(const struct dc_ex_observed *o, const struct dc_ex_pushing 
             p->of_several ? "all volumes and their manifests are stored at their destination"
                           : "the volume is stored at its destination");
     dc_ex_plan_end(o, p->expires_s, plan);
+    if (plan->action == DC_EX_REST && o->has_own_copy && !o->node[0] && !o->worker.remains)
+        plan->action = DC_EX_DELETE_COPY;
 }
 
 void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
@@ -269,13 +271,15 @@ void dc_ex_report_push(const struct dc_ex_export *x, const struct dc_ex_pushing 
 
 void dc_ex_push_request(const json_t *destination, bool chain,
                         const struct dc_credentials *login,
-                        const struct dc_plain_registries *plain, struct dc_ex_push_request *ret)
+                        const struct dc_server_settings *plain, struct dc_ex_push_request *ret)
 {
     *ret = (struct dc_ex_push_request){.request = DECANT__V1ALPHA1__START_EXPORT_REQUEST__INIT,
                                        .push = DECANT__V1ALPHA1__PUSH_EXPORT__INIT,
                                        .chain = DECANT__V1ALPHA1__CHAIN_EXPORT__INIT,
                                        .destination = DECANT__V1ALPHA1__DESTINATION__INIT};
     dc_source_message(destination, login, plain, &ret->to);
+    if (ret->to.source.connection)
+        ret->destination.service_namespace = ret->to.connection.service_namespace;
     if (json_object_get(destination, "registry")) {
         ret->destination.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_REGISTRY;
         ret->destination.registry = &ret->to.registry;
@@ -300,8 +304,9 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
                            const struct state *s, struct dc_outcome *out)
 {
     const struct dc_ex_context *c = x->view->context;
-    const struct dc_plain_registries plain = {
+    const struct dc_server_settings plain = {
         .given = &c->settings->plain_registries,
+        .ns = dc_namespace(x->object),
         .config = dc_view_get(x->view, DC_KUBE_CDICONFIG, NULL, "config")};
     const bool chain = dc_ex_stores_workload(x->object);
     dc_autojson json_t *index = chain ? dc_ex_index_destination(x->object, volume->name) : NULL;

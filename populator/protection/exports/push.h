@@ -43,8 +43,7 @@ struct dc_ex_push_request {
 /* chain: destination is that of its index. */
 void dc_ex_push_request(const json_t *destination, bool chain,
                         const struct dc_credentials *login,
-                        const struct dc_plain_registries *plain,
-                        struct dc_ex_push_request *ret);
+                        const struct dc_server_settings *plain, struct dc_ex_push_request *ret);
 /* The agent's answer: how far it is, or that all is there. */
 void dc_ex_note_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
                          int64_t now_s);

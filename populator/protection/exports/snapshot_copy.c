@@ -9,9 +9,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "agents/class_traits.h"
 #include "base/num.h"
 #include "exports/layout.h"
 #include "exports/volume.h"
+#include "runtime/new_claim.h"
+#include "runtime/storage_class.h"
 
 /* --- What is copied --- */
 
@@ -137,8 +140,9 @@ void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume)
 
 static json_t *make_metadata(const json_t *export, const char *id)
 {
-    return dc_ex_owned_metadata(
-        export, id, json_pack("{ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER));
+    return dc_ex_owned_metadata(export, id,
+                                json_pack("{ss ss}", "app.kubernetes.io/managed-by",
+                                          DC_CONTROLLER, DC_LABEL_TEMPORARY, "true"));
 }
 
 static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volume)
@@ -149,8 +153,20 @@ static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volum
                      "VolumeSnapshot", "name", volume->copy.snapshot);
 }
 
+/* Where a writable volume would be a lossy copy, a read-only one is the snapshot itself. */
+static const char *choose_access_mode(struct dc_view *v, const json_t *source)
+{
+    const json_t *class = dc_class_of(v, source);
+    const bool is_lossy =
+        !dc_json_text_is(source, "spec.volumeMode", "Block") &&
+        dc_restores_lose_metadata(dc_json_text_or_empty(class, "provisioner"), class);
+
+    return is_lossy ? "ReadOnlyMany" : "ReadWriteOnce";
+}
+
 /* As that which the snapshot was taken of, but not smaller than the snapshot needs. */
-static json_t *make_claim(const json_t *export, const struct dc_ex_volume *volume)
+static json_t *make_claim(struct dc_view *v, const json_t *export,
+                          const struct dc_ex_volume *volume)
 {
     const json_t *source = volume->copy.claim, *size = volume->copy.size;
     const json_t *requests = dc_json_at(source, "spec.resources.requests");
@@ -167,8 +183,9 @@ static json_t *make_claim(const json_t *export, const struct dc_ex_volume *volum
                      "kind", "PersistentVolumeClaim", "metadata", metadata, "spec",
                      "storageClassName", dc_json_at(source, "spec.storageClassName"),
                      "volumeMode", dc_json_at(source, "spec.volumeMode"), "accessModes",
-                     "ReadWriteOnce", "resources", "requests", "storage", size, "dataSourceRef",
-                     "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name", volume->id);
+                     choose_access_mode(v, source), "resources", "requests", "storage", size,
+                     "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name",
+                     volume->id);
 }
 
 void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume *volume,
@@ -176,7 +193,8 @@ void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume
 {
     out->step = DC_EX_STEP_COPY;
     if (dc_view_get(x->view, DC_KUBE_CLONE, dc_namespace(x->object), volume->id))
-        dc_create(out, DC_KUBE_PVC, make_claim(x->object, volume));
+        dc_create_claim(x->view, volume->copy.claim, make_claim(x->view, x->object, volume),
+                        out);
     else
         dc_create(out, DC_KUBE_CLONE, make_clone(x->object, volume));
 }

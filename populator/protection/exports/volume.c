@@ -6,29 +6,37 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/class_traits.h"
 #include "agents/credentials.h"
 #include "agents/nodes.h"
 #include "base/num.h"
 #include "exports/layout.h"
 #include "plan/known_drivers.h"
 #include "runtime/claim_data.h"
+#include "runtime/storage_class.h"
 
 /* A copy that takes longer may need somebody. */
 #define COPY_S (3 * 3600)
 
 /* --- The claim --- */
 
-/* Why no agent can read this volume of a CSI driver; NULL: one can. */
-static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *volume,
-                                 const char *driver)
+static enum dc_fill_mode get_mode(struct dc_view *v, const json_t *volume)
 {
     const struct dc_ex_context *c = v->context;
-    const bool listed = dc_is_listed(c->settings, driver);
+
+    return dc_fill_mode_of(c->settings, dc_json_text_or_empty(volume, "spec.csi.driver"),
+                           dc_class_of(v, volume));
+}
+
+/* Why no agent can read this volume; NULL: one can. */
+static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    const enum dc_fill_mode mode = get_mode(v, volume->volume);
     struct dc_need needs[DC_MAX_NEEDS];
 
-    if (!listed && (c->settings->listed_only || !dc_driver_is_known(driver)))
+    if (mode == DC_MODE_WORKER)
         return "is not in direct mode";
-    if (!listed && volume->memory->refused)
+    if (mode == DC_MODE_KNOWN && volume->memory->refused)
         return "has refused the node agent";
     if (dc_attach_needed(v, volume->volume))
         return "has to attach volumes";
@@ -39,17 +47,14 @@ static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *v
 static void observe_driver(struct dc_view *v, struct dc_ex_volume *volume)
 {
     const char *driver = dc_json_str(volume->volume, "spec.csi.driver");
-    const char *obstacle = driver ? find_obstacle(v, volume, driver) : NULL;
+    const char *obstacle = find_obstacle(v, volume);
 
     volume->observed.worker.wanted = obstacle != NULL;
-    if (!driver)
-        (void)snprintf(volume->unsupported, sizeof volume->unsupported,
-                       "its volume is not a CSI volume");
-    else if (obstacle && !dc_worker_template(v))
+    if (obstacle && !dc_worker_template(v))
         (void)snprintf(volume->unsupported, sizeof volume->unsupported,
                        "its driver %.64s %s, and there is no PodTemplate " DC_WORKER_TEMPLATE
                        " for a worker pod: an administrator has to install it",
-                       driver, obstacle);
+                       driver ? driver : "without CSI", obstacle);
 }
 
 /* Anybody can give a claim that name, and Kubernetes may bind ours to any volume that is Available. */
@@ -92,6 +97,9 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
         (void)snprintf(volume->unsupported, sizeof volume->unsupported,
                        "it has a volume that was not filled from the snapshot; delete the "
                        "claim, and Decant creates it again");
+    o->has_own_copy = copies && is_filled_copy(volume) &&
+                      dc_is_owned_by(volume->claim, x->object) &&
+                      dc_json_label(volume->claim, DC_LABEL_TEMPORARY);
     o->user = dc_name(dc_pod_of_claim(x->view, ns, o->claim, false));
 }
 
@@ -99,7 +107,6 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
 
 static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex_volume *volume)
 {
-    const struct dc_ex_context *c = v->context;
     const struct dc_ex_memory *m = volume->memory;
     struct dc_ex_observed *o = &volume->observed;
 
@@ -128,7 +135,7 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
     o->choice = dc_choose_node(v, &needs);
     /* As for fills: only listed drivers wait for an agent. */
     o->worker.wanted =
-        !o->choice[0] && !dc_is_listed(c->settings, needs.driver) && dc_worker_template(v);
+        !o->choice[0] && get_mode(v, volume->volume) != DC_MODE_LISTED && dc_worker_template(v);
     if (o->choice[0])
         (void)dc_agent_pod_on(v, o->choice, &volume->agent); /* only ready ones are chosen */
 }
@@ -257,6 +264,8 @@ void dc_ex_act(const struct dc_ex_export *x, struct dc_ex_volume *volume,
         dc_ex_create_worker(x, volume, out);
     else if (action == DC_EX_REPLACE_POD || action == DC_EX_REMOVE_WORKER)
         dc_ex_delete_worker(x->view, volume, out);
+    else if (action == DC_EX_DELETE_COPY)
+        dc_delete(out, DC_KUBE_PVC, volume->claim);
     else if (action == DC_EX_DELETE)
         dc_delete(out, DC_KUBE_VOLUMEEXPORT, x->object);
 }

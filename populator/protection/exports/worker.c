@@ -13,12 +13,14 @@
 
 #include "agents/copy_source.h"
 #include "agents/device_clone.h"
+#include "agents/new_volume.h"
 #include "base/num.h"
 #include "exports/layout.h"
 #include "exports/volume.h"
 #include "plan/known_drivers.h"
 #include "plan/plan.h"
 #include "runtime/cert_secrets.h"
+#include "runtime/new_claim.h"
 #include "runtime/runtime.h"
 
 /* How often it is checked whether the clone of a device takes too long. */
@@ -99,6 +101,7 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
     w->node = w->reason = w->message = "";
     for (size_t i = 0; i < DC_LEN(all); i++) {
         w->wanted = w->wanted || all[i];
+        w->remains = w->remains || all[i];
         w->removable = w->removable || (all[i] && !dc_json_is_deleting(all[i]));
     }
     w->stale = w->wanted && is_stale(v, volume);
@@ -111,7 +114,7 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
 /* A temporary volume may be written; a user's is, where its journal is not replayed otherwise. */
 static bool needs_writable(const struct dc_ex_volume *volume)
 {
-    return volume->snapshot[0] ||
+    return (volume->snapshot[0] && !dc_is_read_only(volume->volume)) ||
            dc_driver_skips_journal(dc_json_text_or_empty(volume->volume, "spec.csi.driver")) ||
            strcmp(volume->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
 }
@@ -159,7 +162,7 @@ static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char
         return -1;
     volume->memory->silent_s = 0;
     out->step = DC_EX_STEP_WORKER;
-    dc_create(out, DC_KUBE_POD, pod);
+    dc_worker_create(v, pod, out);
     return 0;
 }
 
@@ -182,7 +185,7 @@ static int create_reader(struct dc_view *v, struct dc_ex_volume *volume, struct 
     }
     if (step == DC_DEVICE_CLONE_REFUSED)
         dc_add_event(out, DC_KUBE_WARNING, "DeviceShared", DC_PLAN_DEVICE_SHARED,
-                     volume->observed.claim);
+                     volume->observed.claim, dc_device_clone_problem(&spec));
     if (step != DC_DEVICE_CLONE_CREATE && step != DC_DEVICE_CLONE_BIND)
         return create_pod(v, volume, dc_device_clone_choose(&spec, name), out, err);
     out->step = DC_EX_STEP_WORKER;
@@ -207,7 +210,10 @@ static int create_next(const struct dc_ex_export *x, struct dc_ex_volume *volume
                      json_string(spec.value)))
         return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", volume->id);
     out->step = DC_EX_STEP_WORKER;
-    dc_create(out, volume->worker.volume ? DC_KUBE_PVC : DC_KUBE_PV, dc_steal(body));
+    if (volume->worker.volume)
+        dc_create_claim(x->view, volume->claim, dc_steal(body), out);
+    else
+        dc_create(out, DC_KUBE_PV, dc_steal(body));
     return 0;
 }
 

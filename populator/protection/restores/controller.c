@@ -212,8 +212,8 @@ static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *
 }
 
 /* An action needs a read that began after the status was stored: see the lock. */
-static void continue_restore(const struct dc_view *v, const json_t *restore,
-                             const json_t *found, struct state *s, struct dc_outcome *out)
+static void continue_restore(struct dc_view *v, const json_t *restore, const json_t *found,
+                             struct state *s, struct dc_outcome *out)
 {
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
     struct dc_wr_plan plan;
@@ -230,6 +230,7 @@ static void continue_restore(const struct dc_view *v, const json_t *restore,
         begin_wait(v, &seen, &plan, s);
     } else {
         s->action = plan.action;
+        seen.view = v;
         s->n_surplus = dc_wr_add_requests(out, &seen, &plan);
         out->step = ACTED;
         out->tolerant = plan.action == DC_WR_TRY;
@@ -239,7 +240,7 @@ static void continue_restore(const struct dc_view *v, const json_t *restore,
 }
 
 /* True: the outcome is made. Else the restore waits, or is to be read again. */
-static bool follow_read(const struct dc_view *v, const json_t *restore, struct state *s,
+static bool follow_read(struct dc_view *v, const json_t *restore, struct state *s,
                         struct dc_outcome *out)
 {
     dc_autojson json_t *found = v->step == READ_NAMED ? dc_steal(s->found) : json_object();
@@ -446,13 +447,9 @@ static const struct dc_reconciler restores = {
 };
 static const struct dc_reconciler *const reconcilers[] = {&restores};
 static const struct dc_watch watches[] = {
-    {.kind = DC_KUBE_WORKLOADSNAPSHOT},
-    {.kind = DC_KUBE_PVC},
-    {.kind = DC_KUBE_PV},
-    {.kind = DC_KUBE_POD},
-    {.kind = DC_KUBE_CLONE},
-    {.kind = DC_KUBE_POPULATION},
-    {.kind = DC_KUBE_DATAVOLUME},
+    {.kind = DC_KUBE_WORKLOADSNAPSHOT}, {.kind = DC_KUBE_PVC},        {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_STORAGECLASS},     {.kind = DC_KUBE_POD},        {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_POPULATION},       {.kind = DC_KUBE_DATAVOLUME},
 };
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADRESTORE, DC_KUBE_WORKLOADSNAPSHOT,
                                           DC_KUBE_CLONE};

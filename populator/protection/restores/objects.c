@@ -70,9 +70,10 @@ json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume)
             spec, "dataSourceRef",
             json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name", name)))
         return NULL;
-    return json_pack("{ss ss s{ss ss s{ss} so so} sO}", "apiVersion", "v1", "kind",
+    return json_pack("{ss ss s{ss ss s{ss ss} so so} sO}", "apiVersion", "v1", "kind",
                      "PersistentVolumeClaim", "metadata", "name", name, "namespace",
-                     ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore), "annotations",
+                     ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore),
+                     DC_LABEL_TEMPORARY, "true", "annotations",
                      make_copy_notes(restore, volume), "ownerReferences",
                      dc_wr_owners_make(restore), "spec", spec);
 }

@@ -3,6 +3,7 @@
 #include "restores/restores.h"
 
 #include "restores/objects.h"
+#include "runtime/new_claim.h"
 
 /* In one go. A machine has one such claim, or two. */
 #define OTHER_STATES 16
@@ -56,14 +57,15 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
     if (step == DC_WR_COPY) {
         add_create(out, s, DC_KUBE_CLONE, dc_wr_clone_make(s->restore, x->volume));
         if (!x->copy)
-            add_create(out, s, DC_KUBE_PVC, dc_wr_copy_make(s->restore, x->volume));
+            dc_create_claim(s->view, json_object_get(x->volume, "claim"),
+                            dc_wr_copy_make(s->restore, x->volume), out);
     } else if (step == DC_WR_MARK_DATA_VOLUME) {
         add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_DATAVOLUME, x->data_volume),
                     dc_wr_data_volume_patch(x->data_volume));
     } else if (step == DC_WR_DELETE_OLD || step == DC_WR_DELETE_COPY) {
         add_delete_claim(out, step == DC_WR_DELETE_OLD ? x->claim : x->copy);
     } else if (step == DC_WR_CREATE) {
-        add_create(out, s, DC_KUBE_PVC, dc_wr_claim_make(s->restore, x->volume));
+        dc_create_claim(s->view, NULL, dc_wr_claim_make(s->restore, x->volume), out);
     } else {
         add_request(out, DC_KUBE_JSON_PATCH, dc_ref_of(DC_KUBE_PV, x->pv),
                     make_volume_patch(s->restore, x, step));

@@ -72,6 +72,7 @@ bool dc_wr_pod_ends_with(const json_t *pod, const json_t *workload);
  */
 struct dc_wr_observation {
     struct dc_wr_observed observed;
+    struct dc_view *view; /* the caller's to set, for dc_wr_add_requests() */
     const json_t *restore, *found, *workload;
     /* In the order of status.volumes. NULL: not there. */
     struct dc_wr_objects {

@@ -6,6 +6,7 @@
  *
  * Asked of the API server, not of a cache: a snapshot may be created right after its source, and is rare.
  */
+#include "runtime/names.h"
 #include "snapshots/controller.h"
 
 #include <stdio.h>
@@ -26,7 +27,9 @@ void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out)
     enum dc_kube_kind kind = DC_KUBE_PVC;
 
     (void)dc_ws_kind(source, &kind);
-    if (!dc_ws_selector_text(json_object_get(source, "selector"), &labels)) {
+    if (!dc_ws_selector_text(json_object_get(source, "selector"), &labels) ||
+        /* Our temporary claims may have the workload's labels, by --copy-label. */
+        (labels.len > 0 && !dc_buf_adds(&labels, ",!" DC_LABEL_TEMPORARY))) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "selector");
         return;
     }

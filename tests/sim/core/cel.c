@@ -152,6 +152,18 @@ static json_t *find_host(const char *url)
                           : json_stringn(host, strcspn(host, ":/?#"));
 }
 
+static json_t *find_match(const char *pattern, const char *text)
+{
+    regex_t compiled;
+    regmatch_t match;
+
+    assert_int_equal(regcomp(&compiled, pattern, REG_EXTENDED), 0);
+    const bool found = regexec(&compiled, text, 1, &match, 0) == 0;
+    regfree(&compiled);
+    return found ? json_stringn(text + match.rm_so, (size_t)(match.rm_eo - match.rm_so))
+                 : json_string("");
+}
+
 /* A URL is its text, and a quantity its number. False: there is no such function. */
 static bool call_on_text(const char *name, const char *text, const char *argument, json_t **ret)
 {
@@ -159,6 +171,8 @@ static bool call_on_text(const char *name, const char *text, const char *argumen
 
     if (is(name, "matches") && argument)
         *ret = json_boolean(sim_matches_pattern(argument, text));
+    else if (is(name, "find") && argument)
+        *ret = find_match(argument, text);
     else if (is(name, "startsWith") && argument)
         *ret = json_boolean(strncmp(text, argument, strlen(argument)) == 0);
     else if (is(name, "trim"))

@@ -338,7 +338,8 @@ static void install_nodes(void)
             "kubernetes.io/os: linux, kubernetes.io/arch: amd64}}, "
             "status: {conditions: [{type: Ready, status: 'True'}]}}\n---\n"
             "{kind: CSINode, metadata: {name: node-%d}, "
-            "spec: {drivers: [{name: " SIM_DRIVER ", nodeID: node-%d}]}}",
+            "spec: {drivers: [{name: " SIM_DRIVER ", nodeID: node-%d, "
+            "topologyKeys: [kubernetes.io/hostname]}]}}",
             i, i, i, i);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/storage_class.h"
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
 
@@ -426,9 +427,9 @@ static void provision(const json_t *claim)
     const char *node = dc_json_annotation(claim, SELECTED_NODE);
     const json_t *class = get_class(claim);
 
-    if (!driver || !class || dc_json_str(claim, "spec.volumeName") ||
-        dc_json_is_deleting(claim) || dc_json_at(claim, "spec.selector") ||
-        (binds_late(claim) && !node))
+    if (!driver || !class || strcmp(driver, DC_FRONT_PROVISIONER) == 0 ||
+        dc_json_str(claim, "spec.volumeName") || dc_json_is_deleting(claim) ||
+        dc_json_at(claim, "spec.selector") || (binds_late(claim) && !node))
         return;
     const char *name = sim_text("pvc-%s", sim_uid(claim)), *content = read_source(claim);
     if (!content || sim_get(DC_KUBE_PV, NULL, name) || refuse_source(claim))
@@ -442,6 +443,8 @@ static void provision(const json_t *claim)
         name, driver, driver, sim_uid(claim), refer_to_claim(claim), sim_name(class),
         dc_json_str(claim, "spec.volumeMode"), sim_dump(dc_json_at(claim, "spec.accessModes")),
         round_size(claim), dc_json_str(class, "reclaimPolicy"));
+    /* What a driver learns from --extra-create-metadata. */
+    sim_put(volume, "spec.csi.volumeAttributes.namespace", json_string(sim_namespace(claim)));
     if (!node)
         node = dc_json_str(class, "parameters.defaultNode");
     if (node)

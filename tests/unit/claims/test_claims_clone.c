@@ -16,6 +16,7 @@
 #include "observe/clone.h"
 #include "observe/grants.h"
 #include "observe/snapshot.h"
+#include "runtime/storage_class.h"
 
 /* JSON with ' for " */
 static json_t *parse(const char *text)
@@ -200,7 +201,7 @@ static void members(void **state)
 static void copy_source(void **state)
 {
     struct dc_copy_source_spec spec = {"hidden", "u-1",    "clone-u-1", "o-1", "slow",
-                                       NULL,     "node-1", true,        7};
+                                       NULL,     "node-1", false,       true,  7};
     struct dc_err err = {0};
     json_t *claim = NULL;
     const char *uid;
@@ -289,12 +290,10 @@ static void secret_templates(void **state)
         {"'subDir':'${pvc.metadata.namespace}/${pvc.metadata.name}'", "", false},
         {"'csi.storage.k8s.io/node-stage-secret-name':'keys'", "", false},
         {"'csi.storage.k8s.io/node-stage-secret-name':'${pv.name}'", "", false},
-        {"'csi.storage.k8s.io/node-stage-secret-namespace':'${pvc.namespace}'",
-         "csi.storage.k8s.io/node-stage-secret-namespace: ${pvc.namespace}", false},
+        {"'csi.storage.k8s.io/node-stage-secret-namespace':'${pvc.namespace}'", "", false},
         {"'csiProvisionerSecretName':'of-${pvc.name}'",
          "csiProvisionerSecretName: of-${pvc.name}", false},
-        {"'csi.storage.k8s.io/secret-name':'${pvc.annotations[x]}'",
-         "csi.storage.k8s.io/secret-name: ${pvc.annotations[x]}", false},
+        {"'csi.storage.k8s.io/secret-name':'${pvc.annotations[x]}'", "", false},
         {"'csi.storage.k8s.io/snapshotter-secret-name':'${volumesnapshot.name}'", "", true},
         {"'csi.storage.k8s.io/snapshotter-secret-namespace':'${volumesnapshot.namespace}'", "",
          true},

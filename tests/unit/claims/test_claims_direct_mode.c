@@ -18,36 +18,37 @@ static void test_agents(void **state)
     struct dc_agent_settings agents = listed;
     struct dc_observer observer = {.agents = &agents};
 
-    assert_true(dc_is_direct(&observer, w->view, "csi.example", ""));
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, ""));
+    assert_true(dc_is_direct(&observer, w->view, "csi.example", NULL, ""));
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, NULL, ""));
     observe_put(w, DC_KUBE_POD, observed_pod);
-    assert_true(dc_is_direct(&observer, w->view, KNOWN, ""));
-    assert_true(dc_is_direct(&observer, w->view, KNOWN, "node-1"));
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, "node-2"));
-    assert_false(dc_is_direct(&observer, w->view, "csi.unknown", "node-1"));
+    assert_true(dc_is_direct(&observer, w->view, KNOWN, NULL, ""));
+    assert_true(dc_is_direct(&observer, w->view, KNOWN, NULL, "node-1"));
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, NULL, "node-2"));
+    assert_false(dc_is_direct(&observer, w->view, "csi.unknown", NULL, "node-1"));
     agents.listed_only = true;
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, "node-1"));
-    assert_true(dc_is_direct(&observer, w->view, "csi.example", "node-1"));
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, NULL, "node-1"));
+    assert_true(dc_is_direct(&observer, w->view, "csi.example", NULL, "node-1"));
 }
 
 static void test_refusals(void **state)
 {
     struct observe_world *w = *state;
     struct dc_observer observer = {.agents = &listed};
+    dc_autojson json_t *class = json_pack("{s{ss}}", "metadata", "name", "own");
+    dc_autojson json_t *other = json_pack("{s{ss}}", "metadata", "name", "other");
 
     observe_put(w, DC_KUBE_POD, observed_pod);
-    dc_refusals_add(&observer.refusals, KNOWN, LATER);
-    dc_refusals_add(&observer.refusals, "csi.example", LATER);
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, ""));
-    assert_true(dc_is_direct(&observer, w->view, "csi.example", "")); /* it is listed */
-    assert_true(dc_is_direct(&observer, w->view, "ebs.csi.aws.com", ""));
+    dc_refusals_add(&observer.refusals, "own", LATER);
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, class, ""));
+    assert_true(dc_is_direct(&observer, w->view, "csi.example", class, "")); /* it is listed */
+    assert_true(dc_is_direct(&observer, w->view, KNOWN, other, ""));
     w->view->now_ms = LATER + TEN_MIN - 1;
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, ""));
+    assert_false(dc_is_direct(&observer, w->view, KNOWN, class, ""));
     w->view->now_ms = LATER + TEN_MIN;
-    assert_true(dc_is_direct(&observer, w->view, KNOWN, ""));
+    assert_true(dc_is_direct(&observer, w->view, KNOWN, class, ""));
 }
 
-/* The same driver has one place; when all are taken, the oldest one's is. */
+/* The same class has one place; when all are taken, the oldest one's is. */
 static void test_many_refusals(void **state)
 {
     struct dc_refusals r = {0};

@@ -38,16 +38,14 @@ static const char source_text[] =
     "{\"kind\":\"Import\",\"metadata\":{\"name\":\"image\",\"uid\":\"s-1\",\"generation\":3},"
     "\"spec\":{\"http\":{\"url\":\"http://h/a\",\"secretRef\":\"login\"}}}";
 
-static json_t *make_for(json_t *stolen, const char *node, bool copied)
+static json_t *make_for(json_t *stolen, const char *node)
 {
     dc_autojson json_t *claim = stolen;
     dc_autojson json_t *source = parse(source_text);
-    const struct dc_opt_list labels = {{"app", "absent"}, 2}, notes = {{"team"}, 1};
     const struct dc_hidden_claim_spec spec = {.claim = claim,
                                               .source = source,
                                               .volumes_ns = "hidden",
-                                              .copy_labels = copied ? &labels : NULL,
-                                              .copy_annotations = copied ? &notes : NULL,
+
                                               .node = node,
                                               .validator = "\"etag\"",
                                               .attempt = 2};
@@ -60,7 +58,7 @@ static json_t *make_for(json_t *stolen, const char *node, bool copied)
 
 static json_t *make(const char *node)
 {
-    return make_for(parse(claim_text), node, false);
+    return make_for(parse(claim_text), node);
 }
 
 static void test_make(void **state)
@@ -86,28 +84,6 @@ static void test_make(void **state)
     assert_string_equal(dc_json_str(p, "spec.resources.requests.storage"), "1Gi");
     assert_null(dc_json_at(p, "spec.dataSourceRef")); /* or it would wait for itself */
     assert_null(dc_json_label(p, "app"));
-}
-
-/* What an administrator asks for, and nothing by which we or the cluster know a claim. */
-static void test_copied(void **state)
-{
-    /* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): names that are made of two literals */
-    static const char *const refused[] = {DC_LABEL_CLAIM_UID,     DC_NOTE_SELECTED_NODE,
-                                          DC_NOTE_BIND_COMPLETED, DC_NOTE_MANIFEST,
-                                          DC_LABEL_NO_BACKUP,     ""};
-    dc_autojson json_t *p = make_for(parse(claim_text), "", true);
-    struct dc_err err = {0};
-
-    (void)state;
-    assert_string_equal(dc_json_label(p, "app"), "x");
-    assert_null(dc_json_label(p, "absent"));
-    assert_string_equal(dc_json_annotation(p, "team"), "blue");
-    assert_string_equal(dc_json_label(p, DC_LABEL_CLAIM_UID), "u-1");
-    assert_int_equal(dc_hidden_claim_check_copied("app.kubernetes.io/name", &err), 0);
-    for (size_t i = 0; i < DC_LEN(refused); i++) {
-        assert_int_equal(dc_hidden_claim_check_copied(refused[i], &err), -1);
-        dc_err_clear(&err);
-    }
 }
 
 static json_t *with_modes(const char *one, const char *other)
@@ -137,7 +113,7 @@ static void test_modes(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         json_t *claim = with_modes(rows[i].asked[0], rows[i].asked[1]);
-        dc_autojson json_t *p = make_for(claim, "", false);
+        dc_autojson json_t *p = make_for(claim, "");
         const json_t *modes = dc_json_at(p, "spec.accessModes");
 
         assert_int_equal(json_array_size(modes), rows[i].n);
@@ -494,7 +470,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_make),
         cmocka_unit_test(test_node),
-        cmocka_unit_test(test_copied),
         cmocka_unit_test(test_modes),
         cmocka_unit_test(test_source),
         cmocka_unit_test(test_rebind),

@@ -238,7 +238,7 @@ static void test_registry(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct dc_opt_list given = {.item = {rows[i].given}, .n = 1};
         dc_autojson json_t *config = rows[i].config ? parse(rows[i].config) : NULL;
-        const struct dc_plain_registries plain = {&given, config};
+        const struct dc_server_settings plain = {&given, config, NULL};
 
         m = (struct dc_source_message){0};
         dc_source_message(spec, &login, &plain, &m);
@@ -257,7 +257,7 @@ static void test_proxy(void **state)
     dc_autojson json_t *blank = parse("{\"blank\":{}}");
     const struct dc_credentials read = {.proxy_ca_pem = (char[]){"PEM"}};
     const struct dc_opt_list none = {0};
-    const struct dc_plain_registries hosts = {&none, config};
+    const struct dc_server_settings hosts = {&none, config, NULL};
     struct dc_source_message m = {0};
     struct dc_need needs[DC_MAX_NEEDS];
 

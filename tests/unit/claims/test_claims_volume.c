@@ -119,8 +119,9 @@ static void no_csi_volume(void **state)
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_volume_message(&objects, &m, &err), -1);
-    assert_int_equal(err.kind, DC_UNSUPPORTED);
+    assert_int_equal(dc_volume_message(&objects, &m, &err), 0);
+    assert_string_equal(m.volume.volume_handle, "v");
+    dc_volume_message_done(&m);
 }
 
 static void an_attachment(void **state)

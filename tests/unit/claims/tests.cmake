@@ -18,3 +18,4 @@ decant_test(unit claims_grants LINK decant_claims
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
 target_compile_definitions(test_claims_grants PRIVATE ADMISSION_YAML="${PROJECT_SOURCE_DIR}/deploy/cdi/admission.yaml"
     RELEASED_POLICY_YAML="${CMAKE_CURRENT_LIST_DIR}/data/released-clone-policy.yaml")
+decant_test(unit claims_classes LINK decant_agents SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)

@@ -138,7 +138,8 @@ static void known_drivers_are_direct(void **state)
     static const struct {
         const char *args, *says;
     } options[] = {
-        {"[]", "class fast: driver ebs.csi.aws.com"},
+        {"[]", "class fast: driver ebs.csi.aws.com; its direct mode rests on reading its "
+               "source alone"},
         {"[\"--listed-drivers-only\"]", "class fast: driver ebs.csi.aws.com, by worker pods"},
     };
 

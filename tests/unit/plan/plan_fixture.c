@@ -35,6 +35,7 @@ void at_resolve(struct dc_observed *o)
                   .provisioner = "csi.example",
                   .secret = "",
                   .shared = ""},
+        .tenant = {.ns = "app", .name = "prime-u"},
         .source = {.exists = true, .uid = "s-1", .generation = 1, .refusal = ""},
         .secrets = {.state = DC_SECRETS_READY, .problem = ""},
         .probe = {.state = DC_PROBE_OK,

@@ -118,7 +118,13 @@
     X(left_rebound, rebound, REST, Rebinding, "Rebinding", LEFT)                               \
     X(left_bound, done, RELEASE_HIDDEN_CLAIM, Succeeded, "Populated", LEFT)                    \
     X(left_lost, done, DELETE_HIDDEN_CLAIM, Failed, "ClaimLost", LEFT; o->claim.lost = true;   \
-      o->claim.volume_name = "")
+      o->claim.volume_name = "")                                                               \
+    X(directory_may_come, pending, REST, Failed, "ClaimDeleted", GOING; o->class.apart = true; \
+      o->tenant.settling_ms = 1)                                                               \
+    X(directory_never_came, pending, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;       \
+      o->class.apart = true)                                                                   \
+    X(held_by_storage, running, DROP_FINALIZER, Failed, "CleanupDelayed", GOING;               \
+      o->fill.waits_for = DC_WAIT_TARGET; o->claim.deleting_ms = 1)
 
 CASES(PLAN_CHANGE)
 

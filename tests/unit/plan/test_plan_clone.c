@@ -103,6 +103,15 @@ static void at_second_volume(struct dc_observed *o)
     o->copy_source.second_volume_of = "v-0";
 }
 
+static void at_by_volume(struct dc_observed *o)
+{
+    at_second_volume(o);
+    o->origin.by_volume = true;
+    o->origin.block = o->claim.block;
+    o->origin.driver = o->class.provisioner;
+    o->origin.pinned = DC_STRATEGY_CSI;
+}
+
 /* ... and the pod copies. */
 static void at_twinned(struct dc_observed *o)
 {
@@ -473,7 +482,26 @@ static void at_gone(struct dc_observed *o)
       o->claim.selected_node = "node-2") \
     X(ready_and_busy, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->shared_snapshot.busy = true) \
-    X(dropped, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.exists = false)
+    X(dropped, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.exists = false) \
+    X(without_csi, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.driver = "") \
+    X(other_fs, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.other_fs = true) \
+    X(one_directory, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.apart = true) \
+    X(tenant_of_other, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = "other") \
+    X(tenant_of_claim, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
+    X(tenant_of_snapshot, snapshot, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
+    X(tenant_of_volume, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.per_tenant = o->origin.by_volume = true; o->origin.ns = o->claim.ns) \
+    X(tenant_copy_source, copy_source, TENANT_CLAIM, Provisioning, "Provisioning", o->tenant.step = DC_TENANT_CREATE) \
+    X(encrypted_larger, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes - 1) \
+    X(encrypted_alike, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes) \
+    X(encrypted_copy, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes; o->claim.block = true; o->origin.pinned = DC_STRATEGY_COPY) \
+    X(lossy, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->origin.lossy = o->origin.direct = true) \
+    X(lossy_view, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = o->claim.read_only = true) \
+    X(lossy_pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = true; o->origin.pinned = DC_STRATEGY_CSI) \
+    X(static_copy, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.is_static = true; o->class.marked = "disk-7") \
+    X(volume_begin, clone, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", o->origin.by_volume = true; o->origin.snapshots_known = false) \
+    X(volume_ready, by_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
+    X(volume_going, by_volume, REST, NONE, "", o->copy_source.deleting = true) \
+    X(volume_other, by_volume, DELETE_COPY_SOURCE, NONE, "", o->copy_source.second_volume_of = "other")
 /* clang-format on */
 
 CASES(PLAN_CHANGE)

@@ -216,7 +216,19 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->claim.source_kind = "Upload";                                                         \
       o->fill.restarted = true; o->hidden.generation = 16; o->fill.at_ms = AT_MS - 100000)     \
     X(changed, failed, DELETE_HIDDEN_CLAIM, Pending, "SourceChanged", o->fill.changed = true)  \
-    X(cancelled_in_vain, fill, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED)
+    X(cancelled_in_vain, fill, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED)       \
+    X(zeroing, running, REST, Filling, "Filling", o->fill.total_bytes = 1;                     \
+      o->fill.durable_bytes = 2)                                                               \
+    X(image_durable, running, REST, Filling, "Filling",                                        \
+      o->fill.total_bytes = o->fill.durable_bytes = 1)                                         \
+    X(file_padded, running, REST, Filling, "Filling", o->fill.total_bytes = 1;                 \
+      o->fill.durable_bytes = 2; o->claim.block = o->volume.block = false)                     \
+    X(static_not_empty, failed, RECORD_FAILED, Failed, "VolumeNotEmpty",                       \
+      o->fill.reason = "VolumeNotEmpty";                                                       \
+      o->fill.retryable = false; o->hidden.generation = 2; o->class.is_static = true)          \
+    X(directory_not_empty, failed, RECORD_FAILED, Failed, "VolumeNotEmpty",                    \
+      o->fill.reason = "VolumeNotEmpty";                                                       \
+      o->fill.retryable = false; o->hidden.generation = 2; o->class.apart = true)
 
 CASES(PLAN_CHANGE)
 

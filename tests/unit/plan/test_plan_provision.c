@@ -113,7 +113,32 @@
       o->claim.retry = "please")                                                               \
     X(failed_source_gone, failed, REST, Failed, "SourceNotFound",                              \
       o->hidden.failed_reason = "SourceNotFound";                                              \
-      o->source.exists = false; o->source.uid = ""; o->source.generation = 0)
+      o->source.exists = false; o->source.uid = ""; o->source.generation = 0)                  \
+    X(tenant_create, pending, TENANT_CLAIM, Provisioning, "Provisioning",                      \
+      o->tenant.step = DC_TENANT_CREATE)                                                       \
+    X(tenant_wait, pending, REST, Provisioning, "Provisioning",                                \
+      o->tenant.step = DC_TENANT_WAIT)                                                         \
+    X(tenant_move, pending, TENANT_CLAIM, NONE, "", o->tenant.step = DC_TENANT_MOVE)           \
+    X(tenant_delete, pending, TENANT_CLAIM, NONE, "", o->tenant.step = DC_TENANT_DELETE)       \
+    X(volume_cloned, pending, REST, Provisioning, "Provisioning", o->origin.by_volume = true)  \
+    X(volume_written, pending, DELETE_HIDDEN_CLAIM, Provisioning, "StartingOver",              \
+      o->origin.by_volume = o->origin.written = true)                                          \
+    X(marked_gone, pending, DELETE_HIDDEN_CLAIM, Provisioning, "StartingOver",                 \
+      o->class.is_static = true)                                                               \
+    X(marked_free, pending, REST, Provisioning, "Provisioning",                                \
+      o->class.is_static = o->volume.exists = true)                                            \
+    X(marked_binding, pending, REST, Provisioning, "Provisioning",                             \
+      o->class.is_static = o->volume.exists = true;                                            \
+      o->volume.claim_uid = o->hidden.uid)                                                     \
+    X(marked_taken, pending, DELETE_HIDDEN_CLAIM, Provisioning, "StartingOver",                \
+      o->class.is_static = o->volume.exists = true;                                            \
+      o->volume.claim_uid = "other")                                                           \
+    X(still_copying, pending, REST, Provisioning, "Provisioning",                              \
+      o->hidden.problem = "code = Aborted";                                                    \
+      o->driver_wait.slow = true)                                                              \
+    X(slow_with_problem, pending, REST, Provisioning, "ProvisioningFailed",                    \
+      o->hidden.problem = "no room";                                                           \
+      o->driver_wait.slow = true)
 
 CASES(PLAN_CHANGE)
 

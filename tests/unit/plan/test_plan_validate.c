@@ -117,7 +117,30 @@
     X(forgiven, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                    \
       o->discarded_ms = AT_MS)                                                                 \
     X(lost_many, resolve, REST, Provisioning, "Provisioning", o->restarts = 1000;              \
-      o->discarded_ms = AT_MS)
+      o->discarded_ms = AT_MS)                                                                 \
+    X(fronted, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                     \
+      o->class.csi = false;                                                                    \
+      o->class.fronted = true)                                                                 \
+    X(directory_of_tenant, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",         \
+      o->class.shared = "subDir: namespace";                                                   \
+      o->class.apart = true)                                                                   \
+    X(upload_of_tenant, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",            \
+      o->claim.source_kind = "Upload";                                                         \
+      o->class.per_tenant = true; o->agents.new_node = "node-1")                               \
+    X(upload_fronted, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
+      o->claim.source_kind = "Upload";                                                         \
+      o->class.fronted = true; o->agents.new_node = "node-1")                                  \
+    X(none_marked, resolve, REST, Pending, "NoMarkedVolume", o->class.is_static = true;        \
+      o->class.marked = "")                                                                    \
+    X(marked, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                      \
+      o->class.is_static = true;                                                               \
+      o->class.marked = "disk-7")                                                              \
+    X(header_fits, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                 \
+      o->class.header_bytes = 1;                                                               \
+      o->probe.virtual_bytes = o->claim.request_bytes - 1)                                     \
+    X(header_added, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                \
+      o->class.header_bytes = 1;                                                               \
+      o->probe.virtual_bytes = o->claim.request_bytes)
 
 CASES(PLAN_CHANGE)
 
@@ -209,6 +232,15 @@ static void test_known_drivers(void **state)
     assert_true(dc_driver_restores_slowly("rook-ceph.cephfs.csi.ceph.com"));
     assert_false(dc_driver_restores_slowly("topolvm.io"));
     assert_false(dc_driver_restores_slowly("csi.unknown.example"));
+    assert_true(dc_driver_is_rbd("rook-ceph.rbd.csi.ceph.com"));
+    assert_false(dc_driver_is_rbd("cephfs.csi.ceph.com"));
+    assert_false(dc_driver_is_rbd("csi.unknown.example"));
+    assert_true(dc_driver_loses_metadata("cephfs.csi.ceph.com"));
+    assert_false(dc_driver_loses_metadata("rbd.csi.ceph.com"));
+    assert_false(dc_driver_loses_metadata("csi.unknown.example"));
+    assert_true(dc_driver_was_run("rbd.csi.ceph.com"));
+    assert_false(dc_driver_was_run("ebs.csi.aws.com"));
+    assert_false(dc_driver_was_run("csi.unknown.example"));
 }
 
 static void test_backoff(void **state)

@@ -289,7 +289,10 @@
     X(volume_taken, working, DELETE_WORKER, Failed, "VolumeTaken",                             \
       o->volume.claim_uid = "x-1")                                                             \
     X(given_up, worker, DELETE_WORKER, Failed, "WorkerEvicted",                                \
-      o->hidden.failed_reason = "WorkerEvicted")
+      o->hidden.failed_reason = "WorkerEvicted")                                               \
+    X(unreachable_and_down, worker, START_FILL, Filling, "WorkerUnreachable",                  \
+      o->fill.lost = 16;                                                                       \
+      o->worker.down = true)
 
 CASES(PLAN_CHANGE)
 

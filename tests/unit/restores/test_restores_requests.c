@@ -14,6 +14,7 @@
 
 #include "base/num.h"
 #include "kube/status.h"
+#include "lib/view_fixture.h"
 #include "restores/restores.h"
 
 /* With ' for ". Lists are objects by name here, so that a merge patch can change one of them. */
@@ -162,7 +163,9 @@ static void look(enum dc_wr_verdict verdict, const char *const *changes)
     dc_wr_observe(json_object_get(found, "restore"), found, &memory, &s);
     dc_wr_plan_next(&s.observed, &plan);
     result.status = dc_wr_status_make(&s, &plan, "now");
+    s.view = view_begin();
     (void)dc_wr_add_requests(&out, &s, &plan);
+    view_end(s.view);
     for (size_t i = 0; i < out.n_requests; i++)
         describe(&out.requests[i]);
     result.bodies = json_array();

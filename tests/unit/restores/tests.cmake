@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach(module restores_plan restores_begin restores_observe restores_revisions restores_requests)
-    decant_test(unit ${module} LINK decant_restores)
+    decant_test(unit ${module} LINK decant_restores SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
 endforeach()

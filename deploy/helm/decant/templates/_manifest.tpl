@@ -63,9 +63,14 @@ decant.objects: the objects of a file, with their names and what the values say 
 {{- $object := .object -}}
 {{- if and (eq $object.kind "Service") (eq $object.metadata.name "decant-gateway") }}{{ include "decant.service" . }}{{ end -}}
 {{- if eq $object.kind "Ingress" }}{{ include "decant.ingress" . }}{{ end -}}
+{{- if and $object.rules (eq $object.metadata.name "decant-host-directories") -}}
+  {{- $directories := list -}}
+  {{- range $root.Values.classesWithoutCsi.hostDirectories }}{{ $directories = append $directories (printf "%s/" (clean .)) }}{{ end -}}
+  {{- $_ := set (first $object.rules) "resourceNames" $directories -}}
+{{- end -}}
 {{- $_ := set $object.metadata "name" (include "decant.name" .) -}}
 {{- with $object.roleRef }}{{ $_ := set . "name" (include "decant.renamed" (dict "root" $root "name" .name)) }}{{ end -}}
-{{- if eq $object.kind "ValidatingAdmissionPolicyBinding" -}}
+{{- if hasSuffix "AdmissionPolicyBinding" $object.kind -}}
   {{- $policy := dict "kind" "ValidatingAdmissionPolicy" "metadata" (dict "name" $object.spec.policyName) -}}
   {{- $_ := set $object.spec "policyName" (include "decant.name" (dict "root" $root "object" $policy)) -}}
 {{- end -}}

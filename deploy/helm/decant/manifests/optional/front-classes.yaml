@@ -1,0 +1,1 @@
+../../../../optional/front-classes.yaml

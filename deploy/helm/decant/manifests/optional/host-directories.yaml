@@ -1,0 +1,1 @@
+../../../../optional/host-directories.yaml

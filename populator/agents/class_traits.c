@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/class_traits.c - joins what a class declares with what is known of its driver. */
+#include "agents/class_traits.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/json.h"
+#include "base/num.h"
+#include "kube/object.h"
+#include "plan/known_drivers.h"
+#include "runtime/storage_class.h"
+
+/* The default of LUKS2: cryptsetup, DEFAULT_LUKS2_HDR_SIZE. */
+#define LUKS_HEADER_BYTES (16 * DC_MIB)
+
+enum dc_fill_mode dc_fill_mode_of(const struct dc_agent_settings *settings, const char *driver,
+                                  const json_t *class)
+{
+    if (!driver[0] || dc_class_lacks_csi(class) ||
+        dc_is_declared(class, DC_NOTE_FILL_MODE, "worker"))
+        return DC_MODE_WORKER;
+    if (dc_is_listed(settings, driver))
+        return DC_MODE_LISTED;
+    if (settings->listed_only)
+        return DC_MODE_WORKER;
+    if (dc_is_declared(class, DC_NOTE_FILL_MODE, "direct"))
+        return DC_MODE_LISTED;
+    return dc_driver_is_known(driver) ? DC_MODE_KNOWN : DC_MODE_WORKER;
+}
+
+/* ceph-csi takes every spelling that Go's ParseBool does, so any other than "false" counts. */
+static bool is_encrypted(const char *parameter)
+{
+    return parameter && strcasecmp(parameter, "false") != 0;
+}
+
+/* The volume's own attributes count, since a class can be made again with other parameters. */
+bool dc_volume_is_zeroed(const json_t *volume, const json_t *class)
+{
+    const bool is_known =
+        dc_driver_is_rbd(dc_json_text_or_empty(volume, "spec.csi.driver")) &&
+        !is_encrypted(dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"));
+
+    return dc_json_text_is(volume, "spec.volumeMode", "Block") &&
+           !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER) &&
+           dc_declared_or(class, DC_NOTE_ZEROED, is_known);
+}
+
+uint64_t dc_class_header_bytes(const json_t *class)
+{
+    const bool has_luks = dc_driver_is_rbd(dc_json_text_or_empty(class, "provisioner")) &&
+                          is_encrypted(dc_class_parameter(class, "encrypted"));
+
+    return has_luks ? LUKS_HEADER_BYTES : 0;
+}
+
+bool dc_restores_lose_metadata(const char *driver, const json_t *class)
+{
+    const json_t *own = dc_json_text_is(class, "provisioner", driver) ? class : NULL;
+
+    return !dc_declared_or(own, DC_NOTE_EXACT_RESTORES, !dc_driver_loses_metadata(driver));
+}
+
+bool dc_class_clones_volumes(struct dc_view *view, const json_t *class)
+{
+    const char *const asked[] = {
+        dc_json_str(dc_view_get(view, DC_KUBE_CDICONFIG, NULL, "config"),
+                    "status.cloneStrategyOverride"),
+        dc_json_str(dc_view_get(view, DC_KUBE_STORAGEPROFILE, NULL, dc_name(class)),
+                    "spec.cloneStrategy"),
+        dc_json_annotation(class, DC_NOTE_CLONE_STRATEGY),
+    };
+
+    for (size_t i = 0; i < DC_LEN(asked); i++)
+        if (asked[i])
+            return strcmp(asked[i], "csi-clone") == 0;
+    return dc_driver_is_rbd(dc_json_text_or_empty(class, "provisioner"));
+}

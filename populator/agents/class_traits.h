@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * agents/class_traits.h - how the volumes of a storage class behave: as an administrator has
+ * declared it on the class, else as plan/known_drivers.h knows it. A class may be NULL.
+ */
+#pragma once
+#include <stdint.h>
+
+#include "agents/settings.h"
+#include "runtime/view.h"
+
+/* Who fills and reads the volumes. */
+enum dc_fill_mode {
+    DC_MODE_WORKER,
+    DC_MODE_KNOWN,  /* agents, and worker pods where that fails */
+    DC_MODE_LISTED, /* agents in any case, as an administrator has said so */
+};
+enum dc_fill_mode dc_fill_mode_of(const struct dc_agent_settings *settings, const char *driver,
+                                  const json_t *class);
+
+/* Whether a Block volume that was made without a source reads as zeros. */
+bool dc_volume_is_zeroed(const json_t *volume, const json_t *class);
+
+/* What encryption on the node takes of a device; 0: the class has none. */
+uint64_t dc_class_header_bytes(const json_t *class);
+
+/* Whether only a ReadOnlyMany volume from a snapshot has all the metadata of its files. */
+bool dc_restores_lose_metadata(const char *driver, const json_t *class);
+
+/* Whether a claim is better cloned as a volume than through a snapshot. */
+bool dc_class_clones_volumes(struct dc_view *view, const json_t *class);

@@ -1,0 +1,442 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/proof/checks.c - what is tried with a class, in the order of the report. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "base/pattern.h"
+#include "cli/proof/proof.h"
+#include "kube/object.h"
+#include "plan/known_drivers.h"
+#include "runtime/private_storage.h"
+
+#define SNAPSHOTS 4
+
+#define pass_with(p, ...) ((void)snprintf((p)->note, sizeof(p)->note, __VA_ARGS__), 0)
+
+static const char *get_driver(const struct proof *p)
+{
+    return dc_json_text_or_empty(p->class, "provisioner");
+}
+
+static int require_csi(const struct proof *p, struct dc_err *err)
+{
+    return strcmp(p->named, dc_name(p->class)) == 0
+               ? 0
+               : dc_fail(err, DC_UNSUPPORTED, 0, "the class has no CSI driver");
+}
+
+/* --- Plain claims --- */
+
+static int try_plain(struct proof *p, const char *role, bool block, const char *task,
+                     struct dc_err *err)
+{
+    const struct proof_claim claim = {.role = role, .block = block};
+
+    return proof_create_claim(p, &claim, err) == 0 ? proof_witness(p, role, task, err) : -1;
+}
+
+static int compare_two_volumes(struct proof *p, struct dc_err *err)
+{
+    struct dc_err ignored = {0};
+
+    if (try_plain(p, "files", false, "write-tree", err) != 0)
+        return -1;
+    (void)snprintf(p->lacking, sizeof p->lacking, "%.127s", p->note);
+    if (try_plain(p, "empty", false, "check-empty", err) == 0)
+        return 0;
+    (void)proof_witness(p, "files", "remove-tree", &ignored);
+    return -1;
+}
+
+static int check_private(struct proof *p, struct dc_err *err)
+{
+    char place[200];
+
+    if (dc_class_is_static(p->class))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the volumes of this class are made by hand, and would be used up");
+    if (dc_class_shares_storage(p->class, place, sizeof place))
+        return dc_fail(err, DC_CORRUPT, 0, "its parameters give several volumes one directory");
+    p->is_private = compare_two_volumes(p, err) == 0;
+    if (err->kind == DC_CORRUPT)
+        proof_advise(p, DC_NOTE_PRIVATE, "false", "Decant then refuses to fill its claims");
+    if (!p->is_private)
+        return -1;
+    if (dc_json_text_is(p->class, "reclaimPolicy", "Retain") &&
+        !dc_driver_isolates_volumes(get_driver(p)))
+        proof_advise(p, DC_NOTE_PRIVATE, "true", "volumes of failed fills are then deleted");
+    return pass_with(p, "two new volumes are empty, and do not see each other's files");
+}
+
+static int check_topology(struct proof *p, struct dc_err *err)
+{
+    dc_autojson json_t *claim = NULL, *volume = NULL;
+    char name[PROOF_NAME_SIZE];
+
+    if (proof_get(p, DC_KUBE_PVC, p->ns, proof_name(p, "files", name), &claim, err) != 0 ||
+        proof_get(p, DC_KUBE_PV, NULL, dc_json_text_or_empty(claim, "spec.volumeName"), &volume,
+                  err) != 0)
+        return -1;
+    if (!dc_json_at(volume, "spec.nodeAffinity.required"))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "volumes name no nodes, so any node with the driver fills them");
+    return pass_with(p, "volumes name the nodes that reach them");
+}
+
+static int require_block(const struct proof *p, struct dc_err *err)
+{
+    return p->lacks_block ? dc_fail(err, DC_UNSUPPORTED, 0, "the class makes no Block volumes")
+                          : 0;
+}
+
+static int check_zeros(struct proof *p, struct dc_err *err)
+{
+    const bool is_assumed = dc_declared_or(p->class, DC_NOTE_ZEROED,
+                                           dc_driver_is_rbd(get_driver(p)) &&
+                                               !dc_class_parameter(p->class, "encrypted"));
+
+    if (try_plain(p, "old", true, "write-disk", err) != 0) {
+        p->lacks_block = err->kind == DC_UNSUPPORTED;
+        if (p->lacks_block)
+            dc_err_clear(err);
+        return p->lacks_block ? require_block(p, err) : -1;
+    }
+    if (proof_discard_claim(p, "old", err) == 0 &&
+        try_plain(p, "new", true, "check-zeros", err) == 0) {
+        if (!is_assumed)
+            proof_advise(p, DC_NOTE_ZEROED, "true",
+                         "saves zeroing, but only if the driver's manual promises zeros");
+        return pass_with(p, "a new device reads as zeros, after one with data was deleted");
+    }
+    if (err->kind != DC_CORRUPT)
+        return -1;
+    if (is_assumed)
+        proof_advise(p, DC_NOTE_ZEROED, "false", "else filled volumes can hold old data");
+    else
+        err->kind = DC_UNSUPPORTED;
+    return dc_wrap(err, "a new device has to be zeroed by the fill");
+}
+
+/* --- Fills --- */
+
+static int look_at_fill(struct proof *p, const char *role, struct dc_err *err)
+{
+    dc_autojson json_t *population = NULL;
+    char name[PROOF_NAME_SIZE];
+
+    if (proof_get(p, DC_KUBE_POPULATION, p->ns, proof_name(p, role, name), &population, err) !=
+        0)
+        return 0;
+    if (dc_json_text_is(population, "status.phase", "Succeeded"))
+        return 1;
+    (void)dc_fail(
+        err, DC_CORRUPT, 0, "%s",
+        dc_json_text_or_empty(json_array_get(dc_json_at(population, "status.conditions"), 0),
+                              "message"));
+    return dc_json_text_is(population, "status.phase", "Failed") ? -1 : 0;
+}
+
+static int fill_by_upload(struct proof *p, struct proof_claim claim, bool archive,
+                          struct dc_err *err)
+{
+    claim.source = "Upload";
+    if (proof_create(p, DC_KUBE_UPLOAD, claim.role,
+                     json_pack("{s{ss*}}", "spec", "contentType", archive ? "archive" : NULL),
+                     err) != 0 ||
+        proof_create_claim(p, &claim, err) != 0 ||
+        proof_upload(p, claim.role, archive ? "files.tar" : "disk.img", err) != 0 ||
+        proof_await(p, look_at_fill, claim.role, err) != 0)
+        return -1;
+    return proof_witness(p, claim.role, archive ? "check-tree" : "check-disk", err);
+}
+
+static const char *find_mode(struct proof *p, const char *role)
+{
+    struct dc_err ignored = {0};
+
+    return proof_find_event(p, role, "WorkerStarting", &ignored) ? "worker" : "direct";
+}
+
+static int check_upload(struct proof *p, struct dc_err *err)
+{
+    dc_autoclose int image = proof_open_file(p, "disk.img", O_WRONLY | O_CREAT, err);
+
+    p->has_disk =
+        image >= 0 && dc_pattern_write(image, p->seed, err) == 0 &&
+        fill_by_upload(p, (struct proof_claim){.role = "disk", .block = !p->lacks_block}, false,
+                       err) == 0;
+    return p->has_disk ? pass_with(p, "filled in %s mode, and a pod has read every byte",
+                                   find_mode(p, "disk"))
+                       : -1;
+}
+
+/* The mode is a matter of the class, which only administrators can create (I11). */
+static int copy_class(struct proof *p, const char *role, const char *mode, struct dc_err *err)
+{
+    dc_autojson json_t *copy = json_deep_copy(p->class), *notes = json_object();
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (dc_json_at(p->class, "metadata.annotations"), key, value)
+        if (strncmp(key, DC_PREFIX, strlen(DC_PREFIX)) == 0)
+            (void)json_object_set(notes, key, value);
+    if (!dc_json_put(notes, DC_NOTE_FILL_MODE, json_string(mode)) ||
+        !dc_json_put(copy, "metadata", json_pack("{sO}", "annotations", notes)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "storage class");
+    return proof_create(p, DC_KUBE_STORAGECLASS, role, dc_steal(copy), err);
+}
+
+static int try_mode(struct proof *p, const char *mode, bool block, struct dc_err *err)
+{
+    const bool has_csi = strcmp(p->named, dc_name(p->class)) == 0;
+    char role[32], class[PROOF_NAME_SIZE];
+
+    (void)snprintf(role, sizeof role, "%s-%s", mode, block ? "block" : "filesystem");
+    const struct proof_claim claim = {
+        .role = role, .class = has_csi ? proof_name(p, role, class) : NULL, .block = block};
+
+    if ((block && require_block(p, err) != 0) ||
+        (has_csi && copy_class(p, role, mode, err) != 0) ||
+        fill_by_upload(p, claim, false, err) != 0)
+        return -1;
+    if (strcmp(find_mode(p, role), mode) != 0)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the controller's options do not allow %s mode",
+                       mode);
+    return pass_with(p, "a pod has read the image, and zeros up to the end");
+}
+
+static int require_agent(struct proof *p, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {DC_KUBE_POD, p->system_ns, NULL, NULL},
+                                         .label_selector = "app.kubernetes.io/name=decant-node",
+                                         .metadata_only = true};
+    dc_autojson json_t *agents = NULL;
+
+    if (cli_list(p->session, &list, &agents, err) != DC_KUBE_DONE)
+        return -1;
+    return json_array_size(agents) > 0
+               ? 0
+               : dc_fail(err, DC_UNSUPPORTED, 0, "Decant is installed without node agents");
+}
+
+static int try_direct(struct proof *p, bool block, struct dc_err *err)
+{
+    if (require_csi(p, err) == 0 && require_agent(p, err) == 0 &&
+        try_mode(p, "direct", block, err) == 0)
+        return 0;
+    p->direct_fails = p->direct_fails || err->kind != DC_UNSUPPORTED;
+    return -1;
+}
+
+static int check_direct_block(struct proof *p, struct dc_err *err)
+{
+    return try_direct(p, true, err);
+}
+
+static int check_direct_filesystem(struct proof *p, struct dc_err *err)
+{
+    const int rc = try_direct(p, false, err);
+
+    if (p->direct_fails)
+        proof_advise(p, DC_NOTE_FILL_MODE, "worker", "direct mode was not shown to work");
+    else if (rc == 0 && strcmp(find_mode(p, "disk"), "worker") == 0)
+        proof_advise(p, DC_NOTE_FILL_MODE, "direct", "fills then start without a pod");
+    return rc;
+}
+
+static int check_worker_block(struct proof *p, struct dc_err *err)
+{
+    return try_mode(p, "worker", true, err);
+}
+
+static int check_worker_filesystem(struct proof *p, struct dc_err *err)
+{
+    return try_mode(p, "worker", false, err);
+}
+
+static int require_disk(const struct proof *p, struct dc_err *err)
+{
+    return p->has_disk ? 0
+                       : dc_fail(err, DC_PRECONDITION, 0, "it needs the volume of the upload");
+}
+
+static int check_export(struct proof *p, struct dc_err *err)
+{
+    if (require_disk(p, err) != 0 || proof_download(p, "disk", "export.img", "raw", err) != 0)
+        return -1;
+    dc_autoclose int image = proof_open_file(p, "export.img", O_RDONLY, err);
+
+    if (image < 0 || dc_pattern_compare(image, p->seed, DC_PATTERN_BYTES, err) != 0 ||
+        proof_witness(p, "disk", "check-disk", err) != 0)
+        return -1;
+    return pass_with(p, "the download is right, and the claim's pod starts afterwards");
+}
+
+/* After a witness has looked at a copy of the tree. */
+static int compare_metadata(struct proof *p, struct dc_err *err)
+{
+    if (strcmp(p->note, p->lacking) != 0)
+        return dc_fail(err, DC_CORRUPT, 0, "the files have lost %s", p->note);
+    if (p->lacking[0])
+        return pass_with(p, "all is kept that the storage has, which lacks %s", p->lacking);
+    return pass_with(p, "owners, modes, times, ACLs, attributes and links are kept");
+}
+
+static int check_files(struct proof *p, struct dc_err *err)
+{
+    if (proof_download(p, "files", "files.tar", "tar", err) != 0 ||
+        fill_by_upload(p, (struct proof_claim){.role = "archive"}, true, err) != 0)
+        return -1;
+    return compare_metadata(p, err);
+}
+
+/* --- Clones and snapshots --- */
+
+static int try_clone(struct proof *p, const struct proof_claim *claim, const char *kind,
+                     const char *origin, struct dc_err *err)
+{
+    dc_autojson json_t *population = NULL;
+    char name[PROOF_NAME_SIZE];
+    json_t *clone = json_pack("{s{s{ss ss}}}", "spec", "source", "kind", kind, "name",
+                              proof_name(p, origin, name));
+
+    if (proof_create(p, DC_KUBE_CLONE, claim->role, clone, err) != 0 ||
+        proof_create_claim(p, claim, err) != 0 ||
+        proof_await(p, look_at_fill, claim->role, err) != 0 ||
+        proof_witness(p, claim->role, "check-disk", err) != 0 ||
+        proof_get(p, DC_KUBE_POPULATION, p->ns, proof_name(p, claim->role, name), &population,
+                  err) != 0)
+        return -1;
+    return pass_with(p, "by strategy %s: %s",
+                     dc_json_text_or_empty(population, "status.strategy"),
+                     dc_json_text_or_empty(population, "status.strategyReason"));
+}
+
+static int check_clone(struct proof *p, struct dc_err *err)
+{
+    const struct proof_claim claim = {
+        .role = "clone", .source = "Clone", .block = !p->lacks_block, .larger = true};
+
+    return require_disk(p, err) == 0
+               ? try_clone(p, &claim, "PersistentVolumeClaim", "disk", err)
+               : -1;
+}
+
+/* The sidecars report their own conflicts as errors too; these two answers are the driver's. */
+static int look_at_snapshot(struct proof *p, const char *role, struct dc_err *err)
+{
+    dc_autojson json_t *snapshot = NULL;
+    char name[PROOF_NAME_SIZE];
+
+    if (proof_get(p, DC_KUBE_SNAPSHOT, p->ns, proof_name(p, role, name), &snapshot, err) != 0)
+        return 0;
+    const char *error = dc_json_text_or_empty(snapshot, "status.error.message");
+
+    /* Not our text: the sidecar's, with the status of gRPC in it. */
+    const char *status = strstr(error, "code = ");
+
+    if (status &&
+        (strstr(status, "ResourceExhausted desc") || strstr(status, "Unimplemented desc")))
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the driver refuses a snapshot: %s", status);
+    return dc_json_bool(snapshot, "status.readyToUse");
+}
+
+static int take_snapshot(struct proof *p, const char *role, const char *claim,
+                         struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref.kind = DC_KUBE_SNAPSHOTCLASS};
+    dc_autojson json_t *classes = NULL;
+    const enum dc_kube_answer answer = cli_list(p->session, &list, &classes, err);
+    const json_t *class, *chosen = NULL;
+    char name[PROOF_NAME_SIZE];
+    size_t i;
+
+    if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
+        return -1;
+    dc_err_clear(err);
+    json_array_foreach (classes, i, class)
+        if (dc_json_text_is(class, "driver", get_driver(p)) &&
+            (!chosen ||
+             dc_is_declared(class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
+            chosen = class;
+    if (!chosen)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "there is no VolumeSnapshotClass for this provisioner");
+    json_t *snapshot =
+        json_pack("{s{ss s{ss}}}", "spec", "volumeSnapshotClassName", dc_name(chosen), "source",
+                  "persistentVolumeClaimName", proof_name(p, claim, name));
+    return proof_create(p, DC_KUBE_SNAPSHOT, role, snapshot, err) == 0
+               ? proof_await(p, look_at_snapshot, role, err)
+               : -1;
+}
+
+static int check_snapshot(struct proof *p, struct dc_err *err)
+{
+    const struct proof_claim claim = {
+        .role = "restored", .source = "Clone", .block = !p->lacks_block};
+
+    if (require_disk(p, err) != 0 || take_snapshot(p, "snapshot", "disk", err) != 0)
+        return -1;
+    return try_clone(p, &claim, "VolumeSnapshot", "snapshot", err);
+}
+
+static int check_exact_restore(struct proof *p, struct dc_err *err)
+{
+    const struct proof_claim claim = {.role = "exact", .source = "VolumeSnapshot"};
+
+    if (take_snapshot(p, claim.role, "files", err) != 0 ||
+        proof_create_claim(p, &claim, err) != 0 ||
+        proof_witness(p, claim.role, "check-tree", err) != 0)
+        return -1;
+    if (compare_metadata(p, err) == 0)
+        return 0;
+    if (dc_declared_or(p->class, DC_NOTE_EXACT_RESTORES,
+                       !dc_driver_loses_metadata(get_driver(p)))) {
+        proof_advise(p, DC_NOTE_EXACT_RESTORES, "false",
+                     "backups and clones then read a read-only view");
+        return -1;
+    }
+    err->kind = DC_UNSUPPORTED;
+    return dc_wrap(err, "Decant reads a read-only view instead");
+}
+
+static int check_snapshot_count(struct proof *p, struct dc_err *err)
+{
+    for (unsigned taken = 0; taken < SNAPSHOTS; taken++) {
+        char role[32];
+
+        (void)snprintf(role, sizeof role, "snapshot-%u", taken);
+        if (take_snapshot(p, role, "empty", err) == 0)
+            continue;
+        if (taken > 0 && err->kind == DC_UNSUPPORTED)
+            proof_advise(p, DC_NOTE_CLONE_STRATEGY, "csi-clone",
+                         "clones then use up no snapshots");
+        return taken > 0 ? dc_wrap(err, "a volume has room for %u", taken) : -1;
+    }
+    return pass_with(p, "a volume takes at least %d snapshots", SNAPSHOTS);
+}
+
+const struct proof_check *proof_checks(void)
+{
+    static const struct proof_check checks[] = {
+        {"private", check_private},
+        {"topology", check_topology},
+        {"zeros", check_zeros},
+        {"upload", check_upload},
+        {"direct-block", check_direct_block},
+        {"direct-filesystem", check_direct_filesystem},
+        {"worker-block", check_worker_block},
+        {"worker-filesystem", check_worker_filesystem},
+        {"export", check_export},
+        {"file-metadata", check_files},
+        {"clone", check_clone},
+        {"snapshot", check_snapshot},
+        {"exact-restore", check_exact_restore},
+        {"snapshot-count", check_snapshot_count},
+        {NULL, NULL},
+    };
+
+    return checks;
+}

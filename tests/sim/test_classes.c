@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/test_classes.c - the volume populator in classes of tenants, of Ceph, and without CSI. */
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text_list.h"
+#include "claims/controller.h"
+#include "runtime/storage_class.h"
+#include "sim/claims_world.h"
+
+#define OF_DATA    "source: {kind: PersistentVolumeClaim, name: data}"
+#define TENANT_KEY "parameters: {encryptionKMSID: tenants}"
+
+/* What the controller has asked for so far in this run. */
+static struct asked {
+    unsigned snapshots, views, selected_nodes, zeroed_fills, other_fills;
+} asked;
+
+static void check_and_count(const struct sim_change *change)
+{
+    const json_t *object = change->after;
+
+    check_invariants(change);
+    if (change->before || strcmp(change->by, "controller") != 0)
+        return;
+    asked.snapshots += change->kind == DC_KUBE_SNAPSHOT;
+    if (change->kind != DC_KUBE_PVC)
+        return;
+    asked.views += dc_json_texts_have(dc_json_at(object, "spec.accessModes"), "ReadOnlyMany");
+    asked.selected_nodes += dc_json_annotation(object, DC_NOTE_SELECTED_NODE) != NULL;
+    sim_require(dc_json_label(object, "team"), "claim %s lacks the label of --copy-label",
+                sim_name(object));
+}
+
+/* The class "own", once the controller has seen it. */
+static void create_class(const char *provisioner, const char *notes, const char *more)
+{
+    asked = (struct asked){0};
+    sim_create(
+        "{kind: StorageClass, metadata: {name: own, annotations: {%s}}, provisioner: %s, %s}",
+        notes, provisioner, more);
+    sim_settle();
+}
+
+static const json_t *create_in(const char *class, const char *name, const json_t *source,
+                               const char *more)
+{
+    return create_claim_with(name, source, "labels: {team: a}",
+                             sim_text("storageClassName: %s, %s", class, more));
+}
+
+static const json_t *create_data(const char *class)
+{
+    sim_allow_faults(false);
+    const json_t *data = create_in(class, "data", create_import("image", URL), "");
+    await_filled(data, URL);
+    sim_settle();
+    sim_allow_faults(true);
+    return data;
+}
+
+static const json_t *volume_of(const json_t *claim)
+{
+    return sim_get(DC_KUBE_PV, NULL, dc_json_str(sim_latest(claim), "spec.volumeName"));
+}
+
+static void await_only(size_t claims)
+{
+    sim_await(sim_count(DC_KUBE_PVC, NULL) == claims && sim_count(DC_KUBE_PV, NULL) == claims);
+}
+
+/* --- Classes of tenants --- */
+
+static void await_made_for_tenant(const json_t *claim)
+{
+    await_filled(claim, URL);
+    assert_string_equal(dc_json_str(volume_of(claim), "spec.csi.volumeAttributes.namespace"),
+                        "app");
+}
+
+static void provision_in_namespace(void)
+{
+    create_class(SIM_DRIVER, "",
+                 "parameters: {subDir: '${pvc.metadata.namespace}/${pv.metadata.name}'}");
+    await_made_for_tenant(create_in("own", "disk", create_import("image", URL), ""));
+    await_only(1);
+}
+
+static void restore_in_namespace(void)
+{
+    create_class(SIM_DRIVER, "", TENANT_KEY);
+    create_data("own");
+    sim_create("{kind: VolumeSnapshot, metadata: {namespace: app, name: monday}, spec: "
+               "{source: {persistentVolumeClaimName: data}}}");
+    await_made_for_tenant(create_in(
+        "own", "restored",
+        create_clone("csi", "source: {kind: VolumeSnapshot, name: monday}, strategy: csi"),
+        ""));
+    await_made_for_tenant(create_in(
+        "own", "copied",
+        create_clone("copy", "source: {kind: VolumeSnapshot, name: monday}, strategy: copy"),
+        ""));
+    await_only(3);
+}
+
+static const json_t *find_tenant_claim(const json_t *claim)
+{
+    return sim_get(DC_KUBE_PVC, "app", sim_text("prime-%s", sim_uid(claim)));
+}
+
+/* Deleting the volume would delete the directory that the tenant's other claims have. */
+static void retain_directory_of_tenant(void)
+{
+    create_class(SIM_DRIVER, "", "parameters: {subDir: '${pvc.metadata.namespace}'}");
+    sim_source(URL)->fill_ms = SIM_HOUR;
+    const json_t *claim = create_in("own", "disk", create_import("image", URL), "");
+
+    sim_await(find_tenant_claim(claim) || sim_count(DC_KUBE_PV, NULL) > 0);
+    sim_delete(claim);
+    sim_await(sim_count(DC_KUBE_PVC, NULL) == 0);
+    sim_settle();
+    assert_int_equal(sim_count(DC_KUBE_PV, NULL), 1);
+}
+
+static void replace_edited_tenant_claim(void)
+{
+    create_class(SIM_DRIVER, "", TENANT_KEY);
+    sim_pause(&sim_provisioner, true);
+    const json_t *claim = create_in("own", "disk", create_import("image", URL), "");
+
+    sim_await(find_tenant_claim(claim));
+    const json_t *edited = sim_patch(find_tenant_claim(claim), "{spec: {volumeName: other}}");
+    sim_await(!sim_latest(edited));
+    sim_pause(&sim_provisioner, false);
+    await_made_for_tenant(claim);
+    await_only(1);
+}
+
+/* --- Habits of Ceph --- */
+
+static void clone_volume_itself(void)
+{
+    create_class(SIM_DRIVER, DC_NOTE_CLONE_STRATEGY ": csi-clone", "");
+    create_user("writer", create_data("own"), NULL);
+    await_filled(create_in("own", "copy", create_clone("data", OF_DATA ", strategy: csi"), ""),
+                 URL);
+    await_only(2);
+    assert_int_equal(asked.snapshots, 0);
+}
+
+static void copy_from_view(void)
+{
+    create_class(SIM_DRIVER, DC_NOTE_EXACT_RESTORES ": 'false'", "");
+    sim_allow_faults(false);
+    create_user("writer", create_data("own"), NULL);
+    sim_settle();
+    const json_t *claim = create_in("own", "copy", create_clone("data", OF_DATA), "");
+
+    sim_await(is_filling(claim));
+    await_filled(claim, URL);
+    sim_require_if_calm(asked.views == 1);
+    await_only(2);
+}
+
+static void copy_to_other_file_system(void)
+{
+    create_class(SIM_DRIVER, "", "parameters: {csi.storage.k8s.io/fstype: xfs}");
+    create_data("fast");
+    await_filled(create_in("own", "copy", create_clone("data", OF_DATA), ""), URL);
+    assert_int_equal(asked.snapshots, 0);
+}
+
+static void set_drivers(const char *node, const char *drivers)
+{
+    sim_allow_faults(false);
+    sim_patch(sim_get(DC_KUBE_CSINODE, NULL, node), "{spec: {drivers: [%s]}}", drivers);
+    sim_settle();
+    sim_allow_faults(true);
+}
+
+static void upload_without_topology(void)
+{
+    set_drivers("node-1", "{name: " SIM_DRIVER ", nodeID: node-1}");
+    set_drivers("node-2", "");
+    create_class(SIM_DRIVER, "", "");
+    const json_t *claim = create_in("own", "disk", create_upload("image"), "");
+
+    sim_send_upload("app", "image", "sent");
+    await_filled(claim, "sent");
+    assert_int_equal(asked.selected_nodes, 0);
+}
+
+static void count_fills(const struct sim_call *call)
+{
+    const Decant__V1alpha1__StartFillRequest *request = (const void *)call->request;
+
+    if (strcmp(call->method, "StartFill") == 0)
+        ++*(request->volume->reads_as_zeros ? &asked.zeroed_fills : &asked.other_fills);
+}
+
+static void rely_on_zeros_once(void)
+{
+    create_class(SIM_DRIVER, DC_NOTE_ZEROED ": 'true'", "");
+    sim_watch_calls(count_fills);
+    sim_source(URL)->fill_ms = 10 * SIM_MINUTE;
+    const json_t *claim =
+        create_in("own", "disk", create_import("image", URL), "volumeMode: Block");
+
+    sim_await(is_filling(claim));
+    sim_run_for(2 * SIM_MINUTE);
+    const unsigned before = asked.zeroed_fills;
+    sim_require_if_calm(before == 1 && asked.other_fills == 0);
+    sim_restart_agent(dc_json_annotation(hidden_claim_of(claim), DC_NOTE_NODE));
+    sim_run_for(10 * SIM_MINUTE);
+    await_filled(claim, URL);
+    assert_int_equal(asked.zeroed_fills, before);
+    assert_true(asked.other_fills > 0);
+}
+
+/* --- Classes without CSI --- */
+
+static const json_t *find_front(void)
+{
+    return sim_get(DC_KUBE_STORAGECLASS, NULL, "own-decant");
+}
+
+static void drop_front_of_late_driver(void)
+{
+    create_class("disks.example.org", "", "");
+    sim_await(find_front());
+    sim_create("{kind: CSIDriver, metadata: {name: disks.example.org}, spec: {}}");
+    sim_await(!find_front());
+}
+
+static const json_t *create_static(const char *name, const char *labels)
+{
+    sim_set_content_at(name, labels[0] ? "" : "old");
+    return sim_create("{kind: PersistentVolume, metadata: {name: %s, labels: {%s}}, spec: {"
+                      "storageClassName: own, capacity: {storage: 1Gi}, volumeMode: Block, "
+                      "accessModes: [ReadWriteOnce], csi: {driver: " SIM_DRIVER
+                      ", volumeHandle: %s}}}",
+                      name, labels, name);
+}
+
+static void share_out_marked_volumes(void)
+{
+    allow_worker_pods();
+    create_class("kubernetes.io/no-provisioner", "", "volumeBindingMode: WaitForFirstConsumer");
+    const json_t *kept = create_static("a", ""), *import = create_import("image", URL);
+    const json_t *claims[] = {create_in("own-decant", "one", import, "volumeMode: Block"),
+                              create_in("own-decant", "two", import, "volumeMode: Block")};
+
+    sim_await(is_waiting_for(claims[0], "NoMarkedVolume") &&
+              is_waiting_for(claims[1], "NoMarkedVolume"));
+    create_static("b", DC_LABEL_FILLABLE ": 'true'");
+    create_static("c", DC_LABEL_FILLABLE ": 'true'");
+    for (size_t i = 0; i < DC_LEN(claims); i++) {
+        await_filled(claims[i], URL);
+        assert_null(dc_json_label(volume_of(claims[i]), DC_LABEL_FILLABLE));
+    }
+    assert_string_equal(sim_content(kept), "old");
+}
+
+static struct dc_claims_settings settings = {
+    .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
+static const struct dc_controller_entry controllers[] = {{&dc_claims_controller, &settings},
+                                                         {0}};
+static const struct sim_neighbour *const neighbours[] = {
+    SIM_STORAGE, SIM_SNAPSHOTS, &sim_scheduler, &sim_kubelet, &sim_agent, NULL};
+
+static const char *const args[] = {"--copy-label=team", NULL};
+
+#define SCENARIO(function)                                                                    \
+    .name = #function, .run = function, .controllers = controllers, .neighbours = neighbours, \
+    .check = check_and_count, .args = args, .max_runs = 8
+
+static const struct sim_scenario scenarios[] = {
+    {SCENARIO(provision_in_namespace)},
+    {SCENARIO(restore_in_namespace)},
+    {SCENARIO(retain_directory_of_tenant)},
+    {SCENARIO(replace_edited_tenant_claim)},
+    {SCENARIO(clone_volume_itself)},
+    {SCENARIO(copy_from_view)},
+    {SCENARIO(copy_to_other_file_system)},
+    {SCENARIO(upload_without_topology)},
+    {SCENARIO(rely_on_zeros_once)},
+    {SCENARIO(drop_front_of_late_driver)},
+    {SCENARIO(share_out_marked_volumes), .certificates = true},
+};
+
+SIM_MAIN(scenarios)

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * unit/claims/test_claims_classes.c - what is read from a class, and what claims and pods get.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "agents/cache_claim.h"
+#include "agents/class_traits.h"
+#include "agents/source.h"
+#include "agents/worker.h"
+#include "base/json.h"
+#include "base/num.h"
+#include "lib/view_fixture.h"
+#include "runtime/new_claim.h"
+#include "runtime/private_storage.h"
+#include "runtime/runtime.h"
+#include "runtime/storage_class.h"
+
+#define RBD "rook-ceph.rbd.csi.ceph.com"
+
+static struct dc_view *view;
+static struct dc_outcome out;
+
+static int begin(void **state)
+{
+    (void)state;
+    view = view_begin();
+    out = (struct dc_outcome){0};
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    dc_outcome_done(&out);
+    view_end(view);
+    return 0;
+}
+
+static const json_t *put_class(const char *provisioner, const char *notes,
+                               const char *parameters)
+{
+    view_put_text(
+        view, DC_KUBE_STORAGECLASS,
+        "{'metadata':{'name':'own','annotations':{%s}},'provisioner':'%s','parameters':{%s}}",
+        notes, provisioner, parameters);
+    return dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, "own");
+}
+
+static void test_tenants(void **state)
+{
+    static const struct {
+        const char *notes, *parameters;
+        bool per_tenant, has_keys, mixes;
+    } rows[] = {
+        {"", "'subDir':'${pvc.metadata.name}'", false, false, false},
+        {"", "'subDir':'${pvc.metadata.namespace}'", true, false, false},
+        {"", "'pathPattern':'{{ .PVC.Namespace }}/{{ .PVC.Name }}'", true, false, false},
+        {"", "'tagSpecification_1':'team={{ .PVCNamespace }}'", true, false, false},
+        {"", "'encryptionKMSID':'vault'", true, true, false},
+        {"", "'subDir':'all','secret-namespace':'${pvc.namespace}'", true, true, true},
+        {"'" DC_NOTE_PER_TENANT "':'True'", "", true, true, false},
+        {"'" DC_NOTE_PER_TENANT "':'false'", "'subDir':'${pvc.metadata.namespace}'", false,
+         false, true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const json_t *class = put_class("csi.example", rows[i].notes, rows[i].parameters);
+
+        if (dc_class_is_per_tenant(class) != rows[i].per_tenant ||
+            dc_class_has_tenant_keys(class) != rows[i].has_keys ||
+            dc_class_mixes_namespaces(class) != rows[i].mixes)
+            fail_msg("%s %s", rows[i].notes, rows[i].parameters);
+    }
+}
+
+static const json_t *put_volume(const char *notes, const char *attributes)
+{
+    view_put_text(view, DC_KUBE_PV,
+                  "{'metadata':{'name':'pv','annotations':{%s}},'spec':{'volumeMode':'Block',"
+                  "'csi':{'driver':'" RBD "','volumeAttributes':{%s}}}}",
+                  notes, attributes);
+    return dc_view_get(view, DC_KUBE_PV, NULL, "pv");
+}
+
+static void test_ceph(void **state)
+{
+    (void)state;
+    assert_true(dc_class_clones_volumes(view, put_class(RBD, "", "")));
+    assert_false(dc_class_clones_volumes(
+        view, put_class(RBD, "'" DC_NOTE_CLONE_STRATEGY "':'snapshot'", "")));
+    assert_int_equal(dc_class_header_bytes(put_class(RBD, "", "'encrypted':'true'")),
+                     16 * DC_MIB);
+    assert_int_equal(
+        dc_class_header_bytes(put_class("ebs.csi.aws.com", "", "'encrypted':'true'")), 0);
+    assert_true(dc_volume_is_zeroed(put_volume("", ""), NULL));
+    assert_false(dc_volume_is_zeroed(put_volume("", "'encrypted':'1'"), NULL));
+    assert_false(
+        dc_volume_is_zeroed(put_volume("'" DC_NOTE_BOUND_BY_CONTROLLER "':'yes'", ""), NULL));
+    assert_true(dc_restores_lose_metadata("cephfs.csi.ceph.com", NULL));
+    assert_false(dc_restores_lose_metadata(RBD, NULL));
+}
+
+/* What an administrator or the class asks for, and nothing by which a claim is known. */
+static void test_copied(void **state)
+{
+    /* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): names that are made of two literals */
+    static const char *const refused[] = {DC_LABEL_CLAIM_UID,     DC_NOTE_SELECTED_NODE,
+                                          DC_NOTE_BIND_COMPLETED, DC_NOTE_MANIFEST,
+                                          DC_LABEL_NO_BACKUP,     ""};
+    static const struct dc_runtime_config config = {.copy_labels = {{"app", "absent"}, 2},
+                                                    .copy_annotations = {{"team"}, 1}};
+    dc_autojson json_t *user =
+        json_pack("{s{s{ss ss} s{ss ss ss}}}", "metadata", "labels", "app", "x", "other", "y",
+                  "annotations", "team", "blue", "path", "a", "pat", "b");
+    struct dc_err err = {0};
+
+    (void)state;
+    view->config = &config;
+    put_class("csi.example", "", "'pathPattern':'${.PVC.annotations.path}/${.PVC.name}'");
+    dc_create_claim(view, user,
+                    json_pack("{s{ss} s{ss}}", "metadata", "name", "new", "spec",
+                              "storageClassName", "own"),
+                    &out);
+    dc_autojson json_t *wanted =
+        json_pack("{ss s{ss} s{ss ss}}", "name", "new", "labels", "app", "x", "annotations",
+                  "team", "blue", "path", "a");
+    assert_true(json_equal(json_object_get(out.requests[0].body, "metadata"), wanted));
+    assert_int_equal(dc_check_copied_key("app.kubernetes.io/name", &err), 0);
+    for (size_t i = 0; i < DC_LEN(refused); i++) {
+        assert_int_equal(dc_check_copied_key(refused[i], &err), -1);
+        dc_err_clear(&err);
+    }
+}
+
+static const json_t *create_worker(void)
+{
+    dc_worker_create(view,
+                     json_pack("{s{ss s{}} s{s[{s{ss}}]}}", "metadata", "namespace", "hidden",
+                               "labels", "spec", "volumes", "persistentVolumeClaim",
+                               "claimName", "source"),
+                     &out);
+    return json_object_get(out.requests[out.n_requests - 1].body, "spec");
+}
+
+static void test_worker_nodes(void **state)
+{
+    (void)state;
+    view_put_text(view, DC_KUBE_NODE, "{'metadata':{'name':'bare'}}");
+    view_put_text(
+        view, DC_KUBE_NODE,
+        "{'metadata':{'name':'gpu'},'spec':{'taints':[{'key':'gpu','effect':'NoSchedule'},"
+        "{'key':'node.kubernetes.io/unschedulable','effect':'NoSchedule'}]}}");
+    view_put_text(view, DC_KUBE_PVC,
+                  "{'metadata':{'namespace':'hidden','name':'source','annotations':{"
+                  "'" DC_NOTE_SELECTED_NODE "':'gpu'}},'spec':{'volumeName':'pv'}}");
+    put_volume("", "");
+    assert_null(json_object_get(create_worker(), "affinity"));
+
+    view_put_text(view, DC_KUBE_CSINODE,
+                  "{'metadata':{'name':'gpu'},'spec':{'drivers':[{'name':'" RBD "'}]}}");
+    put_volume("'" DC_NOTE_SECOND_VOLUME_OF "':'theirs'", "");
+    const json_t *spec = create_worker();
+    dc_autojson json_t *terms =
+        json_pack("[{s[{ss ss s[s]}]}]", "matchFields", "key", "metadata.name", "operator",
+                  "NotIn", "values", "bare");
+    dc_autojson json_t *tolerations =
+        json_pack("[{ss ss ss}]", "key", "gpu", "value", "", "effect", "NoSchedule");
+
+    assert_true(json_equal(
+        terms,
+        dc_json_at(spec, "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution."
+                         "nodeSelectorTerms")));
+    assert_true(json_equal(tolerations, json_object_get(spec, "tolerations")));
+    assert_non_null(dc_json_at(spec, "affinity.podAntiAffinity"));
+}
+
+static void test_short_names(void **state)
+{
+    static const struct {
+        const char *kind, *url;
+        bool is_service;
+    } rows[] = {
+        {"http", " http://disk-server/a.img", true},
+        {"http", "https://disk-server.images/a", false},
+        {"http", "http://localhost:80/a", false},
+        {"http", "http://[fd00::1]/a", false},
+        {"s3", "http://minio:9000/bucket/a", true},
+        {"s3", "s3://bucket/a", false},
+        {"nbd", "nbd://server", true},
+        {"registry", "docker://registry:5000/fedora", true},
+        {"registry", "docker://fedora:40", false},
+        {"registry", "docker://kubevirt/fedora:40", false},
+    };
+    static const struct dc_opt_list all = {{"*"}, 1};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *import = json_pack("{ss s{s{ss}}}", "kind", "Import", "spec",
+                                               rows[i].kind, "url", rows[i].url);
+        struct dc_source_message message = {0};
+
+        dc_source_message(json_object_get(import, "spec"), &(struct dc_credentials){0},
+                          &(struct dc_server_settings){.ns = "shop"}, &message);
+        assert_string_equal(message.source.connection ? message.connection.service_namespace
+                                                      : "",
+                            rows[i].is_service ? "shop" : "");
+        assert_int_equal(dc_cache_is_shared(import, &all), !rows[i].is_service);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_tenants, begin, end),
+        cmocka_unit_test_setup_teardown(test_ceph, begin, end),
+        cmocka_unit_test_setup_teardown(test_copied, begin, end),
+        cmocka_unit_test_setup_teardown(test_worker_nodes, begin, end),
+        cmocka_unit_test(test_short_names),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
