@@ -4,7 +4,8 @@
  *
  *   ask_agent ADDRESS TLS-DIR GENERATION BYTES-A-SECOND CAPACITY (NAMESPACE/ID KIND SOURCE)...
  *
- * KIND is block, disk, archive or files. A SOURCE that is a path is uploaded. Prints "ID waits:
+ * KIND is block, zeroed-block, disk, archive or files.
+ * A SOURCE that is a path is uploaded. Prints "ID waits:
  * WHY" as that changes, and "ID OK|REASON resumed=BYTES NOTE-OR-ERROR" at the end of each fill.
  */
 #include <fcntl.h>
@@ -62,7 +63,8 @@ static void start_fill(const struct session *s, const struct fill *f)
     request.volume = &volume;
     request.source = &source;
     volume.capacity_bytes = s->capacity;
-    if (strcmp(f->kind, "block") != 0)
+    volume.reads_as_zeros = strcmp(f->kind, "zeroed-block") == 0;
+    if (strcmp(f->kind, "block") != 0 && !volume.reads_as_zeros)
         volume.mode = DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
     if (strcmp(f->kind, "archive") == 0)
         request.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE;

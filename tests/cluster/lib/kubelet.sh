@@ -136,7 +136,7 @@ start_kubelets()
 {
     local node
     "$CLUSTER_SRC/lib/image" "$PAUSE" "$DIR/tools.tar" "sleep infinity" \
-        sh cat cmp curl dd find head ls mkdir sha256sum sleep stat sync touch
+        sh cat cmp curl dd find head ls mkdir rm sha256sum sleep stat sync touch
     for node in "$@"; do
         define_kubelet "$node"
         launch "containerd.$node"

@@ -40,12 +40,18 @@ pod_gateway() { echo "$(subnet).$(($(number_of "$1") * 64 + 1))"; }
 
 machine_pid() { pid_of "machine.$1"; }
 
+# Whether this machine has control groups of version 2 alone.
+is_unified() { [[ -e /sys/fs/cgroup/cgroup.controllers ]]; }
+
 # on_machine NODE COMMAND...: there, as if logged in. The pid is the caller's, so that it can be
 # recorded and signalled as any other.
 enter_words()
 {
     local pid
     pid=$(machine_pid "$1") || die "the machine of $1 does not run"
+    # With the mount option nsdelegate, runc can move no process that is outside the node's group.
+    # shellcheck disable=SC2016 # of that shell
+    ! is_unified || printf '%s\n' sh -c 'echo $$ >"$0" && exec "$@"' "$(<"$DIR/$1/groups")/init/cgroup.procs"
     printf '%s\n' nsenter "--mount=/proc/$pid/ns/mnt" "--net=/proc/$pid/ns/net" \
         "--uts=/proc/$pid/ns/uts" "--ipc=/proc/$pid/ns/ipc" "--cgroup=/proc/$pid/ns/cgroup" --
 }
@@ -58,10 +64,26 @@ on_machine()
     "${words[@]}" "$@"
 }
 
+# lacks_control_groups: if so, it prints which.
+lacks_control_groups()
+{
+    local name
+    if is_unified; then
+        { echo +cpu +cpuset +memory +pids >/sys/fs/cgroup/cgroup.subtree_control; } 2>/dev/null && return 1
+        echo "the control group /sys/fs/cgroup cannot hand on cpu, cpuset, memory and pids; in a container, move all processes out of it"
+        return 0
+    fi
+    for name in cpu cpuacct cpuset memory devices freezer pids; do
+        grep -qE "^[^ ]+ /sys/fs/cgroup/$name cgroup rw" /proc/mounts ||
+            { echo "no writable control group hierarchy /sys/fs/cgroup/$name (version 1)" && return; }
+    done
+    return 1
+}
+
 # Why this machine cannot run containers; nothing if it can.
 no_machines_why()
 {
-    local tool hierarchy
+    local tool
     ((EUID == 0)) || { echo "containers need root" && return; }
     for tool in runc:runc ip:iproute2 iptables:iptables ipset:ipset nsenter:util-linux unshare:util-linux; do
         [[ -x $(command -v "${tool%:*}") ]] ||
@@ -69,10 +91,8 @@ no_machines_why()
     done
     [[ -x /usr/lib/cni/bridge ]] ||
         { echo "/usr/lib/cni/bridge is missing: apt-get install containernetworking-plugins" && return; }
-    for hierarchy in cpu cpuacct cpuset memory devices freezer pids; do
-        grep -qE "^[^ ]+ /sys/fs/cgroup/$hierarchy cgroup rw" /proc/mounts ||
-            { echo "no writable control group hierarchy /sys/fs/cgroup/$hierarchy (version 1)" && return; }
-    done
+    ! lacks_control_groups || return 0
+    modprobe --quiet --all overlay br_netfilter loop 2>/dev/null || true # they may be built in
     grep -qw overlay /proc/filesystems || { echo "the kernel has no overlayfs" && return; }
     unshare --mount --net --uts --ipc --cgroup true 2>/dev/null ||
         { echo "this process may not make namespaces" && return; }
@@ -81,10 +101,18 @@ no_machines_why()
         >/dev/null 2>&1 || echo "the kernel has no veth, no bridge or no address translation"
 }
 
-# The control groups of a node: one in each hierarchy, below the one that we are in.
+# The control groups of a node: one in each hierarchy, below the one that we are in. In version 2 a
+# group with processes hands on no controller, so the node's is at the top, and its own are in init.
 make_control_groups() # NODE
 {
     local mount group own file name
+    if is_unified; then
+        group=/sys/fs/cgroup/decant-$(<"$DIR/ports")-$1
+        mkdir -p "$group/init"
+        echo "$group" >"$DIR/$1/groups"
+        echo 400 >"$group/cpu.weight" # as cpu.shares below
+        return
+    fi
     for mount in /sys/fs/cgroup/*/; do
         name=${mount%/} name=${name##*/}
         [[ $name != unified ]] || continue
@@ -137,10 +165,10 @@ connect() # NODE
     on_machine "$node" sysctl -q -w net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
 }
 
-make_bridge()
+make_bridge() # LAST-NUMBER-OF-ITS-ADDRESS
 {
     ip link add "$(bridge)" type bridge
-    ip address add "$(subnet).1/26" dev "$(bridge)"
+    ip address add "$(subnet).$1/26" dev "$(bridge)"
     ip link set "$(bridge)" up
 }
 
@@ -165,7 +193,7 @@ groups() { cat "$DIR"/*/groups 2>/dev/null || true; }
 machine_pids()
 {
     local group
-    groups | grep /pids/ | while read -r group; do
+    groups | grep -E '^/sys/fs/cgroup/(pids/|decant-)' | while read -r group; do
         find "$group" -name cgroup.procs -exec cat {} + 2>/dev/null || true
     done
 }

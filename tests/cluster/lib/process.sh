@@ -7,7 +7,7 @@
 # What every process we start has in its environment; its children inherit it.
 readonly MARK=DECANT_CLUSTER_PROCESS
 # What is not ready by then hangs, also where five clusters start at once on two processors.
-readonly START_SECONDS=180
+readonly START_SECONDS=${START_SECONDS:-180}
 
 # define NAME [VARIABLE=VALUE...] PROGRAM ARGUMENT...: say how NAME is started. GOGC: most are in Go, and collecting
 # garbage less often takes a tenth of their processor time for some memory. Go's runtime also wakes up for

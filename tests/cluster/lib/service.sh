@@ -40,10 +40,19 @@ EOF
 # proxies NODE: the first Service has its rule there.
 proxies() { [[ $(on_machine "$1" iptables -w -t nat -S KUBE-SERVICES 2>/dev/null) == *default/kubernetes* ]]; }
 
+start_proxy() # NODE
+{
+    local words
+    mapfile -t words < <(enter_words "$1")
+    proxy_config "$1" >"$DIR/$1/kube-proxy.yaml"
+    define "kube-proxy.$1" "${words[@]}" "$PROGRAMS/kube-proxy" --config="$DIR/$1/kube-proxy.yaml"
+    launch "kube-proxy.$1"
+}
+
 # start_services NODE...: the machines, and what makes Services work there.
 start_services()
 {
-    local node words=()
+    local node
     make_machines "$@"
     certify kube-proxy ca "CN=system:kube-proxy" extendedKeyUsage=clientAuth
     certificate_kubeconfig "$DIR/kube-proxy.kubeconfig" kube-proxy
@@ -51,11 +60,7 @@ start_services()
     define coredns "$COREDNS/coredns" -conf "$DIR/Corefile" -quiet
     launch coredns
     for node in "$@"; do
-        mapfile -t words < <(enter_words "$node")
-        proxy_config "$node" >"$DIR/$node/kube-proxy.yaml"
-        define "kube-proxy.$node" "${words[@]}" "$PROGRAMS/kube-proxy" \
-            --config="$DIR/$node/kube-proxy.yaml"
-        launch "kube-proxy.$node"
+        start_proxy "$node"
     done
 }
 

@@ -3,7 +3,7 @@
 # A guest with one of Debian's kernels, in QEMU with software emulation. Its root is this
 # machine's, read-only, below the kernel's modules and the tools that this machine lacks. Those
 # packages are only unpacked, so the machine gets no boot loader and no service. The guest has no
-# network but its loopback.
+# network but its loopback, unless the caller adds a card.
 
 readonly GUEST_CACHE=${DECANT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/decant}/machines
 readonly GUEST_TOOLS=(bindfs cifs-utils dmsetup nfs-kernel-server samba)
@@ -66,6 +66,7 @@ prepare_kernel()
 }
 
 # boot_guest VERSION FOLDER SECONDS QEMU-OPTION...: it sees FOLDER as /lab, and runs /lab/start.
+# With AROUND, QEMU is a command that this program runs.
 # /dev/vda and /dev/vdb are empty; the second has sectors of 4 KiB.
 boot_guest()
 {
@@ -82,7 +83,7 @@ boot_guest()
             -device "virtio-blk,drive=disk$disk,logical_block_size=$disk,physical_block_size=$disk")
     done
     # Without norandmaps each start of a program has its code translated once more.
-    timeout "$3" qemu-system-x86_64 -accel tcg -cpu Nehalem -m 2048 -nodefaults -nic none -display none -no-reboot \
+    ${AROUND:+"$AROUND"} timeout "$3" qemu-system-x86_64 -accel tcg -cpu Nehalem -m 2048 -nodefaults -nic none -display none -no-reboot \
         -serial "file:$lab/console" -kernel "$kernel"/boot/vmlinuz-* -initrd "$lab/initrd" \
         -append 'console=ttyS0 quiet panic=-1 norandmaps mitigations=off init_on_alloc=0 cryptomgr.notests nowatchdog no_timer_check tsc=reliable' \
         "${options[@]}" "${@:4}"
