@@ -246,6 +246,7 @@ void schedule_outlasts_hung_storage(void)
     sim_pause(&sim_snapshot_uploader, false);
     (void)await_member(schedule, 5);
     sim_await(has_reason(schedule, "OnSchedule"));
+    sim_run_for(SIM_MINUTE); /* until the failed snapshot is deleted */
     sim_delete(schedule);
 }
 

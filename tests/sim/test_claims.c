@@ -315,9 +315,11 @@ static void send_upload(void)
     sim_within(2 * SIM_SECOND, is_waiting_for(second, "InvalidSource"));
     assert_int_equal(sim_count(DC_KUBE_PV, NULL), 0);
     sim_send_upload("app", "image", "sent");
+    sim_await(is_bound(claim));
+    assert_false(is_bound(second));
+    sim_delete(second); /* the Upload would serve it next */
     await_filled(claim, "sent");
     await_no_leftovers();
-    assert_false(is_bound(second));
 }
 
 static void upload_by_pod(void)
