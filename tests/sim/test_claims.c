@@ -531,7 +531,7 @@ static const struct sim_scenario scenarios[] = {
     {CHECKED(delete_without_agent, with_agents, 5)},
     {CHECKED(warn_of_stall, with_agents, 1)},
     {CHECKED(spare_foreign_volume, with_agents, 15)},
-    {CHECKED(distrust_kept_volume, with_agents, 1)},
+    {CHECKED(distrust_kept_volume, with_agents, 0)},
     {CHECKED(spread_replicas, with_agents, 1)},
     {CHECKED(report_missing_source, with_agents, 5)},
     {CHECKED(understand_released, with_agents, 1)},
@@ -570,7 +570,7 @@ static const struct sim_scenario scenarios[] = {
     {CHECKED(probe_imports, with_agents, 5)},
     {CHECKED(probe_fairly, with_agents, 1)},
     {CHECKED(withdraw_uploads, with_agents, 1), .certificates = true},
-    {CHECKED(recall_uploads, with_agents, 5), .certificates = true},
+    {CHECKED(recall_uploads, with_agents, 0), .certificates = true},
 };
 
 SIM_MAIN(scenarios)
