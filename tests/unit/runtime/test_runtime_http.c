@@ -157,16 +157,12 @@ static int get(struct running *r, const char *path, bool turning)
     return visit.status;
 }
 
-/* Each watch has had its first answer, and the lease too. */
-static void all_have_asked(struct running *r)
+static void await_metric(struct running *r, const char *text)
 {
-    uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
-    struct dc_kube_stats stats = {0};
-    struct dc_err err = {0};
+    const uint64_t until = dc_clock_ns() + 60 * DC_NS_PER_S;
 
-    for (; stats.calls < WATCHES + 1 && dc_clock_ns() < until;
-         dc_kube_stats(r->fx.kube, &stats))
-        assert_int_equal(dc_loop_step(r->fx.loop, 5, &err), 0);
+    while (get(r, "/metrics", true) != 200 || !strstr(visit.text, text))
+        assert_true(dc_clock_ns() < until);
 }
 
 static void turn(struct running *r)
@@ -211,13 +207,11 @@ static void numbers_of_now(void **state)
 
     (void)state;
     begin(&r);
-    all_have_asked(&r);
-    assert_int_equal(get(&r, "/metrics", true), 200);
+    await_metric(&r, "resource=\"imports\",code=\"404\"} ");
     page_says("\ndecant_controller_leading 0\n");
     page_says("\ndecant_controller_claims{phase=\"New\"} 0\n");
     page_says("\ndecant_controller_queue_claims{state=\"ready\"} 0\n");
     page_says("\ndecant_controller_watch_connected{resource=\"imports\"} 0\n");
-    page_says("resource=\"imports\",code=\"404\"} ");
     end(&r);
 }
 
