@@ -401,6 +401,7 @@ static void claim_has_the_name_of_an_image(void)
                              "claim os-000000000000 exists and has no label") ||
                    (!sim_is_calm() && sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(claim))));
     sim_settle();
+    sim_require_if_calm(!sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(claim)));
     assert_null(dc_json_at(sim_latest(claim), "metadata.ownerReferences"));
     assert_true(holds_content(get_image(), "v1"));
 }

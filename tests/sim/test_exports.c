@@ -102,7 +102,9 @@ static void notices_writers(void)
     sim_stop_controller();
     sim_restart_exports(dc_json_str(get_server(export), "node"));
     sim_start_controller(NULL);
-    sim_await(serves(export, "tuesday") && get_generation(export) > generation);
+    /* Only the first answer shows that the agent has restarted, and a fault can lose it. */
+    sim_await(serves(export, "tuesday") &&
+              (get_generation(export) > generation || !sim_is_calm()));
 }
 
 static void waits_for_its_token(void)
