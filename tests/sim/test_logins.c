@@ -409,6 +409,10 @@ static void passes_a_silent_service(void)
     sim_stop_controller();
     sim_start_controller(NULL);
     sim_within(3 * SIM_MINUTE, says(sim_get(DC_KUBE_IMPORT, "app", "i19"), SILENT));
+    /* Their retries would outlast the role binding when the namespace goes. */
+    for (int i = 0; i < 20; i++)
+        sim_delete(sim_get(DC_KUBE_IMPORT, "app", sim_text("i%d", i)));
+    sim_run_for(5 * SIM_MINUTE);
 }
 
 static void logs_in_at_google(void)
