@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "decant/err.h"
 
 /* A volume as the PersistentVolume and the controller describe it. Borrowed. */

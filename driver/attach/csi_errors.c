@@ -4,8 +4,8 @@
 #include <time.h>
 
 #include "attach/node_plugin.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 
 #define FIRST_PAUSE_MS 100
 #define LAST_PAUSE_MS  5000

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "attach/attach.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "proto/csi.pb-c.h"
 #include "rpc/rpc.h"
 

@@ -18,8 +18,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/digest.h"
-#include "base/text.h"
+#include "base/crypto/digest.h"
+#include "base/text/text.h"
 
 #define CSI_DIR  "plugins/kubernetes.io/csi"
 #define NAME_LEN 253 /* bytes of a Kubernetes object's name */

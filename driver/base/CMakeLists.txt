@@ -1,13 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(base CONVERSION
-    SOURCES backoff.c base64.c broker.c buf.c checksum_list.c child.c claim_size.c clock.c crc.c digest.c err.c fair.c file_system.c files.c help.c json.c log.c md5.c md5_lanes.c memory.c num.c opts.c
-        pattern.c pem.c plain_text.c retention.c text.c text_list.c time_zone.c startup.c signed_token.c sink.c stage.c thread.c widen.c
+    SOURCES err.c fair.c log.c num.c
+        crypto/checksum_list.c crypto/crc.c crypto/digest.c crypto/md5.c crypto/md5_lanes.c
+        crypto/pem.c crypto/signed_token.c
+        program/help.c program/opts.c program/startup.c program/widen.c
+        system/broker.c system/child.c system/file_system.c system/files.c system/memory.c
+        system/thread.c
+        text/base64.c text/buf.c text/json.c text/plain_text.c text/text.c text/text_list.c
+        time/backoff.c time/clock.c time/retention.c time/time_zone.c
+        volume/claim_size.c volume/pattern.c volume/sink.c volume/stage.c
     LINK PkgConfig::JANSSON PkgConfig::OPENSSL Threads::Threads)
 
 # For programs: what they free is overwritten. Sanitizers have a free() of their own.
 if(DECANT_SANITIZE)
     add_library(wipe_on_free INTERFACE)
 else()
-    add_library(wipe_on_free OBJECT secure_free.c)
+    add_library(wipe_on_free OBJECT system/secure_free.c)
     target_include_directories(wipe_on_free PRIVATE ${PROJECT_SOURCE_DIR}/driver ${PROJECT_SOURCE_DIR}/include)
 endif()

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 /* At the end of dc_err.msg. */
 struct fields {

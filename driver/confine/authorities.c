@@ -9,9 +9,9 @@
 #include <openssl/x509.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
 
 #define PEM_MOST (16 * DC_MIB) /* Mozilla's list has 200 KiB */
 

@@ -15,9 +15,9 @@
 #include <time.h>
 
 #include "archive/confined_tree.h"
-#include "base/memory.h"
 #include "base/num.h"
-#include "base/startup.h"
+#include "base/program/startup.h"
+#include "base/system/memory.h"
 #include "confine/child_broker.h"
 #include "confine/child_tree.h"
 #include "confine/confine.h"

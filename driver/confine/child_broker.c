@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/child_broker.c - the child's end of base/broker.h: each call is a request to the parent.
+ * confine/child_broker.c - the child's end of base/system/broker.h: each call is a request to the parent.
  *
  * libcurl resolves names and connects by itself, and has no callback that replaces either. So the programs replace
  * getaddrinfo() and connect() of the C library; outside a confined process both go on to the library's.
@@ -17,8 +17,8 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "source/source.h"
 #include "source/spec.h"
@@ -115,7 +115,7 @@ static struct confine_message begin_message(enum confine_type type, const char *
     return m;
 }
 
-/* --- base/broker.h --- */
+/* --- base/system/broker.h --- */
 
 static int open_source(const char *path)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* confine/child_broker.h - how a child speaks to its parent. Without one it exits. */
 #pragma once
-#include "base/broker.h"
+#include "base/system/broker.h"
 #include "confine/messages.h"
 
 extern const struct dc_broker confine_broker;

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/vfs.h>
 
-#include "base/file_system.h"
+#include "base/system/file_system.h"
 #include "confine/supervisor.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"

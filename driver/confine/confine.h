@@ -7,7 +7,7 @@
  *
  *   job.c  messages.c        what goes between the two
  *   syscalls.c  directory.c  seal.c           what the child gives up
- *   child.c  child_broker.c  its main(), and its end of base/broker.h
+ *   child.c  child_broker.c  its main(), and its end of base/system/broker.h
  *   authorities.c  network.c  inlet.c  requests.c      the parent's end: what the child may have
  *   process.c                starts it, logs its output, reaps it
  *   spare.c                  one that waits for its job

@@ -3,7 +3,7 @@
 #pragma once
 #include <sys/types.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "decant/fill.h"
 
 enum confine_job_kind {
@@ -19,7 +19,7 @@ struct confine_job {
     struct dc_fill_spec spec; /* PROBE: its source alone */
     bool required;            /* all parts, or nothing is read */
     bool has_login;           /* the first order is a struct confine_login */
-    bool asks_for_memory;     /* before it takes much: base/memory.h */
+    bool asks_for_memory;     /* before it takes much: base/system/memory.h */
     bool shares;              /* more fills of its source may be added to the child */
     bool keeps_user;          /* root stays root */
     bool keeps_file_user;     /* ... or only in the eyes of a file server */

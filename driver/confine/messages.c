@@ -11,9 +11,9 @@
 #include <sys/socket.h>
 
 #include "base/err.h"
-#include "base/files.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/system/files.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 
 /* --- Errors and engines --- */

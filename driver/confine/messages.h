@@ -6,7 +6,7 @@
 #include <netinet/in.h>
 #include <sys/un.h>
 
-#include "base/volume_content.h"
+#include "base/volume/volume_content.h"
 #include "decant/stage.h"
 #include "export/tree_file.h"
 #include "fill/probe.h"
@@ -40,7 +40,7 @@ enum confine_type {
     CONFINE_DONE,         /* the last of its job */
     CONFINE_JOURNAL_PART, /* text: what the next WRITE_JOURNAL writes goes on so */
 
-    /* Answered: see base/broker.h. */
+    /* Answered: see base/system/broker.h. */
     CONFINE_OPEN_SOURCE,   /* text */
     CONFINE_CHECK_SIBLING, /* text */
     CONFINE_OPEN_SPILL,

@@ -16,7 +16,7 @@
 #include <strings.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "confine/job.h"
 #include "decant/cleanup.h"
 #include "net/address.h"

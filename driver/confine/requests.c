@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/requests.c - the parent's end of base/broker.h. */
+/* confine/requests.c - the parent's end of base/system/broker.h. */
 #include "confine/requests.h"
 
 #include <errno.h>
@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 
 #include "archive/meta.h"
-#include "base/files.h"
-#include "base/memory.h"
+#include "base/system/files.h"
+#include "base/system/memory.h"
 #include "chain/names.h"
 #include "fill/fill_spec.h"
 #include "fill/journal.h"

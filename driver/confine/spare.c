@@ -6,7 +6,7 @@
  */
 #include "confine/spare.h"
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "confine/messages.h"
 #include "sink/sinks.h"
 

@@ -15,7 +15,7 @@
 
 #include "archive/attribute.h"
 #include "base/num.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "confine/process.h"
 #include "confine/supervisor.h"
 #include "decant/cleanup.h"

@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/child.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/secret_text.h"
-#include "base/text.h"
+#include "base/system/child.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 
 enum setting { KEY_ID, SECRET, TOKEN, REGION, ENDPOINT, PROCESS, ROLE, SSO, SSO_URL, SETTINGS };

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "confine/confine.h"
 #include "copy/arguments.h"
 #include "copy/options.h"

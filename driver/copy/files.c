@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "copy/arguments.h"
 #include "files/file_options.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* copy/options.h - what can be asked of decant: one table for parsing, --help and the manual. */
 #pragma once
-#include "base/opts.h"
+#include "base/program/opts.h"
 #include "copy/exit_codes.h"
 
 /* In the order of the words that the option takes. */

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 
 /* --- How far a copy is, in numbers and words --- */
 

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "copy/options.h"
 #include "decant/fill.h"
 #include "net/loop.h"

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "age/age.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
+#include "base/time/clock.h"
 #include "chain/names.h"
 #include "copy/arguments.h"
 #include "copy/options.h"

@@ -11,11 +11,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/child.h"
-#include "base/files.h"
 #include "base/num.h"
-#include "base/secret_text.h"
-#include "base/text.h"
+#include "base/system/child.h"
+#include "base/system/files.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
 #include "copy/arguments.h"
 #include "decant/cleanup.h"
 #include "registry/docker_config.h"

@@ -3,7 +3,7 @@
 #pragma once
 #include <stdio.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "copy/exit_codes.h"
 #include "copy/options.h"
 #include "decant/fill.h"

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "copy/exit_codes.h"
 
 /* What copy_stop_end() sends to the thread, and to it alone. */

@@ -11,11 +11,11 @@
 #include <unistd.h>
 
 #include "age/keys.h"
-#include "base/buf.h"
-#include "base/files.h"
 #include "base/num.h"
-#include "base/secret_text.h"
-#include "base/text.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "copy/aws_settings.h"
 #include "copy/report.h"

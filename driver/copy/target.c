@@ -9,7 +9,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "files/file_options.h"
 

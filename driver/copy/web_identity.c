@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/backoff.h"
-#include "base/clock.h"
-#include "base/files.h"
 #include "base/num.h"
-#include "base/secret_text.h"
-#include "base/text.h"
-#include "base/thread.h"
+#include "base/system/files.h"
+#include "base/system/thread.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
+#include "base/time/backoff.h"
+#include "base/time/clock.h"
 #include "bucket/token_exchange.h"
 #include "decant/log.h"
 

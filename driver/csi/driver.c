@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/buf.h"
-#include "base/files.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
 #include "rpc/msg.h"
 
 #define TOPOLOGY_TEXT_MAX 63 /* bytes of a key's prefix and of a value: CSI spec, "Topology" */

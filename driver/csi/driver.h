@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* csi/driver.h - the reference driver: its settings, its volumes, its services. */
 #pragma once
-#include "base/opts.h"
-#include "base/text.h"
+#include "base/program/opts.h"
+#include "base/text/text.h"
 #include "csi/copy/copy_jobs.h"
 #include "csi/request.h"
 #include "csi/store/store.h"

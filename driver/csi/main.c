@@ -5,10 +5,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/buf.h"
 #include "base/num.h"
-#include "base/opts.h"
-#include "base/startup.h"
+#include "base/program/opts.h"
+#include "base/program/startup.h"
+#include "base/text/buf.h"
 #include "csi/copy/snapshot_copy.h"
 #include "csi/driver.h"
 #include "csi/stage/stage.h"

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "decant/err.h"
 #include "proto/csi.pb-c.h"
 

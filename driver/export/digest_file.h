@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* export/digest_file.h - read a whole exported file for its digest, and a disk for the first time also for its map. */
 #pragma once
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "export/exported_file.h"
 
 /*

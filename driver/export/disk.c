@@ -13,8 +13,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 
 /* --- What a directory is --- */

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <time.h>
 
-#include "base/volume_content.h"
+#include "base/volume/volume_content.h"
 #include "decant/err.h"
 #include "export/tree_reader.h"
 

@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "archive/tar_file.h"
-#include "base/buf.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 
 /* Some 100,000 names. */

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "archive/tar_file.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 
 struct own_reader {

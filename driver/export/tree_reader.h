@@ -9,7 +9,7 @@
  */
 #pragma once
 #include "archive/pack.h"
-#include "base/export_watch.h"
+#include "base/volume/export_watch.h"
 #include "export/tree_cuts.h"
 #include "export/tree_file.h"
 

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "archive/confined_tree.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 

@@ -10,8 +10,8 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "rpc/fill_error.h"
 
 /*

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "gateway/locate.h"
 
 /*

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
-#include "base/signed_token.h"
-#include "base/thread.h"
+#include "base/crypto/signed_token.h"
+#include "base/system/thread.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "gateway/resolve.h"
 

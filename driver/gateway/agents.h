@@ -11,7 +11,7 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/opts.h"
+#include "base/program/opts.h"
 #include "decant/err.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc_client.h"

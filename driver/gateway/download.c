@@ -9,9 +9,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/buf.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "decant/log.h"
 #include "gateway/download_request.h"
 #include "gateway/export_reader.h"

@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/json.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "gateway/download_request.h"
 #include "proto/decant.pb-c.h"

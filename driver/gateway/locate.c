@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 
 /* Clients that wait for an agent do not ask the API server more often than that. */
 #define LOOK_EVERY_NS DC_NS_PER_S

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "gateway/agents.h"
 
 enum dc_gw_kind { DC_GW_KIND_UPLOAD, DC_GW_KIND_EXPORT };

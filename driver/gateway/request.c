@@ -9,10 +9,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "decant/log.h"
 #include "gateway/metrics.h"
 

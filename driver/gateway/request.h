@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "gateway/agent_upload.h"
 
 #define DC_GW_NAME_MAX 512

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 
 /* As often as kubelet asks whether the gateway is ready. */

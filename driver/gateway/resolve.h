@@ -8,7 +8,7 @@
 #include <netdb.h>
 #include <stdbool.h>
 
-#include "base/opts.h"
+#include "base/program/opts.h"
 #include "decant/err.h"
 
 struct dc_gw_addresses {

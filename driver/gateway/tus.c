@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "gateway/request.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/widen.h"
+#include "base/program/widen.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "decant/log.h"

@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "confine/confine.h"
 #include "decant/agent.h"
 #include "decant/err.h"

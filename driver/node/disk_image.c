@@ -6,11 +6,11 @@
 #include <unistd.h>
 
 #include "archive/confined_tree.h"
-#include "base/buf.h"
-#include "base/claim_size.h"
-#include "base/file_system.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/file_system.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+#include "base/volume/claim_size.h"
 #include "decant/cleanup.h"
 #include "node/volume.h"
 

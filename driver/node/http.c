@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "web/metrics.h"
 #include "web/web.h"

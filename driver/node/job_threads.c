@@ -7,8 +7,8 @@
  */
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "decant/log.h"
 #include "node/agent.h"
 

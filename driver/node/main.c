@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/opts.h"
-#include "base/startup.h"
+#include "base/program/opts.h"
+#include "base/program/startup.h"
 #include "decant/agent.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"

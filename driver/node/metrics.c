@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "confine/confine.h"
 #include "decant/cleanup.h"
 #include "node/jobs/table.h"

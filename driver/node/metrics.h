@@ -9,7 +9,7 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "decant/err.h"
 #include "decant/fill.h"
 

@@ -7,9 +7,9 @@
 #include <strings.h>
 
 #include "age/keys.h"
-#include "base/checksum_list.h"
-#include "base/folder_name.h"
-#include "base/text.h"
+#include "base/crypto/checksum_list.h"
+#include "base/text/text.h"
+#include "base/volume/folder_name.h"
 #include "decant/cleanup.h"
 #include "net/header.h"
 #include "node/state/journal.h"

@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "attach/fs_journal.h"
-#include "base/buf.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/agent.h"

@@ -8,7 +8,7 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "node/state/journal.h"
 
 struct dc_agent;

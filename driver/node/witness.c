@@ -13,9 +13,9 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "base/file_system.h"
-#include "base/files.h"
-#include "base/pattern.h"
+#include "base/system/file_system.h"
+#include "base/system/files.h"
+#include "base/volume/pattern.h"
 #include "decant/cleanup.h"
 
 #define MESSAGE_PATH "/dev/termination-log"

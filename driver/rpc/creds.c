@@ -7,10 +7,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/buf.h"
+#include "base/crypto/pem.h"
 #include "base/num.h"
-#include "base/pem.h"
-#include "base/secret_text.h"
+#include "base/text/buf.h"
+#include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "rpc/tls.h"

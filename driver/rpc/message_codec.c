@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/secret_text.h"
+#include "base/text/secret_text.h"
 #include "rpc/rpc_priv.h"
 #include "rpc/wire.h"
 

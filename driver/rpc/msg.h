@@ -4,7 +4,7 @@
 #include <protobuf-c/protobuf-c.h>
 #include <stddef.h>
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "decant/err.h"
 
 /* A message of that type, empty; NULL when out of memory. */

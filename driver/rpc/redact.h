@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 
 /*
  * Whether a field of this name is left out. protobuf-c keeps no trace of csi_secret, so names

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "rpc/rpc.h"
 
 /* What a completion queue hands back. Embedded in the call it belongs to. */

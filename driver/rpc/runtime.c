@@ -5,7 +5,7 @@
 #include <grpc/support/log.h>
 #include <string.h>
 
-#include "base/startup.h"
+#include "base/program/startup.h"
 #include "decant/log.h"
 #include "rpc/rpc_priv.h"
 

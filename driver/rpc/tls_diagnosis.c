@@ -18,8 +18,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/pem.h"
+#include "base/crypto/pem.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "rpc/tls.h"
 

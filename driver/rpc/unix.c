@@ -19,8 +19,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "rpc/rpc_priv.h"

@@ -16,8 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "decant/err.h"
 
 enum dc_metric_kind { DC_METRIC_COUNTER, DC_METRIC_GAUGE, DC_METRIC_HISTOGRAM };

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 
 /* [a-zA-Z_:][a-zA-Z0-9_:]* */
 bool dc_text_metric_ok(const char *name);

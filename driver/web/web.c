@@ -24,9 +24,9 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
-#include "base/clock.h"
 #include "base/num.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/err.h"
 

@@ -9,7 +9,7 @@
  * that answer at once, and one for those that may have to wait.
  */
 #pragma once
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "decant/err.h"
 
 /* Bytes that an answer may have. */

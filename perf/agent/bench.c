@@ -10,8 +10,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "proto/csi.pb-c.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc.h"

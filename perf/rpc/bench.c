@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "proto/csi.pb-c.h"
 #include "rpc/rpc.h"

@@ -11,11 +11,11 @@
 #include "agents/pods.h"
 #include "agents/source.h"
 #include "agents/token_services.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
-#include "runtime/claim_data.h"
-#include "runtime/new_claim.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/claim_data.h"
+#include "runtime/storage/new_claim.h"
 
 bool dc_cache_label_is(const json_t *claim, const char *label, const char *value)
 {

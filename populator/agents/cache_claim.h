@@ -15,9 +15,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/opts.h"
+#include "base/program/opts.h"
 #include "runtime/cache_names.h"
-#include "runtime/reconciler.h"
+#include "runtime/frame/reconciler.h"
 
 #define DC_CACHE_NAME_PREFIX "cache-"
 #define DC_SPARE_NAME_PREFIX "spare-"

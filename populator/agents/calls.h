@@ -13,7 +13,7 @@
 #include "net/loop.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc_client.h"
-#include "runtime/reconciler.h"
+#include "runtime/frame/reconciler.h"
 
 struct dc_agents;
 struct dc_agent_call;

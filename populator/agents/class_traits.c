@@ -5,11 +5,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "kube/object.h"
 #include "plan/known_drivers.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/storage_class.h"
 
 /* The default of LUKS2: cryptsetup, DEFAULT_LUKS2_HDR_SIZE. */
 #define LUKS_HEADER_BYTES (16 * DC_MIB)

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "agents/settings.h"
-#include "runtime/view.h"
+#include "runtime/frame/view.h"
 
 /* Who fills and reads the volumes. */
 enum dc_fill_mode {

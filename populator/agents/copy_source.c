@@ -7,8 +7,8 @@
 
 #include "agents/new_volume.h"
 #include "kube/resource.h"
-#include "runtime/private_storage.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/private_storage.h"
+#include "runtime/storage/storage_class.h"
 
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
 {

@@ -12,10 +12,10 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
+#include "runtime/frame/view.h"
 #include "runtime/names.h"
-#include "runtime/view.h"
 
 /* "source-<uid>" */
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE]);

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 
 #define DC_MAX_HEADERS 16 /* of one source, extra and secret ones alike */

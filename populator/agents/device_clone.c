@@ -9,10 +9,10 @@
 #include "agents/new_volume.h"
 #include "agents/nodes.h"
 #include "agents/pods.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "plan/known_drivers.h"
-#include "runtime/new_claim.h"
+#include "runtime/storage/new_claim.h"
 
 /* Nothing else tells that a driver cannot clone. csi-provisioner tries so often in about 15 seconds. */
 #define FAILURES_MAX 5

@@ -14,11 +14,11 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "plan/observed_source.h"
+#include "runtime/frame/reconciler.h"
+#include "runtime/frame/view.h"
 #include "runtime/names.h"
-#include "runtime/reconciler.h"
-#include "runtime/view.h"
 
 #define DC_DEVICE_CLONE_NAME_SIZE (DC_UID_SIZE + 8)
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "runtime/names.h"
 

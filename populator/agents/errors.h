@@ -5,7 +5,7 @@
  * What an agent or a controller of version 0.1 has said in sentences alone gets its fields here.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "plan/plan.h"
 
 /* An agent or a pod refuses a call: may it accept the same one later? */

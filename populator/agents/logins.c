@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "agents/source.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "base/secret_text.h"
+#include "base/text/secret_text.h"
+#include "base/time/clock.h"
 #include "bucket/token_exchange.h"
 #include "kube/status.h"
 

@@ -14,8 +14,8 @@
 
 #include "agents/credentials.h"
 #include "agents/token_services.h"
-#include "runtime/reconciler.h"
-#include "runtime/runtime.h"
+#include "runtime/frame/reconciler.h"
+#include "runtime/process/runtime.h"
 
 /* The reason of events and conditions. */
 #define DC_LOGIN_FAILED "LoginFailed"

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "agents/nodes.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "base/text_list.h"
+#include "base/text/text_list.h"
+#include "base/time/clock.h"
 #include "kube/object.h"
 #include "kube/patch.h"
 #include "runtime/names.h"

@@ -21,9 +21,9 @@
  * reclaimed when the hidden claim goes, and free again after that.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
-#include "runtime/reconciler.h"
+#include "runtime/frame/reconciler.h"
 
 /* Whether Kubernetes could bind a new claim of this class to a volume that is there. */
 bool dc_new_volume_at_risk(struct dc_view *view, const char *class);

@@ -12,12 +12,12 @@
 #include <string.h>
 
 #include "agents/pods.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/text_list.h"
+#include "base/text/json.h"
+#include "base/text/text_list.h"
 #include "decant/cleanup.h"
 #include "runtime/names.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/storage_class.h"
 
 /* Kubernetes documentation, "Non-graceful node shutdown". */
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"

@@ -3,8 +3,8 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
-#include "runtime/view.h"
+#include "base/text/json.h"
+#include "runtime/frame/view.h"
 
 /* For the watch of Nodes: labels and taints matter, a heartbeat does not. */
 bool dc_node_matters(const json_t *old, const json_t *now);

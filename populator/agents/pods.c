@@ -5,11 +5,11 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "kube/cache.h"
 #include "runtime/names.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 /* --- Agents and workers --- */
 
@@ -171,7 +171,7 @@ static void add_claim_keys(const json_t *pod, struct dc_keys *ret)
         dc_keys_add(ret, dc_namespace(pod), claim);
 }
 
-/* list: which of those that runtime/kinds.c gives to each pod has to name the claim. */
+/* list: which of those that runtime/frame/kinds.c gives to each pod has to name the claim. */
 static const json_t *find_pod(struct dc_view *view, const char *ns, const char *claim,
                               bool (*counts)(const json_t *pod), const char *list)
 {

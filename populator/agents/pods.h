@@ -4,8 +4,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/json.h"
-#include "runtime/view.h"
+#include "base/text/json.h"
+#include "runtime/frame/view.h"
 
 /* What an agent's Pod says. Borrowed from it. */
 struct dc_agent_pod {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "agents/token_services.h"
-#include "base/opts.h"
+#include "base/program/opts.h"
 
 /* Options of decant-controller. */
 struct dc_agent_settings {

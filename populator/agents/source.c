@@ -7,8 +7,8 @@
 #include <strings.h>
 
 #include "agents/token_services.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "net/header.h"
 #include "net/service_name.h"
 #include "rpc/rpc.h"

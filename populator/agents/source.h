@@ -5,9 +5,9 @@
 #include <stddef.h>
 
 #include "agents/credentials.h"
-#include "base/folder_name.h"
-#include "base/json.h"
-#include "base/opts.h"
+#include "base/program/opts.h"
+#include "base/text/json.h"
+#include "base/volume/folder_name.h"
 #include "bucket/object_url.h"
 #include "decant/err.h"
 #include "proto/decant.pb-c.h"

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "bucket/token_exchange.h"
 #include "decant/cleanup.h"
 #include "kube/resource.h"

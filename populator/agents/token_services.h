@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* agents/token_services.h - where the tokens of ServiceAccounts may go, as an administrator has named it. Pure. */
 #pragma once
-#include "base/json.h"
-#include "base/opts.h"
+#include "base/program/opts.h"
+#include "base/text/json.h"
 #include "bucket/object_url.h"
 
 /* Options of decant-controller. */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "kube/object.h"
 #include "runtime/names.h"
 

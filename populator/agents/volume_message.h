@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* agents/volume_message.h - describes a PersistentVolume to an agent. */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "proto/decant.pb-c.h"
 

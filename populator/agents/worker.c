@@ -15,14 +15,14 @@
 #include <string.h>
 
 #include "agents/copy_source.h"
-#include "base/digest.h"
-#include "base/json.h"
+#include "base/crypto/digest.h"
+#include "base/crypto/signed_token.h"
 #include "base/num.h"
-#include "base/signed_token.h"
-#include "base/text.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
 #include "plan/shared_worker.h"
-#include "runtime/certs.h"
-#include "runtime/runtime.h"
+#include "runtime/certs/certs.h"
+#include "runtime/process/runtime.h"
 
 /* QEMU's user in the images of KubeVirt, which finds disk.img as its own. */
 #define QEMU_UID 107

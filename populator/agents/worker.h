@@ -10,13 +10,13 @@
  * passed on under one of our few reasons.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "plan/observed_worker.h"
 #include "registry/reference.h"
-#include "runtime/cert_rotation.h"
+#include "runtime/certs/cert_rotation.h"
+#include "runtime/frame/reconciler.h"
+#include "runtime/frame/view.h"
 #include "runtime/names.h"
-#include "runtime/reconciler.h"
-#include "runtime/view.h"
 
 #define DC_WORKER_TEMPLATE "decant-worker"
 /* The headless Service of deploy/gateway, in whose domain pods that take an upload have their names. */

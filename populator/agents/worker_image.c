@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "agents/worker.h"
-#include "base/json.h"
+#include "base/text/json.h"
 
 #define VOLUME     "decant-image"
 #define MOUNT_PATH "/run/decant-image"

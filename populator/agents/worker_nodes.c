@@ -8,8 +8,8 @@
 
 #include "agents/nodes.h"
 #include "agents/worker.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "kube/object.h"
 #include "plan/known_drivers.h"
 #include "plan/shared_worker.h"

@@ -9,8 +9,8 @@
 #include "cache/observe.h"
 #include "cache/status.h"
 #include "decant/log.h"
-#include "runtime/metrics.h"
-#include "runtime/runtime.h"
+#include "runtime/process/metrics.h"
+#include "runtime/process/runtime.h"
 
 /* --- Options and metrics --- */
 

@@ -3,7 +3,7 @@
 #pragma once
 #include "base/num.h"
 #include "cache/plan.h"
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 
 #define DC_CACHE_DEFAULTS      \
     ((struct dc_cache_limits){ \

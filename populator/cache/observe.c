@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "agents/cache_claim.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "runtime/runtime.h"
+#include "base/time/clock.h"
+#include "runtime/process/runtime.h"
 
 /* A snapshot that is older is of a claim that waits for something else. */
 #define SNAPSHOT_MS 600000

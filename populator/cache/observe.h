@@ -2,7 +2,7 @@
 /* cache/observe.h - cache claims as the plan sees them. */
 #pragma once
 #include "cache/plan.h"
-#include "runtime/view.h"
+#include "runtime/frame/view.h"
 
 struct dc_cache_observation {
     const json_t *claims;        /* an array, valid as long as the view is */

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/opts.h"
+#include "base/program/opts.h"
 
 struct dc_cache_limits {
     uint64_t cluster_bytes, namespace_bytes;

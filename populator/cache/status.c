@@ -3,11 +3,11 @@
 #include "cache/status.h"
 
 #include "agents/cache_claim.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "cache/observe.h"
 #include "plan/plan.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 struct summary {
     json_int_t volumes, spares;

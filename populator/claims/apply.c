@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "agents/new_volume.h"
-#include "base/hash.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
 #include "claims/hidden_claim.h"
 #include "claims/probe.h"

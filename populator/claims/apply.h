@@ -10,7 +10,7 @@
  */
 #pragma once
 #include "claims/context.h"
-#include "runtime/cert_rotation.h"
+#include "runtime/certs/cert_rotation.h"
 
 /* What an outcome asks for. */
 enum dc_step {

@@ -21,14 +21,14 @@
 #include "agents/source.h"
 #include "agents/volume_message.h"
 #include "agents/worker.h"
-#include "base/checksum_list.h"
+#include "base/crypto/checksum_list.h"
 #include "base/num.h"
 #include "claims/apply.h"
 #include "claims/fills.h"
 #include "claims/probe.h"
 #include "rpc/fill_error.h"
-#include "runtime/cert_secrets.h"
-#include "runtime/certs.h"
+#include "runtime/certs/cert_secrets.h"
+#include "runtime/certs/certs.h"
 
 #define PROBE_MS 30000u
 /* Ten million files are 10,000 pages. The agent gives up long before on a server that is silent. */

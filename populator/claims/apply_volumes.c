@@ -11,15 +11,15 @@
 #include "agents/new_volume.h"
 #include "agents/source.h"
 #include "agents/worker.h"
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "claims/apply.h"
 #include "claims/hidden_claim.h"
 #include "claims/worker_share.h"
 #include "observe/clone.h"
 #include "observe/snapshot.h"
 #include "observe/tenant_claim.h"
-#include "runtime/cert_secrets.h"
-#include "runtime/new_claim.h"
+#include "runtime/certs/cert_secrets.h"
+#include "runtime/storage/new_claim.h"
 
 #define MEMBERS_BYTES (DC_CLONE_MEMBERS_MAX * (DC_UID_SIZE + 1))
 

@@ -18,7 +18,7 @@
 #include "claims/controller.h"
 #include "claims/metrics.h"
 #include "observe/observation.h"
-#include "runtime/key_list.h"
+#include "runtime/containers/key_list.h"
 
 /* Sources that are being probed, and those that wait for their turn. */
 struct dc_probes {

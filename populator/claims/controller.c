@@ -13,7 +13,7 @@
 #include "claims/reconcile.h"
 #include "claims/uploads.h"
 #include "observe/placement.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 /* --- Options --- */
 

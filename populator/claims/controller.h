@@ -4,7 +4,7 @@
 #include <stdint.h>
 
 #include "agents/settings.h"
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 
 struct dc_claims_settings {
     struct dc_agent_settings agents;

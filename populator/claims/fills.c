@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "agents/errors.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "rpc/fill_error.h"
 
 /* --- What an agent reports --- */

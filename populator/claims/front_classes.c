@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/front_classes.c - creates and deletes front classes: see runtime/storage_class.h. */
+/* claims/front_classes.c - creates and deletes front classes: see runtime/storage/storage_class.h. */
 #include "claims/front_classes.h"
 
 #include <string.h>
 
 #include "agents/nodes.h"
-#include "base/json.h"
+#include "base/text/json.h"
 #include "kube/object.h"
 #include "plan/known_drivers.h"
-#include "runtime/runtime.h"
-#include "runtime/storage_class.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/storage_class.h"
 
 /* A CSI driver is often installed after its classes: a name that looks like one is awaited. */
 static bool needs_front(struct dc_view *view, const json_t *class)

@@ -10,14 +10,14 @@
 #include "agents/cache_claim.h"
 #include "agents/errors.h"
 #include "agents/new_volume.h"
-#include "base/buf.h"
-#include "base/digest.h"
-#include "base/json.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "kube/patch.h"
 #include "observe/clone.h"
 #include "runtime/names.h"
-#include "runtime/private_storage.h"
+#include "runtime/storage/private_storage.h"
 
 /* A copy of what `from` has there; nothing when it has nothing. */
 static bool copy_member(json_t *to, const json_t *from, const char *key)

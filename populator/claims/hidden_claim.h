@@ -15,8 +15,8 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/json.h"
-#include "base/opts.h"
+#include "base/program/opts.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "plan/plan.h"
 

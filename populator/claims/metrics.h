@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/metrics.h - what the controller counts of claims, actions and fills, beside runtime/metrics.h.
+ * claims/metrics.h - what the controller counts of claims, actions and fills, beside runtime/process/metrics.h.
  * deploy/docs/reference/metrics.md lists the names, which stay.
  *
  * All are for the loop's thread. m may be NULL in the functions that count.
@@ -10,10 +10,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "plan/plan.h"
-#include "runtime/metrics.h"
+#include "runtime/process/metrics.h"
 
 struct dc_claims_metrics;
 

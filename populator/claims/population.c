@@ -16,9 +16,9 @@
 #include <string.h>
 
 #include "agents/errors.h"
-#include "base/hash.h"
-#include "base/json.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "decant/log.h"
 #include "observe/clone.h"
 

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "agents/errors.h"
-#include "base/claim_size.h"
 #include "base/fair.h"
 #include "base/num.h"
+#include "base/volume/claim_size.h"
 #include "registry/reference.h"
 #include "rpc/fill_error.h"
 

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crypto/signed_token.h"
 #include "base/num.h"
-#include "base/secret_text.h"
-#include "base/signed_token.h"
+#include "base/text/secret_text.h"
 #include "decant/log.h"
 
 #define RETRY_MS  3000u

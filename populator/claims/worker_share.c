@@ -8,9 +8,9 @@
 
 #include "agents/source.h"
 #include "agents/worker.h"
-#include "base/buf.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "plan/shared_worker.h"
 
 /* A fill of more may take longer than others should wait. */

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "cli/cluster_session.h"
-#include "runtime/scheduled_snapshot.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 
 #define POLL_MS   1000
 #define TRIES     5 /* against other writers of the schedule */

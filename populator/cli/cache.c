@@ -2,8 +2,8 @@
 /* cli/cache.c - decant cache: what the caches of Imports hold. Field names: deploy/crds/imports.yaml. */
 #include "cli/commands.h"
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "cli/cluster_session.h"
 #include "kube/object.h"
 

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/base64.h"
-#include "base/buf.h"
-#include "base/clock.h"
+#include "base/crypto/pem.h"
 #include "base/num.h"
-#include "base/pem.h"
+#include "base/text/base64.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "cli/text.h"
 #include "kube/yaml_tree.h"
 

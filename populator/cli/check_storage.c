@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* cli/check_storage.c - which classes can be filled, what Block volumes need, and which claims wait for long. */
-#include "base/text_list.h"
+#include "base/text/text_list.h"
 #include "cli/check.h"
 
 #include <stdio.h>
@@ -11,8 +11,8 @@
 #include "cli/claims.h"
 #include "cli/text.h"
 #include "plan/known_drivers.h"
-#include "runtime/private_storage.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/private_storage.h"
+#include "runtime/storage/storage_class.h"
 
 #define OPTION      "--direct-driver"
 #define LISTED_ONLY "--listed-drivers-only"

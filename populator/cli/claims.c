@@ -9,11 +9,11 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "kube/resource.h"
-#include "runtime/claim_data.h"
+#include "runtime/storage/claim_data.h"
 
 /* A time that is longer tells nothing. */
 #define ETA_MAX_S 360000

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "cli/text.h"
 #include "kube/object.h"
 

@@ -5,13 +5,13 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "cli/options.h"
 #include "copy/exit_codes.h"
 #include "copy/signals.h"
 #include "decant/err.h"
 #include "kube/client.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/storage_class.h"
 
 struct cli_session {
     struct dc_kube_config config;

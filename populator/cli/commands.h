@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* cli/commands.h - what decant does with a cluster, one function a command; and the pure parts of the small ones. */
 #pragma once
-#include "base/buf.h"
-#include "base/json.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "cli/options.h"
 #include "cli/text.h"
 #include "copy/exit_codes.h"

@@ -15,9 +15,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "cli/download.h"
 #include "cli/locate.h"
 #include "cli/text.h"

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "cli/cluster_session.h"
 #include "cli/options.h"
 #include "decant/err.h"

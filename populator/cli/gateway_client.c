@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 
 #define ANSWER_MAX (64u * 1024)
 #define ASK_MS     30000u /* the gateway looks for the agent for some seconds */

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "cli/check.h"
 
 #define NAME       "app.kubernetes.io/name"

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "cli/cluster_session.h"
 #include "cli/options.h"
 #include "decant/err.h"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/startup.h"
+#include "base/program/startup.h"
 #include "cli/backups/options.h"
 #include "cli/commands.h"
 #include "confine/confine.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* cli/options.h - what can be asked of a cluster: tables for parsing, --help and the manual. */
 #pragma once
-#include "base/opts.h"
+#include "base/program/opts.h"
 
 enum cli_output { CLI_OUTPUT_TEXT, CLI_OUTPUT_JSON }; /* in the order of the option's words */
 

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "cli/cluster_session.h"
 #include "cli/text.h"
 #include "kube/resource.h"

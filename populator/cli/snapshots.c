@@ -9,8 +9,8 @@
 #include <ctype.h>
 #include <stdio.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "cli/cluster_session.h"
 #include "cli/text.h"
 

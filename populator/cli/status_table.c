@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "cli/text.h"
 #include "copy/progress.h"
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 void cli_text_clean(struct dc_buf *out, const char *s)
 {

@@ -6,8 +6,8 @@
  * do things, become question marks.
  */
 #pragma once
-#include "base/buf.h"
-#include "base/json.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 
 /* Of all that a command prints at once. */
 #define CLI_PAGE_MAX (64u << 20)

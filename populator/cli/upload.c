@@ -13,9 +13,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "cli/locate.h"
 #include "cli/text.h"
 #include "cli/upload.h"

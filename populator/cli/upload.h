@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "cli/cluster_session.h"
 #include "cli/options.h"
 #include "decant/err.h"

@@ -10,11 +10,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/base64.h"
-#include "base/buf.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "base/secret_text.h"
+#include "base/text/base64.h"
+#include "base/text/buf.h"
+#include "base/text/secret_text.h"
+#include "base/time/clock.h"
 #include "cli/claims.h"
 #include "cli/text.h"
 #include "kube/plugin.h"

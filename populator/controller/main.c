@@ -8,7 +8,7 @@
 #include "importcrons/controller.h"
 #include "profiles/profiles.h"
 #include "restores/restores.h"
-#include "runtime/program.h"
+#include "runtime/process/program.h"
 #include "snapshots/controller.h"
 #include "uploadtargets/uploadtargets.h"
 #include "vmexports/controller.h"

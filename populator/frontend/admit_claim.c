@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-#include "base/base64.h"
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/base64.h"
+#include "base/text/buf.h"
 #include "kube/patch.h"
 #include "profiles/profiles.h"
 #include "spec/spec.h"

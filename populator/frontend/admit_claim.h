@@ -6,7 +6,7 @@
  * Each function returns the answer to an AdmissionReview of admission.k8s.io/v1. NULL: it is none, or no memory.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "kube/resource.h"
 
 #define DC_GW_UPLOAD_TARGETS   "/upload-targets"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "gateway/request.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* frontend/api_client.h - what the API server is asked: whose a token is, what that one may do, and objects. */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "gateway/locate.h"
 #include "kube/client.h"

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "frontend/admit_claim.h"

@@ -10,11 +10,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
-#include "base/json.h"
+#include "base/crypto/signed_token.h"
 #include "base/num.h"
-#include "base/signed_token.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "frontend/api_client.h"
 #include "frontend/server.h"

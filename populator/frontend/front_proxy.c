@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/pem.h"
+#include "base/crypto/pem.h"
 
 #define CONFIG    "ConfigMap kube-system/extension-apiserver-authentication"
 #define NAME_SIZE 256

@@ -10,7 +10,7 @@
 #include <civetweb.h>
 #include <openssl/x509.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 
 /*

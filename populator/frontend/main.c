@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "base/opts.h"
-#include "base/startup.h"
+#include "base/program/opts.h"
+#include "base/program/startup.h"
 #include "decant/log.h"
 #include "frontend/server.h"
 #include "rpc/rpc.h"

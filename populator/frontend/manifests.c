@@ -12,10 +12,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/claim_size.h"
-#include "base/clock.h"
-#include "base/secret_text.h"
+#include "base/text/buf.h"
+#include "base/text/secret_text.h"
+#include "base/time/clock.h"
+#include "base/volume/claim_size.h"
 #include "frontend/server.h"
 #include "gateway/download_request.h"
 #include "gateway/export_reader.h"

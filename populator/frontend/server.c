@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "frontend/api_client.h"

@@ -19,7 +19,7 @@
 #include <stdint.h>
 
 #include "base/num.h"
-#include "base/opts.h"
+#include "base/program/opts.h"
 #include "decant/err.h"
 #include "frontend/tls_profile.h"
 #include "gateway/listener.h"

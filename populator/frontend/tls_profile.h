@@ -5,7 +5,7 @@
  * The profile may change while the gateway runs. It holds for the connections that begin afterwards.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 
 struct dc_gw_tls_profile;

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "kube/object_store.h"
 
 /* Objects that wait, in the order of their coming; each with a reference. */

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "kube/config.h"
 

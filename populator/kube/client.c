@@ -12,10 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "kube/parse_object.h"
 #include "kube/plugin.h"
 #include "kube/request.h"

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/buf.h"
-#include "base/secret_text.h"
+#include "base/text/buf.h"
+#include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 #include "kube/file.h"
 #include "kube/plugin.h"

@@ -13,11 +13,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
-#include "base/hash.h"
-#include "base/json.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "kube/transport.h"
 
 #define AGAIN_MS    5000

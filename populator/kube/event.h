@@ -11,7 +11,7 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "kube/client.h"
 

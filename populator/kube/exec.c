@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/base64.h"
-#include "base/buf.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/base64.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "kube/status.h"
 #include "kube/transport.h"
 

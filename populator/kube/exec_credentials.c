@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/buf.h"
-#include "base/child.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/system/child.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 
 #define WORDS_MAX 64 /* arguments, and as many variables */
 #define GROUP     "client.authentication.k8s.io/"

@@ -5,7 +5,7 @@
  * Format: client.authentication.k8s.io/v1 and v1beta1 ExecCredential, Kubernetes v1.36.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "kube/config.h"
 

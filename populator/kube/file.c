@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 
 static enum dc_err_kind kind_of(int sys)
 {

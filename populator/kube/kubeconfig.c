@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/base64.h"
-#include "base/buf.h"
-#include "base/json.h"
+#include "base/text/base64.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "kube/config.h"
 #include "kube/file.h"
 #include "kube/plugin.h"

@@ -3,7 +3,7 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "kube/resource.h"
 
 /* Borrowed; "" where there is none. */

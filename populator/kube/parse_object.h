@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* kube/parse_object.h - JSON from the API server, without what nobody here reads. For this room. */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 
 /*
  * Like dc_json_parse(), but without metadata.managedFields, which is half of most objects: in its

@@ -15,7 +15,7 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/cleanup.h"
 #include "decant/err.h"
 

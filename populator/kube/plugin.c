@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/secret_text.h"
+#include "base/text/secret_text.h"
+#include "base/time/clock.h"
 #include "kube/exec_credentials.h"
 
 struct dc_kube_plugin {

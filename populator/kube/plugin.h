@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* kube/plugin.h - a program that brings credentials, again and again: those of clouds last some minutes. */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "kube/config.h"
 

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/secret_text.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/text/secret_text.h"
 #include "kube/status.h"
 
 #define LIST_LIMIT 500

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 
 #define PATH_MAX_BYTES \
     4096 /* two names of 253 bytes, all of them percent-encoded, and the rest */

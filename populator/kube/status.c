@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 
 const char *dc_kube_verb_name(enum dc_kube_verb verb)
 {

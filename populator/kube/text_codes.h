@@ -6,7 +6,7 @@
  * object's own names, these are three quarters of its text.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 
 /* The strings that have a code: those that came first. Zero-initialise. */
 struct dc_kube_text_codes {

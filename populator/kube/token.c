@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/base64.h"
-#include "base/buf.h"
-#include "base/json.h"
-#include "base/secret_text.h"
+#include "base/text/base64.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 #include "kube/file.h"
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/backoff.h"
-#include "base/buf.h"
+#include "base/text/buf.h"
+#include "base/time/backoff.h"
 #include "decant/cleanup.h"
 #include "kube/plugin.h"
 

@@ -35,9 +35,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "decant/log.h"
 #include "kube/watch_priv.h"
 

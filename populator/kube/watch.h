@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "kube/cache.h"
 #include "kube/client.h"

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "kube/parse_object.h"
 #include "kube/plugin.h"
 #include "kube/request.h"

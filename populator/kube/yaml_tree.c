@@ -13,8 +13,8 @@
 #include <string.h>
 #include <yaml.h>
 
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "decant/cleanup.h"
 #include "kube/file.h"
 

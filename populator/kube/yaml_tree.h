@@ -3,7 +3,7 @@
 #pragma once
 #include <stddef.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 
 #define DC_YAML_MAX_BYTES (1024 * 1024) /* a kubeconfig of 100 clusters has 0.5 MiB */

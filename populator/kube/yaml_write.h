@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* kube/yaml_write.h - JSON as YAML for people, as kubectl prints it. */
 #pragma once
-#include "base/buf.h"
-#include "base/json.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 
 /*
  * Add one document, with "---" before it. Texts stay texts for readers of YAML 1.1 as well, which take "no" and "0x1" for

@@ -1,5 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(runtime CONVERSION
-    SOURCES ca.c caches.c due_queue.c kinds.c map.c outcome.c turn.c view.c work.c cert_rotation.c cert_secrets.c certs.c claim_data.c class_lookup.c condition.c controllers.c http.c ignored.c key_list.c leader.c
-        metrics.c names.c new_claim.c private_storage.c program.c queue.c runtime.c schedule.c scheduled_snapshot.c settings.c storage_class.c
+    SOURCES condition.c ignored.c names.c
+        certs/ca.c certs/cert_rotation.c certs/cert_secrets.c certs/certs.c
+        containers/due_queue.c containers/key_list.c containers/map.c containers/queue.c
+        frame/caches.c frame/kinds.c frame/outcome.c frame/turn.c frame/view.c frame/work.c
+        process/controllers.c process/http.c process/leader.c process/metrics.c
+        process/program.c process/runtime.c process/settings.c
+        schedule/schedule.c schedule/scheduled_snapshot.c
+        storage/claim_data.c storage/class_lookup.c storage/new_claim.c
+        storage/private_storage.c storage/storage_class.c
     LINK decant_base decant_web decant_net decant_kube decant_rpc PkgConfig::OPENSSL)

@@ -3,7 +3,7 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 
 /*
  * before: the conditions so far, or NULL; the times in them stay where nothing has changed. now: RFC 3339.

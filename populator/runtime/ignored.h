@@ -3,7 +3,7 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 
 /* The type of the condition, which is there only while it is True; its reason; and that of the event. */
 #define DC_IGNORED "SettingsIgnored"

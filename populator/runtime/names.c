@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/hash.h"
-#include "base/json.h"
+#include "base/crypto/hash.h"
+#include "base/text/json.h"
 #include "kube/resource.h"
 
 const char *dc_hidden_claim_name(const char *uid, char ret[DC_HIDDEN_CLAIM_NAME_SIZE])

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "runtime/cdi_names.h"
 
 #define DC_CONTROLLER "decant-controller"

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "agents/source.h"
-#include "base/buf.h"
-#include "base/files.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "exports/manifests.h"
 #include "kube/yaml_tree.h"

@@ -22,7 +22,7 @@
 #include <cmocka.h>
 
 #include "attach/paths.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 void driver_require(void)
 {

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "google/protobuf/descriptor.pb-c.h"
 

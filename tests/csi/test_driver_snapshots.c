@@ -21,8 +21,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "snap_calls.h"
 
 /* google.golang.org/grpc/codes */

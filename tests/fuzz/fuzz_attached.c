@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "fuzz/fuzz.h"

@@ -4,7 +4,7 @@
  * oldest versions, and then texts that end with a form feed: every list, mark, manifests, index, and record of versions.
  */
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "fuzz/fuzz.h"

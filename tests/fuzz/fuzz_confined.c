@@ -2,7 +2,7 @@
 /* fuzz/fuzz_confined.c - a message of a confined process: what passes the check can be used as the parent uses it. */
 #include "base/err.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "confine/messages.h"
 #include "fuzz/fuzz.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_docker_config.c - an image reference, and the logins of a pull Secret: an entry gives both user and password, or neither. */
-#include "base/secret_text.h"
+#include "base/text/secret_text.h"
 #include "fuzz/fuzz.h"
 #include "registry/docker_config.h"
 

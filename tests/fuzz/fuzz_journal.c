@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_journal.c - journals of fills: as they are, and with a checksum that fits. */
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "fill/journal.h"
 #include "fill/written_map.h"
 #include "fuzz/fuzz.h"

@@ -2,7 +2,7 @@
 /* fuzz/fuzz_manifest.c - what a registry answers: a challenge, a token, an index, a manifest or a config. */
 #include <strings.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/cleanup.h"
 #include "fuzz/fuzz.h"
 #include "registry/login.h"

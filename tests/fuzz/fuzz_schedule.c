@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_schedule.c - a cron expression, and the times that it names. */
 #include "fuzz/fuzz.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_text.c - texts that people give: checksums and their lists, pasted values, times, and a command line. */
-#include "base/checksum_list.h"
-#include "base/clock.h"
-#include "base/digest.h"
+#include "base/crypto/checksum_list.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
-#include "base/opts.h"
-#include "base/plain_text.h"
-#include "base/text.h"
+#include "base/program/opts.h"
+#include "base/text/plain_text.h"
+#include "base/text/text.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "fuzz/fuzz.h"
 

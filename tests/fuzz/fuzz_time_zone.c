@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_time_zone.c - the file of a time zone. */
-#include "base/time_zone.h"
+#include "base/time/time_zone.h"
 #include "fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

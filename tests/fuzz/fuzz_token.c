@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_token.c - a signed token, as anybody can send it to the gateway: without an authority, none is accepted. */
-#include "base/signed_token.h"
+#include "base/crypto/signed_token.h"
 #include "decant/cleanup.h"
 #include "fuzz/fuzz.h"
 

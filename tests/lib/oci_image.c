@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "lib/tar.h"
 
 static void digest_of(const void *data, size_t len, char ret[80])

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 enum { GUARD = 32, POISON = 0xee, PATIENCE_MS = 60000 };
 

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "base/startup.h"
+#include "base/program/startup.h"
 
 struct authority {
     X509 *cert;

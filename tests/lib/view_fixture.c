@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 struct dc_view *view_begin(void)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* lib/view_fixture.h - a view of objects that a test makes, without a server. */
 #pragma once
-#include "runtime/reconciler.h"
+#include "runtime/frame/reconciler.h"
 
 /* Of any kind, trimmed and packed as in the product. Our namespaces are decant-system and decant-volumes. */
 struct dc_view *view_begin(void);

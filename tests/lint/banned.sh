@@ -104,7 +104,7 @@ awk '
     }
 
     function instead(word) {
-        if (word ~ /printf|str|stp/) return "snprintf() or base/buf.h"
+        if (word ~ /printf|str|stp/) return "snprintf() or base/text/buf.h"
         if (word ~ /ato/) return "dc_parse_u64() of base/num.h"
         if (word == "system") return "posix_spawn()"
         if (word == "usleep") return "a timer of net/loop.h"

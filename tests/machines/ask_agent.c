@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc.h"

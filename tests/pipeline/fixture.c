@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "lib/image.h"
 
 /* Nothing that a watcher would see has changed. */

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 static void on_progress(void *arg, const struct dc_fill_progress *progress)
 {

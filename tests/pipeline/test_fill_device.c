@@ -15,9 +15,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
 #include "pipeline/child_fill.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
+#include "base/time/clock.h"
 #include "lib/image.h"
 #include "lib/tool.h"
 #include "pipeline/share_fixture.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
 #include "lib/fault.h"
 #include "lib/http_server.h"

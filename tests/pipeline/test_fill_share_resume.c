@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 #define BYTES (40 * DC_MIB + 777)
 #define MOST  (24 * DC_MIB)

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 #define DEVICE_BYTES (32 * DC_MIB)
 #define BYTES        (12 * DC_MIB)

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "lib/image.h"
 #include "lib/tool.h"
 

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "fill/probe.h"
 #include "lib/flat_make.h"
 #include "lib/http_server.h"

@@ -2,8 +2,8 @@
 /* sim/claims_reports.c - scenarios about what people are told, and what that costs: Populations, Imports, Uploads. */
 #include <string.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "sim/claims_world.h"
 
 /* --- Populations --- */

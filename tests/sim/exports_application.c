@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "sim/exports_fixture.h"
 
 #define NS  "shop"

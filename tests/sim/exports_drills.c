@@ -4,7 +4,7 @@
 
 #include "base/num.h"
 #include "runtime/names.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 #include "sim/exports_fixture.h"
 
 #define NS "shop"

@@ -2,8 +2,8 @@
 /* sim/exports_encrypted.c - scenarios of exports with a key: nothing is ever stored in the clear. */
 #include "sim/exports_fixture.h"
 
-#include "base/base64.h"
 #include "base/num.h"
+#include "base/text/base64.h"
 #include "decant/cleanup.h"
 
 /* Of tests, and of nothing else. */

@@ -2,10 +2,10 @@
 /* sim/exports_fixture.c - makes exports and their sources, and holds what exports say against what the bucket has. */
 #include "sim/exports_fixture.h"
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "runtime/names.h"
-#include "runtime/scheduled_snapshot.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 
 static struct {
     int numbers; /* of scheduled snapshots */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* sim/exports_locks.c - the scenarios of exports with objectLock; test_exports.c runs them. */
-#include "base/clock.h"
-#include "runtime/schedule.h"
+#include "base/time/clock.h"
+#include "runtime/schedule/schedule.h"
 #include "sim/exports_fixture.h"
 
 #define DAY_S (24 * 3600)

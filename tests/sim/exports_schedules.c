@@ -2,7 +2,7 @@
 /* sim/exports_schedules.c - the scenarios of exports that follow a schedule; test_exports.c runs them. */
 #include "base/num.h"
 #include "runtime/names.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 #include "sim/exports_fixture.h"
 
 static const json_t *follow(const json_t *schedule, const char *more)

@@ -17,9 +17,9 @@
 
 #include <cmocka.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "kube/client.h"
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 
 #define SIM_PRINTF(at) __attribute__((format(printf, at, (at) + 1)))
 /* Begins the function that the linker puts in place of another: see WRAP in CMakeLists.txt. */

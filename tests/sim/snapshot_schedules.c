@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 #define OF_DATA "kind: PersistentVolumeClaim, name: data"
 #define OF_ALL  "kind: PersistentVolumeClaim, selector: {}"

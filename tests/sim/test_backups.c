@@ -6,8 +6,8 @@
  */
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "exports/controller.h"
 #include "sim/exports_fixture.h"
 #include "snapshots/controller.h"

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text_list.h"
+#include "base/text/text_list.h"
 #include "claims/controller.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/storage_class.h"
 #include "sim/claims_world.h"
 
 #define OF_DATA    "source: {kind: PersistentVolumeClaim, name: data}"

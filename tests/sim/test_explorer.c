@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "runtime/reconciler.h"
+#include "runtime/frame/reconciler.h"
 #include "sim/sim.h"
 
 #define HIDDEN_NS "decant-volumes"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_frame.c - what runtime/reconciler.h promises, shown with a controller of DataSources that each scenario writes. */
+/* sim/test_frame.c - what runtime/frame/reconciler.h promises, shown with a controller of DataSources that each scenario writes. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 #include "sim/neighbours/neighbours.h"
 
 #define NS        "app"

@@ -6,12 +6,12 @@
  */
 #include <inttypes.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "bucket/token_exchange.h"
 #include "claims/controller.h"
 #include "exports/controller.h"
 #include "net/url.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 #include "sim/claims_world.h"
 #include "sim/exports_fixture.h"
 

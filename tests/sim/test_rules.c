@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* sim/test_rules.c - the rules of rules.h in the simulation, also with its neighbours in seeded orders. */
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
 #include "sim/rules.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "csi/copy/snapshot_copy.h"
 #include "decant/log.h"
 

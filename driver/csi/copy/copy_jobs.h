@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "csi/store/store.h"
 #include "csi/store/volume_lock.h"
 #include "decant/err.h"

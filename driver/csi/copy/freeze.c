@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "csi/copy/snapshot_copy.h"
 #include "csi/system/loop_device.h"
 #include "decant/log.h"

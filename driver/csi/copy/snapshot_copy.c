@@ -7,9 +7,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/time/clock.h"
 #include "csi/copy/snapshot_copy.h"
 #include "csi/store/store.h"
 #include "decant/log.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "csi/service/service.h"
 #include "decant/log.h"
 #include "rpc/msg.h"

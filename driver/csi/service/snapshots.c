@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "csi/service/service.h"
 #include "decant/log.h"
 #include "rpc/msg.h"

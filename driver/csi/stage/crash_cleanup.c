@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "csi/stage/stage.h"
 #include "csi/stage/volume_session.h"
 #include "csi/system/loop_device.h"

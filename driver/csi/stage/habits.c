@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 
 int dc_leave_old_data(const struct dc_store *store, const struct dc_volume *v,

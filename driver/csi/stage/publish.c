@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "csi/stage/habits.h"
 #include "csi/stage/stage.h"
 #include "csi/stage/volume_session.h"

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/buf.h"
-#include "base/files.h"
-#include "base/text.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+#include "base/text/text.h"
 #include "csi/system/loop_device.h"
 #include "decant/log.h"
 

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "csi/system/loop_device.h"
 #include "decant/log.h"
 

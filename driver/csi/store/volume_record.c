@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 
 #define VERSION 1
 #define DIGITS  32 /* of an id: half a SHA-256 */

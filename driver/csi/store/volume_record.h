@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "csi/parameters.h"
 #include "csi/request.h"
 #include "decant/cleanup.h"

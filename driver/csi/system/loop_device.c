@@ -13,8 +13,8 @@
 #include <sys/sysmacros.h>
 #include <time.h>
 
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "archive/confined_tree.h"
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "decant/err.h"
 
 /* --- The access lists of an entry, as the kernel takes them --- */

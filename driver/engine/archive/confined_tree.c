@@ -13,9 +13,9 @@
 #include "archive/entry_path.h"
 #include "base/advice.h"
 #include "base/err.h"
-#include "base/file_system.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/file_system.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 
 /* File systems that cannot tell say 0 for all blocks, or all inodes. */

@@ -18,7 +18,7 @@
 
 #include "archive/attribute.h"
 #include "archive/entry_path.h"
-#include "base/files.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 
 struct later_dir {

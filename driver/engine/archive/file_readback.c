@@ -12,8 +12,8 @@
 #include <xxhash.h>
 
 #include "archive/entry_path.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 
 /* Each takes a descriptor; with fewer, small files cost more flushes. */

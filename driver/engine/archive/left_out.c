@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 
 #define NAME_SHOWN 100

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/volume_content.h"
+#include "base/volume/volume_content.h"
 
 enum dc_left_kind {
     DC_LEFT_FILE,      /* beside a disk.img that is exported alone */

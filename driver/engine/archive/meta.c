@@ -14,7 +14,7 @@
 #include "archive/attribute.h"
 #include "archive/confined_tree.h"
 #include "archive/entry_path.h"
-#include "base/broker.h"
+#include "base/system/broker.h"
 
 /* (uid_t)-1 says "leave it as it is" to the kernel. */
 #define OWNER_MAX (UINT32_MAX - 1)

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/volume_content.h"
+#include "base/volume/volume_content.h"
 #include "decant/err.h"
 
 /* Where the archive goes. put may block; false: nobody wants the rest. */

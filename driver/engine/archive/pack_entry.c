@@ -17,8 +17,8 @@
 
 #include "archive/attribute.h"
 #include "archive/confined_tree.h"
-#include "base/broker.h"
 #include "base/num.h"
+#include "base/system/broker.h"
 #include "decant/cleanup.h"
 
 /* Lines of a list of holes: some 24 bytes each, and the reader takes 2 MiB of headers. */

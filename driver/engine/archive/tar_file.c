@@ -22,8 +22,8 @@
 #include "archive/entry_path.h"
 #include "archive/left_out.h"
 #include "archive/pack_entry.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "decant/err.h"
 

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 
 #include "archive/left_out.h"
-#include "base/export_watch.h"
+#include "base/volume/export_watch.h"
 
 struct dc_tar_file;
 

@@ -14,8 +14,8 @@
 #include "archive/file_readback.h"
 #include "archive/meta.h"
 #include "base/advice.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 
 enum { BLOCK = 512 };

@@ -15,7 +15,7 @@
 #include "archive/confined_tree.h"
 #include "archive/unpack.h"
 #include "base/num.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/cleanup.h"
 
 enum { SLOTS_MAX = 64 };

@@ -12,7 +12,7 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/memory.h"
+#include "base/system/memory.h"
 #include "decant/stage.h"
 
 struct dc_codec;

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/stage.h"
 
 struct input_queue {

@@ -9,7 +9,7 @@
 
 #include "archive/entry_path.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "files/s3_checksum.h"
 #include "net/http.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* files/file_digest.h - the checksum of one file, computed in the way of its source. For one thread. */
 #pragma once
-#include "base/crc.h"
+#include "base/crypto/crc.h"
 #include "files/file_list.h"
 #include "files/single_file.h"
 

@@ -10,9 +10,9 @@
 
 #include "archive/confined_tree.h"
 #include "archive/entry_path.h"
-#include "base/files.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/system/files.h"
+#include "base/text/text.h"
 
 #define HELD_MAX      (4 * DC_MIB) /* some 30,000 files */
 #define ARCHIVES_STEP 64           /* the size of a manifest bounds their number */

@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/buf.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
+#include "base/text/buf.h"
 #include "decant/source.h"
 #include "registry/manifest.h"
 
@@ -33,7 +33,7 @@ struct file_entry {
     size_t name_at;      /* where in path the source's name for it begins */
     const char *version; /* for its lister; "": none */
     const char *
-        digest; /* "ALGORITHM:HEX" of base/digest.h or base/crc.h, "git:HEX" of a blob; "": none */
+        digest; /* "ALGORITHM:HEX" of base/crypto/digest.h or base/crypto/crc.h, "git:HEX" of a blob; "": none */
 };
 
 struct file_list {

@@ -9,9 +9,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/files.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/system/files.h"
+#include "base/text/text.h"
 
 mode_t file_meta_mode(const struct file_meta *m, bool is_executable)
 {

@@ -10,7 +10,7 @@
 #include <sys/types.h>
 
 #include "archive/confined_tree.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/loop.h"
 #include "files/file_digest.h"
 #include "files/md5_backlog.h"

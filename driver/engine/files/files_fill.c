@@ -22,8 +22,8 @@
 #include <sys/stat.h>
 
 #include "archive/entry_path.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "files/download.h"
 #include "files/layer_unpack.h"
 #include "files/listing.h"

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 
 #include "archive/entry_path.h"
-#include "base/files.h"
+#include "base/system/files.h"
 #include "files/layer_entries.h"
 #include "files/name_conflicts.h"
 

@@ -4,7 +4,7 @@
 
 #include <sys/stat.h>
 
-#include "base/claim_size.h"
+#include "base/volume/claim_size.h"
 #include "files/layer_unpack.h"
 #include "files/name_tree.h"
 #include "net/loop.h"

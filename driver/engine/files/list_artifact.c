@@ -14,7 +14,7 @@
 #include "archive/entry_path.h"
 #include "base/err.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "files/lister.h"
 #include "registry/client.h"
 #include "registry/manifest.h"

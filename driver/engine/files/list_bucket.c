@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "base/err.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "bucket/xml.h"
 #include "files/file_digest.h"

@@ -13,10 +13,10 @@
 
 #include "archive/entry_path.h"
 #include "base/err.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/secret_text.h"
-#include "base/text.h"
+#include "base/text/json.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
 #include "files/file_options.h"
 #include "files/lister.h"
 #include "net/url.h"

@@ -4,9 +4,9 @@
 
 #include <errno.h>
 
-#include "base/clock.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/time/clock.h"
 
 /* Of one file. Beyond it, the page cache may have let go of the bytes before the others have any. */
 #define BACKLOG_MOST (128 * DC_MIB)

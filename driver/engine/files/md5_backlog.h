@@ -8,9 +8,9 @@
  *   join -> advance ... -> finish
  */
 #pragma once
-#include "base/digest.h"
-#include "base/md5_lanes.h"
-#include "base/thread.h"
+#include "base/crypto/digest.h"
+#include "base/crypto/md5_lanes.h"
+#include "base/system/thread.h"
 
 /* Read at once of each file. The four together stay in the processor's cache. */
 #define MD5_CHUNK ((size_t)128 * 1024)

@@ -9,9 +9,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 
 #define VERSION 1
 

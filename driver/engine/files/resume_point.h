@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 
 #define FILES_CONNECTIONS_MAX 32
 #define FILES_OPEN_MAX        (FILES_CONNECTIONS_MAX + 4)

@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 
 #include "archive/entry_path.h"
-#include "base/file_system.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/file_system.h"
+#include "base/system/files.h"
 #include "files/file_options.h"
 #include "files/layer_merge.h"
 #include "files/name_conflicts.h"

@@ -12,8 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "filter/filter.h"
 #include "format/format.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fill/fill_spec.h - what a fill is asked for: checked and copied before anything is opened. */
 #pragma once
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "decant/fill.h"
 #include "source/spec.h"
 

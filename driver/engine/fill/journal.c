@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/broker.h"
-#include "base/buf.h"
-#include "base/files.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/system/broker.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 
 #define MAGIC "decant-journal 1 "
 

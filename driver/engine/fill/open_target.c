@@ -6,9 +6,9 @@
 #include <sys/epoll.h>
 
 #include "archive/untar_sink.h"
-#include "base/broker.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/system/broker.h"
+#include "base/time/clock.h"
 #include "fill/state.h"
 #include "sink/target.h"
 

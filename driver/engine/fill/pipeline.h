@@ -3,7 +3,7 @@
  * fill/pipeline.h - the stages of one connection. The first bytes of the source decide which ones are needed.
  */
 #pragma once
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "decode/decode.h"
 #include "format/image_format.h"
 #include "format/vmdk_descriptor.h"

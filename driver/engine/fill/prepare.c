@@ -8,7 +8,7 @@
  */
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "fill/connections.h"
 #include "fill/pipeline.h"
 #include "fill/state.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/widen.h"
+#include "base/program/widen.h"
 #include "decant/cleanup.h"
 #include "files/files_probe.h"
 #include "fill/pipeline.h"

@@ -8,8 +8,8 @@
  */
 #include "fill/connections.h"
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "decant/log.h"
 #include "fill/state.h"
 

@@ -14,8 +14,8 @@
  */
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "decant/log.h"
 #include "fill/state.h"
 #include "fill/steps.h"

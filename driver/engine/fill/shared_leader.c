@@ -16,8 +16,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "fill/state.h"
 

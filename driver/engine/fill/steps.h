@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fill/steps.h - the steps of a fill: each returns the next state, or its own when it has to wait. */
 #pragma once
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "fill/state.h"
 
 /* --- prepare.c --- */

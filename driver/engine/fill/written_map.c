@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 
 enum {
     GRANULE_LEAST = 64 * 1024, /* zero detection works in no smaller ones */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/num.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/cleanup.h"
 
 /* Between two looks at whether to go on: 0.2 to 0.5 ms. */

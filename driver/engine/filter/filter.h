@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "decant/err.h"
 #include "decant/stage.h"
 

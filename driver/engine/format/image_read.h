@@ -3,7 +3,7 @@
  * format/image_read.h - what the stage that reads an image is made of: its order, partial blocks, and threads that unpack.
  */
 #pragma once
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "format/image_map.h"
 
 /*

@@ -8,7 +8,7 @@
 
 #include "base/advice.h"
 #include "base/num.h"
-#include "base/plain_text.h"
+#include "base/text/plain_text.h"
 #include "decode/decode.h"
 #include "format/format.h"
 #include "format/image_format.h"

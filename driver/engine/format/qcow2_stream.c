@@ -20,9 +20,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/broker.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/broker.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "decant/stage.h"
 #include "decode/block_decoder.h"

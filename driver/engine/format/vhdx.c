@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/crc.h"
+#include "base/crypto/crc.h"
 #include "base/num.h"
 #include "format/image_load.h"
 

@@ -11,10 +11,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/buf.h"
 #include "base/num.h"
-#include "base/plain_text.h"
-#include "base/text.h"
+#include "base/text/buf.h"
+#include "base/text/plain_text.h"
+#include "base/text/text.h"
 
 #define SIGNATURE "# Disk DescriptorFile"
 #define NO_PARENT "ffffffff"

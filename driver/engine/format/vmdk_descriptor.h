@@ -6,7 +6,7 @@
  * beside it, each with one range of the disk.
  */
 #pragma once
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "format/vmdk.h"
 
 /* Of a file of its own. 2 TiB in extents of 2 GiB need 60 KiB; a look at a source reads 256 KiB. */

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/err.h"
 #include "sink/target.h"
 

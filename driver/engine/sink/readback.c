@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 
 #include "base/num.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/cleanup.h"
 
 enum { THREADS = 4, ALIGN = 4096 }; /* O_DIRECT wants the address aligned as well */

@@ -4,8 +4,8 @@
 
 #include <stdatomic.h>
 
-#include "base/broker.h"
 #include "base/num.h"
+#include "base/system/broker.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "sink/write_buffers.h"

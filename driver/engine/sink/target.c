@@ -17,10 +17,10 @@
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
 
-#include "base/broker.h"
-#include "base/file_system.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/broker.h"
+#include "base/system/file_system.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "sink/io_request.h"

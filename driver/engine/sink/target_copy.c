@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/cleanup.h"
 #include "sink/io_request.h"
 

@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <liburing.h>
 
-#include "base/broker.h"
 #include "base/num.h"
+#include "base/system/broker.h"
 #include "decant/cleanup.h"
 #include "sink/write_buffers.h"
 

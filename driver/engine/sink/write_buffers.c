@@ -8,8 +8,8 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 
 /* A buffer that is another sink's goes home there. */
 static void slot_return(const struct write_buffers *w, struct io_request *s)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 #define FOLDER     "disk"
 #define REMOVED    ".wh."

@@ -18,8 +18,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/broker.h"
 #include "base/num.h"
+#include "base/system/broker.h"
 #include "decant/cleanup.h"
 #include "source/source.h"
 

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
 #include "bucket/session.h"
 #include "bucket/xml.h"

@@ -4,8 +4,8 @@
  * tokens, regions, and the errors of object stores.
  */
 #pragma once
-#include "base/buf.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
+#include "base/text/buf.h"
 #include "bucket/object_url.h"
 #include "bucket/versions.h"
 #include "decant/source.h"

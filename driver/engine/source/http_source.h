@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "bucket/session.h"
 #include "net/http.h"
 #include "net/loop.h"

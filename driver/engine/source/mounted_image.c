@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/broker.h"
-#include "base/buf.h"
+#include "base/system/broker.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "registry/reference.h"
 #include "source/disk_search.h"

@@ -18,8 +18,8 @@
 #include <sys/eventfd.h>
 #include <sys/un.h>
 
-#include "base/broker.h"
 #include "base/num.h"
+#include "base/system/broker.h"
 #include "decant/cleanup.h"
 #include "net/service_name.h"
 #include "net/tls_pipe.h"

@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "net/url.h"
 

@@ -6,7 +6,7 @@
  * OCI image specification v1.1, "Image Layout": index.json, and blobs/ALGORITHM/HEX.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "registry/reference.h"
 #include "source/source.h"
 

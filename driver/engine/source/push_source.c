@@ -16,10 +16,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/broker.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "base/thread.h"
+#include "base/system/broker.h"
+#include "base/system/thread.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "net/wakeup.h"
 #include "source/receive_buffer.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/broker.h"
-#include "base/buf.h"
+#include "base/system/broker.h"
+#include "base/text/buf.h"
 #include "bucket/object_url.h"
 #include "bucket/versions.h"
 #include "net/url.h"

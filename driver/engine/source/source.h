@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/backoff.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
+#include "base/time/backoff.h"
 #include "decant/source.h"
 #include "decant/stage.h"
 

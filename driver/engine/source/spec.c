@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/secret_text.h"
+#include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 
 static void list_done(char **list)

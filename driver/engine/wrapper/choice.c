@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "base/advice.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "registry/disk_name.h"
 #include "wrapper/extent_name.h"
 

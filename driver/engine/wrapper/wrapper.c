@@ -15,9 +15,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
-#include "base/plain_text.h"
+#include "base/text/plain_text.h"
 #include "decant/cleanup.h"
 #include "registry/disk_name.h"
 #include "wrapper/choice.h"

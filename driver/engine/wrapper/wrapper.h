@@ -6,7 +6,7 @@
  * begins. With the offset, the disk in an uncompressed archive can be read by range.
  */
 #pragma once
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "decant/stage.h"
 #include "decode/tar_reader.h"
 

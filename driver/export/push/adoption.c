@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/text_list.h"
+#include "base/text/text_list.h"
 #include "chain/backup_names.h"
 #include "push/catalogue.h"
 

@@ -5,7 +5,7 @@
  * The earlier owner, should it come back, then deletes none of them, and so breaks no chain that the new one has continued.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "push/push.h"
 
 /* In place of an owner: folders without a mark, as version 0.1.0 has stored them. */

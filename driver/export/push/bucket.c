@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "chain/backup_names.h"
 #include "chain/block_set.h"
 #include "chain/index.h"

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/md5.h"
+#include "base/crypto/md5.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "bucket/xml.h"
 #include "decant/cleanup.h"
 #include "net/url.h"

@@ -4,7 +4,7 @@
  * Requests (AWS Signature Version 4)" there.
  */
 #pragma once
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "bucket/object_url.h"
 #include "bucket/versions.h"
 #include "decant/source.h"

@@ -9,9 +9,9 @@
 
 #include "age/age.h"
 #include "base/num.h"
-#include "base/retention.h"
-#include "base/text.h"
-#include "base/text_list.h"
+#include "base/text/text.h"
+#include "base/text/text_list.h"
+#include "base/time/retention.h"
 #include "chain/backup_names.h"
 #include "chain/index.h"
 #include "chain/manifests_head.h"

@@ -8,7 +8,7 @@
  * A store that does not answer is a failure, and never an empty catalogue or a damaged backup.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "push/bucket_call.h"
 #include "push/owner.h"
 

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "bucket/xml.h"
 #include "decant/cleanup.h"
 #include "push/lock.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "bucket/xml.h"
 #include "chain/backup_names.h"
 #include "decant/cleanup.h"

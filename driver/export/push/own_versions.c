@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "push/lock.h"
 
 /* Versions are deleted between lists, so many at a time: a list cannot go on behind one that is gone. */

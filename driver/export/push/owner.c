@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "decant/cleanup.h"

@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/digest.h"
-#include "base/thread.h"
+#include "base/crypto/digest.h"
+#include "base/system/thread.h"
 #include "decant/err.h"
 #include "export/disk.h"
 #include "net/loop.h"

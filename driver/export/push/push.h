@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/buf.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
+#include "base/text/buf.h"
 #include "bucket/versions.h"
 #include "decant/err.h"
 #include "decant/source.h"

@@ -16,9 +16,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/digest.h"
-#include "base/json.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "decant/cleanup.h"
 #include "push/disk_file.h"
 #include "push/part_reader.h"

@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/err.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/secret_text.h"
+#include "base/text/json.h"
+#include "base/text/secret_text.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "registry/client.h"
 

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crypto/md5.h"
 #include "base/err.h"
-#include "base/md5.h"
 #include "base/num.h"
 #include "bucket/xml.h"
 #include "decant/cleanup.h"

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/err.h"
 #include "decant/source.h"
 #include "proto/decant.pb-c.h"

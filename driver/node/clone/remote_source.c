@@ -7,8 +7,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/agent.h"

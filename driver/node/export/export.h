@@ -8,7 +8,7 @@
  * An export is a job with the journal, generations and restarts of a fill. It needs no turn.
  */
 #pragma once
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "node/source_volume.h"
 #include "proto/decant.pb-c.h"
 #include "push/object_lock.h"

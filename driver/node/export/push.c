@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/agent.h"

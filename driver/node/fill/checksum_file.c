@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/loop.h"
 #include "net/url.h"

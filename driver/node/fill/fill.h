@@ -6,8 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/checksum_list.h"
-#include "base/thread.h"
+#include "base/crypto/checksum_list.h"
+#include "base/system/thread.h"
 #include "confine/confine.h"
 #include "decant/err.h"
 #include "decant/fill.h"

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/clock.h"
-#include "base/files.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/system/files.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/state/journal.h"

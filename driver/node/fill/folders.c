@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 
 #include "archive/confined_tree.h"
-#include "base/buf.h"
-#include "base/claim_size.h"
-#include "base/files.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/volume/claim_size.h"
 #include "files/file_options.h"
 #include "files/files_fill.h"
 #include "node/request.h"

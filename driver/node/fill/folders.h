@@ -7,7 +7,7 @@
  * The validator of all is a hash of theirs. So a fill probes them again, and then holds each to the version that it has found.
  */
 #pragma once
-#include "base/folder_name.h"
+#include "base/volume/folder_name.h"
 #include "node/fill/run_probe.h"
 #include "proto/decant.pb-c.h"
 

@@ -9,8 +9,8 @@
 #include <sys/un.h>
 #include <time.h>
 
-#include "base/clock.h"
-#include "base/json.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "node/fill/fill.h"
 #include "registry/manifest.h"

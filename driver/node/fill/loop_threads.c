@@ -4,8 +4,8 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "decant/log.h"
 #include "node/fill/fill.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "files/files_fill.h"
 #include "node/fill/filled_record.h"
 

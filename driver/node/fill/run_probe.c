@@ -2,8 +2,8 @@
 /* node/fill/run_probe.c - start -> done, or cancelled. */
 #include "node/fill/run_probe.h"
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "node/jobs/table.h"
 
 #define LOOK_MS 200u

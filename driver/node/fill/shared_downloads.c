@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "decant/cleanup.h"
 #include "node/fill/fill.h"
 

@@ -12,8 +12,8 @@
 #pragma once
 #include <sys/queue.h>
 
-#include "base/memory.h"
-#include "base/thread.h"
+#include "base/system/memory.h"
+#include "base/system/thread.h"
 
 /* All of it is under the monitor's lock. Begins as zeros, with the monitor. */
 struct dc_budget {

@@ -15,9 +15,9 @@
 
 #include <stdio.h>
 
-#include "base/clock.h"
 #include "base/fair.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "node/jobs/table.h"
 
 void dc_table_queue(struct dc_table *t, struct dc_job *job, struct dc_request *req)

@@ -9,9 +9,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
 #include "base/fair.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "node/jobs/run_queue.h"
 #include "node/metrics.h"

@@ -7,10 +7,10 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/digest.h"
-#include "base/folder_name.h"
-#include "base/thread.h"
-#include "base/volume_content.h"
+#include "base/crypto/digest.h"
+#include "base/system/thread.h"
+#include "base/volume/folder_name.h"
+#include "base/volume/volume_content.h"
 #include "decant/fill.h"
 #include "node/jobs/budget.h"
 #include "node/state/journal.h"

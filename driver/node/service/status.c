@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "node/service/service.h"
 #include "rpc/fill_error.h"

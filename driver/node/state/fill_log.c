@@ -16,10 +16,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/files.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/volume_content.h"
+#include "base/volume/volume_content.h"
 #include "decant/err.h"
 #include "node/state/journal.h"
 

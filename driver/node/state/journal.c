@@ -11,11 +11,11 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "base/buf.h"
-#include "base/files.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/fair.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "node/upload/upload_priv.h"
 
 /* How long one call waits: for the fill to be ready, for room, for the end. */

@@ -9,11 +9,11 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
-#include "base/digest.h"
-#include "base/files.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "node/state/journal.h"

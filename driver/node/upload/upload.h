@@ -18,7 +18,7 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/thread.h"
+#include "base/system/thread.h"
 #include "decant/err.h"
 #include "node/jobs/table.h"
 #include "proto/decant.pb-c.h"

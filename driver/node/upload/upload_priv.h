@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* node/upload/upload_priv.h - one upload, as upload.c and service.c share it. */
 #pragma once
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "node/agent.h"
 #include "node/upload/upload.h"
 

@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
-#include "base/json.h"
+#include "base/crypto/pem.h"
 #include "base/num.h"
-#include "base/pem.h"
-#include "base/secret_text.h"
-#include "base/text.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 
 enum { SPARE_MS = 60000 }; /* for clocks that differ, and requests that take a while */

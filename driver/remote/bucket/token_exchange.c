@@ -10,11 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
+#include "base/time/clock.h"
 #include "bucket/xml.h"
 #include "decant/cleanup.h"
 

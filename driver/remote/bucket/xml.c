@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
 #include "base/err.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 
 /* --- Texts of elements in the documents of object stores, which have no attributes that matter --- */
 

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/err.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 
 /* The longest answers are a list of 1000 parts, and manifests: parsed, these take twenty times as much. */
 #define TEXT_MAX DC_MIB

@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/backoff.h"
-#include "base/buf.h"
+#include "base/text/buf.h"
+#include "base/time/backoff.h"
 #include "decant/err.h"
 #include "net/http.h"
 #include "net/loop.h"

@@ -2,9 +2,9 @@
 /* net/http_limits.c - whom connections may reach, and how fast bodies may come. */
 #include <sys/socket.h>
 
-#include "base/broker.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/system/broker.h"
+#include "base/time/clock.h"
 #include "net/request.h"
 
 /* --- A token bucket --- */

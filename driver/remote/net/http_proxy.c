@@ -13,10 +13,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/crypto/pem.h"
 #include "base/err.h"
 #include "base/num.h"
-#include "base/pem.h"
+#include "base/time/clock.h"
 #include "net/request.h"
 
 enum {

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/broker.h"
-#include "base/buf.h"
+#include "base/crypto/pem.h"
 #include "base/num.h"
-#include "base/pem.h"
+#include "base/system/broker.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "net/request.h"
 #include "net/temporary_login.h"

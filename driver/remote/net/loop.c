@@ -9,8 +9,8 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 
 enum {

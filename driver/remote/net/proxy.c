@@ -8,8 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "net/address.h"
 

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/err.h"
-#include "base/secret_text.h"
+#include "base/text/secret_text.h"
+#include "base/time/clock.h"
 
 enum { SPARE_S = 120 }; /* for clocks that differ */
 

@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/broker.h"
+#include "base/system/broker.h"
 #include "decant/cleanup.h"
 
 enum { PIECE = 64 * 1024 };

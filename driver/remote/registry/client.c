@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/err.h"
 #include "base/num.h"
-#include "base/secret_text.h"
+#include "base/text/buf.h"
+#include "base/text/secret_text.h"
 #include "net/call.h"
 #include "registry/login.h"
 #include "registry/manifest.h"

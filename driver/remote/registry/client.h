@@ -8,8 +8,8 @@
  * registry, or to the token service that the registry names over the same trust.
  */
 #pragma once
-#include "base/backoff.h"
-#include "base/json.h"
+#include "base/text/json.h"
+#include "base/time/backoff.h"
 #include "net/http.h"
 #include "net/loop.h"
 #include "registry/reference.h"

@@ -12,9 +12,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/base64.h"
-#include "base/secret_text.h"
-#include "base/text.h"
+#include "base/text/base64.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 
 /* '*' must not match a dot, as it does not match a slash in paths. */

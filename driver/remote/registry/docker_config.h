@@ -4,7 +4,7 @@
  * {"auths": {"HOST[/PATH]": {"auth": base64 of "USER:PASSWORD"}}}.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "registry/reference.h"
 
 /* Of the keys of an object such as "auths" that fit the image, the one with the longest path; borrowed. NULL: none does. */

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/buf.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/buf.h"
+#include "base/text/text.h"
 
 enum { TOKEN_SECONDS = 60 }; /* what a token holds when nothing is said */
 

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "registry/disk_name.h"
 
 /* --- Names of architectures: the kernel's, and Go's (go tool dist list) --- */

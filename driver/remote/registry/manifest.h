@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "registry/reference.h"
 
 /* --- "linux/arm64": for which machines an image is --- */

@@ -12,9 +12,9 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "base/broker.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/system/broker.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 
 #define EXPECTED "expected docker://HOST/NAME:TAG or docker://HOST/NAME@DIGEST"

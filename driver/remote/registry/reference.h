@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "decant/err.h"
 
 #define DC_REGISTRY_SCHEME "docker://"

@@ -11,8 +11,8 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
-#include "runtime/controller.h"
+#include "base/text/json.h"
+#include "runtime/frame/controller.h"
 
 extern const struct dc_controller dc_datasources_controller; /* without settings */
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "runtime/claim_data.h"
+#include "runtime/storage/claim_data.h"
 
 /* --- What it leads to --- */
 

@@ -2,8 +2,8 @@
 /* datavolumes/cache.h - the annotations by which the Import or Clone of a DataVolume gets a cache. */
 #pragma once
 #include "datasources/datasources.h"
+#include "runtime/frame/view.h"
 #include "runtime/ignored.h"
-#include "runtime/view.h"
 
 /*
  * The DataSource that names this image of its own namespace and asks for a cache, or its DataImportCron if that does.

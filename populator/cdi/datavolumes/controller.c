@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "datavolumes/cache.h"
 #include "datavolumes/observe.h"
-#include "runtime/new_claim.h"
+#include "runtime/storage/new_claim.h"
 
 /* Why the API server has refused the last request goes into the status, until it accepts one. */
 static void note_answer(const struct dc_view *v, struct dc_dv_state *state)

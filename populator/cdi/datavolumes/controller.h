@@ -12,7 +12,7 @@
  * Neither controller has settings.
  */
 #pragma once
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 
 extern const struct dc_controller dc_datavolumes_controller;
 extern const struct dc_controller dc_kept_claims_controller;

@@ -18,7 +18,7 @@
 #include "base/num.h"
 #include "datavolumes/controller.h"
 #include "datavolumes/objects.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 enum { READ_CRD = 1, READ_CLAIM };
 

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "datasources/datasources.h"
 #include "datavolumes/plan.h"
 #include "kube/patch.h"

@@ -9,7 +9,7 @@
 #include "datavolumes/cache.h"
 #include "kube/patch.h"
 #include "profiles/profiles.h"
-#include "runtime/claim_data.h"
+#include "runtime/storage/claim_data.h"
 
 /* --- The claim --- */
 

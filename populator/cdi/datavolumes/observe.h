@@ -2,7 +2,7 @@
 /* datavolumes/observe.h - what there is of a DataVolume, its claim and its source. */
 #pragma once
 #include "datavolumes/objects.h"
-#include "runtime/view.h"
+#include "runtime/frame/view.h"
 
 /* What the controller remembers of one DataVolume. Nothing here is needed to be right: a new process starts with zeros. */
 struct dc_dv_state {

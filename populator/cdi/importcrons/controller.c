@@ -9,7 +9,7 @@
 
 #include "base/num.h"
 #include "importcrons/observe.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 /* For the API server to create a poll. */
 #define POLL_SEEN_MS 2000

@@ -9,6 +9,6 @@
  *     objects.c       polls, images, the DataSource and the status
  */
 #pragma once
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 
 extern const struct dc_controller dc_importcrons_controller; /* without settings */

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "runtime/claim_data.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/claim_data.h"
+#include "runtime/storage/storage_class.h"
 
 /* --- Whose it is --- */
 

@@ -2,7 +2,7 @@
 /* importcrons/images.h - the images of a DataImportCron: which they are, how far each is, and who needs it. */
 #pragma once
 #include "importcrons/objects.h"
-#include "runtime/view.h"
+#include "runtime/frame/view.h"
 
 /*
  * Whether an object with the label of a cron is its image, and may be deleted as such. The label alone does not say so:

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "registry/reference.h"
 #include "runtime/condition.h"
 #include "runtime/ignored.h"

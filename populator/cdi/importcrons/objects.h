@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* importcrons/objects.h - the objects that a DataImportCron leads to. Pure functions; the CRD has checked the spec. */
 #pragma once
-#include "base/digest.h"
-#include "base/json.h"
+#include "base/crypto/digest.h"
+#include "base/text/json.h"
 #include "datasources/datasources.h"
 #include "importcrons/plan.h"
 #include "spec/spec.h"

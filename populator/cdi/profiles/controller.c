@@ -8,7 +8,7 @@
 #include "base/num.h"
 #include "profiles/profiles.h"
 #include "runtime/names.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 /* Takes status. Whole: a merge would keep what is not there any more. */
 static void write_status(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,

@@ -7,7 +7,7 @@
 #include "base/num.h"
 #include "runtime/condition.h"
 #include "runtime/ignored.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/storage_class.h"
 
 #define NOTE_DEFAULT_SNAPSHOT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
 

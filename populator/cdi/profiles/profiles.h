@@ -12,8 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/json.h"
-#include "runtime/controller.h"
+#include "base/text/json.h"
+#include "runtime/frame/controller.h"
 
 extern const struct dc_controller dc_profiles_controller; /* without settings */
 

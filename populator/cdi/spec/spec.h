@@ -4,9 +4,9 @@
  * it. Pure functions; the CRD has checked the spec. The template of a DataImportCron has the same form.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
+#include "runtime/frame/view.h"
 #include "runtime/names.h"
-#include "runtime/view.h"
 
 #define DC_DV_PREFIX "cdi.kubevirt.io/"
 

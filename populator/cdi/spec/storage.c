@@ -4,10 +4,10 @@
 
 #include <string.h>
 
-#include "base/claim_size.h"
 #include "base/num.h"
+#include "base/volume/claim_size.h"
 #include "profiles/profiles.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/storage_class.h"
 
 /* --- The class --- */
 

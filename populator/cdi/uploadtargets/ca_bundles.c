@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/base64.h"
+#include "base/text/base64.h"
 #include "runtime/cdi_names.h"
 #include "uploadtargets/uploadtargets.h"
 

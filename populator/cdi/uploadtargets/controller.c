@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "runtime/claim_data.h"
 #include "runtime/names.h"
+#include "runtime/storage/claim_data.h"
 #include "uploadtargets/uploadtargets.h"
 
 static bool is_labelled(const json_t *claim, const char *label)

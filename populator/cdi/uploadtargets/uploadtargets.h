@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* uploadtargets/uploadtargets.h - claims that CDI's clients create by themselves, with annotations and without a DataVolume. */
 #pragma once
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 
 extern const struct dc_controller dc_uploadtargets_controller; /* without settings */
 extern const struct dc_reconciler dc_upload_targets, dc_ca_bundles;

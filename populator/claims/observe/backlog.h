@@ -20,7 +20,7 @@
 #include <stdint.h>
 
 #include "plan/plan.h"
-#include "runtime/queue.h"
+#include "runtime/containers/queue.h"
 
 /* --- A backlog --- */
 

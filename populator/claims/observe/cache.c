@@ -7,9 +7,9 @@
 
 #include "agents/nodes.h"
 #include "agents/worker.h"
-#include "base/clock.h"
-#include "base/hash.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "observe/grants.h"
 #include "observe/placement.h"
 

@@ -16,13 +16,13 @@
 #include "agents/new_volume.h"
 #include "agents/nodes.h"
 #include "agents/pods.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "observe/fallback.h"
 #include "observe/grants.h"
 #include "observe/snapshot.h"
 #include "plan/known_drivers.h"
-#include "runtime/claim_data.h"
+#include "runtime/storage/claim_data.h"
 
 enum dc_strategy dc_strategy_of(const char *name)
 {

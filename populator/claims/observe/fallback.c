@@ -12,7 +12,7 @@
 #include "agents/copy_source.h"
 #include "agents/new_volume.h"
 #include "agents/pods.h"
-#include "base/hash.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
 #include "plan/known_drivers.h"
 

@@ -11,8 +11,8 @@
 
 #include "agents/pods.h"
 #include "agents/worker.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "observe/placement.h"
 
 static void set_reason(struct dc_observation *s, const char *reason, const char *message)

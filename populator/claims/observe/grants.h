@@ -12,7 +12,7 @@
  * All of this is in fields that the API server writes, or does not let users change: UIDs, generations, times of creation.
  */
 #pragma once
-#include "runtime/view.h"
+#include "runtime/frame/view.h"
 
 #define DC_CLONE_POLICY_NAME "decant-datavolumes"
 

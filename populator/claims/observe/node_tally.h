@@ -7,7 +7,7 @@
 #pragma once
 #include <stdint.h>
 
-#include "runtime/key_list.h"
+#include "runtime/containers/key_list.h"
 
 #define DC_TALLY_GROUPS 4
 

@@ -13,12 +13,12 @@
 #include "agents/cache_claim.h"
 #include "agents/credentials.h"
 #include "agents/settings.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "observe/entry.h"
 #include "observe/node_tally.h"
-#include "runtime/runtime.h"
-#include "runtime/storage_class.h"
-#include "runtime/view.h"
+#include "runtime/frame/view.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/storage_class.h"
 
 /*
  * Classes of a cluster that may be refusing agents at a time; a further one takes the place of

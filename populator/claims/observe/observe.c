@@ -13,17 +13,17 @@
 #include "agents/nodes.h"
 #include "agents/pods.h"
 #include "agents/worker.h"
-#include "base/buf.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "kube/patch.h"
 #include "observe/cache.h"
 #include "observe/clone.h"
 #include "observe/fillers.h"
 #include "observe/tenant_claim.h"
 #include "plan/known_drivers.h"
-#include "runtime/claim_data.h"
-#include "runtime/private_storage.h"
+#include "runtime/storage/claim_data.h"
+#include "runtime/storage/private_storage.h"
 
 static const char *get_annotation(const json_t *object, const char *key)
 {

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 #include "agents/nodes.h"
-#include "base/json.h"
+#include "base/text/json.h"
 #include "observe/observation.h"
 
 /* --- Volumes --- */

@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "kube/patch.h"
 #include "observe/grants.h"

@@ -12,7 +12,7 @@
  * Both have our label, and say in an annotation which claim they are for.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "observe/observation.h"
 

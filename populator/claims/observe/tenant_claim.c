@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "agents/new_volume.h"
-#include "base/json.h"
+#include "base/text/json.h"
 #include "kube/object.h"
 #include "kube/patch.h"
-#include "runtime/new_claim.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/new_claim.h"
+#include "runtime/storage/storage_class.h"
 
 /* The label of a tenant claim: the UID of the user's claim. */
 #define LABEL_OWNER DC_PREFIX "provisions-for"

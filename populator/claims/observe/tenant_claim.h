@@ -12,7 +12,7 @@
  */
 #pragma once
 #include "observe/observation.h"
-#include "runtime/reconciler.h"
+#include "runtime/frame/reconciler.h"
 
 /*
  * Mark a hidden claim that is about to be created. origin is the claim or snapshot in namespace

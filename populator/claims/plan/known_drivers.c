@@ -10,7 +10,7 @@
  *              context, which our VolumeAttachment has as kubelet's would
  *   no pods    it looks for no pod that uses the volume, and needs nothing of one
  *   the end    after unpublish, unstage and detach the volume can be staged again, here or elsewhere
- *   its own    no class can make two volumes one place: runtime/private_storage.h
+ *   its own    no class can make two volumes one place: runtime/storage/private_storage.h
  *
  * Not in it, so that worker pods fill their volumes:
  *

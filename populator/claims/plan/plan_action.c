@@ -3,10 +3,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/backoff.h"
-#include "base/hash.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
+#include "base/time/backoff.h"
 #include "plan/plan.h"
 #include "plan/steps.h"
 

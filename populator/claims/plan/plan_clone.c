@@ -7,8 +7,8 @@
  * namespace. A driver that clones reads a snapshot in the hidden namespace; one of a claim is taken
  * after all the claims that it is for were made, so that each has what was written before it.
  */
-#include "base/claim_size.h"
 #include "base/num.h"
+#include "base/volume/claim_size.h"
 #include "plan/steps.h"
 
 bool plan_not_granted(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a)

@@ -3,8 +3,8 @@
  * plan/plan_validate.c - no hidden claim yet: everything that can be refused is refused here, before a
  * volume is made and before a byte is written, and everything that is waited for is told.
  */
-#include "base/claim_size.h"
 #include "base/num.h"
+#include "base/volume/claim_size.h"
 #include "plan/steps.h"
 
 /* Looks at a registry that does not answer, before a node is to pull from it all the same. */

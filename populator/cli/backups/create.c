@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "cli/backups/recovery.h"
 #include "cli/claims.h"
 #include "copy/report.h"

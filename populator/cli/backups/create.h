@@ -7,7 +7,7 @@
  * No object is ever changed or deleted, so that the same command goes on after any interruption.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "cli/backups/options.h"
 
 struct backups_objects {

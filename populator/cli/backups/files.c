@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 
 #include "archive/tar_entries.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
+#include "base/time/clock.h"
 #include "cli/backups/volume.h"
 #include "cli/text.h"
 #include "copy/report.h"

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
-#include "base/text_list.h"
+#include "base/text/text_list.h"
+#include "base/time/clock.h"
 #include "chain/backup_names.h"
 #include "cli/backups/prune_plan.h"
 #include "cli/backups/store.h"

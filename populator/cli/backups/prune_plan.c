@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/text_list.h"
+#include "base/text/text_list.h"
 
 /* A list does not show the parts of an upload, so a writer is not taken for gone before a schedule would give it up. */
 #define SILENT_S (24 * 3600)

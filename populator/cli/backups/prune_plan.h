@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* backups/prune_plan.h - which backups of a catalogue may be deleted. Pure. All of them are read. */
 #pragma once
-#include "base/opts.h"
-#include "base/retention.h"
+#include "base/program/opts.h"
+#include "base/time/retention.h"
 #include "push/catalogue.h"
 
 struct backups_pruning {

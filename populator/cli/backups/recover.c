@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/base64.h"
 #include "base/num.h"
-#include "base/secret_text.h"
+#include "base/text/base64.h"
+#include "base/text/secret_text.h"
 #include "chain/manifests_head.h"
 #include "cli/backups/create.h"
 #include "cli/backups/recovery.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* backups/recovery.h - the objects of a backup as another cluster needs them, and whether one that exists there is in the way. Pure. */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 
 /* Strings are borrowed. */
 struct backups_recovery {

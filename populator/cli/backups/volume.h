@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* backups/volume.h - read one volume of a backup as its Import would, and compare its checksums. Blocks. */
 #pragma once
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "cli/backups/store.h"
 #include "decant/stage.h"
 

@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json.h"
-#include "base/pattern.h"
+#include "base/text/json.h"
+#include "base/volume/pattern.h"
 #include "cli/proof/proof.h"
 #include "kube/object.h"
 #include "plan/known_drivers.h"
-#include "runtime/private_storage.h"
+#include "runtime/storage/private_storage.h"
 
 #define SNAPSHOTS 4
 

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "cli/proof/proof.h"
 #include "kube/object.h"
 

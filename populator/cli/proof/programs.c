@@ -10,10 +10,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/files.h"
-#include "base/json.h"
-#include "base/text.h"
+#include "base/system/files.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
+#include "base/time/clock.h"
 #include "cli/proof/proof.h"
 #include "kube/object.h"
 

@@ -15,7 +15,7 @@
 
 #include "base/num.h"
 #include "cli/cluster_session.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/storage_class.h"
 
 #define PROOF_NAME_SIZE 64
 

@@ -2,8 +2,8 @@
 /* cli/proof/report.c - the table, which grows while the proof runs, or one JSON object. */
 #include <stdio.h>
 
-#include "base/json.h"
-#include "base/text.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
 #include "cli/proof/proof.h"
 #include "cli/text.h"
 #include "kube/object.h"

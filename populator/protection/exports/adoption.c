@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "exports/layout.h"
 
 void dc_ex_adoption_done(struct dc_ex_adoption *a)

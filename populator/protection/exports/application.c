@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text_list.h"
+#include "base/text/text_list.h"
 #include "exports/application_objects.h"
 #include "exports/backups.h"
 #include "exports/layout.h"

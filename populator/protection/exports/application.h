@@ -8,7 +8,7 @@
  * The policy decant-export-additions has checked that whoever set spec.include may read them.
  */
 #pragma once
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "exports/controller.h"
 
 struct dc_ex_application {

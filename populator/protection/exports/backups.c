@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text_list.h"
+#include "base/text/text_list.h"
 #include "exports/controller.h"
 #include "exports/drill_record.h"
 #include "exports/layout.h"
 #include "exports/lock.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 
 #define NAME_SIZE 254
 

@@ -8,7 +8,7 @@
  * NULL, unless said otherwise: out of memory. Times are in seconds since 1970.
  */
 #pragma once
-#include "runtime/view.h"
+#include "runtime/frame/view.h"
 
 /* Whether an export follows a schedule, by its status; and also by its source. */
 bool dc_ex_is_scheduled(const json_t *export);
@@ -41,7 +41,7 @@ json_t *dc_ex_scheduled_list(const json_t *export, const json_t *child, const ch
 json_t *dc_ex_unfinished_list(const json_t *export, const json_t *list, const char *storing,
                               const char *removed);
 /*
- * The next to delete, by base/retention.h in the zone of status.timeZone; "": none. Of the oldest chain that has any to delete,
+ * The next to delete, by base/time/retention.h in the zone of status.timeZone; "": none. Of the oldest chain that has any to delete,
  * it is the last: so one that is held in the bucket is met before what it needs.
  */
 const char *dc_ex_first_to_remove(const json_t *export, const json_t *list);

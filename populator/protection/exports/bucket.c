@@ -7,7 +7,7 @@
 
 #include "age/age.h"
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "chain/backup_names.h"
 #include "exports/layout.h"
 #include "exports/lock.h"

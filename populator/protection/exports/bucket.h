@@ -9,7 +9,7 @@
  */
 #pragma once
 #include "agents/source.h"
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "exports/controller.h"
 
 /* The reason of an export that may not write where its url says. */

@@ -13,7 +13,7 @@
 #include "decant/log.h"
 #include "exports/layout.h"
 #include "exports/volume.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 #define LIST_MS 10000u
 /* An agent is asked when it becomes ready, and then so often: a call to let go may have been lost. */

@@ -11,7 +11,7 @@
 #include "exports/layout.h"
 #include "exports/schedule.h"
 #include "exports/volume.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 /* --- Pods that use an exported claim --- */
 

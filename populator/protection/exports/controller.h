@@ -12,7 +12,7 @@
 #include "agents/calls.h"
 #include "agents/logins.h"
 #include "agents/settings.h"
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 
 /* Its settings are a struct dc_agent_settings. */
 extern const struct dc_controller dc_exports_controller;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "exports/backups.h"
 #include "exports/drill_record.h"
 #include "exports/layout.h"

@@ -11,7 +11,7 @@
 #pragma once
 #include "exports/bucket.h"
 #include "exports/drill_volume.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 
 /* What is known of the backup that status.drill is at. */
 struct dc_ex_drill_memory {

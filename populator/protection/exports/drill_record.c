@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/text_list.h"
+#include "base/text/text_list.h"
 #include "exports/layout.h"
 
 /* The size of the list: it is not there. */

@@ -8,7 +8,7 @@
  * Functions that change a list replace its entries. False: out of memory. Times are in seconds since 1970.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 
 /* Neither damaged nor suspect. */
 bool dc_ex_is_trusted(const json_t *entry);

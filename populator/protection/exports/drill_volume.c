@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "exports/layout.h"
-#include "runtime/claim_data.h"
-#include "runtime/new_claim.h"
+#include "runtime/storage/claim_data.h"
+#include "runtime/storage/new_claim.h"
 
 const char *dc_ex_drill_name(const json_t *export, int64_t id, int64_t volume,
                              char ret[DC_EX_DRILL_NAME_SIZE])

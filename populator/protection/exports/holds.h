@@ -11,7 +11,7 @@
  */
 #pragma once
 #include "exports/bucket.h"
-#include "runtime/scheduled_snapshot.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 
 struct dc_ex_holds {
     char backup[DC_SCHEDULED_NAME_SIZE]; /* that was chosen */

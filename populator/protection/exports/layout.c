@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "age/age.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "chain/names.h"
 #include "kube/object.h"
 

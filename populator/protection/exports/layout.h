@@ -4,7 +4,7 @@
  *
  *     URL/.decant-owner         first: who writes here; chain/backup_names.h
  *     URL/VOLUME.zst            each volume, a disk or a tar of its files; with changesSince VOLUME.changes instead
- *     URL/VOLUME.decant-chain   where its blocks are: driver/export/chain/names.h
+ *     URL/VOLUME.decant-chain   where its blocks are: driver/backup/chain/names.h
  *     URL/manifests.yaml        last: with it, another cluster imports all of them
  *     URL/SNAPSHOT/...          the same of each snapshot of a schedule
  *
@@ -13,10 +13,10 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "chain/backup_names.h"
 #include "runtime/names.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 
 const char *dc_ex_source_name(const json_t *export);
 bool dc_ex_is_of_claim(const json_t *export);

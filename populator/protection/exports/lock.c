@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
-#include "runtime/schedule.h"
+#include "base/time/clock.h"
+#include "runtime/schedule/schedule.h"
 
 /* The store's clock may be behind; and an administrator may lift a lock early. */
 #define SPARE_S     60

@@ -9,7 +9,7 @@
 #pragma once
 #include "agents/source.h"
 #include "exports/controller.h"
-#include "runtime/scheduled_snapshot.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 
 /* In seconds; 0: the export has no lock. */
 int64_t dc_ex_lock_duration(const json_t *export);

@@ -8,7 +8,7 @@
 #include "exports/backups.h"
 #include "exports/layout.h"
 #include "exports/lock.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 
 /* The end of the quarter that is n behind the present one. They count from the creation, so that exports take turns. */
 static int64_t find_quarter_end(const struct dc_view *v, const json_t *export, int64_t n)

@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buf.h"
-#include "base/claim_size.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/volume/claim_size.h"
 #include "chain/manifests_head.h"
 #include "exports/layout.h"
 #include "exports/stored_manifests.h"

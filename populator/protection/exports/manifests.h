@@ -7,8 +7,8 @@
 #pragma once
 #include <stdint.h>
 
-#include "base/buf.h"
-#include "base/json.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 
 /* What an agent takes in one call: StoreObject in proto/decant.proto. */
 #define DC_EX_MANIFESTS_MAX ((size_t)960 * 1024)

@@ -15,7 +15,7 @@
 #include "exports/manifests.h"
 #include "exports/released_agent.h"
 #include "exports/stored_manifests.h"
-#include "runtime/scheduled_snapshot.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 
 /* How often an agent is asked while it stores a volume. */
 #define POLL_S 3

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "exports/adoption.h"
 #include "exports/application.h"
 #include "exports/backups.h"
@@ -20,7 +20,7 @@
 #include "exports/lock.h"
 #include "exports/lock_renewal.h"
 #include "runtime/names.h"
-#include "runtime/scheduled_snapshot.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 
 /* Without progress for so long, a snapshot is given up for a later one: if it fails, and if it says nothing. */
 #define FAILING_S 3600

@@ -8,12 +8,12 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "base/base64.h"
 #include "base/num.h"
-#include "base/secret_text.h"
-#include "base/text.h"
+#include "base/text/base64.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
 #include "exports/layout.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 /* An export that is over stays so long, so that clients are told why. */
 #define KEEP_S 3600

@@ -13,8 +13,8 @@
 #include "base/num.h"
 #include "exports/layout.h"
 #include "exports/volume.h"
-#include "runtime/new_claim.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/new_claim.h"
+#include "runtime/storage/storage_class.h"
 
 /* --- What is copied --- */
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "chain/manifests_head.h"
 #include "kube/object.h"
 #include "kube/yaml_tree.h"

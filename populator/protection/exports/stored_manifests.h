@@ -4,8 +4,8 @@
  * Their head: chain/manifests_head.h.
  */
 #pragma once
-#include "base/buf.h"
-#include "base/json.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 
 #define DC_EX_CHECKSUM_LINE_SIZE 128
 /* Lines that name what is left out, and the bytes of each. */

@@ -12,8 +12,8 @@
 #include "base/num.h"
 #include "exports/layout.h"
 #include "plan/known_drivers.h"
-#include "runtime/claim_data.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/claim_data.h"
+#include "runtime/storage/storage_class.h"
 
 /* A copy that takes longer may need somebody. */
 #define COPY_S (3 * 3600)

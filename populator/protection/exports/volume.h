@@ -6,8 +6,8 @@
  * its own plan, and they take turns: an outcome has the action of one.
  */
 #pragma once
-#include "base/digest.h"
-#include "base/volume_content.h"
+#include "base/crypto/digest.h"
+#include "base/volume/volume_content.h"
 #include "exports/layout.h"
 #include "exports/plan.h"
 

@@ -19,9 +19,9 @@
 #include "exports/volume.h"
 #include "plan/known_drivers.h"
 #include "plan/plan.h"
-#include "runtime/cert_secrets.h"
-#include "runtime/new_claim.h"
-#include "runtime/runtime.h"
+#include "runtime/certs/cert_secrets.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/new_claim.h"
 
 /* How often it is checked whether the clone of a device takes too long. */
 #define CLONE_MS 5000u

@@ -10,12 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/hash.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
 #include "kube/status.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
-#include "runtime/runtime.h"
+#include "runtime/process/runtime.h"
 
 /* Workloads are not watched. While a restore waits, its target alone is read, ever less often: its pods tell most changes. */
 #define TARGET_FIRST_MS 2000

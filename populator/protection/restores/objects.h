@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* restores/objects.h - the objects that a restore creates and changes. Pure functions. */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "kube/resource.h"
 #include "restores/plan.h"
 

@@ -9,7 +9,7 @@
 #include "kube/patch.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
-#include "runtime/private_storage.h"
+#include "runtime/storage/private_storage.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
 

@@ -3,7 +3,7 @@
 #include "restores/restores.h"
 
 #include "restores/objects.h"
-#include "runtime/new_claim.h"
+#include "runtime/storage/new_claim.h"
 
 /* In one go. A machine has one such claim, or two. */
 #define OTHER_STATES 16

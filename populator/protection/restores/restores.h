@@ -2,7 +2,7 @@
 /* restores/restores.h - the controller of WorkloadRestores, and its pure parts around the plan. */
 #pragma once
 #include "restores/plan.h"
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 
 extern const struct dc_controller dc_restores_controller; /* without settings */
 

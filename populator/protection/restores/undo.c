@@ -11,7 +11,7 @@
 
 #include "base/num.h"
 #include "restores/objects.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 
 static const char *const phases[] = {
     [DC_WR_UNDO_NONE] = "",

@@ -5,7 +5,7 @@
  * The status that it makes is all that the rest goes by, and a restore: the workload and its claims may be gone then.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "runtime/names.h"
 #include "snapshots/workload.h"
 

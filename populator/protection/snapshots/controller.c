@@ -3,8 +3,8 @@
 #include "snapshots/controller.h"
 
 #include "base/num.h"
-#include "runtime/runtime.h"
-#include "runtime/schedule.h"
+#include "runtime/process/runtime.h"
+#include "runtime/schedule/schedule.h"
 
 /* --- Metrics --- */
 

@@ -6,7 +6,7 @@
  * The status is all that is known of either: a new controller goes on from there.
  */
 #pragma once
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 #include "snapshots/begin.h"
 #include "snapshots/run_hooks.h"
 #include "web/metrics.h"

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "kube/object.h"
 #include "runtime/names.h"
 #include "snapshots/begin.h"

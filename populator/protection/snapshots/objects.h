@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* snapshots/objects.h - VolumeSnapshots, the VolumeGroupSnapshot, and the status of a WorkloadSnapshot. Pure functions. */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "runtime/names.h"
 #include "snapshots/begin.h"
 #include "snapshots/plan.h"

@@ -6,7 +6,7 @@
  * All on the loop's thread.
  */
 #pragma once
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "kube/client.h"
 #include "snapshots/hook_target.h"

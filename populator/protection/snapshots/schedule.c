@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "runtime/scheduled_snapshot.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/schedule_plan.h"
 
 enum { STARTING = 1, REMOVING }; /* view->step */
@@ -320,7 +320,7 @@ static json_t *make_time(int64_t time_s)
     return time_s > 0 ? json_string(text) : NULL;
 }
 
-/* See runtime/scheduled_snapshot.h. */
+/* See runtime/schedule/scheduled_snapshot.h. */
 static int64_t find_adopted_until(const json_t *schedule, const json_t *members)
 {
     int64_t until_s = dc_time_s(schedule, "status.adoptedUntil");

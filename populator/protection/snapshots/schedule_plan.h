@@ -13,14 +13,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/json.h"
-#include "runtime/schedule.h"
+#include "base/text/json.h"
+#include "runtime/schedule/schedule.h"
 #include "snapshots/begin.h"
 
 /* --- Retention --- */
 
 /*
- * base/retention.h chooses among those that have succeeded. Whatever its age, the last copy of a claim stays, and so does a
+ * base/time/retention.h chooses among those that have succeeded. Whatever its age, the last copy of a claim stays, and so does a
  * snapshot that is held or being read.
  */
 

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "runtime/schedule.h"
+#include "runtime/schedule/schedule.h"
 #include "snapshots/objects.h"
 
 /* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */

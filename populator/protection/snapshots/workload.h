@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* snapshots/workload.h - the claims in which a workload keeps its data, and what else it needs. Pure functions over objects of the API. */
 #pragma once
-#include "base/buf.h"
-#include "base/json.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "kube/resource.h"
 
 #define DC_WS_VOLUMES 256 /* in one snapshot: its record has to fit into an object of the API */

@@ -15,9 +15,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "base/buf.h"
-#include "base/files.h"
-#include "base/pem.h"
+#include "base/crypto/pem.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
 
 #define TIMEOUT_S 10
 #define ANSWER_MAX \

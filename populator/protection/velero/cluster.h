@@ -3,7 +3,7 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "velero/restore.h"
 

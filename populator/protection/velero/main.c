@@ -14,9 +14,9 @@
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 
-#include "base/buf.h"
-#include "base/opts.h"
-#include "base/startup.h"
+#include "base/program/opts.h"
+#include "base/program/startup.h"
+#include "base/text/buf.h"
 #include "decant/log.h"
 #include "velero/service.h"
 

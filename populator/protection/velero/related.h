@@ -3,7 +3,7 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 
 /*
  * {"group","resource","namespace","name"} of each object without which this one cannot be filled or used again: a

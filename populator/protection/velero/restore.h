@@ -8,7 +8,7 @@
 #pragma once
 #include <stdbool.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 
 /* What a restored claim has its data from. */
 enum dc_velero_data {

@@ -17,7 +17,7 @@
 #include "proto/velero.pb-c.h"
 #include "proto/velero_item_block.pb-c.h"
 #include "rpc/msg.h"
-#include "runtime/claim_data.h"
+#include "runtime/storage/claim_data.h"
 #include "velero/related.h"
 #include "velero/restore.h"
 

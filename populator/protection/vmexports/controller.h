@@ -5,6 +5,6 @@
  * Each has a VolumeExport, which does the work, and repeats the status of that.
  */
 #pragma once
-#include "runtime/controller.h"
+#include "runtime/frame/controller.h"
 
 extern const struct dc_controller dc_vmexports_controller; /* without settings */

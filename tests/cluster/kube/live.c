@@ -13,8 +13,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
-#include "base/json.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 
 struct dc_loop *live_loop;

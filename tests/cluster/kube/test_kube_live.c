@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "live.h"
 
 static void creates_and_reads(void **state)

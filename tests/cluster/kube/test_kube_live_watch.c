@@ -13,9 +13,9 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "kube/event.h"
 #include "kube/watch.h"
 #include "kube/watch_priv.h"

@@ -11,10 +11,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/buf.h"
-#include "base/json.h"
 #include "base/num.h"
-#include "base/startup.h"
+#include "base/program/startup.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "proto/go_plugin.pb-c.h"
 #include "proto/health.pb-c.h"
 #include "proto/velero.pb-c.h"

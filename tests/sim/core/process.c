@@ -11,13 +11,13 @@
 #include <sys/socket.h>
 #include <time.h>
 
-#include "base/clock.h"
+#include "base/crypto/pem.h"
 #include "base/num.h"
-#include "base/pem.h"
+#include "base/time/clock.h"
 #include "kube/lease.h"
 #include "kube/watch.h"
-#include "runtime/controllers.h"
-#include "runtime/settings.h"
+#include "runtime/process/controllers.h"
+#include "runtime/process/settings.h"
 #include "sim/core/core.h"
 
 #define START_WALL_MS INT64_C(1767571200000)

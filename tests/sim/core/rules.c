@@ -6,8 +6,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/base64.h"
 #include "base/num.h"
+#include "base/text/base64.h"
 #include "sim/core/core.h"
 
 #define LOWER           "abcdefghijklmnopqrstuvwxyz0123456789"

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "sim/core/core.h"
 
 static const json_t *get_schema(const json_t *crd)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "sim/core/core.h"
 
 #define GRACE      "metadata.deletionGracePeriodSeconds"

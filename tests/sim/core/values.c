@@ -4,7 +4,7 @@
 #include <string.h>
 #include <yaml.h>
 
-#include "base/buf.h"
+#include "base/text/buf.h"
 #include "sim/core/core.h"
 
 static json_t *for_good, *of_run; /* arrays */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * sim/neighbours/bucket.c - plays the agent's calls for exports by proto/decant.proto, marks by driver/export/push/owner.c,
- * and chains by driver/export/chain/names.h. What a volume holds is one word, and an object has that word.
+ * and chains by driver/backup/chain/names.h. What a volume holds is one word, and an object has that word.
  */
 #include "sim/neighbours/bucket.h"
 
@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "age/age.h"
-#include "base/clock.h"
 #include "base/num.h"
-#include "base/retention.h"
-#include "base/text.h"
+#include "base/text/text.h"
+#include "base/time/clock.h"
+#include "base/time/retention.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "rpc/fill_error.h"

@@ -2,7 +2,7 @@
 /* sim/neighbours/bucket_objects.c - the objects of the simulated bucket, with their keys, locks and versions. */
 #include "sim/neighbours/bucket_objects.h"
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "chain/backup_names.h"
 #include "sim/neighbours/neighbours.h"
 

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
 

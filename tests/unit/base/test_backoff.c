@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "base/backoff.h"
 #include "base/num.h"
+#include "base/time/backoff.h"
 
 static void grows_to_the_cap(void **state)
 {

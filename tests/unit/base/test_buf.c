@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/buf.c: a buffer never holds more than it was made for, and says so once. */
-#include "base/buf.h"
+/* base/text/buf.c: a buffer never holds more than it was made for, and says so once. */
+#include "base/text/buf.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

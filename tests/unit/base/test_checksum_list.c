@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "base/checksum_list.h"
+#include "base/crypto/checksum_list.h"
 #include "base/num.h"
 
 #define MD5   "0123456789abcdef0123456789abcdef"

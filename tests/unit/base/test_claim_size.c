@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "base/claim_size.h"
 #include "base/num.h"
+#include "base/volume/claim_size.h"
 
 static void test_claims(void **state)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/clock.c: times as the API writes them, there and back. */
-#include "base/clock.h"
+/* base/time/clock.c: times as the API writes them, there and back. */
+#include "base/time/clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "base/crc.h"
+#include "base/crypto/crc.h"
 #include "base/num.h"
 
 /* The check values of the catalogue of CRC algorithms. */

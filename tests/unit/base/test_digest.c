@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/digest.c: known answers, and every way a checksum can be written wrongly. */
-#include "base/digest.h"
+/* base/crypto/digest.c: known answers, and every way a checksum can be written wrongly. */
+#include "base/crypto/digest.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
 

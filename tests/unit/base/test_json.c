@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/json.c: what is absent or of another type answers nothing, and never crashes. */
-#include "base/json.h"
+/* base/text/json.c: what is absent or of another type answers nothing, and never crashes. */
+#include "base/text/json.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

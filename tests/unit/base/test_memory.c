@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "base/memory.h"
+#include "base/system/memory.h"
 #include "lib/dir_fixture.h"
 
 static char root[FIXTURE_DIR];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/opts.c: every kind of option, and every mistake a person can make with one. */
-#include "base/opts.h"
+/* base/program/opts.c: every kind of option, and every mistake a person can make with one. */
+#include "base/program/opts.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 static void test_trim(void **state)
 {

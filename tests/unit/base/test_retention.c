@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "base/retention.h"
+#include "base/time/retention.h"
 
 #define HOUR_S ((int64_t)3600)
 #define DAY_S  (24 * HOUR_S)

@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
+#include "base/crypto/signed_token.h"
 #include "base/num.h"
-#include "base/signed_token.h"
 #include "lib/rpc_certs.h"
 
 #define NAME "decant-controller"

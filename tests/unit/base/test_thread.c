@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
-#include "base/thread.h"
+#include "base/system/thread.h"
+#include "base/time/clock.h"
 
 enum { ITEMS = 1000 };
 

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "base/time_zone.h"
+#include "base/time/time_zone.h"
 
 #define YEAR_2024 1704067200
 #define YEAR_2045 2366841600

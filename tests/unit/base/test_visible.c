@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "decant/err.h"
 
 static const struct {

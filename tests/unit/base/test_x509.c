@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/pem.c: names, dates and signers of certificates made here. */
-#include "base/pem.h"
+/* base/crypto/pem.c: names, dates and signers of certificates made here. */
+#include "base/crypto/pem.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "lib/rpc_certs.h"
 
 static char dir[] = "/tmp/dc-cert-XXXXXX";

@@ -10,9 +10,9 @@
 #include <openssl/pem.h>
 #include <cmocka.h>
 
-#include "base/json.h"
 #include "base/num.h"
-#include "base/secret_text.h"
+#include "base/text/json.h"
+#include "base/text/secret_text.h"
 #include "bucket/session.h"
 
 /* The file of a new key; with no private key if pem is given. */

@@ -12,13 +12,13 @@
 #include "agents/class_traits.h"
 #include "agents/source.h"
 #include "agents/worker.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "lib/view_fixture.h"
-#include "runtime/new_claim.h"
-#include "runtime/private_storage.h"
-#include "runtime/runtime.h"
-#include "runtime/storage_class.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/new_claim.h"
+#include "runtime/storage/private_storage.h"
+#include "runtime/storage/storage_class.h"
 
 #define RBD "rook-ceph.rbd.csi.ceph.com"
 

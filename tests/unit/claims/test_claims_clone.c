@@ -16,7 +16,7 @@
 #include "observe/clone.h"
 #include "observe/grants.h"
 #include "observe/snapshot.h"
-#include "runtime/storage_class.h"
+#include "runtime/storage/storage_class.h"
 
 /* JSON with ' for " */
 static json_t *parse(const char *text)

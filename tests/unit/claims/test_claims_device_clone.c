@@ -3,7 +3,7 @@
 #include "agents/device_clone.h"
 
 #include "agents/new_volume.h"
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "observe/clone.h"
 #include "observe/snapshot.h"
 #include "observe_fixture.h"

@@ -12,7 +12,7 @@
 
 #include "agents/credentials.h"
 #include "base/num.h"
-#include "base/secret_text.h"
+#include "base/text/secret_text.h"
 
 #define LOGIN(user) "{'username':'" user "','password':'pw'}"
 

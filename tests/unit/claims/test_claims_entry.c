@@ -11,8 +11,8 @@
 
 #include <malloc.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "lib/fault.h"
 #include "observe/entry.h"
 

@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "agents/worker.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "claims/hidden_claim.h"
 #include "runtime/names.h"
 

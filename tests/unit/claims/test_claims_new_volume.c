@@ -4,7 +4,7 @@
 
 #include "agents/copy_source.h"
 #include "agents/new_volume.h"
-#include "base/json.h"
+#include "base/text/json.h"
 #include "claims/hidden_claim.h"
 #include "observe/clone.h"
 #include "observe/snapshot.h"

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "base/claim_size.h"
 #include "base/num.h"
+#include "base/volume/claim_size.h"
 #include "claims/probe.h"
 #include "observe_fixture.h"
 

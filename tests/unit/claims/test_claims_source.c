@@ -11,8 +11,8 @@
 #include <cmocka.h>
 
 #include "agents/source.h"
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 
 static json_t *parse(const char *text)
 {

@@ -10,8 +10,8 @@
 
 #include "agents/credentials.h"
 #include "agents/volume_message.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "claims/hidden_claim.h"
 #include "observe/observe.h"
 #include "runtime/names.h"

@@ -6,13 +6,13 @@
 #include <openssl/x509v3.h>
 #include <stdlib.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
+#include "base/crypto/signed_token.h"
 #include "base/num.h"
-#include "base/signed_token.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "observe/fillers.h"
 #include "observe_fixture.h"
-#include "runtime/cert_secrets.h"
+#include "runtime/certs/cert_secrets.h"
 
 static const char template[] =
     "{'metadata':{'namespace':'sys','name':'decant-worker','uid':'t-1','resourceVersion':'1'},"

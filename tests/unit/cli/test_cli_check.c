@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "cli/check.h"
 #include "lib/rpc_certs.h"
 

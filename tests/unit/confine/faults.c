@@ -19,8 +19,8 @@
 #include <sys/sysmacros.h>
 #include <sys/xattr.h>
 
-#include "base/broker.h"
 #include "base/num.h"
+#include "base/system/broker.h"
 #include "confine/job.h"
 #include "confine/messages.h"
 #include "decant/cleanup.h"

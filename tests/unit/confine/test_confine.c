@@ -17,8 +17,8 @@
 #include <sys/xattr.h>
 #include <cmocka.h>
 
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "confine/confine.h"
 #include "confine/job.h"
 #include "confine/network.h"

@@ -18,9 +18,9 @@
 #include <sys/xattr.h>
 #include <cmocka.h>
 
-#include "base/buf.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
 #include "confine/confine.h"
 #include "decant/cleanup.h"
 #include "export/disk.h"

@@ -13,8 +13,8 @@
 #include <sys/wait.h>
 #include <cmocka.h>
 
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "confine/messages.h"
 #include "confine/process.h"
 #include "decant/cleanup.h"

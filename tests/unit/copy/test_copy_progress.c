@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "copy/progress.h"
 
 /* So fast, from a source of half the bytes. */

@@ -15,8 +15,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "snap_fixture.h"
 
 /* A gate that copies wait at, and what they then meet. */

@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "runtime/claim_data.h"
 #include "runtime/names.h"
+#include "runtime/storage/claim_data.h"
 
 #define NOTE(key, value) "\"" key "\":\"" value "\""
 #define CLAIM(group, phase, notes)                                                        \

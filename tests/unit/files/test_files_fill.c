@@ -12,11 +12,11 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/err.h"
-#include "base/files.h"
 #include "base/num.h"
-#include "base/thread.h"
+#include "base/system/files.h"
+#include "base/system/thread.h"
+#include "base/time/clock.h"
 #include "bucket/object_url.h"
 #include "decant/fill.h"
 #include "decant/loop.h"

@@ -13,9 +13,9 @@
 #include <cmocka.h>
 
 #include "archive/confined_tree.h"
-#include "base/buf.h"
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "decant/loop.h"

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "format/vmdk_descriptor.h"
 
 #define HEAD "# Disk DescriptorFile\nversion=1\nparentCID=ffffffff\ncreateType=\"vmfs\"\n"

@@ -15,8 +15,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "lib/rpc_certs.h"
 #include "lib/server_fixture.h"
 #include "rpc/rpc.h"

@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/signed_token.h"
+#include "base/crypto/signed_token.h"
 #include "lib/dir_fixture.h"
 #include "proto/decant.pb-c.h"
 #include "rpc/rpc_client.h"

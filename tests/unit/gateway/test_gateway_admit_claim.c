@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "base/base64.h"
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/base64.h"
+#include "base/text/buf.h"
 #include "frontend/admit_claim.h"
 
 #define NOTES "\"annotations\":{\"cdi.kubevirt.io/storage.upload.target\":\"\"}"

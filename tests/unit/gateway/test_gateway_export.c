@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "decant/cleanup.h"
 #include "gateway_fixture.h"
 #include "lib/http_server.h"

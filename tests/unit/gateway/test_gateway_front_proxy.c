@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
+#include "base/crypto/pem.h"
 #include "base/num.h"
-#include "base/pem.h"
 #include "frontend/front_proxy.h"
 #include "lib/dir_fixture.h"
 #include "lib/rpc_certs.h"

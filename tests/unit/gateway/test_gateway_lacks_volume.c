@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "gateway/agent_upload.h"
 
 #define NOW_NS (1000 * DC_NS_PER_S)

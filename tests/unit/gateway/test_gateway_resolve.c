@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "gateway/resolve.h"
 
 static struct {

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 
 void kube_begin(struct kube_fixture *fx, const struct t_reply *script, size_t n)
 {

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "base/base64.h"
 #include "base/num.h"
+#include "base/text/base64.h"
 #include "decant/cleanup.h"
 
 static void test_good(void **state)

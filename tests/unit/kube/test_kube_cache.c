@@ -12,9 +12,9 @@
 #include <malloc.h>
 #include <stdio.h>
 
-#include "base/buf.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "kube/cache.h"
 
 static char told[1024]; /* "+n/a.1 ~n/a.1>2 -n/a.2 " */

@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "kube/client.h"
 #include "lib/http_server.h"
 #include "unit/kube/kube_fixture.h"

@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
+#include "base/time/clock.h"
 #include "kube/event.h"
 #include "lib/http_server.h"
 #include "unit/kube/kube_fixture.h"

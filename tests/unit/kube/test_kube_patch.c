@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "base/json.h"
+#include "base/text/json.h"
 #include "kube/patch.h"
 
 static void is_patch(const struct dc_kube_patch *p, const char *want)

@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "kube/plugin.h"
 #include "unit/kube/kube_fixture.h"
 

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "kube/request.h"
 
 #define PVCS "/api/v1/namespaces/n/persistentvolumeclaims"

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/json.h"
 #include "kube/status.h"
 
 #define STATUS(reason, message, details)                               \

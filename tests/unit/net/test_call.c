@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/err.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "lib/http_server.h"
 #include "net/call.h"
 

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "net/request.h"
 
 static void no_limit(void **state)

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
 #include "node/volume.h"

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/files.h"
 #include "base/num.h"
+#include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "lib/tar.h"
 #include "node/fill/work_folder.h"

@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 #include "lib/http_server.h"

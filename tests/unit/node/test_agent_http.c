@@ -11,9 +11,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/buf.h"
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
 

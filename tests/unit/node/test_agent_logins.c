@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 
 #define IMAGE_BYTES (1u << 20)
 #define REFUSAL     "<Error><Code>InvalidAccessKeyId</Code></Error>"

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "lib/image.h"
 
 #define UPLOAD "ns/up"

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "lib/image.h"
 
 #define IMAGE_BYTES (1u << 20)

@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "lib/fault.h"
 #include "node/jobs/table.h"
 #include "node/metrics.h"

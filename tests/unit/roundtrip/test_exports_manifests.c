@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "base/claim_size.h"
 #include "base/num.h"
+#include "base/volume/claim_size.h"
 #include "exports/manifests.h"
 #include "unit/exports/report_fixture.h"
 

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "proto/csi.pb-c.h"
 #include "proto/decant.pb-c.h"
 #include "rpc_fixture.h"

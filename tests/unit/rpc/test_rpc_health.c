@@ -11,7 +11,7 @@
 #include <sched.h>
 #include <cmocka.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "proto/health.pb-c.h"
 #include "rpc_fixture.h"
 

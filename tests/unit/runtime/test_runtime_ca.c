@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "runtime/ca.h"
+#include "runtime/certs/ca.h"
 #include "unit/runtime/ca_fixture.h"
 
 #define NOW 1800000000

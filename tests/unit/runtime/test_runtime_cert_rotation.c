@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "runtime/cert_rotation.h"
+#include "runtime/certs/cert_rotation.h"
 #include "unit/runtime/ca_fixture.h"
 
 #define START 1800000000

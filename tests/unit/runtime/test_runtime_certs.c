@@ -11,10 +11,10 @@
 #include <openssl/evp.h>
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "rpc/tls.h"
-#include "runtime/certs.h"
+#include "runtime/certs/certs.h"
 #include "unit/kube/kube_fixture.h"
 #include "unit/runtime/ca_fixture.h"
 

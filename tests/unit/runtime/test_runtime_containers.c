@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "runtime/due_queue.h"
-#include "runtime/map.h"
+#include "runtime/containers/due_queue.h"
+#include "runtime/containers/map.h"
 
 #define ITEMS 200
 #define STEPS 5000

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "runtime/controllers.h"
+#include "runtime/process/controllers.h"
 #include "unit/kube/kube_fixture.h"
 
 #define OURS                                                                      \

@@ -17,11 +17,11 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "claims/controller.h"
-#include "runtime/http.h"
-#include "runtime/runtime.h"
+#include "runtime/process/http.h"
+#include "runtime/process/runtime.h"
 #include "unit/kube/kube_fixture.h"
 
 #define PAGE_BYTES (256u << 10)

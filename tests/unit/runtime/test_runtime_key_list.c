@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/key_list.c: each is found by its key, and only as long as it is in the list. */
+/* runtime/containers/key_list.c: each is found by its key, and only as long as it is in the list. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "runtime/key_list.h"
+#include "runtime/containers/key_list.h"
 
 static const char *const keys[] = {"b", "d", "", "a", "c"};
 

@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
-#include "runtime/metrics.h"
+#include "runtime/process/metrics.h"
 
 static struct dc_runtime_metrics *begin(void)
 {

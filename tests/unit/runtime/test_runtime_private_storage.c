@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "runtime/private_storage.h"
+#include "runtime/storage/private_storage.h"
 
 #define NFS "nfs.csi.k8s.io"
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "runtime/queue.h"
+#include "runtime/containers/queue.h"
 
 static void test_once(void **state)
 {

@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
-#include "runtime/schedule.h"
+#include "base/time/clock.h"
+#include "runtime/schedule/schedule.h"
 
 static int64_t seconds_of(const char *text)
 {

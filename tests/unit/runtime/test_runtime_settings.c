@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "runtime/settings.h"
+#include "runtime/process/settings.h"
 
 static struct dc_opt *add_options(struct dc_opt *next, void *settings)
 {

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "sink/io_request.h"
 
 static void results(void **state)

@@ -12,8 +12,8 @@
 #include "base/num.h"
 #include "lib/view_fixture.h"
 #include "runtime/names.h"
-#include "runtime/schedule.h"
-#include "runtime/scheduled_snapshot.h"
+#include "runtime/schedule/schedule.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/controller.h"
 #include "snapshots/objects.h"
 

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "base/buf.h"
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "snapshots/workload.h"
 
 #define TEMPLATE(spec) "{\"spec\":{\"template\":{\"spec\":{" spec "}}}}"

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "runtime/scheduled_snapshot.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/controller.h"
 #include "snapshots/schedule_plan.h"
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "lib/http_server.h"
 #include "unit/source/source_fixture.h"
 

@@ -12,8 +12,8 @@
 #include "base/num.h"
 #include "kube/resource.h"
 #include "lib/view_fixture.h"
-#include "runtime/claim_data.h"
 #include "runtime/names.h"
+#include "runtime/storage/claim_data.h"
 #include "uploadtargets/uploadtargets.h"
 
 #define REF                                                                    \

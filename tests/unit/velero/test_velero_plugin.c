@@ -19,9 +19,9 @@
 
 #include <cmocka.h>
 
-#include "base/buf.h"
-#include "base/json.h"
 #include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
 #include "lib/rpc_certs.h"
 #include "proto/go_plugin.pb-c.h"
 #include "proto/health.pb-c.h"

@@ -16,8 +16,8 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "web/web.h"
 
 /* The clock of the server is moved on: nobody waits 10 s. */

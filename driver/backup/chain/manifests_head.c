@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+/* chain/manifests_head.c - compare the manifests of a backup with the checksum in their head. */
+#include "chain/manifests_head.h"
+
+#include <string.h>
+
+#include "base/crypto/digest.h"
+#include "base/text/text.h"
+
+int dc_manifests_check_head(const char *text, const char **ret, struct dc_err *err)
+{
+    char hex[DC_SHA256_HEX];
+
+    for (const char *end; text[0] == '#' && (end = strchr(text, '\n')); text = end + 1) {
+        if (!dc_starts_with(text, DC_MANIFESTS_CHECKSUM))
+            continue;
+        if (dc_sha256_hex(end + 1, strlen(end + 1), hex, err) != 0)
+            return -1;
+        if ((size_t)(end - text) != strlen(DC_MANIFESTS_CHECKSUM) + strlen(hex) ||
+            !dc_starts_with(text + strlen(DC_MANIFESTS_CHECKSUM), hex))
+            return dc_fail(err, DC_CORRUPT, 0,
+                           "its manifests have another checksum than they were stored with");
+    }
+    if (!dc_starts_with(text, DC_MANIFESTS_SEPARATOR))
+        return dc_fail(err, DC_CORRUPT, 0, "its manifests do not begin with a document");
+    *ret = text;
+    return 0;
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+/* chain/names.c - how the objects of a chain are named, and where they are. */
+#include "chain/names.h"
+
+#include <string.h>
+
+#include "base/text/buf.h"
+
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
+#define UP              "../"
+#define S3_VERSION      "versionId="
+#define GOOGLE_VERSION  "generation="
+#define OLDEST          "oldest" /* bucket/versions.h */
+#define URL_MAX         ((size_t)128 * 1024)
+
+static bool has_ending(const char *url, size_t end)
+{
+    const size_t len = strlen(DC_CHAIN_ENDING);
+
+    return end > len && strncmp(url + end - len, DC_CHAIN_ENDING, len) == 0;
+}
+
+/* A region may stand behind the path of a url: bucket/object_url.h. Some servers take the path in the query. */
+static size_t path_end(const char *url)
+{
+    if (!strstr(url, "://"))
+        return strlen(url);
+    return has_ending(url, strcspn(url, "#")) ? strcspn(url, "#") : strcspn(url, "?#");
+}
+
+/* Where the part of the path begins that ends there. */
+static size_t part_start(const char *url, size_t end)
+{
+    while (end > 0 && url[end - 1] != '/')
+        end--;
+    return end;
+}
+
+bool dc_chain_is_index(const char *url)
+{
+    return has_ending(url, path_end(url));
+}
+
+/* Of the name that text begins with; 0: it begins with none. */
+static size_t name_length(const char *text)
+{
+    size_t len = strspn(text, NAME_CHARACTERS);
+
+    return text[0] == '.' || len > DC_CHAIN_NAME ? 0 : len;
+}
+
+bool dc_chain_is_name(const char *name)
+{
+    return name[0] && !name[name_length(name)];
+}
+
+bool dc_chain_is_reference(const char *text)
+{
+    if (strncmp(text, UP, strlen(UP)) != 0)
+        return dc_chain_is_name(text);
+    const char *folder = text + strlen(UP);
+    size_t len = name_length(folder);
+    return len > 0 && folder[len] == '/' && dc_chain_is_name(folder + len + 1);
+}
+
+bool dc_chain_is_version(const char *text)
+{
+    const size_t len = strspn(text, NAME_CHARACTERS "~%");
+
+    return len > 0 && len <= DC_CHAIN_VERSION && !text[len];
+}
+
+char *dc_chain_name_beside(const char *url, const char *ending, struct dc_err *err)
+{
+    const size_t end = path_end(url) - strlen(DC_CHAIN_ENDING), start = part_start(url, end);
+    dc_autofree char *name = dc_asprintf("%.*s%s", (int)(end - start), url + start, ending);
+
+    if (!name)
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "name of an object");
+    else if (!dc_chain_is_name(name))
+        (void)dc_fail(err, DC_PRECONDITION, 0,
+                      "the name of a chain has letters, digits, '.', '-' and '_', and does not "
+                      "begin with '.'");
+    return err->kind == DC_OK ? dc_steal(name) : NULL;
+}
+
+/* What stands behind the path of an index, for another object. version: in place of the index's; NULL: none. */
+static void add_query(struct dc_buf *url, const char *rest, const char *version, bool reads)
+{
+    const size_t name = strlen(S3_VERSION);
+    char mark = '?';
+
+    for (size_t len; *rest == '?' || *rest == '&'; rest += len) {
+        len = strcspn(++rest, "&#");
+        const bool is_s3 = strncmp(rest, S3_VERSION, name) == 0;
+        const bool is_oldest = is_s3 && len == strlen(S3_VERSION OLDEST) &&
+                               strncmp(rest + name, OLDEST, len - name) == 0;
+
+        if (is_s3 && version)
+            (void)dc_buf_addf(url, "%c" S3_VERSION "%s", mark, version);
+        else if (is_s3 ? reads && is_oldest
+                       : strncmp(rest, GOOGLE_VERSION, strlen(GOOGLE_VERSION)) != 0)
+            (void)dc_buf_addf(url, "%c%.*s", mark, (int)len, rest);
+        else
+            continue;
+        mark = '&';
+    }
+    (void)dc_buf_adds(url, rest);
+}
+
+static char *locate_object(const char *url, const char *reference, const char *version,
+                           bool reads, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf text = DC_BUF(URL_MAX);
+    const char *scheme = strstr(url, "://");
+    const size_t end = path_end(url);
+    size_t folder = part_start(url, end);
+
+    if (scheme && strncmp(reference, UP, strlen(UP)) == 0) { /* a file system knows ".." */
+        folder = part_start(url, folder - 1);
+        reference += strlen(UP);
+    }
+    if (scheme && folder <= (size_t)(scheme - url) + strlen("://")) {
+        (void)dc_fail(err, DC_BAD_INPUT, 0,
+                      "the chain needs %.200s beside its own folder, and is in no folder",
+                      reference);
+        return NULL;
+    }
+    (void)dc_buf_addf(&text, "%.*s%s", (int)folder, url, reference);
+    add_query(&text, url + end, version, reads);
+    char *made = dc_buf_steal(&text);
+    if (!made)
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "url of an object");
+    return made;
+}
+
+char *dc_chain_locate(const char *url, const char *reference, struct dc_err *err)
+{
+    return locate_object(url, reference, NULL, false, err);
+}
+
+char *dc_chain_locate_version(const char *url, const char *reference, const char *version,
+                              struct dc_err *err)
+{
+    return locate_object(url, reference, version, true, err);
+}

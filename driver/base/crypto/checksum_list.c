@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * base/crypto/checksum_list.c - files with checksums, as publishers of images have them: SHA256SUMS, CHECKSUM, disk.qcow2.sha256.
+ * Formats of lines: GNU coreutils, "cksum output modes".
+ */
+#include "base/crypto/checksum_list.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+#define LINE_SIZE 4096 /* a longer one is no checksum and a path */
+
+/* Cuts the line. "": it names none. */
+static const char *find_file_name(char *line)
+{
+    char *name = line + strspn(line, " \t"), *open = strstr(name, " ("),
+         *close = strstr(name, ") = ");
+
+    if (open && close > open && open == strchr(name, ' ')) {
+        *close = '\0';
+        name = open + 2;
+    } else {
+        name += strcspn(name, " \t");
+        name += strspn(name, " \t");
+        name += *name == '*'; /* read in binary mode */
+    }
+    for (size_t len = strlen(name); len > 0 && strchr(" \t\r", name[len - 1]);)
+        name[--len] = '\0';
+    return strrchr(name, '/') ? strrchr(name, '/') + 1 : name;
+}
+
+struct search {
+    const char *name;
+    char best[DC_DIGEST_TEXT], last[DC_DIGEST_TEXT]; /* of the name; of any */
+    size_t lines;                                    /* with a checksum     */
+};
+
+static int take_line(struct search *s, const char *text, size_t len, struct dc_err *err)
+{
+    char line[LINE_SIZE], sum[DC_DIGEST_TEXT];
+    struct dc_err ignored = {0};
+
+    if (len >= sizeof line)
+        return 0;
+    memcpy(line, text, len);
+    line[len] = '\0';
+    if (dc_checksum_parse(line, sum, &ignored) != 0)
+        return 0;
+    s->lines++;
+    memcpy(s->last, sum, sizeof sum);
+    if (strcmp(find_file_name(line), s->name) != 0)
+        return 0;
+    if (strlen(sum) == strlen(s->best) && strcmp(sum, s->best) != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "it has two different checksums for %.200s; expected one", s->name);
+    if (strlen(sum) > strlen(s->best))
+        memcpy(s->best, sum, sizeof sum);
+    return 0;
+}
+
+int dc_checksum_list_find(const char *text, size_t len, const char *name,
+                          char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    struct search s = {.name = name};
+
+    if (len >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "it is saved as UTF-16; save it as UTF-8 or ASCII");
+    for (size_t at = 0, n; at < len; at += n + 1) {
+        for (n = 0; at + n < len && text[at + n] != '\n' && text[at + n] != '\r';)
+            n++;
+        if (take_line(&s, text + at, n, err) != 0)
+            return -1;
+    }
+    if (!s.best[0] && s.lines != 1)
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "none of its %zu checksums is for %.200s; expected a line as sha256sum prints it",
+            s.lines, name);
+    memcpy(ret, s.best[0] ? s.best : s.last, DC_DIGEST_TEXT);
+    return 0;
+}

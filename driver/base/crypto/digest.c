@@ -1,0 +1,412 @@
+// SPDX-License-Identifier: Apache-2.0
+/* base/crypto/digest.c - checksums over a stream of bytes, written "sha256:HEX". */
+#include "base/crypto/digest.h"
+
+/*
+ * The libcrypto calls below are deprecated since 3.0 in favour of EVP, whose state cannot be
+ * taken out and put back. They run the same code as EVP does, with what the processor offers.
+ */
+#define OPENSSL_SUPPRESS_DEPRECATED
+#include <assert.h>
+#include <openssl/evp.h>
+#include <openssl/md5.h>
+#include <openssl/sha.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/crypto/md5_lanes.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+
+union context {
+    MD5_CTX md5;
+    SHA_CTX sha1;
+    SHA256_CTX sha256;
+    SHA512_CTX sha512;
+};
+
+#define STEPS(NAME, PREFIX)                                               \
+    static int NAME##_init(union context *c)                              \
+    {                                                                     \
+        return PREFIX##_Init(&c->NAME);                                   \
+    }                                                                     \
+    static int NAME##_add(union context *c, const void *data, size_t len) \
+    {                                                                     \
+        return PREFIX##_Update(&c->NAME, data, len);                      \
+    }                                                                     \
+    static int NAME##_finish(union context *c, unsigned char *ret)        \
+    {                                                                     \
+        return PREFIX##_Final(ret, &c->NAME);                             \
+    }
+STEPS(md5, MD5)
+STEPS(sha1, SHA1)
+STEPS(sha256, SHA256)
+STEPS(sha512, SHA512)
+
+static const struct algorithm {
+    const char *name;
+    size_t bytes, block; /* of the digest; that are computed at once */
+    /* Its part of union context, and two members of it: the libraries index and copy by them. */
+    size_t size, num_at, md_len_at; /* md_len_at 0: none */
+    int (*init)(union context *c);
+    int (*add)(union context *c, const void *data, size_t len);
+    int (*finish)(union context *c, unsigned char *ret);
+} algorithms[] = {
+    {"md5", 16, MD5_CBLOCK, sizeof(MD5_CTX), offsetof(MD5_CTX, num), 0, md5_init, md5_add,
+     md5_finish},
+    {"sha1", 20, SHA_CBLOCK, sizeof(SHA_CTX), offsetof(SHA_CTX, num), 0, sha1_init, sha1_add,
+     sha1_finish},
+    {"sha256", 32, SHA256_CBLOCK, sizeof(SHA256_CTX), offsetof(SHA256_CTX, num),
+     offsetof(SHA256_CTX, md_len), sha256_init, sha256_add, sha256_finish},
+    {"sha512", 64, SHA512_CBLOCK, sizeof(SHA512_CTX), offsetof(SHA512_CTX, num),
+     offsetof(SHA512_CTX, md_len), sha512_init, sha512_add, sha512_finish},
+};
+
+struct dc_digest {
+    const struct algorithm *algorithm;
+    uint64_t bytes; /* added */
+    union context c;
+};
+
+/* What dc_digest_save() writes: this, then so much of the context as is used. */
+struct saved {
+    char name[8];
+    uint64_t bytes;
+};
+_Static_assert(sizeof(struct saved) + sizeof(union context) <= DC_DIGEST_STATE, "room to save");
+
+static const struct algorithm *algorithm_find(const char *name, size_t len)
+{
+    for (size_t i = 0; i < DC_LEN(algorithms); i++) {
+        if (strlen(algorithms[i].name) == len &&
+            strncasecmp(algorithms[i].name, name, len) == 0)
+            return &algorithms[i];
+    }
+    return NULL;
+}
+
+static void digest_free_at(struct dc_digest **d)
+{
+    dc_digest_free(*d);
+}
+
+int dc_digest_new(const char *algorithm, struct dc_digest **ret, struct dc_err *err)
+{
+    const struct algorithm *a = algorithm_find(algorithm, strlen(algorithm));
+
+    if (!a)
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "checksum algorithm \"%.32s\" is not known; use md5, sha1, sha256 or sha512",
+            algorithm);
+
+    DC_AUTO(digest_free_at) struct dc_digest *d = calloc(1, sizeof *d);
+    if (!d)
+        return dc_fail(err, DC_NO_MEMORY, 0, "digest");
+    d->algorithm = a;
+    if (a->init(&d->c) != 1)
+        return dc_fail(err, DC_INTERNAL, 0, "the crypto library offers no %s here", a->name);
+    *ret = dc_steal(d);
+    return 0;
+}
+
+int dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_err *err)
+{
+    if (d->algorithm->add(&d->c, data, len) != 1)
+        return dc_fail(err, DC_INTERNAL, 0, "%s update", d->algorithm->name);
+    d->bytes += len;
+    return 0;
+}
+
+/* --- Several MD5s at once --- */
+
+static void pass_bytes(struct dc_digest_part *p, size_t len)
+{
+    p->digest->bytes += len;
+    p->data += len;
+    p->len -= len;
+}
+
+static void add_alone(struct dc_digest_part *p, size_t len)
+{
+    (void)MD5_Update(&p->digest->c.md5, p->data, len); /* it cannot fail */
+    pass_bytes(p, len);
+}
+
+/* As many whole blocks as all have. Lanes that are not needed repeat the first. */
+static void add_in_lanes(struct dc_digest_part *parts, unsigned n)
+{
+    uint32_t state[DC_MD5_LANES][4];
+    const uint8_t *data[DC_MD5_LANES];
+    size_t blocks = SIZE_MAX;
+
+    for (unsigned i = 0; i < DC_MD5_LANES; i++) {
+        const struct dc_digest_part *p = &parts[i < n ? i : 0];
+        const MD5_CTX *c = &p->digest->c.md5;
+
+        memcpy(state[i], (uint32_t[]){c->A, c->B, c->C, c->D}, sizeof state[i]);
+        data[i] = p->data;
+        blocks = DC_MIN(blocks, p->len / DC_MD5_BLOCK);
+    }
+    dc_md5_run_lanes(state, data, blocks);
+    for (unsigned i = 0; i < n; i++) {
+        pass_bytes(&parts[i], blocks * DC_MD5_BLOCK);
+        const uint64_t bits = parts[i].digest->bytes * 8;
+        parts[i].digest->c.md5 = (MD5_CTX){.A = state[i][0],
+                                           .B = state[i][1],
+                                           .C = state[i][2],
+                                           .D = state[i][3],
+                                           .Nl = (uint32_t)bits,
+                                           .Nh = (uint32_t)(bits >> 32)};
+    }
+}
+
+void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n)
+{
+    struct dc_digest_part left[DC_MD5_LANES];
+
+    assert(n <= DC_MD5_LANES);
+    for (unsigned i = 0; i < n; i++) {
+        assert(parts[i].digest->algorithm->init == md5_init);
+        left[i] = parts[i];
+        add_alone(&left[i],
+                  DC_MIN(left[i].len, (size_t)(-left[i].digest->bytes % DC_MD5_BLOCK)));
+    }
+    while (n > 0) {
+        unsigned i = 0;
+
+        while (n > 1 && i < n && left[i].len >= DC_MD5_BLOCK)
+            i++;
+        if (i == n) {
+            add_in_lanes(left, n);
+        } else {
+            add_alone(&left[i], left[i].len);
+            left[i] = left[--n];
+        }
+    }
+}
+
+/* --- Results --- */
+
+/* ret has 2 * len + 1 bytes. */
+static void write_hex(const uint8_t *bytes, size_t len, char *ret)
+{
+    static const char digits[] = "0123456789abcdef";
+
+    for (size_t i = 0; i < len; i++) {
+        ret[2 * i] = digits[bytes[i] >> 4];
+        ret[2 * i + 1] = digits[bytes[i] & 15];
+    }
+    ret[2 * len] = '\0';
+}
+
+int dc_digest_finish(const struct dc_digest *d, char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    unsigned char md[SHA512_DIGEST_LENGTH];
+    union context c = d->c;
+
+    if (d->algorithm->finish(&c, md) != 1)
+        return dc_fail(err, DC_INTERNAL, 0, "%s final", d->algorithm->name);
+    int n = snprintf(ret, DC_DIGEST_TEXT, "%s:", d->algorithm->name);
+    write_hex(md, d->algorithm->bytes, ret + n);
+    return 0;
+}
+
+void dc_digest_free(struct dc_digest *d)
+{
+    free(d);
+}
+
+uint64_t dc_digest_bytes(const struct dc_digest *d)
+{
+    return d->bytes;
+}
+
+void dc_digest_copy(struct dc_digest *to, const struct dc_digest *from)
+{
+    *to = *from;
+}
+
+size_t dc_digest_save(const struct dc_digest *d, uint8_t ret[DC_DIGEST_STATE])
+{
+    struct saved s = {.bytes = d->bytes};
+
+    memcpy(s.name, d->algorithm->name, strlen(d->algorithm->name));
+    memcpy(ret, &s, sizeof s);
+    memcpy(ret + sizeof s, &d->c, d->algorithm->size);
+    return sizeof s + d->algorithm->size;
+}
+
+static unsigned member_at(const union context *c, size_t at)
+{
+    unsigned n = 0;
+
+    memcpy(&n, (const char *)c + at, sizeof n);
+    return n;
+}
+
+int dc_digest_load(struct dc_digest *d, const void *state, size_t len, struct dc_err *err)
+{
+    const struct algorithm *a = d->algorithm;
+    struct saved s, want = {0};
+    union context c;
+
+    if (len != sizeof s + a->size)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "the saved state of a %s digest has %zu bytes and should have %zu",
+                       a->name, len, sizeof s + a->size);
+    memcpy(&s, state, sizeof s);
+    memcpy(want.name, a->name, strlen(a->name));
+    memcpy(&c, (const char *)state + sizeof s, a->size);
+    if (memcmp(s.name, want.name, sizeof s.name) != 0 ||
+        member_at(&c, a->num_at) != s.bytes % a->block ||
+        (a->md_len_at > 0 && member_at(&c, a->md_len_at) != a->bytes))
+        return dc_fail(err, DC_CORRUPT, 0, "what is saved is not the state of a %s digest",
+                       a->name);
+    d->bytes = s.bytes;
+    memcpy(&d->c, &c, a->size);
+    return 0;
+}
+
+int dc_sha256_hex(const void *data, size_t len, char ret[DC_SHA256_HEX], struct dc_err *err)
+{
+    DC_AUTO(digest_free_at) struct dc_digest *d = NULL;
+    char text[DC_DIGEST_TEXT];
+
+    if (dc_digest_new("sha256", &d, err) != 0 || dc_digest_add(d, data, len, err) != 0 ||
+        dc_digest_finish(d, text, err) != 0)
+        return -1;
+    memcpy(ret, text + strlen("sha256:"), DC_SHA256_HEX);
+    return 0;
+}
+
+bool dc_sha256_from_base64(const char *text, char ret[DC_DIGEST_TEXT])
+{
+    unsigned char bytes[33]; /* 44 characters, of which the last is '=' */
+
+    if (strlen(text) != 44 || text[43] != '=' || text[42] == '=' ||
+        EVP_DecodeBlock(bytes, (const unsigned char *)text, 44) != 33)
+        return false;
+    int len = snprintf(ret, DC_DIGEST_TEXT, "sha256:");
+    dc_sha256_to_hex(bytes, ret + len);
+    return true;
+}
+
+void dc_sha256_bytes(const char *digest, uint8_t ret[DC_SHA256_BYTES])
+{
+    const char *hex = digest + strlen("sha256:");
+
+    assert(strlen(hex) == (size_t)2 * DC_SHA256_BYTES);
+    for (size_t i = 0; i < DC_SHA256_BYTES; i++) {
+        const char two[] = {hex[2 * i], hex[2 * i + 1], '\0'};
+
+        ret[i] = (uint8_t)strtoul(two, NULL, 16);
+    }
+}
+
+int dc_sha256_take(struct dc_digest *d, uint8_t ret[DC_SHA256_BYTES], struct dc_err *err)
+{
+    assert(d->algorithm->bytes == DC_SHA256_BYTES);
+    d->bytes = 0;
+    if (d->algorithm->finish(&d->c, ret) != 1 || d->algorithm->init(&d->c) != 1)
+        return dc_fail(err, DC_INTERNAL, 0, "%s final", d->algorithm->name);
+    return 0;
+}
+
+void dc_sha256_to_hex(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA256_HEX])
+{
+    write_hex(bytes, DC_SHA256_BYTES, ret);
+}
+
+void dc_sha256_to_base64(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA256_BASE64])
+{
+    (void)EVP_EncodeBlock((unsigned char *)ret, bytes, DC_SHA256_BYTES);
+}
+
+/* The one with so many hexadecimal digits; NULL: none. */
+static const struct algorithm *algorithm_by_digits(size_t digits)
+{
+    for (size_t i = 0; i < DC_LEN(algorithms); i++)
+        if (algorithms[i].bytes * 2 == digits)
+            return &algorithms[i];
+    return NULL;
+}
+
+#define HEX    "0123456789abcdefABCDEF"
+#define AROUND " \t\r\n\"'"
+
+/* A name in front: "sha256:HEX", "sha256=HEX", or "SHA256 (FILE) = HEX" of BSD and of sha256sum --tag. */
+static const struct algorithm *algorithm_take(const char **text)
+{
+    size_t len = strcspn(*text, ": =");
+    const struct algorithm *a = algorithm_find(*text, len);
+    const char *rest = *text + len, *file = NULL;
+
+    if (a && strncmp(rest, " (", 2) == 0)
+        file = strstr(rest, ") = ");
+    if (a)
+        *text = file ? file + strlen(") = ") : rest + strspn(rest, ": =");
+    return a;
+}
+
+/* What begins with the digits ends there, or goes on as a line of sha256sum, with the file's name. */
+static int digits_check(const struct algorithm *a, const char *hex, size_t len,
+                        struct dc_err *err)
+{
+    const char *end = hex + len, *next = end + strcspn(end, "\r\n");
+
+    if (*end && !strchr(AROUND, *end))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "checksum \"%.160s\" has characters that are not hexadecimal digits; "
+                       "the first is number %zu",
+                       hex, len + 1);
+    if (next[strspn(next, AROUND)])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the checksum has several lines; keep that of the file");
+    if (!a)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "checksum \"%.160s\" names no algorithm, and no known algorithm has %zu "
+                       "digits; write "
+                       "it as ALGORITHM:HEX, for example sha256:9f86d0…",
+                       hex, len);
+    if (len != a->bytes * 2)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "a %s checksum has %zu hexadecimal digits, not %zu", a->name,
+                       a->bytes * 2, len);
+    return 0;
+}
+
+int dc_checksum_parse(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    text += strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    text += strspn(text, AROUND);
+    const char *colon = strchr(text, ':'), *hex = text;
+    const struct algorithm *a = algorithm_take(&hex);
+    size_t len = strspn(hex, HEX);
+
+    if (!a && colon && len != (size_t)(colon - text))
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "checksum algorithm \"%.*s\" is not known; use md5, sha1, sha256 or sha512",
+            (int)DC_MIN(colon - text, 32), text);
+    if (!a)
+        a = algorithm_by_digits(len);
+    if (digits_check(a, hex, len, err) != 0)
+        return -1;
+    int n = snprintf(ret, DC_DIGEST_TEXT, "%s:", a->name);
+    for (size_t k = 0; k < len; k++)
+        ret[(size_t)n + k] = (char)(hex[k] >= 'A' && hex[k] <= 'F' ? hex[k] | 0x20 : hex[k]);
+    ret[(size_t)n + len] = '\0';
+    return 0;
+}
+
+int dc_checksum_take(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    const struct algorithm *a = algorithm_find(text, strlen(text));
+
+    if (!a)
+        return dc_checksum_parse(text, ret, err);
+    (void)snprintf(ret, DC_DIGEST_TEXT, "%s", a->name);
+    return 0;
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+/* base/program/startup.c - what a program with threads does before it starts the first one. */
+#include "base/program/startup.h"
+
+#include <openssl/crypto.h>
+#include <pthread.h>
+
+void dc_block_stop_signals(sigset_t *ret)
+{
+    (void)sigemptyset(ret);
+    (void)sigaddset(ret, SIGTERM);
+    (void)sigaddset(ret, SIGINT);
+    (void)pthread_sigmask(SIG_BLOCK, ret, NULL);
+    (void)signal(SIGPIPE, SIG_IGN);
+}
+
+void dc_keep_openssl(void)
+{
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+/* base/system/file_system.c - a table of file systems, by the numbers of statfs(2). */
+#include "base/system/file_system.h"
+
+#include <fnmatch.h>
+#include <linux/magic.h>
+
+#include "base/num.h"
+
+#define ZFS_MAGIC 0x2fc12fc1 /* OpenZFS is not part of Linux */
+#define ON_DISK   (DC_FS_LOCAL | DC_FS_SYNCS)
+
+static const struct {
+    uint32_t magic;
+    unsigned traits;
+} known[] = {
+    {EXT4_SUPER_MAGIC, ON_DISK},
+    {XFS_SUPER_MAGIC, ON_DISK},
+    {BTRFS_SUPER_MAGIC, ON_DISK},
+    {F2FS_SUPER_MAGIC, ON_DISK},
+    {ZFS_MAGIC, ON_DISK},
+    {TMPFS_MAGIC, ON_DISK},
+    {OVERLAYFS_SUPER_MAGIC, ON_DISK},
+    {NFS_SUPER_MAGIC, DC_FS_SYNCS},
+    {CEPH_SUPER_MAGIC, DC_FS_SYNCS},
+    {CIFS_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS | DC_FS_FEIGNS_SPACE},
+    {SMB2_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS | DC_FS_FEIGNS_SPACE},
+    {FUSE_SUPER_MAGIC, DC_FS_ONE_USER},
+};
+
+unsigned dc_fs_traits(const struct statfs *fs)
+{
+    for (size_t i = 0; i < DC_LEN(known); i++) {
+        if (known[i].magic == (uint32_t)fs->f_type)
+            return known[i].traits;
+    }
+    return 0;
+}
+
+bool dc_fs_has(int fd, enum dc_fs_trait trait)
+{
+    struct statfs fs;
+
+    return fstatfs(fd, &fs) == 0 && (dc_fs_traits(&fs) & trait);
+}
+
+bool dc_fs_is_quota(const struct statfs *fs, uint64_t volume_bytes)
+{
+    return !(dc_fs_traits(fs) & DC_FS_LOCAL) && fs->f_blocks > 0 && fs->f_frsize > 0 &&
+           fs->f_blocks == volume_bytes / (uint64_t)fs->f_frsize;
+}
+
+/* What file systems and file servers keep in an empty volume, as patterns. */
+static const char *const of_storage[] = {
+    "lost+found", "aquota.user", "aquota.group", ".snapshot", ".snapshots", "~snapshot",
+    "#snapshot", ".snap", ".zfs", ".ckpt", ".etc", ".trashcan", ".vast_trash", "#recycle",
+    "@Recycle", "@Recently-Snapshot", "@eaDir", "$RECYCLE.BIN", "System Volume Information",
+    /* Files that were deleted while they were open. */
+    ".nfs[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*", ".fuse_hidden*"};
+
+bool dc_fs_is_own_name(const char *name)
+{
+    for (size_t i = 0; i < DC_LEN(of_storage); i++)
+        if (fnmatch(of_storage[i], name, 0) == 0)
+            return true;
+    return false;
+}

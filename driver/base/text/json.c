@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+/* base/text/json.c - reading JSON that somebody else wrote, over jansson. */
+#include "base/text/json.h"
+
+#include <string.h>
+
+#include "base/num.h"
+
+int dc_json_parse(const char *text, size_t len, json_t **ret, struct dc_err *err)
+{
+    json_error_t why;
+    /* One annotation with an escaped NUL must not make a whole list unreadable. */
+    json_t *j = json_loadb(text, len, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &why);
+
+    if (!j)
+        return dc_fail(err, DC_CORRUPT, 0, "not valid JSON, line %d: %s", why.line, why.text);
+    *ret = j;
+    return 0;
+}
+
+char *dc_json_text(const json_t *j)
+{
+    return json_dumps(j, JSON_COMPACT);
+}
+
+json_t *dc_json_at(const json_t *j, const char *path)
+{
+    while (j && *path) {
+        size_t len = strcspn(path, ".");
+
+        j = json_object_getn(j, path, len);
+        path += len + (path[len] == '.');
+    }
+    return (json_t *)j;
+}
+
+const char *dc_json_str(const json_t *j, const char *path)
+{
+    const json_t *v = dc_json_at(j, path);
+    const char *s = json_string_value(v);
+
+    return s && strlen(s) == json_string_length(v) ? s : NULL;
+}
+
+int64_t dc_json_int(const json_t *j, const char *path)
+{
+    return json_integer_value(dc_json_at(j, path));
+}
+
+bool dc_json_bool(const json_t *j, const char *path)
+{
+    return json_is_true(dc_json_at(j, path));
+}
+
+const char *dc_json_text_or_empty(const json_t *j, const char *path)
+{
+    const char *s = dc_json_str(j, path);
+
+    return s ? s : "";
+}
+
+bool dc_json_text_is(const json_t *j, const char *path, const char *value)
+{
+    return strcmp(dc_json_text_or_empty(j, path), value) == 0;
+}
+
+uint64_t dc_json_quantity(const json_t *j, const char *path)
+{
+    uint64_t bytes;
+
+    return dc_parse_quantity(dc_json_text_or_empty(j, path), &bytes) ? bytes : 0;
+}
+
+bool dc_json_put(json_t *object, const char *key, json_t *value)
+{
+    return value && json_object_set_new(object, key, value) == 0;
+}
+
+json_t *dc_json_object_at(json_t *object, const char *key)
+{
+    json_t *value = json_object_get(object, key);
+
+    if (json_is_object(value))
+        return value;
+    return dc_json_put(object, key, json_object()) ? json_object_get(object, key) : NULL;
+}
+
+bool dc_json_append(json_t *object, const char *key, json_t *value)
+{
+    json_t *array = json_object_get(object, key);
+
+    if (!json_is_array(array)) {
+        array = json_array();
+        if (!dc_json_put(object, key, array)) {
+            json_decref(value);
+            return false;
+        }
+    }
+    return value && json_array_append_new(array, value) == 0;
+}
+
+json_t *dc_json_find(const json_t *array, const char *key, const char *value)
+{
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (array, i, item)
+        if (dc_json_text_is(item, key, value))
+            return item;
+    return NULL;
+}
+
+static const char *metadata_of(const json_t *object, const char *map, const char *key)
+{
+    const json_t *v = json_object_get(dc_json_at(object, map), key);
+    const char *s = json_string_value(v);
+
+    return s && strlen(s) == json_string_length(v) ? s : NULL;
+}
+
+const char *dc_json_annotation(const json_t *object, const char *key)
+{
+    return metadata_of(object, "metadata.annotations", key);
+}
+
+const char *dc_json_label(const json_t *object, const char *key)
+{
+    return metadata_of(object, "metadata.labels", key);
+}
+
+bool dc_json_is_deleting(const json_t *object)
+{
+    return dc_json_str(object, "metadata.deletionTimestamp") != NULL;
+}
+
+bool dc_json_has_condition(const json_t *object, const char *type)
+{
+    const json_t *found = dc_json_find(dc_json_at(object, "status.conditions"), "type", type);
+
+    return dc_json_text_is(found, "status", "True");
+}
+
+bool dc_json_is_same_object(const json_t *a, const json_t *b)
+{
+    return dc_json_text_is(a, "metadata.uid", dc_json_text_or_empty(b, "metadata.uid"));
+}

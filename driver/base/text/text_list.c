@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+/* base/text/text_list.c - whether a list of texts has a certain one. */
+#include "base/text/text_list.h"
+
+#include <string.h>
+
+bool dc_texts_have(const char *const *texts, size_t n, const char *text)
+{
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(texts[i], text) == 0)
+            return true;
+    return false;
+}
+
+bool dc_json_texts_have(const json_t *array, const char *text)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (array, i, item)
+        if (json_is_string(item) && strcmp(json_string_value(item), text) == 0)
+            return true;
+    return false;
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+/* base/time/retention.c - the latest, one of each period, what is held, and what these need. */
+#include "base/time/retention.h"
+
+#include <assert.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/num.h"
+
+#define DAY_S 86400
+/* With so many in one chain on one day, the next day begins its own: a daily backup would keep them all. */
+#define BUSY_DAY 8
+
+/* A number that times of the same period share. */
+static int64_t find_period(const struct dc_retention *r, enum dc_period period, int64_t time_s)
+{
+    const time_t local = (time_t)(time_s + dc_zone_span_at(r->zone, time_s).offset_s);
+    struct tm tm = {0};
+
+    if (period == DC_DAILY)
+        return local / DAY_S;
+    if (period == DC_WEEKLY)
+        return (local / DAY_S + 3) / 7; /* 1970 began on a Thursday */
+    (void)gmtime_r(&local, &tm);
+    return period == DC_MONTHLY ? (int64_t)tm.tm_year * 12 + tm.tm_mon : tm.tm_year;
+}
+
+bool dc_retention_has_rule(const struct dc_retention *r)
+{
+    for (size_t p = 0; p < DC_PERIODS; p++)
+        if (r->periods[p] > 0)
+            return true;
+    return r->last > 0;
+}
+
+static void keep_latest(const struct dc_retention *r, struct dc_retained *series, size_t n)
+{
+    const size_t last = dc_retention_has_rule(r) ? DC_MAX(r->last, (size_t)1) : n;
+    size_t good = 0, complete = 0; /* of the later ones */
+
+    for (size_t i = n; i-- > 0;) {
+        if ((series[i].partial ? good : complete) < last)
+            series[i].kept |= DC_KEPT_LAST;
+        good += !series[i].doubtful;
+        complete += !series[i].doubtful && !series[i].partial;
+    }
+}
+
+/* Of one period so far; NULL: none. */
+struct firsts {
+    struct dc_retained *any, *good;
+};
+
+/* Whether the period counts. */
+static bool keep_firsts(struct firsts *f, enum dc_period period)
+{
+    const bool counts = f->good != NULL;
+
+    if (f->any)
+        f->any->kept |= 1u << period;
+    if (f->good)
+        f->good->kept |= 1u << period;
+    *f = (struct firsts){0};
+    return counts;
+}
+
+/* The order of the series counts, as a clock may have been wrong. */
+static void keep_periods(const struct dc_retention *r, enum dc_period period,
+                         struct dc_retained *series, size_t n)
+{
+    struct firsts firsts = {0};
+    size_t left = r->periods[period];
+    int64_t current = 0;
+
+    for (size_t i = n; i-- > 0 && left > 0;) {
+        if (series[i].partial || series[i].time_s == 0)
+            continue;
+        const int64_t its = find_period(r, period, series[i].time_s);
+        if (its != current)
+            left -= keep_firsts(&firsts, period);
+        firsts.any = &series[i];
+        if (!series[i].doubtful)
+            firsts.good = &series[i];
+        current = its;
+    }
+    if (left > 0)
+        (void)keep_firsts(&firsts, period);
+}
+
+void dc_retention_apply(const struct dc_retention *r, struct dc_retained *series, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        series[i].kept =
+            (series[i].held ? DC_KEPT_HELD : 0u) | (series[i].pinned ? DC_KEPT_PINNED : 0u);
+    keep_latest(r, series, n);
+    for (enum dc_period p = 0; p < DC_PERIODS; p++)
+        keep_periods(r, p, series, n);
+    for (size_t i = n; i-- > 0;)
+        if (series[i].kept && series[i].base > 0 && series[i].base <= i)
+            series[i - series[i].base].kept |= DC_KEPT_NEEDED;
+}
+
+static bool ends_busy_day(const struct dc_retention *r, const struct dc_retained *series,
+                          size_t n)
+{
+    if (n < BUSY_DAY)
+        return false;
+    for (size_t i = n - BUSY_DAY + 1; i < n; i++)
+        if (series[i].base == 0)
+            return false;
+    return find_period(r, DC_DAILY, series[n - BUSY_DAY].time_s) ==
+           find_period(r, DC_DAILY, series[n - 1].time_s);
+}
+
+bool dc_retention_wants_whole(const struct dc_retention *r, const struct dc_retained *series,
+                              size_t n, int64_t time_s)
+{
+    for (enum dc_period p = 0; p < DC_PERIODS && n > 0; p++)
+        if (r->periods[p] > 0 &&
+            find_period(r, p, series[n - 1].time_s) != find_period(r, p, time_s) &&
+            (p != DC_DAILY || ends_busy_day(r, series, n)))
+            return true;
+    return n == 0;
+}
+
+const char *dc_retention_reason(unsigned reason)
+{
+    static const char *const words[DC_KEPT_REASONS] = {"daily", "weekly", "monthly", "yearly",
+                                                       "last",  "held",   "pinned",  "needed"};
+
+    assert(reason < DC_KEPT_REASONS);
+    return words[reason];
+}
+
+int64_t dc_retention_time_of(const char *name)
+{
+    static const char format[] = "%Y%m%d-%H%M%S";
+    char again[sizeof "20260131-020000"];
+    const size_t len = strlen(name), time_len = sizeof again - 1;
+    struct tm tm = {0};
+
+    if (len < time_len || !strptime(name + len - time_len, format, &tm))
+        return 0;
+    const int64_t time_s = timegm(&tm);
+    return time_s > 0 && strftime(again, sizeof again, format, &tm) > 0 &&
+                   strcmp(again, name + len - time_len) == 0
+               ? time_s
+               : 0;
+}

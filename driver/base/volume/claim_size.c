@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * base/volume/claim_size.c - A file system takes 6 % of a volume at most, but more of a small one: mkfs.ext4 gives it a
+ * journal that is large for
+ * it, and below 512 MiB four times as many inodes (mke2fs.conf(5), "small"; ext2fs_default_journal_size()).
+ */
+#include "base/volume/claim_size.h"
+
+#include "base/num.h"
+
+#define OVERHEAD_PERCENT 6u
+
+/*
+ * What ext4 takes of a volume from that size on, in MiB: its journal with 1 MiB for the map of disk.img, and a share.
+ * With blocks of 1 KiB or, on disks with sectors of 4 KiB, of 4 KiB: whichever takes more.
+ */
+static const struct ext4_size {
+    unsigned from, fixed, percent;
+} small_sizes[] = {{0, 2, 11}, {8, 5, 11}, {128, 17, 9}, {512, 17, 4}, {1024, 33, 4}};
+
+#define LARGE_MIB 2048u /* 6 % are enough from here on */
+
+/*
+ * mkfs.xfs makes nothing smaller than 300 MiB. Below LARGE_MIB it takes 80 to 110 MiB, most of them for its log: measured
+ * with xfsprogs 6.1, by the size that df shows as available.
+ */
+#define XFS_LEAST_MIB 300u
+#define XFS_TAKES_MIB 112u
+
+/* n * part / whole, rounded up; UINT64_MAX when it does not fit. */
+static uint64_t scale_up(uint64_t n, uint64_t part, uint64_t whole)
+{
+    unsigned __int128 r = ((unsigned __int128)n * part + whole - 1) / whole;
+
+    return r > UINT64_MAX ? UINT64_MAX : (uint64_t)r;
+}
+
+static uint64_t whole_mib(uint64_t n)
+{
+    return n > UINT64_MAX - DC_MIB ? UINT64_MAX : dc_align_up(n, DC_MIB);
+}
+
+uint64_t dc_claim_least_bytes(uint64_t disk, bool block)
+{
+    uint64_t bytes = whole_mib(disk);
+
+    return block ? bytes : whole_mib(scale_up(bytes, 100, 100 - OVERHEAD_PERCENT));
+}
+
+static uint64_t disk_in_ext4(const struct ext4_size *s, uint64_t mib)
+{
+    uint64_t left = mib * (100 - s->percent) / 100;
+
+    return left > s->fixed ? left - s->fixed : 0;
+}
+
+/* From the largest size down: a claim that is enough must not be too small again for the driver's rounding. */
+static uint64_t find_ext4_mib(uint64_t disk_mib)
+{
+    uint64_t enough = LARGE_MIB;
+
+    for (size_t i = DC_LEN(small_sizes); i-- > 0;) {
+        const struct ext4_size *s = &small_sizes[i];
+
+        if (disk_in_ext4(s, s->from) < disk_mib)
+            return DC_MIN(enough, scale_up(disk_mib + s->fixed, 100, 100 - s->percent));
+        enough = s->from;
+    }
+    return enough;
+}
+
+uint64_t dc_claim_needed_bytes(uint64_t disk, bool block)
+{
+    uint64_t least = dc_claim_least_bytes(disk, block);
+
+    if (block || disk == 0 || least >= LARGE_MIB * DC_MIB)
+        return least;
+    return DC_MAX(least, find_ext4_mib(whole_mib(disk) / DC_MIB) * DC_MIB);
+}
+
+uint64_t dc_claim_needed_in_xfs(uint64_t disk)
+{
+    uint64_t least = dc_claim_least_bytes(disk, false);
+
+    if (disk == 0 || least >= LARGE_MIB * DC_MIB)
+        return least;
+    return DC_MAX(least,
+                  DC_MAX(XFS_LEAST_MIB, whole_mib(disk) / DC_MIB + XFS_TAKES_MIB) * DC_MIB);
+}
+
+uint64_t dc_claim_disk_bytes(uint64_t capacity)
+{
+    unsigned __int128 left = (unsigned __int128)capacity * (100 - OVERHEAD_PERCENT) / 100;
+
+    return dc_align_down((uint64_t)left, DC_MIB);
+}
+
+bool dc_claim_fit_disk(json_t *claim, int64_t disk)
+{
+    json_t *requests = dc_json_at(claim, "spec.resources.requests");
+
+    if (!dc_json_text_is(claim, "kind", "PersistentVolumeClaim") || disk <= 0 ||
+        (uint64_t)disk <= dc_json_quantity(requests, "storage"))
+        return true;
+    if (!dc_json_text_is(claim, "spec.volumeMode", "Block"))
+        disk = (int64_t)dc_claim_needed_bytes((uint64_t)disk, false);
+    return dc_json_put(requests, "storage", json_sprintf("%lld", (long long)disk));
+}
+
+/*
+ * mke2fs makes an inode for each 16 KiB. That also covers the last block of each file, and the
+ * block of a folder.
+ */
+uint64_t dc_claim_room_for_files(uint64_t bytes, uint64_t files)
+{
+    uint64_t more = 0;
+
+    if (!dc_mul(files, 16 * DC_KIB, &more) || !dc_add(bytes, more, &bytes))
+        return UINT64_MAX;
+    return bytes;
+}
+
+uint64_t dc_claim_needed_for_files(uint64_t bytes, uint64_t files)
+{
+    return dc_claim_needed_bytes(dc_claim_room_for_files(bytes, files), false);
+}

@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/certs/cert_rotation.c - see cert_rotation.h. */
+#include "runtime/certs/cert_rotation.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "decant/cleanup.h"
+
+/* kubelet brings a changed Secret into a pod within two minutes or so; this is for slow ones. */
+#define SETTLE_MAX_S 3600
+/* Clocks of two controllers differ by less. */
+#define CLOCK_S 300
+
+/* A hundred years: more than clocks and certificates are good for. */
+#define TIME_MAX_S (36500ull * 86400)
+/* With less, a certificate would be renewed faster than agents can read it. */
+#define LIFE_MIN_S 12
+
+/* rpc/creds.c looks for these in the certificates. */
+static const struct {
+    const char *name;
+    bool server;
+} wanted[DC_LEAVES] = {
+    [DC_LEAF_CONTROLLER] = {"decant-controller", false},
+    [DC_LEAF_NODE] = {"decant-node", true},
+    [DC_LEAF_GATEWAY] = {"decant-gateway", false},
+    [DC_LEAF_EDGE] = {"decant-upload", true},
+};
+
+static int parse_time(const char *option, const char *text, uint64_t *ret_s, struct dc_err *err)
+{
+    static const struct {
+        char unit;
+        uint64_t s;
+    } units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
+    bool digit = text[0] >= '1' && text[0] <= '9';
+    char *end = NULL;
+    unsigned long n = digit ? strtoul(text, &end, 10) : 0;
+
+    for (size_t i = 0; digit && i < DC_LEN(units); i++)
+        if (end[0] == units[i].unit && !end[1] && n <= TIME_MAX_S / units[i].s) {
+            *ret_s = n * units[i].s;
+            return 0;
+        }
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "--%s %s: expected a time of up to 36500d, as 12h or 90d; units are s, m, "
+                   "h, d",
+                   option, text);
+}
+
+int dc_lifetimes_parse(const char *leaf, const char *ca, struct dc_lifetimes *ret,
+                       struct dc_err *err)
+{
+    struct dc_lifetimes l;
+
+    if (parse_time("certificate-life", leaf, &l.leaf_s, err) != 0)
+        return -1;
+    l.ca_s = DC_MIN(10 * l.leaf_s, TIME_MAX_S);
+    if (ca && parse_time("authority-life", ca, &l.ca_s, err) != 0)
+        return -1;
+    if (l.leaf_s < LIFE_MIN_S)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--certificate-life %s: expected at least %ds",
+                       leaf, LIFE_MIN_S);
+    if (l.ca_s < 4 * l.leaf_s)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--authority-life: expected at least four times --certificate-life");
+    *ret = l;
+    return 0;
+}
+
+void dc_rotation_done(struct dc_rotation *r)
+{
+    dc_key_pair_done(&r->ca.now);
+    dc_key_pair_done(&r->ca.next);
+    free(r->ca.previous);
+    for (size_t i = 0; i < DC_LEAVES; i++) {
+        dc_key_pair_done(&r->leaf[i].pair);
+        free(r->leaf[i].bundle);
+    }
+    *r = (struct dc_rotation){0};
+}
+
+uint64_t dc_rotation_settle_s(const struct dc_lifetimes *lifetimes)
+{
+    return DC_MIN(lifetimes->leaf_s / 6, SETTLE_MAX_S);
+}
+
+const char *dc_rotation_name(enum dc_rotation_step step)
+{
+    static const char *const names[] = {
+        [DC_ROTATION_REST] = "REST",
+        [DC_ROTATION_STUCK] = "STUCK",
+        [DC_ROTATION_MAKE] = "MAKE",
+        [DC_ROTATION_ANNOUNCE] = "ANNOUNCE",
+        [DC_ROTATION_SWITCH] = "SWITCH",
+        [DC_ROTATION_RETIRE] = "RETIRE",
+        [DC_ROTATION_LEAF_CONTROLLER] = "LEAF_CONTROLLER",
+        [DC_ROTATION_LEAF_NODE] = "LEAF_NODE",
+        [DC_ROTATION_LEAF_GATEWAY] = "LEAF_GATEWAY",
+        [DC_ROTATION_LEAF_EDGE] = "LEAF_EDGE",
+    };
+    return names[step];
+}
+
+/* Two thirds of its life are over, or it would outlive what is asked for by now. */
+static int64_t due_s(const struct dc_cert_facts *f, uint64_t life_s, int64_t now_s)
+{
+    if (f->until_s > now_s + (int64_t)life_s + CLOCK_S)
+        return now_s;
+    return f->until_s - (f->until_s - f->from_s) / 3;
+}
+
+static bool usable_ca(const struct dc_key_pair *ca, int64_t now_s, struct dc_cert_facts *ret)
+{
+    return ca->crt && ca->key && dc_cert_inspect(ca->crt, ca->key, ret) && ret->authority &&
+           ret->until_s > now_s;
+}
+
+char *dc_rotation_bundle(const struct dc_rotation *r)
+{
+    const char *const parts[] = {r->ca.now.crt, r->ca.next.crt, r->ca.previous};
+    struct dc_buf all = DC_BUF(256u << 10);
+
+    for (size_t i = 0; i < DC_LEN(parts); i++)
+        if (parts[i])
+            (void)dc_buf_adds(&all, parts[i]); /* a failure sticks */
+    return dc_buf_steal(&all);
+}
+
+/* 0: it is to be made at once. */
+static int64_t leaf_due_s(const struct dc_rotation *r, enum dc_leaf i,
+                          const struct dc_lifetimes *lifetimes, const struct dc_cert_facts *ca,
+                          int64_t now_s)
+{
+    dc_autofree char *bundle = dc_rotation_bundle(r);
+    const char *has = r->leaf[i].bundle;
+    const struct dc_key_pair *pair = &r->leaf[i].pair;
+    struct dc_cert_facts f;
+
+    if (r->leaf[i].owner == DC_OWNER_NOBODY || !pair->key ||
+        !dc_cert_inspect(pair->crt, pair->key, &f) || !dc_ca_signed(r->ca.now.crt, pair->crt))
+        return 0;
+    if (strcmp(f.name, wanted[i].name) != 0 || !(wanted[i].server ? f.server : f.client) ||
+        !has || !bundle || strcmp(has, bundle) != 0)
+        return 0;
+    /* The gateway is called by another name than before. */
+    if (i == DC_LEAF_EDGE && r->edge_names && !dc_cert_has_names(pair->crt, r->edge_names))
+        return 0;
+    /* Not known, or from the future: whether all have seen it is counted from a new one on. */
+    if (r->leaf[i].written_s <= 0 || r->leaf[i].written_s > now_s + CLOCK_S)
+        return 0;
+    /* A new one would end where this one does, with the authority. */
+    if (f.until_s >= ca->until_s && f.until_s > now_s)
+        return f.until_s;
+    return due_s(&f, lifetimes->leaf_s, now_s);
+}
+
+/* When all have seen both leaves, as they are. */
+static int64_t settled_s(const struct dc_rotation *r, const struct dc_lifetimes *lifetimes)
+{
+    int64_t latest = 0;
+
+    for (size_t i = 0; i < DC_LEAVES; i++)
+        if (r->leaf[i].owner == DC_OWNER_US)
+            latest = DC_MAX(latest, r->leaf[i].written_s);
+    return latest + (int64_t)dc_rotation_settle_s(lifetimes);
+}
+
+/* The authority's own next step and when, once both leaves are as they should be. */
+static enum dc_rotation_step ca_step(const struct dc_rotation *r,
+                                     const struct dc_lifetimes *lifetimes,
+                                     const struct dc_cert_facts *ca, int64_t now_s,
+                                     int64_t *ret_at_s)
+{
+    int64_t settled = settled_s(r, lifetimes);
+    struct dc_cert_facts next;
+
+    if (r->ca.owner != DC_OWNER_US) {
+        *ret_at_s = INT64_MAX;
+        return DC_ROTATION_REST;
+    }
+    if (r->ca.previous) {
+        *ret_at_s = settled;
+        return DC_ROTATION_RETIRE;
+    }
+    if (r->ca.next.crt) {
+        bool good = usable_ca(&r->ca.next, now_s, &next);
+
+        *ret_at_s = good ? settled : now_s;
+        return good ? DC_ROTATION_SWITCH : DC_ROTATION_ANNOUNCE;
+    }
+    *ret_at_s = due_s(ca, lifetimes->ca_s, now_s);
+    return DC_ROTATION_ANNOUNCE;
+}
+
+enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
+                                       const struct dc_lifetimes *lifetimes, int64_t now_s,
+                                       int64_t *ret_due_s)
+{
+    static const enum dc_rotation_step leaf_steps[DC_LEAVES] = {
+        DC_ROTATION_LEAF_CONTROLLER, DC_ROTATION_LEAF_NODE, DC_ROTATION_LEAF_GATEWAY,
+        DC_ROTATION_LEAF_EDGE};
+    struct dc_cert_facts ca;
+    int64_t due = INT64_MAX, at;
+
+    if (r->leaf[DC_LEAF_CONTROLLER].owner == DC_OWNER_OTHER &&
+        r->leaf[DC_LEAF_NODE].owner == DC_OWNER_OTHER) {
+        *ret_due_s = INT64_MAX; /* whoever brings both needs no authority of ours */
+        return DC_ROTATION_REST;
+    }
+    if (!usable_ca(&r->ca.now, now_s, &ca)) {
+        if (r->ca.owner == DC_OWNER_OTHER)
+            return DC_ROTATION_STUCK;
+        /* Who has been announced is known to some; a new one would be to nobody. */
+        return usable_ca(&r->ca.next, now_s, &ca) ? DC_ROTATION_SWITCH : DC_ROTATION_MAKE;
+    }
+    for (size_t i = 0; i < DC_LEAVES; i++) {
+        if (r->leaf[i].owner == DC_OWNER_OTHER)
+            continue;
+        at = leaf_due_s(r, (enum dc_leaf)i, lifetimes, &ca, now_s);
+        if (at <= now_s)
+            return leaf_steps[i];
+        due = DC_MIN(due, at);
+    }
+    enum dc_rotation_step step = ca_step(r, lifetimes, &ca, now_s, &at);
+    if (step != DC_ROTATION_REST && at <= now_s)
+        return step;
+    *ret_due_s = DC_MIN(due, at);
+    return DC_ROTATION_REST;
+}
+
+/* An authority in place of one that is lost; its certificate stays trusted while it may be. */
+static int do_make(struct dc_rotation *r, const struct dc_lifetimes *lifetimes, int64_t now_s,
+                   struct dc_err *err)
+{
+    struct dc_key_pair fresh = {0};
+    struct dc_cert_facts f;
+
+    if (dc_ca_make(now_s, lifetimes->ca_s, &fresh, err) != 0)
+        return -1;
+    bool keep = dc_cert_inspect(r->ca.now.crt, NULL, &f) && f.authority && f.until_s > now_s;
+    free(r->ca.previous);
+    r->ca.previous = keep ? dc_steal(r->ca.now.crt) : NULL;
+    dc_key_pair_done(&r->ca.now);
+    dc_key_pair_done(&r->ca.next);
+    r->ca.now = fresh;
+    r->ca.owner = DC_OWNER_US;
+    return 0;
+}
+
+static int do_announce(struct dc_rotation *r, const struct dc_lifetimes *lifetimes,
+                       int64_t now_s, struct dc_err *err)
+{
+    struct dc_key_pair fresh = {0};
+
+    if (dc_ca_make(now_s, lifetimes->ca_s, &fresh, err) != 0)
+        return -1;
+    dc_key_pair_done(&r->ca.next);
+    r->ca.next = fresh;
+    return 0;
+}
+
+static void do_switch(struct dc_rotation *r)
+{
+    free(r->ca.previous);
+    r->ca.previous = dc_steal(r->ca.now.crt);
+    dc_key_pair_done(&r->ca.now); /* its key is gone for good */
+    r->ca.now = r->ca.next;
+    r->ca.next = (struct dc_key_pair){0};
+}
+
+static int do_leaf(struct dc_rotation *r, enum dc_leaf i, const struct dc_lifetimes *lifetimes,
+                   int64_t now_s, struct dc_err *err)
+{
+    const struct dc_leaf_spec spec = {wanted[i].name, wanted[i].server, lifetimes->leaf_s,
+                                      i == DC_LEAF_EDGE ? r->edge_names : NULL};
+    dc_autofree char *bundle = dc_rotation_bundle(r);
+    struct dc_key_pair fresh = {0};
+
+    if (!bundle)
+        return dc_fail(err, DC_NO_MEMORY, 0, "certificates of the authorities");
+    if (dc_ca_issue(&r->ca.now, &spec, now_s, &fresh, err) != 0)
+        return dc_wrap(err, "certificate of %s", spec.name);
+    dc_key_pair_done(&r->leaf[i].pair);
+    free(r->leaf[i].bundle);
+    r->leaf[i].pair = fresh;
+    r->leaf[i].bundle = dc_steal(bundle);
+    r->leaf[i].written_s = now_s;
+    r->leaf[i].owner = DC_OWNER_US;
+    return 0;
+}
+
+int dc_rotation_do(struct dc_rotation *r, enum dc_rotation_step step,
+                   const struct dc_lifetimes *lifetimes, int64_t now_s, struct dc_err *err)
+{
+    switch (step) {
+    case DC_ROTATION_REST:
+        return 0;
+    case DC_ROTATION_STUCK:
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "it is not ours and has no valid certificate of an authority with its "
+                       "key in tls.crt and tls.key: fix it, or delete it");
+    case DC_ROTATION_MAKE:
+        return do_make(r, lifetimes, now_s, err);
+    case DC_ROTATION_ANNOUNCE:
+        return do_announce(r, lifetimes, now_s, err);
+    case DC_ROTATION_SWITCH:
+        do_switch(r);
+        return 0;
+    case DC_ROTATION_RETIRE:
+        free(r->ca.previous);
+        r->ca.previous = NULL;
+        return 0;
+    case DC_ROTATION_LEAF_CONTROLLER:
+        return do_leaf(r, DC_LEAF_CONTROLLER, lifetimes, now_s, err);
+    case DC_ROTATION_LEAF_NODE:
+        return do_leaf(r, DC_LEAF_NODE, lifetimes, now_s, err);
+    case DC_ROTATION_LEAF_GATEWAY:
+        return do_leaf(r, DC_LEAF_GATEWAY, lifetimes, now_s, err);
+    case DC_ROTATION_LEAF_EDGE:
+        return do_leaf(r, DC_LEAF_EDGE, lifetimes, now_s, err);
+    }
+    return dc_fail(err, DC_INTERNAL, 0, "step %d", (int)step);
+}

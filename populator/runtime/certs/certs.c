@@ -1,0 +1,418 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/certs/certs.c - see certs.h. */
+#include "runtime/certs/certs.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/secret_text.h"
+#include "base/time/clock.h"
+#include "decant/log.h"
+#include "kube/transport.h"
+#include "kube/watch.h"
+#include "runtime/certs/cert_secrets.h"
+#include "runtime/names.h"
+
+/* How soon a Secret that somebody has changed or deleted is seen while it cannot be watched. */
+#define LOOK_S 60
+/* ... and otherwise: timers do not follow a wall clock that is set, and certificates do. */
+#define WATCHED_LOOK_S 3600
+/* After what has failed, as the API server being away. */
+#define AGAIN_MS 5000
+
+enum { CA, CONTROLLER, NODE, GATEWAY, EDGE, SECRETS };
+
+static const char *const names[SECRETS] = {DC_CA_SECRET, "decant-controller-tls",
+                                           "decant-node-tls", "decant-gateway-tls",
+                                           "decant-upload-tls"};
+
+struct dc_certs {
+    struct dc_certs_spec spec;
+    struct dc_loop_timer timer;
+    struct dc_kube_call *call;
+    struct dc_kube_watch *watch[SECRETS];
+    bool outdated;              /* a Secret has changed since this look began            */
+    unsigned at;                /* which of the Secrets the call is about                */
+    enum dc_rotation_step step; /* what is being written                                 */
+    json_t *object[SECRETS];    /* as seen last, without data; NULL: it is not there     */
+    struct dc_rotation state;   /* of the same moment; empty between two looks           */
+    char used[64];              /* resourceVersion of what the identity was taken from   */
+    char *own_crt, *own_key;    /* what the identity was set to; NULL: nothing yet       */
+    char *edge_ca;              /* see dc_certs_edge_ca()                                */
+    bool settled;
+    bool foreign_reported;
+};
+
+static int64_t now_s(void)
+{
+    return dc_clock_wall_ms() / 1000;
+}
+
+static void read_secrets(struct dc_certs *c);
+
+static enum dc_leaf leaf_at(const struct dc_certs *c)
+{
+    return c->at == NODE      ? DC_LEAF_NODE
+           : c->at == GATEWAY ? DC_LEAF_GATEWAY
+           : c->at == EDGE    ? DC_LEAF_EDGE
+                              : DC_LEAF_CONTROLLER;
+}
+
+/* --- The end of a look --- */
+
+static void forget_own(struct dc_certs *c)
+{
+    dc_secret_free(&c->own_key);
+    free(c->own_crt);
+    c->own_crt = NULL;
+}
+
+/* False: no memory; the next look tries again. */
+static bool keep_own(struct dc_certs *c, const struct dc_key_pair *pair)
+{
+    forget_own(c);
+    c->own_crt = strdup(pair->crt);
+    c->own_key = strdup(pair->key);
+    return c->own_crt && c->own_key;
+}
+
+bool dc_certs_own(const struct dc_certs *c, const char **ret_crt, const char **ret_key)
+{
+    *ret_crt = c->own_crt;
+    *ret_key = c->own_key;
+    return c->own_crt && c->own_key;
+}
+
+static void use_own(struct dc_certs *c)
+{
+    const char *bundle = c->state.leaf[DC_LEAF_CONTROLLER].bundle;
+    const struct dc_key_pair *pair = &c->state.leaf[DC_LEAF_CONTROLLER].pair;
+    const char *version =
+        dc_json_text_or_empty(c->object[CONTROLLER], "metadata.resourceVersion");
+    struct dc_err err = {0};
+
+    if (!version[0] || strcmp(version, c->used) == 0)
+        return;
+    if (!bundle || !pair->crt || !pair->key)
+        (void)dc_fail(&err, DC_BAD_INPUT, 0,
+                      "Secret %s/%s is not ours and lacks one of ca.crt, tls.crt, tls.key",
+                      c->spec.ns, names[CONTROLLER]);
+    else if (dc_rpc_identity_set(c->spec.identity, bundle, pair->crt, pair->key, &err) == 0 &&
+             keep_own(c, pair))
+        (void)snprintf(c->used, sizeof c->used, "%s", version);
+    if (err.kind != DC_OK)
+        dc_log_err(DC_LOG_ERROR, "control", "this controller's certificate cannot be used",
+                   &err, NULL);
+}
+
+/* One that is ours and one that is not will mostly not know each other. */
+static void warn_foreign(struct dc_certs *c)
+{
+    bool one = (c->state.leaf[DC_LEAF_CONTROLLER].owner == DC_OWNER_OTHER) !=
+               (c->state.leaf[DC_LEAF_NODE].owner == DC_OWNER_OTHER);
+
+    if (one && !c->foreign_reported)
+        dc_log(DC_LOG_WARN, "control",
+               "one of the two certificates was supplied by an administrator and the other is "
+               "ours: "
+               "both must know the authority of the other",
+               {"ns", c->spec.ns}, {"controller", names[CONTROLLER]}, {"agents", names[NODE]});
+    c->foreign_reported = one;
+}
+
+/* Of a look that saw it; without memory the one before stays. */
+static void keep_edge(struct dc_certs *c)
+{
+    const char *bundle = c->state.leaf[DC_LEAF_EDGE].bundle;
+    bool ours = c->state.leaf[DC_LEAF_EDGE].owner == DC_OWNER_US;
+
+    if (c->state.leaf[DC_LEAF_EDGE].owner == DC_OWNER_NOBODY)
+        return;
+    char *copy = ours && bundle ? strdup(bundle) : NULL;
+    if (ours && !copy)
+        return;
+    free(c->edge_ca);
+    c->edge_ca = copy;
+    if (c->spec.edge_ca)
+        c->spec.edge_ca(c->spec.arg, copy);
+}
+
+const char *dc_certs_edge_ca(const struct dc_certs *c)
+{
+    return c->edge_ca;
+}
+
+static bool is_watched(const struct dc_certs *c)
+{
+    struct dc_kube_watch_stats stats;
+
+    for (size_t i = 0; i < SECRETS; i++) {
+        if (!c->watch[i])
+            return false;
+        dc_kube_watch_stats(c->watch[i], &stats);
+        if (!stats.connected)
+            return false;
+    }
+    return true;
+}
+
+static uint64_t rest_ms(const struct dc_certs *c, int64_t due_in_s)
+{
+    int64_t most = c->outdated ? 1 : is_watched(c) ? WATCHED_LOOK_S : LOOK_S;
+
+    return (uint64_t)DC_MIN(DC_MAX(due_in_s, 1), most) * 1000;
+}
+
+static void end_round(struct dc_certs *c, uint64_t wait_ms)
+{
+    use_own(c);
+    keep_edge(c);
+    dc_rotation_done(&c->state);
+    for (size_t i = 0; i < SECRETS; i++) {
+        json_decref(c->object[i]);
+        c->object[i] = NULL;
+    }
+    dc_loop_timer_arm(c->spec.loop, &c->timer, wait_ms);
+    if (c->settled)
+        return;
+    c->settled = true;
+    if (c->spec.settled)
+        c->spec.settled(c->spec.arg);
+}
+
+static void report_failure(struct dc_certs *c, const struct dc_err *why)
+{
+    struct dc_err err = *why;
+
+    (void)dc_wrap(&err, "Secret %s/%s", c->spec.ns, names[c->at]);
+    dc_log_err(DC_LOG_ERROR, "control", "certificates cannot be kept; trying again", &err,
+               NULL);
+    end_round(c, AGAIN_MS);
+}
+
+/* --- Writing --- */
+
+static void decide_step(struct dc_certs *c);
+
+static void keep_object(struct dc_certs *c, json_t *body)
+{
+    json_decref(c->object[c->at]);
+    c->object[c->at] = dc_secret_without_data(body);
+}
+
+static void on_written(void *arg, const struct dc_kube_reply *reply)
+{
+    struct dc_certs *c = arg;
+
+    c->call = NULL;
+    dc_secret_wipe(reply->body);
+    switch (reply->answer) {
+    case DC_KUBE_DONE:
+        dc_log(DC_LOG_INFO, "control", "certificates written", {"secret", names[c->at]},
+               {"ns", c->spec.ns}, {"step", dc_rotation_name(c->step)});
+        keep_object(c, reply->body);
+        decide_step(c);
+        return;
+    case DC_KUBE_CONFLICT:
+    case DC_KUBE_EXISTS:
+    case DC_KUBE_NOT_FOUND:
+        read_secrets(c); /* somebody was there first */
+        return;
+    case DC_KUBE_DENIED:
+    case DC_KUBE_INVALID:
+    case DC_KUBE_EXPIRED:
+    case DC_KUBE_UNKNOWN:
+        report_failure(c, &reply->err);
+        return;
+    }
+}
+
+static void write_one(struct dc_certs *c)
+{
+    const json_t *current = c->object[c->at];
+    json_t *body =
+        c->at == CA ? dc_secret_of_ca(&c->state) : dc_secret_of_leaf(&c->state, leaf_at(c));
+    const struct dc_kube_request request = {
+        .verb = current ? DC_KUBE_REPLACE : DC_KUBE_CREATE,
+        .ref = {DC_KUBE_SECRET, c->spec.ns, current ? names[c->at] : NULL, NULL},
+        .body = body,
+    };
+    struct dc_err err = {0};
+
+    if (!body || dc_secret_name(body, c->spec.ns, names[c->at], current) != 0)
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "its content");
+    else
+        (void)dc_kube_start(c->spec.kube, &request, on_written, c, &c->call, &err);
+    dc_secret_wipe(body);
+    json_decref(body);
+    if (err.kind != DC_OK)
+        report_failure(c, &err);
+}
+
+static void decide_step(struct dc_certs *c)
+{
+    int64_t now = now_s(), due = 0;
+    struct dc_err err = {0};
+
+    c->state.edge_names = c->spec.edge_names;
+    c->step = dc_rotation_next(&c->state, &c->spec.lifetimes, now, &due);
+    if (c->step == DC_ROTATION_REST) {
+        warn_foreign(c);
+        end_round(c, rest_ms(c, due - now));
+        return;
+    }
+    c->at = c->step == DC_ROTATION_LEAF_CONTROLLER ? CONTROLLER
+            : c->step == DC_ROTATION_LEAF_NODE     ? NODE
+            : c->step == DC_ROTATION_LEAF_GATEWAY  ? GATEWAY
+            : c->step == DC_ROTATION_LEAF_EDGE     ? EDGE
+                                                   : CA;
+    if (dc_rotation_do(&c->state, c->step, &c->spec.lifetimes, now, &err) != 0)
+        report_failure(c, &err);
+    else
+        write_one(c);
+}
+
+/* --- Reading --- */
+
+static void read_one(struct dc_certs *c);
+
+static void on_read(void *arg, const struct dc_kube_reply *reply)
+{
+    struct dc_certs *c = arg;
+
+    c->call = NULL;
+    if (reply->answer != DC_KUBE_DONE && reply->answer != DC_KUBE_NOT_FOUND) {
+        report_failure(c, &reply->err);
+        return;
+    }
+    if (reply->answer == DC_KUBE_DONE) {
+        if (c->at == CA)
+            dc_secret_read_ca(&c->state, reply->body);
+        else
+            dc_secret_read_leaf(&c->state, leaf_at(c), reply->body);
+        dc_secret_wipe(reply->body);
+        keep_object(c, reply->body);
+    }
+    c->at++;
+    if (c->at < SECRETS)
+        read_one(c);
+    else
+        decide_step(c);
+}
+
+static void read_one(struct dc_certs *c)
+{
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_GET,
+        .ref = {DC_KUBE_SECRET, c->spec.ns, names[c->at], NULL},
+    };
+    struct dc_err err = {0};
+
+    if (dc_kube_start(c->spec.kube, &request, on_read, c, &c->call, &err) != 0)
+        report_failure(c, &err);
+}
+
+static void read_secrets(struct dc_certs *c)
+{
+    dc_rotation_done(&c->state);
+    for (size_t i = 0; i < SECRETS; i++) {
+        json_decref(c->object[i]);
+        c->object[i] = NULL;
+    }
+    c->at = CA;
+    c->outdated = false;
+    read_one(c);
+}
+
+static void on_time(struct dc_loop_timer *t)
+{
+    read_secrets(dc_container_of(t, struct dc_certs, timer));
+}
+
+/* --- Watching --- */
+
+static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    struct dc_certs *c = arg;
+
+    (void)change;
+    (void)old;
+    (void)now;
+    c->outdated = true;
+    if (!c->call)
+        dc_loop_timer_arm(c->spec.loop, &c->timer, 0);
+}
+
+static void on_trouble(void *arg, const struct dc_err *err)
+{
+    struct dc_certs *c = arg;
+
+    dc_log_err(DC_LOG_WARN, "control", "ignoring: a watch failed and is tried again", err,
+               NULL);
+    if (!c->call && c->timer.at_ns > dc_clock_ns() + LOOK_S * DC_NS_PER_S)
+        dc_loop_timer_arm(c->spec.loop, &c->timer, LOOK_S * 1000);
+}
+
+/* One for each name: RBAC allows a list of some Secrets only with a selector for one of them. */
+static void watch_secret(struct dc_certs *c, size_t i)
+{
+    const struct dc_kube_watch_events events = {
+        .changed = on_changed, .trouble = on_trouble, .arg = c};
+    char selector[64];
+    struct dc_err err = {0};
+
+    (void)snprintf(selector, sizeof selector, "metadata.name=%s", names[i]);
+    const struct dc_kube_watch_spec spec = {.kind = DC_KUBE_SECRET,
+                                            .ns = c->spec.ns,
+                                            .field_selector = selector,
+                                            .metadata_only = true};
+    if (dc_kube_watch_start(c->spec.kube, &spec, &events, &c->watch[i], &err) != 0)
+        dc_log_err(DC_LOG_WARN, "control", "ignoring: a Secret is not watched", &err, NULL);
+}
+
+/* --- From outside --- */
+
+int dc_certs_new(const struct dc_certs_spec *spec, struct dc_certs **ret, struct dc_err *err)
+{
+    struct dc_certs *c = calloc(1, sizeof *c);
+
+    if (!c)
+        return dc_fail(err, DC_NO_MEMORY, 0, "certificates");
+    c->spec = *spec;
+    c->timer.fire = on_time;
+    *ret = c;
+    return 0;
+}
+
+void dc_certs_lead(struct dc_certs *c)
+{
+    for (size_t i = 0; c->spec.watches && i < SECRETS; i++)
+        if (!c->watch[i])
+            watch_secret(c, i);
+    if (!c->call && !c->timer.armed)
+        read_secrets(c);
+}
+
+bool dc_certs_settled(const struct dc_certs *c)
+{
+    return c->settled;
+}
+
+void dc_certs_free(struct dc_certs *c)
+{
+    if (!c)
+        return;
+    dc_kube_cancel(c->call);
+    dc_loop_timer_disarm(c->spec.loop, &c->timer);
+    dc_rotation_done(&c->state);
+    for (size_t i = 0; i < SECRETS; i++) {
+        dc_kube_watch_stop(c->watch[i]);
+        json_decref(c->object[i]);
+    }
+    forget_own(c);
+    free(c->edge_ca);
+    free(c);
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/containers/due_queue.c - a binary heap: short waits come and go among thousands of long ones. */
+#include "runtime/containers/due_queue.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+static bool is_before(const struct dc_due *a, const struct dc_due *b)
+{
+    return a->ms != b->ms ? a->ms < b->ms : a->serial < b->serial;
+}
+
+static void put_at(struct dc_due_queue *q, struct dc_due *item, size_t place)
+{
+    q->heap[place] = item;
+    item->place = place;
+}
+
+/* Up or down from a place that is free. */
+static void settle_from(struct dc_due_queue *q, struct dc_due *item, size_t place)
+{
+    for (; place > 1 && is_before(item, q->heap[place / 2]); place /= 2)
+        put_at(q, q->heap[place / 2], place);
+    for (size_t child; (child = 2 * place) <= q->n; place = child) {
+        if (child < q->n && is_before(q->heap[child + 1], q->heap[child]))
+            child++;
+        if (!is_before(q->heap[child], item))
+            break;
+        put_at(q, q->heap[child], place);
+    }
+    put_at(q, item, place);
+}
+
+bool dc_due_reserve(struct dc_due_queue *q, size_t n)
+{
+    if (n <= q->room)
+        return true;
+
+    struct dc_due **heap = reallocarray(q->heap, 2 * n + 1, sizeof(struct dc_due *));
+    if (!heap)
+        return false;
+    q->heap = heap;
+    q->room = 2 * n;
+    return true;
+}
+
+void dc_due_set(struct dc_due_queue *q, struct dc_due *item, uint64_t ms)
+{
+    assert(item->place || q->n < q->room);
+    item->ms = ms;
+    item->serial = q->serial++;
+    settle_from(q, item, item->place ? item->place : ++q->n);
+}
+
+void dc_due_remove(struct dc_due_queue *q, struct dc_due *item)
+{
+    if (!item->place)
+        return;
+
+    struct dc_due *last = q->heap[q->n--];
+    if (last != item)
+        settle_from(q, last, item->place);
+    item->place = 0;
+}
+
+struct dc_due *dc_due_first(const struct dc_due_queue *q)
+{
+    return q->n > 0 ? q->heap[1] : NULL;
+}
+
+void dc_due_done(struct dc_due_queue *q)
+{
+    free(q->heap);
+    *q = (struct dc_due_queue){0};
+}

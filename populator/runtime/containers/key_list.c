@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/containers/key_list.c - see key_list.h. */
+#include "runtime/containers/key_list.h"
+
+#include <search.h>
+#include <string.h>
+
+static int compare_keys(const void *a, const void *b)
+{
+    const struct dc_key_item *x = a, *y = b;
+
+    return strcmp(x->key, y->key);
+}
+
+struct dc_key_item *dc_key_list_find(const struct dc_key_list *list, const char *key)
+{
+    const struct dc_key_item wanted = {.key = key};
+    void *const *at = tfind(&wanted, (void *const *)&list->tree, compare_keys);
+
+    return at ? *at : NULL;
+}
+
+bool dc_key_list_add(struct dc_key_list *list, struct dc_key_item *item, const char *key)
+{
+    item->key = key;
+    if (!tsearch(item, &list->tree, compare_keys))
+        return false;
+    item->prev = NULL;
+    item->next = list->first;
+    if (item->next)
+        item->next->prev = item;
+    list->first = item;
+    list->count++;
+    return true;
+}
+
+void dc_key_list_remove(struct dc_key_list *list, struct dc_key_item *item)
+{
+    (void)tdelete(item, &list->tree, compare_keys); /* answers the parent, which nobody needs */
+    if (item->prev)
+        item->prev->next = item->next;
+    else
+        list->first = item->next;
+    if (item->next)
+        item->next->prev = item->prev;
+    list->count--;
+}

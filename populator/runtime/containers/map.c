@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/containers/map.c - a hash table with chained buckets, which doubles when it has two links for each. */
+#include "runtime/containers/map.h"
+
+#include <stdlib.h>
+
+#define BUCKETS_FIRST 16
+
+/* The low bits of FNV depend on few bits of the text. */
+static size_t bucket_of(uint64_t hash, size_t n_buckets)
+{
+    return (size_t)(hash ^ (hash >> 32)) & (n_buckets - 1);
+}
+
+static void push_link(struct dc_map_link **bucket, struct dc_map_link *link)
+{
+    link->next = *bucket;
+    link->from = bucket;
+    if (link->next)
+        link->next->from = &link->next;
+    *bucket = link;
+}
+
+static void grow_map(struct dc_map *map)
+{
+    const size_t n = map->buckets ? map->n_buckets * 2 : BUCKETS_FIRST;
+    struct dc_map_link **buckets = calloc(n, sizeof(struct dc_map_link *));
+
+    if (!buckets)
+        return;
+    for (struct dc_map_link *link = dc_map_next(map, NULL), *next; link; link = next) {
+        next = dc_map_next(map, link);
+        push_link(&buckets[bucket_of(link->hash, n)], link);
+    }
+    free(map->buckets);
+    map->buckets = buckets;
+    map->n_buckets = n;
+    map->only = NULL;
+}
+
+void dc_map_add(struct dc_map *map, struct dc_map_link *link, uint64_t hash)
+{
+    if (map->count >= 2 * map->n_buckets)
+        grow_map(map);
+    link->hash = hash;
+    push_link(map->buckets ? &map->buckets[bucket_of(hash, map->n_buckets)] : &map->only, link);
+    map->count++;
+}
+
+void dc_map_remove(struct dc_map *map, struct dc_map_link *link)
+{
+    *link->from = link->next;
+    if (link->next)
+        link->next->from = link->from;
+    map->count--;
+}
+
+struct dc_map_link *dc_map_find(const struct dc_map *map, const struct dc_map_link *link,
+                                uint64_t hash)
+{
+    struct dc_map_link *at = map->only;
+
+    if (link)
+        at = link->next;
+    else if (map->buckets)
+        at = map->buckets[bucket_of(hash, map->n_buckets)];
+    while (at && at->hash != hash)
+        at = at->next;
+    return at;
+}
+
+struct dc_map_link *dc_map_next(const struct dc_map *map, const struct dc_map_link *link)
+{
+    if (link && link->next)
+        return link->next;
+    if (!map->buckets)
+        return link ? NULL : map->only;
+    for (size_t i = link ? bucket_of(link->hash, map->n_buckets) + 1 : 0; i < map->n_buckets;
+         i++)
+        if (map->buckets[i])
+            return map->buckets[i];
+    return NULL;
+}
+
+void dc_map_done(struct dc_map *map)
+{
+    free(map->buckets);
+    *map = (struct dc_map){0};
+}

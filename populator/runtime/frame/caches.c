@@ -1,0 +1,550 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/frame/caches.c - the watches of the process, their indexes, and who is told of a change. */
+#include "runtime/frame/caches.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/crypto/hash.h"
+#include "base/num.h"
+#include "decant/log.h"
+#include "kube/object.h"
+#include "runtime/containers/map.h"
+#include "runtime/frame/kinds.h"
+#include "runtime/process/runtime.h"
+
+/* One key of one object. */
+struct row {
+    struct dc_map_link by_key, by_uid;
+    char texts[]; /* the UID, the namespace and the text of the key */
+};
+
+struct index {
+    void (*keys)(const json_t *object, struct dc_keys *ret);
+    const char *label;
+    uint64_t seed; /* of its marks */
+    struct dc_map by_key, by_uid;
+    struct index *next;
+};
+
+struct cached_kind {
+    struct dc_caches *all;
+    enum dc_kube_kind kind;
+    struct dc_kube_watch *watch;
+    struct dc_kube_cache *unwatched; /* instead, without a runtime */
+    bool lacking;                    /* the same */
+    struct index *indexes;
+    json_t *sorted;
+};
+
+struct dc_caches {
+    struct dc_runtime *runtime;
+    struct cached_kind kinds[DC_KUBE_KINDS];
+    struct dc_listener *listeners;
+    uint64_t *marks; /* of the change that is being told */
+    size_t n_marks, marks_max;
+    unsigned n_indexes;
+    char *gateway_ca;
+    void (*gone_back)(void *arg, const struct dc_err *err);
+    void *arg;
+};
+
+/* An object that an index lacks would look deleted, and a change that is not told would be waited for in vain. */
+static void *require_memory(void *memory)
+{
+    if (!memory) {
+        dc_log(DC_LOG_ERROR, "control", "ending: no memory to keep an index");
+        abort();
+    }
+    return memory;
+}
+
+static const char *or_empty(const char *text)
+{
+    return text ? text : "";
+}
+
+/* --- Marks --- */
+
+static uint64_t hash_key(uint64_t seed, const char *ns, const char *text)
+{
+    return dc_hash_add_field(dc_hash_add_field(seed, or_empty(ns)), or_empty(text));
+}
+
+uint64_t dc_read_mark(enum dc_read how, enum dc_kube_kind kind, const char *ns,
+                      const char *text)
+{
+    const uint64_t seed = dc_hash_add_byte(dc_hash_text(""), (unsigned char)how);
+
+    return hash_key(dc_hash_add_byte(seed, (unsigned char)kind), ns, text);
+}
+
+static void add_mark(struct dc_caches *c, uint64_t mark)
+{
+    if (c->n_marks == c->marks_max) {
+        c->marks_max = 2 * c->marks_max + 16;
+        c->marks = require_memory(reallocarray(c->marks, c->marks_max, sizeof *c->marks));
+    }
+    c->marks[c->n_marks++] = mark;
+}
+
+/* --- Indexes --- */
+
+static const char *after_text(const char *text)
+{
+    return text + strlen(text) + 1;
+}
+
+static bool has_key(const struct row *row, const char *ns, const char *text)
+{
+    const char *its_ns = after_text(row->texts);
+
+    return strcmp(its_ns, or_empty(ns)) == 0 && strcmp(after_text(its_ns), text) == 0;
+}
+
+/* The next row of an object after `row`, or for NULL the first. */
+static struct row *row_of(const struct index *index, const struct row *row, const char *uid)
+{
+    const uint64_t hash = dc_hash_text(uid);
+
+    for (struct dc_map_link *at = dc_map_find(&index->by_uid, row ? &row->by_uid : NULL, hash);
+         at; at = dc_map_find(&index->by_uid, at, hash))
+        if (strcmp(dc_container_of(at, struct row, by_uid)->texts, uid) == 0)
+            return dc_container_of(at, struct row, by_uid);
+    return NULL;
+}
+
+struct indexing {
+    struct dc_keys keys;
+    struct index *index;
+    const char *uid;
+};
+
+void dc_keys_add(struct dc_keys *keys, const char *ns, const char *text)
+{
+    if (text)
+        keys->add(keys, ns, text);
+}
+
+static void add_row(struct dc_keys *keys, const char *ns, const char *text)
+{
+    const struct indexing *in = dc_container_of(keys, struct indexing, keys);
+    const char *const texts[] = {in->uid, or_empty(ns), text};
+    struct row *row = NULL;
+    size_t size = sizeof *row;
+
+    while ((row = row_of(in->index, row, in->uid)))
+        if (has_key(row, ns, text))
+            return;
+    for (size_t i = 0; i < DC_LEN(texts); i++)
+        size += strlen(texts[i]) + 1;
+    row = require_memory(malloc(size));
+
+    char *at = row->texts;
+    for (size_t i = 0; i < DC_LEN(texts); i++)
+        at = mempcpy(at, texts[i], strlen(texts[i]) + 1);
+    dc_map_add(&in->index->by_key, &row->by_key, hash_key(in->index->seed, ns, text));
+    dc_map_add(&in->index->by_uid, &row->by_uid, dc_hash_text(in->uid));
+}
+
+static void add_rows(struct index *index, const json_t *object)
+{
+    struct indexing in = {{add_row}, index, dc_uid(object)};
+
+    if (index->keys) {
+        index->keys(object, &in.keys);
+    } else if (dc_json_label(object, index->label)) {
+        add_row(&in.keys, dc_namespace(object), dc_json_label(object, index->label));
+        add_row(&in.keys, dc_namespace(object), DC_ANY_VALUE);
+    }
+}
+
+static void remove_row(struct index *index, struct row *row)
+{
+    dc_map_remove(&index->by_key, &row->by_key);
+    dc_map_remove(&index->by_uid, &row->by_uid);
+    free(row);
+}
+
+static void update_index(struct dc_caches *c, struct index *index, const char *uid,
+                         const json_t *now)
+{
+    struct row *row;
+
+    while ((row = row_of(index, NULL, uid))) {
+        add_mark(c, row->by_key.hash);
+        remove_row(index, row);
+    }
+    if (now)
+        add_rows(index, now);
+    while ((row = row_of(index, row, uid)))
+        add_mark(c, row->by_key.hash);
+}
+
+static struct index *need_index(struct dc_caches *c, const struct dc_lookup *lookup)
+{
+    const struct dc_kube_cache *cache = dc_caches_of(c, lookup->index.kind);
+    struct cached_kind *k = &c->kinds[lookup->index.kind];
+    struct index *index;
+
+    for (index = k->indexes; index; index = index->next)
+        if (index->keys == lookup->index.keys &&
+            strcmp(or_empty(index->label), or_empty(lookup->label)) == 0)
+            return index;
+    index = require_memory(malloc(sizeof *index));
+    *index = (struct index){
+        .keys = lookup->index.keys,
+        .label = lookup->label,
+        .seed = dc_hash_add_byte(dc_read_mark(DC_READ_INDEX, k->kind, NULL, NULL),
+                                 (unsigned char)++c->n_indexes),
+        .next = k->indexes,
+    };
+    for (void *it = dc_kube_cache_first(cache); it; it = dc_kube_cache_next(cache, it))
+        add_rows(index, dc_kube_cache_object(it));
+    return k->indexes = index;
+}
+
+size_t dc_caches_find(struct dc_caches *c, const struct dc_lookup *lookup, json_t *ret,
+                      uint64_t *ret_mark)
+{
+    const struct dc_kube_cache *cache = dc_caches_of(c, lookup->index.kind);
+    const struct index *index = need_index(c, lookup);
+    size_t n = 0;
+
+    *ret_mark = hash_key(index->seed, lookup->ns, lookup->text);
+    for (struct dc_map_link *at = NULL; (at = dc_map_find(&index->by_key, at, *ret_mark));) {
+        const struct row *row = dc_container_of(at, struct row, by_key);
+
+        /* While the differences of a list are told, the index is behind the cache. */
+        if (!has_key(row, lookup->ns, lookup->text) ||
+            !dc_kube_cache_version(cache, row->texts))
+            continue;
+        if (ret && json_array_append(ret, dc_kube_cache_by_uid(cache, row->texts)) != 0)
+            return SIZE_MAX;
+        n++;
+    }
+    return n;
+}
+
+static void free_index(struct index *index)
+{
+    for (struct dc_map_link *at = dc_map_next(&index->by_uid, NULL), *next; at; at = next) {
+        next = dc_map_next(&index->by_uid, at);
+        free(dc_container_of(at, struct row, by_uid));
+    }
+    dc_map_done(&index->by_key);
+    dc_map_done(&index->by_uid);
+    free(index);
+}
+
+/* --- Changes --- */
+
+static void tell_listeners(const struct cached_kind *k, const json_t *old, const json_t *now)
+{
+    struct dc_caches *c = k->all;
+    const struct dc_change change = {k->kind, old, now, c->marks, c->n_marks};
+
+    for (struct dc_listener *l = c->listeners; l; l = l->next)
+        l->changed(l, &change);
+    c->n_marks = 0;
+}
+
+bool dc_caches_await_crd(const struct dc_caches *c, enum dc_kube_kind kind)
+{
+    const struct dc_kube_watch *crds = c->kinds[DC_KUBE_CRD].watch;
+    char name[DC_CRD_NAME_SIZE];
+
+    return crds && dc_kube_watch_synced(crds) &&
+           !dc_kube_cache_version_of(dc_kube_watch_cache(crds), NULL,
+                                     dc_kube_crd_name(kind, name));
+}
+
+static bool is_announced(void *arg)
+{
+    const struct cached_kind *k = arg;
+
+    return dc_caches_await_crd(k->all, k->kind);
+}
+
+/* Its kind is served once it is established, which is one more change. */
+static void announce_crd(const struct dc_caches *c, const json_t *crd, bool deleted)
+{
+    char name[DC_CRD_NAME_SIZE];
+
+    for (const struct cached_kind *k = c->kinds; k < c->kinds + DC_KUBE_KINDS; k++) {
+        if (!k->watch || strcmp(dc_kube_crd_name(k->kind, name), dc_name(crd)) != 0)
+            continue;
+        if (deleted)
+            dc_kube_watch_withdraw(k->watch);
+        else
+            dc_kube_watch_ask_again(k->watch, false);
+    }
+}
+
+static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    struct cached_kind *k = arg;
+    const json_t *object = change == DC_KUBE_DELETED ? old : now;
+
+    json_decref(dc_steal(k->sorted));
+    if (k->kind == DC_KUBE_CRD)
+        announce_crd(k->all, object, change == DC_KUBE_DELETED);
+    add_mark(k->all,
+             dc_read_mark(DC_READ_NAME, k->kind, dc_namespace(object), dc_name(object)));
+    add_mark(k->all, dc_read_mark(DC_READ_UID, k->kind, NULL, dc_uid(object)));
+    add_mark(k->all, dc_read_mark(DC_READ_ALL, k->kind, NULL, NULL));
+    for (struct index *index = k->indexes; index; index = index->next)
+        update_index(k->all, index, dc_uid(object), now);
+    tell_listeners(k, old, now);
+}
+
+static void on_known(void *arg)
+{
+    const struct cached_kind *k = arg;
+
+    add_mark(k->all, dc_read_mark(DC_READ_KIND, k->kind, NULL, NULL));
+    tell_listeners(k, NULL, NULL);
+}
+
+void dc_caches_set_gateway_ca(struct dc_caches *c, const char *ca)
+{
+    if (strcmp(or_empty(ca), or_empty(c->gateway_ca)) == 0)
+        return;
+    free(c->gateway_ca);
+    c->gateway_ca = ca ? require_memory(strdup(ca)) : NULL;
+    add_mark(c, dc_read_mark(DC_READ_CA, 0, NULL, NULL));
+    tell_listeners(&c->kinds[DC_KUBE_SECRET], NULL, NULL);
+}
+
+const char *dc_caches_gateway_ca(const struct dc_caches *c)
+{
+    return c->gateway_ca;
+}
+
+static void on_trouble(void *arg, const struct dc_err *err)
+{
+    (void)arg;
+    dc_log_err(DC_LOG_WARN, "control", "ignoring: a watch failed and is tried again", err,
+               NULL);
+}
+
+void dc_caches_on_gone_back(struct dc_caches *c,
+                            void (*gone_back)(void *arg, const struct dc_err *err), void *arg)
+{
+    c->gone_back = gone_back;
+    c->arg = arg;
+}
+
+static void on_gone_back(void *arg, const struct dc_err *err)
+{
+    const struct cached_kind *k = arg;
+
+    k->all->gone_back(k->all->arg, err);
+}
+
+void dc_caches_listen(struct dc_caches *c, struct dc_listener *listener)
+{
+    listener->next = c->listeners;
+    c->listeners = listener;
+}
+
+void dc_caches_unlisten(struct dc_caches *c, struct dc_listener *listener)
+{
+    struct dc_listener **at = &c->listeners;
+
+    while (*at && *at != listener)
+        at = &(*at)->next;
+    if (*at)
+        *at = listener->next;
+}
+
+/* --- Answers --- */
+
+/* Finalizers keep an object, and a pod's grace period does (apiserver, registry/generic/registry/store.go). */
+static bool is_held(const json_t *object)
+{
+    return json_array_size(dc_json_at(object, "metadata.finalizers")) > 0 ||
+           dc_json_int(object, "metadata.deletionGracePeriodSeconds") > 0;
+}
+
+/* The UID of the object that the answer proves to be gone; NULL: none. */
+static const char *find_gone(const struct dc_kube_request *request,
+                             const struct dc_kube_reply *reply)
+{
+    const bool done = reply->answer == DC_KUBE_DONE;
+
+    if (request->verb == DC_KUBE_DELETE)
+        return (done && !is_held(reply->body)) || (reply->answer == DC_KUBE_NOT_FOUND &&
+                                                   dc_json_str(reply->body, "details.name"))
+                   ? request->uid
+                   : NULL;
+    return done && request->verb != DC_KUBE_GET && dc_json_is_deleting(reply->body) &&
+                   !is_held(reply->body)
+               ? dc_uid(reply->body)
+               : NULL;
+}
+
+/* A read has not found what the cache had before it was sent, and still has. */
+static void learn_missing(struct dc_kube_watch *watch, const struct dc_kube_ref *ref,
+                          const char *version)
+{
+    dc_autojson json_t *cached =
+        json_incref(dc_kube_cache_get(dc_kube_watch_cache(watch), ref->ns, ref->name));
+
+    if (cached && dc_json_text_is(cached, "metadata.resourceVersion", version))
+        (void)dc_kube_watch_learn_gone(watch, dc_uid(cached));
+}
+
+bool dc_caches_learn(struct dc_caches *c, const struct dc_kube_request *request,
+                     const char *version, const struct dc_kube_reply *reply)
+{
+    struct dc_kube_watch *watch = c->kinds[request->ref.kind].watch;
+    const char *subresource = request->ref.subresource, *gone = find_gone(request, reply);
+    const bool done = reply->answer == DC_KUBE_DONE;
+
+    if (!watch || request->dry_run || request->verb == DC_KUBE_LIST || request->metadata_only ||
+        (subresource && strcmp(subresource, "status") != 0))
+        return done;
+    if (gone)
+        return dc_kube_watch_learn_gone(watch, gone);
+    if (request->verb == DC_KUBE_GET && reply->answer == DC_KUBE_NOT_FOUND &&
+        dc_json_str(reply->body, "details.name"))
+        learn_missing(watch, &request->ref, version);
+    if (!done || !dc_json_str(reply->body, "metadata.resourceVersion"))
+        return false;
+    dc_kube_watch_learn(watch, reply->body);
+    return true;
+}
+
+const char *dc_caches_version(const struct dc_caches *c, const struct dc_kube_ref *ref)
+{
+    const struct dc_kube_watch *watch = c->kinds[ref->kind].watch;
+
+    return or_empty(watch && ref->name ? dc_kube_cache_version_of(dc_kube_watch_cache(watch),
+                                                                  ref->ns, ref->name)
+                                       : NULL);
+}
+
+/* --- Watches --- */
+
+struct dc_caches *dc_caches_new(struct dc_runtime *runtime)
+{
+    struct dc_caches *c = calloc(1, sizeof *c);
+
+    for (size_t i = 0; c && i < DC_KUBE_KINDS; i++)
+        c->kinds[i] = (struct cached_kind){.all = c, .kind = (enum dc_kube_kind)i};
+    if (c)
+        c->runtime = runtime;
+    return c;
+}
+
+void dc_caches_free(struct dc_caches *c)
+{
+    if (!c)
+        return;
+    for (struct cached_kind *k = c->kinds; k < c->kinds + DC_KUBE_KINDS; k++) {
+        dc_kube_watch_stop(k->watch);
+        dc_kube_cache_free(k->unwatched);
+        json_decref(k->sorted);
+        for (struct index *index = k->indexes, *next; index; index = next) {
+            next = index->next;
+            free_index(index);
+        }
+    }
+    free(c->gateway_ca);
+    free(c->marks);
+    free(c);
+}
+
+static int make_unwatched(struct cached_kind *k, struct dc_err *err)
+{
+    const struct dc_kube_watch_spec spec = dc_kind_spec(k->kind, NULL);
+    const struct dc_kube_cache_events events = {on_changed, k};
+
+    if (dc_kube_cache_new(k->kind, spec.trim, &events, &k->unwatched, err) != 0)
+        return -1;
+    return spec.packed ? dc_kube_cache_pack(k->unwatched, spec.packed, err) : 0;
+}
+
+int dc_caches_need(struct dc_caches *c, enum dc_kube_kind kind, struct dc_err *err)
+{
+    struct cached_kind *k = &c->kinds[kind];
+
+    if (!c->runtime)
+        return k->unwatched ? 0 : make_unwatched(k, err);
+    if (k->watch) {
+        dc_kube_watch_ask_again(k->watch, true);
+        return 0;
+    }
+
+    const struct dc_kube_watch_spec spec = dc_kind_spec(kind, c->runtime->config);
+    const struct dc_kube_watch_events events = {.changed = on_changed,
+                                                .trouble = on_trouble,
+                                                .gone_back = on_gone_back,
+                                                .known = on_known,
+                                                .is_announced = is_announced,
+                                                .arg = k};
+    return dc_kube_watch_start(c->runtime->kube, &spec, &events, &k->watch, err);
+}
+
+bool dc_caches_are_filled(const struct dc_caches *c, enum dc_kube_kind kind)
+{
+    return !c->kinds[kind].watch || dc_kube_watch_synced(c->kinds[kind].watch);
+}
+
+bool dc_caches_have_kind(const struct dc_caches *c, enum dc_kube_kind kind)
+{
+    const struct cached_kind *k = &c->kinds[kind];
+
+    return k->watch ? dc_kube_watch_known(k->watch) : !k->lacking;
+}
+
+const struct dc_kube_cache *dc_caches_of(struct dc_caches *c, enum dc_kube_kind kind)
+{
+    struct cached_kind *k = &c->kinds[kind];
+    struct dc_err err = {0};
+
+    if (k->watch)
+        return dc_kube_watch_cache(k->watch);
+    assert(!c->runtime); /* the kind is not in the controller's table */
+    return require_memory(dc_caches_need(c, kind, &err) == 0 ? k->unwatched : NULL);
+}
+
+json_t *dc_caches_sorted(const struct dc_caches *c, enum dc_kube_kind kind)
+{
+    return c->kinds[kind].sorted;
+}
+
+/* The trees of a packed kind are not to stay. */
+void dc_caches_keep_sorted(struct dc_caches *c, enum dc_kube_kind kind, json_t *objects)
+{
+    if (!dc_kind_spec(kind, NULL).packed)
+        c->kinds[kind].sorted = json_incref(objects);
+}
+
+void dc_caches_measure(const struct dc_caches *c, struct dc_runtime_metrics *metrics)
+{
+    struct dc_kube_watch_stats stats;
+
+    for (const struct cached_kind *k = c->kinds; k < c->kinds + DC_KUBE_KINDS; k++) {
+        if (!k->watch)
+            continue;
+        dc_kube_watch_stats(k->watch, &stats);
+        dc_runtime_metrics_watch(metrics, k->kind, &stats);
+    }
+}
+
+int dc_caches_put(struct dc_caches *c, enum dc_kube_kind kind, json_t *object, bool deleted,
+                  struct dc_err *err)
+{
+    if (dc_caches_need(c, kind, err) != 0)
+        return -1;
+    return (deleted ? dc_kube_cache_drop : dc_kube_cache_put)(c->kinds[kind].unwatched, object,
+                                                              err);
+}
+
+void dc_caches_lack(struct dc_caches *c, enum dc_kube_kind kind)
+{
+    c->kinds[kind].lacking = true;
+}

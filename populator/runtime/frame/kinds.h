@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/frame/kinds.h - which objects of each kind are cached, and how much of them. */
+#pragma once
+#include "kube/watch.h"
+
+struct dc_runtime_config;
+
+/* Borrows from config. Without one, a kind of one namespace is of all. */
+struct dc_kube_watch_spec dc_kind_spec(enum dc_kube_kind kind,
+                                       const struct dc_runtime_config *config);

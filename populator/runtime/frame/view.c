@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/frame/view.c - reads from the caches that hold their objects and leave their marks. */
+#include "runtime/frame/view.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define UNANSWERED_MAX 3
+
+bool dc_is_refusal(const struct dc_view *v, const struct dc_answer *a)
+{
+    return a->answer == DC_KUBE_DENIED || a->answer == DC_KUBE_INVALID ||
+           (a->answer == DC_KUBE_UNKNOWN && v->failures >= UNANSWERED_MAX);
+}
+
+struct dc_view dc_view_open(struct dc_caches *caches, const struct dc_runtime_config *config)
+{
+    struct dc_view v = {
+        .config = config,
+        .key = "",
+        .now_ms = dc_clock_ms(),
+        .wall_ms = dc_clock_wall_ms(),
+        .caches = caches,
+        .kinds = UINT64_MAX,
+    };
+
+    dc_clock_rfc3339(v.wall_ms, false, v.now);
+    return v;
+}
+
+void dc_view_close(struct dc_view *v)
+{
+    json_decref(v->held);
+    free(v->reads);
+    *v = (struct dc_view){0};
+}
+
+const json_t *dc_view_hold(struct dc_view *v, json_t *value)
+{
+    if (!v->held)
+        v->held = json_array();
+    if (json_array_append_new(v->held, value) == 0)
+        return value;
+    v->incomplete = true;
+    return NULL;
+}
+
+static void note_read(struct dc_view *v, uint64_t mark)
+{
+    if (v->n_reads == v->reads_max) {
+        const size_t max = 2 * v->reads_max + 32;
+        uint64_t *reads = reallocarray(v->reads, max, sizeof *reads);
+
+        v->incomplete |= !reads;
+        if (!reads)
+            return;
+        v->reads = reads;
+        v->reads_max = max;
+    }
+    v->reads[v->n_reads++] = mark;
+}
+
+/* A kind that only another controller watches would work by luck. */
+static const struct dc_kube_cache *cache_of(const struct dc_view *v, enum dc_kube_kind kind)
+{
+    assert(v->kinds & DC_KIND_BIT(kind));
+    return dc_caches_of(v->caches, kind);
+}
+
+static const json_t *hold_object(struct dc_view *v, json_t *object)
+{
+    return object ? dc_view_hold(v, json_incref(object)) : NULL;
+}
+
+/* --- One object --- */
+
+const json_t *dc_view_get(struct dc_view *v, enum dc_kube_kind kind, const char *ns,
+                          const char *name)
+{
+    if (!name || !name[0])
+        return NULL;
+    note_read(v, dc_read_mark(DC_READ_NAME, kind, ns, name));
+    return hold_object(v, dc_kube_cache_get(cache_of(v, kind), ns, name));
+}
+
+const json_t *dc_view_by_uid(struct dc_view *v, enum dc_kube_kind kind, const char *uid)
+{
+    if (!uid || !uid[0])
+        return NULL;
+    note_read(v, dc_read_mark(DC_READ_UID, kind, NULL, uid));
+    return hold_object(v, dc_kube_cache_by_uid(cache_of(v, kind), uid));
+}
+
+bool dc_view_has_kind(struct dc_view *v, enum dc_kube_kind kind)
+{
+    (void)cache_of(v, kind);
+    note_read(v, dc_read_mark(DC_READ_KIND, kind, NULL, NULL));
+    return dc_caches_have_kind(v->caches, kind);
+}
+
+void dc_view_follow(struct dc_view *v, const char *topic)
+{
+    note_read(v, dc_read_mark(DC_READ_TOPIC, 0, NULL, topic));
+}
+
+const char *dc_view_gateway_ca(struct dc_view *v)
+{
+    note_read(v, dc_read_mark(DC_READ_CA, 0, NULL, NULL));
+    return dc_caches_gateway_ca(v->caches);
+}
+
+/* --- Several --- */
+
+struct named {
+    const char *ns, *name;
+    json_t *object;
+};
+
+static int compare_names(const void *a, const void *b)
+{
+    const struct named *one = a, *other = b;
+    const int order = strcmp(one->ns, other->ns);
+
+    return order != 0 ? order : strcmp(one->name, other->name);
+}
+
+/* Takes objects. What is decided must not depend on the order in which a watch has brought them. */
+static const json_t *hold_sorted(struct dc_view *v, json_t *objects)
+{
+    const size_t n = json_array_size(objects);
+    dc_autofree struct named *all = n > 1 ? calloc(n, sizeof *all) : NULL;
+
+    v->incomplete |= n > 1 && !all;
+    for (size_t i = 0; all && i < n; i++) {
+        json_t *object = json_incref(json_array_get(objects, i));
+
+        all[i] = (struct named){dc_namespace(object), dc_name(object), object};
+    }
+    if (all)
+        qsort(all, n, sizeof *all, compare_names);
+    for (size_t i = 0; all && i < n; i++)
+        (void)json_array_set_new(objects, i, all[i].object);
+    return dc_view_hold(v, objects);
+}
+
+static size_t look_up(struct dc_view *v, const struct dc_lookup *lookup, json_t *ret)
+{
+    uint64_t mark;
+
+    (void)cache_of(v, lookup->index.kind);
+    if (!lookup->text)
+        return 0;
+
+    const size_t n = dc_caches_find(v->caches, lookup, ret, &mark);
+    note_read(v, mark);
+    v->incomplete |= n == SIZE_MAX;
+    return n;
+}
+
+static const json_t *find_all(struct dc_view *v, const struct dc_lookup *lookup)
+{
+    json_t *objects = json_array();
+
+    (void)look_up(v, lookup, objects);
+    return hold_sorted(v, objects);
+}
+
+const json_t *dc_view_find(struct dc_view *v, const struct dc_index *index, const char *ns,
+                           const char *key)
+{
+    return find_all(v, &(struct dc_lookup){*index, NULL, ns, key});
+}
+
+size_t dc_view_count(struct dc_view *v, const struct dc_index *index, const char *ns,
+                     const char *key)
+{
+    return look_up(v, &(struct dc_lookup){*index, NULL, ns, key}, NULL);
+}
+
+static void key_owners(const json_t *object, struct dc_keys *ret)
+{
+    const json_t *owner;
+    size_t i;
+
+    json_array_foreach (dc_json_at(object, "metadata.ownerReferences"), i, owner)
+        dc_keys_add(ret, dc_namespace(object), dc_json_str(owner, "uid"));
+}
+
+const json_t *dc_view_owned(struct dc_view *v, enum dc_kube_kind kind, const json_t *owner)
+{
+    return dc_view_find(v, &(struct dc_index){kind, key_owners}, dc_namespace(owner),
+                        dc_json_str(owner, "metadata.uid"));
+}
+
+const json_t *dc_view_labelled(struct dc_view *v, enum dc_kube_kind kind, const char *ns,
+                               const char *label, const char *value)
+{
+    return find_all(v,
+                    &(struct dc_lookup){{kind, NULL}, label, ns, value ? value : DC_ANY_VALUE});
+}
+
+static void key_namespace(const json_t *object, struct dc_keys *ret)
+{
+    dc_keys_add(ret, dc_namespace(object), "");
+}
+
+const json_t *dc_view_in_namespace(struct dc_view *v, enum dc_kube_kind kind, const char *ns)
+{
+    return dc_view_find(v, &(struct dc_index){kind, key_namespace}, ns, "");
+}
+
+void dc_view_each(struct dc_view *v, enum dc_kube_kind kind,
+                  void (*visit)(void *arg, const json_t *object), void *arg)
+{
+    const struct dc_kube_cache *cache = cache_of(v, kind);
+
+    for (void *it = dc_kube_cache_first(cache); it; it = dc_kube_cache_next(cache, it)) {
+        dc_autojson json_t *object = json_incref(dc_kube_cache_object(it));
+
+        visit(arg, object);
+    }
+}
+
+const json_t *dc_view_all(struct dc_view *v, enum dc_kube_kind kind)
+{
+    const struct dc_kube_cache *cache = cache_of(v, kind);
+    json_t *objects = dc_caches_sorted(v->caches, kind);
+
+    note_read(v, dc_read_mark(DC_READ_ALL, kind, NULL, NULL));
+    if (objects)
+        return hold_object(v, objects);
+    objects = json_array();
+    for (void *it = dc_kube_cache_first(cache); it; it = dc_kube_cache_next(cache, it))
+        v->incomplete |= json_array_append(objects, dc_kube_cache_object(it)) != 0;
+    if (!hold_sorted(v, objects))
+        return NULL;
+    if (!v->incomplete)
+        dc_caches_keep_sorted(v->caches, kind, objects);
+    return objects;
+}

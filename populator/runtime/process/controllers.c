@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/process/controllers.c - see controllers.h. A kind is asked for by its CustomResourceDefinition. */
+#include "runtime/process/controllers.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/json.h"
+#include "decant/log.h"
+#include "runtime/frame/work.h"
+
+/* Between two looks at a kind whose coming or change a watch would tell. */
+#define ANNOUNCED_MS 3600000
+
+enum state {
+    ASKING,  /* whether its kinds are there */
+    MISSING, /* one is not                  */
+    FOREIGN, /* one is somebody else's      */
+    BARRED,  /* it may not read its kinds   */
+    RUNNING,
+};
+
+struct slot {
+    struct dc_runtime *runtime;
+    const struct dc_controller *controller;
+    const void *settings;
+    struct dc_work *work; /* set before state says so */
+    _Atomic int state;    /* enum state */
+    _Atomic size_t kind;  /* which of its kinds it is about */
+    struct dc_kube_call *call;
+    struct dc_loop_timer timer;
+};
+
+struct dc_controllers {
+    struct dc_runtime *runtime;
+    struct dc_listener listener; /* for CRDs */
+    size_t n;
+    struct slot slots[];
+};
+
+static int start_controller(struct slot *s, struct dc_err *err)
+{
+    if (dc_work_start(s->runtime, s->controller, s->settings, &s->work, err) != 0)
+        return -1;
+    s->state = RUNNING;
+    return 0;
+}
+
+static void start_or_fail(struct slot *s)
+{
+    struct dc_err err = {0};
+
+    if (start_controller(s, &err) != 0)
+        dc_runtime_fail(s->runtime, &err);
+}
+
+/* --- Whether its kinds are there, and ours --- */
+
+/*
+ * Whoever installs a kind says so in its labels; one without them is taken for ours. CDI and KubeVirt have labels
+ * of their own, which stay when somebody's kubectl apply adds ours: see pkg/operator/resources/utils/common.go of
+ * the one, and pkg/virt-operator/resource/generate/components/crds.go of the other.
+ */
+static bool is_foreign(const json_t *crd)
+{
+    const char *project = dc_json_label(crd, "app.kubernetes.io/part-of");
+
+    if (dc_json_label(crd, "cdi.kubevirt.io") || dc_json_label(crd, "kubevirt.io"))
+        return true;
+    if (project)
+        return strcmp(project, "decant") != 0;
+    return dc_json_label(crd, "app.kubernetes.io/managed-by") != NULL;
+}
+
+static void keep_off(struct slot *s, enum state state)
+{
+    static const char *const why[] = {
+        [MISSING] = "a controller is off: the cluster does not have its kind",
+        [FOREIGN] = "a controller is off: its kind belongs to somebody else",
+        [BARRED] = "a controller is off: the roles for its kind are not installed",
+    };
+    char name[DC_CRD_NAME_SIZE];
+
+    if ((int)state != s->state)
+        dc_log(s->controller->optional ? DC_LOG_INFO : DC_LOG_WARN, "control", why[state],
+               {"controller", s->controller->name},
+               {"crd", dc_kube_crd_name(s->controller->kinds[s->kind], name)});
+    s->state = (int)state;
+}
+
+static void ask_next_kind(struct slot *s);
+
+/* Whether the controller may have this kind. */
+static bool check_crd(struct slot *s, const struct dc_kube_reply *reply)
+{
+    if (reply->answer == DC_KUBE_DONE && !is_foreign(reply->body))
+        return true;
+    if (reply->answer == DC_KUBE_DENIED && s->controller->optional) {
+        keep_off(s, MISSING); /* its rights are installed with its kinds */
+        return false;
+    }
+    if (reply->answer == DC_KUBE_DENIED) {
+        /* Roles of an older release: the watches tell whether it is there. */
+        dc_log_err(DC_LOG_WARN, "control", "ignoring: the owner of a kind is unknown",
+                   &reply->err, NULL);
+        return true;
+    }
+    /* Else no server has answered, which the log has from who wants to lead. */
+    if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND)
+        keep_off(s, reply->answer == DC_KUBE_DONE ? FOREIGN : MISSING);
+    return false;
+}
+
+/* Whether the watch of CRDs has what the answer says, and so will tell when that changes. */
+static bool is_announced(const struct slot *s, const struct dc_kube_reply *reply)
+{
+    const struct dc_kube_ref crd = {DC_KUBE_CRD, NULL, dc_name(reply->body), NULL};
+
+    if (reply->answer == DC_KUBE_DONE)
+        return dc_json_str(reply->body, "metadata.resourceVersion") &&
+               dc_json_text_is(reply->body, "metadata.resourceVersion",
+                               dc_caches_version(s->runtime->caches, &crd));
+    return reply->answer != DC_KUBE_UNKNOWN &&
+           dc_caches_await_crd(s->runtime->caches, s->controller->kinds[s->kind]);
+}
+
+static void on_crd(void *arg, const struct dc_kube_reply *reply)
+{
+    struct slot *s = arg;
+
+    s->call = NULL;
+    if (!check_crd(s, reply)) {
+        dc_loop_timer_arm(s->runtime->loop, &s->timer,
+                          is_announced(s, reply) ? ANNOUNCED_MS : DC_CONTROLLERS_LOOK_MS);
+        return;
+    }
+    s->kind++;
+    ask_next_kind(s);
+}
+
+static void on_list(void *arg, const struct dc_kube_reply *reply)
+{
+    struct slot *s = arg;
+
+    s->call = NULL;
+    if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND) {
+        start_or_fail(s);
+        return;
+    }
+    s->kind = 0;
+    if (reply->answer == DC_KUBE_DENIED)
+        keep_off(s, BARRED);
+    dc_loop_timer_arm(s->runtime->loop, &s->timer, DC_CONTROLLERS_LOOK_MS);
+}
+
+/* Kinds stay when a release ends that had them; its roles do not. */
+static void ask_rights(struct slot *s)
+{
+    const struct dc_kube_request request = {.verb = DC_KUBE_LIST,
+                                            .ref = {.kind = s->controller->role_kind},
+                                            .limit = 1,
+                                            .metadata_only = true};
+    struct dc_err err = {0};
+
+    if (dc_kube_start(s->runtime->kube, &request, on_list, s, &s->call, &err) != 0)
+        dc_runtime_fail(s->runtime, &err);
+}
+
+static void ask_next_kind(struct slot *s)
+{
+    char name[DC_CRD_NAME_SIZE];
+    struct dc_err err = {0};
+
+    if (s->kind >= s->controller->n_kinds) {
+        if (s->controller->optional)
+            ask_rights(s);
+        else
+            start_or_fail(s);
+        return;
+    }
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_GET,
+        .ref = {DC_KUBE_CRD, NULL, dc_kube_crd_name(s->controller->kinds[s->kind], name), NULL},
+        .metadata_only = true,
+    };
+    if (dc_kube_start(s->runtime->kube, &request, on_crd, s, &s->call, &err) != 0)
+        dc_runtime_fail(s->runtime, &err);
+}
+
+static void on_look(struct dc_loop_timer *t)
+{
+    struct slot *s = dc_container_of(t, struct slot, timer);
+
+    s->kind = 0;
+    ask_next_kind(s);
+}
+
+static void on_change(struct dc_listener *listener, const struct dc_change *change)
+{
+    struct dc_controllers *all = dc_container_of(listener, struct dc_controllers, listener);
+    char name[DC_CRD_NAME_SIZE];
+
+    if (change->kind != DC_KUBE_CRD)
+        return;
+    for (struct slot *s = all->slots; s < all->slots + all->n; s++)
+        if (s->timer.armed && strcmp(dc_kube_crd_name(s->controller->kinds[s->kind], name),
+                                     dc_name(change->now ? change->now : change->old)) == 0)
+            dc_loop_timer_arm(all->runtime->loop, &s->timer, 0);
+}
+
+/* --- Started and stopped --- */
+
+static bool is_disabled(const struct dc_opt_list *disabled, const char *name)
+{
+    for (size_t i = 0; i < disabled->n; i++)
+        if (strcmp(disabled->item[i], name) == 0)
+            return true;
+    return false;
+}
+
+static int start_slot(struct slot *s, struct dc_err *err)
+{
+    if (s->runtime->config->release || s->controller->n_kinds == 0)
+        return start_controller(s, err);
+    ask_next_kind(s);
+    return 0;
+}
+
+int dc_controllers_start(struct dc_runtime *rt, const struct dc_controller_entry *entries,
+                         const struct dc_opt_list *disabled, struct dc_controllers **ret,
+                         struct dc_err *err)
+{
+    struct dc_controllers *all;
+    size_t n = 0;
+
+    while (entries[n].controller)
+        n++;
+    all = calloc(1, sizeof *all + n * sizeof *all->slots);
+    if (!all)
+        return dc_fail(err, DC_NO_MEMORY, 0, "controllers");
+    all->runtime = rt;
+    all->listener.changed = on_change;
+    dc_caches_listen(rt->caches, &all->listener);
+    if (!rt->config->release && dc_caches_need(rt->caches, DC_KUBE_CRD, err) != 0) {
+        dc_controllers_stop(all);
+        return -1;
+    }
+    for (const struct dc_controller_entry *e = entries; e->controller; e++) {
+        if (is_disabled(disabled, e->controller->name) ||
+            (rt->config->release && !e->controller->releases))
+            continue;
+        struct slot *s = &all->slots[all->n++];
+        s->runtime = rt;
+        s->controller = e->controller;
+        s->settings = e->settings;
+        s->timer.fire = on_look;
+        if (start_slot(s, err) != 0) {
+            dc_controllers_stop(all);
+            return -1;
+        }
+    }
+    *ret = all;
+    return 0;
+}
+
+void dc_controllers_stop(struct dc_controllers *all)
+{
+    if (!all)
+        return;
+    dc_caches_unlisten(all->runtime->caches, &all->listener);
+    for (size_t i = 0; i < all->n; i++) {
+        struct slot *s = &all->slots[i];
+
+        dc_kube_cancel(s->call);
+        dc_loop_timer_disarm(s->runtime->loop, &s->timer);
+        dc_work_stop(s->work);
+    }
+    free(all);
+}
+
+/* --- What is told of them --- */
+
+void dc_controllers_measure(struct dc_controllers *all)
+{
+    for (size_t i = 0; i < all->n; i++)
+        if (all->slots[i].state == RUNNING && all->slots[i].controller->measure)
+            all->slots[i].controller->measure(all->slots[i].work->context);
+}
+
+static void report_off(const struct slot *s, struct dc_buf *ret)
+{
+    int state = s->state;
+    size_t kind = s->kind;
+    char name[DC_CRD_NAME_SIZE];
+
+    if (state != MISSING && state != FOREIGN && state != BARRED)
+        dc_buf_addf(ret, "%s: starting\n", s->controller->name);
+    else if (kind < s->controller->n_kinds)
+        dc_buf_addf(ret, "%s: %s %s\n", s->controller->name,
+                    dc_kube_crd_name(s->controller->kinds[kind], name),
+                    state == MISSING   ? "is not installed"
+                    : state == FOREIGN ? "belongs to somebody else"
+                                       : "is installed without its roles");
+}
+
+/* One that runs is enough: the others are for clusters that have their kinds. */
+void dc_controllers_report_unready(const struct dc_controllers *all, struct dc_buf *ret)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < all->n; i++) {
+        if (all->slots[i].state != RUNNING)
+            continue;
+        any = true;
+        dc_work_report_unready(all->slots[i].work, ret);
+    }
+    for (size_t i = 0; !any && i < all->n; i++)
+        report_off(&all->slots[i], ret);
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/process/runtime.c - see runtime.h. */
+#include "runtime/process/runtime.h"
+
+#include <arpa/inet.h>
+#include <malloc.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text/buf.h"
+#include "decant/cleanup.h"
+#include "decant/log.h"
+#include "rpc/rpc.h"
+#include "runtime/names.h"
+
+#define TRIM_MS 5000
+
+/* By itself glibc gives back only the end of the heap, and what many claims have left lies all over it. */
+static void trim_heap(struct dc_loop_timer *t)
+{
+    struct dc_runtime *rt = dc_container_of(t, struct dc_runtime, trim);
+
+    if (!rt->settled)
+        dc_rpc_settle();
+    rt->settled = true;
+    (void)malloc_trim(0);
+    dc_loop_timer_arm(rt->loop, t, TRIM_MS);
+}
+
+static void event_failed(void *arg, const struct dc_err *err)
+{
+    (void)arg;
+    dc_log_err(DC_LOG_WARN, "control", "ignoring: an Event could not be written", err, NULL);
+}
+
+/* --- Certificates --- */
+
+/* Its Services: for people; for the API server, and for CDI's clients, which also leave out .svc (deploy/cdi/virtctl). */
+#define SERVICE_NAMES                                                                        \
+    "DNS:decant-gateway.%s.svc,DNS:decant-upload-api.%s.svc,DNS:cdi-uploadproxy.%s.svc,DNS:" \
+    "cdi-uploadproxy.%s"
+
+/*
+ * What people may call the gateway: by its Service, and as the URL says. A host that is no name nor
+ * address is left out; whoever has such a one brings a certificate of their own.
+ */
+static char *edge_names(const struct dc_runtime_config *config)
+{
+    const char *host = config->upload_url ? strstr(config->upload_url, "://") : NULL;
+    const char *ns = config->ns;
+    bool six = host && host[3] == '[';
+    dc_autofree char *name = NULL;
+    struct in6_addr ignored;
+
+    host = host ? host + 3 + six : "";
+    size_t len =
+        strspn(host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-");
+    name = strndup(host, six ? strcspn(host, "]") : len);
+    if (!name)
+        return NULL;
+    bool address = inet_pton(six ? AF_INET6 : AF_INET, name, &ignored) == 1;
+    if (!name[0] || (six && !address))
+        return dc_asprintf(SERVICE_NAMES, ns, ns, ns, ns);
+    return dc_asprintf(SERVICE_NAMES ",%s:%s", ns, ns, ns, ns, address ? "IP" : "DNS", name);
+}
+
+static void on_edge_ca(void *arg, const char *ca)
+{
+    dc_caches_set_gateway_ca(arg, ca);
+}
+
+static int start_certs(struct dc_runtime *rt, struct dc_err *err)
+{
+    if (rt->config->tls_dir)
+        return 0;
+    if (dc_rpc_identity_new(&rt->identity, err) != 0)
+        return -1;
+    rt->edge_names = edge_names(rt->config);
+    const struct dc_certs_spec spec = {
+        .loop = rt->loop,
+        .kube = rt->kube,
+        .ns = rt->config->ns,
+        .lifetimes = rt->config->lifetimes,
+        .watches = true,
+        .edge_names = rt->edge_names,
+        .identity = rt->identity,
+        .edge_ca = on_edge_ca,
+        .arg = rt->caches,
+    };
+    return dc_certs_new(&spec, &rt->certs, err);
+}
+
+struct dc_rpc_tls dc_runtime_tls(const struct dc_runtime *rt)
+{
+    return (struct dc_rpc_tls){.dir = rt->config->tls_dir, .identity = rt->identity};
+}
+
+/* --- Who leads, and the end --- */
+
+static void on_leads(void *arg)
+{
+    struct dc_runtime *rt = arg;
+
+    if (rt->certs)
+        dc_certs_lead(rt->certs);
+}
+
+void dc_runtime_fail(struct dc_runtime *rt, const struct dc_err *err)
+{
+    rt->end = *err;
+    dc_loop_stop(rt->loop);
+}
+
+static void end_process(void *arg, const struct dc_err *err)
+{
+    dc_runtime_fail(arg, err);
+}
+
+static int start_leader(struct dc_runtime *rt, struct dc_err *err)
+{
+    const struct dc_leader_spec spec = {
+        .server = rt->config->server,
+        .ns = rt->config->ns,
+        .instance = rt->config->instance,
+        .duration_ms = (uint32_t)rt->config->lease_s * 1000,
+        .takes_over = rt->config->release,
+        .leads = on_leads,
+        .ended = end_process,
+        .arg = rt,
+    };
+
+    return dc_leader_start(&rt->leader, rt->kube, &spec, err);
+}
+
+bool dc_runtime_leads(const struct dc_runtime *rt)
+{
+    return dc_leader_leads(&rt->leader) && rt->end.kind == DC_OK;
+}
+
+static void on_resigned(void *arg)
+{
+    const struct dc_runtime *rt = arg;
+
+    dc_loop_stop(rt->loop);
+}
+
+void dc_runtime_resign(struct dc_runtime *rt)
+{
+    rt->ending = true;
+    dc_leader_resign(&rt->leader, on_resigned, rt);
+}
+
+int dc_runtime_why(const struct dc_runtime *rt, struct dc_err *err)
+{
+    if (rt->end.kind == DC_OK)
+        return 0;
+    *err = rt->end;
+    return -1;
+}
+
+/* --- Started and stopped --- */
+
+static int start_shared(struct dc_runtime *rt, struct dc_err *err)
+{
+    const struct dc_kube_events_spec events = {
+        .component = DC_CONTROLLER,
+        .instance = rt->config->instance,
+        .failed = event_failed,
+    };
+
+    rt->caches = dc_caches_new(rt);
+    if (!rt->caches)
+        return dc_fail(err, DC_NO_MEMORY, 0, "caches");
+    dc_caches_on_gone_back(rt->caches, end_process, rt);
+    if (dc_runtime_metrics_new(&rt->metrics, err) != 0)
+        return -1;
+    dc_kube_on_exchange(rt->kube, dc_runtime_metrics_api, rt->metrics);
+    if (dc_kube_events_new(rt->kube, &events, &rt->events, err) != 0 ||
+        start_certs(rt, err) != 0)
+        return -1;
+    return start_leader(rt, err);
+}
+
+int dc_runtime_new(const struct dc_runtime_config *config, struct dc_loop *loop,
+                   struct dc_kube *kube, struct dc_runtime **ret, struct dc_err *err)
+{
+    struct dc_runtime *rt = calloc(1, sizeof *rt);
+
+    if (!rt)
+        return dc_fail(err, DC_NO_MEMORY, 0, "controller");
+    *rt = (struct dc_runtime){.config = config,
+                              .loop = loop,
+                              .kube = kube,
+
+                              .trim.fire = trim_heap};
+    dc_loop_timer_arm(loop, &rt->trim, TRIM_MS);
+    if (start_shared(rt, err) != 0) {
+        dc_runtime_free(rt);
+        return -1;
+    }
+    *ret = rt;
+    return 0;
+}
+
+void dc_runtime_free(struct dc_runtime *rt)
+{
+    if (!rt)
+        return;
+    dc_loop_timer_disarm(rt->loop, &rt->trim);
+    dc_caches_free(rt->caches);
+    dc_leader_end(&rt->leader);
+    dc_certs_free(rt->certs);
+    free(rt->edge_names);
+    dc_rpc_identity_free(rt->identity);
+    dc_kube_events_free(rt->events);
+    dc_kube_on_exchange(rt->kube, NULL, NULL);
+    dc_runtime_metrics_free(rt->metrics);
+    free(rt);
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/process/settings.h - the options that a program of controllers has, beside those of its controllers. */
+#pragma once
+#include "base/program/opts.h"
+#include "runtime/frame/controller.h"
+#include "runtime/process/runtime.h"
+
+struct dc_settings {
+    const char *kubeconfig, *log_level, *http, *certificate_life, *authority_life;
+    struct dc_runtime_config config; /* without the server */
+    struct dc_opt_list disabled;     /* names of controllers */
+    char host[128], disable_help[512];
+};
+
+/* Read and check all options, the controllers' too, and set the log level. *s must stay put. */
+enum dc_opts_answer dc_settings_read(struct dc_settings *s, const char *summary,
+                                     const struct dc_controller_entry *entries, int argc,
+                                     char **argv);

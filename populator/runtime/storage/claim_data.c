@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/storage/claim_data.c - see claim_data.h. */
+#include "runtime/storage/claim_data.h"
+
+#include <string.h>
+
+#include "runtime/names.h"
+
+/* Kubernetes notes where it has chosen the claim: then the mark is that of an older fill. */
+bool dc_volume_is_filled(const json_t *volume)
+{
+    return dc_json_annotation(volume, DC_NOTE_POPULATED_FROM) &&
+           !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER);
+}
+
+/* The claim was created with the name of its volume, which has the data of its source or of a backup. */
+static bool is_restored(const json_t *claim, const json_t *volume)
+{
+    const char *from = dc_json_annotation(volume, DC_NOTE_POPULATED_FROM);
+    const char *slash = from ? strchr(from, '/') : NULL;
+
+    if (dc_json_annotation(claim, DC_NOTE_BOUND_BY_CONTROLLER))
+        return false;
+    return dc_json_annotation(claim, DC_NOTE_CDI_POPULATED_FOR) ||
+           (slash && dc_json_text_is(claim, "spec.dataSourceRef.name", slash + 1));
+}
+
+static bool is_accepted(const json_t *claim)
+{
+    const char *accepted = dc_json_annotation(claim, DC_NOTE_ACCEPT_VOLUME);
+
+    return accepted && dc_json_text_is(claim, "spec.volumeName", accepted);
+}
+
+/* Of a snapshot, or the source of another populator, there is no mark. But a volume that was Available is not made from it. */
+static bool needs_volume(const json_t *claim)
+{
+    return dc_is_our_claim(claim) ||
+           (dc_json_at(claim, "spec.dataSourceRef") && !dc_json_at(claim, "spec.selector") &&
+            dc_json_annotation(claim, DC_NOTE_BOUND_BY_CONTROLLER));
+}
+
+static bool has_data(const json_t *claim, const json_t *volume)
+{
+    if (dc_is_our_claim(claim))
+        return dc_volume_is_filled(volume) || is_restored(claim, volume);
+    return !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER);
+}
+
+enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume)
+{
+    if (!dc_json_text_is(claim, "status.phase", "Bound"))
+        return DC_DATA_AWAITED;
+    if (!needs_volume(claim))
+        return DC_DATA_THERE;
+    if (!volume || !dc_json_text_is(volume, "spec.claimRef.uid",
+                                    dc_json_text_or_empty(claim, "metadata.uid")))
+        return DC_DATA_AWAITED;
+    return has_data(claim, volume) || is_accepted(claim) ? DC_DATA_THERE : DC_DATA_MISSING;
+}
+
+const char *dc_claim_proving_volume(const json_t *claim)
+{
+    return needs_volume(claim) ? dc_json_str(claim, "spec.volumeName") : NULL;
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/storage/class_lookup.c - the part of storage_class.h that needs a controller's caches. */
+#include "base/text/json.h"
+#include "kube/object.h"
+#include "runtime/frame/view.h"
+#include "runtime/storage/storage_class.h"
+
+bool dc_class_needs_front(struct dc_view *view, const json_t *class)
+{
+    char name[DC_CLASS_NAME_SIZE];
+
+    return class && (dc_class_lacks_csi(class) ||
+                     dc_class_behind(dc_view_get(view, DC_KUBE_STORAGECLASS, NULL,
+                                                 dc_front_name(dc_name(class), name))));
+}
+
+const char *dc_claim_class_name(struct dc_view *view, const json_t *claim)
+{
+    const char *name = dc_json_str(claim, "spec.storageClassName");
+    const char *behind = dc_class_behind(dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, name));
+
+    return behind ? behind : name;
+}
+
+const json_t *dc_class_of(struct dc_view *view, const json_t *claim)
+{
+    return dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, dc_claim_class_name(view, claim));
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/storage/private_storage.c - the parameters by which drivers choose a volume's place. */
+#include "runtime/storage/private_storage.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "runtime/storage/storage_class.h"
+
+/* Without its parameter, each of these drivers names the place after the volume. */
+static const struct place {
+    const char *parameter; /* drivers take it in any case of letters */
+    const char *driver;
+    bool of_any_driver; /* the word means the same wherever it is used */
+    /* Another parameter, which makes places unique unless it is "false". */
+    const char *only_if_false;
+} places[] = {
+    {"subDir", "nfs.csi.k8s.io", true, NULL},
+    {"subDir", "smb.csi.k8s.io", true, NULL},
+    {"pathPattern", "rancher.io/local-path", true, NULL},
+    {"subPathPattern", "efs.csi.aws.com", false, "ensureUniqueDirectory"},
+    {"shareName", "file.csi.azure.com", false, NULL},
+    {"containerName", "blob.csi.azure.com", false, NULL},
+};
+
+/* The names of a volume and of a hidden claim have a UID in them. A namespace's has not. */
+static bool has_unique_name(const char *pattern)
+{
+    static const char *const names[] = {"${pv.metadata.name", "${pvc.metadata.name", ".PV.name",
+                                        ".PVC.name", ".PVName"};
+
+    for (size_t i = 0; i < DC_LEN(names); i++) {
+        for (const char *at = pattern; (at = strcasestr(at, names[i])) != NULL;) {
+            at += strlen(names[i]);
+            if (*at && !isalpha((unsigned char)*at))
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool is_of_driver(const struct place *p, const json_t *class)
+{
+    return dc_json_text_is(class, "provisioner", p->driver);
+}
+
+static bool is_shared_place(const struct place *p, const json_t *class, const char *value)
+{
+    const char *unique = p->only_if_false ? dc_class_parameter(class, p->only_if_false) : NULL;
+
+    if (!value || !(p->of_any_driver || is_of_driver(p, class)) || has_unique_name(value))
+        return false;
+    return p->only_if_false ? unique && strcasecmp(unique, "true") != 0 : value[0] != '\0';
+}
+
+static bool is_declared(const json_t *object, const char *word)
+{
+    return dc_is_declared(object, DC_NOTE_PRIVATE, word);
+}
+
+bool dc_class_shares_storage(const json_t *class, char *ret, size_t size)
+{
+    (void)snprintf(ret, size, "%s",
+                   is_declared(class, "false") ? DC_NOTE_PRIVATE ": false" : "");
+    for (size_t i = 0; i < DC_LEN(places) && !is_declared(class, "true"); i++) {
+        const char *value = dc_class_parameter(class, places[i].parameter);
+
+        if (is_shared_place(&places[i], class, value))
+            (void)snprintf(ret, size, "%s: %s", places[i].parameter, value);
+    }
+    return ret[0];
+}
+
+bool dc_class_mixes_namespaces(const json_t *class)
+{
+    char place[512];
+
+    return dc_class_shares_storage(class, place, sizeof place) &&
+           !(dc_class_is_per_tenant(class) && dc_names_namespace(place));
+}
+
+bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver_isolates)
+{
+    bool is_known = driver_isolates || is_declared(volume, "true") ||
+                    is_declared(class, "true") ||
+                    dc_json_text_is(volume, "spec.volumeMode", "Block");
+    /* A class can be deleted, and made again with other parameters. */
+    const bool made_it =
+        strcmp(dc_json_text_or_empty(class, "metadata.creationTimestamp"),
+               dc_json_text_or_empty(volume, "metadata.creationTimestamp")) <= 0;
+    char ignored[64];
+
+    for (size_t i = 0; made_it && i < DC_LEN(places); i++)
+        is_known = is_known || is_of_driver(&places[i], class);
+    return is_known && !is_declared(volume, "false") &&
+           !dc_class_shares_storage(class, ignored, sizeof ignored);
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/storage/storage_class.c - reads the provisioner, parameters and annotations of a class. */
+#include "runtime/storage/storage_class.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/text/json.h"
+#include "kube/object.h"
+
+const json_t *dc_default_class(const json_t *classes, const char *note)
+{
+    static const char created[] = "metadata.creationTimestamp";
+    const json_t *class, *newest = NULL;
+    size_t i;
+
+    json_array_foreach (classes, i, class) {
+        const char *value = dc_json_annotation(class, note);
+
+        if (value && strcmp(value, "true") == 0 &&
+            (!newest || strcmp(dc_json_text_or_empty(class, created),
+                               dc_json_text_or_empty(newest, created)) > 0))
+            newest = class;
+    }
+    return newest;
+}
+
+bool dc_is_declared(const json_t *object, const char *note, const char *word)
+{
+    const char *said = dc_json_annotation(object, note);
+
+    return said && strcasecmp(said, word) == 0;
+}
+
+bool dc_declared_or(const json_t *object, const char *note, bool otherwise)
+{
+    return otherwise ? !dc_is_declared(object, note, "false")
+                     : dc_is_declared(object, note, "true");
+}
+
+const char *dc_class_parameter(const json_t *class, const char *name)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (json_object_get(class, "parameters"), key, value) {
+        if (strcasecmp(key, name) == 0)
+            return json_string_value(value);
+    }
+    return NULL;
+}
+
+const char *dc_class_fs_type(const json_t *class)
+{
+    const char *type = dc_class_parameter(class, "csi.storage.k8s.io/fstype");
+
+    if (!type) /* the older name, which external-provisioner reads too */
+        type = dc_class_parameter(class, "fstype");
+    return type && type[0] ? type : "ext4";
+}
+
+/* --- Classes without CSI --- */
+
+bool dc_class_is_static(const json_t *class)
+{
+    return dc_json_text_is(class, "provisioner", "kubernetes.io/no-provisioner");
+}
+
+/* A driver's name has only letters, digits, dashes and dots: CSI, GetPluginInfoResponse. */
+bool dc_class_lacks_csi(const json_t *class)
+{
+    return strchr(dc_json_text_or_empty(class, "provisioner"), '/') && !dc_class_behind(class);
+}
+
+const char *dc_class_behind(const json_t *class)
+{
+    return dc_json_text_is(class, "provisioner", DC_FRONT_PROVISIONER)
+               ? dc_json_text_or_empty(class, "parameters.storageClassName")
+               : NULL;
+}
+
+const char *dc_front_name(const char *class, char ret[DC_CLASS_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_CLASS_NAME_SIZE, "%s" DC_FRONT_SUFFIX, class);
+    return ret;
+}
+
+/* --- Classes that depend on the claim --- */
+
+/* The templates of external-provisioner and local-path; of the NFS driver; of EBS's tags. */
+bool dc_names_namespace(const char *value)
+{
+    return strcasestr(value, "pvc.namespace") || strcasestr(value, "pvc.metadata.namespace") ||
+           strstr(value, ".PVCNamespace");
+}
+
+/* The name of a parameter that names a Secret with this template; NULL: there is none. */
+static const char *find_secret_with(const json_t *class, const char *template)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (json_object_get(class, "parameters"), key, value) {
+        if (json_is_string(value) && strcasestr(key, "secret") &&
+            strstr(json_string_value(value), template))
+            return key;
+    }
+    return NULL;
+}
+
+/* Each key service of ceph-csi is told the claim's namespace as its tenant: internal/kms. */
+bool dc_class_has_tenant_keys(const json_t *class)
+{
+    return dc_declared_or(class, DC_NOTE_PER_TENANT,
+                          find_secret_with(class, "${pvc.") ||
+                              dc_class_parameter(class, "encryptionKMSID"));
+}
+
+bool dc_class_is_per_tenant(const json_t *class)
+{
+    bool is = dc_class_has_tenant_keys(class);
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (json_object_get(class, "parameters"), key, value)
+        is = is || (json_is_string(value) && dc_names_namespace(json_string_value(value)));
+    return !dc_class_is_static(class) && dc_declared_or(class, DC_NOTE_PER_TENANT, is);
+}
+
+bool dc_class_names_claim(const json_t *class, char *ret, size_t size)
+{
+    const char *key =
+        find_secret_with(class, dc_class_is_per_tenant(class) ? "${pvc.name}" : "${pvc.");
+
+    ret[0] = '\0';
+    if (key)
+        (void)snprintf(ret, size, "%s: %s", key, dc_class_parameter(class, key));
+    return key;
+}
+
+/* Templates have the key behind a dot, or in quotes of either kind. */
+static bool names_key(const char *text, const char *key)
+{
+    for (const char *at = text + 1; key[0] && (at = strstr(at, key)) != NULL; at++)
+        if (strchr(".'\"", at[-1]) && strchr("}'\" ", at[strlen(key)]))
+            return true;
+    return false;
+}
+
+bool dc_class_reads(const json_t *class, const char *where, const char *key)
+{
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (json_object_get(class, "parameters"), name, value) {
+        const char *text =
+            json_is_string(value) ? strcasestr(json_string_value(value), where) : NULL;
+
+        if (text && names_key(text, key))
+            return true;
+    }
+    return false;
+}
