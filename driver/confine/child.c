@@ -25,6 +25,7 @@
 #include "confine/seal.h"
 #include "confine/spare.h"
 #include "decant/logging.h"
+#include "location/kinds.h"
 #include "net/loop.h"
 #include "source/source.h"
 
@@ -261,10 +262,10 @@ static void await_job(struct child_job *ret)
     prepare_tls();
     read_job(await_descriptor(), 1, ret);
     dc_autoclose int stream =
-        ret->job.spec.source.kind == DC_SOURCE_STREAM ? await_descriptor() : -1;
+        dc_source_has(&ret->job.spec.source, DC_TRAIT_PIPE) ? await_descriptor() : -1;
     if (stream >= 0 && dup2(stream, STDIN_FILENO) < 0)
         _exit(EXIT_FAILURE);
-    if (!dc_source_is_on_web(&ret->job.spec.source))
+    if (!dc_source_has(&ret->job.spec.source, DC_TRAIT_WEB))
         confine_forget_proxies();
     if (!confine_job_has_ring(&ret->job) && dup2(STDERR_FILENO, CONFINE_FD_RING) < 0)
         _exit(EXIT_FAILURE);

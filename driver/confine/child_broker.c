@@ -20,8 +20,8 @@
 #include "base/num.h"
 #include "base/system/files.h"
 #include "decant/cleanup.h"
+#include "location/specs.h"
 #include "source/source.h"
-#include "source/spec.h"
 
 /* --- Messages. Without a parent there is nothing left to do. --- */
 
@@ -107,8 +107,8 @@ static struct confine_message begin_message(enum confine_type type, const char *
 
     pthread_mutex_lock(&specs_lock);
     for (unsigned i = 1; i < DC_LEN(specs) && m.job == 0; i++) {
-        if (specs[i] && (source_is_same_text(path, specs[i]->target_path) ||
-                         source_is_same_text(path, specs[i]->journal_path)))
+        if (specs[i] && (dc_is_same_text(path, specs[i]->target_path) ||
+                         dc_is_same_text(path, specs[i]->journal_path)))
             m.job = i;
     }
     pthread_mutex_unlock(&specs_lock);

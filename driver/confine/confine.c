@@ -10,6 +10,7 @@
 #include "confine/supervisor.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
+#include "location/kinds.h"
 #include "net/loop.h"
 #include "source/source.h"
 
@@ -80,24 +81,22 @@ static void choose_user(struct confine_job *job)
     const unsigned of_source = find_traits(source_path),
                    of_spill = find_traits(spec->spill_dir);
 
-    job->keeps_user =
-        ((of_target | of_source | of_spill) & DC_FS_ONE_USER) ||
-        (spec->source.kind == DC_SOURCE_STREAM && dc_fs_has(spec->source.fd, DC_FS_ONE_USER));
+    job->keeps_user = ((of_target | of_source | of_spill) & DC_FS_ONE_USER) ||
+                      (dc_source_has(&spec->source, DC_TRAIT_PIPE) &&
+                       dc_fs_has(spec->source.fd, DC_FS_ONE_USER));
     job->keeps_file_user = !(of_target & of_source & of_spill & DC_FS_LOCAL);
 }
 
 /* Zeros, and the bytes of a volume that go to a device or file as they are, meet no parser. */
 static bool has_parser(const struct dc_fill_spec *spec)
 {
-    const enum dc_source_kind kind = spec->source.kind;
-
     return spec->target == DC_TARGET_DIRECTORY ||
-           (kind != DC_SOURCE_BLANK && kind != DC_SOURCE_VOLUME && kind != DC_SOURCE_REMOTE);
+           !dc_source_has(&spec->source, DC_TRAIT_ZEROS | DC_TRAIT_VOLUME);
 }
 
 static bool can_share(const struct confine_job *job)
 {
-    return job->kind == CONFINE_FILL && dc_source_is_on_web(&job->spec.source) &&
+    return job->kind == CONFINE_FILL && dc_source_has(&job->spec.source, DC_TRAIT_WEB) &&
            !confine_job_has_directory(job) && !job->has_login &&
            job->spec.engine != DC_ENGINE_URING;
 }
@@ -115,12 +114,8 @@ static int choose_and_start(struct dc_confined *c, const struct dc_confine_optio
     c->login = job->has_login ? job->spec.source.login : NULL;
     if (options->mode == DC_CONFINEMENT_OFF || !has_parser(&job->spec))
         return start_here(c, job, err);
-    if (!confine_job_is_possible(job))
-        return job->required
-                   ? dc_fail(err, DC_UNSUPPORTED, 0,
-                             "confinement is required, and this kind of source or content "
-                             "cannot be confined; use --confinement=auto")
-                   : start_here(c, job, err);
+    if (dc_kind_check(job->spec.source.kind, err) != 0)
+        return -1;
     choose_user(job);
     if (confine_supervise(c, job, options, err) == 0)
         return 0;

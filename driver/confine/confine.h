@@ -23,7 +23,7 @@
 #include "fill/probe.h"
 
 enum dc_confinement {
-    DC_CONFINEMENT_AUTO, /* with the parts that there are; what cannot be confined runs here */
+    DC_CONFINEMENT_AUTO,     /* with the parts that this machine has */
     DC_CONFINEMENT_REQUIRED, /* with all parts, or DC_INTERNAL before anything is read          */
     DC_CONFINEMENT_OFF, /* in this process                                                */
 };

@@ -8,11 +8,6 @@
 
 #include "base/num.h"
 
-bool confine_is_inlet(const struct dc_source_spec *spec)
-{
-    return spec->kind == DC_SOURCE_INLET || spec->kind == DC_SOURCE_REMOTE;
-}
-
 /* Once for each pull that has had to wait, so the socket of a child that takes its orders is never full. */
 static void wake_child(void *arg)
 {

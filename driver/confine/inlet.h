@@ -11,7 +11,6 @@ struct confine_inlet {
     struct dc_err failed;     /* what a pull has failed with */
 };
 
-bool confine_is_inlet(const struct dc_source_spec *spec);
 /* orders: the socket on which the child is woken. The struct stays put. */
 int confine_inlet_open(struct confine_inlet *in, struct dc_loop *loop,
                        const struct dc_source_spec *spec, int orders, struct dc_err *err);

@@ -5,6 +5,7 @@
 
 #include "base/text/buf.h"
 #include "decant/fill.h"
+#include "location/fields.h"
 
 enum confine_job_kind {
     CONFINE_FILL,
@@ -27,12 +28,8 @@ struct confine_job {
     pid_t parent;
 
     /* Once it is unpacked: what the spec points to. */
-    char *bytes;
-    size_t len;
+    struct dc_packed packed;
 };
-
-/* Whether a child can do it: the kinds of its source and target, and each field that is set, are known here. */
-bool confine_job_is_possible(const struct confine_job *job);
 /* Whether it is a fill of one. */
 bool confine_job_has_directory(const struct confine_job *job);
 /* Whether io_uring may write its target. */

@@ -19,9 +19,9 @@
 #include "base/text/text.h"
 #include "confine/job.h"
 #include "decant/cleanup.h"
+#include "location/kinds.h"
 #include "net/address.h"
 #include "net/proxy.h"
-#include "source/nbd_url.h"
 #include "source/source.h"
 
 enum {
@@ -39,7 +39,7 @@ struct proxy {
 /* Shared by the owner and the threads that resolve; the last one frees it. */
 struct confine_network {
     struct dc_addresses *policy;
-    struct dc_nbd_url nbd; /* with a socket: nothing else may be reached */
+    struct dc_location server; /* with a socket: nothing else may be reached */
 
     pthread_mutex_t lock; /* for `found` of the proxies, and for users */
     struct proxy proxy[2];
@@ -56,7 +56,7 @@ void confine_network_free(struct confine_network *n)
     if (!last)
         return;
     dc_addresses_free(n->policy);
-    dc_nbd_url_done(&n->nbd);
+    dc_location_done(&n->server);
     pthread_mutex_destroy(&n->lock);
     free(n);
 }
@@ -137,20 +137,20 @@ static bool is_proxy(struct confine_network *n, const union confine_ip *to)
 
 struct confine_network *confine_network_new(const struct dc_source_spec *source)
 {
-    const bool nbd = source->kind == DC_SOURCE_NBD;
+    const bool is_web = dc_source_has(source, DC_TRAIT_WEB);
     struct dc_err ignored = {0};
 
-    if (!source->url || (!nbd && !dc_source_is_on_web(source)))
+    if (!source->url || !dc_source_has(source, DC_TRAIT_NETWORK))
         return NULL;
     struct confine_network *n = calloc(1, sizeof *n);
     if (!n)
         return NULL;
     pthread_mutex_init(&n->lock, NULL);
     n->users = 1;
-    if (!nbd)
+    if (is_web)
         take_proxies(n, source);
     if (dc_addresses_new(source->allow, source->deny, &n->policy, &ignored) == 0 &&
-        (!nbd || dc_nbd_url_parse(source->url, &n->nbd, &ignored) == 0))
+        (is_web || dc_location_parse(source, &n->server, &ignored) == 0))
         return n;
     confine_network_free(n);
     return NULL;
@@ -166,9 +166,9 @@ static socklen_t admit_address(struct confine_network *n, const union confine_ad
 
     if (!n)
         return 0;
-    if (n->nbd.socket)
+    if (n->server.socket)
         return family == AF_UNIX && to->path.sun_path[0] &&
-                       strcmp(to->path.sun_path, n->nbd.socket) == 0
+                       strcmp(to->path.sun_path, n->server.socket) == 0
                    ? sizeof to->path
                    : 0;
     if ((family != AF_INET && family != AF_INET6) ||
@@ -260,7 +260,7 @@ int confine_network_resolve(struct confine_network *n, const struct confine_name
     int pair[2];
 
     errno = EACCES;
-    if (!n || n->nbd.socket)
+    if (!n || n->server.socket)
         return -1;
     dc_autofree struct lookup *l = malloc(sizeof *l);
     if (!l || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)

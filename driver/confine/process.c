@@ -15,6 +15,7 @@
 #include "base/num.h"
 #include "confine/messages.h"
 #include "decant/log.h"
+#include "location/kinds.h"
 #include "source/source.h"
 
 #define PROGRAM "/proc/self/exe" /* also after an upgrade has replaced the file */
@@ -84,7 +85,7 @@ static int spawn_child(const char *program, const struct confine_job *job,
     int rc = 0;
 
     for (char **v = environ; *v && n < VARIABLES_MOST; v++) {
-        if (is_passed_on(*v, !job || dc_source_is_on_web(&job->spec.source)))
+        if (is_passed_on(*v, !job || dc_source_has(&job->spec.source, DC_TRAIT_WEB)))
             variables[n++] = *v;
     }
     (void)posix_spawnattr_init(&attr);
@@ -145,8 +146,8 @@ static bool pass_ring(int ring, int fds[CONFINE_FDS])
 
 static bool open_job(const struct confine_job *job, int *ret)
 {
-    dc_autoclose int fd =
-        job ? confine_memory_file(job->bytes, job->len) : confine_memory_file("", 0);
+    dc_autoclose int fd = job ? confine_memory_file(job->packed.bytes, job->packed.len)
+                              : confine_memory_file("", 0);
     *ret = fd >= 0 ? copy_aside(fd) : -1;
     return *ret >= 0;
 }
@@ -171,7 +172,7 @@ static void close_descriptors(int fds[CONFINE_FDS])
 
 void confine_process_note_stream(struct confine_process *p, const struct confine_job *job)
 {
-    if (!job || job->spec.source.kind != DC_SOURCE_STREAM)
+    if (!job || !dc_source_has(&job->spec.source, DC_TRAIT_PIPE))
         return;
     p->stream_flags = fcntl(job->spec.source.fd, F_GETFL);
     p->stream = p->stream_flags >= 0 ? job->spec.source.fd : -1;

@@ -15,6 +15,7 @@
 #include "chain/names.h"
 #include "fill/fill_spec.h"
 #include "fill/journal.h"
+#include "location/kinds.h"
 #include "net/machine.h"
 #include "registry/reference.h"
 #include "sink/sinks.h"
@@ -26,14 +27,11 @@ enum { SPILLS_MOST = 8 };
 char *confine_find_source_path(const struct dc_source_spec *source)
 {
     struct dc_err ignored = {0}; /* the child finds the same, and says it */
-    struct dc_reference image;
-    char *path = NULL;
+    DC_AUTO(dc_location_done) struct dc_location location = {0};
 
-    if (source->url && source->kind == DC_SOURCE_FILE)
-        return strdup(source->url);
-    if (source->url && source->kind == DC_SOURCE_IMAGE_FILE)
-        (void)dc_reference_parse_archive(source->url, &path, &image, &ignored);
-    return path;
+    if (dc_source_has(source, DC_TRAIT_PATH))
+        (void)dc_location_parse(source, &location, &ignored);
+    return dc_steal(location.file);
 }
 
 void confine_requests_init(struct confine_requests *r, const struct confine_job *job,
@@ -110,8 +108,8 @@ static char *locate_sibling(const struct confine_requests *r, const char *name,
 {
     const struct dc_source_spec *source = &r->job->spec.source;
 
-    if (source->kind == DC_SOURCE_FILE && r->source_path && name[0] && name[0] != '.' &&
-        !strchr(name, '/'))
+    if (dc_source_has(source, DC_TRAIT_SIBLINGS) && r->source_path && name[0] &&
+        name[0] != '.' && !strchr(name, '/'))
         return source_sibling_locate(source, name, err);
     (void)dc_fail(err, DC_DENIED, 0, "%s is not a file beside the source", name);
     return NULL;
@@ -129,7 +127,8 @@ static int open_source(const struct confine_requests *r, const char *path)
     const size_t folder = slash ? (size_t)(slash - r->source_path) + 1 : 0;
     if (strncmp(path, r->source_path, folder) != 0)
         return refuse();
-    if (r->job->spec.source.kind == DC_SOURCE_FILE && dc_chain_is_index(r->source_path))
+    if (dc_source_has(&r->job->spec.source, DC_TRAIT_SIBLINGS) &&
+        dc_chain_is_index(r->source_path))
         return dc_chain_is_reference(path + folder) ? open_regular(path) : refuse();
     dc_autofree char *real = locate_sibling(r, path + folder, &ignored);
     return real ? open_regular(real) : refuse();
@@ -233,7 +232,7 @@ static bool is_of_job(const struct confine_requests *r, uint32_t type)
     case CONFINE_AUTHORITIES:
         return true;
     case CONFINE_FIND_DISK:
-        return r->job->spec.source.kind == DC_SOURCE_MOUNTED_IMAGE;
+        return dc_source_has(&r->job->spec.source, DC_TRAIT_MOUNTED);
     case CONFINE_OPEN_WINDOW:
         return fills && !r->window;
     case CONFINE_PULL:

@@ -8,6 +8,7 @@
 
 #include "base/system/thread.h"
 #include "confine/messages.h"
+#include "location/kinds.h"
 #include "sink/sinks.h"
 
 struct dc_confined_spare {
@@ -80,13 +81,13 @@ static bool hand_over(struct dc_confined_spare *spare, struct confine_requests *
                       struct confine_process *ret)
 {
     const struct confine_order order = {.type = CONFINE_ADD, .job = 1};
-    dc_autoclose int job = confine_memory_file(r->job->bytes, r->job->len);
+    dc_autoclose int job = confine_memory_file(r->job->packed.bytes, r->job->packed.len);
 
     if (job < 0 || (r->ring >= 0 && spare->ring < 0) ||
         !confine_send(spare->process.orders, &order, sizeof order, job))
         return false;
     confine_process_note_stream(&spare->process, r->job);
-    if (r->job->spec.source.kind == DC_SOURCE_STREAM &&
+    if (dc_source_has(&r->job->spec.source, DC_TRAIT_PIPE) &&
         !confine_send(spare->process.orders, &order, sizeof order, spare->process.stream))
         return false;
     if (r->ring >= 0) {

@@ -20,8 +20,9 @@
 #include "base/num.h"
 #include "confine/spare.h"
 #include "decant/log.h"
+#include "location/kinds.h"
+#include "location/specs.h"
 #include "net/loop.h"
-#include "source/spec.h"
 
 /* Ticks are counted, not time: a parent that was stopped has not listened. */
 enum {
@@ -472,12 +473,12 @@ static bool can_take(const struct confine_supervisor *s, const struct confine_jo
     source.login = NULL; /* a job that shares has none in it */
     for (unsigned i = 0; i < s->n_jobs; i++) {
         if (s->jobs[i] &&
-            source_is_same_text(s->jobs[i]->job.spec.target_path, job->spec.target_path))
+            dc_is_same_text(s->jobs[i]->job.spec.target_path, job->spec.target_path))
             return false;
     }
     return s->n_jobs < CONFINE_JOBS_MOST && running->job.keeps_user == job->keeps_user &&
            running->job.keeps_file_user == job->keeps_file_user &&
-           source_spec_same(&running->job.spec.source, &source);
+           dc_source_is_same(&running->job.spec.source, &source);
 }
 
 /* Threads write its target: Linux sends no ring through a socket. */
@@ -488,7 +489,7 @@ static bool join_child(struct dc_confined *c, struct confine_job job,
 
     job.spec.engine = DC_ENGINE_THREADS;
     dc_autoclose int fd = prepare_job(c, &job, s, &ignored) == 0
-                              ? confine_memory_file(c->job.bytes, c->job.len)
+                              ? confine_memory_file(c->job.packed.bytes, c->job.packed.len)
                               : -1;
     if (fd < 0 || !send_order(c, CONFINE_ADD, 0, fd)) {
         detach_job(c);
@@ -506,7 +507,7 @@ static int start_child(struct confine_supervisor *s, struct dc_confined *c,
     if (!confine_spare_take(s->spare, &c->requests, &s->process) &&
         confine_process_start(&s->process, program, &c->job, c->requests.ring, err) != 0)
         return -1;
-    if (confine_is_inlet(&job->spec.source) &&
+    if (dc_source_has(&job->spec.source, DC_TRAIT_PUSHED) &&
         confine_inlet_open(&c->requests.inlet, c->loop, &job->spec.source, s->process.orders,
                            err) != 0)
         return -1;

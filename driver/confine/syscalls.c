@@ -29,6 +29,7 @@
 
 #include "base/num.h"
 #include "confine/messages.h"
+#include "location/kinds.h"
 #include "source/source.h"
 
 #if defined(__x86_64__)
@@ -295,8 +296,7 @@ bool confine_filter_syscalls(const struct confine_job *job)
 {
     const bool reads_tree = job->kind == CONFINE_READ_TREE;
     const bool fills = job->kind == CONFINE_FILL;
-    const bool has_network =
-        dc_source_is_on_web(&job->spec.source) || job->spec.source.kind == DC_SOURCE_NBD;
+    const bool has_network = dc_source_has(&job->spec.source, DC_TRAIT_NETWORK);
     const struct rule own_abort = {SYS_tgkill, {IS(0, (unsigned)getpid())}};
     struct filter f = {0};
 

@@ -14,6 +14,7 @@
 #include "copy/report.h"
 #include "copy/signals.h"
 #include "files/files_probe.h"
+#include "location/kinds.h"
 
 /* --- decant copy: one fill, watched --- */
 
@@ -224,7 +225,7 @@ static void tell_wait(struct dc_loop_timer *t)
 static int wait_for_probe(struct inspect *i, const struct dc_source_spec *spec,
                           struct dc_err *err)
 {
-    if (spec->kind == DC_SOURCE_HTTP || spec->kind == DC_SOURCE_REGISTRY)
+    if (dc_source_has(spec, DC_TRAIT_WEB) && !dc_source_has(spec, DC_TRAIT_TREE))
         dc_loop_timer_arm(i->loop, &i->quiet, INSPECT_QUIET_MS);
     int ret = dc_loop_run(i->loop, err);
     dc_loop_timer_disarm(i->loop, &i->quiet);

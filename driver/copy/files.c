@@ -9,6 +9,7 @@
 #include "copy/arguments.h"
 #include "files/file_options.h"
 #include "files/files_fill.h"
+#include "location/kinds.h"
 
 static bool is_hub(const char *word)
 {
@@ -51,12 +52,12 @@ int copy_hub_take(const char *word, struct copy_source *src, struct dc_err *err)
 int copy_files_take(const struct copy_settings *s, struct copy_source *src, struct dc_err *err)
 {
     struct dc_source_spec *spec = &src->spec;
-    const bool hub = spec->kind == DC_SOURCE_FILES;
+    const bool hub = dc_source_has(spec, DC_TRAIT_TREE);
 
     if (!src->has_files)
         return 0;
-    if (!hub && spec->kind != DC_SOURCE_REGISTRY &&
-        !(spec->kind == DC_SOURCE_HTTP && dc_object_url_is(spec->url)))
+    if (!dc_source_has(spec, DC_TRAIT_WEB) ||
+        !(hub || dc_source_has(spec, DC_TRAIT_LAYERS) || dc_object_url_is(spec->url)))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "SOURCE %s cannot list files; expected s3://, gs://, hf:// or docker://",
                        src->name);

@@ -3,6 +3,7 @@
 #include "copy/arguments.h"
 
 #include "base/num.h"
+#include "location/kinds.h"
 
 /* What a command line is about. */
 enum {
@@ -103,22 +104,26 @@ static const struct {
     {"plain-http", "ca-file", false, "uses no certificate"},
 };
 
+static unsigned classify_source(const struct dc_source_spec *spec)
+{
+    if (dc_source_has(spec, DC_TRAIT_LAYERS))
+        return dc_source_has(spec, DC_TRAIT_WEB) ? REGISTRY : IMAGE_FILE;
+    if (dc_source_has(spec, DC_TRAIT_NETWORK))
+        return dc_source_has(spec, DC_TRAIT_WEB) ? WEB : NBD;
+    if (dc_source_has(spec, DC_TRAIT_PIPE))
+        return STREAM;
+    return dc_source_has(spec, DC_TRAIT_ZEROS) ? BLANK : LOCAL;
+}
+
 static unsigned traits_of(const struct copy_source *source, const struct copy_target *target)
 {
-    static const unsigned of_source[] = {[DC_SOURCE_HTTP] = WEB,
-                                         [DC_SOURCE_FILE] = LOCAL,
-                                         [DC_SOURCE_STREAM] = STREAM,
-                                         [DC_SOURCE_BLANK] = BLANK,
-                                         [DC_SOURCE_REGISTRY] = REGISTRY,
-                                         [DC_SOURCE_IMAGE_FILE] = IMAGE_FILE,
-                                         [DC_SOURCE_NBD] = NBD};
     static const unsigned of_target[] = {[DC_TARGET_DEVICE] = DEVICE,
                                          [DC_TARGET_FILE] = REGULAR,
                                          [DC_TARGET_DIRECTORY] = ARCHIVE};
 
-    if (source->spec.kind == DC_SOURCE_FILES)
+    if (dc_source_has(&source->spec, DC_TRAIT_TREE))
         return FILES;
-    return of_source[source->spec.kind] | (target ? of_target[target->kind] : 0);
+    return classify_source(&source->spec) | (target ? of_target[target->kind] : 0);
 }
 
 /* clash: of what the option does not go with, what is there. */
@@ -152,9 +157,7 @@ int copy_check_options(const struct copy_settings *s, const struct copy_source *
                            pairs[i].because);
     }
     bool archive = target && target->kind == DC_TARGET_DIRECTORY;
-    if (archive &&
-        (source->spec.kind == DC_SOURCE_BLANK || source->spec.kind == DC_SOURCE_REGISTRY ||
-         source->spec.kind == DC_SOURCE_IMAGE_FILE))
+    if (archive && dc_source_has(&source->spec, DC_TRAIT_ZEROS | DC_TRAIT_LAYERS))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--content archive needs an archive, and SOURCE %s is not one",
                        source->name);

@@ -22,10 +22,10 @@
 #include "copy/web_identity.h"
 #include "decant/cleanup.h"
 #include "files/file_options.h"
+#include "location/kinds.h"
 #include "net/address.h"
 #include "net/header.h"
 #include "registry/reference.h"
-#include "source/nbd_url.h"
 
 /* --- SOURCE is an object in a bucket --- */
 
@@ -212,7 +212,7 @@ int copy_object_login(const struct copy_settings *s, struct copy_source *src,
     DC_AUTO(copy_aws_done) struct copy_aws aws = {0};
     struct dc_err why = {0}; /* public objects need no keys */
 
-    if (s->user || src->spec.kind != DC_SOURCE_HTTP || !dc_object_url_is(src->spec.url))
+    if (s->user || !dc_source_has(&src->spec, DC_TRAIT_WEB) || !dc_object_url_is(src->spec.url))
         return 0;
     if (strncmp(src->spec.url, "gs", 2) == 0)
         return read_google_key(src, err);
@@ -238,53 +238,16 @@ static bool has_prefix(const char *text, const char *with)
     return strncasecmp(text, with, strlen(with)) == 0;
 }
 
-static int http_take(const char *word, struct copy_source *src, struct dc_err *err)
+/* src->spec.kind is the one with the scheme of word. */
+static int url_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
-    DC_AUTO(dc_url_done) struct dc_url url = {0};
+    DC_AUTO(dc_location_done) struct dc_location location = {0};
 
-    if (dc_url_parse(word, &url, err) != 0)
-        return -1;
-    src->spec.kind = DC_SOURCE_HTTP;
     src->spec.url = word;
-    memcpy(src->name, url.name, sizeof src->name);
-    return 0;
-}
-
-static int registry_take(const char *word, struct copy_source *src, struct dc_err *err)
-{
-    struct dc_reference image;
-    char text[DC_REFERENCE_TEXT];
-
-    if (dc_reference_parse(word, &image, err) != 0)
+    if (dc_location_parse(&src->spec, &location, err) != 0)
         return dc_wrap(err, "SOURCE");
-    src->spec.kind = DC_SOURCE_REGISTRY;
-    src->spec.url = word;
-    (void)snprintf(src->name, sizeof src->name, "%.127s", dc_reference_text(&image, text));
-    return 0;
-}
-
-static int image_file_take(const char *word, struct copy_source *src, struct dc_err *err)
-{
-    struct dc_reference image;
-
-    if (dc_reference_parse_archive(word, &src->archive, &image, err) != 0)
-        return dc_wrap(err, "SOURCE");
-    src->spec.kind = DC_SOURCE_IMAGE_FILE;
-    src->spec.url = word;
-    (void)snprintf(src->name, sizeof src->name, "%.127s", word);
-    return 0;
-}
-
-static int nbd_take(const char *word, struct copy_source *src, struct dc_err *err)
-{
-    struct dc_nbd_url url;
-
-    if (dc_nbd_url_parse(word, &url, err) != 0)
-        return dc_wrap(err, "SOURCE");
-    src->spec.kind = DC_SOURCE_NBD;
-    src->spec.url = word;
-    memcpy(src->name, url.name, sizeof src->name);
-    dc_nbd_url_done(&url);
+    memcpy(src->name, location.name, sizeof src->name);
+    src->archive = dc_steal(location.file);
     return 0;
 }
 
@@ -353,7 +316,7 @@ static int user_take(const char *user, struct copy_source *src, struct dc_err *e
 {
     const char *colon = strchr(user, ':'), *password = getenv("DECANT_PASSWORD");
 
-    if (src->spec.kind == DC_SOURCE_FILES)
+    if (dc_source_has(&src->spec, DC_TRAIT_TREE))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--user is not for " DC_HUB_SCHEME "; put the token into HF_TOKEN");
     if (colon)
@@ -451,11 +414,11 @@ static int registry_options_take(const struct copy_settings *s, struct copy_sour
     size_t cap = strlen(src->spec.url) + DC_REGISTRY_URL;
     struct dc_reference image;
 
-    if (src->spec.kind != DC_SOURCE_REGISTRY && src->spec.kind != DC_SOURCE_IMAGE_FILE) {
+    if (!dc_source_has(&src->spec, DC_TRAIT_LAYERS)) {
         src->spec.disk = s->disk;
         return 0;
     }
-    if (src->spec.kind == DC_SOURCE_REGISTRY && !s->user) {
+    if (dc_source_has(&src->spec, DC_TRAIT_WEB) && !s->user) {
         if (dc_reference_parse(src->spec.url, &image, err) != 0)
             return -1;
         copy_registry_login(&image, src);
@@ -478,19 +441,12 @@ static int key_take(const char *path, struct copy_source *src, struct dc_err *er
     return 0;
 }
 
-/* What a word is by its scheme, or by its first letters: the first row that fits. */
+/* The forms that only the command line has; the first row that fits counts. */
 static const struct {
     const char *prefix;
     bool whole; /* the word is the prefix and nothing else */
     int (*take)(const char *word, struct copy_source *src, struct dc_err *err);
 } kinds[] = {
-    {"http://", false, http_take},
-    {"https://", false, http_take},
-    {DC_REGISTRY_SCHEME, false, registry_take},
-    {DC_OCI_ARCHIVE_SCHEME, false, image_file_take},
-    {"nbd://", false, nbd_take},
-    {"nbds://", false, nbd_take},
-    {"nbd+unix://", false, nbd_take},
     {"-", true, stream_take},
     {"blank:", false, blank_take},
     {COPY_S3_SCHEME, false, copy_object_take},
@@ -510,12 +466,14 @@ int copy_source_take(const struct copy_settings *s, struct copy_source *ret, str
     size_t i = 0;
 
     *src = (struct copy_source){.has_files = copy_wants_files(s)};
-    while (!web && (kinds[i].whole ? strcmp(word, kinds[i].prefix) != 0
-                                   : !has_prefix(word, kinds[i].prefix)))
+    const bool is_url = dc_kind_of_url(web ? inside : word, &src->spec.kind);
+    while (!is_url && (kinds[i].whole ? strcmp(word, kinds[i].prefix) != 0
+                                      : !has_prefix(word, kinds[i].prefix)))
         i++; /* the last one takes every word */
-    if (kinds[i].take(word, src, err) == 0 && web_options_take(s, src, err) == 0 &&
-        key_take(s->key, src, err) == 0 && copy_object_login(s, src, err) == 0 &&
-        registry_options_take(s, src, err) == 0 && copy_files_take(s, src, err) == 0)
+    if ((is_url ? url_take : kinds[i].take)(word, src, err) == 0 &&
+        web_options_take(s, src, err) == 0 && key_take(s->key, src, err) == 0 &&
+        copy_object_login(s, src, err) == 0 && registry_options_take(s, src, err) == 0 &&
+        copy_files_take(s, src, err) == 0)
         return 0;
     copy_source_done(src);
     return -1;

@@ -12,6 +12,7 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "files/file_options.h"
+#include "location/kinds.h"
 
 enum { RELEASE_MS = 3000, RELEASE_STEP_MS = 10 };
 
@@ -29,11 +30,9 @@ static bool is_source(const struct copy_source *source, const char *path)
     struct stat from, to;
     int rc = -1;
 
-    if (spec->kind == DC_SOURCE_FILE)
-        rc = stat(spec->url, &from);
-    else if (spec->kind == DC_SOURCE_IMAGE_FILE)
-        rc = stat(source->archive, &from);
-    else if (spec->kind == DC_SOURCE_STREAM)
+    if (dc_source_has(spec, DC_TRAIT_PATH))
+        rc = stat(source->archive ? source->archive : spec->url, &from);
+    else if (dc_source_has(spec, DC_TRAIT_PIPE))
         rc = fstat(spec->fd, &from);
     return rc == 0 && stat(path, &to) == 0 && same_thing(&from, &to);
 }

@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
+#include "location/kinds.h"
 #include "node/agent.h"
 
 /* CSI calls and logging need little of it; sanitizers triple that. */
@@ -116,8 +117,7 @@ void dc_jobs_turn(struct dc_agent *agent)
 static void estimate_memory(struct dc_agent *agent, struct dc_job *job,
                             const struct dc_request *req)
 {
-    const bool copies =
-        req->source.kind == DC_SOURCE_VOLUME || req->source.kind == DC_SOURCE_REMOTE;
+    const bool copies = dc_source_has(&req->source, DC_TRAIT_VOLUME);
     const bool unpacks =
         dc_request_is_archive(req->msg->content_type) || (copies && !req->volume.block);
     const uint64_t usual = job->upload ? UPLOAD_BUFFER_BYTES : BUFFER_BYTES;

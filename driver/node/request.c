@@ -11,11 +11,11 @@
 #include "base/text/text.h"
 #include "base/volume/folder_name.h"
 #include "decant/cleanup.h"
+#include "location/kinds.h"
 #include "net/header.h"
 #include "node/state/journal.h"
 #include "node/upload/upload_priv.h"
 #include "registry/reference.h"
-#include "source/nbd_url.h"
 
 static const char *or_null(const char *s)
 {
@@ -78,23 +78,23 @@ static int registry_source(bool archive, const Decant__V1alpha1__RegistrySource 
     return 0;
 }
 
-/* A socket of the node is for nobody who writes an Import. */
-static int nbd_source(const Decant__V1alpha1__HttpSource *from, struct dc_source_spec *ret,
-                      struct dc_err *err)
+/* HttpSource also carries the kinds that speak no HTTP: their schemes tell them apart. */
+static int server_source(const Decant__V1alpha1__HttpSource *from, enum dc_source_kind kind,
+                         struct dc_source_spec *ret, struct dc_err *err)
 {
-    struct dc_nbd_url url;
+    DC_AUTO(dc_location_done) struct dc_location location = {0};
 
-    if (dc_nbd_url_parse(from->url, &url, err) != 0)
-        return dc_wrap(err, "source.http.url");
-    bool remote = url.host != NULL;
-    dc_nbd_url_done(&url);
-    if (!remote)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "source.http.url: expected nbd://HOST/EXPORT or nbds://HOST/EXPORT");
-    *ret = (struct dc_source_spec){.kind = DC_SOURCE_NBD,
+    *ret = (struct dc_source_spec){.kind = kind,
                                    .url = from->url,
                                    .ca_pem = or_null(from->ca_bundle),
                                    .disk = or_null(from->disk)};
+    if (dc_location_parse(ret, &location, err) != 0)
+        return dc_wrap(err, "source.http.url");
+    /* What is on the node is for nobody who writes an Import. */
+    if (location.socket || !dc_source_has(ret, DC_TRAIT_NETWORK))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "source.http.url names a file or socket of the node; expected a host, "
+                       "as in nbd://HOST/EXPORT");
     return 0;
 }
 
@@ -181,8 +181,10 @@ static int take_source(const Decant__V1alpha1__Source *msg, bool archive,
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "source: expected http with a url, registry, blank, upload, volume, or remote");
-    if (strncasecmp(msg->http->url, "nbd", 3) == 0 && !has_key(msg->http))
-        return nbd_source(msg->http, ret, err);
+    enum dc_source_kind kind;
+    if (dc_kind_of_url(msg->http->url, &kind) && !dc_kind_has(kind, DC_TRAIT_WEB) &&
+        !has_key(msg->http))
+        return server_source(msg->http, kind, ret, err);
     return http_source(msg->http, ret, ret_headers, err);
 }
 
@@ -233,7 +235,7 @@ static int take_files(const Decant__V1alpha1__Source *msg, struct dc_source_spec
     const size_t n_headers = spec->headers ? msg->http->n_headers : 0;
     dc_autofree const char **headers = dc_steal(*lists);
 
-    if (spec->kind != DC_SOURCE_HTTP && spec->kind != DC_SOURCE_REGISTRY)
+    if (!dc_source_has(spec, DC_TRAIT_WEB))
         return dc_fail(err, DC_BAD_INPUT, 0, "source.files: expected http or registry with it");
     const char **next =
         calloc(n_headers + files->n_include + files->n_exclude + 3, sizeof *next);

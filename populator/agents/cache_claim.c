@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/import_kinds.h"
 #include "agents/nodes.h"
 #include "agents/pods.h"
 #include "agents/source.h"
@@ -70,8 +71,9 @@ static bool hash_json(json_t *stolen, char ret[DC_CACHE_HASH_SIZE])
  */
 static bool may_list_without_reading(const json_t *source)
 {
-    return dc_source_account(source) || dc_json_at(source, "huggingFace.secretRef") ||
-           dc_json_at(source, "s3.secretRef") || dc_json_at(source, "gcs.secretRef");
+    return dc_source_account(source) ||
+           (dc_import_has(source, DC_IMPORT_LISTS) && !dc_import_has(source, DC_IMPORT_IMAGE) &&
+            dc_json_at(dc_import_source(source), "secretRef"));
 }
 
 static bool has_guarded_files(const json_t *spec)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "age/keys.h"
+#include "agents/import_kinds.h"
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
@@ -28,41 +29,19 @@ static void add_need(struct dc_need *ret, size_t *n, enum dc_needs_kind kind, co
         ret[(*n)++] = (struct dc_need){.kind = kind, .name = name};
 }
 
-/* Of a registry or a bucket. */
-static size_t login_needs(const json_t *source, const char *image, const char *field,
-                          struct dc_need ret[DC_MAX_NEEDS])
+static size_t server_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS])
 {
-    size_t n = 0;
+    const json_t *source = dc_import_source(spec), *item;
+    size_t n = 0, i;
 
     add_need(ret, &n, DC_NEEDS_LOGIN, dc_json_str(source, "secretRef"));
     add_need(ret, &n, DC_NEEDS_CA, dc_json_str(source, "certConfigMap"));
-    for (size_t i = 0; i < n; i++) {
-        ret[i].image = image;
-        ret[i].field = field;
+    for (i = 0; i < n; i++) {
+        ret[i].image =
+            dc_import_has(spec, DC_IMPORT_IMAGE) ? dc_json_text_or_empty(source, "url") : NULL;
+        ret[i].field = dc_import_kind(spec)->field;
     }
-    return n;
-}
-
-static size_t server_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS])
-{
-    const json_t *http = json_object_get(spec, "http");
-    const json_t *item;
-    size_t n = 0, i;
-
-    if (json_object_get(spec, "registry"))
-        return login_needs(json_object_get(spec, "registry"),
-                           dc_json_text_or_empty(spec, "registry.url"), "spec.registry", ret);
-    if (json_object_get(spec, "s3"))
-        return login_needs(json_object_get(spec, "s3"), NULL, "spec.s3", ret);
-    if (json_object_get(spec, "gcs"))
-        return login_needs(json_object_get(spec, "gcs"), NULL, "spec.gcs", ret);
-    if (json_object_get(spec, "huggingFace"))
-        return login_needs(json_object_get(spec, "huggingFace"), NULL, "spec.huggingFace", ret);
-    if (json_object_get(spec, "nbd"))
-        return login_needs(json_object_get(spec, "nbd"), NULL, "spec.nbd", ret);
-    add_need(ret, &n, DC_NEEDS_LOGIN, dc_json_str(http, "secretRef"));
-    add_need(ret, &n, DC_NEEDS_CA, dc_json_str(http, "certConfigMap"));
-    json_array_foreach (json_object_get(http, "secretExtraHeaders"), i, item)
+    json_array_foreach (json_object_get(source, "secretExtraHeaders"), i, item)
         add_need(ret, &n, DC_NEEDS_HEADERS, json_string_value(item));
     return n;
 }
@@ -101,13 +80,11 @@ size_t dc_source_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS])
 /* CDI's own CDIConfig has its label. It is about CDI's pods, and names a ConfigMap of CDI's namespace. */
 const json_t *dc_import_proxy(const json_t *config, const json_t *spec)
 {
-    static const char *const by_http[] = {"http",     "s3",          "gcs",
-                                          "registry", "huggingFace", "folders"};
+    const bool by_http = dc_import_has(spec, DC_IMPORT_WEB) || json_object_get(spec, "folders");
 
-    for (size_t i = 0; i < DC_LEN(by_http); i++)
-        if (json_object_get(spec, by_http[i]) && !dc_json_label(config, "cdi.kubevirt.io"))
-            return dc_json_at(config, "spec.importProxy");
-    return NULL;
+    return by_http && !dc_json_label(config, "cdi.kubevirt.io")
+               ? dc_json_at(config, "spec.importProxy")
+               : NULL;
 }
 
 size_t dc_proxy_needs(const json_t *proxy, const char *ns, struct dc_need ret[DC_MAX_NEEDS],

@@ -6,37 +6,17 @@
 #include <string.h>
 #include <strings.h>
 
+#include "agents/import_kinds.h"
 #include "agents/token_services.h"
 #include "base/num.h"
 #include "base/text/json.h"
+#include "base/text/text.h"
 #include "net/header.h"
 #include "net/service_name.h"
 #include "rpc/rpc.h"
 
 /* A call also describes the volume. */
 #define MESSAGE_MAX (DC_RPC_MAX_MESSAGE - 16u * 1024)
-
-/* The one source kind of the spec; NULL: none or more than one. */
-static const char *kind_of(const json_t *spec)
-{
-    static const char *const kinds[] = {"http", "s3",    "gcs",        "registry",
-                                        "nbd",  "blank", "huggingFace"};
-    const char *found = NULL;
-
-    for (size_t i = 0; i < DC_LEN(kinds); i++) {
-        if (!json_object_get(spec, kinds[i]))
-            continue;
-        if (found)
-            return NULL;
-        found = kinds[i];
-    }
-    return found;
-}
-
-static bool is_bucket(const char *kind)
-{
-    return strcmp(kind, "s3") == 0 || strcmp(kind, "gcs") == 0;
-}
 
 static bool has_files(const json_t *spec)
 {
@@ -48,20 +28,10 @@ bool dc_source_is_tree(const json_t *spec)
     return has_files(spec) || dc_json_text_is(spec, "contentType", "archive");
 }
 
-static enum dc_bucket_store store_of(const char *kind)
-{
-    return strcmp(kind, "gcs") == 0 ? DC_STORE_GOOGLE : DC_STORE_S3;
-}
-
 /* Agents take a url with blanks and line breaks around it. */
 static const char *without_blanks(const char *url)
 {
     return url + strspn(url, " \t\r\n");
-}
-
-static bool is_http_url(const char *url)
-{
-    return strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0;
 }
 
 /* "http://user:password@host/": it would be shown in Events and logs. */
@@ -73,17 +43,26 @@ static bool has_userinfo(const char *url)
     return memchr(host, '@', strcspn(host, "/?#")) != NULL;
 }
 
+static int check_scheme(const json_t *spec, const struct dc_import_kind *kind,
+                        struct dc_err *err)
+{
+    const char *url = without_blanks(dc_json_text_or_empty(dc_import_source(spec), "url"));
+    const char *second = kind->schemes[1];
+
+    if (dc_starts_with(url, kind->schemes[0]) || (second && dc_starts_with(url, second)))
+        return 0;
+    /* No more of the url is shown, since a password may follow. */
+    return dc_fail(err, DC_BAD_INPUT, 0, "%s.url begins with \"%.*s\": expected %s%s%s",
+                   kind->field, (int)DC_MIN(strcspn(url, ":/?#@"), (size_t)8), url,
+                   kind->schemes[0], second ? " or " : "", second ? second : "");
+}
+
 static int check_http(const json_t *http, struct dc_err *err)
 {
     const char *url = without_blanks(dc_json_text_or_empty(http, "url"));
     const json_t *line;
     size_t i;
 
-    /* No more of it than that: there may be a password behind. */
-    if (!is_http_url(url))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.http.url begins with \"%.*s\": expected http:// or https://",
-                       (int)DC_MIN(strcspn(url, ":/?#@"), (size_t)8), url);
     if (has_userinfo(url))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.http.url holds a user name: put it and the password in a Secret "
@@ -143,60 +122,60 @@ static int check_registry(const json_t *registry, struct dc_err *err)
     return 0;
 }
 
-static int make_bucket_url(const json_t *spec, const char *kind, char ret[DC_OBJECT_URL],
-                           struct dc_err *err)
+static int make_bucket_url(const json_t *spec, char ret[DC_OBJECT_URL], struct dc_err *err)
 {
-    const char *url = dc_json_text_or_empty(json_object_get(spec, kind), "url");
+    const char *url = dc_json_text_or_empty(dc_import_source(spec), "url");
 
-    return (has_files(spec) ? dc_folder_url_of : dc_object_url_of)(store_of(kind), url, ret,
-                                                                   err);
+    return (has_files(spec) ? dc_folder_url_of : dc_object_url_of)(dc_import_kind(spec)->store,
+                                                                   url, ret, err);
 }
 
-static int check_bucket(const json_t *spec, const char *kind, struct dc_err *err)
+static int check_bucket(const json_t *spec, const char *field, struct dc_err *err)
 {
-    const char *url = dc_json_text_or_empty(json_object_get(spec, kind), "url");
+    const json_t *bucket = dc_import_source(spec);
     char checked[DC_OBJECT_URL];
 
-    if (has_userinfo(url))
+    if (has_userinfo(dc_json_text_or_empty(bucket, "url")))
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "%s.url holds a user name: put the keys in a Secret named by %s.secretRef", field,
+            field);
+    if (dc_source_account(spec) && dc_json_text_or_empty(bucket, "secretRef")[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.%s.url holds a user name: put the keys in a Secret named by "
-                       "spec.%s.secretRef",
-                       kind, kind);
-    if (dc_source_account(spec) &&
-        dc_json_text_or_empty(json_object_get(spec, kind), "secretRef")[0])
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.%s has secretRef and serviceAccountName: leave one out", kind);
-    return make_bucket_url(spec, kind, checked, err) == 0 ? 0 : dc_wrap(err, "spec.%s", kind);
+                       "%s has secretRef and serviceAccountName: leave one out", field);
+    return make_bucket_url(spec, checked, err) == 0 ? 0 : dc_wrap(err, "%s", field);
 }
 
-static int check_nbd(const json_t *nbd, struct dc_err *err)
+static int check_server(const json_t *spec, const struct dc_import_kind *kind,
+                        struct dc_err *err)
 {
-    const char *url = without_blanks(dc_json_text_or_empty(nbd, "url"));
+    if (kind->traits & DC_IMPORT_BUCKET)
+        return check_bucket(spec, kind->field, err);
+    if (kind->traits & DC_IMPORT_IMAGE)
+        return check_registry(dc_import_source(spec), err);
+    if (kind->schemes[0] && check_scheme(spec, kind, err) != 0)
+        return -1;
+    return kind->traits & DC_IMPORT_HEADERS ? check_http(dc_import_source(spec), err) : 0;
+}
 
-    if (strncmp(url, "nbd://", 6) != 0 && strncmp(url, "nbds://", 7) != 0)
+static int check_exact(const json_t *spec, const struct dc_import_kind *kind,
+                       struct dc_err *err)
+{
+    if (json_object_get(spec, "exact") && !(kind->traits & (DC_IMPORT_FILE | DC_IMPORT_IMAGE)))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.nbd.url: expected nbd://HOST/EXPORT or nbds://HOST/EXPORT");
+                       "spec.exact cannot be combined with %s; leave it out", kind->member);
     return 0;
 }
 
-static int check_exact(const json_t *spec, const char *kind, struct dc_err *err)
-{
-    const json_t *exact = json_object_get(spec, "exact");
-
-    if (exact && (strcmp(kind, "blank") == 0 || strcmp(kind, "nbd") == 0))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.exact cannot be combined with %s; leave it out", kind);
-    return 0;
-}
-
-static int check_key(const json_t *spec, const char *kind, struct dc_err *err)
+static int check_key(const json_t *spec, const struct dc_import_kind *kind, struct dc_err *err)
 {
     if (!dc_source_is_encrypted(spec))
         return 0;
-    if (strcmp(kind, "http") != 0 && !is_bucket(kind))
+    if (!(kind->traits & DC_IMPORT_FILE))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "a key cannot be combined with %s; only backups in buckets are encrypted", kind);
+            "a key cannot be combined with %s; only backups in buckets are encrypted",
+            kind->member);
     if (json_object_get(spec, "checksumFile"))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.decryption cannot be combined with checksumFile; use checksum");
@@ -204,11 +183,11 @@ static int check_key(const json_t *spec, const char *kind, struct dc_err *err)
 }
 
 /* The agent checks the url of a hub, the patterns and the modes, when it lists the files. */
-static int check_files(const json_t *spec, const char *kind, bool block, struct dc_err *err)
+static int check_files(const json_t *spec, const struct dc_import_kind *kind, bool block,
+                       struct dc_err *err)
 {
     static const char *const of_one_file[] = {"checksum", "checksumFile", "decryption",
                                               "exact"};
-    const json_t *source = json_object_get(spec, kind);
 
     if (block)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -223,17 +202,12 @@ static int check_files(const json_t *spec, const char *kind, bool block, struct 
         json_array_size(dc_json_at(spec, "files.exclude")) > DC_MAX_PATTERNS)
         return dc_fail(err, DC_BAD_INPUT, 0, "spec.files has more than %d patterns in a list",
                        DC_MAX_PATTERNS);
-    if (is_bucket(kind))
-        return check_bucket(spec, kind, err);
-    if (strcmp(kind, "registry") == 0 && !dc_source_node_pulls(spec))
-        return check_registry(source, err);
-    if (strcmp(kind, "huggingFace") == 0 &&
-        strncmp(dc_json_text_or_empty(source, "url"), "hf://", 5) == 0)
-        return 0;
+    if ((kind->traits & DC_IMPORT_LISTS) && !dc_source_node_pulls(spec))
+        return check_server(spec, kind, err);
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "spec.%s cannot list files: expected s3, gcs, huggingFace with "
                    "hf://OWNER/NAME, or registry with pullMethod pod",
-                   kind);
+                   kind->member);
 }
 
 json_t *dc_folder_spec_new(const json_t *folder)
@@ -246,7 +220,8 @@ json_t *dc_folder_spec_new(const json_t *folder)
 static int check_folder(const json_t *folders, size_t i, bool block, struct dc_err *err)
 {
     const json_t *folder = json_array_get(folders, i);
-    const char *name = dc_json_text_or_empty(folder, "name"), *kind = kind_of(folder);
+    const char *name = dc_json_text_or_empty(folder, "name");
+    const struct dc_import_kind *kind = dc_import_kind(folder);
 
     if (!dc_is_folder_name(name) || dc_json_find(folders, "name", name) != folder || !kind)
         return dc_fail(
@@ -263,7 +238,7 @@ static int check_folders(const json_t *spec, bool block, struct dc_err *err)
     const json_t *folders = json_object_get(spec, "folders");
     const size_t n = json_array_size(folders);
 
-    if (!has_files(spec) || kind_of(spec) || n == 0 || n > DC_FOLDERS_MAX ||
+    if (!has_files(spec) || dc_import_kind(spec) || n == 0 || n > DC_FOLDERS_MAX ||
         dc_json_at(spec, "files.include") || dc_json_at(spec, "files.exclude"))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.folders: expected 1 to %d, with contentType files, and no source "
@@ -277,32 +252,24 @@ static int check_folders(const json_t *spec, bool block, struct dc_err *err)
 
 static int check_import(const json_t *spec, bool block, struct dc_err *err)
 {
-    const char *kind = kind_of(spec);
+    const struct dc_import_kind *kind = dc_import_kind(spec);
 
     if (json_object_get(spec, "folders"))
         return check_folders(spec, block, err);
     if (!kind)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "spec must have exactly one of http, s3, gcs, registry, nbd, blank, huggingFace");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec must have exactly one of " DC_IMPORT_MEMBERS);
     if (has_files(spec))
         return check_files(spec, kind, block, err);
-    if (strcmp(kind, "huggingFace") == 0)
-        return dc_fail(err, DC_BAD_INPUT, 0, "spec.huggingFace needs contentType files");
-    bool registry = strcmp(kind, "registry") == 0;
+    if (!(kind->traits & DC_IMPORT_DISK))
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s needs contentType files", kind->field);
     if (check_content(spec, block, err) != 0 || check_exact(spec, kind, err) != 0 ||
         check_key(spec, kind, err) != 0)
         return -1;
-    if (strcmp(kind, "http") == 0)
-        return check_http(json_object_get(spec, "http"), err);
-    if (is_bucket(kind))
-        return check_bucket(spec, kind, err);
-    if (dc_json_text_is(spec, "contentType", "archive"))
-        return dc_fail(err, DC_BAD_INPUT, 0, "spec.%s has no archive: leave contentType out",
-                       kind);
-    if (strcmp(kind, "nbd") == 0)
-        return check_nbd(json_object_get(spec, kind), err);
-    return registry ? check_registry(json_object_get(spec, kind), err) : 0;
+    if (dc_json_text_is(spec, "contentType", "archive") && !(kind->traits & DC_IMPORT_FILE))
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s has no archive: leave contentType out",
+                       kind->field);
+    return check_server(spec, kind, err);
 }
 
 static int check_clone(const json_t *spec, struct dc_err *err)
@@ -355,7 +322,7 @@ static bool has_short_host(const char *text)
 
 static bool names_short_host(const json_t *spec)
 {
-    const json_t *source = json_object_get(spec, kind_of(spec));
+    const json_t *source = dc_import_source(spec);
 
     return has_short_host(dc_json_text_or_empty(source, "url")) ||
            has_short_host(dc_json_text_or_empty(source, "endpoint"));
@@ -537,10 +504,7 @@ static void files_message(const json_t *spec, struct dc_source_message *m)
 void dc_source_message(const json_t *spec, const struct dc_credentials *c,
                        const struct dc_server_settings *plain, struct dc_source_message *m)
 {
-    const json_t *registry = json_object_get(spec, "registry");
-    const json_t *http = json_object_get(spec, "http"), *bucket = NULL;
-    const char *export = dc_json_str(spec, "nbd.url");
-    const char *kind = kind_of(spec);
+    const json_t *source = dc_import_source(spec);
     struct dc_err checked = {0}; /* by dc_source_check(); an agent refuses what is not */
     const json_t *item;
     size_t i;
@@ -554,18 +518,14 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
         exact_message(json_object_get(spec, "exact"), m);
     if (has_files(spec))
         files_message(spec, m);
-    if (json_object_get(spec, "folders"))
+    if (!source) /* folders, or a source that the caller sets; agents refuse a message without one */
         return;
     connection_message(spec, c, plain, m);
-    if (registry) {
-        registry_message(registry, c, plain, m);
+    if (dc_import_has(spec, DC_IMPORT_IMAGE)) {
+        registry_message(source, c, plain, m);
         return;
     }
-    if (kind && is_bucket(kind))
-        bucket = json_object_get(spec, kind);
-    if (!http) /* its url says that it is a hub */
-        http = json_object_get(spec, "huggingFace");
-    if (!http && !bucket && !export) {
+    if (dc_import_has(spec, DC_IMPORT_ZEROS)) {
         decant__v1alpha1__blank_source__init(&m->blank);
         m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_BLANK;
         m->source.blank = &m->blank;
@@ -574,11 +534,11 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
     decant__v1alpha1__http_source__init(&m->http);
     m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
     m->source.http = &m->http;
-    m->http.url = empty_if_null(dc_json_str(http, "url"));
-    if (export)
-        m->http.url = empty_if_null(without_blanks(export));
-    if (bucket) { /* read as a file of a web server is, but for its url */
-        (void)make_bucket_url(spec, kind, m->object, &checked);
+    m->http.url = empty_if_null(dc_json_str(source, "url"));
+    if (!dc_import_has(spec, DC_IMPORT_FILE)) /* agents find the kind by the first letters */
+        m->http.url = empty_if_null(without_blanks(m->http.url));
+    if (dc_import_has(spec, DC_IMPORT_BUCKET)) {
+        (void)make_bucket_url(spec, m->object, &checked);
         m->http.url = m->object;
     }
     if (dc_source_is_encrypted(spec)) {
@@ -590,9 +550,9 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
     m->http.password = empty_if_null(c->password);
     m->http.login_expires = c->expires_s;
     m->http.ca_bundle = empty_if_null(c->ca_pem);
-    m->http.disk = empty_if_null(dc_json_str(json_object_get(spec, kind_of(spec)), "disk"));
+    m->http.disk = empty_if_null(dc_json_str(dc_import_source(spec), "disk"));
     m->http.headers = m->header;
-    json_array_foreach (json_object_get(http, "extraHeaders"), i, item)
+    json_array_foreach (json_object_get(source, "extraHeaders"), i, item)
         if (json_string_value(item) && m->http.n_headers < DC_MAX_HEADERS)
             m->header[m->http.n_headers++] = empty_if_null(json_string_value(item));
     for (i = 0; i < c->n_headers; i++)

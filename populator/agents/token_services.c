@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "agents/import_kinds.h"
 #include "base/text/text.h"
 #include "bucket/token_exchange.h"
 #include "decant/cleanup.h"
@@ -130,9 +131,9 @@ int dc_token_services_check(const struct dc_token_services *s, struct dc_err *er
 
 const char *dc_source_account(const json_t *spec)
 {
-    const char *name = dc_json_str(spec, "s3.serviceAccountName");
-
-    return name ? name : dc_json_str(spec, "gcs.serviceAccountName");
+    return dc_import_has(spec, DC_IMPORT_BUCKET)
+               ? dc_json_str(dc_import_source(spec), "serviceAccountName")
+               : NULL;
 }
 
 bool dc_source_has_account(const json_t *spec)
@@ -206,9 +207,9 @@ static int find_google(const struct dc_token_services *s, const char *origin,
 int dc_token_service_find(const struct dc_token_services *s, const json_t *spec,
                           struct dc_token_service *ret, struct dc_err *err)
 {
-    const bool is_s3 = dc_json_str(spec, "s3.serviceAccountName") != NULL;
-    const char *given = dc_json_text_or_empty(spec, is_s3 ? "s3.url" : "gcs.url");
-    const enum dc_bucket_store store = is_s3 ? DC_STORE_S3 : DC_STORE_GOOGLE;
+    const char *given = dc_json_text_or_empty(dc_import_source(spec), "url");
+    const enum dc_bucket_store store = dc_import_kind(spec)->store;
+    const bool is_s3 = store == DC_STORE_S3;
     const bool is_folder = dc_json_text_is(spec, "contentType", "files");
     DC_AUTO(dc_object_url_done) struct dc_object_url url = {0};
     char text[DC_OBJECT_URL];

@@ -3,11 +3,11 @@
 #include "decant/cleanup.h"
 #include "decant/source.h"
 #include "fuzz/fuzz.h"
+#include "location/nbd_url.h"
 #include "net/header.h"
 #include "net/proxy.h"
 #include "net/url.h"
 #include "registry/reference.h"
-#include "source/nbd_url.h"
 
 /* What people write cannot turn TLS off. */
 static void read_image(const char *text)

@@ -7,11 +7,11 @@
 #include "files/layer_probe.h"
 #include "files/listing.h"
 #include "files/name_conflicts.h"
+#include "location/specs.h"
 #include "net/http.h"
-#include "source/spec.h"
 
 struct dc_files_probe {
-    struct source_spec spec;
+    struct dc_source_copy spec;
     struct lister_access access;
     struct listing listing;
     struct dc_source_info info;
@@ -25,7 +25,7 @@ void dc_files_probe_close(struct dc_files_probe *p)
     layer_probe_close(p->layers);
     listing_close(&p->listing);
     dc_http_free(p->access.http);
-    source_spec_done(&p->spec);
+    dc_source_copy_done(&p->spec);
     free(p);
 }
 
@@ -41,7 +41,7 @@ int dc_files_probe_open(struct dc_loop *loop, const struct dc_source_spec *spec,
 
     if (!p)
         return dc_fail(err, DC_NO_MEMORY, 0, "probe");
-    if (source_spec_copy(spec, &p->spec, err) != 0 ||
+    if (dc_source_copy_make(spec, &p->spec, err) != 0 ||
         listing_connect(loop, &p->spec.spec, waker, &p->access, err) != 0)
         return -1;
     p->access.first_tries = 1; /* that the server cannot be reached is an answer too */

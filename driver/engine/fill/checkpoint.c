@@ -26,7 +26,7 @@ enum { RANGES_MOST = 4096 }; /* of a fill that is scattered wider, a bit for eac
 
 int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found, struct dc_err *err)
 {
-    if (journal_load(f->request.journal_path, ret, ret_found, err) != 0) {
+    if (journal_load(f->request.spec.journal_path, ret, ret_found, err) != 0) {
         if (err->kind ==
             DC_CORRUPT) /* is said of images: this is a file that is none of ours */
             err->kind = DC_PRECONDITION;
@@ -37,7 +37,7 @@ int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found, str
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the journal %s is of another source; remove it to start over, or name "
                        "another journal",
-                       f->request.journal_path);
+                       f->request.spec.journal_path);
     }
     f->checkpoint.saved = *ret_found;
     return 0;
@@ -59,10 +59,10 @@ static int target_name(struct dc_fill *f, struct dc_err *err)
 {
     char own[DC_TARGET_IDENTITY] = "";
 
-    if (!f->request.journal_target && dc_target_identity(&f->out.target, own, err) != 0)
+    if (!f->request.spec.journal_target && dc_target_identity(&f->out.target, own, err) != 0)
         return -1;
     (void)snprintf(f->checkpoint.target, sizeof f->checkpoint.target, "%s",
-                   f->request.journal_target ? f->request.journal_target : own);
+                   f->request.spec.journal_target ? f->request.spec.journal_target : own);
     return 0;
 }
 
@@ -165,7 +165,7 @@ static enum useful compare_target(const struct dc_fill *f, const struct journal 
 
     if (samples_compare(&j->samples, &f->out.target, &same, err) != 0)
         return USE_FAILED;
-    const bool is_renumbered = same && j->sum[0] && !f->request.journal_target;
+    const bool is_renumbered = same && j->sum[0] && !f->request.spec.journal_target;
     /* Zeros alone prove no target, and cost little to write again. */
     if (is_renumbered && j->samples.n == 0 && strcmp(j->target, f->checkpoint.target) != 0)
         return USELESS;
@@ -174,7 +174,7 @@ static enum useful compare_target(const struct dc_fill *f, const struct journal 
     (void)dc_fail(err, DC_PRECONDITION, 0,
                   "the journal %s is of another target; remove it to start over, or name "
                   "another journal",
-                  f->request.journal_path);
+                  f->request.spec.journal_path);
     return USE_FAILED;
 }
 
@@ -187,7 +187,7 @@ static bool is_plausible(const struct dc_fill *f)
     const struct dc_target *t = &f->out.target;
     const size_t len = (size_t)DC_MIN((uint64_t)DC_ZERO_GRANULE_MIN, t->size);
 
-    if (!t->device || f->request.journal_target)
+    if (!t->device || f->request.spec.journal_target)
         return find_length(t) >= written_end(&f->checkpoint.written);
     dc_autofree char *head = aligned_alloc(BLOCK_LEAST, DC_ZERO_GRANULE_MIN);
     return head && dc_target_read(t, head, len, 0) == (ssize_t)len && !dc_all_zero(head, len);
@@ -206,14 +206,14 @@ static enum useful resume_from(struct dc_fill *f, const struct journal *j, struc
         return USELESS;
     if (!(j->bits ? written_read_bits(written, j->bits) : written_read(written, j->durable))) {
         (void)dc_fail(err, DC_PRECONDITION, 0, "the journal %s says what cannot be; remove it",
-                      f->request.journal_path);
+                      f->request.spec.journal_path);
         return USE_FAILED;
     }
     if (j->samples.n == 0 && !written->sums && !is_plausible(f))
         return USELESS;
     use = digest_take(f, j, err);
     if (use == USE_FAILED)
-        (void)dc_wrap(err, "journal %s", f->request.journal_path);
+        (void)dc_wrap(err, "journal %s", f->request.spec.journal_path);
     return use;
 }
 
@@ -248,7 +248,8 @@ int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *e
     if (use == USELESS) {
         f->checkpoint.restarted = true;
         /* Should the source be what it was again, by then the target would not be. */
-        if (open_map(f, NULL, err) != 0 || journal_remove(f->request.journal_path, err) != 0)
+        if (open_map(f, NULL, err) != 0 ||
+            journal_remove(f->request.spec.journal_path, err) != 0)
             return -1;
         f->checkpoint.saved = false;
         return f->out.target.device ? 0 : dc_target_empty(&f->out.target, err);
@@ -264,7 +265,8 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
                         .volume = f->checkpoint.written.size};
     int rc = -1;
 
-    if (!f->request.journal_path || (f->sharing.role == SHARING_FOLLOWS && !f->sharing.leader))
+    if (!f->request.spec.journal_path ||
+        (f->sharing.role == SHARING_FOLLOWS && !f->sharing.leader))
         return 0;
     if (f->sharing.leader && f->request.spec.verify)
         return 0; /* the sums of what it has are known at the end alone */
@@ -290,7 +292,7 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
     if (!j.durable || (many && !j.bits))
         (void)dc_fail(err, DC_NO_MEMORY, 0, "journal");
     else if (digest_give(f, &j, err) == 0)
-        rc = journal_save(f->request.journal_path, &j, err);
+        rc = journal_save(f->request.spec.journal_path, &j, err);
     f->checkpoint.saved = f->checkpoint.saved || rc == 0;
     journal_done(&j);
     return rc;

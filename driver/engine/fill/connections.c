@@ -8,6 +8,7 @@
 #include "decant/cleanup.h"
 #include "fill/pipeline.h"
 #include "fill/state.h"
+#include "location/kinds.h"
 
 void fill_wake(struct dc_fill *f)
 {
@@ -44,7 +45,7 @@ unsigned connections_allowed(const struct dc_fill *f)
     unsigned most =
         f->request.spec.connections > 0 ? f->request.spec.connections : CONNECTIONS_USUAL;
 
-    return f->request.source.spec.kind == DC_SOURCE_HTTP
+    return dc_source_has(&f->request.spec.source, DC_TRAIT_PARALLEL)
                ? DC_MIN(most, (unsigned)CONNECTIONS_MOST)
                : 1;
 }
@@ -56,7 +57,8 @@ static uint64_t memory_divide(struct dc_fill *f)
 {
     uint64_t total =
         f->request.spec.memory_bytes > 0 ? f->request.spec.memory_bytes : MEMORY_DEFAULT;
-    unsigned slots = f->request.source.spec.kind == DC_SOURCE_INLET ? UPLOAD_SLOTS : FILL_SLOTS;
+    unsigned slots =
+        dc_source_has(&f->request.spec.source, DC_TRAIT_UPLOAD) ? UPLOAD_SLOTS : FILL_SLOTS;
     unsigned most = connections_allowed(f);
     bool many = most > CONNECTIONS_USUAL;
 
@@ -73,7 +75,7 @@ static uint64_t memory_divide(struct dc_fill *f)
     f->source.options.buffer_bytes = (size_t)(2 * block);
     f->source.options.keeps =
         many ? DC_MIN(MANY_KEEPS / most, CONNECTION_KEEPS) : CONNECTION_KEEPS;
-    f->source.options.validator = f->request.validator;
+    f->source.options.validator = f->request.spec.validator;
     if (f->request.spec.retry_max_ms > 0)
         f->source.options.backoff.cap_ms = f->request.spec.retry_max_ms;
     return total - DC_MIN(total, block * blocks);
@@ -83,19 +85,19 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
 {
     struct pipeline *p = &f->source.connections[0].pipe;
     uint64_t unpack_bytes = memory_divide(f);
-    enum dc_source_kind kind = f->request.source.spec.kind;
+    enum dc_source_kind kind = f->request.spec.source.kind;
 
     f->source.buffers.account = f->source.tables.account = f->source.options.memory =
-        f->request.source.spec.memory;
+        f->request.spec.source.memory;
     if (dc_memory_grow(&f->source.buffers,
                        (f->out.options.slots + CARRIED) * f->out.options.slot_bytes, err) != 0)
         return -1;
-    if (kind == DC_SOURCE_HTTP || kind == DC_SOURCE_REGISTRY || kind == DC_SOURCE_NBD) {
+    if (dc_kind_has(kind, DC_TRAIT_NETWORK)) {
         if (dc_http_new(f->loop, &f->source.http, err) != 0)
             return -1;
         f->source.options.http = f->source.http;
     }
-    if (kind == DC_SOURCE_REGISTRY || kind == DC_SOURCE_IMAGE_FILE) {
+    if (dc_kind_has(kind, DC_TRAIT_LAYERS)) {
         /* The layers are compressed, and the disk in them may be too. */
         unpack_bytes /= 2;
         f->source.options.unpack_bytes = unpack_bytes;
@@ -105,7 +107,7 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
     if (f->request.algorithm[0])
         f->source.options.checksum =
             f->request.checksum[0] ? f->request.checksum : f->request.algorithm;
-    if (pipeline_open(f->loop, &f->request.source.spec, &f->source.options, fill_waker(f),
+    if (pipeline_open(f->loop, &f->request.spec.source, &f->source.options, fill_waker(f),
                       f->request.algorithm[0] ? f->request.algorithm : NULL, p, err) != 0)
         return -1;
     p->unpack_bytes = unpack_bytes;
@@ -116,13 +118,12 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
     p->extents.layout = dc_vmdk_layout_ref(f->source.learnt);
     if (f->request.spec.target == DC_TARGET_DIRECTORY)
         p->want = PIPELINE_ARCHIVE;
-    else if (f->request.source.spec.kind == DC_SOURCE_VOLUME ||
-             f->request.source.spec.kind == DC_SOURCE_REMOTE)
+    else if (dc_source_has(&f->request.spec.source, DC_TRAIT_VOLUME))
         p->want = PIPELINE_AS_IS;
-    else if (f->request.format)
-        p->want = strcmp(f->request.format, "raw") == 0 ? PIPELINE_RAW : PIPELINE_NAMED;
+    else if (f->request.spec.format)
+        p->want = strcmp(f->request.spec.format, "raw") == 0 ? PIPELINE_RAW : PIPELINE_NAMED;
     if (p->want == PIPELINE_NAMED)
-        p->named = dc_image_format_find(f->request.format);
+        p->named = dc_image_format_find(f->request.spec.format);
     return 0;
 }
 
@@ -152,13 +153,13 @@ int connection_open(struct dc_fill *f, struct connection *c, struct dc_err *err)
     struct dc_source_options options = f->source.options;
 
     options.validator =
-        f->source.info.validator[0] ? f->source.info.validator : f->request.validator;
+        f->source.info.validator[0] ? f->source.info.validator : f->request.spec.validator;
     options.total_bytes = f->source.info.served_bytes;
     if (c->trial) {
         options.max_tries = DC_MIN(options.max_tries, (unsigned)TRIAL_TRIES);
         options.stall_timeout_s = DC_MIN(options.stall_timeout_s, (uint32_t)TRIAL_STALL_S);
     }
-    if (pipeline_open_part(f->loop, &f->request.source.spec, &options, fill_waker(f),
+    if (pipeline_open_part(f->loop, &f->request.spec.source, &options, fill_waker(f),
                            f->source.beside, &c->pipe, err) != 0)
         return -1;
     c->pipe.raw_by_guess = f->source.raw_by_guess;

@@ -7,6 +7,7 @@
 
 #include "fill/archive_extents.h"
 #include "filter/filter.h"
+#include "location/kinds.h"
 #include "source/extents.h"
 #include "wrapper/extent_name.h"
 
@@ -38,7 +39,7 @@ bool descriptor_begin(struct pipeline *p, const char *format, const void *head, 
 {
     const enum dc_source_kind kind = p->extents.spec.spec.kind;
     const bool reaches_extents =
-        p->disk ? p->disk->may_describe : kind == DC_SOURCE_FILE || kind == DC_SOURCE_HTTP;
+        p->disk ? p->disk->may_describe : dc_kind_has(kind, DC_TRAIT_SIBLINGS);
 
     if (!descriptor_is_wanted(p))
         return false;
@@ -65,7 +66,7 @@ static bool can_read_again(const struct pipeline *p)
 {
     const enum dc_source_kind kind = p->extents.spec.spec.kind;
 
-    return kind != DC_SOURCE_STREAM && kind != DC_SOURCE_INLET && kind != DC_SOURCE_REMOTE;
+    return !dc_kind_has(kind, DC_TRAIT_PIPE | DC_TRAIT_PUSHED);
 }
 
 static int open_archive_stage(struct pipeline *p, struct archive_extents_options *options,
@@ -189,5 +190,5 @@ void descriptor_done(struct pipeline *p)
 {
     dc_buf_free(&p->extents.text);
     dc_vmdk_layout_unref(p->extents.layout);
-    source_spec_done(&p->extents.spec);
+    dc_source_copy_done(&p->extents.spec);
 }

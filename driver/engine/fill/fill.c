@@ -36,6 +36,7 @@
 #include "fill/state.h"
 #include "fill/steps.h"
 #include "filter/filter.h"
+#include "location/kinds.h"
 
 /* --- What a fill reports of itself --- */
 
@@ -142,7 +143,7 @@ static enum fill_state fill_files(struct dc_fill *f)
 
 static enum fill_state fill_start(struct dc_fill *f)
 {
-    if (f->request.source.spec.kind == DC_SOURCE_FILES)
+    if (dc_source_has(&f->request.spec.source, DC_TRAIT_TREE))
         return dc_files_fill_open(f->loop, &f->request.spec, fill_waker(f), &f->files,
                                   &f->err) == 0
                    ? FILL_FILES
@@ -174,7 +175,7 @@ static int check_checksum(struct dc_fill *f)
     struct dc_stage *digest = p->digest;
     const char *wanted = f->request.checksum;
 
-    if (f->request.source.key && f->request.algorithm[0])
+    if (f->request.spec.source.key && f->request.algorithm[0])
         return take_stored_checksum(f, p->source);
     if (!digest)
         return 0;
@@ -317,7 +318,7 @@ static bool can_start_over(struct dc_fill *f)
 
     if (f->cancelled || !(late || other_way || f->verify.doubts) ||
         f->request.spec.target == DC_TARGET_DIRECTORY ||
-        (f->checkpoint.saved && journal_remove(f->request.journal_path, &ignored) != 0))
+        (f->checkpoint.saved && journal_remove(f->request.spec.journal_path, &ignored) != 0))
         return false;
     dc_debug("fill", "%s: starts over: %s", f->request.id, f->err.msg);
     f->checkpoint.saved = false;
@@ -441,7 +442,7 @@ static void fill_end(struct dc_fill *f)
 
     /* What is wrong in itself does not become right by going on. */
     if (f->checkpoint.saved && err.kind == DC_CORRUPT)
-        f->checkpoint.saved = journal_remove(f->request.journal_path, &ignored) != 0;
+        f->checkpoint.saved = journal_remove(f->request.spec.journal_path, &ignored) != 0;
     progress_read(f, states[f->state].shown, &progress);
     fill_free(f);
     ev.done(ev.arg, &progress, &err);
@@ -601,7 +602,7 @@ int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *spec, s
 
 void dc_fill_limit(struct dc_fill *fill, uint64_t bytes_per_s)
 {
-    fill->request.source.spec.bytes_per_s =
+    fill->request.spec.source.bytes_per_s =
         bytes_per_s; /* connections that come later bring it */
     if (fill->files)
         dc_files_fill_limit(fill->files, bytes_per_s);

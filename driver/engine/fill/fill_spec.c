@@ -10,6 +10,7 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "format/image_format.h"
+#include "location/kinds.h"
 
 static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
 {
@@ -31,7 +32,7 @@ static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0, "only block devices have a tail to be kept");
     if (spec->target == DC_TARGET_DIRECTORY && spec->journal_path)
         return dc_fail(err, DC_BAD_INPUT, 0, "an archive cannot be resumed");
-    if (spec->verify && spec->source.kind == DC_SOURCE_FILES)
+    if (spec->verify && dc_source_has(&spec->source, DC_TRAIT_TREE))
         return dc_fail(err, DC_BAD_INPUT, 0, "only disks and archives can be read back");
     return 0;
 }
@@ -48,7 +49,7 @@ static int source_check(const struct dc_fill_spec *spec, struct dc_err *err)
         ((format && strcmp(format, "raw") != 0) || spec->source.disk))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a source with a stated compression is raw; leave format and disk out");
-    if (spec->journal_path && spec->source.kind == DC_SOURCE_STREAM)
+    if (spec->journal_path && dc_source_has(&spec->source, DC_TRAIT_PIPE))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a stream cannot be read again, so a journal cannot be used; leave it "
                        "out, or give a file or a url");
@@ -83,15 +84,8 @@ static int copy_request(const struct dc_fill_spec *spec, struct fill_request *a,
     a->verifies_files = spec->verify && spec->target == DC_TARGET_DIRECTORY;
     a->spec.verify = spec->verify && !a->verifies_files;
     (void)snprintf(a->id, sizeof a->id, "%s", spec->id ? spec->id : "-");
-    if (!source_copy_text(spec->target_path, &a->target_path) ||
-        !source_copy_text(spec->format, &a->format) ||
-        !source_copy_text(spec->validator, &a->validator) ||
-        !source_copy_text(spec->spill_dir, &a->spill_dir) ||
-        !source_copy_text(spec->journal_path, &a->journal_path) ||
-        !source_copy_text(spec->owner, &a->owner) ||
-        !source_copy_text(spec->journal_target, &a->journal_target))
-        return dc_fail(err, DC_NO_MEMORY, 0, "fill");
-    if (source_spec_copy(&spec->source, &a->source, err) != 0)
+    a->spec.checksum = NULL; /* a->checksum and a->algorithm have it in one form */
+    if (dc_fields_own(dc_fill_fields, &a->spec, &a->packed, err) != 0)
         return -1;
     dc_autofree char *name =
         dc_asprintf("%s%s%s", url, disk && disk[0] ? "\n" : "", disk ? disk : "");
@@ -112,36 +106,17 @@ int fill_request_make(const struct dc_fill_spec *spec, struct fill_request *ret,
         return -1;
     }
     *ret = a;
-    ret->spec.id = NULL; /* the caller's strings are used no more */
-    ret->spec.checksum = NULL;
-    ret->spec.target_path = ret->target_path;
-    ret->spec.validator = ret->validator;
-    ret->spec.format = ret->format;
-    ret->spec.spill_dir = ret->spill_dir;
-    ret->spec.journal_path = ret->journal_path;
-    ret->spec.journal_target = ret->journal_target;
-    ret->spec.owner = ret->owner;
-    ret->spec.source = ret->source.spec;
     return 0;
 }
 
 bool fill_request_matches(const struct fill_request *a, const struct fill_request *b)
 {
-    return source_spec_same(&a->spec.source, &b->spec.source) &&
-           strcmp(a->checksum, b->checksum) == 0 && strcmp(a->algorithm, b->algorithm) == 0 &&
-           source_is_same_text(a->validator, b->validator) &&
-           source_is_same_text(a->format, b->format) && a->spec.verify == b->spec.verify;
+    return dc_fields_same(dc_fill_fields, DC_FIELDS_SHARED, &a->spec, &b->spec) &&
+           strcmp(a->checksum, b->checksum) == 0 && strcmp(a->algorithm, b->algorithm) == 0;
 }
 
 void fill_request_done(struct fill_request *a)
 {
-    source_spec_done(&a->source);
-    free(a->target_path);
-    free(a->validator);
-    free(a->format);
-    free(a->spill_dir);
-    free(a->journal_path);
-    free(a->journal_target);
-    free(a->owner);
+    dc_packed_done(&a->packed);
     *a = (struct fill_request){0};
 }

@@ -3,19 +3,19 @@
 #pragma once
 #include "base/crypto/digest.h"
 #include "decant/fill.h"
-#include "source/spec.h"
+#include "location/fields.h"
+#include "location/specs.h"
 
 #define FILL_SPILL_DIR "/var/tmp" /* unless another is named: local disk, not memory */
 
 /* With strings of its own. */
 struct fill_request {
-    struct dc_fill_spec spec; /* points into what stands below              */
-    struct source_spec source;
+    struct dc_fill_spec spec; /* points into packed              */
+    struct dc_packed packed;
     char id[65];
     char checksum[DC_DIGEST_TEXT];   /* to compare, in lower case; "": none */
     char algorithm[16];              /* of the digest; "": none             */
     char source_name[DC_SHA256_HEX]; /* for the journal                     */
-    char *target_path, *validator, *format, *spill_dir, *journal_path, *journal_target, *owner;
     bool verifies_files; /* of a directory, in place of spec.verify: its sink reads them back */
 };
 

@@ -11,6 +11,7 @@
 #include "decant/cleanup.h"
 #include "fill/state.h"
 #include "format/image_load.h"
+#include "location/kinds.h"
 #include "source/extents.h"
 
 #define MAP_MEMORY    (16 * DC_MIB)
@@ -47,7 +48,7 @@ static int load_open(struct dc_fill *f, struct dc_err *err)
 {
     struct connection *c = &f->source.connections[f->source.connections[0].aside ? 1 : 0];
     uint64_t memory = f->source.unpack_bytes / 2;
-    bool http = f->request.source.spec.kind == DC_SOURCE_HTTP;
+    bool http = dc_source_has(&f->request.spec.source, DC_TRAIT_PARALLEL);
 
     if (take_memory(f, err) != 0 || (!c->pipe.top && connection_open(f, c, err) != 0))
         return -1;
@@ -104,7 +105,7 @@ static int read_for_digest(struct dc_fill *f, struct connection *c, struct dc_er
 {
     bool more = false;
 
-    if (f->request.source.spec.kind == DC_SOURCE_HTTP && !f->source.beside &&
+    if (dc_source_has(&f->request.spec.source, DC_TRAIT_PARALLEL) && !f->source.beside &&
         !dc_image_map_has_packed(f->tables.map)) {
         image_close(f);
         f->source.pulled_aside = connections_total(f).pulled;
@@ -153,24 +154,11 @@ static const char *spill_advice(const struct dc_fill *f)
 {
     if (f->source.connections[0].pipe.unpacks > 0)
         return "unpack it first, and give the image itself";
-    switch (f->request.source.spec.kind) {
-    case DC_SOURCE_STREAM:
+    if (dc_source_has(&f->request.spec.source, DC_TRAIT_PIPE))
         return "save it as a file, and copy that";
-    case DC_SOURCE_HTTP:
+    if (dc_source_has(&f->request.spec.source, DC_TRAIT_PARALLEL))
         return f->source.info.seekable ? "leave the checksum out"
                                        : "use a server that supports ranges";
-    case DC_SOURCE_FILE:
-    case DC_SOURCE_VOLUME:
-    case DC_SOURCE_BLANK:
-    case DC_SOURCE_FILES:
-    case DC_SOURCE_INLET:
-    case DC_SOURCE_REMOTE:
-    case DC_SOURCE_REGISTRY:
-    case DC_SOURCE_IMAGE_FILE:
-    case DC_SOURCE_MOUNTED_IMAGE:
-    case DC_SOURCE_NBD:
-        break;
-    }
     return "convert it first with: qemu-img convert -O qcow2";
 }
 

@@ -100,7 +100,7 @@ static int sink_open(struct dc_fill *f)
     options.device_nodes = f->request.spec.device_nodes;
     options.verify = f->request.verifies_files;
     options.of_volume = f->request.spec.source.compression != NULL;
-    return dc_sink_archive_open(f->request.target_path, &options, &f->out.sink, &f->err);
+    return dc_sink_archive_open(f->request.spec.target_path, &options, &f->out.sink, &f->err);
 }
 
 int fill_sink_open(struct dc_fill *f)
@@ -115,9 +115,10 @@ static int open_with_journal(struct dc_fill *f)
     bool found = false;
     int rc = -1;
 
-    if (f->request.journal_path && checkpoint_load(f, &j, &found, &f->err) != 0)
+    if (f->request.spec.journal_path && checkpoint_load(f, &j, &found, &f->err) != 0)
         return -1;
-    bool covered = f->request.journal_path || f->request.spec.verify || f->request.spec.group;
+    bool covered =
+        f->request.spec.journal_path || f->request.spec.verify || f->request.spec.group;
     if (target_open(f, found) == 0 &&
         (!covered || checkpoint_take(f, found ? &j : NULL, &f->err) == 0))
         rc = 0;

@@ -17,6 +17,7 @@
 #include "filter/filter.h"
 #include "format/format.h"
 #include "format/image_format.h"
+#include "location/kinds.h"
 #include "source/extents.h"
 #include "wrapper/wrapper.h"
 
@@ -296,7 +297,7 @@ static int take_compression(struct pipeline *p, const char *name, struct dc_err 
 
 static void take_name(struct pipeline *p, const struct dc_source_spec *spec)
 {
-    if (spec->kind != DC_SOURCE_FILE && spec->kind != DC_SOURCE_HTTP)
+    if (!dc_source_has(spec, DC_TRAIT_SIBLINGS))
         return;
     size_t len = spec->url ? strcspn(spec->url, p->local ? "" : "?#") : 0,
            n = DC_MIN(len, sizeof p->name - 1);
@@ -310,8 +311,9 @@ int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
 {
     struct pipeline p = {.loop = loop,
                          .waker = waker,
-                         .forward = spec->kind == DC_SOURCE_INLET,
-                         .local = spec->kind == DC_SOURCE_FILE,
+                         .forward = dc_source_has(spec, DC_TRAIT_UPLOAD),
+                         .local = dc_source_has(spec, DC_TRAIT_PATH) &&
+                                  !dc_source_has(spec, DC_TRAIT_LAYERS),
                          .memory = spec->memory,
                          .wanted = spec->disk};
 
@@ -342,7 +344,7 @@ int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     p.extents.options.validator = NULL; /* the caller's */
     (void)snprintf(p.extents.expected, sizeof p.extents.expected, "%s",
                    of_extents ? options->validator : "");
-    if (source_spec_copy(spec, &p.extents.spec, err) != 0) {
+    if (dc_source_copy_make(spec, &p.extents.spec, err) != 0) {
         pipeline_close(&p);
         return -1;
     }

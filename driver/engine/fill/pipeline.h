@@ -7,8 +7,8 @@
 #include "decode/decode.h"
 #include "format/image_format.h"
 #include "format/vmdk_descriptor.h"
+#include "location/specs.h"
 #include "source/source.h"
-#include "source/spec.h"
 #include "wrapper/wrapper.h"
 
 /* Default: xz -9 needs 65 MiB, zstd --ultra -22 and --long=27 need 129 MiB. */
@@ -31,7 +31,7 @@ struct pipeline_extents {
         EXTENTS_SURVEYING,    /* the files beside it */
         EXTENTS_READY,
     } step;
-    struct source_spec spec; /* of the source, to open the files beside it */
+    struct dc_source_copy spec; /* of the source, to open the files beside it */
     struct dc_source_options options;
     char expected[256]; /* validator of all files that the source must have; "": none */
     struct dc_buf text;
@@ -104,7 +104,7 @@ static inline struct dc_decode_options pipeline_decode_options(const struct pipe
 /* Whether a checksum needs the source up to its end. That of an encrypted one is computed by the source. */
 static inline bool pipeline_reads_all(const struct pipeline *p)
 {
-    return p->digest || p->extents.spec.key;
+    return p->digest || p->extents.spec.spec.key;
 }
 
 /* source -> [digest] -> peek. algorithm: of the digest; NULL: none. */

@@ -13,6 +13,7 @@
 #include "fill/pipeline.h"
 #include "fill/state.h"
 #include "fill/steps.h"
+#include "location/kinds.h"
 
 /* It would prove nothing of the disk, and is not found wrong only after all of that has come. */
 static int check_descriptor_sum(struct dc_fill *f)
@@ -45,7 +46,8 @@ static void describe_image(struct dc_fill *f)
 {
     const struct pipeline *p = &f->source.connections[0].pipe;
     /* An upload goes on from a byte, and never back: it has no tables that could be read first. */
-    bool goes_back = f->request.source.spec.kind != DC_SOURCE_INLET || !p->head.format;
+    bool goes_back =
+        !dc_source_has(&f->request.spec.source, DC_TRAIT_UPLOAD) || !p->head.format;
     bool seeks = dc_stage_can_seek(p->top) && f->source.info.seekable && goes_back &&
                  (!f->source.in_order || p->extents.step) && p->sum_state != SUM_IN_PASSING;
     bool sized =
@@ -102,8 +104,8 @@ static int open_whole(struct dc_fill *f, struct connection *c, struct dc_err *er
     struct dc_source_options options = f->source.options;
 
     options.validator =
-        f->source.info.validator[0] ? f->source.info.validator : f->request.validator;
-    if (pipeline_open(f->loop, &f->request.source.spec, &options, fill_waker(f),
+        f->source.info.validator[0] ? f->source.info.validator : f->request.spec.validator;
+    if (pipeline_open(f->loop, &f->request.spec.source, &options, fill_waker(f),
                       f->request.algorithm[0] ? f->request.algorithm : NULL, &c->pipe,
                       err) != 0)
         return -1;

@@ -14,8 +14,9 @@
 #include "fill/pipeline.h"
 #include "format/format.h"
 #include "format/image_load.h"
+#include "location/kinds.h"
+#include "location/specs.h"
 #include "net/loop.h"
-#include "source/spec.h"
 
 /* --- Whether the file of an image goes on to all that its tables name --- */
 
@@ -184,7 +185,7 @@ static int start_probe(struct dc_loop *loop, const struct dc_source_spec *spec,
     options.head_bytes = HEAD_BYTES;
     options.buffer_bytes = 64 * DC_KIB;
     const struct dc_waker waker = {probe_wake, p};
-    int rc = spec->kind == DC_SOURCE_FILES
+    int rc = dc_source_has(spec, DC_TRAIT_TREE)
                  ? dc_files_probe_open(loop, spec, waker, &p->files, &p->err)
                  : pipeline_open(loop, spec, &options, waker, NULL, &p->pipe, &p->err);
     if (rc != 0 && p->err.kind == DC_BAD_INPUT) {
@@ -192,7 +193,7 @@ static int start_probe(struct dc_loop *loop, const struct dc_source_spec *spec,
         probe_free(p);
         return -1;
     }
-    if (!source_copy_text(spec->disk, &p->disk) && p->err.kind == DC_OK)
+    if (!dc_copy_text(spec->disk, &p->disk) && p->err.kind == DC_OK)
         (void)dc_fail(&p->err, DC_NO_MEMORY, 0, "probe");
     p->pipe.wanted = p->disk;
     p->pipe.look = true;

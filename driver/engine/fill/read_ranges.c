@@ -12,6 +12,7 @@
 #include "base/time/clock.h"
 #include "decant/log.h"
 #include "fill/state.h"
+#include "location/kinds.h"
 
 enum {
     LOOK_NS = 1000000000,
@@ -150,8 +151,9 @@ int connections_begin(struct dc_fill *f, struct dc_err *err)
     struct connection *c = &f->source.connections[first];
     uint64_t from = 0, end = 0;
 
-    bool one = f->request.algorithm[0] || f->request.source.spec.kind != DC_SOURCE_HTTP ||
-               f->request.source.spec.bytes_per_s > 0 ||
+    bool one = f->request.algorithm[0] ||
+               !dc_source_has(&f->request.spec.source, DC_TRAIT_PARALLEL) ||
+               f->request.spec.source.bytes_per_s > 0 ||
                (f->ranges.order != READ_RANGES && f->tables.shares < 2);
 
     c->over = false;

@@ -20,6 +20,7 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "fill/state.h"
+#include "location/kinds.h"
 
 /* A smaller rest is downloaded before it pays to change who leads. */
 #define TAKE_OVER_LEAST (8 * DC_MIB)
@@ -52,7 +53,7 @@ static bool can_share(const struct dc_fill *f)
     const struct dc_fill_spec *spec = &f->request.spec;
 
     return spec->group && !f->sharing.alone && spec->target != DC_TARGET_DIRECTORY &&
-           !spec->keep_tail && spec->source.kind != DC_SOURCE_STREAM;
+           !spec->keep_tail && !dc_source_has(&spec->source, DC_TRAIT_PIPE);
 }
 
 /*

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(source
-    SOURCES disk_search.c blank.c chain.c decrypt.c extents.c file.c http.c http_fetch.c http_object.c http_response.c memory.c mounted_image.c
-        nbd.c nbd_requests.c nbd_socket.c nbd_url.c oci_archive.c push_source.c receive_buffer.c registry.c registry_layer.c
-        sibling.c source.c spec.c stream.c
-    LINK PkgConfig::LIBNBD decant_registry decant_bucket decant_chain decant_format decant_filter)
+    SOURCES blank.c chain.c decrypt.c disk_search.c extents.c file.c http.c http_fetch.c
+        http_object.c http_response.c memory.c mounted_image.c nbd.c nbd_requests.c
+        nbd_socket.c oci_archive.c push_source.c receive_buffer.c registry.c
+        registry_layer.c sibling.c source.c stream.c
+    LINK PkgConfig::LIBNBD decant_location decant_bucket decant_chain decant_format decant_filter)
 target_include_directories(decant_source SYSTEM PRIVATE ${XXHASH_INCLUDE_DIRS})

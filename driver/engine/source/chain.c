@@ -17,10 +17,11 @@
 #include "base/num.h"
 #include "chain/index.h"
 #include "decant/cleanup.h"
+#include "location/kinds.h"
+#include "location/specs.h"
 #include "net/http.h"
 #include "source/decrypt.h"
 #include "source/source.h"
-#include "source/spec.h"
 
 #define RUNS_MAX 8u
 /* A run is asked for when no more than this comes before it: servers hang up on those who do not read. */
@@ -33,7 +34,7 @@ struct source_chain {
     struct dc_source src;
     struct dc_loop *loop;
     struct dc_waker waker;
-    struct source_spec spec;
+    struct dc_source_copy spec;
     struct dc_source_options options; /* of the runs */
     bool owns_http;
     bool looks;         /* only the head is wanted */
@@ -67,7 +68,7 @@ static int open_object(const struct source_chain *s, const char *url, struct dc_
     struct dc_source_spec spec = s->spec.spec;
 
     spec.url = url;
-    return (spec.kind == DC_SOURCE_FILE ? dc_source_file_open : dc_source_http_open)(
+    return (dc_source_has(&spec, DC_TRAIT_PATH) ? dc_source_file_open : dc_source_http_open)(
         s->loop, &spec, &s->options, s->waker, ret, err);
 }
 
@@ -204,7 +205,7 @@ static int open_run(struct source_chain *s, struct dc_err *err)
         return -1;
     s->n_runs++;
     const struct dc_age_range plain = {first->off, first->off + len};
-    if ((s->spec.key
+    if ((s->spec.spec.key
              ? source_decrypt_range(&object->payload, object->size, plain, &run->source, err)
              : dc_stage_seek(&run->source->st, first->off, len, err)) != 0)
         return -1;
@@ -236,7 +237,7 @@ static int check_bytes(struct source_chain *s, const struct dc_span *span, struc
     const struct dc_chain_block *b = &s->index.blocks[s->block];
     uint8_t sha256[DC_SHA256_BYTES];
 
-    if (!s->spec.key && dc_digest_add(s->digest, span->buf, (size_t)span->len, err) != 0)
+    if (!s->spec.spec.key && dc_digest_add(s->digest, span->buf, (size_t)span->len, err) != 0)
         return -1;
     s->block_bytes += span->len;
     if (s->block_bytes < b->len)
@@ -244,7 +245,7 @@ static int check_bytes(struct source_chain *s, const struct dc_span *span, struc
     s->block_bytes = 0;
     if (dc_sha256_take(s->digest, sha256, err) != 0)
         return -1;
-    if (!s->spec.key && memcmp(sha256, b->sha256, sizeof sha256) != 0)
+    if (!s->spec.spec.key && memcmp(sha256, b->sha256, sizeof sha256) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the block at byte %" PRIu64 " has another checksum than the index "
                        "says; the object was replaced, or is damaged",
@@ -316,7 +317,7 @@ static void chain_close(struct dc_stage *st)
     stored_checksum_done(&s->checksum);
     dc_digest_free(s->digest);
     dc_chain_index_done(&s->index);
-    source_spec_done(&s->spec);
+    dc_source_copy_done(&s->spec);
     free(s);
 }
 
@@ -344,7 +345,7 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
                                .loop = loop,
                                .waker = waker,
                                .options = *options,
-                               .owns_http = !options->http && spec->kind == DC_SOURCE_HTTP,
+                               .owns_http = !options->http && dc_source_has(spec, DC_TRAIT_WEB),
                                .looks = options->head_bytes > 0,
                                .head_left =
                                    options->head_bytes ? options->head_bytes : UINT64_MAX,
@@ -354,14 +355,14 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
     s->options.head_bytes = s->options.total_bytes = 0;
     s->options.keeps = 0;
     s->options.buffer_bytes = 2 * options->buffer_bytes / RUNS_MAX;
-    if (source_spec_copy(spec, &s->spec, err) != 0 ||
+    if (dc_source_copy_make(spec, &s->spec, err) != 0 ||
         stored_checksum_init(&s->checksum, spec->key ? options->checksum : NULL, err) != 0 ||
         dc_digest_new("sha256", &s->digest, err) != 0 ||
         (s->owns_http && dc_http_new(loop, &s->options.http, err) != 0) ||
         open_object(s, spec->url, &s->index_source, err) != 0)
         return -1;
     s->options.validator = s->options.checksum = NULL;
-    s->parser.key = s->spec.key;
+    s->parser.key = s->spec.spec.key;
     *ret = &dc_steal(s)->src;
     return 0;
 }

@@ -16,9 +16,10 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "location/kinds.h"
+#include "location/specs.h"
 #include "net/http.h"
 #include "source/sibling.h"
-#include "source/spec.h"
 
 #define VALIDATOR "extents:"
 enum { LOOKS_MOST = 4 }; /* at once: a disk may have a thousand files */
@@ -27,7 +28,7 @@ struct extent_files {
     struct dc_source src;
     struct dc_loop *loop;
     struct dc_waker waker;
-    struct source_spec spec;
+    struct dc_source_copy spec;
     struct dc_source_options options; /* of the files */
     bool owns_http;
     struct dc_vmdk_layout *layout;
@@ -69,7 +70,7 @@ static int open_file(struct extent_files *s, const struct dc_vmdk_extent *x,
     spec.url = url;
     options.validator = x->validator[0] ? x->validator : NULL;
     options.total_bytes = x->file_bytes;
-    return (spec.kind == DC_SOURCE_FILE ? dc_source_file_open : dc_source_http_open)(
+    return (dc_source_has(&spec, DC_TRAIT_PATH) ? dc_source_file_open : dc_source_http_open)(
         s->loop, &spec, &options, s->waker, ret, err);
 }
 
@@ -93,7 +94,7 @@ static enum dc_pull fail_survey(const struct extent_files *s, const struct dc_vm
                                 struct dc_err *err)
 {
     const struct dc_err why = *err;
-    const bool signs = why.kind == DC_DENIED && s->spec.spec.kind == DC_SOURCE_HTTP &&
+    const bool signs = why.kind == DC_DENIED && dc_source_has(&s->spec.spec, DC_TRAIT_WEB) &&
                        strchr(s->spec.spec.url, '?');
 
     if (why.kind != DC_NOT_FOUND && !signs)
@@ -264,7 +265,7 @@ static enum dc_pull finish_file(struct extent_files *s, struct dc_err *err)
     char byte = 0;
     struct dc_span span = {.buf = &byte, .cap = 1};
 
-    if (s->spec.spec.kind != DC_SOURCE_FILE)
+    if (!dc_source_has(&s->spec.spec, DC_TRAIT_PATH))
         return DC_PULL_SPAN;
     s->file_pos = s->file_end = s->extent->file_bytes;
     if (dc_stage_seek(&s->file->st, s->file_pos, 1, err) != 0)
@@ -347,7 +348,7 @@ static void extents_close(struct dc_stage *st)
     if (s->owns_http)
         dc_http_free(s->options.http);
     dc_vmdk_layout_unref(s->layout);
-    source_spec_done(&s->spec);
+    dc_source_copy_done(&s->spec);
     free(s);
 }
 
@@ -377,14 +378,14 @@ int dc_source_extents_open(struct dc_loop *loop, const struct dc_source_spec *sp
                                .loop = loop,
                                .waker = waker,
                                .options = *options,
-                               .owns_http = !options->http && spec->kind == DC_SOURCE_HTTP,
+                               .owns_http = !options->http && dc_source_has(spec, DC_TRAIT_WEB),
                                .layout = dc_vmdk_layout_ref(layout),
                                .end = UINT64_MAX};
     if (options->head_bytes > 0) /* who only looks asks again */
         s->options.max_tries = 0;
     s->options.head_bytes = 0;
     s->options.keeps = 0;
-    if (source_spec_copy(spec, &s->spec, err) != 0 ||
+    if (dc_source_copy_make(spec, &s->spec, err) != 0 ||
         (s->owns_http && dc_http_new(loop, &s->options.http, err) != 0))
         return -1;
     *ret = &dc_steal(s)->src;

@@ -21,6 +21,7 @@
 #include "base/num.h"
 #include "base/system/broker.h"
 #include "decant/cleanup.h"
+#include "location/kinds.h"
 #include "source/source.h"
 
 /* --- Where a sparse file has data, asked as it is read --- */
@@ -114,10 +115,10 @@ struct source_file {
 static void file_validator(const struct stat *st, enum dc_source_kind kind, uint64_t size,
                            const char *wanted, char ret[256])
 {
-    bool volume = kind == DC_SOURCE_VOLUME;
+    bool volume = dc_kind_has(kind, DC_TRAIT_VOLUME);
 
     ret[0] = '\0';
-    if (kind == DC_SOURCE_MOUNTED_IMAGE)
+    if (dc_kind_has(kind, DC_TRAIT_MOUNTED))
         snprintf(ret, 256, "%s", wanted ? wanted : "");
     else if (S_ISREG(st->st_mode))
         snprintf(ret, 256, "%" PRIu64 "-%" PRIu64 "-%" PRIu64 "-%" PRId64 ".%09ld",

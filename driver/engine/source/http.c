@@ -128,7 +128,7 @@ static void http_close(struct dc_stage *st)
     source_object_free(s->object);
     receive_buffer_done(&s->buffer);
     source_prefix_free(s->prefix);
-    source_spec_done(&s->spec);
+    dc_source_copy_done(&s->spec);
     free(s);
 }
 
@@ -142,7 +142,13 @@ static const struct dc_stage_ops http_ops = {
 int dc_source_http_set_headers(struct dc_source *src, const char *const *headers,
                                struct dc_err *err)
 {
-    return source_spec_set_headers(&((struct source_http *)src)->spec, headers, err);
+    struct dc_source_copy *own = &((struct source_http *)src)->spec, before = *own;
+
+    before.spec.headers = headers;
+    if (dc_source_copy_make(&before.spec, own, err) != 0)
+        return -1;
+    dc_source_copy_done(&before);
+    return 0;
 }
 
 static void http_close_at(struct source_http **s)
@@ -190,7 +196,7 @@ int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     if (options->validator && options->part_number == 0) /* a part has an ETag of its own too */
         snprintf(s->expected, sizeof s->expected, "%s", options->validator);
     s->options.validator = NULL; /* the caller's; ours is in expected */
-    if (source_spec_copy(spec, &s->spec, err) != 0 || http_connect(s, err) != 0 ||
+    if (dc_source_copy_make(spec, &s->spec, err) != 0 || http_connect(s, err) != 0 ||
         source_object_open(spec, s->http, &s->object, err) != 0 ||
         (options->part_number > 0 &&
          source_object_choose_part(s->object, options->part_number, err) != 0) ||

@@ -9,13 +9,13 @@
 
 #include "base/time/clock.h"
 #include "bucket/session.h"
+#include "location/specs.h"
 #include "net/http.h"
 #include "net/loop.h"
 #include "net/url.h"
 #include "source/http_object.h"
 #include "source/receive_buffer.h"
 #include "source/source.h"
-#include "source/spec.h"
 
 /*
  * A download that starts over: do its first bytes equal those that came before?
@@ -53,7 +53,7 @@ struct source_http {
     struct dc_source src;
     struct dc_loop *loop;
     struct dc_waker waker;
-    struct source_spec spec;
+    struct dc_source_copy spec;
     struct dc_source_options options;
     char expected[256]; /* options.validator, copied; "": any */
     char name[DC_URL_NAME];

@@ -360,7 +360,7 @@ static void nbd_close_stage(struct dc_stage *st)
     dc_loop_timer_disarm(s->loop, &s->retry);
     dc_loop_timer_disarm(s->loop, &s->kick);
     dc_nbd_url_done(&s->url);
-    source_spec_done(&s->spec);
+    dc_source_copy_done(&s->spec);
     free(s->buffers);
     free(s);
 }
@@ -405,7 +405,7 @@ int dc_source_nbd_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                    options->validator ? options->validator : "");
     s->options.validator = NULL;
     if (dc_nbd_url_parse(spec->url, &s->url, err) != 0 ||
-        source_spec_copy(spec, &s->spec, err) != 0 ||
+        dc_source_copy_make(spec, &s->spec, err) != 0 ||
         make_buffers(s, choose_piece_bytes(options), err) != 0 || connect_begin(s, err) != 0)
         return -1;
     if (options->http)

@@ -7,11 +7,11 @@
 #include <stdint.h>
 
 #include "base/num.h"
+#include "location/nbd_url.h"
+#include "location/specs.h"
 #include "net/address.h"
 #include "net/loop.h"
-#include "source/nbd_url.h"
 #include "source/source.h"
-#include "source/spec.h"
 
 /* --- The holes of an export, as far as the server has reported them. Pure --- */
 
@@ -83,7 +83,7 @@ struct source_nbd {
     struct dc_source src;
     struct dc_loop *loop;
     struct dc_waker waker;
-    struct source_spec spec;
+    struct dc_source_copy spec;
     struct dc_source_options options;
     char expected[256]; /* options.validator, copied; "": any */
     struct dc_nbd_url url;

@@ -21,9 +21,9 @@
 #include "base/num.h"
 #include "base/system/broker.h"
 #include "decant/cleanup.h"
+#include "location/specs.h"
 #include "net/service_name.h"
 #include "net/tls_pipe.h"
-#include "source/spec.h"
 
 /* Shared by the thread and the owner; the last one frees it. */
 struct nbd_socket {
@@ -276,10 +276,10 @@ int nbd_socket_open(struct dc_loop *loop, const struct nbd_socket_spec *spec,
     c->url.tls = spec->url->tls;
     if (spec->url->host && !strchr(spec->url->host, ':'))
         (void)dc_service_name(spec->url->host, spec->service_namespace, c->service);
-    bool copied = source_copy_text(spec->url->host, &c->url.host) &&
-                  source_copy_text(spec->url->port, &c->url.port) &&
-                  source_copy_text(spec->url->socket, &c->url.socket) &&
-                  source_copy_text(spec->ca_pem, &c->ca_pem);
+    bool copied = dc_copy_text(spec->url->host, &c->url.host) &&
+                  dc_copy_text(spec->url->port, &c->url.port) &&
+                  dc_copy_text(spec->url->socket, &c->url.socket) &&
+                  dc_copy_text(spec->ca_pem, &c->ca_pem);
     int rc = copied && c->told >= 0 ? dc_addresses_new(spec->allow, spec->deny, &c->policy, err)
                                     : dc_fail(err, DC_NO_MEMORY, 0, "connection");
     if (rc == 0)

@@ -21,6 +21,7 @@
 #include "base/system/thread.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "location/kinds.h"
 #include "net/wakeup.h"
 #include "source/receive_buffer.h"
 #include "source/source.h"
@@ -402,7 +403,8 @@ int dc_source_push_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                         const struct dc_source_options *options, struct dc_waker waker,
                         struct dc_source **ret, struct dc_err *err)
 {
-    const struct dc_stage_ops *ops = spec->kind == DC_SOURCE_REMOTE ? &remote_ops : &upload_ops;
+    const struct dc_stage_ops *ops =
+        dc_source_has(spec, DC_TRAIT_VOLUME) ? &remote_ops : &upload_ops;
 
     (void)options; /* its buffer is the push source's own, and it never tries again */
     if (dc_broker())

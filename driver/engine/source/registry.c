@@ -20,13 +20,14 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "location/kinds.h"
+#include "location/specs.h"
 #include "registry/client.h"
 #include "registry/manifest.h"
 #include "source/disk_search.h"
 #include "source/oci_archive.h"
 #include "source/registry_layer.h"
 #include "source/source.h"
-#include "source/spec.h"
 
 /* --- The image --- */
 
@@ -41,7 +42,7 @@ struct source_registry {
     struct dc_source src;
     struct dc_loop *loop;
     struct dc_waker waker;
-    struct source_spec spec;
+    struct dc_source_copy spec;
     struct dc_source_options options;
     struct dc_reference image;
     char expected[DC_OCI_DIGEST]; /* options.validator, copied; "": any */
@@ -426,7 +427,7 @@ static void registry_close(struct dc_stage *st)
     dc_oci_manifest_done(&s->manifest);
     dc_disk_search_done(&s->search);
     dc_tar_done(&s->tar);
-    source_spec_done(&s->spec);
+    dc_source_copy_done(&s->spec);
     free(s->piece);
     free(s);
 }
@@ -505,8 +506,8 @@ int dc_source_registry_open(struct dc_loop *loop, const struct dc_source_spec *s
     if (options->head_bytes > 0) /* who looks asks again by himself */
         s->options.max_tries = 0;
     s->search.wanted = s->image.disk;
-    if (source_spec_copy(spec, &s->spec, err) != 0 ||
-        (spec->kind == DC_SOURCE_IMAGE_FILE ? open_archive(s, err)
+    if (dc_source_copy_make(spec, &s->spec, err) != 0 ||
+        (dc_source_has(spec, DC_TRAIT_PATH) ? open_archive(s, err)
                                             : connect_registry(s, err)) != 0)
         return -1;
     *ret = &dc_steal(s)->src;

@@ -11,6 +11,7 @@
 #include "base/text/buf.h"
 #include "bucket/object_url.h"
 #include "bucket/versions.h"
+#include "location/kinds.h"
 #include "net/url.h"
 
 #define URL_MOST (64 * 1024u)
@@ -129,7 +130,7 @@ char *source_sibling_locate(const struct dc_source_spec *spec, const char *name,
                             struct dc_err *err)
 {
     assert(name[0] && name[0] != '.' && !strchr(name, '/'));
-    if (spec->kind == DC_SOURCE_FILE)
+    if (dc_source_has(spec, DC_TRAIT_PATH))
         return (dc_broker() ? locate_confined : locate_file)(spec->url, name, err);
     return (dc_object_url_is(spec->url) ? locate_object : locate_url)(spec->url, name, err);
 }

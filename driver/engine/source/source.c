@@ -4,6 +4,7 @@
 
 #include "base/num.h"
 #include "chain/names.h"
+#include "location/kinds.h"
 #include "source/decrypt.h"
 
 static const struct {
@@ -56,8 +57,7 @@ static int open_encrypted(struct dc_loop *loop, const struct dc_source_spec *spe
     struct dc_source_options as_stored = *options;
     struct dc_source *source;
 
-    if (spec->kind != DC_SOURCE_HTTP && spec->kind != DC_SOURCE_FILE &&
-        spec->kind != DC_SOURCE_STREAM)
+    if (!dc_source_has(spec, DC_TRAIT_KEY))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a key is for a backup in a bucket, on a web server or in a file");
     stored.key = NULL;
@@ -73,24 +73,13 @@ static int open_encrypted(struct dc_loop *loop, const struct dc_source_spec *spe
     return 0;
 }
 
-bool dc_source_is_on_web(const struct dc_source_spec *source)
-{
-    return source->kind == DC_SOURCE_HTTP || source->kind == DC_SOURCE_REGISTRY ||
-           source->kind == DC_SOURCE_FILES;
-}
-
 int dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                    const struct dc_source_options *options, struct dc_waker waker,
                    struct dc_source **ret, struct dc_err *err)
 {
-    bool named = spec->kind == DC_SOURCE_HTTP || spec->kind == DC_SOURCE_FILE ||
-                 spec->kind == DC_SOURCE_VOLUME || spec->kind == DC_SOURCE_REGISTRY ||
-                 spec->kind == DC_SOURCE_NBD;
-
-    if (named && (!spec->url || !spec->url[0]))
+    if (dc_source_has(spec, DC_TRAIT_NEEDS_URL) && (!spec->url || !spec->url[0]))
         return dc_fail(err, DC_BAD_INPUT, 0, "the source has no url");
-    if ((spec->kind == DC_SOURCE_HTTP || spec->kind == DC_SOURCE_FILE) &&
-        dc_chain_is_index(spec->url))
+    if (dc_source_has(spec, DC_TRAIT_SIBLINGS) && dc_chain_is_index(spec->url))
         return dc_source_chain_open(loop, spec, options, waker, ret, err);
     return (spec->key ? open_encrypted : open_kind)(loop, spec, options, waker, ret, err);
 }

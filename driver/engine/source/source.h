@@ -84,9 +84,6 @@ struct dc_source_options {
 };
 void dc_source_options_default(struct dc_source_options *ret);
 
-/* It is read over HTTP, whatever the server is. */
-bool dc_source_is_on_web(const struct dc_source_spec *source);
-
 /*
  * Open the source that spec names; spec is copied. Wrong specs fail at once, what the world
  * answers comes from the pulls. waker runs on loop, never inside a pull, after a pull has

@@ -15,6 +15,7 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
+#include "location/kinds.h"
 #include "node/agent.h"
 #include "node/export/export.h"
 #include "node/volume.h"
@@ -154,7 +155,7 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
         export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN;
     const char *asked = chain ? export->chain->format : export->push->format;
     const char *since = chain ? export->chain->changes_since : "";
-    bool image = req->destination.kind == DC_SOURCE_REGISTRY, tree;
+    bool image = dc_source_has(&req->destination, DC_TRAIT_LAYERS), tree;
     const char *format = asked[0] ? asked : image ? "qcow2" : "zstd";
     struct dc_push_spec spec = {.loop = p->loop,
                                 .path = p->job->record.source_volume.paths.target,

@@ -7,6 +7,7 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/loop.h"
+#include "location/kinds.h"
 #include "net/url.h"
 #include "node/fill/fill.h"
 #include "source/source.h"
@@ -30,7 +31,7 @@ static void free_place(struct place *p)
 /* The query is the image's own, such as its version or its signature. Behind "#" is the region of a bucket. */
 static int find_place(const struct dc_checksum_file *f, struct place *ret, struct dc_err *err)
 {
-    const char *url = f->image->kind == DC_SOURCE_HTTP ? f->image->url : "";
+    const char *url = dc_source_has(f->image, DC_TRAIT_SIBLINGS) ? f->image->url : "";
     const char *host = strstr(url, "://");
     size_t end = strcspn(url, "?#");
     const char *slash = memrchr(url, '/', end);

@@ -8,6 +8,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
+#include "location/kinds.h"
 #include "source/source.h"
 
 #define SHARE_MS 200u
@@ -193,7 +194,7 @@ int dc_run_engine(struct fill_run *r, struct dc_err *err)
     if (r->remote)
         return run_remote(r, err);
 
-    bool downloads = dc_source_is_on_web(&r->spec.source);
+    bool downloads = dc_source_has(&r->spec.source, DC_TRAIT_WEB);
 
     if (downloads)
         dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);

@@ -24,6 +24,7 @@
 #include "decant/fill.h"
 #include "decant/log.h"
 #include "export/tree_stream.h"
+#include "location/kinds.h"
 #include "node/agent.h"
 #include "node/clone/clone.h"
 #include "node/fill/fill.h"
@@ -93,7 +94,7 @@ static int name_file(struct fill_run *r, const char *path, struct dc_err *err)
 
 static bool is_blank(const struct fill_run *r)
 {
-    return r->spec.source.kind == DC_SOURCE_BLANK;
+    return dc_source_has(&r->spec.source, DC_TRAIT_ZEROS);
 }
 
 /* A qcow2 file has whole sectors. */
@@ -385,7 +386,7 @@ static int choose_loop(struct fill_run *r, struct dc_err *err)
     struct dc_agent *agent = r->agent;
 
     r->spec.source.bytes_per_s = r->bandwidth.own;
-    if (!dc_source_is_on_web(&r->spec.source) || r->archive || r->files) {
+    if (!dc_source_has(&r->spec.source, DC_TRAIT_WEB) || r->archive || r->files) {
         r->task.loop = dc_loop_threads_next(agent->writers);
         return 0;
     }
@@ -490,7 +491,7 @@ static int find_image(struct fill_run *r, int *ret, struct dc_err *err)
 {
     struct dc_source_spec *source = &r->spec.source;
 
-    if (!r->agent->local_image || source->kind != DC_SOURCE_REGISTRY)
+    if (!r->agent->local_image || !dc_source_has(source, DC_TRAIT_LAYERS))
         return 0;
     if (dc_image_root_open(r->agent->local_image, ret, &r->job->labels, err) != 0)
         return -1;
@@ -533,7 +534,7 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
 {
     const Decant__V1alpha1__StartFillRequest *msg = req->msg;
     bool blank =
-        req->source.kind == DC_SOURCE_BLANK; /* is not read twice: it is over at once */
+        dc_source_has(&req->source, DC_TRAIT_ZEROS); /* is not read twice: it is over at once */
     dc_autofree char *journal = dc_progress_path(agent->state_dir, job->record.fill_id);
     struct fill_run r = {
         .agent = agent,
@@ -570,20 +571,20 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
      * A volume that is copied may hold more than its size, by compression or for want of a
      * quota.
      */
-    if (req->source.kind != DC_SOURCE_VOLUME && req->source.kind != DC_SOURCE_REMOTE)
+    if (!dc_source_has(&req->source, DC_TRAIT_VOLUME))
         r.spec.volume_bytes = DC_MAX(r.capacity, msg->volume->provisioned_bytes);
     if (r.exact && !req->source.compression)
         r.spec.format = r.exact->format;
-    if (agent->local && msg->checkpoint[0] && req->source.kind != DC_SOURCE_INLET)
+    if (agent->local && msg->checkpoint[0] && !dc_source_has(&req->source, DC_TRAIT_UPLOAD))
         dc_checkpoint_write(agent->state_dir, job->record.fill_id, false, msg->checkpoint);
     if (req->source_volume.driver && find_source_volume(&r, req, &disk, err) != 0)
         return -1;
     if (find_checksum(&r, req, checksum, err) != 0 || find_image(&r, &image, err) != 0 ||
         choose_loop(&r, err) != 0)
         return -1;
-    int rc = req->source.kind == DC_SOURCE_INLET    ? fill_uploads(&r, msg, err)
-             : req->source.kind == DC_SOURCE_REMOTE ? fill_remote(&r, msg, err)
-                                                    : run_fill(&r, err);
+    int rc = dc_source_has(&req->source, DC_TRAIT_UPLOAD)   ? fill_uploads(&r, msg, err)
+             : dc_source_has(&req->source, DC_TRAIT_PUSHED) ? fill_remote(&r, msg, err)
+                                                            : run_fill(&r, err);
     dc_shared_download_leave(r.download);
     return rc;
 }

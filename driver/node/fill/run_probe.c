@@ -4,6 +4,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "location/kinds.h"
 #include "node/jobs/table.h"
 
 #define LOOK_MS 200u
@@ -60,7 +61,7 @@ static void run_and_wait(struct dc_agent *agent, struct dc_probe_run *p)
 /* A child; with a list of files; and with the names in the layers of an image. */
 static uint64_t estimate_memory(const struct dc_source_spec *spec)
 {
-    if (spec->kind != DC_SOURCE_FILES)
+    if (!dc_source_has(spec, DC_TRAIT_TREE))
         return 6 * DC_MIB;
     return spec->probe_bytes > 0 ? 40 * DC_MIB : 16 * DC_MIB;
 }

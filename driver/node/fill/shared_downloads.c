@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "base/crypto/digest.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
+#include "location/fields.h"
+#include "location/specs.h"
 #include "node/fill/fill.h"
 
 struct dc_shared_download {
@@ -33,47 +36,17 @@ void dc_shared_downloads_done(struct dc_shared_downloads *s)
 
 /* --- What is the same --- */
 
-static void digest_free_at(struct dc_digest **d)
-{
-    dc_digest_free(*d);
-}
-
-/* With its length, so that no two fields can be taken for others; NULL is not "". */
-static int add_text(struct dc_digest *d, const char *text, struct dc_err *err)
-{
-    int64_t len = text ? (int64_t)strlen(text) : -1;
-
-    if (dc_digest_add(d, &len, sizeof len, err) != 0)
-        return -1;
-    return text ? dc_digest_add(d, text, (size_t)len, err) : 0;
-}
-
-static int add_source(struct dc_digest *d, const struct dc_source_spec *s, struct dc_err *err)
-{
-    const uint64_t numbers[] = {(uint64_t)s->kind, s->blank_bytes, s->bytes_per_s, s->insecure};
-
-    if (dc_digest_add(d, numbers, sizeof numbers, err) != 0 || add_text(d, s->url, err) != 0 ||
-        add_text(d, s->user, err) != 0 || add_text(d, s->password, err) != 0 ||
-        add_text(d, s->ca_pem, err) != 0)
-        return -1;
-    for (size_t i = 0; s->headers && s->headers[i]; i++) {
-        if (add_text(d, s->headers[i], err) != 0)
-            return -1;
-    }
-    return 0;
-}
-
-/* The group looks again: what is wrongly put together here reads for itself there. */
 static int key_of(const char *tenant, const struct dc_fill_spec *spec, char ret[DC_DIGEST_TEXT],
                   struct dc_err *err)
 {
-    DC_AUTO(digest_free_at) struct dc_digest *d = NULL;
+    dc_autobuf struct dc_buf text = DC_BUF(DC_PACKED_MAX);
 
-    if (dc_digest_new("sha256", &d, err) != 0 || add_text(d, tenant, err) != 0 ||
-        add_source(d, &spec->source, err) != 0 || add_text(d, spec->checksum, err) != 0 ||
-        add_text(d, spec->validator, err) != 0 || add_text(d, spec->format, err) != 0)
-        return -1;
-    return dc_digest_finish(d, ret, err);
+    dc_fields_pack(dc_fill_fields, DC_FIELDS_SHARED, spec, &text);
+    if (!dc_buf_adds(&text, tenant ? tenant : ""))
+        return dc_fail(err, DC_NO_MEMORY, 0, "fills that share a download");
+    const int rc = dc_sha256_hex(text.data, text.len, ret, err);
+    explicit_bzero(text.data, text.len);
+    return rc;
 }
 
 /* --- Who is there --- */

@@ -7,6 +7,7 @@
 
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "location/kinds.h"
 #include "node/jobs/table.h"
 #include "node/service/service.h"
 #include "node/volume.h"
@@ -273,7 +274,7 @@ static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
         return err->kind != DC_OK ? -1 : dc_fail(err, DC_NO_MEMORY, 0, "fill");
     }
     fresh->kind = req->kind;
-    fresh->upload = req->kind == DC_JOB_FILL && req->source.kind == DC_SOURCE_INLET;
+    fresh->upload = req->kind == DC_JOB_FILL && dc_source_has(&req->source, DC_TRAIT_UPLOAD);
     fresh->later = req->kind == DC_JOB_FILL && req->msg->attach_later;
     int rc = admit_job(agent, call, fresh, req, reply, err);
     dc_job_unref(agent->table, fresh);

@@ -6,6 +6,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "files/files_probe.h"
+#include "location/kinds.h"
 #include "node/fill/fill.h"
 #include "node/fill/folders.h"
 #include "node/service/service.h"
@@ -138,11 +139,11 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
         return fill_response(&p, (Decant__V1alpha1__ProbeSourceResponse *)reply, err);
     dc_autofree const char **headers = made; /* p.spec points to it */
     (void)headers;
-    if (p.spec.kind == DC_SOURCE_INLET)
+    if (dc_source_has(&p.spec, DC_TRAIT_UPLOAD))
         return dc_fail(err, DC_BAD_INPUT, 0, "an upload is inspected when it arrives");
-    if (p.spec.kind == DC_SOURCE_VOLUME || p.spec.kind == DC_SOURCE_REMOTE)
+    if (dc_source_has(&p.spec, DC_TRAIT_VOLUME))
         return dc_fail(err, DC_BAD_INPUT, 0, "a volume is inspected when it is attached");
-    if (p.spec.kind == DC_SOURCE_BLANK)
+    if (dc_source_has(&p.spec, DC_TRAIT_ZEROS))
         return answer_blank((Decant__V1alpha1__ProbeSourceResponse *)reply, err);
     p.spec.probe_bytes = req->reads_layers ? DC_FILES_PROBE_BYTES : 0;
     dc_address_policy_apply(&agent->policy, &p.spec);

@@ -64,7 +64,7 @@ static void explained(void **state)
 
 static void long_texts_are_cut(void **state)
 {
-    char body[1000] = "<Code>C</Code><Message>";
+    char body[1000] = "<Error><Code>C</Code><Message>";
     struct dc_refusal r;
 
     (void)state;

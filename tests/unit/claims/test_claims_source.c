@@ -188,6 +188,9 @@ static void test_contents(void **state)
     struct dc_source_message m = {0};
 
     (void)state;
+    dc_autojson json_t *unknown = json_pack("{s{ss}}", "ftp", "url", "ftp://host/disk");
+    dc_source_message(unknown, &none, NULL, &m);
+    assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET);
     dc_source_message(blank, &none, NULL, &m);
     assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND_BLANK);
     assert_int_equal(m.content, DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT);

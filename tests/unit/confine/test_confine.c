@@ -27,6 +27,7 @@
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
 #include "lib/tar.h"
+#include "location/kinds.h"
 #include "net/address.h"
 #include "net/loop.h"
 #include "source/push_source.h"
@@ -623,11 +624,17 @@ static void without_a_process_it_runs_here(void **state)
     assert_ends(&r, DC_INTERNAL, "as a confined process");
     assert_fills(DC_CONFINEMENT_OFF, &spec);
 
-    spec.target = DC_TARGET_DIRECTORY;
-    spec.target_path = dir;
-    spec.source.kind = DC_SOURCE_VOLUME;
-    r = run_fill(DC_CONFINEMENT_REQUIRED, &spec);
-    assert_ends(&r, DC_UNSUPPORTED, "cannot be confined");
+    /* No kind and no field of a source lets its parsers run in this process. */
+    spec.source.service_namespace = "team";
+    for (spec.source.kind = 0; dc_source_has(&spec.source, ~0u); spec.source.kind++) {
+        if (dc_source_has(&spec.source, DC_TRAIT_ZEROS | DC_TRAIT_VOLUME))
+            continue;
+        r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+        assert_ends(&r, DC_INTERNAL, "as a confined process");
+    }
+    assert_true(spec.source.kind > DC_SOURCE_FILES);
+    r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    assert_ends(&r, DC_UNSUPPORTED, "not known");
 }
 
 /* --- A child that goes wrong --- */

@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "location/nbd_url.h"
 #include "source/nbd_requests.h"
-#include "source/nbd_url.h"
 
 static void urls(void **state)
 {

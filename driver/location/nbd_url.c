@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/nbd_url.c - nbd://HOST[:PORT]/EXPORT, nbds:// with TLS, nbd+unix:///EXPORT?socket=PATH. Pure. */
-#include "source/nbd_url.h"
+/* location/nbd_url.c - nbd://HOST[:PORT]/EXPORT, nbds:// with TLS, nbd+unix:///EXPORT?socket=PATH. Pure. */
+#include "location/nbd_url.h"
 
 #include <stdio.h>
 #include <stdlib.h>

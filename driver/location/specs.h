@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+/* location/specs.h - the members of struct dc_source_spec and struct dc_fill_spec. Pure. */
+#pragma once
+#include <stdbool.h>
+
+#include "decant/err.h"
+#include "decant/source.h"
+#include "location/fields.h"
+
+extern const struct dc_spec_field dc_source_fields[];
+extern const struct dc_spec_field dc_fill_fields[]; /* with those of its source */
+
+/* A spec that owns its texts. */
+struct dc_source_copy {
+    struct dc_source_spec spec;
+    struct dc_packed packed;
+};
+
+int dc_source_copy_make(const struct dc_source_spec *from, struct dc_source_copy *ret,
+                        struct dc_err *err);
+void dc_source_copy_done(struct dc_source_copy *copy); /* a zeroed one is allowed */
+
+/* Whether both name the same bytes, reached in the same way and by the same login. */
+bool dc_source_is_same(const struct dc_source_spec *a, const struct dc_source_spec *b);

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/import_kinds.c - the table of an Import's kinds, as in deploy/crds/imports.yaml. */
+#include "agents/import_kinds.h"
+
+#include "base/num.h"
+
+#define MEMBER(name) .member = name, .field = "spec." name
+#define WEB_FILE     (DC_IMPORT_DISK | DC_IMPORT_FILE | DC_IMPORT_WEB)
+#define IN_BUCKET    (WEB_FILE | DC_IMPORT_LISTS | DC_IMPORT_BUCKET)
+
+static const struct dc_import_kind kinds[] = {
+    {MEMBER("http"), .traits = WEB_FILE | DC_IMPORT_HEADERS,
+     .schemes = {"http://", "https://"}},
+    {MEMBER("s3"), .traits = IN_BUCKET, .store = DC_STORE_S3},
+    {MEMBER("gcs"), .traits = IN_BUCKET, .store = DC_STORE_GOOGLE},
+    {MEMBER("registry"),
+     .traits = DC_IMPORT_DISK | DC_IMPORT_LISTS | DC_IMPORT_WEB | DC_IMPORT_IMAGE},
+    {MEMBER("nbd"), .traits = DC_IMPORT_DISK, .schemes = {"nbd://", "nbds://"}},
+    {MEMBER("blank"), .traits = DC_IMPORT_DISK | DC_IMPORT_ZEROS},
+    {MEMBER("huggingFace"), .traits = DC_IMPORT_LISTS | DC_IMPORT_WEB, .schemes = {"hf://"}},
+};
+
+const struct dc_import_kind *dc_import_kind(const json_t *spec)
+{
+    const struct dc_import_kind *found = NULL;
+
+    for (size_t i = 0; i < DC_LEN(kinds); i++) {
+        if (!json_object_get(spec, kinds[i].member))
+            continue;
+        if (found)
+            return NULL;
+        found = &kinds[i];
+    }
+    return found;
+}
+
+bool dc_import_has(const json_t *spec, unsigned traits)
+{
+    const struct dc_import_kind *kind = dc_import_kind(spec);
+
+    return kind && (kind->traits & traits);
+}
+
+const json_t *dc_import_source(const json_t *spec)
+{
+    const struct dc_import_kind *kind = dc_import_kind(spec);
+
+    return kind ? json_object_get(spec, kind->member) : NULL;
+}
