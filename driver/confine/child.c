@@ -7,6 +7,7 @@
 #include <curl/curl.h>
 #include <errno.h>
 #include <iconv.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +19,9 @@
 #include "base/num.h"
 #include "base/program/startup.h"
 #include "base/system/memory.h"
+#include "base/time/clock.h"
 #include "confine/child_broker.h"
+#include "confine/child_task.h"
 #include "confine/child_tree.h"
 #include "confine/confine.h"
 #include "confine/process.h"
@@ -37,6 +40,7 @@ struct child_job {
     struct dc_memory_account memory;
     struct dc_fill *fill; /* NULL: none runs */
     char version[DC_SOURCE_VERSION_SIZE];
+    bool cancelled;
 };
 
 struct child {
@@ -45,6 +49,8 @@ struct child {
     struct dc_loop_fd orders;
     struct dc_fill_group *group; /* NULL: it has one job */
     struct child_job jobs[CONFINE_JOBS_MOST];
+    const struct dc_task *const *tasks;
+    uint64_t looked_ms; /* when a task has last looked for orders */
 };
 
 /* --- Jobs --- */
@@ -179,6 +185,7 @@ static void take_order(struct dc_loop_fd *w, uint32_t events)
         start_fill(c, j);
         break;
     case CONFINE_CANCEL:
+        j->cancelled = true;
         if (j->fill)
             dc_fill_cancel(j->fill);
         break;
@@ -193,6 +200,35 @@ static void take_order(struct dc_loop_fd *w, uint32_t events)
         take_login(j, &got);
         break;
     }
+}
+
+static void take_order_if_any(struct dc_loop_fd *w, uint32_t events)
+{
+    if (poll(&(struct pollfd){.fd = w->fd, .events = POLLIN}, 1, 0) > 0)
+        take_order(w, events);
+}
+
+/* A task may list a large tree without running the loop. */
+static bool is_task_cancelled(void *arg)
+{
+    struct child *c = arg;
+
+    if (dc_clock_ms() >= c->looked_ms + ALIVE_MS) {
+        c->looked_ms = dc_clock_ms();
+        confine_tell_parent(&(struct confine_message){.type = CONFINE_ALIVE});
+        take_order_if_any(&c->orders, 0);
+    }
+    return c->jobs[0].cancelled;
+}
+
+static void run_task(struct child *c)
+{
+    const struct dc_task_call call = {.loop = c->loop, .stopped = is_task_cancelled, .arg = c};
+    struct dc_err err = {0};
+
+    c->orders.ready = take_order_if_any;
+    (void)confine_run_task(c->tasks, &c->jobs[0].job, call, &err);
+    end_job(c->jobs, &(struct confine_message){0}, &err);
 }
 
 /* --- The start --- */
@@ -220,7 +256,10 @@ static int start_first_job(struct child *c, struct dc_err *err)
     }
     if (dc_loop_fd_add(c->loop, &c->orders, err) != 0)
         return -1;
-    start_fill(c, j);
+    if (j->job.kind == CONFINE_TASK)
+        run_task(c);
+    else
+        start_fill(c, j);
     return 0;
 }
 
@@ -289,9 +328,10 @@ static int enter_target(struct confine_job *job, struct dc_err *err)
     return err->kind == DC_OK ? 0 : -1;
 }
 
-static _Noreturn void run_child(bool is_spare)
+static _Noreturn void run_child(bool is_spare, const struct dc_task *const *tasks)
 {
     struct child c = {
+        .tasks = tasks,
         .alive.fire = tell_alive,
         .orders = {.ready = take_order, .fd = CONFINE_FD_ORDERS, .events = EPOLLIN}};
     struct confine_job *job = &c.jobs[0].job;
@@ -311,10 +351,10 @@ static _Noreturn void run_child(bool is_spare)
     /* Else nothing is read, so nothing is missing. */
     const unsigned missing = can_work ? confine_seal(job) : 0;
     confine_tell_parent(&(struct confine_message){.type = CONFINE_READY, .number = missing});
-    if (job->kind == CONFINE_READ_TREE) {
+    if (confine_job_reads_files(job))
         (void)tree_blame_source(&err);
+    if (job->kind == CONFINE_READ_TREE)
         confine_serve_tree(&err);
-    }
     if (can_work && job->kind != CONFINE_CHECK && !(missing && job->required) &&
         start_first_job(&c, &err) == 0)
         (void)dc_loop_run(c.loop, &err);
@@ -324,15 +364,15 @@ static _Noreturn void run_child(bool is_spare)
 
 static void run_spare(void)
 {
-    run_child(true);
+    run_child(true, NULL);
 }
 
-void dc_confined_main(int argc, char **argv)
+void dc_confined_main(int argc, char **argv, const struct dc_task *const *tasks)
 {
     if (argc == 2 && strcmp(argv[1], CONFINE_ARGUMENT_SPARE) == 0)
         run_spare();
     if (argc == 2 && strcmp(argv[1], CONFINE_ARGUMENT) == 0)
-        run_child(false);
+        run_child(false, tasks);
 }
 
 struct dc_confined_spare *dc_confined_spare_fork(char **argv)

@@ -293,7 +293,7 @@ static int set_attribute(const char *entry, const char *name, const void *value,
     return answer.sys;
 }
 
-static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR_SIZE_MAX])
+static ssize_t fetch_attribute(const char *entry, const char *name, char ret[XATTR_SIZE_MAX])
 {
     struct confine_message m = {.type = CONFINE_GET_ATTRIBUTE};
     struct confine_window *window = confine_get_window();
@@ -311,6 +311,17 @@ static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR
     (void)confine_ask_parent(&m, &answer);
     memcpy(ret, window->value, answer.pulled.len);
     return answer.sys == 0 ? (ssize_t)answer.pulled.len : -1;
+}
+
+/* A push reads its tree in two threads, and there is one window. */
+static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR_SIZE_MAX])
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+    pthread_mutex_lock(&lock);
+    const ssize_t len = fetch_attribute(entry, name, ret);
+    pthread_mutex_unlock(&lock);
+    return len;
 }
 
 /* --- A source that the parent pulls from: inlet.c. A job has one. --- */

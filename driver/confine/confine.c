@@ -46,6 +46,8 @@ static int start_here(struct dc_confined *c, const struct confine_job *job, stru
     const struct dc_fill_events filling = {on_own_progress, on_own_fill, c};
     const struct dc_probe_events probing = {on_own_probe, c};
 
+    if (job->kind == CONFINE_CHECK || job->kind == CONFINE_TASK) /* their callers see to it */
+        return 0;
     if (job->kind == CONFINE_FILL)
         return dc_fill_start(c->loop, &job->spec, &filling, &c->own_fill, err);
     if (dc_probe_start(c->loop, &job->spec.source, &probing, &c->own_probe, err) != 0)
@@ -75,7 +77,7 @@ static unsigned find_traits(const char *path)
 static void choose_user(struct confine_job *job)
 {
     const struct dc_fill_spec *spec = &job->spec;
-    dc_autofree char *source_path = confine_find_source_path(&spec->source);
+    dc_autofree char *source_path = confine_find_source_path(job);
     const unsigned of_target =
         find_traits(spec->target == DC_TARGET_FILE ? spec->target_path : NULL);
     const unsigned of_source = find_traits(source_path),
@@ -109,7 +111,7 @@ static int choose_and_start(struct dc_confined *c, const struct dc_confine_optio
     job->parent = getpid();
     job->asks_for_memory = job->spec.source.memory != NULL;
     job->has_login =
-        job->kind == CONFINE_FILL && dc_temporary_login_version(job->spec.source.login) > 0;
+        job->kind != CONFINE_PROBE && dc_temporary_login_version(job->spec.source.login) > 0;
     job->shares = options->group && can_share(job);
     c->login = job->has_login ? job->spec.source.login : NULL;
     if (options->mode == DC_CONFINEMENT_OFF || !has_parser(&job->spec))
@@ -121,12 +123,11 @@ static int choose_and_start(struct dc_confined *c, const struct dc_confine_optio
         return 0;
     if (confine_do_without_child(job, err) != 0)
         return -1;
-    return job->kind == CONFINE_CHECK ? 0 : start_here(c, job, err);
+    return start_here(c, job, err);
 }
 
-/* begun: with the loop and the caller's events. */
-static int start_job(const struct dc_confined *begun, const struct dc_confine_options *options,
-                     struct confine_job *job, struct dc_confined **ret, struct dc_err *err)
+int confine_start_job(const struct dc_confined *begun, const struct dc_confine_options *options,
+                      struct confine_job *job, struct dc_confined **ret, struct dc_err *err)
 {
     dc_autofree struct dc_confined *c = malloc(sizeof *c);
 
@@ -146,7 +147,7 @@ int dc_confined_fill_start(struct dc_loop *loop, const struct dc_confine_options
     const struct dc_confined begun = {.loop = loop, .fill_events = *events};
     struct confine_job job = {.kind = CONFINE_FILL, .spec = *spec};
 
-    return start_job(&begun, options, &job, ret, err);
+    return confine_start_job(&begun, options, &job, ret, err);
 }
 
 int dc_confined_probe_start(struct dc_loop *loop, const struct dc_confine_options *options,
@@ -158,7 +159,7 @@ int dc_confined_probe_start(struct dc_loop *loop, const struct dc_confine_option
         .loop = loop, .probe_events = *events, .version = ret_version};
     struct confine_job job = {.kind = CONFINE_PROBE, .spec.source = *spec};
 
-    return start_job(&begun, options, &job, ret, err);
+    return confine_start_job(&begun, options, &job, ret, err);
 }
 
 /* --- Orders --- */
@@ -215,7 +216,7 @@ int dc_confine_check(const struct dc_confine_options *options, unsigned *ret_mis
         return -1;
     const struct dc_confined begun = {
         .loop = check.loop, .probe_events = {on_checked, &check}, .missing = ret_missing};
-    if (start_job(&begun, options, &job, &c, err) == 0) {
+    if (confine_start_job(&begun, options, &job, &c, err) == 0) {
         if (!c->child) /* none can be started */
             free(c);
         else if (dc_loop_run(check.loop, err) != 0)

@@ -2,7 +2,7 @@
 /*
  * confine/confine.h - a fill or a probe in a child process that can reach its source and its target, and nothing else.
  *
- * The child is a program that is started anew, this one or main.c, or a copy of one that has read nothing yet. It reads its job, gives up its
+ * The child is a program that is started anew, this one or decant-confined, or a copy of one that has read nothing yet. It reads its job, gives up its
  * privileges, and runs the engine. The parent opens files and connections for it, and believes nothing that it says.
  *
  *   job.c  messages.c        what goes between the two
@@ -13,6 +13,7 @@
  *   spare.c                  one that waits for its job
  *   supervisor.c             its jobs from their start to done()
  *   child_tree.c  tree.c     both ends of a child that reads the files of a volume
+ *     child_task.c task.c    both ends of other work with a server, such as a push
  *   confine.c                whether a job gets a child
  */
 #pragma once
@@ -106,10 +107,13 @@ struct dc_tree_opener dc_confined_trees(const struct dc_confine_options *options
 int dc_confine_check(const struct dc_confine_options *options, unsigned *ret_missing,
                      struct dc_err *err);
 
+struct dc_task;
+
 /*
- * child.c, which a program that confines has to link. First in main(): in a child it does the job and never returns.
+ * child.c, which a program that confines has to link. First in main(): in a child it does the
+ * job and never returns. tasks: of confine/task.h, NULL-terminated; NULL: none.
  */
-void dc_confined_main(int argc, char **argv);
+void dc_confined_main(int argc, char **argv, const struct dc_task *const *tasks);
 /*
  * child.c too. A spare for the one job of a command: a copy of this process, which need not load the libraries again. It erases argv, which
  * is that of main(), and the environment, and has all other memory: so call it before a secret is read or a thread is started. NULL: no memory.

@@ -27,13 +27,13 @@ uint64_t confine_get_capabilities(void)
 
 /*
  * A user without capabilities gets the one for chroot(2) in a user namespace. No IDs are mapped there: files are made and
- * checked as outside, but cannot be given to anybody.
+ * checked as outside, but cannot be given to anybody, and all seem to be nobody's.
  */
-static bool change_root(bool gives_files)
+static bool change_root(bool needs_owners)
 {
     if (chroot(".") == 0)
         return true;
-    return !gives_files && geteuid() != 0 && confine_get_capabilities() == 0 &&
+    return !needs_owners && geteuid() != 0 && confine_get_capabilities() == 0 &&
            unshare(CLONE_NEWUSER) == 0 && chroot(".") == 0;
 }
 
@@ -62,11 +62,11 @@ bool confine_root_directory(const struct confine_job *job)
     if (job->kind == CONFINE_CHECK)
         return chdir("/") == 0 && change_root(false);
 
-    const bool only_reads = job->kind == CONFINE_READ_TREE;
+    const bool only_reads = confine_job_reads_files(job);
     /* A volume that is read may have devices already, which root can open. */
     const bool has_devices =
         only_reads ? geteuid() == 0
                    : job->spec.device_nodes && (confine_get_capabilities() & 1u << CAP_MKNOD);
     const bool opens_devices = !forbid_devices(only_reads);
-    return change_root(job->spec.owner != NULL) && !(has_devices && opens_devices);
+    return change_root(only_reads || job->spec.owner) && !(has_devices && opens_devices);
 }

@@ -20,9 +20,14 @@ bool confine_job_has_ring(const struct confine_job *job)
            job->spec.engine != DC_ENGINE_THREADS;
 }
 
+bool confine_job_reads_files(const struct confine_job *job)
+{
+    return job->kind == CONFINE_READ_TREE || job->reads_directory;
+}
+
 bool confine_job_opens_files(const struct confine_job *job)
 {
-    return confine_job_has_directory(job) || job->kind == CONFINE_READ_TREE;
+    return confine_job_has_directory(job) || confine_job_reads_files(job);
 }
 
 int confine_job_pack(const struct confine_job *job, char **ret, size_t *ret_len,

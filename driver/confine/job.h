@@ -12,6 +12,7 @@ enum confine_job_kind {
     CONFINE_PROBE,
     CONFINE_CHECK,     /* nothing: only tell which parts are missing */
     CONFINE_READ_TREE, /* spec.target_path, as export/tree_reader.h */
+    CONFINE_TASK,      /* of confine/task.h. spec.id names it; spec.target_path is its volume */
 };
 
 struct confine_job {
@@ -24,6 +25,7 @@ struct confine_job {
     bool shares;              /* more fills of its source may be added to the child */
     bool keeps_user;          /* root stays root */
     bool keeps_file_user;     /* ... or only in the eyes of a file server */
+    bool reads_directory;     /* the volume of a task is one */
     bool debug;
     pid_t parent;
 
@@ -34,6 +36,9 @@ struct confine_job {
 bool confine_job_has_directory(const struct confine_job *job);
 /* Whether io_uring may write its target. */
 bool confine_job_has_ring(const struct confine_job *job);
+/* Whether it reads the files of one. */
+bool confine_job_reads_files(const struct confine_job *job);
+
 /* Whether it opens files itself: it fills or reads a directory. */
 bool confine_job_opens_files(const struct confine_job *job);
 /* *ret is from malloc, holds the source's secrets, and no address of this process. */

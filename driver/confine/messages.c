@@ -169,6 +169,9 @@ bool confine_message_check(struct confine_message *m)
         return check_result(&m->result);
     case CONFINE_OUTPUT:
         return m->number <= sizeof(((struct confine_window *)0)->pulled);
+    case CONFINE_QUESTION:
+    case CONFINE_TASK_OUTPUT:
+        return m->number <= sizeof m->text;
     case CONFINE_GET_ATTRIBUTE:
     case CONFINE_JOURNAL_PART:
     case CONFINE_OPEN_SOURCE:
@@ -235,11 +238,15 @@ ssize_t confine_receive(int socket, void *data, size_t len, int *ret_fd)
     return -1;
 }
 
+/* Sealed, since no limit of the child would count what it adds. */
 int confine_memory_file(const void *data, size_t len)
 {
-    dc_autoclose int fd = memfd_create("decant", MFD_CLOEXEC);
+    dc_autoclose int fd = memfd_create("decant", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 
-    return fd >= 0 && dc_file_write_at(fd, data, len, 0) == len ? dc_steal_fd(&fd) : -1;
+    if (fd < 0 || dc_file_write_at(fd, data, len, 0) != len ||
+        fcntl(fd, F_ADD_SEALS, F_SEAL_WRITE | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) != 0)
+        return -1;
+    return dc_steal_fd(&fd);
 }
 
 /* Sealed: if the child made it shorter, the parent would die of SIGBUS. */

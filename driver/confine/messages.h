@@ -65,6 +65,11 @@ enum confine_type {
     CONFINE_GET_ATTRIBUTE, /* text: the entry. Name and value are in the window, and pulled.len has its bytes */
     CONFINE_OUTPUT, /* number: bytes in the window. Answered once they are taken */
     CONFINE_RESULT, /* result; not answered */
+
+    /* Of a task. */
+    CONFINE_OPEN_INPUT,  /* a file in memory */
+    CONFINE_QUESTION,    /* number: bytes of text */
+    CONFINE_TASK_OUTPUT, /* the same; not answered */
     CONFINE_TYPES,
 };
 
@@ -201,7 +206,7 @@ bool confine_message_check(struct confine_message *m);
 bool confine_send(int socket, const void *data, size_t len, int fd);
 /* Waits for one packet, and answers as recvmsg(2). *ret_fd: what has come with it, or -1. */
 ssize_t confine_receive(int socket, void *data, size_t len, int *ret_fd);
-/* A file in memory with these bytes; -1: see errno. */
+/* A file in memory with these bytes, which nobody can change or add to; -1: see errno. */
 int confine_memory_file(const void *data, size_t len);
 /* The descriptor of a new window, which is mapped at *ret; -1: see errno. */
 int confine_window_open(struct confine_window **ret);

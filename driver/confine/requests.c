@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
+#include "archive/attribute.h"
 #include "archive/meta.h"
 #include "base/system/files.h"
 #include "base/system/memory.h"
@@ -24,11 +25,15 @@
 /* A fill needs one, and another when it starts over, which it does three times at most. */
 enum { SPILLS_MOST = 8 };
 
-char *confine_find_source_path(const struct dc_source_spec *source)
+char *confine_find_source_path(const struct confine_job *job)
 {
+    const struct dc_source_spec *source = &job->spec.source;
     struct dc_err ignored = {0}; /* the child finds the same, and says it */
     DC_AUTO(dc_location_done) struct dc_location location = {0};
 
+    if (job->kind == CONFINE_TASK)
+        return job->spec.target_path && !job->reads_directory ? strdup(job->spec.target_path)
+                                                              : NULL;
     if (dc_source_has(source, DC_TRAIT_PATH))
         (void)dc_location_parse(source, &location, &ignored);
     return dc_steal(location.file);
@@ -39,7 +44,10 @@ void confine_requests_init(struct confine_requests *r, const struct confine_job 
 {
     *r = (struct confine_requests){.job = job,
                                    .network = network,
-                                   .source_path = confine_find_source_path(&job->spec.source),
+                                   .source_path = confine_find_source_path(job),
+                                   .source = -1,
+                                   .source_folder = -1,
+                                   .volume = {.root = -1, .held = -1},
                                    .target.fd = -1,
                                    .ring = -EACCES,
                                    .journal = DC_BUF(JOURNAL_TEXT_MOST)};
@@ -73,6 +81,9 @@ void confine_requests_done(struct confine_requests *r)
     if (r->window)
         (void)munmap(r->window, sizeof *r->window);
     free(r->source_path);
+    dc_close_at(&r->source);
+    dc_close_at(&r->source_folder);
+    tree_close(&r->volume);
     close_target(r);
     dc_close_at(&r->ring);
     dc_buf_free(&r->journal);
@@ -102,34 +113,72 @@ static int open_regular(const char *path)
     return S_ISREG(st.st_mode) ? dc_steal_fd(&fd) : refuse();
 }
 
+static bool has_siblings(const struct confine_requests *r)
+{
+    const struct dc_source_spec *source = &r->job->spec.source;
+
+    return r->source_path && dc_source_has(source, DC_TRAIT_PATH) &&
+           dc_source_has(source, DC_TRAIT_SIBLINGS);
+}
+
 /* The real path of an extent of a VMDK image; from malloc. */
 static char *locate_sibling(const struct confine_requests *r, const char *name,
                             struct dc_err *err)
 {
     const struct dc_source_spec *source = &r->job->spec.source;
 
-    if (dc_source_has(source, DC_TRAIT_SIBLINGS) && r->source_path && name[0] &&
-        name[0] != '.' && !strchr(name, '/'))
+    if (has_siblings(r) && !confine_job_has_directory(r->job) && name[0] && name[0] != '.' &&
+        !strchr(name, '/'))
         return source_sibling_locate(source, name, err);
     (void)dc_fail(err, DC_DENIED, 0, "%s is not a file beside the source", name);
     return NULL;
 }
 
-static int open_source(const struct confine_requests *r, const char *path)
+/* The source may lie inside the target, where the child can put a link in its place. */
+static int open_source_once(struct confine_requests *r, size_t folder_len)
 {
+    if (r->source < 0) {
+        dc_autofree char *folder = dc_asprintf("%.*s.", (int)folder_len, r->source_path);
+
+        dc_close_at(&r->source_folder);
+        r->source_folder = folder ? open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
+        r->source = open_to_read(r->source_path);
+    }
+    return r->source >= 0 ? fcntl(r->source, F_DUPFD_CLOEXEC, 0) : -1;
+}
+
+/* "NAME" or "../FOLDER/NAME", through no link, for the same reason. */
+static int open_chain_object(const struct confine_requests *r, const char *reference)
+{
+    const char *slash = strrchr(reference, '/');
+
+    if (!slash)
+        return dc_file_open_regular(r->source_folder, reference);
+    dc_autofree char *name = strndup(reference, (size_t)(slash - reference));
+    dc_autoclose int folder =
+        name ? openat(r->source_folder, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+             : -1;
+    return folder >= 0 ? dc_file_open_regular(folder, slash + 1) : -1;
+}
+
+static int open_source(struct confine_requests *r, const char *path)
+{
+    const bool makes_links = confine_job_has_directory(r->job);
     struct dc_err ignored = {0};
 
     if (!r->source_path)
         return refuse();
-    if (strcmp(path, r->source_path) == 0)
-        return open_to_read(path);
     const char *slash = strrchr(r->source_path, '/');
     const size_t folder = slash ? (size_t)(slash - r->source_path) + 1 : 0;
-    if (strncmp(path, r->source_path, folder) != 0)
+    if (strcmp(path, r->source_path) == 0)
+        return makes_links ? open_source_once(r, folder) : open_to_read(path);
+    if (!has_siblings(r) || strncmp(path, r->source_path, folder) != 0)
         return refuse();
-    if (dc_source_has(&r->job->spec.source, DC_TRAIT_SIBLINGS) &&
-        dc_chain_is_index(r->source_path))
-        return dc_chain_is_reference(path + folder) ? open_regular(path) : refuse();
+    if (dc_chain_is_index(r->source_path)) {
+        if (!dc_chain_is_reference(path + folder))
+            return refuse();
+        return makes_links ? open_chain_object(r, path + folder) : open_regular(path);
+    }
     dc_autofree char *real = locate_sibling(r, path + folder, &ignored);
     return real ? open_regular(real) : refuse();
 }
@@ -142,6 +191,31 @@ static int find_disk(struct confine_requests *r, struct dc_err *err)
         return -1;
     int fd = confine_memory_file(r->source_path, strlen(r->source_path));
     return fd >= 0 ? fd : dc_fail(err, DC_NO_MEMORY, errno, "path of the disk");
+}
+
+/* --- The files of a volume --- */
+
+int confine_pass_attribute(struct tree *directory, const char *entry,
+                           struct confine_window *window, struct confine_answer *answer)
+{
+    char name[sizeof window->attribute];
+
+    memcpy(name, window->attribute, sizeof name);
+    name[sizeof name - 1] = '\0';
+    const ssize_t len = attribute_read_below(directory, entry, name, window->value);
+    answer->pulled.len = len < 0 ? 0 : (uint64_t)len;
+    return len < 0 ? errno : 0;
+}
+
+static int get_attribute(struct confine_requests *r, const char *entry,
+                         struct confine_answer *answer)
+{
+    struct dc_err err = {0};
+
+    if (r->volume.root < 0 && tree_open(r->job->spec.target_path, &r->volume, &err) != 0)
+        return err.sys ? err.sys : EIO;
+    r->volume.crosses = true;
+    return confine_pass_attribute(&r->volume, entry, r->window, answer);
 }
 
 /* --- The target --- */
@@ -234,7 +308,14 @@ static bool is_of_job(const struct confine_requests *r, uint32_t type)
     case CONFINE_FIND_DISK:
         return dc_source_has(&r->job->spec.source, DC_TRAIT_MOUNTED);
     case CONFINE_OPEN_WINDOW:
-        return fills && !r->window;
+        return (fills || r->job->reads_directory) && !r->window;
+    case CONFINE_GET_ATTRIBUTE:
+        return r->window && r->job->reads_directory;
+    case CONFINE_OPEN_INPUT:
+    case CONFINE_TASK_OUTPUT:
+        return r->task.call;
+    case CONFINE_QUESTION:
+        return r->task.call && r->task.call->ask;
     case CONFINE_PULL:
     case CONFINE_SEEK:
         return r->window && confine_inlet_is_usable(&r->inlet);
@@ -281,6 +362,14 @@ static int do_request(struct confine_requests *r, const struct confine_message *
         return -1;
     case CONFINE_SET_ATTRIBUTE:
         errno = set_attribute(r, m->text, m->number);
+        return -1;
+    case CONFINE_GET_ATTRIBUTE:
+        errno = get_attribute(r, m->text, answer);
+        return -1;
+    case CONFINE_OPEN_INPUT:
+        return confine_memory_file(r->task.call->input, r->task.call->input_len);
+    case CONFINE_QUESTION:
+        answer->yes = r->task.call->ask(r->task.call->arg, m->text, m->number);
         return -1;
     case CONFINE_COVER_MEMORY:
         answer->yes = r->memory->covers(r->memory, m->range.len);
@@ -329,6 +418,8 @@ bool confine_requests_serve(struct confine_requests *r, const struct confine_mes
 
     if (!is_of_job(r, m->type))
         return false;
+    if (m->type == CONFINE_TASK_OUTPUT)
+        return dc_buf_add(r->task.output, m->text, m->number);
     if (m->type == CONFINE_JOURNAL_PART) {
         (void)dc_buf_adds(&r->journal, m->text); /* write_journal() says if it has failed */
         return true;

@@ -129,7 +129,7 @@ static uint32_t get_needed_capabilities(const struct confine_job *job)
     const uint32_t for_files =
         1u << CAP_CHOWN | 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER | 1u << CAP_FSETID;
 
-    if (job->kind == CONFINE_READ_TREE) /* worker pods have only the second */
+    if (confine_job_reads_files(job)) /* worker pods have only the second */
         return 1u << (confine_get_capabilities() & 1u << CAP_DAC_READ_SEARCH
                           ? CAP_DAC_READ_SEARCH
                           : CAP_DAC_OVERRIDE);

@@ -41,6 +41,7 @@ struct confine_supervisor {
     struct dc_confined_spare
         *spare; /* to be renewed after a second, or at the end: not while the job starts */
     enum state state;
+    const char *input; /* what it parses, for messages */
     struct confine_process process;
     struct confine_network *network;
     struct dc_loop_fd messages, output;
@@ -188,7 +189,7 @@ static void finish_child(struct confine_supervisor *s)
     while (confine_process_log(&s->process, get_id(s)) > 0)
         continue;
     if (why.kind == DC_OK)
-        confine_process_explain(&s->process, "the image", &why);
+        confine_process_explain(&s->process, s->input, &why);
     memcpy(jobs, s->jobs, sizeof jobs);
     free_supervisor(s);
     for (unsigned i = 0; i < CONFINE_JOBS_MOST; i++) {
@@ -312,8 +313,9 @@ static void on_message(struct dc_loop_fd *w, uint32_t events)
         return;
     if (got > 0)
         (void)dc_fail(&s->err, DC_INTERNAL, 0,
-                      "the process that parses the image has sent a message that is not "
-                      "allowed, and was killed; the image may be hostile");
+                      "the process that parses %s has sent a message that is not allowed, and "
+                      "was killed; %s may be hostile",
+                      s->input, s->input);
     begin_ending(s);
 }
 
@@ -423,9 +425,9 @@ static void watch_child(struct confine_supervisor *s)
     }
     if (s->silent_ticks > SILENT_TICKS && s->err.kind == DC_OK)
         (void)dc_fail(&s->err, DC_INTERNAL, 0,
-                      "the process that parses the image has not answered for %d s, and was "
-                      "killed; the image may be damaged or hostile",
-                      SILENT_TICKS * TICK_MS / 1000);
+                      "the process that parses %s has not answered for %d s, and was killed; "
+                      "%s may be damaged or hostile",
+                      s->input, SILENT_TICKS * TICK_MS / 1000, s->input);
     if (s->err.kind != DC_OK)
         begin_ending(s);
 }
@@ -457,6 +459,7 @@ static int prepare_job(struct dc_confined *c, const struct confine_job *job,
         return -1;
     confine_requests_init(&c->requests, &c->job, s->network);
     c->requests.memory = job->spec.source.memory;
+    c->requests.task = c->task;
     c->child = s;
     c->number = s->n_jobs + 1;
     c->release.fire = release_target;
@@ -537,6 +540,8 @@ int confine_supervise(struct dc_confined *c, const struct confine_job *job,
         return dc_fail(err, DC_NO_MEMORY, 0, "fill");
     *s = (struct confine_supervisor){.loop = c->loop,
                                      .spare = options->spare,
+                                     .input = job->kind == CONFINE_TASK ? "the server's answers"
+                                                                        : "the image",
                                      .process = CONFINE_NO_PROCESS,
                                      .network = confine_network_new(&job->spec.source),
                                      .tick.fire = on_tick};

@@ -15,6 +15,8 @@ struct dc_confined {
     unsigned *missing;                /* of a check: the caller's */
     struct dc_temporary_login *login; /* the caller's; NULL: none */
 
+    struct confine_task task;
+
     /* Where it runs in this process: one of them, and nothing below. */
     struct dc_fill *own_fill;
     struct dc_probe *own_probe;
@@ -38,6 +40,13 @@ struct dc_confined {
  */
 int confine_supervise(struct dc_confined *c, const struct confine_job *job,
                       const struct dc_confine_options *options, struct dc_err *err);
+/*
+ * confine.c: the same where the options and this machine allow a child. begun: with the loop
+ * and the caller's events. Without a child, a check and a task are left to the caller.
+ */
+int confine_start_job(const struct dc_confined *begun, const struct dc_confine_options *options,
+                      struct confine_job *job, struct dc_confined **ret, struct dc_err *err);
+
 /* Orders for a fill. A child that does not take them is killed in the end. */
 void confine_order_limit(struct dc_confined *c, uint64_t bytes_per_s);
 void confine_order_cancel(struct dc_confined *c);

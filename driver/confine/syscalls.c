@@ -297,7 +297,7 @@ bool confine_filter_syscalls(const struct confine_job *job)
     const bool reads_tree = job->kind == CONFINE_READ_TREE;
     const bool fills = job->kind == CONFINE_FILL;
     const bool has_network = dc_source_has(&job->spec.source, DC_TRAIT_NETWORK);
-    const struct rule own_abort = {SYS_tgkill, {IS(0, (unsigned)getpid())}};
+    const struct rule own_abort = {SYS_tgkill, {IS(0, (unsigned)getpid()), IS(2, SIGABRT)}};
     struct filter f = {0};
 
     add_load(&f, offsetof(struct seccomp_data, arch));
@@ -319,7 +319,8 @@ bool confine_filter_syscalls(const struct confine_job *job)
     add_rules(&f, rules_of_engine, reads_tree ? 0 : DC_LEN(rules_of_engine));
     add_rules(&f, rules_of_fills, fills ? DC_LEN(rules_of_fills) : 0);
     add_rules(&f, rules_of_network, has_network ? DC_LEN(rules_of_network) : 0);
-    add_rules(&f, rules_of_reading, reads_tree ? DC_LEN(rules_of_reading) : 0);
+    add_rules(&f, rules_of_reading,
+              confine_job_reads_files(job) ? DC_LEN(rules_of_reading) : 0);
     add_rules(&f, rules_of_sanitizers, IS_SANITIZED ? DC_LEN(rules_of_sanitizers) : 0);
     add_rule(&f, &own_abort);
     add_refusals(&f);

@@ -128,18 +128,6 @@ static int await_message(struct confined_tree *t, const struct dc_export_watch *
                : end_for_lie(t, err);
 }
 
-static void pass_attribute(struct confined_tree *t, struct confine_answer *answer)
-{
-    char name[sizeof t->window->attribute];
-
-    memcpy(name, t->window->attribute, sizeof name);
-    name[sizeof name - 1] = '\0';
-    const ssize_t len =
-        attribute_read_below(&t->directory, t->got.text, name, t->window->value);
-    answer->sys = len < 0 ? errno : 0;
-    answer->pulled.len = len < 0 ? 0 : (uint64_t)len;
-}
-
 static int serve_request(struct confined_tree *t, const struct dc_pack_out *out,
                          struct dc_err *err)
 {
@@ -150,7 +138,7 @@ static int serve_request(struct confined_tree *t, const struct dc_pack_out *out,
     if (t->got.type == CONFINE_OPEN_WINDOW && !t->window) {
         fd = confine_window_open(&t->window);
     } else if (t->got.type == CONFINE_GET_ATTRIBUTE && t->window) {
-        pass_attribute(t, &answer);
+        answer.sys = confine_pass_attribute(&t->directory, t->got.text, t->window, &answer);
     } else if (t->got.type != CONFINE_OUTPUT || !t->window || !out) {
         return end_for_lie(t, err);
     } else if (!out->put(out->arg, t->window->pulled, t->got.number)) {

@@ -44,6 +44,19 @@ static struct dc_opt *add_opt_output(struct dc_opt *o, struct copy_settings *s)
     return o;
 }
 
+static struct dc_opt *add_opt_confinement(struct dc_opt *o, struct copy_settings *s)
+{
+    *o++ = (struct dc_opt){.name = "confinement",
+                           .kind = DC_OPT_CHOICE,
+                           .value = &s->confinement,
+                           .arg = DC_CONFINEMENT_WORDS,
+                           .help = "Parse images and the answers of servers in a child process "
+                                   "that can reach only the source and the target. auto uses "
+                                   "what the kernel allows, and says what is missing; "
+                                   "required fails instead. Default: auto."};
+    return o;
+}
+
 /* --- decant push --- */
 
 static struct dc_opt *opts_file(struct dc_opt *o, struct copy_settings *s)
@@ -126,6 +139,13 @@ static struct dc_opt *opts_file(struct dc_opt *o, struct copy_settings *s)
 static struct dc_opt *opts_server(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
+        .name = "header",
+        .kind = DC_OPT_LIST,
+        .value = &s->headers,
+        .arg = "LINE",
+        .help = "Header that the bucket demands, such as x-amz-server-side-encryption or "
+                "x-amz-request-payer. May be repeated."};
+    *o++ = (struct dc_opt){
         .name = "user",
         .kind = DC_OPT_STRING,
         .value = &s->user,
@@ -157,7 +177,7 @@ static void init_push_table(struct copy_tables *t, struct copy_settings *s)
 {
     struct dc_opt *o = opts_server(opts_file(t->opts[COPY_COMMAND_PUSH], s), s);
 
-    o = add_opt_output(add_opt_progress(o, s), s);
+    o = add_opt_output(add_opt_confinement(add_opt_progress(o, s), s), s);
     *o = (struct dc_opt){0};
     assert(o < &t->opts[COPY_COMMAND_PUSH][COPY_OPTS_MAX]);
     t->words[COPY_COMMAND_PUSH][0] =
@@ -514,19 +534,6 @@ static struct dc_opt *opts_ways(struct dc_opt *o, struct copy_settings *s)
                            .help = "How to write the target: with io_uring or with threads. "
                                    "auto uses io_uring if it is allowed. Default: auto."};
     return add_opt_progress(o, s);
-}
-
-static struct dc_opt *add_opt_confinement(struct dc_opt *o, struct copy_settings *s)
-{
-    *o++ = (struct dc_opt){
-        .name = "confinement",
-        .kind = DC_OPT_CHOICE,
-        .value = &s->confinement,
-        .arg = DC_CONFINEMENT_WORDS,
-        .help = "Read and parse the source in a child process that can reach only the source "
-                "and the target. auto uses what the kernel allows, and says what is missing; "
-                "required fails instead. Default: auto."};
-    return o;
 }
 
 static void words_put(struct dc_word *w, struct copy_settings *s, bool target)

@@ -14,6 +14,7 @@
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "chain/names.h"
+#include "confine/confine.h"
 #include "copy/arguments.h"
 #include "copy/options.h"
 #include "copy/progress.h"
@@ -21,6 +22,7 @@
 #include "copy/signals.h"
 #include "decant/fill.h"
 #include "push/push.h"
+#include "push/task.h"
 #include "registry/reference.h"
 
 /*
@@ -283,6 +285,8 @@ static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_er
         return -1;
     if (c->s->verify && is_push_to_registry(c->s))
         return dc_fail(err, DC_BAD_INPUT, 0, "--verify is for s3://");
+    if (c->s->headers.n > 0 && is_push_to_registry(c->s))
+        return dc_fail(err, DC_BAD_INPUT, 0, "--header is for s3://");
     if (c->s->key && is_push_to_registry(c->s))
         return dc_fail(err, DC_BAD_INPUT, 0, "--key is for s3://");
     if (c->s->changes_since && !is_push_to_chain(c->s))
@@ -338,8 +342,9 @@ static int run_push(struct command *c, struct dc_push_spec *spec, struct dc_push
                         err) == 0) {
         spec->loop = c->loop;
         copy_display_open(&c->display, c->loop, (enum copy_progress)c->s->progress);
-        rc = (is_push_to_registry(c->s) ? dc_push_to_registry : dc_push_to_bucket)(spec, ret,
-                                                                                   err);
+        rc = dc_push(
+            &(struct dc_confine_options){.mode = (enum dc_confinement)c->s->confinement}, spec,
+            ret, err);
         copy_display_close(&c->display, rc == 0);
     }
     copy_stop_end(stop);
@@ -431,11 +436,11 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
         code = exit_of(&err);
     }
     double seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
-    if (result.new_chain.kind != DC_OK)
+    if (result.new_chain[0])
         copy_line(
             stderr,
             "decant push: all blocks are stored, as the chain in %s cannot be continued: %s",
-            s->changes_since, result.new_chain.msg);
+            s->changes_since, result.new_chain);
     if (c.lookalike && code == COPY_EXIT_OK)
         copy_line(stderr,
                   "decant push: the disk looks like something else; read it back with: decant "

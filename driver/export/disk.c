@@ -8,16 +8,23 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/fs.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/broker.h"
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 
 /* --- What a directory is --- */
+
+struct found_image {
+    struct dc_volume_content content; /* of disk.img alone; not known: there is no such disk */
+    bool is_all;                      /* a tar file of the directory would keep nothing more */
+};
 
 static struct dc_file_stat record_stat(const struct stat *st)
 {
@@ -39,11 +46,11 @@ static bool is_oversized(int dir, const struct stat *image)
 
 /* The reader is believed about the other files, and not about what disk.img is. *reader: opened if it is needed. */
 static int find_image(const char *directory, const struct dc_tree_opener *opener,
-                      struct dc_tree_reader **reader, struct dc_export_image *ret,
+                      struct dc_tree_reader **reader, struct found_image *ret,
                       struct dc_err *err)
 {
     dc_autoclose int dir = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    struct dc_export_image found = {0};
+    struct found_image found = {0};
     struct stat image = {0}, top;
 
     /* Never through a link: whoever has written the file system has chosen where it leads. */
@@ -62,14 +69,6 @@ static int find_image(const char *directory, const struct dc_tree_opener *opener
     }
     *ret = found;
     return 0;
-}
-
-int dc_export_image_find(const char *directory, const struct dc_tree_opener *opener,
-                         struct dc_export_image *ret, struct dc_err *err)
-{
-    DC_AUTO(dc_tree_reader_close_at) struct dc_tree_reader *reader = NULL;
-
-    return find_image(directory, opener, &reader, ret, err);
 }
 
 /* --- Opened --- */
@@ -102,12 +101,14 @@ static int take_stat(struct dc_export_disk *d, const struct stat *st, struct dc_
     return 0;
 }
 
-int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
-                        const struct dc_export_watch *watch, struct dc_export_disk *ret,
-                        struct dc_err *err)
+static int open_volume(const char *path, const struct dc_tree_opener *opener,
+                       bool prefers_image, const struct dc_export_watch *watch,
+                       struct dc_export_disk *ret, struct dc_err *err)
 {
-    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    struct dc_export_image image = {.content.known = true};
+    /* A confined process is inside a volume that is a directory, and is handed any other. */
+    dc_autoclose int fd = strcmp(path, ".") == 0 ? open(path, O_RDONLY | O_CLOEXEC)
+                                                 : dc_broker_open_source(path, O_NONBLOCK);
+    struct found_image image = {.content.known = true};
     struct stat st;
 
     if (fd < 0 || fstat(fd, &st) != 0)
@@ -119,9 +120,9 @@ int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
         if (find_image(path, opener, &reader, &image, err) != 0 ||
             (!reader && dc_tree_reader_open(opener, path, &reader, err) != 0))
             return -1;
-        if (!image.is_all)
+        if (prefers_image ? !image.content.known : !image.is_all)
             return list_tree(&reader, watch, ret, err);
-        fd = openat(dir, DC_IMAGE_NAME, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+        fd = dc_file_open_regular(dir, DC_IMAGE_NAME);
         if (fd < 0 || fstat(fd, &st) != 0)
             return dc_fail(err, DC_DEVICE, errno, "open " DC_IMAGE_NAME " of the volume");
     }
@@ -131,6 +132,20 @@ int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
     (void)dc_steal_fd(&fd);
     *ret = d;
     return 0;
+}
+
+int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
+                        const struct dc_export_watch *watch, struct dc_export_disk *ret,
+                        struct dc_err *err)
+{
+    return open_volume(path, opener, false, watch, ret, err);
+}
+
+int dc_export_disk_open_image(const char *path, const struct dc_tree_opener *opener,
+                              const struct dc_export_watch *watch, struct dc_export_disk *ret,
+                              struct dc_err *err)
+{
+    return open_volume(path, opener, true, watch, ret, err);
 }
 
 void dc_export_disk_close(struct dc_export_disk *d)

@@ -23,20 +23,15 @@ struct dc_export_disk {
     struct dc_volume_content content;
 };
 
-/* The disk.img of a directory. */
-struct dc_export_image {
-    struct dc_volume_content
-        content; /* of an export of it alone; not known: there is no such disk */
-    bool is_all; /* a tar file of the directory would keep nothing more */
-};
-/* opener, here and below: as for dc_tree_reader_open(). */
-int dc_export_image_find(const char *directory, const struct dc_tree_opener *opener,
-                         struct dc_export_image *ret, struct dc_err *err);
-
 /* Of a directory the file disk.img if that is all of it, else all files. */
 int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
                         const struct dc_export_watch *watch, struct dc_export_disk *ret,
                         struct dc_err *err);
+
+/* The same, but files beside a disk.img are only named as left out. */
+int dc_export_disk_open_image(const char *path, const struct dc_tree_opener *opener,
+                              const struct dc_export_watch *watch, struct dc_export_disk *ret,
+                              struct dc_err *err);
 void dc_export_disk_close(struct dc_export_disk *d);
 
 /* All len bytes, which must not go beyond the end. */

@@ -68,9 +68,7 @@ static int pack_zeros(struct dc_packed_disk *p, struct dc_err *err)
     return 0;
 }
 
-int dc_exported_open(const char *path, const struct dc_tree_opener *opener,
-                     const struct dc_export_watch *watch, struct dc_exported_disk *ret,
-                     struct dc_err *err)
+int dc_exported_init(struct dc_exported_disk *ret, struct dc_err *err)
 {
     *ret = (struct dc_exported_disk){.disk.fd = -1};
     for (unsigned i = 0; i < DC_EXPORT_FORMATS; i++) {
@@ -78,7 +76,16 @@ int dc_exported_open(const char *path, const struct dc_tree_opener *opener,
         if (packings[i] && pack_zeros(&ret->packed[i], err) != 0)
             return -1;
     }
-    return dc_export_disk_open(path, opener, watch, &ret->disk, err);
+    return 0;
+}
+
+int dc_exported_open(const char *path, const struct dc_tree_opener *opener,
+                     const struct dc_export_watch *watch, struct dc_exported_disk *ret,
+                     struct dc_err *err)
+{
+    return dc_exported_init(ret, err) == 0
+               ? dc_export_disk_open(path, opener, watch, &ret->disk, err)
+               : -1;
 }
 
 void dc_exported_close(struct dc_exported_disk *e)

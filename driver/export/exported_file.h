@@ -60,6 +60,8 @@ struct dc_exported_disk {
 int dc_exported_open(const char *path, const struct dc_tree_opener *opener,
                      const struct dc_export_watch *watch, struct dc_exported_disk *ret,
                      struct dc_err *err);
+/* For a caller that opens ret->disk itself. */
+int dc_exported_init(struct dc_exported_disk *ret, struct dc_err *err);
 void dc_exported_close(struct dc_exported_disk *e); /* nobody reads any more */
 
 bool dc_exported_ready(const struct dc_exported_disk *e, enum dc_export_format format);

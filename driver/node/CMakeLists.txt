@@ -1,17 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(node
-    SOURCES address_policy.c agent.c disk_image.c driver_cache.c http.c job_threads.c metrics.c request.c run_job.c source_volume.c volume.c
+    SOURCES address_policy.c agent.c disk_image.c driver_cache.c http.c job_threads.c metrics.c
+        request.c run_job.c source_volume.c volume.c
         clone/remote_source.c clone/serve_source.c
         export/push.c export/serve.c
-        fill/bandwidth.c fill/checksum_file.c fill/filled_record.c fill/folders.c fill/image_root.c fill/loop_threads.c fill/run_engine.c fill/run_files.c fill/run_fill.c
+        fill/bandwidth.c fill/filled_record.c fill/folders.c fill/image_root.c
+        fill/loop_threads.c fill/run_engine.c fill/run_files.c fill/run_fill.c
         fill/run_probe.c fill/shared_downloads.c fill/work_folder.c
         jobs/budget.c jobs/job_status.c jobs/run_queue.c jobs/table.c
         service/fills.c service/objects.c service/probe.c service/status.c service/watch.c
         state/fill_log.c state/journal.c state/restart_records.c state/worker_checkpoint.c
+        tasks/checksum_file.c tasks/objects.c tasks/tasks.c
         upload/service.c upload/upload.c
     LINK decant_web decant_net decant_confine decant_fill decant_archive decant_export decant_push decant_attach decant_rpc)
 decant_program(decant-node node SOURCES main.c)
 target_link_libraries(decant-node PRIVATE confined_child)
+
+# decant-node and deploy/image/build find it here.
+decant_program(decant-confined node SOURCES tasks/main.c FOLDER lib/decant)
+target_link_libraries(decant-confined PRIVATE confined_child)
+set_target_properties(decant-confined PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant)
+target_link_options(decant-confined PRIVATE LINKER:--as-needed)
 
 # It runs in containers of images that have no libraries: static, and without what builds with sanitizers add.
 # deploy/image/build finds it here. By its name, Debian's checks let it be static.

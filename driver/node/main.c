@@ -25,6 +25,7 @@
 #include "node/agent.h"
 #include "node/fill/fill.h"
 #include "node/jobs/table.h"
+#include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
 
 /* Well within the 60 s that deploy/node leaves between SIGTERM and SIGKILL. */
@@ -428,7 +429,7 @@ int main(int argc, char **argv)
     };
     sigset_t signals;
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, dc_agent_tasks);
     switch (parse_options(&s, argc, argv)) {
     case DC_OPTS_EXIT_OK:
         return 0;

@@ -649,6 +649,7 @@ static int take_export(struct dc_request *r, struct dc_err *err)
                  ? http_source(to->bucket, &r->destination, &r->headers, err)
                  : registry_source(false, to->registry, &r->destination, err);
     r->destination.service_namespace = or_null(to->service_namespace);
+    r->destination.insecure = to->insecure_skip_verify;
     return rc == 0 ? 0 : dc_wrap(err, "StartExport: destination");
 }
 

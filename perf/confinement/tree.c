@@ -44,7 +44,7 @@ static int read_all(struct dc_tree_reader *r, bool packs, struct dc_err *err)
 
 int main(int argc, char **argv)
 {
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, NULL);
     if (argc != 4) {
         (void)fputs("usage: tree_bench auto|off pack|read DIRECTORY\n", stderr);
         return 2;

@@ -309,7 +309,7 @@ void *dc_agent_cancel(struct dc_agent_call *call)
 /* --- A call as the job of an outcome --- */
 
 struct call_job {
-    struct dc_job job; /* first member */
+    struct dc_side_job job; /* first member */
     struct dc_agents *agents;
     struct dc_agent_call *call; /* NULL: it does not run */
     char address[64], hidden_uid[DC_UID_SIZE];
@@ -357,7 +357,7 @@ static void end_job(void *arg, const struct dc_err *err)
 /* The call has its own deadline, whose end is an answer. That of its job comes so much later. */
 #define LATE_MS 60000u
 
-static int start_job(struct dc_job *job, void *context, struct dc_err *err)
+static int start_job(struct dc_side_job *job, void *context, struct dc_err *err)
 {
     struct call_job *j = (struct call_job *)job;
     const struct dc_agent_events events = {.message = keep_reply, .done = end_job, .arg = j};
@@ -372,7 +372,7 @@ static int start_job(struct dc_job *job, void *context, struct dc_err *err)
     return rc;
 }
 
-static void clear_job(struct dc_job *job)
+static void clear_job(struct dc_side_job *job)
 {
     struct call_job *j = (struct call_job *)job;
 
@@ -410,7 +410,7 @@ void dc_call_agent(struct dc_outcome *out, struct dc_agents *agents,
 
 const struct dc_agent_answer *dc_agent_answer(const struct dc_view *view)
 {
-    const struct dc_job *job = view->job;
+    const struct dc_side_job *job = view->job;
 
     return job && job->start == start_job ? &((const struct call_job *)job)->answer : NULL;
 }

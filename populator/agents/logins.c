@@ -21,7 +21,7 @@
 #define AT_ONCE 8
 
 struct dc_login_job {
-    struct dc_job job; /* first member */
+    struct dc_side_job job; /* first member */
     struct dc_logins *logins;
     enum { JOB_IDLE, JOB_WAITS, JOB_RUNS } state;
     TAILQ_ENTRY(dc_login_job) link;
@@ -315,7 +315,7 @@ static void give_turn(struct dc_loop_timer *timer)
 
 /* --- The job --- */
 
-static int start_job(struct dc_job *job, void *context, struct dc_err *err)
+static int start_job(struct dc_side_job *job, void *context, struct dc_err *err)
 {
     struct dc_login_job *j = (struct dc_login_job *)job;
 
@@ -326,7 +326,7 @@ static int start_job(struct dc_job *job, void *context, struct dc_err *err)
     return 0;
 }
 
-static void clear_job(struct dc_job *job)
+static void clear_job(struct dc_side_job *job)
 {
     struct dc_login_job *j = (struct dc_login_job *)job;
 
@@ -364,7 +364,8 @@ void dc_log_in(struct dc_outcome *out, struct dc_logins *l, const char *ns, cons
     dc_start_job(out, j ? &j->job : NULL);
     if (!j)
         return;
-    j->job = (struct dc_job){.start = start_job, .clear = clear_job, .interruptible = true};
+    j->job =
+        (struct dc_side_job){.start = start_job, .clear = clear_job, .interruptible = true};
     j->logins = l;
     (void)snprintf(j->ns, sizeof j->ns, "%s", ns);
     j->spec = json_deep_copy(spec);
@@ -372,7 +373,7 @@ void dc_log_in(struct dc_outcome *out, struct dc_logins *l, const char *ns, cons
 
 static const struct dc_login_job *find_job(const struct dc_view *view)
 {
-    const struct dc_job *job = view->job;
+    const struct dc_side_job *job = view->job;
 
     return job && job->start == start_job ? (const struct dc_login_job *)job : NULL;
 }

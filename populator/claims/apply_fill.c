@@ -359,6 +359,7 @@ static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_ru
     req.fill_id = run->entry->fill.hidden_uid;
     req.generation = run->action->generation;
     req.claim = borrow_text(dc_claim_text(run->entry->ns, run->entry->name, claim));
+    req.tenant = borrow_text(run->s->source_ns ? run->s->source_ns : "");
     return req;
 }
 

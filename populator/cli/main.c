@@ -15,6 +15,7 @@
 #include "confine/confine.h"
 #include "copy/options.h"
 #include "copy/signals.h"
+#include "push/task.h"
 
 #define SECTIONS_MAX     8
 #define FIRST_OF_BACKUPS (COPY_COMMANDS + CLI_COMMANDS)
@@ -146,7 +147,7 @@ int main(int argc, char **argv)
     const struct dc_program *command = NULL;
     struct program p;
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, (const struct dc_task *const[]){&dc_push_task, NULL});
     standard_streams_hold();
     dc_keep_openssl();
     program_init(&p);

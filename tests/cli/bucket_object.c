@@ -40,15 +40,15 @@ static int store_text(const struct dc_push_object *o, bool creates, const char *
     return 0;
 }
 
-static int push_disk(const struct dc_push_object *o, const char *path, struct dc_err *err)
+static int push_disk(const struct dc_store_access *o, const char *path, struct dc_err *err)
 {
     const struct dc_push_spec spec = {.loop = o->loop,
                                       .path = path,
                                       .format = DC_EXPORT_RAW,
                                       .disk_name = "disk.img",
-                                      .to = o->to,
+                                      .to = *o->spec,
                                       .stopped = never};
-    const bool image = strncmp(o->to.url, "docker:", strlen("docker:")) == 0;
+    const bool image = strncmp(o->spec->url, "docker:", strlen("docker:")) == 0;
     struct dc_push_result result;
 
     return (image ? dc_push_to_registry : dc_push_to_bucket)(&spec, &result, err);
@@ -89,24 +89,18 @@ static int remove_backup(const struct dc_push_object *o, const char *owner, cons
     return 0;
 }
 
-static int print_object(void *arg, const char *name, uint64_t size, struct dc_err *err)
+static int print_object(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     (void)arg, (void)err;
-    printf("%s:%llu ", name, (unsigned long long)size);
+    printf("%s:%llu ", o->name, (unsigned long long)o->size);
     return 0;
 }
 
 static int list_folder(const struct dc_push_object *o, struct dc_err *err)
 {
-    const struct dc_call_server server = {.loop = o->loop, .stopped = never};
-    struct dc_bucket b = {0};
+    const struct dc_store_folder folder = dc_folder_of(o->store);
 
-    if (dc_bucket_open(&o->to, &server, &b, err) == 0 &&
-        dc_http_new(o->loop, &b.server.http, err) == 0)
-        (void)dc_folder_list(&b, "", print_object, NULL, err);
-    dc_http_free(b.server.http);
-    dc_bucket_close(&b);
-    return err->kind == DC_OK ? 0 : -1;
+    return dc_folder_list(&folder, "", print_object, NULL, err);
 }
 
 static int load_text(const struct dc_push_object *o, struct dc_err *err)
@@ -142,8 +136,6 @@ static int run_command(const struct dc_push_object *o, const char *verb, char **
         return store_text(o, strcmp(verb, "create") == 0, words[0], err);
     if (strcmp(verb, "list") == 0 || strcmp(verb, "load") == 0)
         return (strcmp(verb, "list") == 0 ? list_folder : load_text)(o, err);
-    if (n == 1 && strcmp(verb, "push") == 0)
-        return push_disk(o, words[0], err);
     if (n >= 2 && (strcmp(verb, "reserve") == 0 || strcmp(verb, "replace") == 0))
         return reserve_folder(o, strcmp(verb, "replace") == 0, words, n, err);
     if (n >= 2 && strcmp(verb, "adopt") == 0)
@@ -160,20 +152,26 @@ static int run_command(const struct dc_push_object *o, const char *verb, char **
 
 int main(int argc, char **argv)
 {
-    struct dc_push_object o = {
-        .to = {.kind = DC_SOURCE_HTTP, .user = "reader", .password = "let/me+in"},
-        .stopped = never};
+    struct dc_source_spec to = {
+        .kind = DC_SOURCE_HTTP, .user = "reader", .password = "let/me+in"};
+    struct dc_store_access access = {.spec = &to, .stopped = never};
+    struct dc_push_object o = {0};
     struct dc_err err = {0};
+    int rc = -1;
 
-    if (argc < 3 || dc_loop_new(&o.loop, &err) != 0)
+    if (argc < 3 || dc_loop_new(&access.loop, &err) != 0)
         return 2;
-    o.to.url = argv[2];
-    o.to.key = getenv("BACKUP_KEY");
+    to.url = argv[2];
+    to.key = getenv("BACKUP_KEY");
     const char *until = getenv("LOCK_UNTIL");
     if (until)
         o.lock = (struct dc_object_lock){strtoll(until, NULL, 10), false};
-    int rc = run_command(&o, argv[1], argv + 3, (size_t)argc - 3, &err);
-    dc_loop_free(o.loop);
+    if (argc == 4 && strcmp(argv[1], "push") == 0)
+        rc = push_disk(&access, argv[3], &err);
+    else if (dc_store_open(&access, &o.store, &err) == 0)
+        rc = run_command(&o, argv[1], argv + 3, (size_t)argc - 3, &err);
+    dc_store_close(&o.store);
+    dc_loop_free(access.loop);
     if (rc != 0)
         fprintf(stderr, "%s\n", err.msg);
     return rc == 0 ? 0 : 1;

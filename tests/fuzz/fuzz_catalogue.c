@@ -8,6 +8,7 @@
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "fuzz/fuzz.h"
+#include "fuzz/store.h"
 #include "push/catalogue.h"
 
 #define URL "s3://bucket/db/" DC_BACKUP_OWNER
@@ -15,29 +16,17 @@
 enum { LIST, MARK, MANIFESTS, INDEX, RECORD, ANSWERS };
 static char *answers[ANSWERS];
 
-static const char *choose_answer(const struct dc_call *call)
+static const char *choose_answer(const struct dc_store_call *call)
 {
-    const char *path = dc_container_of(call->server, struct dc_bucket, server)->url.path;
+    const char *path = call->name;
 
-    if (dc_container_of(call, struct dc_bucket_call, call)->about_bucket)
+    if (call->op != DC_STORE_READ)
         return answers[LIST];
     if (dc_ends_with(path, DC_BACKUP_OWNER))
         return answers[MARK];
     if (dc_ends_with(path, DC_CHAIN_ENDING))
         return answers[INDEX];
     return answers[dc_ends_with(path, DC_BACKUP_ETAGS) ? RECORD : MANIFESTS];
-}
-
-int __wrap_dc_call_run(struct dc_call *call, struct dc_err *err);
-int __wrap_dc_call_run(struct dc_call *call, struct dc_err *err)
-{
-    const char *text = choose_answer(call);
-
-    call->status = 200;
-    if (call->read)
-        return call->read->take(call->read, text, DC_MIN(strlen(text), call->read->end), err);
-    call->text.max = DC_MIB;
-    return dc_buf_adds(&call->text, text) ? 0 : dc_fail(err, DC_UNSUPPORTED, 0, "too long");
 }
 
 /* Names become parts of urls, and the state decides what is deleted. */
@@ -56,25 +45,21 @@ static void check_backup(const struct dc_backup *b)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const struct dc_source_spec login = {.url = URL};
-    struct dc_call_server server = {0};
     struct dc_catalogue catalogue = {0};
-    struct dc_bucket bucket = {0};
     struct dc_err err = {0};
+    struct fuzz_store store;
 
-    if (dc_loop_new(&server.loop, &err) != 0 ||
-        dc_bucket_open(&login, &server, &bucket, &err) != 0)
-        abort();
-    bucket.sees_oldest = fuzz_choice(&data, &size) & 1;
+    fuzz_store_open(&store, URL, choose_answer);
+    struct dc_store_folder top = dc_folder_of(store.objects);
+    top.sees_oldest = fuzz_choice(&data, &size) & 1;
     for (size_t i = 0; i < ANSWERS; i++)
         answers[i] = fuzz_text(&data, &size, '\f');
-    if (dc_catalogue_list(&bucket, URL, &catalogue, &err) == 0 &&
+    if (dc_catalogue_list(&top, &catalogue, &err) == 0 &&
         dc_catalogue_read_all(&catalogue, &err) == 0)
         for (size_t i = 0; i < catalogue.n; i++)
             check_backup(&catalogue.backups[i]);
     dc_catalogue_done(&catalogue);
-    dc_bucket_close(&bucket);
-    dc_loop_free(server.loop);
+    fuzz_store_close(&store);
     for (size_t i = 0; i < ANSWERS; i++)
         free(answers[i]);
     return 0;

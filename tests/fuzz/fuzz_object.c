@@ -2,11 +2,13 @@
 /* fuzz/fuzz_object.c - a URL of an object in a bucket, and what its store says instead of the object. */
 #include <ctype.h>
 
+#include "base/num.h"
+#include "bucket/refusal.h"
 #include "bucket/session.h"
 #include "bucket/token_exchange.h"
-#include "bucket/versions.h"
-#include "bucket/xml.h"
 #include "fuzz/fuzz.h"
+#include "fuzz/store.h"
+#include "xml/xml.h"
 
 static void read_refusal(const char *text)
 {
@@ -22,32 +24,39 @@ static void read_refusal(const char *text)
     assert(err.kind != DC_OK && err.msg[0]);
 }
 
-static void read_list(const char *text)
+static void read_document(const char *text)
 {
-    const char *end = NULL;
-    char key[16];
+    DC_AUTO(dc_xml_done) struct dc_xml document = dc_xml_parse(text);
 
-    (void)dc_xml_is_whole(text, "List");
-    for (const char *at = text; (at = dc_xml_element(at, "Contents", &end)); at = end) {
-        assert(at > text && at <= end && end <= text + strlen(text));
-        (void)dc_xml_text(at, end, "Key", key, sizeof key);
-        assert(strlen(key) < sizeof key);
-    }
+    assert(!document.is_whole || document.root->is_whole);
+    dc_xml_foreach (document.root, "Contents", e)
+        assert(e->parent == document.root && strlen(dc_xml_text(e, "Key")) < strlen(text));
 }
 
-/* IDs become parts of queries. */
-static void read_versions(const char *text)
+/* Each call that reads a document gets the text as its answer. IDs become parts of queries. */
+static void read_answers(const char *text, const char *url)
 {
-    struct dc_version_list list = {.folder = "a/", .prefix = "b"};
-    struct dc_oldest_version oldest = {.name = "b"};
-    struct dc_err err = {0};
+    static const enum dc_store_op ops[] = {
+        DC_STORE_LIST,  DC_STORE_LIST_VERSIONS, DC_STORE_LIST_UPLOADS, DC_STORE_LIST_PARTS,
+        DC_STORE_BEGIN, DC_STORE_COMPLETE,      DC_STORE_CHECK_LOCKS,  DC_STORE_GET_LOCK};
+    struct fuzz_store store;
 
-    if (dc_version_list_take(&list, text, dc_oldest_version_take, &oldest, &err) != 0)
-        return;
-    char *query = dc_version_list_query(&list);
-    assert(query && !strpbrk(query, " #?\r\n") && !strpbrk(oldest.id, " &#?/\r\n"));
-    assert(list.has_ended || list.key[0]);
-    free(query);
+    fuzz_store_open(&store, url, NULL);
+    for (size_t i = 0; i < DC_LEN(ops); i++) {
+        struct dc_multipart upload = {.id = strdup("1")};
+        struct dc_store_call c = {
+            .store = store.objects, .op = ops[i], .name = "b", .upload = &upload};
+
+        store.answer = text;
+        dc_store_start(&c);
+        while (!c.over)
+            (void)dc_store_step(store.objects, true, &(struct dc_err){0});
+        for (size_t k = 0; c.err.kind == DC_OK && k < c.n_entries; k++)
+            assert(!strpbrk(c.entries[k].version, " &#?/\r\n"));
+        dc_store_end(&c);
+        dc_multipart_done(&upload);
+    }
+    fuzz_store_close(&store);
 }
 
 /* It becomes a part of a header. */
@@ -98,8 +107,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(text);
     memcpy(text, data, size);
     read_refusal(text);
-    read_list(text);
-    read_versions(text);
+    read_document(text);
+    read_answers(text, "s3://bucket/a/b");
+    read_answers(text, "gs://bucket/a/b");
     read_token(text, 200);
     read_token(text, 400);
     for (int step = DC_EXCHANGE_S3; step <= DC_EXCHANGE_GOOGLE_ACCOUNT; step++) {

@@ -10,6 +10,11 @@ target_link_libraries(simulation PUBLIC decant_runtime PkgConfig::YAML PkgConfig
 target_compile_definitions(simulation PRIVATE DECANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_compile_options(simulation PRIVATE $<$<CONFIG:Debug>:-O1>)
 
+# The agent's own code for marks and folders runs on it.
+add_library(simulated_bucket STATIC
+    neighbours/bucket.c neighbours/bucket_calls.c neighbours/bucket_objects.c ../lib/memory_store.c)
+target_link_libraries(simulated_bucket PUBLIC simulation decant_node)
+
 add_custom_target(sim) # all programs of this layer
 
 # decant_sim(NAME LINK room... [SOURCES file...] [WRAP function...]): the program sim_NAME of test_NAME.c.

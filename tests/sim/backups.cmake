@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_sim(backups LINK decant_exports decant_snapshots decant_claims
-    SOURCES exports_fixture.c neighbours/agent.c neighbours/bucket.c neighbours/bucket_objects.c
+decant_sim(backups LINK simulated_bucket decant_exports decant_snapshots decant_claims
+    SOURCES exports_fixture.c neighbours/agent.c
     WRAP dc_rpc_client_new dc_rpc_client_free dc_rpc_async_start dc_rpc_async_cancel dc_rpc_async_free)

@@ -296,13 +296,13 @@ static void back_off(void)
     sim_within(38 * SIM_SECOND, says(source, "Made"));
 }
 
-static int start_silent_job(struct dc_job *job, void *context, struct dc_err *err)
+static int start_silent_job(struct dc_side_job *job, void *context, struct dc_err *err)
 {
     (void)job, (void)context, (void)err;
     return 0;
 }
 
-static void clear_silent_job(struct dc_job *job)
+static void clear_silent_job(struct dc_side_job *job)
 {
     (void)job;
     world.cleared++;
@@ -315,12 +315,12 @@ static void call_in_vain(struct dc_view *v, const json_t *object, struct dc_outc
     if (v->trouble && v->trouble->kind == DC_TIMEOUT)
         say(v, object, "TimedOut", out);
 
-    struct dc_job *job = malloc(sizeof *job);
+    struct dc_side_job *job = malloc(sizeof *job);
     assert_non_null(job);
-    *job = (struct dc_job){.start = start_silent_job,
-                           .clear = clear_silent_job,
-                           .timeout_ms = SIM_MINUTE,
-                           .interruptible = true};
+    *job = (struct dc_side_job){.start = start_silent_job,
+                                .clear = clear_silent_job,
+                                .timeout_ms = SIM_MINUTE,
+                                .interruptible = true};
     dc_start_job(out, job);
 }
 

@@ -10,7 +10,7 @@
 #define UP              "../"
 #define S3_VERSION      "versionId="
 #define GOOGLE_VERSION  "generation="
-#define OLDEST          "oldest" /* bucket/versions.h */
+#define OLDEST          "oldest" /* store/object.h */
 #define URL_MAX         ((size_t)128 * 1024)
 
 static bool has_ending(const char *url, size_t end)

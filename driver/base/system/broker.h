@@ -36,7 +36,7 @@ struct dc_broker {
     int (*find_disk)(char **ret, struct dc_err *err);
     /* As meta_set_privileged(), in the target. One thread at a time. */
     int (*set_attribute)(const char *entry, const char *name, const void *value, size_t size);
-    /* As attribute_read_below(), in the tree that is read. One thread at a time. */
+    /* As attribute_read_below(), in the tree that is read. */
     ssize_t (*get_attribute)(const char *entry, const char *name, char ret[XATTR_SIZE_MAX]);
 
     /* path: as the fill's spec has it. It only tells the fills of one process apart. keep: what is in a file stays. */

@@ -55,6 +55,18 @@ size_t dc_file_read_at(int fd, void *ret, size_t len, uint64_t off)
     return done;
 }
 
+int dc_file_open_regular(int dir, const char *name)
+{
+    dc_autoclose int fd =
+        openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    struct stat st;
+
+    if (fd < 0 || fstat(fd, &st) != 0)
+        return -1;
+    errno = EACCES;
+    return S_ISREG(st.st_mode) ? dc_steal_fd(&fd) : -1;
+}
+
 int dc_file_unnamed(int dir, const char *name)
 {
     int fd = openat(dir, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);

@@ -25,6 +25,12 @@ enum dc_err_kind dc_file_kind(int sys);
 size_t dc_file_write_at(int fd, const void *data, size_t len, uint64_t off);
 size_t dc_file_read_at(int fd, void *ret, size_t len, uint64_t off);
 
+/*
+ * Opens a file for reading whose name somebody else controls; -1: see errno. A link is ELOOP,
+ * and a device or a pipe EACCES.
+ */
+int dc_file_open_regular(int dir, const char *name);
+
 /* Replace dir/name by text: after a crash it is the old or the new, and after 0 the new. */
 int dc_file_write(int dir, const char *name, const char *text, struct dc_err *err);
 /* The same for what is of no use after a reboot: then it is the old, the new, or empty. */

@@ -186,10 +186,10 @@ static uint64_t find_complete(const struct download *d, const struct open_file *
     return first;
 }
 
-/* The MD5 of the list gives way only to the long CRC, which is much faster and needs no order. */
+/* An ETag may only look like an MD5, so a checksum that the store names takes its place. */
 static void settle_digest(struct open_file *f)
 {
-    if (!f->digest[0] || dc_starts_with(f->stored.digest, "crc64nvme:"))
+    if (!f->digest[0] || f->stored.digest[0])
         memcpy(f->digest, f->stored.digest, sizeof f->digest);
     else
         s3_checksum_done(&f->stored);
@@ -254,7 +254,10 @@ static void on_written(struct dc_loop_work *work)
 static void on_file_head(void *arg, const struct dc_http_head *head)
 {
     struct open_file *f = ((struct connection *)arg)->file;
+    struct download *d = ((struct connection *)arg)->d;
 
+    if (f && d->lister->ops->check_head && d->err.kind == DC_OK)
+        (void)d->lister->ops->check_head(d->lister, &f->out.entry, head, &d->err);
     if (!f || f->has_jobs || f->version[0] != '"')
         return;
     if (head->etag_is_opaque)

@@ -22,6 +22,7 @@ struct lister *lister_new(size_t size, const struct lister_ops *ops,
                              .access = *access,
                              .list = list,
                              .headers = access->spec->headers,
+                             .waits = "",
                              .text = DC_BUF(PAGE_MAX)};
     return l;
 }
@@ -100,7 +101,6 @@ static int open_page(struct lister *l, struct dc_err *err)
         return lister_open_file(l, &l->part.of, &options, &l->page, err);
     }
     spec.url = l->url;
-    options.document = true;
     options.on_head = on_page_head;
     options.arg = l;
     if (l->pages++ == 0)
@@ -134,6 +134,8 @@ enum dc_pull lister_step(struct lister *l, struct dc_err *err)
 {
     char nothing[] = "";
 
+    if (l->ops->step)
+        l->ops->step(l);
     while ((l->url || l->part.bytes > 0) && !l->ended) {
         const enum dc_pull got = read_page(l, err);
 

@@ -42,6 +42,8 @@ struct lister_ops {
     const char *name;
     /* Bytes of one request. What arrives out of order is read back for its digest: from memory if ranges are short. */
     uint64_t range_most;
+    /* NULL, or lists without the pages of lister.c; it sets `ended` or `err` in the end. */
+    void (*step)(struct lister *l);
     /* Take a whole page, which may be changed, and ask for the next one or set `ended`. */
     int (*take_page)(struct lister *l, char *page, struct dc_err *err);
     /* A page has not come, or was not taken: say better why, or clear *err and ask for another. */
@@ -50,6 +52,9 @@ struct lister_ops {
     void (*address)(struct lister *l, const struct file_entry *e, struct file_address *ret);
     /* What is served around a file; NULL: nothing. It lasts as long as the lister. NULL: there never is. */
     const struct file_frame *(*find_frame)(struct lister *l, const struct file_entry *e);
+    /* NULL, or refuses a file for the head of an answer. */
+    int (*check_head)(struct lister *l, const struct file_entry *e,
+                      const struct dc_http_head *head, struct dc_err *err);
     /* A file has not come: say better why. */
     void (*explain_file)(struct dc_err *err);
     void (*close)(struct lister *l); /* what it has beside the struct */
@@ -65,6 +70,7 @@ struct lister {
     char version
         [DC_OCI_DIGEST]; /* of all files; "": each has its own, and may change at any time */
     const char *const *headers; /* for pages and files */
+    const char *waits;          /* what step() waits for */
 
     char *url;              /* of the page that is wanted; NULL: none */
     struct file_part part;  /* that is wanted as a page, in place of url */

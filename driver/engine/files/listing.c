@@ -87,7 +87,9 @@ enum dc_pull listing_step(struct listing *l, struct dc_err *err)
 
 const char *listing_waits(const struct listing *l)
 {
-    return l->lister && l->lister->page ? l->lister->page->waits : "";
+    if (!l->lister)
+        return "";
+    return l->lister->page ? l->lister->page->waits : l->lister->waits;
 }
 
 void listing_close(struct listing *l)

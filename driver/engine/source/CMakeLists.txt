@@ -4,5 +4,5 @@ decant_room(source
         http_object.c http_response.c memory.c mounted_image.c nbd.c nbd_requests.c
         nbd_socket.c oci_archive.c push_source.c receive_buffer.c registry.c
         registry_layer.c sibling.c source.c stream.c
-    LINK PkgConfig::LIBNBD decant_location decant_bucket decant_chain decant_format decant_filter)
+    LINK PkgConfig::LIBNBD decant_location decant_store decant_chain decant_format decant_filter)
 target_include_directories(decant_source SYSTEM PRIVATE ${XXHASH_INCLUDE_DIRS})

@@ -20,6 +20,8 @@
 
 #include "base/num.h"
 #include "base/system/broker.h"
+#include "base/system/files.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "location/kinds.h"
 #include "source/source.h"
@@ -235,12 +237,20 @@ static enum dc_err_kind open_kind(int sys)
     return sys == EACCES || sys == EPERM ? DC_DENIED : DC_REMOTE;
 }
 
+/* Whoever writes a volume can replace its disk.img after the agent has looked at it. */
+static int open_path(const struct dc_source_spec *spec)
+{
+    if (dc_source_has(spec, DC_TRAIT_VOLUME) && dc_ends_with(spec->url, "/" DC_IMAGE_NAME))
+        return dc_file_open_regular(AT_FDCWD, spec->url);
+    return dc_broker_open_source(spec->url, O_NONBLOCK);
+}
+
 /* A file never answers WAIT: nobody has to be woken. */
 int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                         const struct dc_source_options *options, struct dc_waker waker,
                         struct dc_source **ret, struct dc_err *err)
 {
-    dc_autoclose int fd = dc_broker_open_source(spec->url, O_NONBLOCK);
+    dc_autoclose int fd = open_path(spec);
     struct dc_source_info info = {.seekable = true};
     struct stat st;
 

@@ -166,7 +166,12 @@ static int http_connect(struct source_http *s, struct dc_err *err)
     if (s->owns_http && dc_http_new(s->loop, &s->http, err) != 0)
         return -1;
     dc_http_limit(s->http, spec->bytes_per_s);
-    return dc_http_route(s->http, spec, err);
+    if (dc_http_route(s->http, spec, err) != 0)
+        return -1;
+    /* The store gets no tries of its own, since the source counts them. */
+    const struct dc_store_access access = {
+        .loop = s->loop, .spec = spec, .http = s->http, .is_source = true};
+    return source_object_open(&access, s->options.head_bytes > 0, &s->object, err);
 }
 
 int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
@@ -197,14 +202,11 @@ int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         snprintf(s->expected, sizeof s->expected, "%s", options->validator);
     s->options.validator = NULL; /* the caller's; ours is in expected */
     if (dc_source_copy_make(spec, &s->spec, err) != 0 || http_connect(s, err) != 0 ||
-        source_object_open(spec, s->http, &s->object, err) != 0 ||
         (options->part_number > 0 &&
          source_object_choose_part(s->object, options->part_number, err) != 0) ||
-        dc_url_parse(s->object ? s->object->request_url : spec->url, &url, err) != 0)
+        dc_url_parse(s->object ? s->object->request.url : spec->url, &url, err) != 0)
         return -1;
     memcpy(s->name, url.name, sizeof s->name);
-    if (s->object && options->document)
-        s->object->encoding = "";
     s->prefix = source_prefix_new();
     if (!s->prefix ||
         receive_buffer_init(&s->buffer, DC_MAX(ring, (size_t)RING_BYTES), options->keeps) != 0)

@@ -258,6 +258,7 @@ static bool on_head(void *arg, const struct dc_http_head *head)
                                    .vouched = http_vouched(s),
                                    .skips = s->options.skips,
                                    .only_head = s->options.only_head,
+                                   .any_encoding = s->options.any_encoding,
                                    .total = s->total,
                                    .validator = wanted_version(s)};
 
@@ -521,17 +522,7 @@ void source_http_quiet(struct dc_loop_timer *t)
 
 /* --- Asking --- */
 
-static void on_checksum(void *arg)
-{
-    struct source_http *s = arg;
-    struct dc_err err = {0};
-
-    if (source_http_ask(s, &err) != 0)
-        http_fail(s, &err);
-}
-
-/* Also after a page of the list of versions. */
-static void on_login(void *arg, const struct dc_err *err)
+static void on_prepared(void *arg, const struct dc_err *err)
 {
     struct source_http *s = arg;
     struct dc_err why = *err;
@@ -543,13 +534,29 @@ static void on_login(void *arg, const struct dc_err *err)
         http_fail(s, &why);
 }
 
-/* The token comes first. */
-static int log_in(struct source_http *s, struct dc_err *err)
+static void on_store_answer(void *arg)
+{
+    struct source_http *s = arg;
+    struct dc_err err = {0};
+
+    (void)source_object_take_answer(s->object, &err);
+    on_prepared(s, &err);
+}
+
+static bool is_prepared(const struct source_object *o)
+{
+    return !o || !(o->needs_oldest || o->needs_checksum || dc_bucket_needs_token(&o->bucket));
+}
+
+/* An object may need a token, or an answer of its store, before it can be asked for. */
+static int prepare_object(struct source_http *s, struct dc_err *err)
 {
     s->state = HTTP_ASKING;
     s->retry_after_s = 0;
     s->got_before = s->got;
-    return dc_google_login_start(s->http, &s->spec.spec, on_login, s, &s->login, err);
+    if (!dc_bucket_needs_token(&s->object->bucket))
+        return source_object_ask_store(s->object, (struct dc_waker){on_store_answer, s}, err);
+    return dc_google_login_start(s->http, &s->spec.spec, on_prepared, s, &s->login, err);
 }
 
 static void range_text(const struct source_http *s, char ret[64])
@@ -567,8 +574,8 @@ int source_http_ask(struct source_http *s, struct dc_err *err)
     size_t n = 0;
     const struct dc_source_spec *spec = &s->spec.spec;
 
-    if (s->object && source_object_needs_login(s->object))
-        return log_in(s, err);
+    if (!is_prepared(s->object))
+        return prepare_object(s, err);
     s->over = starts_over(s);
     s->ranged = !s->over && (s->got > 0 || s->to != UINT64_MAX);
     if (!s->object ||
@@ -581,7 +588,7 @@ int source_http_ask(struct source_http *s, struct dc_err *err)
     if (s->options.only_head ||
         (s->object && source_object_asks_checksum(
                           s->object, s->options.on_head && s->got == 0 && s->to == s->total)))
-        plain[n++] = SOURCE_ASK_CHECKSUM;
+        plain[n++] = DC_BUCKET_ASK_CHECKSUM;
     if (http_vouched(s)) {
         bool match = s->object && http_validator(s)[0] == '"';
 
@@ -608,10 +615,6 @@ int source_http_ask(struct source_http *s, struct dc_err *err)
     if (s->object && source_object_ask(s->object, &ask, err) != 0)
         return -1;
     s->state = HTTP_ASKING;
-    if (s->object && s->object->oldest)
-        return source_oldest_ask(s->object, &ask, on_login, s, err);
-    if (s->object && s->options.head_bytes > 0 && source_checksum_is_due(s->object))
-        return source_checksum_ask(s->object, &ask, on_checksum, s, err);
     s->part = s->redirected = false;
     s->skip = 0;
     s->retry_after_s = 0;
@@ -632,7 +635,7 @@ void source_http_stop(struct source_http *s)
         dc_http_cancel(s->req);
     dc_google_login_cancel(s->login);
     if (s->object)
-        source_object_stop(s->object);
+        dc_store_end(&s->object->question);
     s->req = NULL;
     s->login = NULL;
     s->wanted = 0;

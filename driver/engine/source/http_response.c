@@ -194,7 +194,8 @@ int http_response_check(const struct dc_http_head *head, const struct http_wish 
         return -1;
     if (!nothing && status_check(head, wish, err) != 0)
         return -1;
-    if (!nothing && head->content_encoding && !are_taken_here(head->content_encoding))
+    if (!nothing && !wish->any_encoding && head->content_encoding &&
+        !are_taken_here(head->content_encoding))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s comes with Content-Encoding: %s, though it was asked for as it is; "
                        "have the server send the file unchanged",

@@ -17,6 +17,7 @@ struct http_wish {
     bool vouched;          /* with If-Range                                                */
     bool skips;            /* the whole will do where a part was asked for                 */
     bool only_head;        /* no body is wanted, so its place and size do not matter */
+    bool any_encoding;     /* as in struct dc_source_options */
     uint64_t total;        /* of the earlier answer; 0: not told                           */
     const char *validator; /* of the earlier answer, or what the caller expects; "": any   */
 };

@@ -10,9 +10,9 @@
 #include "base/system/broker.h"
 #include "base/text/buf.h"
 #include "bucket/object_url.h"
-#include "bucket/versions.h"
 #include "location/kinds.h"
 #include "net/url.h"
+#include "store/object.h"
 
 #define URL_MOST (64 * 1024u)
 

@@ -76,7 +76,7 @@ struct dc_source_options {
     bool denial_is_final;             /* 401 and 403 do not mean "too many connections" */
     bool only_head; /* S3: it has no bytes, and on_head() gets the head with the checksum */
     unsigned part_number; /* with that: of this part of a multipart upload, from 1; 0: of all */
-    bool document;        /* a store's answer to a query, not an object as it is stored */
+    bool any_encoding;    /* Content-Encoding is only what the uploader has labelled it with */
     void (*on_head)(
         void *arg,
         const struct dc_http_head *head); /* of each answer that is taken; NULL: none */

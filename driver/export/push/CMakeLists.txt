@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(push CONVERSION
-    SOURCES adoption.c earlier_chain.c bucket.c bucket_call.c catalogue.c disk_file.c folder.c
-        lock.c object.c own_versions.c owner.c part_reader.c registry.c registry_call.c
-        sealed_file.c unfinished.c versions.c
-    LINK decant_net decant_registry decant_bucket decant_chain decant_export)
+    SOURCES adoption.c bucket.c catalogue.c disk_file.c earlier_chain.c folder.c lock.c object.c
+        own_versions.c owner.c part_reader.c registry.c registry_call.c sealed_file.c task.c
+        unfinished.c written.c
+    LINK decant_net decant_registry decant_store decant_chain decant_confine)

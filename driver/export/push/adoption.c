@@ -65,8 +65,8 @@ static int take_folders(struct adopting *a, struct dc_err *err)
         if (!a->is_own[i] || strcmp(b->owner.owner, w->owner) == 0 ||
             (!b->owner.owner[0] && dc_texts_have(w->listed, w->n_listed, b->name)))
             continue;
-        if (dc_catalogue_turn_to(c, b, DC_BACKUP_OWNER, err) != 0 ||
-            dc_owner_take_over(c->bucket, &taking, &a->is_own[i], err) != 0)
+        const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+        if (dc_owner_take_over(&folder, DC_BACKUP_OWNER, &taking, &a->is_own[i], err) != 0)
             return dc_wrap(err, "adopt %s", b->name);
     }
     return 0;
@@ -101,11 +101,10 @@ static json_t *describe_own(const struct adopting *a)
 int dc_push_adopt_backups(const struct dc_push_object *o, const struct dc_adoption *wanted,
                           json_t **ret, struct dc_err *err)
 {
-    DC_AUTO(dc_push_close_bucket) struct dc_bucket b = {0};
+    const struct dc_store_folder top = dc_folder_of(o->store);
     struct adopting a = {.wanted = wanted};
 
-    if (dc_push_open_bucket(o, &b, err) == 0 &&
-        dc_catalogue_list(&b, o->to.url, &a.catalogue, err) == 0 &&
+    if (dc_catalogue_list(&top, &a.catalogue, err) == 0 &&
         dc_catalogue_read_all(&a.catalogue, err) == 0) {
         a.is_own = calloc(a.catalogue.n + 1, sizeof *a.is_own);
         json_t *all = a.is_own && take_folders(&a, err) == 0 ? describe_own(&a) : NULL;

@@ -6,7 +6,7 @@
  */
 #pragma once
 #include "base/text/json.h"
-#include "push/push.h"
+#include "push/object.h"
 
 /* In place of an owner: folders without a mark, as version 0.1.0 has stored them. */
 #define DC_OWNER_UNMARKED "unmarked"

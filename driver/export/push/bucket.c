@@ -28,6 +28,7 @@
 #include "push/push.h"
 #include "push/sealed_file.h"
 #include "push/unfinished.h"
+#include "push/written.h"
 
 /*
  * The blocks of a compressed disk that a chain does not have, as a file.
@@ -253,7 +254,7 @@ enum { CONNECTIONS = 4 };
 
 /* A connection: the part that it sends, or none. */
 struct lane {
-    struct dc_bucket_call call;
+    struct dc_store_call call;
     struct dc_part *part;
     struct dc_call_stream stream; /* of a part that was only measured */
     struct dc_rereading rereading;
@@ -262,25 +263,27 @@ struct lane {
 
 struct push {
     const struct dc_push_spec *spec;
-    struct dc_bucket bucket;
+    struct dc_store *store;
+    struct dc_store_folder folder;
+    char *blocks; /* of a chain: the name of the object with its blocks */
     struct dc_disk_file file;
     struct dc_chain_index index;
     struct dc_base_versions versions; /* of the objects of the index */
-    char etag[DC_ETAG_SIZE];          /* of the object, once it is there */
+    struct dc_object object;          /* once it is there */
     struct dc_changed_blocks changes; /* is sent instead of the file; zeroed: it is no chain */
     struct dc_sealed_file sealed;     /* of one of the two; zeroed: there is no key */
-    struct dc_unfinished upload;
+    struct dc_unfinished to;
     struct dc_part_reader *reader;
     struct lane *lanes;
     unsigned n_lanes, parts; /* parts: that were read */
     bool rereads;            /* parts are only measured */
-    bool is_hopeless;        /* no later push could complete the upload */
+    struct dc_err new_chain; /* as in the result */
     struct dc_push_result result;
 };
 
 static void report(struct push *p)
 {
-    p->result.progress.waits = p->bucket.server.waits;
+    p->result.progress.waits = p->store->waits;
     if (p->changes.file) /* it goes on without any part */
         p->result.progress.disk = changed_blocks_disk(&p->changes);
     if (p->spec->progress)
@@ -310,35 +313,26 @@ static int read_part_again(struct dc_call_stream *s, uint64_t at, void *to, size
 
 static void start_part(struct push *p, struct lane *l, struct dc_part *part)
 {
-    dc_autofree char *number = dc_asprintf("partNumber=%u&", part->number);
-
     l->part = part;
     l->stream.read = read_part_again;
-    l->call = (struct dc_bucket_call){.call = {.server = &p->bucket.server,
-                                               .method = "PUT",
-                                               .body = p->rereads ? NULL : part->data,
-                                               .stream = p->rereads ? &l->stream : NULL,
-                                               .len = part->len},
-                                      .query = number ? dc_unfinished_query(&p->upload, number)
-                                                      : NULL,
-                                      .checked = true,
-                                      .md5 = part->md5};
-    memcpy(l->call.digest, part->digest, sizeof part->digest);
-    dc_call_start(&l->call.call);
+    l->call = DC_FOLDER_CALL(&p->folder, PART, p->to.name, .upload = &p->to.upload,
+                             .part = part->number);
+    l->call.body = (struct dc_store_body){.data = p->rereads ? NULL : part->data,
+                                          .stream = p->rereads ? &l->stream : NULL,
+                                          .len = part->len,
+                                          .sha256 = part->digest,
+                                          .md5 = part->md5};
+    dc_store_start(&l->call);
 }
 
 /* The part that this connection has sent is there, or it has failed. */
 static int end_part(struct push *p, struct lane *l, struct dc_err *err)
 {
-    const struct dc_call *c = &l->call.call;
-
-    *err = c->err;
-    if (err->kind != DC_OK || dc_unfinished_set_part(&p->upload, l->part->number, l->part->len,
-                                                     c->etag, l->part->digest, err) != 0)
+    *err = l->call.err;
+    if (err->kind != DC_OK)
         return -1;
-    p->upload.has_sha256 |= l->call.has_sha256;
-    p->result.progress.retries += c->tries;
-    dc_bucket_call_end(&l->call);
+    p->result.progress.retries += l->call.tries;
+    dc_store_end(&l->call);
     count_part(p, l->part);
     dc_part_reader_put_back(p->reader, dc_steal(l->part));
     return 0;
@@ -351,17 +345,17 @@ static int feed_lane(struct push *p, struct lane *l, bool *ret_ended, struct dc_
 
     while ((part = dc_part_reader_take(p->reader, ret_ended, err))) {
         p->parts = part->number;
-        p->is_hopeless = part->number > DC_PARTS_MAX;
-        if (p->is_hopeless)
+        p->to.is_hopeless |= part->number > DC_PARTS_MAX;
+        if (part->number > DC_PARTS_MAX)
             return dc_fail(err, DC_UNSUPPORTED, 0,
                            "%s: the file has more than 48.8 TiB, the limit of an object; use "
                            "a format that compresses",
-                           p->bucket.name);
-        if (!dc_unfinished_has_part(&p->upload, part)) {
+                           dc_folder_show(&p->folder, p->to.name));
+        if (!dc_unfinished_has_part(&p->to, part)) {
             start_part(p, l, part);
             return 0;
         }
-        dc_sha256_bytes(part->digest, p->upload.parts[part->number - 1].sha256);
+        dc_sha256_bytes(part->digest, p->to.upload.parts[part->number - 1].sha256);
         p->result.progress.resumed += part->len;
         count_part(p, part);
         dc_part_reader_put_back(p->reader, part);
@@ -373,14 +367,14 @@ static int feed_lane(struct push *p, struct lane *l, bool *ret_ended, struct dc_
 static int leave_sha256(struct push *p, struct dc_err *err)
 {
     for (unsigned i = 0; i < p->n_lanes; i++)
-        dc_bucket_call_end(&p->lanes[i].call);
-    dc_unfinished_abort(&p->bucket, &p->upload);
+        dc_store_end(&p->lanes[i].call);
+    dc_unfinished_abort(&p->to);
     if (p->result.progress.sent > 0)
         return dc_fail(err, DC_REMOTE, 0,
                        "%s: the store refuses SHA-256 checksums, which it took before. Push "
                        "it again",
-                       p->bucket.name);
-    if (dc_unfinished_begin(&p->bucket, &p->upload, err) != 0)
+                       dc_folder_show(&p->folder, p->to.name));
+    if (dc_unfinished_begin(&p->to, err) != 0)
         return -1;
     for (unsigned i = 0; i < p->n_lanes; i++)
         if (p->lanes[i].part)
@@ -395,26 +389,24 @@ static int send_parts(struct push *p, struct dc_err *err)
     for (;;) {
         unsigned busy = 0, over = 0;
 
-        if (p->bucket.no_sha256)
+        if (p->store->wants_md5)
             dc_part_reader_add_md5(p->reader);
-        if (p->bucket.no_sha256 && p->upload.has_sha256 && leave_sha256(p, err) != 0)
+        if (p->store->wants_md5 && p->to.upload.has_sha256 && leave_sha256(p, err) != 0)
             return -1;
         for (unsigned i = 0; i < p->n_lanes; i++) {
             struct lane *l = &p->lanes[i];
 
-            if (l->part && l->call.call.over && end_part(p, l, err) != 0)
+            if (l->part && l->call.over && end_part(p, l, err) != 0)
                 return -1;
             if (!l->part && !ended && feed_lane(p, l, &ended, err) != 0)
                 return -1;
             busy += l->part != NULL;
-            over += l->part && l->call.call.over; /* it has failed at once */
+            over += l->part && l->call.over;
         }
         if (ended && busy == 0)
             return 0;
-        if (over > 0)
-            continue;
         report(p);
-        if (dc_call_server_step(&p->bucket.server, err) != 0)
+        if (dc_store_step(p->store, over == 0, err) != 0)
             return -1;
     }
 }
@@ -431,14 +423,17 @@ static void on_checked(void *arg, uint64_t bytes)
 
 static int check_object(struct push *p, struct dc_err *err)
 {
-    const struct dc_read_back what = {.bytes = p->result.progress.sent,
-                                      .digest = p->result.digest,
-                                      .progress = on_checked,
-                                      .arg = p};
+    struct dc_written w = {.name = p->to.name,
+                           .reads_back = p->spec->read_back,
+                           .progress = on_checked,
+                           .arg = p,
+                           .bytes = p->result.progress.sent};
 
-    if (p->spec->read_back)
+    memcpy(w.digest, p->result.digest, sizeof w.digest);
+    memcpy(w.version, p->object.version, sizeof w.version);
+    if (w.reads_back)
         on_checked(p, 1); /* it begins */
-    return dc_finish_object(&p->bucket, p->spec->read_back ? &what : NULL, err);
+    return dc_written_check(&p->folder, &w, err);
 }
 
 /* --- Chains --- */
@@ -446,17 +441,16 @@ static int check_object(struct push *p, struct dc_err *err)
 /* Before the push, during which the locks that the earlier objects have might end. */
 static int lock_earlier_objects(struct push *p, struct dc_err *err)
 {
-    if (dc_lock_chain(&p->bucket, p->spec->to.url, &p->index, err) == 0)
+    if (dc_lock_chain(&p->folder, &p->index, err) == 0)
         return 0;
     if (err->kind != DC_EXISTS || p->index.n_objects == 0)
         return -1;
-    p->result.new_chain = *err;
+    p->new_chain = *err;
     dc_err_clear(err);
     dc_chain_index_done(&p->index);
-    return dc_lock_chain(&p->bucket, p->spec->to.url, &p->index, err);
+    return dc_lock_chain(&p->folder, &p->index, err);
 }
 
-/* Afterwards the bucket is about the object with the blocks. */
 static int begin_chain(struct push *p, struct dc_err *err)
 {
     const struct dc_push_spec *s = p->spec;
@@ -465,19 +459,16 @@ static int begin_chain(struct push *p, struct dc_err *err)
 
     if (!p->file.piece)
         return dc_fail(err, DC_PRECONDITION, 0, "a chain is compressed with zstd or gzip");
-    if (s->changes_since &&
-        dc_earlier_index_read(&p->bucket, s->to.url, s->changes_since, &p->index, &p->versions,
-                              &p->result.new_chain, err) != 0)
+    if (s->changes_since && dc_earlier_index_read(&p->folder, s->changes_since, &p->index,
+                                                  &p->versions, &p->new_chain, err) != 0)
         return -1;
     if (lock_earlier_objects(p, err) != 0)
         return -1;
     (void)snprintf(whole_ending, sizeof whole_ending, "%s%s",
                    p->index.n_blocks > 0 ? DC_CHAIN_CHANGES : ending,
                    s->to.key ? DC_AGE_ENDING : "");
-    dc_autofree char *name = dc_chain_name_beside(s->to.url, whole_ending, err);
-    dc_autofree char *url = name ? dc_chain_locate(s->to.url, name, err) : NULL;
-    if (!url || dc_bucket_turn_to(&p->bucket, url, err) != 0 ||
-        dc_chain_add_object(&p->index, name, 0, err) != 0)
+    p->to.name = p->blocks = dc_chain_name_beside(p->store->name, whole_ending, err);
+    if (!p->blocks || dc_chain_add_object(&p->index, p->blocks, 0, err) != 0)
         return -1;
     return changed_blocks_init(&p->changes, &p->file, &p->index, err);
 }
@@ -499,21 +490,20 @@ static int write_index(struct push *p, struct dc_buf *ret, struct dc_err *err)
 static int end_chain(struct push *p, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = {0};
-    char digest[DC_DIGEST_TEXT];
+    struct dc_written w = {.name = p->store->name, .reads_back = p->spec->read_back};
 
     dc_part_reader_free(dc_steal(p->reader)); /* its memory is for the text */
     dc_block_set_done(&p->changes.earlier);
-    if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->bucket.answered, err) != 0 ||
+    if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->object.version, err) != 0 ||
         write_index(p, &text, err) != 0 ||
-        dc_base_record(&p->bucket, p->spec->to.url, &p->index, &p->versions, p->etag, err) !=
-            0 ||
-        dc_bucket_turn_to(&p->bucket, p->spec->to.url, err) != 0 ||
-        dc_put_text(&p->bucket, text.data, text.len, p->spec->read_back, digest, err) != 0)
+        dc_base_record(&p->folder, &p->index, &p->versions, p->object.etag, err) != 0 ||
+        dc_put_text(&p->folder, &text, &w, err) != 0)
         return -1;
     p->result.progress.sent += text.len;
     p->result.unchanged = p->changes.unchanged;
     report(p);
-    memcpy(p->result.digest, digest, sizeof digest);
+    memcpy(p->result.digest, w.digest, sizeof w.digest);
+    memcpy(p->object.version, w.version, sizeof w.version);
     return p->spec->to.key ? 0 : changed_blocks_digest(&p->changes, p->result.digest, err);
 }
 
@@ -536,28 +526,26 @@ static int volume_length(const char *name)
 }
 
 /* Whoever pushes: a person, another export, or the agent of one that was given up. */
-static int refuse_backup(struct dc_bucket *b, struct dc_err *err)
+static int refuse_backup(const struct dc_store_folder *f, const char *name, struct dc_err *err)
 {
-    dc_autofree char *name = strdup(strrchr(b->url.path, '/') + 1);
-    const int len = name ? volume_length(name) : 0;
-    dc_autofree char *index = name ? dc_asprintf("%.*s" DC_CHAIN_ENDING, len, name) : NULL;
+    const int len = volume_length(name);
+    dc_autofree char *index = dc_asprintf("%.*s" DC_CHAIN_ENDING, len, name);
     bool is_complete = false;
 
     if (!index)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
     if (len == 0)
         return 0;
-    if (dc_folder_has(b, DC_BACKUP_MANIFESTS, &is_complete, err) != 0 ||
-        (!is_complete && dc_folder_has(b, DC_BACKUP_MANIFESTS_AGE, &is_complete, err) != 0) ||
-        (is_complete && dc_folder_has(b, index, &is_complete, err) != 0) ||
-        dc_bucket_turn_beside(b, name, err) != 0)
+    if (dc_folder_has(f, DC_BACKUP_MANIFESTS, &is_complete, err) != 0 ||
+        (!is_complete && dc_folder_has(f, DC_BACKUP_MANIFESTS_AGE, &is_complete, err) != 0) ||
+        (is_complete && dc_folder_has(f, index, &is_complete, err) != 0))
         return -1;
     if (!is_complete)
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
                    "%s: its folder has a complete backup of this volume, which is never "
                    "written again; use another url",
-                   b->name);
+                   dc_folder_show(f, name));
 }
 
 /* --- The whole --- */
@@ -609,7 +597,7 @@ static int start_reader(struct push *p, struct dc_err *err)
         file = dc_sealed_file_wrap(&p->sealed, &file, part);
     file.skips_digest = p->changes.file && !p->spec->read_back;
     file.place = p->rereads ? file.place : NULL;
-    file.md5 = !p->upload.has_sha256;
+    file.md5 = !p->to.upload.has_sha256;
     return dc_part_reader_new(p->spec->loop, &file, part, buffers, &p->reader, err);
 }
 
@@ -618,42 +606,34 @@ static int fill_upload(struct push *p, struct dc_err *err)
     int rc = start_reader(p, err) == 0 ? send_parts(p, err) : -1;
 
     for (unsigned i = 0; i < p->n_lanes; i++) {
-        dc_bucket_call_end(&p->lanes[i].call);
+        dc_store_end(&p->lanes[i].call);
         dc_rereading_done(&p->lanes[i].rereading);
         dc_resealing_done(&p->lanes[i].resealing);
     }
     free(dc_steal(p->lanes));
-    if (rc != 0 || refuse_backup(&p->bucket, err) != 0 ||
+    if (rc != 0 || refuse_backup(&p->folder, p->to.name, err) != 0 ||
         (p->spec->check && p->spec->check(p->spec->arg, err) != 0))
         return -1;
-    return dc_unfinished_complete(&p->bucket, &p->upload, p->parts, p->etag, err);
+    return dc_unfinished_complete(&p->to, p->parts, &p->object, err);
 }
 
 /* Parts that an earlier push has encrypted are of no use: its file key must not serve again for what may be other data. */
 static int begin_upload(struct push *p, struct dc_err *err)
 {
-    if (p->upload.id && !p->spec->to.key)
-        return 0;
-    if (p->upload.id)
-        dc_unfinished_abort(&p->bucket, &p->upload);
-    return dc_unfinished_begin(&p->bucket, &p->upload, err);
+    return p->to.upload.id && !p->spec->to.key ? 0 : dc_unfinished_begin(&p->to, err);
 }
 
 /* The parts of a push that fails stay for the next one, unless that could not use them: stores charge for them. */
 static int push_parts(struct push *p, struct dc_err *err)
 {
-    if (dc_unfinished_find(&p->bucket, &p->upload, err) != 0 ||
-        refuse_backup(&p->bucket, err) != 0 || begin_upload(p, err) != 0)
+    p->to.upload.part_bytes = part_size(p);
+    if (dc_unfinished_find(&p->to, err) != 0 ||
+        refuse_backup(&p->folder, p->to.name, err) != 0 || begin_upload(p, err) != 0)
         return -1;
-    dc_autofree char *name = strdup(strrchr(p->bucket.url.path, '/') + 1);
     if (fill_upload(p, err) != 0) {
-        struct dc_err ignored = {0};
-
-        p->is_hopeless |= p->spec->abandoned && p->spec->abandoned(p->spec->arg);
-        if ((p->is_hopeless || p->spec->to.key || p->upload.is_unlisted ||
-             p->upload.is_refused || err->kind == DC_EXISTS) &&
-            name && dc_bucket_turn_beside(&p->bucket, name, &ignored) == 0)
-            dc_unfinished_abort(&p->bucket, &p->upload);
+        if (p->to.is_hopeless || p->spec->to.key || err->kind == DC_EXISTS ||
+            (p->spec->abandoned && p->spec->abandoned(p->spec->arg)))
+            dc_unfinished_abort(&p->to);
         return -1;
     }
     memcpy(p->result.digest, dc_part_reader_digest(p->reader), sizeof p->result.digest);
@@ -677,20 +657,19 @@ static int open_push(struct push *p, struct dc_err *err)
 {
     const struct dc_push_spec *s = p->spec;
     const struct dc_export_watch watch = {.stopped = is_stopped, .arg = p};
-    struct dc_call_server server = {.loop = s->loop,
-                                    .ca_pem = s->to.ca_pem,
-                                    .insecure = s->to.insecure,
-                                    .max_tries = s->max_tries,
-                                    .stopped = s->stopped,
-                                    .arg = s->arg};
+    const struct dc_store_access access = {.loop = s->loop,
+                                           .spec = &s->to,
+                                           .max_tries = s->max_tries,
+                                           .stopped = s->stopped,
+                                           .arg = s->arg};
 
-    if (dc_bucket_open(&s->to, &server, &p->bucket, err) != 0 ||
-        dc_bucket_check_writable(&p->bucket, err) != 0 ||
-        dc_disk_file_open(s->path, s->opener, s->format, s->content, &watch, &p->file, err) !=
-            0 ||
-        dc_http_new(s->loop, &p->bucket.server.http, err) != 0 ||
-        dc_http_route(p->bucket.server.http, &s->to, err) != 0 ||
-        dc_lock_begin(&p->bucket, &s->lock, err) != 0)
+    if (dc_store_open(&access, &p->store, err) != 0 ||
+        dc_store_check_writable(p->store, err) != 0)
+        return -1;
+    p->folder = dc_folder_of(p->store);
+    p->to = (struct dc_unfinished){.folder = &p->folder, .name = p->store->name};
+    if (dc_disk_file_open(s->path, s->format, s->content, &watch, &p->file, err) != 0 ||
+        dc_lock_begin(&p->folder, &s->lock, err) != 0)
         return -1;
     p->result.progress.disk_size = p->file.disk.disk.size;
     p->result.tree = p->file.disk.disk.tree;
@@ -708,16 +687,17 @@ int dc_push_to_bucket(const struct dc_push_spec *spec, struct dc_push_result *re
         push_parts(&p, err) == 0 && chain)
         (void)end_chain(&p, err);
     if (err->kind == DC_OK)
-        memcpy(p.result.version, p.bucket.answered, sizeof p.result.version);
+        memcpy(p.result.version, p.object.version, sizeof p.result.version);
     dc_part_reader_free(p.reader);
-    dc_unfinished_done(&p.upload);
+    dc_multipart_done(&p.to.upload);
     dc_sealed_file_done(&p.sealed);
     changed_blocks_done(&p.changes);
     dc_chain_index_done(&p.index);
     dc_disk_file_close(&p.file);
-    dc_http_free(p.bucket.server.http);
-    dc_bucket_close(&p.bucket);
+    dc_store_close(&p.store);
+    free(p.blocks);
     p.result.progress.waits = "";
+    (void)snprintf(p.result.new_chain, sizeof p.result.new_chain, "%s", p.new_chain.msg);
     *ret = p.result;
     return err->kind == DC_OK ? 0 : -1;
 }

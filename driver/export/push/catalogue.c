@@ -16,7 +16,6 @@
 #include "chain/index.h"
 #include "chain/manifests_head.h"
 #include "push/folder.h"
-#include "push/versions.h"
 
 /* 1,100 backups of 100 volumes. Each takes some 500 bytes of memory. */
 #define OBJECTS_MAX 400000u
@@ -86,9 +85,9 @@ static void note_deeper(struct dc_catalogue *c, const char *path)
                                    json_true()); /* a hint */
 }
 
-static int note_object(void *arg, const char *path, uint64_t size, int64_t modified_s,
-                       struct dc_err *err)
+static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
 {
+    const char *path = o->name;
     struct listing *l = arg;
     json_t *folders = l->catalogue->folders;
     const char *slash = strchr(path, '/'), *name = slash ? slash + 1 : path;
@@ -103,28 +102,29 @@ static int note_object(void *arg, const char *path, uint64_t size, int64_t modif
     if (++l->count > OBJECTS_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "%s: the folders there have more than %u objects",
-                       l->catalogue->bucket->name, OBJECTS_MAX);
+                       dc_folder_show(&l->catalogue->top, ""), OBJECTS_MAX);
     if ((json_object_get(folders, folder) || dc_json_put(folders, folder, json_object())) &&
         dc_json_put(json_object_get(folders, folder), name,
-                    json_pack("{sI sI}", "size", (json_int_t)DC_MIN(size, (uint64_t)INT64_MAX),
-                              "modified", (json_int_t)modified_s)))
+                    json_pack("{sI sI}", "size",
+                              (json_int_t)DC_MIN(o->size, (uint64_t)INT64_MAX), "modified",
+                              (json_int_t)(o->modified_ms / 1000))))
         return 0;
     return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
 }
 
 /* The versions of a name come from the latest to the oldest, which is the one that stays. An earlier hold is none. */
-static int note_version(void *arg, const struct dc_object_version *v, struct dc_err *err)
+static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct listing *l = arg;
 
-    if (!v->is_folder)
-        return v->is_marker || dc_ends_with(v->name, DC_BACKUP_HOLD)
+    if (v->kind != DC_OBJECT_FOLDER)
+        return v->kind == DC_OBJECT_MARKER || dc_ends_with(v->name, DC_BACKUP_HOLD)
                    ? 0
-                   : note_object(arg, v->name, v->size, v->modified_ms / 1000, err);
+                   : note_object(arg, v, err);
     if (l->is_below)
         return 0;
     l->is_below = true;
-    const int rc = dc_versions_list(l->catalogue->bucket, v->name, note_version, l, err);
+    const int rc = dc_folder_list_versions(&l->catalogue->top, v->name, note_version, l, err);
     l->is_below = false;
     return rc;
 }
@@ -172,18 +172,18 @@ static int compare_backups(const void *first, const void *second)
     return a->time_s != b->time_s ? (a->time_s > b->time_s ? 1 : -1) : strcmp(a->name, b->name);
 }
 
-int dc_catalogue_list(struct dc_bucket *b, const char *url, struct dc_catalogue *ret,
+int dc_catalogue_list(const struct dc_store_folder *top, struct dc_catalogue *ret,
                       struct dc_err *err)
 {
     struct listing l = {.catalogue = ret};
     const char *folder;
     json_t *objects;
 
-    *ret = (struct dc_catalogue){
-        .bucket = b, .url = url, .folders = json_object(), .deeper = json_object()};
-    if (dc_bucket_turn_to(b, url, err) != 0 || dc_bucket_turn_beside(b, "", err) != 0 ||
-        (b->sees_oldest ? dc_versions_list(b, "", note_version, &l, err)
-                        : dc_folder_list_below(b, note_object, &l, err)) != 0)
+    *ret =
+        (struct dc_catalogue){.top = *top, .folders = json_object(), .deeper = json_object()};
+    if ((top->sees_oldest ? dc_folder_list_versions(top, "", note_version, &l, err)
+                          : dc_store_run(&DC_FOLDER_CALL(top, LIST, "", .deep = true),
+                                         note_object, &l, err)) != 0)
         return -1;
     ret->backups = calloc(json_object_size(ret->folders) + 1, sizeof *ret->backups);
     if (!ret->backups)
@@ -221,23 +221,22 @@ struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c, const char *na
 
 /* --- One backup --- */
 
-int dc_catalogue_turn_to(struct dc_catalogue *c, const struct dc_backup *backup,
-                         const char *object, struct dc_err *err)
+struct dc_store_folder dc_catalogue_folder(const struct dc_catalogue *c,
+                                           const struct dc_backup *backup)
 {
-    char path[2 * NAME_SIZE];
+    struct dc_store_folder folder = c->top;
+    const size_t len = strlen(folder.path);
 
-    (void)snprintf(path, sizeof path, "%s/%s", backup->name, object);
-    return dc_bucket_turn_to(c->bucket, c->url, err) == 0
-               ? dc_bucket_turn_beside(c->bucket, path, err)
-               : -1;
+    (void)snprintf(folder.path + len, sizeof folder.path - len, "%s/", backup->name);
+    return folder;
 }
 
 static int read_text(struct dc_catalogue *c, const struct dc_backup *backup, const char *object,
                      char **ret, struct dc_err *err)
 {
-    return dc_catalogue_turn_to(c, backup, object, err) == 0
-               ? dc_folder_read(c->bucket, object, ret, err)
-               : -1;
+    const struct dc_store_folder folder = dc_catalogue_folder(c, backup);
+
+    return dc_folder_read(&folder, object, ret, err);
 }
 
 const char *dc_backup_manifests_name(const struct dc_backup *backup)
@@ -249,7 +248,7 @@ const char *dc_backup_manifests_name(const struct dc_backup *backup)
 static int open_manifests(struct dc_catalogue *c, const struct dc_backup *backup, char **ret,
                           struct dc_err *refusal, struct dc_err *err)
 {
-    const char *name = dc_backup_manifests_name(backup), *key = c->bucket->login->key;
+    const char *name = dc_backup_manifests_name(backup), *key = c->top.key;
     dc_autobuf struct dc_buf sealed = DC_BUF(DC_MIB), plain = {0};
 
     *ret = NULL;
@@ -259,8 +258,8 @@ static int open_manifests(struct dc_catalogue *c, const struct dc_backup *backup
         (void)dc_age_fail_without_key(refusal);
         return 0;
     }
-    if (dc_catalogue_turn_to(c, backup, name, err) != 0 ||
-        dc_folder_load(c->bucket, name, &sealed, err) != 0)
+    const struct dc_store_folder folder = dc_catalogue_folder(c, backup);
+    if (dc_folder_load(&folder, name, NULL, &sealed, err) != 0)
         return -1;
     if (dc_age_open(key, DC_AGE_TEXT, sealed.data ? sealed.data : "", sealed.len, &plain,
                     refusal) == 0)
@@ -409,7 +408,7 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
     if (!listed)
         note_problem(b, "it needs %.*s/%s, which is missing", (int)len, folder, name);
     else if ((uint64_t)dc_json_int(listed, "size") != o->size &&
-             !c->bucket->sees_oldest) /* it may name a later version */
+             !c->top.sees_oldest) /* it may name a later version */
         note_problem(b, "it needs %.*s/%s with %" PRIu64 " bytes, which has %" PRId64, (int)len,
                      folder, name, o->size, dc_json_int(listed, "size"));
     return objects == b->objects ? 0 : add_name(b->needs, folder, len, err);
@@ -458,7 +457,7 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
     DC_AUTO(end_head)
     struct index_head h = {
         .range.take = parse_head,
-        .parser = {.index = &index, .key = b->encrypted ? c->bucket->login->key : NULL}};
+        .parser = {.index = &index, .key = b->encrypted ? c->top.key : NULL}};
     char name[NAME_SIZE];
 
     (void)snprintf(name, sizeof name, "%s" DC_CHAIN_ENDING, volume);
@@ -470,10 +469,8 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
     }
     const uint64_t size = (uint64_t)dc_json_int(json_object_get(b->objects, name), "size");
     h.range.end = DC_MIN(size, INDEX_HEAD);
-    if (size > 0 &&
-        (dc_catalogue_turn_to(c, b, name, err) != 0 ||
-         (c->bucket->sees_oldest && dc_versions_turn_to_oldest(c->bucket, err) != 0) ||
-         dc_bucket_read(c->bucket, &h.range, err) != 0))
+    const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+    if (size > 0 && dc_folder_read_range(&folder, name, NULL, &h.range, err) != 0)
         return pass_if_gone(b, name, err);
     if (h.damage.kind == DC_OK && size <= INDEX_HEAD)
         (void)dc_chain_parse_end(&h.parser, &h.damage);

@@ -4,12 +4,12 @@
  *
  *     one list of all objects -> for each backup that matters: its mark, its manifests, and the head of each index
  *
- * With sees_oldest in the bucket, it is of the oldest version of each object, whatever was deleted or written since.
+ * With sees_oldest in the folder, it is of the oldest version of each object, whatever was deleted or written since.
  * A store that does not answer is a failure, and never an empty catalogue or a damaged backup.
  */
 #pragma once
 #include "base/text/json.h"
-#include "push/bucket_call.h"
+#include "push/folder.h"
 #include "push/owner.h"
 
 enum dc_backup_state {
@@ -45,8 +45,7 @@ struct dc_backup {
 };
 
 struct dc_catalogue {
-    struct dc_bucket *bucket;
-    const char *url;
+    struct dc_store_folder top;
     json_t *folders;           /* by name, "" for that of the url: their objects */
     json_t *deeper;            /* by name: folders that have backups further below */
     struct dc_backup *backups; /* the oldest first */
@@ -54,8 +53,8 @@ struct dc_catalogue {
     bool is_in_backup; /* the folder of the url has manifests itself */
 };
 
-/* url: of any object in the folder that has the backups' folders. It and b are borrowed. *ret is to be ended whatever comes of it. */
-int dc_catalogue_list(struct dc_bucket *b, const char *url, struct dc_catalogue *ret,
+/* top: the folder that has those of the backups. *ret is to be ended whatever comes of it. */
+int dc_catalogue_list(const struct dc_store_folder *top, struct dc_catalogue *ret,
                       struct dc_err *err);
 void dc_catalogue_done(struct dc_catalogue *c); /* a zeroed one is allowed */
 struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c,
@@ -69,9 +68,8 @@ const char *dc_backup_manifests_name(const struct dc_backup *backup);
 /* Their text, from malloc. If they are encrypted, also the failures of dc_age_open(). */
 int dc_catalogue_manifests(struct dc_catalogue *c, const struct dc_backup *backup, char **ret,
                            struct dc_err *err);
-/* Further calls of the bucket are about this object of the backup's folder. */
-int dc_catalogue_turn_to(struct dc_catalogue *c, const struct dc_backup *backup,
-                         const char *object, struct dc_err *err);
+struct dc_store_folder dc_catalogue_folder(const struct dc_catalogue *c,
+                                           const struct dc_backup *backup);
 
 /* The length of "db" in "db-20260131-020000", as a schedule names its snapshots; 0: the name ends with no time. */
 size_t dc_backup_schedule_len(const char *name);

@@ -17,15 +17,18 @@ struct dc_piece_sums {
     char unpacked[DC_PACKING_PIECE];
 };
 
-int dc_disk_file_open(const char *path, const struct dc_tree_opener *opener,
-                      enum dc_export_format format, enum dc_push_content content,
-                      const struct dc_export_watch *watch, struct dc_disk_file *ret,
-                      struct dc_err *err)
+int dc_disk_file_open(const char *path, enum dc_export_format format,
+                      enum dc_push_content content, const struct dc_export_watch *watch,
+                      struct dc_disk_file *ret, struct dc_err *err)
 {
     struct dc_disk_file f = {.format = format};
 
-    if (dc_exported_open(path, opener, watch, &f.disk, err) != 0)
+    if (dc_exported_init(&f.disk, err) != 0 ||
+        (content == DC_PUSH_IMAGE ? dc_export_disk_open_image : dc_export_disk_open)(
+            path, NULL, watch, &f.disk.disk, err) != 0)
         return -1;
+    if (strcmp(path, ".") == 0) /* as a confined process calls it */
+        path = "the source";
     bool has_tree = f.disk.disk.tree;
     if (content != DC_PUSH_ANY && has_tree != (content == DC_PUSH_TREE))
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s is %s; expected the format %s", path,

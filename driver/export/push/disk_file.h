@@ -17,10 +17,9 @@ struct dc_disk_file {
 };
 
 /* path: as for dc_export_disk_open(). DC_PRECONDITION: a tree in a format for disks, or the other way round. */
-int dc_disk_file_open(const char *path, const struct dc_tree_opener *opener,
-                      enum dc_export_format format, enum dc_push_content content,
-                      const struct dc_export_watch *watch, struct dc_disk_file *ret,
-                      struct dc_err *err);
+int dc_disk_file_open(const char *path, enum dc_export_format format,
+                      enum dc_push_content content, const struct dc_export_watch *watch,
+                      struct dc_disk_file *ret, struct dc_err *err);
 void dc_disk_file_close(struct dc_disk_file *f); /* a zeroed one is allowed */
 
 /* The file has no more bytes than this. */

@@ -11,9 +11,11 @@
 #include <sys/random.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "chain/backup_names.h"
 #include "decant/cleanup.h"
 #include "push/folder.h"
+#include "push/written.h"
 
 /* --- Whether the objects of a chain are still those that its index was made with --- */
 
@@ -22,24 +24,37 @@
 /* Of all objects of a chain together: little beside reading the volume, and all of a small one. */
 #define SAMPLE_BYTES (64 * DC_MIB)
 
+/* Object i of an index. recorded: the text beside the earlier index, which calls it `as`. */
+struct base_object {
+    struct dc_chain_index *index; /* gets the ID of the version that was checked */
+    unsigned i;
+    const char *recorded, *as;
+};
+
 /* --- Versions --- */
 
-static int look_at(struct dc_bucket *b, const char *url, const char *reference,
-                   struct dc_object_head *ret_head, char ret_version[DC_SHA256_HEX],
+static int look_at(const struct dc_store_folder *f, const char *reference,
+                   struct dc_object *ret_head, char ret_version[DC_SHA256_HEX],
                    struct dc_err *err)
 {
-    dc_autofree char *there = dc_chain_locate(url, reference, err);
+    const char *name;
+    const struct dc_store_folder there = dc_folder_locate(f, reference, &name);
     char text[sizeof ret_head->etag + sizeof ret_head->modified];
 
-    if (!there || dc_bucket_turn_to(b, there, err) != 0 ||
-        dc_folder_head(b, ret_head, err) != 0)
+    if (dc_folder_look(&there, name, ret_head, err) != 0)
         return -1;
     ret_version[0] = '\0';
     (void)snprintf(text, sizeof text, "%s %s", ret_head->etag, ret_head->modified);
     return ret_head->etag[0] ? dc_sha256_hex(text, strlen(text), ret_version, err) : 0;
 }
 
-static bool is_recorded(const struct dc_base_object *o, const char *version)
+/* Ceph and SeaweedFS give a version a new date whenever its lock is extended. */
+static bool has_same_id(const struct dc_chain_object *o, const struct dc_object *head)
+{
+    return o->version && strcmp(o->version, head->version) == 0;
+}
+
+static bool is_recorded(const struct base_object *o, const char *version)
 {
     char line[2 * DC_CHAIN_NAME + DC_SHA256_HEX + 16];
 
@@ -53,7 +68,7 @@ static bool is_recorded(const struct dc_base_object *o, const char *version)
 /* The blocks of one object, which sort_blocks() has put into the order that they have there. */
 struct reading {
     struct dc_call_range range;
-    const struct dc_base_object *object;
+    const struct base_object *object;
     struct dc_digest *digest;
     size_t block; /* that is next; n_blocks: none */
     struct dc_age_reader
@@ -61,7 +76,7 @@ struct reading {
 };
 
 /* The first from there on that is in the object, at this offset or behind it. */
-static size_t find_block(const struct dc_base_object *o, size_t from, uint64_t off)
+static size_t find_block(const struct base_object *o, size_t from, uint64_t off)
 {
     const struct dc_chain_block *all = o->index->blocks;
 
@@ -72,7 +87,7 @@ static size_t find_block(const struct dc_base_object *o, size_t from, uint64_t o
 
 static int end_block(struct reading *r, const struct dc_chain_block *block, struct dc_err *err)
 {
-    const struct dc_base_object *o = r->object;
+    const struct base_object *o = r->object;
     uint8_t sha256[DC_SHA256_BYTES];
 
     if (dc_sha256_take(r->digest, sha256, err) != 0)
@@ -139,43 +154,46 @@ static int turn_to_chunks(struct reading *r, struct dc_err *err)
 }
 
 /* From the next block to the end of the last one that begins within so many bytes. */
-static int read_piece(struct dc_bucket *b, struct reading *r, uint64_t bytes,
+static int read_piece(const struct dc_store_folder *f, struct reading *r, uint64_t bytes,
                       struct dc_err *err)
 {
     const struct dc_chain_index *x = r->object->index;
     struct dc_call_range *range = &r->range;
+    const char *name;
+    const struct dc_store_folder there =
+        dc_folder_locate(f, x->objects[r->object->i].reference, &name);
 
     range->at = range->end = x->blocks[r->block].off;
     for (size_t i = r->block; i < x->n_blocks && x->blocks[i].off - range->at < bytes;
          i = find_block(r->object, i + 1, range->end))
         range->end = x->blocks[i].off + x->blocks[i].len;
     if ((x->objects[r->object->i].payload.start > 0 && turn_to_chunks(r, err) != 0) ||
-        dc_bucket_read(b, range, err) != 0)
+        dc_folder_read_range(&there, name, NULL, range, err) != 0)
         return -1;
     if (range->at < range->end)
-        return dc_fail(err, DC_CHANGED, 0, "%s ends after %" PRIu64 " bytes", b->name,
-                       range->at);
+        return dc_fail(err, DC_CHANGED, 0, "%s ends after %" PRIu64 " bytes",
+                       dc_folder_show(&there, name), range->at);
     return 0;
 }
 
 /* Another place each time, so that damage is found in the end. */
-static int read_sample(struct dc_bucket *b, struct reading *r, struct dc_err *err)
+static int read_sample(const struct dc_store_folder *f, struct reading *r, struct dc_err *err)
 {
-    const struct dc_base_object *o = r->object;
+    const struct base_object *o = r->object;
     const uint64_t size = o->index->objects[o->i].size;
     const uint64_t bytes = SAMPLE_BYTES / o->index->n_objects;
     uint64_t random = 0;
 
     (void)!getrandom(&random, sizeof random, GRND_NONBLOCK);
     r->block = find_block(o, 0, size > bytes ? random % (size - bytes) : 0);
-    return r->block < o->index->n_blocks ? read_piece(b, r, bytes, err) : 0;
+    return r->block < o->index->n_blocks ? read_piece(f, r, bytes, err) : 0;
 }
 
-static int read_all(struct dc_bucket *b, struct reading *r, struct dc_err *err)
+static int read_all(const struct dc_store_folder *f, struct reading *r, struct dc_err *err)
 {
     r->block = find_block(r->object, 0, 0);
     while (r->block < r->object->index->n_blocks) {
-        if (read_piece(b, r, DC_BUCKET_READ_BYTES, err) != 0)
+        if (read_piece(f, r, DC_FOLDER_READ_BYTES, err) != 0)
             return -1;
     }
     return 0;
@@ -189,7 +207,7 @@ static int compare_offsets(const void *left, const void *right)
 }
 
 /* Those of the object alone, from malloc: files that were moved or copied have theirs in any order, and more than once. */
-static struct dc_chain_block *sort_blocks(const struct dc_base_object *o, size_t *ret_n)
+static struct dc_chain_block *sort_blocks(const struct base_object *o, size_t *ret_n)
 {
     struct dc_chain_block *own = calloc(o->index->n_blocks + 1, sizeof *own);
 
@@ -202,30 +220,33 @@ static struct dc_chain_block *sort_blocks(const struct dc_base_object *o, size_t
     return own;
 }
 
-int dc_base_check(struct dc_bucket *b, const struct dc_base_object *object,
-                  struct dc_base_versions *versions, struct dc_err *err)
+/* DC_NOT_FOUND, DC_CHANGED: it is of no use. */
+static int check_object(const struct dc_store_folder *f, const struct base_object *object,
+                        struct dc_base_versions *versions, struct dc_err *err)
 {
     const struct dc_chain_object *wanted = &object->index->objects[object->i];
     char *version = versions->of[object->i];
     struct dc_chain_index sorted = *object->index; /* borrows all but its blocks */
     dc_autofree struct dc_chain_block *blocks = sort_blocks(object, &sorted.n_blocks);
-    struct dc_base_object in_order = *object;
+    struct base_object in_order = *object;
     struct reading r = {.range.take = take_blocks, .object = &in_order};
-    struct dc_object_head head;
+    struct dc_object head;
 
     if (!blocks)
         return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
     sorted.blocks = blocks;
     in_order.index = &sorted;
-    if (look_at(b, object->url, wanted->reference, &head, version, err) != 0 ||
-        dc_chain_set_version(object->index, object->i, b->answered, err) != 0)
+    if (look_at(f, wanted->reference, &head, version, err) != 0)
         return -1;
-    if (head.size < 0 || (uint64_t)head.size != wanted->size)
+    const bool is_known = has_same_id(wanted, &head) || is_recorded(object, version);
+    if (dc_chain_set_version(object->index, object->i, head.version, err) != 0)
+        return -1;
+    if (head.size != wanted->size)
         return dc_fail(err, DC_CHANGED, 0, "%.200s does not have %" PRIu64 " bytes",
                        wanted->reference, wanted->size);
     if (dc_digest_new("sha256", &r.digest, err) != 0)
         return -1;
-    int rc = is_recorded(object, version) ? read_sample(b, &r, err) : read_all(b, &r, err);
+    int rc = is_known ? read_sample(f, &r, err) : read_all(f, &r, err);
     dc_digest_free(r.digest);
     dc_age_reader_free(r.reader);
     return rc;
@@ -233,16 +254,19 @@ int dc_base_check(struct dc_bucket *b, const struct dc_base_object *object,
 
 /* --- The record --- */
 
-static int check_again(struct dc_bucket *b, const char *url, const char *reference,
-                       const char *version, struct dc_err *err)
+/* *version becomes the present one. */
+static int check_again(const struct dc_store_folder *f, const struct dc_chain_object *o,
+                       char version[DC_SHA256_HEX], struct dc_err *err)
 {
-    struct dc_object_head head;
-    char now[DC_SHA256_HEX];
+    const char *reference = o->reference;
+    struct dc_object head;
+    char before[DC_SHA256_HEX];
 
-    int rc = look_at(b, url, reference, &head, now, err);
+    memcpy(before, version, sizeof before);
+    const int rc = look_at(f, reference, &head, version, err);
     if (rc != 0 && err->kind != DC_NOT_FOUND)
         return -1;
-    if (rc == 0 && strcmp(now, version) == 0)
+    if (rc == 0 && (has_same_id(o, &head) || strcmp(before, version) == 0))
         return 0;
     dc_err_clear(err);
     return dc_fail(err, DC_CHANGED, 0,
@@ -251,44 +275,34 @@ static int check_again(struct dc_bucket *b, const char *url, const char *referen
                    reference);
 }
 
-/* Some stores quote it in one answer, and not in another. */
-static bool is_same_etag(const char *a, const char *b)
-{
-    a += *a == '"';
-    b += *b == '"';
-    const size_t len = strcspn(a, "\"");
-    return len == strcspn(b, "\"") && strncmp(a, b, len) == 0;
-}
-
-int dc_base_record(struct dc_bucket *b, const char *url, const struct dc_chain_index *index,
+int dc_base_record(const struct dc_store_folder *f, const struct dc_chain_index *index,
                    const struct dc_base_versions *versions, const char *etag,
                    struct dc_err *err)
 {
-    dc_autofree char *name = dc_chain_name_beside(url, DC_BACKUP_ETAGS, err);
+    dc_autofree char *name = dc_chain_name_beside(f->store->name, DC_BACKUP_ETAGS, err);
     const char *own = index->objects[index->n_objects - 1].reference;
     dc_autobuf struct dc_buf text = DC_BUF(TEXT_MAX);
-    char version[DC_SHA256_HEX], digest[DC_DIGEST_TEXT];
-    struct dc_object_head head;
+    char version[DC_SHA256_HEX];
+    struct dc_object head;
 
     if (!name)
         return -1;
     (void)dc_buf_adds(&text, FIRST_LINE);
     for (unsigned i = 0; i + 1 < index->n_objects; i++) {
-        if (check_again(b, url, index->objects[i].reference, versions->of[i], err) != 0)
+        memcpy(version, versions->of[i], sizeof version);
+        if (check_again(f, &index->objects[i], version, err) != 0)
             return -1;
-        (void)dc_buf_addf(&text, "%s %s\n", index->objects[i].reference, versions->of[i]);
+        (void)dc_buf_addf(&text, "%s %s\n", index->objects[i].reference, version);
     }
-    int rc = look_at(b, url, own, &head, version, err);
+    int rc = look_at(f, own, &head, version, err);
     if (rc != 0 && err->kind != DC_DENIED) /* credentials that may only write */
         return -1;
     dc_err_clear(err);
-    if (rc == 0 && is_same_etag(head.etag, etag))
+    if (rc == 0 && dc_etag_is_same(head.etag, etag))
         (void)dc_buf_addf(&text, "%s %s\n", own, version);
     if (text.failed)
         return dc_fail(err, DC_NO_MEMORY, 0, "versions of a chain");
-    if (dc_bucket_turn_beside(b, name, err) != 0)
-        return -1;
-    return dc_put_text(b, text.data, text.len, false, digest, err);
+    return dc_put_text(f, &text, &(struct dc_written){.name = name}, err);
 }
 
 /* --- The index of the chain that a push continues --- */
@@ -319,14 +333,14 @@ static void end_reading(struct index_reading *r)
     dc_chain_parser_done(&r->parser);
 }
 
-static int read_index(struct dc_bucket *b, const char *url, struct dc_chain_index *ret,
+static int read_index(const struct dc_store_folder *f, struct dc_chain_index *ret,
                       struct dc_err *err)
 {
     DC_AUTO(end_reading)
     struct index_reading r = {.range = {.end = UINT64_MAX, .take = parse_index},
-                              .parser = {.index = ret, .key = b->login->key}};
+                              .parser = {.index = ret, .key = f->key}};
 
-    if (dc_bucket_turn_to(b, url, err) != 0 || dc_bucket_read(b, &r.range, err) != 0 ||
+    if (dc_folder_read_range(f, f->store->name, NULL, &r.range, err) != 0 ||
         dc_chain_parse_end(&r.parser, err) != 0)
         return -1;
     if (r.parser.reader && dc_age_reader_identity(r.parser.reader) > 0)
@@ -351,26 +365,25 @@ static int refer_from_outside(char **reference, const char *folder, struct dc_er
 }
 
 /* This push would replace it. */
-static int refuse_own(const char *url, const char *reference, struct dc_err *err)
+static int refuse_own(const struct dc_store_folder *f, const char *reference,
+                      struct dc_err *err)
 {
-    dc_autofree char *there = dc_chain_locate(url, reference, err);
-    dc_autofree char *own =
-        there ? dc_chain_locate(url, strrchr(reference, '/') + 1, err) : NULL;
+    const char *name;
+    const struct dc_store_folder there = dc_folder_locate(f, reference, &name);
 
-    if (!own)
-        return -1;
-    if (strcmp(there, own) != 0)
+    if (!dc_ends_with(f->store->path, there.path + strlen("..")) &&
+        strcmp(f->store->path, there.path + strlen("../")) != 0)
         return 0;
     return dc_fail(err, DC_CHANGED, 0, "%.200s is in the folder that is being written",
                    reference);
 }
 
-/* Beside the index that b is about. *ret stays NULL if the store shows none. */
-static int read_versions(struct dc_bucket *b, const char *url, char **ret, struct dc_err *err)
+/* *ret stays NULL if the store shows none. */
+static int read_versions(const struct dc_store_folder *f, char **ret, struct dc_err *err)
 {
-    dc_autofree char *name = dc_chain_name_beside(url, DC_BACKUP_ETAGS, err);
+    dc_autofree char *name = dc_chain_name_beside(f->store->name, DC_BACKUP_ETAGS, err);
 
-    if (!name || (dc_folder_read(b, name, ret, err) != 0 && err->kind != DC_NOT_FOUND &&
+    if (!name || (dc_folder_read(f, name, ret, err) != 0 && err->kind != DC_NOT_FOUND &&
                   err->kind != DC_DENIED))
         return -1;
     dc_err_clear(err);
@@ -378,33 +391,34 @@ static int read_versions(struct dc_bucket *b, const char *url, char **ret, struc
 }
 
 /* A lifecycle rule may have deleted an object, or another push replaced it. */
-static int read_and_check(struct dc_bucket *b, const char *url, const char *since,
+static int read_and_check(const struct dc_store_folder *f, const char *since,
                           struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                           struct dc_err *err)
 {
-    dc_autofree char *index = dc_chain_name_beside(url, DC_CHAIN_ENDING, err), *recorded = NULL;
+    dc_autofree char *index = dc_chain_name_beside(f->store->name, DC_CHAIN_ENDING, err),
+                     *recorded = NULL;
 
     if (!index || refer_from_outside(&index, since, err) != 0)
         return -1;
-    dc_autofree char *there = dc_chain_locate(url, index, err);
-    if (!there || read_index(b, there, ret, err) != 0 ||
-        read_versions(b, url, &recorded, err) != 0)
+    const char *name;
+    const struct dc_store_folder there = dc_folder_locate(f, index, &name);
+    if (read_index(&there, ret, err) != 0 || read_versions(&there, &recorded, err) != 0)
         return -1;
     for (unsigned i = 0; i < ret->n_objects; i++) {
         dc_autofree char *as = strdup(ret->objects[i].reference);
-        const struct dc_base_object object = {ret, i, url, recorded ? recorded : "", as};
+        const struct base_object object = {ret, i, recorded ? recorded : "", as};
 
         if (!as)
             return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
         if (refer_from_outside(&ret->objects[i].reference, since, err) != 0 ||
-            refuse_own(url, ret->objects[i].reference, err) != 0 ||
-            dc_base_check(b, &object, ret_versions, err) != 0)
+            refuse_own(f, ret->objects[i].reference, err) != 0 ||
+            check_object(f, &object, ret_versions, err) != 0)
             return -1;
     }
     return 0;
 }
 
-int dc_earlier_index_read(struct dc_bucket *b, const char *url, const char *since,
+int dc_earlier_index_read(const struct dc_store_folder *f, const char *since,
                           struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                           struct dc_err *why_not, struct dc_err *err)
 {
@@ -413,7 +427,7 @@ int dc_earlier_index_read(struct dc_bucket *b, const char *url, const char *sinc
                        "changes since \"%.100s\": expected the name of a folder beside that of "
                        "the chain, with letters, digits, '.', '-' and '_'",
                        since);
-    if (read_and_check(b, url, since, ret, ret_versions, err) == 0)
+    if (read_and_check(f, since, ret, ret_versions, err) == 0)
         return 0;
     dc_chain_index_done(ret);
     if (err->kind != DC_NOT_FOUND && err->kind != DC_CORRUPT && err->kind != DC_CHANGED &&

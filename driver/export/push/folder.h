@@ -1,73 +1,77 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * push/folder.h - look at, read, write, list and delete the objects of one folder. Sources: "HeadObject", "ListObjectsV2"
- * and "DeleteObject" in Amazon's S3 API reference.
- *
- * The folder is that of the object which b is about. A name needs no escaping, and b is about that object afterwards.
- * With b->lock, what is written is locked; b->answered is its version then, as it is without.
- */
+/* push/folder.h - the objects of one folder of a store. Each function runs the loop. */
 #pragma once
-#include "push/bucket_call.h"
+#include <stdbool.h>
+
+#include "base/text/buf.h"
+#include "chain/names.h"
+#include "decant/err.h"
+#include "net/call.h"
+#include "store/object.h"
+#include "store/store.h"
+
+/* A value: it owns nothing. */
+struct dc_store_folder {
+    struct dc_store *store;
+    char path[DC_CHAIN_NAME + 8]; /* as in struct dc_store_call */
+    const char *key;              /* the age identities of its backups; NULL: none */
+    struct dc_object_lock lock;   /* that what is written gets: push/lock.h */
+    bool sees_oldest;             /* the oldest version of each object is read and listed */
+};
+
+/* The folder of the store's url. */
+struct dc_store_folder dc_folder_of(struct dc_store *store);
+/* From there, the folder of "NAME", "FOLDER/NAME" or "../FOLDER/NAME"; *ret_name: that NAME. */
+struct dc_store_folder dc_folder_locate(const struct dc_store_folder *f, const char *reference,
+                                        const char **ret_name);
+
+/* A call in this folder, with further members as designated initializers. */
+#define DC_FOLDER_CALL(f, OP, object_name, ...)    \
+    ((struct dc_store_call){.store = (f)->store,   \
+                            .op = DC_STORE_##OP,   \
+                            .folder = (f)->path,   \
+                            .name = (object_name), \
+                            __VA_ARGS__})
+
+#define dc_folder_show(f, object_name) dc_store_show(&DC_FOLDER_CALL(f, LOOK, object_name))
 
 /* Letters, digits, '.', '-' and '_', as in all names that Decant gives. */
 bool dc_folder_is_plain_name(const char *name);
 
-struct dc_object_head {
-    int64_t size; /* -1: not told */
-    char etag[DC_ETAG_SIZE], modified[40];
-};
-/* Of the object that b is about. DC_NOT_FOUND: there is none. */
-int dc_folder_head(struct dc_bucket *b, struct dc_object_head *ret, struct dc_err *err);
-/* Whether the store shows it. To whom it denies a list, it denies missing objects too, so these are false. */
-int dc_folder_has(struct dc_bucket *b, const char *name, bool *ret, struct dc_err *err);
-/* Its first MiB at most, as a text from malloc. */
-int dc_folder_read(struct dc_bucket *b, const char *name, char **ret, struct dc_err *err);
-/* The same as bytes, added to ret. */
-int dc_folder_load(struct dc_bucket *b, const char *name, struct dc_buf *ret,
+/* --- Reading. DC_NOT_FOUND: there is no such object. --- */
+
+int dc_folder_look(const struct dc_store_folder *f, const char *name, struct dc_object *ret,
                    struct dc_err *err);
-/* The same of this version; "": as above. */
-int dc_folder_load_version(struct dc_bucket *b, const char *name, const char *version,
-                           struct dc_buf *ret, struct dc_err *err);
+
+/* A store that denies a list denies missing objects too, so a denial counts as false. */
+int dc_folder_has(const struct dc_store_folder *f, const char *name, bool *ret,
+                  struct dc_err *err);
+
+int dc_folder_find_oldest(const struct dc_store_folder *f, const char *name,
+                          struct dc_object *ret, struct dc_err *err);
+
+/* Each read has its own tries, so a large object is read in pieces of this size. */
+#define DC_FOLDER_READ_BYTES (UINT64_C(256) << 20)
+
+/* version: NULL, or the one to read. If it is "", it becomes the one that was read. */
+int dc_folder_read_range(const struct dc_store_folder *f, const char *name, char *version,
+                         struct dc_call_range *range, struct dc_err *err);
+
+/* Adds its first MiB at most to ret. */
+int dc_folder_load(const struct dc_store_folder *f, const char *name, char *version,
+                   struct dc_buf *ret, struct dc_err *err);
+
+/* The same as a text from malloc. */
+int dc_folder_read(const struct dc_store_folder *f, const char *name, char **ret,
+                   struct dc_err *err);
+
+/* What begins with prefix, but not what is in folders below. */
+int dc_folder_list(const struct dc_store_folder *f, const char *prefix, dc_object_fn *each,
+                   void *arg, struct dc_err *err);
+int dc_folder_list_versions(const struct dc_store_folder *f, const char *prefix,
+                            dc_object_fn *each, void *arg, struct dc_err *err);
+
+/* --- Deleting --- */
+
 /* One that is gone is as good. */
-int dc_folder_remove(struct dc_bucket *b, const char *name, struct dc_err *err);
-
-/* May make other calls in the folder. */
-typedef int dc_folder_each_fn(void *arg, const char *name, uint64_t size, struct dc_err *err);
-/* Each object whose name begins so, but none in folders below. A list that is not whole is a failure. */
-int dc_folder_list(struct dc_bucket *b, const char *prefix, dc_folder_each_fn *each, void *arg,
-                   struct dc_err *err);
-/* The same with the folders below: path is "NAME" or "FOLDER/.../NAME". modified_s: since 1970; 0: not told. */
-typedef int dc_folder_below_fn(void *arg, const char *path, uint64_t size, int64_t modified_s,
-                               struct dc_err *err);
-int dc_folder_list_below(struct dc_bucket *b, dc_folder_below_fn *each, void *arg,
-                         struct dc_err *err);
-
-/* --- Whether an object of a bucket is what was sent: it is read as a whole, for its checksum --- */
-
-struct dc_read_back {
-    uint64_t bytes;     /* that the object has; not 0 */
-    const char *digest; /* "sha256:HEX" of them       */
-    /* NULL, or hears how many of them were read. */
-    void (*progress)(void *arg, uint64_t bytes);
-    void *arg;
-};
-
-/* DC_CHANGED: it is something else. */
-int dc_read_back(struct dc_bucket *b, const struct dc_read_back *what, struct dc_err *err);
-/* The last answer has created the object: see that it has b->lock, and read it back, unless `what` is NULL. */
-int dc_finish_object(struct dc_bucket *b, const struct dc_read_back *what, struct dc_err *err);
-
-/* --- An object of a bucket from memory, with one request --- */
-
-/* ret_digest: its checksum. */
-int dc_put_text(struct dc_bucket *b, const void *data, size_t len, bool read_back,
-                char ret_digest[DC_DIGEST_TEXT], struct dc_err *err);
-
-enum dc_put_created {
-    DC_PUT_TAKEN,   /* the store has kept the condition, or ignores it */
-    DC_PUT_EXISTS,  /* nothing was written; an earlier try may be what is there */
-    DC_PUT_UNKNOWN, /* nothing was written, as the store refuses the condition */
-};
-/* The same unless there is such an object: "Conditional writes" in Amazon's S3 user guide. It is not read back. */
-int dc_put_text_if_absent(struct dc_bucket *b, const void *data, size_t len,
-                          enum dc_put_created *ret, struct dc_err *err);
+int dc_folder_remove(const struct dc_store_folder *f, const char *name, struct dc_err *err);

@@ -16,21 +16,20 @@ struct search {
     int64_t until_s;
 };
 
-static bool is_own_data(const struct dc_own_versions *of, const struct dc_object_version *v)
+static bool is_own_data(const struct dc_own_versions *of, const struct dc_object *v)
 {
-    return !v->is_folder && !v->is_marker && v->modified_ms >= of->since_ms &&
+    return v->kind == DC_OBJECT_DATA && v->modified_ms >= of->since_ms &&
            of->is_own(of->arg, v->name);
 }
 
-static int note_lock(void *arg, const struct dc_object_version *v, struct dc_err *err)
+static int note_lock(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct search *s = arg;
     struct dc_object_lock lock;
 
     if (!is_own_data(s->of, v))
         return 0;
-    if (dc_bucket_turn_beside(s->of->bucket, v->name, err) != 0 ||
-        dc_lock_read(s->of->bucket, v->id, &lock, err) != 0)
+    if (dc_lock_read(s->of->folder, v->name, v->version, &lock, err) != 0)
         return -1;
     s->until_s = DC_MAX(s->until_s, lock.until_s);
     return 0;
@@ -41,26 +40,22 @@ int dc_own_versions_locked_until(const struct dc_own_versions *v, int64_t *ret,
 {
     struct search s = {.of = v};
 
-    if (dc_versions_list(v->bucket, "", note_lock, &s, err) != 0)
+    if (dc_folder_list_versions(v->folder, "", note_lock, &s, err) != 0)
         return -1;
     *ret = s.until_s >= dc_clock_wall_ms() / 1000 ? s.until_s : 0;
     return 0;
 }
 
-static int extend_lock(void *arg, const struct dc_object_version *v, struct dc_err *err)
+static int extend_lock(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     const struct dc_own_versions *of = ((const struct search *)arg)->of;
 
-    if (!is_own_data(of, v))
-        return 0;
-    if (dc_bucket_turn_beside(of->bucket, v->name, err) != 0)
-        return -1;
-    return dc_lock_extend(of->bucket, v->id, err);
+    return is_own_data(of, v) ? dc_lock_extend(of->folder, v->name, v->version, err) : 0;
 }
 
 int dc_own_versions_lock(const struct dc_own_versions *v, struct dc_err *err)
 {
-    return dc_versions_list(v->bucket, "", extend_lock, &(struct search){.of = v}, err);
+    return dc_folder_list_versions(v->folder, "", extend_lock, &(struct search){.of = v}, err);
 }
 
 struct batch {
@@ -72,7 +67,7 @@ struct batch {
     char ids[BATCH][DC_VERSION_SIZE];
 };
 
-static int add_to_batch(void *arg, const struct dc_object_version *v, struct dc_err *err)
+static int add_to_batch(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct batch *b = arg;
 
@@ -80,14 +75,14 @@ static int add_to_batch(void *arg, const struct dc_object_version *v, struct dc_
     if (strcmp(v->name, b->name) != 0)
         return 0;
     const bool is_own = v->modified_ms >= b->since_ms;
-    b->has_foreign |= !is_own && !v->is_marker;
-    if (v->is_marker ? !b->takes_markers : !is_own)
+    b->has_foreign |= !is_own && v->kind != DC_OBJECT_MARKER;
+    if (v->kind == DC_OBJECT_MARKER ? !b->takes_markers : !is_own)
         return 0;
-    b->has_data |= !v->is_marker;
-    if (strcmp(v->id, b->last) == 0)
+    b->has_data |= v->kind != DC_OBJECT_MARKER;
+    if (strcmp(v->version, b->last) == 0)
         b->has_last = true;
     else if (b->n < BATCH)
-        memcpy(b->ids[b->n++], v->id, DC_VERSION_SIZE);
+        memcpy(b->ids[b->n++], v->version, DC_VERSION_SIZE);
     return 0;
 }
 
@@ -101,7 +96,7 @@ int dc_own_versions_remove(const struct dc_own_versions *v, const char *name, co
         struct batch b = {
             .name = name, .last = last, .since_ms = v->since_ms, .takes_markers = markers};
 
-        if (dc_versions_list(v->bucket, name, add_to_batch, &b, err) != 0)
+        if (dc_folder_list_versions(v->folder, name, add_to_batch, &b, err) != 0)
             return -1;
         *ret_had |= b.has_data;
         /* A marker that hides somebody else's version stays. */
@@ -116,10 +111,11 @@ int dc_own_versions_remove(const struct dc_own_versions *v, const char *name, co
         if (strcmp(before, b.ids[0]) == 0)
             return dc_fail(err, DC_REMOTE, 0,
                            "%s: the store still lists a version that it was told to delete",
-                           v->bucket->name);
+                           dc_folder_show(v->folder, name));
         memcpy(before, b.ids[0], sizeof before);
         for (unsigned i = 0; i < b.n; i++)
-            if (dc_versions_remove(v->bucket, name, b.ids[i], err) != 0)
+            if (dc_store_run(&DC_FOLDER_CALL(v->folder, DELETE, name, .version = b.ids[i]),
+                             NULL, NULL, err) != 0)
                 return -1;
     }
 }

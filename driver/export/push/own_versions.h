@@ -6,10 +6,10 @@
  * else's before. A locked folder is reserved only if these objects have no versions, so there the name is enough.
  */
 #pragma once
-#include "push/versions.h"
+#include "push/folder.h"
 
 struct dc_own_versions {
-    struct dc_bucket *bucket;
+    const struct dc_store_folder *folder;
     bool (*is_own)(void *arg, const char *name);
     void *arg;
     int64_t since_ms; /* by the store's clock */

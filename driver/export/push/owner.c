@@ -11,9 +11,12 @@
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "decant/cleanup.h"
+#include "decant/log.h"
+#include "decant/logging.h"
 #include "push/folder.h"
 #include "push/own_versions.h"
 #include "push/unfinished.h"
+#include "push/written.h"
 
 #define FIRST_LINE "decant-owner 1\n"
 #define OBJECT     "\nobject "
@@ -64,22 +67,15 @@ static bool has_object(const char *mark, const char *name)
     return dc_folder_is_plain_name(name) && strstr(mark, line);
 }
 
-static int write_text(struct dc_bucket *b, const char *name, const struct dc_buf *text,
-                      struct dc_err *err)
+static int write_text(const struct dc_store_folder *f, const char *name,
+                      const struct dc_buf *text, struct dc_err *err)
 {
-    char digest[DC_DIGEST_TEXT];
-
-    if (dc_bucket_turn_beside(b, name, err) != 0)
-        return -1;
-    return dc_put_text(b, text->data, text->len, false, digest, err);
+    return dc_put_text(f, text, &(struct dc_written){.name = name}, err);
 }
 
-static int take_names(const struct dc_bucket *b, const char *owner,
-                      char ret_mark[DC_OWNER_TEXT], char ret_intent[NAME_SIZE],
-                      struct dc_err *err)
+static int take_names(const char *name, const char *owner, char ret_mark[DC_OWNER_TEXT],
+                      char ret_intent[NAME_SIZE], struct dc_err *err)
 {
-    const char *name = strrchr(b->url.path, '/') + 1;
-
     if (!dc_folder_is_plain_name(name) || strlen(name) >= DC_OWNER_TEXT ||
         !dc_folder_is_plain_name(owner) || strlen(owner) >= DC_OWNER_SIZE)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -92,7 +88,7 @@ static int take_names(const struct dc_bucket *b, const char *owner,
 /* --- Reserve --- */
 
 struct reserving {
-    struct dc_bucket *bucket;
+    const struct dc_store_folder *folder;
     const struct dc_reservation *wanted;
     char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
     struct dc_buf text; /* of the mark */
@@ -103,12 +99,10 @@ struct reserving {
     } seen;
 };
 
-static int note_object(void *arg, const char *name, uint64_t size, struct dc_err *err)
+static void note_name(struct reserving *r, const char *name)
 {
-    struct reserving *r = arg;
     const size_t len = strlen(r->mark);
 
-    (void)size, (void)err;
     if (strcmp(name, r->mark) == 0)
         r->seen.has_mark = true;
     else if (strncmp(name, r->intent, len + 1) == 0 && strcmp(name, r->intent) != 0)
@@ -119,6 +113,12 @@ static int note_object(void *arg, const char *name, uint64_t size, struct dc_err
         (void)snprintf(r->seen.object, sizeof r->seen.object, "%s", name);
         r->seen.is_complete = dc_backup_is_manifests(name);
     }
+}
+
+static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    (void)err;
+    note_name(arg, o->name);
     return 0;
 }
 
@@ -126,19 +126,21 @@ static int note_if_there(struct reserving *r, const char *name, struct dc_err *e
 {
     bool has;
 
-    if (dc_folder_has(r->bucket, name, &has, err) != 0)
+    if (dc_folder_has(r->folder, name, &has, err) != 0)
         return -1;
-    return has ? note_object(r, name, 0, err) : 0;
+    if (has)
+        note_name(r, name);
+    return 0;
 }
 
-static int note_version(void *arg, const struct dc_object_version *v, struct dc_err *err)
+static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct reserving *r = arg;
 
-    if (v->is_marker || v->is_folder)
+    if (v->kind != DC_OBJECT_DATA)
         return 0;
     if (strncmp(v->name, r->mark, strlen(r->mark)) != 0)
-        return note_object(arg, v->name, v->size, err);
+        return note_object(arg, v, err);
     if (strcmp(v->name, r->mark) == 0 && !r->seen.object[0])
         memcpy(r->seen.object, r->mark, sizeof r->seen.object);
     return 0;
@@ -149,7 +151,7 @@ static int survey_versions(struct reserving *r, struct dc_err *err)
 {
     if (!r->wanted->is_locked || r->wanted->n_absent == 0 || r->seen.has_mark)
         return 0;
-    return dc_versions_list(r->bucket, "", note_version, r, err);
+    return dc_folder_list_versions(r->folder, "", note_version, r, err);
 }
 
 static int survey_folder(struct reserving *r, struct dc_err *err)
@@ -157,7 +159,7 @@ static int survey_folder(struct reserving *r, struct dc_err *err)
     const struct dc_reservation *w = r->wanted;
 
     r->seen = (struct survey){.listed = true};
-    if (dc_folder_list(r->bucket, w->n_absent > 0 ? "" : r->mark, note_object, r, err) == 0)
+    if (dc_folder_list(r->folder, w->n_absent > 0 ? "" : r->mark, note_object, r, err) == 0)
         return survey_versions(r, err);
     if (err->kind != DC_DENIED)
         return -1;
@@ -184,10 +186,9 @@ static int create_mark(struct reserving *r, struct dc_err *err)
     enum dc_put_created created;
 
     r->seen.has_mark = true;
-    if (dc_bucket_turn_beside(r->bucket, r->mark, err) != 0 ||
-        dc_put_text_if_absent(r->bucket, r->text.data, r->text.len, &created, err) != 0)
+    if (dc_put_text_if_absent(r->folder, r->mark, &r->text, &created, err) != 0)
         return -1;
-    return created == DC_PUT_UNKNOWN ? write_text(r->bucket, r->mark, &r->text, err) : 0;
+    return created == DC_PUT_UNKNOWN ? write_text(r->folder, r->mark, &r->text, err) : 0;
 }
 
 /* The intent is there: a store that keeps conditions refuses to create it. */
@@ -195,21 +196,20 @@ static int check_conditions(struct reserving *r, struct dc_err *err)
 {
     enum dc_put_created created;
 
-    if (dc_bucket_turn_beside(r->bucket, r->intent, err) != 0 ||
-        dc_put_text_if_absent(r->bucket, r->text.data, r->text.len, &created, err) != 0)
+    if (dc_put_text_if_absent(r->folder, r->intent, &r->text, &created, err) != 0)
         return -1;
     if (created == DC_PUT_EXISTS)
         return 0;
     return dc_fail(err, DC_DENIED, 0,
                    "%s: the store has no conditional writes, and these credentials may not "
                    "list the folder, so another writer would not be seen; allow s3:ListBucket",
-                   r->bucket->name);
+                   dc_folder_show(r->folder, r->mark));
 }
 
 static int compete(struct reserving *r, struct dc_err *err)
 {
     struct dc_err ignored = {0}; /* credentials need not allow deleting */
-    int rc = write_text(r->bucket, r->intent, &r->text, err);
+    int rc = write_text(r->folder, r->intent, &r->text, err);
 
     if (rc == 0)
         rc = survey_folder(r, err);
@@ -219,7 +219,7 @@ static int compete(struct reserving *r, struct dc_err *err)
     /* A mark that was not confirmed may still arrive; the intent stays for it. */
     if (creates && create_mark(r, err) != 0)
         return -1;
-    (void)dc_folder_remove(r->bucket, r->intent, &ignored);
+    (void)dc_folder_remove(r->folder, r->intent, &ignored);
     return rc;
 }
 
@@ -227,14 +227,14 @@ static int read_owner(struct reserving *r, struct dc_folder_owner *ret, struct d
 {
     dc_autofree char *mark = NULL;
 
-    if (dc_folder_read(r->bucket, r->mark, &mark, err) != 0)
+    if (dc_folder_read(r->folder, r->mark, &mark, err) != 0)
         return -1;
     dc_owner_parse_mark(mark, r->mark, ret);
     if (!ret->owner[0] || strcmp(ret->owner, r->wanted->replaces) != 0 || strstr(mark, OBJECT))
         return 0;
     free(dc_steal(mark));
-    if (write_text(r->bucket, r->mark, &r->text, err) != 0 ||
-        dc_folder_read(r->bucket, r->mark, &mark, err) != 0)
+    if (write_text(r->folder, r->mark, &r->text, err) != 0 ||
+        dc_folder_read(r->folder, r->mark, &mark, err) != 0)
         return -1;
     dc_owner_parse_mark(mark, r->mark, ret);
     return 0;
@@ -262,9 +262,9 @@ static int reserve(struct reserving *r, struct dc_folder_owner *ret, struct dc_e
     return 0;
 }
 
-static int note_any(void *arg, const char *name, uint64_t size, struct dc_err *err)
+static int note_any(void *arg, const struct dc_object *o, struct dc_err *err)
 {
-    (void)name, (void)size, (void)err;
+    (void)o, (void)err;
     *(bool *)arg = true;
     return 0;
 }
@@ -273,7 +273,7 @@ static int reserve_hold(struct reserving *r, struct dc_folder_owner *ret, struct
 {
     bool is_complete = false;
 
-    if (dc_folder_list(r->bucket, DC_BACKUP_MANIFESTS, note_any, &is_complete, err) != 0)
+    if (dc_folder_list(r->folder, DC_BACKUP_MANIFESTS, note_any, &is_complete, err) != 0)
         return -1;
     if (is_complete)
         return reserve(r, ret, err);
@@ -289,12 +289,13 @@ static bool are_plain_names(const char *const *names, size_t n)
     return true;
 }
 
-int dc_owner_reserve(struct dc_bucket *b, const struct dc_reservation *wanted,
-                     struct dc_folder_owner *ret, struct dc_err *err)
+int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
+                     const struct dc_reservation *wanted, struct dc_folder_owner *ret,
+                     struct dc_err *err)
 {
-    struct reserving r = {.bucket = b, .wanted = wanted, .text = DC_BUF(MARK_MAX)};
+    struct reserving r = {.folder = f, .wanted = wanted, .text = DC_BUF(MARK_MAX)};
 
-    if (take_names(b, wanted->owner, r.mark, r.intent, err) != 0)
+    if (take_names(mark, wanted->owner, r.mark, r.intent, err) != 0)
         return -1;
     if (!are_plain_names(wanted->objects, wanted->n_objects) ||
         !are_plain_names(wanted->absent, wanted->n_absent))
@@ -311,7 +312,7 @@ int dc_owner_reserve(struct dc_bucket *b, const struct dc_reservation *wanted,
 #define ANOTHER_OWNER "it has another owner"
 
 struct removing {
-    struct dc_bucket *bucket;
+    const struct dc_store_folder *folder;
     char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
     char *text;      /* of the mark; NULL: it has none        */
     char *manifests; /* of a folder without one, while it is looked at */
@@ -326,9 +327,10 @@ struct removing {
     } found;
 };
 
-static int count_object(void *arg, const char *name, uint64_t size, struct dc_err *err)
+static int count_object(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     struct removing *r = arg;
+    const char *name = o->name;
     const bool is_manifests = dc_backup_is_manifests(name);
 
     (void)err;
@@ -340,14 +342,14 @@ static int count_object(void *arg, const char *name, uint64_t size, struct dc_er
         return 0;
     r->found.count++;
     if (!is_manifests && !dc_ends_with(name, DC_BACKUP_ETAGS))
-        r->found.bytes += size;
+        r->found.bytes += o->size;
     return 0;
 }
 
 static int count_objects(struct removing *r, struct dc_err *err)
 {
     r->found = (struct found){0};
-    return dc_folder_list(r->bucket, "", count_object, r, err);
+    return dc_folder_list(r->folder, "", count_object, r, err);
 }
 
 static bool mentions(const char *text, char before, int len, const char *stem,
@@ -360,13 +362,13 @@ static bool mentions(const char *text, char before, int len, const char *stem,
 }
 
 /* An index of which the manifests speak, and the object that it names in its own folder. */
-static int add_volume(void *arg, const char *name, uint64_t size, struct dc_err *err)
+static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     static const char *const endings[] = {".zst", ".gz", DC_CHAIN_CHANGES};
     struct removing *r = arg;
+    const char *name = o->name;
     dc_autofree char *index = NULL;
 
-    (void)size;
     if (!dc_ends_with(name, DC_CHAIN_ENDING) || !dc_chain_is_name(name))
         return 0;
     const int len = (int)(strlen(name) - strlen(DC_CHAIN_ENDING));
@@ -375,7 +377,7 @@ static int add_volume(void *arg, const char *name, uint64_t size, struct dc_err 
         is_named = is_named || mentions(r->manifests, '/', len, name, endings[i]);
     if (!is_named)
         return 0;
-    if (dc_folder_read(r->bucket, name, &index, err) != 0)
+    if (dc_folder_read(r->folder, name, &index, err) != 0)
         return -1;
     (void)dc_buf_addf(&r->made, OBJECT "%s" OBJECT "%.*s" DC_BACKUP_ETAGS, name, len, name);
     for (size_t i = 0; i < DC_LEN(endings); i++)
@@ -395,8 +397,8 @@ static int adopt_folder(struct removing *r, const struct dc_removal *w, const ch
     }
     begin_mark(&r->made, w->owner, r->owner_name);
     (void)dc_buf_adds(&r->made, OBJECT DC_BACKUP_MANIFESTS);
-    if (dc_folder_read(r->bucket, DC_BACKUP_MANIFESTS, &r->manifests, err) != 0 ||
-        dc_folder_list(r->bucket, "", add_volume, r, err) != 0 || end_mark(&r->made, err) != 0)
+    if (dc_folder_read(r->folder, DC_BACKUP_MANIFESTS, &r->manifests, err) != 0 ||
+        dc_folder_list(r->folder, "", add_volume, r, err) != 0 || end_mark(&r->made, err) != 0)
         return -1;
     r->text = strdup(r->made.data);
     if (!r->text)
@@ -404,7 +406,7 @@ static int adopt_folder(struct removing *r, const struct dc_removal *w, const ch
     if (count_objects(r, err) != 0)
         return -1;
     if (w->unmarked_bytes == 0 || w->unmarked_bytes == r->found.bytes)
-        return write_text(r->bucket, r->mark, &r->made, err);
+        return write_text(r->folder, r->mark, &r->made, err);
     *ret_kept = "its objects have another size than those that were stored";
     return 0;
 }
@@ -413,7 +415,7 @@ static int fail_to_remove(const struct removing *r, struct dc_err *err)
 {
     return dc_fail(err, DC_REMOTE, 0,
                    "%s: the store still lists objects of this folder after they were deleted",
-                   r->bucket->name);
+                   dc_folder_show(r->folder, r->mark));
 }
 
 /* Texts are stored with one request. */
@@ -433,8 +435,8 @@ static int remove_objects(struct removing *r, struct dc_err *err)
         if (!dc_folder_is_plain_name(name))
             continue;
         const bool is_manifests = dc_backup_is_manifests(name);
-        if (dc_folder_remove(r->bucket, name, err) != 0 ||
-            (has_parts(name) && dc_unfinished_abort_all(r->bucket, err) != 0) ||
+        if (dc_folder_remove(r->folder, name, err) != 0 ||
+            (has_parts(name) && dc_unfinished_abort_all(r->folder, name, err) != 0) ||
             (is_manifests && count_objects(r, err) != 0))
             return -1;
         if (is_manifests && r->found.has_manifests)
@@ -444,8 +446,8 @@ static int remove_objects(struct removing *r, struct dc_err *err)
         return -1;
     if (r->found.count > 0)
         return fail_to_remove(r, err);
-    if (dc_folder_remove(r->bucket, r->intent, err) != 0 ||
-        dc_folder_remove(r->bucket, r->mark, err) != 0 || count_objects(r, err) != 0)
+    if (dc_folder_remove(r->folder, r->intent, err) != 0 ||
+        dc_folder_remove(r->folder, r->mark, err) != 0 || count_objects(r, err) != 0)
         return -1;
     return r->found.has_mark ? fail_to_remove(r, err) : 0;
 }
@@ -466,16 +468,17 @@ struct mark_search {
     bool is_taken;    /* a later one names another owner, who has adopted the folder */
 };
 
-static int read_mark_version(void *arg, const struct dc_object_version *v, struct dc_err *err)
+static int read_mark_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct mark_search *s = arg;
     struct removing *r = s->r;
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
     struct dc_folder_owner found;
 
-    if (v->is_marker || strcmp(v->name, r->mark) != 0)
+    if (v->kind == DC_OBJECT_MARKER || strcmp(v->name, r->mark) != 0)
         return 0;
-    if (dc_folder_load_version(r->bucket, r->mark, v->id, &text, err) != 0)
+    struct dc_object wanted = *v;
+    if (dc_folder_load(r->folder, r->mark, wanted.version, &text, err) != 0)
         return -1;
     dc_owner_parse_mark(text.data ? text.data : "", r->mark, &found);
     if (strcmp(found.owner, s->owner) != 0) {
@@ -484,17 +487,16 @@ static int read_mark_version(void *arg, const struct dc_object_version *v, struc
     }
     free(r->text);
     r->text = dc_steal(text.data);
-    memcpy(r->version, v->id, sizeof r->version);
+    memcpy(r->version, v->version, sizeof r->version);
     s->since_ms = v->modified_ms;
     return 0;
 }
 
-static int hide_object(void *arg, const char *name, uint64_t size, struct dc_err *err)
+static int hide_object(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     const struct removing *r = arg;
 
-    (void)size;
-    return has_object(r->text, name) ? dc_folder_remove(r->bucket, name, err) : 0;
+    return has_object(r->text, o->name) ? dc_folder_remove(r->folder, o->name, err) : 0;
 }
 
 /* What is older than the mark cannot be told from what others have written, and only gets a delete marker. */
@@ -509,9 +511,8 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
         if (!dc_folder_is_plain_name(name))
             continue;
         if (dc_own_versions_remove(own, name, "", &had, err) != 0 ||
-            dc_folder_list(r->bucket, name, hide_object, r, err) != 0 ||
-            dc_bucket_turn_beside(r->bucket, name, err) != 0 ||
-            (has_parts(name) && dc_unfinished_abort_all(r->bucket, err) != 0))
+            dc_folder_list(r->folder, name, hide_object, r, err) != 0 ||
+            (has_parts(name) && dc_unfinished_abort_all(r->folder, name, err) != 0))
             return -1;
         *ret_count += had;
     }
@@ -520,7 +521,7 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
     if (r->found.count > 0)
         return fail_to_remove(r, err);
     /* The intent has the owner in its name, and is older than the mark. */
-    if (dc_own_versions_remove(&(struct dc_own_versions){.bucket = r->bucket}, r->intent, "",
+    if (dc_own_versions_remove(&(struct dc_own_versions){.folder = r->folder}, r->intent, "",
                                &had, err) != 0)
         return -1;
     return dc_own_versions_remove(own, r->mark, r->version, &had, err);
@@ -533,12 +534,12 @@ static int remove_versions(struct removing *r, const struct dc_removal *w,
     struct mark_search mark = {.r = r, .owner = w->owner};
 
     r->version[0] = '\0';
-    if (dc_versions_list(r->bucket, r->mark, read_mark_version, &mark, err) != 0)
+    if (dc_folder_list_versions(r->folder, r->mark, read_mark_version, &mark, err) != 0)
         return -1;
     *ret_done = r->version[0];
     if (!*ret_done)
         return 0;
-    const struct dc_own_versions own = {r->bucket, is_own_name, r,
+    const struct dc_own_versions own = {r->folder, is_own_name, r,
                                         w->is_locked ? 0 : mark.since_ms};
     *ret = (struct dc_removed){.kept = mark.is_taken ? ANOTHER_OWNER : ""};
     if (mark.is_taken)
@@ -560,6 +561,9 @@ static int remove_marked(struct removing *r, const struct dc_removal *w, struct 
     if (r->version[0] && remove_versions(r, w, ret, &done, err) != 0) {
         if (err->kind != DC_DENIED || w->is_locked)
             return -1;
+        dc_log(DC_LOG_WARN, "push",
+               "the backup only gets delete markers, and its versions stay",
+               {"error", err->msg});
         dc_err_clear(err);
         done = false;
     }
@@ -589,10 +593,12 @@ static int remove_backup(struct removing *r, const struct dc_removal *w, struct 
     if (done)
         return 0;
     if (r->found.has_mark) {
-        if (dc_folder_read(r->bucket, r->mark, &r->text, err) != 0)
+        dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
+
+        /* A delete marker ends a hold, whatever lock the bucket has given it. */
+        if (dc_folder_load(r->folder, r->mark, is_hold ? NULL : r->version, &text, err) != 0)
             return -1;
-        if (!is_hold) /* a delete marker ends one, whatever lock the bucket has given it */
-            memcpy(r->version, r->bucket->answered, sizeof r->version);
+        r->text = dc_steal(text.data);
         if (count_objects(r, err) != 0)
             return -1;
         dc_owner_parse_mark(r->text, r->mark, &found);
@@ -607,12 +613,12 @@ static int remove_backup(struct removing *r, const struct dc_removal *w, struct 
     return 0;
 }
 
-int dc_owner_remove(struct dc_bucket *b, const struct dc_removal *wanted,
-                    struct dc_removed *ret, struct dc_err *err)
+int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
+                    const struct dc_removal *wanted, struct dc_removed *ret, struct dc_err *err)
 {
     struct removing r = {
-        .bucket = b, .made = DC_BUF(MARK_MAX), .owner_name = "a schedule that deletes it"};
-    int rc = take_names(b, wanted->owner, r.mark, r.intent, err) == 0
+        .folder = f, .made = DC_BUF(MARK_MAX), .owner_name = "a schedule that deletes it"};
+    int rc = take_names(mark, wanted->owner, r.mark, r.intent, err) == 0
                  ? remove_backup(&r, wanted, ret, err)
                  : -1;
 
@@ -626,24 +632,25 @@ int dc_owner_remove(struct dc_bucket *b, const struct dc_removal *wanted,
 
 static int lock_folder(struct removing *r, const char *owner, struct dc_err *err)
 {
-    const struct dc_own_versions own = {r->bucket, is_own_name, r, 0};
+    const struct dc_own_versions own = {r->folder, is_own_name, r, 0};
     struct mark_search mark = {.r = r, .owner = owner};
 
-    if (take_names(r->bucket, owner, r->mark, r->intent, err) != 0 ||
-        dc_versions_list(r->bucket, r->mark, read_mark_version, &mark, err) != 0)
+    if (dc_folder_list_versions(r->folder, r->mark, read_mark_version, &mark, err) != 0)
         return -1;
     if (!r->version[0])
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "%s: the bucket has no version of it with this owner; see with decant "
                        "backups list whether the backup is still there",
-                       r->bucket->name);
+                       dc_folder_show(r->folder, r->mark));
     return dc_own_versions_lock(&own, err);
 }
 
-int dc_owner_lock(struct dc_bucket *b, const char *owner, struct dc_err *err)
+int dc_owner_lock(const struct dc_store_folder *f, const char *mark, const char *owner,
+                  struct dc_err *err)
 {
-    struct removing r = {.bucket = b};
-    const int rc = lock_folder(&r, owner, err);
+    struct removing r = {.folder = f};
+    const int rc =
+        take_names(mark, owner, r.mark, r.intent, err) == 0 ? lock_folder(&r, owner, err) : -1;
 
     free(r.text);
     return rc;
@@ -656,7 +663,7 @@ static int rewrite_mark(struct removing *r, const struct dc_reservation *w, stru
 {
     struct dc_folder_owner found;
 
-    if (dc_folder_read(r->bucket, r->mark, &r->text, err) != 0)
+    if (dc_folder_read(r->folder, r->mark, &r->text, err) != 0)
         return -1;
     dc_owner_parse_mark(r->text, r->mark, &found);
     const char *objects = strstr(r->text, OBJECT);
@@ -665,7 +672,7 @@ static int rewrite_mark(struct removing *r, const struct dc_reservation *w, stru
     begin_mark(&r->made, w->owner, w->owner_name);
     if (!dc_buf_adds(&r->made, objects))
         return dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
-    return write_text(r->bucket, r->mark, &r->made, err);
+    return write_text(r->folder, r->mark, &r->made, err);
 }
 
 static int take_over_folder(struct removing *r, const struct dc_reservation *w, bool *ret,
@@ -683,19 +690,19 @@ static int take_over_folder(struct removing *r, const struct dc_reservation *w, 
         return 0;
     if ((r->found.has_mark ? rewrite_mark(r, w, err)
                            : adopt_folder(r, &unmarked, &kept, err)) != 0 ||
-        dc_folder_read(r->bucket, r->mark, &mark, err) != 0)
+        dc_folder_read(r->folder, r->mark, &mark, err) != 0)
         return -1;
     dc_owner_parse_mark(mark, r->mark, &found);
     *ret = strcmp(found.owner, w->owner) == 0;
     return 0;
 }
 
-int dc_owner_take_over(struct dc_bucket *b, const struct dc_reservation *wanted, bool *ret,
-                       struct dc_err *err)
+int dc_owner_take_over(const struct dc_store_folder *f, const char *mark,
+                       const struct dc_reservation *wanted, bool *ret, struct dc_err *err)
 {
     struct removing r = {
-        .bucket = b, .made = DC_BUF(MARK_MAX), .owner_name = wanted->owner_name};
-    int rc = take_names(b, wanted->owner, r.mark, r.intent, err) == 0
+        .folder = f, .made = DC_BUF(MARK_MAX), .owner_name = wanted->owner_name};
+    int rc = take_names(mark, wanted->owner, r.mark, r.intent, err) == 0
                  ? take_over_folder(&r, wanted, ret, err)
                  : -1;
 

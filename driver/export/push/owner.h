@@ -64,21 +64,24 @@ struct dc_removed {
         locked_until_s; /* since 1970: that is why it is kept, and whole; 0: it is not locked */
 };
 
-struct dc_bucket;
-/* b is about the mark, and about another object afterwards. Both may be repeated after any failure. */
-int dc_owner_reserve(struct dc_bucket *b, const struct dc_reservation *wanted,
-                     struct dc_folder_owner *ret, struct dc_err *err);
+struct dc_store_folder;
+/* mark: the name of that object. Both may be repeated after any failure. */
+int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
+                     const struct dc_reservation *wanted, struct dc_folder_owner *ret,
+                     struct dc_err *err);
 /*
  * The objects of the mark in their order, and then the mark. Succeeds only if the store does not list them any more. In a bucket
  * with versions these are deleted (push/own_versions.h); unless the folder is a locked one, only if the credentials allow it.
  */
-int dc_owner_remove(struct dc_bucket *b, const struct dc_removal *wanted,
-                    struct dc_removed *ret, struct dc_err *err);
+int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
+                    const struct dc_removal *wanted, struct dc_removed *ret,
+                    struct dc_err *err);
 /*
- * Give b->lock to every version of the mark and of its objects, whatever was written or deleted since: which of them a recovery
+ * Give f->lock to every version of the mark and of its objects, whatever was written or deleted since: which of them a recovery
  * reads is in the manifests and indexes, whose key may be gone. DC_NOT_FOUND: no version of the mark is the owner's.
  */
-int dc_owner_lock(struct dc_bucket *b, const char *owner, struct dc_err *err);
+int dc_owner_lock(const struct dc_store_folder *f, const char *mark, const char *owner,
+                  struct dc_err *err);
 /* Of a backup whose mark names wanted->replaces, or that has none if that is "". Its objects are those that it has. *ret: it is the owner's. */
-int dc_owner_take_over(struct dc_bucket *b, const struct dc_reservation *wanted, bool *ret,
-                       struct dc_err *err);
+int dc_owner_take_over(const struct dc_store_folder *f, const char *mark,
+                       const struct dc_reservation *wanted, bool *ret, struct dc_err *err);

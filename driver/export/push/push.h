@@ -12,13 +12,11 @@
 
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
-#include "bucket/versions.h"
 #include "decant/err.h"
 #include "decant/source.h"
 #include "export/exported_file.h"
 #include "net/loop.h"
-#include "push/object_lock.h"
-#include "push/owner.h"
+#include "store/object.h"
 
 struct dc_push_progress {
     uint64_t sent;            /* bytes of the file that the server has                      */
@@ -29,14 +27,17 @@ struct dc_push_progress {
     const char *waits; /* why a request is tried again later; "": none is */
 };
 
-/* TREE: files, as a tar. */
-enum dc_push_content { DC_PUSH_DISK, DC_PUSH_TREE, DC_PUSH_ANY };
+enum dc_push_content {
+    DC_PUSH_DISK,
+    DC_PUSH_IMAGE, /* a disk, also one that has other files beside it */
+    DC_PUSH_TREE,  /* files, as a tar */
+    DC_PUSH_ANY,
+};
 
 /* Strings are borrowed. */
 struct dc_push_spec {
     struct dc_loop *loop; /* nothing else hangs on it that needs to be quick */
     const char *path;     /* a disk, or a directory with disk.img or a tree of files */
-    const struct dc_tree_opener *opener; /* of a directory; NULL: this process reads it */
     enum dc_export_format format;
     enum dc_push_content content; /* anything else there is DC_PRECONDITION */
     const char *disk_name;        /* to a registry: of the file in the image */
@@ -69,14 +70,14 @@ struct dc_push_spec {
 
 struct dc_push_result {
     struct dc_push_progress progress;
-    bool tree;                        /* it is a directory of files, and no disk */
-    struct dc_volume_content content; /* to a bucket */
+    bool tree; /* it is a directory of files, and no disk */
+    struct dc_volume_content content;
     /* Of the file, also of one whose blocks are in a chain; of an image, that of its manifest. With a key, of the object or index as it is stored. */
     char digest[DC_DIGEST_TEXT];
     uint64_t unchanged; /* bytes of the file that the chain had already */
     char
         version[DC_VERSION_SIZE]; /* of what `to` names, for a query; "": the bucket has none */
-    struct dc_err new_chain;      /* why changes_since was of no use; DC_OK: it was */
+    char new_chain[512];          /* why changes_since was of no use; "": it was */
 };
 
 /*
@@ -93,42 +94,3 @@ int dc_push_to_bucket(const struct dc_push_spec *spec, struct dc_push_result *re
  */
 int dc_push_to_registry(const struct dc_push_spec *spec, struct dc_push_result *ret,
                         struct dc_err *err);
-
-/* One object of a bucket, and who writes it; strings are borrowed. */
-struct dc_push_object {
-    struct dc_loop *loop;
-    struct dc_source_spec to; /* as for a disk */
-    /* Of a text. A folder is reserved and removed as a locked one, whatever the date. */
-    struct dc_object_lock lock;
-    unsigned max_tries;
-    bool (*stopped)(void *arg); /* in the loop's thread */
-    void *arg;
-};
-/* For calls of one's own (push/folder.h). o outlives *ret, which is closed whatever comes of it. */
-int dc_push_open_bucket(const struct dc_push_object *o, struct dc_bucket *ret,
-                        struct dc_err *err);
-void dc_push_close_bucket(struct dc_bucket *b); /* a zeroed one is allowed */
-/* Store a short text there, encrypted if there is a key, and read it back. ret_digest: its checksum. */
-int dc_push_text(const struct dc_push_object *o, const void *data, size_t len,
-                 char ret_digest[DC_DIGEST_TEXT], struct dc_err *err);
-/*
- * The same, of less than 1 MiB without a NUL. DC_EXISTS: the object is there with another text, and stays; with a lock, also if
- * its oldest version has another one.
- */
-int dc_push_new_text(const struct dc_push_object *o, const void *data, size_t len,
-                     char ret_digest[DC_DIGEST_TEXT], struct dc_err *err);
-/* Read it, up to 1 MiB. */
-int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_err *err);
-/*
- * For controllers that know no owners. Delete this object, which need not exist, and then what else stands in its folder:
- * all whose names are of letters, digits, '.', '-' and '_', and none in folders below it. *ret: how many of these there were.
- */
-int dc_push_remove_folder(const struct dc_push_object *o, unsigned *ret, struct dc_err *err);
-
-/* o is the mark that names the owner of its folder: push/owner.h. */
-int dc_push_reserve_folder(const struct dc_push_object *o, const struct dc_reservation *wanted,
-                           struct dc_folder_owner *ret, struct dc_err *err);
-int dc_push_remove_backup(const struct dc_push_object *o, const struct dc_removal *wanted,
-                          struct dc_removed *ret, struct dc_err *err);
-/* With o->lock, which is one. */
-int dc_push_lock_backup(const struct dc_push_object *o, const char *owner, struct dc_err *err);

@@ -105,8 +105,7 @@ static int disk_layer_open(const struct dc_push_spec *spec, const struct dc_expo
 {
     struct dc_disk_layer l = {.name = spec->disk_name};
 
-    if (dc_disk_file_open(spec->path, spec->opener, spec->format, DC_PUSH_DISK, watch, &l.file,
-                          err) != 0)
+    if (dc_disk_file_open(spec->path, spec->format, spec->content, watch, &l.file, err) != 0)
         return -1;
     l.plain = malloc(DC_PACKING_PIECE);
     l.packed = malloc(DC_PACKING_MAX);
@@ -494,6 +493,7 @@ static int open_layer(struct push *p, struct dc_err *err)
     if (p->layer.digest ? disk_layer_rewind(&p->layer, err) != 0
                         : disk_layer_open(p->spec, &watch, &p->layer, err) != 0)
         return -1;
+    p->result.content = p->layer.file.disk.disk.content;
     p->result.progress = (struct dc_push_progress){.disk_size = p->layer.file.disk.disk.size,
                                                    .retries = p->result.progress.retries};
     return 0;
@@ -668,7 +668,8 @@ int dc_push_to_registry(const struct dc_push_spec *spec, struct dc_push_result *
 
     if (dc_registry_target_open(&spec->to, &server, &p.to, err) == 0 &&
         dc_http_new(spec->loop, &p.to.server.http, err) == 0 &&
-        dc_http_route(p.to.server.http, &spec->to, err) == 0 && store_layer(&p, err) == 0 &&
+        dc_http_route(p.to.server.http, &spec->to, err) == 0 &&
+        dc_registry_target_choose_scheme(&p.to, err) == 0 && store_layer(&p, err) == 0 &&
         (!spec->check || spec->check(spec->arg, err) == 0))
         (void)send_documents(&p, err);
     cancel_upload(&p);

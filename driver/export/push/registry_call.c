@@ -126,6 +126,30 @@ static bool unanswered(struct dc_call *call, struct dc_err *err)
     return false;
 }
 
+static int set_base(struct dc_registry_target *r, struct dc_err *err)
+{
+    dc_autofree char *base =
+        dc_asprintf("%s://%s/v2/", r->image.plain_http ? "http" : "https", r->image.host);
+
+    dc_url_done(&r->base);
+    return base ? dc_url_parse(base, &r->base, err)
+                : dc_fail(err, DC_NO_MEMORY, 0, "url of the registry");
+}
+
+int dc_registry_target_choose_scheme(struct dc_registry_target *r, struct dc_err *err)
+{
+    if (!r->may_be_plain)
+        return 0;
+    DC_AUTO(dc_registry_call_end)
+    struct dc_registry_call c = {.call = {.server = &r->server, .method = "GET", .once = true},
+                                 .url = strdup(r->base.text)};
+    if (dc_call_run(&c.call, err) != 0 && err->kind == DC_CANCELLED)
+        return -1;
+    dc_err_clear(err);
+    r->image.plain_http = c.call.status == 0;
+    return set_base(r, err);
+}
+
 int dc_registry_target_open(const struct dc_source_spec *to,
                             const struct dc_call_server *server, struct dc_registry_target *ret,
                             struct dc_err *err)
@@ -141,11 +165,9 @@ int dc_registry_target_open(const struct dc_source_spec *to,
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the url has a digest, which is the result; expected "
                        "docker://HOST/NAME:TAG");
-    dc_autofree char *base =
-        dc_asprintf("%s://%s/v2/", r.image.plain_http ? "http" : "https", r.image.host);
-    if (!base)
-        return dc_fail(err, DC_NO_MEMORY, 0, "url of the registry");
-    if (dc_url_parse(base, &r.base, err) != 0)
+    r.may_be_plain = r.image.plain_http && to->insecure;
+    r.image.plain_http &= !r.may_be_plain;
+    if (set_base(&r, err) != 0)
         return -1;
     (void)dc_reference_text(&r.image, r.name);
     *ret = r;

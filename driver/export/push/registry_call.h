@@ -18,6 +18,7 @@ struct dc_registry_target {
     struct dc_url base;                 /* of the registry's API: who gets the login */
     char name[DC_REFERENCE_TEXT];       /* for people */
 
+    bool may_be_plain; /* it is asked with TLS first */
     struct dc_challenge challenge;
     bool asked,
         basic; /* for a login: what it wants is known; user and password go with each request */
@@ -30,6 +31,9 @@ int dc_registry_target_open(const struct dc_source_spec *to,
                             const struct dc_call_server *server, struct dc_registry_target *ret,
                             struct dc_err *err);
 void dc_registry_target_close(struct dc_registry_target *r); /* a zeroed one is allowed */
+
+/* As for reading, a registry that may be both unverified and plain gets TLS if it answers so. */
+int dc_registry_target_choose_scheme(struct dc_registry_target *r, struct dc_err *err);
 
 struct dc_registry_call {
     struct dc_call call;

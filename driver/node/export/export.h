@@ -11,7 +11,7 @@
 #include "base/system/thread.h"
 #include "node/source_volume.h"
 #include "proto/decant.pb-c.h"
-#include "push/object_lock.h"
+#include "store/object.h"
 
 struct dc_request;
 struct dc_rpc_method;
@@ -36,6 +36,3 @@ int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_
 /* 0: the server has all of it. */
 int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                    const struct dc_source_volume *volume, struct dc_err *err);
-
-/* The lock that a destination asks for. */
-struct dc_object_lock dc_export_lock_of(const Decant__V1alpha1__HttpSource *to);

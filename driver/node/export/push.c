@@ -18,37 +18,26 @@
 #include "location/kinds.h"
 #include "node/agent.h"
 #include "node/export/export.h"
+#include "node/tasks/tasks.h"
 #include "node/volume.h"
 #include "push/push.h"
+#include "push/task.h"
 
-/* How often it looks whether the export has ended, while nothing comes from the server. */
-#define LOOK_MS 500u
 /* Pushes of one agent at once, and what each may have: an agent has little memory. */
 #define PUSHES_MAX 2u
 #define MEMORY     (32 * DC_MIB)
 /* Its child, its compressors, and the index of a chain. */
 #define MEMORY_BESIDE (48 * DC_MIB)
 #define MAX_TRIES     10u
-#define LAST_DATE_S   INT64_C(253402300799) /* of the year 9999 */
 
 struct push_run {
     struct dc_agent *agent;
     struct dc_job *job;
     const struct dc_source_volume *source_volume;
     struct dc_loop *loop;
-    struct dc_loop_timer look;
     struct dc_export_progress progress;
     bool verifies;
-    struct dc_volume_content content; /* not known: the push finds it out */
-    char *image;                      /* path of a disk.img that is stored alone; owned */
 };
-
-static void look_again(struct dc_loop_timer *t)
-{
-    struct push_run *p = dc_container_of(t, struct push_run, look);
-
-    dc_loop_timer_arm(p->loop, t, LOOK_MS); /* the loop has turned, which is all */
-}
 
 static bool is_stopped(void *arg)
 {
@@ -120,34 +109,6 @@ static void end_turn(struct dc_table *t)
     dc_monitor_unlock(&t->monitor);
 }
 
-/* A qcow2 file or a container image holds a disk and no files: those beside disk.img are named as left out. */
-static int choose_disk(struct push_run *p, struct dc_push_spec *spec, struct dc_err *err)
-{
-    dc_autoclose int dir = open(spec->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    struct dc_export_image found;
-
-    if (dir < 0) {
-        p->content.known = true;
-        return errno == ENOTDIR ? 0 : dc_fail(err, DC_DEVICE, errno, "open the volume");
-    }
-    if (dc_export_image_find(spec->path, spec->opener, &found, err) != 0)
-        return -1;
-    if (!found.content.known)
-        return 0; /* the push refuses it */
-    p->content = found.content;
-    spec->path = p->image = dc_asprintf("%s/" DC_IMAGE_NAME, spec->path);
-    return p->image ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "path of " DC_IMAGE_NAME);
-}
-
-struct dc_object_lock dc_export_lock_of(const Decant__V1alpha1__HttpSource *to)
-{
-    if (!to->lock)
-        return (struct dc_object_lock){0};
-    /* One without a date has passed, and is refused. */
-    return (struct dc_object_lock){DC_MIN(DC_MAX(to->lock->until, (int64_t)1), LAST_DATE_S),
-                                   to->lock->compliance};
-}
-
 static int run_push(struct push_run *p, const struct dc_request *req, struct dc_err *err)
 {
     const Decant__V1alpha1__StartExportRequest *export = req->export;
@@ -159,7 +120,6 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     const char *format = asked[0] ? asked : image ? "qcow2" : "zstd";
     struct dc_push_spec spec = {.loop = p->loop,
                                 .path = p->job->record.source_volume.paths.target,
-                                .opener = &p->agent->trees,
                                 .format = dc_export_format_of(format, &tree),
                                 .content = DC_PUSH_ANY,
                                 .changes_since = since[0] ? since : NULL,
@@ -181,24 +141,22 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "format %s: a container image has a raw or qcow2 disk", format);
     spec.disk_name = spec.format == DC_EXPORT_RAW ? "disk.img" : "disk.qcow2";
-    if ((image || spec.format == DC_EXPORT_QCOW2) && choose_disk(p, &spec, err) != 0)
-        return -1;
+    if (image || spec.format == DC_EXPORT_QCOW2) /* these hold a disk, and no files */
+        spec.content = DC_PUSH_IMAGE;
     if (!image)
         spec.lock = dc_export_lock_of(
             (chain ? export->chain->destination : export->push->destination)->bucket);
     dc_address_policy_apply(&p->agent->policy, &spec.to);
-    if ((image ? dc_push_to_registry : dc_push_to_bucket)(&spec, &result, err) != 0)
+    if (dc_push(&p->agent->confinement, &spec, &result, err) != 0)
         return -1;
-    if (result.new_chain.kind != DC_OK)
+    if (result.new_chain[0])
         dc_log(DC_LOG_WARN, "node", "all blocks were stored, as the chain cannot be continued",
-               {"fill", p->job->record.fill_id}, {"since", since},
-               {"error", result.new_chain.msg});
+               {"fill", p->job->record.fill_id}, {"since", since}, {"error", result.new_chain});
     p->progress.tree = result.tree;
     memcpy(p->progress.digest, result.digest, sizeof result.digest);
     (void)snprintf(p->progress.version, sizeof p->progress.version, "%s", result.version);
     dc_job_export_progress(p->agent->table, p->job, &p->progress);
-    return dc_job_set_content(p->agent->table, p->job,
-                              p->content.known ? &p->content : &result.content, err);
+    return dc_job_set_content(p->agent->table, p->job, &result.content, err);
 }
 
 static bool has_ended(void *job)
@@ -209,8 +167,7 @@ static bool has_ended(void *job)
 int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                    const struct dc_source_volume *volume, struct dc_err *err)
 {
-    struct push_run p = {
-        .agent = agent, .job = job, .source_volume = volume, .look.fire = look_again};
+    struct push_run p = {.agent = agent, .job = job, .source_volume = volume};
     struct dc_hold hold;
 
     dc_job_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
@@ -220,12 +177,9 @@ int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_r
     if (!dc_jobs_await_memory(agent, &hold, has_ended, job)) {
         (void)dc_fail(err, DC_CANCELLED, 0, "the export has ended");
     } else if (dc_loop_new(&p.loop, err) == 0) {
-        dc_loop_timer_arm(p.loop, &p.look, LOOK_MS);
         (void)run_push(&p, req, err);
-        dc_loop_timer_disarm(p.loop, &p.look);
         dc_loop_free(p.loop);
     }
-    free(p.image);
     dc_jobs_give_back(agent, &hold, 0);
     end_turn(agent->table);
     return err->kind == DC_OK ? 0 : -1;

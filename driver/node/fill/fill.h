@@ -114,21 +114,6 @@ struct dc_confined_group *dc_shared_download_child(struct dc_shared_download *sh
 /* The fill is over. NULL is allowed. Any thread. */
 void dc_shared_download_leave(struct dc_shared_download *share);
 
-/* --- checksum_file.c: the checksum of an image, from a file beside it on its server --- */
-
-/* The file is in the same folder, so it is read with the image's credentials, and they reach no other host. */
-
-struct dc_checksum_file {
-    const struct dc_source_spec *image; /* with the addresses that are denied */
-    const char *name;
-    bool (*stopped)(void *arg);
-    void *arg;
-};
-
-/* Blocks. DC_BAD_INPUT: the image is no file of a web server or a bucket, or the name is a path. Else as a source fails. */
-int dc_checksum_file_read(const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
-                          struct dc_err *err);
-
 /* --- image_root.c: the files of a container image that the node's container runtime has pulled --- */
 
 /*

@@ -11,6 +11,7 @@
 #define TARGET_NAME_SIZE 256
 
 struct fill_run {
+    const char *tenant; /* a namespace, or "NAMESPACE/CLAIM" */
     struct dc_agent *agent;
     struct dc_job *job;
     struct dc_loop_task task;

@@ -31,6 +31,7 @@
 #include "node/fill/run_engine.h"
 #include "node/fill/run_files.h"
 #include "node/state/journal.h"
+#include "node/tasks/tasks.h"
 #include "node/volume.h"
 #include "source/source.h"
 
@@ -391,8 +392,7 @@ static int choose_loop(struct fill_run *r, struct dc_err *err)
         return 0;
     }
     /* A child reaches the volumes of all its fills, so two namespaces never share one. */
-    const char *claim =
-        agent->confinement.mode == DC_CONFINEMENT_OFF ? "" : r->job->record.claim;
+    const char *claim = agent->confinement.mode == DC_CONFINEMENT_OFF ? "" : r->tenant;
     char ns[DC_NODE_STR_MAX];
     (void)snprintf(ns, sizeof ns, "%.*s", (int)strcspn(claim, "/"), claim);
     if (dc_shared_download_enter(&agent->shared_downloads, ns, &r->spec, agent->writers,
@@ -512,7 +512,7 @@ static int find_checksum(struct fill_run *r, const struct dc_request *req,
         return 0;
     dc_address_policy_apply(&r->agent->policy, &image);
     r->spec.checksum = ret;
-    return dc_checksum_file_read(&file, ret, err);
+    return dc_checksum_file_read(&r->agent->confinement, &file, ret, err);
 }
 
 /*
@@ -537,6 +537,7 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
         dc_source_has(&req->source, DC_TRAIT_ZEROS); /* is not read twice: it is over at once */
     dc_autofree char *journal = dc_progress_path(agent->state_dir, job->record.fill_id);
     struct fill_run r = {
+        .tenant = msg->tenant[0] ? msg->tenant : msg->claim,
         .agent = agent,
         .job = job,
         .spec = {.id = job->record.fill_id,

@@ -10,6 +10,7 @@
 #include "node/fill/fill.h"
 #include "node/fill/folders.h"
 #include "node/service/service.h"
+#include "node/tasks/tasks.h"
 #include "rpc/fill_error.h"
 
 static bool list_labels(const char *text, Decant__V1alpha1__ProbeSourceResponse *r)
@@ -114,7 +115,7 @@ static void probe_checksum(struct dc_probe_run *p, struct dc_rpc_call *call, con
     const struct dc_checksum_file file = {&p->spec, name, is_given_up, call};
 
     if (name[0] && p->err.kind == DC_OK)
-        (void)dc_checksum_file_read(&file, p->info.digest, &p->err);
+        (void)dc_checksum_file_read(p->confinement, &file, p->info.digest, &p->err);
 }
 
 static void probe_folders(struct dc_agent *agent, const Decant__V1alpha1__Files *files,

@@ -11,22 +11,8 @@ int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMe
                       struct dc_err *err);
 int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                   ProtobufCMessage *reply, struct dc_err *err);
-int dc_node_store_object(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+int dc_node_serve_object(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                          ProtobufCMessage *reply, struct dc_err *err);
-int dc_node_load_object(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
-                        ProtobufCMessage *reply, struct dc_err *err);
-int dc_node_store_locked(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
-                         ProtobufCMessage *reply, struct dc_err *err);
-int dc_node_remove_objects(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
-                           ProtobufCMessage *reply, struct dc_err *err);
-int dc_node_reserve_folder(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
-                           ProtobufCMessage *reply, struct dc_err *err);
-int dc_node_adopt_backups(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
-                          ProtobufCMessage *reply, struct dc_err *err);
-int dc_node_extend_locks(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
-                         ProtobufCMessage *reply, struct dc_err *err);
-int dc_node_remove_backup(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
-                          ProtobufCMessage *reply, struct dc_err *err);
 
 /* UNIMPLEMENTED tells the caller that an agent does not know the method: no other failure may have that code. -1. */
 static inline int dc_fail_known_method(struct dc_err *err)

@@ -279,6 +279,12 @@ static int parse_any(const char *text, bool is_folder, struct dc_object_url *ret
         return -1;
     if (!suits_store(&u, u.region))
         return fail_region(u.region, err);
+    /* These have other hosts and logins: "Directory bucket naming rules" in the user guide. */
+    if ((u.bucket && dc_ends_with(u.bucket, "--x-s3")) ||
+        (u.origin && strstr(u.origin, "--x-s3.s3express-")))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the url names a directory bucket (S3 Express), which is not supported; "
+                       "use a general purpose bucket");
     if (is_folder && end_folder(&u, err) != 0)
         return -1;
     *ret = u;
@@ -324,6 +330,24 @@ char *dc_object_request_url(const struct dc_object_url *u)
                            u->bucket, u->path, mark, query);
     return dc_asprintf("https://%s.s3%s%s" AMAZON "%s%s%s%s", u->bucket, dot, u->region,
                        country, u->path, mark, query);
+}
+
+char *dc_object_url_below(const struct dc_object_url *folder, const char *path,
+                          const char *generation)
+{
+    dc_autobuf struct dc_buf url = DC_BUF(2 * URL_MAX);
+
+    if (folder->origin)
+        (void)dc_buf_addf(&url, "%.2s+%s", stores[folder->store].scheme, folder->origin);
+    else
+        (void)dc_buf_addf(&url, "s3+https://%s.s3" AMAZON, folder->bucket);
+    (void)dc_buf_adds(&url, folder->path);
+    (void)dc_buf_add_escaped(&url, path, "/");
+    if (generation)
+        (void)dc_buf_addf(&url, "?generation=%s", generation);
+    if (folder->region[0])
+        (void)dc_buf_addf(&url, "#%s", folder->region);
+    return dc_buf_steal(&url);
 }
 
 static int make_source_url(enum dc_bucket_store store, const char *text, bool is_folder,

@@ -38,6 +38,10 @@ void dc_object_url_done(struct dc_object_url *u); /* a zeroed one is allowed */
 
 /* The http:// or https:// url to ask, for the region that is known by now; malloc'ed. NULL: out of memory. */
 char *dc_object_request_url(const struct dc_object_url *u);
+/* The source's url of an object below a folder; from malloc. generation: Google's, or NULL. */
+char *dc_object_url_below(const struct dc_object_url *folder, const char *path,
+                          const char *generation);
+
 /* What a server says that its region is. False: that is no region, or the one that is known already. */
 bool dc_object_url_move(struct dc_object_url *u, const char *region);
 

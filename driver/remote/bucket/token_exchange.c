@@ -15,8 +15,9 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
-#include "bucket/xml.h"
+#include "bucket/refusal.h"
 #include "decant/cleanup.h"
+#include "xml/xml.h"
 
 #define BEARER   "Authorization: Bearer "
 #define OAUTH    "urn:ietf:params:oauth:"
@@ -106,20 +107,18 @@ static bool read_time(const char *text, int64_t *ret_s)
 
 static bool read_s3_login(const char *body, struct dc_login *ret)
 {
-    char id[DC_LOGIN_KEY_SIZE], secret[DC_LOGIN_KEY_SIZE], token[TOKEN_SIZE], expires[64];
+    DC_AUTO(dc_xml_done) struct dc_xml answer = dc_xml_parse(body);
+    const char *id = dc_xml_text_below(answer.root, "AccessKeyId");
+    const char *secret = dc_xml_text_below(answer.root, "SecretAccessKey");
+    const char *token = dc_xml_text_below(answer.root, "SessionToken");
 
-    (void)dc_xml_text(body, NULL, "AccessKeyId", id, sizeof id);
-    (void)dc_xml_text(body, NULL, "SecretAccessKey", secret, sizeof secret);
-    (void)dc_xml_text(body, NULL, "SessionToken", token, sizeof token);
-    (void)dc_xml_text(body, NULL, "Expiration", expires, sizeof expires);
-    if (is_usable(id, sizeof id) && is_usable(secret, sizeof secret) &&
-        is_usable(token, sizeof token) && read_time(expires, &ret->expires_s)) {
+    if (answer.is_whole && is_usable(id, DC_LOGIN_KEY_SIZE) &&
+        is_usable(secret, DC_LOGIN_KEY_SIZE) && is_usable(token, TOKEN_SIZE) &&
+        read_time(dc_xml_text_below(answer.root, "Expiration"), &ret->expires_s)) {
         ret->user = strdup(id);
         ret->password = strdup(secret);
         ret->header = dc_asprintf("x-amz-security-token: %s", token);
     }
-    explicit_bzero(secret, sizeof secret);
-    explicit_bzero(token, sizeof token);
     return ret->user && ret->password && ret->header;
 }
 

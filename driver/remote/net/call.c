@@ -218,7 +218,7 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
     else if (c->stream->read(c->stream, c->sent, to, len, &len, &c->err) != 0)
         return -1;
     c->sent += len;
-    return len > 0 ? (ssize_t)len : DC_HTTP_LATER;
+    return (ssize_t)len;
 }
 
 /* why: what has become of the connection. */
@@ -242,7 +242,8 @@ static void judge_answer(struct dc_call *c, struct dc_err *why)
         (void)dc_err_set_http_status(why, c->status);
     }
     if (why->kind == DC_OK && c->text.failed)
-        (void)dc_fail(why, DC_UNSUPPORTED, 0, "the server's answer is longer than 1 MiB");
+        (void)dc_fail(why, DC_UNSUPPORTED, 0, "the server's answer is longer than %zu MiB",
+                      c->text.max >> 20);
     if (why->kind == DC_OK && c->read)
         (void)check_range_end(c->read, why);
     if (why->kind == DC_OK && c->server->check)
@@ -327,19 +328,13 @@ static void send_request(struct dc_call *c)
 
 void dc_call_start(struct dc_call *c)
 {
-    c->text.max = TEXT_MAX;
+    c->text.max = DC_MAX(c->text.max, (size_t)TEXT_MAX);
     c->again.fire = try_again;
     c->look.fire = check_pace;
     c->over = false;
     c->tries = 0;
     dc_err_clear(&c->err);
     send_request(c);
-}
-
-void dc_call_resume(struct dc_call *c)
-{
-    if (c->req)
-        dc_http_resume(c->req);
 }
 
 const char *dc_call_text(const struct dc_call *c)

@@ -78,8 +78,8 @@ struct dc_call_range {
 /* A body that is made while it is sent. */
 struct dc_call_stream {
     /*
-     * The bytes from `at` on, at most cap; each try begins at 0. *ret 0: there are none until dc_call_resume(). A failure ends
-     * the call, without another try.
+     * The bytes from `at` on, at least one and at most cap; each try begins at 0. A failure
+     * ends the call, without another try.
      */
     int (*read)(struct dc_call_stream *s, uint64_t at, void *to, size_t cap, size_t *ret,
                 struct dc_err *err);
@@ -105,7 +105,7 @@ struct dc_call {
     char modified[40], image_digest[160], content_type[128], version[256];
     uint64_t chunk_min, chunk_max; /* 0: not told */
     int64_t length;                /* -1: not told */
-    struct dc_buf text;            /* 1 MiB at most */
+    struct dc_buf text;            /* 1 MiB at most, unless its max is set higher */
     unsigned tries;                /* that failed */
 
     /* --- Its own --- */
@@ -127,8 +127,6 @@ struct dc_call {
 void dc_call_start(struct dc_call *c);
 /* Start it and run the loop until it is over: -1 is its failure, or DC_CANCELLED. */
 int dc_call_run(struct dc_call *c, struct dc_err *err);
-/* Its stream has bytes again. */
-void dc_call_resume(struct dc_call *c);
 void dc_call_end(struct dc_call *c); /* over or not; a zeroed one is allowed */
 /* The body of the answer; never NULL. */
 const char *dc_call_text(const struct dc_call *c);

@@ -91,8 +91,6 @@ struct dc_http_head {
     const char *location; /* of an answer that is followed by nobody here; NULL: none */
 };
 
-#define DC_HTTP_LATER ((ssize_t)-2)
-
 /* Callbacks, all on the loop's thread. */
 struct dc_http_events {
     /* Optional. The head of the final response; return false to end the request (done: DC_OK). */
@@ -101,7 +99,7 @@ struct dc_http_events {
     enum dc_http_take (*body)(void *arg, const void *data, size_t len);
     /*
      * With send_bytes: the next part of the body, at most cap bytes; 0 or less ends the request
-     * (done: DC_REMOTE), for the owner knows why. DC_HTTP_LATER: there is none until dc_http_resume().
+     * (done: DC_REMOTE), for the owner knows why.
      */
     ssize_t (*send)(void *arg, void *to, size_t cap);
     /*
@@ -164,7 +162,7 @@ struct dc_http_spec {
 int dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
                   const struct dc_http_events *events, struct dc_http_req **ret,
                   struct dc_err *err);
-/* After DC_HTTP_FULL or DC_HTTP_LATER: it can go on. Not from inside body() or send(). */
+/* After DC_HTTP_FULL: it can go on. Not from inside body() or send(). */
 void dc_http_resume(struct dc_http_req *req);
 /* End it now; no more callbacks. Not from inside a callback of this request. */
 void dc_http_cancel(struct dc_http_req *req);

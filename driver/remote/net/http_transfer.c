@@ -215,10 +215,7 @@ static size_t on_send(char *to, size_t size, size_t n, void *arg)
     if (req->dead || req->stopped)
         return CURL_READFUNC_ABORT;
     ssize_t got = req->ev.send(req->ev.arg, to, size * n);
-    if (got == DC_HTTP_LATER) {
-        req->flow = HTTP_FULL;
-        return CURL_READFUNC_PAUSE;
-    }
+
     if (got <= 0)
         return CURL_READFUNC_ABORT;
     req->received += (size_t)got;

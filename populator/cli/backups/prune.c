@@ -71,10 +71,10 @@ static int delete_backup(struct prune *p, size_t i, struct dc_err *err)
     struct dc_catalogue *c = &p->store.catalogue;
     const struct dc_backup *b = &c->backups[i];
     const struct dc_removal removal = {.owner = b->owner.owner};
+    const struct dc_store_folder folder = dc_catalogue_folder(c, b);
     struct dc_removed removed;
 
-    if (dc_catalogue_turn_to(c, b, DC_BACKUP_OWNER, err) != 0 ||
-        dc_owner_remove(c->bucket, &removal, &removed, err) != 0)
+    if (dc_owner_remove(&folder, DC_BACKUP_OWNER, &removal, &removed, err) != 0)
         return dc_wrap(err, "delete %s", b->name);
     if (removed.kept[0])
         p->reasons[i] = removed.kept;

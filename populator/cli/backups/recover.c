@@ -6,6 +6,7 @@
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "base/text/secret_text.h"
+#include "bucket/object_url.h"
 #include "chain/manifests_head.h"
 #include "cli/backups/create.h"
 #include "cli/backups/recovery.h"

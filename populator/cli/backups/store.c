@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/num.h"
+#include "bucket/object_url.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "copy/report.h"
@@ -104,10 +105,27 @@ static int take_url(struct backups_store *store, struct dc_err *err)
     return has_server ? copy_object_login(&as_source, &store->login, err) : 0;
 }
 
+static int list_url(struct backups_store *store, struct dc_err *err)
+{
+    const struct dc_store_access access = {.loop = store->loop,
+                                           .spec = &store->login.spec,
+                                           .max_tries = MAX_TRIES,
+                                           .stopped = is_stopped,
+                                           .arg = store};
+
+    dc_store_close(&store->objects);
+    if (dc_store_open(&access, &store->objects, err) != 0)
+        return -1;
+    struct dc_store_folder top = dc_folder_of(store->objects);
+    top.sees_oldest = store->settings->oldest_versions;
+    store->objects->is_read_only |= top.sees_oldest;
+    return dc_catalogue_list(&top, &store->catalogue, err);
+}
+
 /* A single export has the folder of its backup as url. What that builds on is beside it. */
 static int list_parent(struct backups_store *store, struct dc_err *err)
 {
-    dc_autofree char *key = dc_bucket_key(&store->bucket);
+    dc_autofree char *key = strdup(store->objects->path + store->objects->top);
     char *end = key ? strrchr(key, '/') : NULL;
 
     if (!end)
@@ -122,39 +140,31 @@ static int list_parent(struct backups_store *store, struct dc_err *err)
         return -1;
     dc_catalogue_done(&store->catalogue);
     free(store->url);
-    store->object.to.url = store->login.spec.url = store->url = url;
-    return dc_catalogue_list(&store->bucket, store->url, &store->catalogue, err);
+    store->login.spec.url = store->url = url;
+    return list_url(store, err);
 }
 
 int backups_open(const struct backups_settings *s, const char *command,
                  struct backups_store *ret, struct dc_err *err)
 {
-    struct dc_push_object *o = &ret->object;
-
     *ret = (struct backups_store){.settings = s, .command = command};
     if (take_url(ret, err) != 0) {
         ret->code = err->kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : COPY_EXIT_OK;
         return -1;
     }
-    *o = (struct dc_push_object){
-        .to = ret->login.spec, .max_tries = MAX_TRIES, .stopped = is_stopped, .arg = ret};
-    if (dc_loop_new(&o->loop, err) != 0 ||
-        copy_stop_start(o->loop, on_stop, ret, "decant backups: interrupted\n", &ret->stop,
+    if (dc_loop_new(&ret->loop, err) != 0 ||
+        copy_stop_start(ret->loop, on_stop, ret, "decant backups: interrupted\n", &ret->stop,
                         err) != 0 ||
-        dc_push_open_bucket(o, &ret->bucket, err) != 0)
-        return -1;
-    ret->bucket.sees_oldest = s->oldest_versions;
-    if (dc_catalogue_list(&ret->bucket, ret->url, &ret->catalogue, err) != 0)
+        list_url(ret, err) != 0)
         return -1;
     return ret->catalogue.is_in_backup && ret->catalogue.n == 0 ? list_parent(ret, err) : 0;
 }
 
 void backups_disconnect(struct backups_store *store)
 {
-    dc_push_close_bucket(&store->bucket);
-    store->bucket = (struct dc_bucket){0};
+    dc_store_close(&store->objects);
     copy_stop_end(dc_steal(store->stop));
-    dc_loop_free(dc_steal(store->object.loop));
+    dc_loop_free(dc_steal(store->loop));
 }
 
 enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err)

@@ -5,7 +5,6 @@
 #include "copy/arguments.h"
 #include "copy/signals.h"
 #include "push/catalogue.h"
-#include "push/push.h"
 
 struct backups_store {
     const struct backups_settings *settings;
@@ -14,10 +13,10 @@ struct backups_store {
     char *url; /* of a source: an object beside the backups' folders */
     char single
         [DC_OWNER_TEXT]; /* URL is the folder of this backup; "": it has the folders of all */
-    struct dc_push_object object;
+    struct dc_loop *loop;
     struct copy_stop *stop;
     bool interrupted;
-    struct dc_bucket bucket;
+    struct dc_store *objects;
     struct dc_catalogue catalogue;
     enum copy_exit code; /* of a failure whose kind does not tell; OK: it does */
 };

@@ -23,7 +23,7 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
                         const json_t *import, struct backups_volume *ret, struct dc_err *err)
 {
     const struct dc_waker waker = {.wake = ignore_wake};
-    struct dc_source_spec spec = store->object.to;
+    struct dc_source_spec spec = store->login.spec;
     struct dc_source_options options;
     struct dc_source *source = NULL;
     char object[BACKUPS_OBJECT_SIZE] = "";
@@ -43,11 +43,11 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     spec.key = b->encrypted ? spec.key : NULL;
     dc_source_options_default(&options);
     options.checksum = b->encrypted ? ret->checksum : NULL;
-    if (!url || dc_source_open(store->object.loop, &spec, &options, waker, &source, err) != 0)
+    if (!url || dc_source_open(store->loop, &spec, &options, waker, &source, err) != 0)
         return -1;
     ret->top = &source->st;
-    if (!b->encrypted && dc_filter_digest_open(ret->top, "sha256", store->object.loop, waker,
-                                               &ret->digest, err) != 0)
+    if (!b->encrypted &&
+        dc_filter_digest_open(ret->top, "sha256", store->loop, waker, &ret->digest, err) != 0)
         return -1;
     ret->top = ret->digest ? ret->digest : ret->top;
     if (dc_filter_peek_open(ret->top, strlen(GZIP_MAGIC), &ret->peek, err) != 0)
@@ -67,7 +67,7 @@ void backups_volume_close(struct backups_volume *v)
 static int await_bytes(const struct backups_volume *v, enum dc_pull got, struct dc_err *err)
 {
     if (got == DC_PULL_WAIT)
-        return dc_call_server_step(&v->store->bucket.server, err);
+        return dc_store_step(v->store->objects, true, err);
     if (err->kind == DC_NOT_FOUND) /* the bucket was listed, so it is the object */
         err->kind = DC_CORRUPT;
     return -1;
@@ -91,7 +91,7 @@ int backups_volume_compression(struct backups_volume *v, const char **ret, struc
 int backups_volume_unpack(struct backups_volume *v, struct dc_err *err)
 {
     const struct dc_decode_options options = {
-        .memory_bytes = UNPACK_BYTES, .loop = v->store->object.loop, .waker.wake = ignore_wake};
+        .memory_bytes = UNPACK_BYTES, .loop = v->store->loop, .waker.wake = ignore_wake};
     const char *compression;
 
     if (backups_volume_compression(v, &compression, err) != 0)

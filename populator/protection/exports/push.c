@@ -278,8 +278,10 @@ void dc_ex_push_request(const json_t *destination, bool chain,
                                        .chain = DECANT__V1ALPHA1__CHAIN_EXPORT__INIT,
                                        .destination = DECANT__V1ALPHA1__DESTINATION__INIT};
     dc_source_message(destination, login, plain, &ret->to);
-    if (ret->to.source.connection)
+    if (ret->to.source.connection) {
         ret->destination.service_namespace = ret->to.connection.service_namespace;
+        ret->destination.insecure_skip_verify = ret->to.connection.insecure_skip_verify;
+    }
     if (json_object_get(destination, "registry")) {
         ret->destination.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_REGISTRY;
         ret->destination.registry = &ret->to.registry;

@@ -165,7 +165,7 @@ void dc_patch(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *obje
         body);
 }
 
-void dc_start_job(struct dc_outcome *out, struct dc_job *job)
+void dc_start_job(struct dc_outcome *out, struct dc_side_job *job)
 {
     assert(!out->job);
     out->job = job;

@@ -33,17 +33,17 @@ struct dc_work; /* a controller that runs */
  * What is no request to the API server, such as a call to an agent. It is the first member of a struct from malloc that has
  * its arguments and its result, and the runtime frees it after the reconcile that sees it as view->job.
  */
-struct dc_job {
+struct dc_side_job {
     /* Unless it fails, dc_job_done() follows, though not from inside. */
-    int (*start)(struct dc_job *job, void *context, struct dc_err *err);
+    int (*start)(struct dc_side_job *job, void *context, struct dc_err *err);
     /* Cancels it if it runs, and frees what it holds. Called once, also if it was never started. */
-    void (*clear)(struct dc_job *job);
+    void (*clear)(struct dc_side_job *job);
     uint64_t timeout_ms; /* then it is cancelled, and a failure; 0: 10 minutes */
     bool interruptible;  /* it is cancelled when the entry's object is deleted */
     void *entry;         /* the runtime's */
 };
 /* failure NULL: reconcile again at once. A job that judges its own errors keeps them in its struct and passes NULL. */
-void dc_job_done(struct dc_job *job, const struct dc_err *failure);
+void dc_job_done(struct dc_side_job *job, const struct dc_err *failure);
 
 /* All zeros: nothing to do until something changes that was read. */
 struct dc_outcome {
@@ -52,9 +52,9 @@ struct dc_outcome {
     json_t *status;
     struct dc_series *counted; /* one is added to it when the status has changed */
 
-    int step;           /* comes back as view->step with the answers */
-    bool tolerant;      /* refusals (4xx) are answers like any other: no failure, no back-off */
-    struct dc_job *job; /* see dc_start_job() */
+    int step;      /* comes back as view->step with the answers */
+    bool tolerant; /* refusals (4xx) are answers like any other: no failure, no back-off */
+    struct dc_side_job *job; /* see dc_start_job() */
 
     uint64_t
         wake_ms; /* see dc_wake_in(). Every entry is woken after 10 minutes, as clocks can be set */
@@ -101,7 +101,7 @@ void dc_merge(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *obje
 void dc_patch(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,
               struct dc_kube_patch *patch); /* takes its operations */
 /* Takes job. One for each outcome. */
-void dc_start_job(struct dc_outcome *out, struct dc_job *job);
+void dc_start_job(struct dc_outcome *out, struct dc_side_job *job);
 
 /* At the latest then; of several calls the earliest counts. 0 is ignored. */
 void dc_wake_in(struct dc_outcome *out, uint64_t ms);

@@ -265,7 +265,7 @@ static void on_answer(void *arg, const struct dc_kube_reply *reply)
 
 /* --- Jobs --- */
 
-void dc_job_done(struct dc_job *job, const struct dc_err *failure)
+void dc_job_done(struct dc_side_job *job, const struct dc_err *failure)
 {
     struct dc_turn *t = job->entry;
 
@@ -287,7 +287,7 @@ static void drop_job(struct dc_turn *t)
     free(dc_steal(t->out.job));
 }
 
-static uint64_t job_timeout_ms(const struct dc_job *job)
+static uint64_t job_timeout_ms(const struct dc_side_job *job)
 {
     return job->timeout_ms ? job->timeout_ms : JOB_MS;
 }
@@ -314,7 +314,7 @@ void dc_turn_interrupt(struct dc_turn *t, bool always)
 
 static void start_job(struct dc_turn *t)
 {
-    struct dc_job *job = t->out.job;
+    struct dc_side_job *job = t->out.job;
     struct dc_err err = {0};
 
     job->entry = t;

@@ -16,7 +16,7 @@
 #include "kube/object.h"
 #include "runtime/frame/caches.h"
 
-struct dc_job;
+struct dc_side_job;
 
 /* As struct dc_kube_reply. The data of a Secret are overwritten after the reconcile: copy what is to be kept. */
 struct dc_answer {
@@ -40,7 +40,7 @@ struct dc_view {
     int step;                        /* what that outcome called them */
     const struct dc_answer *answers; /* in the order of the requests  */
     size_t n_answers;
-    const struct dc_job
+    const struct dc_side_job
         *job; /* NULL too if it did not start, ran out of time or was interrupted */
 
     /* The latest failure of a request or job, until one that changes something succeeds or the entry rests. NULL: none. */

@@ -2,19 +2,35 @@
 /* sim/neighbours/bucket_objects.c - the objects of the simulated bucket, with their keys, locks and versions. */
 #include "sim/neighbours/bucket_objects.h"
 
+#include "age/age.h"
+#include "age/header.h"
 #include "base/crypto/digest.h"
+#include "base/num.h"
+#include "base/text/text.h"
 #include "chain/backup_names.h"
+#include "chain/index.h"
 #include "sim/neighbours/neighbours.h"
 
-static struct {
-    json_t *objects;
-    json_int_t serial;
-} world;
+static struct memory_bucket bucket;
 
-json_t *begin_objects(void)
+void begin_objects(void)
 {
-    world.serial = 0;
-    return world.objects = sim_keep(json_object());
+    memory_bucket_done(&bucket);
+    bucket = (struct memory_bucket){0};
+}
+
+struct memory_bucket *get_bucket(int64_t until_s)
+{
+    bucket.has_locks = !sim_bucket_is.has_no_locks;
+    bucket.has_versions |= until_s > 0 && bucket.has_locks;
+    return &bucket;
+}
+
+json_t *find_object(const char *url)
+{
+    const struct memory_version *v = memory_bucket_find(&bucket, url, "");
+
+    return v ? v->notes : NULL;
 }
 
 const char *digest_of(const char *content)
@@ -51,46 +67,92 @@ const char *folder_of(const char *url)
 
 json_t *get_object(const char *folder, const char *name)
 {
-    return json_object_get(world.objects, sim_text("%s/%s", folder, name));
+    return find_object(sim_text("%s/%s", folder, name));
 }
 
-void put_object(const char *url, json_t *object)
+json_t *describe_object(const char *url, json_t *notes)
 {
-    sim_note("    the bucket has %s", url);
-    assert_true(dc_json_put(object, "serial", json_integer(++world.serial)));
-    assert_true(dc_json_put(world.objects, url, object));
+    const struct memory_version *v = memory_bucket_find(&bucket, url, "");
+
+    sim_note("  the bucket has %s", url);
+    assert_true(dc_json_put(notes, "serial", json_string(v->object.version)));
+    assert_int_equal(json_object_update_new(v->notes, notes), 0);
+    return v->notes;
+}
+
+static void write_index(const struct dc_chain_index *index, const char *key, struct dc_buf *ret)
+{
+    dc_autobuf struct dc_buf plain = {0};
+    struct dc_err err = {0};
+
+    dc_buf_free(ret);
+    assert_int_equal(dc_chain_index_write(index, key ? &plain : ret, &err), 0);
+    if (key)
+        assert_int_equal(dc_age_seal(key, DC_AGE_INDEX, plain.data, plain.len, ret, &err), 0);
+}
+
+void put_index(const char *url, json_t *needs, const char *key)
+{
+    DC_AUTO(dc_chain_index_done) struct dc_chain_index index = {0};
+    const char *folder = folder_of(url), *needed;
+    struct memory_version *last = NULL;
+    dc_autobuf struct dc_buf text = {0};
+    struct dc_err err = {0};
+    json_t *serial;
+
+    json_object_foreach (needs, needed, serial) {
+        const struct dc_chain_block block = {.len = 1, .object = index.n_objects};
+        const char *reference = is_same(folder_of(needed), folder)
+                                    ? needed + strlen(folder) + 1
+                                    : sim_text("..%s", needed + strlen(folder_of(folder)));
+
+        last = memory_bucket_find(&bucket, needed, "");
+        assert_int_equal(dc_chain_add_object(&index, reference, last->object.size, &err), 0);
+        assert_int_equal(dc_chain_set_block(&index, block.object, &block, &err), 0);
+        index.objects[block.object].payload.start = key ? DC_AGE_HEADER_MADE : 0;
+    }
+    assert(last);
+    write_index(&index, key, &text);
+    index.objects[index.n_objects - 1].size = last->object.size = DC_MIB - text.len;
+    write_index(&index, key, &text);
+    (void)memory_bucket_put(&bucket, url, text.data, text.len);
 }
 
 void sim_bucket_put(const char *url, const char *content)
 {
-    if (content)
-        put_object(url, json_pack("{ss ss}", "content", content, "writer", "somebody"));
-    else
-        (void)json_object_del(world.objects, url);
+    memory_bucket_erase(&bucket, url);
+    if (!content)
+        return;
+    (void)memory_bucket_put(&bucket, url, content, strlen(content));
+    describe_object(url, json_pack("{ss ss}", "content", content, "writer", "somebody"));
 }
 
 size_t sim_bucket_count(const char *prefix)
 {
-    const char *url;
-    json_t *object;
+    const char *before = "";
     size_t n = 0;
 
-    json_object_foreach (world.objects, url, object)
-        n += strncmp(url, prefix, strlen(prefix)) == 0;
+    for (const struct memory_version *v = bucket.versions; v; v = v->next) {
+        n += dc_starts_with(v->object.name, prefix) && v->object.kind == DC_OBJECT_DATA &&
+             !is_same(before, v->object.name);
+        before = v->object.name;
+    }
     return n;
 }
 
 int64_t sim_bucket_locked_until(const char *url)
 {
-    return dc_json_int(json_object_get(world.objects, url), "until");
+    const struct memory_version *v = memory_bucket_find(&bucket, url, "");
+
+    return v ? v->lock.until_s : 0;
 }
 
 void lock_object(const char *url, int64_t until_s)
 {
-    json_t *object = json_object_get(world.objects, url);
+    struct memory_version *v = memory_bucket_find(&bucket, url, "");
 
-    if (object && until_s > sim_bucket_locked_until(url))
-        assert_true(dc_json_put(object, "until", json_integer(until_s)));
+    if (v)
+        v->lock.until_s = DC_MAX(v->lock.until_s, until_s);
 }
 
 int64_t lock_of(const Decant__V1alpha1__HttpSource *to)
@@ -108,14 +170,13 @@ bool lacks_locks(int64_t until_s, struct dc_err *err)
 
 const char *version_of(const json_t *object)
 {
-    return sim_text("v%lld", (long long)dc_json_int(object, "serial"));
+    return sim_text("%s", dc_json_text_or_empty(object, "serial"));
 }
 
 static const json_t *find_version(const char *url)
 {
     const char *id = strstr(url, "?versionId=");
-    const json_t *object =
-        json_object_get(world.objects, id ? sim_text("%.*s", (int)(id - url), url) : url);
+    const json_t *object = find_object(id ? sim_text("%.*s", (int)(id - url), url) : url);
 
     return !id || is_same(id + strlen("?versionId="), version_of(object)) ? object : NULL;
 }
@@ -132,27 +193,29 @@ const char *sim_bucket_read(const char *url)
     json_t *serial;
 
     json_object_foreach (json_object_get(object, "needs"), needed, serial)
-        if (!json_equal(serial,
-                        json_object_get(json_object_get(world.objects, needed), "serial")))
+        if (!json_equal(serial, json_object_get(find_object(needed), "serial")))
             return NULL;
     return object ? sim_text("%s", dc_json_text_or_empty(object, "content")) : NULL;
 }
 
 void sim_bucket_flip(const char *url)
 {
-    json_t *object = json_object_get(world.objects, url);
+    struct memory_version *v = memory_bucket_find(&bucket, url, "");
+    json_t *object = v->notes;
+
+    v->data.data[v->data.len / 2] ^= 1;
 
     assert_true(dc_json_put(object, "flipped", json_boolean(!dc_json_bool(object, "flipped"))));
 }
 
 bool sim_bucket_is_intact(const char *url)
 {
-    const json_t *object = json_object_get(world.objects, url);
+    const json_t *object = find_object(url);
     const char *needed;
     json_t *serial;
 
     json_object_foreach (json_object_get(object, "needs"), needed, serial)
-        if (dc_json_bool(json_object_get(world.objects, needed), "flipped"))
+        if (dc_json_bool(find_object(needed), "flipped"))
             return false;
     return sim_bucket_read(url) && !dc_json_bool(object, "flipped");
 }

@@ -5,13 +5,23 @@
 
 #include "sim/neighbours/bucket.h"
 
+#include "lib/memory_store.h"
+
+struct sim_call;
+
 static inline bool is_same(const char *a, const char *b)
 {
     return a && b && strcmp(a, b) == 0;
 }
 
-/* An empty bucket. By URL: {content, writer, key, serial, needs: {URL: serial}}; a mark has {owner, name, objects}. */
-json_t *begin_objects(void);
+/* Empties the bucket. */
+void begin_objects(void);
+
+/* It gets versions when a lock is first asked for, so scenarios meet both kinds of buckets. */
+struct memory_bucket *get_bucket(int64_t until_s);
+
+/* The notes of an object: {content, writer, key, serial, needs: {URL: serial}}. NULL: it is gone. */
+json_t *find_object(const char *url);
 
 const char *digest_of(const char *content);
 /* As the user has written it: driver/remote/bucket/object_url.h. */
@@ -20,13 +30,23 @@ const char *url_of(const Decant__V1alpha1__HttpSource *object);
 const char *key_of(const Decant__V1alpha1__HttpSource *object);
 const char *folder_of(const char *url);
 json_t *get_object(const char *folder, const char *name);
-/* Takes object. */
-void put_object(const char *url, json_t *object);
+/* Adds these notes, which it takes, to an object that was just written. */
+json_t *describe_object(const char *url, json_t *notes);
+
+/* A real index of the objects in needs. It has 1 MiB together with the last of them. */
+void put_index(const char *url, json_t *needs, const char *key);
 void lock_object(const char *url, int64_t until_s);
 /* Version 0.1 does not know the field. */
 int64_t lock_of(const Decant__V1alpha1__HttpSource *to);
 bool lacks_locks(int64_t until_s, struct dc_err *err);
-/* The ID of a version is its serial. Only the current one is kept. */
+/* The ID of a version is its serial. */
 const char *version_of(const json_t *object);
 /* The agent of neighbours/agent.c reads what the bucket has now. checksum NULL: it only looks. */
 void offer_source(const Decant__V1alpha1__Source *from, const char *checksum);
+
+/* --- bucket_calls.c --- */
+
+bool serve_object(struct sim_call *call);
+bool serve_extend(struct sim_call *call);
+bool serve_store(struct sim_call *call);
+bool serve_remove(struct sim_call *call);

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "bucket/xml.h"
+#include "bucket/refusal.h"
 
 #define XML(inside) "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error>" inside "</Error>"
 

@@ -779,7 +779,7 @@ int main(int argc, char **argv)
     };
     struct dc_err err = {0};
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, NULL);
     (void)umask(0);
     (void)setenv("no_proxy", "127.0.0.1", 1);
     for (size_t i = 0; i < sizeof image; i++)

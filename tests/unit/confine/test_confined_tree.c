@@ -232,14 +232,15 @@ static void packs_the_same_bytes(void **state)
 
 static void disk_needs_no_child_once_it_is_found(void **state)
 {
-    struct dc_export_image found;
+    struct dc_export_disk found;
     struct dc_err err = {0};
 
     (void)state;
     put_file("volume/sub/disk.img", 512, 0);
     memcpy(volume, path_of("volume/sub"), sizeof volume);
-    assert_int_equal(dc_export_image_find(volume, &confined, &found, &err), 0);
-    assert_false(found.is_all);
+    assert_int_equal(dc_export_disk_open_image(volume, &confined, NULL, &found, &err), 0);
+    assert_int_equal(found.size, 512);
+    dc_export_disk_close(&found);
     assert_string_equal(
         found.content.left_out,
         "files beside disk.img (1): \\xff sparse; attributes (1): all of disk.img");
@@ -369,7 +370,7 @@ int main(int argc, char **argv)
     };
     struct dc_err err = {0};
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, NULL);
     confined = dc_confined_trees(&options);
     if (dc_confine_check(&options, &missing, &err) != 0) {
         (void)fprintf(stderr, "no child: %s\n", err.msg);

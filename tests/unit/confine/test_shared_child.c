@@ -343,7 +343,7 @@ int main(int argc, char **argv)
         TEST(child_that_keeps_a_device_is_killed),
     };
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, NULL);
     (void)setenv("no_proxy", "127.0.0.1", 1);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);

@@ -246,7 +246,7 @@ int main(int argc, char **argv)
         TEST(ends_with_its_parent),
     };
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, NULL);
     (void)setenv("no_proxy", "127.0.0.1", 1);
     (void)setenv("https_proxy", PROXY, 1);
     for (size_t i = 0; i < sizeof image; i++)

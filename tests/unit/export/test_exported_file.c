@@ -332,7 +332,7 @@ static void disk_or_tree(void **state)
 {
     const char *volume = path_of("volume"), *image = path_of("volume/disk.img");
     struct dc_volume_content content;
-    struct dc_export_image found;
+    struct dc_export_disk found;
     struct dc_err err = {0};
 
     (void)state;
@@ -359,7 +359,8 @@ static void disk_or_tree(void **state)
     assert_string_equal(content.left_out, "sockets (1): \\xff\\x0a");
 
     /* For who asks for the disk all the same. */
-    assert_int_equal(dc_export_image_find(volume, NULL, &found, &err), 0);
+    assert_int_equal(dc_export_disk_open_image(volume, NULL, NULL, &found, &err), 0);
+    dc_export_disk_close(&found);
     assert_string_equal(found.content.left_out, "files beside disk.img (1): \\xff\\x0a");
 }
 

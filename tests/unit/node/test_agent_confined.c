@@ -11,10 +11,14 @@
 
 #include "base/num.h"
 #include "base/system/files.h"
+#include "confine/confine.h"
+#include "decant/agent.h"
 #include "decant/cleanup.h"
 #include "lib/tar.h"
 #include "node/fill/work_folder.h"
 #include "node/metrics.h"
+#include "node/tasks/tasks.h"
+#include "rpc/rpc.h"
 
 #define IMAGE_BYTES (3u << 20)
 
@@ -242,7 +246,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(unpacks_an_archive_in_a_child),
     };
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, dc_agent_tasks);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
     dc_rpc_init();

@@ -8,6 +8,10 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "confine/confine.h"
+#include "decant/err.h"
+#include "node/tasks/tasks.h"
+#include "rpc/rpc.h"
 
 #define IMAGE_BYTES (1u << 20)
 #define REFUSAL     "<Error><Code>InvalidAccessKeyId</Code></Error>"
@@ -291,7 +295,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(only_a_folder_with_an_ended_login_is_tried_again),
     };
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, dc_agent_tasks);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
     dc_rpc_init();

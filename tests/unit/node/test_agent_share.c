@@ -9,7 +9,11 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "confine/confine.h"
+#include "decant/err.h"
 #include "lib/image.h"
+#include "node/tasks/tasks.h"
+#include "rpc/rpc.h"
 
 #define IMAGE_BYTES (4u << 20)
 
@@ -263,7 +267,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(namespaces_share_no_child),
     };
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, dc_agent_tasks);
     image = t_image_new(IMAGE_BYTES, true);
     dc_rpc_init();
     int failed = cmocka_run_group_tests_name("agent_share", tests, NULL, NULL);

@@ -8,7 +8,13 @@
 #include <sys/stat.h>
 
 #include "base/time/clock.h"
+#include "confine/confine.h"
+#include "decant/agent.h"
+#include "decant/err.h"
 #include "lib/image.h"
+#include "node/tasks/tasks.h"
+#include "rpc/rpc.h"
+#include "rpc/rpc_client.h"
 
 #define UPLOAD "ns/up"
 
@@ -404,7 +410,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(volume_goes_meanwhile),
     };
 
-    dc_confined_main(argc, argv);
+    dc_confined_main(argc, argv, dc_agent_tasks);
     dc_rpc_init();
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     rc += cmocka_run_group_tests(confined, confine, NULL);

@@ -11,6 +11,7 @@
 
 #include "lib/http_server.h"
 #include "push/folder.h"
+#include "push/written.h"
 
 enum { SIZE = 300000 };
 static char body[SIZE + 1];
@@ -31,29 +32,30 @@ static void read_object(const struct t_reply *script, size_t n, struct dc_err *e
                         size_t *ret_requests)
 {
     struct t_server *server = t_server_start(script, n);
-    const struct dc_source_spec to = {.kind = DC_SOURCE_HTTP, .url = NULL};
-    struct dc_call_server s = {.stopped = never, .max_tries = 3};
-    struct dc_source_spec spec = to;
-    struct dc_bucket b = {0};
-    char url[200], digest[DC_DIGEST_TEXT] = "sha256:";
+    char url[200];
+    const struct dc_source_spec spec = {.kind = DC_SOURCE_HTTP, .url = url};
+    struct dc_store_access s = {.spec = &spec, .stopped = never, .max_tries = 3};
+    struct dc_store *store = NULL;
     uint64_t seen = 0;
+    struct dc_written what = {.name = "key",
+                              .reads_back = true,
+                              .bytes = SIZE,
+                              .digest = "sha256:",
+                              .progress = count,
+                              .arg = &seen};
 
     for (size_t i = 0; i < SIZE; i++)
         body[i] = (char)(i * i >> 7);
-    assert_int_equal(dc_sha256_hex(body, SIZE, digest + strlen(digest), err), 0);
-    const struct dc_read_back what = {
-        .bytes = SIZE, .digest = digest, .progress = count, .arg = &seen};
+    assert_int_equal(dc_sha256_hex(body, SIZE, what.digest + strlen(what.digest), err), 0);
     (void)snprintf(url, sizeof url, "s3+%s", t_server_url(server, "/bucket/key"));
-    spec.url = url;
     assert_int_equal(dc_loop_new(&s.loop, err), 0);
-    assert_int_equal(dc_bucket_open(&spec, &s, &b, err), 0);
-    assert_int_equal(dc_http_new(s.loop, &b.server.http, err), 0);
-    int rc = dc_read_back(&b, &what, err);
+    assert_int_equal(dc_store_open(&s, &store, err), 0);
+    const struct dc_store_folder folder = dc_folder_of(store);
+    int rc = dc_written_check(&folder, &what, err);
     assert_int_equal(rc, err->kind == DC_OK ? 0 : -1);
     assert_int_equal(seen, rc == 0 ? SIZE : seen);
     *ret_requests = t_server_requests(server);
-    dc_http_free(b.server.http);
-    dc_bucket_close(&b);
+    dc_store_close(&store);
     dc_loop_free(s.loop);
     t_server_stop(server);
 }

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/checksum_file.c - downloads a list of checksums and finds that of an image in it. */
+/* node/tasks/checksum_file.c - downloads a list of checksums and finds that of an image in it. */
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crypto/checksum_list.h"
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/loop.h"
 #include "location/kinds.h"
 #include "net/url.h"
-#include "node/fill/fill.h"
+#include "node/tasks/tasks.h"
 #include "source/source.h"
 
 #define LIST_MAX        ((size_t)DC_MIB) /* 5,000 lines of sha512sum */
@@ -59,8 +60,8 @@ static void wake_nobody(void *arg)
 }
 
 /* text has LIST_MAX + 1 bytes. */
-static int pull_all(const struct dc_checksum_file *f, struct dc_loop *loop,
-                    struct dc_source *src, char *text, size_t *ret, struct dc_err *err)
+static int pull_all(const struct dc_task_call *call, struct dc_source *src, char *text,
+                    size_t *ret, struct dc_err *err)
 {
     for (*ret = 0; *ret <= LIST_MAX;) {
         struct dc_span span = {.buf = text + *ret, .cap = LIST_MAX + 1 - *ret};
@@ -68,52 +69,60 @@ static int pull_all(const struct dc_checksum_file *f, struct dc_loop *loop,
 
         if (got == DC_PULL_END || got == DC_PULL_FAIL)
             return got == DC_PULL_END ? 0 : -1;
-        if (f->stopped(f->arg))
+        if (call->stopped(call->arg))
             return dc_fail(err, DC_CANCELLED, 0, "interrupted");
         if (got == DC_PULL_SPAN)
             *ret += (size_t)span.len;
-        else if (dc_loop_step(loop, LOOK_MS, err) != 0)
+        else if (dc_loop_step(call->loop, LOOK_MS, err) != 0)
             return -1;
     }
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "it has more than 1 MiB; expected a list of checksums");
 }
 
-static int read_list(const struct dc_checksum_file *f, const char *url, char *text, size_t *ret,
-                     struct dc_err *err)
+/* The input is the name of the image, and the output its checksum. */
+static int search_list(const struct dc_task_call *call, struct dc_buf *output,
+                       struct dc_err *err)
 {
-    struct dc_source_spec spec = *f->image;
+    dc_autofree char *text = calloc(1, LIST_MAX + 1);
     struct dc_source_options options;
     struct dc_source *src = NULL;
-    struct dc_loop *loop;
-
-    spec.url = url;
-    spec.disk = NULL;
-    dc_source_options_default(&options);
-    options.max_tries = MAX_TRIES;
-    if (dc_loop_new(&loop, err) != 0)
-        return -1;
-    int rc =
-        dc_source_open(loop, &spec, &options, (struct dc_waker){wake_nobody, NULL}, &src, err);
-    if (rc == 0) {
-        rc = pull_all(f, loop, src, text, ret, err);
-        dc_stage_close(&src->st);
-    }
-    dc_loop_free(loop);
-    return rc;
-}
-
-int dc_checksum_file_read(const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
-                          struct dc_err *err)
-{
-    DC_AUTO(free_place) struct place place = {0};
-    dc_autofree char *text = calloc(1, LIST_MAX + 1);
+    char found[DC_DIGEST_TEXT];
     size_t len = 0;
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "checksum file");
-    if (find_place(f, &place, err) != 0 || read_list(f, place.url, text, &len, err) != 0 ||
-        dc_checksum_list_find(text, len, place.image_name, ret, err) != 0)
-        return dc_wrap(err, "checksum file %.255s", f->name);
+    dc_source_options_default(&options);
+    options.max_tries = MAX_TRIES;
+    if (dc_source_http_open(call->loop, &call->server, &options,
+                            (struct dc_waker){wake_nobody, NULL}, &src, err) != 0)
+        return -1;
+    const int rc = pull_all(call, src, text, &len, err);
+    dc_stage_close(&src->st);
+    if (rc != 0 || dc_checksum_list_find(text, len, call->input, found, err) != 0)
+        return -1;
+    (void)dc_buf_adds(output, found);
     return 0;
+}
+
+const struct dc_task dc_checksum_file_task = {"checksum-file", search_list};
+
+int dc_checksum_file_read(const struct dc_confine_options *options,
+                          const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
+                          struct dc_err *err)
+{
+    struct dc_task_call call = {.server = *f->image, .stopped = f->stopped, .arg = f->arg};
+    DC_AUTO(free_place) struct place place = {0};
+    dc_autobuf struct dc_buf output = {0};
+
+    if (find_place(f, &place, err) == 0 && dc_loop_new(&call.loop, err) == 0) {
+        call.server.url = place.url;
+        call.input = place.image_name;
+        call.input_len = strlen(place.image_name) + 1;
+        if (dc_task_run(options, &dc_checksum_file_task, &call, &output, err) == 0 &&
+            dc_checksum_parse(output.data ? output.data : "", ret, err) != 0)
+            (void)dc_task_refuse_output(err);
+    }
+    dc_loop_free(call.loop);
+    return err->kind == DC_OK ? 0 : dc_wrap(err, "checksum file %.255s", f->name);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* bucket/xml.c - the XML documents of object stores: their elements, and error responses. Pure. */
-#include "bucket/xml.h"
+/* bucket/refusal.c - what the error responses of object stores mean. */
+#include "bucket/refusal.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -8,98 +8,27 @@
 
 #include "base/err.h"
 #include "base/num.h"
-#include "base/text/buf.h"
 #include "base/time/clock.h"
+#include "decant/cleanup.h"
+#include "xml/xml.h"
 
-/* --- Texts of elements in the documents of object stores, which have no attributes that matter --- */
-
-/* Numbers: what Go's encoder makes of quotes. */
-static const struct {
-    const char *entity;
-    char is;
-} entities[] = {{"&amp;", '&'},   {"&lt;", '<'},  {"&gt;", '>'},  {"&quot;", '"'},
-                {"&apos;", '\''}, {"&#34;", '"'}, {"&#39;", '\''}};
-
-/* The next character at *at, which is moved on. */
-static char take_character(const char **at)
+static void copy_line(const struct dc_xml_element *root, const char *name, char *ret,
+                      size_t size)
 {
-    for (size_t i = 0; i < DC_LEN(entities); i++) {
-        size_t len = strlen(entities[i].entity);
-
-        if (strncmp(*at, entities[i].entity, len) == 0) {
-            *at += len;
-            return entities[i].is;
-        }
-    }
-    char c = *(*at)++;
-    return iscntrl((unsigned char)c) ? ' ' : c;
+    (void)snprintf(ret, size, "%s", dc_xml_text_below(root, name));
+    for (; *ret; ret++)
+        if (iscntrl((unsigned char)*ret))
+            *ret = ' ';
 }
-
-bool dc_xml_text(const char *at, const char *end, const char *name, char *ret, size_t size)
-{
-    char tag[40];
-    size_t n = 0;
-
-    ret[0] = '\0';
-    (void)snprintf(tag, sizeof tag, "<%s>", name);
-    const char *text = strstr(at, tag);
-    if (!text || (end && text >= end))
-        return false;
-    for (text += strlen(tag); *text && *text != '<' && n + 1 < size;)
-        ret[n++] = take_character(&text);
-    ret[n] = '\0';
-    return true;
-}
-
-const char *dc_xml_element(const char *from, const char *name, const char **ret_end)
-{
-    char tag[40];
-
-    (void)snprintf(tag, sizeof tag, "<%s>", name);
-    const char *at = strstr(from, tag);
-    if (!at)
-        return NULL;
-    at += strlen(tag);
-    (void)snprintf(tag, sizeof tag, "</%s>", name);
-    *ret_end = strstr(at, tag);
-    return *ret_end ? at : NULL;
-}
-
-bool dc_xml_is_whole(const char *text, const char *root)
-{
-    const char *last = strrchr(text, '<');
-    char tag[64];
-
-    if (!last)
-        return false;
-    (void)snprintf(tag, sizeof tag, last[1] == '/' ? "</%s>" : "<%s/>", root);
-    if (strncmp(last, tag, strlen(tag)) != 0)
-        return false;
-    last += strlen(tag);
-    return !last[strspn(last, " \t\r\n")];
-}
-
-bool dc_xml_add_text(struct dc_buf *b, const char *text)
-{
-    for (; *text; text++) {
-        const char *as = NULL;
-
-        for (size_t i = 0; i < 4 && !as; i++)
-            as = entities[i].is == *text ? entities[i].entity : NULL;
-        if (!(as ? dc_buf_adds(b, as) : dc_buf_add(b, text, 1)))
-            return false;
-    }
-    return true;
-}
-
-/* --- Error responses of object stores --- */
 
 void dc_refusal_parse(const char *body, struct dc_refusal *ret)
 {
-    (void)dc_xml_text(body, NULL, "Code", ret->code, sizeof ret->code);
-    (void)dc_xml_text(body, NULL, "Message", ret->message, sizeof ret->message);
-    (void)dc_xml_text(body, NULL, "Region", ret->region, sizeof ret->region);
-    (void)dc_xml_text(body, NULL, "ServerTime", ret->time, sizeof ret->time);
+    DC_AUTO(dc_xml_done) struct dc_xml document = dc_xml_parse(body);
+
+    copy_line(document.root, "Code", ret->code, sizeof ret->code);
+    copy_line(document.root, "Message", ret->message, sizeof ret->message);
+    copy_line(document.root, "Region", ret->region, sizeof ret->region);
+    copy_line(document.root, "ServerTime", ret->time, sizeof ret->time);
 }
 
 /* What is wrong, and what to do. Two texts: with credentials, and without. */

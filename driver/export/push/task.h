@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/* push/task.h - a push in a confined child, which reaches the disk and the server alone. */
+#pragma once
+#include "confine/confine.h"
+#include "confine/task.h"
+#include "decant/err.h"
+#include "push/push.h"
+
+extern const struct dc_task dc_push_task;
+
+/* As dc_push_to_bucket() or dc_push_to_registry(), by the kind of spec->to. */
+int dc_push(const struct dc_confine_options *options, const struct dc_push_spec *spec,
+            struct dc_push_result *ret, struct dc_err *err);

@@ -1,0 +1,8 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/tasks/tasks.c - the tasks that a child of the agent knows. */
+#include "node/tasks/tasks.h"
+
+#include "push/task.h"
+
+const struct dc_task *const dc_agent_tasks[] = {&dc_push_task, &dc_objects_task,
+                                                &dc_checksum_file_task, NULL};

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+/* bucket/client.c - regions, signatures and tokens of requests to a bucket. */
+#include "bucket/client.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* What stores without regions expect, and Amazon to begin with. */
+#define USUAL_REGION "us-east-1"
+
+enum { MOVES_MAX = 3, STATUS_UNAUTHORIZED = 401 };
+
+int dc_bucket_open(const struct dc_source_spec *spec, bool is_folder, struct dc_http *http,
+                   struct dc_bucket *ret, struct dc_err *err)
+{
+    *ret = (struct dc_bucket){.login = spec, .session = dc_bucket_session(http)};
+    if (!ret->session)
+        return dc_fail(err, DC_NO_MEMORY, 0, "connection to the bucket");
+    return (is_folder ? dc_folder_url_parse : dc_object_url_parse)(spec->url, &ret->url, err);
+}
+
+void dc_bucket_close(struct dc_bucket *b)
+{
+    dc_object_url_done(&b->url);
+}
+
+static bool has_keys(const struct dc_bucket *b)
+{
+    return b->login->user || b->login->password;
+}
+
+bool dc_bucket_has_login(const struct dc_bucket *b)
+{
+    for (const char *const *line = b->login->headers; line && *line; line++)
+        if (strncasecmp(*line, "Authorization:", strlen("Authorization:")) == 0)
+            return true;
+    return has_keys(b);
+}
+
+static bool uses_token(const struct dc_bucket *b)
+{
+    return b->url.store == DC_STORE_GOOGLE && has_keys(b);
+}
+
+bool dc_bucket_needs_token(const struct dc_bucket *b)
+{
+    return uses_token(b) && !dc_bucket_session_token(b->session);
+}
+
+int dc_bucket_address(const struct dc_bucket *b, struct dc_object_url to,
+                      struct dc_bucket_request *r, struct dc_http_spec *ask, struct dc_err *err)
+{
+    const bool is_signed = has_keys(b) && !uses_token(b);
+
+    (void)dc_object_url_move(&to, b->session->region);
+    (void)snprintf(r->region, sizeof r->region, "%s", to.region[0] ? to.region : USUAL_REGION);
+    r->token_ms = b->session->since_ms;
+    free(r->url);
+    ask->url = r->url = dc_object_request_url(&to);
+    ask->user = is_signed ? b->login->user : NULL;
+    ask->password = is_signed ? b->login->password : NULL;
+    ask->s3_region = is_signed ? r->region : NULL;
+    ask->bearer = uses_token(b) ? b->session->token : NULL;
+    ask->login = b->login->login;
+    return r->url ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
+}
+
+static bool move_to_region(struct dc_bucket *b, struct dc_bucket_request *r, const char *region)
+{
+    struct dc_object_url asked = b->url;
+
+    memcpy(asked.region, r->region, sizeof asked.region);
+    if (r->moves == MOVES_MAX || !dc_object_url_move(&asked, region))
+        return false;
+    r->moves++;
+    memcpy(b->session->region, asked.region, sizeof asked.region);
+    return true;
+}
+
+/* A token has expired if it was accepted before, or if another request has got a newer one. */
+static bool drop_expired_token(struct dc_bucket *b, const struct dc_bucket_request *r)
+{
+    if (b->session->since_ms != r->token_ms)
+        return true;
+    if (b->session->served)
+        dc_bucket_session_log_out(b->session);
+    return b->session->served;
+}
+
+bool dc_bucket_asks_again(struct dc_bucket *b, struct dc_bucket_request *r, int status,
+                          const char *region, const struct dc_refusal *why)
+{
+    if (uses_token(b) && status == STATUS_UNAUTHORIZED)
+        return drop_expired_token(b, r);
+    /* Amazon names the region in a header, other stores in the body. */
+    return move_to_region(b, r, region[0] ? region : why->region);
+}
+
+void dc_bucket_request_done(struct dc_bucket_request *r)
+{
+    free(r->url);
+    *r = (struct dc_bucket_request){0};
+}

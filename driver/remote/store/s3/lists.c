@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * store/s3/lists.c - ListObjectsV2, ListObjectVersions, ListMultipartUploads, and
+ * "Objects: list" of Google's JSON API.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
+#include "base/time/clock.h"
+#include "decant/cleanup.h"
+#include "decant/err.h"
+#include "net/call.h"
+#include "net/url.h"
+#include "store/object.h"
+#include "store/s3/s3.h"
+#include "store/store.h"
+#include "xml/xml.h"
+
+/* A list that goes on and on comes to an end. */
+#define PAGES_MAX 1000000u
+/* Stores send 1,000. */
+#define ENTRIES_MAX 20000u
+
+static void add_prefix(const struct s3_call *s, struct dc_buf *query)
+{
+    s3_add_parameter(query, "prefix", s3_folder_key(s));
+    (void)dc_buf_add_escaped(query, s->call->name, "");
+}
+
+static int refuse_list(const struct s3_call *s, struct dc_err *err)
+{
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "%s: the server's answer is not the list of the folder; expected a url like "
+                   "https://ENDPOINT/BUCKET/FOLDER/",
+                   dc_store_show(s->call));
+}
+
+/* NULL: see *err. */
+static struct dc_object *add_key(struct s3_call *s, const char *key, struct dc_err *err)
+{
+    const char *folder = s3_folder_key(s);
+
+    if (key && key[0] && dc_starts_with(key, folder) && s->call->n_entries < ENTRIES_MAX)
+        return dc_store_add_entry(s->call, key + strlen(folder), err);
+    (void)refuse_list(s, err);
+    return NULL;
+}
+
+/* A text that is cut would be another one. */
+static void copy_whole(char *to, size_t size, const char *text)
+{
+    (void)snprintf(to, size, "%s", strlen(text) < size ? text : "");
+}
+
+static void take_time(struct dc_object *o, const char *text)
+{
+    copy_whole(o->modified, sizeof o->modified, text);
+    if (!dc_clock_parse(text, &o->modified_ms))
+        o->modified_ms = 0;
+}
+
+static int turn_page(struct s3_call *s, const char *marker, const char *version,
+                     struct dc_err *err)
+{
+    const bool stays =
+        s->marker && strcmp(marker, s->marker) == 0 && strcmp(version, s->version_marker) == 0;
+
+    if (!marker[0] || stays || ++s->pages > PAGES_MAX)
+        return dc_fail(err, DC_REMOTE, 0, "%s: the store's list neither ends nor continues",
+                       dc_store_show(s->call));
+    free(s->marker);
+    free(s->version_marker);
+    s->version_marker = strdup(version);
+    s->marker = s->version_marker ? strdup(marker) : NULL;
+    s->call->more = true;
+    return s->marker ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of objects");
+}
+
+static bool is_last_page(const struct s3_call *s)
+{
+    return strcmp(dc_xml_text(s->answer.root, "IsTruncated"), "false") == 0;
+}
+
+/* --- Objects and versions --- */
+
+/* From malloc; NULL: it is no key. */
+static char *decode_key(const char *text, bool is_escaped)
+{
+    dc_autofree char *key = strdup(text);
+
+    if (!key || !is_escaped)
+        return dc_steal(key);
+    for (char *plus = key; (plus = strchr(plus, '+'));)
+        *plus = ' ';
+    return dc_url_unescape(key);
+}
+
+static int take_entries(struct s3_call *s, const char *element, enum dc_object_kind kind,
+                        struct dc_err *err)
+{
+    const bool is_escaped = strcmp(dc_xml_text(s->answer.root, "EncodingType"), "url") == 0;
+    const bool has_version = s->call->op == DC_STORE_LIST_VERSIONS && kind != DC_OBJECT_FOLDER;
+
+    dc_xml_foreach (s->answer.root, element, e) {
+        dc_autofree char *key =
+            decode_key(dc_xml_text(e, kind == DC_OBJECT_FOLDER ? "Prefix" : "Key"), is_escaped);
+        struct dc_object *o = add_key(s, key, err);
+
+        if (!o)
+            return -1;
+        o->kind = kind;
+        take_time(o, dc_xml_text(e, "LastModified"));
+        copy_whole(o->etag, sizeof o->etag, dc_xml_text(e, "ETag"));
+        if ((kind == DC_OBJECT_DATA && !dc_parse_u64(dc_xml_text(e, "Size"), &o->size)) ||
+            (has_version && !s3_escape_version(dc_xml_text(e, "VersionId"), o->version)))
+            return refuse_list(s, err);
+    }
+    return 0;
+}
+
+static void add_objects_query(const struct s3_call *s, struct dc_buf *query)
+{
+    s3_add_parameter(query, "continuation-token", s->marker);
+    s3_add_parameter(query, "delimiter", s->call->deep ? NULL : "/");
+    s3_add_parameter(query, "encoding-type", "url");
+    s3_add_parameter(query, "list-type", "2");
+    add_prefix(s, query);
+}
+
+static int take_objects(struct s3_call *s, struct dc_err *err)
+{
+    const char *token = dc_xml_text(s->answer.root, "NextContinuationToken");
+
+    if (take_entries(s, "Contents", DC_OBJECT_DATA, err) != 0)
+        return -1;
+    if (is_last_page(s))
+        return 0;
+    if (!token[0])
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "%s: the store's list neither ends nor continues; expected a store that "
+                       "knows ListObjectsV2",
+                       dc_store_show(s->call));
+    return turn_page(s, token, "", err);
+}
+
+const struct s3_action s3_list = {
+    .method = "GET",
+    .flags = S3_OF_BUCKET,
+    .permission = "s3:ListBucket",
+    .document = "ListBucketResult",
+    .add_query = add_objects_query,
+    .take = take_objects,
+};
+
+static void add_versions_query(const struct s3_call *s, struct dc_buf *query)
+{
+    s3_add_parameter(query, "delimiter", "/");
+    s3_add_parameter(query, "key-marker", s->marker);
+    s3_add_parameter(query, "max-keys", "200");
+    add_prefix(s, query);
+    s3_add_parameter(query, "version-id-marker",
+                     s->marker && s->version_marker[0] ? s->version_marker : NULL);
+    s3_add_parameter(query, "versions", "");
+}
+
+static int take_versions(struct s3_call *s, struct dc_err *err)
+{
+    if (take_entries(s, "Version", DC_OBJECT_DATA, err) != 0 ||
+        take_entries(s, "DeleteMarker", DC_OBJECT_MARKER, err) != 0 ||
+        take_entries(s, "CommonPrefixes", DC_OBJECT_FOLDER, err) != 0)
+        return -1;
+    if (is_last_page(s))
+        return 0;
+    return turn_page(s, dc_xml_text(s->answer.root, "NextKeyMarker"),
+                     dc_xml_text(s->answer.root, "NextVersionIdMarker"), err);
+}
+
+const struct s3_action s3_list_versions = {
+    .method = "GET",
+    .flags = S3_OF_BUCKET,
+    .permission = "s3:ListBucketVersions",
+    .document = "ListVersionsResult",
+    .add_query = add_versions_query,
+    .take = take_versions,
+};
+
+/* --- Uploads. Those to the name itself come first, so one page is enough. --- */
+
+static void add_uploads_query(const struct s3_call *s, struct dc_buf *query)
+{
+    add_prefix(s, query);
+    s3_add_parameter(query, "uploads", "");
+}
+
+static int take_uploads(struct s3_call *s, struct dc_err *err)
+{
+    const char *folder = s3_folder_key(s);
+
+    dc_xml_foreach (s->answer.root, "Upload", e) {
+        const char *key = dc_xml_text(e, "Key"), *id = dc_xml_text(e, "UploadId");
+
+        if (!id[0] || !dc_starts_with(key, folder) ||
+            strcmp(key + strlen(folder), s->call->name) != 0)
+            continue;
+        struct dc_object *o = dc_store_add_entry(s->call, id, err);
+        if (!o)
+            return -1;
+        take_time(o, dc_xml_text(e, "Initiated"));
+    }
+    return 0;
+}
+
+const struct s3_action s3_list_uploads = {
+    .method = "GET",
+    .flags = S3_OF_BUCKET,
+    .permission = "s3:ListBucketMultipartUploads",
+    .document = "ListMultipartUploadsResult",
+    .add_query = add_uploads_query,
+    .take = take_uploads,
+};
+
+/* --- Google --- */
+
+static void add_google_query(const struct s3_call *s, struct dc_buf *query)
+{
+    s3_add_parameter(query, "pageToken", s->marker);
+    s3_add_parameter(query, "delimiter", s->call->deep ? NULL : "/");
+    s3_add_parameter(
+        query, "fields",
+        "nextPageToken,items(name,size,generation,md5Hash,crc32c,contentEncoding)");
+    add_prefix(s, query);
+}
+
+/* Composite objects have no MD5, but all have a CRC-32C. */
+static int take_google_object(struct s3_call *s, const json_t *item, struct dc_err *err)
+{
+    struct dc_object *o = add_key(s, dc_json_str(item, "name"), err);
+    const char *md5 = dc_json_text_or_empty(item, "md5Hash");
+    uint64_t generation;
+
+    if (!o)
+        return -1;
+    copy_whole(o->version, sizeof o->version, dc_json_text_or_empty(item, "generation"));
+    copy_whole(o->checksum, sizeof o->checksum,
+               md5[0] ? md5 : dc_json_text_or_empty(item, "crc32c"));
+    o->algorithm = md5[0] ? "md5" : "crc32c";
+    o->is_transcoded = dc_json_text_is(item, "contentEncoding", "gzip");
+    if (!dc_parse_u64(dc_json_text_or_empty(item, "size"), &o->size) ||
+        !dc_parse_u64(o->version, &generation))
+        return refuse_list(s, err);
+    return 0;
+}
+
+static int take_google_page(struct s3_call *s, struct dc_err *err)
+{
+    dc_autojson json_t *list = NULL;
+    struct dc_err ignored = {0};
+    const json_t *item;
+    size_t i;
+
+    if (dc_json_parse(dc_call_text(&s->http), s->http.text.len, &list, &ignored) != 0 ||
+        !json_is_object(list))
+        return refuse_list(s, err);
+    json_array_foreach (json_object_get(list, "items"), i, item)
+        if (take_google_object(s, item, err) != 0)
+            return -1;
+    const char *token = dc_json_text_or_empty(list, "nextPageToken");
+    return token[0] ? turn_page(s, token, "", err) : 0;
+}
+
+const struct s3_action s3_list_google = {
+    .method = "GET",
+    .flags = S3_OF_BUCKET | S3_GOOGLE_API,
+    .permission = "storage.objects.list",
+    .add_query = add_google_query,
+    .take = take_google_page,
+};

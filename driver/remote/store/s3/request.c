@@ -1,0 +1,380 @@
+// SPDX-License-Identifier: Apache-2.0
+/* store/s3/request.c - the HTTP request of a call, and what is wrong with an answer. */
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+
+#include "base/crypto/digest.h"
+#include "base/crypto/md5.h"
+#include "base/err.h"
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
+#include "bucket/client.h"
+#include "bucket/object_url.h"
+#include "bucket/refusal.h"
+#include "decant/err.h"
+#include "net/call.h"
+#include "net/http.h"
+#include "store/object.h"
+#include "store/s3/s3.h"
+#include "store/store.h"
+#include "xml/xml.h"
+
+#define URL_MAX    (32 * DC_KIB)
+#define BODY_MAX   (4 * DC_MIB) /* the list of 10,000 parts */
+#define ENCRYPTION "x-amz-server-side-encryption"
+
+enum { OWN_HEADERS = 8, SOURCE_REDIRECTS = 10, SOURCE_STALL_S = 30 };
+
+static struct s3_call *call_of(struct dc_call *http)
+{
+    return dc_container_of(http, struct s3_call, http);
+}
+
+void s3_add_parameter(struct dc_buf *query, const char *name, const char *value)
+{
+    if (!value)
+        return;
+    (void)dc_buf_addf(query, "%s%s=", query->len > 0 ? "&" : "", name);
+    (void)dc_buf_add_escaped(query, value, "");
+}
+
+const char *s3_folder_key(const struct s3_call *s)
+{
+    return s->folder.data + s->store->base.top;
+}
+
+bool s3_has_code(const struct s3_call *s, const char *code)
+{
+    return strcmp(s->refusal.code, code) == 0;
+}
+
+bool s3_escape_version(const char *id, char ret[DC_VERSION_SIZE])
+{
+    dc_autobuf struct dc_buf text = DC_BUF(DC_VERSION_SIZE - 2); /* a longer one may be cut */
+
+    ret[0] = '\0';
+    if (!id[0] || !dc_buf_add_escaped(&text, id, ""))
+        return false;
+    memcpy(ret, text.data, text.len + 1);
+    return true;
+}
+
+/* --- What is asked --- */
+
+static void add_path(const struct s3_call *s, struct dc_buf *path)
+{
+    const size_t top = s->store->base.top, in_host = s->store->bucket.url.bucket ? top : 0;
+
+    (void)dc_buf_adds(path, s->action->flags & S3_GOOGLE_API ? "/storage/v1/b/" : "/");
+    if (!(s->action->flags & S3_OF_BUCKET)) {
+        (void)dc_buf_add_escaped(path, s->folder.data + in_host, "/");
+        (void)dc_buf_add_escaped(path, s->call->name, "/");
+    } else if (top > in_host) {
+        const char *bucket = s->store->bucket.url.path + 1;
+
+        (void)dc_buf_add(path, bucket, strcspn(bucket, "/"));
+    }
+    (void)dc_buf_adds(path, s->action->flags & S3_GOOGLE_API ? "/o" : "");
+}
+
+static int set_body(struct s3_call *s, struct dc_http_spec *ask, struct dc_err *err)
+{
+    struct dc_store_body body = s->call->body;
+
+    ask->s3_body = body.sha256 ? body.sha256 + strlen("sha256:") : NULL;
+    if (s->action->add_body) {
+        dc_buf_reset(&s->body);
+        s->body.max = BODY_MAX;
+        s->action->add_body(s, &s->body);
+        if (s->body.failed)
+            return dc_fail(err, DC_NO_MEMORY, 0, "request to the store");
+        body = (struct dc_store_body){.data = s->body.data, .len = s->body.len};
+        ask->s3_body = s->body_sha256;
+        if (dc_sha256_hex(body.data, body.len, s->body_sha256, err) != 0)
+            return -1;
+    }
+    s->http.body = body.data;
+    s->http.stream = body.stream;
+    ask->send_bytes = s->http.len = body.len;
+    ask->large_body = body.len > 0 || s->http.read || s->store->base.access.is_source;
+    return 0;
+}
+
+/* Without an MD5 the signature covers the body, by its SHA-256. */
+static int make_md5_header(struct s3_call *s, struct dc_err *err)
+{
+    char md5[DC_DIGEST_TEXT], sum[DC_MD5_BASE64];
+
+    (void)snprintf(md5, sizeof md5, "%s", s->call->body.md5 ? s->call->body.md5 : "");
+    if (!md5[0] && !s->http.stream && dc_md5_of(s->http.body, s->http.len, md5, err) != 0)
+        return -1;
+    if (!md5[0])
+        return 0;
+    dc_md5_to_base64(md5, sum);
+    (void)snprintf(s->checksum, sizeof s->checksum, "Content-MD5: %s", sum);
+    return 0;
+}
+
+static int make_checksum_header(struct s3_call *s, struct dc_err *err)
+{
+    const unsigned flags = s->action->flags;
+    uint8_t bytes[DC_SHA256_BYTES];
+    char sum[DC_SHA256_BASE64];
+
+    s->checksum[0] = '\0';
+    s->has_sha256 = !s->store->base.wants_md5 && (flags & (S3_CHECKED | S3_CREATES));
+    if (!s->has_sha256)
+        return flags & (S3_CHECKED | S3_SETTING) ? make_md5_header(s, err) : 0;
+    if (!(flags & S3_CHECKED)) {
+        (void)snprintf(s->checksum, sizeof s->checksum, "x-amz-checksum-algorithm: SHA256");
+        return 0;
+    }
+    dc_sha256_bytes(s->call->body.sha256, bytes);
+    dc_sha256_to_base64(bytes, sum);
+    (void)snprintf(s->checksum, sizeof s->checksum, "x-amz-checksum-sha256: %s", sum);
+    return 0;
+}
+
+/* Stores refuse the choice of their own encryption in any request that creates no object. */
+static bool is_for_creating(const char *header)
+{
+    return strncasecmp(header, ENCRYPTION, strlen(ENCRYPTION)) == 0 &&
+           strncasecmp(header, ENCRYPTION "-customer", strlen(ENCRYPTION "-customer")) != 0;
+}
+
+static void add_own_headers(struct s3_call *s, const char **next)
+{
+    const struct dc_store_call *c = s->call;
+    char until[DC_RFC3339_SIZE];
+
+    if (c->if_absent)
+        *next++ = "If-None-Match: *";
+    if (c->wants_checksum)
+        *next++ = DC_BUCKET_ASK_CHECKSUM;
+    if (s->action->add_body)
+        *next++ = "Content-Type: application/xml";
+    if (s->checksum[0])
+        *next++ = s->checksum;
+    /* Google's store answers 411 without it. */
+    if ((s->action->flags & S3_CREATES) && s->http.len == 0)
+        *next++ = "Content-Length: 0";
+    if ((s->action->flags & S3_CREATES) && c->lock.until_s > 0) {
+        dc_clock_rfc3339(c->lock.until_s * 1000, false, until);
+        (void)snprintf(s->lock_mode, sizeof s->lock_mode, "x-amz-object-lock-mode: %s",
+                       dc_object_lock_mode(&c->lock));
+        (void)snprintf(s->lock_date, sizeof s->lock_date,
+                       "x-amz-object-lock-retain-until-date: %s", until);
+        *next++ = s->lock_mode;
+        *next++ = s->lock_date;
+    }
+    *next = NULL;
+}
+
+static int set_headers(struct s3_call *s, struct dc_err *err)
+{
+    size_t n = 0;
+
+    for (const char *const *given = s->store->bucket.login->headers; given && *given; given++) {
+        if (n == S3_HEADERS_MAX - OWN_HEADERS)
+            return dc_fail(err, DC_BAD_INPUT, 0, "too many headers; limit: %zu", n);
+        if ((s->action->flags & S3_CREATES) || !is_for_creating(*given))
+            s->headers[n++] = *given;
+    }
+    if (make_checksum_header(s, err) != 0)
+        return -1;
+    add_own_headers(s, s->headers + n);
+    return 0;
+}
+
+int s3_address(struct dc_call *http, struct dc_http_spec *ask, struct dc_err *err)
+{
+    struct s3_call *s = call_of(http);
+    dc_autobuf struct dc_buf path = DC_BUF(URL_MAX), query = DC_BUF(URL_MAX);
+    struct dc_object_url to = s->store->bucket.url;
+
+    s->refusal = (struct dc_refusal){0};
+    dc_buf_reset(&s->folder);
+    s->folder.max = URL_MAX;
+    if (!dc_store_add_folder(s->call, &s->folder))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s is needed beside the folder of the url, which is in no folder",
+                       dc_store_show(s->call));
+    if (s->folder.failed)
+        return dc_fail(err, DC_NO_MEMORY, 0, "url");
+    add_path(s, &path);
+    if (s->action->add_query)
+        s->action->add_query(s, &query);
+    if (path.failed || query.failed)
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s: the url is too long", dc_store_show(s->call));
+    if (set_body(s, ask, err) != 0 || set_headers(s, err) != 0)
+        return -1;
+    if (s->store->base.access.is_source) {
+        ask->max_redirects = SOURCE_REDIRECTS;
+        ask->stall_timeout_s = SOURCE_STALL_S;
+    }
+    ask->headers = s->headers;
+    to.path = path.data;
+    to.query = query.data;
+    return dc_bucket_address(&s->store->bucket, to, &s->request, ask, err);
+}
+
+/* --- What is answered --- */
+
+/* Bytes that were damaged on the way are sent again. */
+static bool is_damage(const struct s3_call *s)
+{
+    return s3_has_code(s, "BadDigest") || s3_has_code(s, "XAmzContentSHA256Mismatch") ||
+           s3_has_code(s, "XAmzContentChecksumMismatch");
+}
+
+/*
+ * Cloudflare R2 answers 501 to SHA-256 on parts, and others 400 with the header's name; so does
+ * Amazon in an upload that was begun without it. A 501 may also be meant for the condition.
+ */
+static bool refuses_sha256(const struct s3_call *s)
+{
+    /* Not our text: the store's, which has no code for this. */
+    const bool names_it = strcasestr(s->refusal.message, "checksum");
+
+    if (!s->has_sha256 || is_damage(s))
+        return false;
+    if (s->http.status == S3_NOT_IMPLEMENTED)
+        return names_it || !s->call->if_absent;
+    return s->http.status == S3_BAD_REQUEST && names_it;
+}
+
+static void explain_denial(const struct s3_call *s, struct dc_err *err)
+{
+    const struct dc_store_call *c = s->call;
+    const bool locks = (s->action->flags & S3_CREATES) && c->lock.until_s > 0;
+    const bool of_version = c->version[0] && c->op <= DC_STORE_DELETE;
+
+    (void)dc_fail(err, DC_DENIED, 0, "%s: the store denies access; %s %s%s%s%s",
+                  dc_store_show(c),
+                  dc_bucket_has_login(&s->store->bucket) ? "allow" : "give credentials with",
+                  s->action->permission, of_version ? "Version" : "",
+                  locks ? " and s3:PutObjectRetention" : "",
+                  dc_bucket_has_login(&s->store->bucket) ? " to these credentials" : "");
+    if (s->refusal.code[0])
+        dc_err_append(err, " (%s: %s)", s->refusal.code, s->refusal.message);
+}
+
+static void explain_status(const struct s3_call *s, struct dc_err *err)
+{
+    const int status = s->http.status;
+    const bool passes = status == 408 || status == 429 || status >= 500;
+
+    if (status == 401 || status == 403)
+        explain_denial(s, err);
+    else if (status == 404 && s->call->op == DC_STORE_LOOK) /* whose answer has no body */
+        (void)dc_fail(err, DC_NOT_FOUND, 0, "%s: the bucket has no such object",
+                      dc_store_show(s->call));
+    else
+        (void)dc_fail(err,
+                      passes          ? DC_REMOTE
+                      : status == 404 ? DC_NOT_FOUND
+                                      : DC_BAD_INPUT,
+                      0, "%s: the server answers %d; %s", dc_store_show(s->call), status,
+                      s->action->flags & S3_GOOGLE_API ? "check the url"
+                                                       : "expected an S3 store");
+}
+
+bool s3_explain_refusal(struct dc_call *http, struct dc_err *err)
+{
+    struct s3_call *s = call_of(http);
+    struct dc_bucket *bucket = &s->store->bucket;
+    const char *name = dc_store_show(s->call);
+
+    dc_refusal_parse(dc_call_text(http), &s->refusal);
+    if (dc_bucket_asks_again(bucket, &s->request, http->status, http->region, &s->refusal)) {
+        s->wants_token = dc_bucket_needs_token(bucket);
+        if (!s->wants_token)
+            return true;
+    }
+    if (refuses_sha256(s)) {
+        s->store->base.wants_md5 = true;
+        return true;
+    }
+    if (is_damage(s)) {
+        (void)dc_fail(err, DC_REMOTE, 0, "%s: the store received damaged data (%s)", name,
+                      s->refusal.code);
+    } else if (s3_has_code(s, "ConditionalRequestConflict")) {
+        (void)dc_fail(err, DC_REMOTE, 0, "%s: somebody else writes it, too (%s)", name,
+                      s->refusal.code);
+    } else if (s3_has_code(s, "AccessDenied")) {
+        explain_denial(s, err);
+    } else {
+        explain_status(s, err);
+        dc_refusal_explain(&s->refusal, name, dc_bucket_has_login(bucket), err);
+    }
+    if (http->status == S3_NOT_IMPLEMENTED)
+        err->sys = DC_HTTP_LASTING;
+    return false;
+}
+
+static bool proves_success(const struct s3_call *s)
+{
+    const struct s3_action *a = s->action;
+    const struct dc_xml_element *enough =
+        a->enough ? dc_xml_child(s->answer.root, a->enough) : NULL;
+
+    if (!a->document)
+        return !(a->flags & S3_CHECKED) || s->http.etag[0];
+    return (enough && enough->is_whole) ||
+           (s->answer.is_whole && dc_xml_is(s->answer.root, a->document));
+}
+
+/* "200 OK" may come before the store has tried, and an error or nothing may follow it. */
+int s3_check_answer(struct dc_call *http, struct dc_err *err)
+{
+    struct s3_call *s = call_of(http);
+    const char *name = dc_store_show(s->call), *text = dc_call_text(http);
+    struct dc_refusal why;
+
+    dc_xml_done(&s->answer);
+    s->answer = dc_xml_parse(text);
+    if (proves_success(s))
+        return 0;
+    dc_refusal_parse(text, &why);
+    if (why.code[0])
+        return dc_fail(err, DC_REMOTE, 0, "%s: the store has failed (%s: %s); try again", name,
+                       why.code, why.message);
+    if (strcasestr(text, "<html"))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s: the answer is a web page; is this an S3 store?", name);
+    if ((s->action->flags & S3_OF_BUCKET) &&
+        (s->answer.is_whole || (text[0] && !strchr(text, '<'))))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s: the server's answer is not the list of the folder; expected a url "
+                       "like https://ENDPOINT/BUCKET/FOLDER/",
+                       name);
+    /* A push does without a list of uploads. */
+    return dc_fail(err, s->call->op == DC_STORE_LIST_UPLOADS ? DC_UNSUPPORTED : DC_REMOTE, 0,
+                   "%s: the store's answer is empty or cut; expected %s. Try again", name,
+                   s->action->document ? s->action->document : "an ETag");
+}
+
+int s3_take_head(struct s3_call *s, struct dc_err *err)
+{
+    const struct dc_call *http = &s->http;
+    struct dc_object *o = &s->call->object;
+    struct tm date = {0};
+
+    (void)err;
+    *o = (struct dc_object){.size = (uint64_t)DC_MAX(http->length, 0),
+                            .algorithm = http->sha256[0] ? "sha256" : NULL};
+    memcpy(o->etag, http->etag, sizeof o->etag);
+    memcpy(o->modified, http->modified, sizeof o->modified);
+    memcpy(o->checksum, http->sha256, sizeof o->checksum);
+    if (strptime(http->modified, "%a, %d %b %Y %H:%M:%S", &date))
+        o->modified_ms = (int64_t)timegm(&date) * 1000;
+    /* "null" is of an object that was written without versions: the next write replaces it. */
+    (void)s3_escape_version(strcmp(http->version, "null") == 0 ? "" : http->version,
+                            o->version);
+    return 0;
+}

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+/* store/s3/s3.c - a call: [Google's token] -> request -> [the bucket elsewhere] -> answer. */
+#include "store/s3/s3.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "bucket/session.h"
+#include "decant/cleanup.h"
+#include "location/kinds.h"
+#include "net/url.h"
+
+#define PAGE_MAX (4 * DC_MIB) /* 1,000 keys of 1,024 bytes, each of which may be escaped */
+
+static struct s3_store *store_of(struct dc_store *s)
+{
+    return dc_container_of(s, struct s3_store, base);
+}
+
+/* --- Where the bucket is: https://ENDPOINT/BUCKET/KEY, or https://BUCKET.ENDPOINT/KEY --- */
+
+/* Whether the store may have taken what was meant as the bucket for a key. */
+static bool may_be_in_host(const struct s3_call *s, const struct dc_err *err)
+{
+    const struct s3_store *store = s->store;
+
+    if (s->action->flags != S3_OF_BUCKET || store->has_found_bucket || store->base.top == 0 ||
+        store->bucket.url.bucket || s->http.status == 0 || s3_has_code(s, "NoSuchBucket"))
+        return false;
+    if (s->call->op == DC_STORE_LIST_UPLOADS) /* stores answer that in every way for a key */
+        return !dc_call_may_pass(&s->http);
+    /* Versity says that a key cannot have a list. */
+    return err->kind == DC_NOT_FOUND ||
+           (s->action->document && s3_has_code(s, "InvalidRequest"));
+}
+
+static void guess_host(struct s3_call *s, const struct dc_err *err)
+{
+    s->before_guess.top = s->store->base.top;
+    s->before_guess.err = *err;
+    memcpy(s->before_guess.region, s->store->bucket.session->region, DC_REGION);
+    s->store->has_found_bucket = s3_has_code(s, "NoSuchKey");
+    s->store->base.top = 0;
+}
+
+/* After a wrong guess the first answer counts, whatever was said of the second. */
+static void judge_guess(struct s3_call *s, struct dc_err *err)
+{
+    if (s->before_guess.top > 0 && !s->store->has_found_bucket) {
+        s->store->base.top = s->before_guess.top;
+        memcpy(s->store->bucket.session->region, s->before_guess.region, DC_REGION);
+        *err = s->before_guess.err;
+    }
+    s->before_guess.top = 0;
+}
+
+/* --- A call --- */
+
+static void send_call(struct s3_call *s, bool wakes);
+
+/* True: another request follows. */
+static bool take_answer(struct s3_call *s, struct dc_err *err)
+{
+    const struct s3_action *action = s->action;
+
+    *err = s->http.err;
+    s->call->tries += s->http.tries;
+    if (err->kind == DC_OK) {
+        s->store->bucket.session->served = true;
+        s->store->has_found_bucket |= action->flags & S3_OF_BUCKET;
+        if (action->take)
+            (void)action->take(s, err);
+    } else if (action->excuse) {
+        action->excuse(s, err);
+    }
+    dc_xml_done(&s->answer);
+    if (err->kind != DC_OK && may_be_in_host(s, err)) {
+        guess_host(s, err);
+        return true;
+    }
+    judge_guess(s, err);
+    return s->wants_token || s->action != action;
+}
+
+static void on_answer(struct dc_call *http)
+{
+    struct s3_call *s = dc_container_of(http, struct s3_call, http);
+
+    if (take_answer(s, &s->call->err))
+        send_call(s, true);
+    else
+        dc_store_finish(s->call, true);
+}
+
+static void send_request(struct s3_call *s, bool wakes)
+{
+    s->http.method = s->action->method;
+    dc_call_start(&s->http);
+    s->call->err = s->http.err;
+    if (s->http.over)
+        dc_store_finish(s->call, wakes);
+}
+
+static void on_login(void *arg, const struct dc_err *err)
+{
+    struct s3_call *s = arg;
+    const struct dc_store_access *access = &s->store->base.access;
+
+    s->login = NULL;
+    s->call->err = *err;
+    if (err->kind == DC_OK)
+        send_request(s, true);
+    else if ((err->kind == DC_REMOTE || err->kind == DC_TIMEOUT) &&
+             s->login_tries < access->max_tries)
+        dc_loop_timer_arm(access->loop, &s->login_pause,
+                          dc_retry_wait_ms(&access->backoff, s->login_tries++, 0));
+    else
+        dc_store_finish(s->call, true);
+}
+
+static void end_login_pause(struct dc_loop_timer *t)
+{
+    send_call(dc_container_of(t, struct s3_call, login_pause), true);
+}
+
+static void send_call(struct s3_call *s, bool wakes)
+{
+    const struct s3_store *store = s->store;
+
+    dc_err_clear(&s->call->err);
+    s->wants_token = false;
+    if (!dc_bucket_needs_token(&store->bucket))
+        send_request(s, wakes);
+    else if (dc_google_login_start(store->server.http, store->bucket.login, on_login, s,
+                                   &s->login, &s->call->err) != 0)
+        dc_store_finish(s->call, wakes);
+}
+
+static void start_call(struct dc_store_call *c)
+{
+    struct s3_call *s = c->own ? c->own : calloc(1, sizeof *s);
+
+    if (!s) {
+        (void)dc_fail(&c->err, DC_NO_MEMORY, 0, "request to the store");
+        dc_store_finish(c, false);
+        return;
+    }
+    c->own = s;
+    s->call = c;
+    s->store = store_of(c->store);
+    s->store->server.max_tries = c->store->access.max_tries;
+    s->action = s3_choose_action(s);
+    s->login_pause.fire = end_login_pause;
+    dc_call_end(&s->http);
+    s->http = (struct dc_call){.server = &s->store->server,
+                               .once = c->once,
+                               .read = c->range,
+                               .done = on_answer,
+                               .text.max = c->op == DC_STORE_LIST ? PAGE_MAX : 0};
+    send_call(s, false);
+}
+
+static void end_call(struct dc_store_call *c)
+{
+    struct s3_call *s = c->own;
+
+    dc_loop_timer_disarm(c->store->access.loop, &s->login_pause);
+    dc_google_login_cancel(s->login);
+    dc_call_end(&s->http);
+    dc_bucket_request_done(&s->request);
+    dc_xml_done(&s->answer);
+    dc_buf_free(&s->folder);
+    dc_buf_free(&s->body);
+    free(s->marker);
+    free(s->version_marker);
+    free(s);
+}
+
+/* --- The store --- */
+
+static bool names_bucket(const struct dc_source_spec *spec)
+{
+    return dc_source_has(spec, DC_TRAIT_WEB) && dc_object_url_is(spec->url);
+}
+
+static int take_url(struct dc_store *s, const struct dc_object_url *url, struct dc_err *err)
+{
+    dc_autofree char *key = dc_url_unescape(url->path);
+
+    if (!key)
+        return dc_fail(err, DC_BAD_INPUT, 0, "the url holds %%00, which no key may have");
+    char *name = strrchr(key, '/') + 1;
+    s->name = strdup(name);
+    *name = '\0';
+    s->path = url->bucket ? dc_asprintf("%s%s", url->bucket, key) : strdup(key + 1);
+    s->top = s->path && s->path[0] ? strcspn(s->path, "/") + 1 : 0;
+    s->sees_oldest = url->query && strcmp(url->query, DC_VERSION_OLDEST) == 0;
+    s->is_read_only = url->store != DC_STORE_S3 || url->query;
+    return 0;
+}
+
+static int open_store(struct dc_store *base, struct dc_err *err)
+{
+    const struct dc_store_access *a = &base->access;
+    struct s3_store *s = store_of(base);
+
+    s->server = (struct dc_call_server){.loop = a->loop,
+                                        .http = a->http,
+                                        .ca_pem = a->spec->ca_pem,
+                                        .insecure = a->spec->insecure,
+                                        .backoff = a->backoff,
+                                        .address = s3_address,
+                                        .refused = s3_explain_refusal,
+                                        .check = s3_check_answer,
+                                        .who = a->is_source ? "the source" : NULL};
+    base->waits = s->server.waits;
+    if (!a->http && (dc_http_new(a->loop, &s->server.http, err) != 0 ||
+                     dc_http_route(s->server.http, a->spec, err) != 0))
+        return -1;
+    if (dc_bucket_open(a->spec, a->is_folder, s->server.http, &s->bucket, err) != 0)
+        return -1;
+    return take_url(base, &s->bucket.url, err);
+}
+
+static void close_store(struct dc_store *base)
+{
+    dc_bucket_close(&store_of(base)->bucket);
+    if (!base->access.http)
+        dc_http_free(store_of(base)->server.http);
+}
+
+const struct dc_store_type dc_store_bucket = {
+    .name = "a bucket",
+    .size = sizeof(struct s3_store),
+    .is_meant = names_bucket,
+    .open = open_store,
+    .close = close_store,
+    .start = start_call,
+    .end = end_call,
+};

@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+/* store/s3/uploads.c - the calls of a multipart upload. */
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/crypto/digest.h"
+#include "base/crypto/md5.h"
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "decant/err.h"
+#include "store/object.h"
+#include "store/s3/s3.h"
+#include "store/store.h"
+#include "xml/xml.h"
+
+static void add_upload_id(const struct s3_call *s, struct dc_buf *query)
+{
+    s3_add_parameter(query, "uploadId", s->call->upload->id);
+}
+
+const struct s3_action s3_abort = {
+    .method = "DELETE",
+    .permission = "s3:AbortMultipartUpload",
+    .add_query = add_upload_id,
+};
+
+/* --- The parts that are there. The call's `part` is the last one of the page before. --- */
+
+static void add_parts_query(const struct s3_call *s, struct dc_buf *query)
+{
+    if (s->call->part > 0)
+        (void)dc_buf_addf(query, "part-number-marker=%u", s->call->part);
+    add_upload_id(s, query);
+}
+
+static int take_listed_part(struct dc_multipart *u, const struct dc_xml_element *e,
+                            struct dc_err *err)
+{
+    char digest[DC_DIGEST_TEXT];
+    uint64_t number, bytes;
+
+    if (!e->is_whole || !dc_xml_child(e, "ETag") ||
+        !dc_parse_u64(dc_xml_text(e, "PartNumber"), &number) ||
+        !dc_parse_u64(dc_xml_text(e, "Size"), &bytes))
+        return 0; /* it is sent again */
+    if (!dc_sha256_from_base64(dc_xml_text(e, "ChecksumSHA256"), digest))
+        digest[0] = '\0';
+    return dc_multipart_set_part(u, number, bytes, dc_xml_text(e, "ETag"), digest, err);
+}
+
+static int take_parts(struct s3_call *s, struct dc_err *err)
+{
+    const struct dc_xml_element *list = s->answer.root;
+    const char *algorithm = dc_xml_text(list, "ChecksumAlgorithm");
+    struct dc_store_call *c = s->call;
+    uint64_t next = 0;
+
+    c->upload->has_sha256 = strcmp(algorithm, "SHA256") == 0;
+    if (algorithm[0] && !c->upload->has_sha256)
+        return dc_fail(err, DC_EXISTS, 0, "another program's upload, with other checksums");
+    dc_xml_foreach (list, "Part", e)
+        if (take_listed_part(c->upload, e, err) != 0)
+            return -1;
+    c->more = strcmp(dc_xml_text(list, "IsTruncated"), "true") == 0 &&
+              dc_parse_u64(dc_xml_text(list, "NextPartNumberMarker"), &next) &&
+              next > c->part && next < DC_PARTS_MAX;
+    c->part = (unsigned)next;
+    return 0;
+}
+
+const struct s3_action s3_list_parts = {
+    .method = "GET",
+    .permission = "s3:ListMultipartUploadParts",
+    .add_query = add_parts_query,
+    .take = take_parts,
+};
+
+/* --- The start, and a part --- */
+
+static void add_begin_query(const struct s3_call *s, struct dc_buf *query)
+{
+    (void)s;
+    s3_add_parameter(query, "uploads", "");
+}
+
+static int take_upload_id(struct s3_call *s, struct dc_err *err)
+{
+    const char *id = dc_xml_text(s->answer.root, "UploadId");
+    struct dc_multipart *u = s->call->upload;
+
+    if (!id[0])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s: the answer has no UploadId; is this an S3 store?",
+                       dc_store_show(s->call));
+    dc_multipart_done(u);
+    u->id = strdup(id);
+    u->has_sha256 = s->has_sha256;
+    return u->id ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "upload");
+}
+
+const struct s3_action s3_begin = {
+    .method = "POST",
+    .flags = S3_CREATES,
+    .permission = "s3:PutObject",
+    .document = "InitiateMultipartUploadResult",
+    .enough = "UploadId",
+    .add_query = add_begin_query,
+    .take = take_upload_id,
+};
+
+static void add_part_query(const struct s3_call *s, struct dc_buf *query)
+{
+    (void)dc_buf_addf(query, "partNumber=%u", s->call->part);
+    add_upload_id(s, query);
+}
+
+static int take_sent_part(struct s3_call *s, struct dc_err *err)
+{
+    const struct dc_store_call *c = s->call;
+
+    c->upload->has_sha256 |= s->has_sha256;
+    return dc_multipart_set_part(c->upload, c->part, c->body.len, s->http.etag, c->body.sha256,
+                                 err);
+}
+
+const struct s3_action s3_part = {
+    .method = "PUT",
+    .flags = S3_CHECKED,
+    .permission = "s3:PutObject",
+    .add_query = add_part_query,
+    .take = take_sent_part,
+};
+
+/* --- The end --- */
+
+/* What a store says of an object of these parts: the checksum of theirs, and their number. */
+static bool is_checksum_of(const char *checksum, const struct dc_multipart *u, unsigned n)
+{
+    dc_autobuf struct dc_buf all = DC_BUF(DC_PARTS_MAX * DC_SHA256_BYTES);
+    char digest[DC_DIGEST_TEXT] = "sha256:", sum[DC_SHA256_BASE64], wanted[64];
+    uint8_t bytes[DC_SHA256_BYTES];
+    struct dc_err ignored = {0};
+
+    for (unsigned i = 0; i < n; i++)
+        (void)dc_buf_add(&all, u->parts[i].sha256, DC_SHA256_BYTES);
+    if (all.failed || dc_sha256_hex(all.data, all.len, digest + strlen(digest), &ignored) != 0)
+        return false;
+    dc_sha256_bytes(digest, bytes);
+    dc_sha256_to_base64(bytes, sum);
+    (void)snprintf(wanted, sizeof wanted, "%s-%u", sum, n);
+    return strcmp(checksum, wanted) == 0;
+}
+
+/* The usual ETag is made in the same way, of MD5s. */
+static bool is_etag_of(const char *etag, const struct dc_multipart *u, unsigned n)
+{
+    dc_autobuf struct dc_buf all = DC_BUF(DC_PARTS_MAX * DC_MD5_BYTES + 1);
+    char md5[DC_DIGEST_TEXT], wanted[64];
+    uint8_t bytes[DC_MD5_BYTES];
+    struct dc_err ignored = {0};
+
+    for (unsigned i = 0; i < n; i++) {
+        if (!dc_etag_to_md5(u->parts[i].etag, md5))
+            return false;
+        dc_md5_bytes(md5, bytes);
+        (void)dc_buf_add(&all, bytes, sizeof bytes);
+    }
+    if (all.failed || dc_md5_of(all.data, all.len, md5, &ignored) != 0)
+        return false;
+    (void)snprintf(wanted, sizeof wanted, "%.32s-%u", md5 + strlen("md5:"), n);
+    return dc_etag_is_same(etag, wanted);
+}
+
+static int take_completed_object(struct s3_call *s, struct dc_err *err)
+{
+    const struct dc_store_call *c = s->call;
+
+    if (s->http.sha256[0] ? is_checksum_of(s->http.sha256, c->upload, c->part)
+                          : is_etag_of(s->http.etag, c->upload, c->part))
+        return s3_take_head(s, err);
+    return dc_fail(err, DC_CHANGED, 0, "%s: somebody else has ended the upload; push it again",
+                   dc_store_show(c));
+}
+
+/* If the answer to an earlier try was lost, the upload may have become the object. */
+static void excuse_lost_upload(struct s3_call *s, struct dc_err *err)
+{
+    static const struct s3_action look = {
+        .method = "HEAD", .permission = "s3:GetObject", .take = take_completed_object};
+
+    (void)err;
+    if (s->http.tries == 0 || !s3_has_code(s, "NoSuchUpload"))
+        return;
+    s->action = &look;
+    s->call->wants_checksum = s->call->upload->has_sha256;
+}
+
+static void add_parts(const struct s3_call *s, struct dc_buf *body)
+{
+    const struct dc_multipart *u = s->call->upload;
+    char sum[DC_SHA256_BASE64];
+
+    (void)dc_buf_adds(body, "<CompleteMultipartUpload "
+                            "xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">");
+    for (unsigned i = 0; i < s->call->part; i++) {
+        dc_sha256_to_base64(u->parts[i].sha256, sum);
+        (void)dc_buf_adds(body, "<Part><ETag>");
+        (void)dc_xml_add_text(body, u->parts[i].etag);
+        (void)dc_buf_addf(body, "</ETag><PartNumber>%u</PartNumber>", i + 1);
+        if (u->has_sha256)
+            (void)dc_buf_addf(body, "<ChecksumSHA256>%s</ChecksumSHA256>", sum);
+        (void)dc_buf_adds(body, "</Part>");
+    }
+    (void)dc_buf_adds(body, "</CompleteMultipartUpload>");
+}
+
+static int take_completion(struct s3_call *s, struct dc_err *err)
+{
+    (void)snprintf(s->http.etag, sizeof s->http.etag, "%s",
+                   dc_xml_text(s->answer.root, "ETag"));
+    return s3_take_head(s, err);
+}
+
+const struct s3_action s3_complete = {
+    .method = "POST",
+    .permission = "s3:PutObject",
+    .document = "CompleteMultipartUploadResult",
+    .add_query = add_upload_id,
+    .add_body = add_parts,
+    .take = take_completion,
+    .excuse = excuse_lost_upload,
+};

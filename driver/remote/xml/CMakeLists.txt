@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
+decant_room(xml CONVERSION
+    SOURCES xml.c
+    LINK decant_base PkgConfig::EXPAT)

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+/* fuzz/store.h - a bucket whose answers are a fuzzer's input; it wraps dc_call_start(). */
+#pragma once
+#include "decant/source.h"
+#include "store/store.h"
+
+struct fuzz_store {
+    struct dc_source_spec spec;
+    struct dc_store *objects;
+    const char *answer;
+    const char *(*choose)(const struct dc_store_call *call); /* NULL: all get `answer` */
+};
+
+/* *ret stays where it is. */
+void fuzz_store_open(struct fuzz_store *ret, const char *url,
+                     const char *(*choose)(const struct dc_store_call *call));
+void fuzz_store_close(struct fuzz_store *s);

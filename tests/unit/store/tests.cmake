@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+decant_test(unit store_contract SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/memory_store.c LINK decant_store)
