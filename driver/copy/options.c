@@ -188,16 +188,15 @@ static void init_push_table(struct copy_tables *t, struct copy_settings *s)
     t->words[COPY_COMMAND_PUSH][1] = (struct dc_word){
         .name = "URL",
         .value = &s->target,
-        .help = "Object to create or replace (s3://BUCKET/KEY), or container image "
-                "with the disk (docker://HOST/NAME:TAG), which KubeVirt boots as "
-                "a containerDisk. It appears once all of it is there and "
-                "verified by the server."};
-    t->commands[COPY_COMMAND_PUSH] =
-        (struct dc_program){.name = "decant push",
-                            .summary = "Store a disk in a bucket or a container registry.",
-                            .opts = t->opts[COPY_COMMAND_PUSH],
-                            .words = t->words[COPY_COMMAND_PUSH],
-                            .seen = &s->seen};
+        .help = "Object (s3://BUCKET/KEY) or file (a path that begins with / or ./) to create "
+                "or replace, or container image with the disk (docker://HOST/NAME:TAG), which "
+                "KubeVirt boots as a containerDisk. It appears once all of it is there."};
+    t->commands[COPY_COMMAND_PUSH] = (struct dc_program){
+        .name = "decant push",
+        .summary = "Store a disk in a bucket, a directory or a container registry.",
+        .opts = t->opts[COPY_COMMAND_PUSH],
+        .words = t->words[COPY_COMMAND_PUSH],
+        .seen = &s->seen};
 }
 
 /* --- decant copy, decant inspect, and all tables together --- */

@@ -24,6 +24,7 @@
 #include "push/push.h"
 #include "push/task.h"
 #include "registry/reference.h"
+#include "store/directory/directory.h"
 
 /*
  * In which format decant push stores DISK, by what that holds and by the name in URL.
@@ -273,10 +274,11 @@ static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_er
 {
     struct copy_settings as_source = *c->s;
 
-    if (!is_push_to_registry(c->s) &&
+    if (!is_push_to_registry(c->s) && !dc_directory_is_named(c->s->target) &&
         strncmp(c->s->target, COPY_S3_SCHEME, strlen(COPY_S3_SCHEME)) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "URL \"%.200s\": expected s3://BUCKET/KEY or docker://HOST/NAME:TAG",
+                       "URL \"%.200s\": expected s3://BUCKET/KEY or docker://HOST/NAME:TAG, or "
+                       "a path that begins with / or ./",
                        c->s->target);
     as_source.source = c->s->target;
     if (take_lock(c->s, &spec->lock, err) != 0 ||
@@ -372,7 +374,9 @@ static void print_text(const struct copy_settings *s, const struct dc_push_spec 
     char size[DC_SIZE_TEXT], until[DC_RFC3339_SIZE];
 
     copy_line(stdout, "%s is complete, and %s", s->target,
-              s->verify ? "reads back as it was sent" : "verified by the server");
+              s->verify                          ? "reads back as it was sent"
+              : dc_directory_is_named(s->target) ? "flushed"
+                                                 : "verified by the server");
     copy_line(stdout, "  file      %s%s, %s", dc_export_format_name(spec->format),
               s->key ? ", encrypted" : "", dc_size_text(r->progress.sent, size));
     if (r->progress.resumed > 0)

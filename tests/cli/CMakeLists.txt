@@ -21,6 +21,12 @@ foreach(script backups bucket-objects folder-owners object-lock push-answers)
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900)
 endforeach()
 
+add_test(NAME pipeline/cli-stores COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/stores
+    $<TARGET_FILE:decant> $<TARGET_FILE:bucket_object> $<TARGET_FILE:test_store_contract>)
+add_test(NAME pipeline/cli-directory COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/directory
+    $<TARGET_FILE:decant> $<TARGET_FILE:bucket_object> $<TARGET_FILE:test_store_contract>)
+set_tests_properties(pipeline/cli-stores pipeline/cli-directory PROPERTIES LABELS pipeline TIMEOUT 900)
+
 # A whole agent, as in tests/unit/node/tests.cmake.
 set(unit ${PROJECT_SOURCE_DIR}/tests/unit/node)
 tests_share(objects ${unit}/agent_fixture.c ${unit}/agent_plugin.c ${unit}/resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* roundtrip_controller.h - the controller's part of roundtrip_agent. It is a file of its own, as agent and controller both have a struct dc_side_job. */
+/* roundtrip_controller.h - the controller's part of roundtrip_agent. */
 #pragma once
 #include "agents/credentials.h"
 #include "proto/decant.pb-c.h"

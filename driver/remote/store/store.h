@@ -19,7 +19,9 @@
 #include "net/request.h"
 #include "store/object.h"
 
-/* Behind each: the members of the call that it reads beside the name, and those that it sets. */
+/*
+ * Behind each: the members of the call that it reads beside the name, and those that it sets.
+ */
 enum dc_store_op {
     DC_STORE_LOOK,   /* version, wants_checksum -> object. DC_NOT_FOUND */
     DC_STORE_READ,   /* version, range -> object.version. DC_NOT_FOUND */

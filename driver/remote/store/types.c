@@ -4,10 +4,11 @@
 
 #include "base/num.h"
 #include "decant/err.h"
+#include "store/directory/directory.h"
 #include "store/s3/s3.h"
 #include "store/store.h"
 
-static const struct dc_store_type *const types[] = {&dc_store_bucket};
+static const struct dc_store_type *const types[] = {&dc_store_bucket, &dc_store_directory};
 
 int dc_store_open(const struct dc_store_access *access, struct dc_store **ret,
                   struct dc_err *err)

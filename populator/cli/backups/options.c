@@ -297,11 +297,12 @@ void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
                 .help = "In a bucket with versions: read the backups as they were stored, "
                         "whatever was deleted or overwritten since."};
         assert(o < &t->opts[i][BACKUPS_OPTS_MAX]);
-        t->words[i][0] =
-            (struct dc_word){.name = "URL",
-                             .value = &s->url,
-                             .help = "The url of the VolumeExport that has stored the backups: "
-                                     "s3://BUCKET/FOLDER or https://ENDPOINT/BUCKET/FOLDER."};
+        t->words[i][0] = (struct dc_word){
+            .name = "URL",
+            .value = &s->url,
+            .help = "The url of the VolumeExport that has stored the backups: "
+                    "s3://BUCKET/FOLDER or https://ENDPOINT/BUCKET/FOLDER. Or a directory with "
+                    "a copy of that folder, as a path that begins with / or ./"};
         t->words[i][1] = (struct dc_word){.name = commands[i].word,
                                           .value = &s->name,
                                           .help = commands[i].help,

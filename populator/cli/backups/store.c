@@ -13,6 +13,7 @@
 #include "copy/report.h"
 #include "kube/resource.h"
 #include "kube/yaml_tree.h"
+#include "store/directory/directory.h"
 
 /* A person waits: about four seconds for a server that refuses connections. */
 #define MAX_TRIES 4
@@ -34,7 +35,7 @@ const char *backups_join_names(const json_t *names, char *ret, size_t size)
 
 char *backups_join_url(const char *url, const char *more)
 {
-    size_t len = strcspn(url, "#"), end = len;
+    size_t len = strcspn(url, dc_directory_is_named(url) ? "" : "#"), end = len;
 
     while (end > 0 && url[end - 1] == '/')
         end--;
@@ -79,6 +80,26 @@ static bool is_stopped(void *arg)
     return store->interrupted;
 }
 
+/* A share that is not mounted must not look like one without backups. */
+static int take_directory(struct backups_store *store, const struct copy_settings *as_source,
+                          struct dc_err *err)
+{
+    if (copy_source_take(as_source, &store->login, err) != 0)
+        return -1;
+    const char *mark = store->login.spec.url;
+    dc_autofree char *folder = strndup(mark, strlen(mark) - strlen(DC_BACKUP_OWNER));
+    store->login.spec.url = store->url = strdup(mark);
+    if (!folder || !store->url)
+        return dc_fail(err, DC_NO_MEMORY, 0, "URL");
+    if (access(folder, F_OK) != 0)
+        return dc_fail(err, DC_NOT_FOUND, errno, "cannot open the directory %s", folder);
+    if (strcmp(store->command, "recover") != 0 || store->settings->bucket_url)
+        return 0;
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "the nodes cannot read a directory of this machine; add --bucket-url with "
+                   "the address of a web server that serves it, or of a bucket with a copy");
+}
+
 /* s3:// is at the endpoint of the AWS settings; a url with a server is as in a VolumeExport. */
 static int take_url(struct backups_store *store, struct dc_err *err)
 {
@@ -94,6 +115,8 @@ static int take_url(struct backups_store *store, struct dc_err *err)
                        "URL is that of a backup's manifests; expected their folder, so leave "
                        "out the last name");
     as_source.source = word;
+    if (dc_directory_is_named(word))
+        return take_directory(store, &as_source, err);
     if (dc_object_url_of(DC_STORE_S3, word, url, err) != 0)
         return dc_wrap(err, "URL");
     if (copy_source_take(&as_source, &store->login, err) != 0)

@@ -1,2 +1,3 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit store_contract SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/memory_store.c LINK decant_store)
+decant_test(unit xml LINK decant_xml)

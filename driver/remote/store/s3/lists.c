@@ -102,6 +102,13 @@ static char *decode_key(const char *text, bool is_escaped)
     return dc_url_unescape(key);
 }
 
+/* Versity's server begins a page with the version that the last one ended with. */
+static bool is_repeated(const struct s3_call *s, const struct dc_xml_element *e)
+{
+    return s->marker && strcmp(dc_xml_text(e, "Key"), s->marker) == 0 &&
+           strcmp(dc_xml_text(e, "VersionId"), s->version_marker) == 0;
+}
+
 static int take_entries(struct s3_call *s, const char *element, enum dc_object_kind kind,
                         struct dc_err *err)
 {
@@ -109,6 +116,8 @@ static int take_entries(struct s3_call *s, const char *element, enum dc_object_k
     const bool has_version = s->call->op == DC_STORE_LIST_VERSIONS && kind != DC_OBJECT_FOLDER;
 
     dc_xml_foreach (s->answer.root, element, e) {
+        if (has_version && is_repeated(s, e))
+            continue;
         dc_autofree char *key =
             decode_key(dc_xml_text(e, kind == DC_OBJECT_FOLDER ? "Prefix" : "Key"), is_escaped);
         struct dc_object *o = add_key(s, key, err);

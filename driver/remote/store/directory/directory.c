@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+/* store/directory/directory.c - the type, and the calls that read or delete one file. */
+#include "store/directory/directory.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+#include "base/text/text.h"
+#include "decant/cleanup.h"
+#include "decant/source.h"
+#include "location/kinds.h"
+#include "net/call.h"
+
+#define PIECE ((size_t)DC_MIB)
+
+bool dc_directory_is_named(const char *word)
+{
+    return word[0] == '/' || dc_starts_with(word, "file:") || dc_starts_with(word, "./") ||
+           dc_starts_with(word, "../");
+}
+
+static int pass_range(const struct dc_store_call *c, int fd, struct dc_err *err)
+{
+    struct dc_call_range *r = c->range;
+    dc_autofree char *piece = malloc(PIECE);
+
+    if (!piece)
+        return dc_fail(err, DC_NO_MEMORY, 0, "buffer");
+    if (r->etag[0] && strcmp(r->etag, c->object.etag) != 0)
+        return dc_fail(err, DC_CHANGED, 0, "%s was replaced while it was read",
+                       dc_store_show(c));
+    memcpy(r->etag, c->object.etag, sizeof r->etag);
+    r->total = c->object.size;
+    for (uint64_t len, end = DC_MIN(r->end, r->total); r->at < end; r->at += len) {
+        len = DC_MIN((uint64_t)PIECE, end - r->at);
+        if (dc_file_read_at(fd, piece, len, r->at) < len)
+            return directory_fail(c, "read all of", err);
+        if (r->take(r, piece, len, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* A look opens the file too, since only that makes an NFS client ask the server. */
+static int read_file(struct dc_store_call *c, struct dc_err *err)
+{
+    const char *name;
+    dc_autoclose int dir = directory_open_folder(c, false, &name);
+    dc_autoclose int fd = dir >= 0 ? openat(dir, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+    struct stat st;
+
+    if (fd < 0 || fstat(fd, &st) != 0)
+        return directory_fail(c, "open", err);
+    if (!S_ISREG(st.st_mode))
+        return dc_fail(err, DC_NOT_FOUND, 0, "%s is not a file", dc_store_show(c));
+    directory_describe(&st, &c->object);
+    return c->range ? pass_range(c, fd, err) : 0;
+}
+
+/* Each removal is flushed, so a backup loses its manifests before anything that they name. */
+static int delete_file(struct dc_store_call *c, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf folder = DC_BUF(PATH_MAX);
+    const char *name;
+    dc_autoclose int dir = directory_open_folder(c, false, &name);
+
+    if (dir < 0 || unlinkat(dir, name, 0) != 0 || dc_dir_sync(dir, &(struct dc_err){0}) != 0)
+        return errno == ENOENT ? 0 : directory_fail(c, "delete", err);
+    if (c->folder[0] && dc_store_add_folder(c, &folder) && folder.data)
+        (void)rmdir(folder.data); /* as in a bucket, a folder goes with its last object */
+    return 0;
+}
+
+/* --- The type --- */
+
+/* By the kind and never by the url, since an agent's users write urls. */
+static bool names_path(const struct dc_source_spec *spec)
+{
+    return dc_source_has(spec, DC_TRAIT_PATH);
+}
+
+/* As realpath(3), of a path whose last parts need not exist; with a slash at the end. */
+static char *resolve_folder(char *path)
+{
+    dc_autofree char *real = realpath(path, NULL);
+
+    if (real || errno != ENOENT || strcmp(path, ".") == 0)
+        return real ? dc_asprintf("%s/", real + (real[1] == '\0')) : NULL;
+    dc_autofree char *copy = strdup(path), *above = copy ? resolve_folder(dirname(copy)) : NULL;
+    return above ? dc_asprintf("%s%s/", above, basename(path)) : NULL;
+}
+
+static int open_store(struct dc_store *s, struct dc_err *err)
+{
+    const char *url = s->access.spec->url, *slash = strrchr(url, '/');
+    const char *name = s->access.is_folder ? url + strlen(url) : slash ? slash + 1 : url;
+    dc_autofree char *folder = name > url ? strndup(url, (size_t)(name - url)) : strdup(".");
+
+    dc_container_of(s, struct directory_store, base)->upload = -1;
+    s->name = strdup(name);
+    s->top = strlen("/");
+    s->path = folder ? resolve_folder(folder) : NULL;
+    return s->path ? 0 : dc_fail(err, DC_NOT_FOUND, errno, "cannot find the folder of %s", url);
+}
+
+static void close_store(struct dc_store *s)
+{
+    dc_fd_close(&dc_container_of(s, struct directory_store, base)->upload);
+}
+
+const struct dc_store_type dc_store_directory = {
+    .name = "a directory",
+    .size = sizeof(struct directory_store),
+    .is_meant = names_path,
+    .open = open_store,
+    .close = close_store,
+    .run = {[DC_STORE_LOOK] = read_file,
+            [DC_STORE_READ] = read_file,
+            [DC_STORE_WRITE] = directory_write,
+            [DC_STORE_DELETE] = delete_file,
+            [DC_STORE_LIST] = directory_list,
+            [DC_STORE_LIST_UPLOADS] = directory_list_uploads,
+            [DC_STORE_LIST_PARTS] = directory_list_parts,
+            [DC_STORE_BEGIN] = directory_begin,
+            [DC_STORE_PART] = directory_write_part,
+            [DC_STORE_COMPLETE] = directory_complete,
+            [DC_STORE_ABORT] = directory_abort},
+    .end = directory_end_list,
+};

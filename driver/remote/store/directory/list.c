@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+/* store/directory/list.c - walks the folders, a page at a time. Links are followed. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/text/buf.h"
+#include "base/text/text.h"
+#include "decant/cleanup.h"
+#include "decant/err.h"
+#include "store/directory/directory.h"
+#include "store/object.h"
+#include "store/store.h"
+
+enum { PAGE_NAMES = 1000 };
+
+/* A folder that is being read. The `own` of a call is the deepest one. */
+struct level {
+    struct level *above;
+    int fd;
+    struct stat st;
+    struct dirent **names;
+    int n, next;
+    char path[]; /* below the call's folder */
+};
+
+static void leave_folder(struct dc_store_call *c)
+{
+    struct level *l = c->own;
+
+    c->own = l->above;
+    for (int i = 0; i < l->n; i++)
+        free(l->names[i]);
+    free(l->names);
+    (void)close(l->fd);
+    free(l);
+}
+
+void directory_end_list(struct dc_store_call *c)
+{
+    while (c->own)
+        leave_folder(c);
+}
+
+static int may_be_object(const struct dirent *e)
+{
+    return strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
+           strcmp(e->d_name, "lost+found") != 0 &&
+           !dc_starts_with(e->d_name, DIRECTORY_UNFINISHED);
+}
+
+/* Takes fd, where -1 has its reason in errno. A folder that is gone has no objects. */
+static int enter_folder(struct dc_store_call *c, int fd, const char *path, size_t len,
+                        struct dc_err *err)
+{
+    if (fd < 0)
+        return errno == ENOENT ? 0 : directory_fail(c, "list all of", err);
+    struct level *l = calloc(1, sizeof *l + len + 1);
+    if (!l) {
+        (void)close(fd);
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
+    }
+    l->above = c->own;
+    l->fd = fd;
+    memcpy(l->path, path, len);
+    c->own = l;
+    l->n =
+        fstat(fd, &l->st) == 0 ? scandirat(fd, ".", &l->names, may_be_object, alphasort) : -1;
+    return l->n >= 0 ? 0 : directory_fail(c, "list all of", err);
+}
+
+/* A link may lead back up. */
+static bool is_being_read(const struct level *l, const struct stat *st)
+{
+    while (l && (l->st.st_dev != st->st_dev || l->st.st_ino != st->st_ino))
+        l = l->above;
+    return l != NULL;
+}
+
+static int take_name(struct dc_store_call *c, const char *name, struct dc_err *err)
+{
+    const struct level *l = c->own;
+    dc_autofree char *path = dc_asprintf("%s%s/", l->path, name);
+    struct stat st;
+
+    if (!path)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
+    if (!dc_starts_with(path, c->name))
+        return 0;
+    if (fstatat(l->fd, name, &st, 0) != 0)
+        return errno == ENOENT ? 0 : directory_fail(c, "list all of", err);
+    if (S_ISDIR(st.st_mode) && c->deep && !is_being_read(l, &st))
+        return enter_folder(c, openat(l->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC), path,
+                            strlen(path), err);
+    if (!S_ISREG(st.st_mode))
+        return 0;
+    path[strlen(path) - 1] = '\0';
+    struct dc_object *entry = dc_store_add_entry(c, path, err);
+    if (!entry)
+        return -1;
+    directory_describe(&st, entry);
+    return 0;
+}
+
+int directory_list(struct dc_store_call *c, struct dc_err *err)
+{
+    if (!c->own) {
+        const char *rest;
+        const int fd = directory_open_folder(c, false, &rest);
+
+        if (enter_folder(c, fd, c->name, (size_t)(rest - c->name), err) != 0)
+            return -1;
+    }
+    for (unsigned i = 0; c->own && i < PAGE_NAMES; i++) {
+        struct level *l = c->own;
+
+        if (l->next == l->n)
+            leave_folder(c);
+        else if (take_name(c, l->names[l->next++]->d_name, err) != 0)
+            return -1;
+    }
+    c->more = c->own != NULL;
+    return 0;
+}
