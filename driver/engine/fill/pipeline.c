@@ -10,6 +10,7 @@
 
 #include "age/age.h"
 #include "base/num.h"
+#include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "decode/decode.h"
 #include "fill/archive_extents.h"
@@ -18,6 +19,7 @@
 #include "format/format.h"
 #include "format/image_format.h"
 #include "location/kinds.h"
+#include "registry/disk_name.h"
 #include "source/extents.h"
 #include "wrapper/wrapper.h"
 
@@ -47,6 +49,20 @@ static struct dc_wrapper_options wrapper_options(const struct pipeline *p, const
                                        .memory_bytes = p->unpack_bytes,
                                        .loop = p->loop,
                                        .waker = p->waker};
+}
+
+/* A zip that holds an OVA is only its compression: the disk is looked for in the OVA. */
+static void leave_zip(struct pipeline *p, const char *format)
+{
+    if (!p->disk || !p->disk->zipped || !dc_name_is_ova(p->disk->name) ||
+        strcmp(format, "tar") != 0 || p->want == PIPELINE_RAW)
+        return;
+    const size_t len = strlen(p->disk->name);
+    if (p->wanted && dc_path_in(p->wanted, p->disk->name, len))
+        p->wanted += len + (p->wanted[len] == '/');
+    dc_wrapped_unref(dc_steal(p->disk));
+    p->wrapper = p->sum = NULL;
+    p->unpacks = DC_MAX(p->unpacks, 1u);
 }
 
 bool archive_has_disk(const struct pipeline *p, const char *format)
@@ -497,6 +513,7 @@ static int layer_check(struct pipeline *p, const void *head, size_t len,
         (void)snprintf(outermost ? info->format : info->inner, sizeof info->format, "vmdk");
         return 0;
     }
+    leave_zip(p, layer.format);
     bool is_archive = archive_has_disk(p, layer.format);
     *ret = p->want == PIPELINE_AS_IS ? NULL : dc_decode_find(layer.format);
     if (!*ret && !is_archive && (p->want == PIPELINE_RAW || p->want == PIPELINE_AS_IS)) {

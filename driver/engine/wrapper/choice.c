@@ -16,13 +16,6 @@ enum { FILES_MOST = 256 };
 
 #define UNPACK DC_OPTION_OR_FIELD("--content archive", "contentType: archive")
 
-bool choice_is_manifest(const char *path)
-{
-    const char *dot = strrchr(path, '.');
-
-    return dot && strcasecmp(dot, ".mf") == 0;
-}
-
 static void add_name(struct wrapper_choice *c, const char *path)
 {
     size_t room = sizeof c->names - c->n_names, len = strlen(path) + 2;
@@ -106,7 +99,15 @@ static bool is_wanted(struct wrapper_choice *c, const char *path, bool extent)
 
     c->extents += its_extent && c->reads == CHOICE_LISTED;
     return strcmp(path, wanted) == 0 ||
+           (dc_name_is_ova(path) && dc_path_in(wanted, path, strlen(path))) ||
            (its_extent && c->reads == CHOICE_STREAMED && c->disks == 0);
+}
+
+/* What VMware notes of changed blocks is no disk. */
+static bool is_disk(const struct wrapper_choice *c, const char *path)
+{
+    return (dc_name_is_disk(path) && !dc_ends_with(path, "-ctk" DC_VMDK_ENDING)) ||
+           (c->ova && ova_has_disk(c->ova, path));
 }
 
 static int add_file(struct wrapper_choice *c, const char *path, uint64_t bytes, bool *ret,
@@ -118,11 +119,9 @@ static int add_file(struct wrapper_choice *c, const char *path, uint64_t bytes, 
     const bool extent = c->reads != CHOICE_NO_EXTENTS && dc_extent_name_parse(path, &name);
     if ((named || !extent) && check_piece(c, path, named, err) != 0)
         return -1;
-    /* What VMware notes of changed blocks is no disk. */
-    *ret = named ? is_wanted(c, path, extent)
-                 : dc_name_is_disk(path) && !dc_ends_with(path, "-ctk" DC_VMDK_ENDING);
+    *ret = named ? is_wanted(c, path, extent) : is_disk(c, path);
     c->image |= strcmp(path, "oci-layout") == 0;
-    c->manifest |= choice_is_manifest(path);
+    c->manifest |= ova_is_manifest(path);
     c->files++;
     if (*ret && !named && join_first(c, path, bytes, ret))
         return 0;
@@ -138,6 +137,8 @@ static int add_file(struct wrapper_choice *c, const char *path, uint64_t bytes, 
     else if (c->disks == 0)
         add_name(c, path);
     *ret = *ret && c->disks == 1;
+    if (c->falls_back && c->disks == 0 && dc_name_is_ova(path))
+        *ret = c->ovas++ == 0;
     if (named || c->disks > 0 || c->files < FILES_MOST)
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -175,7 +176,7 @@ int choice_check(const struct wrapper_choice *c, const char *what, struct dc_err
                        c->first);
         return dc_fail(err, DC_UNSUPPORTED, 0, DC_NO_DESCRIPTOR, descriptor);
     }
-    if (c->disks == 1)
+    if (c->disks == 1 || (c->disks == 0 && c->ovas == 1))
         return 0;
     if (c->omitted > 0)
         (void)snprintf(more, sizeof more, " and %zu more", c->omitted);

@@ -10,6 +10,7 @@
 
 #include "decant/err.h"
 #include "decode/tar_reader.h"
+#include "wrapper/ova.h"
 
 #define DC_NAME_ONE "name the one to take with --disk (decant copy) or disk (Import)"
 #define DC_NO_DESCRIPTOR                                                                 \
@@ -33,6 +34,10 @@ struct wrapper_choice {
     const char *wanted; /* borrowed; NULL, "": the only disk */
     bool any_file;      /* it is taken even if it is named like a piece of a disk */
     enum choice_extents reads;
+    const struct ova *ova; /* what the archive says of itself; NULL: nothing */
+    bool
+        falls_back; /* all files of a zip are seen first: without a disk, its one OVA is taken */
+    size_t ovas;
     size_t files, disks;
     char first[DC_TAR_PATH]; /* the disk */
     bool first_is_large;     /* for a descriptor */
@@ -43,7 +48,6 @@ struct wrapper_choice {
     size_t n_names, omitted; /* bytes; names that had no room                       */
 };
 
-bool choice_is_manifest(const char *path);
 /* Without "./" in front. */
 const char *choice_plain_path(const char *path);
 /*

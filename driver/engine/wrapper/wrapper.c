@@ -24,45 +24,10 @@
 #include "wrapper/content.h"
 #include "wrapper/extent_name.h"
 #include "wrapper/files.h"
+#include "wrapper/ova.h"
 #include "wrapper/reader.h"
 #include "wrapper/xva.h"
 #include "wrapper/zip.h"
-
-/* --- The checksums in the .mf file of an OVA: DMTF DSP0243, 5.1. Pure --- */
-
-#define OVA_MANIFEST_MOST 65536 /* bytes: a line for each file */
-
-static bool take_line(const char *line, size_t len, const char *name, char ret[DC_DIGEST_TEXT])
-{
-    const char *open = memchr(line, '(', len), *close = memrchr(line, ')', len);
-    struct dc_err ignored = {0};
-    char digits[DC_DIGEST_TEXT];
-
-    if (!open || !close || close < open)
-        return false;
-    open += strncmp(open, "(./", 3) == 0 ? 3 : 1;
-    if ((size_t)(close - open) != strlen(name) || memcmp(open, name, strlen(name)) != 0)
-        return false;
-    const char *hex = close + 1 + strspn(close + 1, " \t=");
-    (void)snprintf(digits, sizeof digits, "%.*s", (int)(line + len - hex), hex);
-    return dc_checksum_parse(digits, ret, &ignored) == 0; /* their number tells the algorithm */
-}
-
-/*
- * "ALG:HEX" for the file at this path, from a line "SHA256(NAME)= HEX". False: there is none.
- * Writers differ in the blanks around the name and the sign.
- */
-static bool ova_manifest_find(const char *text, const char *path, char ret[DC_DIGEST_TEXT])
-{
-    const char *slash = strrchr(path, '/');
-
-    for (size_t len; *text; text += len + (text[len] != '\0')) {
-        len = strcspn(text, "\n");
-        if (take_line(text, len, slash ? slash + 1 : path, ret))
-            return true;
-    }
-    return false;
-}
 
 /* What VirtualBox and VMware write; a manifest behind the disk tells too late which. */
 static const char *const late_algorithms[] = {"sha1", "sha256"};
@@ -97,9 +62,7 @@ struct wrapper {
     unsigned chunks;         /* of a disk in chunks: that have begun */
     uint64_t chunk_off;      /* where the last of these begins in the disk's file */
     struct wrapper_content content;
-    char *manifest; /* of an OVA, and behind it room for its plain text; NULL: none has come */
-    size_t manifest_bytes, manifest_have;
-    bool is_ova;                                          /* an .ovf has come */
+    struct ova ova;
     struct dc_digest *late_sums[DC_LEN(late_algorithms)]; /* while disk->awaits_manifest */
     struct xva *xva;                                      /* NULL: the archive is none */
 };
@@ -154,31 +117,10 @@ int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err)
 
 /* --- Finding it --- */
 
-/* The reader stands at its content. Of several, the first counts. */
-static int begin_manifest(struct wrapper *w, const struct dc_wrapped *file, struct dc_err *err)
-{
-    if (w->manifest || file->zipped || file->sparse.kind != DC_TAR_DENSE ||
-        file->stored > OVA_MANIFEST_MOST)
-        return 0;
-    w->manifest = calloc(1, (size_t)(file->stored + DC_PLAIN_TEXT_ROOM(file->stored)));
-    w->manifest_bytes = w->manifest ? (size_t)file->stored : 0;
-    return w->manifest ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifest of an archive");
-}
-
-static void find_digest(struct wrapper *w, struct dc_wrapped *file)
-{
-    if (!w->manifest)
-        return;
-    char *text = w->manifest + w->manifest_bytes;
-    (void)dc_plain_text(w->manifest, w->manifest_have, text);
-    if (!ova_manifest_find(text, file->name, file->digest))
-        file->digest[0] = '\0';
-}
-
 static int begin_late_sums(struct wrapper *w, struct dc_err *err)
 {
-    w->disk->awaits_manifest = w->is_ova && !w->by_range && !w->files.zip && !w->manifest &&
-                               w->disk->sparse.kind == DC_TAR_DENSE;
+    w->disk->awaits_manifest = w->ova.has_descriptor && !w->by_range && !w->files.zip &&
+                               !w->ova.manifest && w->disk->sparse.kind == DC_TAR_DENSE;
     for (size_t i = 0; w->disk->awaits_manifest && i < DC_LEN(late_algorithms); i++) {
         if (dc_digest_new(late_algorithms[i], &w->late_sums[i], err) != 0)
             return -1;
@@ -205,7 +147,7 @@ static int compare_late_sums(struct wrapper *w, struct dc_err *err)
     if (!w->disk || !w->disk->awaits_manifest)
         return 0;
     w->disk->awaits_manifest = false;
-    find_digest(w, w->disk);
+    ova_find_digest(&w->ova, w->disk);
     for (size_t i = 0; i < DC_LEN(late_algorithms); i++) {
         if (dc_digest_finish(w->late_sums[i], digest, err) != 0)
             return -1;
@@ -245,10 +187,8 @@ static uint64_t count_unpacked(const struct dc_wrapped *file)
 
 static int take_file(struct wrapper *w, struct dc_wrapped *file, struct dc_err *err)
 {
-    const char *ending = strrchr(file->name, '.');
     bool is_disk = false;
 
-    w->is_ova |= ending && strcasecmp(ending, ".ovf") == 0;
     if (w->wants && w->wants(w->wants_arg, choice_plain_path(file->name))) {
         w->state = WRAPPER_HANDING_OUT;
         return keep_file(w, file, &w->next, err);
@@ -257,17 +197,14 @@ static int take_file(struct wrapper *w, struct dc_wrapped *file, struct dc_err *
         return 0;
     if (choice_add(&w->choice, file->name, count_unpacked(file), &is_disk, err) != 0)
         return -1;
-    if (!is_disk && choice_is_manifest(file->name))
-        return begin_manifest(w, file, err);
-    return is_disk ? keep_file(w, file, &w->disk, err) : 0;
+    return is_disk ? keep_file(w, file, &w->disk, err) : ova_meet_file(&w->ova, file, err);
 }
 
 /* SPAN: another file was examined. */
 static enum dc_pull look_at_next(struct wrapper *w, struct dc_err *err)
 {
     struct dc_wrapped file = {0};
-    enum dc_pull got =
-        reader_collect(&w->reader, w->manifest, w->manifest_bytes, &w->manifest_have, err);
+    enum dc_pull got = ova_read(&w->ova, &w->reader, err);
 
     if (got == DC_PULL_SPAN || got == DC_PULL_END) /* that tells where the archive is cut */
         got = files_next(&w->files, &w->reader, &file, err);
@@ -327,7 +264,7 @@ static enum dc_pull search(struct wrapper *w, struct dc_err *err)
     if (choice_check(&w->choice, w->format, err) != 0)
         return DC_PULL_FAIL;
     w->alone = w->by_range;
-    find_digest(w, w->disk);
+    ova_find_digest(&w->ova, w->disk);
     mark_extents(w);
     if (mark_chunks(w, err) != 0 || begin_late_sums(w, err) != 0)
         return DC_PULL_FAIL;
@@ -370,7 +307,7 @@ static void wrapper_close(struct dc_stage *st)
     for (size_t i = 0; i < DC_LEN(w->late_sums); i++)
         dc_digest_free(w->late_sums[i]);
     free(w->wanted);
-    free(w->manifest);
+    ova_done(&w->ova);
     free(w);
 }
 
@@ -645,7 +582,7 @@ enum dc_pull dc_wrapper_next(struct dc_stage *st, dc_wrapper_wants *wants, void 
         w->state = WRAPPER_ENDED;
     if (got != DC_PULL_SPAN)
         return got;
-    find_digest(w, w->next);
+    ova_find_digest(&w->ova, w->next);
     w->content = (struct wrapper_content){
         .disk = w->next, .unsized = &w->files.unsized, .up = st->up, .reader = &w->reader};
     content_begin(&w->content);
@@ -686,6 +623,8 @@ static int wrapper_new(struct dc_stage *up, const struct dc_wrapper_options *opt
             return dc_fail(err, DC_NO_MEMORY, 0, "archive");
     }
     w->choice.wanted = w->wanted;
+    w->choice.ova = &w->ova;
+    w->choice.falls_back = w->files.zip && w->by_range;
     w->choice.any_file = options->any_file;
     if (options->extents)
         w->choice.reads = w->by_range ? CHOICE_LISTED : CHOICE_STREAMED;

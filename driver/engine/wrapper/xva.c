@@ -16,6 +16,7 @@
 #include "decant/cleanup.h"
 #include "source/source.h"
 #include "wrapper/choice.h"
+#include "xml/xml.h"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -33,100 +34,60 @@ enum {
 
 /* --- ova.xml: {version, objects: [{class, id, snapshot: {...}}]}. Pure --- */
 
-/* Of a VDI, which is an image, or of a VBD, which puts one into a drive. */
+/* A VDI. The texts are the document's. */
 struct xva_object {
-    char class[VALUE_SIZE], id[VALUE_SIZE];
-    char label[VALUE_SIZE], type[VALUE_SIZE], size[VALUE_SIZE], image[VALUE_SIZE];
+    const char *id, *label, *size;
 };
 
 struct xva_metadata {
-    struct xva_object now, images[DRIVES_MOST];
-    char in_cd_drive[DRIVES_MOST][VALUE_SIZE];
+    struct xva_object images[DRIVES_MOST];
+    const char *in_cd_drive[DRIVES_MOST];
     size_t n_images, n_cds;
-    unsigned depth; /* of structs: 2 in an object, 3 in its snapshot */
-    char key[VALUE_SIZE];
 };
 
-/* Cut if longer. */
-static void copy_text(const char *text, size_t len, char ret[VALUE_SIZE])
+static const struct dc_xml_element *find_member(const struct dc_xml_element *value,
+                                                const char *name)
 {
-    static const char *const entities[] = {"<&lt;", ">&gt;", "&&amp;", "\"&quot;", "'&apos;"};
-    size_t n = 0;
-
-    for (size_t at = 0; at < len && n < VALUE_SIZE - 1; n++) {
-        size_t i = 0;
-
-        while (i < DC_LEN(entities) &&
-               strncmp(text + at, entities[i] + 1, strlen(entities[i] + 1)) != 0)
-            i++;
-        ret[n] = *(i < DC_LEN(entities) ? entities[i] : text + at);
-        at += i < DC_LEN(entities) ? strlen(entities[i] + 1) : 1;
-    }
-    ret[n] = '\0';
-}
-
-/* Where the value of the current member belongs; NULL: it does not matter. */
-static char *find_field(struct xva_metadata *m)
-{
-    const struct {
-        unsigned depth;
-        const char *key;
-        char *field;
-    } fields[] = {
-        {2, "class", m->now.class},       {2, "id", m->now.id},
-        {3, "name_label", m->now.label},  {3, "type", m->now.type},
-        {3, "virtual_size", m->now.size}, {3, "VDI", m->now.image},
-    };
-
-    for (size_t i = 0; i < DC_LEN(fields); i++) {
-        if (fields[i].depth == m->depth && strcmp(fields[i].key, m->key) == 0)
-            return fields[i].field;
-    }
+    dc_xml_foreach (dc_xml_child(value, "struct"), "member", member)
+        if (strcmp(dc_xml_text(member, "name"), name) == 0)
+            return dc_xml_child(member, "value");
     return NULL;
 }
 
-/* The memory of a suspended machine is a VDI, too. */
-static int end_object(struct xva_metadata *m, struct dc_err *err)
+/* A text stands in <value>, or in a tag for its type inside of that. */
+static const char *get_text(const struct dc_xml_element *value, const char *name)
 {
-    if (m->n_images == DRIVES_MOST || m->n_cds == DRIVES_MOST)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the XVA has more than %d disks; export one machine", DRIVES_MOST - 1);
-    if (strcmp(m->now.class, "VDI") == 0 && strcmp(m->now.type, "suspend") != 0)
-        m->images[m->n_images++] = m->now;
-    if (strcmp(m->now.class, "VBD") == 0 && strcasecmp(m->now.type, "CD") == 0)
-        memcpy(m->in_cd_drive[m->n_cds++], m->now.image, VALUE_SIZE);
-    m->now = (struct xva_object){0};
-    return 0;
+    const struct dc_xml_element *member = find_member(value, name);
+
+    if (member && member->first)
+        member = member->first;
+    return member && member->text.data ? member->text.data : "";
 }
 
-static bool is_tag(const char *tag, const char *name)
+/* A VBD puts an image into a drive. The memory of a suspended machine is a VDI, too. */
+static int list_images(const struct dc_xml *xml, struct xva_metadata *m, struct dc_err *err)
 {
-    return strncmp(tag, name, strlen(name)) == 0;
-}
+    const struct dc_xml_element *objects =
+        dc_xml_child(find_member(xml->root, "objects"), "array");
 
-/* A value stands in <value>, or in a tag for its type inside of that. */
-static int parse_metadata(const char *xml, struct xva_metadata *m, struct dc_err *err)
-{
-    for (const char *tag = strchr(xml, '<'), *end; tag && (end = strchr(tag, '>'));
-         tag = strchr(end, '<')) {
-        const char *text = end + 1;
-        const size_t len = strcspn(text, "<");
-        char *field = find_field(m);
+    if (!xml->is_whole)
+        return dc_fail(err, DC_CORRUPT, 0, METADATA " of the XVA is damaged" AGAIN);
+    dc_xml_foreach (dc_xml_child(objects, "data"), "value", object) {
+        const struct dc_xml_element *snapshot = find_member(object, "snapshot");
+        const char *class = get_text(object, "class"), *type = get_text(snapshot, "type");
 
-        if (is_tag(tag, "<struct>"))
-            m->depth++;
-        else if (is_tag(tag, "<name>"))
-            copy_text(text, len, m->key);
-        else if (field && tag[1] != '/' && strspn(text, " \t\r\n") < len)
-            copy_text(text, len, field);
-        if (is_tag(tag, "</member>"))
-            m->key[0] = '\0';
-        if (is_tag(tag, "</struct>") && m->depth > 0 && m->depth-- == 2 &&
-            end_object(m, err) != 0)
-            return -1;
+        if (m->n_images == DRIVES_MOST || m->n_cds == DRIVES_MOST)
+            return dc_fail(err, DC_UNSUPPORTED, 0,
+                           "the XVA has more than %d disks; export one machine",
+                           DRIVES_MOST - 1);
+        if (strcmp(class, "VDI") == 0 && strcmp(type, "suspend") != 0)
+            m->images[m->n_images++] =
+                (struct xva_object){get_text(object, "id"), get_text(snapshot, "name_label"),
+                                    get_text(snapshot, "virtual_size")};
+        if (strcmp(class, "VBD") == 0 && strcasecmp(type, "CD") == 0)
+            m->in_cd_drive[m->n_cds++] = get_text(snapshot, "VDI");
     }
-    return m->depth == 0 ? 0
-                         : dc_fail(err, DC_CORRUPT, 0, METADATA " of the XVA is damaged" AGAIN);
+    return 0;
 }
 
 /* The image in a CD drive is listed, and not exported. */
@@ -166,17 +127,18 @@ static int refuse_choice(const struct xva_metadata *m, const char *wanted, size_
                    names);
 }
 
-static int choose_disk(const char *xml, const char *wanted, struct dc_wrapped *ret,
+static int choose_disk(const char *text, const char *wanted, struct dc_wrapped *ret,
                        struct dc_err *err)
 {
     dc_autofree struct xva_metadata *m = calloc(1, sizeof *m);
+    DC_AUTO(dc_xml_done) struct dc_xml xml = dc_xml_parse(text);
     const struct xva_object *disk = NULL;
     size_t matches = 0;
     uint64_t bytes = 0;
 
     if (!m)
         return dc_fail(err, DC_NO_MEMORY, 0, "disks of an XVA");
-    if (parse_metadata(xml, m, err) != 0)
+    if (list_images(&xml, m, err) != 0)
         return -1;
     for (const struct xva_object *image = m->images; image < m->images + m->n_images; image++) {
         if (is_disk(m, image) &&

@@ -54,6 +54,13 @@ bool dc_name_is_disk(const char *path)
     return !is_attributes(name) && has_disk_ending(name, strlen(name));
 }
 
+bool dc_name_is_ova(const char *path)
+{
+    const char *name = base_name(path), *dot = strrchr(name, '.');
+
+    return !is_attributes(name) && dot && strcasecmp(dot, ".ova") == 0;
+}
+
 bool dc_name_is_note(const char *path)
 {
     static const char *const endings[] = {".md5", ".sha1", ".sha256", ".sha512", "sum",
