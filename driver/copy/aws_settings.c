@@ -2,10 +2,9 @@
 /* copy/aws_settings.c - keys and addresses for S3 as its tools have them. */
 #include "copy/aws_settings.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/num.h"
 #include "base/system/child.h"
@@ -13,9 +12,23 @@
 #include "base/text/json.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
+#include "copy/settings_file.h"
 #include "decant/cleanup.h"
 
-enum setting { KEY_ID, SECRET, TOKEN, REGION, ENDPOINT, PROCESS, ROLE, SSO, SSO_URL, SETTINGS };
+enum setting {
+    KEY_ID,
+    SECRET,
+    TOKEN,
+    REGION,
+    ENDPOINT,
+    PROCESS,
+    ROLE,
+    SSO,
+    SSO_URL,
+    SERVICES,
+    NO_ENDPOINT,
+    SETTINGS
+};
 
 static const struct {
     const char *variables[2]; /* the first that is set counts */
@@ -30,30 +43,38 @@ static const struct {
     [ROLE] = {{"AWS_ROLE_ARN"}, "role_arn"},
     [SSO] = {{NULL}, "sso_session"},
     [SSO_URL] = {{NULL}, "sso_start_url"},
+    [SERVICES] = {{NULL}, "services"},
+    [NO_ENDPOINT] = {{"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"},
+                     "ignore_configured_endpoint_urls"},
 };
 
 static char **place_of(struct copy_aws *aws, enum setting i)
 {
-    char **const places[SETTINGS] = {
-        [KEY_ID] = &aws->key_id, [SECRET] = &aws->secret,     [TOKEN] = &aws->token,
-        [REGION] = &aws->region, [ENDPOINT] = &aws->endpoint, [PROCESS] = &aws->process,
-        [ROLE] = &aws->role,     [SSO] = &aws->role,          [SSO_URL] = &aws->role};
+    char **const places[SETTINGS] = {[KEY_ID] = &aws->key_id,
+                                     [SECRET] = &aws->secret,
+                                     [TOKEN] = &aws->token,
+                                     [REGION] = &aws->region,
+                                     [ENDPOINT] = &aws->endpoint,
+                                     [PROCESS] = &aws->process,
+                                     [ROLE] = &aws->role,
+                                     [SSO] = &aws->role,
+                                     [SSO_URL] = &aws->role,
+                                     [SERVICES] = &aws->services,
+                                     [NO_ENDPOINT] = &aws->no_endpoint};
 
     return places[i];
 }
 
-static const char *variable(const char *name)
+static const char *get_profile_variable(void)
 {
-    const char *value = name ? getenv(name) : NULL;
-
-    return value && value[0] ? value : NULL;
+    return copy_variable("AWS_PROFILE") ? "AWS_PROFILE" : "AWS_DEFAULT_PROFILE";
 }
 
 static int set(struct copy_aws *aws, enum setting i, const char *value, struct dc_err *err)
 {
     char **place = place_of(aws, i);
 
-    if (!value || *place)
+    if (!value || !value[0] || *place)
         return 0;
     *place = strdup(value);
     if (!*place)
@@ -62,104 +83,126 @@ static int set(struct copy_aws *aws, enum setting i, const char *value, struct d
     return 0;
 }
 
-static char *trim(char *text)
+/* [default] and [NAME] in one file, [profile NAME] in the other. */
+static bool is_of_profile(const struct ini_entry *e)
 {
-    static const char blank[] = " \t\r\n";
+    const char *profile = copy_variable(get_profile_variable());
 
-    text += strspn(text, blank);
-    for (size_t len = strlen(text); len > 0 && strchr(blank, text[len - 1]); len--)
-        text[len - 1] = '\0';
-    return text;
+    profile = profile ? profile : "default";
+    return strcmp(e->section, profile) == 0 || ini_section_is(e, "profile", profile);
 }
 
-/* "[default]", "[NAME]" in one file and "[profile NAME]" in the other. */
-static bool is_profile(char *line, const char *profile)
+static bool is_endpoint_of_s3(const struct ini_entry *e)
 {
-    char *end = strchr(line, ']');
-
-    if (end)
-        *end = '\0';
-    char *name = trim(line + 1);
-    if (strncmp(name, "profile ", 8) == 0)
-        name = trim(name + 8);
-    return strcmp(name, profile) == 0;
+    return strcasecmp(e->parent, "s3") == 0 &&
+           strcasecmp(e->name, names[ENDPOINT].in_file) == 0;
 }
 
-/* One line of the profile: "name = value". keys: those of the file count too. */
-static int take_line(struct copy_aws *aws, char *line, bool keys, struct dc_err *err)
+static int take_profile(struct copy_aws *aws, const struct ini_file *file, struct dc_err *err)
 {
-    char *value = strchr(line, '=');
+    const unsigned first = aws->key_id ? REGION : KEY_ID; /* never parts of two keys */
+    const char *nested = NULL; /* where plugins of the CLI have the endpoint */
 
-    if (!value)
-        return 0;
-    *value++ = '\0';
-    for (unsigned i = 0; i < SETTINGS; i++) {
-        if (strcmp(trim(line), names[i].in_file) == 0 && (keys || i > TOKEN))
-            return set(aws, (enum setting)i, trim(value), err);
+    for (size_t n = 0; n < file->n; n++) {
+        const struct ini_entry *e = &file->entries[n];
+
+        if (!is_of_profile(e))
+            continue;
+        if (ini_check(e, err) != 0)
+            return -1;
+        aws->has_profile = true;
+        nested = is_endpoint_of_s3(e) ? e->value : nested;
+        for (unsigned i = first; i < SETTINGS && !e->parent[0]; i++)
+            if (strcasecmp(e->name, names[i].in_file) == 0 &&
+                set(aws, (enum setting)i, e->value, err) != 0)
+                return -1;
     }
-    return 0;
+    return set(aws, ENDPOINT, nested, err);
 }
 
-static int read_file(struct copy_aws *aws, const char *path, const char *profile, bool keys,
+static const char *get_variable(enum setting i)
+{
+    const char *first = copy_variable(names[i].variables[0]);
+
+    return first ? first : copy_variable(names[i].variables[1]);
+}
+
+/* The endpoint there yields to the variables, and outranks that of the profile. */
+static int take_services(struct copy_aws *aws, const struct ini_file *file, struct dc_err *err)
+{
+    bool exists = false;
+
+    if (!aws->services || get_variable(ENDPOINT))
+        return 0;
+    for (size_t n = 0; n < file->n; n++) {
+        const struct ini_entry *e = &file->entries[n];
+
+        if (!ini_section_is(e, "services", aws->services))
+            continue;
+        if (ini_check(e, err) != 0)
+            return -1;
+        if (!e->parent[0] && e->value[0])
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "line %zu belongs to no service; indent it below \"s3 =\"", e->line);
+        exists = true;
+        if (is_endpoint_of_s3(e)) {
+            free(dc_steal(aws->endpoint));
+            return set(aws, ENDPOINT, e->value, err);
+        }
+    }
+    return exists ? 0
+                  : dc_fail(err, DC_BAD_INPUT, 0,
+                            "the profile names the section [services %.80s], which is missing",
+                            aws->services);
+}
+
+static int read_file(struct copy_aws *aws, const char *variable, const char *name,
                      struct dc_err *err)
 {
-    FILE *file = fopen(path, "re");
-    char *line = NULL;
-    size_t cap = 0;
-    bool ours = false;
-    int rc = 0;
+    const char *path = copy_variable(variable), *home = copy_variable("HOME");
+    DC_AUTO(ini_done) struct ini_file file = {0};
+    dc_autofree char *in_home = NULL;
 
-    if (!file)
-        return errno == ENOENT || errno == ENOTDIR
-                   ? 0
-                   : dc_fail(err, DC_BAD_INPUT, errno, "%s", path);
-    while (rc == 0 && getline(&line, &cap, file) >= 0) {
-        char *text = trim(line);
-
-        if (text[0] == '[')
-            ours = is_profile(text, profile);
-        else if (ours && text[0] != '#' && text[0] != ';')
-            rc = take_line(aws, text, keys, err);
-        aws->has_profile |= ours;
+    if (home && (!path || dc_starts_with(path, "~/"))) {
+        path = in_home =
+            path ? dc_asprintf("%s%s", home, path + 1) : dc_asprintf("%s/.aws/%s", home, name);
+        if (!path)
+            return dc_fail(err, DC_NO_MEMORY, 0, "settings for S3");
     }
-    if (line)
-        explicit_bzero(line, cap);
-    free(line);
-    (void)fclose(file);
-    return rc;
+    if (!path)
+        return 0;
+    if (ini_read(path, &file, err) != 0)
+        return -1;
+    if (take_profile(aws, &file, err) != 0 ||
+        (strcmp(name, "config") == 0 && take_services(aws, &file, err) != 0))
+        return dc_wrap(err, "%s", path);
+    return 0;
 }
 
-static int read_files(struct copy_aws *aws, struct dc_err *err)
+int copy_aws_check_profile(const struct copy_aws *aws, struct dc_err *err)
 {
-    static const char *const files[][2] = {{"AWS_SHARED_CREDENTIALS_FILE", "credentials"},
-                                           {"AWS_CONFIG_FILE", "config"}};
-    const char *profile = variable("AWS_PROFILE"), *home = variable("HOME");
+    const char *profile = copy_variable(get_profile_variable());
 
-    for (size_t i = 0; i < DC_LEN(files); i++) {
-        const char *path = variable(files[i][0]);
-        dc_autofree char *usual = home ? dc_asprintf("%s/.aws/%s", home, files[i][1]) : NULL;
-        bool keys = !aws->key_id; /* never parts of two */
-
-        path = path ? path : usual;
-        if (path && read_file(aws, path, profile ? profile : "default", keys, err) != 0)
-            return -1;
-    }
-    return 0;
+    if (!profile || aws->has_profile)
+        return 0;
+    return dc_fail(
+        err, DC_NOT_FOUND, 0,
+        "the profile \"%.80s\" (%s) is neither in ~/.aws/credentials nor in ~/.aws/config",
+        profile, get_profile_variable());
 }
 
 int copy_aws_read(struct copy_aws *ret, struct dc_err *err)
 {
     DC_AUTO(copy_aws_done) struct copy_aws aws = {0};
 
-    for (unsigned i = 0; i < SETTINGS; i++) {
-        const char *first = variable(names[i].variables[0]);
-
-        if (set(&aws, (enum setting)i, first ? first : variable(names[i].variables[1]), err) !=
-            0)
+    for (unsigned i = 0; i < SETTINGS; i++)
+        if (set(&aws, (enum setting)i, get_variable((enum setting)i), err) != 0)
             return -1;
-    }
-    if (read_files(&aws, err) != 0)
+    if (read_file(&aws, "AWS_SHARED_CREDENTIALS_FILE", "credentials", err) != 0 ||
+        read_file(&aws, "AWS_CONFIG_FILE", "config", err) != 0)
         return -1;
+    if (aws.no_endpoint && strcasecmp(aws.no_endpoint, "true") == 0)
+        free(dc_steal(aws.endpoint));
     if (!aws.key_id != !aws.secret)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s is set, and %s is not; set both, or neither for public objects",
@@ -195,7 +238,7 @@ static int take_keys(struct copy_aws *aws, const struct dc_child *program, struc
 
 int copy_aws_ask_program(struct copy_aws *aws, struct dc_err *err)
 {
-    const char *profile = variable("AWS_PROFILE");
+    const char *profile = copy_variable(get_profile_variable());
     char *const shell[] = {(char[]){"/bin/sh"}, (char[]){"-c"}, aws->process, NULL};
     char *const cli[] = {
         (char[]){"aws"},      (char[]){"configure"}, (char[]){"export-credentials"},
@@ -210,9 +253,8 @@ int copy_aws_ask_program(struct copy_aws *aws, struct dc_err *err)
         return dc_wrap(err, "credential_process of the profile");
     if (aws->key_id || !profile)
         return 0;
-    return dc_fail(err, DC_NOT_FOUND, 0, "the profile \"%.80s\" (AWS_PROFILE) %s", profile,
-                   aws->has_profile ? "has none"
-                                    : "is neither in ~/.aws/credentials nor in ~/.aws/config");
+    return dc_fail(err, DC_NOT_FOUND, 0, "the profile \"%.80s\" (%s) has none", profile,
+                   get_profile_variable());
 }
 
 void copy_aws_done(struct copy_aws *aws)
@@ -224,5 +266,7 @@ void copy_aws_done(struct copy_aws *aws)
     free(aws->endpoint);
     free(aws->process);
     free(aws->role);
+    free(aws->services);
+    free(aws->no_endpoint);
     *aws = (struct copy_aws){0};
 }

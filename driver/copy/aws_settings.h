@@ -13,12 +13,16 @@
 struct copy_aws {
     char *key_id, *secret, *token;
     char *region, *endpoint;
-    char *process;    /* credential_process */
-    char *role;       /* what shows that keys come from a role or from single sign-on */
-    bool has_profile; /* a file has it */
+    char *process;     /* credential_process */
+    char *role;        /* what shows that keys come from a role or from single sign-on */
+    char *services;    /* the section that has the endpoints of the profile */
+    char *no_endpoint; /* ignore_configured_endpoint_urls */
+    bool has_profile;  /* a file has it */
 };
 
 int copy_aws_read(struct copy_aws *ret, struct dc_err *err);
+/* DC_NOT_FOUND: a variable names a profile that no file has. */
+int copy_aws_check_profile(const struct copy_aws *aws, struct dc_err *err);
 /* It has no keys: get them from the program that the profile needs, if it needs one. -1: why it still has none. */
 int copy_aws_ask_program(struct copy_aws *aws, struct dc_err *err);
 void copy_aws_done(struct copy_aws *aws); /* a zeroed one is allowed; wipes the keys */

@@ -3,10 +3,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/num.h"
 #include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "copy/arguments.h"
+#include "copy/settings_file.h"
 #include "files/file_options.h"
 #include "files/files_fill.h"
 #include "location/kinds.h"
@@ -24,10 +27,32 @@ bool copy_wants_files(const struct copy_settings *s)
            (dc_object_url_is(s->source) && dc_ends_with(s->source, "/"));
 }
 
+/* Where "hf auth login" keeps it. Source: constants.py of huggingface_hub. *ret NULL: none. */
+static int read_hub_token(char **ret, struct dc_err *err)
+{
+    static const char *const places[][2] = {{"HF_TOKEN_PATH", ""},
+                                            {"HF_HOME", "/token"},
+                                            {"XDG_CACHE_HOME", "/huggingface/token"},
+                                            {"HOME", "/.cache/huggingface/token"}};
+    const char *token = copy_variable("HF_TOKEN");
+    size_t i = 0;
+
+    if (token) {
+        *ret = strdup(token);
+        return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "token");
+    }
+    while (i < DC_LEN(places) && !copy_variable(places[i][0]))
+        i++;
+    if (i == DC_LEN(places) || copy_variable_is_on("HF_HUB_DISABLE_IMPLICIT_TOKEN"))
+        return 0;
+    dc_autofree char *path = dc_asprintf("%s%s", copy_variable(places[i][0]), places[i][1]);
+    if (!path)
+        return dc_fail(err, DC_NO_MEMORY, 0, "token");
+    return access(path, R_OK) == 0 ? copy_settings_read(path, ret, err) : 0;
+}
+
 int copy_hub_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
-    const char *token = getenv("HF_TOKEN");
-
     if (!src->has_files || !is_hub(word))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "SOURCE \"%s\": expected " DC_HUB_SCHEME
@@ -37,16 +62,19 @@ int copy_hub_take(const char *word, struct copy_source *src, struct dc_err *err)
     src->spec.url = word;
     src->spec.endpoint = getenv("HF_ENDPOINT");
     (void)snprintf(src->name, sizeof src->name, "%s", word);
-    if (!token || !token[0]) {
-        (void)snprintf(src->login_note, sizeof src->login_note,
-                       "no token was sent: HF_TOKEN is not set");
+    if (read_hub_token(&src->password, err) != 0)
+        return -1;
+    if (!src->password || !copy_trim(src->password)[0]) {
+        (void)snprintf(
+            src->login_note, sizeof src->login_note,
+            "no token was sent: HF_TOKEN is not set, and hf auth login has kept none");
         return 0;
     }
-    src->spec.password = src->password = strdup(token);
-    if (!src->password)
-        return dc_fail(err, DC_NO_MEMORY, 0, "token");
+    src->spec.password = src->password;
     dc_pasted_trim(src->password);
-    return dc_pasted_check(src->password, err) == 0 ? 0 : dc_wrap(err, "HF_TOKEN");
+    return dc_pasted_check(src->password, err) == 0
+               ? 0
+               : dc_wrap(err, "HF_TOKEN, or the hub's token file");
 }
 
 int copy_files_take(const struct copy_settings *s, struct copy_source *src, struct dc_err *err)

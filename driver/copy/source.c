@@ -218,6 +218,10 @@ int copy_object_login(const struct copy_settings *s, struct copy_source *src,
         return read_google_key(src, err);
     if (copy_aws_read(&aws, err) != 0)
         return -1;
+    /* Said at once: without the profile's endpoint, what fails next is another store. */
+    if (copy_aws_check_profile(&aws, &why) != 0)
+        copy_line(stderr, "decant: %s", why.msg);
+    dc_err_clear(&why);
     if (!aws.key_id && ask_for_keys(&aws, src, &why) != 0)
         (void)snprintf(src->login_note, sizeof src->login_note, "no keys were sent: %.480s",
                        why.msg);

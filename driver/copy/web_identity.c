@@ -16,6 +16,7 @@
 #include "base/time/backoff.h"
 #include "base/time/clock.h"
 #include "bucket/token_exchange.h"
+#include "copy/settings_file.h"
 #include "decant/log.h"
 
 #define TOKEN_FILE "AWS_WEB_IDENTITY_TOKEN_FILE"
@@ -64,16 +65,13 @@ struct attempt {
 static int read_token(char **ret, struct dc_err *err)
 {
     const char *path = get_variable(TOKEN_FILE, "");
-    DC_AUTO(dc_secret_free) char *token = calloc(1, TOKEN_MAX + 2);
-    dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
+    DC_AUTO(dc_secret_free) char *token = NULL;
 
-    if (fd < 0)
-        return dc_fail(err, DC_BAD_INPUT, errno, "%s, which " TOKEN_FILE " names", path);
+    if (copy_settings_read(path, &token, err) != 0)
+        return dc_wrap(err, TOKEN_FILE);
     if (!token)
-        return dc_fail(err, DC_NO_MEMORY, 0, "token");
-    const size_t len = dc_file_read_at(fd, token, TOKEN_MAX + 1, 0);
-    dc_pasted_trim(token);
-    if (!token[0] || len > TOKEN_MAX)
+        return dc_fail(err, DC_BAD_INPUT, ENOENT, "%s, which " TOKEN_FILE " names", path);
+    if (!copy_trim(token)[0] || strlen(token) > TOKEN_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "%s, which " TOKEN_FILE " names, is not a token",
                        path);
     *ret = dc_steal(token);
