@@ -97,7 +97,7 @@ static int copy_request(const struct dc_fill_spec *spec, struct fill_request *a,
 int fill_request_make(const struct dc_fill_spec *spec, struct fill_request *ret,
                       struct dc_err *err)
 {
-    struct fill_request a = {0};
+    struct fill_request a = {.asked_bytes_per_s = spec->source.bytes_per_s};
 
     if (target_check(spec, err) != 0 || source_check(spec, err) != 0)
         return -1;
@@ -111,7 +111,11 @@ int fill_request_make(const struct dc_fill_spec *spec, struct fill_request *ret,
 
 bool fill_request_matches(const struct fill_request *a, const struct fill_request *b)
 {
-    return dc_fields_same(dc_fill_fields, DC_FIELDS_SHARED, &a->spec, &b->spec) &&
+    struct dc_fill_spec one = a->spec, other = b->spec;
+
+    one.source.bytes_per_s = a->asked_bytes_per_s;
+    other.source.bytes_per_s = b->asked_bytes_per_s;
+    return dc_fields_same(dc_fill_fields, DC_FIELDS_SHARED, &one, &other) &&
            strcmp(a->checksum, b->checksum) == 0 && strcmp(a->algorithm, b->algorithm) == 0;
 }
 

@@ -12,6 +12,7 @@
 struct fill_request {
     struct dc_fill_spec spec; /* points into packed              */
     struct dc_packed packed;
+    uint64_t asked_bytes_per_s; /* that of the spec follows dc_fill_limit() */
     char id[65];
     char checksum[DC_DIGEST_TEXT];   /* to compare, in lower case; "": none */
     char algorithm[16];              /* of the digest; "": none             */

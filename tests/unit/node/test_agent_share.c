@@ -27,7 +27,7 @@ struct scene {
     struct t_reply reply;
     struct t_server *web;
     char url[128];
-    char claim[32]; /* of the next fill */
+    char claim[32], tenant[8]; /* of the next fill */
 };
 
 static void scene_open(struct scene *s, unsigned pace_ms)
@@ -68,6 +68,7 @@ static void begin(struct scene *s, int n, uint64_t bytes_per_s)
     r.volume.capacity_bytes = 8 << 20;
     r.msg.bytes_per_s = bytes_per_s;
     r.msg.claim = s->claim;
+    r.msg.tenant = s->tenant;
     begin_fill(&s->f, &r);
 }
 
@@ -236,7 +237,9 @@ static void other_rate(void **state)
 
 static void namespaces_share_no_child(void **state)
 {
-    static const char *const claims[] = {"a/one", "a/two", "ab/one", "ab/two"};
+    /* The claims of caches are all in one namespace, and name the one that they are for. */
+    static const char *const claims[] = {"a/one", "volumes/one", "ab/one", "volumes/two"};
+    static const char *const tenants[] = {"", "a", "", "ab"};
     struct scene s;
     char fill[16];
 
@@ -245,6 +248,7 @@ static void namespaces_share_no_child(void **state)
     agent_start(&s.f);
     for (int i = 0; i < 4; i++) {
         snprintf(s.claim, sizeof s.claim, "%s", claims[i]);
+        snprintf(s.tenant, sizeof s.tenant, "%s", tenants[i]);
         begin(&s, i, 0);
     }
     for (int i = 0; i < 4; i++) {
