@@ -59,6 +59,7 @@ spec:
                 bytesTotal: {type: integer, format: int64, minimum: 0, description: Bytes to write.}
                 filesDone: {type: integer, format: int64, minimum: 0, description: 'With contentType files, the files that are written.'}
                 filesTotal: {type: integer, format: int64, minimum: 0, description: 'With contentType files, the files to write.'}
+                filesNotVerified: {type: integer, format: int64, minimum: 0, description: 'Written files for which the store has no checksum.'}
                 rate: {type: string, maxLength: 32, description: Current speed.}
                 node: {type: string, maxLength: 253, description: Node on which the volume is filled.}
                 attempt:

@@ -83,7 +83,7 @@ static void task_end(struct dc_agent *agent, struct dc_job *job, const struct dc
 void dc_jobs_turn(struct dc_agent *agent)
 {
     struct dc_job *job = NULL;
-    enum dc_run_slot turn;
+    enum dc_turn_kind turn;
 
     while ((turn = dc_table_turn(agent->table, &job)) != DC_TURN_NONE) {
         struct dc_request *req = job->req;

@@ -15,6 +15,7 @@
 
 /* Where the clouds' own tools look for them. */
 #define NOTE_ROLE           "eks.amazonaws.com/role-arn"
+#define NOTE_AUDIENCE       "eks.amazonaws.com/audience"
 #define NOTE_GOOGLE_ACCOUNT "iam.gke.io/gcp-service-account"
 
 /* Logins at once at one service: thousands of claims may ask together, and a service that is silent holds up no other. */
@@ -34,6 +35,7 @@ struct dc_login_job {
     char account[254], session[65];
     struct dc_token_service service; /* url NULL: there is none, and err says why */
     char *role, *token;
+    bool wants_audience;         /* the account names another one than its token gets */
     struct dc_credentials trust; /* its ca_pem */
     struct dc_kube_call *call;
     struct dc_exchange *exchange;
@@ -165,6 +167,11 @@ static void on_exchanged(void *arg, struct dc_login *login, const struct dc_err 
     j->login[j->at] = *login;
     j->err = *err;
     if (err->kind != DC_OK) {
+        if (j->wants_audience)
+            (void)dc_wrap(&j->err,
+                          "its token is for %s, whatever " NOTE_AUDIENCE
+                          " says; let the role trust that audience too",
+                          j->service.audience);
         end_job(j);
         return;
     }
@@ -247,7 +254,12 @@ static int take_role(struct dc_login_job *j, const json_t *account, struct dc_er
 {
     const bool is_s3 = j->service.store == DC_STORE_S3;
     const char *role = dc_json_annotation(account, is_s3 ? NOTE_ROLE : NOTE_GOOGLE_ACCOUNT);
+    const char *audience = dc_json_annotation(account, NOTE_AUDIENCE);
 
+    /*
+     * Who could choose the audience could have tokens made for any service, or the API server.
+     */
+    j->wants_audience = is_s3 && audience && strcmp(audience, j->service.audience) != 0;
     if (!role || !role[0])
         return is_s3 ? dc_fail(err, DC_NOT_FOUND, 0,
                                "it names no role; annotate it with " NOTE_ROLE "=ARN")

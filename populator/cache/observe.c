@@ -53,6 +53,17 @@ static int64_t count_spares(const json_t *source, const json_t *claim)
                : 0;
 }
 
+/* One whose login has stopped working yields to any other that wants spares. */
+static bool is_better(const json_t *source, const json_t *best, const json_t *claim)
+{
+    const int64_t its = count_spares(source, claim), most = count_spares(best, claim);
+    const bool works = dc_json_bool(source, "status.cacheable");
+
+    if (its > 0 && most > 0 && works != dc_json_bool(best, "status.cacheable"))
+        return works;
+    return its > most;
+}
+
 static void add_sources(struct dc_view *view, const json_t *claim, bool shared,
                         struct sources *ret)
 {
@@ -68,7 +79,7 @@ static void add_sources(struct dc_view *view, const json_t *claim, bool shared,
     json_array_foreach (found, i, source) {
         if (dc_cache_is_shared(source, &dc_cache_limits_of(view)->shared) != shared)
             continue;
-        if (!ret->best || count_spares(source, claim) > count_spares(ret->best, claim))
+        if (!ret->best || is_better(source, ret->best, claim))
             ret->best = source;
         if (strcmp(dc_namespace(source), ns) == 0 &&
             dc_json_text_is(claim, "spec.dataSourceRef.name", dc_name(source)))
@@ -182,7 +193,10 @@ static void observe_users(struct dc_view *view, const json_t *claim, struct dc_c
     item->spares_ns = dc_namespace(sources.best);
     item->busy = !view->config->release && (item->spare ? dc_spare_is_promised(view, claim)
                                                         : is_being_cloned(view, claim));
-    item->unwanted = !is_wanted(view, claim, &sources);
+    /* A spare that has failed with one team's login makes way for one with another's. */
+    item->unwanted =
+        !is_wanted(view, claim, &sources) || (item->spare && item->given_up && !item->changed &&
+                                              strcmp(item->ns, item->spares_ns) != 0);
     item->replaced = is_replaced(view, claim, sources.best);
 }
 

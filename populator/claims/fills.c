@@ -130,6 +130,7 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     f->durable_bytes = status->durable_bytes;
     f->total_files = status->total_files;
     f->written_files = status->written_files;
+    f->unverified_files = status->unverified_files;
     f->served_bytes = status->total_bytes;
     f->pulled_bytes = status->pulled_bytes;
     take_upload(f, status->upload);

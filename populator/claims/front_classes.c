@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/front_classes.c - creates and deletes front classes: see runtime/storage/storage_class.h. */
+/*
+ * claims/front_classes.c - creates and deletes front classes: see
+ * runtime/storage/storage_class.h.
+ */
 #include "claims/front_classes.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/metrics.h - what the controller counts of claims, actions and fills, beside runtime/process/metrics.h.
- * deploy/docs/reference/metrics.md lists the names, which stay.
+ * claims/metrics.h - what the controller counts of claims, actions and fills, beside
+ * runtime/process/metrics.h. deploy/docs/reference/metrics.md lists the names, which stay.
  *
  * All are for the loop's thread. m may be NULL in the functions that count.
  */

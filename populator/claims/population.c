@@ -146,11 +146,14 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     if (!status)
         return NULL;
     put_field(status, f, "progress", format_progress(f));
-    put_field(status, f, "bytesDone", number_or_null(f->fill->durable_bytes));
+    /* The zeros behind an image that is smaller than its volume are not part of the total. */
+    const uint64_t most = f->fill->total_bytes > 0 ? f->fill->total_bytes : UINT64_MAX;
+    put_field(status, f, "bytesDone", number_or_null(DC_MIN(f->fill->durable_bytes, most)));
     put_field(status, f, "bytesTotal", number_or_null(f->fill->total_bytes));
     if (f->fill->total_files > 0 || f->fill->written_files > 0) {
         put_field(status, f, "filesDone", number_or_null(f->fill->written_files));
         put_field(status, f, "filesTotal", number_or_null(f->fill->total_files));
+        put_field(status, f, "filesNotVerified", number_or_null(f->fill->unverified_files));
     }
     put_field(status, f, "node", text_or_null(f->facts.node));
     put_field(status, f, "attempt", number_or_null((uint64_t)f->facts.attempt));

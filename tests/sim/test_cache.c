@@ -435,6 +435,24 @@ static void share_among_namespaces(void)
     assert_false(is_bound(denied));
 }
 
+static void share_past_a_revoked_login(void)
+{
+    sim_allow_faults(false);
+    sim_serve_calls(deny_strangers);
+    sim_source(URL)->content = "v1";
+    await_filled(create_claim("disk", create_with_login("app", "cmlnaHQ="), ""), "v1");
+    const json_t *friend = create_with_login("friends", "cmlnaHQ=");
+    sim_await(count_spares("v1") == 1 && has_state(friend, "Ready"));
+    sim_patch(sim_get(DC_KUBE_SECRET, "app", "login"), "{data: {secretKey: d3Jvbmc=}}");
+    sim_settle();
+    sim_allow_faults(true);
+
+    await_filled(create_claim("one", friend, ""), "v1");
+    sim_await(count_spares("v1") == 1 && has_state(friend, "Ready"));
+    assert_null(dc_json_at(sim_latest(friend), "status.cache.message"));
+    assert_fills(URL, 1);
+}
+
 static void share_only_as_told(void)
 {
     prepare_cache(1, "");
@@ -692,6 +710,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(refuse_encrypted, roomy, 1)},
     {SCENARIO(ignore_plain_import, roomy, 1)},
     {SCENARIO(share_among_namespaces, roomy, 2), .args = SHARING},
+    {SCENARIO(share_past_a_revoked_login, roomy, 1), .args = SHARING},
     {SCENARIO(share_only_as_told, roomy, 1), .args = SHARING},
     {SCENARIO(spread_over_nodes, roomy, 2), .certificates = true},
     {BY_PODS(spread_spares, 1)},

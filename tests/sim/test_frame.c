@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sim/test_frame.c - what runtime/frame/reconciler.h promises, shown with a controller of DataSources that each scenario writes. */
+/*
+ * sim/test_frame.c - what runtime/frame/reconciler.h promises, shown with a controller of
+ * DataSources that each scenario writes.
+ */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/crypto/checksum_list.c - files with checksums, as publishers of images have them: SHA256SUMS, CHECKSUM, disk.qcow2.sha256.
- * Formats of lines: GNU coreutils, "cksum output modes".
+ * base/crypto/checksum_list.c - files with checksums, as publishers of images have them:
+ * SHA256SUMS, CHECKSUM, disk.qcow2.sha256. Formats of lines: GNU coreutils, "cksum output
+ * modes".
  */
 #include "base/crypto/checksum_list.h"
+#include "base/text/text.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -13,12 +15,13 @@
 /* Cuts the line. "": it names none. */
 static const char *find_file_name(char *line)
 {
-    char *name = line + strspn(line, " \t"), *open = strstr(name, " ("),
-         *close = strstr(name, ") = ");
+    char *name = line + strspn(line, " \t"), *open = name + strcspn(name, " (");
+    char *close = strrchr(name, ')');
 
-    if (open && close > open && open == strchr(name, ' ')) {
+    open += *open == ' ';
+    if (*open == '(' && close > open && close[1 + strspn(close + 1, " ")] == '=') {
         *close = '\0';
-        name = open + 2;
+        name = open + 1;
     } else {
         name += strcspn(name, " \t");
         name += strspn(name, " \t");
@@ -26,36 +29,41 @@ static const char *find_file_name(char *line)
     }
     for (size_t len = strlen(name); len > 0 && strchr(" \t\r", name[len - 1]);)
         name[--len] = '\0';
-    return strrchr(name, '/') ? strrchr(name, '/') + 1 : name;
+    return dc_starts_with(name, "./") ? name + 2 : name;
 }
 
 struct search {
     const char *name;
     char best[DC_DIGEST_TEXT], last[DC_DIGEST_TEXT]; /* of the name; of any */
     size_t lines;                                    /* with a checksum     */
+    bool is_beside; /* the best one is of a file in no subfolder, which outranks the others */
+    bool differs;   /* another line of that rank has another checksum */
 };
 
-static int take_line(struct search *s, const char *text, size_t len, struct dc_err *err)
+static void take_line(struct search *s, const char *text, size_t len)
 {
     char line[LINE_SIZE], sum[DC_DIGEST_TEXT];
     struct dc_err ignored = {0};
 
     if (len >= sizeof line)
-        return 0;
+        return;
     memcpy(line, text, len);
     line[len] = '\0';
     if (dc_checksum_parse(line, sum, &ignored) != 0)
-        return 0;
+        return;
     s->lines++;
     memcpy(s->last, sum, sizeof sum);
-    if (strcmp(find_file_name(line), s->name) != 0)
-        return 0;
-    if (strlen(sum) == strlen(s->best) && strcmp(sum, s->best) != 0)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "it has two different checksums for %.200s; expected one", s->name);
+    const char *path = find_file_name(line), *slash = strrchr(path, '/');
+    if (strcmp(slash ? slash + 1 : path, s->name) != 0 || (slash && s->is_beside))
+        return;
+    if (!slash && !s->is_beside) {
+        s->is_beside = true;
+        s->differs = false;
+        s->best[0] = '\0';
+    }
+    s->differs |= strlen(sum) == strlen(s->best) && strcmp(sum, s->best) != 0;
     if (strlen(sum) > strlen(s->best))
         memcpy(s->best, sum, sizeof sum);
-    return 0;
 }
 
 int dc_checksum_list_find(const char *text, size_t len, const char *name,
@@ -69,9 +77,11 @@ int dc_checksum_list_find(const char *text, size_t len, const char *name,
     for (size_t at = 0, n; at < len; at += n + 1) {
         for (n = 0; at + n < len && text[at + n] != '\n' && text[at + n] != '\r';)
             n++;
-        if (take_line(&s, text + at, n, err) != 0)
-            return -1;
+        take_line(&s, text + at, n);
     }
+    if (s.differs)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "it has two different checksums for %.200s; expected one", name);
     if (!s.best[0] && s.lines != 1)
         return dc_fail(
             err, DC_NOT_FOUND, 0,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/crypto/checksum_list.h - files with checksums, as publishers of images have them: SHA256SUMS, CHECKSUM, disk.qcow2.sha256. */
+/*
+ * base/crypto/checksum_list.h - files with checksums, as publishers of images have them:
+ * SHA256SUMS, CHECKSUM, disk.qcow2.sha256.
+ */
 #pragma once
 #include <stddef.h>
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/crypto/crc.h - the CRCs of VHDX and of object stores. All take the lowest bit first, begin with ones, and are inverted at the end.
+ * base/crypto/crc.h - the CRCs of VHDX and of object stores. All take the lowest bit first,
+ * begin with ones, and are inverted at the end.
  *
  * ISA-L has CRC-64/NVME only from 2.31 on, and cannot join pieces that come out of order.
  */

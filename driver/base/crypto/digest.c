@@ -339,14 +339,18 @@ static const struct algorithm *algorithm_by_digits(size_t digits)
 /* A name in front: "sha256:HEX", "sha256=HEX", or "SHA256 (FILE) = HEX" of BSD and of sha256sum --tag. */
 static const struct algorithm *algorithm_take(const char **text)
 {
-    size_t len = strcspn(*text, ": =");
-    const struct algorithm *a = algorithm_find(*text, len);
-    const char *rest = *text + len, *file = NULL;
+    size_t len = strcspn(*text, ": =(");
+    /* OpenSSL 3 prints SHA2-256(NAME)= HEX. */
+    const struct algorithm *a = strncmp(*text, "SHA2-256(", 9) == 0 ? algorithm_by_digits(64)
+                                : strncmp(*text, "SHA2-512(", 9) == 0
+                                    ? algorithm_by_digits(128)
+                                    : algorithm_find(*text, len);
+    const char *rest = *text + len, *close = memrchr(rest, ')', strcspn(rest, "\r\n"));
 
-    if (a && strncmp(rest, " (", 2) == 0)
-        file = strstr(rest, ") = ");
+    if (close && rest[strspn(rest, " ")] == '(')
+        rest = close + 1;
     if (a)
-        *text = file ? file + strlen(") = ") : rest + strspn(rest, ": =");
+        *text = rest + strspn(rest, ": =");
     return a;
 }
 

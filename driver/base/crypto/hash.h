@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/crypto/hash.h - FNV-1a, 64 bits (http://www.isthe.com/chongo/tech/comp/fnv/). It tells texts apart, and is no
- * protection: collisions can be made. Labels in clusters hold its values, so it must not change.
+ * base/crypto/hash.h - FNV-1a, 64 bits (http://www.isthe.com/chongo/tech/comp/fnv/). It tells
+ * texts apart, and is no protection: collisions can be made. Labels in clusters hold its
+ * values, so it must not change.
  */
 #pragma once
 #include <stdint.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/crypto/md5.h - MD5 in the forms of Content-MD5 and of ETags, for object stores that know no other checksum. */
+/*
+ * base/crypto/md5.h - MD5 in the forms of Content-MD5 and of ETags, for object stores that know
+ * no other checksum.
+ */
 #pragma once
 #include "base/crypto/digest.h"
 

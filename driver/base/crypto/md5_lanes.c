@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/crypto/md5_lanes.c - the four rounds of RFC 1321 section 3.4, with a vector in place of each word. */
+/*
+ * base/crypto/md5_lanes.c - the four rounds of RFC 1321 section 3.4, with a vector in place of
+ * each word.
+ */
 #include "base/crypto/md5_lanes.h"
 
 #include "base/num.h"

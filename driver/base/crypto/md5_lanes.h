@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/crypto/md5_lanes.h - MD5 of several streams in one thread, which takes little longer than that of one. OpenSSL has no such thing. */
+/*
+ * base/crypto/md5_lanes.h - MD5 of several streams in one thread, which takes little longer
+ * than that of one. OpenSSL has no such thing.
+ */
 #pragma once
 #include <stddef.h>
 #include <stdint.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/crypto/pem.c - certificates, keys and signatures, over OpenSSL, and locals that own them. */
+/*
+ * base/crypto/pem.c - certificates, keys and signatures, over OpenSSL, and locals that own
+ * them.
+ */
 #include "base/crypto/pem.h"
 
 #include <openssl/bio.h>

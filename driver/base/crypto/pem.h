@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/crypto/pem.h - certificates, keys and signatures, over OpenSSL, and locals that own them. */
+/*
+ * base/crypto/pem.h - certificates, keys and signatures, over OpenSSL, and locals that own
+ * them.
+ */
 #pragma once
 #include <openssl/bio.h>
 #include <openssl/evp.h>

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/crypto/signed_token.h - a short text that its maker signs with its TLS key, for whoever has the authority's
- * certificate: "decant1.TEXT.CERTIFICATE.SIGNATURE", each of the three in base64url.
+ * base/crypto/signed_token.h - a short text that its maker signs with its TLS key, for whoever
+ * has the authority's certificate: "decant1.TEXT.CERTIFICATE.SIGNATURE", each of the three in
+ * base64url.
  *
  * The certificate travels along, so nobody needs the maker's, and a rotated one needs no care. The
  * signature is SHA-256 with the key's own algorithm (Ed25519: its own digest), over

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/program/help.c - the tables of options for people: --help, a page for man(1), bash completion. */
+/*
+ * base/program/help.c - the tables of options for people: --help, a page for man(1), bash
+ * completion.
+ */
 #include <string.h>
 
 #include "base/program/opts.h"

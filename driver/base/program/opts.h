@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/program/opts.h - command-line settings as one table: it feeds parsing, range checks, --help and
- * the manual page.
+ * base/program/opts.h - command-line settings as one table: it feeds parsing, range checks,
+ * --help and the manual page.
  */
 #pragma once
 #include <stdbool.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/program/widen.c - members that a program does not know are zero, which is every member's default. */
+/*
+ * base/program/widen.c - members that a program does not know are zero, which is every member's
+ * default.
+ */
 #include "base/program/widen.h"
 
 #include <string.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/program/widen.h - a struct of the C API, from a program that was compiled when it had fewer members. */
+/*
+ * base/program/widen.h - a struct of the C API, from a program that was compiled when it had
+ * fewer members.
+ */
 #pragma once
 #include <stddef.h>
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/system/broker.h - what a confined process asks its parent for, because it can open nothing itself.
+ * base/system/broker.h - what a confined process asks its parent for, because it can open
+ * nothing itself.
  *
  * The engine calls these where it would open a file or a connection. driver/confine has both ends.
  */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/system/child.h - ask a program that a person's settings name for credentials. For commands, never for servers. */
+/*
+ * base/system/child.h - ask a program that a person's settings name for credentials. For
+ * commands, never for servers.
+ */
 #pragma once
 #include "base/text/buf.h"
 #include "decant/err.h"

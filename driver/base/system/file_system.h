@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/system/file_system.h - what can be believed of the file system that a descriptor is in. */
+/*
+ * base/system/file_system.h - what can be believed of the file system that a descriptor is in.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>

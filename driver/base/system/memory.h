@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/system/memory.h - how much memory this process may have, and the part that one fill uses. */
+/*
+ * base/system/memory.h - how much memory this process may have, and the part that one fill
+ * uses.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/base64.h - binary data as text: in Secrets, kubeconfigs and the logins of container tools. */
+/*
+ * base/text/base64.h - binary data as text: in Secrets, kubeconfigs and the logins of container
+ * tools.
+ */
 #pragma once
 #include <stddef.h>
 

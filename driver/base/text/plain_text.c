@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/plain_text.c - a text file as any editor may have saved it. UTF-16: RFC 2781; UTF-8: RFC 3629. */
+/*
+ * base/text/plain_text.c - a text file as any editor may have saved it. UTF-16: RFC 2781;
+ * UTF-8: RFC 3629.
+ */
 #include "base/text/plain_text.h"
 
 #include <stdbool.h>

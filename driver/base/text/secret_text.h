@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/secret_text.h - tokens, passwords and keys leave nothing in memory that is freed. */
+/*
+ * base/text/secret_text.h - tokens, passwords and keys leave nothing in memory that is freed.
+ */
 #pragma once
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/text.c - texts that others give: names in paths, pasted values, and what is shown to people. */
+/*
+ * base/text/text.c - texts that others give: names in paths, pasted values, and what is shown
+ * to people.
+ */
 #include "base/text/text.h"
 
 #include <stdint.h>

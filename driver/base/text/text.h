@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/text.h - texts that others give: names in paths, pasted values, and what is shown to people. */
+/*
+ * base/text/text.h - texts that others give: names in paths, pasted values, and what is shown
+ * to people.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>

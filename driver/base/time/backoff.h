@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/time/backoff.h - how long to wait before trying again: exponential, capped, with jitter. */
+/*
+ * base/time/backoff.h - how long to wait before trying again: exponential, capped, with jitter.
+ */
 #pragma once
 #include <stdint.h>
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/time/clock.c - time: monotonic nanoseconds for waiting, wall time for people and the API. */
+/*
+ * base/time/clock.c - time: monotonic nanoseconds for waiting, wall time for people and the
+ * API.
+ */
 #include "base/time/clock.h"
 
 #include <stdio.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/time/clock.h - time: monotonic nanoseconds for waiting, wall time for people and the API. */
+/*
+ * base/time/clock.h - time: monotonic nanoseconds for waiting, wall time for people and the
+ * API.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/time/time_zone.c - read the file of a time zone: its list of changes, and the rule for the years after them. */
+/*
+ * base/time/time_zone.c - read the file of a time zone: its list of changes, and the rule for
+ * the years after them.
+ */
 #include "base/time/time_zone.h"
 
 #include <ctype.h>

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/time/time_zone.h - the offset of a named time zone from UTC at any time since 1970, without the process's TZ.
- * The files are those of the package tzdata. Format: RFC 8536, versions 2 and later.
+ * base/time/time_zone.h - the offset of a named time zone from UTC at any time since 1970,
+ * without the process's TZ. The files are those of the package tzdata. Format: RFC 8536,
+ * versions 2 and later.
  */
 #pragma once
 #include <stdbool.h>

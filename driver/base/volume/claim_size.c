@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/volume/claim_size.c - A file system takes 6 % of a volume at most, but more of a small one: mkfs.ext4 gives it a
- * journal that is large for
- * it, and below 512 MiB four times as many inodes (mke2fs.conf(5), "small"; ext2fs_default_journal_size()).
+ * base/volume/claim_size.c - A file system takes 6 % of a volume at most, but more of a small
+ * one: mkfs.ext4 gives it a journal that is large for it, and below 512 MiB four times as many
+ * inodes (mke2fs.conf(5), "small"; ext2fs_default_journal_size()).
  */
 #include "base/volume/claim_size.h"
 

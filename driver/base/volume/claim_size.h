@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/volume/claim_size.h - how large a claim must be for a disk, and how large a disk may be in a claim. */
+/*
+ * base/volume/claim_size.h - how large a claim must be for a disk, and how large a disk may be
+ * in a claim.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>

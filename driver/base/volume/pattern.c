@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/volume/pattern.c - makes and compares the pattern with plain calls, and none of the engine's.
+ * base/volume/pattern.c - makes and compares the pattern with plain calls, and none of the
+ * engine's.
  */
 #include "base/volume/pattern.h"
 

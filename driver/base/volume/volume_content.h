@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/volume/volume_content.h - what an export records of a volume beside its bytes, as agent and controller keep it. */
+/*
+ * base/volume/volume_content.h - what an export records of a volume beside its bytes, as agent
+ * and controller keep it.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>

@@ -35,6 +35,7 @@ struct connection {
     struct dc_source *source;  /* NULL: its answer has ended */
     uint64_t written, at, end; /* of the file: what is before `at` was given to the writer */
     bool writes;               /* the job is under way */
+    bool skips;                /* it takes its range out of the whole file */
     struct write_job job;
     char *buffers; /* two: the job has one, and the source keeps the other */
 };
@@ -48,6 +49,7 @@ struct download {
     unsigned n_open, turn;
     struct connection connections[FILES_CONNECTIONS_MAX];
     unsigned n_connections;
+    bool lacks_ranges; /* the server sends whole files, so each gets one connection */
     struct download_counts counts;
     struct dc_err err; /* of the first job that has failed */
 };
@@ -89,6 +91,8 @@ static struct open_file *open_file(struct download *d, const struct file_entry *
     f->out.entry.path = memcpy(f->path, e->path, strlen(e->path) + 1);
     f->out.entry.version = memcpy(f->version, e->version, strlen(e->version) + 1);
     f->out.entry.digest = memcpy(f->digest, e->digest, strlen(e->digest) + 1);
+    if (file_is_of_layout(e->kind))
+        f->out.text = e->kind == FILE_INDEX ? d->lister->index : f->version;
     f->is_open = true;
     f->readers = 0;
     f->summed = 0;
@@ -151,7 +155,7 @@ static int choose_file(struct download *d, struct open_file **ret, struct dc_err
     unsigned wanting = 0;
 
     for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
-        if (!f->is_open || (f->begun.n_gaps == 0 && f->readers > 0))
+        if (!f->is_open || ((f->begun.n_gaps == 0 || d->lacks_ranges) && f->readers > 0))
             continue;
         wanting++;
         best = !best || count_ahead(f) < count_ahead(best) ? f : best;
@@ -281,9 +285,46 @@ static struct file_gap take_range(struct open_file *f, uint64_t limit)
     return range;
 }
 
+/* The first gap, with those that follow it without a byte between them. */
+static struct file_gap take_rest(struct open_file *f)
+{
+    struct file_gap range = take_range(f, UINT64_MAX);
+
+    while (f->begun.n_gaps > 0 && f->begun.gaps[0].from == range.to)
+        range.to = take_range(f, UINT64_MAX).to;
+    return range;
+}
+
+/* Only a journal that Decant has not written leads to more gaps than fit: they become one. */
+static void add_gap(struct begun_file *f, struct file_gap gap)
+{
+    if (f->n_gaps == FILE_GAPS_MAX) {
+        gap = (struct file_gap){DC_MIN(gap.from, f->gaps[0].from),
+                                DC_MAX(gap.to, f->gaps[FILE_GAPS_MAX - 1].to)};
+        f->n_gaps = 0;
+    }
+    unsigned i = f->n_gaps++;
+    for (; i > 0 && f->gaps[i - 1].from > gap.from; i--)
+        f->gaps[i] = f->gaps[i - 1];
+    f->gaps[i] = gap;
+}
+
+static void give_up_ranges(struct connection *c)
+{
+    struct open_file *f = dc_steal(c->file);
+
+    add_gap(&f->begun, (struct file_gap){c->at, c->end});
+    f->readers--;
+    c->d->lacks_ranges = true;
+    c->d->lister->access.waker.wake(c->d->lister->access.waker.arg);
+}
+
 static void begin_range(struct connection *c, struct open_file *f)
 {
-    const struct file_gap range = take_range(f, c->d->lister->ops->range_most);
+    const struct file_gap range =
+        c->d->lacks_ranges ? take_rest(f) : take_range(f, c->d->lister->ops->range_most);
+
+    c->skips = c->d->lacks_ranges;
 
     c->file = f;
     c->written = c->at = range.from;
@@ -299,6 +340,7 @@ static int request_range(struct connection *c, struct dc_err *err)
     options.window_at = c->at;
     options.window_bytes = c->end - c->at;
     options.keeps = 1;
+    options.skips = c->skips;
     options.on_head = on_file_head;
     options.arg = c;
     return lister_open_file(c->d->lister, &f->out.entry, &options, &c->source, err) == 0
@@ -324,6 +366,8 @@ static int pull_range(struct connection *c, struct dc_err *err)
     }
     if (got == DC_PULL_SPAN || got == DC_PULL_WAIT)
         return 0;
+    if (c->file && c->source->whole_only && !c->skips)
+        give_up_ranges(c);
     close_source(c);
     if (!c->file)
         return 0;
@@ -407,20 +451,6 @@ bool download_stop(struct download *d)
     if (rests)
         file_writer_rest(&d->writer);
     return rests;
-}
-
-/* Only a journal that Decant has not written leads to more gaps than fit: they become one. */
-static void add_gap(struct begun_file *f, struct file_gap gap)
-{
-    if (f->n_gaps == FILE_GAPS_MAX) {
-        gap = (struct file_gap){DC_MIN(gap.from, f->gaps[0].from),
-                                DC_MAX(gap.to, f->gaps[FILE_GAPS_MAX - 1].to)};
-        f->n_gaps = 0;
-    }
-    unsigned i = f->n_gaps++;
-    for (; i > 0 && f->gaps[i - 1].from > gap.from; i--)
-        f->gaps[i] = f->gaps[i - 1];
-    f->gaps[i] = gap;
 }
 
 void download_get_point(const struct download *d, struct resume_point *ret)

@@ -176,7 +176,8 @@ static int keep_record(struct file_list *l, const struct file_entry *e, const ch
                  1;
     memcpy(bytes, &head, sizeof head);
     const size_t len = sizeof head + head.texts;
-    if (dc_digest_add(l->digest, bytes, len, err) != 0 ||
+    /* An index follows from the other entries, and the digest in a journal is without it. */
+    if ((e->kind != FILE_INDEX && dc_digest_add(l->digest, bytes, len, err) != 0) ||
         (l->held.len + len > HELD_MAX && spill_records(l, err) != 0))
         return -1;
     if (!l->only_counts && !dc_buf_add(&l->held, bytes, len))
@@ -203,11 +204,11 @@ int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err
 {
     char path[PATH_MAX];
 
-    if (e->kind != FILE_TEXT && !select_entry(l, e))
+    if (!file_is_of_layout(e->kind) && !select_entry(l, e))
         return 0;
     if (check_name(e, path, err) != 0)
         return -1;
-    if (l->entries >= FILE_LIST_MAX && e->kind != FILE_TEXT)
+    if (l->entries >= FILE_LIST_MAX && !file_is_of_layout(e->kind))
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "the source has more than %u files; take a folder of it, or use patterns",

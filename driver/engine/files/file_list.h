@@ -22,7 +22,13 @@ enum file_kind {
     FILE_REGULAR,
     FILE_DIRECTORY, /* that is made even if nothing is in it */
     FILE_TEXT,      /* part of a layout, not of the source: its content is its version */
+    FILE_INDEX, /* the same, with content that its lister makes from the entries before it */
 };
+
+static inline bool file_is_of_layout(enum file_kind kind)
+{
+    return kind == FILE_TEXT || kind == FILE_INDEX;
+}
 
 /* The strings are borrowed. */
 struct file_entry {

@@ -171,15 +171,14 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
                    struct dc_err *err)
 {
     struct written_file *f = job->file;
-    const bool is_text = f->entry.kind == FILE_TEXT;
-    const size_t len = is_text ? strlen(f->entry.version) : job->len;
+    const size_t len = f->text ? strlen(f->text) : job->len;
 
     if (f->fd < 0) {
         if (open_file(t, job, err) != 0)
             return -1;
         join_backlog(w, job);
     }
-    if (dc_file_write_at(f->fd, is_text ? f->entry.version : job->buf, len, job->off) < len)
+    if (dc_file_write_at(f->fd, f->text ? f->text : job->buf, len, job->off) < len)
         return dc_fail(err, tree_kind(errno), errno, "write its bytes at %" PRIu64, job->off);
     if (sum_job(w, job, err) != 0)
         return -1;

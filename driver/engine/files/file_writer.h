@@ -32,7 +32,8 @@ struct written_file {
     struct file_entry entry;
     const struct file_frame *frame; /* that the digest covers too; NULL: none */
     const struct file_parts *parts;
-    bool exists; /* with bytes of an earlier run */
+    const char *text; /* all of a file of a layout; NULL: jobs bring the bytes */
+    bool exists;      /* with bytes of an earlier run */
     unsigned thread;
 
     int fd; /* begins as -1 */

@@ -475,17 +475,11 @@ static enum dc_pull step_states(struct dc_files_fill *f, struct dc_err *err)
     return DC_PULL_FAIL;
 }
 
-static bool is_fault_of_copy(const struct dc_files_fill *f, const struct dc_err *err)
-{
-    return f->run.has_copy && (err->kind == DC_NO_SPACE ||
-                               (f->state == FILES_COPY && err->kind == DC_UNSUPPORTED));
-}
-
 enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
 {
     enum dc_pull got = step_states(f, err);
 
-    if (got == DC_PULL_FAIL && is_fault_of_copy(f, err)) {
+    if (got == DC_PULL_FAIL && f->run.has_copy && err->kind == DC_NO_SPACE) {
         dc_err_clear(err);
         if (!f->task.run)
             dc_err_clear(&f->task.err);
@@ -555,6 +549,7 @@ bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why)
 
 static void note_unverified(uint64_t n, struct dc_fill_progress *p)
 {
+    p->files_unverified = n;
     if (n > 0)
         (void)snprintf(
             p->note, sizeof p->note,

@@ -2,9 +2,10 @@
 /*
  * files/list_artifact.c - the files of an OCI artifact, or the layers of a container image.
  *
- * ORAS has the path in org.opencontainers.image.title, and calls the layer a tar although it is the file itself; a folder is a real
- * tar, with io.deis.oras.content.unpack. CNCF ModelPack has the path in org.cncf.model.filepath, and media types that end with ".raw"; its other
- * layers are tars with whole paths, for which the annotation only says what they are about.
+ * ORAS has the path in org.opencontainers.image.title, and calls the layer a tar although it is
+ * the file itself; a folder is a real tar, with io.deis.oras.content.unpack. ModelPack, KitOps
+ * and Docker have the path in org.cncf.model.filepath, and media types that tell the truth.
+ * Their tars have whole paths, for which the annotation only says what they are about.
  *
  * The pages of this lister are the first and the last bytes of each plain tar, which tell whether it is a files/single_file.h.
  */
@@ -19,7 +20,8 @@
 #include "registry/client.h"
 #include "registry/manifest.h"
 
-#define MODEL_TYPES "application/vnd.cncf.model."
+#define VENDOR    "application/vnd."
+#define OCI_LAYER VENDOR "oci.image.layer.v1.tar"
 /* Each costs two requests, and its head stays in memory. Further ones are unpacked. */
 #define TARS_MAX 1024
 
@@ -32,7 +34,8 @@ struct artifact_lister {
     struct lister l;
     struct dc_reference image;
     struct dc_registry_client *client;
-    bool wants_config;        /* the manifest is taken */
+    json_t *manifest;         /* while its config is asked for */
+    bool checks_platform;     /* no index has said for which platform the image is */
     struct plain_tar *tars;   /* NULL, or TARS_MAX. The version of a file is its number here */
     size_t n_tars, at;        /* at: the one that is looked at */
     struct single_file found; /* in it, once it has a frame */
@@ -48,36 +51,71 @@ static const char *get_annotation(const json_t *layer, const char *key)
     return json_string_value(json_object_get(json_object_get(layer, "annotations"), key));
 }
 
-static const char *get_name(const json_t *layer)
+static const char *get_model_path(const json_t *layer)
 {
     const char *path = get_annotation(layer, "org.cncf.model.filepath");
+
+    return path ? path : get_annotation(layer, "org.cnai.model.filepath");
+}
+
+static const char *get_name(const json_t *layer)
+{
+    const char *path = get_model_path(layer);
 
     return path ? path : get_annotation(layer, "org.opencontainers.image.title");
 }
 
-static bool is_archive(const json_t *layer)
+static bool is_of_model_tool(const json_t *layer, const char *type)
 {
-    const char *type = dc_json_text_or_empty(layer, "mediaType");
-    const char *unpack = get_annotation(layer, "io.deis.oras.content.unpack");
+    static const char *const tools[] = {VENDOR "cncf.model.", VENDOR "cnai.model.",
+                                        VENDOR "kitops.", VENDOR "docker.ai."};
 
-    if (strncmp(type, MODEL_TYPES, strlen(MODEL_TYPES)) == 0)
-        return !dc_ends_with(type, ".raw");
-    if (!get_name(layer))
-        return strstr(type, ".tar") != NULL;
-    return unpack && strcmp(unpack, "true") == 0;
+    for (size_t i = 0; i < DC_LEN(tools); i++)
+        if (dc_starts_with(type, tools[i]))
+            return true;
+    return get_model_path(layer) && strcmp(type, OCI_LAYER) != 0;
 }
 
-/* Tools that push files may add the config of an image, and tools that add layers to an image may name them. */
-static bool is_image(const json_t *manifest)
+static bool is_archive(const json_t *layer)
 {
-    const char *type = dc_json_text_or_empty(json_object_get(manifest, "config"), "mediaType");
+    const char *type = dc_json_text_or_empty(layer, "mediaType"), *name = get_name(layer);
+    const char *unpack = get_annotation(layer, "io.deis.oras.content.unpack");
+
+    if (!name || is_of_model_tool(layer, type))
+        return strstr(type, ".tar") != NULL;
+    if (unpack)
+        return strcmp(unpack, "true") == 0;
+    /* The Python client of ORAS marks a folder by this type alone. */
+    return strcmp(type, OCI_LAYER "+gzip") == 0 && !dc_ends_with(name, "gz") &&
+           !dc_ends_with(name, ".tar");
+}
+
+static bool has_unnamed_layer(const json_t *manifest)
+{
     const json_t *layer;
     size_t i;
 
     json_array_foreach (json_object_get(manifest, "layers"), i, layer)
         if (!get_name(layer))
-            return strstr(type, ".image.") != NULL;
+            return true;
     return false;
+}
+
+static bool has_image_config(const json_t *manifest)
+{
+    return strstr(dc_json_text_or_empty(manifest, "config.mediaType"), ".image.") != NULL;
+}
+
+/*
+ * Tools that push files may add the config of an image, and tools that add layers to an image
+ * may name them. Only the config of a real image lists its layers. config NULL: not read.
+ */
+static bool is_image(const json_t *manifest, const json_t *config)
+{
+    return has_image_config(manifest) &&
+           (has_unnamed_layer(manifest) ||
+            json_array_size(dc_json_at(config, "rootfs.diff_ids")) ==
+                json_array_size(json_object_get(manifest, "layers")));
 }
 
 /* --- Tars with one file --- */
@@ -195,12 +233,17 @@ static bool may_be_single(const struct artifact_lister *a, const json_t *layer)
 static int take_layer(struct artifact_lister *a, const json_t *layer, struct dc_err *err)
 {
     struct file_list *list = a->l.list;
+    const char *type = dc_json_text_or_empty(layer, "mediaType");
     const struct file_entry e = {.size = (uint64_t)dc_json_int(layer, "size"),
                                  .path = list->is_image ? NULL : get_name(layer),
                                  .version = "",
                                  .digest = dc_json_text_or_empty(layer, "digest")};
     char show[ENTRY_PATH_SHOW];
 
+    if (dc_starts_with(type, VENDOR "ollama."))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the artifact is a model of Ollama, whose layers have no file names; "
+                       "use ollama pull, or take the model's GGUF file from a hub or a bucket");
     if (!dc_oci_digest_valid(e.digest))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the layer \"%s\" has no digest with sha256 or sha512",
@@ -210,9 +253,11 @@ static int take_layer(struct artifact_lister *a, const json_t *layer, struct dc_
     if (list->is_image || is_archive(layer))
         return file_list_add_archive(list, e.path, e.digest, e.size, err);
     if (!e.path)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the artifact has a layer without the name of a file; expected a tar "
-                       "archive, or a file as oras push names it");
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the artifact has a layer without the name of a file, of the type \"%s\"; "
+            "expected a tar archive, or a file as oras push names it",
+            entry_path_show(type, show));
     return file_list_add(list, &e, err);
 }
 
@@ -232,12 +277,28 @@ static int take_index(struct artifact_lister *a, const json_t *index, struct dc_
     return dc_registry_get_manifest(a->client, choices.item[0].digest, err);
 }
 
+static int take_layers(struct artifact_lister *a, const json_t *manifest, const json_t *config,
+                       struct dc_err *err)
+{
+    const json_t *layer;
+    size_t i;
+
+    a->l.list->is_image = is_image(manifest, config);
+    if (a->l.list->is_image && config && a->checks_platform &&
+        dc_oci_platform_check(config, a->image.platform, err) != 0)
+        return -1;
+    json_array_foreach (json_object_get(manifest, "layers"), i, layer)
+        if (take_layer(a, layer, err) != 0)
+            return -1;
+    look_at_tar(a);
+    return 0;
+}
+
 static int take_manifest(struct artifact_lister *a, const json_t *document, const char *digest,
                          struct dc_err *err)
 {
     enum dc_oci_kind kind = DC_OCI_MANIFEST;
-    const json_t *layer;
-    size_t i;
+    const char *config = dc_json_text_or_empty(document, "config.digest");
 
     if (a->l.pages++ == 0)
         (void)snprintf(a->l.version, sizeof a->l.version, "%s", digest);
@@ -245,18 +306,15 @@ static int take_manifest(struct artifact_lister *a, const json_t *document, cons
         return -1;
     if (kind == DC_OCI_INDEX)
         return take_index(a, document, err);
-    a->l.list->is_image = is_image(document);
-    json_array_foreach (json_object_get(document, "layers"), i, layer)
-        if (take_layer(a, layer, err) != 0)
-            return -1;
-    const char *config = dc_json_text_or_empty(json_object_get(document, "config"), "digest");
-    /* An index has said for which platform it is. */
-    a->wants_config = a->l.list->is_image && a->image.platform[0] && a->l.pages == 1 &&
-                      dc_oci_digest_valid(config);
-    if (a->wants_config)
-        return dc_registry_get_config(a->client, config, err);
-    look_at_tar(a);
-    return 0;
+    a->checks_platform = a->image.platform[0] && a->l.pages == 1;
+    /* The config that is only there because a manifest needs one is empty, or "{}". */
+    if (!has_image_config(document) || !dc_oci_digest_valid(config) ||
+        dc_json_int(document, "config.size") <= 2 ||
+        (has_unnamed_layer(document) && !a->checks_platform))
+        return take_layers(a, document, NULL, err);
+    a->manifest = json_deep_copy(document);
+    return a->manifest ? dc_registry_get_config(a->client, config, err)
+                       : dc_fail(err, DC_NO_MEMORY, 0, "manifest");
 }
 
 static void on_manifest(void *arg, const json_t *document, const char *digest,
@@ -267,8 +325,8 @@ static void on_manifest(void *arg, const json_t *document, const char *digest,
     a->l.err = *err;
     if (err->kind == DC_NOT_FOUND && a->l.access.version)
         a->l.err.kind = DC_CHANGED; /* what the tag stood for is gone */
-    if (err->kind == DC_OK && a->wants_config)
-        a->l.ended = dc_oci_platform_check(document, a->image.platform, &a->l.err) == 0;
+    if (err->kind == DC_OK && a->manifest)
+        (void)take_layers(a, a->manifest, document, &a->l.err);
     else if (err->kind == DC_OK)
         (void)take_manifest(a, document, digest, &a->l.err);
     a->l.access.waker.wake(a->l.access.waker.arg);
@@ -297,13 +355,13 @@ static void close_artifact(struct lister *l)
     struct artifact_lister *a = artifact_of(l);
 
     dc_registry_client_free(a->client);
+    json_decref(a->manifest);
     for (size_t i = 0; i < a->n_tars; i++)
         free(a->tars[i].frame.head);
     free(a->tars);
 }
 
 static const struct lister_ops artifact_ops = {
-    .name = "artifact",
     .range_most = DC_GIB,
     .take_page = take_part,
     .explain_page = explain_part,

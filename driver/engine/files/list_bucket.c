@@ -2,9 +2,9 @@
 /*
  * files/list_bucket.c - the objects below a folder of a bucket.
  *
- * An S3 object is read with the listed ETag as If-Match. That ETag is its MD5 if it was uploaded
- * in one part, and is not encrypted with a key of KMS or of the customer; for other checksums
- * see files/s3_checksum.h. Google's objects are read by their generation.
+ * An S3 object is read with the listed ETag as If-Match. That ETag is its MD5 if it was
+ * uploaded in one part, and is not encrypted with a key of KMS or of the customer; for other
+ * checksums see files/s3_checksum.h. Google's objects are read by their generation.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -202,7 +202,6 @@ static void close_bucket(struct lister *l)
 }
 
 static const struct lister_ops bucket_ops = {
-    .name = "bucket",
     .range_most = 16 * DC_MIB,
     .step = step_list,
     .address = address_object,

@@ -24,6 +24,8 @@
 #define USUAL_HUB      "https://huggingface.co"
 #define USUAL_REVISION "main"
 #define URL_MAX        (32 * DC_KIB)
+#define INDEX_MAX      (8 * DC_MIB) /* some 40,000 files; a larger repository gets no index */
+#define FOLDERS_MAX    10000        /* that wait to be listed one by one */
 #define NAME_LETTERS   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 enum { NAME_SIZE = 97, COMMIT_DIGITS = 40 };
 
@@ -34,6 +36,10 @@ struct hub_lister {
     const char *headers[2];
     bool is_dataset;
     char owner[NAME_SIZE], name[NAME_SIZE];
+    struct dc_buf index; /* trees/COMMIT.json of the cache */
+    /* Some mirrors ignore "recursive", and list one folder at a time. */
+    json_t *folders; /* that are still to be listed; NULL: the hub has shown that it recurses */
+    char *folder;    /* that is listed; NULL: the top */
 };
 
 static struct hub_lister *hub_of(struct lister *l)
@@ -114,13 +120,18 @@ static int ask_api(struct hub_lister *h, const char *what, const char *revision,
     (void)dc_buf_addf(&url, "%s/api/%s/%s/%s/%s/", h->endpoint, kind_of(h), h->owner, h->name,
                       what);
     (void)dc_buf_add_escaped(&url, revision, "");
-    (void)dc_buf_addf(&url, "?%.*s", (int)len, query);
+    if (h->folder) {
+        (void)dc_buf_addf(&url, "/");
+        (void)dc_buf_add_escaped(&url, h->folder, "/");
+    }
+    if (len > 0)
+        (void)dc_buf_addf(&url, "?%.*s", (int)len, query);
     return lister_ask(&h->l, dc_buf_steal(&url), err);
 }
 
 static int ask_tree(struct hub_lister *h, const char *commit, struct dc_err *err)
 {
-    static const char query[] = "recursive=true&expand=false";
+    static const char query[] = "recursive=true";
 
     (void)snprintf(h->l.version, sizeof h->l.version, "%s", commit);
     return ask_api(h, "tree", commit, query, strlen(query), err);
@@ -148,7 +159,40 @@ static int refuse_page(struct dc_err *err)
 /* In the cache of its clients. NULL: out of memory. */
 static char *make_cache_path(const struct hub_lister *h, const char *folder, const char *rest)
 {
+    if (strcmp(h->l.access.spec->layout, DC_LAYOUT_HUB_REPOSITORY) == 0)
+        return dc_asprintf("%s/%s", folder, rest);
     return dc_asprintf("%s--%s--%s/%s/%s", kind_of(h), h->owner, h->name, folder, rest);
+}
+
+/* Source: _tree_cache.py of huggingface_hub 1.33, which needs it to load a commit offline. */
+static int add_to_index(struct hub_lister *h, const json_t *item, json_int_t size,
+                        struct dc_err *err)
+{
+    dc_autojson json_t *entry =
+        json_pack("{s{sI ss ss* sO*}}", dc_json_str(item, "path"), "size", size, "blob_id",
+                  dc_json_text_or_empty(item, "oid"), "lfs_sha256",
+                  dc_json_str(item, "lfs.oid"), "lfs_size", dc_json_at(item, "lfs.size"));
+    dc_autofree char *text = json_dumps(entry, JSON_COMPACT | JSON_EMBED);
+
+    if (!text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
+    (void)dc_buf_addf(&h->index, "%s%s",
+                      h->index.len > 0 ? "," : "{\"format_version\":1,\"files\":{", text);
+    return 0;
+}
+
+static int end_index(struct hub_lister *h, struct dc_err *err)
+{
+    char name[sizeof h->l.version + sizeof ".json"];
+
+    (void)snprintf(name, sizeof name, "%s.json", h->l.version);
+    dc_autofree char *path = make_cache_path(h, "trees", name);
+    const struct file_entry e = {.kind = FILE_INDEX, .path = path, .version = "", .digest = ""};
+    if (!dc_buf_addf(&h->index, "}}"))
+        return 0;
+    h->l.index = h->index.data;
+    return path ? file_list_add(h->l.list, &e, err)
+                : dc_fail(err, DC_NO_MEMORY, 0, "list of files");
 }
 
 static int take_file(struct hub_lister *h, const json_t *item, struct dc_err *err)
@@ -176,7 +220,50 @@ static int take_file(struct hub_lister *h, const json_t *item, struct dc_err *er
                                  .name_at = path ? strlen(path) - strlen(name) : 0,
                                  .version = "",
                                  .digest = digest};
+    if (h->is_cache && file_list_takes(h->l.list, name) &&
+        add_to_index(h, item, json_integer_value(size), err) != 0)
+        return -1;
     return file_list_add(h->l.list, &e, err);
+}
+
+static int refuse_folder(const struct hub_lister *h, struct dc_err *err)
+{
+    char show[ENTRY_PATH_SHOW];
+
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "the hub's list is incomplete: it has the folder \"%s\", but not the files "
+                   "in it; use another endpoint",
+                   entry_path_show(h->folder, show));
+}
+
+static int take_entry(struct hub_lister *h, const json_t *item, struct dc_err *err)
+{
+    const char *path = dc_json_text_or_empty(item, "path");
+
+    if (h->folder && (!dc_starts_with(path, h->folder) || path[strlen(h->folder)] != '/'))
+        return refuse_folder(h, err);
+    if (!h->folder && strchr(path, '/'))
+        json_decref(dc_steal(h->folders));
+    if (!dc_json_text_is(item, "type", "directory"))
+        return take_file(h, item, err);
+    if (h->folders && json_array_size(h->folders) <= FOLDERS_MAX &&
+        json_array_append_new(h->folders, json_string(path)) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of folders");
+    return 0;
+}
+
+/* Git has no empty folders, so one without listed files is asked for by itself. */
+static int ask_next_folder(struct hub_lister *h, struct dc_err *err)
+{
+    const size_t last = json_array_size(h->folders) - 1;
+
+    free(h->folder);
+    h->folder = strdup(json_string_value(json_array_get(h->folders, last)));
+    (void)json_array_remove(h->folders, last);
+    if (!h->folder)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of folders");
+    return last < FOLDERS_MAX ? ask_api(h, "tree", h->l.version, "", 0, err)
+                              : refuse_folder(h, err);
 }
 
 static int add_reference(struct hub_lister *h, const char *name, struct dc_err *err)
@@ -198,7 +285,7 @@ static int end_tree(struct hub_lister *h, struct dc_err *err)
     if (strcmp(h->revision, USUAL_REVISION) != 0 &&
         !lister_is_hex(h->revision, COMMIT_DIGITS) && add_reference(h, h->revision, err) != 0)
         return -1;
-    return add_reference(h, USUAL_REVISION, err);
+    return add_reference(h, USUAL_REVISION, err) == 0 ? end_index(h, err) : -1;
 }
 
 /* Only the query of the link is used: mirrors pass on links to their origin, which is not to get the token. */
@@ -232,10 +319,14 @@ static int take_hub_page(struct lister *l, char *page, struct dc_err *err)
     }
     if (!json_is_array(answer))
         return refuse_page(err);
+    if (h->folder && json_array_size(answer) == 0 && !strchr(l->url, '?'))
+        return refuse_folder(h, err);
     json_array_foreach (answer, i, item)
-        if (!dc_json_text_is(item, "type", "directory") && take_file(h, item, err) != 0)
+        if (take_entry(h, item, err) != 0)
             return -1;
-    return l->link ? follow_link(h, l->link, err) : end_tree(h, err);
+    if (l->link)
+        return follow_link(h, l->link, err);
+    return json_array_size(h->folders) > 0 ? ask_next_folder(h, err) : end_tree(h, err);
 }
 
 /* --- Failures --- */
@@ -243,16 +334,24 @@ static int take_hub_page(struct lister *l, char *page, struct dc_err *err)
 /* Without a token, a repository that does not exist answers as a private one does. */
 static void explain_hub_page(struct lister *l, struct dc_err *err)
 {
-    const struct hub_lister *h = hub_of(l);
+    struct hub_lister *h = hub_of(l);
     const int status = dc_err_http_status(err);
     const enum dc_err_kind kind = err->kind;
     const char *what = h->is_dataset ? "data set" : "model";
     const bool was_there = l->access.version && status == 404;
 
+    /* Some mirrors know the address of a revision only without "expand". */
+    if ((status == 400 || status == 404) && !l->version[0] && strchr(l->url, '?')) {
+        dc_err_clear(err);
+        (void)ask_api(h, "revision", h->revision, "", 0, err);
+        return;
+    }
     if (status != 401 && status != 403 && status != 404)
         return;
     dc_err_clear(err);
-    if (was_there)
+    if (h->folder && status == 404)
+        (void)refuse_folder(h, err);
+    else if (was_there)
         (void)dc_fail_http(err, DC_CHANGED, status, "the %s %s/%s has no commit %.40s any more",
                            what, h->owner, h->name, l->access.version);
     else if (status == 404)
@@ -278,11 +377,13 @@ static void close_hub(struct lister *l)
 {
     free(hub_of(l)->endpoint);
     free(hub_of(l)->revision);
+    free(hub_of(l)->folder);
+    json_decref(hub_of(l)->folders);
+    dc_buf_free(&hub_of(l)->index);
     dc_secret_free(&hub_of(l)->token);
 }
 
 static const struct lister_ops hub_ops = {
-    .name = "hub",
     .range_most = DC_GIB,
     .take_page = take_hub_page,
     .explain_page = explain_hub_page,
@@ -314,6 +415,10 @@ int lister_open_hub(const struct lister_access *access, struct file_list *list,
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     struct hub_lister *h = hub_of(l);
     h->is_cache = access->spec->layout != NULL;
+    h->index = DC_BUF(INDEX_MAX);
+    h->folders = json_array();
+    if (!h->folders)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of folders");
     if (parse_url(h, access->spec->url, err) != 0 ||
         take_endpoint(h, access->spec->endpoint, err) != 0 || take_token(h, err) != 0)
         return -1;

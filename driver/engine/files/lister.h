@@ -39,7 +39,6 @@ struct file_part {
 struct lister;
 
 struct lister_ops {
-    const char *name;
     /* Bytes of one request. What arrives out of order is read back for its digest: from memory if ranges are short. */
     uint64_t range_most;
     /* NULL, or lists without the pages of lister.c; it sets `ended` or `err` in the end. */
@@ -71,6 +70,7 @@ struct lister {
         [DC_OCI_DIGEST]; /* of all files; "": each has its own, and may change at any time */
     const char *const *headers; /* for pages and files */
     const char *waits;          /* what step() waits for */
+    const char *index;          /* the content of the list's FILE_INDEX */
 
     char *url;              /* of the page that is wanted; NULL: none */
     struct file_part part;  /* that is wanted as a page, in place of url */

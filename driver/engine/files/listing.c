@@ -35,7 +35,8 @@ static int check_spec(const struct dc_source_spec *spec, bool is_hub, struct dc_
     if (spec->disk || spec->compression || spec->key)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "files are copied as they are; leave disk, compression and key out");
-    if (spec->layout && (!is_hub || strcmp(spec->layout, DC_LAYOUT_HUB_CACHE) != 0))
+    if (spec->layout && (!is_hub || (strcmp(spec->layout, DC_LAYOUT_HUB_CACHE) != 0 &&
+                                     strcmp(spec->layout, DC_LAYOUT_HUB_REPOSITORY) != 0)))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the only layout is " DC_LAYOUT_HUB_CACHE
                        ", and it is for " DC_HUB_SCHEME);

@@ -223,7 +223,7 @@ static bool is_there(struct staging *s, const struct file_entry *e)
 
     return tree_place(&s->tree, e->path, &dir, &name, &ignored) == 0 &&
            fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode) &&
-           (e->kind == FILE_TEXT || (uint64_t)st.st_size == e->size);
+           (file_is_of_layout(e->kind) || (uint64_t)st.st_size == e->size);
 }
 
 static int count_resumed(struct list_walk *w, const struct file_entry *e, struct dc_err *err)

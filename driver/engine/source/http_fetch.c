@@ -264,6 +264,8 @@ static bool on_head(void *arg, const struct dc_http_head *head)
 
     s->retry_after_s = head->retry_after_s;
     s->redirected = head->redirected;
+    /* A signed link may be good for one range, one use or a short time. */
+    s->link_is_stale = head->remembered && head->status / 100 == 4 && head->status != 429;
     if (http_response_check(head, &wish, &s->skip, &s->err) != 0) {
         s->src.renamed = is_renamed(s, head);
         s->moves = can_move(s);
@@ -377,6 +379,13 @@ static void ask_elsewhere(struct source_http *s)
         http_fail(s, &err);
 }
 
+/* Without a pause, in which another connection would leave its own link behind. */
+static void ask_for_new_link(struct source_http *s)
+{
+    s->src.retries++;
+    ask_elsewhere(s);
+}
+
 /* To the mirror that has just answered. */
 static void http_move(struct source_http *s)
 {
@@ -428,6 +437,8 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     dc_err_clear(&s->err);
     if (why.kind == DC_OK || complete)
         http_finish(s);
+    else if (refused && s->link_is_stale)
+        ask_for_new_link(s);
     else if (why.kind == DC_REMOTE || why.kind == DC_TIMEOUT || busy)
         http_retry(s, &why);
     else if (refused)

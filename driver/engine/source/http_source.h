@@ -76,6 +76,7 @@ struct source_http {
     bool joins;                   /* the validator stands for one version: may go on  */
     bool ranged;                  /* a Range was asked for                            */
     bool redirected;              /* the answer comes from elsewhere than the url says */
+    bool link_is_stale;           /* a link from an earlier redirect is refused */
     bool part;                    /* the answer is a 206                              */
     uint64_t skip;                /* bytes of this body that we have already          */
     uint64_t got_before;          /* when this connection began                       */

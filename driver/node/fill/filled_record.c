@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/filled_record.c - {"version": 1, "content": HEX, "changed": NS, "files": N, "bytes": N, "format": TEXT, "validator": TEXT} */
+/*
+ * node/fill/filled_record.c - {"version": 1, "content": HEX, "changed": NS, "files": N,
+ * "bytes": N, "format": TEXT, "validator": TEXT, "unverified": N}
+ */
 #include "node/fill/filled_record.h"
 
 #include <errno.h>
@@ -34,9 +37,10 @@ static json_int_t find_change_ns(int volume)
 void dc_filled_save(const struct dc_filled_record *r, const struct dc_fill_progress *p)
 {
     dc_autojson json_t *record =
-        json_pack("{si ss sI sI sI ss ss}", "version", VERSION, "content", r->content,
+        json_pack("{si ss sI sI sI ss ss sI}", "version", VERSION, "content", r->content,
                   "changed", find_change_ns(r->volume), "files", (json_int_t)p->files, "bytes",
-                  (json_int_t)p->image, "format", p->format, "validator", p->validator);
+                  (json_int_t)p->image, "format", p->format, "validator", p->validator,
+                  "unverified", (json_int_t)p->files_unverified);
     dc_autofree char *text = record ? dc_json_text(record) : NULL;
     dc_autofree char *name = dc_asprintf("%s" DC_FILLED_SUFFIX, r->fill_id);
     dc_autoclose int dir = open(r->state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -65,6 +69,7 @@ bool dc_filled_load(const struct dc_filled_record *r, struct dc_fill_progress *r
         return false;
     *ret = (struct dc_fill_progress){.state = DC_FILL_ENDED};
     ret->files = ret->files_done = (uint64_t)dc_json_int(record, "files");
+    ret->files_unverified = (uint64_t)dc_json_int(record, "unverified");
     ret->total = ret->image = ret->written = ret->durable = ret->resumed =
         (uint64_t)dc_json_int(record, "bytes");
     (void)snprintf(ret->format, sizeof ret->format, "%s",

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/folders.c - the file .decant-folders says what is complete: {"version": 1, "fill": HEX, "done": N, "files": N, "bytes": N} */
+/*
+ * node/fill/folders.c - the file .decant-folders says what is complete:
+ * {"version": 1, "fill": HEX, "done": N, "files": N, "bytes": N, "unverified": N}
+ */
 #include "node/fill/folders.h"
 
 #include <errno.h>
@@ -59,6 +62,10 @@ static int probe_folder(struct dc_folder *folder, struct dc_agent *agent,
     dc_address_policy_apply(&agent->policy, &folder->source);
     folder->source.probe_bytes = p->spec.probe_bytes;
     folder->source.login = login;
+    /* Folders that are named as in the hub's cache make the volume one cache of them all. */
+    if (folder->source.layout && (dc_starts_with(folder->name, "models--") ||
+                                  dc_starts_with(folder->name, "datasets--")))
+        folder->source.layout = DC_LAYOUT_HUB_REPOSITORY;
     p->spec = folder->source;
     probe_with_present_login(agent, p);
     if (p->cancelled)
@@ -157,8 +164,9 @@ static int save_record(const struct dc_folders *f, const char *fill, int volume,
 
     (void)snprintf(text, sizeof text,
                    "{\"version\":%d,\"fill\":\"%s\",\"done\":%zu,\"files\":%" PRIu64
-                   ",\"bytes\":%" PRIu64 "}\n",
-                   RECORD_VERSION, fill, f->done, f->past.files_done, f->past.durable);
+                   ",\"bytes\":%" PRIu64 ",\"unverified\":%" PRIu64 "}\n",
+                   RECORD_VERSION, fill, f->done, f->past.files_done, f->past.durable,
+                   f->past.files_unverified);
     if (dc_file_write(volume, RECORD, text, err) == 0)
         return 0;
     err->kind = tree_kind(err->sys);
@@ -187,6 +195,7 @@ static bool load_record(struct dc_folders *f, const char *fill, int volume)
         !dc_json_text_is(record, "fill", fill) || done > f->n)
         return false;
     f->done = (size_t)done;
+    f->past.files_unverified = (uint64_t)dc_json_int(record, "unverified");
     f->past.files_done = (uint64_t)dc_json_int(record, "files");
     f->past.durable = f->past.resumed = (uint64_t)dc_json_int(record, "bytes");
     return true;
@@ -265,6 +274,7 @@ int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const
         }
         f->done++;
         f->past.files_done += f->last.files;
+        f->past.files_unverified += f->last.files_unverified;
         f->past.durable += f->last.image;
         f->past.pulled += f->last.pulled;
         f->past.resumed += f->last.resumed;
@@ -286,6 +296,7 @@ void dc_folders_take_progress(struct dc_folders *f, struct dc_fill_progress *p)
     p->image = has_ended ? f->past.durable : f->info.virtual_bytes;
     p->files = has_ended ? f->past.files_done : f->info.files;
     p->files_done += f->past.files_done;
+    p->files_unverified += f->past.files_unverified;
     p->pulled += f->past.pulled;
     p->written += f->past.durable;
     p->durable += f->past.durable;

@@ -161,9 +161,9 @@ struct dc_job *dc_turn_give(struct dc_table *t)
     return NULL;
 }
 
-enum dc_run_slot dc_table_turn(struct dc_table *t, struct dc_job **ret)
+enum dc_turn_kind dc_table_turn(struct dc_table *t, struct dc_job **ret)
 {
-    enum dc_run_slot turn = DC_TURN_NONE;
+    enum dc_turn_kind turn = DC_TURN_NONE;
 
     dc_monitor_lock(&t->monitor);
     struct dc_job *job = find_next(t, may_end);

@@ -22,13 +22,13 @@ struct dc_job *dc_turn_give(struct dc_table *t);
 /* An admitted job, which waits since, may have its turn; req is the table's then. */
 void dc_table_queue(struct dc_table *t, struct dc_job *job, struct dc_request *req);
 
-enum dc_run_slot {
+enum dc_turn_kind {
     DC_TURN_NONE,
     DC_TURN_RUN, /* it is the job's turn                             */
     DC_TURN_END, /* it was asked to end while it waited: end it so    */
 };
 /* *ret: a reference to the job whose turn it is; its req is the caller's. */
-enum dc_run_slot dc_table_turn(struct dc_table *t, struct dc_job **ret);
+enum dc_turn_kind dc_table_turn(struct dc_table *t, struct dc_job **ret);
 /* It waits because others run, and not just for the moment until dc_table_turn() is asked. */
 bool dc_table_lacks_turn(struct dc_table *t, const struct dc_job *job);
 

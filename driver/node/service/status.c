@@ -184,6 +184,7 @@ static bool describe_fill(struct parts *p, Decant__V1alpha1__FillStatus *ret)
     ret->durable_bytes = now->durable;
     ret->total_files = now->files;
     ret->written_files = now->files_done;
+    ret->unverified_files = now->files_unverified;
     ret->zero_bytes = DC_MIN(now->zero, now->durable);
     ret->resumed_bytes = now->resumed;
     ret->retries = now->retries;

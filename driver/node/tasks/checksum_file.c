@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/tasks/checksum_file.c - downloads a list of checksums and finds that of an image in it. */
+/*
+ * node/tasks/checksum_file.c - downloads a list of checksums and finds that of an image in it.
+ */
 #include <stdlib.h>
 #include <string.h>
 

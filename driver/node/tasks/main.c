@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/tasks/main.c - decant-confined: the child of decant-node. Without gRPC it starts sooner, and takes less memory. */
+/*
+ * node/tasks/main.c - decant-confined: the child of decant-node. Without gRPC it starts sooner,
+ * and takes less memory.
+ */
 #include <stdio.h>
 
 #include "confine/confine.h"

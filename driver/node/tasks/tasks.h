@@ -22,12 +22,17 @@ struct dc_checksum_file {
     void *arg;
 };
 
-/* Blocks. DC_BAD_INPUT: the image has no folder, or the name is a path. Else as a source fails. */
+/*
+ * Blocks. DC_BAD_INPUT: the image has no folder, or the name is a path. Else as a source fails.
+ */
 int dc_checksum_file_read(const struct dc_confine_options *options,
                           const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
                           struct dc_err *err);
 
-/* --- objects.c: StoreObject, ReserveFolder, RemoveBackup and the other calls about a bucket --- */
+/*
+ * --- objects.c: StoreObject, ReserveFolder, RemoveBackup and the other calls about a bucket
+ * ---
+ */
 
 extern const struct dc_task dc_objects_task;
 
@@ -37,7 +42,9 @@ struct dc_object_lock dc_export_lock_of(const Decant__V1alpha1__HttpSource *to);
 /* The object that such a request names. NULL: it names none, or is another request. */
 const Decant__V1alpha1__Source *dc_objects_source(const ProtobufCMessage *request);
 
-/* Answers it in this process, with the store of that object. The caller frees *ret either way. */
+/*
+ * Answers it in this process, with the store of that object. The caller frees *ret either way.
+ */
 int dc_objects_serve(struct dc_store *store, const ProtobufCMessage *request,
                      ProtobufCMessage **ret, struct dc_err *err);
 

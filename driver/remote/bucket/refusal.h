@@ -23,8 +23,8 @@ struct dc_refusal {
 void dc_refusal_parse(const char *body, struct dc_refusal *ret);
 
 /*
- * Set *err to the reason and what to do. Without a code, *err stays as it was made from the HTTP status. name: of the
- * object, for the text; login: credentials were sent.
+ * Set *err to the reason and what to do. Without a code, *err stays as it was made from the
+ * HTTP status. name: of the object, for the text; login: credentials were sent.
  */
 void dc_refusal_explain(const struct dc_refusal *r, const char *name, bool login,
                         struct dc_err *err);

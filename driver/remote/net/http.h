@@ -71,6 +71,7 @@ struct dc_http_head {
     uint64_t range_total; /* also of a 416, which names no part; 0: '*', or none    */
     bool accept_ranges;   /* Accept-Ranges: bytes, or a 206 */
     bool redirected;      /* it comes from elsewhere than the url says */
+    bool remembered;      /* from where an earlier request was led: the url was not asked */
     const char *etag;     /* as sent, with quotes and W/; NULL: none. Valid in head() */
     const char *last_modified;
     bool settled; /* Last-Modified is so much older than Date that no other version bears it */

@@ -99,7 +99,9 @@ static const char *find_forbidden_reference(const char *text)
     return NULL;
 }
 
-/* Such a reference stays in the text as it was written, so one odd key does not spoil a list. */
+/*
+ * Such a reference stays in the text as it was written, so one odd key does not spoil a list.
+ */
 static bool feed_parser(XML_Parser parser, const char *text)
 {
     static const char escape[] = "amp;";

@@ -71,8 +71,8 @@ struct dc_fill_findings {
     int64_t generation;
     uint64_t total_bytes, durable_bytes; /* of the volume; total 0: not known */
     uint64_t served_bytes, pulled_bytes; /* of the source; served 0: not known */
-    uint64_t total_files, written_files; /* of contentType files; else 0 */
-    uint64_t rate;                       /* durable bytes a second, over the last seconds */
+    uint64_t total_files, written_files, unverified_files; /* of contentType files; else 0 */
+    uint64_t rate; /* durable bytes a second, over the last seconds */
     uint64_t rate_bytes, rate_ms;
     char reason[64], format[32];
     char *digest, *message; /* texts */

@@ -309,6 +309,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         .state = renews ? DC_FILL_UNKNOWN : f->state,
         .total_bytes = f->total_bytes,
         .durable_bytes = f->durable_bytes,
+        .unverified_files = f->unverified_files,
         .digest = dc_text(f->digest),
         .reason = f->reason,
         .message = dc_text(f->message),

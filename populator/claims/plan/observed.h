@@ -181,7 +181,7 @@ enum dc_volume_use {
 };
 struct dc_obs_fill {
     enum dc_obs_fill_state state;
-    uint64_t total_bytes, durable_bytes;
+    uint64_t total_bytes, durable_bytes, unverified_files;
     const char *digest;           /* SUCCEEDED */
     const char *reason, *message; /* FAILED; SUCCEEDED: message is what was left out */
     const char

@@ -162,7 +162,7 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
     static const char *const advice[] = {
         [DC_REMEDY_SOURCE] = "the file, or its url",
         [DC_REMEDY_ACCESS] =
-            "its url, or the Secret in secretRef, or the ConfigMap in certConfigMap",
+            "its url, its login (secretRef or serviceAccountName), or its certConfigMap",
         [DC_REMEDY_SPEC] = "the file, or the spec",
         [DC_REMEDY_CONTENT] = "the file, or spec.checksum",
         [DC_REMEDY_LARGER_VOLUME] = NULL,

@@ -15,6 +15,8 @@
  * made at any time, there is none before the first time that somebody sends: plan_provision.c.
  */
 #include "base/num.h"
+
+#include <inttypes.h>
 #include "plan/steps.h"
 
 /* Each is a write of the hidden claim. */
@@ -332,6 +334,11 @@ bool plan_fill(const struct dc_observed *o, struct dc_action *a)
     case DC_FILL_SUCCEEDED:
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Filled",
                     "filled and flushed (digest: %s)", o->fill.digest);
+        if (o->fill.unverified_files > 0)
+            plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "FilesNotVerified",
+                        "filled and flushed, but the store has no checksum for %" PRIu64
+                        " of the files",
+                        o->fill.unverified_files);
         if (plan_set(o->fill.message))
             plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "ContentLeftOut",
                         "filled and flushed, but parts of the source were left out: %s",

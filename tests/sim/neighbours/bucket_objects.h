@@ -20,7 +20,10 @@ void begin_objects(void);
 /* It gets versions when a lock is first asked for, so scenarios meet both kinds of buckets. */
 struct memory_bucket *get_bucket(int64_t until_s);
 
-/* The notes of an object: {content, writer, key, serial, needs: {URL: serial}}. NULL: it is gone. */
+/*
+ * The notes of an object: {content, writer, key, serial, needs: {URL: serial}}. NULL: it is
+ * gone.
+ */
 json_t *find_object(const char *url);
 
 const char *digest_of(const char *content);

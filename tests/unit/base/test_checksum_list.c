@@ -27,6 +27,9 @@ static void finds_the_line(void **state)
         "\n-----BEGIN PGP SIGNATURE-----\n",
         "MD5 (my disk.img) = " MD5 "\nSHA256 (my disk.img) = " OURS "\n" MD5 "  my disk.img\n",
         OURS "  my disk.img\n" OURS "  my disk.img\n",
+        "SHA256(other.img)= " OTHER "\nSHA256(my disk.img)= " OURS "\n",
+        "SHA2-256(other (1).img)= " OTHER "\nSHA2-256(./my disk.img)= " OURS "\n",
+        OTHER "  old/my disk.img\n" OURS "  ./my disk.img\n" OTHER "  older/my disk.img\n",
         /* The only one. */
         OURS,
         OURS "  disk-1.2.img\n\n",
@@ -49,7 +52,8 @@ static void says_what_is_wrong(void **state)
         {"", "none of its 0 checksums"},
         {"<html>Not here</html>\n", "none of its 0 checksums"},
         {OURS "  a.img\n" OTHER "  old-disk.img\n", "none of its 2 checksums is for disk.img"},
-        {OURS "  disk.img\n" OTHER "  old/disk.img\n", "two different checksums"},
+        {OURS "  new/disk.img\n" OTHER "  old/disk.img\n", "two different checksums"},
+        {OURS "  disk.img\n" OTHER "  disk.img\n", "two different checksums"},
         {"\xff\xfe"
          "0",
          "UTF-16"},

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* What is freed is cleared, in a program that links base/system/secure_free.c; realloc() keeps what it should. */
+/*
+ * What is freed is cleared, in a program that links base/system/secure_free.c; realloc() keeps
+ * what it should.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/volume/stage.c: counting, naming the stage that failed, END is for ever, seeking through a chain. */
+/*
+ * base/volume/stage.c: counting, naming the stage that failed, END is for ever, seeking through
+ * a chain.
+ */
 #include "decant/stage.h"
 
 #include <setjmp.h>

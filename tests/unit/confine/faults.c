@@ -147,6 +147,7 @@ static int reach_process(const char *number)
 
     REFUSED(kill((pid_t)pid, SIGKILL));
     REFUSED(syscall(SYS_tgkill, pid, pid, SIGKILL));
+    REFUSED(raise(SIGSTOP)); /* the time of a stopped child is not counted */
     REFUSED(syscall(SYS_pidfd_open, pid, 0));
     REFUSED(syscall(SYS_process_vm_readv, pid, &at, 1, &at, 1, 0));
     REFUSED(fcntl(CONFINE_FD_ORDERS, F_SETOWN, (int)pid));

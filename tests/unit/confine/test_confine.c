@@ -557,6 +557,10 @@ static void memory_and_descriptors_end(void **state)
 {
     (void)state;
     assert_stopped(fault_of("much", ""));
+    /* The limit of addresses would not count what a child adds to a file in memory. */
+    dc_autoclose int fd = confine_memory_file("job", 3);
+    assert_true(pwrite(fd, "x", 1, 3) < 0 && errno == EPERM);
+    assert_true(ftruncate(fd, DC_MIB) < 0 && errno == EPERM);
 }
 
 static void has_no_rights_and_inherits_nothing(void **state)

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <glob.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -166,6 +167,29 @@ static void probes(void **state)
     end_test(&w);
 }
 
+static void reads_a_checksum_file_in_a_child(void **state)
+{
+    static const char list[] = "0123456789abcdef0123456789abcdef  disk.raw\n";
+    static char checksum[] = "file:MD5SUMS";
+    struct resume_fixture w;
+    pid_t child = 0;
+
+    (void)state;
+    resume_setup(&w, image, IMAGE_BYTES);
+    w.reply[0] = (struct t_reply){.body = list, .len = strlen(list), .hold_after = 1};
+    start_confined(&w, DC_CONFINEMENT_AUTO);
+    fill_request(&w.r, "fill-1", 1, false, w.url);
+    w.r.msg.checksum = checksum;
+    begin_fill(&w.f, &w.r);
+    for (int tries = 0; t_server_requests(w.web) == 0; tries++)
+        assert_true(tries < 12000 && poll(NULL, 0, 10) == 0);
+    assert_non_null(strstr(t_server_request(w.web, 0), "/MD5SUMS"));
+    assert_int_equal(count_children(&child), 1);
+    t_server_go(w.web);
+    expect_end(&w.f, "fill-1", "SourceCorrupt");
+    end_test(&w);
+}
+
 static void unpacks_an_archive_in_a_child(void **state)
 {
     struct resume_fixture w;
@@ -242,6 +266,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(stop_leaves_no_child),
         cmocka_unit_test(keeps_the_address_policy),
         cmocka_unit_test(probes),
+        cmocka_unit_test(reads_a_checksum_file_in_a_child),
         cmocka_unit_test(runs_the_program_that_is_named),
         cmocka_unit_test(unpacks_an_archive_in_a_child),
     };

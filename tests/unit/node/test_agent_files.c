@@ -15,6 +15,7 @@
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "node/fill/work_folder.h"
+#include "rpc/rpc.h"
 
 #define COMMIT "1111111111111111111111111111111111111111"
 /* git's ID of a blob with "abc". */
@@ -236,6 +237,45 @@ static void volume_runs_full(void **state)
 }
 
 /* A folder that is complete is not read again, unless the files that are taken are others. */
+static void a_folder_may_be_a_repository_of_a_cache(void **state)
+{
+    static const char tree[] = "[" HUB_FILE("a") "]";
+    static char url[] = "hf://o/n@" COMMIT, name[] = "models--o--n", layout[] = "hub-cache";
+    const struct t_reply list = {.body = tree, .len = sizeof tree - 1};
+    const struct t_reply script[] = {list, list, {.body = "abc", .len = 3}};
+    struct t_server *hub = t_server_start(script, DC_LEN(script));
+    Decant__V1alpha1__Files all = DECANT__V1ALPHA1__FILES__INIT, own = all;
+    Decant__V1alpha1__Folder folder = DECANT__V1ALPHA1__FOLDER__INIT, *folders = &folder;
+    Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
+    Decant__V1alpha1__HttpSource http = DECANT__V1ALPHA1__HTTP_SOURCE__INIT;
+    char endpoint[128], path[256];
+    struct local l;
+
+    (void)state;
+    up(&l, "", 0);
+    agent_start(&l.f);
+    snprintf(endpoint, sizeof endpoint, "%s", t_server_url(hub, ""));
+    own.endpoint = endpoint;
+    own.layout = layout;
+    http.url = url;
+    source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
+    source.http = &http;
+    source.files = &own;
+    folder.name = name;
+    folder.source = &source;
+    all.folders = &folders;
+    all.n_folders = 1;
+    ask(&l, "fill-1", 1, false)->source.files = &all;
+    l.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
+    l.r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET;
+    begin_fill(&l.f, &l.r);
+    expect_end(&l.f, "fill-1", NULL);
+    snprintf(path, sizeof path, "%s/%s/snapshots/" COMMIT "/a", l.volume, name);
+    assert_true(there(path));
+    t_server_stop(hub);
+    down(&l);
+}
+
 static void folders_of_two_sources(void **state)
 {
     static const char tree[] = "[" HUB_FILE("d/a") "]";
@@ -319,6 +359,7 @@ int main(void)
         cmocka_unit_test(top_directory_of_another_user),
         cmocka_unit_test(volume_runs_full),
         cmocka_unit_test(folders_of_two_sources),
+        cmocka_unit_test(a_folder_may_be_a_repository_of_a_cache),
     };
 
     dc_rpc_init();

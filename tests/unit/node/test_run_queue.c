@@ -53,7 +53,7 @@ static void finish(struct dc_table *t, const char *fill)
     dc_job_end(t, dc_table_find(t, fill), &err);
 }
 
-static void expect_turn(struct dc_table *t, enum dc_run_slot turn, const char *fill)
+static void expect_turn(struct dc_table *t, enum dc_turn_kind turn, const char *fill)
 {
     struct dc_job *next = NULL;
 

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_fill.c - which agent fills, how often, and what ends a fill for good. */
+#include "base/num.h"
 #include "decant/err.h"
+#include "decant/progress.h"
+#include "plan/observed.h"
+#include "plan/observed_source.h"
+#include "plan/plan.h"
 #include "plan_fixture.h"
 
 static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
@@ -166,6 +171,8 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(succeeded, succeeded, RECORD_DONE, Rebinding, "Filled", )                                \
     X(succeeded_lacks, succeeded, RECORD_DONE, Rebinding, "ContentLeftOut",                    \
       o->fill.message = "user.a of b")                                                         \
+    X(succeeded_unverified, succeeded, RECORD_DONE, Rebinding, "FilesNotVerified",             \
+      o->fill.unverified_files = 3)                                                            \
     X(succeeded_attached, succeeded, RECORD_DONE, Rebinding, "Filled",                         \
       o->attachment.exists = true)                                                             \
     X(succeeded_attaches, succeeded, RECORD_DONE, Rebinding, "Filled",                         \
@@ -310,7 +317,7 @@ static const struct {
     {DC_BAD_INPUT, "correct the file, or its url of Import image"},
     {DC_NOT_FOUND, "correct the file, or its url of Import image"},
     {DC_EXISTS, NULL},
-    {DC_DENIED, "or the Secret in secretRef"},
+    {DC_DENIED, "(secretRef or serviceAccountName)"},
     {DC_NO_MEMORY, NULL},
     {DC_EXHAUSTED, NULL},
     {DC_FENCED, NULL},
