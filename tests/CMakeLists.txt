@@ -38,6 +38,10 @@ function(decant_test layer name)
     set_tests_properties(${layer}/${name} PROPERTIES LABELS ${layer} TIMEOUT 900)
 endfunction()
 
+add_library(stages_of_tests STATIC lib/fault_stage.c lib/memory_source.c)
+target_include_directories(stages_of_tests PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+target_link_libraries(stages_of_tests PUBLIC decant_source)
+
 add_subdirectory(unit)
 add_subdirectory(sim)
 add_subdirectory(fuzz)

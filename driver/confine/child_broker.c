@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/child_broker.c - the child's end of base/system/broker.h: each call is a request to the parent.
+ * confine/child_broker.c - the child's end of base/system/broker.h: each call is a request to
+ * the parent.
  *
  * libcurl resolves names and connects by itself, and has no callback that replaces either. So the programs replace
  * getaddrinfo() and connect() of the C library; outside a confined process both go on to the library's.

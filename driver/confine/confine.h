@@ -2,8 +2,9 @@
 /*
  * confine/confine.h - a fill or a probe in a child process that can reach its source and its target, and nothing else.
  *
- * The child is a program that is started anew, this one or decant-confined, or a copy of one that has read nothing yet. It reads its job, gives up its
- * privileges, and runs the engine. The parent opens files and connections for it, and believes nothing that it says.
+ * The child is a program that is started anew, this one or decant-confined, or a copy of one
+ * that has read nothing yet. It reads its job, gives up its privileges, and runs the engine.
+ * The parent opens files and connections for it, and believes nothing that it says.
  *
  *   job.c  messages.c        what goes between the two
  *   syscalls.c  directory.c  seal.c           what the child gives up

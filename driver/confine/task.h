@@ -25,7 +25,9 @@ struct dc_task_call {
     const void *input;
     size_t input_len;
 
-    /* Both run in the loop's thread. A question has up to PATH_MAX bytes; NULL: none may come. */
+    /*
+     * Both run in the loop's thread. A question has up to PATH_MAX bytes; NULL: none may come.
+     */
     bool (*stopped)(void *arg);
     bool (*ask)(void *arg, const void *question, size_t len);
     void *arg;

@@ -43,7 +43,9 @@ struct dc_packed {
 void dc_fields_pack(const struct dc_spec_field *table, unsigned roles, const void *from,
                     struct dc_buf *to);
 
-/* Sets all members but handles from what DC_FIELDS_ALL has packed at this offset of p->bytes. */
+/*
+ * Sets all members but handles from what DC_FIELDS_ALL has packed at this offset of p->bytes.
+ */
 int dc_fields_unpack(const struct dc_spec_field *table, struct dc_packed *p, size_t offset,
                      void *to, struct dc_err *err);
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* location/nbd_url.c - nbd://HOST[:PORT]/EXPORT, nbds:// with TLS, nbd+unix:///EXPORT?socket=PATH. Pure. */
+/*
+ * location/nbd_url.c - nbd://HOST[:PORT]/EXPORT, nbds:// with TLS,
+ * nbd+unix:///EXPORT?socket=PATH. Pure.
+ */
 #include "location/nbd_url.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * location/nbd_url.h - nbd://HOST[:PORT]/EXPORT, nbds:// with TLS, nbd+unix:///EXPORT?socket=PATH. Pure.
- * The NBD project's doc/uri.md.
+ * location/nbd_url.h - nbd://HOST[:PORT]/EXPORT, nbds:// with TLS,
+ * nbd+unix:///EXPORT?socket=PATH. Pure. The NBD project's doc/uri.md.
  */
 #pragma once
 #include <stdbool.h>

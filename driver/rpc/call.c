@@ -56,12 +56,6 @@ bool dc_rpc_cancelled(const struct dc_rpc_call *call)
     return atomic_load(&call->cancelled) || atomic_load(&call->server->cut);
 }
 
-void dc_rpc_set_reason(struct dc_rpc_call *call, const char *reason)
-{
-    assert(strlen(reason) < sizeof call->reason);
-    (void)snprintf(call->reason, sizeof call->reason, "%s", reason);
-}
-
 size_t dc_rpc_bulk_len(const struct dc_rpc_call *call)
 {
     return call->bulk.len;
@@ -127,8 +121,7 @@ static void status_op(struct dc_rpc_call *c, const struct dc_err *err, grpc_op *
     if (err->kind == DC_OK)
         return;
     c->trailing.key = grpc_slice_from_static_string(DC_RPC_DETAILS_KEY);
-    c->trailing.value =
-        dc_rpc_details_pack(err, c->reason[0] ? c->reason : dc_err_reason(err->kind));
+    c->trailing.value = dc_rpc_details_pack(err, dc_err_reason(err->kind));
     op->data.send_status_from_server.trailing_metadata_count = 1;
     op->data.send_status_from_server.trailing_metadata = &c->trailing;
 }

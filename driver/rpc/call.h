@@ -63,7 +63,6 @@ struct dc_rpc_call {
     struct dc_rpc_bulk reply; /* release NULL: none */
     grpc_slice status_text;
     grpc_metadata trailing;
-    char reason[64];   /* "": the kind's */
     int was_cancelled; /* written by the library before closed runs */
 
     const struct dc_rpc_service *service;

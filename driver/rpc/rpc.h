@@ -78,12 +78,6 @@ int dc_rpc_check_caller(const struct dc_rpc_call *call, const char *common_name,
                         struct dc_err *err);
 
 /*
- * The reason that goes with this call's failure for machines, as google.rpc.ErrorInfo; without it
- * the kind's. Not cut: at most 63 bytes, of [A-Za-z0-9_] by custom. Handler's thread only.
- */
-void dc_rpc_set_reason(struct dc_rpc_call *call, const char *reason);
-
-/*
  * The method's bulk field, as it has come: nothing was copied. How many bytes it has, and the pieces
  * from its byte `at` on, at most `cap` of them: *ret_n, valid until the handler returns. A field that
  * stands twice or behind other large ones is in req all the same. Handler's thread only.

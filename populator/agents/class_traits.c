@@ -17,22 +17,11 @@
 enum dc_fill_mode dc_fill_mode_of(const struct dc_agent_settings *settings, const char *driver,
                                   const json_t *class)
 {
-    if (!driver[0] || dc_class_lacks_csi(class) ||
-        dc_is_declared(class, DC_NOTE_FILL_MODE, "worker"))
-        return DC_MODE_WORKER;
-    if (dc_is_listed(settings, driver))
-        return DC_MODE_LISTED;
-    if (settings->listed_only)
-        return DC_MODE_WORKER;
-    if (dc_is_declared(class, DC_NOTE_FILL_MODE, "direct"))
-        return DC_MODE_LISTED;
-    return dc_driver_is_known(driver) ? DC_MODE_KNOWN : DC_MODE_WORKER;
-}
+    const struct dc_driver_trust trust = {.listed = dc_is_listed(settings, driver),
+                                          .listed_only = settings->listed_only,
+                                          .known = dc_driver_is_known(driver)};
 
-/* ceph-csi takes every spelling that Go's ParseBool does, so any other than "false" counts. */
-static bool is_encrypted(const char *parameter)
-{
-    return parameter && strcasecmp(parameter, "false") != 0;
+    return driver[0] ? dc_class_fill_mode(class, trust) : DC_MODE_WORKER;
 }
 
 /* The volume's own attributes count, since a class can be made again with other parameters. */
@@ -40,7 +29,7 @@ bool dc_volume_is_zeroed(const json_t *volume, const json_t *class)
 {
     const bool is_known =
         dc_driver_is_rbd(dc_json_text_or_empty(volume, "spec.csi.driver")) &&
-        !is_encrypted(dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"));
+        !dc_parameter_is_on(dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"));
 
     return dc_json_text_is(volume, "spec.volumeMode", "Block") &&
            !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER) &&
@@ -50,7 +39,7 @@ bool dc_volume_is_zeroed(const json_t *volume, const json_t *class)
 uint64_t dc_class_header_bytes(const json_t *class)
 {
     const bool has_luks = dc_driver_is_rbd(dc_json_text_or_empty(class, "provisioner")) &&
-                          is_encrypted(dc_class_parameter(class, "encrypted"));
+                          dc_parameter_is_on(dc_class_parameter(class, "encrypted"));
 
     return has_luks ? LUKS_HEADER_BYTES : 0;
 }

@@ -9,12 +9,7 @@
 #include "agents/settings.h"
 #include "runtime/frame/view.h"
 
-/* Who fills and reads the volumes. */
-enum dc_fill_mode {
-    DC_MODE_WORKER,
-    DC_MODE_KNOWN,  /* agents, and worker pods where that fails */
-    DC_MODE_LISTED, /* agents in any case, as an administrator has said so */
-};
+#include "runtime/storage/storage_class.h"
 enum dc_fill_mode dc_fill_mode_of(const struct dc_agent_settings *settings, const char *driver,
                                   const json_t *class);
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* agents/import_kinds.h - the members of an Import's spec that name a source. Pure. */
 #pragma once
-#include <jansson.h>
 #include <stdbool.h>
 
+#include "base/text/json.h"
 #include "bucket/object_url.h"
 
 enum dc_import_trait {

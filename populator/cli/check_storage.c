@@ -43,9 +43,9 @@ static bool names_driver(const json_t *words, const char *driver)
     return false;
 }
 
-static bool is_direct(const json_t *deployment, const char *driver)
+static struct dc_driver_trust find_trust(const json_t *deployment, const char *driver)
 {
-    bool known = dc_driver_is_known(driver);
+    struct dc_driver_trust trust = {.known = dc_driver_is_known(driver)};
     const json_t *container;
     size_t i;
 
@@ -53,12 +53,11 @@ static bool is_direct(const json_t *deployment, const char *driver)
         const json_t *args = json_object_get(container, "args"),
                      *command = json_object_get(container, "command");
 
-        if (names_driver(args, driver) || names_driver(command, driver))
-            return true;
-        known = known && !dc_json_texts_have(args, LISTED_ONLY) &&
-                !dc_json_texts_have(command, LISTED_ONLY);
+        trust.listed |= names_driver(args, driver) || names_driver(command, driver);
+        trust.listed_only |=
+            dc_json_texts_have(args, LISTED_ONLY) || dc_json_texts_have(command, LISTED_ONLY);
     }
-    return known;
+    return trust;
 }
 
 static bool has_driver(const json_t *drivers, const char *name)
@@ -117,13 +116,14 @@ static void add_direct_class(const char *name, const char *driver, struct cli_fi
         cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s", name, driver);
 }
 
-/* The controller's options decide, unless the class does. */
+/* Where the controller's options cannot be read, only the class can say so. */
 static bool is_by_worker(const struct cli_question *deployment, const json_t *class)
 {
-    if (dc_json_annotation(class, DC_NOTE_FILL_MODE))
-        return !dc_is_declared(class, DC_NOTE_FILL_MODE, "direct");
-    return deployment->answer == DC_KUBE_DONE &&
-           !is_direct(deployment->body, dc_json_text_or_empty(class, "provisioner"));
+    struct dc_driver_trust trust = {.listed = true};
+
+    if (deployment->answer == DC_KUBE_DONE)
+        trust = find_trust(deployment->body, dc_json_text_or_empty(class, "provisioner"));
+    return dc_class_fill_mode(class, trust) == DC_MODE_WORKER;
 }
 
 /* Whether claims of the class can be filled, as far as can be seen. */

@@ -32,15 +32,15 @@ decant_fuzz(attached LINK decant_node)
 decant_fuzz(catalogue SOURCES store.c LINK decant_push OPTIONS -Wl,--wrap=dc_call_start)
 decant_fuzz(chain LINK decant_chain)
 decant_fuzz(confined LINK decant_confine)
-decant_fuzz(decode LINK decant_decode decant_source)
+decant_fuzz(decode LINK decant_decode stages_of_tests)
 decant_fuzz(descriptor LINK decant_source decant_wrapper)
-decant_fuzz(file_list LINK decant_files)
+decant_fuzz(file_list SOURCES store.c LINK decant_files OPTIONS -Wl,--wrap=dc_call_start)
 decant_fuzz(docker_config LINK decant_registry)
 decant_fuzz(flat SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
     ${PROJECT_SOURCE_DIR}/tests/lib/flat_make.c
-    LINK decant_format decant_source PkgConfig::CMOCKA)
+    LINK decant_format stages_of_tests PkgConfig::CMOCKA)
 decant_fuzz(http_head LINK decant_source)
-decant_fuzz(image_files SOURCES scratch_dir.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c LINK decant_files
+decant_fuzz(image_files SOURCES scratch_dir.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c LINK stages_of_tests decant_files
     OPTIONS -Wl,--wrap=syncfs,--wrap=dc_registry_client_new,--wrap=dc_registry_get_manifest,--wrap=dc_source_http_open)
 decant_fuzz(journal LINK decant_fill)
 decant_fuzz(kube_object LINK decant_kube)
@@ -54,21 +54,21 @@ decant_fuzz(number LINK decant_base)
 decant_fuzz(object SOURCES store.c LINK decant_store OPTIONS -Wl,--wrap=dc_call_start)
 # Its reader is the tests' own, which says with cmocka what breaks the contract of stages.
 decant_fuzz(qcow2 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
-    LINK decant_format decant_source PkgConfig::CMOCKA)
+    LINK decant_format stages_of_tests PkgConfig::CMOCKA)
 decant_fuzz(record LINK decant_csi)
 decant_fuzz(request LINK decant_gateway)
 decant_fuzz(schedule LINK decant_runtime)
-decant_fuzz(stored_checksum LINK decant_files OPTIONS -Wl,--wrap=lister_open_file)
+decant_fuzz(stored_checksum LINK stages_of_tests decant_files OPTIONS -Wl,--wrap=lister_open_file)
 decant_fuzz(stored_manifests LINK decant_exports)
 decant_fuzz(text LINK decant_base)
 decant_fuzz(time_zone LINK decant_base)
 decant_fuzz(token LINK decant_base)
 decant_fuzz(url LINK decant_net)
 decant_fuzz(wire LINK decant_rpc)
-decant_fuzz(wrapper LINK decant_wrapper)
+decant_fuzz(wrapper LINK stages_of_tests decant_wrapper)
 decant_fuzz(yaml LINK decant_kube)
 decant_fuzz(vhdx SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
     ${PROJECT_SOURCE_DIR}/tests/lib/vhdx_make.c
-    LINK decant_format decant_source PkgConfig::CMOCKA)
+    LINK decant_format stages_of_tests PkgConfig::CMOCKA)
 decant_fuzz(vmdk SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
-    LINK decant_format decant_source PkgConfig::CMOCKA)
+    LINK decant_format stages_of_tests PkgConfig::CMOCKA)

@@ -3,6 +3,7 @@
 #include "base/num.h"
 #include "decode/codec.h"
 #include "fuzz/fuzz.h"
+#include "lib/stages.h"
 #include "source/source.h"
 
 #define MEMORY (8 * DC_MIB)

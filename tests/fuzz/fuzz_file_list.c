@@ -4,6 +4,8 @@
 #include "files/name_conflicts.h"
 #include "files/resume_point.h"
 #include "fuzz/fuzz.h"
+#include "fuzz/store.h"
+#include "net/loop.h"
 
 static void check_paths(struct file_list *list)
 {
@@ -39,6 +41,29 @@ static void read_page(const char *url, const char *layout, const char *text)
     listing_close(&l);
 }
 
+static void wake_nobody(void *arg)
+{
+    (void)arg;
+}
+
+/* Each page of the bucket is the text. */
+static void list_bucket(const char *url, const char *text)
+{
+    const struct dc_source_spec spec = {.url = url};
+    struct lister_access access = {.spec = &spec, .waker.wake = wake_nobody};
+    struct listing l = {0};
+    struct dc_err err = {0};
+
+    fuzz_answer = text;
+    assert(dc_loop_new(&access.loop, &err) == 0 && listing_open(&l, &access, -1, &err) == 0);
+    while (lister_step(l.lister, &err) == DC_PULL_WAIT)
+        assert(dc_loop_step(access.loop, 0, &err) == 0);
+    if (!l.list.only_counts)
+        check_paths(&l.list);
+    listing_close(&l);
+    dc_loop_free(access.loop);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     dc_autofree char *text = calloc(1, size + 1);
@@ -46,8 +71,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     assert(text);
     memcpy(text, data, size);
-    read_page("s3+http://127.0.0.1:1/b/p/", NULL, text);
-    read_page("gs+http://127.0.0.1:1/b/p/", NULL, text);
+    list_bucket("s3+http://127.0.0.1:1/b/p/", text);
+    list_bucket("gs+http://127.0.0.1:1/b/p/", text);
     read_page("hf://o/n", NULL, text);
     read_page("hf://o/n@1111111111111111111111111111111111111111", "hub-cache", text);
     if (resume_point_parse(text, &point))

@@ -19,6 +19,7 @@
 #include "files/layer_merge.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/scratch_dir.h"
+#include "lib/stages.h"
 #include "lib/tar.h"
 #include "registry/client.h"
 #include "source/source.h"

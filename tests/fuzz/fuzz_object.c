@@ -47,7 +47,7 @@ static void read_answers(const char *text, const char *url)
         struct dc_store_call c = {
             .store = store.objects, .op = ops[i], .name = "b", .upload = &upload};
 
-        store.answer = text;
+        fuzz_answer = text;
         dc_store_start(&c);
         while (!c.over)
             (void)dc_store_step(store.objects, true, &(struct dc_err){0});

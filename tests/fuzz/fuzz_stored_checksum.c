@@ -3,6 +3,7 @@
 #include "base/num.h"
 #include "files/s3_checksum.h"
 #include "fuzz/fuzz.h"
+#include "lib/stages.h"
 #include "net/http_head.h"
 
 /* The lister stands for the store: each request is answered with the next head of the input. */

@@ -4,6 +4,7 @@
  */
 #include "base/num.h"
 #include "fuzz/fuzz.h"
+#include "lib/stages.h"
 #include "source/source.h"
 #include "wrapper/wrapper.h"
 

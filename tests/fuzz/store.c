@@ -16,12 +16,14 @@
 #include "net/loop.h"
 #include "store/s3/s3.h"
 
+const char *fuzz_answer;
+
 static void answer_call(struct dc_loop_timer *t)
 {
     struct dc_call *http = dc_container_of(t, struct dc_call, again);
     const struct dc_store_call *call = dc_container_of(http, struct s3_call, http)->call;
     const struct fuzz_store *s = call->store->access.arg;
-    const char *text = s->choose ? s->choose(call) : s->answer;
+    const char *text = s && s->choose ? s->choose(call) : fuzz_answer;
 
     http->status = 200;
     http->over = true;

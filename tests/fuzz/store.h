@@ -7,9 +7,10 @@
 struct fuzz_store {
     struct dc_source_spec spec;
     struct dc_store *objects;
-    const char *answer;
-    const char *(*choose)(const struct dc_store_call *call); /* NULL: all get `answer` */
+    const char *(*choose)(const struct dc_store_call *call); /* NULL: all get fuzz_answer */
 };
+
+extern const char *fuzz_answer; /* also for stores that the code under test opens itself */
 
 /* *ret stays where it is. */
 void fuzz_store_open(struct fuzz_store *ret, const char *url,

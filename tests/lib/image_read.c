@@ -13,6 +13,7 @@
 #include "format/format.h"
 #include "format/image_format.h"
 #include "format/image_load.h"
+#include "lib/stages.h"
 #include "net/loop.h"
 #include "source/source.h"
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* lib/memory_store.c - versions in one sorted list. Its pages are short, so that all lists turn. */
+/*
+ * lib/memory_store.c - versions in one sorted list. Its pages are short, so that all lists
+ * turn.
+ */
 #include "lib/memory_store.h"
 
 #include <assert.h>

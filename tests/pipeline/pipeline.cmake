@@ -48,7 +48,7 @@ foreach(test fill_http fill_packed fill_torture)
         -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 endforeach()
 decant_test(pipeline qcow2 SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image_read.c
-    LINK decant_format decant_source)
+    LINK stages_of_tests decant_format decant_source)
 
 # libdecant as a vendor has it: installed, in programs that are built outside of the tree.
 add_executable(embed_call embed_call.c)

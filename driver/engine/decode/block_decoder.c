@@ -171,13 +171,7 @@ int dc_block_decoder_new(enum dc_block_kind kind, struct dc_block_decoder **ret,
 }
 
 int dc_block_decoder_run(struct dc_block_decoder *d, const void *in, size_t in_len, void *out,
-                         size_t out_len, struct dc_err *err)
-{
-    return dc_block_decoder_run_some(d, in, in_len, out, out_len, out_len, err);
-}
-
-int dc_block_decoder_run_some(struct dc_block_decoder *d, const void *in, size_t in_len,
-                              void *out, size_t least, size_t most, struct dc_err *err)
+                         size_t least, size_t most, struct dc_err *err)
 {
     size_t made = 0;
 

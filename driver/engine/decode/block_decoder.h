@@ -24,11 +24,8 @@ int dc_block_decoder_new(enum dc_block_kind kind, struct dc_block_decoder **ret,
                          struct dc_err *err);
 /*
  * Unpack in into out. The data must end by itself before in does (what follows is not looked at)
- * and have made exactly out_len bytes, else DC_CORRUPT, with anything in out.
+ * and have made from `least` to `most` bytes, else DC_CORRUPT, with anything in out.
  */
 int dc_block_decoder_run(struct dc_block_decoder *d, const void *in, size_t in_len, void *out,
-                         size_t out_len, struct dc_err *err);
-/* The same, with at least `least` and at most `most` bytes made: out has room for the latter. */
-int dc_block_decoder_run_some(struct dc_block_decoder *d, const void *in, size_t in_len,
-                              void *out, size_t least, size_t most, struct dc_err *err);
+                         size_t least, size_t most, struct dc_err *err);
 void dc_block_decoder_free(struct dc_block_decoder *d); /* NULL is allowed */

@@ -60,15 +60,3 @@ enum dc_pull dc_filter_peek_head(struct dc_stage *st, const void **ret_head, siz
  */
 int dc_filter_zero_open(struct dc_stage *up, size_t granule, size_t block_bytes,
                         struct dc_stage **ret, struct dc_err *err);
-
-/* --- fault: what tests need to go wrong. --- */
-
-struct dc_filter_faults {
-    uint64_t fail_at;      /* bytes: the pull that would pass this one fails; 0: none */
-    enum dc_err_kind kind; /* with this                                               */
-    unsigned wait_every;   /* every so-many-th pull answers WAIT; 0: none             */
-    size_t fragment;       /* bytes a pull at most; 0: no limit                       */
-};
-/* Wakes nobody after its WAIT: the test pulls again. */
-int dc_filter_fault_open(struct dc_stage *up, const struct dc_filter_faults *faults,
-                         struct dc_stage **ret, struct dc_err *err);

@@ -40,9 +40,8 @@ int image_unpack(struct dc_block_decoder *d, const struct dc_image_head *h,
                  const struct dc_image_run *run, const void *in, void *out, struct dc_err *err)
 {
     /* The last one may hold no more than the volume has of it. */
-    if (dc_block_decoder_run_some(d, in, (size_t)run->bytes, out,
-                                  dc_image_guest_bytes(h, run->guest), h->cluster_bytes,
-                                  err) == 0)
+    if (dc_block_decoder_run(d, in, (size_t)run->bytes, out,
+                             dc_image_guest_bytes(h, run->guest), h->cluster_bytes, err) == 0)
         return 0;
     return dc_wrap(err, "compressed cluster of the volume's byte %" PRIu64 ", at %" PRIu64,
                    run->guest, run->host);

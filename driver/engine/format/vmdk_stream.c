@@ -226,9 +226,9 @@ static int grain_unpack(struct vmdk_stream *s, void *out, uint64_t len, struct d
 {
     uint64_t bytes = DC_VMDK_GRAIN_HEAD + s->grain.bytes;
 
-    if (dc_block_decoder_run_some(s->decoder, bytes_at(s) + DC_VMDK_GRAIN_HEAD,
-                                  (size_t)s->grain.bytes, out, (size_t)len,
-                                  (size_t)s->h.grain_bytes, err) != 0)
+    if (dc_block_decoder_run(s->decoder, bytes_at(s) + DC_VMDK_GRAIN_HEAD,
+                             (size_t)s->grain.bytes, out, (size_t)len, (size_t)s->h.grain_bytes,
+                             err) != 0)
         return dc_wrap(err, "grain of the disk's byte %" PRIu64 ", at %" PRIu64, s->next,
                        s->pos);
     s->missing -= place_sum(s->pos / DC_VMDK_SECTOR);

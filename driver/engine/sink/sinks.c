@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/sinks.c - the sink that keeps nothing, and the choice between io_uring and threads. */
+/* sink/sinks.c - the choice between io_uring and threads. */
 #include "sink/sinks.h"
 
 #include <stdatomic.h>
@@ -8,67 +8,6 @@
 #include "base/system/broker.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
-#include "sink/write_buffers.h"
-
-/* --- Takes everything and keeps nothing --- */
-
-static int null_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
-{
-    (void)err;
-    k->written += span->len;
-    write_buffers_give_back(k, span);
-    return 0;
-}
-
-static int null_nothing(struct dc_sink *k, struct dc_err *err)
-{
-    (void)k;
-    (void)err;
-    return 0;
-}
-
-static enum dc_sync null_sync(struct dc_sink *k, struct dc_err *err)
-{
-    (void)k;
-    (void)err;
-    return DC_SYNC_DONE;
-}
-
-static void null_close(struct dc_sink *k)
-{
-    write_buffers_done(write_buffers_of(k));
-    free(k);
-}
-
-static const struct dc_sink_ops null_ops = {
-    .name = "null",
-    .borrow = write_buffers_borrow,
-    .put = null_put,
-    .give_back = write_buffers_give_back,
-    .hold = write_buffers_hold,
-    .release = write_buffers_release,
-    .submit = null_nothing,
-    .reap = null_nothing,
-    .sync = null_sync,
-    .close = null_close,
-};
-
-int dc_sink_null_open(uint64_t size, const struct dc_sink_options *options,
-                      struct dc_sink **ret, struct dc_err *err)
-{
-    dc_autofree struct write_buffers *w = calloc(1, sizeof *w);
-
-    if (!w)
-        return dc_fail(err, DC_NO_MEMORY, 0, "null sink");
-    if (write_buffers_init(w, &null_ops, NULL, options, err) != 0)
-        return -1;
-    w->k.size = size;
-    w->k.block = 512;
-    *ret = &dc_steal(w)->k;
-    return 0;
-}
-
-/* --- Which engine: the one that is asked for, or the ring where it may be had --- */
 
 void dc_sink_options_default(struct dc_sink_options *ret)
 {

@@ -53,7 +53,3 @@ void dc_sink_log_fallback(const char *reason);
 /* A target behind pwrite(2) in a few threads of its own. Works wherever the target does. */
 int dc_sink_threads_open(const struct dc_target *target, const struct dc_sink_options *options,
                          struct dc_sink **ret, struct dc_err *err);
-
-/* Takes everything and keeps nothing: benchmarks, tests. size in bytes. */
-int dc_sink_null_open(uint64_t size, const struct dc_sink_options *options,
-                      struct dc_sink **ret, struct dc_err *err);

@@ -147,16 +147,3 @@ int dc_source_nbd_open(struct dc_loop *loop, const struct dc_source_spec *spec,
 /* Of an HTTP source: what it sends from its next request on. Copied. */
 int dc_source_http_set_headers(struct dc_source *src, const char *const *headers,
                                struct dc_err *err);
-
-/* --- Memory, for tests: len bytes at data (borrowed) in pieces. --- */
-#define SOURCE_MEMORY_KEEPS 8
-struct dc_source_memory {
-    const void *data;
-    size_t len;
-    size_t fragment;     /* bytes a pull at most; 0: as many as fit        */
-    unsigned wait_every; /* every so-many-th pull answers WAIT; 0: none do */
-    unsigned keeps;      /* borrowed buffers that it keeps before one comes back */
-};
-/* loop may be NULL: nobody is woken then, the test just pulls again. */
-int dc_source_memory_open(struct dc_loop *loop, const struct dc_source_memory *m,
-                          struct dc_waker waker, struct dc_source **ret, struct dc_err *err);

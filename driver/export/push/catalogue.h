@@ -4,8 +4,9 @@
  *
  *     one list of all objects -> for each backup that matters: its mark, its manifests, and the head of each index
  *
- * With sees_oldest in the folder, it is of the oldest version of each object, whatever was deleted or written since.
- * A store that does not answer is a failure, and never an empty catalogue or a damaged backup.
+ * With sees_oldest in the folder, it is of the oldest version of each object, whatever was
+ * deleted or written since. A store that does not answer is a failure, and never an empty
+ * catalogue or a damaged backup.
  */
 #pragma once
 #include "base/text/json.h"

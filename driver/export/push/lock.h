@@ -2,9 +2,9 @@
 /*
  * push/lock.h - sets, extends and reads the locks of versions.
  *
- * A lock keeps a version, not a name: whoever may write can still put a delete marker or another
- * version on top. So an index has the version of each object, and a reader needs only that of
- * the index: chain/index.h.
+ * A lock keeps a version, not a name: whoever may write can still put a delete marker or
+ * another version on top. So an index has the version of each object, and a reader needs only
+ * that of the index: chain/index.h.
  */
 #pragma once
 #include "chain/index.h"

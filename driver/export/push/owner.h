@@ -77,8 +77,9 @@ int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
                     const struct dc_removal *wanted, struct dc_removed *ret,
                     struct dc_err *err);
 /*
- * Give f->lock to every version of the mark and of its objects, whatever was written or deleted since: which of them a recovery
- * reads is in the manifests and indexes, whose key may be gone. DC_NOT_FOUND: no version of the mark is the owner's.
+ * Give f->lock to every version of the mark and of its objects, whatever was written or deleted
+ * since: which of them a recovery reads is in the manifests and indexes, whose key may be gone.
+ * DC_NOT_FOUND: no version of the mark is the owner's.
  */
 int dc_owner_lock(const struct dc_store_folder *f, const char *mark, const char *owner,
                   struct dc_err *err);

@@ -32,7 +32,9 @@ int dc_registry_target_open(const struct dc_source_spec *to,
                             struct dc_err *err);
 void dc_registry_target_close(struct dc_registry_target *r); /* a zeroed one is allowed */
 
-/* As for reading, a registry that may be both unverified and plain gets TLS if it answers so. */
+/*
+ * As for reading, a registry that may be both unverified and plain gets TLS if it answers so.
+ */
 int dc_registry_target_choose_scheme(struct dc_registry_target *r, struct dc_err *err);
 
 struct dc_registry_call {

@@ -37,8 +37,10 @@ void dc_backlog_note(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
 void dc_backlog_forget(struct dc_backlog *backlog, struct dc_backlog_claim *claim)
 {
     set_waiting(backlog, claim, DC_PHASE_NONE);
-    backlog->tidying -= claim->turn.state == DC_QUEUE_RUNNING;
-    dc_queue_remove(&backlog->untidy, &claim->turn);
+    backlog->tidying -= claim->tidy == DC_TIDY_RUNS;
+    if (claim->tidy == DC_TIDY_WAITS)
+        TAILQ_REMOVE(&backlog->untidy, claim, link);
+    claim->tidy = DC_TIDY_UNASKED;
 }
 
 bool dc_backlog_lasts(const struct dc_backlog *backlog, uint64_t now_ms)
@@ -48,19 +50,20 @@ bool dc_backlog_lasts(const struct dc_backlog *backlog, uint64_t now_ms)
 
 uint64_t dc_backlog_deferred_ms(const struct dc_backlog_claim *claim, uint64_t now_ms)
 {
-    return claim->turn.state == DC_QUEUE_IDLE ? 0 : now_ms - claim->turn.since_ms;
+    return claim->tidy == DC_TIDY_UNASKED ? 0 : now_ms - claim->since_ms;
 }
 
 uint64_t dc_backlog_defer(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
                           uint64_t now_ms)
 {
-    struct dc_queue_item *turn = &claim->turn;
-
-    if (turn->state == DC_QUEUE_IDLE && dc_backlog_lasts(backlog, now_ms)) {
-        dc_queue_add(&backlog->untidy, turn);
-        turn->since_ms = now_ms;
+    if (claim->tidy == DC_TIDY_UNASKED && dc_backlog_lasts(backlog, now_ms)) {
+        if (TAILQ_EMPTY(&backlog->untidy)) /* a backlog begins as zero */
+            TAILQ_INIT(&backlog->untidy);
+        TAILQ_INSERT_TAIL(&backlog->untidy, claim, link);
+        claim->tidy = DC_TIDY_WAITS;
+        claim->since_ms = now_ms;
     }
-    if (turn->state != DC_QUEUE_READY)
+    if (claim->tidy != DC_TIDY_WAITS)
         return 0;
     return DC_BACKLOG_MOST_MS -
            DC_MIN(dc_backlog_deferred_ms(claim, now_ms), DC_BACKLOG_MOST_MS);
@@ -71,13 +74,15 @@ struct dc_backlog_claim *dc_backlog_take(struct dc_backlog *backlog, uint64_t no
     if (dc_backlog_wait_ms(backlog, now_ms) > 0)
         return NULL;
     backlog->tidying++;
-    return dc_container_of(dc_queue_take(&backlog->untidy, now_ms), struct dc_backlog_claim,
-                           turn);
+    struct dc_backlog_claim *claim = TAILQ_FIRST(&backlog->untidy);
+    TAILQ_REMOVE(&backlog->untidy, claim, link);
+    claim->tidy = DC_TIDY_RUNS;
+    return claim;
 }
 
 uint64_t dc_backlog_wait_ms(const struct dc_backlog *backlog, uint64_t now_ms)
 {
-    if (dc_queue_wait_ms(&backlog->untidy, now_ms) > 0 || backlog->tidying >= DC_BACKLOG_MANY)
+    if (TAILQ_EMPTY(&backlog->untidy) || backlog->tidying >= DC_BACKLOG_MANY)
         return UINT64_MAX;
     return backlog->until_ms - DC_MIN(now_ms, backlog->until_ms);
 }

@@ -18,9 +18,9 @@
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "plan/plan.h"
-#include "runtime/containers/queue.h"
 
 /* --- A backlog --- */
 
@@ -33,13 +33,15 @@
 
 /* Embedded by each claim. Zero-initialise. */
 struct dc_backlog_claim {
-    struct dc_queue_item turn; /* READY: to be tidied up later; RUNNING: it is its turn */
-    enum dc_phase waits_in;    /* DC_PHASE_NONE: it does not wait for the cluster */
+    enum { DC_TIDY_UNASKED, DC_TIDY_WAITS, DC_TIDY_RUNS } tidy;
+    uint64_t since_ms; /* when it began to wait for its turn to be tidied up */
+    TAILQ_ENTRY(dc_backlog_claim) link;
+    enum dc_phase waits_in; /* DC_PHASE_NONE: it does not wait for the cluster */
 };
 
 /* Zero-initialise. */
 struct dc_backlog {
-    struct dc_queue untidy;
+    TAILQ_HEAD(, dc_backlog_claim) untidy;
     unsigned waiting, tidying;
     uint64_t until_ms;
 };

@@ -93,9 +93,10 @@ static int require_block(const struct proof *p, struct dc_err *err)
 
 static int check_zeros(struct proof *p, struct dc_err *err)
 {
-    const bool is_assumed = dc_declared_or(p->class, DC_NOTE_ZEROED,
-                                           dc_driver_is_rbd(get_driver(p)) &&
-                                               !dc_class_parameter(p->class, "encrypted"));
+    const bool is_assumed =
+        dc_declared_or(p->class, DC_NOTE_ZEROED,
+                       dc_driver_is_rbd(get_driver(p)) &&
+                           !dc_parameter_is_on(dc_class_parameter(p->class, "encrypted")));
 
     if (try_plain(p, "old", true, "write-disk", err) != 0) {
         p->lacks_block = err->kind == DC_UNSUPPORTED;

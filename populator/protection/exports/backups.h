@@ -41,8 +41,9 @@ json_t *dc_ex_scheduled_list(const json_t *export, const json_t *child, const ch
 json_t *dc_ex_unfinished_list(const json_t *export, const json_t *list, const char *storing,
                               const char *removed);
 /*
- * The next to delete, by base/time/retention.h in the zone of status.timeZone; "": none. Of the oldest chain that has any to delete,
- * it is the last: so one that is held in the bucket is met before what it needs.
+ * The next to delete, by base/time/retention.h in the zone of status.timeZone; "": none. Of the
+ * oldest chain that has any to delete, it is the last: so one that is held in the bucket is met
+ * before what it needs.
  */
 const char *dc_ex_first_to_remove(const json_t *export, const json_t *list);
 /*

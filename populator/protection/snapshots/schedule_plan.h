@@ -20,8 +20,8 @@
 /* --- Retention --- */
 
 /*
- * base/time/retention.h chooses among those that have succeeded. Whatever its age, the last copy of a claim stays, and so does a
- * snapshot that is held or being read.
+ * base/time/retention.h chooses among those that have succeeded. Whatever its age, the last
+ * copy of a claim stays, and so does a snapshot that is held or being read.
  */
 
 /* One that was taken on schedule. Arrays of them have the oldest first, and none that is being deleted. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/certs/cert_rotation.h - which of our certificates is made next. Decides alone: no clock, no I/O.
+ * runtime/certs/cert_rotation.h - which of our certificates is made next. Decides alone: no
+ * clock, no I/O.
  *
  *     none -> MAKE -> both leaves
  *     two thirds of a leaf's life -> that leaf

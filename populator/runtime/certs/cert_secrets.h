@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/certs/cert_secrets.h - certs.h's Secrets as objects of the API, and what cert_rotation.h thinks of. */
+/*
+ * runtime/certs/cert_secrets.h - certs.h's Secrets as objects of the API, and what
+ * cert_rotation.h thinks of.
+ */
 #pragma once
 #include "base/text/json.h"
 #include "runtime/certs/cert_rotation.h"

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/certs/certs.h - the certificates with which controller, agents and gateway know each other: the
- * leader keeps five Secrets as cert_rotation.h wants them, and gives the controller its own from there.
+ * runtime/certs/certs.h - the certificates with which controller, agents and gateway know each
+ * other: the leader keeps five Secrets as cert_rotation.h wants them, and gives the controller
+ * its own from there.
  *
  *     decant-ca              the authority: tls.crt, tls.key; next.crt, next.key; previous.crt
  *     decant-controller-tls  this program's: ca.crt, tls.crt, tls.key

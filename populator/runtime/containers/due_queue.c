@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/containers/due_queue.c - a binary heap: short waits come and go among thousands of long ones. */
+/*
+ * runtime/containers/due_queue.c - a binary heap: short waits come and go among thousands of
+ * long ones.
+ */
 #include "runtime/containers/due_queue.h"
 
 #include <assert.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/containers/due_queue.h - items by the time at which they are due; of equal ones, the first that came is first. */
+/*
+ * runtime/containers/due_queue.h - items by the time at which they are due; of equal ones, the
+ * first that came is first.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>

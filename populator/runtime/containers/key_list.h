@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/containers/key_list.h - what a controller keeps in memory about its objects: a list, in which each is found by its key,
- * such as a UID.
+ * runtime/containers/key_list.h - what a controller keeps in memory about its objects: a list,
+ * in which each is found by its key, such as a UID.
  *
  *     struct entry { char uid[DC_UID_SIZE]; struct dc_key_item in_list; };
  */

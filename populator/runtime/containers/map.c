@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/containers/map.c - a hash table with chained buckets, which doubles when it has two links for each. */
+/*
+ * runtime/containers/map.c - a hash table with chained buckets, which doubles when it has two
+ * links for each.
+ */
 #include "runtime/containers/map.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/containers/map.h - a hash table of links that their owners embed. Several may have the same hash, and each is removed
- * in constant time. Keys are the owner's to compare.
+ * runtime/containers/map.h - a hash table of links that their owners embed. Several may have
+ * the same hash, and each is removed in constant time. Keys are the owner's to compare.
  */
 #pragma once
 #include <stddef.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/frame/caches.c - the watches of the process, their indexes, and who is told of a change. */
+/*
+ * runtime/frame/caches.c - the watches of the process, their indexes, and who is told of a
+ * change.
+ */
 #include "runtime/frame/caches.h"
 
 #include <assert.h>

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/caches.h - one watch and one cache for each kind, for all controllers of the process, and indexes of them.
+ * runtime/frame/caches.h - one watch and one cache for each kind, for all controllers of the
+ * process, and indexes of them.
  *
- * Controllers read through runtime/frame/view.h. runtime/frame/kinds.c says how much of each kind is kept.
+ * Controllers read through runtime/frame/view.h. runtime/frame/kinds.c says how much of each
+ * kind is kept.
  */
 #pragma once
 #include <stdbool.h>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/controller.h - what a controller is to decant-controller: a table of reconcilers, and of the kinds that they read.
+ * runtime/frame/controller.h - what a controller is to decant-controller: a table of
+ * reconcilers, and of the kinds that they read.
  *
  *     main() -> its options are added and checked -> the cluster has its kinds, and they are ours ->
  *         open() -> its entries are reconciled -> close()

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/frame/kinds.c - a table of the kinds that are cached, and what is taken out of those that are large or many. */
+/*
+ * runtime/frame/kinds.c - a table of the kinds that are cached, and what is taken out of those
+ * that are large or many.
+ */
 #include "runtime/frame/kinds.h"
 
 #include <string.h>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/reconciler.h - the frame of all controllers: a table, and a function from what is observed to an outcome.
+ * runtime/frame/reconciler.h - the frame of all controllers: a table, and a function from what
+ * is observed to an outcome.
  *
  *     something that an entry has read changes, its time has come, or its requests are answered ->
  *     reconcile(view, object, state) -> outcome -> the runtime carries it out, in this order:

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/frame/turn.c - one outcome is carried out step by step, its answers are sorted, and its entry is queued again. */
+/*
+ * runtime/frame/turn.c - one outcome is carried out step by step, its answers are sorted, and
+ * its entry is queued again.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/frame/view.c - reads from the caches that hold their objects and leave their marks. */
+/*
+ * runtime/frame/view.c - reads from the caches that hold their objects and leave their marks.
+ */
 #include "runtime/frame/view.h"
 
 #include <assert.h>

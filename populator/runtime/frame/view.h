@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/view.h - what a reconciler sees: the cluster as the caches have it, the time, and what came of its last outcome.
+ * runtime/frame/view.h - what a reconciler sees: the cluster as the caches have it, the time,
+ * and what came of its last outcome.
  *
  * The view notes what is read, also what is looked for in vain, and the entry is reconciled again when any of that changes.
  * Objects are immutable, and valid until the view is closed; json_incref() keeps one longer. What this process has written,

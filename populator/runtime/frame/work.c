@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/frame/work.c - the entries of a controller: which there are, what wakes them, and their turns. */
+/*
+ * runtime/frame/work.c - the entries of a controller: which there are, what wakes them, and
+ * their turns.
+ */
 #include "runtime/frame/work.h"
 
 #include <assert.h>

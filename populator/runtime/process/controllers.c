@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/process/controllers.c - see controllers.h. A kind is asked for by its CustomResourceDefinition. */
+/*
+ * runtime/process/controllers.c - see controllers.h. A kind is asked for by its
+ * CustomResourceDefinition.
+ */
 #include "runtime/process/controllers.h"
 
 #include <stdio.h>

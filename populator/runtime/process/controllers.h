@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/process/controllers.h - the controllers of a process: which of them run, and why others do not. */
+/*
+ * runtime/process/controllers.h - the controllers of a process: which of them run, and why
+ * others do not.
+ */
 #pragma once
 #include "base/program/opts.h"
 #include "base/text/buf.h"

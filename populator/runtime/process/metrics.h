@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/process/metrics.h - what every controller of a process counts: requests, watches, retries, who leads.
- * deploy/docs/reference/metrics.md lists the names, which stay.
+ * runtime/process/metrics.h - what every controller of a process counts: requests, watches,
+ * retries, who leads. deploy/docs/reference/metrics.md lists the names, which stay.
  *
  * A controller adds its own families to `all`. Everything but the page is for the loop's thread.
  */

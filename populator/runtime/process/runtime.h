@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/process/runtime.h - what all controllers of a process share: the connection to the API server, the
- * Lease, watches, certificates, events and metrics.
+ * runtime/process/runtime.h - what all controllers of a process share: the connection to the
+ * API server, the Lease, watches, certificates, events and metrics.
  *
  * Everything is on one thread, but for what http.c reads.
  */

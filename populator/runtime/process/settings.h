@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/process/settings.h - the options that a program of controllers has, beside those of its controllers. */
+/*
+ * runtime/process/settings.h - the options that a program of controllers has, beside those of
+ * its controllers.
+ */
 #pragma once
 #include "base/program/opts.h"
 #include "runtime/frame/controller.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/schedule/schedule.h - follow a spec.schedule: when the next run is due, and from when on it is overdue.
+ * runtime/schedule/schedule.h - follow a spec.schedule: when the next run is due, and from when
+ * on it is overdue.
  *
  * Schedules are cron expressions as Kubernetes' CronJobs have them (robfig/cron, ParseStandard):
  *

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/schedule/scheduled_snapshot.c - the snapshots of a schedule: names, membership, order. Field names: deploy/crds/workloadsnapshots.yaml. */
+/*
+ * runtime/schedule/scheduled_snapshot.c - the snapshots of a schedule: names, membership,
+ * order. Field names: deploy/crds/workloadsnapshots.yaml.
+ */
 #include "runtime/schedule/scheduled_snapshot.h"
 
 #include <stdio.h>

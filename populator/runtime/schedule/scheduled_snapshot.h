@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/schedule/scheduled_snapshot.h - which WorkloadSnapshots a schedule has taken, in which order, and which of them are whole.
- * Pure functions of the objects, for the controllers of snapshots and of exports.
+ * runtime/schedule/scheduled_snapshot.h - which WorkloadSnapshots a schedule has taken, in
+ * which order, and which of them are whole. Pure functions of the objects, for the controllers
+ * of snapshots and of exports.
  *
  * Anybody can copy a name or a label, so the proof is in the status: status.schedule of a snapshot has the UID of its
  * schedule, and its number. Snapshots of a release that did not write this are known by what cannot be edited, up to

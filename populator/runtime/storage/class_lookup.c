@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/class_lookup.c - the part of storage_class.h that needs a controller's caches. */
+/*
+ * runtime/storage/class_lookup.c - the part of storage_class.h that needs a controller's
+ * caches.
+ */
 #include "base/text/json.h"
 #include "kube/object.h"
 #include "runtime/frame/view.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/new_claim.h - the one way in which controllers create a PersistentVolumeClaim. */
+/*
+ * runtime/storage/new_claim.h - the one way in which controllers create a
+ * PersistentVolumeClaim.
+ */
 #pragma once
 #include "runtime/frame/reconciler.h"
 

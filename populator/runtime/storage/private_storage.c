@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/private_storage.c - the parameters by which drivers choose a volume's place. */
+/*
+ * runtime/storage/private_storage.c - the parameters by which drivers choose a volume's place.
+ */
 #include "runtime/storage/private_storage.h"
 
 #include <ctype.h>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/private_storage.h - whether the storage of a new volume is that volume's alone (I18).
+ * runtime/storage/private_storage.h - whether the storage of a new volume is that volume's
+ * alone (I18).
  *
  * Drivers of file servers let a class name the directory, so that many volumes can be one. To
  * delete one of them is then to delete all.

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/storage_class.c - reads the provisioner, parameters and annotations of a class. */
+/*
+ * runtime/storage/storage_class.c - reads the provisioner, parameters and annotations of a
+ * class.
+ */
 #include "runtime/storage/storage_class.h"
 
 #include <stdio.h>
@@ -49,6 +52,24 @@ const char *dc_class_parameter(const json_t *class, const char *name)
             return json_string_value(value);
     }
     return NULL;
+}
+
+bool dc_parameter_is_on(const char *value)
+{
+    return value && strcasecmp(value, "false") != 0;
+}
+
+enum dc_fill_mode dc_class_fill_mode(const json_t *class, struct dc_driver_trust driver)
+{
+    if (dc_class_lacks_csi(class) || dc_is_declared(class, DC_NOTE_FILL_MODE, "worker"))
+        return DC_MODE_WORKER;
+    if (driver.listed)
+        return DC_MODE_LISTED;
+    if (driver.listed_only)
+        return DC_MODE_WORKER;
+    if (dc_is_declared(class, DC_NOTE_FILL_MODE, "direct"))
+        return DC_MODE_LISTED;
+    return driver.known ? DC_MODE_KNOWN : DC_MODE_WORKER;
 }
 
 const char *dc_class_fs_type(const json_t *class)

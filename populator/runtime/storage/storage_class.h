@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/storage_class.h - what a StorageClass says of how its volumes have to be asked for.
+ * runtime/storage/storage_class.h - what a StorageClass says of how its volumes have to be
+ * asked for.
  *
  * A provisioner without CSI gives a claim an empty volume, whatever its dataSourceRef says. So
  * our claims name a front class, which nobody provisions, and only their hidden claims name the
@@ -43,6 +44,24 @@ bool dc_declared_or(const json_t *object, const char *note, bool otherwise);
 const char *dc_class_parameter(const json_t *class, const char *name);
 /* The file system that the class names, else ext4, which is the default of most drivers. */
 const char *dc_class_fs_type(const json_t *class);
+
+/* ceph-csi takes every spelling that Go's ParseBool does, so any other than "false" counts. */
+bool dc_parameter_is_on(const char *value);
+
+/* --- Who fills and reads the volumes --- */
+
+enum dc_fill_mode {
+    DC_MODE_WORKER,
+    DC_MODE_KNOWN,  /* agents, and worker pods where that fails */
+    DC_MODE_LISTED, /* agents in any case, as an administrator has said so */
+};
+
+struct dc_driver_trust {
+    bool listed, listed_only; /* by the controller's options */
+    bool known;               /* to serve agents as it serves kubelet */
+};
+
+enum dc_fill_mode dc_class_fill_mode(const json_t *class, struct dc_driver_trust driver);
 
 /* --- Classes without CSI --- */
 

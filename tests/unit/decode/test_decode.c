@@ -14,6 +14,7 @@
 #include "filter/filter.h"
 #include "format/format.h"
 #include "lib/pack.h"
+#include "lib/stages.h"
 #include "source/source.h"
 
 #define MEMORY (4 * DC_MIB)

@@ -81,7 +81,8 @@ static enum dc_err_kind run(struct dc_block_decoder *d, const void *data, size_t
     *err = (struct dc_err){0};
     memcpy(in.wall - len, data, len);
     memset(out.wall - out_len, 0xee, out_len);
-    int rc = dc_block_decoder_run(d, in.wall - len, len, out.wall - out_len, out_len, err);
+    int rc =
+        dc_block_decoder_run(d, in.wall - len, len, out.wall - out_len, out_len, out_len, err);
     assert_int_equal(rc, err->kind == DC_OK ? 0 : -1);
     return err->kind;
 }
@@ -182,8 +183,7 @@ static void sizes_in_a_range(void **state)
             uint8_t *to = out.wall - rows[j].most;
 
             err = (struct dc_err){0};
-            (void)dc_block_decoder_run_some(d, p.data, p.len, to, rows[j].least, rows[j].most,
-                                            &err);
+            (void)dc_block_decoder_run(d, p.data, p.len, to, rows[j].least, rows[j].most, &err);
             assert_int_equal(err.kind, rows[j].want);
             if (err.kind == DC_OK)
                 assert_memory_equal(to, text, SMALL);
@@ -229,7 +229,7 @@ static void counts_that_are_too_large(void **state)
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_block_decoder_run(d, text, 1, text, 1ull << 32, &err), -1);
+    assert_int_equal(dc_block_decoder_run(d, text, 1, text, 1ull << 32, 1ull << 32, &err), -1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     dc_block_decoder_free(d);
 }

@@ -18,6 +18,7 @@
 #include "format/format.h"
 #include "lib/pack.h"
 #include "lib/puller.h"
+#include "lib/stages.h"
 #include "source/source.h"
 
 #define MEMORY (4 * DC_MIB)

@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "decode/codec.h"
 #include "lib/pack.h"
+#include "lib/stages.h"
 #include "source/source.h"
 
 enum { LEN = 100000 };

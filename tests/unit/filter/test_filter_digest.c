@@ -16,6 +16,7 @@
 #include "filter/filter.h"
 #include "format/format.h"
 #include "lib/puller.h"
+#include "lib/stages.h"
 #include "source/source.h"
 
 enum { CAP = 4096, IMAGE = 20 * CAP + 77 };

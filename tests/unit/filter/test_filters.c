@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "filter/filter.h"
 #include "format/format.h"
+#include "lib/stages.h"
 #include "source/source.h"
 
 enum { GRANULE = 64, BLOCK = 512 };

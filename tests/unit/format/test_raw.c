@@ -13,6 +13,7 @@
 #include "filter/filter.h"
 #include "format/format.h"
 #include "lib/puller.h"
+#include "lib/stages.h"
 #include "source/source.h"
 
 enum { BLOCK = 4096 };

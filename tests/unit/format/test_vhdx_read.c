@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "format/image_load.h"
 #include "lib/image_read.h"
+#include "lib/stages.h"
 #include "lib/vhdx_make.h"
 #include "source/source.h"
 

@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "format/vmdk.h"
 #include "lib/puller.h"
+#include "lib/stages.h"
 #include "lib/vmdk_make.h"
 #include "source/source.h"
 

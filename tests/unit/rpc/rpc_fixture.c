@@ -13,8 +13,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "decant/err.h"
 #include "proto/csi.pb-c.h"
 #include "proto/decant.pb-c.h"
+#include "rpc/rpc.h"
+#include "rpc/rpc_client.h"
 
 extern char **environ;
 
@@ -55,9 +58,7 @@ static int release(void *service, struct dc_rpc_call *call, const ProtobufCMessa
     const Decant__V1alpha1__ReleaseFillRequest *r =
         (const Decant__V1alpha1__ReleaseFillRequest *)req;
 
-    (void)service, (void)reply;
-    if (strcmp(r->fill_id, "SourceNotFound") == 0)
-        dc_rpc_set_reason(call, "NO_SUCH_FILL");
+    (void)service, (void)call, (void)reply;
     return dc_fail(err, dc_err_kind_of(r->fill_id), 0, "as asked: 100 %% \xc3\xa4\n%s",
                    r->fill_id);
 }

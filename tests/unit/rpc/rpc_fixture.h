@@ -9,8 +9,8 @@
 /*
  * csi.v1.Identity and decant.v1alpha1.Fills, as far as the tests need them. GetPluginInfo answers
  * at once. Probe blocks until `gate` opens or the call is cancelled. ReleaseFill fails with the
- * kind whose reason is the fill_id, NOT_FOUND with NO_SUCH_FILL for a reason of its own. WatchFill sends `messages` statuses, the last one SUCCEEDED;
- * with -1 it sends until the client is gone.
+ * kind whose reason is the fill_id. WatchFill sends `messages` statuses, the last one
+ * SUCCEEDED; with -1 it sends until the client is gone.
  */
 struct rpc_fixture {
     struct dc_rpc_server *server;

@@ -15,8 +15,11 @@
 #include <cmocka.h>
 
 #include "base/time/clock.h"
+#include "decant/err.h"
 #include "proto/csi.pb-c.h"
 #include "proto/decant.pb-c.h"
+#include "rpc/rpc.h"
+#include "rpc/rpc_client.h"
 #include "rpc_fixture.h"
 
 static struct dc_rpc_client *client_of(const struct rpc_fixture *f)
@@ -62,7 +65,7 @@ static void failures_travel(void **state)
         const char *reason;
     } cases[] = {
         {DC_BAD_INPUT, 3, "InvalidSource"},
-        {DC_NOT_FOUND, 5, "NO_SUCH_FILL"},
+        {DC_NOT_FOUND, 5, "SourceNotFound"},
         {DC_FENCED, 9, "Fenced"},
         {DC_PRECONDITION, 9, "NotPossibleNow"},
         {DC_NO_SPACE, 11, "VolumeTooSmall"},

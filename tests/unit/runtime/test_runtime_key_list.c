@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/containers/key_list.c: each is found by its key, and only as long as it is in the list. */
+/*
+ * runtime/containers/key_list.c: each is found by its key, and only as long as it is in the
+ * list.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

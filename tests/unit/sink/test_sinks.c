@@ -21,7 +21,13 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "decant/err.h"
+#include "decant/fill.h"
+#include "decant/sink.h"
+#include "decant/stage.h"
 #include "lib/image.h"
+#include "sink/sinks.h"
+#include "sink/target.h"
 #include "sink_fixture.h"
 
 /* What the kernel is made to answer: read by the sink's threads, set while they are idle. */
@@ -422,26 +428,6 @@ static void closes_with_a_flush_in_flight(void **state)
     place_close(&p);
 }
 
-static void null_takes_everything(void **state)
-{
-    const struct dc_sink_options options = {.slots = 2, .slot_bytes = SLOT};
-    struct dc_span kept = {0};
-    struct dc_sink *k = NULL;
-    struct dc_err err = {0};
-
-    (void)state;
-    assert_int_equal(dc_sink_null_open(10 * SLOT, &options, &k, &err), 0);
-    assert_true(dc_sink_borrow(k, &kept));
-    for (uint64_t i = 0; i < 10; i++)
-        put(k, i % 2 ? DC_SPAN_ZERO : DC_SPAN_DATA, i * SLOT, SLOT);
-    dc_sink_give_back(k, &kept);
-    assert_int_equal(dc_sink_submit(k, &err), 0);
-    assert_int_equal(dc_sink_reap(k, &err), 0);
-    assert_int_equal(dc_sink_sync(k, &err), DC_SYNC_DONE);
-    assert_int_equal(k->durable, 10 * SLOT);
-    dc_sink_close(k);
-}
-
 #define EACH(f)                                                 \
     {#f ": uring", f, NULL, kernel_obeys, (void *)&uring},      \
     {                                                           \
@@ -466,7 +452,6 @@ int main(void)
         EACH(a_failed_flush_is_told),
         EACH(closes_with_writes_in_flight),
         EACH(closes_with_a_flush_in_flight),
-        cmocka_unit_test(null_takes_everything),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

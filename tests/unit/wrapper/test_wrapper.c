@@ -17,6 +17,7 @@
 #include "decode/decode.h"
 #include "lib/pack.h"
 #include "lib/puller.h"
+#include "lib/stages.h"
 #include "lib/tar.h"
 #include "source/source.h"
 #include "wrapper/wrapper.h"

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* filter/fault.c - fails, stalls and crumbles on request, for tests. */
+/* lib/fault_stage.c - fails, stalls and crumbles on request, for tests. */
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "filter/filter.h"
+#include "lib/stages.h"
 
 struct filter_fault {
     struct dc_stage st;

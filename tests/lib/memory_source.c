@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/memory.c - bytes from memory, in pieces and with pauses, for tests. */
+/* lib/memory_source.c - bytes from memory, in pieces and with pauses, for tests. */
 #include <assert.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/stages.h"
 #include "net/loop.h"
 #include "source/source.h"
 
