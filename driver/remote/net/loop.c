@@ -18,6 +18,17 @@ enum {
     MAX_HOOKS = 16, /* one per room that batches; a number, not a limit on jobs    */
 };
 
+/*
+ * An event names its watcher by descriptor and number, not by address. A descriptor that is
+ * closed while another process has a copy cannot be taken out of epoll, and goes on reporting:
+ * libcurl closes sockets that are still connecting so, which a confined child has from its
+ * parent.
+ */
+struct loop_slot {
+    struct dc_loop_fd *watcher; /* NULL: none */
+    uint32_t number;            /* counts the watchers that this descriptor has had */
+};
+
 struct dc_loop {
     int epfd;
     struct dc_loop_fd wake; /* eventfd: posted work, or stop */
@@ -28,8 +39,9 @@ struct dc_loop {
     struct dc_loop_hook *hooks[MAX_HOOKS];
     unsigned n_hooks;
 
-    /* The events being handled: a watcher removed meanwhile is struck out. */
-    struct epoll_event batch[BATCH];
+    struct loop_slot *slots; /* by descriptor */
+    size_t n_slots;
+    struct epoll_event batch[BATCH]; /* the events being handled */
     int batch_at, batch_n;
 
     pthread_mutex_t lock; /* the work list only; never held while work runs */
@@ -101,6 +113,7 @@ void dc_loop_free(struct dc_loop *loop)
     dc_close_at(&loop->wake.fd);
     dc_close_at(&loop->epfd);
     pthread_mutex_destroy(&loop->lock);
+    free(loop->slots);
     free(loop);
 }
 
@@ -171,23 +184,48 @@ int dc_loop_step(struct dc_loop *loop, int max_wait_ms, struct dc_err *err)
     loop->batch_n = DC_MAX(n, 0);
     for (loop->batch_at = 0; loop->batch_at < loop->batch_n; loop->batch_at++) {
         struct epoll_event *ev = &loop->batch[loop->batch_at];
-        struct dc_loop_fd *w = ev->data.ptr;
+        const struct loop_slot slot = loop->slots[(uint32_t)ev->data.u64];
 
-        if (w)
-            w->ready(w, ev->events);
+        if (slot.watcher && slot.number == ev->data.u64 >> 32)
+            slot.watcher->ready(slot.watcher, ev->events);
     }
     loop->batch_n = 0;
     loop_fire_timers(loop);
     return 0;
 }
 
+static bool make_slot(struct dc_loop *loop, size_t fd)
+{
+    const size_t n = 2 * fd + BATCH;
+
+    if (fd < loop->n_slots)
+        return true;
+    struct loop_slot *slots = reallocarray(loop->slots, n, sizeof *slots);
+    if (!slots)
+        return false;
+    loop->slots = slots;
+    while (loop->n_slots < n)
+        slots[loop->n_slots++] = (struct loop_slot){0};
+    return true;
+}
+
+static struct epoll_event make_event(int fd, uint32_t number, uint32_t events)
+{
+    return (struct epoll_event){.events = events,
+                                .data.u64 = (uint64_t)number << 32 | (uint32_t)fd};
+}
+
 int dc_loop_fd_add(struct dc_loop *loop, struct dc_loop_fd *w, struct dc_err *err)
 {
-    struct epoll_event ev = {.events = w->events, .data.ptr = w};
-
     assert(!w->added);
+    if (w->fd < 0 || !make_slot(loop, (size_t)w->fd))
+        return dc_fail(err, DC_INTERNAL, w->fd < 0 ? EBADF : ENOMEM, "watch descriptor %d",
+                       w->fd);
+    const struct loop_slot slot = {w, loop->slots[w->fd].number + 1};
+    struct epoll_event ev = make_event(w->fd, slot.number, w->events);
     if (epoll_ctl(loop->epfd, EPOLL_CTL_ADD, w->fd, &ev) != 0)
         return dc_fail(err, DC_INTERNAL, errno, "watch descriptor %d", w->fd);
+    loop->slots[w->fd] = slot;
     w->added = true;
     return 0;
 }
@@ -195,9 +233,8 @@ int dc_loop_fd_add(struct dc_loop *loop, struct dc_loop_fd *w, struct dc_err *er
 int dc_loop_fd_change(struct dc_loop *loop, struct dc_loop_fd *w, uint32_t events,
                       struct dc_err *err)
 {
-    struct epoll_event ev = {.events = events, .data.ptr = w};
-
     assert(w->added);
+    struct epoll_event ev = make_event(w->fd, loop->slots[w->fd].number, events);
     if (epoll_ctl(loop->epfd, EPOLL_CTL_MOD, w->fd, &ev) != 0)
         return dc_fail(err, DC_INTERNAL, errno, "watch descriptor %d", w->fd);
     w->events = events;
@@ -209,11 +246,13 @@ void dc_loop_fd_remove(struct dc_loop *loop, struct dc_loop_fd *w)
     if (!w->added)
         return;
     w->added = false;
-    /* May fail when its owner has closed it already, with dc_loop_close_fd(). */
-    (void)epoll_ctl(loop->epfd, EPOLL_CTL_DEL, w->fd, NULL);
-    for (int i = loop->batch_at; i < loop->batch_n; i++) {
-        if (loop->batch[i].data.ptr == w)
-            loop->batch[i].data.ptr = NULL;
+    /* Its owner may have closed the descriptor, and another watcher may have that number. */
+    for (size_t fd = (size_t)DC_MAX(w->fd, 0); fd < loop->n_slots; fd++) {
+        if (loop->slots[fd].watcher != w)
+            continue;
+        (void)epoll_ctl(loop->epfd, EPOLL_CTL_DEL, (int)fd, NULL);
+        loop->slots[fd].watcher = NULL;
+        return;
     }
 }
 

@@ -272,6 +272,18 @@ static void closed_descriptor_has_a_copy(void **state)
     assert_int_equal(dc_loop_close_fd(loop, w.fd), 0);
     dc_loop_fd_remove(loop, &w);
     assert_int_equal(dc_loop_step(loop, 0, &err), 0);
+
+    /* Closed behind the loop's back, it reaches neither its watcher nor that of its number. */
+    w.fd = dup(copy);
+    assert_int_equal(dc_loop_fd_add(loop, &w, &err), 0);
+    assert_int_equal(close(w.fd), 0);
+    dc_loop_fd_remove(loop, &w);
+    assert_int_equal(dc_loop_step(loop, 0, &err), 0);
+    assert_int_equal(eventfd(0, 0), w.fd);
+    assert_int_equal(dc_loop_fd_add(loop, &w, &err), 0);
+    assert_int_equal(dc_loop_step(loop, 0, &err), 0);
+    dc_loop_fd_remove(loop, &w);
+    assert_int_equal(close(w.fd), 0);
     dc_loop_free(loop);
 }
 
