@@ -234,7 +234,8 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
 
 struct command {
     const struct copy_settings *s;
-    struct copy_source to; /* logs in as for a source */
+    struct copy_settings as_source; /* `to` points into it */
+    struct copy_source to;          /* logs in as for a source */
     struct dc_loop *loop;
     struct copy_display display;
     struct dc_fill_progress shown;
@@ -272,17 +273,16 @@ static int take_lock(const struct copy_settings *s, struct dc_object_lock *ret,
 
 static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_err *err)
 {
-    struct copy_settings as_source = *c->s;
-
     if (!is_push_to_registry(c->s) && !dc_directory_is_named(c->s->target) &&
         strncmp(c->s->target, COPY_S3_SCHEME, strlen(COPY_S3_SCHEME)) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "URL \"%.200s\": expected s3://BUCKET/KEY or docker://HOST/NAME:TAG, or "
                        "a path that begins with / or ./",
                        c->s->target);
-    as_source.source = c->s->target;
+    c->as_source = *c->s;
+    c->as_source.source = c->s->target;
     if (take_lock(c->s, &spec->lock, err) != 0 ||
-        copy_source_take(&as_source, &c->to, err) != 0 ||
+        copy_source_take(&c->as_source, &c->to, err) != 0 ||
         choose_push_format(c->s, spec, &c->lookalike, err) != 0)
         return -1;
     if (c->s->verify && is_push_to_registry(c->s))
