@@ -172,6 +172,7 @@ void spare_snapshot_of_datasource(void)
     await_event(create_disk("first", "sourceRef: {kind: DataSource, name: os}", "v1"),
                 "SettingsIgnored");
     sim_patch(datasource, "{metadata: {annotations: {" DC_NOTE_SPARES ": '2'}}}");
+    sim_settle(); /* a DataVolume takes the annotation that the controller has seen */
     create_disk("second", "sourceRef: {kind: DataSource, name: os}", "v1");
     sim_await(count_spares("v1") == 2);
     /* A claim of the same name is another image. */

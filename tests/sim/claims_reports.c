@@ -31,7 +31,8 @@ void show_progress_once(void)
     sim_pause(&sim_provisioner, true);
     const json_t *slow = create_claim("slow", import, "");
     sim_within(2 * SIM_SECOND,
-               is_waiting_for(slow, "Provisioning") && sim_events(slow, "Provisioning") == 1);
+               is_waiting_for(slow, "Provisioning") && sim_events(slow, "Provisioning") > 0);
+    sim_require_if_calm(sim_events(slow, "Provisioning") == 1);
 
     assert_non_null(
         strstr(sim_metrics(), "\ndecant_controller_claims{phase=\"Provisioning\"} 1\n"));
@@ -125,10 +126,10 @@ void defer_in_backlog(void)
         claims[i] = create_claim(sim_text("disk-%zu", i), import, "");
         sim_run_for(i < 10 ? 10 : 500);
     }
-    assert_int_equal(sim_events(claims[0], "Provisioning"), 1);
+    sim_require_if_calm(sim_events(claims[0], "Provisioning") == 1);
     assert_int_equal(sim_count(DC_KUBE_POPULATION, "app"), 0);
     sim_within(5 * SIM_SECOND, sim_count(DC_KUBE_POPULATION, "app") == DC_LEN(claims));
-    assert_int_equal(sim_events(claims[0], "Provisioning"), 1);
+    sim_require_if_calm(sim_events(claims[0], "Provisioning") == 1);
     sim_pause(&sim_provisioner, false);
     for (size_t i = 0; i < DC_LEN(claims); i++)
         await_filled(claims[i], URL);

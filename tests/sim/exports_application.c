@@ -255,7 +255,8 @@ void goes_on_without_some_objects(void)
     assert_non_null(strstr(status, "Services: Decant may not list them"));
     assert_non_null(
         strstr(status, "ConfigMap huge: with it, the manifests would have more than"));
-    assert_non_null(strstr(status, "Decant may not create and delete Imports"));
+    sim_await(strstr(sim_dump(dc_json_at(sim_latest(export), "status")),
+                     "Decant may not create and delete Imports"));
 }
 
 static void create_large_map(const char *name, const char *line, size_t bytes)

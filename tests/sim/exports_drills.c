@@ -264,7 +264,7 @@ void finds_a_flipped_bit(void)
     assert_true(dc_json_at(get_entry(latest), "damage") &&
                 dc_json_at(get_entry(base), "suspect"));
     assert_true(!sim_is_calm() || sim_events(world.export, "BackupDamaged") == 1);
-    assert_true(has_metric("damaged", 1));
+    sim_await(has_metric("damaged", 1));
 
     assert_null(dc_json_at(get_entry(store_backup()), "changesSince"));
     store_backup();
@@ -274,7 +274,7 @@ void finds_a_flipped_bit(void)
               latest);
     await_drill();
     assert_non_null(dc_json_at(get_entry(base), "damage"));
-    assert_true(has_metric("damaged", 1));
+    sim_await(has_metric("damaged", 1));
     store_backup();
     sim_await(count_backups(world.export) == 3 && proven_is("True", "Restored", ""));
 }
@@ -298,10 +298,10 @@ void reads_older_backups_in_turn(void)
     await_drill();
     assert_true(dc_json_at(get_entry(third), "damage") &&
                 dc_json_at(get_entry(intact), "restoreTime"));
-    assert_true(has_metric("damaged", 3) && export_is(world.export, "Scheduled", "OnSchedule"));
+    sim_await(has_metric("damaged", 3) && export_is(world.export, "Scheduled", "OnSchedule"));
     sim_bucket_flip(url_of(first, "manifests.yaml"));
     await_drill();
-    assert_true(dc_json_at(get_entry(first), "restoreTime") && has_metric("damaged", 2));
+    sim_await(dc_json_at(get_entry(first), "restoreTime") && has_metric("damaged", 2));
 }
 
 /* check_drills() sees to it that none of this is taken for damage. */

@@ -213,6 +213,7 @@ void adopts_earlier_backups(void)
     delete_and_await(lost);
     sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, "shop", first));
     sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, "shop", second));
+    sim_settle(); /* or the heir begins to store a snapshot that is gone */
     const json_t *heir =
         create_export("shop", "heir", WORKLOAD, "db",
                       sim_text("%s, snapshotsToKeep: 1, fullEvery: 3", to_bucket("db")));

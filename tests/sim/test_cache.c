@@ -449,7 +449,8 @@ static void share_past_a_revoked_login(void)
 
     await_filled(create_claim("one", friend, ""), "v1");
     sim_await(count_spares("v1") == 1 && has_state(friend, "Ready"));
-    assert_null(dc_json_at(sim_latest(friend), "status.cache.message"));
+    sim_await(dc_json_text_is(sim_latest(friend), "status.cache.message",
+                              "claims are made from the cache"));
     assert_fills(URL, 1);
 }
 
@@ -480,7 +481,8 @@ static void share_only_as_told(void)
     sim_await(has_state(friend, "Ready"));
     sim_stop_controller();
     limits.shared = (struct dc_opt_list){0};
-    sim_start_controller((const char *const[]){NULL});
+    static const char *const no_options[] = {NULL}; /* a restart may come after this function */
+    sim_start_controller(no_options);
     sim_await(has_state(friend, "Empty") && count_spares("v1") == 0);
     await_filled(create_claim("disk", friend, ""), "v1");
     assert_fills(URL, 5);
@@ -585,7 +587,8 @@ static void do_without_controller(void)
     sim_within(70 * SIM_SECOND, is_bound(claim));
     await_filled(claim, URL);
     sim_stop_controller();
-    sim_start_controller((const char *const[]){NULL});
+    static const char *const options[] = {NULL};
+    sim_start_controller(options);
 }
 
 /* --- Limits: 3Gi for a namespace, 4Gi for the cluster --- */
@@ -614,7 +617,8 @@ static void evict_least_used(void)
     assert_true(find_cached("a") && find_cached("c"));
 
     sim_stop_controller();
-    sim_start_controller((const char *const[]){"--cache-limit=0", NULL});
+    static const char *const options[] = {"--cache-limit=0", NULL};
+    sim_start_controller(options);
     sim_await(sim_count(DC_KUBE_PVC, HIDDEN) == 0);
 }
 
@@ -634,7 +638,8 @@ static void release_cache(void)
 {
     prepare_cache(1, "");
     sim_stop_controller();
-    sim_start_controller((const char *const[]){"--release-claims", NULL});
+    static const char *const options[] = {"--release-claims", NULL};
+    sim_start_controller(options);
     sim_await(!sim_runtime());
     sim_await(sim_copies("v1") == 1 && sim_count(DC_KUBE_PVC, HIDDEN) == 0);
     sim_start_controller(NULL);

@@ -240,8 +240,13 @@ static const char *find_hindrance(const struct dc_ex_drill *d)
 static void time_out(struct dc_ex_drill *d, struct dc_outcome *out)
 {
     const char *why = find_hindrance(d);
+    const json_t *told =
+        dc_json_find(dc_json_at(d->export, "status.conditions"), "type", CONDITION);
     char text[MESSAGE_SIZE];
 
+    /* A restart, or a status that was not stored, has emptied the memory. */
+    if (!why[0] && dc_json_text_is(told, "reason", "DrillWaiting"))
+        why = dc_json_text_or_empty(told, "message");
     if (!why[0])
         why = d->leftovers.remain
                   ? "the claim of an earlier drill is not deleted; a pod may use it"
