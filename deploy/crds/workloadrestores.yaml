@@ -189,6 +189,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                         description: Labels, annotations and spec of the claim.
+                warning: {type: string, maxLength: 512, description: What a copy of a virtual machine cannot have of the original.}
                 claimsNotRestored:
                   type: array
                   maxItems: 256

@@ -62,9 +62,9 @@ spec:
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: source cannot be changed; create another WorkloadSnapshot
-                    - rule: "has(self.names) ? !has(self.name) && !has(self.selector) : has(self.name) != has(self.selector)"
+                    - rule: "has(self.names) && self.kind == 'PersistentVolumeClaim' ? !has(self.name) && !has(self.selector) : has(self.name) != has(self.selector)"
                       message: "missing source: expected either name or selector, or names"
-                    - rule: "!has(self.names) || self.kind == 'PersistentVolumeClaim'"
+                    - rule: "!has(self.names) || has(self.name) || self.kind == 'PersistentVolumeClaim'"
                       message: names are those of claims; expected kind PersistentVolumeClaim
                     - rule: "!has(self.selector) || self.kind == 'PersistentVolumeClaim'"
                       message: selector selects claims; expected kind PersistentVolumeClaim
@@ -101,7 +101,7 @@ spec:
                       minItems: 1
                       maxItems: 256
                       items: {type: string, minLength: 1, maxLength: 253}
-                      description: "Instead of a name: these claims."
+                      description: "Instead of a name: these claims. With a workload: further claims."
                     selector:
                       type: object
                       description: >-

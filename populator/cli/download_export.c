@@ -45,12 +45,14 @@ int cli_export_find(struct cli_export *e, struct dc_err *err)
     enum dc_kube_answer got =
         ask_api(e, DC_KUBE_GET, DC_KUBE_VOLUMEEXPORT, e->claim, NULL, &found, err);
 
-    if (got == DC_KUBE_DONE && !dc_json_text_is(found, "spec.source.name", e->claim))
+    const bool is_of_workload = dc_json_text_is(found, "spec.source.kind", "WorkloadSnapshot");
+
+    if (got == DC_KUBE_DONE && !is_of_workload &&
+        !dc_json_text_is(found, "spec.source.name", e->claim))
         return dc_fail(err, DC_PRECONDITION, 0,
                        "VolumeExport %s/%s is of claim %s; delete it first", e->ns, e->claim,
                        dc_json_text_or_empty(found, "spec.source.name"));
-    if (got == DC_KUBE_DONE && dc_json_text_is(found, "spec.source.kind", "WorkloadSnapshot") &&
-        e->settings->format != CLI_FORMAT_MANIFESTS)
+    if (is_of_workload && e->settings->format != CLI_FORMAT_MANIFESTS)
         return dc_fail(
             err, DC_PRECONDITION, 0,
             "VolumeExport %s/%s may have several volumes; use the URLs in its status, "

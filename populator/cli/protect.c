@@ -11,6 +11,7 @@
 #include "base/time/clock.h"
 #include "cli/cluster_session.h"
 #include "cli/text.h"
+#include "copy/report.h"
 #include "kube/resource.h"
 
 /* --- The objects --- */
@@ -277,6 +278,8 @@ static json_t *find_undo(struct protection *p, struct dc_err *err)
                       why ? why : "it has replaced no data, or its undo.policy is Never");
         return NULL;
     }
+    if (dc_json_str(restore, "status.undo.message"))
+        copy_line(stderr, "decant undo: %s", dc_json_str(restore, "status.undo.message"));
     get.ref.kind = DC_KUBE_WORKLOADSNAPSHOT;
     get.ref.name = dc_json_text_or_empty(restore, "status.undo.snapshotName");
     if (cli_ask_one(&p->session, &get, &snapshot, err) == DC_KUBE_NOT_FOUND) {

@@ -216,6 +216,152 @@ static void restore_it_without_the_image(void)
     restore_and_start("vm", "root");
 }
 
+/* --- Undo --- */
+
+#define STATE_OF "persistent-state-for"
+
+static void set_disks(const char *volumes, const char *memory)
+{
+    const char *spec = sim_text("{runStrategy: Halted, template: {spec: {domain: {devices: {}, "
+                                "memory: {guest: %s}}, volumes: [%s]}}}",
+                                memory, volumes);
+
+    if (get_machine("vm"))
+        sim_patch(get_machine("vm"), "{spec: %s}", spec);
+    else
+        sim_create("{kind: VirtualMachine, metadata: {namespace: " NS ", name: vm}, spec: %s}",
+                   spec);
+}
+
+static const char *name_disk(const char *claim)
+{
+    return sim_text("{name: %s, persistentVolumeClaim: {claimName: %s}}", claim, claim);
+}
+
+/* As KubeVirt's own restore does, which gives each claim a new name. */
+static void switch_to_claims(const char *suffix)
+{
+    const char *disk = sim_text("disk-%s", suffix), *state = sim_text("state-%s", suffix);
+
+    sim_each (claim, DC_KUBE_PVC, NS)
+        sim_patch(claim, "{metadata: {labels: {" STATE_OF ": null}}}");
+    sim_create_filled_claim(NS, disk, disk);
+    sim_patch(sim_create_filled_claim(NS, state, state),
+              "{metadata: {labels: {" STATE_OF ": vm}}}");
+    set_disks(name_disk(disk), "1Gi");
+}
+
+static void take_snapshot(const char *name)
+{
+    const json_t *snapshot =
+        sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS ", name: %s}, "
+                   "spec: {source: {apiGroup: kubevirt.io, kind: VirtualMachine, name: vm}}}",
+                   name);
+
+    sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
+}
+
+/* Answers its status. */
+static const json_t *restore_to(const char *snapshot, const char *machine)
+{
+    const json_t *restore =
+        sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS ", name: r%zu}, spec: "
+                   "{snapshotName: %s, " TARGET ", targetReadinessPolicy: StopTarget}}",
+                   sim_count(DC_KUBE_WORKLOADRESTORE, NS), snapshot, machine);
+
+    sim_await(dc_json_text_is(sim_latest(restore), "status.phase", "Succeeded"));
+    sim_settle();
+    return json_object_get(sim_latest(restore), "status");
+}
+
+static const json_t *undo(const json_t *status)
+{
+    assert_true(dc_json_text_is(status, "undo.phase", "Ready") &&
+                !dc_json_at(status, "undo.message"));
+    return restore_to(dc_json_str(status, "undo.snapshotName"), "vm");
+}
+
+/* What the guest would find: the content of its disks, and of each claim with its state. */
+static const char *describe_guest(void)
+{
+    const json_t *spec = dc_json_at(get_machine("vm"), "spec.template.spec"), *volume;
+    const char *text = dc_json_str(spec, "domain.memory.guest");
+    size_t i;
+
+    json_array_foreach (json_object_get(spec, "volumes"), i, volume)
+        text = sim_text(
+            "%s %s", text,
+            sim_content(sim_get(DC_KUBE_PVC, NS,
+                                dc_json_str(volume, "persistentVolumeClaim.claimName"))));
+    sim_each (claim, DC_KUBE_PVC, NS)
+        if (json_equal(json_object_get(dc_json_at(claim, "metadata.labels"), STATE_OF),
+                       sim_yaml("vm")))
+            text = sim_text("%s, %s", text, sim_content(claim));
+    return text;
+}
+
+static void begin_with_state(void)
+{
+    sim_allow_faults(false);
+    switch_to_claims("a");
+    bind_role(NS, "decant-restores", "namespace: decant-system, name: decant-controller");
+    take_snapshot("a");
+}
+
+static void undo_a_switch_of_claims(void)
+{
+    begin_with_state();
+    switch_to_claims("b");
+    take_snapshot("b");
+    sim_delete(sim_get(DC_KUBE_PVC, NS, "disk-a"));
+    sim_delete(sim_get(DC_KUBE_PVC, NS, "state-a"));
+    sim_await(sim_count(DC_KUBE_PVC, NS) == 2);
+    const json_t *switched = restore_to("a", "vm");
+    sim_set_content(sim_get(DC_KUBE_PVC, NS, "disk-a"), "work");
+    sim_set_content(sim_get(DC_KUBE_PVC, NS, "state-a"), "sealed");
+
+    sim_allow_faults(true);
+    const json_t *back = restore_to("b", "vm");
+    sim_allow_faults(false);
+    assert_string_equal(describe_guest(), "1Gi disk-b, state-b");
+    const json_t *undone = undo(back);
+    assert_string_equal(describe_guest(), "1Gi work, sealed");
+    undo(undone);
+    assert_string_equal(describe_guest(), "1Gi disk-b, state-b");
+    restore_to("a", "vm");
+    undo(switched); /* which has replaced no data */
+    assert_string_equal(describe_guest(), "1Gi disk-b, state-b");
+}
+
+static void undo_without_an_unplugged_disk(void)
+{
+    begin_with_state();
+    sim_create_filled_claim(NS, "plugged", "old");
+    set_disks(sim_text("%s, %s", name_disk("disk-a"), name_disk("plugged")), "1Gi");
+    take_snapshot("plugged");
+    sim_set_content(sim_get(DC_KUBE_PVC, NS, "plugged"), "new");
+    set_disks(name_disk("disk-a"), "2Gi");
+
+    const json_t *restored = restore_to("plugged", "vm");
+    assert_string_equal(describe_guest(), "1Gi disk-a old, state-a");
+    sim_allow_faults(true);
+    undo(restored);
+    assert_string_equal(describe_guest(), "2Gi disk-a, state-a");
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "plugged")), "new");
+}
+
+static void warn_that_a_copy_has_no_tpm(void)
+{
+    begin_with_state();
+    sim_allow_faults(true);
+    const json_t *status = restore_to("a", "twin");
+
+    assert_non_null(strstr(dc_json_text_or_empty(status, "warning"), "empty TPM"));
+    assert_non_null(strstr(sim_dump(json_object_get(status, "conditions")), "empty TPM"));
+    sim_allow_faults(false);
+    assert_null(json_object_get(restore_to("a", "vm"), "warning"));
+}
+
 static struct dc_claims_settings claims = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
 static const struct dc_controller_entry controllers[] = {
@@ -247,6 +393,9 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(restore_a_copy_without_the_right, 4),
     SCENARIO(restore_a_deleted_machine, 4),
     SCENARIO(restore_it_without_the_image, 3),
+    SCENARIO(undo_a_switch_of_claims, 3),
+    SCENARIO(undo_without_an_unplugged_disk, 3),
+    SCENARIO(warn_that_a_copy_has_no_tpm, 1),
 };
 
 SIM_MAIN(scenarios)

@@ -474,6 +474,32 @@ static void undo_without_a_workload(void)
     undo_and_expect(restore, "target: {kind: PersistentVolumeClaim}", "later");
 }
 
+/* The field is immutable, so the claim's manifest applies only while the claim has it. */
+static void keep_the_source_of_a_claim(void)
+{
+    const char *source = "{apiGroup: " DC_KUBE_GROUP ", kind: Import, name: seed}";
+
+    sim_allow_faults(false);
+    sim_source("http://images.example.org/seed")->content = "seed";
+    sim_create("{kind: Import, metadata: {namespace: " NS
+               ", name: seed}, spec: {http: {url: 'http://images.example.org/seed'}}}");
+    const json_t *claim =
+        sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+                   ", name: data-db-0}, spec: {storageClassName: fast, "
+                   "volumeMode: Block, accessModes: [ReadWriteOnce], resources: {requests: "
+                   "{storage: 1Gi}}, dataSourceRef: %s}}",
+                   source);
+    prepare(1, 1, "Retain");
+    await_end(create_restore("back", STOP), "Succeeded", "Complete", "");
+    sim_await(runs(0));
+    sim_settle();
+    assert_null(sim_latest(claim));
+    claim = claim_of("db", 0);
+    assert_true(holds(claim, "first-0") &&
+                json_equal(dc_json_at(claim, "spec.dataSourceRef"), sim_yaml("%s", source)));
+    assert_int_equal(sim_events(claim, "ClaimBoundElsewhere"), 0);
+}
+
 /* Its copies are complete, and the storage takes no snapshot. */
 static const json_t *hang_in_the_snapshot(const char *name, const char *spec)
 {
@@ -614,6 +640,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(spare_a_claim_made_meanwhile, .max_runs = 3),
     SCENARIO(undo_a_restore, .max_runs = 1),
     SCENARIO(undo_without_a_workload, .max_runs = 1),
+    SCENARIO(keep_the_source_of_a_claim, .max_runs = 3),
     SCENARIO(undo_has_the_last_write, .max_runs = 1),
     SCENARIO(go_on_without_an_undo, .max_runs = 2),
     SCENARIO(go_on_when_the_undo_is_refused, .max_runs = 1, .serve = refuse_snapshots,

@@ -231,8 +231,7 @@ static int64_t find_replica(const json_t *snapshot, const char *claim)
     char ignored[NAME_SIZE];
     uint64_t ordinal;
 
-    if (!dc_json_at(snapshot, "spec.source.selector") &&
-        !dc_json_at(snapshot, "spec.source.names") &&
+    if (source[0] &&
         !rename_of_template(dc_json_at(snapshot, "status.workload"), &same, claim, ignored))
         return 0;
     return dash && dc_parse_u64(dash + 1, &ordinal) && ordinal <= INT32_MAX ? (int64_t)ordinal
@@ -276,13 +275,24 @@ static bool rename_key(json_t *map, const char *key, const char *value)
 static bool rename_owners(json_t *claim, const char *name, const char *machine)
 {
     dc_wr_clean_copy(claim);
+    (void)json_object_del(json_object_get(claim, "spec"), "dataSourceRef"); /* may be absent */
     return rename_key(dc_json_at(claim, "metadata.annotations"), DC_NOTE_CDI_POPULATED_FOR,
                       machine ? name : NULL) &&
            rename_key(dc_json_at(claim, "metadata.labels"), DC_WS_LABEL_STATE_OF, machine);
 }
 
+/* The manifest of a claim that exists has its source, whatever the snapshot has recorded. */
+static bool keep_source(json_t *spec, const json_t *replaced)
+{
+    json_t *source = dc_ws_declared_source(replaced);
+
+    if (replaced)
+        (void)json_object_del(spec, "dataSourceRef"); /* may be absent */
+    return !source || json_object_set(spec, "dataSourceRef", source) == 0;
+}
+
 static json_t *make_claim(const json_t *restore, const struct names *n, const json_t *taken,
-                          const char *name)
+                          const char *name, const json_t *replaced)
 {
     const char *class = dc_json_str(restore, "spec.storageClassName");
     dc_autojson json_t *claim = json_deep_copy(json_object_get(taken, "claim"));
@@ -295,7 +305,7 @@ static json_t *make_claim(const json_t *restore, const struct names *n, const js
     if (class &&
         !dc_json_put(json_object_get(claim, "spec"), "storageClassName", json_string(class)))
         return NULL;
-    return dc_steal(claim);
+    return keep_source(json_object_get(claim, "spec"), replaced) ? dc_steal(claim) : NULL;
 }
 
 static json_t *make_volume(const json_t *restore, const struct names *n,
@@ -310,10 +320,10 @@ static json_t *make_volume(const json_t *restore, const struct names *n,
         "{ss so ss sO* so ss* sI ss*}", "claimName", name, "copyName",
         json_sprintf("restore-%s-%zu", dc_json_text_or_empty(restore, "metadata.uid"), index),
         "volumeSnapshotName", dc_json_text_or_empty(taken, "volumeSnapshotName"), "restoreSize",
-        json_object_get(taken, "restoreSize"), "claim", make_claim(restore, n, taken, name),
-        "replacedUID", dc_json_str(dc_wr_find_named(f->claims, name), "metadata.uid"),
-        "replica", (json_int_t)find_replica(f->snapshot, old), "nearClaim",
-        find_near_claim(f, old));
+        json_object_get(taken, "restoreSize"), "claim",
+        make_claim(restore, n, taken, name, dc_wr_find_named(f->claims, name)), "replacedUID",
+        dc_json_str(dc_wr_find_named(f->claims, name), "metadata.uid"), "replica",
+        (json_int_t)find_replica(f->snapshot, old), "nearClaim", find_near_claim(f, old));
 }
 
 static bool add_volumes(json_t *status, const json_t *restore, const struct names *n,
@@ -347,6 +357,7 @@ static void rename_claims(json_t *workload, const json_t *taken, const struct na
 
     json_array_foreach (dc_json_at(workload, "spec.template.spec.volumes"), i, each) {
         rename_in(json_object_get(each, "persistentVolumeClaim"), "claimName", taken, n);
+        rename_in(dc_json_at(each, "ephemeral.persistentVolumeClaim"), "claimName", taken, n);
         rename_in(json_object_get(each, "dataVolume"), "name", taken, n);
     }
     json_array_foreach (dc_json_at(workload, "spec.dataVolumeTemplates"), i, each)
@@ -379,6 +390,22 @@ bool dc_wr_add_run_state(json_t *status, const json_t *workload)
             dc_json_put(status, "runStrategy", json_string(dc_wr_machine_strategy(workload))));
 }
 
+/* KubeVirt finds the files in that claim by the machine's name and UUID, which a copy loses. */
+static bool warn_of_state(json_t *status, const struct names *n)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (strcmp(n->from, n->to) != 0 ? json_object_get(status, "volumes") : NULL,
+                        i, volume)
+        if (dc_json_label(json_object_get(volume, "claim"), DC_WS_LABEL_STATE_OF))
+            return dc_json_put(
+                status, "warning",
+                json_string("the copy starts with an empty TPM and without UEFI variables, so "
+                            "a disk that is sealed to the TPM needs its recovery key"));
+    return true;
+}
+
 json_t *dc_wr_begin(const json_t *restore, const struct dc_wr_findings *f, const char *now,
                     struct dc_ws_refusal *refusal)
 {
@@ -392,7 +419,8 @@ json_t *dc_wr_begin(const json_t *restore, const struct dc_wr_findings *f, const
     if (!status || !check_snapshot(restore, f->snapshot, refusal) ||
         !find_names(restore, f->snapshot, &n, refusal) ||
         !add_volumes(status, restore, &n, f) || !check_lock(restore, status, f, refusal) ||
-        !check_target(restore, &n, f, refusal) || !check_claims(&n, f, refusal))
+        !check_target(restore, &n, f, refusal) || !check_claims(&n, f, refusal) ||
+        !warn_of_state(status, &n))
         return NULL;
     if (dc_wr_workload_kind(restore, &kind) &&
         (!dc_json_put(status, "workload",

@@ -423,6 +423,7 @@ void dc_wr_observe(const json_t *restore, const json_t *found,
     observe_pods(ret, states);
     name_missing(ret);
     name_not_restored(ret);
+    ret->observed.warning = dc_json_str(restore, "status.warning");
     dc_wr_observe_undo(ret);
 }
 

@@ -448,6 +448,8 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         p->phase = DC_WR_SUCCEEDED;
         p->stopped = false;
         say(p, "Complete", "the workload is restored");
+        if (o->warning)
+            say(p, NULL, ", but %s", o->warning);
         say_not_restored(o, p);
         if (o->missing[0])
             say(p, NULL,

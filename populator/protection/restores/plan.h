@@ -140,6 +140,7 @@ struct dc_wr_observed {
     struct {
         bool other_state, unowned_state, lacks_data_volume;
     } machine;                /* see objects.h */
+    const char *warning;      /* status.warning; NULL: none */
     const char *missing;      /* "Secret a, ConfigMap b": what it needs and was not there */
     const char *not_restored; /* "a, b": its claims that the snapshot does not have */
     int64_t replicas, wanted; /* of the workload; wanted: as it ran before, 0: it did not */

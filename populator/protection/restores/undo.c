@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "restores/objects.h"
 #include "runtime/schedule/schedule.h"
 
@@ -70,6 +71,34 @@ static void find_problem(const struct dc_wr_observation *s, const json_t *found,
             message[0] ? ": " : "", message);
 }
 
+/* Of the workload that the restore has found, as a new array. NULL: no snapshot can be taken of it. */
+static json_t *list_workload_claims(const struct dc_wr_observation *s)
+{
+    const json_t *claims = json_object_get(s->found, "claims"), *name;
+    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    size_t i;
+
+    if (!s->workload ||
+        !dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), s->workload, claims, &used))
+        return NULL;
+    json_array_foreach (used.claims, i, name) {
+        const json_t *claim = dc_json_find(claims, "metadata.name", json_string_value(name));
+
+        if (!dc_json_text_is(claim, "status.phase", "Bound") || dc_json_is_deleting(claim))
+            return NULL;
+    }
+    return json_incref(used.claims);
+}
+
+/* A workload that is switched to other claims loses no data, but has to be switched back. */
+static bool changes_anything(const struct dc_wr_observation *s)
+{
+    dc_autojson json_t *used = list_workload_claims(s);
+
+    return find_left_out(s, NULL) || (json_array_size(used) > 0 && !s->observed.replacing &&
+                                      dc_json_str(s->restore, "status.targetUID"));
+}
+
 void dc_wr_observe_undo(struct dc_wr_observation *s)
 {
     struct dc_wr_observed *o = &s->observed;
@@ -85,7 +114,7 @@ void dc_wr_observe_undo(struct dc_wr_observation *s)
         if (dc_json_text_is(s->restore, "status.undo.phase", phases[i]))
             o->undo.phase = (enum dc_wr_undo)i;
     o->undo.wanted = policy && strcmp(policy, "Never") != 0 &&
-                     dc_json_at(s->restore, "status.stopped") && find_left_out(s, NULL);
+                     dc_json_at(s->restore, "status.stopped") && changes_anything(s);
     o->undo.required = policy && strcmp(policy, "Required") == 0;
     o->undo.exists = s->undo != NULL;
     o->undo.deleting = dc_json_is_deleting(s->undo);
@@ -103,37 +132,29 @@ int64_t dc_wr_undo_deadline(const json_t *restore)
            dc_json_int(restore, "spec.undo.timeoutSeconds");
 }
 
-/* Whether a snapshot of the workload can be taken, and would have all that is replaced. */
-static bool is_covered_by_workload(const struct dc_wr_observation *s)
+/* The restore replaces the data of this claim, or takes the label of a machine's state off it. */
+static bool is_changed(const struct dc_wr_observation *s, const json_t *claim)
 {
-    const json_t *claims = json_object_get(s->found, "claims"), *name;
-    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
-    size_t i, missing = 0;
-
-    if (!s->workload ||
-        !dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), s->workload, claims, &used))
-        return false;
-    for (i = 0; i < s->observed.n_volumes; i++)
-        missing += loses_data(&s->volumes[i]);
-    json_array_foreach (used.claims, i, name) {
-        const json_t *claim = dc_json_find(claims, "metadata.name", json_string_value(name));
-
-        if (!dc_json_text_is(claim, "status.phase", "Bound") || dc_json_is_deleting(claim))
-            return false;
-        missing -= dc_json_find(dc_json_at(s->restore, "status.volumes"), "replacedUID",
-                                dc_uid(claim)) != NULL;
-    }
-    return missing == 0;
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (strcmp(s->volumes[i].name, dc_name(claim)) == 0)
+            return loses_data(&s->volumes[i]);
+    return dc_wr_is_other_state(s->restore, claim) &&
+           dc_json_text_is(claim, "status.phase", "Bound");
 }
 
+/* The workload with the claims that it uses, and the further ones that are changed. */
 static json_t *make_source(const struct dc_wr_observation *s)
 {
-    if (is_covered_by_workload(s))
-        return json_deep_copy(dc_json_at(s->restore, "spec.target"));
-    dc_autojson json_t *source = json_pack("{ss}", "kind", dc_kube_resource(DC_KUBE_PVC)->kind);
-    for (size_t i = 0; i < s->observed.n_volumes; i++)
-        if (loses_data(&s->volumes[i]) &&
-            !dc_json_append(source, "names", json_string(s->volumes[i].name)))
+    dc_autojson json_t *used = list_workload_claims(s);
+    dc_autojson json_t *source =
+        used ? json_deep_copy(dc_json_at(s->restore, "spec.target"))
+             : json_pack("{ss}", "kind", dc_kube_resource(DC_KUBE_PVC)->kind);
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (json_object_get(s->found, "claims"), i, claim)
+        if (is_changed(s, claim) && !dc_json_texts_have(used, dc_name(claim)) &&
+            !dc_json_append(source, "names", json_string(dc_name(claim))))
             return NULL;
     return dc_steal(source);
 }
@@ -157,12 +178,20 @@ bool dc_wr_note_undo(json_t *status, const struct dc_wr_observation *s,
 {
     const char *since = dc_json_str(status, "undo.startTime");
 
+    const bool lacks_workload = s->workload && plan->undo == DC_WR_UNDO_READY &&
+                                !dc_json_at(s->undo, "status.workload");
+
     if (plan->undo == s->observed.undo.phase)
         return true;
     if (plan->undo == DC_WR_UNDO_NONE)
         return json_object_del(status, "undo") == 0;
-    return dc_json_put(status, "undo",
-                       json_pack("{ss ss ss ss*}", "phase", phases[plan->undo], "snapshotName",
-                                 s->undo_name, "startTime", since ? since : now, "message",
-                                 plan->undo == DC_WR_UNDO_SKIPPED ? s->undo_problem : NULL));
+    return dc_json_put(
+        status, "undo",
+        json_pack("{ss ss ss ss*}", "phase", phases[plan->undo], "snapshotName", s->undo_name,
+                  "startTime", since ? since : now, "message",
+                  plan->undo == DC_WR_UNDO_SKIPPED ? s->undo_problem
+                  : lacks_workload
+                      ? "it brings back the claims alone, and not the workload's definition, "
+                        "as the workload had a claim that was not bound"
+                      : NULL));
 }

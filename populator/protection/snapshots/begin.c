@@ -204,7 +204,8 @@ static json_t *record_claim(const json_t *claim)
 
     (void)json_object_del(spec, "volumeName"); /* may be absent */
     (void)json_object_del(spec, "dataSource");
-    (void)json_object_del(spec, "dataSourceRef");
+    if (!dc_ws_declared_source(claim))
+        (void)json_object_del(spec, "dataSourceRef");
     return json_pack("{s{so* so*} sO}", "metadata", "labels", record_claim_labels(claim),
                      "annotations", record_claim_notes(claim), "spec", spec);
 }

@@ -135,11 +135,15 @@ static const char *type_of(const json_t *volume)
     return "unknown";
 }
 
-/* NULL: it is none. Virtual machines name DataVolumes, whose claims have the same name. */
+/*
+ * NULL: it is none. Virtual machines name DataVolumes, whose claims have the same name, and
+ * their `ephemeral` is an overlay on a claim that lasts.
+ */
 static const char *claim_of(const json_t *volume)
 {
     static const char *const paths[] = {"persistentVolumeClaim.claimName", "dataVolume.name",
-                                        "memoryDump.claimName"};
+                                        "memoryDump.claimName",
+                                        "ephemeral.persistentVolumeClaim.claimName"};
     const char *name = NULL;
 
     for (size_t i = 0; !name && i < DC_LEN(paths); i++)
@@ -277,8 +281,10 @@ static bool add_volumes(struct dc_ws_volumes *v, const json_t *source, const jso
 {
     enum dc_kube_kind kind;
 
-    if (json_object_get(source, "names"))
-        return add_named(v, json_object_get(source, "names"));
+    if (!add_named(v, json_object_get(source, "names")))
+        return false;
+    if (json_object_get(source, "names") && !workload)
+        return true;
     if (json_object_get(source, "selector") || !dc_ws_kind(source, &kind))
         return add_all(v, claims);
     if (kind == DC_KUBE_PVC)
@@ -308,6 +314,13 @@ void dc_ws_volumes_done(struct dc_ws_volumes *v)
     json_decref(v->claims);
     json_decref(v->excluded);
     *v = (struct dc_ws_volumes){0};
+}
+
+json_t *dc_ws_declared_source(const json_t *claim)
+{
+    if (dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "DataVolume"))
+        return NULL;
+    return dc_json_at(claim, "spec.dataSourceRef");
 }
 
 /* --- Pods --- */
@@ -368,6 +381,9 @@ static const struct {
     {"networkDataSecretRef", "Secret", "name"},
     {"nodePublishSecretRef", "Secret", "name"},
     {"imagePullSecrets", "Secret", "name"}, /* a list */
+    {"azureFile", "Secret", "secretName"},
+    {"containerDisk", "Secret", "imagePullSecret"},
+    {"container", "Secret", "imagePullSecret"}, /* of a machine's kernelBoot */
     {"configMap", "ConfigMap", "name"},
     {"configMapRef", "ConfigMap", "name"},
     {"configMapKeyRef", "ConfigMap", "name"},

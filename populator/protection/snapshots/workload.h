@@ -33,6 +33,12 @@ bool dc_ws_find_volumes(const json_t *source, const json_t *workload, const json
                         struct dc_ws_volumes *ret);
 void dc_ws_volumes_done(struct dc_ws_volumes *v);
 
+/*
+ * The dataSourceRef that the claim's manifest may have, and that cannot be changed. NULL: it has
+ * none, or it is the claim of a DataVolume.
+ */
+json_t *dc_ws_declared_source(const json_t *claim);
+
 /* Whether a pod that is running, or about to, uses a claim with this name. */
 bool dc_ws_pod_uses(const json_t *pod, const char *claim);
 

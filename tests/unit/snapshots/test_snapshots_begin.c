@@ -117,7 +117,8 @@ static void the_record_is_complete(void **state)
         "\"volumes\":[{\"claimName\":\"a\",\"volumeSnapshotName\":\"workloadsnapshot-u-a\","
         "\"volumeSnapshotClassName\":\"y\",\"readyToUse\":false,\"claim\":{\"metadata\":"
         "{\"labels\":{\"l\":\"1\"},\"annotations\":{\"mine\":\"2\"}},\"spec\":"
-        "{\"storageClassName\":\"fast\"}}}],\"sourceUID\":\"w\",\"workload\":{\"apiVersion\":"
+        "{\"dataSourceRef\":{\"kind\":\"Import\"},"
+        "\"storageClassName\":\"fast\"}}}],\"sourceUID\":\"w\",\"workload\":{\"apiVersion\":"
         "\"apps/v1\",\"kind\":\"Deployment\",\"metadata\":{\"name\":\"web\"},\"spec\":"
         "{\"replicas\":2}}}");
     dc_autojson json_t *indications = NULL, *excluded = NULL;
