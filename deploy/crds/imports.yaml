@@ -44,21 +44,24 @@ spec:
             spec:
               type: object
               description: >-
-                Name exactly one source: http, s3, gcs, registry, huggingFace, nbd or blank; or several in folders.
+                Name exactly one source: http, s3, gcs, registry, huggingFace, nbd, backup or blank; or several in folders.
               x-kubernetes-validations:
                 - rule: >-
                     has(self.http) || has(self.s3) || has(self.gcs) || has(self.registry) ||
-                    has(self.nbd) || has(self.blank) || has(self.huggingFace) || has(self.folders)
-                  message: spec names no source; expected exactly one of http, s3, gcs, registry, nbd, blank, huggingFace
+                    has(self.nbd) || has(self.blank) || has(self.huggingFace) || has(self.folders) || has(self.backup)
+                  message: spec names no source; expected exactly one of http, s3, gcs, registry, nbd, blank, huggingFace, backup
+                - rule: >-
+                    !has(self.backup) || self.contentType == 'kubevirt' && !has(self.checksum) && !has(self.cache)
+                  message: a backup has its own contentType and checksum, and is not cached; remove these fields
                 - rule: >-
                     [has(self.http), has(self.s3), has(self.gcs), has(self.registry), has(self.nbd),
-                    has(self.blank), has(self.huggingFace)].filter(x, x).size() <= 1
+                    has(self.blank), has(self.huggingFace), has(self.backup)].filter(x, x).size() <= 1
                   messageExpression: >-
                     'spec names more than one source:' + (has(self.http) ? ' http' : '') +
                     (has(self.s3) ? ' s3' : '') + (has(self.gcs) ? ' gcs' : '') +
                     (has(self.registry) ? ' registry' : '') + (has(self.nbd) ? ' nbd' : '') +
                     (has(self.blank) ? ' blank' : '') + (has(self.huggingFace) ? ' huggingFace' : '') +
-                    '; keep the one to import from'
+                    (has(self.backup) ? ' backup' : '') + '; keep the one to import from'
                   message: spec names more than one source; keep the one to import from
                 - rule: "!(has(self.registry) && self.contentType == 'archive')"
                   message: >-
@@ -78,8 +81,8 @@ spec:
                   message: >-
                     disk cannot be combined with contentType archive, which unpacks all files; remove disk, or use
                     contentType kubevirt
-                - rule: "!has(self.decryption) || !has(self.checksumFile) && (has(self.http) || has(self.s3) || has(self.gcs))"
-                  message: decryption goes with http, s3 or gcs, and without checksumFile
+                - rule: "!has(self.decryption) || !has(self.checksumFile) && (has(self.backup) || has(self.http) || has(self.s3) || has(self.gcs))"
+                  message: decryption goes with http, s3 or gcs, and without checksumFile; or with backup
                 - rule: "!has(self.deviceNodes) || self.contentType == 'archive'"
                   message: >-
                     deviceNodes goes only with contentType archive; remove deviceNodes, or set contentType
@@ -679,6 +682,50 @@ spec:
                       description: >-
                         Name of a ConfigMap in this namespace with the PEM certificates of the
                         authorities to trust, instead of the system's.
+                backup:
+                  type: object
+                  description: >-
+                    The latest backup that a scheduled VolumeExport has stored. Each claim chooses it when it is
+                    filled. The key of encrypted backups is in decryption.
+                  required: [url, schedule]
+                  x-kubernetes-validations:
+                    - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
+                      message: secretRef and serviceAccountName are two logins; leave one out
+                  properties:
+                    url:
+                      type: string
+                      minLength: 1
+                      maxLength: 2048
+                      description: The url of the VolumeExport's destination.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[[:space:]]*(s3|https?)://[^/?#@]+([/#][^?]*)?$')
+                          message: >-
+                            url cannot be used; expected s3://BUCKET/FOLDER or https://ENDPOINT/BUCKET/FOLDER,
+                            without a login or a query
+                    secretRef: {type: string, minLength: 1, maxLength: 253, description: As in s3.}
+                    serviceAccountName: {type: string, minLength: 1, maxLength: 253, description: As in s3.}
+                    certConfigMap: {type: string, minLength: 1, maxLength: 253, description: As in s3.}
+                    schedule:
+                      type: string
+                      maxLength: 253
+                      pattern: '^[a-z0-9][-.a-z0-9]*$'
+                      description: Name of the WorkloadSnapshot with the schedule.
+                    volume:
+                      type: string
+                      maxLength: 253
+                      pattern: '^[a-z0-9][-.a-z0-9]*$'
+                      description: "Name of the claim in the backup. Default: that of the claim that is filled."
+                    asOf:
+                      type: string
+                      format: date-time
+                      description: Take the latest backup whose snapshot is not later than this.
+                    ifNone:
+                      type: string
+                      enum: [Wait, Empty]
+                      default: Wait
+                      description: >-
+                        What a claim does if the bucket proves that no backup has its volume. Empty: it gets an empty
+                        file system, or a device of zeros.
                 blank:
                   type: object
                   description: >-

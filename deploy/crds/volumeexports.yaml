@@ -272,7 +272,9 @@ spec:
                     suspended, and its VolumeExport. To add a value, you need permission to read these. It can be changed.
                 drill:
                   type: object
-                  required: [schedule]
+                  x-kubernetes-validations:
+                    - rule: has(self.schedule) || has(self.acknowledgedDamage)
+                      message: drill needs a schedule
                   description: >-
                     Of a WorkloadSnapshot with a schedule: restore backups from the bucket into temporary claims, one
                     volume at a time, to prove that they can be recovered. It can be changed.
@@ -306,7 +308,9 @@ spec:
                       type: array
                       maxItems: 1100
                       items: {type: string, maxLength: 253}
-                      description: Names of damaged backups that you know of. They raise no alert, and do not count as good.
+                      description: >-
+                        Names of damaged or lost backups, and of missing keys, that you know of. They raise no alert,
+                        and do not count as good. It can be set without a schedule.
                 tokenSecretRef:
                   type: string
                   minLength: 1
@@ -472,6 +476,11 @@ spec:
                   items: {type: string, maxLength: 253}
                   description: >-
                     Of a schedule, snapshots that were given up. With snapshotsToKeep, what was stored of them is deleted.
+                lost:
+                  type: array
+                  maxItems: 100
+                  items: {type: string, maxLength: 253}
+                  description: Of a schedule, backups that have vanished from the bucket, for as long as they would be kept.
                 adoptedFrom:
                   type: array
                   maxItems: 16
@@ -508,7 +517,15 @@ spec:
                         description: Its volumes that no later backup has. It is not deleted while there are any.
                       restoreTime: {type: string, format: date-time, description: When a drill last restored it.}
                       drillTime: {type: string, format: date-time, description: When a drill last tried to.}
-                      damage: {type: string, maxLength: 300, description: Why a drill could not restore it. It does not count as good.}
+                      damage: {type: string, maxLength: 300, description: Why it cannot be restored. It does not count as good.}
+                      key: {type: string, maxLength: 12, description: How the public key begins with which it is encrypted.}
+                      access:
+                        type: string
+                        enum: [KeyMissing, Archived, Refused]
+                        description: >-
+                          Set if it cannot be read. KeyMissing: the Secret lacks its key. Archived: the store has to
+                          restore its objects first. Refused: the store does not hand them out.
+                      outdated: {type: string, maxLength: 300, description: "Set if no rule keeps it: why it is not deleted yet."}
                       suspect:
                         type: boolean
                         description: Another backup of its chain is damaged. It does not count as good until a drill has restored it.
@@ -635,7 +652,7 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
-                  description: "Ready: whether it can be downloaded, or what it is waiting for. Proven: what drills have found."
+                  description: "Ready: whether it can be downloaded, or what it is waiting for. Intact: what the bucket shows of the backups. Proven: what drills have found."
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Stores each snapshot of the schedule in disaster-recovery.yaml so that the bucket's keys cannot delete it for 30 days: see
-# deploy/docs/tasks/locked-backups.md.
+# deploy/docs/tasks/encrypt-and-lock.md.
 apiVersion: protection.decant.dev/v1alpha1
 kind: VolumeExport
 metadata:

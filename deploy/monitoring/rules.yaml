@@ -55,8 +55,26 @@ spec:
           annotations:
             summary: '{{ $value }} backups of {{ $labels.namespace }}/{{ $labels.name }} cannot be restored'
             description: >-
-              A drill has found damage in the bucket. kubectl describe volumeexport {{ $labels.name }} -n
-              {{ $labels.namespace }} says where. See "If a backup is damaged" in deploy/docs/tasks/drills.md.
+              Objects are missing from the bucket, or a drill has found damage. kubectl describe volumeexport
+              {{ $labels.name }} -n {{ $labels.namespace }} says where. See "If a backup is damaged" in
+              deploy/docs/tasks/disaster-recovery.md.
+        - alert: DecantBackupLost
+          expr: max by (namespace, name) (decant_backup_lost) > 0
+          labels: {severity: critical}
+          annotations:
+            summary: '{{ $value }} backups of {{ $labels.namespace }}/{{ $labels.name }} have vanished from the bucket'
+            description: >-
+              Look for a lifecycle rule or another writer. kubectl describe volumeexport {{ $labels.name }} -n
+              {{ $labels.namespace }} names the backups. See "Check it" in deploy/docs/tasks/disaster-recovery.md.
+        - alert: DecantBackupUnreadable
+          expr: max by (namespace, name) (decant_backup_unreadable) > 0
+          labels: {severity: critical}
+          annotations:
+            summary: '{{ $value }} backups of {{ $labels.namespace }}/{{ $labels.name }} cannot be opened'
+            description: >-
+              The key in the Secret was replaced, or the store refuses to hand the backups out. kubectl describe
+              volumeexport {{ $labels.name }} -n {{ $labels.namespace }} says which. See "Check it" in
+              deploy/docs/tasks/disaster-recovery.md.
         - alert: DecantDrillOverdue
           expr: time() - max by (namespace, name) (decant_backup_drill_deadline_timestamp_seconds) > 0
           for: 10m
@@ -65,7 +83,7 @@ spec:
             summary: 'The drill of {{ $labels.namespace }}/{{ $labels.name }} is overdue by {{ $value | humanizeDuration }}'
             description: >-
               No drill has restored its backups in time. kubectl describe volumeexport {{ $labels.name }} -n
-              {{ $labels.namespace }} says why. See deploy/docs/tasks/drills.md.
+              {{ $labels.namespace }} says why. See "Drills" in deploy/docs/tasks/disaster-recovery.md.
         - alert: DecantSnapshotOverdue
           expr: >-
             time() - max by (namespace, name) (decant_snapshot_schedule_deadline_timestamp_seconds) > 0

@@ -291,7 +291,9 @@ spec:
       expression: >-
         object.spec.?include.orValue([]).filter(word, oldObject == null || !(word in oldObject.spec.?include.orValue([])))
     - name: addsDrill
-      expression: has(object.spec.drill) && (oldObject == null || !has(oldObject.spec.drill))
+      expression: >-
+        has(object.spec.drill) && has(object.spec.drill.schedule) &&
+        (oldObject == null || !has(oldObject.spec.drill) || !has(oldObject.spec.drill.schedule))
   validations:
     - expression: >-
         !("Services" in variables.added) ||

@@ -267,7 +267,7 @@ static int take_lock(const struct copy_settings *s, struct dc_object_lock *ret,
             "--lock-for \"%.40s\": expected a number with s, m, h or d, such as 30d; "
             "limit: 36500d",
             s->lock_for);
-    *ret = (struct dc_object_lock){dc_clock_wall_ms() / 1000 + for_s, s->lock_mode == 1};
+    *ret = (struct dc_object_lock){dc_clock_wall_ms() / 1000 + for_s, s->lock_mode == 1, for_s};
     return 0;
 }
 

@@ -10,9 +10,9 @@ decant_room(node
         jobs/budget.c jobs/job_status.c jobs/run_queue.c jobs/table.c
         service/fills.c service/objects.c service/probe.c service/status.c service/watch.c
         state/fill_log.c state/journal.c state/restart_records.c state/worker_checkpoint.c
-        tasks/checksum_file.c tasks/objects.c tasks/tasks.c
+        tasks/checksum_file.c tasks/backups.c tasks/objects.c tasks/sync_backups.c tasks/tasks.c
         upload/service.c upload/upload.c
-    LINK decant_web decant_net decant_confine decant_fill decant_archive decant_export decant_push decant_attach decant_rpc)
+    LINK decant_web decant_net decant_confine decant_fill decant_archive decant_export decant_catalogue decant_attach decant_rpc)
 decant_program(decant-node node SOURCES main.c)
 target_link_libraries(decant-node PRIVATE confined_child)
 

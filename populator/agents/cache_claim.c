@@ -323,9 +323,9 @@ void dc_cache_ask(struct dc_view *view, const struct dc_cache_wish *wish,
                               "storage",
                               dc_json_at(wish->claim, "spec.resources.requests.storage"),
                               "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind",
-                              dc_json_str(wish->claim, "spec.dataSourceRef.kind"), "name",
-                              dc_json_str(wish->claim, "spec.dataSourceRef.name"), "selector",
-                              "matchLabels", DC_LABEL_CACHE, "none"));
+                              dc_claim_source_kind(wish->claim), "name",
+                              dc_claim_source_name(wish->claim), "selector", "matchLabels",
+                              DC_LABEL_CACHE, "none"));
 
     dc_create_claim(view, wish->claim, made ? dc_steal(claim) : NULL, out);
 }

@@ -18,6 +18,8 @@ static const struct dc_import_kind kinds[] = {
     {MEMBER("nbd"), .traits = DC_IMPORT_DISK, .schemes = {"nbd://", "nbds://"}},
     {MEMBER("blank"), .traits = DC_IMPORT_DISK | DC_IMPORT_ZEROS},
     {MEMBER("huggingFace"), .traits = DC_IMPORT_LISTS | DC_IMPORT_WEB, .schemes = {"hf://"}},
+    {MEMBER("backup"), .traits = WEB_FILE | DC_IMPORT_BUCKET | DC_IMPORT_CHOOSES,
+     .store = DC_STORE_S3},
 };
 
 const struct dc_import_kind *dc_import_kind(const json_t *spec)

@@ -15,6 +15,7 @@ enum dc_import_trait {
     DC_IMPORT_BUCKET = 1 << 5,
     DC_IMPORT_IMAGE = 1 << 6, /* in a registry */
     DC_IMPORT_ZEROS = 1 << 7,
+    DC_IMPORT_CHOOSES = 1 << 8, /* among the backups at its url: backup_source.h */
 };
 
 struct dc_import_kind {
@@ -24,7 +25,7 @@ struct dc_import_kind {
     const char *schemes[2];     /* that its url may have, unless it is a bucket or an image */
 };
 
-#define DC_IMPORT_MEMBERS "http, s3, gcs, registry, nbd, blank, huggingFace"
+#define DC_IMPORT_MEMBERS "http, s3, gcs, registry, nbd, blank, huggingFace, backup"
 
 /* NULL: the spec has none that is known, or several. */
 const struct dc_import_kind *dc_import_kind(const json_t *spec);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "agents/backup_source.h"
 #include "agents/import_kinds.h"
 #include "agents/token_services.h"
 #include "base/num.h"
@@ -13,7 +14,9 @@
 #include "base/text/text.h"
 #include "net/header.h"
 #include "net/service_name.h"
+#include "recovery/volumes.h"
 #include "rpc/rpc.h"
+#include "runtime/schedule/schedule.h"
 
 /* A call also describes the volume. */
 #define MESSAGE_MAX (DC_RPC_MAX_MESSAGE - 16u * 1024)
@@ -126,6 +129,13 @@ static int make_bucket_url(const json_t *spec, char ret[DC_OBJECT_URL], struct d
 {
     const char *url = dc_json_text_or_empty(dc_import_source(spec), "url");
 
+    /* An agent takes the url of any object beside the folders of the backups. */
+    if (dc_import_has(spec, DC_IMPORT_CHOOSES)) {
+        dc_autojson json_t *mark = dc_recovery_join_url(url, "backups");
+
+        return mark ? dc_object_url_of(DC_STORE_S3, json_string_value(mark), ret, err)
+                    : dc_fail(err, DC_NO_MEMORY, 0, "url");
+    }
     return (has_files(spec) ? dc_folder_url_of : dc_object_url_of)(dc_import_kind(spec)->store,
                                                                    url, ret, err);
 }
@@ -261,6 +271,9 @@ static int check_import(const json_t *spec, bool block, struct dc_err *err)
                        "spec must have exactly one of " DC_IMPORT_MEMBERS);
     if (has_files(spec))
         return check_files(spec, kind, block, err);
+    if (dc_json_at(spec, "backup.asOf") && dc_time_s(spec, "backup.asOf") <= 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "spec.backup.asOf: expected a time such as 2026-01-31T02:00:00Z");
     if (!(kind->traits & DC_IMPORT_DISK))
         return dc_fail(err, DC_BAD_INPUT, 0, "%s needs contentType files", kind->field);
     if (check_content(spec, block, err) != 0 || check_exact(spec, kind, err) != 0 ||
@@ -528,6 +541,7 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
     if (dc_import_has(spec, DC_IMPORT_ZEROS)) {
         decant__v1alpha1__blank_source__init(&m->blank);
         m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_BLANK;
+        m->blank.without_disk = json_object_get(spec, DC_FROM_BACKUP) != NULL;
         m->source.blank = &m->blank;
         return;
     }

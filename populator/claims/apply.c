@@ -109,7 +109,8 @@ bool dc_take_answers(struct dc_action_run *run)
         finish_action(run);
         if (answer)
             dc_take_agent_answer(run, answer);
-        return answer && run->entry->last.kind == DC_ACT_PROBE;
+        return answer && run->entry->last.kind == DC_ACT_PROBE &&
+               !run->entry->probe.is_of_backup;
     } else {
         run->step = step;
     }

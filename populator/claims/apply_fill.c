@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "agents/backup_source.h"
 #include "agents/class_traits.h"
 #include "agents/copy_source.h"
 #include "agents/errors.h"
@@ -188,7 +189,11 @@ void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answe
 {
     struct dc_entry *e = run->entry;
 
-    if (e->last.kind == DC_ACT_PROBE) {
+    if (e->last.kind == DC_ACT_PROBE && e->probe.is_of_backup) {
+        dc_probe_take_backup(&e->probe, answer, run->view->now_ms);
+        if (e->probe.state != DC_PROBE_OK) /* a person may correct the login or the key */
+            dc_secrets_forget(&e->secrets);
+    } else if (e->last.kind == DC_ACT_PROBE) {
         dc_probe_take(&e->probe, answer, run->view->now_ms);
     } else if (e->last.kind == DC_ACT_CANCEL_FILL) {
         take_cancellation(e, &answer->err);
@@ -298,6 +303,7 @@ static int describe_volume(const struct dc_action_run *run, const json_t *volume
 void dc_run_probe(struct dc_action_run *run)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
+    Decant__V1alpha1__FindBackupRequest find;
     struct dc_entry *e = run->entry;
     struct dc_source_message source = {0};
     struct dc_folder_messages folders;
@@ -305,6 +311,7 @@ void dc_run_probe(struct dc_action_run *run)
     struct dc_err err = {0};
 
     run->probes = true;
+    e->probe.is_of_backup = run->s->observed.source.backup.wanted;
     if (!dc_probes_enter(e->import ? &run->claims->import_probes : &run->claims->probes, e))
         return;
     if (e->probe.tries > 0)
@@ -321,8 +328,15 @@ void dc_run_probe(struct dc_action_run *run)
     req.reads_layers = e->import || dc_import_is_refused(run->s->source);
     req.checksum_file =
         borrow_text(dc_json_text_or_empty(dc_observation_source_spec(run->s), "checksumFile"));
-    dc_call_agent(run->out, run->claims->agents, &pod, "ProbeSource", &req.base,
-                  source.source.files ? LIST_MS : PROBE_MS);
+    if (e->probe.is_of_backup) {
+        dc_backup_make_request(run->view, run->s->claim, dc_observation_source_spec(run->s),
+                               &find);
+        find.mark = &source.source;
+        dc_call_agent(run->out, run->claims->agents, &pod, "FindBackup", &find.base, LIST_MS);
+    } else {
+        dc_call_agent(run->out, run->claims->agents, &pod, "ProbeSource", &req.base,
+                      source.source.files ? LIST_MS : PROBE_MS);
+    }
     if (run->out->job) /* the deletion of a claim does not wait for it */
         run->out->job->interruptible = true;
 }

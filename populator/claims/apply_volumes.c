@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "agents/backup_source.h"
 #include "agents/copy_source.h"
 #include "agents/new_volume.h"
 #include "agents/source.h"
@@ -33,7 +34,7 @@ static void take_from_cache(const struct dc_action_run *run, struct dc_hidden_cl
     spec->cached = dc_name(run->action->spare ? s->cache.first : s->cache.claim);
     spec->validator = "";
     if (!run->action->spare) {
-        spec->cached_spec = s->cache.clone;
+        spec->used_spec = s->cache.clone;
         return;
     }
     spec->spare = s->cache.spare_volume;
@@ -95,6 +96,12 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
     };
     json_t *hidden = NULL;
 
+    if (s->observed.source.backup.wanted) {
+        spec.used_spec =
+            dc_view_hold(run->view, dc_backup_resolve(dc_observation_source_spec(s),
+                                                      run->entry->probe.backup));
+        run->out->incomplete |= !spec.used_spec;
+    }
     if (s->cache.clone || a->spare)
         take_from_cache(run, &spec);
     if (dc_hidden_claim_make(&spec, &hidden, &run->out->failure) == 0)

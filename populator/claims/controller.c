@@ -103,6 +103,7 @@ static const struct dc_watch watches[] = {
     {DC_KUBE_STORAGEPROFILE, .incidental = true}, /* roles of 0.1.0 may not list them */
     {.kind = DC_KUBE_REFERENCEGRANT},
     {.kind = DC_KUBE_DATAVOLUME},
+    {.kind = DC_KUBE_VOLUMEEXPORT, .incidental = true},
     {.kind = DC_KUBE_ADMISSIONPOLICY},
     {.kind = DC_KUBE_ADMISSIONBINDING},
 };

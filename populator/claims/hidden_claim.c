@@ -47,7 +47,7 @@ static json_t *source_note(const struct dc_hidden_claim_spec *spec)
         !dc_json_put(note, "validator", json_string(spec->validator)) ||
         !copy_member(note, s, "spec"))
         return NULL;
-    if (spec->cached_spec && !dc_json_put(note, "spec", json_deep_copy(spec->cached_spec)))
+    if (spec->used_spec && !dc_json_put(note, "spec", json_deep_copy(spec->used_spec)))
         return NULL;
     if (spec->labels && json_object_set(note, "labels", spec->labels) != 0)
         return NULL;

@@ -52,9 +52,9 @@ struct dc_hidden_claim_spec {
     const struct dc_hidden_claim_clone *clone; /* NULL: the source is no Clone */
     const char
         *cached; /* the claim of the cached volume that the data comes from; NULL: none */
-    const json_t *cached_spec; /* ... as a Clone of that; or */
-    const json_t *spare;       /* ... in this PersistentVolume of a spare */
-    const char *provisioner;   /* who makes the volume; NULL: Kubernetes names it */
+    const json_t *used_spec; /* to note: a Clone of that, or the Import of a backup; or */
+    const json_t *spare;     /* ... in this PersistentVolume of a spare */
+    const char *provisioner; /* who makes the volume; NULL: Kubernetes names it */
     bool at_risk; /* it alone may give the hidden claim a volume: see agents/new_volume.h */
 };
 

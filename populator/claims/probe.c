@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/backup_source.h"
 #include "agents/errors.h"
+#include "agents/import_kinds.h"
 #include "base/fair.h"
 #include "base/num.h"
 #include "base/volume/claim_size.h"
@@ -163,6 +165,28 @@ void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *an
     p->at_ms = now_ms;
 }
 
+void dc_probe_take_backup(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
+                          uint64_t now_ms)
+{
+    const Decant__V1alpha1__FindBackupResponse *r = (const void *)answer->reply;
+    const char *reason = r ? "NoUsableBackup" : "BucketUnreadable";
+    struct dc_err err = {0};
+
+    json_decref(dc_steal(p->backup));
+    if (!r && answer->err.kind == DC_UNSUPPORTED)
+        (void)dc_fail(&err, DC_UNAVAILABLE, 0,
+                      "finish the upgrade of the decant-node DaemonSet");
+    else if (!r)
+        err = answer->err;
+    else if (r->obstacle[0])
+        (void)dc_fail(&err, DC_PRECONDITION, 0, "%s", r->obstacle);
+    else if (dc_backup_take_choice(r, &p->backup, &err) == 0)
+        p->state = DC_PROBE_OK;
+    if (err.kind != DC_OK)
+        note_failure(p, reason, &err, true);
+    p->at_ms = now_ms;
+}
+
 /* --- An Import's status --- */
 
 #define CONDITION "Probed"
@@ -186,7 +210,9 @@ static bool is_final(const json_t *import)
 bool dc_import_is_due(const json_t *import)
 {
     return dc_json_text_is(import, "kind", "Import") && !dc_json_is_deleting(import) &&
-           !dc_json_at(import, "spec.blank") && !is_final(import);
+           !dc_import_has(json_object_get(import, "spec"),
+                          DC_IMPORT_ZEROS | DC_IMPORT_CHOOSES) &&
+           !is_final(import);
 }
 
 bool dc_import_is_refused(const json_t *import)

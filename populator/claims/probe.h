@@ -26,6 +26,9 @@ json_t *dc_probe_parse_labels(const char *lines);
 /* The answer to ProbeSource. */
 void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
                    uint64_t now_ms);
+/* The same of FindBackup. Nothing is final: the bucket, its login or the key may be put right. */
+void dc_probe_take_backup(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
+                          uint64_t now_ms);
 
 /* Whether this is an Import that says neither what the source of its spec is nor why it can never be used, and could. */
 bool dc_import_is_due(const json_t *import);

@@ -196,6 +196,7 @@ static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
     }
     /* The cache answers only to a claim that has asked the source itself. */
     if (action.kind == DC_ACT_PROBE && !s->observed.cache.wanted &&
+        !s->observed.source.backup.wanted &&
         dc_import_share_probe(c, run->view, e, s->source, run->out))
         return;
     if (action.kind == DC_ACT_FORGET)

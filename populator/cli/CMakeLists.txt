@@ -16,10 +16,10 @@ file(CONFIGURE OUTPUT rbac.c @ONLY
 decant_room(cli
     SOURCES backup_now.c check_confinement.c check_install.c check_run.c check_storage.c claims.c cluster_session.c doctor.c download.c download_export.c download_target.c finding.c forward.c
         cache.c gateway_client.c hold.c images.c locate.c options.c protect.c snapshots.c status.c status_table.c text.c upload.c upload_claim.c upload_file.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
-        backups/create.c backups/files.c backups/list.c backups/options.c backups/prune.c backups/prune_plan.c backups/recover.c
-        backups/recovery.c backups/store.c backups/verify.c backups/volume.c
+        backups/classes.c backups/create.c backups/files.c backups/list.c backups/options.c backups/prune.c backups/recover.c
+        backups/recovery.c backups/salvage.c backups/store.c backups/verify.c backups/volume.c
         proof/checks.c proof/leftovers.c proof/objects.c proof/programs.c proof/proof.c proof/report.c
-    LINK decant_base decant_net decant_copy decant_kube decant_plan decant_runtime)
+    LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_plan decant_runtime)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE confined_child)
 # Of the room runtime it needs no gRPC, which would open descriptors before main() has looked at the standard ones.

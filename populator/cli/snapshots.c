@@ -106,6 +106,15 @@ static json_t *describe_drills(const json_t *export, int64_t now_ms)
                   : NULL;
 }
 
+/* What the bucket shows against its backups; NULL: nothing. */
+static const char *find_harm(const json_t *export)
+{
+    const json_t *intact =
+        dc_json_find(dc_json_at(export, "status.conditions"), "type", "Intact");
+
+    return dc_json_text_is(intact, "status", "False") ? dc_json_str(intact, "message") : NULL;
+}
+
 /* The names of its held backups; NULL: it has none. */
 static json_t *list_held(const json_t *export)
 {
@@ -133,12 +142,13 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
         if (is_backup_of(export, s) &&
             json_array_append_new(
                 backups,
-                json_pack("{ss so sb ss so* so*}", "name",
+                json_pack("{ss so sb ss so* so* ss*}", "name",
                           dc_json_text_or_empty(export, "metadata.name"), "age_seconds",
                           make_age(find_age(export, "status.lastBackupTime", now_ms)), "ready",
                           dc_json_text_is(ready, "status", "True"), "message",
                           dc_json_text_or_empty(ready, "message"), "drill",
-                          describe_drills(export, now_ms), "held", list_held(export))) != 0)
+                          describe_drills(export, now_ms), "held", list_held(export), "problem",
+                          find_harm(export))) != 0)
             return NULL;
     }
     return dc_steal(backups);
@@ -167,6 +177,8 @@ static void write_backup(const json_t *backup, struct dc_buf *ret)
     (void)dc_buf_addf(
         ret, "; last backup by VolumeExport %s: ", dc_json_text_or_empty(backup, "name"));
     write_age(backup, "ready", "none", ret);
+    if (dc_json_str(backup, "problem"))
+        (void)dc_buf_addf(ret, " (%s)", dc_json_str(backup, "problem"));
     json_array_foreach (json_object_get(backup, "held"), i, held)
         (void)dc_buf_addf(ret, "%s%s", i == 0 ? ", held there: " : ", ",
                           json_string_value(held));

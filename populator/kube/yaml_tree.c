@@ -108,10 +108,8 @@ static int parse_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err
     const char *s = (const char *)ev->data.scalar.value;
     json_t *v = NULL;
 
-    if (memchr(s, 0, ev->data.scalar.length))
-        return fail_at(&ev->start_mark, err, "NUL character");
     if (ev->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
-        v = json_string(s);
+        v = json_stringn(s, ev->data.scalar.length);
     else if (plain_scalar(ev, &v, err) != 0)
         return -1;
     if (!v)
@@ -195,6 +193,9 @@ static int take_scalar(struct loader *l, const yaml_event_t *ev, struct dc_err *
 
     if (check_event(l, ev, ev->data.scalar.anchor, ev->data.scalar.tag, err) != 0)
         return -1;
+    /* Settings have none, but the objects of a backup have whatever users have put there. */
+    if (!l->all && memchr(ev->data.scalar.value, 0, ev->data.scalar.length))
+        return fail_at(&ev->start_mark, err, "NUL character");
     if (wants_key(l))
         return take_key(l, ev, err);
     if (parse_scalar(ev, &v, err) != 0)

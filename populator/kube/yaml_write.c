@@ -29,13 +29,19 @@ static bool is_plain(const char *s)
                len;
 }
 
-static bool emit_scalar(yaml_emitter_t *e, const char *text, yaml_scalar_style_t style)
+static bool emit_bytes(yaml_emitter_t *e, const char *text, size_t len,
+                       yaml_scalar_style_t style)
 {
     yaml_event_t event;
 
-    return yaml_scalar_event_initialize(&event, NULL, NULL, (const yaml_char_t *)text,
-                                        (int)strlen(text), 1, 1, style) &&
+    return yaml_scalar_event_initialize(&event, NULL, NULL, (const yaml_char_t *)text, (int)len,
+                                        1, 1, style) &&
            yaml_emitter_emit(e, &event);
+}
+
+static bool emit_scalar(yaml_emitter_t *e, const char *text, yaml_scalar_style_t style)
+{
+    return emit_bytes(e, text, strlen(text), style);
 }
 
 static bool emit_text(yaml_emitter_t *e, const char *text)
@@ -85,6 +91,9 @@ static bool emit_value(yaml_emitter_t *e, const json_t *value)
         return emit_object(e, (json_t *)(uintptr_t)value);
     if (json_is_array(value))
         return emit_array(e, value);
+    if (json_is_string(value) && strlen(json_string_value(value)) < json_string_length(value))
+        return emit_bytes(e, json_string_value(value), json_string_length(value),
+                          YAML_DOUBLE_QUOTED_SCALAR_STYLE); /* which escapes the NUL */
     if (json_is_string(value))
         return emit_text(e, json_string_value(value));
     dc_autofree char *text = json_dumps(value, JSON_ENCODE_ANY);

@@ -48,6 +48,20 @@ bool dc_is_our_claim(const json_t *claim)
     return dc_json_text_is(claim, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP);
 }
 
+const char *dc_claim_source_kind(const json_t *claim)
+{
+    return dc_json_annotation(claim, DC_NOTE_RECOVER_FROM)
+               ? "Import"
+               : dc_json_text_or_empty(claim, "spec.dataSourceRef.kind");
+}
+
+const char *dc_claim_source_name(const json_t *claim)
+{
+    const char *import = dc_json_annotation(claim, DC_NOTE_RECOVER_FROM);
+
+    return import ? import : dc_json_text_or_empty(claim, "spec.dataSourceRef.name");
+}
+
 static bool is_ours_in(const json_t *manifest, const char *path)
 {
     return dc_json_text_is(manifest, path, DC_KUBE_GROUP);

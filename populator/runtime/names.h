@@ -148,6 +148,15 @@ const char *dc_claim_text(const char *ns, const char *name, char ret[DC_CLAIM_TE
 
 /* Whether a PersistentVolumeClaim's dataSourceRef names a kind of our group. */
 bool dc_is_our_claim(const json_t *claim);
+
+/*
+ * On such a claim: an Import that fills it in place of its source. A recovered claim can then
+ * keep the dataSourceRef of its manifest, which cannot be changed afterwards.
+ */
+#define DC_NOTE_RECOVER_FROM DC_PREFIX "recover-from"
+/* By that annotation, or by dataSourceRef; "": it has none. */
+const char *dc_claim_source_kind(const json_t *claim);
+const char *dc_claim_source_name(const json_t *claim);
 /* How the API server has dropped what a claim names as its source. */
 enum dc_dropped {
     DC_DROPPED_NOTHING,

@@ -37,8 +37,12 @@ spec:
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: {name: $volume}
-spec: {dataSourceRef: {apiGroup: populator.cdi.kubevirt.io, kind: Import, name: $volume}}
+metadata:
+  name: $volume
+  annotations: {protection.decant.dev/original: '{"storageClassName": "of-$volume"}'}
+spec:
+  dataSourceRef: {apiGroup: populator.cdi.kubevirt.io, kind: Import, name: $volume}
+  resources: {requests: {storage: 1Gi}}
 END
     done
     { printf '%s# Checksum of what follows: sha256:%.64s\n' "${FIRST:+$FIRST$'\n'}" "$(sha256sum <documents)" && cat documents; } >manifests

@@ -13,15 +13,19 @@
  *     bucket_object list|load URL                   prints NAME:SIZE of each object in its folder; or its text
  *
  * LOCK_UNTIL in the environment: with a governance lock until so many seconds since 1970.
+ * ZONE: a mark records the time, and this zone.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
-#include "push/adoption.h"
+#include "node/tasks/backups.h"
+#include "node/tasks/tasks.h"
 #include "push/folder.h"
+#include "push/object.h"
 #include "push/push.h"
+#include "rpc/msg.h"
 
 static bool never(void *arg)
 {
@@ -63,7 +67,9 @@ static int reserve_folder(const struct dc_push_object *o, bool replaces, char **
                                           .n_objects = replaces ? 0 : n - 1,
                                           .absent = (const char *const *)words + 1,
                                           .n_absent = replaces ? 0 : n - 1,
-                                          .replaces = replaces ? words[1] : ""};
+                                          .replaces = replaces ? words[1] : "",
+                                          .zone = getenv("ZONE"),
+                                          .since = ""};
     struct dc_folder_owner found;
 
     if (dc_push_reserve_folder(o, &wanted, &found, err) != 0)
@@ -113,17 +119,39 @@ static int load_text(const struct dc_push_object *o, struct dc_err *err)
     return 0;
 }
 
-static int adopt_backups(const struct dc_push_object *o, char **words, size_t n,
-                         struct dc_err *err)
+static json_t *make_list(char **names, size_t n)
 {
-    const struct dc_adoption wanted = {.owner = words[0],
-                                       .owner_name = "the heir",
-                                       .schedule = words[1],
-                                       .from = (const char *const *)words + 2,
-                                       .n_from = n - 2};
-    dc_autojson json_t *all = NULL;
+    json_t *all = json_array();
 
-    return dc_push_adopt_backups(o, &wanted, &all, err) == 0 ? json_dumpf(all, stdout, 0) : -1;
+    for (size_t i = 0; i < n; i++)
+        json_array_append_new(all, json_string(names[i]));
+    return all;
+}
+
+static int adopt_backups(struct dc_push_object o, char **words, size_t n, struct dc_err *err)
+{
+    Decant__V1alpha1__AdoptBackupsRequest request =
+        DECANT__V1ALPHA1__ADOPT_BACKUPS_REQUEST__INIT;
+    Decant__V1alpha1__AdoptBackupsResponse *reply =
+        dc_msg_new(&decant__v1alpha1__adopt_backups_response__descriptor);
+    dc_autojson json_t *all = json_array();
+
+    request.owner = request.owner_name = words[0];
+    request.schedule = words[1];
+    request.from = words + 2;
+    request.n_from = n - 2;
+    const int rc = dc_serve_adopt_backups(&o, &request, reply, err);
+    for (size_t i = 0; i < reply->n_backups; i++) {
+        const Decant__V1alpha1__AdoptedBackup *b = reply->backups[i];
+
+        json_array_append_new(
+            all, json_pack("{ss ss* sb so so}", "name", b->name, "manifests",
+                           b->manifests[0] ? b->manifests : NULL, "continues", b->continues,
+                           "missing", make_list(b->missing_volumes, b->n_missing_volumes),
+                           "last_copy_of", make_list(b->last_copy_of, b->n_last_copy_of)));
+    }
+    protobuf_c_message_free_unpacked(&reply->base, NULL);
+    return rc == 0 ? json_dumpf(all, stdout, 0) : -1;
 }
 
 /* words: n of them, and NULL. */
@@ -139,7 +167,7 @@ static int run_command(const struct dc_push_object *o, const char *verb, char **
     if (n >= 2 && (strcmp(verb, "reserve") == 0 || strcmp(verb, "replace") == 0))
         return reserve_folder(o, strcmp(verb, "replace") == 0, words, n, err);
     if (n >= 2 && strcmp(verb, "adopt") == 0)
-        return adopt_backups(o, words, n, err);
+        return adopt_backups(*o, words, n, err);
     if (n == 1 && strcmp(verb, "lock") == 0)
         return dc_push_lock_backup(o, words[0], err);
     if (n >= 1 && strcmp(verb, "remove-backup") == 0)
@@ -165,7 +193,7 @@ int main(int argc, char **argv)
     to.key = getenv("BACKUP_KEY");
     const char *until = getenv("LOCK_UNTIL");
     if (until)
-        o.lock = (struct dc_object_lock){strtoll(until, NULL, 10), false};
+        o.lock = (struct dc_object_lock){.until_s = strtoll(until, NULL, 10)};
     if (argc == 4 && strcmp(argv[1], "push") == 0)
         rc = push_disk(&access, argv[3], &err);
     else if (dc_store_open(&access, &o.store, &err) == 0)

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fuzz/fuzz_catalogue.c - the backups in a bucket, from what its store answers. The input is a choice between the current and the
- * oldest versions, and then texts that end with a form feed: every list, mark, manifests, index, and record of versions.
+ * fuzz/fuzz_catalogue.c - the backups in a bucket, from what its store answers.
+ *
+ * The input is a choice between the current and the oldest versions, and then texts that end
+ * with a form feed: every list, mark, manifests, index, record of versions, and verdict.
  */
 #include "base/num.h"
 #include "base/text/text.h"
+#include "catalogue/catalogue.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/store.h"
-#include "push/catalogue.h"
 
 #define URL "s3://bucket/db/" DC_BACKUP_OWNER
 
-enum { LIST, MARK, MANIFESTS, INDEX, RECORD, ANSWERS };
+enum { LIST, MARK, MANIFESTS, INDEX, RECORD, VERDICT, ANSWERS };
 static char *answers[ANSWERS];
 
 static const char *choose_answer(const struct dc_store_call *call)
@@ -24,6 +26,8 @@ static const char *choose_answer(const struct dc_store_call *call)
         return answers[LIST];
     if (dc_ends_with(path, DC_BACKUP_OWNER))
         return answers[MARK];
+    if (dc_ends_with(path, DC_BACKUP_VERDICT))
+        return answers[VERDICT];
     if (dc_ends_with(path, DC_CHAIN_ENDING))
         return answers[INDEX];
     return answers[dc_ends_with(path, DC_BACKUP_ETAGS) ? RECORD : MANIFESTS];
@@ -54,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     top.sees_oldest = fuzz_choice(&data, &size) & 1;
     for (size_t i = 0; i < ANSWERS; i++)
         answers[i] = fuzz_text(&data, &size, '\f');
-    if (dc_catalogue_list(&top, &catalogue, &err) == 0 &&
+    if (dc_catalogue_list(&top, NULL, &catalogue, &err) == 0 &&
         dc_catalogue_read_all(&catalogue, &err) == 0)
         for (size_t i = 0; i < catalogue.n; i++)
             check_backup(&catalogue.backups[i]);

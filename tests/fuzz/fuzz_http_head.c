@@ -35,7 +35,6 @@ static void terminated(const struct http_head *h)
 {
     assert(memchr(h->etag, '\0', sizeof h->etag));
     assert(memchr(h->last_modified, '\0', sizeof h->last_modified));
-    assert(memchr(h->date, '\0', sizeof h->date));
     assert(memchr(h->content_encoding, '\0', sizeof h->content_encoding));
     assert(memchr(h->location, '\0', sizeof h->location));
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_stored_manifests.c - the manifests of a backup, as a drill finds them in a bucket. */
-#include "exports/stored_manifests.h"
 #include "fuzz/fuzz.h"
+#include "recovery/volumes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const json_t *volume;
     size_t i;
 
-    if (dc_ex_manifests_read_volumes((const char *)data, size, &volumes, &err) != 0) {
+    if (dc_recovery_read_volumes((const char *)data, size, &volumes, &err) != 0) {
         assert(err.kind == DC_CORRUPT);
         return 0;
     }
@@ -18,8 +18,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     json_array_foreach (volumes, i, volume) {
         const char *object = dc_json_text_or_empty(volume, "object");
 
-        assert(object[0] && object[0] != '.' && !strpbrk(object, "&#"));
-        assert(strcspn(object, "/%") >= strcspn(object, "?"));
+        assert(object[0] && object[0] != '.' && !strpbrk(object, "&#/%?"));
+        assert(!strpbrk(dc_json_text_or_empty(volume, "version"), "&#"));
     }
     return 0;
 }

@@ -124,6 +124,8 @@ static int read_object(struct dc_store_call *c, const char *path, struct dc_err 
         return -1;
     if (!r)
         return 0;
+    if (v->object.is_archived)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "%s is archived", path);
     if (r->etag[0] && strcmp(r->etag, v->object.etag) != 0)
         return dc_fail(err, DC_CHANGED, 0, "%s was replaced while it was read", path);
     memcpy(r->etag, v->object.etag, sizeof r->etag);
@@ -159,7 +161,7 @@ static int delete_object(struct dc_store_call *c, const char *path, struct dc_er
 
     if (b->has_versions && !c->version[0])
         add_version(b, &b->versions, path)->object.kind = DC_OBJECT_MARKER;
-    else if (*at && is_locked(*at))
+    else if (*at && (is_locked(*at) || (*at)->has_legal_hold))
         return dc_fail(err, DC_DENIED, 0, "%s is locked", path);
     else if (*at)
         drop_version(at);
@@ -327,7 +329,8 @@ static int use_lock(struct dc_store_call *c, const char *path, struct dc_err *er
 
     if (show_version(c, v, err) != 0)
         return -1;
-    if (c->op == DC_STORE_GET_LOCK) {
+    if (c->op != DC_STORE_SET_LOCK) {
+        c->has_legal_hold = v->has_legal_hold;
         c->lock = v->lock;
         return 0;
     }
@@ -361,6 +364,7 @@ static void start_call(struct dc_store_call *c)
         [DC_STORE_CHECK_LOCKS] = check_locks,
         [DC_STORE_GET_LOCK] = use_lock,
         [DC_STORE_SET_LOCK] = use_lock,
+        [DC_STORE_GET_HOLD] = use_lock,
     };
     dc_autobuf struct dc_buf path = DC_BUF(PATH_MAX - 2);
     const struct memory_bucket *b = bucket_of(c);

@@ -17,6 +17,7 @@ struct memory_version {
     struct dc_object object; /* its name is the whole path */
     struct dc_buf data;      /* zeros follow, up to the object's size */
     struct dc_object_lock lock;
+    bool has_legal_hold;
     json_t *notes; /* an object, for the test */
 };
 

@@ -84,6 +84,10 @@ tests:
       - {series: 'decant_controller_leading{pod="a"}', values: '1x90'}
       - {series: 'decant_backup_damaged{pod="a",namespace="shop",name="good"}', values: '0x90'}
       - {series: 'decant_backup_damaged{pod="a",namespace="shop",name="bad"}', values: '0x40 1x49'}
+      - {series: 'decant_backup_lost{pod="a",namespace="shop",name="good"}', values: '0x90'}
+      - {series: 'decant_backup_lost{pod="a",namespace="shop",name="emptied"}', values: '0x40 2x49'}
+      - {series: 'decant_backup_unreadable{pod="a",namespace="shop",name="good"}', values: '0x90'}
+      - {series: 'decant_backup_unreadable{pod="a",namespace="shop",name="rekeyed"}', values: '0x40 3x49'}
       - {series: 'decant_backup_drill_deadline_timestamp_seconds{pod="a",namespace="shop",name="good"}', values: '180+60x90'}
       - {series: 'decant_backup_drill_deadline_timestamp_seconds{pod="a",namespace="shop",name="late"}', values: '1800x90'}
     alert_rule_test:
@@ -94,6 +98,8 @@ tests:
         eval_time: 45m
         exp_samples:
           - {labels: '{alertname="DecantBackupDamaged", name="bad"}', value: 1}
+          - {labels: '{alertname="DecantBackupLost", name="emptied"}', value: 1}
+          - {labels: '{alertname="DecantBackupUnreadable", name="rekeyed"}', value: 1}
           - {labels: '{alertname="DecantDrillOverdue", name="late"}', value: 1}
   # Deadlines are seconds from the start. A follower may see a new one later than the leader.
   - name: backups and snapshots are overdue

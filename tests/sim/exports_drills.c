@@ -13,6 +13,7 @@ static struct {
     const json_t *schedule, *export;
     json_t *filled; /* by the URL of an Import: a claim has got its data */
     bool has_quota; /* and it is full */
+    bool is_tight;  /* the claim of a drill leaves no quota for others */
     bool encrypts;
     void (*check_removal)(const char *folder, bool done);
 } world;
@@ -129,8 +130,10 @@ static void check_removal(const char *folder, bool done)
 
 bool serve_quota(const struct sim_request *request, struct sim_reply *ret)
 {
-    if (!world.has_quota || request->verb != DC_KUBE_CREATE ||
-        !dc_json_label(request->body, DC_LABEL_DRILL_OF) || request->kind != DC_KUBE_PVC)
+    if (request->verb != DC_KUBE_CREATE || request->kind != DC_KUBE_PVC ||
+        !(dc_json_label(request->body, DC_LABEL_DRILL_OF)
+              ? world.has_quota
+              : world.is_tight && find_drill_claim()))
         return false;
     *ret = sim_refusal(403, "Forbidden", "exceeded quota: storage");
     return true;
@@ -344,6 +347,20 @@ void holds_back_retention(void)
     assert_true(has_backup(world.export, base) && has_backup(world.export, read));
     await_drill();
     sim_await(count_backups(world.export) == 1);
+    assert_true(proven_is("True", "Restored", ""));
+}
+
+void gives_way_to_backups(void)
+{
+    begin_backups("");
+    store_backup();
+    start_drills("storageClassName: lost");
+    sim_await(find_drill_claim());
+    world.is_tight = true;
+    store_backup();
+    world.is_tight = false;
+    sim_create("{kind: StorageClass, metadata: {name: lost}, provisioner: " SIM_DRIVER "}");
+    await_drill();
     assert_true(proven_is("True", "Restored", ""));
 }
 

@@ -15,5 +15,6 @@ void finds_a_flipped_bit(void);
 void reads_older_backups_in_turn(void);
 void tells_trouble_from_damage(void);
 void holds_back_retention(void);
+void gives_way_to_backups(void);
 void removes_only_its_own(void);
 void spares_a_volume_of_others(void);

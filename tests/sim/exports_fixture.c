@@ -259,7 +259,8 @@ static void check_new_backups(const json_t *before, const json_t *export)
 
         if (dc_json_find(dc_json_at(before, "status.snapshots"), "name", name))
             continue;
-        sim_require(has_volume(export, backup, "data"),
+        sim_require(has_volume(export, backup, "data") || dc_json_at(backup, "damage") ||
+                        dc_json_at(backup, "access"),
                     "I13: %s lists %s, which it cannot recover", sim_name(export), name);
         if (!dc_json_at(backup, "missingVolumes"))
             assert_true(dc_json_put(world.stored, sim_uid(export),
@@ -317,8 +318,12 @@ static void check_removal(const char *folder, bool done)
         json_array_foreach (list, i, backup) {
             const bool has_data = has_volume(export, backup, "data");
 
-            sim_require(has_data || dc_json_text_is(backup, "name", name),
-                        "I15: %s is deleted, and %s is lost", name,
+            /* One call deletes several, which the status lists until its answer. */
+            const bool is_deleted =
+                sim_bucket_count(sim_text("%s/%s/manifests", url_of(export),
+                                          dc_json_str(backup, "name"))) == 0;
+
+            sim_require(has_data || is_deleted, "I15: %s is deleted, and %s is lost", name,
                         dc_json_str(backup, "name"));
             complete += has_data && !dc_json_at(backup, "missingVolumes");
             has_logs = has_logs || has_volume(export, backup, "logs");

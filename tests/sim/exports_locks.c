@@ -93,7 +93,7 @@ void retention_waits_for_locks(void)
     assert_int_equal(sim_bucket_count(sim_text(BUCKET "/db/%s", names[0])), 0);
     sim_await(!export_says(export, "lock"));
     if (sim_is_calm())
-        assert_in_range(sim_bucket_is.locked_removals, 1, 5);
+        assert_in_range(sim_bucket_is.locked_removals, 1, 26); /* with the hourly reading */
 }
 
 static const char *store_backup(const json_t *export, const json_t *schedule)

@@ -4,6 +4,7 @@
 #include "exports/controller.h"
 #include "runtime/names.h"
 #include "sim/exports_application.h"
+#include "sim/exports_catalogue.h"
 #include "sim/exports_drills.h"
 #include "sim/exports_fixture.h"
 #include "vmexports/controller.h"
@@ -715,6 +716,25 @@ static const struct sim_scenario scenarios[] = {
     DRILL(holds_back_retention, .max_runs = 1),
     DRILL(removes_only_its_own, .max_runs = 3),
     DRILL(spares_a_volume_of_others, .max_runs = 1),
+    DRILL(gives_way_to_backups, .max_runs = 2),
+    WITH_AGENTS(counts_only_what_the_bucket_has, .max_runs = 3),
+    WITH_AGENTS(notices_an_emptied_bucket, .max_runs = 2),
+    DRILL(verdicts_and_holds_outlive_the_cluster, .max_runs = 3),
+    WITH_AGENTS(notices_a_replaced_key, .max_runs = 2),
+    WITH_AGENTS(obeys_legal_holds, .max_runs = 2),
+    WITH_AGENTS(keeps_the_base_of_a_single_export, .max_runs = 2),
+    WITH_AGENTS(keeps_hidden_backups_locked, .max_runs = 2),
+    WITH_AGENTS(locks_by_two_clocks, .max_runs = 2),
+    WITH_AGENTS(reads_around_a_refused_backup, .max_runs = 2),
+    DRILL(starts_empty_only_with_proof, .max_runs = 3),
+    DRILL(fills_claims_from_one_backup, .max_runs = 6),
+    DRILL(waits_for_a_person_at_a_bad_backup, .max_runs = 2),
+    DRILL(finds_the_last_copy_of_a_volume, .max_runs = 2),
+    DRILL(refuses_a_backup_that_the_key_does_not_prove, .max_runs = 2),
+    DRILL(starts_over_when_its_backup_goes, .max_runs = 3),
+    DRILL(survives_random_days, .max_runs = 3),
+    DRILL(survives_random_days_with_versions, .max_runs = 3),
+    DRILL(survives_random_days_with_keys, .max_runs = 3),
     WITH_AGENTS(repeats_a_volume_export, .serve = refuse_exports, .max_runs = 6),
     WITH_AGENTS(follows_no_foreign_export, .max_runs = 2),
 };

@@ -332,3 +332,12 @@ int dc_age_header_open(const struct dc_age_keys *keys, enum dc_age_kind kind, co
     *ret_identity = (unsigned)(o.identity - keys->of);
     return 0;
 }
+
+void dc_age_header_name(const char *text, char ret[DC_AGE_KEY_NAME])
+{
+    const char *stanza = strstr(text, "\n-> " WRITER " ");
+
+    _Static_assert(DC_AGE_KEY_NAME == 13, "the width of the conversion");
+    if (!stanza || sscanf(stanza, "\n-> " WRITER " %*s %12[a-z0-9]", ret) != 1)
+        ret[0] = '\0';
+}

@@ -44,3 +44,6 @@ int dc_age_header_make(const struct dc_age_identity *id, enum dc_age_kind kind,
 int dc_age_header_open(const struct dc_age_keys *keys, enum dc_age_kind kind, const void *data,
                        size_t len, struct dc_age_payload *ret, unsigned *ret_identity,
                        struct dc_err *err);
+
+/* The NAME that a file which begins with this text claims, without any proof; "": none. */
+void dc_age_header_name(const char *text, char ret[DC_AGE_KEY_NAME]);

@@ -7,6 +7,7 @@
  *     manifests.yaml       last: the backup is complete, and is never written again
  *     manifests.yaml.age   the same of an encrypted backup
  *     .decant-hold         later, with any content: neither the backup nor what it needs is deleted
+ *     .decant-drill        later: what drills have found
  */
 #pragma once
 #include <stdbool.h>
@@ -15,6 +16,7 @@
 #define DC_BACKUP_OWNER         ".decant-owner"
 #define DC_BACKUP_ETAGS         ".decant-etags"
 #define DC_BACKUP_HOLD          ".decant-hold"
+#define DC_BACKUP_VERDICT       ".decant-drill"
 #define DC_BACKUP_MANIFESTS     "manifests.yaml"
 #define DC_BACKUP_MANIFESTS_AGE "manifests.yaml.age"
 

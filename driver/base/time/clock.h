@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define DC_LAST_DATE_S INT64_C(253402300799) /* of the year 9999, where RFC 3339 ends */
+
 #define DC_NS_PER_MS 1000000ull
 #define DC_NS_PER_S  1000000000ull
 

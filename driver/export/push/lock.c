@@ -8,6 +8,9 @@
 #include "chain/backup_names.h"
 #include "store/store.h"
 
+/* By which S3 lets the clock of a client differ from its own. */
+#define SKEW_S (15 * 60)
+
 int dc_lock_check_store(const struct dc_store_folder *f, struct dc_err *err)
 {
     return dc_store_run(&DC_FOLDER_CALL(f, CHECK_LOCKS, f->store->name), NULL, NULL, err);
@@ -26,13 +29,31 @@ static int check_date(const struct dc_store_folder *f, const char *name, struct 
                    dc_folder_show(f, name), until);
 }
 
+/* Nobody can shorten a lock, so the clock that has chosen its date must agree with the store's. */
+static int check_clock(const struct dc_store_folder *f, struct dc_err *err)
+{
+    const int64_t now_s = dc_store_now(f->store);
+    char until[DC_RFC3339_SIZE], now[DC_RFC3339_SIZE];
+
+    if (f->lock.duration_s == 0 || f->lock.until_s - now_s - SKEW_S <= f->lock.duration_s)
+        return 0;
+    dc_clock_rfc3339(f->lock.until_s * 1000, false, until);
+    dc_clock_rfc3339(now_s * 1000, false, now);
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "a lock until %s would last longer than its duration, as the store's clock "
+                   "says %s; correct the clock that is wrong",
+                   until, now);
+}
+
 int dc_lock_begin(struct dc_store_folder *f, const struct dc_object_lock *lock,
                   struct dc_err *err)
 {
     f->lock = *lock;
     if (lock->until_s == 0)
         return 0;
-    return check_date(f, f->store->name, err) == 0 ? dc_lock_check_store(f, err) : -1;
+    if (check_date(f, f->store->name, err) != 0 || dc_lock_check_store(f, err) != 0)
+        return -1;
+    return check_clock(f, err);
 }
 
 /* --- One version --- */

@@ -13,7 +13,7 @@
 
 struct search {
     const struct dc_own_versions *of;
-    int64_t until_s;
+    struct dc_protection found;
 };
 
 static bool is_own_data(const struct dc_own_versions *of, const struct dc_object *v)
@@ -25,24 +25,32 @@ static bool is_own_data(const struct dc_own_versions *of, const struct dc_object
 static int note_lock(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct search *s = arg;
+    struct dc_store_call hold =
+        DC_FOLDER_CALL(s->of->folder, GET_HOLD, v->name, .version = v->version);
     struct dc_object_lock lock;
 
     if (!is_own_data(s->of, v))
         return 0;
     if (dc_lock_read(s->of->folder, v->name, v->version, &lock, err) != 0)
         return -1;
-    s->until_s = DC_MAX(s->until_s, lock.until_s);
+    if (lock.until_s >= dc_store_now(hold.store))
+        s->found.until_s = DC_MAX(s->found.until_s, lock.until_s);
+    if (dc_store_run(&hold, NULL, NULL, err) != 0 && err->kind != DC_DENIED)
+        return -1;
+    s->found.is_held |= hold.has_legal_hold;
+    s->found.may_be_held |= err->kind == DC_DENIED;
+    dc_err_clear(err);
     return 0;
 }
 
-int dc_own_versions_locked_until(const struct dc_own_versions *v, int64_t *ret,
-                                 struct dc_err *err)
+int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protection *ret,
+                               struct dc_err *err)
 {
     struct search s = {.of = v};
 
     if (dc_folder_list_versions(v->folder, "", note_lock, &s, err) != 0)
         return -1;
-    *ret = s.until_s >= dc_clock_wall_ms() / 1000 ? s.until_s : 0;
+    *ret = s.found;
     return 0;
 }
 

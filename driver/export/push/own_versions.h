@@ -15,9 +15,15 @@ struct dc_own_versions {
     int64_t since_ms; /* by the store's clock */
 };
 
-/* Of the one that is locked longest, in seconds since 1970; 0: none is locked any more. */
-int dc_own_versions_locked_until(const struct dc_own_versions *v, int64_t *ret,
-                                 struct dc_err *err);
+/* What keeps any of them from being deleted. */
+struct dc_protection {
+    int64_t until_s;  /* of the longest lock, in seconds since 1970; 0: all are over */
+    bool is_held;     /* by a legal hold */
+    bool may_be_held; /* the login may not ask for that */
+};
+
+int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protection *ret,
+                               struct dc_err *err);
 /* Each gets the lock of the bucket, unless it has a longer one. */
 int dc_own_versions_lock(const struct dc_own_versions *v, struct dc_err *err);
 /*

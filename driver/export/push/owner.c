@@ -18,54 +18,9 @@
 #include "push/unfinished.h"
 #include "push/written.h"
 
-#define FIRST_LINE "decant-owner 1\n"
-#define OBJECT     "\nobject "
-#define LAST_LINE  "\nend\n"
-#define MARK_MAX   (960 * DC_KIB)
-#define NAME_SIZE  (DC_OWNER_TEXT + DC_OWNER_SIZE + 1)
+#define NAME_SIZE (DC_OWNER_TEXT + DC_OWNER_SIZE + 1)
 
 /* --- The mark --- */
-
-static void copy_line(const char *mark, const char *key, char *ret, size_t size)
-{
-    const char *at = strstr(mark, key);
-
-    at = at ? at + strlen(key) : "";
-    (void)snprintf(ret, size, "%.*s", (int)strcspn(at, "\n"), at);
-    for (; *ret; ret++)
-        if (*ret < ' ' || *ret > '~')
-            *ret = '?';
-}
-
-void dc_owner_parse_mark(const char *mark, const char *name, struct dc_folder_owner *ret)
-{
-    *ret = (struct dc_folder_owner){0};
-    if (strncmp(mark, FIRST_LINE, strlen(FIRST_LINE)) == 0 && strstr(mark, LAST_LINE)) {
-        copy_line(mark, "\nowner ", ret->owner, sizeof ret->owner);
-        copy_line(mark, "\nname ", ret->owner_name, sizeof ret->owner_name);
-    }
-    if (!ret->owner[0])
-        (void)snprintf(ret->obstacle, sizeof ret->obstacle, "%s", name);
-}
-
-static void begin_mark(struct dc_buf *mark, const char *owner, const char *owner_name)
-{
-    (void)dc_buf_addf(mark, FIRST_LINE "owner %s\nname %.*s", owner,
-                      (int)strcspn(owner_name, "\n"), owner_name);
-}
-
-static int end_mark(struct dc_buf *mark, struct dc_err *err)
-{
-    return dc_buf_adds(mark, LAST_LINE) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
-}
-
-static bool has_object(const char *mark, const char *name)
-{
-    char line[NAME_SIZE + sizeof OBJECT + 1];
-
-    (void)snprintf(line, sizeof line, OBJECT "%s\n", name);
-    return dc_folder_is_plain_name(name) && strstr(mark, line);
-}
 
 static int write_text(const struct dc_store_folder *f, const char *name,
                       const struct dc_buf *text, struct dc_err *err)
@@ -229,15 +184,33 @@ static int read_owner(struct reserving *r, struct dc_folder_owner *ret, struct d
 
     if (dc_folder_read(r->folder, r->mark, &mark, err) != 0)
         return -1;
-    dc_owner_parse_mark(mark, r->mark, ret);
-    if (!ret->owner[0] || strcmp(ret->owner, r->wanted->replaces) != 0 || strstr(mark, OBJECT))
+    dc_mark_parse_owner(mark, r->mark, ret);
+    if (!ret->owner[0] || strcmp(ret->owner, r->wanted->replaces) != 0 ||
+        strstr(mark, DC_MARK_OBJECT))
         return 0;
     free(dc_steal(mark));
     if (write_text(r->folder, r->mark, &r->text, err) != 0 ||
         dc_folder_read(r->folder, r->mark, &mark, err) != 0)
         return -1;
-    dc_owner_parse_mark(mark, r->mark, ret);
+    dc_mark_parse_owner(mark, r->mark, ret);
     return 0;
+}
+
+/* After a call, which has told the store's time. */
+static int make_mark(struct reserving *r, struct dc_err *err)
+{
+    const struct dc_reservation *w = r->wanted;
+    struct dc_folder_record record = {.time_s = dc_store_now(r->folder->store)};
+
+    dc_mark_begin(&r->text, w->owner, w->owner_name);
+    for (size_t i = 0; i < w->n_objects; i++)
+        dc_mark_add_line(&r->text, DC_MARK_OBJECT, w->objects[i]);
+    if (w->zone) {
+        (void)snprintf(record.zone, sizeof record.zone, "%s", w->zone);
+        (void)snprintf(record.since, sizeof record.since, "%s", w->since);
+        dc_mark_add_record(&r->text, &record);
+    }
+    return dc_mark_end(&r->text, err);
 }
 
 static int reserve(struct reserving *r, struct dc_folder_owner *ret, struct dc_err *err)
@@ -245,10 +218,7 @@ static int reserve(struct reserving *r, struct dc_folder_owner *ret, struct dc_e
     const struct dc_reservation *w = r->wanted;
     struct dc_folder_owner found = {0};
 
-    begin_mark(&r->text, w->owner, w->owner_name);
-    for (size_t i = 0; i < w->n_objects; i++)
-        (void)dc_buf_addf(&r->text, OBJECT "%s", w->objects[i]);
-    if (end_mark(&r->text, err) != 0 || survey_folder(r, err) != 0)
+    if (survey_folder(r, err) != 0 || make_mark(r, err) != 0)
         return -1;
     if (!r->seen.has_mark && !r->seen.object[0] &&
         (w->n_objects > 0 ? compete(r, err) : create_mark(r, err)) != 0)
@@ -293,7 +263,7 @@ int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
                      const struct dc_reservation *wanted, struct dc_folder_owner *ret,
                      struct dc_err *err)
 {
-    struct reserving r = {.folder = f, .wanted = wanted, .text = DC_BUF(MARK_MAX)};
+    struct reserving r = {.folder = f, .wanted = wanted, .text = DC_BUF(DC_MARK_MAX)};
 
     if (take_names(mark, wanted->owner, r.mark, r.intent, err) != 0)
         return -1;
@@ -319,9 +289,10 @@ struct removing {
     struct dc_buf made;
     char version[DC_VERSION_SIZE]; /* of the mark; "": the bucket has none */
     const char *owner_name;        /* for that mark */
+    bool may_hide; /* a denial can only mean that the login lacks a permission */
     /* What the last list had. */
     struct found {
-        bool has_mark, has_manifests, has_index, has_hold;
+        bool has_mark, has_manifests, has_index, has_hold, has_verdict;
         unsigned count; /* of the objects of the mark */
         uint64_t bytes; /* of those that hold volumes */
     } found;
@@ -337,8 +308,9 @@ static int count_object(void *arg, const struct dc_object *o, struct dc_err *err
     r->found.has_mark |= strcmp(name, r->mark) == 0;
     r->found.has_manifests |= is_manifests;
     r->found.has_hold |= strcmp(name, DC_BACKUP_HOLD) == 0;
+    r->found.has_verdict |= strcmp(name, DC_BACKUP_VERDICT) == 0;
     r->found.has_index |= dc_ends_with(name, DC_CHAIN_ENDING);
-    if (!r->text || !has_object(r->text, name))
+    if (!r->text || !dc_mark_has_object(r->text, name))
         return 0;
     r->found.count++;
     if (!is_manifests && !dc_ends_with(name, DC_BACKUP_ETAGS))
@@ -379,10 +351,11 @@ static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
         return 0;
     if (dc_folder_read(r->folder, name, &index, err) != 0)
         return -1;
-    (void)dc_buf_addf(&r->made, OBJECT "%s" OBJECT "%.*s" DC_BACKUP_ETAGS, name, len, name);
+    (void)dc_buf_addf(&r->made, DC_MARK_OBJECT "%s" DC_MARK_OBJECT "%.*s" DC_BACKUP_ETAGS, name,
+                      len, name);
     for (size_t i = 0; i < DC_LEN(endings); i++)
         if (mentions(index, ' ', len, name, endings[i]))
-            (void)dc_buf_addf(&r->made, OBJECT "%.*s%s", len, name, endings[i]);
+            (void)dc_buf_addf(&r->made, DC_MARK_OBJECT "%.*s%s", len, name, endings[i]);
     return 0;
 }
 
@@ -395,10 +368,11 @@ static int adopt_folder(struct removing *r, const struct dc_removal *w, const ch
             *ret_kept = "it has neither an owner's mark nor " DC_BACKUP_MANIFESTS;
         return 0;
     }
-    begin_mark(&r->made, w->owner, r->owner_name);
-    (void)dc_buf_adds(&r->made, OBJECT DC_BACKUP_MANIFESTS);
+    dc_mark_begin(&r->made, w->owner, r->owner_name);
+    (void)dc_buf_adds(&r->made, DC_MARK_OBJECT DC_BACKUP_MANIFESTS);
     if (dc_folder_read(r->folder, DC_BACKUP_MANIFESTS, &r->manifests, err) != 0 ||
-        dc_folder_list(r->folder, "", add_volume, r, err) != 0 || end_mark(&r->made, err) != 0)
+        dc_folder_list(r->folder, "", add_volume, r, err) != 0 ||
+        dc_mark_end(&r->made, err) != 0)
         return -1;
     r->text = strdup(r->made.data);
     if (!r->text)
@@ -425,13 +399,27 @@ static bool has_parts(const char *name)
            !dc_ends_with(name, DC_BACKUP_ETAGS);
 }
 
+/* No mark names it. Its versions stay where the bucket locks all that is written. */
+static int remove_verdict(const struct removing *r, struct dc_err *err)
+{
+    const struct dc_own_versions all = {.folder = r->folder};
+    struct dc_err ignored = {0};
+    bool had;
+
+    if (!r->found.has_verdict || strcmp(r->mark, DC_BACKUP_HOLD) == 0 ||
+        (r->version[0] &&
+         dc_own_versions_remove(&all, DC_BACKUP_VERDICT, "", &had, &ignored) == 0))
+        return 0;
+    return dc_folder_remove(r->folder, DC_BACKUP_VERDICT, err);
+}
+
 /* While the manifests are there, the backup counts as complete, and has to be. */
 static int remove_objects(struct removing *r, struct dc_err *err)
 {
     char name[DC_OWNER_TEXT];
 
-    for (const char *at = r->text; (at = strstr(at, OBJECT)); at++) {
-        copy_line(at, OBJECT, name, sizeof name);
+    for (const char *at = r->text; (at = strstr(at, DC_MARK_OBJECT)); at++) {
+        dc_mark_line(at, DC_MARK_OBJECT, name, sizeof name);
         if (!dc_folder_is_plain_name(name))
             continue;
         const bool is_manifests = dc_backup_is_manifests(name);
@@ -446,7 +434,7 @@ static int remove_objects(struct removing *r, struct dc_err *err)
         return -1;
     if (r->found.count > 0)
         return fail_to_remove(r, err);
-    if (dc_folder_remove(r->folder, r->intent, err) != 0 ||
+    if (remove_verdict(r, err) != 0 || dc_folder_remove(r->folder, r->intent, err) != 0 ||
         dc_folder_remove(r->folder, r->mark, err) != 0 || count_objects(r, err) != 0)
         return -1;
     return r->found.has_mark ? fail_to_remove(r, err) : 0;
@@ -458,13 +446,13 @@ static bool is_own_name(void *arg, const char *name)
 {
     const struct removing *r = arg;
 
-    return has_object(r->text, name) || strcmp(name, r->mark) == 0;
+    return dc_mark_has_object(r->text, name) || strcmp(name, r->mark) == 0;
 }
 
 struct mark_search {
     struct removing *r;
     const char *owner;
-    int64_t since_ms; /* of the oldest version that is the owner's */
+    int64_t since_ms; /* when the backup was begun, or the owner's oldest version was written */
     bool is_taken;    /* a later one names another owner, who has adopted the folder */
 };
 
@@ -474,13 +462,14 @@ static int read_mark_version(void *arg, const struct dc_object *v, struct dc_err
     struct removing *r = s->r;
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
     struct dc_folder_owner found;
+    struct dc_folder_record record;
 
     if (v->kind == DC_OBJECT_MARKER || strcmp(v->name, r->mark) != 0)
         return 0;
     struct dc_object wanted = *v;
     if (dc_folder_load(r->folder, r->mark, wanted.version, &text, err) != 0)
         return -1;
-    dc_owner_parse_mark(text.data ? text.data : "", r->mark, &found);
+    dc_mark_parse_owner(text.data ? text.data : "", r->mark, &found);
     if (strcmp(found.owner, s->owner) != 0) {
         s->is_taken |= found.owner[0] && !r->version[0];
         return 0;
@@ -489,6 +478,10 @@ static int read_mark_version(void *arg, const struct dc_object *v, struct dc_err
     r->text = dc_steal(text.data);
     memcpy(r->version, v->version, sizeof r->version);
     s->since_ms = v->modified_ms;
+    /* An adoption writes the mark again. The recorded time may be a second ahead. */
+    dc_mark_parse_record(r->text, &record);
+    if (record.time_s > 0)
+        s->since_ms = DC_MIN(s->since_ms, (record.time_s - 1) * 1000);
     return 0;
 }
 
@@ -496,7 +489,7 @@ static int hide_object(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     const struct removing *r = arg;
 
-    return has_object(r->text, o->name) ? dc_folder_remove(r->folder, o->name, err) : 0;
+    return dc_mark_has_object(r->text, o->name) ? dc_folder_remove(r->folder, o->name, err) : 0;
 }
 
 /* What is older than the mark cannot be told from what others have written, and only gets a delete marker. */
@@ -506,8 +499,8 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
     char name[DC_OWNER_TEXT];
     bool had;
 
-    for (const char *at = r->text; (at = strstr(at, OBJECT)); at++) {
-        copy_line(at, OBJECT, name, sizeof name);
+    for (const char *at = r->text; (at = strstr(at, DC_MARK_OBJECT)); at++) {
+        dc_mark_line(at, DC_MARK_OBJECT, name, sizeof name);
         if (!dc_folder_is_plain_name(name))
             continue;
         if (dc_own_versions_remove(own, name, "", &had, err) != 0 ||
@@ -515,11 +508,14 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
             (has_parts(name) && dc_unfinished_abort_all(r->folder, name, err) != 0))
             return -1;
         *ret_count += had;
+        r->may_hide &= !had;
     }
     if (count_objects(r, err) != 0)
         return -1;
     if (r->found.count > 0)
         return fail_to_remove(r, err);
+    if (remove_verdict(r, err) != 0)
+        return -1;
     /* The intent has the owner in its name, and is older than the mark. */
     if (dc_own_versions_remove(&(struct dc_own_versions){.folder = r->folder}, r->intent, "",
                                &had, err) != 0)
@@ -534,6 +530,7 @@ static int remove_versions(struct removing *r, const struct dc_removal *w,
     struct mark_search mark = {.r = r, .owner = w->owner};
 
     r->version[0] = '\0';
+    r->may_hide = !w->is_locked;
     if (dc_folder_list_versions(r->folder, r->mark, read_mark_version, &mark, err) != 0)
         return -1;
     *ret_done = r->version[0];
@@ -544,11 +541,17 @@ static int remove_versions(struct removing *r, const struct dc_removal *w,
     *ret = (struct dc_removed){.kept = mark.is_taken ? ANOTHER_OWNER : ""};
     if (mark.is_taken)
         return 0;
-    if (dc_own_versions_locked_until(&own, &ret->locked_until_s, err) != 0)
+    /* A delete marker on an object that is older than the mark would break the backup too. */
+    const struct dc_own_versions all = {r->folder, is_own_name, r, 0};
+    struct dc_protection protection;
+    if (dc_own_versions_protection(&all, &protection, err) != 0)
         return -1;
-    if (ret->locked_until_s == 0)
+    r->may_hide &= !protection.may_be_held;
+    ret->held = protection.is_held;
+    ret->locked_until_s = protection.is_held ? 0 : protection.until_s;
+    if (!protection.is_held && protection.until_s == 0)
         return remove_own_versions(r, &own, &ret->count, err);
-    ret->kept = "it is locked";
+    ret->kept = protection.is_held ? "it has a legal hold" : "it is locked";
     return 0;
 }
 
@@ -556,10 +559,11 @@ static int remove_versions(struct removing *r, const struct dc_removal *w,
 static int remove_marked(struct removing *r, const struct dc_removal *w, struct dc_removed *ret,
                          struct dc_err *err)
 {
+    const bool has_versions = r->version[0];
     bool done = false;
 
-    if (r->version[0] && remove_versions(r, w, ret, &done, err) != 0) {
-        if (err->kind != DC_DENIED || w->is_locked)
+    if (has_versions && remove_versions(r, w, ret, &done, err) != 0) {
+        if (err->kind != DC_DENIED || !r->may_hide)
             return -1;
         dc_log(DC_LOG_WARN, "push",
                "the backup only gets delete markers, and its versions stay",
@@ -569,7 +573,7 @@ static int remove_marked(struct removing *r, const struct dc_removal *w, struct 
     }
     if (done)
         return 0;
-    *ret = (struct dc_removed){.kept = "", .count = r->found.count};
+    *ret = (struct dc_removed){.kept = "", .count = r->found.count, .is_hidden = has_versions};
     return remove_objects(r, err);
 }
 
@@ -601,7 +605,7 @@ static int remove_backup(struct removing *r, const struct dc_removal *w, struct 
         r->text = dc_steal(text.data);
         if (count_objects(r, err) != 0)
             return -1;
-        dc_owner_parse_mark(r->text, r->mark, &found);
+        dc_mark_parse_owner(r->text, r->mark, &found);
         if (strcmp(found.owner, w->owner) != 0)
             result.kept = ANOTHER_OWNER;
     } else if (w->unmarked && adopt_folder(r, w, &result.kept, err) != 0) {
@@ -617,7 +621,7 @@ int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
                     const struct dc_removal *wanted, struct dc_removed *ret, struct dc_err *err)
 {
     struct removing r = {
-        .folder = f, .made = DC_BUF(MARK_MAX), .owner_name = "a schedule that deletes it"};
+        .folder = f, .made = DC_BUF(DC_MARK_MAX), .owner_name = "a schedule that deletes it"};
     int rc = take_names(mark, wanted->owner, r.mark, r.intent, err) == 0
                  ? remove_backup(&r, wanted, ret, err)
                  : -1;
@@ -665,11 +669,11 @@ static int rewrite_mark(struct removing *r, const struct dc_reservation *w, stru
 
     if (dc_folder_read(r->folder, r->mark, &r->text, err) != 0)
         return -1;
-    dc_owner_parse_mark(r->text, r->mark, &found);
-    const char *objects = strstr(r->text, OBJECT);
+    dc_mark_parse_owner(r->text, r->mark, &found);
+    const char *objects = strstr(r->text, DC_MARK_OBJECT);
     if (!objects || !found.owner[0] || strcmp(found.owner, w->replaces) != 0)
         return 0;
-    begin_mark(&r->made, w->owner, w->owner_name);
+    dc_mark_begin(&r->made, w->owner, w->owner_name);
     if (!dc_buf_adds(&r->made, objects))
         return dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
     return write_text(r->folder, r->mark, &r->made, err);
@@ -692,7 +696,7 @@ static int take_over_folder(struct removing *r, const struct dc_reservation *w, 
                            : adopt_folder(r, &unmarked, &kept, err)) != 0 ||
         dc_folder_read(r->folder, r->mark, &mark, err) != 0)
         return -1;
-    dc_owner_parse_mark(mark, r->mark, &found);
+    dc_mark_parse_owner(mark, r->mark, &found);
     *ret = strcmp(found.owner, w->owner) == 0;
     return 0;
 }
@@ -701,7 +705,7 @@ int dc_owner_take_over(const struct dc_store_folder *f, const char *mark,
                        const struct dc_reservation *wanted, bool *ret, struct dc_err *err)
 {
     struct removing r = {
-        .folder = f, .made = DC_BUF(MARK_MAX), .owner_name = wanted->owner_name};
+        .folder = f, .made = DC_BUF(DC_MARK_MAX), .owner_name = wanted->owner_name};
     int rc = take_names(mark, wanted->owner, r.mark, r.intent, err) == 0
                  ? take_over_folder(&r, wanted, ret, err)
                  : -1;

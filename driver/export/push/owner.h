@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/owner.h - a folder of a bucket has one owner, who alone writes and deletes there. A mark in it says who that is:
- *
- *     decant-owner 1
- *     owner ID
- *     name TEXT        for people
- *     object NAME      for each that the owner may write
- *     end
+ * push/owner.h - a folder of a bucket has one owner, who alone writes and deletes there. A mark
+ * in it says who that is: push/mark.h.
  *
  *     MARK_ID is written -> the folder is listed: no other MARK_ID, no mark -> the mark is created -> MARK_ID is deleted
  *
@@ -22,8 +17,7 @@
 
 #include "decant/err.h"
 
-#define DC_OWNER_SIZE 64
-#define DC_OWNER_TEXT 320
+#include "push/mark.h"
 
 /* Strings are borrowed, and not NULL. */
 struct dc_reservation {
@@ -34,18 +28,10 @@ struct dc_reservation {
     /* That must not be there yet. In a folder that the owner has already, only manifests.yaml counts. */
     const char *const *absent;
     size_t n_absent;
-    const char *replaces; /* an owner without objects who loses it; "": none */
-    bool is_locked;       /* then those that are absent have no earlier versions either */
+    const char *replaces;     /* an owner without objects who loses it; "": none */
+    bool is_locked;           /* then those that are absent have no earlier versions either */
+    const char *zone, *since; /* for the mark's record; NULL: it gets none */
 };
-
-/* It is reserved if owner is the one who asked, and there is no obstacle. */
-struct dc_folder_owner {
-    char owner[DC_OWNER_SIZE], owner_name[DC_OWNER_TEXT]; /* "": it has none */
-    char obstacle[DC_OWNER_TEXT];                         /* an object in the way; "": none */
-};
-
-/* name: of its object. One that is cut, or of a later version, names nobody, and is in everybody's way. */
-void dc_owner_parse_mark(const char *mark, const char *name, struct dc_folder_owner *ret);
 
 struct dc_removal {
     const char *owner;
@@ -59,7 +45,8 @@ struct dc_removal {
 struct dc_removed {
     unsigned count;
     const char *kept; /* why the folder is not the owner's; static. "": it was */
-    bool held;        /* it is, and stays for its DC_BACKUP_HOLD */
+    bool held;        /* it is, and stays for its DC_BACKUP_HOLD or a legal hold */
+    bool is_hidden;   /* it has only got delete markers, as the login may do no more */
     int64_t
         locked_until_s; /* since 1970: that is why it is kept, and whole; 0: it is not locked */
 };

@@ -19,6 +19,7 @@ struct fill_run {
     uint64_t capacity;          /* of the claim */
     struct dc_work_folder work; /* of a file system, during a try */
     uint64_t disk_bytes;        /* that it wants disk.img to have; 0: all there is room for */
+    bool stays_empty;
     bool block, archive, preallocate;
     const Decant__V1alpha1__Exact
         *exact; /* what the export of the source has recorded; NULL: nothing */

@@ -149,6 +149,15 @@ static int allocate_image(struct fill_run *r, const char *dir, struct dc_err *er
     return r->preallocate ? dc_image_allocate(dir, is_cancelled, r, err) : 0;
 }
 
+/* Version 0.1.0 recorded no size with a backup. */
+static uint64_t find_exact_size(const struct fill_run *r)
+{
+    struct dc_job_status v;
+
+    dc_job_get_status(r->agent->table, r->job, &v);
+    return r->exact->size > 0 ? r->exact->size : v.progress.image;
+}
+
 static int finish_file(struct fill_run *r, const char *dir, const char *path,
                        struct dc_err *err)
 {
@@ -160,7 +169,7 @@ static int finish_file(struct fill_run *r, const char *dir, const char *path,
 
     if (check_size(r, err) != 0)
         return -1;
-    if (r->exact && r->exact->size > 0 && truncate(path, (off_t)r->exact->size) != 0)
+    if (r->exact && truncate(path, (off_t)find_exact_size(r)) != 0)
         return dc_fail(err, dc_file_kind(errno), errno, "set the size of %s", path);
     if (allocate_image(r, dir, err) != 0 ||
         dc_image_give(path, may_restore ? file->file : NULL, &lacks_owner, err) != 0 ||
@@ -309,6 +318,10 @@ static int copy_remote_tree(struct fill_run *r, struct dc_err *err)
 
 static int fill_file_system(struct fill_run *r, bool resume, struct dc_err *err)
 {
+    if (r->stays_empty) /* the folder is there to see that the storage is new */
+        return dc_work_folder_begin(&r->work, false, err) == 0
+                   ? dc_work_folder_end(&r->work, err)
+                   : -1;
     if (r->files)
         return fill_files(r, err);
     if (r->tree)
@@ -554,6 +567,7 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
                  .spill_dir = agent->spill_dir},
         .bandwidth.own = msg->bytes_per_s,
         .archive = dc_request_is_archive(msg->content_type),
+        .stays_empty = blank && msg->source->blank->without_disk,
         .exact = msg->source->exact,
         .files = msg->source->files,
         .capacity = msg->volume->capacity_bytes,

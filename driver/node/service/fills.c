@@ -476,6 +476,8 @@ const struct dc_rpc_method *dc_node_methods(void)
         {.name = "RemoveObjects", .unary = dc_node_serve_object},
         {.name = "ReserveFolder", .unary = dc_node_serve_object},
         {.name = "AdoptBackups", .unary = dc_node_serve_object},
+        {.name = "SyncBackups", .unary = dc_node_serve_object},
+        {.name = "FindBackup", .unary = dc_node_serve_object},
         {.name = "ExtendLocks", .unary = dc_node_serve_object},
         {.name = "RemoveBackup", .unary = dc_node_serve_object},
         {0},

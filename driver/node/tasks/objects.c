@@ -15,13 +15,14 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
+#include "base/time/clock.h"
 #include "confine/confine.h"
 #include "confine/task.h"
 #include "decant/cleanup.h"
 #include "decant/err.h"
 #include "location/fields.h"
+#include "node/tasks/backups.h"
 #include "node/tasks/tasks.h"
-#include "push/adoption.h"
 #include "push/object.h"
 #include "push/owner.h"
 #include "rpc/msg.h"
@@ -30,16 +31,15 @@
 
 #define MAX_TRIES 5u
 /* More than StoreObject writes, and less than a message holds. */
-#define LOADED_MAX  (1000 * DC_KIB)
-#define LAST_DATE_S INT64_C(253402300799) /* of the year 9999 */
+#define LOADED_MAX (1000 * DC_KIB)
 
 struct dc_object_lock dc_export_lock_of(const Decant__V1alpha1__HttpSource *to)
 {
     if (!to->lock)
         return (struct dc_object_lock){0};
     /* One without a date has passed, and is refused. */
-    return (struct dc_object_lock){DC_MIN(DC_MAX(to->lock->until, (int64_t)1), LAST_DATE_S),
-                                   to->lock->compliance};
+    return (struct dc_object_lock){DC_MIN(DC_MAX(to->lock->until, (int64_t)1), DC_LAST_DATE_S),
+                                   to->lock->compliance, to->lock->duration};
 }
 
 /* --- The methods --- */
@@ -95,7 +95,9 @@ static int reserve_folder(struct dc_push_object *o, const void *request, void *r
                                           .n_objects = req->n_objects,
                                           .absent = (const char *const *)req->absent,
                                           .n_absent = req->n_absent,
-                                          .replaces = req->replaces};
+                                          .replaces = req->replaces,
+                                          .zone = req->record ? req->record->zone : NULL,
+                                          .since = req->record ? req->record->since : NULL};
     struct dc_folder_owner found;
 
     if (dc_push_reserve_folder(o, &wanted, &found, err) != 0 ||
@@ -103,65 +105,6 @@ static int reserve_folder(struct dc_push_object *o, const void *request, void *r
         dc_msg_text(&to->owner_name, found.owner_name, err) != 0)
         return -1;
     return dc_msg_text(&to->obstacle, found.obstacle, err);
-}
-
-static int copy_names(const json_t *names, size_t *n, char ***ret, struct dc_err *err)
-{
-    dc_autofree const char **texts = calloc(json_array_size(names) + 1, sizeof *texts);
-
-    if (!texts)
-        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
-    for (size_t i = 0; i < json_array_size(names); i++)
-        texts[i] = json_string_value(json_array_get(names, i));
-    return dc_msg_texts(texts, json_array_size(names), n, ret, err);
-}
-
-static int add_adopted(Decant__V1alpha1__AdoptBackupsResponse *to, const json_t *item,
-                       struct dc_err *err)
-{
-    Decant__V1alpha1__AdoptedBackup *b =
-        dc_msg_new(&decant__v1alpha1__adopted_backup__descriptor);
-
-    if (!b)
-        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
-    to->backups[to->n_backups++] = b; /* what is counted is freed with the reply */
-    b->stored_bytes = (uint64_t)dc_json_int(item, "bytes");
-    b->completion_time = dc_json_int(item, "stored");
-    b->continues = dc_json_bool(item, "continues");
-    if (dc_msg_text(&b->name, dc_json_text_or_empty(item, "name"), err) != 0 ||
-        dc_msg_text(&b->manifests, dc_json_text_or_empty(item, "manifests"), err) != 0 ||
-        copy_names(dc_json_at(item, "missing"), &b->n_missing_volumes, &b->missing_volumes,
-                   err) != 0)
-        return -1;
-    return copy_names(dc_json_at(item, "last_copy_of"), &b->n_last_copy_of, &b->last_copy_of,
-                      err);
-}
-
-static int adopt_backups(struct dc_push_object *o, const void *request, void *reply,
-                         struct dc_err *err)
-{
-    const Decant__V1alpha1__AdoptBackupsRequest *req = request;
-    Decant__V1alpha1__AdoptBackupsResponse *to = reply;
-    const struct dc_adoption wanted = {.owner = req->owner,
-                                       .owner_name = req->owner_name,
-                                       .schedule = req->schedule,
-                                       .from = (const char *const *)req->from,
-                                       .n_from = req->n_from,
-                                       .listed = (const char *const *)req->listed,
-                                       .n_listed = req->n_listed};
-    dc_autojson json_t *all = NULL;
-    const json_t *item;
-    size_t i;
-
-    if (!req->owner[0] || !req->schedule[0])
-        return dc_fail(err, DC_BAD_INPUT, 0, "expected an owner and a schedule");
-    if (dc_push_adopt_backups(o, &wanted, &all, err) != 0 ||
-        dc_msg_list(json_array_size(all), (void *)&to->backups, err) != 0)
-        return -1;
-    json_array_foreach (all, i, item)
-        if (add_adopted(to, item, err) != 0)
-            return -1;
-    return 0;
 }
 
 static int extend_locks(struct dc_push_object *o, const void *request, void *reply,
@@ -172,7 +115,7 @@ static int extend_locks(struct dc_push_object *o, const void *request, void *rep
     (void)reply;
     if (req->until <= 0)
         return dc_fail(err, DC_BAD_INPUT, 0, "until: expected a time");
-    o->lock.until_s = req->until;
+    o->lock.until_s = DC_MIN(req->until, DC_LAST_DATE_S);
     return dc_push_lock_backup(o, req->owner, err);
 }
 
@@ -195,7 +138,7 @@ static int remove_backup(struct dc_push_object *o, const void *request, void *re
 
 #define METHOD(name, object)                         \
     &decant__v1alpha1__##name##_request__descriptor, \
-        &decant__v1alpha1__##name##_response__descriptor, object, name
+        &decant__v1alpha1__##name##_response__descriptor, object
 
 static const struct method {
     const ProtobufCMessageDescriptor *request, *reply;
@@ -203,10 +146,15 @@ static const struct method {
     int (*serve)(struct dc_push_object *o, const void *request, void *reply,
                  struct dc_err *err);
 } methods[] = {
-    {METHOD(store_object, "to")},       {METHOD(load_object, "from")},
-    {METHOD(remove_objects, "folder")}, {METHOD(reserve_folder, "mark")},
-    {METHOD(adopt_backups, "mark")},    {METHOD(extend_locks, "mark")},
-    {METHOD(remove_backup, "mark")},
+    {METHOD(store_object, "to"), store_object},
+    {METHOD(load_object, "from"), load_object},
+    {METHOD(remove_objects, "folder"), remove_objects},
+    {METHOD(reserve_folder, "mark"), reserve_folder},
+    {METHOD(extend_locks, "mark"), extend_locks},
+    {METHOD(remove_backup, "mark"), remove_backup},
+    {METHOD(adopt_backups, "mark"), dc_serve_adopt_backups},
+    {METHOD(sync_backups, "mark"), dc_serve_sync_backups},
+    {METHOD(find_backup, "mark"), dc_serve_find_backup},
 };
 
 /* DC_LEN(methods): it is of none. */

@@ -102,6 +102,7 @@ struct dc_call {
     int status;
     char etag[DC_ETAG_SIZE], location[4096], region[64], authenticate[2048], sha256[64],
         range[64];
+    int64_t date_s;
     char modified[40], image_digest[160], content_type[128], version[256];
     uint64_t chunk_min, chunk_max; /* 0: not told */
     int64_t length;                /* -1: not told */

@@ -74,6 +74,7 @@ struct dc_http_head {
     bool remembered;      /* from where an earlier request was led: the url was not asked */
     const char *etag;     /* as sent, with quotes and W/; NULL: none. Valid in head() */
     const char *last_modified;
+    int64_t date_s; /* the server's time, since 1970; not above 0: it does not say */
     bool settled; /* Last-Modified is so much older than Date that no other version bears it */
     const char *content_encoding; /* NULL: the bytes are what they are; cut when long */
     uint32_t retry_after_s;       /* 0: not told                                      */

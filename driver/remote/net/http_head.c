@@ -70,11 +70,11 @@ static bool is_settled(const struct http_head *h)
 {
     const time_t enough_s = 60, year_2000 = 946684800;
 
-    if (!h->say.last_modified || !h->date[0])
+    if (!h->say.last_modified || h->say.date_s <= 0)
         return false;
-    time_t date = curl_getdate(h->date, NULL), modified = curl_getdate(h->last_modified, NULL);
+    const time_t modified = curl_getdate(h->last_modified, NULL);
 
-    return date >= 0 && modified >= year_2000 && date - modified >= enough_s;
+    return modified >= year_2000 && h->say.date_s - modified >= enough_s;
 }
 
 static void head_start(struct http_head *h, const char *line)
@@ -203,7 +203,7 @@ static void head_field(struct http_head *h, const char *name, const char *value)
     } else if (strcasecmp(name, "last-modified") == 0) {
         h->say.last_modified = copy_value(h->last_modified, sizeof h->last_modified, value);
     } else if (strcasecmp(name, "date") == 0) {
-        (void)copy_value(h->date, sizeof h->date, value);
+        h->say.date_s = curl_getdate(value, NULL);
     } else if (strcasecmp(name, "content-encoding") == 0) {
         if (value[0] && strcasecmp(value, "identity") != 0) {
             (void)snprintf(h->content_encoding, sizeof h->content_encoding, "%s", value);

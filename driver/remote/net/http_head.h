@@ -8,7 +8,7 @@
 
 struct http_head {
     struct dc_http_head say; /* its strings point into the arrays below */
-    char etag[256], last_modified[64], date[64], content_encoding[32];
+    char etag[256], last_modified[64], content_encoding[32];
     char content_type[128], authenticate[2048], image_digest[160], bucket_region[64],
         sha256[64], range[64], version[256];
     char link[2048], checksum[128], checksum_name[16];

@@ -32,12 +32,14 @@ struct dc_object {
     const char *algorithm;         /* of checksum; static. NULL: there is none */
     char checksum[64];             /* in base64 */
     bool is_transcoded;            /* the store's own clients unpack it from gzip */
+    bool is_archived;              /* in a list: it has to be restored before it can be read */
 };
 
 /* Until when nobody can delete a version. A zeroed one is no lock. */
 struct dc_object_lock {
-    int64_t until_s; /* since 1970 */
-    bool compliance; /* else governance, which a special permission overrides */
+    int64_t until_s;    /* since 1970 */
+    bool compliance;    /* else governance, which a special permission overrides */
+    int64_t duration_s; /* of one that is asked for: it must not last longer; 0: not known */
 };
 
 struct dc_stored_part {

@@ -49,6 +49,11 @@ int dc_store_check_writable(const struct dc_store *s, struct dc_err *err)
                    "the url cannot be written; expected s3://BUCKET/KEY without a version");
 }
 
+int64_t dc_store_now(const struct dc_store *s)
+{
+    return dc_clock_wall_ms() / 1000 + s->ahead_s;
+}
+
 /* --- Names --- */
 
 bool dc_store_add_folder(const struct dc_store_call *c, struct dc_buf *to)

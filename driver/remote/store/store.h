@@ -42,6 +42,7 @@ enum dc_store_op {
     DC_STORE_CHECK_LOCKS, /* DC_PRECONDITION: this store cannot lock */
     DC_STORE_GET_LOCK,    /* version -> lock, which may be over, or none */
     DC_STORE_SET_LOCK,    /* version, lock */
+    DC_STORE_GET_HOLD,    /* version -> has_legal_hold */
     DC_STORE_OPS,
 };
 
@@ -73,7 +74,7 @@ struct dc_store_call {
     struct dc_waker waker; /* zeroed, or runs when it is over, unless it is at its start */
 
     /* --- The answer --- */
-    bool over, more;
+    bool over, more, has_legal_hold;
     struct dc_err err;
     unsigned tries; /* that have failed */
     struct dc_object object;
@@ -107,6 +108,7 @@ struct dc_store {
     bool is_read_only; /* by its url */
     bool wants_md5;    /* it has turned out to refuse SHA-256 checksums */
     const char *waits; /* why a call is tried again later; "": none is */
+    int64_t ahead_s;   /* by which its clock is ahead of this one, as its last answer shows */
 };
 
 struct dc_store_type {
@@ -132,6 +134,9 @@ void dc_store_close(struct dc_store **s); /* NULL in it is allowed */
 
 /* DC_PRECONDITION: the url is one for reading. */
 int dc_store_check_writable(const struct dc_store *s, struct dc_err *err);
+
+/* By the store's clock, in seconds since 1970. */
+int64_t dc_store_now(const struct dc_store *s);
 
 /* --- Calls --- */
 

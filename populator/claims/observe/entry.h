@@ -46,6 +46,8 @@ struct dc_probe_findings {
     char *digest;              /* a text: of the bytes as served */
     char *version;             /* a text: see ProbeSourceResponse; only with spec.cache */
     json_t *labels;            /* that the source has for the claim; NULL: none */
+    bool is_of_backup;
+    json_t *backup; /* the choice of agents/backup_source.h; NULL: none */
     bool retryable;
     struct dc_cause cause;
     unsigned tries;

@@ -68,7 +68,7 @@ const json_t *dc_observation_source_spec(const struct dc_observation *s)
 bool dc_upload_is(const struct dc_observation *s)
 {
     return s->used ? dc_json_text_is(s->used, "kind", "Upload")
-                   : dc_json_text_is(s->claim, "spec.dataSourceRef.kind", "Upload");
+                   : strcmp(dc_claim_source_kind(s->claim), "Upload") == 0;
 }
 
 bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret)
@@ -80,7 +80,7 @@ bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret)
         {"Import", DC_KUBE_IMPORT}, {"Clone", DC_KUBE_CLONE}, {"Upload", DC_KUBE_UPLOAD}};
 
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
-        if (dc_json_text_is(claim, "spec.dataSourceRef.kind", kinds[i].name)) {
+        if (strcmp(dc_claim_source_kind(claim), kinds[i].name) == 0) {
             *ret = kinds[i].kind;
             return true;
         }
@@ -90,8 +90,8 @@ bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret)
 
 static void add_source_key(const json_t *claim, const char *kind, struct dc_keys *ret)
 {
-    if (dc_json_text_is(claim, "spec.dataSourceRef.kind", kind) && dc_is_our_claim(claim))
-        dc_keys_add(ret, dc_namespace(claim), dc_json_str(claim, "spec.dataSourceRef.name"));
+    if (strcmp(dc_claim_source_kind(claim), kind) == 0 && dc_is_our_claim(claim))
+        dc_keys_add(ret, dc_namespace(claim), dc_claim_source_name(claim));
 }
 
 static void add_clone_key(const json_t *claim, struct dc_keys *ret)

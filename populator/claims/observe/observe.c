@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/backup_source.h"
 #include "agents/class_traits.h"
 #include "agents/copy_source.h"
 #include "agents/errors.h"
@@ -75,8 +76,8 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
         .name = e->name ? e->name : "",
         .uid = e->uid,
         .volume_name = dc_json_text_or_empty(u, "spec.volumeName"),
-        .source_kind = dc_json_text_or_empty(u, "spec.dataSourceRef.kind"),
-        .source_name = dc_json_text_or_empty(u, "spec.dataSourceRef.name"),
+        .source_kind = dc_claim_source_kind(u),
+        .source_name = dc_claim_source_name(u),
         .source_ns = dc_json_text_or_empty(u, "spec.dataSourceRef.namespace"),
         .class_name = dc_claim_class_name(view, u),
         .read_only = dc_is_read_only(u),
@@ -254,6 +255,14 @@ size_t dc_observation_needs(struct dc_view *view, const struct dc_observation *s
                           dc_source_needs(spec, ret));
 }
 
+/* Another cluster cannot know that a backup is being read, and may delete it. */
+static bool has_changed(const json_t *spec, const char *reason)
+{
+    return strcmp(reason, dc_err_reason(DC_CHANGED)) == 0 ||
+           (json_object_get(spec, DC_FROM_BACKUP) &&
+            strcmp(reason, dc_err_reason(DC_NOT_FOUND)) == 0);
+}
+
 static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     const struct dc_fill_findings *f = &e->fill;
@@ -321,7 +330,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         .rejected = f->upload_problem,
         .download_waits = f->download_waits,
         .waits_for = f->waits_for,
-        .changed = strcmp(f->reason, dc_err_reason(DC_CHANGED)) == 0,
+        .changed = has_changed(spec, f->reason),
         .restarted = strcmp(f->reason, dc_err_reason(DC_RESTARTED)) == 0,
         .lost = f->lost,
         .at_ms = f->at_ms,
@@ -381,7 +390,7 @@ static bool learn_from_hidden_claim(struct dc_entry *e, const json_t *hidden)
 static int learn_names(struct dc_entry *e, struct dc_view *view, struct dc_observation *s,
                        struct dc_err *err)
 {
-    const char *source = dc_json_text_or_empty(s->claim, "spec.dataSourceRef.name");
+    const char *source = dc_claim_source_name(s->claim);
     bool ok;
 
     if (s->claim)
@@ -484,6 +493,10 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
         .generation = dc_json_int(s->source, "metadata.generation"),
         .refusal = refusal,
         .node_pulls = dc_source_node_pulls(json_object_get(s->source, "spec")),
+        .backup = {.wanted = dc_json_at(s->source, "spec.backup") != NULL,
+                   .name = dc_backup_name(e->probe.backup),
+                   .block = dc_backup_is_block(e->probe.backup),
+                   .claim_bytes = dc_backup_claim_bytes(e->probe.backup)},
     };
     if (ret->node_pulls)
         s->observed.class.direct = false;

@@ -215,7 +215,7 @@ static bool is_of(const json_t *object, const char *uid)
 static bool names_origin(struct dc_view *view, const json_t *u, const char *uid)
 {
     const char *ns = dc_source_namespace(u, view->config->volumes_ns);
-    const char *clone = dc_json_text_or_empty(u, "spec.dataSourceRef.name");
+    const char *clone = dc_claim_source_name(u);
     const json_t *source =
         dc_json_at(dc_view_get(view, DC_KUBE_CLONE, ns, clone), "spec.source");
     const char *of = dc_json_str(source, "namespace");
@@ -250,8 +250,8 @@ static bool is_cached_for(struct dc_view *view, const json_t *u, const char *uid
     if (dc_cache_role_of(cached, ns) == DC_CACHE_USER || dc_json_is_deleting(cached) ||
         dc_json_annotation(cached, DC_NOTE_CACHE_REASON) || !dc_source_kind(u, &kind))
         return false;
-    const json_t *source = dc_view_get(view, kind, dc_source_namespace(u, ns),
-                                       dc_json_str(u, "spec.dataSourceRef.name"));
+    const json_t *source =
+        dc_view_get(view, kind, dc_source_namespace(u, ns), dc_claim_source_name(u));
     return has_source(cached, source, false) || has_source(cached, source, true);
 }
 
@@ -271,7 +271,7 @@ static bool needs_snapshot(struct dc_view *view, const char *uid, const json_t *
         return dc_json_text_is(p, "status.phase", "Pending");
     if (is_cached_for(view, u, of ? of : ""))
         return true;
-    if (dc_json_text_is(u, "spec.dataSourceRef.kind", "Import"))
+    if (strcmp(dc_claim_source_kind(u), "Import") == 0)
         return false;
     return !spoilt && names_origin(view, u, of ? of : "");
 }

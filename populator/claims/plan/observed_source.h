@@ -19,6 +19,13 @@ struct dc_obs_source {
     int64_t generation;
     const char *refusal; /* why its spec cannot be used; "": it can */
     bool node_pulls; /* an image that the node's container runtime pulls, for a pod of ours */
+    /* Of spec.backup, once the probe has chosen. */
+    struct {
+        bool wanted;
+        const char *name; /* "": there has never been one */
+        bool block;
+        uint64_t claim_bytes;
+    } backup;
 };
 
 /* Secrets and ConfigMaps that the source names. */

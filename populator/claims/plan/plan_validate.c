@@ -142,7 +142,7 @@ static bool no_node(const struct dc_observed *o, struct dc_action *a)
 {
     const char *selected = o->claim.selected_node;
 
-    if (o->class.direct && !plan_set(o->agents.any_node)) {
+    if ((o->class.direct || o->source.backup.wanted) && !plan_set(o->agents.any_node)) {
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
             "no decant-node agent is ready on any node: check the decant-node DaemonSet");
@@ -217,6 +217,9 @@ static bool probe_failed(const struct dc_observed *o, struct dc_action *a)
     }
     plan_report(a, DC_PHASE_Resolving, DC_EVENT_WARNING, p->reason,
                 "the source cannot be inspected, retrying automatically: %s", p->message);
+    if (o->source.backup.wanted)
+        plan_report(a, DC_PHASE_Resolving, DC_EVENT_WARNING, p->reason,
+                    "waiting for a backup, and looking again automatically: %s", p->message);
     plan_add_error(a, p->message, p->cause);
     if (o->source.node_pulls)
         plan_report(
@@ -377,6 +380,40 @@ static bool use_cache(const struct dc_observed *o, struct dc_action *a)
     return true;
 }
 
+static bool use_backup(const struct dc_observed *o, struct dc_action *a)
+{
+    const char *name = o->source.backup.name;
+    char has[DC_SIZE_TEXT];
+
+    if (plan_set(name) && o->source.backup.block != o->claim.block) {
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource",
+                    "in backup %s the volume has volumeMode %s: recreate the claim with that",
+                    name, o->claim.block ? "Filesystem" : "Block");
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (o->source.backup.claim_bytes > o->claim.request_bytes) {
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
+                    "the claim asks for %s, and had grown by the time of backup %s: recreate "
+                    "the claim with at least %lluMi",
+                    dc_size_text(o->claim.request_bytes, has), name,
+                    (unsigned long long)((o->source.backup.claim_bytes - 1) / DC_MIB + 1));
+        plan_add_error(a, "", PLAN_TOO_SMALL);
+        return plan_do(a, DC_ACT_REST);
+    }
+    (void)create_hidden_claim(o, a); /* it always decides */
+    if (a->kind != DC_ACT_CREATE_HIDDEN_CLAIM)
+        return true;
+    if (plan_set(name))
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "BackupChosen",
+                    "the volume gets the data of backup %s", name);
+    else
+        plan_report(
+            a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartsEmpty",
+            "no backup at the url of Import %s has ever had this volume, so it starts empty",
+            o->claim.source_name);
+    return true;
+}
+
 bool plan_validate(const struct dc_observed *o, struct dc_action *a)
 {
     if (wrong_claim(o, a) || wrong_class(o, a) || no_mode(o, a) || add_finalizer(o, a))
@@ -393,6 +430,8 @@ bool plan_validate(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (probe_source(o, a) || too_small(o, a))
         return true;
+    if (o->source.backup.wanted)
+        return use_backup(o, a);
     return o->cache.wanted ? use_cache(o, a) : create_hidden_claim(o, a);
 }
 

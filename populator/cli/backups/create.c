@@ -6,13 +6,20 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/base64.h"
+#include "base/text/secret_text.h"
+#include "base/text/text_list.h"
 #include "base/time/clock.h"
+#include "cli/backups/classes.h"
 #include "cli/backups/recovery.h"
 #include "cli/claims.h"
 #include "copy/report.h"
+#include "kube/object.h"
 
 #define POLL_MS   1000u
 #define REPORT_MS 30000u /* between two lines about a volume that only grows */
+
+#define STATE_OF "persistent-state-for" /* the label of KubeVirt's claim for TPM and UEFI */
 
 struct creation {
     const struct backups_settings *settings;
@@ -77,41 +84,57 @@ static int report_object(struct creation *c, const json_t *object, const char *a
 
 /* --- What is in the way --- */
 
-static bool is_default_class(const json_t *class)
+/* Who may not list them is not held up: *ret then stays NULL. */
+static int list_objects(struct creation *c, const struct dc_kube_request *list, json_t **ret,
+                        struct dc_err *err)
 {
-    const char *is = dc_json_annotation(class, "storageclass.kubernetes.io/is-default-class");
-    const char *was =
-        dc_json_annotation(class, "storageclass.beta.kubernetes.io/is-default-class");
+    const enum dc_kube_answer answer = cli_list(&c->session, list, ret, err);
 
-    return (is && strcmp(is, "true") == 0) || (was && strcmp(was, "true") == 0);
+    if (answer == DC_KUBE_DENIED || answer == DC_KUBE_NOT_FOUND)
+        dc_err_clear(err);
+    return err->kind == DC_OK ? 0 : -1;
 }
 
-/* The class of a claim cannot be corrected. Who may not list classes is not held up. */
-static int check_class(struct creation *c, struct dc_err *err)
+static bool has_key(const json_t *secret, const char *name)
 {
-    const struct dc_kube_request list = {.ref.kind = DC_KUBE_STORAGECLASS};
-    const char *wanted = c->settings->cluster.storage_class;
-    dc_autojson json_t *classes = NULL;
-    dc_autobuf struct dc_buf names = DC_BUF(300);
-    const json_t *class;
+    DC_AUTO(dc_age_keys_done) struct dc_age_keys keys = {0};
+    DC_AUTO(dc_secret_free) char *text = NULL;
+    struct dc_err ignored = {0};
+
+    if (dc_base64_decode(dc_json_text_or_empty(json_object_get(secret, "data"), "key"), &text,
+                         NULL, &ignored) != 0 ||
+        dc_age_keys_parse(text, &keys, &ignored) != 0)
+        return false;
+    for (unsigned i = 0; i < keys.n; i++)
+        if (strcmp(keys.of[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+/* KubeVirt starts a machine with any claim that has this label. */
+static int check_machine_state(struct creation *c, const json_t *machine, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_PVC, .ns = c->ns},
+                                         .label_selector = STATE_OF};
+    dc_autojson json_t *claims = NULL;
+    const json_t *claim;
     size_t i;
 
-    const enum dc_kube_answer answer = cli_list(&c->session, &list, &classes, err);
-    if (answer == DC_KUBE_DENIED)
-        dc_err_clear(err);
-    if (answer != DC_KUBE_DONE)
-        return answer == DC_KUBE_DENIED ? 0 : -1;
-    json_array_foreach (classes, i, class) {
-        if (wanted ? strcmp(name_of(class), wanted) == 0 : is_default_class(class))
-            return 0;
-        (void)dc_buf_addf(&names, "%s%s", i > 0 ? ", " : "",
-                          name_of(class)); /* as many as fit */
+    if (list_objects(c, &list, &claims, err) != 0)
+        return -1;
+    json_array_foreach (claims, i, claim) {
+        const char *of = dc_json_label(claim, STATE_OF);
+
+        if (!of || strcmp(of, name_of(machine)) != 0 ||
+            dc_json_find(c->objects->documents, "metadata.name", name_of(claim)))
+            continue;
+        c->obstacles++;
+        copy_line(stderr,
+                  "decant backups recover: claim %s has another TPM and UEFI state for machine "
+                  "%s; delete it, or remove its label " STATE_OF,
+                  name_of(claim), of);
     }
-    return dc_fail(
-        err, DC_NOT_FOUND, 0,
-        "the cluster has no %sstorage class%s%.100s; give --storage-class one of: %s",
-        wanted ? "" : "default ", wanted ? " " : "", wanted ? wanted : "",
-        names.len > 0 ? names.data : "(it has none)");
+    return 0;
 }
 
 static int check_login(struct creation *c, json_t *login, struct dc_err *err)
@@ -126,6 +149,16 @@ static int check_login(struct creation *c, json_t *login, struct dc_err *err)
         if (err->kind != DC_DENIED || has_data)
             return -1;
         dc_err_clear(err); /* one may use a Secret without being allowed to read it */
+        return 0;
+    }
+    if (existing && is_secret &&
+        dc_json_find(c->objects->documents, "spec.decryption.secretRef", name_of(login)) &&
+        !has_key(existing, c->objects->key)) {
+        c->obstacles++;
+        copy_line(stderr,
+                  "decant backups recover: Secret %s exists, and lacks the key %s; add it, or "
+                  "give --key-secret another name",
+                  name_of(login), c->objects->key);
         return 0;
     }
     if (existing)
@@ -172,9 +205,20 @@ static int check_document(struct creation *c, json_t *document, struct dc_err *e
 
 static int check_cluster(struct creation *c, struct dc_err *err)
 {
+    const json_t *machine = dc_json_find(c->objects->documents, "kind", "VirtualMachine");
+    dc_autojson json_t *classes = NULL;
     json_t *object;
     size_t i;
 
+    if (list_objects(c, &(struct dc_kube_request){.ref.kind = DC_KUBE_STORAGECLASS}, &classes,
+                     err) != 0 ||
+        (machine && check_machine_state(c, machine, err) != 0))
+        return -1;
+    if (backups_choose_classes(&c->settings->classes, classes, c->objects->documents, err) !=
+        0) {
+        c->code = err->kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : COPY_EXIT_OK;
+        return -1;
+    }
     json_array_foreach (c->objects->logins, i, object)
         if (check_login(c, object, err) != 0)
             return -1;
@@ -188,7 +232,10 @@ static int check_cluster(struct creation *c, struct dc_err *err)
                        "them, or use another namespace",
                        c->ns);
     }
-    return dc_json_find(c->missing, "kind", "PersistentVolumeClaim") ? check_class(c, err) : 0;
+    json_array_foreach (classes ? c->missing : NULL, i, object)
+        if (backups_is_claim(object) && backups_check_class(object, classes, err) != 0)
+            return -1;
+    return 0;
 }
 
 /* --- Create --- */
@@ -241,6 +288,42 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
                            dc_json_text_or_empty(object, "kind"), name_of(object));
         if (!dry_run && report_object(c, object, "created", err) != 0)
             return -1;
+    }
+    return 0;
+}
+
+/* As KubeVirt's own claim does. A later machine of that name would get this TPM otherwise. */
+static int tie_state_to_machine(struct creation *c, struct dc_err *err)
+{
+    const json_t *stored = dc_json_find(c->objects->documents, "kind", "VirtualMachine"),
+                 *claim;
+    dc_autojson json_t *machine = NULL;
+    size_t i;
+
+    if (stored &&
+        get_object(c,
+                   (struct dc_kube_ref){DC_KUBE_VIRTUALMACHINE, c->ns, name_of(stored), NULL},
+                   &machine, err) != 0)
+        return -1;
+    json_array_foreach (machine ? c->objects->documents : NULL, i, claim) {
+        if (!backups_is_claim(claim) || !dc_json_label(claim, STATE_OF))
+            continue;
+        dc_autojson json_t *made = NULL;
+        dc_autojson json_t *body =
+            json_pack("{s{s[{ss ss ss ss sb}]}}", "metadata", "ownerReferences", "apiVersion",
+                      dc_json_str(stored, "apiVersion"), "kind", "VirtualMachine", "name",
+                      name_of(machine), "uid", dc_uid(machine), "controller", true);
+        const struct dc_kube_request patch = {.verb = DC_KUBE_MERGE_PATCH,
+                                              .ref = {DC_KUBE_PVC, c->ns, name_of(claim), NULL},
+                                              .body = body};
+
+        if (!body)
+            return dc_fail(err, DC_NO_MEMORY, 0, "objects");
+        if (cli_ask_one(&c->session, &patch, &made, err) != DC_KUBE_DONE)
+            return dc_wrap(err,
+                           "claim %s did not get its machine as owner; the same command goes "
+                           "on from there",
+                           name_of(claim));
     }
     return 0;
 }
@@ -300,7 +383,8 @@ static int await_volumes(struct creation *c, struct dc_err *err)
         bool moved = false;
 
         json_array_foreach (documents, i, claim) {
-            if (!backups_is_claim(claim) || all[i].filled)
+            if (!backups_is_claim(claim) || all[i].filled ||
+                dc_json_texts_have(c->objects->lost, name_of(claim)))
                 continue;
             if (watch_claim(c, name_of(claim), &all[i], &moved, err) != 0)
                 return -1;
@@ -329,14 +413,16 @@ static int run_creation(struct creation *c, struct dc_err *err)
         return -1;
     c->ns = cluster->ns ? cluster->ns : c->session.config.ns;
     if (check_cluster(c, err) != 0 || create_namespace(c, err) != 0 ||
-        create_objects(c, true, err) != 0 || create_objects(c, false, err) != 0)
+        create_objects(c, true, err) != 0 || create_objects(c, false, err) != 0 ||
+        tie_state_to_machine(c, err) != 0)
         return -1;
     if (cluster->watch && await_volumes(c, err) != 0) {
         c->code = err->kind == DC_PRECONDITION ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return -1;
     }
     if (c->settings->output == CLI_OUTPUT_TEXT && cluster->watch)
-        copy_line(stdout, "%s is recovered in namespace %s", c->objects->backup, c->ns);
+        copy_line(stdout, "%s is recovered in namespace %s%s", c->objects->backup, c->ns,
+                  json_array_size(c->objects->lost) > 0 ? ", but for its damaged volumes" : "");
     else if (c->settings->output == CLI_OUTPUT_TEXT)
         copy_line(stdout,
                   "%s is being recovered; decant status -n %s shows how far its volumes are",
@@ -353,9 +439,10 @@ enum copy_exit backups_create(const struct backups_settings *s,
     (void)run_creation(&c, err);
     enum copy_exit code = c.code != COPY_EXIT_OK ? c.code : cli_exit_of(err);
     if (s->output == CLI_OUTPUT_JSON &&
-        !copy_print_json(json_pack("{ss ss ss? sO so}", "result", copy_exit_name(code),
+        !copy_print_json(json_pack("{ss ss ss? sO sO so}", "result", copy_exit_name(code),
                                    "backup", objects->backup, "namespace", c.ns, "items", items,
-                                   "error", copy_error_json(err, code))) &&
+                                   "lost_volumes", objects->lost, "error",
+                                   copy_error_json(err, code))) &&
         code == COPY_EXIT_OK)
         code = COPY_EXIT_INTERNAL;
     cli_session_close(&c.session);

@@ -15,6 +15,8 @@ struct backups_objects {
     json_t *documents; /* as backups_rewrite() has left them */
     /* The Secrets and ConfigMaps that its Imports name. One without data has to exist. */
     json_t *logins;
+    const char *key; /* the name of the backup's; "": it has none */
+    json_t *lost;    /* names of the claims whose volumes cannot be salvaged */
 };
 
 /* The whole session, with what is printed; but not the message of a failure. */

@@ -16,15 +16,16 @@
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
-#include "cli/backups/volume.h"
+#include "cli/backups/salvage.h"
 #include "cli/text.h"
 #include "copy/report.h"
 
 struct reading {
     struct backups_store store;
     struct dc_backup *backup;
-    json_t *documents;
-    const json_t *import;
+    struct backups_manifests manifests;
+    const json_t *volume;
+    size_t lost; /* blocks that --salvage has passed */
 
     /* extract */
     char wanted[PATH_MAX];
@@ -45,50 +46,100 @@ static int choose_volume(struct reading *r, struct dc_err *err)
 {
     const char *wanted = r->store.settings->volume;
     dc_autojson json_t *names = json_array();
-    const json_t *import;
+    const json_t *volume;
     char text[256];
     size_t i;
 
     if (backups_choose(&r->store, &r->backup, err) != 0 ||
-        backups_documents(&r->store, r->backup, &r->documents, err) != 0)
+        backups_manifests_read(&r->store, r->backup, &r->manifests, err) != 0)
         return -1;
-    json_array_foreach (r->documents, i, import) {
-        if (!backups_is_import(import) ||
-            !dc_json_text_is(import, "spec.contentType", "archive"))
+    json_array_foreach (r->manifests.volumes, i, volume) {
+        if (!dc_json_text_is(json_object_get(volume, "import"), "spec.contentType", "archive"))
             continue;
-        (void)json_array_append(names, dc_json_at(import, "metadata.name")); /* for a message */
-        if (!wanted || dc_json_text_is(import, "metadata.name", wanted))
-            r->import = import;
+        (void)json_array_append(names, json_object_get(volume, "name")); /* for a message */
+        if (!wanted || dc_json_text_is(volume, "name", wanted))
+            r->volume = volume;
     }
     if (json_array_size(names) == 0)
         return backups_fail(
             &r->store, USAGE, err,
             "%s has only disks, and no volume with files; read a disk with decant copy",
             r->backup->name);
-    if (!r->import || (!wanted && json_array_size(names) > 1))
+    if (!r->volume || (!wanted && json_array_size(names) > 1))
         return backups_fail(&r->store, USAGE, err,
                             "give --volume one of the volumes with files in %s: %s",
                             r->backup->name, backups_join_names(names, text, sizeof text));
     return 0;
 }
 
+/* last: the path of the last entry that was begun. */
+static int read_tar(struct reading *r, const struct unpack_input *input, entry_fn *each,
+                    char last[PATH_MAX], struct dc_err *err)
+{
+    DC_AUTO(dc_tar_entries_close) struct dc_tar_entries *tar = NULL;
+    struct dc_tar_entry e = {.path = ""};
+
+    if (dc_tar_entries_open(input, &tar, err) != 0)
+        return -1;
+    while (e.path && r->found != LINKED) {
+        if (dc_tar_entries_next(tar, &e, err) != 0)
+            return -1;
+        if (e.path)
+            (void)snprintf(last, PATH_MAX, "%s", e.path);
+        if (e.path && each(r, tar, &e, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int salvage_entries(struct reading *r, entry_fn *each, struct dc_err *err)
+{
+    DC_AUTO(backups_salvage_close) struct backups_salvage s = {0};
+    const struct unpack_input input = {.next = backups_salvage_read, .arg = &s};
+    enum backups_header header;
+    char last[PATH_MAX] = ".";
+
+    r->lost = 0;
+    if (backups_salvage_open(&r->store, r->backup, dc_json_str(r->volume, "name"), &s, err) !=
+        0)
+        return -1;
+    while (r->found != LINKED && backups_salvage_seek(&s, &header, err) == 0) {
+        /* The tar of the volume has no end before its last file. */
+        if (header == BACKUPS_IN_SAME_RUN) {
+            copy_line(stderr,
+                      "decant backups %s: what was read after the damage, up to %s, was the "
+                      "content of a tar file",
+                      r->store.command, last);
+            r->found = NOT_SEEN;
+        } else if (s.lost > r->lost) {
+            copy_line(stderr, "decant backups %s: %zu blocks are lost, in or after %s",
+                      r->store.command, s.lost - r->lost, last);
+            r->lost = s.lost;
+        }
+        if (header == BACKUPS_NO_HEADER || r->found == SAVED)
+            break;
+        if (read_tar(r, &input, each, last, err) != 0 && err->kind != DC_CORRUPT)
+            break;
+        dc_err_clear(err);
+    }
+    return err->kind == DC_OK ? 0 : -1;
+}
+
 static int read_entries(struct reading *r, entry_fn *each, struct dc_err *err)
 {
     DC_AUTO(backups_volume_close) struct backups_volume v = {0};
     const struct unpack_input input = {.next = backups_volume_read, .arg = &v};
-    DC_AUTO(dc_tar_entries_close) struct dc_tar_entries *tar = NULL;
-    struct dc_tar_entry e;
+    char last[PATH_MAX];
 
-    if (backups_volume_open(&r->store, r->backup, r->import, &v, err) != 0 ||
-        backups_volume_unpack(&v, err) != 0 || dc_tar_entries_open(&input, &tar, err) != 0)
-        return -1;
-    while (r->found != LINKED) {
-        if (dc_tar_entries_next(tar, &e, err) != 0 || (e.path && each(r, tar, &e, err) != 0))
-            return -1;
-        if (!e.path)
-            return backups_volume_read_rest(&v, err);
-    }
-    return 0;
+    if (r->store.settings->salvage)
+        return salvage_entries(r, each, err);
+    if (backups_volume_open(&r->store, r->backup, r->volume, &v, err) == 0 &&
+        backups_volume_unpack(&v, err) == 0 && read_tar(r, &input, each, last, err) == 0 &&
+        (r->found == LINKED || backups_volume_read_rest(&v, err) == 0))
+        return 0;
+    return err->kind == DC_CORRUPT
+               ? dc_wrap(err, "the volume is damaged; --salvage reads what is intact")
+               : -1;
 }
 
 /* Without "./" or "/" before it, and "/" behind it. */
@@ -154,7 +205,7 @@ enum copy_exit backups_files(const struct backups_settings *s)
 
     if (backups_open(s, "files", &r.store, &err) == 0 && choose_volume(&r, &err) == 0)
         (void)read_entries(&r, print_entry, &err);
-    json_decref(r.documents);
+    backups_manifests_done(&r.manifests);
     return backups_end(&r.store, &err);
 }
 
@@ -179,9 +230,11 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
                             e->symlink);
     if (!S_ISREG(e->mode))
         return backups_fail(&r->store, USAGE, err, "%.300s is not a regular file", path);
-    r->found = SAVED;
+    if (ftruncate(r->fd, 0) != 0) /* --salvage may have taken another file for it */
+        return dc_fail(err, DC_DEVICE, errno, "write the file");
     if (dc_tar_entries_save(tar, r->fd, err) != 0)
         return -1;
+    r->found = SAVED;
     /* Not every file system keeps them. Its owner is whoever runs this, so it gets no setuid bit. */
     (void)fchmod(r->fd, e->mode & ACCESSPERMS);
     (void)futimens(r->fd, times);
@@ -200,9 +253,11 @@ static int find_file(struct reading *r, struct dc_err *err)
     }
     if (r->found == SAVED)
         return 0;
+    if (r->lost > 0)
+        return dc_fail(err, DC_CORRUPT, 0, "%.200s is not in the intact blocks", r->wanted);
     return backups_fail(&r->store, WRONG, err,
                         "volume %s of %s has no file %.200s; decant backups files shows all",
-                        dc_json_str(r->import, "metadata.name"), r->backup->name, r->wanted);
+                        dc_json_str(r->volume, "name"), r->backup->name, r->wanted);
 }
 
 /* Where a file system cannot refuse to replace it (NFS), a link does. */
@@ -235,10 +290,11 @@ static int extract_file(struct reading *r, struct dc_err *err)
     }
     if (s->output == CLI_OUTPUT_JSON)
         return cli_print_json(json_pack("{ss sO so}", "backup", r->backup->name, "volume",
-                                        dc_json_at(r->import, "metadata.name"), "target",
+                                        dc_json_at(r->volume, "name"), "target",
                                         make_path(s->to)),
                               err);
-    copy_line(stdout, "%s is saved from %s, and verified", s->to, r->backup->name);
+    copy_line(stdout, "%s is saved from %s, %s", s->to, r->backup->name,
+              s->salvage ? "out of intact blocks" : "and verified");
     return 0;
 }
 
@@ -249,6 +305,6 @@ enum copy_exit backups_extract(const struct backups_settings *s)
 
     if (backups_open(s, "extract", &r.store, &err) == 0 && choose_volume(&r, &err) == 0)
         (void)extract_file(&r, &err);
-    json_decref(r.documents);
+    backups_manifests_done(&r.manifests);
     return backups_end(&r.store, &err);
 }

@@ -14,18 +14,22 @@
 
 static json_t *describe_backup(const struct dc_backup *b)
 {
-    char time[DC_RFC3339_SIZE], stored[DC_RFC3339_SIZE];
+    char time[DC_RFC3339_SIZE], stored[DC_RFC3339_SIZE], restored[DC_RFC3339_SIZE];
     const size_t len = dc_backup_schedule_len(b->name);
 
     dc_clock_rfc3339(b->time_s * 1000, false, time);
     dc_clock_rfc3339(b->stored_s * 1000, false, stored);
+    dc_clock_rfc3339(b->verdict.restored_s * 1000, false, restored);
     return json_pack(
-        "{ss so? ss ss ss sb sb sI sO sO sO so so so}", "name", b->name, "schedule",
-        len > 0 ? json_stringn(b->name, len) : NULL, "state", dc_backup_state_name(b->state),
-        "time", time, "stored", stored, "held", b->held, "encrypted", b->encrypted, "bytes",
-        (json_int_t)b->bytes, "volumes", b->volumes, "missing_volumes", b->missing, "builds_on",
-        b->needs, "owner", copy_text_json(b->owner.owner), "owner_name",
-        copy_text_json(b->owner.owner_name), "problem", copy_text_json(b->problem));
+        "{ss so? ss ss ss sb sb sI sO sO sO so so so so so ss? sb}", "name", b->name,
+        "schedule", len > 0 ? json_stringn(b->name, len) : NULL, "state",
+        dc_backup_state_name(b), "time", time, "stored", stored, "held", b->held, "encrypted",
+        b->encrypted, "bytes", (json_int_t)b->bytes, "volumes", b->volumes, "missing_volumes",
+        b->missing, "builds_on", b->needs, "owner", copy_text_json(b->owner.owner),
+        "owner_name", copy_text_json(b->owner.owner_name), "problem",
+        copy_text_json(b->problem[0] ? b->problem : b->verdict.damage), "key",
+        copy_text_json(b->key), "time_zone", copy_text_json(b->record.zone), "restored",
+        b->verdict.restored_s > 0 ? restored : NULL, "suspect", b->verdict.is_suspect);
 }
 
 /* The latest folder that it needs, and how many more. */
@@ -40,20 +44,30 @@ static json_t *describe_base(const struct dc_catalogue *c, const struct dc_backu
     return n > 1 ? json_sprintf("%s and %zu more", name, n - 1) : json_string(name);
 }
 
+static json_t *describe_problem(const struct dc_backup *b)
+{
+    char names[TEXT_SIZE];
+
+    if (b->verdict.damage[0] && b->state != DC_BACKUP_DAMAGED)
+        return json_sprintf("a drill could not restore it: %s", b->verdict.damage);
+    if (b->state == DC_BACKUP_PARTIAL)
+        return json_sprintf("it lacks %s", backups_join_names(b->missing, names, sizeof names));
+    return b->state == DC_BACKUP_UNOPENED ? json_sprintf("its key is %s", b->key)
+                                          : json_string(b->problem);
+}
+
 static json_t *make_row(const struct dc_catalogue *c, const struct dc_backup *b)
 {
-    char time[DC_RFC3339_SIZE], size[DC_SIZE_TEXT], names[TEXT_SIZE];
+    char time[DC_RFC3339_SIZE], size[DC_SIZE_TEXT];
 
     dc_clock_rfc3339(b->time_s * 1000, false, time);
-    return json_pack(
-        "[s s o s s o o o]", "", b->name,
-        json_sprintf("%s%s%s", dc_backup_state_name(b->state), b->encrypted ? ",encrypted" : "",
-                     b->held ? ",held" : ""),
-        time, dc_size_text(b->bytes, size), json_sprintf("%zu", json_array_size(b->volumes)),
-        describe_base(c, b),
-        b->state == DC_BACKUP_PARTIAL
-            ? json_sprintf("it lacks %s", backups_join_names(b->missing, names, sizeof names))
-            : json_string(b->state == DC_BACKUP_DAMAGED ? b->problem : ""));
+    return json_pack("[s s o s s o o o]", "", b->name,
+                     json_sprintf("%s%s%s%s", dc_backup_state_name(b),
+                                  b->verdict.is_suspect ? ",suspect" : "",
+                                  b->encrypted ? ",encrypted" : "", b->held ? ",held" : ""),
+                     time, dc_size_text(b->bytes, size),
+                     json_sprintf("%zu", json_array_size(b->volumes)), describe_base(c, b),
+                     describe_problem(b));
 }
 
 /* One line for each run of backups with one owner. */

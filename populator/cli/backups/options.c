@@ -78,6 +78,10 @@ static struct dc_opt *add_files_opts(struct dc_opt *o, struct backups_settings *
                            .value = &s->volume,
                            .arg = "NAME",
                            .help = "Name of the claim. Default: the only volume with files."};
+    *o++ = (struct dc_opt){.name = "salvage",
+                           .kind = DC_OPT_FLAG,
+                           .value = &s->salvage,
+                           .help = "Read around damaged blocks, and say what they have cost."};
     return o;
 }
 
@@ -137,12 +141,13 @@ static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *
                            .min = 1,
                            .max = 1000,
                            .help = "The same for years."};
-    *o++ = (struct dc_opt){
-        .name = "time-zone",
-        .kind = DC_OPT_STRING,
-        .value = &s->time_zone,
-        .arg = "NAME",
-        .help = "Time zone in which these periods begin, such as Europe/Berlin. Default: UTC."};
+    *o++ = (struct dc_opt){.name = "time-zone",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->time_zone,
+                           .arg = "NAME",
+                           .help =
+                               "Time zone in which these periods begin, such as Europe/Berlin. "
+                               "Default: that of the latest backup's schedule, or UTC."};
     *o++ = (struct dc_opt){
         .name = "owner",
         .kind = DC_OPT_LIST,
@@ -156,6 +161,12 @@ static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *
                         .value = &s->forgotten,
                         .arg = "NAME",
                         .help = "Let the last copy of this claim be deleted. May be repeated."};
+    *o++ = (struct dc_opt){.name = "forget-key",
+                           .kind = DC_OPT_LIST,
+                           .value = &s->forgotten_keys,
+                           .arg = "NAME",
+                           .help = "Let backups be deleted that need this key, which `decant "
+                                   "backups list` names. May be repeated."};
     *o++ = (struct dc_opt){.name = "dry-run",
                            .kind = DC_OPT_FLAG,
                            .value = &s->dry_run,
@@ -172,12 +183,13 @@ static struct dc_opt *add_rewrite_opts(struct dc_opt *o, struct backups_settings
                            .arg = "NAME",
                            .help = "Namespace to recover into, which is created if it does not "
                                    "exist. Default: that of the context."};
-    *o++ =
-        (struct dc_opt){.name = "storage-class",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->cluster.storage_class,
-                        .arg = "NAME",
-                        .help = "Storage class of the volumes. Default: that of the cluster."};
+    *o++ = (struct dc_opt){.name = "storage-class",
+                           .kind = DC_OPT_LIST,
+                           .value = &s->classes,
+                           .arg = "[OLD=]NAME",
+                           .help = "Storage class for the claims that had the class OLD, or "
+                                   "for all others. May be repeated. Default: each claim's own "
+                                   "class if the cluster has it, else the cluster's default."};
     *o++ = (struct dc_opt){.name = "bucket-url",
                            .kind = DC_OPT_STRING,
                            .value = &s->bucket_url,
@@ -214,6 +226,11 @@ static struct dc_opt *add_rewrite_opts(struct dc_opt *o, struct backups_settings
 static struct dc_opt *add_recover_opts(struct dc_opt *o, struct backups_settings *s)
 {
     o = add_rewrite_opts(o, s);
+    *o++ = (struct dc_opt){.name = "salvage",
+                           .kind = DC_OPT_FLAG,
+                           .value = &s->salvage,
+                           .help = "Read all volumes first, recover those that are intact, and "
+                                   "name the others, whose claims stay Pending."};
     *o++ = (struct dc_opt){
         .name = "keep-existing",
         .kind = DC_OPT_FLAG,
@@ -296,6 +313,13 @@ void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
                 .value = &s->oldest_versions,
                 .help = "In a bucket with versions: read the backups as they were stored, "
                         "whatever was deleted or overwritten since."};
+        if (i != BACKUPS_PRUNE && i != BACKUPS_LIST)
+            *o++ = (struct dc_opt){.name = "manifests-version",
+                                   .kind = DC_OPT_STRING,
+                                   .value = &s->manifests_version,
+                                   .arg = "ID",
+                                   .help = "With --oldest-versions: the version of the "
+                                           "backup's manifests to read, where several differ."};
         assert(o < &t->opts[i][BACKUPS_OPTS_MAX]);
         t->words[i][0] = (struct dc_word){
             .name = "URL",

@@ -7,26 +7,29 @@
 /* Strings are borrowed from argv; NULL and 0: not given. */
 struct backups_settings {
     const char *url;
-    const char *name;               /* of a backup or a schedule */
-    struct copy_settings login;     /* user, ca_file, insecure, key */
-    unsigned output;                /* enum cli_output */
-    bool oldest_versions;           /* all but prune */
+    const char *name;           /* of a backup or a schedule */
+    struct copy_settings login; /* user, ca_file, insecure, key */
+    unsigned output;            /* enum cli_output */
+    bool oldest_versions;       /* all but prune */
+    const char *manifests_version;
+    bool salvage;                   /* files, extract, recover */
     bool all;                       /* verify */
     const char *volume, *file, *to; /* files, extract */
 
     /* prune */
     uint64_t keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly;
     const char *time_zone;
-    struct dc_opt_list owners, forgotten;
+    struct dc_opt_list owners, forgotten, forgotten_keys;
     bool dry_run;
 
     /* recover */
-    struct cli_settings cluster; /* kubeconfig, context, ns, storage_class, watch, patience_s */
+    struct cli_settings cluster; /* kubeconfig, context, ns, watch, patience_s */
+    struct dc_opt_list classes;
     const char *bucket_url, *secret, *ca_config_map, *key_secret;
     bool create_secrets, keep_existing, print;
 };
 
-#define BACKUPS_OPTS_MAX 24
+#define BACKUPS_OPTS_MAX 28
 enum {
     BACKUPS_LIST,
     BACKUPS_VERIFY,

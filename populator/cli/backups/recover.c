@@ -7,12 +7,15 @@
 #include "base/text/base64.h"
 #include "base/text/secret_text.h"
 #include "bucket/object_url.h"
+#include "catalogue/choice.h"
 #include "chain/manifests_head.h"
+#include "cli/backups/classes.h"
 #include "cli/backups/create.h"
 #include "cli/backups/recovery.h"
 #include "cli/backups/volume.h"
 #include "cli/text.h"
 #include "copy/report.h"
+#include "kube/object.h"
 #include "kube/yaml_write.h"
 
 /* Where the backup names none. */
@@ -22,6 +25,7 @@
 struct recover {
     struct backups_store store;
     struct dc_backup *backup;
+    struct backups_manifests manifests;
     struct backups_objects objects;
 };
 
@@ -30,22 +34,21 @@ struct recover {
 /* Less than was asked for is recovered only by name. */
 static int refuse_backup(struct recover *r, struct dc_err *err)
 {
-    struct dc_catalogue *c = &r->store.catalogue;
-    const struct dc_backup *b = r->backup;
-    const char *good = NULL;
+    const struct dc_backup *b = r->backup, *earlier;
     char names[200];
 
-    for (struct dc_backup *earlier = r->backup; !good && earlier > c->backups;) {
-        if (!backups_is_meant(&r->store, --earlier))
-            continue;
-        if (dc_catalogue_read(c, earlier, err) != 0)
-            return -1;
-        good = earlier->state == DC_BACKUP_COMPLETE ? earlier->name : NULL;
-    }
+    if (dc_catalogue_last_good(&r->store.catalogue, r->backup, &earlier, err) != 0)
+        return -1;
+    const char *good = earlier && !r->store.single[0] ? earlier->name : NULL;
     const char *hint = good ? ". The last complete one is " : "";
-    if (b->state == DC_BACKUP_DAMAGED)
-        return dc_fail(err, DC_CORRUPT, 0, "%s is damaged: %.250s%s%s", b->name, b->problem,
-                       hint, good ? good : "");
+    if (dc_backup_damage(b)[0]) {
+        copy_line(
+            stderr,
+            "decant backups recover: --salvage recovers the volumes that are intact; in a "
+            "bucket with versions, --oldest-versions reads what was deleted or overwritten");
+        return dc_fail(err, DC_CORRUPT, 0, "%s is damaged: %s%s%s", b->name,
+                       dc_backup_damage(b), hint, good ? good : "");
+    }
     return backups_fail(
         &r->store, WRONG, err,
         "the latest backup, %s, lacks %s; name the one to recover after the URL%s%s", b->name,
@@ -61,41 +64,91 @@ static void print_omissions(const char *text)
             copy_line(stderr, "decant backups recover: %.*s", (int)(end - at - 2), at + 2);
 }
 
-static int choose_backup(struct recover *r, struct dc_err *err)
+/* A namespace that is made again from git stores its empty volumes under the same names. */
+static int check_owner(struct recover *r, struct dc_err *err)
 {
-    const char *name = r->store.settings->name;
-    dc_autofree char *text = NULL;
+    const struct dc_backup *latest = r->backup;
 
-    if (backups_choose(&r->store, &r->backup, err) != 0)
-        return -1;
-    const struct dc_backup *b = r->backup;
-    const bool is_named = r->store.single[0] || (name && strcmp(name, b->name) == 0);
-    if (b->state == DC_BACKUP_DAMAGED || (b->state == DC_BACKUP_PARTIAL && !is_named))
-        return refuse_backup(r, err);
-    if (dc_catalogue_manifests(&r->store.catalogue, b, &text, err) != 0)
-        return -1;
-    print_omissions(text);
-    r->objects.backup = b->name;
-    return backups_parse_documents(&r->store, text, &r->objects.documents, err) == 0
-               ? 0
-               : dc_wrap(err, "%s", b->name);
+    for (const struct dc_backup *b = latest;
+         b > r->store.catalogue.backups && dc_backup_schedule_len(latest->name) > 0;) {
+        b--;
+        if (b->has_manifests && backups_is_meant(&r->store, b) && b->owner.owner[0] &&
+            strcmp(b->owner.owner, latest->owner.owner) != 0)
+            return backups_fail(&r->store, USAGE, err,
+                                "the backups have different owners, so name the one to recover "
+                                "after the URL: the latest of %s is %s, and that of %s is %s",
+                                latest->owner.owner[0] ? latest->owner.owner : "no owner",
+                                latest->name, b->owner.owner, b->name);
+    }
+    return 0;
 }
 
-static int complete_imports(struct recover *r, struct dc_err *err)
+static int check_repair(struct recover *r, struct dc_err *err)
 {
-    json_t *import;
+    const json_t *volume;
+    uint64_t bytes = 0;
     size_t i;
 
-    json_array_foreach (r->objects.documents, i, import) {
-        DC_AUTO(backups_volume_close) struct backups_volume v = {0};
-        const char *compression;
+    copy_line(stderr,
+              "decant backups recover: a drill has found %s damaged, so it is verified first",
+              r->backup->name);
+    json_array_foreach (r->manifests.volumes, i, volume)
+        if (backups_volume_verify(&r->store, r->backup, volume, &bytes, err) != 0)
+            break;
+    if (err->kind != DC_CORRUPT)
+        return err->kind == DC_OK ? 0 : -1;
+    dc_err_clear(err);
+    return refuse_backup(r, err);
+}
 
-        if (!backups_is_import(import) || dc_json_at(import, "spec.exact"))
+static int choose_backup(struct recover *r, struct dc_err *err)
+{
+    if (backups_choose(&r->store, &r->backup, err) != 0)
+        return -1;
+    struct dc_backup *b = r->backup;
+    const bool is_named = backups_is_named(&r->store, b);
+
+    if (!is_named && check_owner(r, err) != 0)
+        return -1;
+
+    if (!r->store.settings->salvage &&
+        (b->state == DC_BACKUP_DAMAGED || (!is_named && b->state == DC_BACKUP_PARTIAL)))
+        return refuse_backup(r, err);
+    if (backups_manifests_read(&r->store, b, &r->manifests, err) != 0)
+        return dc_wrap(err, "%s", b->name);
+    if (!r->store.settings->salvage && b->verdict.damage[0] && check_repair(r, err) != 0)
+        return -1;
+    print_omissions(r->manifests.text);
+    r->objects = (struct backups_objects){.backup = b->name,
+                                          .documents = r->manifests.documents,
+                                          .logins = json_array(),
+                                          .lost = json_array(),
+                                          .key = b->key};
+    return 0;
+}
+
+/* The claim stays, or a StatefulSet would make an empty one in its place. */
+static int drop_damaged(struct recover *r, struct dc_err *err)
+{
+    json_t *documents = r->objects.documents, *volume;
+    uint64_t bytes = 0;
+    size_t i;
+
+    json_array_foreach (r->manifests.volumes, i, volume) {
+        const json_t *import = json_object_get(volume, "import");
+
+        if (backups_volume_verify(&r->store, r->backup, volume, &bytes, err) == 0)
             continue;
-        if (backups_volume_open(&r->store, r->backup, import, &v, err) != 0 ||
-            backups_volume_compression(&v, &compression, err) != 0)
-            return dc_wrap(err, "volume %s", dc_json_str(import, "metadata.name"));
-        if (!backups_make_exact(import, compression))
+        if (err->kind != DC_CORRUPT)
+            return -1;
+        copy_line(stderr,
+                  "decant backups recover: not recovered: %s. Its claim waits for an Import %s",
+                  err->msg, dc_name(import));
+        dc_err_clear(err);
+        for (size_t k = json_array_size(documents); k-- > 0;)
+            if (json_array_get(documents, k) == import)
+                (void)json_array_remove(documents, k);
+        if (json_array_append(r->objects.lost, json_object_get(volume, "name")) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
     }
     return 0;
@@ -130,7 +183,12 @@ static bool add_login(struct recover *r, const char *kind, const char *name, jso
                                            kind, "metadata", "name", name, "data", data)) == 0;
 }
 
-static bool add_logins(struct recover *r, const struct backups_recovery *to)
+/* NULL: none. */
+struct login_names {
+    const char *secret, *key_secret, *ca_config_map;
+};
+
+static bool add_logins(struct recover *r, const struct login_names *to)
 {
     const struct copy_source *own = &r->store.login;
     const bool creates = r->store.settings->create_secrets;
@@ -201,12 +259,7 @@ static int rewrite_objects(struct recover *r, struct dc_err *err)
     if (dc_sha256_hex(text, strlen(text), hex, err) != 0)
         return -1;
     const bool has_account = dc_json_str(stored, "s3.serviceAccountName") != NULL;
-    dc_autofree char *mark = dc_asprintf("%s/%.16s", r->backup->name, hex);
-    const struct backups_recovery to = {
-        .backup = r->backup->name,
-        .mark = mark,
-        .url = url,
-        .storage_class = s->cluster.storage_class,
+    const struct login_names names = {
         .secret =
             choose_name(s->secret, dc_json_str(stored, "s3.secretRef"),
                         s->create_secrets && own->user && !has_account ? USUAL_SECRET : NULL),
@@ -216,13 +269,24 @@ static int rewrite_objects(struct recover *r, struct dc_err *err)
                 : NULL,
         .ca_config_map = choose_name(s->ca_config_map, dc_json_str(stored, "s3.certConfigMap"),
                                      s->create_secrets && own->ca_pem ? USUAL_CA : NULL)};
-    r->objects.logins = json_array();
-    return mark && backups_rewrite(&to, r->objects.documents) && add_logins(r, &to)
+    dc_autojson json_t *bucket =
+        json_pack("{ss ss* ss* ss*}", "url", url, "secretRef", names.secret, "certConfigMap",
+                  names.ca_config_map, "serviceAccountName",
+                  names.secret ? NULL : dc_json_str(stored, "s3.serviceAccountName"));
+    struct backups_recovery to = {
+        .place = {.bucket = bucket, .key_secret = names.key_secret, .backup = r->backup->name},
+        .digest = hex,
+        .store = &r->store};
+
+    if (dc_catalogue_compression(&r->store.catalogue, r->backup, &to.place.compression, err) !=
+        0)
+        return -1;
+    return bucket && backups_rewrite(&to, &r->manifests) && add_logins(r, &names)
                ? 0
                : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
 }
 
-static int print_objects(const struct recover *r, struct dc_err *err)
+static int print_objects(struct recover *r, struct dc_err *err)
 {
     const struct backups_settings *s = r->store.settings;
     dc_autobuf struct dc_buf text = DC_BUF(CLI_PAGE_MAX);
@@ -231,6 +295,10 @@ static int print_objects(const struct recover *r, struct dc_err *err)
     json_t *object;
     size_t i;
 
+    if (backups_choose_classes(&s->classes, NULL, r->objects.documents, err) != 0) {
+        r->store.code = err->kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : COPY_EXIT_OK;
+        return -1;
+    }
     json_array_foreach (r->objects.logins, i, object)
         done =
             done && (!json_object_get(object, "data") || json_array_append(all, object) == 0);
@@ -273,14 +341,15 @@ enum copy_exit backups_recover(const struct backups_settings *s)
         return COPY_EXIT_USAGE;
     }
     if (backups_open(s, "recover", &r.store, &err) == 0 && choose_backup(&r, &err) == 0 &&
-        complete_imports(&r, &err) == 0 && rewrite_objects(&r, &err) == 0) {
+        rewrite_objects(&r, &err) == 0 && (!s->salvage || drop_damaged(&r, &err) == 0)) {
         backups_disconnect(&r.store);
         if (s->print)
             (void)print_objects(&r, &err);
         else
             r.store.code = backups_create(s, &r.objects, &err);
     }
-    json_decref(r.objects.documents);
+    backups_manifests_done(&r.manifests);
+    json_decref(r.objects.lost);
     json_decref(r.objects.logins);
     return backups_end(&r.store, &err);
 }

@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "cli/backups/store.h"
+#include "copy/report.h"
+#include "kube/object.h"
+#include "kube/resource.h"
 #include "runtime/names.h"
 
 bool backups_is_claim(const json_t *document)
@@ -14,94 +17,86 @@ bool backups_is_claim(const json_t *document)
 
 /* --- Rewrite --- */
 
-static bool set_or_remove(json_t *object, const char *key, const char *text)
+static bool set_note(json_t *document, const char *key, json_t *value)
 {
-    (void)json_object_del(object, key); /* may be absent */
-    return !text || dc_json_put(object, key, json_string(text));
+    return dc_json_put(dc_json_object_at(json_object_get(document, "metadata"), "annotations"),
+                       key, value);
 }
 
-static bool set_bucket(const struct backups_recovery *r, json_t *s3, const char *url)
+/* The Import gets a name of its own, since the source in the user's manifests may have its name. */
+static bool keep_source(const struct backups_recovery *r, json_t *claim, json_t *import)
 {
-    if (r->secret)
-        (void)json_object_del(s3, "serviceAccountName"); /* may be absent */
-    return url && set_or_remove(s3, "url", url) && set_or_remove(s3, "secretRef", r->secret) &&
-           set_or_remove(s3, "certConfigMap", r->ca_config_map);
+    dc_autojson json_t *original = dc_recovery_original(claim);
+    json_t *source = json_object_get(original, "dataSourceRef");
+
+    if (source && !dc_json_text_is(source, "apiGroup", DC_KUBE_GROUP))
+        copy_line(stderr,
+                  "decant backups recover: claim %s cannot keep its source, %s %s; remove that "
+                  "from its manifest",
+                  dc_name(claim), dc_json_text_or_empty(source, "kind"),
+                  dc_json_text_or_empty(source, "name"));
+    if (!dc_json_text_is(source, "apiGroup", DC_KUBE_GROUP))
+        return true;
+    char label[DC_LABEL_SIZE];
+    json_t *name =
+        json_sprintf("recovered-%.8s-%s", r->digest, dc_label_value(dc_name(claim), label));
+    (void)json_object_del(source, "namespace"); /* may be absent */
+    return dc_json_put(json_object_get(import, "metadata"), "name", name) &&
+           set_note(claim, DC_NOTE_RECOVER_FROM, json_incref(name)) &&
+           json_object_set(json_object_get(claim, "spec"), "dataSourceRef", source) == 0;
 }
 
-static bool set_key(const struct backups_recovery *r, json_t *encryption)
+static bool rewrite_volume(const struct backups_recovery *r, const json_t *volume)
 {
-    return !encryption || !r->key_secret ||
-           set_or_remove(encryption, "secretRef", r->key_secret);
-}
+    json_t *import = json_object_get(volume, "import");
+    struct dc_recovery_place place = r->place;
 
-static bool rewrite_import(const struct backups_recovery *r, json_t *import)
-{
-    char object[BACKUPS_OBJECT_SIZE] = "";
-
-    (void)backups_import_object(import, object);
-    dc_autofree char *path = dc_asprintf("%s/%s", r->backup, object);
-    dc_autofree char *url = path ? backups_join_url(r->url, path) : NULL;
-    return set_bucket(r, dc_json_at(import, "spec.s3"), url) &&
-           set_key(r, dc_json_at(import, "spec.decryption"));
+    place.version = backups_version(r->store, volume);
+    return dc_json_put(import, "spec", dc_recovery_import(volume, &place)) &&
+           keep_source(r, json_object_get(volume, "claim"), import);
 }
 
 /* The backups of the lost cluster become those of the new one only if somebody says so then. */
 static bool rewrite_export(const struct backups_recovery *r, json_t *export)
 {
-    json_t *s3 = dc_json_at(export, "spec.destination.s3");
+    json_t *destination = dc_json_at(export, "spec.destination");
+    json_t *encryption = json_object_get(destination, "encryption");
+    dc_autojson json_t *before = json_incref(json_object_get(destination, "s3"));
+    json_t *lock = json_object_get(before, "objectLock");
+    const char *url = dc_json_text_or_empty(r->place.bucket, "url");
 
     (void)json_object_del(json_object_get(export, "spec"), "adoptFrom"); /* may be absent */
-    return !s3 || (set_bucket(r, s3, r->url) &&
-                   set_key(r, dc_json_at(export, "spec.destination.encryption")));
+    if (!before)
+        return true;
+    if (!dc_json_text_is(before, "url", url))
+        copy_line(stderr,
+                  "decant backups recover: once it is resumed, VolumeExport %s stores at %s, "
+                  "in place of %s",
+                  dc_name(export), url, dc_json_text_or_empty(before, "url"));
+    return dc_json_put(destination, "s3", json_deep_copy(r->place.bucket)) &&
+           (!lock ||
+            json_object_set(json_object_get(destination, "s3"), "objectLock", lock) == 0) &&
+           (!encryption || !r->place.key_secret ||
+            dc_json_put(encryption, "secretRef", json_string(r->place.key_secret)));
 }
 
-/* Also of the claims that later replicas get. */
-static bool set_class(const struct backups_recovery *r, json_t *document)
+bool backups_rewrite(const struct backups_recovery *r, const struct backups_manifests *m)
 {
-    json_t *template;
+    json_t *item;
     size_t i;
 
-    if (backups_is_claim(document))
-        return set_or_remove(json_object_get(document, "spec"), "storageClassName",
-                             r->storage_class);
-    json_array_foreach (dc_json_at(document, "spec.volumeClaimTemplates"), i, template)
-        if (!set_or_remove(json_object_get(template, "spec"), "storageClassName",
-                           r->storage_class))
+    json_array_foreach (m->volumes, i, item)
+        if (!rewrite_volume(r, item))
             return false;
-    return true;
-}
-
-static bool set_mark(const struct backups_recovery *r, json_t *metadata)
-{
-    (void)json_object_del(metadata, "namespace"); /* may be absent */
-    return (json_is_object(json_object_get(metadata, "annotations")) ||
-            dc_json_put(metadata, "annotations", json_object())) &&
-           set_or_remove(json_object_get(metadata, "annotations"), DC_NOTE_RECOVERED_FROM,
-                         r->mark);
-}
-
-bool backups_rewrite(const struct backups_recovery *r, json_t *documents)
-{
-    json_t *document;
-    size_t i;
-
-    json_array_foreach (documents, i, document) {
-        if (!set_mark(r, json_object_get(document, "metadata")) ||
-            (r->storage_class && !set_class(r, document)) ||
-            (backups_is_import(document) && !rewrite_import(r, document)) ||
-            (dc_json_text_is(document, "kind", "VolumeExport") && !rewrite_export(r, document)))
+    json_array_foreach (m->documents, i, item) {
+        (void)json_object_del(json_object_get(item, "metadata"),
+                              "namespace"); /* may be absent */
+        if (!set_note(item, DC_NOTE_RECOVERED_FROM,
+                      json_sprintf("%s/%.16s", r->place.backup, r->digest)) ||
+            (dc_json_text_is(item, "kind", "VolumeExport") && !rewrite_export(r, item)))
             return false;
     }
     return true;
-}
-
-bool backups_make_exact(json_t *import, const char *compression)
-{
-    json_t *spec = json_object_get(import, "spec");
-
-    return dc_json_put(spec, "exact", json_pack("{ss}", "compression", compression)) &&
-           (!dc_json_text_is(spec, "contentType", "archive") ||
-            set_or_remove(spec, "deviceNodes", "create"));
 }
 
 /* --- Compare --- */

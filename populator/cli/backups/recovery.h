@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/recovery.h - the objects of a backup as another cluster needs them, and whether one that exists there is in the way. Pure. */
+/* backups/recovery.h - the objects of a backup as another cluster needs them, and whether one that exists there is in the way. */
 #pragma once
-#include "base/text/json.h"
 
-/* Strings are borrowed. */
+#include "base/text/json.h"
+#include "cli/backups/store.h"
+#include "recovery/volumes.h"
+
+/* All is borrowed. */
 struct backups_recovery {
-    const char *backup; /* its folder */
-    const char
-        *mark; /* tells this backup from all others: the value of DC_NOTE_RECOVERED_FROM */
-    const char *url;           /* of the folder with all backups, as an Import has it */
-    const char *storage_class; /* NULL: the cluster's default */
-    const char *secret, *ca_config_map, *key_secret; /* NULL: none */
+    struct dc_recovery_place place; /* without a version */
+    const char *digest; /* of the manifests, which tells this backup from all others */
+    const struct backups_store *store;
 };
 
-/* In place. documents: from backups_documents(). False: out of memory. */
-bool backups_rewrite(const struct backups_recovery *r, json_t *documents);
-/* Version 0.1.0 left it to an Import to guess what a volume is. In place; false: out of memory. */
-bool backups_make_exact(json_t *import, const char *compression);
+/* In place. False: out of memory. */
+bool backups_rewrite(const struct backups_recovery *r, const struct backups_manifests *m);
 
 enum backups_existing {
     BACKUPS_SAME,    /* an earlier run has created it, or it has all that the backup says */

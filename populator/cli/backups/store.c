@@ -7,12 +7,15 @@
 #include <strings.h>
 
 #include "base/num.h"
+#include "base/text/secret_text.h"
 #include "bucket/object_url.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "copy/report.h"
+#include "kube/object.h"
 #include "kube/resource.h"
 #include "kube/yaml_tree.h"
+#include "recovery/volumes.h"
 #include "store/directory/directory.h"
 
 /* A person waits: about four seconds for a server that refuses connections. */
@@ -48,20 +51,6 @@ bool backups_is_import(const json_t *document)
 
     return dc_json_text_is(document, "kind", r->kind) &&
            dc_json_text_is(document, "apiVersion", r->api_version);
-}
-
-bool backups_import_object(const json_t *import, char ret[BACKUPS_OBJECT_SIZE])
-{
-    const char *url = dc_json_text_or_empty(import, "spec.s3.url");
-    const size_t end = strcspn(url, "?#");
-    const char *slash = memrchr(url, '/', end);
-
-    if (!slash)
-        return false;
-    (void)snprintf(ret, BACKUPS_OBJECT_SIZE, "%.*s", (int)(url + end - slash - 1), slash + 1);
-    const bool is_name = dc_chain_is_name(ret);
-    (void)snprintf(ret, BACKUPS_OBJECT_SIZE, "%.*s", (int)strcspn(slash + 1, "#"), slash + 1);
-    return is_name;
 }
 
 /* --- The bucket --- */
@@ -128,7 +117,7 @@ static int take_url(struct backups_store *store, struct dc_err *err)
     return has_server ? copy_object_login(&as_source, &store->login, err) : 0;
 }
 
-static int list_url(struct backups_store *store, struct dc_err *err)
+static int list_url(struct backups_store *store, const char *only, struct dc_err *err)
 {
     const struct dc_store_access access = {.loop = store->loop,
                                            .spec = &store->login.spec,
@@ -142,7 +131,11 @@ static int list_url(struct backups_store *store, struct dc_err *err)
     struct dc_store_folder top = dc_folder_of(store->objects);
     top.sees_oldest = store->settings->oldest_versions;
     store->objects->is_read_only |= top.sees_oldest;
-    return dc_catalogue_list(&top, &store->catalogue, err);
+    dc_catalogue_done(&store->catalogue);
+    if (dc_catalogue_list(&top, only, &store->catalogue, err) != 0)
+        return -1;
+    store->catalogue.manifests_version = store->settings->manifests_version;
+    return 0;
 }
 
 /* A single export has the folder of its backup as url. What that builds on is beside it. */
@@ -161,16 +154,25 @@ static int list_parent(struct backups_store *store, struct dc_err *err)
     char *url = dc_chain_locate(store->url, "../" DC_BACKUP_OWNER, err);
     if (!url)
         return -1;
-    dc_catalogue_done(&store->catalogue);
     free(store->url);
     store->login.spec.url = store->url = url;
-    return list_url(store, err);
+    if (list_url(store, NULL, err) == 0)
+        return 0;
+    if (err->kind != DC_DENIED || strcmp(store->command, "prune") == 0)
+        return -1;
+    dc_err_clear(err); /* the login may be for that folder alone */
+    return list_url(store, store->single, err);
 }
 
 int backups_open(const struct backups_settings *s, const char *command,
                  struct backups_store *ret, struct dc_err *err)
 {
     *ret = (struct backups_store){.settings = s, .command = command};
+    if (s->manifests_version &&
+        (!s->oldest_versions || s->all || !dc_chain_is_version(s->manifests_version)))
+        return backups_fail(ret, USAGE, err,
+                            "--manifests-version takes an ID as it was shown, and goes with "
+                            "--oldest-versions and one backup");
     if (take_url(ret, err) != 0) {
         ret->code = err->kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : COPY_EXIT_OK;
         return -1;
@@ -178,7 +180,7 @@ int backups_open(const struct backups_settings *s, const char *command,
     if (dc_loop_new(&ret->loop, err) != 0 ||
         copy_stop_start(ret->loop, on_stop, ret, "decant backups: interrupted\n", &ret->stop,
                         err) != 0 ||
-        list_url(ret, err) != 0)
+        list_url(ret, NULL, err) != 0)
         return -1;
     return ret->catalogue.is_in_backup && ret->catalogue.n == 0 ? list_parent(ret, err) : 0;
 }
@@ -217,6 +219,12 @@ bool backups_is_meant(const struct backups_store *store, const struct dc_backup 
     return !name || strcmp(b->name, name) == 0 ||
            (dc_backup_is_of_schedule(b->name, name) &&
             !json_object_get(store->catalogue.folders, name));
+}
+
+bool backups_is_named(const struct backups_store *store, const struct dc_backup *b)
+{
+    return store->single[0] ||
+           (store->settings->name && strcmp(store->settings->name, b->name) == 0);
 }
 
 int backups_fail_none(struct backups_store *store, struct dc_err *err)
@@ -277,11 +285,19 @@ static struct dc_backup *find_latest(const struct backups_store *store)
     return NULL;
 }
 
-int backups_check_key(const struct dc_backup *b, struct dc_err *err)
+/* Only their marks, or else what they build on, tell the order in a copied bucket. */
+static int sort_meant(struct backups_store *store, const struct dc_backup *any,
+                      struct dc_err *err)
 {
-    return b->state == DC_BACKUP_UNOPENED
-               ? dc_fail(err, DC_DENIED, 0, "%s/%s", b->name, b->problem)
-               : 0;
+    char schedule[DC_OWNER_TEXT];
+
+    if (backups_is_named(store, any))
+        return 0;
+    (void)snprintf(schedule, sizeof schedule, "%.*s", (int)dc_backup_schedule_len(any->name),
+                   any->name);
+    if (!schedule[0])
+        return dc_catalogue_read_all(&store->catalogue, err);
+    return dc_catalogue_read_marks(&store->catalogue, schedule, DC_CATALOGUE_RECENT, err);
 }
 
 int backups_choose(struct backups_store *store, struct dc_backup **ret, struct dc_err *err)
@@ -290,82 +306,54 @@ int backups_choose(struct backups_store *store, struct dc_backup **ret, struct d
 
     if (!b)
         return backups_fail_none(store, err);
-    if (backups_check_one_schedule(store, err) != 0)
+    if (backups_check_one_schedule(store, err) != 0 || sort_meant(store, b, err) != 0)
         return -1;
-    /* Without a time in their names, what they build on says more than the dates of a copied bucket. */
-    if (!store->settings->name && !store->single[0] && dc_backup_schedule_len(b->name) == 0) {
-        if (dc_catalogue_read_all(&store->catalogue, err) != 0)
-            return -1;
-        b = find_latest(store);
-    }
+    b = find_latest(store);
     if (store->login.key && !b->encrypted)
         return dc_fail(err, DC_CORRUPT, 0,
                        "%s is not encrypted, so anybody who may write to the bucket can have "
                        "put it there; if you trust it, leave out --key",
                        b->name);
     *ret = b;
-    return dc_catalogue_read(&store->catalogue, b, err) == 0 ? backups_check_key(b, err) : -1;
+    return dc_catalogue_read(&store->catalogue, b, err) == 0 ? dc_backup_check_access(b, err)
+                                                             : -1;
 }
 
-/* The versions that locked manifests name are not those of a copy of the bucket, so they count only if they are asked for. */
-static bool choose_version(const struct backups_store *store, json_t *s3)
-{
-    const char *url = dc_json_text_or_empty(s3, "url");
-    const size_t path = strcspn(url, "?#");
-    const bool oldest = store->settings->oldest_versions;
+/* --- Its manifests --- */
 
-    return (oldest && url[path] == '?') ||
-           dc_json_put(
-               s3, "url",
-               json_sprintf("%.*s%s", (int)path, url, oldest ? "?" DC_VERSION_OLDEST : ""));
+/* A copy of the bucket lacks the versions that locked manifests name, so they count on request. */
+const char *backups_version(const struct backups_store *store, const json_t *volume)
+{
+    const char *named = dc_json_text_or_empty(volume, "version");
+
+    if (!store->settings->oldest_versions)
+        return "";
+    return named[0] ? named : "?" DC_VERSION_OLDEST;
 }
 
-int backups_parse_documents(const struct backups_store *store, const char *text, json_t **ret,
-                            struct dc_err *err)
+int backups_manifests_read(struct backups_store *store, struct dc_backup *b,
+                           struct backups_manifests *ret, struct dc_err *err)
 {
-    dc_autojson json_t *all = NULL;
     struct dc_err why = {0};
-    char object[BACKUPS_OBJECT_SIZE];
     const json_t *document;
-    size_t i, imports = 0;
+    size_t i;
 
-    if (dc_yaml_parse_all(text, strlen(text), &all, &why) != 0)
+    if (dc_catalogue_manifests(&store->catalogue, b, &ret->text, err) != 0)
+        return -1;
+    if (dc_yaml_parse_all(ret->text, strlen(ret->text), &ret->documents, &why) != 0)
         return dc_fail(err, why.kind == DC_NO_MEMORY ? DC_NO_MEMORY : DC_CORRUPT, 0,
                        "its manifests are damaged: %s", why.msg);
-    json_array_foreach (all, i, document) {
-        const bool is_import = backups_is_import(document);
-
+    json_array_foreach (ret->documents, i, document)
         if (!dc_json_str(document, "apiVersion") || !dc_json_str(document, "kind") ||
-            !dc_kube_is_name(dc_json_text_or_empty(document, "metadata.name")) ||
-            (is_import && (!backups_import_object(document, object) ||
-                           !dc_json_str(document, "spec.checksum"))))
+            !dc_kube_is_name(dc_name(document)))
             return dc_fail(err, DC_CORRUPT, 0,
                            "its manifests are damaged: document %zu is not whole", i + 1);
-        imports += is_import;
-    }
-    if (imports == 0)
-        return dc_fail(err, DC_CORRUPT, 0, "its manifests are damaged: they name no volume");
-    json_array_foreach (all, i, document) {
-        const char *name = dc_json_str(document, "metadata.name");
-
-        if (backups_is_import(document) && !dc_json_find(all, "spec.dataSourceRef.name", name))
-            return dc_fail(err, DC_CORRUPT, 0,
-                           "its manifests are damaged: they have no claim for %s", name);
-    }
-    json_array_foreach (all, i, document)
-        if (backups_is_import(document) &&
-            !choose_version(store, dc_json_at(document, "spec.s3")))
-            return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
-    *ret = dc_steal(all);
-    return 0;
+    return dc_recovery_find_volumes(ret->documents, &ret->volumes, err);
 }
 
-int backups_documents(struct backups_store *store, const struct dc_backup *b, json_t **ret,
-                      struct dc_err *err)
+void backups_manifests_done(struct backups_manifests *m)
 {
-    dc_autofree char *text = NULL;
-
-    if (dc_catalogue_manifests(&store->catalogue, b, &text, err) != 0)
-        return -1;
-    return backups_parse_documents(store, text, ret, err);
+    dc_secret_free(&m->text);
+    json_decref(m->documents);
+    json_decref(m->volumes);
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* backups/store.h - what all commands of decant backups begin and end with: the bucket, its catalogue, and which backup is meant. */
 #pragma once
+#include "catalogue/catalogue.h"
 #include "cli/backups/options.h"
 #include "copy/arguments.h"
 #include "copy/signals.h"
-#include "push/catalogue.h"
 
 struct backups_store {
     const struct backups_settings *settings;
@@ -34,25 +34,29 @@ enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err
 
 /* Whether URL and the word behind it, a backup's or a schedule's name, admit this backup. */
 bool backups_is_meant(const struct backups_store *store, const struct dc_backup *b);
+/* Whether they admit it by its own name. */
+bool backups_is_named(const struct backups_store *store, const struct dc_backup *b);
 /* Always -1: the bucket says that nothing is what is meant. */
 int backups_fail_none(struct backups_store *store, struct dc_err *err);
 /* Fails if the finished backups that are meant are of several schedules. */
 int backups_check_one_schedule(struct backups_store *store, struct dc_err *err);
 /* The named backup, or the latest one that is finished, whatever its state: an earlier one is never taken unasked. It is read. */
 int backups_choose(struct backups_store *store, struct dc_backup **ret, struct dc_err *err);
-/* DC_DENIED: it is encrypted, and --key does not open it. */
-int backups_check_key(const struct dc_backup *b, struct dc_err *err);
-/* Its manifests: an array of objects with apiVersion, kind and name, at least one of them an Import. DC_CORRUPT. */
-int backups_documents(struct backups_store *store, const struct dc_backup *b, json_t **ret,
-                      struct dc_err *err);
-/* The same of their text. */
-int backups_parse_documents(const struct backups_store *store, const char *text, json_t **ret,
-                            struct dc_err *err);
+/* The manifests of a backup. A zeroed one is empty. */
+struct backups_manifests {
+    char *text;
+    json_t *documents; /* each with apiVersion, kind and name */
+    json_t *volumes;   /* of those: recovery/volumes.h */
+};
+
+/* DC_CORRUPT. *ret is to be ended whatever comes of it. */
+int backups_manifests_read(struct backups_store *store, struct dc_backup *b,
+                           struct backups_manifests *ret, struct dc_err *err);
+void backups_manifests_done(struct backups_manifests *m);
 
 bool backups_is_import(const json_t *document);
-#define BACKUPS_OBJECT_SIZE 2048
-/* "disk.zst", with a query if it has one: what an Import reads in its backup's folder. False: it names no such object. */
-bool backups_import_object(const json_t *import, char ret[BACKUPS_OBJECT_SIZE]);
+/* The query with which the object of one of the volumes is read, or "". */
+const char *backups_version(const struct backups_store *store, const json_t *volume);
 /* "a, b"; answers ret. */
 const char *backups_join_names(const json_t *names, char *ret, size_t size);
 /* A url of a folder, as people or sources have it, with more behind its path. From malloc; NULL: out of memory. */

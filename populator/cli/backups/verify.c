@@ -14,27 +14,20 @@ struct verification {
 };
 
 /* *bytes: grows by what was read. */
-static int read_volumes(struct backups_store *store, const struct dc_backup *b, uint64_t *bytes,
+static int read_volumes(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
                         struct dc_err *err)
 {
-    dc_autojson json_t *documents = NULL;
-    const json_t *import;
+    DC_AUTO(backups_manifests_done) struct backups_manifests manifests = {0};
+    const json_t *volume;
     size_t i;
 
     if (b->state == DC_BACKUP_DAMAGED)
         return dc_fail(err, DC_CORRUPT, 0, "%s", b->problem);
-    if (backups_documents(store, b, &documents, err) != 0)
+    if (backups_manifests_read(store, b, &manifests, err) != 0)
         return -1;
-    json_array_foreach (documents, i, import) {
-        DC_AUTO(backups_volume_close) struct backups_volume v = {0};
-
-        if (!backups_is_import(import))
-            continue;
-        if (backups_volume_open(store, b, import, &v, err) != 0 ||
-            backups_volume_read_rest(&v, err) != 0)
-            return dc_wrap(err, "volume %s", dc_json_str(import, "metadata.name"));
-        *bytes += v.bytes;
-    }
+    json_array_foreach (manifests.volumes, i, volume)
+        if (backups_volume_verify(store, b, volume, bytes, err) != 0)
+            return -1;
     return 0;
 }
 
@@ -60,7 +53,8 @@ static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_
     struct dc_err damage = {0};
     uint64_t bytes = 0;
 
-    if (dc_catalogue_read(&v->store.catalogue, b, err) != 0 || backups_check_key(b, err) != 0)
+    if (dc_catalogue_read(&v->store.catalogue, b, err) != 0 ||
+        dc_backup_check_access(b, err) != 0)
         return -1;
     const bool intact = read_volumes(&v->store, b, &bytes, &damage) == 0;
     if (!intact && damage.kind != DC_CORRUPT) {
@@ -72,13 +66,34 @@ static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_
         intact && b->state == DC_BACKUP_COMPLETE && (b->encrypted || !v->store.login.key);
     if (v->store.settings->output == CLI_OUTPUT_TEXT)
         print_verdict(b, bytes, &damage);
-    if (json_array_append_new(
-            v->items,
-            json_pack("{ss ss sI so}", "name", b->name, "state",
-                      dc_backup_state_name(intact ? b->state : DC_BACKUP_DAMAGED), "bytes",
-                      (json_int_t)bytes, "problem", copy_text_json(damage.msg))) != 0)
+    if (json_array_append_new(v->items, json_pack("{ss ss sI so}", "name", b->name, "state",
+                                                  !intact                         ? "damaged"
+                                                  : b->state == DC_BACKUP_PARTIAL ? "partial"
+                                                                                  : "complete",
+                                                  "bytes", (json_int_t)bytes, "problem",
+                                                  copy_text_json(damage.msg))) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "result");
     return 0;
+}
+
+/* One that is archived, or has another key, is the failure only after the others are read. */
+static int verify_all(struct verification *v, struct dc_err *err)
+{
+    for (size_t i = v->store.catalogue.n; i-- > 0;) {
+        struct dc_backup *b = &v->store.catalogue.backups[i];
+        struct dc_err own = {0};
+
+        if (!b->has_manifests || !backups_is_meant(&v->store, b) ||
+            verify_backup(v, b, &own) == 0)
+            continue;
+        if (err->kind != DC_OK)
+            copy_line(stderr, "decant backups verify: %s", err->msg);
+        *err = own;
+        if (own.kind == DC_CANCELLED ||
+            (own.kind != DC_DENIED && b->refusal == DC_OK && !b->is_archived))
+            break;
+    }
+    return err->kind == DC_OK ? 0 : -1;
 }
 
 static int verify_wanted(struct verification *v, struct dc_err *err)
@@ -89,11 +104,8 @@ static int verify_wanted(struct verification *v, struct dc_err *err)
     if (!store->settings->all &&
         (backups_choose(store, &b, err) != 0 || verify_backup(v, b, err) != 0))
         return -1;
-    for (size_t i = store->catalogue.n; store->settings->all && i-- > 0;) {
-        b = &store->catalogue.backups[i];
-        if (b->has_manifests && backups_is_meant(store, b) && verify_backup(v, b, err) != 0)
-            return -1;
-    }
+    if (store->settings->all && verify_all(v, err) != 0)
+        return -1;
     if (json_array_size(v->items) == 0)
         return backups_fail_none(store, err);
     if (v->damaged > 0)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/volume.c - read one volume of a backup as its Import would: source -> digest -> peek [-> decode]. */
+/* backups/volume.c - one volume of a backup: source -> digest [-> peek -> decode]. */
 #include "cli/backups/volume.h"
 
 #include <string.h>
@@ -20,18 +20,19 @@ static void ignore_wake(void *arg)
 }
 
 int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
-                        const json_t *import, struct backups_volume *ret, struct dc_err *err)
+                        const json_t *volume, struct backups_volume *ret, struct dc_err *err)
 {
     const struct dc_waker waker = {.wake = ignore_wake};
     struct dc_source_spec spec = store->login.spec;
     struct dc_source_options options;
     struct dc_source *source = NULL;
-    char object[BACKUPS_OBJECT_SIZE] = "";
+    const json_t *import = json_object_get(volume, "import");
+    dc_autofree char *path =
+        dc_asprintf("%s/%s%s", b->name, dc_json_text_or_empty(volume, "object"),
+                    backups_version(store, volume));
 
-    *ret = (struct backups_volume){.store = store, .buffer = malloc(BUFFER_BYTES)};
-    (void)backups_import_object(import, object); /* backups_documents() has checked it */
-    dc_autofree char *path = dc_asprintf("%s/%s", b->name, object);
-    if (!path || !ret->buffer)
+    *ret = (struct backups_volume){.store = store};
+    if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "volume");
     if (dc_checksum_parse(dc_json_text_or_empty(import, "spec.checksum"), ret->checksum, err) !=
         0) {
@@ -50,9 +51,7 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
         dc_filter_digest_open(ret->top, "sha256", store->loop, waker, &ret->digest, err) != 0)
         return -1;
     ret->top = ret->digest ? ret->digest : ret->top;
-    if (dc_filter_peek_open(ret->top, strlen(GZIP_MAGIC), &ret->peek, err) != 0)
-        return -1;
-    ret->top = ret->peek;
+
     return 0;
 }
 
@@ -73,13 +72,15 @@ static int await_bytes(const struct backups_volume *v, enum dc_pull got, struct 
     return -1;
 }
 
-int backups_volume_compression(struct backups_volume *v, const char **ret, struct dc_err *err)
+static int find_compression(struct backups_volume *v, const char **ret, struct dc_err *err)
 {
     const void *head = NULL;
     enum dc_pull got;
     size_t len = 0;
 
-    while ((got = dc_filter_peek_head(v->peek, &head, &len, err)) != DC_PULL_SPAN)
+    if (dc_filter_peek_open(v->top, strlen(GZIP_MAGIC), &v->top, err) != 0)
+        return -1;
+    while ((got = dc_filter_peek_head(v->top, &head, &len, err)) != DC_PULL_SPAN)
         if (await_bytes(v, got, err) != 0)
             return -1;
     *ret = len >= strlen(GZIP_MAGIC) && memcmp(head, GZIP_MAGIC, strlen(GZIP_MAGIC)) == 0
@@ -94,7 +95,7 @@ int backups_volume_unpack(struct backups_volume *v, struct dc_err *err)
         .memory_bytes = UNPACK_BYTES, .loop = v->store->loop, .waker.wake = ignore_wake};
     const char *compression;
 
-    if (backups_volume_compression(v, &compression, err) != 0)
+    if (find_compression(v, &compression, err) != 0)
         return -1;
     return dc_decode_open(v->top, dc_decode_find(compression), &options, &v->top, err);
 }
@@ -119,6 +120,10 @@ int backups_volume_read(void *arg, const char **ret, size_t *ret_len, struct dc_
     struct dc_span span = {0};
     enum dc_pull got = DC_PULL_END;
 
+    if (!v->buffer)
+        v->buffer = malloc(BUFFER_BYTES);
+    if (!v->buffer)
+        return dc_fail(err, DC_NO_MEMORY, 0, "volume");
     while (!v->ended) {
         span = (struct dc_span){.buf = v->buffer, .cap = BUFFER_BYTES};
         got = dc_stage_pull(v->top, &span, err);
@@ -144,5 +149,17 @@ int backups_volume_read_rest(struct backups_volume *v, struct dc_err *err)
     while (!v->ended)
         if (backups_volume_read(v, &data, &len, err) != 0)
             return -1;
+    return 0;
+}
+
+int backups_volume_verify(struct backups_store *store, const struct dc_backup *b,
+                          const json_t *volume, uint64_t *bytes, struct dc_err *err)
+{
+    DC_AUTO(backups_volume_close) struct backups_volume v = {0};
+
+    if (backups_volume_open(store, b, volume, &v, err) != 0 ||
+        backups_volume_read_rest(&v, err) != 0)
+        return dc_wrap(err, "volume %s", dc_json_text_or_empty(volume, "name"));
+    *bytes += v.bytes;
     return 0;
 }

@@ -10,20 +10,18 @@ struct backups_volume {
     struct dc_stage *top;
     struct dc_stage *
         digest; /* of the bytes as they are stored; NULL: they are encrypted, and the source compares them */
-    struct dc_stage *peek;
+
     char checksum[DC_DIGEST_TEXT];
     char *buffer;
     bool ended;
     uint64_t bytes; /* handed out */
 };
 
-/* import: of the backup's manifests. *ret is closed whatever comes of it. */
+/* volume: of the backup's manifests. *ret is closed whatever comes of it. */
 int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
-                        const json_t *import, struct backups_volume *ret, struct dc_err *err);
+                        const json_t *volume, struct backups_volume *ret, struct dc_err *err);
 void backups_volume_close(struct backups_volume *v); /* a zeroed one is allowed */
 
-/* Before the first read: "zstd" or "gzip", by the first bytes; static. */
-int backups_volume_compression(struct backups_volume *v, const char **ret, struct dc_err *err);
 /* Before the first read: further reads have the disk or the tar. */
 int backups_volume_unpack(struct backups_volume *v, struct dc_err *err);
 /*
@@ -32,3 +30,7 @@ int backups_volume_unpack(struct backups_volume *v, struct dc_err *err);
  */
 int backups_volume_read(void *arg, const char **ret, size_t *ret_len, struct dc_err *err);
 int backups_volume_read_rest(struct backups_volume *v, struct dc_err *err);
+
+/* Opens, reads and closes it. *bytes grows by what was read. */
+int backups_volume_verify(struct backups_store *store, const struct dc_backup *b,
+                          const json_t *volume, uint64_t *bytes, struct dc_err *err);

@@ -13,6 +13,7 @@
 #include "exports/manifests.h"
 #include "exports/stored_manifests.h"
 #include "kube/yaml_write.h"
+#include "recovery/volumes.h"
 #include "snapshots/workload.h"
 
 #define SERVICES_PAGE 200
@@ -169,6 +170,9 @@ static void note_services(const struct dc_answer *answer, const json_t *export,
     json_array_foreach (json_object_get(answer->body, "items"), i, service)
         if (dc_ex_is_service_of(service, find_workload(export)))
             keep_object(a, dc_ex_object_define(DC_KUBE_SERVICE, service));
+        else if (dc_ex_may_be_service_of(service, find_workload(export)))
+            leave_out(a, "Service", dc_name(service),
+                      "it selects a label that the workload's template lacks");
     if (next[0] && ++a->pages == PAGES_MAX)
         leave_out(a, "Further Service", NULL, "only the first 10,000 are looked at");
     else if (next[0])
@@ -298,13 +302,13 @@ bool dc_ex_accept_manifests(const json_t *export, const struct dc_buf *text,
     struct dc_err ignored = {0};
     size_t i;
 
-    if (dc_ex_manifests_read_volumes(text->data, text->len, &found, &ignored) != 0 ||
+    if (dc_recovery_read_volumes(text->data, text->len, &found, &ignored) != 0 ||
         json_array_size(found) != json_array_size(stored))
         return false;
     json_array_foreach (stored, i, volume)
         if (!json_equal(
                 dc_json_at(dc_json_find(found, "name", dc_json_text_or_empty(volume, "name")),
-                           "import.checksum"),
+                           "import.spec.checksum"),
                 json_object_get(volume, "digest")))
             return false;
     dc_ex_application_done(a);

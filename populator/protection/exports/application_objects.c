@@ -12,6 +12,9 @@
 #include "exports/manifests.h"
 #include "runtime/names.h"
 
+/* Of a name that is too long for a label, KubeVirt keeps so much before a hash. */
+#define MACHINE_ID_KEPT 54
+
 /* --- Services --- */
 
 static bool is_number(const char *text)
@@ -36,6 +39,9 @@ static bool gets_label(const json_t *workload, const char *key, const char *valu
     }
     if (!dc_json_text_is(workload, "kind", "VirtualMachine"))
         return false;
+    if (strcmp(key, "vmi.kubevirt.io/id") == 0)
+        return len < DC_LABEL_SIZE ? strcmp(value, name) == 0
+                                   : strncmp(value, name, MACHINE_ID_KEPT) == 0;
     if (strcmp(key, "vm.kubevirt.io/name") == 0)
         return strcmp(value, name) == 0 ||
                (value[0] && dc_json_text_is(workload, "spec.template.spec.hostname", value));
@@ -43,27 +49,60 @@ static bool gets_label(const json_t *workload, const char *key, const char *valu
     return strcmp(key, "kubevirt.io") == 0 && strcmp(value, "virt-launcher") == 0;
 }
 
-bool dc_ex_is_service_of(const json_t *service, const json_t *workload)
+/* How the labels that a Service selects compare with those that the workload gives its pods. */
+struct match {
+    size_t own, absent, different;
+};
+
+static struct match match_labels(const json_t *service, const json_t *workload)
 {
     const json_t *pod = dc_json_text_is(workload, "kind", "Pod")
                             ? workload
                             : dc_json_at(workload, "spec.template");
-    json_t *selector = dc_json_at(service, "spec.selector"), *value;
-    bool selects = false;
+    struct match m = {0};
     const char *key;
+    json_t *value;
 
-    if (dc_json_text_is(workload, "spec.serviceName", dc_name(service)))
-        return true;
-    json_object_foreach (selector, key, value) {
+    json_object_foreach (dc_json_at(service, "spec.selector"), key, value) {
+        const json_t *has = json_object_get(dc_json_at(pod, "metadata.labels"), key);
         bool is_own = true;
 
-        if (!json_is_string(value) ||
-            (!json_equal(value, json_object_get(dc_json_at(pod, "metadata.labels"), key)) &&
-             !gets_label(workload, key, json_string_value(value), &is_own)))
-            return false;
-        selects = selects || is_own;
+        if (json_equal(value, has) ||
+            (json_is_string(value) &&
+             gets_label(workload, key, json_string_value(value), &is_own)))
+            m.own += is_own;
+        else
+            *(has ? &m.different : &m.absent) += 1;
     }
-    return selects;
+    return m;
+}
+
+/* Each pod that such a Service finds is one of the workload, whatever else it asks for. */
+static bool narrows_selector(const json_t *service, const json_t *workload)
+{
+    json_t *labels = dc_json_at(workload, "spec.selector.matchLabels"), *value;
+    const char *key;
+
+    json_object_foreach (labels, key, value)
+        if (!json_equal(value, json_object_get(dc_json_at(service, "spec.selector"), key)))
+            return false;
+    return json_object_size(labels) > 0;
+}
+
+bool dc_ex_is_service_of(const json_t *service, const json_t *workload)
+{
+    const struct match m = match_labels(service, workload);
+
+    return dc_json_text_is(workload, "spec.serviceName", dc_name(service)) ||
+           (m.own > 0 && m.different == 0 &&
+            (m.absent == 0 || narrows_selector(service, workload)));
+}
+
+bool dc_ex_may_be_service_of(const json_t *service, const json_t *workload)
+{
+    const struct match m = match_labels(service, workload);
+
+    return m.own > 0 && m.different == 0;
 }
 
 /* A port of the nodes may be taken there, also one that a person has chosen. */

@@ -9,6 +9,8 @@
 
 /* Whether the Service leads to the pods of this workload, or gives them their names. */
 bool dc_ex_is_service_of(const json_t *service, const json_t *workload);
+/* Whether it would, if the pods got further labels while they run, as the leader of a database does. */
+bool dc_ex_may_be_service_of(const json_t *service, const json_t *workload);
 
 /* Of a Service, ServiceAccount, ConfigMap or Secret. Items of a list do not say which they are. */
 json_t *dc_ex_object_define(enum dc_kube_kind kind, const json_t *object);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/backups.c - the record of a schedule's backups: which are its own, which stay, and when one is overdue. Field names: deploy/crds/volumeexports.yaml. */
+/* exports/backups.c - which backup of a schedule is next, and when one is overdue. */
 #include "exports/backups.h"
 
 #include <stdio.h>
@@ -17,11 +17,8 @@
 #define NAME_SIZE 254
 
 #define CHAIN_USUAL 30
-#define CHAIN_MAX   100
-/* So many are listed: of those to keep all, and the chain before them. */
-#define LISTED_MAX      CHAIN_MAX
-#define LISTED_KEPT_MAX (1000 + CHAIN_MAX)
-#define UNFINISHED_MAX  100
+/* So many are listed where nothing is deleted or locked. */
+#define LISTED_USUAL 100
 
 /* A backup may be late by one period of its schedule, but at least so long, and by twice the time that storing one takes. */
 #define GRACE_MIN_S   120
@@ -88,77 +85,22 @@ static size_t chain_limit(const json_t *export)
     return keep > 0 ? (size_t)DC_MIN(keep, CHAIN_USUAL) : CHAIN_USUAL;
 }
 
-static bool is_last_copy(const json_t *export, const json_t *entry)
-{
-    const json_t *forgotten = dc_json_at(export, "spec.volumesToForget"), *volume;
-    size_t i;
-
-    json_array_foreach (json_object_get(entry, "lastCopyOf"), i, volume)
-        if (json_is_string(volume) && !dc_json_texts_have(forgotten, json_string_value(volume)))
-            return true;
-    return false;
-}
-
-bool dc_ex_wants_hold(const json_t *export, const json_t *entry)
-{
-    return dc_json_texts_have(dc_json_at(export, "spec.holds"),
-                              dc_json_text_or_empty(entry, "name"));
-}
-
-static bool is_held(const json_t *export, const json_t *entry)
-{
-    return dc_ex_wants_hold(export, entry) || dc_json_str(entry, "hold");
-}
-
-/* What retention makes of a list. */
-struct series {
-    struct dc_zone zone;
-    struct dc_retention rules;
-    struct dc_retained
-        *all; /* NULL: out of memory, or the zone is unknown, which the schedule reports */
-    size_t n;
-};
-
-static void free_series(struct series *s)
-{
-    free(s->all);
-}
-
-static void apply_retention(const json_t *export, const json_t *list, struct series *ret)
-{
-    struct dc_err ignored = {0};
-
-    ret->rules = dc_schedule_retention(export, &ret->zone);
-    ret->n = json_array_size(list);
-    ret->all = NULL;
-    if (dc_zone_load(dc_json_text_or_empty(export, "status.timeZone"), &ret->zone, &ignored) !=
-            0 &&
-        dc_json_at(export, "spec.retention"))
-        return;
-    ret->all = calloc(ret->n + 1, sizeof *ret->all);
-    for (size_t i = 0; ret->all && i < ret->n; i++) {
-        const json_t *entry = json_array_get(list, i);
-        const int64_t due_s = dc_retention_time_of(dc_json_text_or_empty(entry, "name"));
-
-        ret->all[i] = (struct dc_retained){
-            .time_s = due_s > 0 ? due_s : dc_time_s(entry, "completionTime"),
-            .partial = !is_complete(entry),
-            .doubtful = !dc_ex_is_trusted(entry),
-            .held = is_held(export, entry),
-            .pinned = is_last_copy(export, entry),
-            .base = continues_chain(list, i)};
-    }
-    if (ret->all)
-        dc_retention_apply(&ret->rules, ret->all, ret->n);
-}
-
 static bool begins_period(const json_t *export, const json_t *list, const char *snapshot)
 {
-    DC_AUTO(free_series) struct series s;
+    const size_t n = json_array_size(list);
+    dc_autofree struct dc_retained *series = calloc(n + 1, sizeof *series);
+    struct dc_err ignored = {0}; /* the schedule reports it */
+    struct dc_zone zone;
 
-    apply_retention(export, list, &s);
-    return s.all &&
-           dc_retention_wants_whole(&s.rules, s.all, s.n, dc_retention_time_of(snapshot));
+    if (!series ||
+        dc_zone_load(dc_json_text_or_empty(export, "status.timeZone"), &zone, &ignored) != 0)
+        return false;
+    for (size_t i = 0; i < n; i++)
+        series[i] = (struct dc_retained){.time_s = dc_retention_time_of(dc_json_text_or_empty(
+                                             json_array_get(list, i), "name")),
+                                         .base = continues_chain(list, i)};
+    const struct dc_retention rules = dc_schedule_retention(export, &zone);
+    return dc_retention_wants_whole(&rules, series, n, dc_retention_time_of(snapshot));
 }
 
 /* The name of the last snapshot; NULL: the next one begins a chain. */
@@ -176,35 +118,22 @@ static json_t *choose_base(const json_t *export, const char *snapshot)
                : NULL;
 }
 
-const char *dc_ex_first_to_remove(const json_t *export, const json_t *list)
-{
-    DC_AUTO(free_series) struct series s;
-
-    apply_retention(export, list, &s);
-    for (size_t i = 0; s.all && i < s.n; i++)
-        if (!s.all[i].kept && !continues_chain(list, i + 1))
-            return dc_json_text_or_empty(json_array_get(list, i), "name");
-    return "";
-}
-
 static bool is_locked_until(const json_t *list, size_t i, int64_t until_s)
 {
     return dc_time_s(json_array_get(list, i), "lockedUntil") >= until_s;
 }
 
-const char *dc_ex_next_to_lock(const json_t *export, const json_t *list, int64_t until_s,
-                               const char *after)
+const char *dc_ex_next_to_lock(const json_t *list, int64_t until_s, const char *after)
 {
-    DC_AUTO(free_series) struct series s;
     const char *first = "";
     bool is_behind = false;
 
-    apply_retention(export, list, &s);
-    for (size_t i = 0; i < s.n; i++) {
+    for (size_t i = 0; i < json_array_size(list); i++) {
         const char *name = dc_json_text_or_empty(json_array_get(list, i), "name");
         const bool is_due =
-            (!s.all || s.all[i].kept) && !is_locked_until(list, i, until_s) &&
-            (!continues_chain(list, i) || is_locked_until(list, i - 1, until_s));
+            !dc_json_str(json_array_get(list, i), "outdated") &&
+            !is_locked_until(list, i, until_s) &&
+            (i == 0 || !continues_chain(list, i) || is_locked_until(list, i - 1, until_s));
 
         if (is_due && is_behind)
             return name;
@@ -213,23 +142,6 @@ const char *dc_ex_next_to_lock(const json_t *export, const json_t *list, int64_t
         is_behind = is_behind || strcmp(name, after) == 0;
     }
     return first;
-}
-
-bool dc_ex_note_periods(const json_t *export, json_t *list)
-{
-    DC_AUTO(free_series) struct series s;
-
-    apply_retention(export, list, &s);
-    for (size_t i = 0; s.all && i < s.n; i++) {
-        json_t *entry = json_array_get(list, i);
-
-        (void)json_object_del(entry, "keptAs"); /* may be absent */
-        for (unsigned p = 0; p < DC_PERIODS; p++)
-            if (s.all[i].kept >> p & 1 &&
-                !dc_json_append(entry, "keptAs", json_string(dc_retention_reason(p))))
-                return false;
-    }
-    return true;
 }
 
 /* --- The child --- */
@@ -277,6 +189,15 @@ static bool is_wanted(const json_t *export, const json_t *other, const char *sna
                         dc_json_text_or_empty(export, "metadata.uid")) != NULL;
 }
 
+/* A base may vanish from the bucket, and so from the list, while the child works. */
+static bool is_of_schedule(const json_t *export, const char *name)
+{
+    char expected[DC_SCHEDULED_NAME_SIZE];
+
+    return strcmp(name, dc_scheduled_name(dc_ex_source_name(export), dc_retention_time_of(name),
+                                          expected)) == 0;
+}
+
 bool dc_ex_is_child(const json_t *export, const json_t *other)
 {
     const char *snapshot = dc_json_text_or_empty(other, "spec.source.name");
@@ -295,8 +216,8 @@ bool dc_ex_is_child(const json_t *export, const json_t *other)
     dc_autojson json_t *has = json_deep_copy(dc_json_at(other, "spec.destination"));
     (void)json_object_del(to, "changesSince");
     (void)json_object_del(has, "changesSince");
-    return json_equal(to, has) && (!base || dc_json_text_is(last_of(list), "name", base) ||
-                                   dc_json_text_is(last_of(list), "name", snapshot));
+    return json_equal(to, has) &&
+           (!base || dc_json_find(list, "name", base) || is_of_schedule(export, base));
 }
 
 static void name_wanted_child(const json_t *export, struct dc_keys *ret)
@@ -373,9 +294,7 @@ bool dc_ex_is_later(const json_t *list, const json_t *snapshot)
     if (!name || dc_json_find(list, "name", name))
         return false;
     if (schedule)
-        return !dc_json_text_is(last, "schedule.uid", schedule) ||
-               dc_json_int(snapshot, "status.schedule.number") >
-                   dc_json_int(last, "schedule.number");
+        return dc_scheduled_is_after_all(snapshot, list);
     return strcmp(name, dc_json_text_or_empty(last, "name")) > 0 ||
            dc_time_s(snapshot, "metadata.creationTimestamp") >
                dc_time_s(last, "completionTime");
@@ -423,72 +342,24 @@ static json_t *describe_stored(const json_t *export, const json_t *child)
                      describe_left_out(child), "lastCopyOf", list_volumes(child));
 }
 
-/* An entry, now that these volumes have a later copy. */
-static json_t *without_volumes(const json_t *entry, const json_t *volumes)
+size_t dc_ex_list_limit(const json_t *export)
 {
-    json_t *made = json_deep_copy(entry), *names = json_object_get(made, "lastCopyOf");
+    return dc_ex_has_retention(export) || dc_ex_lock_duration(export) > 0 ? DC_EX_LISTED_MAX
+                                                                          : LISTED_USUAL;
+}
 
-    for (size_t i = json_array_size(names); i-- > 0;) {
-        const char *name = json_string_value(json_array_get(names, i));
-
-        if (!name || dc_json_texts_have(volumes, name))
-            (void)json_array_remove(names, i);
+bool dc_ex_list_stored(const json_t *export, const json_t *child, json_t *list)
+{
+    if (dc_ex_has_stored(child) && !dc_json_find(list, "name", dc_ex_source_name(child)) &&
+        json_array_append_new(list, describe_stored(export, child)) != 0)
+        return false;
+    for (size_t i = 0; json_array_size(list) > DC_EX_LISTED_MAX && i < json_array_size(list);) {
+        if (dc_json_str(json_array_get(list, i), "hold") && i < LISTED_USUAL)
+            i++;
+        else
+            (void)json_array_remove(list, i);
     }
-    if (json_array_size(names) == 0)
-        (void)json_object_del(made, "lastCopyOf");
-    return made;
-}
-
-json_t *dc_ex_scheduled_list(const json_t *export, const json_t *child, const char *removed)
-{
-    const char *name = dc_json_text_or_empty(child, "spec.source.name");
-    const json_t *before = dc_json_at(export, "status.snapshots"), *item;
-    const bool adds = dc_ex_has_stored(child) && !dc_json_find(before, "name", name);
-    dc_autojson json_t *added = adds ? describe_stored(export, child) : NULL;
-    dc_autojson json_t *list = json_array();
-    size_t i;
-
-    json_array_foreach (before, i, item)
-        if (!dc_json_text_is(item, "name", removed) &&
-            json_array_append_new(list,
-                                  without_volumes(item, dc_json_at(added, "lastCopyOf"))) != 0)
-            return NULL;
-    if (adds && json_array_append_new(list, without_volumes(added, NULL)) != 0)
-        return NULL;
-    /* What is not listed is never deleted, nor locked again. */
-    size_t max = dc_ex_has_retention(export) || dc_ex_lock_duration(export) > 0
-                     ? LISTED_KEPT_MAX
-                     : LISTED_MAX;
-    while (json_array_size(list) >
-           (is_held(export, json_array_get(list, 0)) ? LISTED_KEPT_MAX : max))
-        (void)json_array_remove(list, 0);
-    return dc_steal(list);
-}
-
-static bool is_unfinished(const char *name, const json_t *list, const char *storing)
-{
-    return name && strcmp(name, storing) != 0 && !dc_json_find(list, "name", name);
-}
-
-json_t *dc_ex_unfinished_list(const json_t *export, const json_t *list, const char *storing,
-                              const char *removed)
-{
-    const char *was = dc_json_str(export, "status.storing.name");
-    dc_autojson json_t *names = json_array();
-    json_t *item;
-    size_t i;
-
-    json_array_foreach (dc_json_at(export, "status.unfinished"), i, item)
-        if (is_unfinished(json_string_value(item), list, storing) &&
-            strcmp(json_string_value(item), removed) != 0 &&
-            json_array_append(names, item) != 0)
-            return NULL;
-    if (is_unfinished(was, list, storing) &&
-        json_array_append_new(names, json_string(was)) != 0)
-        return NULL;
-    while (json_array_size(names) > UNFINISHED_MAX)
-        (void)json_array_remove(names, 0);
-    return dc_steal(names);
+    return list != NULL;
 }
 
 /* --- Health --- */

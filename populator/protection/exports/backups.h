@@ -35,30 +35,20 @@ bool dc_ex_has_stored(const json_t *child);
 
 /* Whether this snapshot of the schedule is later than all in the list; NULL is not. */
 bool dc_ex_is_later(const json_t *list, const json_t *snapshot);
-/* status.snapshots: as before, with what the VolumeExport `child` has stored, or NULL, and without `removed`. */
-json_t *dc_ex_scheduled_list(const json_t *export, const json_t *child, const char *removed);
-/* status.unfinished: as before, with a snapshot that is neither listed nor being stored any more, and without `removed`. */
-json_t *dc_ex_unfinished_list(const json_t *export, const json_t *list, const char *storing,
-                              const char *removed);
-/*
- * The next to delete, by base/time/retention.h in the zone of status.timeZone; "": none. Of the
- * oldest chain that has any to delete, it is the last: so one that is held in the bucket is met
- * before what it needs.
- */
-const char *dc_ex_first_to_remove(const json_t *export, const json_t *list);
+/* How many of the latest backups the status lists: all that can be kept, and a chain more. */
+#define DC_EX_LISTED_MAX 1100
+size_t dc_ex_list_limit(const json_t *export);
+
+/* Adds what `child` has stored, if it has and the list lacks it. False: out of memory. */
+bool dc_ex_list_stored(const json_t *export, const json_t *child, json_t *list);
 /*
  * The next that stays and whose lockedUntil is before until_s, though not that of the one it builds on; "": none. Those behind
  * the one named `after` come first.
  */
-const char *dc_ex_next_to_lock(const json_t *export, const json_t *list, int64_t until_s,
-                               const char *after);
+const char *dc_ex_next_to_lock(const json_t *list, int64_t until_s, const char *after);
 
 /* Whether it deletes backups at all. */
 bool dc_ex_has_retention(const json_t *export);
-/* Sets keptAs in each entry of list. False: out of memory. */
-bool dc_ex_note_periods(const json_t *export, json_t *list);
-/* Whether spec.holds names this entry. */
-bool dc_ex_wants_hold(const json_t *export, const json_t *entry);
 
 /* --- Health --- */
 

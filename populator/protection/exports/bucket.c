@@ -50,6 +50,7 @@ void dc_ex_read_login(const struct dc_view *v, const json_t *export,
     struct dc_need needs[DC_MAX_NEEDS];
     struct dc_err err = {0};
 
+    bucket->has_login = false;
     dc_credentials_done(&bucket->login);
     if (dc_source_check("Import", first ? first : destination, false, &err) != 0) {
         dc_ex_fail_step(failure, v, "InvalidDestination", err.msg, out);
@@ -133,17 +134,16 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
     }
     /* Marks are plain, and the key goes only where it is used. */
     if (call->step != DC_EX_STEP_MANIFESTS && call->step != DC_EX_STEP_LOCKED_MANIFESTS &&
-        call->step != DC_EX_STEP_ADOPT)
+        call->step != DC_EX_STEP_SYNC && call->step != DC_EX_STEP_DRILL_LOAD)
         (void)json_object_del(to, "encryption");
     dc_source_message(to, &bucket->login,
                       &(struct dc_server_settings){.ns = dc_namespace(export)}, &source);
-    if (!dc_ends_with(call->object, DC_BACKUP_HOLD)) /* which has to be released at any time */
-        dc_ex_lock_message(export, &lock, &source.http);
+    dc_ex_lock_message(export, &lock, &source.http);
     *call->where = &source.source;
     out->step = (int)call->step;
     dc_call_agent(out, c->agents, &agent, call->method, call->request,
-                  call->step == DC_EX_STEP_ADOPT || call->step == DC_EX_STEP_LOCK ? LONG_CALL_MS
-                                                                                  : CALL_MS);
+                  call->step == DC_EX_STEP_SYNC || call->step == DC_EX_STEP_LOCK ? LONG_CALL_MS
+                                                                                 : CALL_MS);
     *call->where = NULL;
 }
 
@@ -205,6 +205,23 @@ int dc_ex_open_loaded(bool is_encrypted, const struct dc_ex_bucket *bucket,
                                                   : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
 }
 
+char **dc_ex_list_texts(const json_t *array, size_t *ret_n)
+{
+    char **all = calloc(json_array_size(array) + 1, sizeof *all);
+
+    *ret_n = json_array_size(array);
+    for (size_t i = 0; all && i < *ret_n; i++)
+        all[i] = dc_ex_borrow(json_string_value(json_array_get(array, i)));
+    return all;
+}
+
+char *dc_ex_name_owner(const json_t *owner, char ret[DC_EX_OWNER_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_EX_OWNER_NAME_SIZE, "VolumeExport %s/%s", dc_namespace(owner),
+                   dc_name(owner));
+    return ret;
+}
+
 void dc_ex_reserve(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
                    const json_t *owner, const char *mark,
                    Decant__V1alpha1__ReserveFolderRequest *request,
@@ -212,12 +229,10 @@ void dc_ex_reserve(struct dc_view *v, const json_t *export, struct dc_ex_bucket 
 {
     const struct dc_ex_object_call call = {DC_EX_STEP_RESERVE, "ReserveFolder", &request->base,
                                            &request->mark, mark};
-    char name[sizeof "VolumeExport /" + 63 + 253];
+    char name[DC_EX_OWNER_NAME_SIZE];
 
-    (void)snprintf(name, sizeof name, "VolumeExport %s/%s", dc_namespace(owner),
-                   dc_name(owner));
     request->owner = dc_ex_borrow(dc_uid(owner));
-    request->owner_name = name;
+    request->owner_name = dc_ex_name_owner(owner, name);
     dc_ex_call_any_agent(v, export, bucket, &call, failure, out);
     request->owner_name = NULL;
 }

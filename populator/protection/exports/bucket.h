@@ -62,6 +62,13 @@ void dc_ex_load(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bu
 int dc_ex_open_loaded(bool is_encrypted, const struct dc_ex_bucket *bucket,
                       const ProtobufCMessage *reply, struct dc_buf *ret, struct dc_err *err);
 
+/* An array of texts for a message: from malloc, and the texts are borrowed. */
+char **dc_ex_list_texts(const json_t *array, size_t *ret_n);
+
+/* For people who read a mark; answers ret. */
+#define DC_EX_OWNER_NAME_SIZE (sizeof "VolumeExport /" + 63 + 253)
+char *dc_ex_name_owner(const json_t *owner, char ret[DC_EX_OWNER_NAME_SIZE]);
+
 /* ReserveFolder for owner, a VolumeExport, with the object `mark`. request has its objects, and whom it replaces. */
 void dc_ex_reserve(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
                    const json_t *owner, const char *mark,

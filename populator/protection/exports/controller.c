@@ -10,6 +10,7 @@
 #include "exports/drill_record.h"
 #include "exports/layout.h"
 #include "exports/schedule.h"
+#include "exports/view.h"
 #include "exports/volume.h"
 #include "runtime/process/runtime.h"
 
@@ -106,11 +107,34 @@ static const struct dc_metric drill_deadlines = {
 
 static const struct dc_metric damaged = {
     .name = "decant_backup_damaged",
-    .help = "Backups of a VolumeExport that a drill has found damaged, unless acknowledged.",
+    .help = "Backups of a VolumeExport that are damaged, unless acknowledged.",
     .kind = DC_METRIC_GAUGE,
     .labels = {"namespace", "name"},
     .series_max = SCHEDULES_MAX,
 };
+static const struct dc_metric lost = {
+    .name = "decant_backup_lost",
+    .help =
+        "Backups of a VolumeExport that have vanished from its bucket, unless acknowledged.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+static const struct dc_metric unreadable = {
+    .name = "decant_backup_unreadable",
+    .help =
+        "Backups of a VolumeExport that its key or login does not open, unless acknowledged.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+
+static size_t count_harmed(const json_t *export, enum dc_ex_harm harm)
+{
+    const char *unused;
+
+    return dc_ex_count_harmed(export, json_object_get(export, "status"), harm, &unused);
+}
 
 static void measure_drills(const struct dc_ex_context *c, const json_t *export)
 {
@@ -122,7 +146,6 @@ static void measure_drills(const struct dc_ex_context *c, const json_t *export)
                   (uint64_t)dc_time_s(export, "status.lastRestoreTime"));
     dc_series_set(dc_series_of(c->drill_deadlines, ns, name),
                   (uint64_t)dc_time_s(export, "status.drill.deadline"));
-    dc_series_set(dc_series_of(c->damaged, ns, name), dc_ex_count_damaged(export));
 }
 
 static void measure_backups(const struct dc_ex_context *c, const json_t *export)
@@ -132,6 +155,11 @@ static void measure_backups(const struct dc_ex_context *c, const json_t *export)
     dc_series_set(dc_series_of(c->last_backups, ns, name),
                   (uint64_t)dc_ex_last_backup(export, dc_json_at(export, "status.snapshots")));
     dc_series_set(dc_series_of(c->deadlines, ns, name), (uint64_t)dc_ex_known_deadline(export));
+    dc_series_set(dc_series_of(c->damaged, ns, name), count_harmed(export, DC_EX_HARM_DAMAGE));
+    dc_series_set(dc_series_of(c->lost, ns, name), count_harmed(export, DC_EX_HARM_LOSS));
+    dc_series_set(dc_series_of(c->unreadable, ns, name),
+                  count_harmed(export, DC_EX_HARM_KEY) +
+                      count_harmed(export, DC_EX_HARM_REFUSAL));
 }
 
 static void measure_schedules(void *context)
@@ -147,6 +175,8 @@ static void measure_schedules(void *context)
     dc_family_clear(c->last_restores);
     dc_family_clear(c->drill_deadlines);
     dc_family_clear(c->damaged);
+    dc_family_clear(c->lost);
+    dc_family_clear(c->unreadable);
     json_array_foreach (all, i, export) {
         const json_t *ready =
             dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
@@ -180,6 +210,8 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         dc_metrics_add(rt->metrics->all, &last_restores, &c->last_restores, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &drill_deadlines, &c->drill_deadlines, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &damaged, &c->damaged, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &lost, &c->lost, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &unreadable, &c->unreadable, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &deadlines, &c->deadlines, err) != 0)
         return -1;
     return dc_agents_new(rt->loop, &tls, &c->agents, err);

@@ -26,7 +26,7 @@ struct dc_ex_context {
     struct dc_agents *agents;
     struct dc_logins logins;
     struct dc_family *schedules, *last_backups, *deadlines; /* metrics */
-    struct dc_family *last_restores, *drill_deadlines, *damaged;
+    struct dc_family *last_restores, *drill_deadlines, *damaged, *lost, *unreadable;
 };
 
 /* What an outcome has asked for. */
@@ -51,15 +51,15 @@ enum dc_ex_step {
     DC_EX_STEP_MANIFESTS,
     DC_EX_STEP_LOCKED_MANIFESTS,
     DC_EX_STEP_FOUND_MANIFESTS,
-    DC_EX_STEP_REMOVE,
+
     /* Of a drill. */
     DC_EX_STEP_DRILL_LOGIN,
     DC_EX_STEP_DRILL_LOAD,
     DC_EX_STEP_DRILL_WRITE,
     /* Of a schedule. */
     DC_EX_STEP_CHILD,
-    DC_EX_STEP_HOLD,
-    DC_EX_STEP_ADOPT,
+    DC_EX_STEP_SYNC_LOGIN,
+    DC_EX_STEP_SYNC,
     /* Of its locks. */
     DC_EX_STEP_LOCK_LOGIN,
     DC_EX_STEP_LOCK,

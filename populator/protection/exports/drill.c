@@ -11,6 +11,7 @@
 #include "exports/drill_record.h"
 #include "exports/layout.h"
 #include "exports/stored_manifests.h"
+#include "exports/view.h"
 #include "kube/status.h"
 
 #define CONDITION "Proven"
@@ -66,47 +67,21 @@ static void put_field(struct dc_ex_drill *d, json_t *object, const char *key, js
 
 /* --- Answers --- */
 
-static void note_manifests(struct dc_view *v, const ProtobufCMessage *reply,
-                           struct dc_ex_drill_memory *m, struct dc_ex_bucket *bucket)
+static void note_found(struct dc_view *v, const json_t *export, struct dc_ex_drill_memory *m,
+                       struct dc_ex_bucket *bucket)
 {
-    DC_AUTO(dc_ex_text_done) struct dc_buf text = {0};
+    const Decant__V1alpha1__FindBackupResponse *found =
+        (const void *)dc_ex_note_call(v, bucket, NULL, &m->failure);
     struct dc_err err = {0};
 
-    if (dc_ex_open_loaded(m->is_encrypted, bucket, reply, &text, &err) != 0)
-        (void)dc_wrap(&err, "its manifests");
-    else if (dc_ex_manifests_read_volumes(text.data, text.len, &m->volumes, &err) == 0)
+    if (!found)
         return;
-    if (err.kind == DC_CORRUPT) {
-        (void)dc_visible_copy(err.msg, m->damage, sizeof m->damage);
+    dc_ex_forget_failure(&m->failure);
+    if (!found->obstacle[0] && dc_ex_drill_read_volumes(export, found, &m->volumes, &err) == 0)
         return;
-    }
-    bucket->has_login = false; /* the Secret may have got another key */
-    dc_ex_note_failure(&m->failure, v, dc_err_reason(err.kind), err.msg);
-}
-
-/* A proxy, or a store that is being moved, may answer 404 to everything: manifests are lost only if the mark of the url is there. */
-static void note_loaded(struct dc_view *v, struct dc_ex_drill_memory *m,
-                        struct dc_ex_bucket *bucket)
-{
-    const struct dc_agent_answer *answer = dc_agent_answer(v);
-    const bool is_mark = m->lacks_manifests;
-
-    m->lacks_manifests = !is_mark && answer && answer->err.kind == DC_NOT_FOUND;
-    if (m->lacks_manifests)
-        return;
-    if (!is_mark && answer && answer->err.kind == DC_CORRUPT) {
-        (void)snprintf(m->damage, sizeof m->damage, "its manifests were replaced");
-        return;
-    }
-    const ProtobufCMessage *reply = dc_ex_note_call(v, bucket, NULL, &m->failure);
-    if (!reply)
-        return;
-    if (is_mark)
-        (void)snprintf(m->damage, sizeof m->damage, "its manifests are not in the bucket");
-    else
-        note_manifests(v, reply, m, bucket);
-    if (m->volumes || m->damage[0])
-        dc_ex_forget_failure(&m->failure);
+    m->is_damage = found->is_damage || err.kind == DC_CORRUPT;
+    (void)dc_visible_copy(found->obstacle[0] ? found->obstacle : err.msg, m->obstacle,
+                          sizeof m->obstacle);
 }
 
 static void note_request(const struct dc_view *v, struct dc_ex_drill_memory *m)
@@ -135,7 +110,7 @@ bool dc_ex_drill_note_answer(struct dc_view *v, const json_t *export,
     if (v->step == DC_EX_STEP_DRILL_LOGIN)
         dc_ex_note_login(v, export, bucket, &m->failure);
     else if (v->step == DC_EX_STEP_DRILL_LOAD)
-        note_loaded(v, m, bucket);
+        note_found(v, export, m, bucket);
     else if (v->step == DC_EX_STEP_DRILL_WRITE)
         note_request(v, m);
     else
@@ -179,8 +154,7 @@ static void end_drill(struct dc_ex_drill *d, const char *failure)
 static void take_older(struct dc_ex_drill *d)
 {
     const int64_t older = dc_json_int(d->status, "running.older");
-    const char *next = dc_ex_next_older(d->export, d->list, dc_time_s(d->status, "startTime"),
-                                        dc_ex_first_to_remove(d->export, d->list));
+    const char *next = dc_ex_next_older(d->export, d->list, dc_time_s(d->status, "startTime"));
 
     if (next && older < dc_json_int(d->export, "spec.drill.olderBackups"))
         begin_backup(d, next, older + 1);
@@ -227,6 +201,27 @@ static void give_up(struct dc_ex_drill *d, const char *why, struct dc_outcome *o
     end_drill(d, message);
 }
 
+/* Whether a backup waits for the copy of a volume, with this reason. */
+static bool has_waiting_backup(const struct dc_ex_drill *d, const char *reason)
+{
+    return dc_json_text_is(
+        dc_json_find(dc_json_at(d->child, "status.conditions"), "type", "Ready"), "reason",
+        reason);
+}
+
+static bool is_backup_stuck(const struct dc_ex_drill *d)
+{
+    return has_waiting_backup(d, "CopyFailed") || has_waiting_backup(d, "CopyStalled");
+}
+
+/* Backups go first, where the drill's claim may have taken their quota or space. */
+static bool gives_way(const struct dc_ex_drill *d)
+{
+    if (d->volume.state == DC_EX_DRILL_FILLING)
+        return is_backup_stuck(d);
+    return is_backup_stuck(d) || has_waiting_backup(d, "Copying");
+}
+
 /* What keeps it from going on; "": nothing. */
 static const char *find_hindrance(const struct dc_ex_drill *d)
 {
@@ -234,6 +229,8 @@ static const char *find_hindrance(const struct dc_ex_drill *d)
         return d->leftovers.why;
     if (d->memory->failure.reason[0])
         return d->memory->failure.text;
+    if (get_running(d) && is_backup_stuck(d))
+        return "a backup cannot copy its volumes, and goes first";
     return d->volume.state == DC_EX_DRILL_HINDERED ? d->volume.why : "";
 }
 
@@ -255,15 +252,6 @@ static void time_out(struct dc_ex_drill *d, struct dc_outcome *out)
     give_up(d, text, out);
 }
 
-/* An adopted backup may differ in this from the export. */
-static bool is_encrypted(const json_t *entry)
-{
-    const char *name = strrchr(dc_json_text_or_empty(entry, "manifests"), '/');
-
-    return name &&
-           strncmp(name + 1, DC_BACKUP_MANIFESTS_AGE, strlen(DC_BACKUP_MANIFESTS_AGE)) == 0;
-}
-
 /* What the memory has is of the backup in the status; a status that was not stored is made again. */
 static void observe_backup(struct dc_ex_drill *d)
 {
@@ -275,14 +263,12 @@ static void observe_backup(struct dc_ex_drill *d)
     if (m->id != id || strcmp(m->backup, get_backup(d)) != 0) {
         dc_ex_drill_memory_done(m);
         m->id = id;
-        m->is_encrypted = is_encrypted(dc_json_find(d->list, "name", get_backup(d)));
         (void)snprintf(m->backup, sizeof m->backup, "%s", get_backup(d));
     }
     if (get_running(d))
         dc_ex_drill_name(d->export, id, dc_json_int(d->status, "running.volume"), d->name);
     if (get_volume(d))
-        dc_ex_drill_observe_volume(d->view, d->export, d->name, get_backup(d), get_volume(d),
-                                   &d->volume);
+        dc_ex_drill_observe_volume(d->view, d->export, d->name, get_volume(d), &d->volume);
     dc_ex_drill_find_leftovers(d->view, d->export, d->name, &d->leftovers);
 }
 
@@ -296,8 +282,8 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
                    dc_json_text_or_empty(get_volume(d), "name"), d->volume.why);
     if (!dc_json_find(d->list, "name", get_backup(d)))
         take_older(d); /* a list without retention has only the latest */
-    else if (d->memory->damage[0])
-        reject_backup(d, d->memory->damage, out);
+    else if (d->memory->obstacle[0])
+        (d->memory->is_damage ? reject_backup : give_up)(d, d->memory->obstacle, out);
     else if (d->volume.state == DC_EX_DRILL_DAMAGED)
         reject_backup(d, why, out);
     else if (d->volume.state == DC_EX_DRILL_FAILED)
@@ -309,6 +295,9 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
         put_field(d, get_running(d), "volume", json_integer(next));
     else if (dc_ex_now(d->view) > get_timeout_end(d))
         time_out(d, out);
+    else if (d->volume.state != DC_EX_DRILL_ABSENT && gives_way(d))
+        /* With another id, its claim is a leftover, and is deleted. */
+        put_field(d, d->status, "id", json_integer(dc_json_int(d->status, "id") + 1));
 }
 
 /* --- The schedule --- */
@@ -369,7 +358,8 @@ static enum step choose_step(const struct dc_ex_drill *d)
         return STEP_DELETE;
     if (get_running(d) && !d->memory->volumes)
         return STEP_LOAD;
-    return get_volume(d) && d->volume.state == DC_EX_DRILL_ABSENT && !d->leftovers.remain
+    return get_volume(d) && d->volume.state == DC_EX_DRILL_ABSENT && !d->leftovers.remain &&
+                   !gives_way(d)
                ? STEP_CREATE
                : STEP_NONE;
 }
@@ -380,7 +370,7 @@ void dc_ex_drill_advance(struct dc_ex_drill *d, struct dc_outcome *out)
 
     d->restored_s = dc_time_s(d->export, "status.lastRestoreTime");
     d->incomplete = !dc_ex_inherit_suspicion(d->list);
-    if (spec)
+    if (json_object_get(spec, "schedule"))
         follow_drills(d, spec, out);
     observe_backup(d);
     if (choose_step(d) == STEP_NONE)
@@ -390,28 +380,17 @@ void dc_ex_drill_advance(struct dc_ex_drill *d, struct dc_outcome *out)
 
 /* --- The condition --- */
 
-/* The latest; NULL: none. */
-static const json_t *find_damaged(const struct dc_ex_drill *d)
-{
-    for (size_t i = json_array_size(d->list); i-- > 0;)
-        if (dc_ex_has_new_damage(d->export, json_array_get(d->list, i)))
-            return json_array_get(d->list, i);
-    return NULL;
-}
-
 /* Answers the reason; NULL: nothing is wrong. */
-static const char *describe_problem(const struct dc_ex_drill *d, char ret[MESSAGE_SIZE])
+static const char *describe_problem(const struct dc_ex_drill *d, const json_t *status,
+                                    char ret[MESSAGE_SIZE])
 {
-    const json_t *damaged = find_damaged(d);
+    const char *damaged;
     const char *hindrance = find_hindrance(d);
     const char *failure = dc_json_text_or_empty(d->status, "failure.message");
 
-    if (damaged) {
-        (void)snprintf(ret, MESSAGE_SIZE,
-                       "backup %.253s cannot be restored: %.300s. Repair its objects, or add "
-                       "its name to spec.drill.acknowledgedDamage",
-                       dc_json_text_or_empty(damaged, "name"),
-                       dc_json_text_or_empty(damaged, "damage"));
+    if (dc_ex_count_harmed(d->export, status, DC_EX_HARM_DAMAGE, &damaged) > 0) {
+        (void)snprintf(ret, MESSAGE_SIZE, DC_EX_DAMAGE_TEXT, damaged,
+                       dc_json_text_or_empty(dc_json_find(d->list, "name", damaged), "damage"));
         return "Damaged";
     }
     if (d->invalid.kind != DC_OK) {
@@ -458,7 +437,7 @@ static void set_condition(const struct dc_ex_drill *d, struct dc_outcome *out)
     const json_t *before =
         dc_json_find(dc_json_at(d->export, "status.conditions"), "type", CONDITION);
     char message[MESSAGE_SIZE];
-    const char *problem = describe_problem(d, message);
+    const char *problem = describe_problem(d, out->status, message);
     const char *reason = problem ? problem : describe_course(d, message);
     const bool waits = strcmp(reason, "DrillWaiting") == 0;
 
@@ -488,13 +467,13 @@ void dc_ex_drill_report(const struct dc_ex_drill *d, struct dc_outcome *out)
 static void load_manifests(struct dc_ex_drill *d, struct dc_outcome *out)
 {
     struct dc_ex_drill_memory *m = d->memory;
-    char path[MESSAGE_SIZE];
+    Decant__V1alpha1__FindBackupRequest request = DECANT__V1ALPHA1__FIND_BACKUP_REQUEST__INIT;
+    const struct dc_ex_object_call call = {DC_EX_STEP_DRILL_LOAD, "FindBackup", &request.base,
+                                           &request.mark, d->mark};
 
-    (void)snprintf(path, sizeof path, "%s/%s", m->backup,
-                   m->is_encrypted ? DC_BACKUP_MANIFESTS_AGE : DC_BACKUP_MANIFESTS);
+    request.name = m->backup;
     if (d->bucket->has_login) {
-        dc_ex_load(d->view, d->export, d->bucket, DC_EX_STEP_DRILL_LOAD,
-                   m->lacks_manifests ? d->mark : path, &m->failure, out);
+        dc_ex_call_any_agent(d->view, d->export, d->bucket, &call, &m->failure, out);
         return;
     }
     dc_ex_read_login(d->view, d->export, d->bucket, &m->failure, out);
@@ -532,7 +511,7 @@ void dc_ex_drill_act(struct dc_ex_drill *d, struct dc_outcome *out)
     if (step == STEP_DELETE)
         dc_delete(out, DC_KUBE_IMPORT, d->leftovers.import);
     else
-        dc_ex_drill_create(d->view, d->export, d->name, m->backup, get_volume(d), out);
+        dc_ex_drill_create(d->view, d->export, d->name, get_volume(d), out);
     out->step = DC_EX_STEP_DRILL_WRITE;
     out->tolerant = true;
 }

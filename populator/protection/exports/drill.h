@@ -17,10 +17,9 @@
 struct dc_ex_drill_memory {
     int64_t id;
     char backup[254];
-    bool is_encrypted;
-    json_t *volumes;               /* of its manifests; NULL: they were not read */
-    bool lacks_manifests;          /* the bucket says so */
-    char damage[DC_EX_DRILL_TEXT]; /* of the manifests; "": none */
+    json_t *volumes; /* of its manifests, each with the "spec" of its Import; NULL: not read */
+    char obstacle[DC_EX_DRILL_TEXT]; /* why they cannot be; "": nothing */
+    bool is_damage;
     struct dc_ex_failure failure;
 };
 void dc_ex_drill_memory_done(struct dc_ex_drill_memory *m);
@@ -31,8 +30,9 @@ struct dc_ex_drill {
     const json_t *export;
     struct dc_ex_drill_memory *memory;
     struct dc_ex_bucket *bucket;
-    const char *mark; /* the name of the mark of the url */
-    json_t *list;     /* the next status.snapshots, which gets the verdicts */
+    const char *mark;    /* the name of the mark of the url */
+    json_t *list;        /* the next status.snapshots, which gets the verdicts */
+    const json_t *child; /* backups.h */
 
     json_t *status; /* the next status.drill; NULL: there are no drills */
     int64_t restored_s, due_s;

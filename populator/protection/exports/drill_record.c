@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/text_list.h"
 #include "exports/layout.h"
 
@@ -39,42 +40,26 @@ bool dc_ex_can_continue_chain(const json_t *list)
     const size_t n = json_array_size(list);
 
     for (size_t i = n > 0 ? find_chain_start(list, n - 1) : 0; i < n; i++)
-        if (!dc_ex_is_trusted(json_array_get(list, i)))
+        if (!dc_ex_is_trusted(json_array_get(list, i)) ||
+            dc_json_str(json_array_get(list, i), "access"))
             return false;
     return true;
 }
 
-static bool is_acknowledged(const json_t *export, const json_t *entry)
+bool dc_ex_is_acknowledged(const json_t *export, const json_t *item)
 {
-    return json_object_get(entry, "damage") &&
-           dc_json_texts_have(dc_json_at(export, "spec.drill.acknowledgedDamage"),
-                              dc_json_text_or_empty(entry, "name"));
-}
+    const json_t *names = dc_json_at(export, "spec.drill.acknowledgedDamage");
 
-bool dc_ex_has_new_damage(const json_t *export, const json_t *entry)
-{
-    return json_object_get(entry, "damage") && !is_acknowledged(export, entry);
-}
-
-size_t dc_ex_count_damaged(const json_t *export)
-{
-    const json_t *entry;
-    size_t i, n = 0;
-
-    json_array_foreach (dc_json_at(export, "status.snapshots"), i, entry)
-        n += dc_ex_has_new_damage(export, entry);
-    return n;
+    if (json_is_string(item))
+        return dc_json_texts_have(names, json_string_value(item));
+    if (dc_json_text_is(item, "access", "KeyMissing") &&
+        dc_json_texts_have(names, dc_json_text_or_empty(item, "key")))
+        return true;
+    return (json_object_get(item, "damage") || json_object_get(item, "access")) &&
+           dc_json_texts_have(names, dc_json_text_or_empty(item, "name"));
 }
 
 /* --- Turns --- */
-
-bool dc_ex_drill_needs(const json_t *drill, const json_t *list, const char *name)
-{
-    const size_t read = find_entry(list, dc_json_text_or_empty(drill, "running.backup"));
-    const size_t at = find_entry(list, name);
-
-    return read < json_array_size(list) && at <= read && at >= find_chain_start(list, read);
-}
 
 /* Each backup was read back when it was stored. */
 static int64_t get_read_time(const json_t *entry)
@@ -89,16 +74,16 @@ static bool goes_before(const json_t *a, const json_t *b)
     return get_read_time(a) < get_read_time(b);
 }
 
-const char *dc_ex_next_older(const json_t *export, const json_t *list, int64_t since_s,
-                             const char *doomed)
+const char *dc_ex_next_older(const json_t *export, const json_t *list, int64_t since_s)
 {
     const json_t *next = NULL;
 
     for (size_t i = 0; i + 1 < json_array_size(list); i++) {
         const json_t *entry = json_array_get(list, i);
 
-        if (dc_time_s(entry, "drillTime") < since_s && !is_acknowledged(export, entry) &&
-            !dc_json_text_is(entry, "name", doomed) && (!next || goes_before(entry, next)))
+        if (dc_time_s(entry, "drillTime") < since_s && !dc_ex_is_acknowledged(export, entry) &&
+            !dc_json_str(entry, "outdated") && !dc_json_text_is(entry, "access", "Archived") &&
+            (!next || goes_before(entry, next)))
             next = entry;
     }
     return dc_json_str(next, "name");
@@ -137,7 +122,9 @@ bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict ver
     const size_t at = find_entry(list, name);
     json_t *entry = replace_entry(list, at);
 
-    if (!dc_json_put(entry, "drillTime", dc_ex_time_make(now_s)))
+    /* The later verdict counts, also after the clock was set back. */
+    if (!dc_json_put(entry, "drillTime",
+                     dc_ex_time_make(DC_MAX(now_s, dc_time_s(entry, "drillTime") + 1))))
         return false;
     if (verdict == DC_EX_UNDECIDED)
         return true;
@@ -151,13 +138,21 @@ bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict ver
            (is_known || suspect_chain(list, at));
 }
 
+/* Of damage that the bucket's list shows, it also shows which other backups have it. */
+static bool is_doubted_by_drill(const json_t *entry)
+{
+    return dc_json_bool(entry, "suspect") ||
+           (json_object_get(entry, "damage") &&
+            dc_time_s(entry, "drillTime") > dc_time_s(entry, "restoreTime"));
+}
+
 bool dc_ex_inherit_suspicion(json_t *list)
 {
     const size_t last = json_array_size(list) - 1;
 
     if (json_array_size(list) == 0 || !continues_chain(list, last) ||
         dc_json_str(json_array_get(list, last), "restoreTime") ||
-        dc_ex_is_trusted(json_array_get(list, last - 1)))
+        !is_doubted_by_drill(json_array_get(list, last - 1)))
         return true;
     return suspect_entry(list, last);
 }

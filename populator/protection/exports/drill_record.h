@@ -14,18 +14,18 @@
 bool dc_ex_is_trusted(const json_t *entry);
 /* Whether all of the last chain is. */
 bool dc_ex_can_continue_chain(const json_t *list);
-/* Whether it is damaged, and spec.drill.acknowledgedDamage does not name it. */
-bool dc_ex_has_new_damage(const json_t *export, const json_t *entry);
-size_t dc_ex_count_damaged(const json_t *export);
+/* Whether spec.drill.acknowledgedDamage has this name, or covers what is wrong with this entry. */
+bool dc_ex_is_acknowledged(const json_t *export, const json_t *item);
 
-/* Whether the backup that status.drill is at, or NULL, needs the objects of this one. */
-bool dc_ex_drill_needs(const json_t *drill, const json_t *list, const char *name);
+/* With the name of a backup, and its damage. */
+#define DC_EX_DAMAGE_TEXT                                                               \
+    "backup %.253s cannot be restored: %.300s. Repair its objects, or add its name to " \
+    "spec.drill.acknowledgedDamage"
 /*
  * Whose turn it is, of those before the latest that were not tried since since_s: a suspect one, or else the one that was
- * read longest ago. Never `doomed`. NULL: nobody's.
+ * read longest ago. None that is outdated or archived. NULL: nobody's.
  */
-const char *dc_ex_next_older(const json_t *export, const json_t *list, int64_t since_s,
-                             const char *doomed);
+const char *dc_ex_next_older(const json_t *export, const json_t *list, int64_t since_s);
 
 enum dc_ex_verdict { DC_EX_RESTORED, DC_EX_DAMAGED, DC_EX_UNDECIDED };
 /* Of a backup in the list. why: of damage. */

@@ -8,6 +8,7 @@
 
 #include "base/text/text.h"
 #include "exports/layout.h"
+#include "recovery/volumes.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/new_claim.h"
 
@@ -29,27 +30,29 @@ static bool has_drill_name(const json_t *export, const json_t *object)
 
 /* --- The objects --- */
 
-/* Whoever writes the bucket does not choose a server or a login: these are the export's. */
-static json_t *make_import_spec(const json_t *export, const char *backup, const json_t *volume)
+int dc_ex_drill_read_volumes(const json_t *export,
+                             const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
+                             struct dc_err *err)
 {
-    const json_t *stored = json_object_get(volume, "import");
-    dc_autojson json_t *path =
-        json_sprintf("%s/%s", backup, dc_json_text_or_empty(volume, "object"));
-    dc_autojson json_t *from =
-        path ? dc_ex_object_destination(dc_ex_destination(export), json_string_value(path))
-             : NULL;
-    dc_autojson json_t *exact = json_deep_copy(json_object_get(stored, "exact"));
+    const struct dc_recovery_place from = {
+        .bucket = dc_json_at(export, "spec.destination.s3"),
+        .key_secret = dc_json_str(export, "spec.destination.encryption.secretRef"),
+        .backup = found->name,
+        .version = "",
+        .compression = found->compression};
+    dc_autojson json_t *volumes = NULL;
+    json_t *volume;
+    size_t i;
 
-    if (json_object_get(stored, "exact") && !dc_json_put(exact, "verify", json_true()))
-        return NULL;
-    return json_pack(
-        "{s{sO sO* sO* sO*} sO sO* sO* sO* sO*}", "s3", "url", dc_json_at(from, "s3.url"),
-        "serviceAccountName", dc_json_at(from, "s3.serviceAccountName"), "secretRef",
-        dc_json_at(from, "s3.secretRef"), "certConfigMap", dc_json_at(from, "s3.certConfigMap"),
-        "checksum", json_object_get(stored, "checksum"), "contentType",
-        json_object_get(stored, "contentType"), "deviceNodes",
-        json_object_get(stored, "deviceNodes"), "exact", exact, "decryption",
-        json_object_get(stored, "decryption") ? json_object_get(from, "encryption") : NULL);
+    if (dc_recovery_read_volumes(found->manifests, strlen(found->manifests), &volumes, err) !=
+        0)
+        return -1;
+    json_array_foreach (volumes, i, volume)
+        if (!dc_json_put(volume, "spec", dc_recovery_import(volume, &from)) ||
+            !dc_json_put(dc_json_at(volume, "spec.exact"), "verify", json_true()))
+            return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    *ret = dc_steal(volumes);
+    return 0;
 }
 
 /* The labels of the stored claim would make it part of the workload. */
@@ -69,7 +72,12 @@ static const char *choose_class(struct dc_view *v, const json_t *export, const j
         class = dc_json_str(
             dc_view_get(v, DC_KUBE_PVC, dc_namespace(export), dc_json_str(volume, "name")),
             "spec.storageClassName");
-    return class && class[0] ? class : NULL;
+    if (class)
+        return class[0] ? class : NULL;
+    dc_autojson json_t *original = dc_recovery_original(json_object_get(volume, "claim"));
+    return dc_json_str(
+        dc_view_get(v, DC_KUBE_STORAGECLASS, NULL, dc_json_str(original, "storageClassName")),
+        "metadata.name");
 }
 
 static json_t *make_claim(struct dc_view *v, const json_t *export, const json_t *import,
@@ -81,13 +89,14 @@ static json_t *make_claim(struct dc_view *v, const json_t *export, const json_t 
         dc_namespace(import), "labels", make_labels(export), "annotations", DC_NOTE_IMMEDIATE,
         "true", "ownerReferences", dc_owner_ref(DC_KUBE_IMPORT, import, false), "spec",
         "storageClassName", choose_class(v, export, volume), "volumeMode",
-        dc_json_at(volume, "claim.volumeMode"), "accessModes", "ReadWriteOnce", "resources",
-        "requests", "storage", dc_json_at(volume, "claim.resources.requests.storage"),
-        "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind", "Import", "name", dc_name(import));
+        dc_json_at(volume, "claim.spec.volumeMode"), "accessModes", "ReadWriteOnce",
+        "resources", "requests", "storage",
+        dc_json_at(volume, "claim.spec.resources.requests.storage"), "dataSourceRef",
+        "apiGroup", DC_KUBE_GROUP, "kind", "Import", "name", dc_name(import));
 }
 
 void dc_ex_drill_create(struct dc_view *v, const json_t *export, const char *name,
-                        const char *backup, const json_t *volume, struct dc_outcome *out)
+                        const json_t *volume, struct dc_outcome *out)
 {
     const json_t *import = dc_view_get(v, DC_KUBE_IMPORT, dc_namespace(export), name);
     const json_t *user =
@@ -100,16 +109,15 @@ void dc_ex_drill_create(struct dc_view *v, const json_t *export, const char *nam
                   json_pack("{ss ss so so}", "apiVersion",
                             dc_kube_resource(DC_KUBE_IMPORT)->api_version, "kind", "Import",
                             "metadata", dc_ex_owned_metadata(export, name, make_labels(export)),
-                            "spec", make_import_spec(export, backup, volume)));
+                            "spec", json_incref(json_object_get(volume, "spec"))));
 }
 
 /* --- How far they are --- */
 
 /* An Import that anybody has edited proves nothing. The API server adds defaults. */
-static bool is_as_made(const json_t *export, const json_t *import, const char *backup,
-                       const json_t *volume)
+static bool is_as_made(const json_t *export, const json_t *import, const json_t *volume)
 {
-    dc_autojson json_t *spec = make_import_spec(export, backup, volume);
+    const json_t *spec = json_object_get(volume, "spec");
 
     return dc_is_owned_by(import, export) && dc_json_int(import, "metadata.generation") == 1 &&
            json_equal(dc_json_at(import, "spec.s3.url"), dc_json_at(spec, "s3.url")) &&
@@ -167,14 +175,13 @@ static void observe_fill(struct dc_view *v, const json_t *import, const json_t *
 }
 
 void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const char *name,
-                                const char *backup, const json_t *volume,
-                                struct dc_ex_drill_volume *ret)
+                                const json_t *volume, struct dc_ex_drill_volume *ret)
 {
     const json_t *import = dc_view_get(v, DC_KUBE_IMPORT, dc_namespace(export), name);
     const json_t *claim = dc_view_get(v, DC_KUBE_PVC, dc_namespace(export), name);
 
     *ret = (struct dc_ex_drill_volume){.state = DC_EX_DRILL_FAILED};
-    if ((import && !is_as_made(export, import, backup, volume)) ||
+    if ((import && !is_as_made(export, import, volume)) ||
         (claim && !is_claim_of(claim, import))) {
         (void)snprintf(ret->why, sizeof ret->why,
                        "somebody has changed, replaced or deleted the Import or the claim %s",

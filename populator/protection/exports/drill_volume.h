@@ -28,13 +28,17 @@ struct dc_ex_drill_volume {
     char why[DC_EX_DRILL_TEXT]; /* HINDERED, DAMAGED, FAILED */
 };
 
-/* volume: one of dc_ex_manifests_read_volumes() of that backup. */
+/* As dc_recovery_read_volumes(); each gets the "spec" of the drill's Import. */
+int dc_ex_drill_read_volumes(const json_t *export,
+                             const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
+                             struct dc_err *err);
+
+/* volume: one of those. */
 void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const char *name,
-                                const char *backup, const json_t *volume,
-                                struct dc_ex_drill_volume *ret);
+                                const json_t *volume, struct dc_ex_drill_volume *ret);
 /* The first of the two that is absent. */
 void dc_ex_drill_create(struct dc_view *v, const json_t *export, const char *name,
-                        const char *backup, const json_t *volume, struct dc_outcome *out);
+                        const json_t *volume, struct dc_outcome *out);
 
 /* What is left of earlier volumes. */
 struct dc_ex_drill_leftovers {

@@ -11,6 +11,7 @@
 #include "base/time/clock.h"
 #include "chain/names.h"
 #include "kube/object.h"
+#include "recovery/volumes.h"
 
 const char *dc_ex_source_name(const json_t *export)
 {
@@ -93,22 +94,12 @@ const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_E
 
 /* --- Where --- */
 
-/* A region may stand behind the url: bucket/object_url.h. */
-static json_t *join_url(const char *url, const char *name)
-{
-    size_t len = strcspn(url, "#"), end = len;
-
-    while (end > 0 && url[end - 1] == '/')
-        end--;
-    return json_sprintf("%.*s/%s%s", (int)end, url, name, url + len);
-}
-
 json_t *dc_ex_object_destination(const json_t *destination, const char *name)
 {
     dc_autojson json_t *made = json_deep_copy(destination);
     json_t *s3 = json_object_get(made, "s3");
 
-    return dc_json_put(s3, "url", join_url(dc_json_text_or_empty(s3, "url"), name))
+    return dc_json_put(s3, "url", dc_recovery_join_url(dc_json_text_or_empty(s3, "url"), name))
                ? dc_steal(made)
                : NULL;
 }
@@ -213,10 +204,15 @@ bool dc_ex_is_all_stored(const json_t *export)
     return json_array_size(volumes) > 0;
 }
 
+int64_t dc_ex_bound_time(int64_t time_s)
+{
+    return DC_MAX(DC_MIN(time_s, DC_LAST_DATE_S), 0);
+}
+
 json_t *dc_ex_time_make(int64_t time_s)
 {
     char text[DC_RFC3339_SIZE];
 
-    dc_clock_rfc3339(time_s * 1000, false, text);
+    dc_clock_rfc3339(dc_ex_bound_time(time_s) * 1000, false, text);
     return time_s > 0 ? json_string(text) : NULL;
 }

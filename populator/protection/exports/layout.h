@@ -62,5 +62,7 @@ const json_t *dc_ex_server(const json_t *export, unsigned index);
 const json_t *dc_ex_transfer(const json_t *export, unsigned index);
 /* Whether all volumes are there, by the status. */
 bool dc_ex_is_all_stored(const json_t *export);
+/* A time that a store has told, as one that can be written. */
+int64_t dc_ex_bound_time(int64_t time_s);
 /* Seconds since 1970 in RFC 3339; NULL for 0. */
 json_t *dc_ex_time_make(int64_t time_s);

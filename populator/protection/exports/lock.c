@@ -10,10 +10,6 @@
 #include "base/time/clock.h"
 #include "runtime/schedule/schedule.h"
 
-/* The store's clock may be behind; and an administrator may lift a lock early. */
-#define SPARE_S     60
-#define ASK_AGAIN_S (6 * 3600)
-
 int64_t dc_ex_lock_duration(const json_t *export)
 {
     char *unit;
@@ -36,29 +32,8 @@ void dc_ex_lock_message(const json_t *export, Decant__V1alpha1__ObjectLock *room
 {
     *room = (Decant__V1alpha1__ObjectLock)DECANT__V1ALPHA1__OBJECT_LOCK__INIT;
     room->until = dc_ex_locked_until(export);
+    room->duration = dc_ex_lock_duration(export);
     room->compliance =
         dc_json_text_is(export, "spec.destination.s3.objectLock.mode", "Compliance");
     to->lock = room->until > 0 ? room : NULL;
-}
-
-void dc_ex_lock_wait_begin(struct dc_ex_lock_wait *w, const struct dc_view *v,
-                           const char *folder, int64_t until_s, struct dc_outcome *out)
-{
-    const int64_t now_s = dc_ex_now(v);
-    char until[DC_RFC3339_SIZE];
-
-    dc_clock_rfc3339(until_s * 1000, false, until);
-    if (w->until_s != until_s || strcmp(w->folder, folder) != 0)
-        dc_add_event(out, DC_KUBE_NORMAL, "BackupLocked",
-                     "the folder %s is outdated, but locked in the bucket until %s; it is "
-                     "deleted then",
-                     folder, until);
-    (void)snprintf(w->folder, sizeof w->folder, "%s", folder);
-    w->until_s = until_s;
-    w->ask_s = DC_MIN(DC_MAX(until_s, now_s), now_s + ASK_AGAIN_S) + SPARE_S;
-}
-
-bool dc_ex_lock_waits(const struct dc_ex_lock_wait *w, const char *folder, int64_t now_s)
-{
-    return folder[0] && strcmp(w->folder, folder) == 0 && now_s < w->ask_s;
 }

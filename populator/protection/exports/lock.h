@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/lock.h - spec.destination.s3.objectLock: what agents are told of it, and backups that cannot be deleted yet.
+ * exports/lock.h - spec.destination.s3.objectLock: what agents are told of it.
  *
  * All objects of a backup get one date, which counts from the creation of the VolumeExport that stores it. So each try, on any
  * agent, asks for the same. Agents extend the locks of earlier objects that the backup needs: driver/export/push/lock.h.
@@ -18,13 +18,3 @@ int64_t dc_ex_locked_until(const json_t *export);
 /* Give `to` the export's lock, if it has one; room has to live as long. */
 void dc_ex_lock_message(const json_t *export, Decant__V1alpha1__ObjectLock *room,
                         Decant__V1alpha1__HttpSource *to);
-
-/* A folder that an agent has found locked. A zeroed one is none. */
-struct dc_ex_lock_wait {
-    char folder[DC_SCHEDULED_NAME_SIZE];
-    int64_t until_s, ask_s; /* ask_s: when it is tried again */
-};
-/* With an event, unless it is known. */
-void dc_ex_lock_wait_begin(struct dc_ex_lock_wait *w, const struct dc_view *v,
-                           const char *folder, int64_t until_s, struct dc_outcome *out);
-bool dc_ex_lock_waits(const struct dc_ex_lock_wait *w, const char *folder, int64_t now_s);

@@ -55,7 +55,7 @@ bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
         return false;
     r->due.until_s = find_quarter_end(v, export, 1);
     (void)snprintf(r->due.name, sizeof r->due.name, "%s",
-                   dc_ex_next_to_lock(export, list, r->due.until_s, r->asked.name));
+                   dc_ex_next_to_lock(list, r->due.until_s, r->asked.name));
     if (!r->due.name[0]) {
         dc_ex_forget_failure(&r->failure);
         r->problem[0] = '\0';

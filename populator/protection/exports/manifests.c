@@ -18,6 +18,7 @@
 #include "exports/stored_manifests.h"
 #include "kube/object.h"
 #include "kube/yaml_write.h"
+#include "recovery/volumes.h"
 #include "runtime/names.h"
 
 /* Room for one name of the longest kind, and for dozens of usual ones. */
@@ -31,7 +32,8 @@ static bool names_claim(const json_t *volumes, const char *claim)
     size_t i;
 
     json_array_foreach (volumes, i, volume)
-        if (dc_json_text_is(volume, "persistentVolumeClaim.claimName", claim))
+        if (dc_json_text_is(volume, "persistentVolumeClaim.claimName", claim) ||
+            dc_json_text_is(volume, "ephemeral.persistentVolumeClaim.claimName", claim))
             return true;
     return false;
 }
@@ -190,6 +192,27 @@ static bool fit_snapshot(json_t *claim, const json_t *volume)
            json_object_set(requests, "storage", json_object_get(volume, "restoreSize")) == 0;
 }
 
+/* Takes original. One that an earlier recovery has left is not true of this cluster. */
+static bool note_original(json_t *object, json_t *original)
+{
+    dc_autojson json_t *owned = original;
+    dc_autofree char *text = dc_json_text(owned);
+
+    (void)json_object_del(dc_json_at(object, "metadata.annotations"), DC_NOTE_ORIGINAL);
+    return text &&
+           (json_object_size(owned) == 0 ||
+            dc_json_put(dc_json_object_at(json_object_get(object, "metadata"), "annotations"),
+                        DC_NOTE_ORIGINAL, json_string(text)));
+}
+
+static json_t *describe_original(const json_t *claim)
+{
+    return json_pack("{sO* sO* sO*}", "storageClassName",
+                     dc_json_at(claim, "spec.storageClassName"), "storage",
+                     dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
+                     dc_json_at(claim, "spec.dataSourceRef"));
+}
+
 /* volume: one of status.volumes of the WorkloadSnapshot. */
 static json_t *define_volume(const json_t *snapshot, const json_t *volume,
                              const json_t *workload)
@@ -205,6 +228,7 @@ static json_t *define_volume(const json_t *snapshot, const json_t *volume,
         return NULL;
     return note_placement(claim, workload) && note_missing(notes, snapshot) &&
                    fit_snapshot(claim, volume) &&
+                   note_original(claim, describe_original(recorded)) &&
                    dc_ex_copy_marks(metadata, "annotations",
                                     dc_json_at(recorded, "metadata.annotations"))
                ? dc_steal(claim)
@@ -228,15 +252,19 @@ static bool use_claim(json_t *volume, const char *member, const char *claim)
     return dc_json_put(volume, "persistentVolumeClaim", made);
 }
 
-static void clean_set(json_t *set)
+static bool clean_set(json_t *set)
 {
+    json_t *classes = json_object();
     json_t *template;
     size_t i;
 
     json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template) {
+        (void)json_object_set(classes, dc_name(template),
+                              dc_json_at(template, "spec.storageClassName"));
         (void)json_object_del(json_object_get(template, "spec"), "storageClassName");
         (void)json_object_del(template, "status"); /* both may be absent */
     }
+    return note_original(set, classes);
 }
 
 /* Claims that are made with the pod belong to it; those here are there before. */
@@ -343,7 +371,7 @@ static json_t *define_workload(const json_t *snapshot)
     bool done = true;
 
     if (strcmp(kind, "StatefulSet") == 0)
-        clean_set(workload);
+        done = clean_set(workload);
     else if (strcmp(kind, "Pod") == 0)
         done = clean_pod(workload, snapshot);
     else if (strcmp(kind, "VirtualMachine") == 0)

@@ -400,16 +400,6 @@ static void observe_transfer(const json_t *export, unsigned index, struct dc_ex_
 
 /* --- The folder --- */
 
-/* From malloc; the texts are borrowed. */
-static char **list_texts(const json_t *array)
-{
-    char **all = array ? calloc(json_array_size(array) + 1, sizeof *all) : NULL;
-
-    for (size_t i = 0; all && i < json_array_size(array); i++)
-        all[i] = dc_ex_borrow(json_string_value(json_array_get(array, i)));
-    return all;
-}
-
 /* The status has to name the volumes first: the mark gets the names of their objects, once. */
 static void reserve_folder(struct dc_view *v, const json_t *export, struct state *s,
                            struct dc_ex_failure *failure, struct dc_outcome *out)
@@ -418,20 +408,23 @@ static void reserve_folder(struct dc_view *v, const json_t *export, struct state
         DECANT__V1ALPHA1__RESERVE_FOLDER_REQUEST__INIT;
     dc_autojson json_t *all = dc_ex_object_names(export, DC_EX_ALL_OBJECTS);
     dc_autojson json_t *unwritten = dc_ex_object_names(export, DC_EX_UNWRITTEN_OBJECTS);
-    dc_autofree char **objects = list_texts(all), **absent = list_texts(unwritten);
+    dc_autofree char **objects = dc_ex_list_texts(all, &request.n_objects);
+    dc_autofree char **absent = dc_ex_list_texts(unwritten, &request.n_absent);
+    Decant__V1alpha1__BackupRecord record = DECANT__V1ALPHA1__BACKUP_RECORD__INIT;
+    const json_t *owner = dc_ex_find_owner(v, export);
 
-    if (!objects || !absent) {
+    if (!all || !unwritten || !objects || !absent) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
         return;
     }
     if (!dc_ex_server(export, 0))
         return;
     request.objects = objects;
-    request.n_objects = json_array_size(all);
     request.absent = absent;
-    request.n_absent = json_array_size(unwritten);
-    dc_ex_reserve(v, export, &s->bucket, dc_ex_find_owner(v, export), DC_BACKUP_OWNER, &request,
-                  failure, out);
+    request.record = &record;
+    record.zone = dc_ex_borrow(dc_json_text_or_empty(owner, "status.timeZone"));
+    record.since = dc_ex_borrow(dc_json_text_or_empty(export, "spec.destination.changesSince"));
+    dc_ex_reserve(v, export, &s->bucket, owner, DC_BACKUP_OWNER, &request, failure, out);
 }
 
 static void grant_folder(const json_t *export, struct state *s)

@@ -7,18 +7,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/backup_source.h"
 #include "base/num.h"
 #include "base/text/buf.h"
-#include "exports/adoption.h"
 #include "exports/application.h"
 #include "exports/backups.h"
 #include "exports/bucket.h"
 #include "exports/drill.h"
 #include "exports/drill_record.h"
-#include "exports/holds.h"
 #include "exports/layout.h"
 #include "exports/lock.h"
 #include "exports/lock_renewal.h"
+#include "exports/view.h"
 #include "runtime/names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
@@ -35,13 +35,11 @@
 struct state {
     struct dc_ex_bucket bucket;
     struct dc_ex_failure failure;
-    struct dc_ex_holds holds;
+    struct dc_ex_sync sync;
 
-    struct dc_ex_adoption adoption;
     enum dc_ex_url url;
     char rival[DC_UID_SIZE], replaced[DC_UID_SIZE]; /* whose mark is to be taken over, or was */
-    char removing[DC_SCHEDULED_NAME_SIZE], removed[DC_SCHEDULED_NAME_SIZE]; /* in the bucket */
-    struct dc_ex_lock_wait locked_backup, locked_unfinished;
+
     struct dc_ex_renewal renewal;
 
     /* The last child that was seen, how far it has come, and since when. */
@@ -93,7 +91,6 @@ static void describe_lock(const struct dc_ex_scheduled *o, struct dc_ex_schedule
     if (strcmp(p->reason, DC_EX_ON_SCHEDULE) == 0)
         (void)snprintf(p->message + len, sizeof p->message - len,
                        "; deleting %s waits for its lock, which ends at %s", o->locked, until);
-    p->wake_s = DC_MIN(p->wake_s, o->unlock_s);
 }
 
 static void describe(const struct dc_ex_scheduled *o, bool failed,
@@ -146,30 +143,20 @@ static enum dc_ex_schedule_action follow_child(const struct dc_ex_scheduled *o)
                                                                          : DC_EX_SCHEDULE_REST;
 }
 
-/* What cannot be adopted or deleted does not keep others from being stored. */
 static enum dc_ex_schedule_action choose_action(const struct dc_ex_scheduled *o)
 {
-    if (o->is_dormant && !o->last[0] && !o->next[0] && !o->adopts)
+    if (o->is_dormant && !o->last[0] && !o->next[0])
         return DC_EX_SCHEDULE_REST;
     if (o->url == DC_EX_URL_UNKNOWN || (o->url == DC_EX_URL_STALE && o->next[0]))
         return o->has_login ? DC_EX_SCHEDULE_RESERVE : DC_EX_SCHEDULE_LOGIN;
-    if (o->adopts && !o->storing[0] && !(o->next[0] && o->failure[0]))
-        return o->has_login ? DC_EX_SCHEDULE_ADOPT : DC_EX_SCHEDULE_LOGIN;
-    if (o->victim[0] && !(o->next[0] && o->failure[0]))
-        return o->has_login ? DC_EX_SCHEDULE_REMOVE : DC_EX_SCHEDULE_LOGIN;
-    return o->next[0] ? DC_EX_SCHEDULE_STORE : DC_EX_SCHEDULE_REST;
+    return o->next[0] && !o->awaits_sync ? DC_EX_SCHEDULE_STORE : DC_EX_SCHEDULE_REST;
 }
 
 void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *ret)
 {
     const bool has_child = o->child != DC_EX_CHILD_NONE;
-    enum dc_ex_schedule_action wanted = has_child ? follow_child(o) : choose_action(o);
-
-    /* As with deleting, a mark that fails keeps no snapshot from being stored. */
-    if (o->changes_hold && (wanted == DC_EX_SCHEDULE_REST || wanted == DC_EX_SCHEDULE_REMOVE ||
-                            (wanted == DC_EX_SCHEDULE_STORE && !o->failure[0])))
-        wanted = o->has_login ? DC_EX_SCHEDULE_HOLD : DC_EX_SCHEDULE_LOGIN;
-    bool failed = wanted != DC_EX_SCHEDULE_REST && o->failure[0];
+    const enum dc_ex_schedule_action wanted = has_child ? follow_child(o) : choose_action(o);
+    const bool failed = wanted != DC_EX_SCHEDULE_REST && o->failure[0];
 
     *ret = (struct dc_ex_schedule_plan){.wake_s = DC_EX_NEVER, .storing = ""};
     /* A child that was just created may not be seen yet. */
@@ -271,7 +258,6 @@ static void note_child(struct state *s, const json_t *child, int64_t now_s)
         dc_ex_forget_failure(&s->failure);
         if (s->url == DC_EX_URL_FRESH)
             s->url = DC_EX_URL_STALE;
-        s->holds.n_checked = 0;
     }
     if (is_new || progress > s->progress) {
         s->progress = progress;
@@ -292,59 +278,85 @@ static void observe_child(struct dc_view *v, const json_t *export, const json_t 
     o->message = dc_json_text_or_empty(ready, "message");
 }
 
-/* What is locked keeps neither backups from being stored, nor the other kind of folder from being deleted. */
-static void defer_victim(const struct dc_ex_lock_wait *w, struct dc_ex_scheduled *o)
-{
-    if (!dc_ex_lock_waits(w, o->victim, o->now_s))
-        return;
-    if (!o->locked || w->ask_s < o->unlock_s) {
-        o->locked = o->victim;
-        o->locked_until_s = w->until_s;
-        o->unlock_s = w->ask_s;
-    }
-    o->victim = "";
-}
-
 static void observe_list(const json_t *export, const json_t *list, const json_t *newest,
                          const struct state *s, struct dc_ex_scheduled *o)
 {
     const json_t *last = json_array_get(list, json_array_size(list) - 1);
     const char *missing =
         json_string_value(json_array_get(dc_json_at(last, "missingVolumes"), 0));
-    const char *unfinished =
-        json_string_value(json_array_get(dc_json_at(export, "status.unfinished"), 0));
 
     o->next =
         dc_ex_is_later(list, newest) ? dc_json_text_or_empty(newest, "metadata.name") : "";
     o->last = dc_json_text_or_empty(last, "name");
     o->missing = missing ? missing : "";
-    o->victim = dc_ex_first_to_remove(export, list);
-    defer_victim(&s->locked_backup, o);
-    if (!o->victim[0] && unfinished && dc_ex_has_retention(export))
-        o->victim = unfinished;
-    defer_victim(&s->locked_unfinished, o);
-    o->has_backup = dc_ex_last_backup(export, list) > 0;
+    o->locked = s->sync.locked;
+    o->locked_until_s = s->sync.locked_until_s;
+    o->has_backup = last && dc_ex_last_backup(export, list) > 0;
 }
 
-/* After observe_schedule() and observe_list(). */
-static void observe_drill(const struct dc_ex_drill *drill, struct dc_ex_scheduled *o)
+__attribute__((format(printf, 4, 5))) static void set_problem(struct dc_ex_scheduled *o,
+                                                              char text[DC_EX_SCHEDULE_TEXT],
+                                                              const char *reason,
+                                                              const char *fmt, ...)
 {
-    if (dc_ex_drill_needs(drill->status, drill->list, o->victim))
-        o->victim = "";
-    if (!o->problem[0] && dc_json_str(dc_json_find(drill->list, "name", o->last), "damage")) {
-        o->problem = "Damaged";
-        o->problem_text = "a drill has found the latest backup damaged; the next one is stored "
-                          "as a whole";
-    }
+    va_list args;
+
+    o->problem = reason;
+    va_start(args, fmt);
+    (void)vsnprintf(text, DC_EX_SCHEDULE_TEXT, fmt, args);
+    va_end(args);
 }
 
-/* Whatever else is wrong: a suspended schedule must not hide it. */
-static void observe_renewal(const struct dc_ex_renewal *renewal, struct dc_ex_scheduled *o)
+/* Without these fields, nothing but the view depends on reading the bucket. */
+static bool needs_sync(const json_t *export)
 {
-    if (renewal->problem[0]) {
-        o->problem = "LockNotExtended";
-        o->problem_text = renewal->problem;
+    return dc_ex_has_retention(export) || dc_json_at(export, "spec.holds") ||
+           dc_json_at(export, "spec.adoptFrom");
+}
+
+/* After observe_schedule(), whose problem must not hide the first three. */
+static void observe_bucket(struct dc_view *v, const json_t *export, const json_t *status,
+                           const struct state *s, char text[DC_EX_SCHEDULE_TEXT],
+                           struct dc_ex_scheduled *o)
+{
+    const json_t *last = dc_json_find(json_object_get(status, "snapshots"), "name", o->last);
+    const char *living = dc_ex_find_living_owner(v, export), *lost = "";
+
+    (void)dc_ex_count_harmed(export, status, DC_EX_HARM_LOSS, &lost);
+    if (s->renewal.problem[0])
+        set_problem(o, text, "LockNotExtended", "%s", s->renewal.problem);
+    else if (living)
+        set_problem(o, text, "OwnerExists",
+                    "spec.adoptFrom names the VolumeExport %.64s, which exists in this "
+                    "cluster; delete that one, or take it out of the list",
+                    living);
+    else if (s->sync.failure.reason[0] && needs_sync(export))
+        set_problem(o, text, s->sync.failure.reason, "%s", s->sync.failure.text);
+    else if (o->problem[0])
+        return;
+    else if (strcmp(lost, o->last) > 0)
+        set_problem(o, text, "BackupLost", "the latest backup, %s, is gone from the bucket",
+                    lost);
+    else if (dc_json_str(last, "damage"))
+        set_problem(o, text, "Damaged",
+                    "the latest backup is damaged; the next one is stored as a whole");
+}
+
+/* The claims of a workload have to get one backup, which has to stay while they read it. */
+static bool observe_recovery(struct dc_view *v, const json_t *export,
+                             char text[DC_EX_SCHEDULE_TEXT], struct dc_ex_scheduled *o)
+{
+    const json_t *claim = json_array_get(
+        dc_backup_waiting_claims(v, dc_namespace(export), dc_ex_source_name(export)), 0);
+
+    if (claim && o->next[0] && !o->storing[0]) {
+        set_problem(
+            o, text, "Recovering",
+            "nothing is stored or deleted while claim %s waits for a backup of this schedule",
+            dc_name(claim));
+        o->next = "";
     }
+    return claim != NULL;
 }
 
 /* --- The status --- */
@@ -365,34 +377,45 @@ static json_t *make_storing(const json_t *export, const json_t *newest, const ch
             : NULL);
 }
 
-static json_t *make_status(const json_t *export, const struct state *s, json_t *list,
-                           int64_t deadline_s, json_t *storing)
+/* The zone stays when the schedule is deleted, as the backups do. NULL: UTC. */
+static const char *find_zone(const json_t *export, const json_t *schedule)
 {
-    dc_autojson json_t *unfinished =
-        dc_ex_unfinished_list(export, list, dc_json_text_or_empty(storing, "name"), s->removed);
-
-    return json_pack(
-        "{ss sO so* so so* sO* sO* ss*}", "phase", "Scheduled", "snapshots", list,
-        "lastBackupTime", dc_ex_time_make(dc_ex_last_backup(export, list)), "backupDeadline",
-        dc_ex_time_make(deadline_s), "storing", storing, "unfinished",
-        json_array_size(unfinished) > 0 ? unfinished : NULL, "adoptedFrom",
-        dc_json_at(export, "spec.adoptFrom") ? dc_json_at(export, "status.adoptedFrom") : NULL,
-        "replacedOwner",
-        s->replaced[0] ? s->replaced : dc_json_str(export, "status.replacedOwner"));
+    return schedule ? dc_json_str(schedule, "spec.timeZone")
+                    : dc_json_str(export, "status.timeZone");
 }
 
-/* The zone stays when the schedule is deleted, as the backups do. */
-static void add_to_status(const json_t *export, const json_t *schedule, bool gives_up,
-                          struct dc_outcome *out)
+/* With what the bucket has shown, and what the child has stored since. */
+static json_t *begin_status(const json_t *export, const json_t *schedule, const json_t *child,
+                            const struct state *s)
 {
-    json_t *zone = schedule ? dc_json_at(schedule, "spec.timeZone")
-                            : dc_json_at(export, "status.timeZone");
-    json_t *given_up =
-        dc_json_at(export, gives_up ? "status.storing.schedule" : "status.givenUp");
+    dc_autojson json_t *list = dc_ex_view_list(export, &s->sync);
 
-    if ((zone && json_object_set(out->status, "timeZone", zone) != 0) ||
-        (given_up && json_object_set(out->status, "givenUp", given_up) != 0))
-        dc_set_status(out, NULL);
+    if (!dc_ex_list_stored(export, child, list))
+        return NULL;
+    json_t *status =
+        json_pack("{ss sO so* so ss* ss*}", "phase", "Scheduled", "snapshots", list,
+                  "lastBackupTime", dc_ex_time_make(dc_ex_last_backup(export, list)),
+                  "backupDeadline", dc_ex_time_make(dc_ex_deadline(export, list, schedule)),
+                  "timeZone", find_zone(export, schedule), "replacedOwner",
+                  s->replaced[0] ? s->replaced : dc_json_str(export, "status.replacedOwner"));
+    dc_ex_view_add(export, &s->sync, status);
+    return status;
+}
+
+static void report_plan(const struct dc_view *v, const json_t *export, const json_t *newest,
+                        bool gives_up, const struct dc_ex_schedule_plan *plan,
+                        struct dc_outcome *out)
+{
+    const bool usual = strcmp(plan->reason, DC_EX_ON_SCHEDULE) == 0;
+
+    out->incomplete |=
+        json_object_update_new(out->status,
+                               json_pack("{so* sO*}", "storing",
+                                         make_storing(export, newest, plan->storing), "givenUp",
+                                         dc_json_at(export, gives_up ? "status.storing.schedule"
+                                                                     : "status.givenUp"))) != 0;
+    dc_ex_set_ready(out, v, export, plan->is_good, usual ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
+                    plan->reason, plan->message);
 }
 
 /*
@@ -476,79 +499,19 @@ static void note_reservation(struct dc_view *v, const json_t *export, struct sta
         (void)snprintf(s->rival, sizeof s->rival, "%s", is->owner);
 }
 
-/* --- Deleting in the bucket --- */
-
-static void remove_backup(struct dc_view *v, const json_t *export, struct state *s,
-                          const char *snapshot, struct dc_outcome *out)
-{
-    Decant__V1alpha1__RemoveBackupRequest request =
-        DECANT__V1ALPHA1__REMOVE_BACKUP_REQUEST__INIT;
-    const json_t *listed =
-        dc_json_find(dc_json_at(export, "status.snapshots"), "name", snapshot);
-    char mark[TEXT_SIZE];
-    const struct dc_ex_object_call call = {DC_EX_STEP_REMOVE, "RemoveBackup", &request.base,
-                                           &request.mark, mark};
-
-    (void)snprintf(mark, sizeof mark, "%.253s/" DC_BACKUP_OWNER, snapshot);
-    (void)snprintf(s->removing, sizeof s->removing, "%s", snapshot);
-    request.owner = dc_ex_borrow(dc_uid(export));
-    request.unmarked = listed != NULL;
-    request.unmarked_bytes = (uint64_t)dc_json_int(listed, "storedBytes");
-    dc_ex_call_any_agent(v, export, &s->bucket, &call, &s->failure, out);
-}
-
-/* The status lists it until then, so that another controller deletes the rest of it. */
-static void note_removal(struct dc_view *v, const json_t *export, struct state *s,
-                         struct dc_outcome *out)
-{
-    const Decant__V1alpha1__RemoveBackupResponse *reply =
-        (const void *)dc_ex_note_call(v, &s->bucket, NULL, &s->failure);
-
-    if (!reply)
-        return;
-    dc_ex_forget_failure(&s->failure);
-    if (reply->locked_until > 0) {
-        const bool is_listed =
-            dc_json_find(dc_json_at(export, "status.snapshots"), "name", s->removing);
-
-        dc_ex_lock_wait_begin(is_listed ? &s->locked_backup : &s->locked_unfinished, v,
-                              s->removing, reply->locked_until, out);
-        return;
-    }
-    if (reply->held &&
-        dc_json_find(dc_json_at(export, "status.snapshots"), "name", s->removing)) {
-        dc_ex_note_foreign_hold(&s->holds, s->removing, out);
-        return;
-    }
-    memcpy(s->removed, s->removing, sizeof s->removed);
-    if (reply->kept[0] &&
-        dc_json_find(dc_json_at(export, "status.snapshots"), "name", s->removed))
-        dc_add_event(out, DC_KUBE_WARNING, "NotDeleted",
-                     "the folder %s is outdated, but stays in the bucket, as %.200s; delete it "
-                     "yourself if nobody needs it",
-                     s->removed, reply->kept);
-}
-
 /* --- The reconciler --- */
 
 static void note_answer(struct dc_view *v, const json_t *export, struct state *s,
                         struct dc_outcome *out)
 {
-    /* The status that went before any step does not have it any more. */
-    s->removed[0] = '\0';
-    if (dc_ex_drill_note_answer(v, export, &s->drill, &s->bucket) ||
+    if (dc_ex_sync_note_answer(v, export, &s->sync, &s->bucket, out) ||
+        dc_ex_drill_note_answer(v, export, &s->drill, &s->bucket) ||
         dc_ex_renewal_note_answer(v, export, &s->renewal, &s->bucket))
         return;
     if (v->step == DC_EX_STEP_LOGIN)
         dc_ex_note_login(v, export, &s->bucket, &s->failure);
     else if (v->step == DC_EX_STEP_RESERVE)
         note_reservation(v, export, s);
-    else if (v->step == DC_EX_STEP_ADOPT)
-        dc_ex_note_adoption(v, export, &s->adoption, &s->bucket, &s->failure, out);
-    else if (v->step == DC_EX_STEP_REMOVE)
-        note_removal(v, export, s, out);
-    else if (v->step == DC_EX_STEP_HOLD)
-        dc_ex_note_hold(v, &s->holds, &s->bucket, &s->failure);
     else if (v->answers->answer == DC_KUBE_EXISTS)
         dc_ex_note_failure(&s->failure, v, "AlreadyExists", v->answers->err.msg);
     else
@@ -556,11 +519,8 @@ static void note_answer(struct dc_view *v, const json_t *export, struct state *s
 }
 
 static void act(struct dc_view *v, const json_t *export, const json_t *child, struct state *s,
-                const char *victim, const struct dc_ex_schedule_plan *plan,
-                struct dc_outcome *out)
+                const struct dc_ex_schedule_plan *plan, struct dc_outcome *out)
 {
-    char mark[TEXT_SIZE];
-
     switch (plan->action) {
     case DC_EX_SCHEDULE_LOGIN:
         dc_ex_read_login(v, export, &s->bucket, &s->failure, out);
@@ -568,25 +528,15 @@ static void act(struct dc_view *v, const json_t *export, const json_t *child, st
     case DC_EX_SCHEDULE_RESERVE:
         reserve_url(v, export, s, out);
         break;
-    case DC_EX_SCHEDULE_ADOPT:
-        dc_ex_adopt(v, export, &s->adoption, &s->bucket, name_mark(export, mark), &s->failure,
-                    out);
-        break;
     case DC_EX_SCHEDULE_STORE:
-        /* Its base is the last backup of the stored status, which may still have one that was just deleted. */
-        if (!json_equal(out->status, json_object_get(export, "status")))
+        /* Its base is taken from the stored status, which names it after the bucket was read. */
+        if (!dc_json_text_is(export, "status.storing.name", plan->storing))
             break;
         out->step = DC_EX_STEP_CHILD;
         dc_create(out, DC_KUBE_VOLUMEEXPORT, dc_ex_scheduled_make(export, plan->storing));
         break;
     case DC_EX_SCHEDULE_END:
         dc_delete(out, DC_KUBE_VOLUMEEXPORT, child);
-        break;
-    case DC_EX_SCHEDULE_REMOVE:
-        remove_backup(v, export, s, victim, out);
-        break;
-    case DC_EX_SCHEDULE_HOLD:
-        dc_ex_change_hold(v, export, &s->holds, &s->bucket, &s->failure, out);
         break;
     case DC_EX_SCHEDULE_REST:
         dc_ex_wake_at(out, v, plan->wake_s);
@@ -605,7 +555,6 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
         note_child(s, child, dc_ex_now(v));
     struct dc_ex_scheduled o = {.now_s = dc_ex_now(v),
                                 .progress_s = s->progress_s,
-                                .adopts = dc_ex_wants_adoption(export, &s->adoption),
                                 .has_login = s->bucket.has_login,
                                 .url = s->url,
                                 .failure = s->failure.reason,
@@ -613,43 +562,53 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
                                 .retry_s = s->failure.retry_s};
     const json_t *schedule = observe_schedule(v, export, problem, &o);
     const json_t *newest = find_next(v, schedule, child ? NULL : export);
-    dc_autojson json_t *list = dc_ex_scheduled_list(export, child, s->removed);
+
+    dc_set_status(out, begin_status(export, schedule, child, s));
+    json_t *list = json_object_get(out->status, "snapshots");
     DC_AUTO(dc_ex_drill_done)
     struct dc_ex_drill drill = {.view = v,
                                 .export = export,
                                 .memory = &s->drill,
                                 .bucket = &s->bucket,
                                 .mark = name_mark(export, mark),
-                                .list = list};
+                                .list = list,
+                                .child = child};
 
     dc_ex_drill_advance(&drill, out);
-    if (!dc_ex_update_holds(export, &s->holds, list) || !dc_ex_note_periods(export, list) ||
-        !dc_ex_renewal_advance(v, export, &s->renewal, list)) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "backups of a schedule");
-        return;
-    }
-    o.changes_hold = dc_ex_choose_hold(export, &s->holds, list);
+    out->incomplete |= !list || !dc_ex_renewal_advance(v, export, &s->renewal, list);
     observe_child(v, export, child, &o);
     observe_list(export, list, newest, s, &o);
-    observe_drill(&drill, &o);
-    observe_renewal(&s->renewal, &o);
-    o.deadline_s = dc_ex_deadline(export, list, schedule);
+    observe_bucket(v, export, out->status, s, problem, &o);
+    const bool recovers = observe_recovery(v, export, problem, &o);
+    const struct dc_ex_syncing sync = {
+        .view = v,
+        .export = export,
+        .memory = &s->sync,
+        .bucket = &s->bucket,
+        .mark = mark,
+        .zone = dc_json_text_or_empty(out->status, "timeZone"),
+        .drill = drill.status,
+        .writing = dc_json_find(list, "name", o.storing) ? "" : o.storing,
+        .owns_url = s->url != DC_EX_URL_UNKNOWN,
+        .may_delete = s->url != DC_EX_URL_UNKNOWN && !o.storing[0] && !recovers};
+    o.awaits_sync =
+        !s->sync.failure.reason[0] &&
+        (dc_ex_sync_is_due(&sync) || (o.storing[0] && strcmp(o.storing, o.next) != 0));
+    o.deadline_s = dc_time_s(out->status, "backupDeadline");
     dc_ex_plan_schedule(&o, &plan);
 
     const bool waits = waits_for_crd(v, export, &plan, out);
-    const bool usual = strcmp(plan.reason, DC_EX_ON_SCHEDULE) == 0;
-    dc_set_status(out, make_status(export, s, list, o.deadline_s,
-                                   make_storing(export, newest, plan.storing)));
-    add_to_status(export, schedule,
-                  plan.action == DC_EX_SCHEDULE_END && o.child != DC_EX_CHILD_DONE, out);
-    dc_ex_set_ready(out, v, export, plan.is_good, usual ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
-                    plan.reason, plan.message);
-    dc_ex_report_holds(v, export, list, out);
+    report_plan(v, export, newest,
+                plan.action == DC_EX_SCHEDULE_END && o.child != DC_EX_CHILD_DONE, &plan, out);
     dc_ex_drill_report(&drill, out);
+    dc_ex_view_report(v, export, &s->sync, out);
     dc_ex_report_application(export, child, out);
+    if (o.child == DC_EX_CHILD_DONE || dc_ex_view_is_stored(export, out->status))
+        dc_ex_sync_drop_answer(&s->sync);
     if (waits)
         return;
-    act(v, export, child, s, o.victim, &plan, out);
+    act(v, export, child, s, &plan, out);
+    dc_ex_sync_act(&sync, out);
     dc_ex_renewal_act(v, export, &s->renewal, &s->bucket, out);
     dc_ex_drill_act(&drill, out);
 }
@@ -664,11 +623,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *export, void *st
     if (v->step != DC_EX_STEP_NONE)
         note_answer(v, export, s, out);
     dc_ex_age_login(v, &s->bucket);
-    dc_autojson json_t *adopted = dc_ex_with_adopted(export, &s->adoption);
-    if (adopted)
-        follow_schedule(v, adopted, s, out);
-    else
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "backups of a schedule");
+    follow_schedule(v, export, s, out);
 }
 
 /* Until its source is seen, push.c has it too. */
@@ -683,7 +638,7 @@ static void clear_state(void *context, void *state)
 {
     (void)context;
     dc_credentials_done(&((struct state *)state)->bucket.login);
-    dc_ex_adoption_done(&((struct state *)state)->adoption);
+    dc_ex_sync_done(&((struct state *)state)->sync);
     dc_ex_drill_memory_done(&((struct state *)state)->drill);
 }
 

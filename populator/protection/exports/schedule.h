@@ -4,7 +4,7 @@
  *
  *     a snapshot is complete, and later than all that are stored -> the url is still ours -> the status names the snapshot
  *         -> another VolumeExport stores it -> the status lists it -> that VolumeExport is deleted
- *         -> a chain that nobody needs is deleted in the bucket
+ *         -> an agent reads the bucket, and deletes what is outdated: sync.h
  *
  * If storing takes longer than the next snapshot, the latest is next, and those between are left out, unless they were
  * requested. One that gets nowhere is given up for a later one.
@@ -45,26 +45,24 @@ struct dc_ex_scheduled {
     const char *problem, *problem_text;
     const char *next; /* its snapshot to store, which is later than all stored; else "" */
 
-    bool
-        is_dormant; /* it is suspended, as after a recovery: the url may still be the original's */
+    /* It is suspended, as after a recovery: the url may still be the original's. */
+    bool is_dormant;
 
     /* What the status lists. */
-    const char *last;                 /* "": nothing */
-    const char *missing;              /* a claim that the last lacks; "": none */
-    const char *victim;               /* to be deleted in the bucket; "": none */
-    const char *locked;               /* would be, but is locked there; "" or NULL: none */
-    int64_t locked_until_s, unlock_s; /* of that; when it is tried again */
-    bool changes_hold;                /* a mark of holds.h has to be written or removed */
-    bool has_backup;                  /* a complete one was stored at some time */
-    int64_t deadline_s;               /* for the next one */
+    const char *last;    /* "": nothing */
+    const char *missing; /* a claim that the last lacks; "": none */
+    const char *locked;  /* an outdated folder that waits for its lock; "" or NULL: none */
+    int64_t locked_until_s;
+    bool has_backup;    /* a complete one was stored at some time */
+    int64_t deadline_s; /* for the next one */
 
     const char *storing; /* the snapshot that the status names; "": none */
     enum dc_ex_child child;
     int64_t progress_s;  /* when the child last came further */
     const char *message; /* of the child */
 
-    bool adopts;    /* spec.adoptFrom is not done yet */
-    bool has_login; /* what the bucket needs was read */
+    bool awaits_sync; /* the next backup builds on what that finds */
+    bool has_login;   /* what the bucket needs was read */
     enum dc_ex_url url;
 
     /* The last try has failed. */
@@ -76,11 +74,8 @@ enum dc_ex_schedule_action {
     DC_EX_SCHEDULE_REST,
     DC_EX_SCHEDULE_LOGIN,   /* read what the bucket needs */
     DC_EX_SCHEDULE_RESERVE, /* the url */
-    DC_EX_SCHEDULE_ADOPT,   /* the backups of others */
     DC_EX_SCHEDULE_STORE,   /* create the child */
     DC_EX_SCHEDULE_END,     /* delete it */
-    DC_EX_SCHEDULE_REMOVE,  /* delete the victim in the bucket */
-    DC_EX_SCHEDULE_HOLD,    /* write or remove that mark */
 };
 
 struct dc_ex_schedule_plan {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/stored_manifests.h - the manifests of a backup as the bucket has them: their checksum, and the volumes in them. Pure.
- * Their head: chain/manifests_head.h.
+ * exports/stored_manifests.h - writes the head of a backup's manifests: chain/manifests_head.h.
  */
 #pragma once
 #include "base/text/buf.h"
@@ -23,10 +22,3 @@ json_t *dc_ex_manifests_read_left_out(const char *text);
 /* Add the line with the checksum of documents, and then these. */
 int dc_ex_manifests_add_checked(struct dc_buf *text, const struct dc_buf *documents,
                                 struct dc_err *err);
-
-/*
- * *ret: a new array, not empty, of {"name", "object", "import", "claim"}: the name of a volume, that of its object in the folder,
- * and the specs of its Import and its claim. DC_CORRUPT: the text is not what was stored; the message quotes nothing of it.
- */
-int dc_ex_manifests_read_volumes(const char *text, size_t len, json_t **ret,
-                                 struct dc_err *err);

@@ -135,6 +135,18 @@ static bool comes_after(const json_t *snapshot, const json_t *place)
            dc_json_int(snapshot, "status.schedule.number") > dc_json_int(place, "number");
 }
 
+bool dc_scheduled_is_after_all(const json_t *snapshot, const json_t *backups)
+{
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach (backups, i, entry)
+        if (dc_json_text_is(entry, "name", dc_name(snapshot)) ||
+            !comes_after(snapshot, json_object_get(entry, "schedule")))
+            return false;
+    return true;
+}
+
 bool dc_scheduled_is_awaited(const json_t *export, const json_t *snapshot)
 {
     const char *of = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
@@ -149,8 +161,7 @@ bool dc_scheduled_is_awaited(const json_t *export, const json_t *snapshot)
            dc_time_s(snapshot, "metadata.creationTimestamp") >=
                dc_time_s(export, "metadata.creationTimestamp") &&
            comes_after(snapshot, dc_json_at(export, "status.givenUp")) &&
-           comes_after(snapshot,
-                       dc_json_at(json_array_get(list, json_array_size(list) - 1), "schedule"));
+           dc_scheduled_is_after_all(snapshot, list);
 }
 
 bool dc_snapshot_excludes_claim(const json_t *excluded)

@@ -53,3 +53,6 @@ const char *dc_snapshot_missing_claim(const json_t *snapshot);
 bool dc_snapshot_excludes_claim(const json_t *excluded);
 /* Whether it can be restored now, and has all claims of its workload. */
 bool dc_snapshot_is_whole(const json_t *snapshot);
+
+/* Whether its schedule has taken it after all in status.snapshots of a VolumeExport. */
+bool dc_scheduled_is_after_all(const json_t *snapshot, const json_t *backups);

@@ -398,9 +398,9 @@ static bool serve_call(struct sim_call *call)
         {"StartExport", serve_start_export, true}, {"StartFill", serve_start_fill, false},
         {"CancelFill", serve_cancel, false},       {"ListFills", serve_list, false},
         {"StoreObject", serve_store, false},       {"ProbeSource", serve_probe, false},
-        {"ReserveFolder", serve_object, true},     {"RemoveBackup", serve_remove, true},
+        {"ReserveFolder", serve_object, true},     {"SyncBackups", serve_sync, true},
         {"LoadObject", serve_object, true},        {"StoreLockedObject", serve_store, true},
-        {"AdoptBackups", serve_object, true},      {"ExtendLocks", serve_extend, true}};
+        {"FindBackup", serve_object, true},        {"ExtendLocks", serve_extend, true}};
 
     if (is_same(sim_bucket_is.unknown, call->method))
         return false;

@@ -22,6 +22,10 @@ struct sim_bucket {
     const char *unknown;     /* agents lack this one; NULL: none */
     unsigned abandoned; /* counts pushes that were cancelled with the word that none follows */
     bool has_no_locks;
+    bool hides_holds;      /* the login may not ask for legal holds */
+    const char *refused;   /* the one object that cannot be read; NULL: none */
+    unsigned deletes_left; /* whoever deletes crashes at the last of so many; 0: never */
+    int64_t ahead_s;       /* of the store's clock */
     unsigned
         forgets_versions; /* so many locked pushes end as if the agent was restarted afterwards */
     unsigned locked_removals; /* counts those that have met a lock */
@@ -50,6 +54,9 @@ int64_t sim_bucket_locked_until(const char *url);
 size_t sim_bucket_count(const char *prefix);
 /* As somebody else does; content NULL deletes. */
 void sim_bucket_put(const char *url, const char *content);
+/* All whose URL begins so: with their versions, or behind delete markers. */
+void sim_bucket_erase(const char *prefix);
+void sim_bucket_hide(const char *prefix);
 /* Flip one bit of the object, or flip it back. Only fills and LoadObject notice. */
 void sim_bucket_flip(const char *url);
 /* Whether it and all that it needs are there as they were stored. */

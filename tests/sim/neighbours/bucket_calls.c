@@ -12,33 +12,52 @@
 #include "sim/neighbours/bucket.h"
 #include "sim/neighbours/bucket_objects.h"
 
-/* Of the RemoveBackup that runs. */
+/* Of the call that runs. */
 static struct removal {
-    const char *folder; /* NULL: none does, or it is of a hold */
+    const char *folder; /* that is being deleted; NULL: none is */
     const char *ns;     /* of the export that asks; NULL: that is gone */
-    bool has_begun;
 } removal;
 
-static void watch_delete(const char *url)
+static void end_removal(void)
+{
+    const char *folder = dc_steal(removal.folder);
+
+    if (folder)
+        sim_note("  the bucket has lost %s", folder);
+    if (folder && sim_bucket_is.removing)
+        sim_bucket_is.removing(folder, true);
+}
+
+static int watch_delete(const char *url, struct dc_err *err)
 {
     const char *writer = dc_json_str(find_object(url), "writer");
 
     sim_require(!removal.ns || !writer || is_same(removal.ns, writer),
-                "I15: %s deletes what %s has stored in %s", removal.ns, writer, removal.folder);
-    if (!removal.has_begun && sim_bucket_is.removing)
-        sim_bucket_is.removing(removal.folder, false);
-    removal.has_begun = true;
+                "I15: %s deletes %s, which %s has stored", removal.ns, url, writer);
+    if (!is_same(removal.folder, folder_of(url))) {
+        end_removal();
+        removal.folder = folder_of(url);
+        if (sim_bucket_is.removing)
+            sim_bucket_is.removing(removal.folder, false);
+    }
+    if (sim_bucket_is.deletes_left > 0 && --sim_bucket_is.deletes_left == 0)
+        return dc_fail(err, DC_RESTARTED, 0, "it has crashed");
+    return 0;
 }
 
 static int admit_call(const struct dc_store_call *c, const char *url, struct dc_err *err)
 {
-    if (sim_bucket_is.denies || (sim_bucket_is.denies_deletes && c->op == DC_STORE_DELETE))
+    if (sim_bucket_is.denies || (sim_bucket_is.denies_deletes && c->op == DC_STORE_DELETE) ||
+        (sim_bucket_is.hides_holds && c->op == DC_STORE_GET_HOLD) ||
+        is_same(url, sim_bucket_is.refused))
         return dc_fail(err, DC_DENIED, 0, "the store denies access");
     if (sim_bucket_is.hides && c->op == DC_STORE_READ)
         return dc_fail(err, DC_NOT_FOUND, 0, "the store answers 404");
-    if (c->op == DC_STORE_DELETE && removal.folder)
-        watch_delete(url);
-    return 0;
+    /* Holds and intents come and go while their backup stays. */
+    if (c->op != DC_STORE_DELETE || strstr(url, DC_BACKUP_HOLD) ||
+        strstr(url, DC_BACKUP_OWNER "_"))
+        return 0;
+    return watch_delete(url, err);
 }
 
 static bool is_never_stopped(void *arg)
@@ -47,20 +66,37 @@ static bool is_never_stopped(void *arg)
     return false;
 }
 
+struct dc_store *open_watched_store(const struct dc_source_spec *spec, int64_t until_s)
+{
+    struct memory_bucket *bucket = get_bucket(until_s);
+    const struct dc_store_access access = {
+        .spec = spec, .stopped = is_never_stopped, .arg = bucket};
+    struct dc_store *store = NULL;
+
+    bucket->admit = admit_call;
+    assert_int_equal(dc_store_open_as(&memory_store, &access, &store, &(struct dc_err){0}), 0);
+    store->ahead_s = sim_bucket_is.ahead_s;
+    return store;
+}
+
+void close_watched_store(struct dc_store *store)
+{
+    dc_store_close(&store);
+    removal.ns = NULL;
+    end_removal();
+}
+
 /* The reply, which is the caller's to free; NULL: the call has failed. */
 static void *run_agent(struct sim_call *call)
 {
     const Decant__V1alpha1__HttpSource *object = dc_objects_source(call->request)->http;
     const struct dc_source_spec spec = {.url = url_of(object), .key = key_of(object)};
-    struct memory_bucket *bucket = get_bucket(lock_of(object));
-    const struct dc_store_access access = {
-        .spec = &spec, .stopped = is_never_stopped, .arg = bucket};
-    DC_AUTO(dc_store_close) struct dc_store *store = NULL;
+    struct dc_store *store = open_watched_store(&spec, lock_of(object));
     ProtobufCMessage *reply = NULL;
+    const int rc = dc_objects_serve(store, call->request, &reply, &call->err);
 
-    bucket->admit = admit_call;
-    assert_int_equal(dc_store_open_as(&memory_store, &access, &store, &call->err), 0);
-    if (dc_objects_serve(store, call->request, &reply, &call->err) == 0) {
+    close_watched_store(store);
+    if (rc == 0) {
         sim_answer(call, reply);
         return reply;
     }
@@ -115,21 +151,15 @@ bool serve_store(struct sim_call *call)
     return true;
 }
 
-bool serve_remove(struct sim_call *call)
+bool serve_sync(struct sim_call *call)
 {
-    const Decant__V1alpha1__RemoveBackupRequest *req = (const void *)call->request;
-    const char *url = url_of(req->mark->http);
+    const Decant__V1alpha1__SyncBackupsRequest *req = (const void *)call->request;
 
-    removal =
-        (struct removal){.folder = dc_ends_with(url, DC_BACKUP_HOLD) ? NULL : folder_of(url)};
+    removal = (struct removal){0};
     sim_each (export, DC_KUBE_VOLUMEEXPORT, NULL)
         removal.ns = is_same(sim_uid(export), req->owner) ? sim_namespace(export) : removal.ns;
-    Decant__V1alpha1__RemoveBackupResponse *reply = run_agent(call);
-    sim_bucket_is.locked_removals += reply && reply->locked_until > 0;
+    Decant__V1alpha1__SyncBackupsResponse *reply = run_agent(call);
+    sim_bucket_is.locked_removals += reply && reply->locked;
     protobuf_c_message_free_unpacked((ProtobufCMessage *)reply, NULL);
-    if (removal.has_begun)
-        sim_note("  the bucket has lost %s", removal.folder);
-    if (removal.has_begun && sim_bucket_is.removing)
-        sim_bucket_is.removing(removal.folder, true);
     return true;
 }

@@ -127,6 +127,26 @@ void sim_bucket_put(const char *url, const char *content)
     describe_object(url, json_pack("{ss ss}", "content", content, "writer", "somebody"));
 }
 
+void sim_bucket_erase(const char *prefix)
+{
+    for (const struct memory_version *v = bucket.versions; v;) {
+        const bool goes = dc_starts_with(v->object.name, prefix);
+
+        if (goes)
+            memory_bucket_erase(&bucket, sim_text("%s", v->object.name));
+        v = goes ? bucket.versions : v->next;
+    }
+}
+
+/* A marker stands before the versions of its name, so the loop does not meet it. */
+void sim_bucket_hide(const char *prefix)
+{
+    assert_true(bucket.has_versions);
+    for (const struct memory_version *v = bucket.versions; v; v = v->next)
+        if (dc_starts_with(v->object.name, prefix))
+            memory_bucket_put(&bucket, v->object.name, "", 0)->object.kind = DC_OBJECT_MARKER;
+}
+
 size_t sim_bucket_count(const char *prefix)
 {
     const char *before = "";
@@ -230,7 +250,8 @@ void offer_source(const Decant__V1alpha1__Source *from, const char *checksum)
     struct sim_source *source = sim_source(asked);
     const char *url = url_of(from->http), *content = sim_bucket_read(url);
     const bool lacks_key =
-        sim_bucket_key(url) && !strstr(from->http->private_key, sim_bucket_key(url));
+        sim_bucket_key(url) &&
+        !strstr(from->http->private_key, sim_text("%.74s", sim_bucket_key(url)));
 
     source->http_status = sim_bucket_is.denies || lacks_key ? 403
                           : content && !sim_bucket_is.hides ? 0

@@ -49,7 +49,11 @@ void offer_source(const Decant__V1alpha1__Source *from, const char *checksum);
 
 /* --- bucket_calls.c --- */
 
+/* The store in memory, with all that sim_bucket_is asks of it. */
+struct dc_store *open_watched_store(const struct dc_source_spec *spec, int64_t until_s);
+void close_watched_store(struct dc_store *store);
+
 bool serve_object(struct sim_call *call);
 bool serve_extend(struct sim_call *call);
 bool serve_store(struct sim_call *call);
-bool serve_remove(struct sim_call *call);
+bool serve_sync(struct sim_call *call);

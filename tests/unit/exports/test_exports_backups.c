@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports_backups.c - the backups of a schedule: whose they are, which is next, which stay, and when one is overdue. */
+/* test_exports_backups.c - the backups of a schedule: whose they are, which is next, and when one is overdue. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "exports/backups.h"
 #include "exports/layout.h"
+#include "exports/volume.h"
 #include "report_fixture.h"
 
 #define SNAPSHOT "db-20260131-020000"
@@ -138,83 +139,17 @@ static void names_its_objects(void **state)
     assert_true(json_equal(unwritten, expected));
 }
 
-/* --- Retention --- */
+/* --- Partial backups --- */
 
-/* Store one, and delete what is outdated. push: of the child. Returns the names that stay. */
-static const char *store(json_t *export, const char *name, const char *push)
-{
-    static char names[64];
-    dc_autojson json_t *child = dc_ex_scheduled_make(export, name);
-    const json_t *entry;
-    size_t i;
-
-    assert_true(dc_json_put(child, "status",
-                            json_pack("{ss so}", "phase", "Succeeded", "push", parse(push))));
-    json_t *status = dc_json_at(export, "status");
-    assert_true(dc_json_put(status, "snapshots", dc_ex_scheduled_list(export, child, "")));
-    for (;;) {
-        const char *victim = dc_ex_first_to_remove(export, dc_json_at(status, "snapshots"));
-
-        if (!victim[0])
-            break;
-        assert_true(
-            dc_json_put(status, "snapshots", dc_ex_scheduled_list(export, NULL, victim)));
-    }
-    memset(names, 0, sizeof names);
-    json_array_foreach (dc_json_at(status, "snapshots"), i, entry)
-        names[i] = dc_json_text_or_empty(entry, "name")[0];
-    return names;
-}
-
-#define BOTH \
-    "{'volumes':[{'name':'data'},{'name':'logs'}],'completionTime':'1970-01-02T00:00:00Z'}"
-#define LOGS "{'volumes':[{'name':'logs'}],'completionTime':'1970-01-03T00:00:00Z'}"
-#define PARTIAL                                                                               \
-    "{'volumes':[{'name':'logs'}],'missingVolumes':['data'],'completionTime':'1970-01-04T00:" \
-    "00:00Z'}"
-
-static void partial_backups_replace_no_complete_one(void **state)
+static void a_partial_backup_is_no_success(void **state)
 {
     dc_autojson json_t *export = make_export();
+    dc_autojson json_t *list =
+        parse("[{'completionTime':'1970-01-02T00:00:00Z'},{'missingVolumes':['data'],'"
+              "completionTime':'1970-01-04T00:00:00Z'}]");
 
     (void)state;
-    set(export, "status", "snapshots", /* whose volumes are not known */
-        "[{'name':'A','completionTime':'1970-01-01T13:00:00Z'}]");
-    assert_string_equal(store(export, "b", PARTIAL), "Ab");
-    assert_string_equal(store(export, "C", BOTH), "C");
-    assert_string_equal(store(export, "d", PARTIAL), "Cd");
-    assert_string_equal(store(export, "e", PARTIAL), "Ce");
-    assert_int_equal(dc_ex_last_backup(export, dc_json_at(export, "status.snapshots")), DAY);
-    assert_string_equal(store(export, "F", BOTH), "F");
-}
-
-static void the_last_copy_of_a_volume_stays(void **state)
-{
-    dc_autojson json_t *export = make_export();
-
-    (void)state;
-    set(export, "spec", "fullEvery", "2");
-    assert_string_equal(store(export, "A", BOTH), "A");
-    assert_string_equal(store(export, "B", BOTH), "AB");
-    assert_string_equal(store(export, "C", LOGS), "ABC"); /* B needs A */
-    assert_string_equal(store(export, "D", LOGS), "ABCD");
-    assert_string_equal(store(export, "E", LOGS), "ABE");
-    set(export, "spec", "volumesToForget", "['data']");
-    assert_string_equal(store(export, "F", LOGS), "EF");
-}
-
-static void remembers_what_was_given_up(void **state)
-{
-    dc_autojson json_t *export = make_export(), *list = parse("[{'name':'" SNAPSHOT "'}]");
-    dc_autojson json_t *stored = dc_ex_unfinished_list(export, list, "", "");
-    dc_autojson json_t *running = dc_ex_unfinished_list(export, NULL, SNAPSHOT, "");
-
-    (void)state;
-    assert_int_equal(json_array_size(stored) + json_array_size(running), 0);
-    set(export, "status", "unfinished", "['a','b','c']");
-    dc_autojson json_t *left = dc_ex_unfinished_list(export, NULL, "c", "a");
-    dc_autojson json_t *expected = parse("['b','" SNAPSHOT "']");
-    assert_true(json_equal(left, expected));
+    assert_int_equal(dc_ex_last_backup(export, list), DAY);
 }
 
 static void a_partial_backup_says_so(void **state)
@@ -278,9 +213,7 @@ int main(void)
         cmocka_unit_test(a_plain_export_is_no_child_of_an_encrypted_one),
         cmocka_unit_test(order_is_not_by_name),
         cmocka_unit_test(names_its_objects),
-        cmocka_unit_test(partial_backups_replace_no_complete_one),
-        cmocka_unit_test(the_last_copy_of_a_volume_stays),
-        cmocka_unit_test(remembers_what_was_given_up),
+        cmocka_unit_test(a_partial_backup_is_no_success),
         cmocka_unit_test(a_partial_backup_says_so),
         cmocka_unit_test(deadlines),
     };

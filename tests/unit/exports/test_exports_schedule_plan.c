@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_exports_schedule_plan.c - which snapshot of a schedule is stored, and which are deleted in the bucket. */
+/* test_exports_schedule_plan.c - which snapshot of a schedule is stored. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +19,7 @@ static struct dc_ex_scheduled calm(void)
                                     .next = "",
                                     .last = "db-3",
                                     .missing = "",
-                                    .victim = "",
+
                                     .has_backup = true,
                                     .deadline_s = 200000,
                                     .storing = "",
@@ -82,7 +82,7 @@ static void reserves(void **state)
     o.next = "db-4";
     CHECK(o, DC_EX_SCHEDULE_RESERVE, true, "OnSchedule");
     o.url = DC_EX_URL_UNKNOWN;
-    o.victim = "db-1";
+
     o.failure = "FolderTaken";
     o.failure_text = "another one stores there";
     CHECK(o, DC_EX_SCHEDULE_RESERVE, false, "FolderTaken");
@@ -161,24 +161,18 @@ static void is_ready_after_a_recent_backup(void **state)
     CHECK(o, DC_EX_SCHEDULE_REST, false, "OnSchedule");
 }
 
-static void removes(void **state)
+static void reads_the_bucket_first(void **state)
 {
     struct dc_ex_scheduled o = calm();
 
     (void)state;
-    o.victim = "db-1";
-    CHECK(o, DC_EX_SCHEDULE_LOGIN, true, "OnSchedule");
-    o.has_login = true;
-    CHECK(o, DC_EX_SCHEDULE_REMOVE, true, "OnSchedule");
-    o.storing = "db-4";
-    o.child = DC_EX_CHILD_WORKS;
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
-    o.storing = "";
-    o.child = DC_EX_CHILD_NONE;
-    o.failure = "AccessDenied";
-    o.failure_text = "it may not delete";
-    CHECK(o, DC_EX_SCHEDULE_REMOVE, false, "AccessDenied");
     o.next = "db-4";
+    o.awaits_sync = true;
+    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
+    assert_string_equal(storing(&o), "");
+    o.awaits_sync = false;
+    o.problem = "AccessDenied";
+    o.problem_text = "it may not delete";
     CHECK(o, DC_EX_SCHEDULE_STORE, false, "AccessDenied");
 }
 
@@ -206,7 +200,7 @@ int main(void)
         cmocka_unit_test(follows),
         cmocka_unit_test(gives_up),
         cmocka_unit_test(is_ready_after_a_recent_backup),
-        cmocka_unit_test(removes),
+        cmocka_unit_test(reads_the_bucket_first),
         cmocka_unit_test(fails),
     };
 

@@ -12,7 +12,8 @@
 #include "exports/backups.h"
 #include "exports/layout.h"
 #include "exports/manifests.h"
-#include "exports/stored_manifests.h"
+#include "exports/volume.h"
+#include "recovery/volumes.h"
 #include "report_fixture.h"
 
 #define EXPORT(status)                                                                       \
@@ -121,7 +122,8 @@ static void flipped_manifests(void **state)
         "\"push\":{\"volumes\":[{\"name\":\"disk\",\"content\":\"kubevirt\",\"digest\":"
         "\"sha256:01\"}]},"
         "\"definitions\":[{\"kind\":\"PersistentVolumeClaim\",\"metadata\":{\"name\":\"disk\"},"
-        "\"spec\":{\"resources\":{\"requests\":{\"storage\":\"1Ki\"}}}}]"));
+        "\"spec\":{\"dataSourceRef\":{\"name\":\"disk\"},\"resources\":{\"requests\":{"
+        "\"storage\":\"1Ki\"}}}}]"));
     struct dc_err err = {0};
     dc_autofree char *text = dc_ex_manifests_make(export, &err);
     dc_autojson json_t *intact = NULL;
@@ -129,13 +131,13 @@ static void flipped_manifests(void **state)
                  checked = (size_t)(strstr(text, "sha256:") - text) + strlen("sha256:");
 
     (void)state;
-    assert_int_equal(dc_ex_manifests_read_volumes(text, len, &intact, &err), 0);
+    assert_int_equal(dc_recovery_read_volumes(text, len, &intact, &err), 0);
     assert_string_equal(dc_json_str(json_array_get(intact, 0), "object"), "disk.zst");
     for (size_t bit = 0; bit < 8 * len; bit++) {
         dc_autojson json_t *volumes = NULL;
 
         ((uint8_t *)text)[bit / 8] ^= 1u << bit % 8;
-        if (dc_ex_manifests_read_volumes(text, len, &volumes, &err) == 0)
+        if (dc_recovery_read_volumes(text, len, &volumes, &err) == 0)
             assert_true(bit / 8 < checked && json_equal(volumes, intact));
         else
             assert_int_equal(err.kind, DC_CORRUPT);
@@ -144,21 +146,20 @@ static void flipped_manifests(void **state)
     }
 }
 
-/* A drill reads the version that a recovery would. */
 static void locked_manifests(void **state)
 {
     static const char text[] =
         "---\nkind: Import\nmetadata: {name: a}\nspec: {checksum: c, s3: {url: "
         "'https://s3.example.org/b/a.decant-chain?versionId=A%2F1#eu'}}\n"
         "---\nkind: PersistentVolumeClaim\nmetadata: {name: a}\nspec: {resources: {requests: "
-        "{storage: 1Gi}}}\n";
+        "{storage: 1Gi}}, dataSourceRef: {name: a}}\n";
     dc_autojson json_t *volumes = NULL;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_ex_manifests_read_volumes(text, strlen(text), &volumes, &err), 0);
-    assert_string_equal(dc_json_str(json_array_get(volumes, 0), "object"),
-                        "a.decant-chain?versionId=A%2F1");
+    assert_int_equal(dc_recovery_read_volumes(text, strlen(text), &volumes, &err), 0);
+    assert_string_equal(dc_json_str(json_array_get(volumes, 0), "object"), "a.decant-chain");
+    assert_string_equal(dc_json_str(json_array_get(volumes, 0), "version"), "?versionId=A%2F1");
 }
 
 static void schedule(void **state)
@@ -175,13 +176,16 @@ static void schedule(void **state)
                         "https://s3.example.org/backups/db/a-20260131-020000");
     assert_non_null(dc_json_find(dc_json_at(child, "metadata.ownerReferences"), "uid", "u-1"));
 
-    dc_autojson json_t *same = dc_ex_scheduled_list(export, child, "");
-    assert_int_equal(json_array_size(same), 2);
+    json_t *list = dc_json_at(export, "status.snapshots");
+    assert_true(dc_ex_list_stored(export, child, list));
+    assert_int_equal(json_array_size(list), 2);
     assert_int_equal(json_object_set_new(child, "status",
                                          json_pack("{ss s{si}}", "phase", "Succeeded", "push",
                                                    "storedBytes", 7)),
                      0);
-    dc_autojson json_t *list = dc_ex_scheduled_list(export, child, "a-1");
+    assert_int_equal(json_array_remove(list, 0), 0);
+    assert_true(dc_ex_list_stored(export, child, list) &&
+                dc_ex_list_stored(export, child, list));
     assert_int_equal(json_array_size(list), 2);
     assert_string_equal(dc_json_str(json_array_get(list, 0), "name"), "a-2");
     assert_int_equal(dc_json_int(json_array_get(list, 1), "storedBytes"), 7);
@@ -211,23 +215,22 @@ static void chains(void **state)
     static const struct {
         const char *stored;
         int keep, full_every; /* 0: not set */
-        const char *base, *first_to_remove;
-        size_t later;
+        const char *base;
     } rows[] = {
-        {"", 0, 0, "", "", 0},
-        {"A", 0, 0, "A", "A", 0},
-        {"A", 1, 0, "", "A", 0},
-        {"A", 2, 0, "A", "A", 0},
-        {"Ab", 2, 0, "", "b", 0},
-        {"AbC", 2, 0, "C", "b", 1},
-        {"AbCd", 2, 0, "", "b", 2},
-        {"ACd", 2, 0, "", "A", 2},
-        {"Ab", 2, 3, "b", "b", 0},
-        {"AB", 5, 1, "", "A", 1},
-        {"Abcde", 0, 3, "", "e", 0},
-        {"bcD", 0, 0, "D", "c", 1},
-        {"Abcdefghijklmnopqrstuvwxyzabc", 1000, 0, "c", "c", 0},
-        {"Abcdefghijklmnopqrstuvwxyzabcd", 1000, 0, "", "d", 0},
+        {"", 0, 0, ""},
+        {"A", 0, 0, "A"},
+        {"A", 1, 0, ""},
+        {"A", 2, 0, "A"},
+        {"Ab", 2, 0, ""},
+        {"AbC", 2, 0, "C"},
+        {"AbCd", 2, 0, ""},
+        {"ACd", 2, 0, ""},
+        {"Ab", 2, 3, "b"},
+        {"AB", 5, 1, ""},
+        {"Abcde", 0, 3, ""},
+        {"bcD", 0, 0, "D"},
+        {"Abcdefghijklmnopqrstuvwxyzabc", 1000, 0, "c"},
+        {"Abcdefghijklmnopqrstuvwxyzabcd", 1000, 0, ""},
     };
 
     (void)state;
@@ -242,14 +245,6 @@ static void chains(void **state)
                             rows[i].base);
         assert_string_equal(strrchr(dc_json_str(from, "s3.url"), '/'),
                             rows[i].base[0] ? "/disk.decant-chain" : "/disk.zst");
-        /* It goes once as many as are to be kept come after it, and no sooner. */
-        const json_t *list = dc_json_at(export, "status.snapshots");
-        for (size_t keep = 1; keep <= rows[i].later + 1; keep++) {
-            assert_true(dc_json_put(dc_json_at(export, "spec"), "snapshotsToKeep",
-                                    json_integer((json_int_t)keep)));
-            assert_string_equal(dc_ex_first_to_remove(export, list),
-                                keep <= rows[i].later ? rows[i].first_to_remove : "");
-        }
     }
 }
 

@@ -247,6 +247,8 @@ static void claims(void **state)
     json_t *wanted =
         load("{\"apiVersion\":\"v1\",\"kind\":\"PersistentVolumeClaim\",\"metadata\":{"
              "\"name\":\"data-0\",\"labels\":{\"app\":\"db\"},\"annotations\":{\"a\":\"b\","
+             "\"protection.decant.dev/original\":"
+             "\"{\\\"storageClassName\\\":\\\"fast\\\",\\\"storage\\\":\\\"1Gi\\\"}\","
              "\"populator.cdi.kubevirt.io/immediate\":\"true\"}},\"spec\":{\"accessModes\":["
              "\"ReadWriteMany\"],\"resources\":{\"requests\":{\"storage\":\"1Gi\"}},"
              "\"dataSourceRef\":{\"apiGroup\":\"populator.cdi.kubevirt.io\",\"kind\":"
@@ -267,9 +269,12 @@ static void workloads(void **state)
     } rows[] = {
         {"{\"kind\":\"Deployment\",\"spec\":{\"replicas\":2}}",
          "{\"kind\":\"Deployment\",\"spec\":{\"replicas\":2}}"},
-        {"{\"kind\":\"StatefulSet\",\"spec\":{\"volumeClaimTemplates\":[{\"spec\":{"
+        {"{\"kind\":\"StatefulSet\",\"metadata\":{},\"spec\":{\"volumeClaimTemplates\":[{"
+         "\"metadata\":{\"name\":\"data\"},\"spec\":{"
          "\"storageClassName\":\"fast\",\"volumeMode\":\"Block\"},\"status\":{}}]}}",
-         "{\"kind\":\"StatefulSet\",\"spec\":{\"volumeClaimTemplates\":[{\"spec\":{"
+         "{\"kind\":\"StatefulSet\",\"metadata\":{\"annotations\":{"
+         "\"protection.decant.dev/original\":\"{\\\"data\\\":\\\"fast\\\"}\"}},"
+         "\"spec\":{\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"},\"spec\":{"
          "\"volumeMode\":\"Block\"}}]}}"},
         /* The claim of volume "0" in pod "data" is data-0. */
         {"{\"kind\":\"Pod\",\"metadata\":{\"name\":\"data\"},\"spec\":{\"nodeName\":\"n\","

@@ -183,12 +183,28 @@ static void test_documents(void **state)
     assert_string_equal(json, "[{\"a\":\"---\\n\"},[2]]");
 }
 
+static void test_nul_in_documents(void **state)
+{
+    dc_autojson json_t *map = json_pack("{ss%}", "value", "a\0b", (size_t)3), *all = NULL;
+    dc_autobuf struct dc_buf text = DC_BUF(4096);
+    struct dc_err err = {0};
+    (void)state;
+
+    assert_true(dc_yaml_add_document(&text, map));
+    assert_int_equal(dc_yaml_parse_all(text.data, text.len, &all, &err), 0);
+    assert_true(json_equal(json_array_get(all, 0), map));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_values),   cmocka_unit_test(test_written),
-        cmocka_unit_test(test_refusals), cmocka_unit_test(test_limits),
-        cmocka_unit_test(test_file),     cmocka_unit_test(test_documents),
+        cmocka_unit_test(test_values),
+        cmocka_unit_test(test_written),
+        cmocka_unit_test(test_refusals),
+        cmocka_unit_test(test_limits),
+        cmocka_unit_test(test_file),
+        cmocka_unit_test(test_documents),
+        cmocka_unit_test(test_nul_in_documents),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

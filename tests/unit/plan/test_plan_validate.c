@@ -3,6 +3,15 @@
 #include "plan/known_drivers.h"
 #include "plan_fixture.h"
 
+/* The probe has chosen a backup that just fits. */
+static void at_backup(struct dc_observed *o)
+{
+    at_resolve(o);
+    o->source.backup.wanted = o->source.backup.block = true;
+    o->source.backup.name = "db-20260131-020000";
+    o->source.backup.claim_bytes = o->claim.request_bytes;
+}
+
 #define CASES(X)                                                                               \
     X(all_there, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                 \
     X(finalizer_first, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false)           \
@@ -100,6 +109,22 @@
     X(probe_for_long, resolve, PROBE, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;  \
       o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1000;           \
       o->probe.at_ms = 0)                                                                      \
+    X(backup, backup, CREATE_HIDDEN_CLAIM, Provisioning, "BackupChosen", )                     \
+    X(backup_none, backup, CREATE_HIDDEN_CLAIM, Provisioning, "StartsEmpty",                   \
+      o->source.backup.name = "";                                                              \
+      o->source.backup.block = false)                                                          \
+    X(backup_of_files, backup, REST, Failed, "InvalidSource", o->source.backup.block = false)  \
+    X(backup_of_a_disk, backup, REST, Failed, "InvalidSource", o->claim.block = false;         \
+      o->probe.virtual_bytes = 0)                                                              \
+    X(backup_grown, backup, REST, Failed, "ClaimTooSmall", o->source.backup.claim_bytes++)     \
+    X(backup_after_a_loss, backup, REST, Provisioning, "Provisioning", o->restarts = 1;        \
+      o->discarded_ms = AT_MS)                                                                 \
+    X(backup_needs_an_agent, backup, REST, Pending, "NoAgent", o->class.direct = false;        \
+      o->worker.possible = true; o->agents.any_node = "")                                      \
+    X(backup_unusable, backup, REST, Resolving, "NoUsableBackup",                              \
+      o->probe.state = DC_PROBE_FAILED;                                                        \
+      o->probe.reason = "NoUsableBackup"; o->probe.retryable = true; o->probe.tries = 1;       \
+      o->probe.at_ms = AT_MS)                                                                  \
     X(too_small, resolve, REST, Failed, "ClaimTooSmall", o->probe.virtual_bytes++)             \
     X(too_small_for_files, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false)     \
     X(too_small_for_tree, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false;      \

@@ -274,7 +274,8 @@ static void versions_outlast_a_delete(void **state)
 
 static void a_lock_keeps_its_version(void **state)
 {
-    struct dc_object_lock lock = {dc_clock_wall_ms() / 1000 + 3600, true};
+    struct dc_object_lock lock = {.until_s = dc_clock_wall_ms() / 1000 + 3600,
+                                  .compliance = true};
     const struct dc_object plain = put_text("a", "1");
 
     (void)state;

@@ -153,6 +153,25 @@ static void add_retention(const struct s3_call *s, struct dc_buf *body)
                       dc_object_lock_mode(&s->call->lock), until);
 }
 
+static void add_hold_query(const struct s3_call *s, struct dc_buf *query)
+{
+    (void)dc_buf_addf(query, "legal-hold=&versionId=%s", s->call->version);
+}
+
+static int take_hold(struct s3_call *s, struct dc_err *err)
+{
+    (void)err;
+    s->call->has_legal_hold = strcmp(dc_xml_text(s->answer.root, "Status"), "ON") == 0;
+    return 0;
+}
+
+static void excuse_hold(struct s3_call *s, struct dc_err *err)
+{
+    excuse_retention(s, err);
+    if (s3_has_code(s, "NoSuchObjectLegalHold")) /* SeaweedFS */
+        dc_err_clear(err);
+}
+
 static const struct s3_action check_locks = {
     .method = "GET",
     .flags = S3_OF_BUCKET,
@@ -178,6 +197,14 @@ static const struct s3_action set_lock = {
     .add_body = add_retention,
 };
 
+static const struct s3_action get_hold = {
+    .method = "GET",
+    .permission = "s3:GetObjectLegalHold",
+    .add_query = add_hold_query,
+    .take = take_hold,
+    .excuse = excuse_hold,
+};
+
 /* --- All --- */
 
 const struct s3_action *s3_choose_action(const struct s3_call *s)
@@ -198,6 +225,7 @@ const struct s3_action *s3_choose_action(const struct s3_call *s)
         [DC_STORE_CHECK_LOCKS] = &check_locks,
         [DC_STORE_GET_LOCK] = &get_lock,
         [DC_STORE_SET_LOCK] = &set_lock,
+        [DC_STORE_GET_HOLD] = &get_hold,
     };
 
     if (s->call->op == DC_STORE_LIST && s->store->bucket.url.store == DC_STORE_GOOGLE)

@@ -125,6 +125,8 @@ static int take_entries(struct s3_call *s, const char *element, enum dc_object_k
         if (!o)
             return -1;
         o->kind = kind;
+        o->is_archived = strcmp(dc_xml_text(e, "StorageClass"), "GLACIER") == 0 ||
+                         strcmp(dc_xml_text(e, "StorageClass"), "DEEP_ARCHIVE") == 0;
         take_time(o, dc_xml_text(e, "LastModified"));
         copy_whole(o->etag, sizeof o->etag, dc_xml_text(e, "ETag"));
         if ((kind == DC_OBJECT_DATA && !dc_parse_u64(dc_xml_text(e, "Size"), &o->size)) ||
@@ -191,7 +193,15 @@ static int take_versions(struct s3_call *s, struct dc_err *err)
                      dc_xml_text(s->answer.root, "NextVersionIdMarker"), err);
 }
 
+/* Cloudflare R2 and Garage have no versions. */
+static void excuse_versions(struct s3_call *s, struct dc_err *err)
+{
+    if (s->http.status == S3_NOT_IMPLEMENTED)
+        err->kind = DC_UNSUPPORTED;
+}
+
 const struct s3_action s3_list_versions = {
+    .excuse = excuse_versions,
     .method = "GET",
     .flags = S3_OF_BUCKET,
     .permission = "s3:ListBucketVersions",

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "bucket/session.h"
 #include "decant/cleanup.h"
 #include "location/kinds.h"
@@ -68,6 +69,8 @@ static bool take_answer(struct s3_call *s, struct dc_err *err)
     *err = s->http.err;
     s->call->tries += s->http.tries;
     if (err->kind == DC_OK) {
+        if (s->http.date_s > 0 && s->http.date_s < DC_LAST_DATE_S && !s->call->range)
+            s->store->base.ahead_s = s->http.date_s - dc_clock_wall_ms() / 1000;
         s->store->bucket.session->served = true;
         s->store->has_found_bucket |= action->flags & S3_OF_BUCKET;
         if (action->take)

@@ -59,3 +59,17 @@ backups()
 
 # to_bucket KEY: for export_of; in the bucket "images".
 to_bucket() { echo "  destination: {s3: {url: 'https://$S3_ADDRESS/images/$1', secretRef: bucket-login, certConfigMap: bucket-ca}}"; }
+
+allow_exports()
+{
+    kubectl create rolebinding decant-exports -n "$NS" --clusterrole=decant-exports \
+        --serviceaccount=decant-system:decant-controller >/dev/null
+}
+give_key() { kubectl create secret generic backup-key -n "$NS" --from-file=key="$1" >/dev/null; } # FILE
+
+# --- The schedule db, and its VolumeExport of that name ---
+
+back_up() { timeout 300 "$REPO/build/bin/decant" backup db -n "$NS" -w -o json | jq -r .name; } # prints its name
+change_export() { kubectl patch volumeexport db -n "$NS" --type=merge -p "{\"spec\": $1}" >/dev/null; }
+condition_is() { field_is volumeexport/db ".status.conditions[?(@.type==\"$1\")].reason" "$2"; } # TYPE REASON
+backup_has() { field_is volumeexport/db ".status.snapshots[?(@.name==\"$1\")].$2" "$3"; } # NAME FIELD PATTERN

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+/* catalogue/adoption.c - finds the backups of an owner, and gives it those of others. */
+#include "catalogue/adoption.h"
+
+#include <string.h>
+
+#include "chain/backup_names.h"
+#include "chain/index.h"
+
+static bool is_owned(const struct dc_adoption *w, const struct dc_backup *b)
+{
+    const bool is_listed = dc_names_have(w->listed, b->name);
+
+    if (!b->owner.owner[0])
+        return is_listed;
+    return strcmp(b->owner.owner, w->owner) == 0 &&
+           (is_listed || dc_backup_is_of_schedule(b->name, w->schedule));
+}
+
+/* Those behind it are decided. */
+static bool is_wanted(const struct dc_catalogue *c, const struct dc_adoption *w,
+                      const struct dc_backup *b)
+{
+    const bool unmarked = b->has_manifests && !json_object_get(b->objects, DC_BACKUP_OWNER);
+
+    if (!dc_backup_is_of_schedule(b->name, w->schedule) ||
+        !dc_names_have(w->from, unmarked ? DC_OWNER_UNMARKED : b->owner.owner))
+        return false;
+    for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
+        if (!later->is_ours && later->has_manifests && dc_backup_needs(later, b))
+            return false;
+    return true;
+}
+
+/* The latest first: after an interruption, the earlier owner has lost nothing that it needs. */
+int dc_catalogue_adopt(struct dc_catalogue *c, const struct dc_adoption *wanted,
+                       struct dc_err *err)
+{
+    for (size_t i = c->n; i-- > 0;) {
+        struct dc_backup *b = &c->backups[i];
+        const struct dc_reservation taking = {.owner = wanted->owner,
+                                              .owner_name = wanted->owner_name,
+                                              .replaces = b->owner.owner};
+
+        b->is_ours = is_owned(wanted, b);
+        if (b->is_ours || !is_wanted(c, wanted, b))
+            continue;
+        const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+        if (dc_owner_take_over(&folder, DC_BACKUP_OWNER, &taking, &b->is_ours, err) != 0)
+            return dc_wrap(err, "adopt %s", b->name);
+    }
+    return 0;
+}
+
+bool dc_catalogue_continues(const struct dc_catalogue *c, const struct dc_backup *b)
+{
+    const json_t *name;
+    size_t i;
+
+    if (b->is_incremental && b->state != DC_BACKUP_UNFINISHED)
+        return true;
+    /* A chain has no more objects than that, so one that is further on spans no other chain. */
+    for (const struct dc_backup *later = b;
+         later < c->backups + c->n && later - b < DC_CHAIN_OBJECTS_MAX; later++) {
+        if (!later->is_ours || !later->has_manifests || later->state == DC_BACKUP_GONE)
+            continue;
+        json_array_foreach (later->needs, i, name) {
+            const struct dc_backup *base = dc_catalogue_find(c, json_string_value(name));
+
+            if (base && base->is_ours && base < b)
+                return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+/* catalogue/catalogue.c - lists the backups below one url, and puts them in order. */
+#include "catalogue/catalogue.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "age/age.h"
+#include "base/num.h"
+#include "base/text/text.h"
+#include "base/text/text_list.h"
+#include "base/time/retention.h"
+#include "chain/backup_names.h"
+#include "chain/index.h"
+#include "chain/manifests_head.h"
+#include "push/folder.h"
+
+/* 1,100 backups of 100 volumes. Each takes some 500 bytes of memory. */
+#define OBJECTS_MAX  400000u
+#define DEEPER_MAX   8u
+#define NAME_SIZE    (DC_CHAIN_NAME + 32)
+#define SCHEDULE_MAX 200 /* a longer name is cut in the names of its snapshots */
+#define TIME_LEN     (sizeof "-20260131-020000" - 1)
+
+/* --- Names --- */
+
+const char *dc_backup_damage(const struct dc_backup *b)
+{
+    return b->state == DC_BACKUP_DAMAGED ? b->problem : b->verdict.damage;
+}
+
+const char *dc_backup_state_name(const struct dc_backup *b)
+{
+    static const char *const names[] = {
+        [DC_BACKUP_UNREAD] = "unread",         [DC_BACKUP_UNFINISHED] = "unfinished",
+        [DC_BACKUP_COMPLETE] = "complete",     [DC_BACKUP_PARTIAL] = "partial",
+        [DC_BACKUP_DAMAGED] = "damaged",       [DC_BACKUP_UNOPENED] = "needs-key",
+        [DC_BACKUP_UNREADABLE] = "unreadable", [DC_BACKUP_GONE] = "gone"};
+
+    if (b->has_manifests && b->verdict.damage[0])
+        return names[DC_BACKUP_DAMAGED];
+    if (b->is_archived && (b->state == DC_BACKUP_COMPLETE || b->state == DC_BACKUP_UNREADABLE))
+        return "archived";
+    return names[b->state];
+}
+
+size_t dc_backup_schedule_len(const char *name)
+{
+    return dc_retention_time_of(name) > 0 ? strlen(name) - TIME_LEN : 0;
+}
+
+bool dc_backup_is_of_schedule(const char *name, const char *schedule)
+{
+    const size_t len = dc_backup_schedule_len(name);
+
+    return len == strnlen(schedule, SCHEDULE_MAX) && strncmp(name, schedule, len) == 0;
+}
+
+bool dc_backup_needs(const struct dc_backup *a, const struct dc_backup *earlier)
+{
+    return (a->needs_unknown && earlier < a) || dc_json_texts_have(a->needs, earlier->name);
+}
+
+struct dc_store_folder dc_catalogue_folder(const struct dc_catalogue *c,
+                                           const struct dc_backup *backup)
+{
+    struct dc_store_folder folder = c->top;
+    const size_t len = strlen(folder.path);
+
+    (void)snprintf(folder.path + len, sizeof folder.path - len, "%s/", backup->name);
+    return folder;
+}
+
+/* --- The list --- */
+
+struct listing {
+    struct dc_catalogue *catalogue;
+    unsigned count;
+    bool is_below; /* the versions of one of the folders are being listed */
+};
+
+static void note_deeper(struct dc_catalogue *c, const char *path)
+{
+    const char *name = strrchr(path, '/');
+    const char *folder = memrchr(path, '/', (size_t)(name - path));
+
+    if (dc_backup_is_manifests(name + 1) && json_object_size(c->deeper) < DEEPER_MAX)
+        (void)json_object_setn_new(c->deeper, path, (size_t)(folder - path),
+                                   json_stringn(folder + 1, (size_t)(name - folder - 1)));
+}
+
+static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    const char *path = o->name;
+    struct listing *l = arg;
+    json_t *folders = l->catalogue->folders;
+    const char *slash = strchr(path, '/'), *name = slash ? slash + 1 : path;
+    char folder[NAME_SIZE];
+
+    (void)snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - path) : 0, path);
+    l->catalogue->is_in_backup |= !slash && dc_backup_is_manifests(name);
+    if (strchr(name, '/'))
+        note_deeper(l->catalogue, path);
+    if (!dc_folder_is_plain_name(name) || (slash && !dc_chain_is_name(folder)))
+        return 0;
+    if (++l->count > OBJECTS_MAX)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "%s: the folders there have more than %u objects",
+                       dc_folder_show(&l->catalogue->top, ""), OBJECTS_MAX);
+    if ((json_object_get(folders, folder) || dc_json_put(folders, folder, json_object())) &&
+        dc_json_put(json_object_get(folders, folder), name,
+                    json_pack("{so* sI sI}", "archived", o->is_archived ? json_true() : NULL,
+                              "size", (json_int_t)DC_MIN(o->size, (uint64_t)INT64_MAX),
+                              "modified", (json_int_t)(o->modified_ms / 1000))))
+        return 0;
+    return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+}
+
+/*
+ * The versions of a name come from the latest to the oldest, which is the one that stays. Holds
+ * and verdicts change, so their oldest versions say nothing.
+ */
+static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)
+{
+    struct listing *l = arg;
+
+    if (v->kind != DC_OBJECT_FOLDER)
+        return v->kind == DC_OBJECT_MARKER || dc_ends_with(v->name, DC_BACKUP_HOLD) ||
+                       dc_ends_with(v->name, DC_BACKUP_VERDICT)
+                   ? 0
+                   : note_object(arg, v, err);
+    if (l->is_below)
+        return 0;
+    l->is_below = true;
+    const int rc = dc_folder_list_versions(&l->catalogue->top, v->name, note_version, l, err);
+    l->is_below = false;
+    return rc;
+}
+
+static bool holds_volume(const char *name)
+{
+    return dc_ends_with(name, DC_CHAIN_ENDING) || dc_ends_with(name, DC_CHAIN_CHANGES) ||
+           dc_ends_with(name, ".zst") || dc_ends_with(name, ".gz") ||
+           (dc_ends_with(name, DC_AGE_ENDING) && !dc_backup_is_manifests(name));
+}
+
+/* False: the folder is no backup. */
+static bool describe_folder(const char *folder, json_t *objects, struct dc_backup *ret)
+{
+    struct dc_backup b = {
+        .name = folder, .objects = objects, .held = json_object_get(objects, DC_BACKUP_HOLD)};
+    bool is_ours = json_object_get(objects, DC_BACKUP_OWNER);
+    const int64_t named_s = dc_retention_time_of(folder);
+    const char *name;
+    json_t *object;
+
+    json_object_foreach (objects, name, object) {
+        const int64_t modified_s = dc_json_int(object, "modified");
+
+        if (!b.has_manifests)
+            b.stored_s =
+                dc_backup_is_manifests(name) ? modified_s : DC_MAX(b.stored_s, modified_s);
+        b.has_manifests = b.has_manifests || dc_backup_is_manifests(name);
+        is_ours = is_ours || dc_ends_with(name, DC_CHAIN_ENDING);
+        b.encrypted = b.encrypted || dc_ends_with(name, DC_AGE_ENDING);
+        b.is_incremental |= dc_ends_with(name, DC_CHAIN_CHANGES) ||
+                            dc_ends_with(name, DC_CHAIN_CHANGES DC_AGE_ENDING);
+        b.is_archived |= holds_volume(name) && dc_json_bool(object, "archived");
+        if (holds_volume(name))
+            b.bytes += (uint64_t)dc_json_int(object, "size");
+    }
+    if (b.has_manifests) /* others may have put files there */
+        b.encrypted = json_object_get(objects, DC_BACKUP_MANIFESTS_AGE);
+    /* A copy of a bucket has new dates, and a name may be of a wrong clock. */
+    b.time_s = named_s > 0 && (named_s < b.stored_s || b.stored_s == 0) ? named_s : b.stored_s;
+    *ret = b;
+    return folder[0] && (is_ours || b.has_manifests);
+}
+
+int dc_catalogue_list(const struct dc_store_folder *top, const char *only,
+                      struct dc_catalogue *ret, struct dc_err *err)
+{
+    struct listing l = {.catalogue = ret};
+    const char *folder;
+    char prefix[NAME_SIZE] = "";
+    json_t *objects;
+
+    if (only)
+        (void)snprintf(prefix, sizeof prefix, "%s/", only);
+    *ret = (struct dc_catalogue){
+        .top = *top, .only = only, .folders = json_object(), .deeper = json_object()};
+    if ((top->sees_oldest ? dc_folder_list_versions(top, prefix, note_version, &l, err)
+                          : dc_store_run(&DC_FOLDER_CALL(top, LIST, prefix, .deep = true),
+                                         note_object, &l, err)) != 0)
+        return -1;
+    ret->backups = calloc(json_object_size(ret->folders) + 1, sizeof *ret->backups);
+    if (!ret->backups)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    json_object_foreach (ret->folders, folder, objects)
+        ret->n += describe_folder(folder, objects, &ret->backups[ret->n]);
+    dc_catalogue_sort(ret);
+    return 0;
+}
+
+int dc_catalogue_add_gone(struct dc_catalogue *c, const char *name, struct dc_err *err)
+{
+    struct dc_backup *all = reallocarray(c->backups, c->n + 1, sizeof *all);
+
+    if (!all)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    c->backups = all;
+    all[c->n++] = (struct dc_backup){
+        .name = name, .time_s = dc_retention_time_of(name), .state = DC_BACKUP_GONE};
+    return 0;
+}
+
+void dc_catalogue_done(struct dc_catalogue *c)
+{
+    for (size_t i = 0; i < c->n; i++) {
+        json_decref(c->backups[i].volumes);
+        json_decref(c->backups[i].missing);
+        json_decref(c->backups[i].needs);
+    }
+    free(c->backups);
+    json_decref(c->folders);
+    json_decref(c->deeper);
+    *c = (struct dc_catalogue){0};
+}
+
+struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c, const char *name)
+{
+    for (size_t i = 0; i < c->n; i++)
+        if (strcmp(c->backups[i].name, name) == 0)
+            return &c->backups[i];
+    return NULL;
+}
+
+/* --- The order --- */
+
+/* The store's clock is the only one that all writers share. */
+static int compare_backups(const void *first, const void *second)
+{
+    const struct dc_backup *a = first, *b = second;
+    const int64_t a_s = DC_MAX(a->record.time_s, a->time_s),
+                  b_s = DC_MAX(b->record.time_s, b->time_s);
+
+    return a_s != b_s ? (a_s > b_s ? 1 : -1) : strcmp(a->name, b->name);
+}
+
+/* The place of the last one that the backup at i needs, if that stands behind it; else i. */
+static size_t find_last_needed(const struct dc_catalogue *c, size_t i)
+{
+    for (size_t k = c->n; json_array_size(c->backups[i].needs) > 0 && --k > i;)
+        if (dc_json_texts_have(c->backups[i].needs, c->backups[k].name))
+            return k;
+    return i;
+}
+
+void dc_catalogue_sort(struct dc_catalogue *c)
+{
+    size_t moves =
+        c->n * DC_CHAIN_OBJECTS_MAX; /* indexes that are made up may need each other */
+
+    qsort(c->backups, c->n, sizeof *c->backups, compare_backups);
+    for (size_t i = 0; i < c->n && moves > 0;) {
+        const size_t to = find_last_needed(c, i);
+        const struct dc_backup moved = c->backups[i];
+
+        if (to == i) {
+            i++;
+            continue;
+        }
+        memmove(&c->backups[i], &c->backups[i + 1], (to - i) * sizeof moved);
+        c->backups[to] = moved;
+        moves--;
+    }
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+/* catalogue/manifests.c - loads, decrypts and checks the manifests of a backup. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "age/age.h"
+#include "base/num.h"
+#include "base/text/secret_text.h"
+#include "catalogue/catalogue.h"
+#include "chain/backup_names.h"
+#include "chain/manifests_head.h"
+
+struct opening {
+    struct dc_store_folder folder;
+    struct dc_backup *backup;
+    char *text; /* the first that is sound */
+    struct dc_err flaw;
+    struct dc_buf versions; /* for people: those that are sound */
+    bool differ;
+};
+
+const char *dc_backup_manifests_name(const struct dc_backup *backup)
+{
+    return backup->encrypted ? DC_BACKUP_MANIFESTS_AGE : DC_BACKUP_MANIFESTS;
+}
+
+/* *ret is the caller's, also after a failure. */
+static int check_text(const struct opening *o, struct dc_buf *stored, char **ret,
+                      struct dc_err *err)
+{
+    dc_autobuf struct dc_buf plain = {0};
+    const char *documents;
+
+    if (o->backup->encrypted) {
+        dc_age_header_name(stored->data, o->backup->key);
+        if (!o->folder.key)
+            return dc_age_fail_without_key(err);
+        if (dc_age_open(o->folder.key, DC_AGE_TEXT, stored->data, stored->len, &plain, err) !=
+            0)
+            return -1;
+    }
+    *ret = dc_buf_steal(o->backup->encrypted ? &plain : stored);
+    if (!*ret)
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    if (dc_manifests_check_head(*ret, &documents, err) != 0)
+        return -1;
+    if (!strstr(documents, "\nkind: Import\n"))
+        return dc_fail(err, DC_CORRUPT, 0, "its manifests name no volume");
+    return 0;
+}
+
+static int open_version(struct opening *o, struct dc_object version, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf stored = DC_BUF(DC_MIB);
+    DC_AUTO(dc_secret_free) char *text = NULL;
+
+    if (dc_folder_load(&o->folder, dc_backup_manifests_name(o->backup), version.version,
+                       &stored, err) != 0)
+        return -1;
+    if (check_text(o, &stored, &text, err) != 0) {
+        if (err->kind != DC_DENIED && err->kind != DC_CORRUPT)
+            return -1;
+        o->flaw = *err;
+        dc_err_clear(err);
+        return 0;
+    }
+    (void)dc_buf_addf(&o->versions, " %s (%s)", version.version, version.modified);
+    if (o->text)
+        o->differ |= strcmp(o->text, text) != 0;
+    else
+        o->text = dc_steal(text);
+    return 0;
+}
+
+static int open_listed(void *arg, const struct dc_object *v, struct dc_err *err)
+{
+    struct opening *o = arg;
+
+    if (v->kind != DC_OBJECT_DATA || strcmp(v->name, dc_backup_manifests_name(o->backup)) != 0)
+        return 0;
+    return open_version(o, *v, err);
+}
+
+/* On MinIO a writer chooses the date of a version, so the oldest need not be Decant's. */
+static int open_all(const struct dc_catalogue *c, struct opening *o, struct dc_err *err)
+{
+    const char *name = dc_backup_manifests_name(o->backup);
+    struct dc_object chosen = {0};
+
+    if (c->top.sees_oldest && !c->manifests_version)
+        return dc_folder_list_versions(&o->folder, name, open_listed, o, err);
+    if (c->manifests_version)
+        (void)snprintf(chosen.version, sizeof chosen.version, "%s", c->manifests_version);
+    return open_version(o, chosen, err);
+}
+
+static void end_opening(struct opening *o)
+{
+    dc_secret_free(&o->text);
+    dc_buf_free(&o->versions);
+}
+
+int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *backup,
+                                char **ret, struct dc_err *flaw, struct dc_err *err)
+{
+    DC_AUTO(end_opening)
+    struct opening o = {
+        .folder = dc_catalogue_folder(c, backup), .backup = backup, .versions = DC_BUF(DC_KIB)};
+
+    *ret = NULL;
+    if (open_all(c, &o, err) != 0)
+        return -1;
+    if (o.differ)
+        (void)dc_fail(flaw, DC_EXISTS, 0,
+                      "its versions differ; compare them with recover --print, and choose one "
+                      "with --manifests-version:%s",
+                      o.versions.data);
+    else if (o.text)
+        *ret = dc_steal(o.text);
+    else if (o.flaw.kind != DC_OK)
+        *flaw = o.flaw;
+    else
+        return dc_fail(err, DC_NOT_FOUND, 0, "%s has no manifests", backup->name);
+    return 0;
+}
+
+int dc_catalogue_manifests(const struct dc_catalogue *c, struct dc_backup *backup, char **ret,
+                           struct dc_err *err)
+{
+    struct dc_err flaw = {0};
+
+    if (dc_catalogue_open_manifests(c, backup, ret, &flaw, err) != 0)
+        return -1;
+    *err = flaw;
+    return *ret ? 0 : -1;
+}

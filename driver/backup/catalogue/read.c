@@ -1,0 +1,392 @@
+// SPDX-License-Identifier: Apache-2.0
+/* catalogue/read.c - what state a backup is in, and what it needs. It reads no blocks. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "age/age.h"
+#include "base/num.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
+#include "base/text/text_list.h"
+#include "base/time/retention.h"
+#include "catalogue/catalogue.h"
+#include "chain/backup_names.h"
+#include "chain/index.h"
+#include "chain/manifests_head.h"
+
+/* An index is read in such pieces until its blocks begin: one chunk, if it is encrypted. */
+#define INDEX_PIECE ((uint64_t)DC_AGE_SEALED + DC_KIB)
+#define NAME_SIZE   (DC_CHAIN_NAME + 32)
+/* A store answers 5xx for an object that it has lost. After so many, the store is at fault. */
+#define OUTAGES_MAX 2u
+#define GZIP_MAGIC  0x1f
+
+/* Once. What is no name is left out. */
+static int add_name(json_t *names, const char *text, size_t len, struct dc_err *err)
+{
+    char name[NAME_SIZE];
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)DC_MIN(len, sizeof name), text);
+    if (!dc_chain_is_name(name) || dc_json_texts_have(names, name) ||
+        json_array_append_new(names, json_string(name)) == 0)
+        return 0;
+    return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+}
+
+/* NULL: it is not listed. */
+static const json_t *find_object(const struct dc_backup *b, const char *volume,
+                                 const char *ending, char ret_name[NAME_SIZE])
+{
+    (void)snprintf(ret_name, NAME_SIZE, "%s%s", volume, ending);
+    return json_object_get(b->objects, ret_name);
+}
+
+/* The first one counts. */
+__attribute__((format(printf, 3, 4))) static void note_problem(struct dc_backup *b,
+                                                               enum dc_backup_state state,
+                                                               const char *format, ...)
+{
+    char text[sizeof b->problem];
+    va_list args;
+
+    if (b->problem[0])
+        return;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    (void)dc_visible_copy(text, b->problem, sizeof b->problem);
+    b->state = state;
+}
+
+/* One object that is denied, archived, or deleted since the list hides no other backup. */
+static int pass_refusal(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+{
+    if (err->kind != DC_NOT_FOUND && err->kind != DC_DENIED && err->kind != DC_UNSUPPORTED &&
+        (err->kind != DC_REMOTE || ++c->outages > OUTAGES_MAX))
+        return -1;
+    if (!b->problem[0])
+        b->refusal = err->kind == DC_UNSUPPORTED ? DC_DENIED : err->kind;
+    note_problem(b, DC_BACKUP_UNREADABLE, "%s", err->msg);
+    dc_err_clear(err);
+    return 0;
+}
+
+/* *ret stays NULL if it is not listed, or refused. */
+static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *object,
+                     char **ret, struct dc_err *err)
+{
+    const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+
+    if (!json_object_get(b->objects, object) || dc_folder_read(&folder, object, ret, err) == 0)
+        return 0;
+    return pass_refusal(c, b, err);
+}
+
+/* --- The mark --- */
+
+static int take_mark(const struct dc_catalogue *c, struct dc_backup *b, const char *mark,
+                     struct dc_err *err)
+{
+    const int64_t named_s = dc_retention_time_of(b->name);
+    char name[NAME_SIZE];
+
+    dc_mark_parse_record(mark, &b->record);
+    if (b->record.time_s > 0)
+        b->time_s = named_s > 0 ? DC_MIN(named_s, b->record.time_s) : b->record.time_s;
+    /* Anybody may have added the second manifests. With a key, only encrypted ones count. */
+    if (!c->top.key && json_object_get(b->objects, DC_BACKUP_MANIFESTS) &&
+        dc_mark_has_object(mark, DC_BACKUP_MANIFESTS))
+        b->encrypted = false;
+    for (const char *at = mark; (at = strstr(at, DC_MARK_OBJECT)); at++) {
+        dc_mark_line(at, DC_MARK_OBJECT, name, sizeof name);
+        if (dc_ends_with(name, DC_CHAIN_ENDING) &&
+            add_name(b->volumes, name, strlen(name) - strlen(DC_CHAIN_ENDING), err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* Version 0.1.0 wrote no marks. */
+static int find_unmarked_volumes(struct dc_backup *b, struct dc_err *err)
+{
+    const char *name;
+    json_t *object;
+
+    json_object_foreach (b->objects, name, object)
+        if ((dc_ends_with(name, DC_CHAIN_ENDING) || dc_ends_with(name, DC_CHAIN_CHANGES)) &&
+            add_name(b->volumes, name, (size_t)(strrchr(name, '.') - name), err) != 0)
+            return -1;
+    return 0;
+}
+
+static int read_mark(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+{
+    dc_autofree char *mark = NULL;
+
+    if (b->volumes)
+        return 0;
+    b->volumes = json_array();
+    if (read_text(c, b, DC_BACKUP_OWNER, &mark, err) != 0)
+        return -1;
+    if (mark)
+        dc_mark_parse_owner(mark, DC_BACKUP_OWNER, &b->owner);
+    if (mark && b->owner.owner[0] && take_mark(c, b, mark, err) != 0)
+        return -1;
+    return json_array_size(b->volumes) > 0 ? 0 : find_unmarked_volumes(b, err);
+}
+
+int dc_catalogue_read_marks(struct dc_catalogue *c, const char *schedule, size_t n,
+                            struct dc_err *err)
+{
+    for (size_t i = c->n; i-- > 0 && n > 0;) {
+        if (schedule && !dc_backup_is_of_schedule(c->backups[i].name, schedule))
+            continue;
+        if (read_mark(c, &c->backups[i], err) != 0)
+            return -1;
+        n--;
+    }
+    dc_catalogue_sort(c);
+    return 0;
+}
+
+/* --- The manifests --- */
+
+/* "data, logs and 3 more" in the first line. */
+static int take_missing(struct dc_backup *b, const char *text, struct dc_err *err)
+{
+    if (!dc_starts_with(text, DC_MANIFESTS_PARTIAL))
+        return 0;
+    for (const char *at = text + strlen(DC_MANIFESTS_PARTIAL);; at += strlen(", ")) {
+        const size_t len = strcspn(at, ", \n");
+
+        if (add_name(b->missing, at, len, err) != 0)
+            return -1;
+        at += len;
+        if (!dc_starts_with(at, ", "))
+            return 0;
+    }
+}
+
+static int read_manifests(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+{
+    DC_AUTO(dc_secret_free) char *text = NULL;
+    struct dc_err flaw = {0};
+
+    if (dc_catalogue_open_manifests(c, b, &text, &flaw, err) != 0)
+        return pass_refusal(c, b, err);
+    if (text)
+        return take_missing(b, text, err);
+    if (flaw.kind == DC_DENIED)
+        b->refusal = DC_DENIED;
+    note_problem(b, flaw.kind == DC_DENIED ? DC_BACKUP_UNOPENED : DC_BACKUP_DAMAGED, "%s: %s",
+                 dc_backup_manifests_name(b), flaw.msg);
+    return 0;
+}
+
+/* --- The indexes --- */
+
+struct index_head {
+    struct dc_call_range range;
+    struct dc_chain_parser parser;
+    struct dc_chain_index index;
+    struct dc_err damage;
+};
+
+static int parse_head(struct dc_call_range *range, const void *data, size_t len,
+                      struct dc_err *err)
+{
+    struct index_head *h = dc_container_of(range, struct index_head, range);
+
+    (void)err;
+    if (h->damage.kind == DC_OK)
+        (void)dc_chain_parse(&h->parser, data, len, &h->damage);
+    return 0;
+}
+
+static void end_head(struct index_head *h)
+{
+    dc_chain_parser_done(&h->parser);
+    dc_chain_index_done(&h->index);
+}
+
+static int load_head(const struct dc_store_folder *f, const char *name, uint64_t size,
+                     struct index_head *h, struct dc_err *err)
+{
+    while (h->range.at == h->range.end && h->range.end < size && h->index.n_blocks == 0 &&
+           h->damage.kind == DC_OK) {
+        h->range.end = DC_MIN(size, h->range.end + INDEX_PIECE);
+        if (dc_folder_read_range(f, name, NULL, &h->range, err) != 0)
+            return -1;
+    }
+    if (h->damage.kind == DC_OK && (h->range.end == size || h->index.n_blocks == 0))
+        (void)dc_chain_parse_end(&h->parser, &h->damage);
+    return h->damage.kind == DC_NO_MEMORY ? dc_fail(err, DC_NO_MEMORY, 0, "index of a chain")
+                                          : 0;
+}
+
+/* Its reference is "NAME" or "../FOLDER/NAME". */
+static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
+                        const struct dc_chain_object *o, struct dc_err *err)
+{
+    const char *slash = strrchr(o->reference, '/');
+    const char *folder = slash ? strchr(o->reference, '/') + 1 : b->name;
+    const size_t len = slash ? (size_t)(slash - folder) : strlen(folder);
+    const char *name = slash ? slash + 1 : o->reference;
+    const json_t *objects = json_object_getn(c->folders, folder, len);
+    const json_t *listed = json_object_get(objects, name);
+    /* With sees_oldest, the index may name a later version than the list has. */
+    const bool differs =
+        (uint64_t)dc_json_int(listed, "size") != o->size && !c->top.sees_oldest;
+
+    b->is_archived |= dc_json_bool(listed, "archived");
+    if (!listed && (objects || !c->only))
+        note_problem(b, DC_BACKUP_DAMAGED, "it needs %.*s/%s, which is missing", (int)len,
+                     folder, name);
+    else if (listed && differs)
+        note_problem(b, DC_BACKUP_DAMAGED,
+                     "it needs %.*s/%s with %" PRIu64 " bytes, which has %" PRId64, (int)len,
+                     folder, name, o->size, dc_json_int(listed, "size"));
+    return objects == b->objects ? 0 : add_name(b->needs, folder, len, err);
+}
+
+/* In place of an index: the text beside it names each earlier object (push/earlier_chain.h). */
+static int read_etags(struct dc_catalogue *c, struct dc_backup *b, const char *volume,
+                      struct dc_err *err)
+{
+    static const char line[] = "\n../";
+    dc_autofree char *text = NULL;
+    char name[NAME_SIZE];
+
+    if (!b->is_incremental)
+        return 0;
+    if (find_object(b, volume, DC_BACKUP_ETAGS, name) && read_text(c, b, name, &text, err) != 0)
+        return -1;
+    b->needs_unknown |= !text && b->has_manifests;
+    for (const char *at = text; at && (at = strstr(at, line));) {
+        at += strlen(line);
+        if (add_name(b->needs, at, strcspn(at, "/\n"), err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *volume,
+                      struct dc_err *err)
+{
+    DC_AUTO(end_head)
+    struct index_head h = {
+        .range.take = parse_head,
+        .parser = {.index = &h.index, .key = b->encrypted ? c->top.key : NULL}};
+    const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+    char name[NAME_SIZE], whole[NAME_SIZE];
+    const json_t *listed = find_object(b, volume, DC_CHAIN_ENDING, name);
+
+    if (!listed) {
+        /* The manifests of a plain backup without a base name the whole copy itself. */
+        if (!b->record.since[0] &&
+            (find_object(b, volume, ".zst", whole) || find_object(b, volume, ".gz", whole)))
+            return 0;
+        note_problem(b, DC_BACKUP_DAMAGED, "%s is missing", name);
+    } else if (load_head(&folder, name, (uint64_t)dc_json_int(listed, "size"), &h, err) != 0) {
+        if (err->kind == DC_UNSUPPORTED) {
+            b->is_archived = true;
+            dc_err_clear(err);
+        } else if (pass_refusal(c, b, err) != 0) {
+            return -1;
+        }
+    } else if (h.damage.kind != DC_OK) {
+        note_problem(b, DC_BACKUP_DAMAGED, "%s: %s", name, h.damage.msg);
+    } else {
+        for (unsigned i = 0; i < h.index.n_objects; i++)
+            if (check_object(c, b, &h.index.objects[i], err) != 0)
+                return -1;
+        return 0;
+    }
+    return read_etags(c, b, volume, err);
+}
+
+/* --- All of it --- */
+
+int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+{
+    dc_autofree char *verdict = NULL;
+    const json_t *volume;
+    size_t i;
+
+    if (b->needs || !b->objects)
+        return 0;
+    b->missing = json_array();
+    b->needs = json_array();
+    if (read_mark(c, b, err) != 0 || read_text(c, b, DC_BACKUP_VERDICT, &verdict, err) != 0 ||
+        (b->has_manifests && read_manifests(c, b, err) != 0))
+        return -1;
+    if (verdict)
+        dc_verdict_parse(verdict, &b->verdict);
+    json_array_foreach (b->volumes, i, volume)
+        if (read_index(c, b, json_string_value(volume), err) != 0)
+            return -1;
+    if (json_array_size(b->volumes) == 0)
+        note_problem(b, DC_BACKUP_DAMAGED, "it has no index of a volume");
+    if (!b->has_manifests) {
+        b->state = DC_BACKUP_UNFINISHED;
+        b->problem[0] = '\0';
+        return add_name(b->needs, b->record.since, strlen(b->record.since), err);
+    }
+    if (!b->problem[0])
+        b->state = json_array_size(b->missing) > 0 ? DC_BACKUP_PARTIAL : DC_BACKUP_COMPLETE;
+    return 0;
+}
+
+int dc_backup_check_access(const struct dc_backup *b, struct dc_err *err)
+{
+    if (b->state == DC_BACKUP_UNOPENED)
+        return dc_fail(err, DC_DENIED, 0, "%s/%s", b->name, b->problem);
+    return b->state == DC_BACKUP_UNREADABLE ? dc_fail(err, b->refusal, 0, "%s", b->problem) : 0;
+}
+
+int dc_catalogue_check_access(const struct dc_catalogue *c, struct dc_err *err)
+{
+    const struct dc_backup *refused = NULL;
+
+    dc_catalogue_foreach (c, b) {
+        if (!b->needs || !b->has_manifests)
+            continue;
+        if (b->state != DC_BACKUP_UNREADABLE || b->is_archived)
+            return 0;
+        refused = b;
+    }
+    return refused ? dc_backup_check_access(refused, err) : 0;
+}
+
+int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err)
+{
+    dc_catalogue_foreach (c, b)
+        if (dc_catalogue_read(c, b, err) != 0)
+            return -1;
+    dc_catalogue_sort(c);
+    return dc_catalogue_check_access(c, err);
+}
+
+/* One export stores all its volumes in one format, and an object begins with a whole block. */
+int dc_catalogue_compression(const struct dc_catalogue *c, const struct dc_backup *b,
+                             const char **ret, struct dc_err *err)
+{
+    const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+    dc_autofree char *head = NULL;
+    const json_t *volume;
+    char name[NAME_SIZE];
+    size_t i;
+
+    *ret = "zstd";
+    json_array_foreach (b->record.time_s > 0 ? NULL : b->volumes, i, volume) {
+        if (!head && find_object(b, json_string_value(volume), DC_CHAIN_CHANGES, name) &&
+            dc_folder_read(&folder, name, &head, err) != 0)
+            return -1;
+        if (head ? head[0] == GZIP_MAGIC
+                 : find_object(b, json_string_value(volume), ".gz", name) != NULL)
+            *ret = "gzip";
+    }
+    return 0;
+}

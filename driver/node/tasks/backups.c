@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/tasks/backups.c - FindBackup; and AdoptBackups, which earlier controllers call. */
+#include "node/tasks/backups.h"
+
+#include <stdlib.h>
+
+#include "base/text/secret_text.h"
+#include "catalogue/adoption.h"
+#include "catalogue/choice.h"
+#include "node/tasks/tasks.h"
+#include "rpc/msg.h"
+
+int dc_names_to_field(const json_t *names, size_t *n, char ***ret, struct dc_err *err)
+{
+    dc_autofree const char **texts = calloc(json_array_size(names) + 1, sizeof *texts);
+
+    if (!texts)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    for (size_t i = 0; i < json_array_size(names); i++)
+        texts[i] = json_string_value(json_array_get(names, i));
+    return dc_msg_texts(texts, json_array_size(names), n, ret, err);
+}
+
+/* --- FindBackup --- */
+
+/* Fails as dc_catalogue_choose() does, and with DC_CORRUPT for damage. */
+static int find_named(struct dc_catalogue *c, const char *name, struct dc_backup **ret,
+                      struct dc_err *err)
+{
+    struct dc_backup *b = dc_catalogue_find(c, name);
+
+    if (!b)
+        return dc_fail(err, DC_PRECONDITION, 0, "the bucket does not list it");
+    if (dc_catalogue_read(c, b, err) != 0)
+        return -1;
+    if (b->state == DC_BACKUP_UNFINISHED)
+        return dc_fail(err, DC_CORRUPT, 0, DC_BACKUP_NO_MANIFESTS);
+    if (b->state == DC_BACKUP_DAMAGED || b->state == DC_BACKUP_UNOPENED)
+        return dc_fail(err, b->state == DC_BACKUP_DAMAGED ? DC_CORRUPT : DC_PRECONDITION, 0,
+                       "%s", b->problem);
+    *ret = b;
+    return dc_backup_check_access(b, err);
+}
+
+int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *reply,
+                         struct dc_err *err)
+{
+    const Decant__V1alpha1__FindBackupRequest *req = request;
+    const struct dc_backup_wish wish = {.schedule = req->schedule,
+                                        .volume = req->volume,
+                                        .up_to = req->up_to,
+                                        .as_of_s = req->as_of,
+                                        .allows_none = req->allows_none,
+                                        .has_stored = req->has_stored};
+    const struct dc_store_folder top = dc_folder_of(o->store);
+    Decant__V1alpha1__FindBackupResponse *to = reply;
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
+    DC_AUTO(dc_secret_free) char *text = NULL;
+    struct dc_backup *b = NULL;
+    struct dc_err why = {0};
+    const char *compression;
+
+    if (!req->name[0] && (!req->schedule[0] || !req->volume[0]))
+        return dc_fail(err, DC_BAD_INPUT, 0, "expected a name, or a schedule and a volume");
+    if (dc_catalogue_list(&top, NULL, &c, err) != 0)
+        return -1;
+    if ((req->name[0] ? find_named(&c, req->name, &b, &why)
+                      : dc_catalogue_choose(&c, &wish, &b, &why)) != 0) {
+        to->is_damage = why.kind == DC_CORRUPT;
+        if (to->is_damage || why.kind == DC_PRECONDITION)
+            return dc_msg_text(&to->obstacle, why.msg, err);
+        *err = why;
+        return -1;
+    }
+    if (!b)
+        return 0;
+    if (dc_catalogue_manifests(&c, b, &text, err) != 0 ||
+        dc_catalogue_compression(&c, b, &compression, err) != 0 ||
+        dc_msg_text(&to->manifests, text, err) != 0 ||
+        dc_msg_text(&to->volume, req->volume, err) != 0 ||
+        dc_msg_text(&to->latest, dc_catalogue_latest(&c, &wish), err) != 0 ||
+        dc_msg_text(&to->compression, compression, err) != 0)
+        return -1;
+    return dc_msg_text(&to->name, b->name, err);
+}
+
+/* --- AdoptBackups --- */
+
+/* Its caller deletes by this answer, and counts no backup as good that lacks all its volumes. */
+static int add_adopted(const struct dc_catalogue *c, const struct dc_backup *b,
+                       Decant__V1alpha1__AdoptBackupsResponse *to, struct dc_err *err)
+{
+    Decant__V1alpha1__AdoptedBackup *m =
+        dc_msg_new(&decant__v1alpha1__adopted_backup__descriptor);
+    dc_autojson json_t *last_copies = dc_outdated_last_copies(c, b);
+    const bool is_bad = dc_backup_damage(b)[0] || b->verdict.is_suspect;
+
+    if (m)
+        to->backups[to->n_backups++] = m; /* what is counted is freed with the reply */
+    if (!m || !last_copies)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    if (dc_backup_check_access(b, err) != 0)
+        return dc_wrap(err, "adopt %s", b->name);
+    m->stored_bytes = b->bytes;
+    m->completion_time = b->stored_s;
+    m->continues = dc_catalogue_continues(c, b);
+    if (dc_msg_text(&m->name, b->name, err) != 0 ||
+        dc_msg_text(&m->manifests, b->has_manifests ? dc_backup_manifests_name(b) : "", err) !=
+            0 ||
+        dc_names_to_field(is_bad ? b->volumes : b->missing, &m->n_missing_volumes,
+                          &m->missing_volumes, err) != 0)
+        return -1;
+    return dc_names_to_field(last_copies, &m->n_last_copy_of, &m->last_copy_of, err);
+}
+
+int dc_serve_adopt_backups(struct dc_push_object *o, const void *request, void *reply,
+                           struct dc_err *err)
+{
+    const Decant__V1alpha1__AdoptBackupsRequest *req = request;
+    const struct dc_adoption wanted = {req->owner, req->owner_name, req->schedule,
+                                       DC_NAMES_OF(req, from), DC_NAMES_OF(req, listed)};
+    const struct dc_store_folder top = dc_folder_of(o->store);
+    Decant__V1alpha1__AdoptBackupsResponse *to = reply;
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
+
+    if (!req->owner[0] || !req->schedule[0])
+        return dc_fail(err, DC_BAD_INPUT, 0, "expected an owner and a schedule");
+    if (dc_catalogue_list(&top, NULL, &c, err) != 0 || dc_catalogue_read_all(&c, err) != 0 ||
+        dc_catalogue_adopt(&c, &wanted, err) != 0 ||
+        dc_msg_list(c.n, (void *)&to->backups, err) != 0)
+        return -1;
+    dc_catalogue_foreach (&c, b)
+        if (b->is_ours && add_adopted(&c, b, to, err) != 0)
+            return -1;
+    return 0;
+}

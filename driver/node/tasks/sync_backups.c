@@ -1,0 +1,480 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/tasks/sync_backups.c - SyncBackups: all that a schedule does with its stored backups.
+ *
+ *   read the catalogue -> adopt -> write holds and verdicts -> decide -> delete -> describe
+ *
+ * What the request knows of backups tells which are missed, and never makes one count as good.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogue/adoption.h"
+#include "chain/backup_names.h"
+#include "node/tasks/backups.h"
+#include "node/tasks/tasks.h"
+#include "rpc/fill_error.h"
+#include "rpc/msg.h"
+
+/* In one call, since the schedule stores nothing meanwhile. */
+#define DELETIONS_MAX 50u
+#define NAMES_MAX     100u /* of unfinished and of lost backups */
+#define HIDDEN                                                                            \
+    "somebody has deleted it; decant backups recover --oldest-versions reads its locked " \
+    "versions"
+
+struct sync {
+    const Decant__V1alpha1__SyncBackupsRequest *req;
+    Decant__V1alpha1__SyncBackupsResponse *reply;
+    struct dc_catalogue c;
+    struct dc_keeping keeping;
+    struct dc_zone zone;
+    bool is_locked;
+    const char **known_names;
+    /* By the names of backups, as their places change: Backup.hold, .outdated, and why not ours. */
+    json_t *holds, *obstacles, *disowned;
+    struct {
+        const char *name;
+        int64_t until_s;
+    } locked;
+    struct dc_err failure;
+};
+
+static const Decant__V1alpha1__Backup *find_known(const struct sync *s, const char *name)
+{
+    for (size_t i = 0; i < s->req->n_known; i++)
+        if (strcmp(s->known_names[i], name) == 0)
+            return s->req->known[i];
+    return NULL;
+}
+
+/* Out of memory, the answer lacks an explanation. */
+static void set_word(json_t *words, const struct dc_backup *b, const char *text)
+{
+    (void)dc_json_put(words, b->name, json_string(text));
+}
+
+static const char *get_word(const json_t *words, const struct dc_backup *b,
+                            const char *otherwise)
+{
+    const char *text = json_string_value(json_object_get(words, b->name));
+
+    return text ? text : otherwise;
+}
+
+/* A change that the store refuses keeps nobody from learning what it has. */
+static int pass_refusal(struct sync *s, struct dc_err *err)
+{
+    if (dc_err_retryable(err->kind) || err->kind == DC_CANCELLED)
+        return -1;
+    if (s->failure.kind == DC_OK)
+        s->failure = *err;
+    dc_err_clear(err);
+    return 0;
+}
+
+/* --- Reading --- */
+
+static int read_backups(struct sync *s, struct dc_err *err)
+{
+    const Decant__V1alpha1__SyncBackupsRequest *req = s->req;
+    size_t left = dc_retention_has_rule(&s->keeping.rules) ? s->c.n : req->limit;
+
+    if (req->n_adopt_from > 0)
+        return dc_catalogue_read_all(&s->c, err);
+    if (dc_catalogue_read_marks(&s->c, req->schedule, left, err) != 0)
+        return -1;
+    dc_catalogue_foreach (&s->c, b)
+        if ((strcmp(b->owner.owner, req->owner) == 0 || find_known(s, b->name) ||
+             dc_names_have(DC_NAMES_OF(req, holds), b->name)) &&
+            dc_catalogue_read(&s->c, b, err) != 0)
+            return -1;
+    return dc_catalogue_check_access(&s->c, err);
+}
+
+static void note_damage(struct dc_backup *b, const char *problem)
+{
+    b->state = DC_BACKUP_DAMAGED;
+    (void)snprintf(b->problem, sizeof b->problem, "%s", problem);
+}
+
+/* One that is locked and only hidden stays a backup, so that its locks are extended. */
+static int compare_known(struct sync *s, struct dc_backup *b, struct dc_err *err)
+{
+    const Decant__V1alpha1__Backup *known = find_known(s, b->name);
+    const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
+    struct dc_object mark;
+
+    s->reply->adopted += !known && b->is_ours && b->has_manifests;
+    if (!known)
+        return 0;
+    if (!b->is_ours)
+        set_word(s->disowned, b, "it has another owner");
+    if (b->has_manifests)
+        return 0;
+    b->is_incremental = known->continues;
+    if (b->objects)
+        note_damage(b, s->is_locked ? HIDDEN : DC_BACKUP_NO_MANIFESTS);
+    else if (s->is_locked && dc_folder_find_oldest(&folder, DC_BACKUP_OWNER, &mark, err) == 0)
+        note_damage(b, HIDDEN);
+    else if (err->kind == DC_NOT_FOUND)
+        dc_err_clear(err);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+static int add_missed(struct sync *s, struct dc_names names, struct dc_err *err)
+{
+    for (size_t i = 0; i < names.n; i++)
+        if (dc_chain_is_name(names.item[i]) && !dc_catalogue_find(&s->c, names.item[i]) &&
+            dc_catalogue_add_gone(&s->c, names.item[i], err) != 0)
+            return -1;
+    return 0;
+}
+
+static int find_own(struct sync *s, struct dc_err *err)
+{
+    const Decant__V1alpha1__SyncBackupsRequest *req = s->req;
+    const struct dc_adoption wanted = {req->owner,
+                                       req->owner_name,
+                                       req->schedule,
+                                       DC_NAMES_OF(req, adopt_from),
+                                       {s->known_names, req->n_known}};
+
+    if (add_missed(s, wanted.listed, err) != 0 ||
+        add_missed(s, DC_NAMES_OF(req, lost), err) != 0)
+        return -1;
+    dc_catalogue_sort(&s->c);
+    if (dc_catalogue_adopt(&s->c, &wanted, err) != 0)
+        return -1;
+    dc_catalogue_foreach (&s->c, b) {
+        b->is_ours |= !b->objects;
+        if (compare_known(s, b, err) != 0)
+            return -1;
+        b->is_ours &= strcmp(b->name, req->writing) != 0;
+    }
+    return 0;
+}
+
+/* --- Holds and verdicts --- */
+
+static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
+{
+    const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
+    const struct dc_reservation wanted = {
+        .owner = s->req->owner, .owner_name = s->req->owner_name, .replaces = ""};
+    const bool is_marked = b->held;
+    struct dc_folder_owner found = {0};
+    struct dc_removed removed;
+
+    if (dc_names_have(DC_NAMES_OF(s->req, holds), b->name)) {
+        b->held = true;
+        if (!is_marked && dc_owner_reserve(&folder, DC_BACKUP_HOLD, &wanted, &found, err) != 0)
+            return dc_wrap(err, "hold %s", b->name);
+        set_word(s->holds, b,
+                 b->has_manifests && !dc_backup_is_manifests(found.obstacle) ? "Marked"
+                                                                             : "Incomplete");
+    } else if (is_marked) {
+        set_word(s->holds, b, "Marked");
+        if (dc_owner_remove(&folder, DC_BACKUP_HOLD,
+                            &(struct dc_removal){.owner = wanted.owner}, &removed, err) != 0)
+            return dc_wrap(err, "release %s", b->name);
+        b->held = removed.kept[0];
+        set_word(s->holds, b, b->held ? "Foreign" : "");
+    }
+    return 0;
+}
+
+static int sync_verdict(struct sync *s, struct dc_backup *b, struct dc_err *err)
+{
+    const Decant__V1alpha1__Backup *known = find_known(s, b->name);
+    const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
+    struct dc_verdict *v = &b->verdict;
+
+    if (!known || known->drill_time < v->tried_s)
+        return 0;
+    if (known->drill_time > v->tried_s) {
+        *v = (struct dc_verdict){.tried_s = known->drill_time,
+                                 .restored_s = known->restore_time};
+        (void)snprintf(v->damage, sizeof v->damage, "%s", known->damage);
+    } else if (!known->suspect || v->is_suspect) {
+        return 0;
+    }
+    v->is_suspect = known->suspect;
+    if (!b->has_manifests || b->state == DC_BACKUP_UNREADABLE ||
+        dc_verdict_write(&folder, v, err) == 0)
+        return 0;
+    return dc_wrap(err, "record the drill of %s", b->name);
+}
+
+/* --- Deleting --- */
+
+static bool is_outdated(const struct dc_backup *b)
+{
+    return !b->kept && b->state != DC_BACKUP_GONE;
+}
+
+/* Backups of others are read only when it matters what they need. */
+static int decide(struct sync *s, struct dc_err *err)
+{
+    bool has_outdated = false;
+
+    if (dc_outdated_decide(&s->keeping, &s->c, err) != 0)
+        return -1;
+    dc_catalogue_foreach (&s->c, b)
+        has_outdated |= is_outdated(b);
+    if (!has_outdated)
+        return 0;
+    dc_catalogue_foreach (&s->c, b)
+        if ((b->is_incremental || !b->has_manifests) && dc_catalogue_read(&s->c, b, err) != 0)
+            return -1;
+    dc_catalogue_sort(&s->c);
+    return dc_outdated_decide(&s->keeping, &s->c, err);
+}
+
+/* Versions before 0.3.0 kept the verdicts of drills in the cluster, and lost them with it. */
+static bool may_lack_verdicts(const struct sync *s)
+{
+    const struct dc_backup *last = NULL;
+
+    dc_catalogue_foreach (&s->c, b)
+        last = dc_outdated_is_sound(&s->c, b) ? b : last;
+    return s->req->has_only_adopted && last && last->record.time_s == 0 &&
+           last->verdict.restored_s == 0;
+}
+
+static void note_lock(struct sync *s, const struct dc_backup *b, int64_t until_s)
+{
+    set_word(s->obstacles, b, "it is locked");
+    if (s->locked.name && s->locked.until_s < until_s)
+        return;
+    s->locked.name = b->name;
+    s->locked.until_s = until_s;
+}
+
+static int delete_backup(struct sync *s, struct dc_backup *b, struct dc_err *err)
+{
+    const Decant__V1alpha1__Backup *known = find_known(s, b->name);
+    const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
+    const struct dc_removal wanted = {.owner = s->req->owner,
+                                      .unmarked = known != NULL,
+                                      .unmarked_bytes = known ? known->stored_bytes : 0,
+                                      .is_locked = s->is_locked};
+    struct dc_removed removed;
+
+    if (dc_owner_remove(&folder, DC_BACKUP_OWNER, &wanted, &removed, err) != 0) {
+        set_word(s->obstacles, b, "the store refuses to delete it");
+        (void)dc_wrap(err, "delete %s", b->name);
+        if (pass_refusal(s, err) != 0 ||
+            dc_folder_has(&folder, dc_backup_manifests_name(b), &b->has_manifests, err) != 0)
+            return -1;
+        b->state = b->has_manifests ? b->state : DC_BACKUP_UNFINISHED;
+    } else if (removed.locked_until_s > 0) {
+        note_lock(s, b, removed.locked_until_s);
+    } else if (removed.held) {
+        set_word(s->obstacles, b, removed.kept);
+        set_word(s->holds, b, "Foreign");
+    } else if (removed.kept[0]) {
+        set_word(s->disowned, b, removed.kept);
+        b->is_ours = false;
+    } else {
+        b->state = DC_BACKUP_GONE;
+    }
+    return 0;
+}
+
+/*
+ * Hundreds may wait for their locks. The store is asked only about the oldest of them, which
+ * shows whether an administrator has lifted the locks.
+ */
+static int delete_outdated(struct sync *s, struct dc_err *err)
+{
+    const struct dc_backup *oldest = NULL;
+    unsigned deleted = 0;
+
+    dc_catalogue_foreach (&s->c, b)
+        if (!oldest && is_outdated(b) && !dc_outdated_is_needed(&s->keeping, &s->c, b))
+            oldest = b;
+    for (size_t i = s->c.n; i-- > 0 && deleted < DELETIONS_MAX;) {
+        struct dc_backup *b = &s->c.backups[i];
+
+        if (!is_outdated(b))
+            continue;
+        const Decant__V1alpha1__Backup *known = find_known(s, b->name);
+        if (dc_outdated_is_needed(&s->keeping, &s->c, b))
+            set_word(s->obstacles, b, "it is " DC_OUTDATED_NEEDED);
+        else if (oldest && b > oldest && known && known->locked_until > s->keeping.now_s)
+            note_lock(s, b, known->locked_until);
+        else if (delete_backup(s, b, err) != 0)
+            return -1;
+        deleted += b->state == DC_BACKUP_GONE;
+    }
+    s->reply->has_more = deleted == DELETIONS_MAX ||
+                         (s->locked.name && oldest && oldest->state == DC_BACKUP_GONE);
+    return 0;
+}
+
+/* --- The answer --- */
+
+static const char *name_access(const struct dc_backup *b)
+{
+    if (b->state == DC_BACKUP_UNOPENED)
+        return "KeyMissing";
+    return b->is_archived ? "Archived" : b->state == DC_BACKUP_UNREADABLE ? "Refused" : "";
+}
+
+/* *ret is part of the reply from the start, and so is freed with it. */
+static int begin_backup(const char *name, const char *outdated, Decant__V1alpha1__Backup **ret,
+                        struct dc_err *err)
+{
+    *ret = dc_msg_new(&decant__v1alpha1__backup__descriptor);
+    if (!*ret)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    return dc_msg_text(&(*ret)->name, name, err) == 0
+               ? dc_msg_text(&(*ret)->outdated, outdated, err)
+               : -1;
+}
+
+static int describe_backup(const struct sync *s, const struct dc_backup *b,
+                           Decant__V1alpha1__Backup **ret, struct dc_err *err)
+{
+    dc_autojson json_t *last_copies = dc_outdated_last_copies(&s->c, b);
+    const char *periods[DC_PERIODS];
+    size_t n = 0;
+
+    if (begin_backup(b->name, b->kept ? "" : get_word(s->obstacles, b, "it waits for its turn"),
+                     ret, err) != 0)
+        return -1;
+    Decant__V1alpha1__Backup *m = *ret;
+    m->stored_bytes = b->bytes;
+    m->completion_time = b->record.time_s > 0 ? b->record.time_s : b->stored_s;
+    m->continues = dc_catalogue_continues(&s->c, b);
+    m->drill_time = b->verdict.tried_s;
+    m->restore_time = b->verdict.restored_s;
+    m->suspect = b->verdict.is_suspect;
+    for (unsigned period = 0; period < DC_PERIODS; period++)
+        if (b->periods & 1u << period)
+            periods[n++] = dc_retention_reason(period);
+    if (dc_msg_text(&m->manifests, b->has_manifests ? dc_backup_manifests_name(b) : "", err) !=
+            0 ||
+        dc_msg_text(&m->damage, dc_backup_damage(b), err) != 0 ||
+        dc_msg_text(&m->hold, get_word(s->holds, b, ""), err) != 0 ||
+        dc_msg_text(&m->key, b->key, err) != 0 ||
+        dc_msg_text(&m->access, name_access(b), err) != 0 ||
+        dc_msg_texts(periods, n, &m->n_kept_as, &m->kept_as, err) != 0 ||
+        dc_names_to_field(b->missing, &m->n_missing_volumes, &m->missing_volumes, err) != 0)
+        return -1;
+    return dc_names_to_field(last_copies, &m->n_last_copy_of, &m->last_copy_of, err);
+}
+
+static bool is_stored(const struct dc_backup *b)
+{
+    return b->is_ours && b->state != DC_BACKUP_UNFINISHED && b->state != DC_BACKUP_GONE;
+}
+
+static int describe_all(const struct sync *s, struct dc_err *err)
+{
+    Decant__V1alpha1__SyncBackupsResponse *to = s->reply;
+    const char *unfinished[NAMES_MAX], *lost[NAMES_MAX];
+    size_t n_unfinished = 0, n_lost = 0, left = 0;
+
+    if (dc_msg_list(s->c.n, (void *)&to->backups, err) != 0 ||
+        dc_msg_list(s->c.n, (void *)&to->disowned, err) != 0)
+        return -1;
+    dc_catalogue_foreach (&s->c, b)
+        left += is_stored(b);
+    dc_catalogue_foreach (&s->c, b) {
+        const char *disowned = get_word(s->disowned, b, NULL);
+
+        if (disowned &&
+            begin_backup(b->name, disowned, &to->disowned[to->n_disowned++], err) != 0)
+            return -1;
+        if (is_stored(b) && (left-- <= s->req->limit || b->held) &&
+            describe_backup(s, b, &to->backups[to->n_backups++], err) != 0)
+            return -1;
+        if (b->is_ours && b->state == DC_BACKUP_UNFINISHED && n_unfinished < NAMES_MAX)
+            unfinished[n_unfinished++] = b->name;
+        if (b->is_ours && b->state == DC_BACKUP_GONE && b->kept && left < s->req->limit &&
+            n_lost < NAMES_MAX)
+            lost[n_lost++] = b->name;
+    }
+    if (s->locked.name && begin_backup(s->locked.name, "", &to->locked, err) != 0)
+        return -1;
+    if (to->locked)
+        to->locked->locked_until = s->locked.until_s;
+    to->failure = s->failure.kind != DC_OK ? dc_fill_error_new(&s->failure) : NULL;
+    if (s->failure.kind != DC_OK && !to->failure)
+        return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
+    if (dc_msg_texts(unfinished, n_unfinished, &to->n_unfinished, &to->unfinished, err) != 0)
+        return -1;
+    return dc_msg_texts(lost, n_lost, &to->n_lost, &to->lost, err);
+}
+
+/* --- The call --- */
+
+static int take_request(struct sync *s, struct dc_err *err)
+{
+    const Decant__V1alpha1__Retention *r = s->req->retention;
+
+    if (!s->req->owner[0] || !s->req->schedule[0] || s->req->limit == 0)
+        return dc_fail(err, DC_BAD_INPUT, 0, "expected an owner, a schedule and a limit");
+    s->known_names = calloc(s->req->n_known + 1, sizeof *s->known_names);
+    if (!s->known_names)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    for (size_t i = 0; i < s->req->n_known; i++)
+        s->known_names[i] = s->req->known[i]->name;
+    s->keeping = (struct dc_keeping){.is_owner = true, .in_use = DC_NAMES_OF(s->req, in_use)};
+    if (!r)
+        return 0;
+    if (r->n_periods > DC_PERIODS || r->n_zone_changes > DC_ZONE_CHANGES ||
+        r->n_zone_offsets != r->n_zone_changes || r->base.n_unknown_fields > 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "retention: it has rules that this agent does not know");
+    s->keeping.rules = (struct dc_retention){.last = r->last, .zone = &s->zone};
+    s->keeping.volumes_to_forget = DC_NAMES_OF(r, volumes_to_forget);
+    s->keeping.keys_to_forget = DC_NAMES_OF(r, keys_to_forget);
+    for (size_t i = 0; i < r->n_periods; i++)
+        s->keeping.rules.periods[i] = r->periods[i];
+    s->zone.n_changes = r->n_zone_changes;
+    for (size_t i = 0; i < r->n_zone_changes; i++) {
+        s->zone.change_s[i] = r->zone_changes[i];
+        s->zone.offset_s[i] = r->zone_offsets[i];
+    }
+    return 0;
+}
+
+static void end_sync(struct sync *s)
+{
+    dc_catalogue_done(&s->c);
+    free(s->known_names);
+    json_decref(s->holds);
+    json_decref(s->obstacles);
+    json_decref(s->disowned);
+}
+
+int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *reply,
+                          struct dc_err *err)
+{
+    const struct dc_store_folder top = dc_folder_of(o->store);
+    DC_AUTO(end_sync)
+    struct sync s = {.req = request,
+                     .reply = reply,
+                     .is_locked = o->lock.until_s > 0,
+                     .holds = json_object(),
+                     .obstacles = json_object(),
+                     .disowned = json_object()};
+
+    if (take_request(&s, err) != 0 || dc_catalogue_list(&top, NULL, &s.c, err) != 0 ||
+        read_backups(&s, err) != 0 || find_own(&s, err) != 0)
+        return -1;
+    dc_catalogue_foreach (&s.c, b)
+        if (is_stored(b) && ((sync_hold(&s, b, err) != 0 && pass_refusal(&s, err) != 0) ||
+                             (sync_verdict(&s, b, err) != 0 && pass_refusal(&s, err) != 0)))
+            return -1;
+    s.keeping.now_s = dc_store_now(o->store);
+    if (may_lack_verdicts(&s))
+        s.keeping.rules = (struct dc_retention){0};
+    if (decide(&s, err) != 0 || (s.req->deletes && delete_outdated(&s, err) != 0))
+        return -1;
+    return describe_all(&s, err);
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/backup_source.c - asks for the backup of a claim, and makes an Import of the answer. */
+#include "agents/backup_source.h"
+
+#include <string.h>
+
+#include "kube/object.h"
+#include "recovery/volumes.h"
+#include "runtime/frame/caches.h"
+#include "runtime/frame/view.h"
+#include "runtime/names.h"
+#include "runtime/process/runtime.h"
+#include "runtime/schedule/schedule.h"
+
+static char *borrow(const char *text)
+{
+    return (char *)(uintptr_t)(text ? text : "");
+}
+
+static void add_schedule_key(const json_t *import, struct dc_keys *ret)
+{
+    dc_keys_add(ret, dc_namespace(import), dc_json_str(import, "spec.backup.schedule"));
+}
+
+static void add_waiting_key(const json_t *claim, struct dc_keys *ret)
+{
+    if (dc_is_our_claim(claim) && strcmp(dc_claim_source_kind(claim), "Import") == 0 &&
+        !dc_json_str(claim, "spec.volumeName") && !dc_json_is_deleting(claim))
+        dc_keys_add(ret, dc_namespace(claim), dc_claim_source_name(claim));
+}
+
+const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const char *schedule)
+{
+    static const struct dc_index by_schedule = {DC_KUBE_IMPORT, add_schedule_key},
+                                 by_import = {DC_KUBE_PVC, add_waiting_key};
+    const json_t *imports = dc_view_find(v, &by_schedule, ns, schedule), *import;
+    json_t *all = json_array();
+    size_t i;
+
+    json_array_foreach (imports, i, import)
+        (void)json_array_extend(
+            all, (json_t *)(uintptr_t)dc_view_find(v, &by_import, ns, dc_name(import)));
+    return dc_view_hold(v, all);
+}
+
+/* --- The request --- */
+
+/*
+ * The latest backup that was there when another claim of the workload chose; NULL: none has.
+ * The lost cluster may still be storing.
+ */
+static const char *find_limit(struct dc_view *v, const char *ns, const char *schedule)
+{
+    const json_t *claims = dc_backup_waiting_claims(v, ns, schedule), *claim;
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    size_t i;
+
+    json_array_foreach (claims, i, claim) {
+        const char *text =
+            dc_json_annotation(dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
+                                           dc_hidden_claim_name(dc_uid(claim), name)),
+                               DC_NOTE_SOURCE);
+        struct dc_err ignored = {0};
+        json_t *note;
+
+        if (text && dc_json_parse(text, strlen(text), &note, &ignored) == 0 &&
+            dc_json_text_or_empty(dc_view_hold(v, note), "spec.latestBackup")[0])
+            return dc_json_str(note, "spec.latestBackup");
+    }
+    return NULL;
+}
+
+static void add_stored_key(const json_t *export, struct dc_keys *ret)
+{
+    if (dc_json_str(export, "status.lastBackupTime"))
+        dc_keys_add(ret, dc_namespace(export), dc_json_str(export, "spec.source.name"));
+}
+
+void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t *spec,
+                            Decant__V1alpha1__FindBackupRequest *ret)
+{
+    static const struct dc_index by_stored = {DC_KUBE_VOLUMEEXPORT, add_stored_key};
+    const char *volume = dc_json_str(spec, "backup.volume"), *ns = dc_namespace(claim);
+
+    decant__v1alpha1__find_backup_request__init(ret);
+    ret->schedule = borrow(dc_json_str(spec, "backup.schedule"));
+    ret->volume = borrow(volume ? volume : dc_name(claim));
+    ret->up_to = borrow(find_limit(v, ns, ret->schedule));
+    ret->as_of = dc_time_s(spec, "backup.asOf");
+    ret->allows_none = dc_json_text_is(spec, "backup.ifNone", "Empty");
+    ret->has_stored = json_array_size(dc_view_find(v, &by_stored, ns, ret->schedule)) > 0;
+}
+
+/* --- The choice --- */
+
+int dc_backup_take_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
+                          struct dc_err *err)
+{
+    dc_autojson json_t *volumes = NULL;
+
+    if (found->name[0] && dc_recovery_read_volumes(found->manifests, strlen(found->manifests),
+                                                   &volumes, err) != 0)
+        return dc_wrap(err, "backup %s", found->name);
+    json_t *volume = dc_json_find(volumes, "name", found->volume);
+    if (found->name[0] && !volume)
+        return dc_fail(err, DC_CORRUPT, 0, "the manifests of backup %s lack volume %s",
+                       found->name, found->volume);
+    *ret = json_pack("{ss ss ss sO*}", "name", found->name, "latest", found->latest,
+                     "compression", found->compression, "volume", volume);
+    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+}
+
+const char *dc_backup_name(const json_t *choice)
+{
+    return dc_json_text_or_empty(choice, "name");
+}
+
+bool dc_backup_is_block(const json_t *choice)
+{
+    return dc_json_text_is(dc_json_at(choice, "volume.claim"), "spec.volumeMode", "Block");
+}
+
+/* The manifests ask for what the driver had made of that, which it will do again. */
+uint64_t dc_backup_claim_bytes(const json_t *choice)
+{
+    const json_t *claim = dc_json_at(choice, "volume.claim");
+    dc_autojson json_t *original = dc_recovery_original(claim);
+    const uint64_t asked = dc_json_quantity(original, "storage");
+
+    return asked > 0 ? asked : dc_json_quantity(claim, "spec.resources.requests.storage");
+}
+
+json_t *dc_backup_resolve(const json_t *spec, const json_t *choice)
+{
+    const struct dc_recovery_place from = {.bucket = json_object_get(spec, "backup"),
+                                           .key_secret =
+                                               dc_json_str(spec, "decryption.secretRef"),
+                                           .backup = dc_backup_name(choice),
+                                           .version = "",
+                                           .compression = dc_json_str(choice, "compression")};
+    dc_autojson json_t *made =
+        from.backup[0] ? dc_recovery_import(json_object_get(choice, "volume"), &from)
+                       : json_pack("{s{}}", "blank");
+
+    if (json_object_update_new(
+            made, json_pack("{ss sO sO*}", DC_FROM_BACKUP, from.backup, "latestBackup",
+                            json_object_get(choice, "latest"), "preallocation",
+                            json_object_get(spec, "preallocation"))) != 0)
+        return NULL;
+    return dc_steal(made);
+}

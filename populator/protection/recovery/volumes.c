@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+/* recovery/volumes.c - pairs the Imports and claims of a backup, and makes Imports of them. */
+#include "recovery/volumes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text/buf.h"
+#include "base/text/secret_text.h"
+#include "base/text/text.h"
+#include "chain/manifests_head.h"
+#include "chain/names.h"
+#include "kube/object.h"
+#include "kube/resource.h"
+#include "kube/yaml_tree.h"
+
+/* As a WorkloadSnapshot can have. */
+#define VOLUMES_MAX 256
+#define CLAIM       "PersistentVolumeClaim"
+
+json_t *dc_recovery_original(const json_t *document)
+{
+    const char *text = dc_json_annotation(document, DC_NOTE_ORIGINAL);
+    struct dc_err ignored = {0};
+    json_t *original = NULL;
+
+    return text && dc_json_parse(text, strlen(text), &original, &ignored) == 0 ? original
+                                                                               : NULL;
+}
+
+static int fail_damaged(struct dc_err *err, const char *why)
+{
+    dc_err_clear(err);
+    return dc_fail(err, DC_CORRUPT, 0, "its manifests %s", why);
+}
+
+static int add_volume(const json_t *documents, json_t *import, json_t *volumes,
+                      struct dc_err *err)
+{
+    const char *url = dc_json_text_or_empty(import, "spec.s3.url");
+    const char *end = url + strcspn(url, "#?"), *slash = memrchr(url, '/', (size_t)(end - url));
+    dc_autofree char *object = slash ? strndup(slash + 1, (size_t)(end - slash - 1)) : NULL;
+    const size_t query = dc_starts_with(end, "?versionId=") ? strcspn(end, "#&") : 0;
+    json_t *claim = dc_json_find(documents, "spec.dataSourceRef.name", dc_name(import));
+
+    if (!dc_json_text_is(claim, "kind", CLAIM) || !dc_kube_is_name(dc_name(import)))
+        return fail_damaged(err, "do not have a claim for each Import");
+    if (!object || !dc_chain_is_name(object) || !dc_json_str(import, "spec.checksum"))
+        return fail_damaged(err, "lack the object or the checksum of a volume");
+    if (json_array_append_new(volumes, json_pack("{ss ss ss% sO sO}", "name", dc_name(import),
+                                                 "object", object, "version", end, query,
+                                                 "import", import, "claim", claim)) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    return 0;
+}
+
+int dc_recovery_find_volumes(const json_t *documents, json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *volumes = json_array();
+    size_t i, claims = 0;
+    json_t *document;
+
+    json_array_foreach (documents, i, document) {
+        claims += dc_json_text_is(document, "kind", CLAIM);
+        if (dc_json_text_is(document, "kind", "Import") &&
+            add_volume(documents, document, volumes, err) != 0)
+            return -1;
+        if (json_array_size(volumes) > VOLUMES_MAX)
+            return fail_damaged(err, "have more volumes than a backup can have");
+    }
+    if (claims == 0 || json_array_size(volumes) != claims)
+        return fail_damaged(err, "do not have an Import and a claim for each volume");
+    *ret = dc_steal(volumes);
+    return 0;
+}
+
+/* --- From the text --- */
+
+/* Others are not parsed: they may be Secrets, or deeper than the parser goes. */
+static int add_document(json_t *documents, const char *text, size_t len, struct dc_err *err)
+{
+    static const char import[] = "\nkind: Import\n", claim[] = "\nkind: " CLAIM "\n";
+    dc_autojson json_t *parsed = NULL;
+
+    if (!memmem(text, len, import, strlen(import)) && !memmem(text, len, claim, strlen(claim)))
+        return 0;
+    if (dc_yaml_parse_all(text, len, &parsed, err) != 0 || json_array_size(parsed) != 1)
+        return err->kind == DC_NO_MEMORY ? -1 : fail_damaged(err, "are not valid YAML");
+    json_t *document = json_array_get(parsed, 0);
+    if (dc_json_text_is(document, "kind", CLAIM) &&
+        dc_json_quantity(document, "spec.resources.requests.storage") == 0)
+        return fail_damaged(err, "lack the size of a volume");
+    return json_array_append(documents, document) == 0
+               ? 0
+               : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+}
+
+int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct dc_err *err)
+{
+    if (len == 0 || memchr(text, '\0', len))
+        return fail_damaged(err, "are not a text");
+    DC_AUTO(dc_secret_free) char *copy = strndup(text, len);
+    dc_autojson json_t *documents = json_array();
+
+    if (!copy)
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    if (dc_manifests_check_head(copy, &text, err) != 0)
+        return -1;
+    while (*text) {
+        const char *document = text + strlen(DC_MANIFESTS_SEPARATOR) - 1;
+        const char *next = strstr(document, "\n" DC_MANIFESTS_SEPARATOR);
+
+        text = next ? next + 1 : document + strlen(document);
+        if (add_document(documents, document, (size_t)(text - document), err) != 0)
+            return -1;
+    }
+    return dc_recovery_find_volumes(documents, ret, err);
+}
+
+/* --- The Import --- */
+
+json_t *dc_recovery_join_url(const char *url, const char *name)
+{
+    size_t len = strcspn(url, "#"), end = len;
+
+    while (end > 0 && strchr("/ \t\r\n", url[end - 1]))
+        end--;
+    return json_sprintf("%.*s/%s%s", (int)end, url, name, url + len);
+}
+
+json_t *dc_recovery_import(const json_t *volume, const struct dc_recovery_place *from)
+{
+    const json_t *stored = dc_json_at(volume, "import.spec"), *bucket = from->bucket;
+    const json_t *exact = json_object_get(stored, "exact");
+    const bool is_tree = dc_json_text_is(stored, "contentType", "archive");
+    const bool decrypts = json_object_get(stored, "decryption") && from->key_secret;
+    dc_autofree char *path = dc_asprintf(
+        "%s/%s%s", from->backup, dc_json_text_or_empty(volume, "object"), from->version);
+
+    if (!path)
+        return NULL;
+    return json_pack(
+        "{s{so sO* sO* sO*} sO ss ss* so so*}", "s3", "url",
+        dc_recovery_join_url(dc_json_text_or_empty(bucket, "url"), path), "serviceAccountName",
+        json_object_get(bucket, "serviceAccountName"), "secretRef",
+        json_object_get(bucket, "secretRef"), "certConfigMap",
+        json_object_get(bucket, "certConfigMap"), "checksum",
+        json_object_get(stored, "checksum"), "contentType", is_tree ? "archive" : "kubevirt",
+        "deviceNodes", is_tree ? "create" : NULL, "exact",
+        json_is_object(exact) ? json_deep_copy(exact)
+                              : json_pack("{ss}", "compression", from->compression),
+        "decryption", decrypts ? json_pack("{ss}", "secretRef", from->key_secret) : NULL);
+}

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/exports_catalogue.c - what a schedule makes of changes in its bucket that are not its own. */
+#include "sim/exports_catalogue.h"
+
+#include <string.h>
+
+#include "lib/memory_store.h"
+#include "sim/neighbours/bucket_objects.h"
+
+#define NS "shop"
+#define LOCKED                         \
+    "destination: {s3: {url: '" BUCKET \
+    "/db', secretRef: login, objectLock: {mode: Compliance, duration: 1d}}}"
+
+/* --- The shop --- */
+
+void follow_again(struct shop *s, const char *more)
+{
+    s->export =
+        create_export(NS, "db", WORKLOAD, "db", sim_text("%s, %s", s->destination, more));
+}
+
+struct shop open_shop(const char *destination, const char *more)
+{
+    struct shop s = {.destination = destination};
+
+    sim_allow_faults(false);
+    sim_bucket_is.removing = NULL; /* which expects that nobody else touches the bucket */
+    prepare_backups(NS);
+    s.schedule = create_schedule(NS, "db", "@yearly");
+    follow_again(&s, more);
+    return s;
+}
+
+static const json_t *get_status(const struct shop *s, const char *path)
+{
+    return dc_json_at(json_object_get(sim_latest(s->export), "status"), path);
+}
+
+const json_t *find_entry(const struct shop *s, const char *name)
+{
+    return dc_json_find(get_status(s, "snapshots"), "name", name);
+}
+
+/* The snapshot goes, so that a backup which is lost is not stored again. */
+const char *store_in(const struct shop *s, struct snapshot what)
+{
+    const char *name = take_scheduled(s->schedule, what);
+
+    sim_await(has_backup(s->export, name) && !get_status(s, "storing"));
+    sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, name));
+    sim_run_for(2 * SIM_MINUTE);
+    return name;
+}
+
+const char *lose_cluster(const struct shop *s)
+{
+    delete_and_await(s->export);
+    return sim_uid(s->export);
+}
+
+void drill_latest(const struct shop *s)
+{
+    sim_patch(s->export, "{spec: {drill: {schedule: '@yearly', olderBackups: 0}}}");
+    sim_await(get_status(s, "drill.completionTime"));
+    sim_patch(s->export, "{spec: {drill: null}}");
+    sim_await(!get_status(s, "drill"));
+    sim_run_for(2 * SIM_MINUTE);
+}
+
+const char *in_folder(const char *backup, const char *object)
+{
+    return sim_text(BUCKET "/db/%s/%s", backup, object);
+}
+
+static const char *store(const struct shop *s)
+{
+    return store_in(s, (struct snapshot){0});
+}
+
+static bool intact_is(const struct shop *s, const char *reason, const char *text)
+{
+    const json_t *intact = dc_json_find(get_status(s, "conditions"), "type", "Intact");
+
+    return dc_json_text_is(intact, "reason", reason) &&
+           strstr(dc_json_str(intact, "message"), text);
+}
+
+static bool has_metric(const char *name, int value)
+{
+    return strstr(
+        sim_metrics(),
+        sim_text("\ndecant_backup_%s{namespace=\"" NS "\",name=\"db\"} %d\n", name, value));
+}
+
+static bool comes_back(const char *name)
+{
+    return is_same(sim_bucket_recover(sim_text(BUCKET "/db/%s", name), "data"),
+                   content_of(NS, name, "data"));
+}
+
+/* --- Scenarios --- */
+
+void counts_only_what_the_bucket_has(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 4, fullEvery: 1");
+    const char *good = store(&s), *pruned = store(&s), *base = store(&s);
+
+    sim_patch(s.export, "{spec: {fullEvery: 10}}");
+    const char *broken = store(&s);
+    sim_bucket_erase(in_folder(pruned, ""));
+    sim_bucket_put(in_folder(base, "data.zst"), NULL);
+    sim_allow_faults(true);
+    store(&s);
+    sim_await(intact_is(&s, "BackupLost", pruned) && has_metric("lost", 1) &&
+              has_metric("damaged", 2));
+    assert_true(comes_back(good) && has_backup(s.export, good) &&
+                !has_backup(s.export, pruned));
+    sim_patch(s.export, "{spec: {drill: {acknowledgedDamage: [%s]}}}", pruned);
+    sim_await(intact_is(&s, "Damaged", broken) && has_metric("lost", 0));
+    assert_null(get_status(&s, "drill"));
+    assert_null(dc_json_at(find_entry(&s, store(&s)), "changesSince"));
+    sim_patch(s.export, "{spec: {snapshotsToKeep: 1}}");
+    sim_await(count_backups(s.export) == 1 && intact_is(&s, "Intact", "") &&
+              !get_status(&s, "lost"));
+}
+
+void notices_an_emptied_bucket(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *name = store(&s);
+
+    sim_allow_faults(true);
+    sim_bucket_is.denies = true;
+    sim_within(62 * SIM_MINUTE, intact_is(&s, "NotRead", "denies"));
+    assert_true(has_backup(s.export, name));
+    sim_bucket_is.denies = false;
+    sim_bucket_erase(BUCKET);
+    sim_await(export_is(s.export, "Scheduled", "BackupLost") && count_backups(s.export) == 0);
+    assert_true(comes_back(store(&s)));
+    sim_await(export_is(s.export, "Scheduled", "OnSchedule") &&
+              intact_is(&s, "BackupLost", name));
+}
+
+void verdicts_and_holds_outlive_the_cluster(void)
+{
+    struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");
+    const char *held = store(&s), *outdated = store(&s), *good = store(&s), *bad = store(&s);
+
+    sim_patch(s.export, "{spec: {holds: [%s]}}", held);
+    sim_bucket_flip(in_folder(bad, "data.zst"));
+    sim_allow_faults(true);
+    drill_latest(&s);
+    sim_await(sim_bucket_count(in_folder(bad, ".decant-drill")) == 1);
+    follow_again(&s, sim_text("snapshotsToKeep: 1, adoptFrom: [%s]", lose_cluster(&s)));
+    sim_await(intact_is(&s, "Damaged", bad) && sim_bucket_count(in_folder(outdated, "")) == 0);
+    assert_true(comes_back(good) && comes_back(held));
+    assert_string_equal(dc_json_str(find_entry(&s, held), "hold"), "Foreign");
+    store(&s);
+    sim_await(sim_bucket_count(in_folder(bad, "")) == 0);
+}
+
+void notices_a_replaced_key(void)
+{
+    give_key(first_key);
+    const struct shop s = open_shop(to_encrypted("db", ""), "snapshotsToKeep: 1, fullEvery: 9");
+    const char *saved = store(&s), *key = dc_json_str(find_entry(&s, saved), "key");
+
+    sim_allow_faults(true);
+    give_key(second_key);
+    const char *later = store(&s);
+    sim_await(intact_is(&s, "KeyMissing", key) && has_metric("unreadable", 1) &&
+              dc_json_str(find_entry(&s, later), "key"));
+    assert_true(comes_back(saved) && !dc_json_at(find_entry(&s, later), "changesSince"));
+    sim_patch(s.export, "{spec: {drill: {acknowledgedDamage: [%s]}}}", key);
+    sim_await(!has_backup(s.export, saved) && intact_is(&s, "Intact", ""));
+
+    give_key(sim_text("%s\n%s", first_key, second_key)); /* a rotation */
+    store(&s);
+    sim_await(!has_backup(s.export, later) && intact_is(&s, "Intact", ""));
+}
+
+void obeys_legal_holds(void)
+{
+    const struct memory_bucket *bucket = get_bucket(1);
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1, fullEvery: 2");
+
+    store(&s);
+    const char *held = store(&s);
+    struct memory_version *one =
+        memory_bucket_find(bucket, in_folder(held, "logs.changes"), "");
+    one->has_legal_hold = true;
+    sim_allow_faults(true);
+    store(&s);
+    sim_await(dc_json_text_is(find_entry(&s, held), "outdated", "it has a legal hold"));
+    assert_true(comes_back(held));
+
+    /* A login that may not ask learns of it by the refusal. */
+    one->has_legal_hold = false;
+    one = memory_bucket_find(bucket, in_folder(held, "manifests.yaml"), "");
+    one->has_legal_hold = sim_bucket_is.hides_holds = true;
+    store(&s);
+    sim_await(export_is(s.export, "Scheduled", "AccessDenied"));
+    assert_true(comes_back(held));
+    one->has_legal_hold = false;
+    sim_await(count_backups(s.export) == 2 && export_is(s.export, "Scheduled", "OnSchedule"));
+}
+
+void keeps_the_base_of_a_single_export(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1");
+    const char *base = store(&s);
+
+    take_snapshot((struct snapshot){.ns = NS, .name = "audit"});
+    const json_t *single =
+        create_export(NS, "audit", WORKLOAD, "audit",
+                      sim_text("destination: {s3: {url: '" BUCKET
+                               "/db/audit', secretRef: login}, changesSince: %s}",
+                               base));
+    sim_await(export_is(single, "Succeeded", "Pushed"));
+    sim_allow_faults(true);
+    const char *between = store(&s);
+    store(&s);
+    sim_await(!has_backup(s.export, between));
+    assert_true(comes_back("audit") && has_backup(s.export, base));
+}
+
+void keeps_hidden_backups_locked(void)
+{
+    const struct shop s = open_shop(LOCKED, "snapshotsToKeep: 2");
+    const char *name = store(&s);
+    const struct memory_version *data =
+        memory_bucket_find(get_bucket(1), in_folder(name, "data.zst"), "");
+    const int64_t until_s = data->lock.until_s;
+
+    sim_bucket_hide(in_folder(name, ""));
+    sim_allow_faults(true);
+    sim_within(62 * SIM_MINUTE, intact_is(&s, "Damaged", "--oldest-versions"));
+    sim_within(SIM_DAY, data->lock.until_s > until_s);
+}
+
+void locks_by_two_clocks(void)
+{
+    const struct shop s = open_shop(LOCKED, "snapshotsToKeep: 2");
+    const char *data = in_folder(store(&s), "data.zst");
+    const int64_t until_s = sim_bucket_locked_until(data);
+
+    sim_bucket_is.ahead_s = -40 * 86400;
+    sim_shift_wall_clock(40 * SIM_DAY);
+    sim_allow_faults(true);
+    sim_await(export_is(s.export, "Scheduled", "LockNotExtended") &&
+              export_says(s.export, "clock"));
+    assert_int_equal(sim_bucket_locked_until(data), until_s);
+}
+
+void reads_around_a_refused_backup(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 3, fullEvery: 1");
+    const char *refused = store(&s), *archived = store(&s);
+
+    sim_bucket_is.refused = in_folder(refused, "manifests.yaml");
+    memory_bucket_find(get_bucket(0), in_folder(archived, "data.decant-chain"), "")
+        ->object.is_archived = true;
+    sim_allow_faults(true);
+    store(&s);
+    sim_await(intact_is(&s, "BackupUnreadable", refused) &&
+              dc_json_text_is(find_entry(&s, archived), "access", "Archived"));
+    sim_patch(s.export, "{spec: {snapshotsToKeep: 1}}");
+    sim_await(!has_backup(s.export, archived));
+    assert_true(comes_back(refused) && has_backup(s.export, refused));
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/exports_catalogue.h - scenarios in which the bucket knows better than the cluster (I19). */
+#pragma once
+
+#include "sim/exports_fixture.h"
+#include "sim/neighbours/bucket.h"
+
+/* The schedule db of the namespace shop, which takes a snapshot when it is told to. */
+struct shop {
+    const json_t *schedule, *export;
+    const char *destination;
+};
+
+/* more: members of the export's spec. Faults are off afterwards. */
+struct shop open_shop(const char *destination, const char *more);
+/* Answers its name, once the export has deleted what it wants to. */
+const char *store_in(const struct shop *s, struct snapshot what);
+/* Deletes the export, and answers its UID. */
+const char *lose_cluster(const struct shop *s);
+void follow_again(struct shop *s, const char *more);
+/* Has a drill restore the latest backup, and ends the drills. */
+void drill_latest(const struct shop *s);
+const json_t *find_entry(const struct shop *s, const char *name);
+const char *in_folder(const char *backup, const char *object);
+
+/* exports_catalogue.c */
+void counts_only_what_the_bucket_has(void);
+void notices_an_emptied_bucket(void);
+void verdicts_and_holds_outlive_the_cluster(void);
+void notices_a_replaced_key(void);
+void obeys_legal_holds(void);
+void keeps_the_base_of_a_single_export(void);
+void keeps_hidden_backups_locked(void);
+void locks_by_two_clocks(void);
+void reads_around_a_refused_backup(void);
+
+/* exports_imports.c */
+void starts_empty_only_with_proof(void);
+void fills_claims_from_one_backup(void);
+void waits_for_a_person_at_a_bad_backup(void);
+void finds_the_last_copy_of_a_volume(void);
+void refuses_a_backup_that_the_key_does_not_prove(void);
+void starts_over_when_its_backup_goes(void);
+
+/* exports_property.c */
+void survives_random_days(void);
+void survives_random_days_with_versions(void);
+void survives_random_days_with_keys(void);

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/exports_imports.c - claims whose Import has spec.backup, in each state of the bucket. */
+#include <string.h>
+
+#include "sim/exports_catalogue.h"
+#include "sim/neighbours/agent.h"
+#include "sim/neighbours/bucket_objects.h"
+
+#define NS "shop"
+
+/* Faults begin here. */
+static const json_t *create_import(const char *of_backup, const char *of_spec)
+{
+    sim_allow_faults(true);
+    return sim_create("{kind: Import, metadata: {namespace: " NS
+                      ", name: latest}, spec: {backup: {url: '" BUCKET
+                      "/db/', secretRef: login, schedule: db, %s}, %s}}",
+                      of_backup, of_spec);
+}
+
+static const json_t *create_sized(const char *name, const char *mode, const char *size)
+{
+    return sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+                      ", name: %s}, spec: {storageClassName: fast, volumeMode: %s, "
+                      "accessModes: [ReadWriteOnce], resources: {requests: {storage: %s}}, "
+                      "dataSourceRef: {apiGroup: " DC_KUBE_GROUP
+                      ", kind: Import, name: latest}}}",
+                      name, mode, size);
+}
+
+static const json_t *create_claim(const char *name)
+{
+    return create_sized(name, "Block", "1Gi");
+}
+
+static bool is_bound(const json_t *claim)
+{
+    return dc_json_text_is(sim_latest(claim), "status.phase", "Bound");
+}
+
+static bool waits_with(const json_t *claim, const char *text)
+{
+    const json_t *population = sim_get(DC_KUBE_POPULATION, NS, sim_name(claim));
+
+    assert_false(is_bound(claim));
+    return population && strstr(sim_dump(json_object_get(population, "status")), text);
+}
+
+static void await_backup(const json_t *claim, const char *backup)
+{
+    sim_await(is_bound(claim));
+    assert_string_equal(sim_content(sim_latest(claim)),
+                        content_of(NS, backup, sim_name(claim)));
+}
+
+static void await_empty(const json_t *claim)
+{
+    sim_await(is_bound(claim));
+    assert_string_equal(sim_content(sim_latest(claim)), sim_source("blank")->content);
+    sim_require_if_calm(sim_events(claim, "StartsEmpty") == 1);
+}
+
+void starts_empty_only_with_proof(void)
+{
+    (void)get_bucket(1);
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *name = store_in(&s, (struct snapshot){0});
+    const json_t *import = create_import("ifNone: Empty", ""), *claim;
+
+    sim_bucket_is.denies = true;
+    claim = create_claim("data");
+    sim_await(waits_with(claim, "denies"));
+    sim_bucket_put(in_folder(name, "manifests.yaml"), NULL);
+    sim_bucket_is.denies = false;
+    sim_await(waits_with(claim, "is unfinished"));
+    sim_bucket_hide(in_folder(name, ""));
+    sim_await(waits_with(claim, "a VolumeExport has stored backups"));
+    lose_cluster(&s);
+    sim_await(waits_with(claim, "somebody has deleted"));
+    sim_patch(import, "{spec: {backup: {ifNone: Wait}}}");
+    sim_await(waits_with(claim, "ifNone"));
+    sim_bucket_erase(BUCKET);
+    sim_run_for(SIM_HOUR);
+    assert_true(waits_with(claim, "ifNone"));
+    sim_patch(import, "{spec: {backup: {ifNone: Empty}}}");
+    await_empty(claim);
+}
+
+/* And a claim that is made later gets what is the latest then. */
+void fills_claims_from_one_backup(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1");
+    const char *first = store_in(&s, (struct snapshot){0});
+
+    create_import("", "");
+    sim_bucket_is.fill_ms = 10 * SIM_MINUTE;
+    const json_t *data = create_claim("data");
+    sim_await(sim_running_fills() == 1);
+    const char *second = take_scheduled(s.schedule, (struct snapshot){0});
+    sim_await(export_is(s.export, "Scheduled", "Recovering"));
+    const json_t *logs = create_claim("logs");
+    await_backup(data, first);
+    await_backup(logs, first);
+    sim_require_if_calm(sim_events(data, "BackupChosen") == 1);
+    sim_await(has_backup(s.export, second));
+    delete_and_await(data);
+    await_backup(create_claim("data"), second);
+}
+
+void waits_for_a_person_at_a_bad_backup(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");
+    const char *good = store_in(&s, (struct snapshot){0}), *after_good = sim_timestamp();
+
+    sim_run_for(SIM_MINUTE);
+    const char *partial = store_in(&s, (struct snapshot){.lacks_logs = true});
+    const char *damaged = store_in(&s, (struct snapshot){0}),
+               *unfinished = store_in(&s, (struct snapshot){0});
+    lose_cluster(&s);
+    sim_bucket_put(in_folder(unfinished, "manifests.yaml"), NULL);
+    sim_bucket_put(in_folder(damaged, "logs.zst"), NULL);
+    const json_t *import = create_import("ifNone: Empty", ""), *claim = create_claim("data");
+
+    sim_await(waits_with(claim, sim_text("%s cannot be used", damaged)) &&
+              waits_with(claim, good));
+    sim_bucket_erase(in_folder(damaged, ""));
+    sim_await(waits_with(claim, sim_text("%s cannot be used: it is partial", partial)));
+    sim_patch(import, "{spec: {backup: {asOf: '2001-01-01T00:00:00Z'}}}");
+    sim_await(waits_with(claim, "later than was asked for"));
+    sim_patch(import, "{spec: {backup: {asOf: '%s'}}}", after_good);
+    await_backup(claim, good);
+}
+
+void finds_the_last_copy_of_a_volume(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *with_logs = store_in(&s, (struct snapshot){0});
+
+    store_in(&s, (struct snapshot){.dropped_logs = true});
+    create_import("ifNone: Empty", "");
+    await_backup(create_claim("logs"), with_logs);
+    await_empty(create_claim("new-replica"));
+    const json_t *claim = create_sized("data", "Block", "512Mi");
+    sim_await(waits_with(claim, "at least 1024Mi"));
+    delete_and_await(claim);
+    claim = create_sized("data", "Filesystem", "2Gi");
+    sim_await(waits_with(claim, "volumeMode Block"));
+}
+
+void refuses_a_backup_that_the_key_does_not_prove(void)
+{
+    give_key(first_key);
+    struct shop s = open_shop(to_encrypted("db", ""), "");
+    const char *sealed = store_in(&s, (struct snapshot){0});
+
+    lose_cluster(&s);
+    s.destination = to_bucket("db");
+    follow_again(&s, "");
+    const char *plain = store_in(&s, (struct snapshot){0});
+    give_key(second_key);
+    create_import("ifNone: Empty", "decryption: {secretRef: key}");
+    const json_t *claim = create_claim("data");
+    sim_await(waits_with(claim, "is not encrypted"));
+    sim_bucket_erase(in_folder(plain, ""));
+    sim_await(waits_with(claim, "wrong key"));
+    give_key(first_key);
+    await_backup(claim, sealed);
+}
+
+void starts_over_when_its_backup_goes(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");
+    const char *left = store_in(&s, (struct snapshot){0}),
+               *pruned = store_in(&s, (struct snapshot){0});
+
+    create_import("", "");
+    sim_bucket_is.unreachable = "StartFill";
+    const json_t *claim = create_claim("data");
+    sim_await(sim_count(DC_KUBE_PVC, "decant-volumes") == 1);
+    sim_bucket_erase(in_folder(pruned, ""));
+    sim_bucket_is.unreachable = NULL;
+    await_backup(claim, left);
+}

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/exports_property.c - random days in the life of a bucket, by the run's seed.
+ *
+ * The controller, and the code that reads, adopts, holds and deletes, are the real ones. What
+ * is good is judged from the objects themselves:
+ *
+ *   - no deletion costs a held backup, or the last good one, anything that it needs;
+ *   - the status calls nothing good that is not, and hides no backup that is.
+ */
+#include <string.h>
+
+#include "base/num.h"
+#include "catalogue/prune.h"
+#include "lib/memory_store.h"
+#include "sim/exports_catalogue.h"
+#include "sim/neighbours/bucket_objects.h"
+
+#define NS "shop"
+
+enum { STEPS = 45 };
+
+static struct {
+    struct shop shop;
+    const char *names[STEPS + 1];
+    size_t n;
+    bool is_partial[STEPS + 1], is_precious[STEPS + 1];
+    const char *key; /* the text of the Secret; NULL: nothing is encrypted */
+    unsigned deletions;
+} world;
+
+/* --- The truth --- */
+
+static const char *name_manifests(const char *name)
+{
+    return in_folder(name, world.key ? "manifests.yaml.age" : "manifests.yaml");
+}
+
+static bool has_volume(const char *name, const char *volume)
+{
+    return is_same(sim_bucket_recover(sim_text(BUCKET "/db/%s", name), volume),
+                   content_of(NS, name, volume)) &&
+           sim_bucket_is_intact(in_folder(name, sim_text("%s.decant-chain", volume)));
+}
+
+static bool is_whole(size_t i)
+{
+    return has_volume(world.names[i], "data") &&
+           (world.is_partial[i] || has_volume(world.names[i], "logs"));
+}
+
+/* The first identity of a text encrypts. */
+static bool is_opened(size_t i)
+{
+    return !world.key ||
+           strstr(world.key, sim_text("%.74s", sim_bucket_key(name_manifests(world.names[i]))));
+}
+
+static bool is_held(size_t i)
+{
+    const struct memory_version *index =
+        memory_bucket_find(get_bucket(0), in_folder(world.names[i], "data.decant-chain"), "");
+
+    return find_object(in_folder(world.names[i], ".decant-hold")) ||
+           (index && index->has_legal_hold);
+}
+
+static void check_removal(const char *folder, bool done)
+{
+    bool has_later = false;
+
+    world.deletions += done;
+    for (size_t i = world.n; i-- > 0;) {
+        const bool whole = is_whole(i), good = whole && !world.is_partial[i] && is_opened(i);
+
+        sim_require(!done || whole || !world.is_precious[i], "I19: deleting %s has cost %s",
+                    folder, world.names[i]);
+        world.is_precious[i] = whole && (is_held(i) || !is_opened(i) || (good && !has_later));
+        has_later |= good;
+    }
+}
+
+static bool is_view_true(void)
+{
+    for (size_t i = 0; i < world.n; i++) {
+        const json_t *entry = find_entry(&world.shop, world.names[i]);
+        const bool counts = entry && !dc_json_at(entry, "damage") &&
+                            !dc_json_at(entry, "suspect") && !dc_json_at(entry, "access");
+
+        if (counts ? !is_whole(i) || !is_opened(i) ||
+                         world.is_partial[i] != !!dc_json_at(entry, "missingVolumes")
+                   : !entry && is_whole(i)) {
+            sim_note("the status is wrong about %s: %s", world.names[i],
+                     entry ? sim_dump(entry) : "it is not listed");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* --- What happens --- */
+
+/* Mostly one that is still there. */
+static const char *pick_backup(void)
+{
+    return world.names[world.n - 1 - sim_random((uint32_t)DC_MIN(world.n, 5u))];
+}
+
+static const char *name_blocks(const char *backup)
+{
+    const char *whole = in_folder(backup, world.key ? "data.zst.age" : "data.zst");
+
+    return find_object(whole)
+               ? whole
+               : in_folder(backup, world.key ? "data.changes.age" : "data.changes");
+}
+
+static void store_backup(void)
+{
+    const bool is_partial = sim_random(6) == 0;
+    const char *name =
+        take_scheduled(world.shop.schedule, (struct snapshot){.lacks_logs = is_partial});
+
+    world.is_partial[world.n] = is_partial;
+    world.names[world.n++] = name;
+    if (sim_random(4) == 0) {
+        sim_run_for(sim_random(9 * SIM_SECOND));
+        sim_stop_controller();
+        sim_start_controller(NULL);
+    }
+    sim_await(has_backup(world.shop.export, name));
+    sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, name));
+}
+
+static int ignore_pruned(void *arg, const struct dc_backup *b, const struct dc_removed *removed,
+                         struct dc_err *err)
+{
+    (void)arg, (void)b, (void)removed, (void)err;
+    return 0;
+}
+
+static void prune(void)
+{
+    const struct dc_source_spec spec = {.url = BUCKET "/db/any", .key = world.key};
+    const struct dc_keeping rules = {.rules = {.last = 1, .periods[DC_DAILY] = sim_random(2)}};
+    struct dc_store *store = open_watched_store(&spec, 0);
+    const struct dc_store_folder top = dc_folder_of(store);
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
+    struct dc_err err = {0};
+
+    if (dc_catalogue_list(&top, NULL, &c, &err) == 0 && dc_catalogue_read_all(&c, &err) == 0) {
+        dc_catalogue_foreach (&c, b)
+            b->is_ours = b->owner.owner[0];
+        (void)dc_catalogue_prune(&c, &rules, false, ignore_pruned, NULL, &err);
+    }
+    close_watched_store(store);
+    assert_true(err.kind == DC_OK || err.kind == DC_RESTARTED);
+}
+
+static void change_hold(void)
+{
+    const char *name = pick_backup();
+    struct memory_version *index =
+        memory_bucket_find(get_bucket(0), in_folder(name, "data.decant-chain"), "");
+
+    if (index && get_bucket(0)->has_versions && sim_random(2))
+        index->has_legal_hold ^= true;
+    else if (index && sim_random(2))
+        sim_bucket_put(in_folder(name, ".decant-hold"), sim_random(3) ? "audit" : NULL);
+    else
+        sim_patch(world.shop.export, "{spec: {holds: [%s]}}", sim_random(3) ? name : "");
+}
+
+static void lose_objects(void)
+{
+    const char *name = pick_backup();
+    const char *const choices[] = {name_blocks(name), name_manifests(name),
+                                   in_folder(name, "")};
+
+    sim_bucket_erase(choices[sim_random(DC_LEN(choices))]);
+}
+
+/* Nobody can know of a flipped bit before a drill has read it. */
+static void flip_and_drill(void)
+{
+    if (!is_whole(world.n - 1) || !is_opened(world.n - 1))
+        return;
+    sim_bucket_is.denies_deletes = true;
+    sim_bucket_flip(name_blocks(world.names[world.n - 1]));
+    drill_latest(&world.shop);
+    sim_bucket_is.denies_deletes = false;
+}
+
+static void change_key(void)
+{
+    const char *const texts[] = {first_key, second_key,
+                                 sim_text("%s\n%s", first_key, second_key),
+                                 sim_text("%s\n%s", second_key, first_key)};
+
+    if (world.key)
+        give_key(world.key = texts[sim_random(DC_LEN(texts))]);
+}
+
+static const char *pick_rules(void)
+{
+    const unsigned keep = 1 + sim_random(3);
+
+    return sim_text("snapshotsToKeep: %u, fullEvery: %u", keep, 1 + sim_random(4));
+}
+
+static void change_rules(void)
+{
+    sim_patch(world.shop.export, "{spec: {%s}}", pick_rules());
+}
+
+static void move_to_another_cluster(void)
+{
+    const char *owner = lose_cluster(&world.shop);
+
+    follow_again(&world.shop, sim_text("%s, adoptFrom: [%s]", pick_rules(), owner));
+    sim_await(dc_json_at(sim_latest(world.shop.export), "status.adoptedFrom"));
+}
+
+/* All objects get new dates, in any order. */
+static void copy_bucket(void)
+{
+    for (struct memory_version *v = get_bucket(0)->versions; v; v = v->next)
+        v->object.modified_ms = dc_clock_wall_ms() - sim_random(SIM_MINUTE);
+}
+
+static void crash_while_deleting(void)
+{
+    sim_bucket_is.deletes_left = 1 + sim_random(12);
+}
+
+/* --- Scenarios --- */
+
+static void pass_days(const char *key)
+{
+    static void (*const events[])(void) = {store_backup,   store_backup,
+                                           store_backup,   store_backup,
+                                           store_backup,   store_backup,
+                                           prune,          change_hold,
+                                           change_hold,    lose_objects,
+                                           flip_and_drill, change_key,
+                                           change_rules,   move_to_another_cluster,
+                                           copy_bucket,    crash_while_deleting};
+
+    memset(&world, 0, sizeof world);
+    if (key)
+        give_key(world.key = key);
+    world.shop = open_shop(key ? to_encrypted("db", "") : to_bucket("db"), pick_rules());
+    sim_bucket_is.removing = check_removal;
+    sim_allow_faults(true);
+    store_backup();
+    for (unsigned step = 0; step < STEPS; step++) {
+        const uint32_t event = sim_random(DC_LEN(events));
+
+        sim_run_for(5 * SIM_MINUTE);
+        if (sim_random(2)) /* else the next event meets a status that is out of date */
+            sim_within(2 * SIM_HOUR, is_view_true());
+        sim_note("event %u", event);
+        events[event]();
+    }
+    sim_within(2 * SIM_HOUR, is_view_true());
+    sim_require_if_calm(world.deletions > 0);
+}
+
+void survives_random_days(void)
+{
+    pass_days(NULL);
+}
+
+void survives_random_days_with_versions(void)
+{
+    (void)get_bucket(1);
+    pass_days(NULL);
+}
+
+void survives_random_days_with_keys(void)
+{
+    pass_days(first_key);
+}
