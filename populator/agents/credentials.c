@@ -40,6 +40,8 @@ static size_t server_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS])
         ret[i].image =
             dc_import_has(spec, DC_IMPORT_IMAGE) ? dc_json_text_or_empty(source, "url") : NULL;
         ret[i].field = dc_import_kind(spec)->field;
+        ret[i].is_of_s3 =
+            dc_import_has(spec, DC_IMPORT_BUCKET) && dc_import_kind(spec)->store == DC_STORE_S3;
     }
     json_array_foreach (json_object_get(source, "secretExtraHeaders"), i, item)
         add_need(ret, &n, DC_NEEDS_HEADERS, json_string_value(item));
@@ -252,10 +254,11 @@ static int take_token(struct dc_credentials *c, const struct dc_need *need, cons
 {
     DC_AUTO(dc_secret_free) char *token = NULL;
 
-    if (!coded || strcmp(field_of(need), "spec.s3") != 0)
+    if (!coded || !need->is_of_s3)
         return 0;
     if (secret_line(coded, &token, err) != 0)
-        return dc_wrap(err, "Secret %s (spec.s3.secretRef), key sessionToken", need->name);
+        return dc_wrap(err, "Secret %s (%s.secretRef), key sessionToken", need->name,
+                       field_of(need));
     char *line = dc_asprintf("x-amz-security-token: %s", token);
     if (!line)
         return dc_fail(err, DC_NO_MEMORY, 0, "Secret %s", need->name);

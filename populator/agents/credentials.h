@@ -54,6 +54,7 @@ struct dc_need {
     const char *ns;    /* NULL: the claim's */
     const char *image; /* LOGIN and CA, of a registry: its url; NULL: of others */
     const char *field; /* LOGIN, CA and KEY: "spec.s3"; NULL: "spec.http" */
+    bool is_of_s3;     /* LOGIN: it may have a session token */
     size_t folder;     /* LOGIN and CA: which of spec.folders, from 1; 0: of the spec itself */
 };
 /* Else it is a Secret. */

@@ -210,7 +210,8 @@ int dc_token_service_find(const struct dc_token_services *s, const json_t *spec,
     const char *given = dc_json_text_or_empty(dc_import_source(spec), "url");
     const enum dc_bucket_store store = dc_import_kind(spec)->store;
     const bool is_s3 = store == DC_STORE_S3;
-    const bool is_folder = dc_json_text_is(spec, "contentType", "files");
+    const bool is_folder =
+        dc_json_text_is(spec, "contentType", "files") || dc_import_has(spec, DC_IMPORT_CHOOSES);
     DC_AUTO(dc_object_url_done) struct dc_object_url url = {0};
     char text[DC_OBJECT_URL];
 

@@ -280,6 +280,26 @@ static void test_proxy(void **state)
     assert_null(dc_import_proxy(config, web));
 }
 
+static void test_temporary_keys_of_backups(void **state)
+{
+    dc_autojson json_t *spec = parse("{\"backup\":{\"url\":\"s3://b\",\"secretRef\":\"s\"}}");
+    dc_autojson json_t *secret =
+        parse("{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cHc=\","
+              "\"sessionToken\":\"VA==\"}}");
+    struct dc_credentials c = {0};
+    struct dc_source_message m = {0};
+    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_source_needs(spec, needs), 1);
+    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), 0);
+    dc_source_message(spec, &c, NULL, &m);
+    assert_int_equal(m.http.n_headers, 1);
+    assert_string_equal(m.http.headers[0], "x-amz-security-token: T");
+    dc_credentials_done(&c);
+}
+
 /* A file of a web server, with another url. */
 static void test_s3(void **state)
 {
@@ -593,14 +613,23 @@ static void test_large_ca(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_large_ca), cmocka_unit_test(test_check),
-        cmocka_unit_test(test_clone),    cmocka_unit_test(test_other_kinds),
-        cmocka_unit_test(test_contents), cmocka_unit_test(test_registry),
-        cmocka_unit_test(test_proxy),    cmocka_unit_test(test_s3),
-        cmocka_unit_test(test_gcs),      cmocka_unit_test(test_needs),
-        cmocka_unit_test(test_take),     cmocka_unit_test(test_check_folders),
-        cmocka_unit_test(test_folders),  cmocka_unit_test(test_nbd),
-        cmocka_unit_test(test_message),  cmocka_unit_test(test_large),
+        cmocka_unit_test(test_large_ca),
+        cmocka_unit_test(test_check),
+        cmocka_unit_test(test_clone),
+        cmocka_unit_test(test_other_kinds),
+        cmocka_unit_test(test_contents),
+        cmocka_unit_test(test_registry),
+        cmocka_unit_test(test_proxy),
+        cmocka_unit_test(test_s3),
+        cmocka_unit_test(test_temporary_keys_of_backups),
+        cmocka_unit_test(test_gcs),
+        cmocka_unit_test(test_needs),
+        cmocka_unit_test(test_take),
+        cmocka_unit_test(test_check_folders),
+        cmocka_unit_test(test_folders),
+        cmocka_unit_test(test_nbd),
+        cmocka_unit_test(test_message),
+        cmocka_unit_test(test_large),
         cmocka_unit_test(test_hub),
     };
 

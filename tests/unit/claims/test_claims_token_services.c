@@ -25,6 +25,18 @@ static int find(const struct dc_token_services *s, const char *kind, const char 
     return dc_token_service_find(s, spec, ret, &err);
 }
 
+static void takes_the_url_of_backups_as_a_folder(void **state)
+{
+    static const struct dc_token_services s = {
+        .s3 = {.item = {"https://aws.example.org"}, .n = 1}};
+    struct dc_token_service found;
+
+    (void)state;
+    assert_int_equal(find(&s, "backup", "s3://vault", &found), 0);
+    assert_int_equal(find(&s, "backup", "s3://vault/db", &found), 0);
+    assert_string_equal(found.url, "https://aws.example.org");
+}
+
 static void finds_the_service_of_a_store(void **state)
 {
     static const struct dc_token_services s = {
@@ -134,6 +146,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(finds_the_service_of_a_store),
+        cmocka_unit_test(takes_the_url_of_backups_as_a_folder),
         cmocka_unit_test(finds_the_audience_for_google),
         cmocka_unit_test(refuses_wrong_options),
         cmocka_unit_test(knows_the_audiences_of_the_api_server),
