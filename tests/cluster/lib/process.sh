@@ -20,7 +20,7 @@ define()
         echo '#!/bin/sh'
         printf 'cd %q || exit 1\n' "$DIR"
         [[ $name == decant-* ]] || echo '{ echo 2000000 >/proc/self/timerslack_ns; } 2>/dev/null'
-        printf 'exec env GOGC=500 GOMEMLIMIT=1GiB %s=%q' "$MARK" "$DIR"
+        printf 'exec env GOGC=500 GOMEMLIMIT=%q %s=%q' "${CLUSTER_GO_MEMORY:-1GiB}" "$MARK" "$DIR"
         printf ' \\\n  %q' "$@"
         echo
     } >"$DIR/run/$name.sh"
