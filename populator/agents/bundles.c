@@ -28,12 +28,12 @@ const char *dc_bundle_of(struct dc_view *view, const char *driver)
 
 const char *dc_any_bundle(struct dc_view *view)
 {
-    const json_t *driver;
+    const json_t *drivers = find_drivers(view, ANY_BUNDLE), *driver;
     size_t i;
 
-    if (dc_count_agents(view, DC_OWN_AGENTS, DC_ANY_NODE, false) > 0)
+    if (json_array_size(drivers) == 0 ||
+        dc_count_agents(view, DC_OWN_AGENTS, DC_ANY_NODE, false) > 0)
         return DC_OWN_AGENTS;
-    const json_t *drivers = find_drivers(view, ANY_BUNDLE);
     json_array_foreach (drivers, i, driver)
         if (dc_count_agents(view, dc_driver_bundle(driver), DC_ANY_NODE, true) > 0)
             return dc_driver_bundle(driver);

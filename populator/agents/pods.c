@@ -18,11 +18,12 @@
 
 static int agent_port(const json_t *pod)
 {
+    const int bundled = dc_bundle_port(pod);
     const json_t *container;
     size_t i;
 
-    if (dc_bundle_port(pod) > 0)
-        return dc_bundle_port(pod);
+    if (bundled > 0)
+        return bundled;
     json_array_foreach (dc_json_at(pod, "spec.containers"), i, container) {
         const json_t *port =
             dc_json_find(json_object_get(container, "ports"), "name", AGENT_PORT_NAME);
