@@ -12,6 +12,7 @@ begin()
     "$object" reserve "s3+http://$at/$in/$1/.decant-owner" "$2" "${objects[@]}" >out 2>err || wrong "no mark in $1"
 }
 # store URL-PATH OWNER BASE VOLUME...: a backup of ./VOLUME; BASE - is none. FIRST: a line before its manifests. KEY: a file to encrypt with.
+# MORE: a further object of its manifests.
 store()
 {
     local volume type ending=zst since=() decryption=''
@@ -45,6 +46,7 @@ spec:
   resources: {requests: {storage: 1Gi}}
 END
     done
+    [[ -z ${MORE:-} ]] || printf -- '---\n%s\n' "$MORE" >>documents
     { printf '%s# Checksum of what follows: sha256:%.64s\n' "${FIRST:+$FIRST$'\n'}" "$(sha256sum <documents)" && cat documents; } >manifests
     env ${KEY:+"BACKUP_KEY=$(<"$KEY")"} "$object" put "s3+http://$at/$in/$1/manifests.yaml${KEY:+.age}" "$(<manifests)"$'\n' >out 2>err ||
         wrong "no manifests in $1"

@@ -113,6 +113,10 @@ static int print_table(const struct backups_store *store, const json_t *rows,
         cli_text_rows(&how, head, DC_LEN(head), rows, &out);
     (void)dc_buf_adds(
         &out, json_array_size(rows) > 0 ? "\n" : "The bucket has no backup at this URL.\n");
+    if (json_array_size(rows) == 0 && !store->settings->oldest_versions)
+        (void)dc_buf_adds(
+            &out,
+            "If backups were deleted in a bucket with versions, add --oldest-versions.\n");
     add_owners(store, &out);
     json_object_foreach (store->single[0] ? NULL : store->catalogue.deeper, folder, unused) {
         (void)dc_buf_adds(&out, "There are backups below it, in: ");

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "bucket/object_url.h"
 #include "cli/backups/store.h"
 #include "copy/report.h"
 #include "kube/object.h"
@@ -56,6 +57,25 @@ static bool rewrite_volume(const struct backups_recovery *r, const json_t *volum
            keep_source(r, json_object_get(volume, "claim"), import);
 }
 
+static bool parse_folder(const char *text, struct dc_object_url *ret)
+{
+    char url[DC_OBJECT_URL];
+    struct dc_err err = {0};
+
+    return dc_folder_url_of(DC_STORE_S3, text, url, &err) == 0 &&
+           dc_folder_url_parse(url, ret, &err) == 0;
+}
+
+static bool is_same_folder(const char *one, const char *other)
+{
+    DC_AUTO(dc_object_url_done) struct dc_object_url a = {0}, b = {0};
+
+    return parse_folder(one, &a) && parse_folder(other, &b) &&
+           strcmp(a.origin ? a.origin : a.bucket, b.origin ? b.origin : b.bucket) == 0 &&
+           strcmp(a.path, b.path) == 0 &&
+           (!a.region[0] || !b.region[0] || strcmp(a.region, b.region) == 0);
+}
+
 /* The backups of the lost cluster become those of the new one only if somebody says so then. */
 static bool rewrite_export(const struct backups_recovery *r, json_t *export)
 {
@@ -64,16 +84,21 @@ static bool rewrite_export(const struct backups_recovery *r, json_t *export)
     dc_autojson json_t *before = json_incref(json_object_get(destination, "s3"));
     json_t *lock = json_object_get(before, "objectLock");
     const char *url = dc_json_text_or_empty(r->place.bucket, "url");
+    const char *written = dc_json_text_or_empty(before, "url");
 
     (void)json_object_del(json_object_get(export, "spec"), "adoptFrom"); /* may be absent */
     if (!before)
         return true;
-    if (!dc_json_text_is(before, "url", url))
+    /* The url is immutable, so the user's manifest applies only if its spelling stays. */
+    if (is_same_folder(written, url))
+        url = written;
+    else
         copy_line(stderr,
                   "decant backups recover: once it is resumed, VolumeExport %s stores at %s, "
                   "in place of %s",
-                  dc_name(export), url, dc_json_text_or_empty(before, "url"));
+                  dc_name(export), url, written);
     return dc_json_put(destination, "s3", json_deep_copy(r->place.bucket)) &&
+           dc_json_put(json_object_get(destination, "s3"), "url", json_string(url)) &&
            (!lock ||
             json_object_set(json_object_get(destination, "s3"), "objectLock", lock) == 0) &&
            (!encryption || !r->place.key_secret ||
