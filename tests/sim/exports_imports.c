@@ -81,7 +81,8 @@ void starts_empty_only_with_proof(void)
     sim_await(waits_with(claim, "ifNone"));
     sim_bucket_erase(BUCKET);
     sim_run_for(SIM_HOUR);
-    assert_true(waits_with(claim, "ifNone"));
+    sim_require_if_calm(waits_with(claim, "ifNone")); /* else the last look may have failed */
+    sim_await(waits_with(claim, "ifNone"));
     sim_patch(import, "{spec: {backup: {ifNone: Empty}}}");
     await_empty(claim);
 }
