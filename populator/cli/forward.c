@@ -134,9 +134,12 @@ static int await_port(struct cli_forward *f, const struct cli_session *s, struct
     if (f->port > 0)
         return 0;
     const char *output = f->output.data ? f->output.data : "nothing";
+    const char *why = strcasestr(output, "forbidden")
+                          ? "ask an administrator for the role decant-port-forward"
+                      : f->ended ? "it ended"
+                                 : "it is not ready";
     return dc_fail(err, DC_UNAVAILABLE, 0, "kubectl port-forward to decant-gateway: %s: %.*s",
-                   f->ended ? "it ended" : "it is not ready", (int)strcspn(output, "\n"),
-                   output);
+                   why, (int)strcspn(output, "\n"), output);
 }
 
 int cli_forward_open(struct cli_session *s, const struct cli_settings *settings, const char *ns,

@@ -112,8 +112,7 @@ static int check_marks(struct hold *h, bool *ret_waits, struct dc_err *err)
                 h->name);
         if (!h->release && dc_json_text_is(backup, "hold", "Incomplete"))
             return dc_fail(err, DC_NOT_FOUND, 0,
-                           "backup %s was partly deleted before the hold; hold another one",
-                           h->name);
+                           "objects of backup %s were deleted; hold another backup", h->name);
         *ret_waits |= h->release ? dc_json_str(backup, "hold") != NULL
                                  : !dc_json_text_is(backup, "hold", "Marked");
     }

@@ -298,7 +298,7 @@ static void understand_released(void)
     check_error(population_of(claim), "CorrectAccess", 403, false);
     note_released_failure(
         claim, "SourceNotFound",
-        "the server answers 410 (gone); correct the file, or its url of Import image");
+        "the server answers 410 (gone); correct the file, or the url of Import image");
     sim_await(is_waiting_for(claim, "SourceNotFound"));
     check_error(population_of(claim), "CorrectSource", 410, false);
     sim_source(URL)->http_status = 0;

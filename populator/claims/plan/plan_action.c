@@ -160,11 +160,11 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
 {
     /* What of an Import is to be corrected; NULL: the claim's size or class. */
     static const char *const advice[] = {
-        [DC_REMEDY_SOURCE] = "the file, or its url",
+        [DC_REMEDY_SOURCE] = "the file, or the url",
         [DC_REMEDY_ACCESS] =
-            "its url, its login (secretRef or serviceAccountName), or its certConfigMap",
+            "the url, the login (secretRef or serviceAccountName), or the certConfigMap",
         [DC_REMEDY_SPEC] = "the file, or the spec",
-        [DC_REMEDY_CONTENT] = "the file, or spec.checksum",
+        [DC_REMEDY_CONTENT] = "the file, or any checksum or exact size in the spec",
         [DC_REMEDY_LARGER_VOLUME] = NULL,
         [DC_REMEDY_STORAGE] = NULL,
     };

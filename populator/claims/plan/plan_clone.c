@@ -180,10 +180,12 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
     if (o->claim.request_bytes >= least_bytes(o, s->bytes - s->rounding_bytes))
         return false;
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
-                "the claim asks for %s, and %s %s has %s: recreate the claim with at least "
+                "the claim asks for %s, and %s %s has %s%s: recreate the claim with at least "
                 "%llu bytes",
                 dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,
-                dc_size_text(s->bytes, holds), (unsigned long long)needed_bytes(o));
+                dc_size_text(s->bytes, holds),
+                s->block && !o->claim.block ? ", and the file system itself needs room" : "",
+                (unsigned long long)needed_bytes(o));
     plan_add_error(a, "", PLAN_TOO_SMALL);
     return plan_do(a, DC_ACT_REST);
 }

@@ -112,8 +112,9 @@ static int salvage_entries(struct reading *r, entry_fn *each, struct dc_err *err
                       r->store.command, last);
             r->found = NOT_SEEN;
         } else if (s.lost > r->lost) {
-            copy_line(stderr, "decant backups %s: %zu blocks are lost, in or after %s",
-                      r->store.command, s.lost - r->lost, last);
+            copy_line(stderr, "decant backups %s: %zu %s lost, in or after %s",
+                      r->store.command, s.lost - r->lost,
+                      s.lost - r->lost == 1 ? "block is" : "blocks are", last);
             r->lost = s.lost;
         }
         if (header == BACKUPS_NO_HEADER || r->found == SAVED)

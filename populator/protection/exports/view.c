@@ -238,10 +238,11 @@ static const char *describe_hold(const json_t *list, const char *name, char ret[
         return "BackupNotFound";
     }
     if (dc_json_text_is(entry, "hold", "Incomplete")) {
-        (void)snprintf(ret, TEXT_SIZE,
-                       "backup %.253s was partly deleted before the hold, and cannot be "
-                       "recovered; hold another one",
-                       name);
+        (void)snprintf(
+            ret, TEXT_SIZE,
+            "objects of backup %.253s were deleted; hold another backup. In a bucket "
+            "with versions, decant backups may still find it with --oldest-versions",
+            name);
         return "BackupIncomplete";
     }
     if (dc_json_text_is(entry, "hold", "Marked"))

@@ -10,6 +10,10 @@
 #include "restores/objects.h"
 #include "runtime/names.h"
 
+#define LET_IT_STOP                                                                     \
+    "set targetReadinessPolicy: StopTarget (--stop of decant restore), and create the " \
+    "restore again"
+
 #define NAME_SIZE 320
 
 bool dc_wr_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
@@ -150,15 +154,9 @@ static bool check_target(const json_t *restore, const struct names *n,
             "that is free",
             kind, n->to, n->from);
     if (dc_wr_is_machine(f->workload) && dc_wr_machine_runs(f->workload) && !stops)
-        return refuse(r, "TargetRuns",
-                      "%s %s runs; stop it, or set targetReadinessPolicy: StopTarget, and "
-                      "create the restore again",
-                      kind, n->to);
+        return refuse(r, "TargetRuns", "%s %s runs; stop it, or " LET_IT_STOP, kind, n->to);
     if (dc_json_int(f->workload, "spec.replicas") > 0 && !stops)
-        return refuse(r, "TargetRuns",
-                      "%s %s runs; %s set targetReadinessPolicy: StopTarget, and create the "
-                      "restore again",
-                      kind, n->to,
+        return refuse(r, "TargetRuns", "%s %s runs; %s " LET_IT_STOP, kind, n->to,
                       dc_json_text_is(f->workload, DC_WR_WHEN_SCALED, "Delete")
                           ? "scaling it to 0 would delete its claims (whenScaled: Delete), so"
                           : "scale it to 0, or");

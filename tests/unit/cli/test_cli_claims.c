@@ -115,6 +115,10 @@ static void one_claim(void **state)
     assert_true(cli_claim_waits(&c));
     assert_false(cli_claim_eta(&c, &eta));
 
+    /* A claim that is a second old sends nobody to the doctor. */
+    assert_true(cli_claim_read(claim, NULL, NOW_MS - 119000, &c));
+    assert_string_equal(c.message, "waiting for the controller");
+
     assert_true(cli_claim_read(NULL, older, NOW_MS, &c)); /* its claim is not to be seen */
     assert_true(cli_claim_done(&c));
     assert_false(cli_claim_read(foreign, NULL, NOW_MS, &c));

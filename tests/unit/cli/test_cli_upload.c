@@ -272,6 +272,8 @@ static void forward(void **state)
     } cases[] = {
         {"echo 'Forwarding from 127.0.0.1:4711 -> 8443'; sleep 60", "127.0.0.1:4711", NULL},
         {"echo 'error: no such service' >&2; exit 1", NULL, "it ended: error: no such service"},
+        {"echo 'error: pods is forbidden' >&2; exit 1", NULL,
+         "the role decant-port-forward: error: pods is forbidden"},
     };
     const struct cli_settings settings = {.kubeconfig = "k", .context = "c"};
     const char *had = getenv("PATH");

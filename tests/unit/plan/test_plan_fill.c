@@ -320,8 +320,8 @@ static const struct {
     enum dc_err_kind kind;
     const char *correct; /* a person has to, and the message names it; NULL: it passes */
 } decisions[] = {
-    {DC_BAD_INPUT, "correct the file, or its url of Import image"},
-    {DC_NOT_FOUND, "correct the file, or its url of Import image"},
+    {DC_BAD_INPUT, "correct the file, or the url of Import image"},
+    {DC_NOT_FOUND, "correct the file, or the url of Import image"},
     {DC_EXISTS, NULL},
     {DC_DENIED, "(secretRef or serviceAccountName)"},
     {DC_NO_MEMORY, NULL},
@@ -335,7 +335,7 @@ static const struct {
     {DC_DEVICE, NULL},
     {DC_REMOTE, NULL},
     {DC_UNAVAILABLE, NULL},
-    {DC_CORRUPT, "correct the file, or spec.checksum of Import image"},
+    {DC_CORRUPT, "correct the file, or any checksum or exact size in the spec of Import image"},
     {DC_CHANGED, NULL},
     {DC_CANCELLED, NULL},
     {DC_TIMEOUT, NULL},
