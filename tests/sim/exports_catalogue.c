@@ -111,7 +111,9 @@ void counts_only_what_the_bucket_has(void)
     sim_bucket_erase(in_folder(pruned, ""));
     sim_bucket_put(in_folder(base, "data.zst"), NULL);
     sim_allow_faults(true);
-    store(&s);
+    /* A controller that starts reads the bucket, and so begins the new chain one backup earlier. */
+    const bool was_full = !dc_json_at(find_entry(&s, store(&s)), "changesSince");
+    sim_require_if_calm(!was_full);
     sim_await(intact_is(&s, "BackupLost", pruned) && has_metric("lost", 1) &&
               has_metric("damaged", 2));
     assert_true(comes_back(good) && has_backup(s.export, good) &&
@@ -119,7 +121,7 @@ void counts_only_what_the_bucket_has(void)
     sim_patch(s.export, "{spec: {drill: {acknowledgedDamage: [%s]}}}", pruned);
     sim_await(intact_is(&s, "Damaged", broken) && has_metric("lost", 0));
     assert_null(get_status(&s, "drill"));
-    assert_null(dc_json_at(find_entry(&s, store(&s)), "changesSince"));
+    assert_true(was_full || !dc_json_at(find_entry(&s, store(&s)), "changesSince"));
     sim_patch(s.export, "{spec: {snapshotsToKeep: 1}}");
     sim_await(count_backups(s.export) == 1 && intact_is(&s, "Intact", "") &&
               !get_status(&s, "lost"));
