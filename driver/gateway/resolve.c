@@ -80,7 +80,8 @@ static void resolve_names(const struct dc_gw_resolver *l, struct dc_err *ret)
         found = dc_gw_resolve("--agent", "", l->names.item[i], &a, ret) == 0;
         dc_gw_addresses_done(&a);
     }
-    if (!found && l->workers && ret->kind == DC_NOT_FOUND)
+    /* For a Service without pods, a cluster DNS that has no upstream answers SERVFAIL. */
+    if (l->workers && ret->kind != DC_BAD_INPUT)
         dc_err_clear(ret);
 }
 

@@ -107,6 +107,12 @@ static void test_nobody(void **state)
         dc_gw_resolver_free(l);
     }
     struct dc_gw_resolver *l;
+    assert_int_equal(dc_gw_resolver_new(&names, true, &l, &err), 0);
+    await_question();
+    let_answer(EAI_AGAIN); /* of a cluster's DNS without an upstream */
+    assert_true(becomes(l, true, ""));
+    dc_gw_resolver_free(l);
+
     assert_int_equal(dc_gw_resolver_new(&names, false, &l, &err), 0);
     await_question();
     dc_gw_resolver_free(l);
