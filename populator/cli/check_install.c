@@ -290,6 +290,7 @@ void cli_check_rights(const struct cli_observation *s, struct cli_findings *f)
 #define CONTROLLER "decant-controller-tls"
 #define NODE       "decant-node-tls"
 #define GATEWAY    "decant-gateway-tls"
+#define MISSING    OURS ". If you have supplied " CONTROLLER " and " NODE ", supply this one too"
 
 static const char *const keys[] = {"ca.crt", "tls.crt", "tls.key"};
 
@@ -343,7 +344,7 @@ static void check_secret(const struct cli_observation *s, enum cli_object which,
     char what[300];
 
     (void)snprintf(what, sizeof what, "Secret %s/%s", s->ns, name);
-    if (!cli_usable(&s->object[which], "tls", what, OURS, f))
+    if (!cli_usable(&s->object[which], "tls", what, MISSING, f))
         return;
     const char *advice = advice_for(s->object[which].body);
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {

@@ -112,6 +112,29 @@ static bool is_by_worker(const struct cli_observation *s, const json_t *class)
     return dc_class_fill_mode(class, trust) == DC_MODE_WORKER;
 }
 
+/* The controller passes over a value that it does not know. */
+static void check_settings(const json_t *class, struct cli_findings *f)
+{
+    static const struct {
+        const char *note, *one, *other;
+    } settings[] = {
+        {DC_NOTE_FILL_MODE, "direct", "worker"}, {DC_NOTE_PER_TENANT, "true", "false"},
+        {DC_NOTE_ZEROED, "true", "false"},       {DC_NOTE_EXACT_RESTORES, "true", "false"},
+        {DC_NOTE_PRIVATE, "true", "false"},
+    };
+
+    for (size_t i = 0; i < DC_LEN(settings); i++) {
+        const char *note = settings[i].note, *value = dc_json_annotation(class, note);
+
+        if (value && !dc_is_declared(class, note, settings[i].one) &&
+            !dc_is_declared(class, note, settings[i].other))
+            cli_add_finding(f, CLI_NOTE, "drivers", "correct or remove the annotation",
+                            "class %s: %s is \"%.40s\"; expected %s or %s",
+                            dc_json_text_or_empty(class, "metadata.name"), note, value,
+                            settings[i].one, settings[i].other);
+    }
+}
+
 /* Whether claims of the class can be filled, as far as can be seen. */
 static bool check_class(const struct cli_observation *s, const json_t *class,
                         struct cli_findings *f)
@@ -122,6 +145,7 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
 
     if (dc_class_behind(class)) /* the class behind it has the finding */
         return false;
+    check_settings(class, f);
     if (dc_class_names_claim(class, shared, sizeof shared)) {
         cli_add_finding(
             f, CLI_NOTE, "drivers", "name Secrets by the claim's namespace or annotations",

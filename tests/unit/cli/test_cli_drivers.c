@@ -167,6 +167,25 @@ static void known_drivers_are_direct(void **state)
     }
 }
 
+static void misspelt_settings_are_named(void **state)
+{
+    struct cli_observation s = {.ns = "decant-system"};
+    dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
+
+    (void)state;
+    list(&s, CLI_CLASSES,
+         "[{\"metadata\":{\"name\":\"fast\",\"annotations\":{"
+         "\"populator.cdi.kubevirt.io/fill-mode\":\"workers\","
+         "\"populator.cdi.kubevirt.io/reads-as-zeros\":\"True\"}}}]");
+    list(&s, CLI_DRIVERS, "[]");
+    cli_check_drivers(&s, f);
+    assert_non_null(strstr(f->item[0].text, "is \"workers\"; expected direct or worker"));
+    assert_null(strstr(f->item[1].text, "reads-as-zeros"));
+    cli_findings_done(f);
+    for (size_t k = 0; k < CLI_LISTS; k++)
+        cli_question_done(&s.list[k]);
+}
+
 #define RUNTIME(version) \
     "{\"status\":{\"nodeInfo\":{\"containerRuntimeVersion\":\"" version "\"}}}"
 #define DISK(mode, owner)                                     \
@@ -313,6 +332,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(drivers_are_judged),
         cmocka_unit_test(known_drivers_are_direct),
+        cmocka_unit_test(misspelt_settings_are_named),
         cmocka_unit_test(devices_need_the_runtimes_option),
         cmocka_unit_test(advice_is_for_the_installer),
         cmocka_unit_test(installations_are_found),
