@@ -71,6 +71,7 @@ hidden_volumes_gone()
     local try
     for ((try = 0; try < 60; try++)); do
         kubectl get pv -o json | jq -e --arg ns "$VOLUMES" 'all(.items[]; .spec.claimRef.namespace != $ns or
+            (.spec.persistentVolumeReclaimPolicy == "Retain" and .status.phase == "Released") or
             (.spec.claimRef.name | test("^(prime|source|cache|spare)-") | not))' >/dev/null && return
         sleep 0.5
     done

@@ -95,6 +95,10 @@ static void add_hidden_key(const json_t *volume, struct dc_keys *ret)
 {
     const json_t *claim = dc_json_at(volume, "spec.claimRef");
 
+    /* No driver will delete such a volume: it waits for an administrator. */
+    if (dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Retain") &&
+        dc_json_text_is(volume, "status.phase", "Released"))
+        return;
     if (strncmp(dc_json_text_or_empty(claim, "name"), DC_HIDDEN_CLAIM_NAME_PREFIX,
                 strlen(DC_HIDDEN_CLAIM_NAME_PREFIX)) == 0 ||
         dc_json_annotation(volume, DC_NOTE_RECLAIM_POLICY))
@@ -158,10 +162,17 @@ const struct dc_reconciler dc_release_reconciler = {
 void dc_release_give_up(struct dc_loop_timer *timer)
 {
     const struct dc_claims *c = dc_container_of(timer, struct dc_claims, release_timer);
+    const size_t waiting = dc_work_stats(c->work, c->reconciler).entries;
     struct dc_err err = {0};
 
-    (void)dc_fail(&err, DC_UNAVAILABLE, 0,
-                  "%zu claims are not released: the log above says what they wait for",
-                  dc_work_stats(c->work, c->reconciler).entries);
+    if (waiting > 0)
+        (void)dc_fail(&err, DC_UNAVAILABLE, 0,
+                      "%zu claims are not released: the log above says what they wait for",
+                      waiting);
+    else
+        (void)dc_fail(
+            &err, DC_UNAVAILABLE, 0,
+            "all claims are released, but the cleanup has not ended: see the log above, "
+            "and kubectl get pv for unfinished volumes that their driver has not deleted");
     dc_runtime_fail(dc_work_runtime(c->work), &err);
 }

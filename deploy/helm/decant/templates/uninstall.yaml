@@ -11,6 +11,7 @@ an installation where an earlier one has left that namespace Terminating.
 {{- $events := "pre-delete" }}
 {{- if $terminating }}{{ $events = "pre-delete,pre-install" }}{{ end }}
 {{- $rules := list (dict "apiGroups" (list "") "resources" (list "namespaces") "verbs" (list "get")) }}
+{{- $rules = append $rules (dict "apiGroups" (list "protection.decant.dev") "resources" (list "volumeexports") "verbs" (list "list" "watch")) }}
 {{- range $file := list "rbac/controller.yaml" "rbac/classes.yaml" "rbac/kept-claims.yaml" }}
 {{- range splitList "\n---\n" (include "decant.file" (dict "root" $ "file" $file)) }}
 {{- $rules = concat $rules (get (fromYaml .) "rules" | default list) }}
