@@ -356,10 +356,8 @@ static void refuse_shared_class(void)
 }
 
 /* An administrator removes them in the end. */
-static void expect_volumes_retained(const json_t *claim)
+static void expect_only_retained_volumes(void)
 {
-    sim_delete(claim);
-    sim_await(!sim_latest(claim) && sim_count(DC_KUBE_PVC, HIDDEN) == 0);
     sim_settle();
     assert_true(sim_count(DC_KUBE_PV, NULL) > 0);
     sim_require_if_calm(sim_count(DC_KUBE_PV, NULL) <= 3);
@@ -368,6 +366,13 @@ static void expect_volumes_retained(const json_t *claim)
                             "Retain");
         sim_patch(volume, "{spec: {persistentVolumeReclaimPolicy: Delete}}");
     }
+}
+
+static void expect_volumes_retained(const json_t *claim)
+{
+    sim_delete(claim);
+    sim_await(!sim_latest(claim) && sim_count(DC_KUBE_PVC, HIDDEN) == 0);
+    expect_only_retained_volumes();
 }
 
 static void retain_without_proof(void)
@@ -414,6 +419,66 @@ static void retain_content_found_by_pod(void)
     retain_content_of_others();
 }
 
+static void replace_agent_pod(const json_t *pod)
+{
+    dc_autojson json_t *was = json_deep_copy(pod);
+
+    sim_delete(pod);
+    sim_await(!sim_latest(was));
+    sim_patch_status(
+        sim_create(
+            "{kind: Pod, metadata: {namespace: decant-system, name: %s, labels: %s}, spec: %s}",
+            sim_name(was), sim_dump(dc_json_at(was, "metadata.labels")),
+            sim_dump(dc_json_at(was, "spec"))),
+        "%s", sim_dump(dc_json_at(was, "status")));
+}
+
+/* An agent that was stopped in order reports no failure, so the generation stays the first. */
+static bool find_content_in_first_volume(struct sim_call *call)
+{
+    return sim_count(DC_KUBE_PV, NULL) == 1 && find_content(call);
+}
+
+/* What a released agent has written is unknown to the agent that replaces it. */
+static void start_over_after_an_upgrade(void)
+{
+    sim_allow_faults(false);
+    sim_source(URL)->fill_ms = 10 * SIM_MINUTE;
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_await(is_filling(claim));
+    sim_run_for(SIM_MINUTE);
+    const char *node = sim_text("%s", dc_json_str(population_of(claim), "status.node"));
+    sim_stop_controller();
+    replace_agent_pod(sim_get(DC_KUBE_POD, "decant-system", sim_text("decant-%s", node)));
+    sim_serve_calls(find_content_in_first_volume);
+    sim_allow_faults(true);
+    sim_start_controller(NULL);
+    sim_await(sim_count(DC_KUBE_PV, NULL) == 2 && is_filling(claim));
+    sim_within(SIM_HOUR, dc_json_text_is(sim_latest(claim), "status.phase", "Bound"));
+    expect_volumes_retained(claim);
+}
+
+/* No driver will ever delete a retained volume, so the release does not wait for that. */
+static void release_beside_retained_volume(void)
+{
+    static const char *const options[] = {"--release-claims", NULL};
+
+    sim_serve_calls(find_content);
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_await(is_waiting_for(claim, "VolumeNotEmpty") &&
+              dc_json_text_is(population_of(claim), "status.phase", "Failed"));
+    sim_settle();
+    sim_delete(claim);
+    sim_stop_controller();
+    sim_allow_faults(false);
+    sim_start_controller(options);
+    sim_within(2 * SIM_MINUTE, !sim_runtime());
+    sim_start_controller(NULL);
+    expect_only_retained_volumes();
+}
+
 /* --- Scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -445,6 +510,8 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(retain_without_proof, with_agents, 0)},
     {SCENARIO(retain_content_of_others, with_agents, 0)},
     {SCENARIO(retain_content_found_by_pod, with_pods, 8), .certificates = true},
+    {SCENARIO(start_over_after_an_upgrade, with_agents, 8)},
+    {SCENARIO(release_beside_retained_volume, with_agents, 3), .allows = SIM_EXIT},
 };
 
 SIM_MAIN(scenarios)

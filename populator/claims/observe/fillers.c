@@ -269,6 +269,17 @@ static bool is_astray(struct dc_view *view, const struct dc_observation *s)
     return node && s->volume && dc_upload_is(s) && !dc_volume_fits_node(s->volume, node);
 }
 
+static bool is_agent_replaced(struct dc_view *view, const struct dc_observation *s)
+{
+    static const char created[] = "metadata.creationTimestamp";
+    struct dc_agent_pod agent;
+
+    return s->observed.hidden.node[0] &&
+           dc_agent_pod_on(view, s->bundle, s->observed.hidden.node, &agent) &&
+           strcmp(dc_json_text_or_empty(agent.pod, created),
+                  dc_json_text_or_empty(s->hidden, created)) > 0;
+}
+
 static void observe_agents(struct dc_view *view, struct dc_observation *s,
                            struct dc_obs_agents *ret)
 {
@@ -291,6 +302,7 @@ static void observe_agents(struct dc_view *view, struct dc_observation *s,
         .source_node = s->observed.origin.clone ? source_node(view, s) : "",
         .on_selected = has_agent(view, s, selected),
         .retired = retired,
+        .replaced = is_agent_replaced(view, s),
         .on_fill_node = !retired && has_agent(view, s, chosen),
         .fill_node_gone = chosen[0] && (retired || dc_node_gone(dc_view_get(view, DC_KUBE_NODE,
                                                                             NULL, chosen))),

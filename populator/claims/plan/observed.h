@@ -160,7 +160,8 @@ struct dc_obs_agents {
         on_fill_node; /* a ready one on the claim's selected node, on the hidden claim's node */
     /* No Node object, or tainted out-of-service: an administrator's word that nothing writes. */
     bool fill_node_gone, selected_node_gone,
-        stranded;        /* stranded: all that can reach the volume */
+        stranded;  /* stranded: all that can reach the volume */
+    bool replaced; /* the agent's pod on the hidden claim's node is younger than that claim */
     bool fill_node_down; /* Kubernetes hears nothing of it, or that it is not ready */
     const char
         *volume_only_node; /* ... that can reach the volume, when none of these reaches both */

@@ -117,8 +117,11 @@ static bool stop_using_volume(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_may_have_filled(const struct dc_observed *o)
 {
-    /* A pod that was deleted while no controller ran is replaced within its generation. */
-    return (o->hidden.generation > 1 || o->hidden.worker) &&
+    /*
+     * The generation stays if a worker was deleted while no controller ran, and if an agent has
+     * stopped in order, as for an upgrade.
+     */
+    return (o->hidden.generation > 1 || o->hidden.worker || o->agents.replaced) &&
            o->hidden.attempt < VOLUMES_TRIED && !o->class.is_static && !o->class.apart;
 }
 

@@ -66,7 +66,8 @@ static bool wrong_class(const struct dc_observed *o, struct dc_action *a)
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "NotCSI",
             "storage class %s uses provisioner %s, for which there is no CSIDriver object: "
-            "install the driver or, if it has no CSI, recreate the claim with class %s-decant",
+            "install the driver or, if it has no CSI and there is a class %s-decant, recreate "
+            "the claim with that",
             o->claim.class_name, c->provisioner, o->claim.class_name);
         return plan_do(a, DC_ACT_REST);
     }

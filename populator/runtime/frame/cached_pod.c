@@ -164,12 +164,13 @@ static json_t *read_outline(struct reading *r)
     return pod;
 }
 
-/* What agents/pods.c and agents/volume_message.c read. There is one on each node. */
+/* What the controller reads of an agent. There is one on each node. */
 static void add_agent(struct reading *r, json_t *pod)
 {
     const struct dc_span conditions = dc_span_member(r->status, "conditions");
     json_t *status = json_object_get(pod, "status");
 
+    copy_member(r, json_object_get(pod, "metadata"), r->metadata, "creationTimestamp");
     copy_member(r, json_object_get(pod, "spec"), r->spec, "serviceAccountName");
     copy_member(r, status, r->status, "podIP");
     for (struct dc_span each = {0}; dc_span_next(conditions, &each);)

@@ -73,6 +73,9 @@
     X(content_unproven, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", NOT_EMPTY;             \
       o->volume.is_private = false; o->hidden.generation = 2)                                  \
     X(content_at_first_try, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", NOT_EMPTY)         \
+    X(content_of_replaced_agent, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted",          \
+      NOT_EMPTY;                                                                               \
+      o->agents.replaced = true)                                                               \
     X(content_of_a_pod, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", NOT_EMPTY;        \
       o->hidden.worker = true; o->hidden.attempt = 2)                                          \
     X(content_in_third_volume, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", NOT_EMPTY;      \
