@@ -55,15 +55,25 @@ static int check_age(const struct dc_unfinished *u, int64_t begun_ms, struct dc_
     return dc_fail(err, DC_EXISTS, 0, "the upload is older than the object");
 }
 
+/* The parts come first: a directory refuses to list those of a push that still runs. */
+static int take_over(struct dc_unfinished *u, int64_t begun_ms, struct dc_err *err)
+{
+    if (dc_store_run(&UPLOAD_CALL(u, LIST_PARTS), NULL, NULL, err) != 0)
+        return -1;
+    if (check_age(u, begun_ms, err) == 0)
+        return 0;
+    if (err->kind == DC_EXISTS) /* no push will use the parts, and stores charge for them */
+        dc_unfinished_abort(u);
+    return -1;
+}
+
 int dc_unfinished_find(struct dc_unfinished *u, struct dc_err *err)
 {
     struct dc_object latest = {0};
     const int rc = dc_store_run(&UPLOAD_CALL(u, LIST_UPLOADS), note_latest, &latest, err);
 
     u->upload.id = latest.name;
-    if (rc == 0 &&
-        (!latest.name || (check_age(u, latest.modified_ms, err) == 0 &&
-                          dc_store_run(&UPLOAD_CALL(u, LIST_PARTS), NULL, NULL, err) == 0)))
+    if (rc == 0 && (!latest.name || take_over(u, latest.modified_ms, err) == 0))
         return 0;
     u->is_hopeless = rc != 0 || (err->kind != DC_EXISTS && err->kind != DC_NOT_FOUND);
     dc_multipart_done(&u->upload);

@@ -20,7 +20,10 @@ struct dc_unfinished {
     bool is_hopeless; /* no later push could find or complete it */
 };
 
-/* The latest one that is safe to go on with; upload.id stays NULL if there is none. */
+/*
+ * The latest upload, if it is safe to go on with; else upload.id stays NULL. An upload that is
+ * older than the object is aborted.
+ */
 int dc_unfinished_find(struct dc_unfinished *u, struct dc_err *err);
 
 /* In place of the one that *u has, which is aborted. */
