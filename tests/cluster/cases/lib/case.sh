@@ -264,7 +264,8 @@ backing_file()
     uid=$(field "pvc/$1" .metadata.uid) || return
     handle=$(kubectl get pv -o "jsonpath={.items[?(@.spec.claimRef.uid=='$uid')].spec.csi.volumeHandle}")
     [[ $handle ]] || return 1
-    find "$CLUSTER_DIR"/*/csi-data -ignore_readdir_race -path "*$handle*" -type f -size +64k
+    # Not by find, which fails when the driver deletes another folder meanwhile.
+    compgen -G "$CLUSTER_DIR/*/csi-data/volumes/$handle/image"
 }
 
 # zero_from FILE OFFSET: all that is in FILE from OFFSET on reads as zeros; in a large file holes
