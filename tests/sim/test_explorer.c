@@ -184,15 +184,33 @@ static void the_general_invariants_are_checked(void **state)
     expect(POLLS, "SIM_REPLAY=flawed:calm ", "repeats: list persistentvolumes");
 }
 
+static void exploration_goes_on_where_it_stopped(void **state)
+{
+    char folder[] = "/tmp/decant-explored-XXXXXX";
+
+    (void)state;
+    assert_non_null(mkdtemp(folder));
+    assert_int_equal(setenv("SIM_PROGRESS", folder, 1), 0);
+    for (int i = 0; i < 2; i++) /* the run that has failed is due again */
+        expect(NEVER_RETRIES, "SIM_REPLAY=flawed:request-2 ", "has not come in time");
+    expect(NO_FLAW, NULL, "ok     flawed");
+    expect(TRUSTS_MEMORY, NULL, "ok     flawed"); /* no crash is left to show the flaw */
+    assert_int_equal(unsetenv("SIM_PROGRESS"), 0);
+    assert_int_equal(unlink(sim_text("%s/sim_explorer.flawed", folder)), 0);
+    assert_int_equal(rmdir(folder), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_sound_controller_passes),
         cmocka_unit_test(flaws_that_take_a_fault_are_found),
         cmocka_unit_test(the_general_invariants_are_checked),
+        cmocka_unit_test(exploration_goes_on_where_it_stopped),
     };
 
     (void)unsetenv("SIM_REPLAY");
     (void)unsetenv("SIM_RUNS");
+    (void)unsetenv("SIM_PROGRESS");
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
  * Each scenario has a child process, so that the others still run after it has failed in whatever way. Nothing is
  * traced at first: a run that fails is repeated, with the trace.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -363,6 +364,32 @@ static size_t pick_between(const struct sim_scenario *scenario, size_t from, siz
     return from + (hash + sample) % (to - from);
 }
 
+static const char *name_plan(struct plan plan, char ret[2 * NAME_SIZE])
+{
+    if (plan.mode == STALE)
+        (void)snprintf(ret, 2 * NAME_SIZE, "stale-%s", sim_kind_info((int)plan.number)->plural);
+    else
+        (void)snprintf(ret, 2 * NAME_SIZE, "%s-%u", mode_names[plan.mode], plan.number);
+    return plan.mode == CALM ? "calm" : ret;
+}
+
+/* With SIM_PROGRESS, a file that lists the runs which have passed, as exploring can take hours. */
+static FILE *open_passed(const struct sim_scenario *scenario, size_t *ret_count)
+{
+    const char *folder = getenv("SIM_PROGRESS");
+
+    *ret_count = 0;
+    if (!folder || !folder[0])
+        return NULL;
+    const char *path =
+        sim_text("%s/%s.%s", folder, program_invocation_short_name, scenario->name);
+    FILE *file = fopen(path, "a+e");
+    sim_require(file, "SIM_PROGRESS: cannot open %s", path);
+    for (int c = fgetc(file); c != EOF; c = fgetc(file))
+        *ret_count += c == '\n';
+    return file;
+}
+
 static void explore(const struct sim_scenario *scenario)
 {
     const char *asked = getenv("SIM_SEEDS"), *most = getenv("SIM_RUNS");
@@ -390,24 +417,23 @@ static void explore(const struct sim_scenario *scenario)
     size_t taken = most ? DC_MIN(runs, strtoul(most, NULL, 10)) : runs;
     if (most && scenario->max_runs)
         taken = DC_MIN(taken, scenario->max_runs - 1);
-    for (size_t k = 1; k <= taken; k++) {
+    size_t earlier;
+    FILE *passed = open_passed(scenario, &earlier);
+    progress->runs += (unsigned)earlier;
+    for (size_t k = earlier + 1; k <= taken; k++) {
         const size_t i = k * runs / taken - 1;
         /* The first is a crash: a stale cache or a seeded run may do a scenario no harm. */
         const size_t end = (i + 1) * n / runs;
+        const struct plan plan = plans[pick_between(
+            scenario, i * n / runs, i == 0 && writes > 0 ? DC_MIN(end, writes) : end)];
+        char name[2 * NAME_SIZE];
 
-        run_once(scenario,
-                 plans[pick_between(scenario, i * n / runs,
-                                    i == 0 && writes > 0 ? DC_MIN(end, writes) : end)]);
+        run_once(scenario, plan);
+        if (passed)
+            (void)dprintf(fileno(passed), "%s\n", name_plan(plan, name));
     }
-}
-
-static const char *name_plan(struct plan plan, char ret[2 * NAME_SIZE])
-{
-    if (plan.mode == STALE)
-        (void)snprintf(ret, 2 * NAME_SIZE, "stale-%s", sim_kind_info((int)plan.number)->plural);
-    else
-        (void)snprintf(ret, 2 * NAME_SIZE, "%s-%u", mode_names[plan.mode], plan.number);
-    return plan.mode == CALM ? "calm" : ret;
+    if (passed)
+        (void)fclose(passed);
 }
 
 static struct plan read_plan(const char *name)
