@@ -57,8 +57,9 @@ static int take_object(struct dc_kube_watch *w, const char *type, json_t *object
 static int parse_event(const struct dc_kube_watch *w, const char *line, size_t len,
                        json_t **ret, struct dc_err *err)
 {
-    const struct dc_span event =
-        w->reader.read ? dc_span_first(line, len) : (struct dc_span){0};
+    if (!w->reader.read)
+        return dc_kube_parse(line, len, ret, err);
+    const struct dc_span event = dc_span_first(line, len);
     const struct dc_span type = dc_span_member(event, "type");
     const struct dc_span text = dc_span_member(event, "object");
     json_t *object = NULL;

@@ -135,18 +135,18 @@ static void held_by_another(void **state)
 /* --- A copy --- */
 
 /* Of a volume that a driver could attach, for all that the request says. */
-static struct fill_request *copy(struct fill_request *r, Decant__V1alpha1__Volume *from,
-                                 bool block)
+static struct fill_request *copy(struct fill_request *r, bool block)
 {
+    static Decant__V1alpha1__Volume from;
     static Decant__V1alpha1__VolumeSource source;
     static char driver[] = "foreign.example";
 
-    decant__v1alpha1__volume__init(from);
+    decant__v1alpha1__volume__init(&from);
     decant__v1alpha1__volume_source__init(&source);
-    from->driver = driver;
-    from->mode = block ? DECANT__V1ALPHA1__VOLUME_MODE__BLOCK
-                       : DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
-    source.volume = from;
+    from.driver = driver;
+    from.mode = block ? DECANT__V1ALPHA1__VOLUME_MODE__BLOCK
+                      : DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
+    source.volume = &from;
     r->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
     r->source.volume = &source;
     return r;
@@ -155,7 +155,6 @@ static struct fill_request *copy(struct fill_request *r, Decant__V1alpha1__Volum
 /* Both are there already; what one has, and nothing else, is what the other gets. */
 static void copies(void **state)
 {
-    Decant__V1alpha1__Volume from;
     char source[96], disk[160];
     struct t_device d;
     struct local l;
@@ -163,7 +162,7 @@ static void copies(void **state)
     (void)state;
     up(&l, image, IMAGE_BYTES);
     agent_start(&l.f);
-    refused(&l, copy(ask(&l, "fill-1", 1, false), &from, false), DC_UNSUPPORTED,
+    refused(&l, copy(ask(&l, "fill-1", 1, false), false), DC_UNSUPPORTED,
             "given no volume to copy");
     agent_stop(&l.f);
     snprintf(source, sizeof source, "%s/source", l.f.dir);
@@ -173,8 +172,8 @@ static void copies(void **state)
     l.f.local_source = source;
     agent_start(&l.f);
     refused(&l, ask(&l, "fill-1", 1, false), DC_UNSUPPORTED, "no other source");
-    refused(&l, copy(ask(&l, "fill-1", 1, false), &from, true), DC_BAD_INPUT, "is a directory");
-    begin_fill(&l.f, copy(ask(&l, "fill-1", 1, false), &from, false));
+    refused(&l, copy(ask(&l, "fill-1", 1, false), true), DC_BAD_INPUT, "is a directory");
+    begin_fill(&l.f, copy(ask(&l, "fill-1", 1, false), false));
     expect_end(&l.f, "fill-1", NULL);
     assert_true(t_same(l.file, image, IMAGE_BYTES, IMAGE_BYTES));
     down(&l);
@@ -185,7 +184,7 @@ static void copies(void **state)
     write_file(d.path, image, IMAGE_BYTES);
     l.f.local_source = d.path;
     agent_start(&l.f);
-    begin_fill(&l.f, copy(ask(&l, "fill-1", 1, false), &from, true));
+    begin_fill(&l.f, copy(ask(&l, "fill-1", 1, false), true));
     expect_end(&l.f, "fill-1", NULL);
     assert_true(t_same(l.file, image, IMAGE_BYTES, IMAGE_BYTES));
     down(&l);
@@ -210,14 +209,13 @@ static void fill_with_sum(struct local *l, struct fill_request *r, char ret[48])
 /* device NULL: between directories. */
 static void copy_with_sum(const char *source, const char *device, char *sum, const char *reason)
 {
-    Decant__V1alpha1__Volume from;
     struct local l;
 
     up(&l, "", 0);
     l.f.local = device ? device : l.volume;
     l.f.local_source = source;
     agent_start(&l.f);
-    copy(ask(&l, "fill-1", 1, device), &from, device)->msg.content_sum = sum;
+    copy(ask(&l, "fill-1", 1, device), device)->msg.content_sum = sum;
     begin_fill(&l.f, &l.r);
     expect_end(&l.f, "fill-1", reason);
     down(&l);
@@ -282,7 +280,6 @@ static void copies_of_devices_are_compared(void **state)
 /* A tree is copied with its holes, which are filled afterwards; not those behind a link. */
 static void copy_is_preallocated(void **state)
 {
-    static Decant__V1alpha1__Volume from;
     char source[96], disk[160];
     struct stat st, original;
     struct local l;
@@ -300,7 +297,7 @@ static void copy_is_preallocated(void **state)
         assert_true(!linked || symlink("other", disk) == 0);
         l.f.local_source = source;
         agent_start(&l.f);
-        copy(ask(&l, "fill-1", 1, false), &from, false)->msg.preallocate = true;
+        copy(ask(&l, "fill-1", 1, false), false)->msg.preallocate = true;
         begin_fill(&l.f, &l.r);
         expect_end(&l.f, "fill-1", NULL);
         assert_true(t_same(l.file, image, IMAGE_BYTES, FILE_BYTES));
