@@ -223,6 +223,9 @@ int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err
             FILE_LIST_MAX);
     if (e->size > BYTES_MAX - l->bytes)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the files of the source have more than 1 EiB");
+    if (strpbrk(e->version, "\r\n")) /* a version goes into a header or a URL */
+        return dc_fail(err, DC_REMOTE, 0,
+                       "the source lists an ETag, version or date that has a line break");
     count_folders(l, e->path);
     l->entries++;
     l->files += e->kind == FILE_REGULAR;

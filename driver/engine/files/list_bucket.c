@@ -120,9 +120,6 @@ static int add_object(struct file_list *list, const struct dc_object *o, struct 
         refuse_transcoded(o->name, err) != 0)
         return -1;
     name_version(o, version);
-    if (strpbrk(version, "\r\n")) /* it would go into a header or a URL */
-        return dc_fail(err, DC_REMOTE, 0,
-                       "the store lists an ETag, version or date that has a line break");
     if (e.size > 0 && o->algorithm)
         (void)file_digest_from_base64(o->algorithm, o->checksum, digest);
     else if (e.size > 0)

@@ -484,6 +484,22 @@ static void long_lists_are_kept_in_a_file(void **state)
     file_list_done(&l);
 }
 
+static void a_line_break_in_a_version_is_refused_unless_excluded(void **state)
+{
+    const struct dc_source_spec spec = {.exclude = (const char *const[]){"*.log", NULL}};
+    struct file_entry e = {.path = "a.log", .version = "1\n2", .digest = ""};
+    struct dc_err err = {0};
+    struct file_list l;
+
+    (void)state;
+    assert_int_equal(file_list_init(&l, &spec, -1, &err), 0);
+    assert_int_equal(file_list_add(&l, &e, &err), 0);
+    e.path = "a.bin";
+    assert_int_equal(file_list_add(&l, &e, &err), -1);
+    assert_int_equal(err.kind, DC_REMOTE);
+    file_list_done(&l);
+}
+
 static void folders_end_with_a_slash(void **state)
 {
     static const char *const rows[][2] = {
@@ -527,6 +543,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(unverified_files_of_an_earlier_run_are_counted,
                                         begin_test, end_test),
         cmocka_unit_test_setup_teardown(long_lists_are_kept_in_a_file, begin_test, end_test),
+        cmocka_unit_test(a_line_break_in_a_version_is_refused_unless_excluded),
         cmocka_unit_test(folders_end_with_a_slash),
     };
 
