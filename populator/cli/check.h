@@ -143,6 +143,7 @@ void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
 void cli_check_namespaces(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_rights(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_controller(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_agents(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_bundles(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_confinement(const struct cli_observation *s, struct cli_findings *f);

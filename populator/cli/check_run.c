@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_run.c - checks of what should be running: a controller that leads, agents, and the node plugins of CSI drivers. */
+/* cli/check_run.c - checks that a controller, gateways, agents and node plugins run. */
 #include "cli/check.h"
 
 #include <ctype.h>
@@ -125,6 +125,30 @@ void cli_check_controller(const struct cli_observation *s, struct cli_findings *
     }
     if (q->answer == DC_KUBE_DONE || q->answer == DC_KUBE_NOT_FOUND)
         report_controller_pods(s, f);
+}
+
+/* --- The gateways --- */
+
+/* Gateways are optional, and one that is ready serves all uploads and downloads. */
+void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f)
+{
+    const json_t *pod, *unready = NULL;
+    size_t i, all = 0, ready = 0;
+
+    json_array_foreach (s->list[CLI_PODS].body, i, pod) {
+        if (!is_pod_of(pod, "decant-gateway") || dc_json_is_deleting(pod))
+            continue;
+        all++;
+        if (dc_json_has_condition(pod, "Ready"))
+            ready++;
+        else
+            unready = pod;
+    }
+    if (ready > 0)
+        cli_add_finding(f, unready ? CLI_NOTE : CLI_OK, "gateways", NULL,
+                        "%zu of %zu are ready", ready, all);
+    else if (unready)
+        cli_report_pod(unready, "gateways", f);
 }
 
 /* --- The agents --- */

@@ -17,8 +17,6 @@
 
 #define OPTION      "--direct-driver"
 #define LISTED_ONLY "--listed-drivers-only"
-/* Within that a controller that leads has reported on each claim: two seconds are promised. */
-#define REPORTED_S 30
 /* More are no help to a person. */
 #define CLAIMS_MAX 20
 
@@ -285,7 +283,7 @@ static bool report_claim(const struct cli_observation *s, const struct cli_claim
     bool unseen = strcmp(c->reason, "NotSeen") == 0;
     char age[CLI_AGE_TEXT];
 
-    if (unseen && cli_leads(s) && c->waiting_s > REPORTED_S) {
+    if (unseen && cli_leads(s) && c->waiting_s > CLI_FIRST_REPORT_S) {
         cli_add_finding(f, CLI_WRONG, "claims",
                         "kubectl logs of the leading controller says what it cannot do",
                         "claim %s/%s: the controller has not reported on it for %s", c->ns,

@@ -18,8 +18,6 @@
 
 /* A time that is longer tells nothing. */
 #define ETA_MAX_S 360000
-/* The age up to which a claim without a report is no sign of trouble. */
-#define FIRST_REPORT_S 10
 
 static const json_t *get_populated(const json_t *population)
 {
@@ -81,7 +79,7 @@ static bool read_bare(const json_t *claim, struct cli_claim *ret)
     ret->node = ret->last_error = "";
     ret->reason = bound ? "" : "NotSeen";
     ret->message = bound ? ""
-                   : ret->waiting_s < FIRST_REPORT_S
+                   : ret->waiting_s <= CLI_FIRST_REPORT_S
                        ? "waiting for the controller"
                        : "no controller has reported on it yet; `decant doctor` says why";
     return true;

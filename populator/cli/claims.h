@@ -12,6 +12,9 @@
 #include "cli/text.h"
 #include "decant/err.h"
 
+/* The age up to which a claim without a report is no sign of trouble. Two seconds are promised. */
+#define CLI_FIRST_REPORT_S 30
+
 /* Strings are borrowed from the objects; "" where there is nothing to say. */
 struct cli_claim {
     const char *ns, *name;

@@ -15,7 +15,7 @@
 #include "kube/yaml_tree.h"
 #include "runtime/names.h"
 
-#define PODS       "app.kubernetes.io/name in (decant-node,decant-controller)"
+#define PODS       "app.kubernetes.io/name in (decant-node,decant-controller,decant-gateway)"
 #define CONTROLLER "app.kubernetes.io/name=decant-controller"
 #define VOLUMES_NS "--volumes-namespace="
 
@@ -317,10 +317,10 @@ static int find_ns(struct cli_session *session, const struct cli_settings *setti
 static void run_checks(const struct cli_observation *s, struct cli_findings *f)
 {
     static void (*const checks[])(const struct cli_observation *s, struct cli_findings *f) = {
-        cli_check_crds,        cli_check_namespaces, cli_check_rights,  cli_check_controller,
-        cli_check_parts,       cli_check_webhooks,   cli_check_agents,  cli_check_bundles,
-        cli_check_confinement, cli_check_tls,        cli_check_drivers, cli_check_plugins,
-        cli_check_devices,     cli_check_claims,
+        cli_check_crds,    cli_check_namespaces,  cli_check_rights,   cli_check_controller,
+        cli_check_parts,   cli_check_webhooks,    cli_check_gateways, cli_check_agents,
+        cli_check_bundles, cli_check_confinement, cli_check_tls,      cli_check_drivers,
+        cli_check_plugins, cli_check_devices,     cli_check_claims,
     };
 
     for (size_t i = 0; i < DC_LEN(checks); i++)

@@ -237,6 +237,8 @@ enum fault {
     LEASE_FREE,
     POD_BROKEN,
     NO_PODS,
+    GATEWAY_BROKEN,
+    ONE_GATEWAY_BROKEN,
     AGENT_MISSING,
     AGENT_BROKEN,
     NODE_DOWN,
@@ -404,6 +406,14 @@ static void break_running(struct cli_observation *s, enum fault what)
         put(&s->object[CLI_LEASE], lease("", 1000));
         put(&s->list[CLI_PODS], json_array());
         break;
+    case GATEWAY_BROKEN:
+    case ONE_GATEWAY_BROKEN:
+        json_array_append_new(s->list[CLI_PODS].body,
+                              from(POD("g-1", "decant-gateway", "node-1", "False")));
+        if (what == ONE_GATEWAY_BROKEN)
+            json_array_append_new(s->list[CLI_PODS].body,
+                                  from(POD("g-2", "decant-gateway", "node-1", "True")));
+        break;
     case AGENT_MISSING:
         put(&s->list[CLI_NODES],
             from("[" NODE("node-1", "True") "," NODE("node-2", "True") "]"));
@@ -527,6 +537,8 @@ static const struct {
     {LEASE_FREE, CLI_WRONG, 1, "controller", "no controller holds the Lease"},
     {POD_BROKEN, CLI_WRONG, 4, "controller", "pod c-1 is not ready: ImagePullBackOff"},
     {NO_PODS, CLI_NOTE, 3, "controller", "no pods of decant-controller"},
+    {GATEWAY_BROKEN, CLI_WRONG, 1, "gateways", "pod g-1 is not ready"},
+    {ONE_GATEWAY_BROKEN, CLI_NOTE, 0, "gateways", "1 of 2 are ready"},
     {AGENT_MISSING, CLI_WRONG, 1, "agents", "node node-2 has no agent"},
     {AGENT_BROKEN, CLI_WRONG, 2, "agents", "pod n-1 is not ready"},
     {AGENT_BROKEN, CLI_WRONG, 2, "agents", "no agent is ready"},
@@ -558,6 +570,7 @@ static void check_all(const struct cli_observation *s, struct cli_findings *f)
     cli_check_namespaces(s, f);
     cli_check_rights(s, f);
     cli_check_controller(s, f);
+    cli_check_gateways(s, f);
     cli_check_agents(s, f);
     cli_check_tls(s, f);
     cli_check_drivers(s, f);
