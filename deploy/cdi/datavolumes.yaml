@@ -29,6 +29,7 @@ spec:
         - {name: Progress, type: string, jsonPath: .status.progress}
         - {name: Restarts, type: integer, jsonPath: .status.restartCount}
         - {name: Message, type: string, jsonPath: ".status.conditions[?(@.type=='Running')].message", priority: 1}
+        - {name: Claim, type: string, jsonPath: ".status.conditions[?(@.type=='Bound')].message", priority: 1}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
