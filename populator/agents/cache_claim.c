@@ -224,23 +224,16 @@ bool dc_cache_is_displaced(const json_t *claim)
     return reason && strcmp(reason, DC_PLAN_NO_ROOM) == 0;
 }
 
-/* RFC 3339 in UTC sorts as text. */
-static bool is_younger(const json_t *object, const json_t *than)
-{
-    return strcmp(dc_json_text_or_empty(object, "metadata.creationTimestamp"),
-                  dc_json_text_or_empty(than, "metadata.creationTimestamp")) > 0;
-}
-
 /* A source that is as old as the claim proves that its namespace is. */
 enum dc_cache_owner dc_cache_owner_of(struct dc_view *view, const json_t *claim,
                                       const json_t *source)
 {
-    if (!is_younger(source, claim))
+    if (dc_json_compare_creation(source, claim) <= 0)
         return DC_OWNER_SAME;
     const json_t *ns = dc_view_get(view, DC_KUBE_NAMESPACE, NULL, dc_namespace(source));
     if (!ns)
         return DC_OWNER_UNKNOWN;
-    return is_younger(ns, claim) ? DC_OWNER_EARLIER : DC_OWNER_SAME;
+    return dc_json_compare_creation(ns, claim) > 0 ? DC_OWNER_EARLIER : DC_OWNER_SAME;
 }
 
 /* The cache of volumes may be behind that of claims: what it shows of the time before the rebind is no loss. */

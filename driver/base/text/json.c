@@ -133,6 +133,13 @@ bool dc_json_is_deleting(const json_t *object)
     return dc_json_str(object, "metadata.deletionTimestamp") != NULL;
 }
 
+int dc_json_compare_creation(const json_t *a, const json_t *b)
+{
+    /* RFC 3339 in UTC sorts as text. */
+    return strcmp(dc_json_text_or_empty(a, "metadata.creationTimestamp"),
+                  dc_json_text_or_empty(b, "metadata.creationTimestamp"));
+}
+
 bool dc_json_has_condition(const json_t *object, const char *type)
 {
     const json_t *found = dc_json_find(dc_json_at(object, "status.conditions"), "type", type);

@@ -54,6 +54,8 @@ const char *dc_json_annotation(const json_t *object, const char *key);
 const char *dc_json_label(const json_t *object, const char *key);
 /* Whether a Kubernetes object has a deletionTimestamp: it stays until its finalizers are gone. */
 bool dc_json_is_deleting(const json_t *object);
+/* Below 0 if Kubernetes created a before b, 0 if in the same second. NULL is the oldest. */
+int dc_json_compare_creation(const json_t *a, const json_t *b);
 /* Whether two Kubernetes objects have the same UID. */
 bool dc_json_is_same_object(const json_t *a, const json_t *b);
 /* Whether a Kubernetes object has the condition of this type in status.conditions, with status True. */

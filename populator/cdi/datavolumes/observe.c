@@ -322,7 +322,6 @@ static void observe_cache(struct dc_view *v, struct dc_dv_observation *s)
 /* Where the driver does not tell it: that of the claim of which it was taken, which may have grown since. */
 static uint64_t find_snapshot_size(struct dc_view *v, const json_t *snapshot)
 {
-    static const char made[] = "metadata.creationTimestamp"; /* RFC 3339, UTC */
     const char *noted = dc_json_annotation(snapshot, DC_DV_NOTE_SOURCE_SIZE);
     uint64_t bytes;
 
@@ -331,8 +330,7 @@ static uint64_t find_snapshot_size(struct dc_view *v, const json_t *snapshot)
     const json_t *claim =
         dc_view_get(v, DC_KUBE_PVC, dc_namespace(snapshot),
                     dc_json_text_or_empty(snapshot, "spec.source.persistentVolumeClaimName"));
-    return strcmp(dc_json_text_or_empty(claim, made), dc_json_text_or_empty(snapshot, made)) <=
-                   0
+    return dc_json_compare_creation(claim, snapshot) <= 0
                ? dc_json_quantity(claim, "status.capacity.storage")
                : 0;
 }

@@ -120,8 +120,7 @@ bool dc_cdi_prefers(const json_t *cdi, const json_t *before)
 
     if (!before || dc_cdi_is_spare(cdi) != dc_cdi_is_spare(before))
         return !before || !dc_cdi_is_spare(cdi);
-    age = strcmp(dc_json_text_or_empty(cdi, "metadata.creationTimestamp"),
-                 dc_json_text_or_empty(before, "metadata.creationTimestamp"));
+    age = dc_json_compare_creation(cdi, before);
     return age != 0 ? age < 0
                     : strcmp(dc_json_text_or_empty(cdi, "metadata.name"),
                              dc_json_text_or_empty(before, "metadata.name")) < 0;

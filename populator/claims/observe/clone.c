@@ -319,16 +319,13 @@ static void observe_grant(struct dc_view *view, struct dc_observation *s,
                           struct dc_obs_origin *o)
 {
     bool own = s->cache.clone || strcmp(o->ns, s->source_ns) == 0;
-    const char *since, *made = dc_json_text_or_empty(s->hidden, "metadata.creationTimestamp");
-
     const struct dc_clone_wish wish = {s->source_ns, s->observed.claim.source_name, o->ns,
                                        o->name, o->snapshot};
 
     if (!own)
         s->grant = dc_clone_permit(view, &wish, &o->ungranted);
-    since = dc_json_text_or_empty(s->grant, "metadata.creationTimestamp"); /* RFC 3339, UTC */
     o->granted = own || s->grant;
-    o->covered = own || (s->grant && strcmp(since, made) <= 0);
+    o->covered = own || (s->grant && dc_json_compare_creation(s->grant, s->hidden) <= 0);
 }
 
 static void observe_origin(struct dc_view *view, struct dc_observation *s, const json_t *spec)

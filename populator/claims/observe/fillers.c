@@ -271,13 +271,11 @@ static bool is_astray(struct dc_view *view, const struct dc_observation *s)
 
 static bool is_agent_replaced(struct dc_view *view, const struct dc_observation *s)
 {
-    static const char created[] = "metadata.creationTimestamp";
     struct dc_agent_pod agent;
 
     return s->observed.hidden.node[0] &&
            dc_agent_pod_on(view, s->bundle, s->observed.hidden.node, &agent) &&
-           strcmp(dc_json_text_or_empty(agent.pod, created),
-                  dc_json_text_or_empty(s->hidden, created)) > 0;
+           dc_json_compare_creation(agent.pod, s->hidden) > 0;
 }
 
 static void observe_agents(struct dc_view *view, struct dc_observation *s,

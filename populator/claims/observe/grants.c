@@ -57,8 +57,7 @@ static const json_t *find_grant(struct dc_view *view, const struct dc_clone_wish
     json_array_foreach (grants, i, grant) {
         if (!dc_clone_grants(grant, wish->ns, wish->snapshot, wish->origin))
             continue;
-        if (!oldest || strcmp(dc_json_text_or_empty(grant, "metadata.creationTimestamp"),
-                              dc_json_text_or_empty(oldest, "metadata.creationTimestamp")) < 0)
+        if (!oldest || dc_json_compare_creation(grant, oldest) < 0)
             oldest = grant;
     }
     return oldest;

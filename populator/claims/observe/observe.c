@@ -434,11 +434,10 @@ static bool has_hidden_claim(struct dc_view *view, const json_t *claim)
         dc_hidden_claim_name(dc_json_text_or_empty(claim, "metadata.uid"), name));
 }
 
-/* RFC 3339 in UTC sorts as text; the UID decides within a second. */
+/* The UID decides within a second. */
 static bool is_before(const json_t *a, const json_t *b)
 {
-    int order = strcmp(dc_json_text_or_empty(a, "metadata.creationTimestamp"),
-                       dc_json_text_or_empty(b, "metadata.creationTimestamp"));
+    int order = dc_json_compare_creation(a, b);
 
     if (order == 0)
         order = strcmp(dc_json_text_or_empty(a, "metadata.uid"),

@@ -89,9 +89,7 @@ bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver
                     is_declared(class, "true") ||
                     dc_json_text_is(volume, "spec.volumeMode", "Block");
     /* A class can be deleted, and made again with other parameters. */
-    const bool made_it =
-        strcmp(dc_json_text_or_empty(class, "metadata.creationTimestamp"),
-               dc_json_text_or_empty(volume, "metadata.creationTimestamp")) <= 0;
+    const bool made_it = dc_json_compare_creation(class, volume) <= 0;
     char ignored[64];
 
     for (size_t i = 0; made_it && i < DC_LEN(places); i++)

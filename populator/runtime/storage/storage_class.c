@@ -14,7 +14,6 @@
 
 const json_t *dc_default_class(const json_t *classes, const char *note)
 {
-    static const char created[] = "metadata.creationTimestamp";
     const json_t *class, *newest = NULL;
     size_t i;
 
@@ -22,8 +21,7 @@ const json_t *dc_default_class(const json_t *classes, const char *note)
         const char *value = dc_json_annotation(class, note);
 
         if (value && strcmp(value, "true") == 0 &&
-            (!newest || strcmp(dc_json_text_or_empty(class, created),
-                               dc_json_text_or_empty(newest, created)) > 0))
+            (!newest || dc_json_compare_creation(class, newest) > 0))
             newest = class;
     }
     return newest;
