@@ -34,8 +34,10 @@ static int check_text(const struct opening *o, struct dc_buf *stored, char **ret
 
     if (o->backup->encrypted) {
         dc_age_header_name(stored->data, o->backup->key);
-        if (!o->folder.key)
-            return dc_age_fail_without_key(err);
+        if (!o->folder.key) {
+            (void)dc_age_fail_without_key(err);
+            return -1;
+        }
         if (dc_age_open(o->folder.key, DC_AGE_TEXT, stored->data, stored->len, &plain, err) !=
             0)
             return -1;
