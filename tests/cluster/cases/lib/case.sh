@@ -268,6 +268,10 @@ backing_file()
     compgen -G "$CLUSTER_DIR/*/csi-data/volumes/$handle/image"
 }
 
+# found_nowhere GREP-ARGUMENT...: no file matches, in folders neither; else prints those that do.
+# The names decide, as grep's status hides a match when another file vanishes during the search.
+found_nowhere() { ! { grep -rl "$@" || true; } | grep .; }
+
 # zero_from FILE OFFSET: all that is in FILE from OFFSET on reads as zeros; in a large file holes
 # are skipped.
 zero_from()
