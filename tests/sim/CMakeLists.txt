@@ -36,7 +36,7 @@ function(decant_sim name)
 endfunction()
 
 decant_sim(example LINK decant_datasources)
-decant_sim(explorer)
+decant_sim(explorer SOURCES ../lib/dir_fixture.c)
 
 # Also for tests/cluster/kube, whose program then takes only values.c and objects.c of the simulation.
 add_library(simulation_rules STATIC server_rules.c neighbour_rules.c)

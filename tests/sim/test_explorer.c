@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "lib/dir_fixture.h"
 #include "runtime/frame/reconciler.h"
 #include "sim/sim.h"
 
@@ -186,18 +187,17 @@ static void the_general_invariants_are_checked(void **state)
 
 static void exploration_goes_on_where_it_stopped(void **state)
 {
-    char folder[] = "/tmp/decant-explored-XXXXXX";
+    char folder[FIXTURE_DIR];
 
     (void)state;
-    assert_non_null(mkdtemp(folder));
+    fixture_dir(folder);
     assert_int_equal(setenv("SIM_PROGRESS", folder, 1), 0);
     for (int i = 0; i < 2; i++) /* the run that has failed is due again */
         expect(NEVER_RETRIES, "SIM_REPLAY=flawed:request-2 ", "has not come in time");
     expect(NO_FLAW, NULL, "ok     flawed");
     expect(TRUSTS_MEMORY, NULL, "ok     flawed"); /* no crash is left to show the flaw */
     assert_int_equal(unsetenv("SIM_PROGRESS"), 0);
-    assert_int_equal(unlink(sim_text("%s/sim_explorer.flawed", folder)), 0);
-    assert_int_equal(rmdir(folder), 0);
+    fixture_remove(folder);
 }
 
 int main(void)
