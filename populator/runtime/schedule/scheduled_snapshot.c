@@ -84,8 +84,7 @@ int dc_scheduled_compare(const json_t *a, const json_t *b)
                                 dc_json_int(b, "status.schedule.number"));
 
     if (order == 0)
-        order = compare_numbers(dc_time_s(a, "metadata.creationTimestamp"),
-                                dc_time_s(b, "metadata.creationTimestamp"));
+        order = dc_json_compare_creation(a, b);
     return order != 0 ? order
                       : strcmp(dc_json_text_or_empty(a, "metadata.name"),
                                dc_json_text_or_empty(b, "metadata.name"));
@@ -158,8 +157,7 @@ bool dc_scheduled_is_awaited(const json_t *export, const json_t *snapshot)
            dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
            strcmp(of, dc_label_value(dc_json_text_or_empty(export, "spec.source.name"),
                                      label)) == 0 &&
-           dc_time_s(snapshot, "metadata.creationTimestamp") >=
-               dc_time_s(export, "metadata.creationTimestamp") &&
+           dc_json_compare_creation(snapshot, export) >= 0 &&
            comes_after(snapshot, dc_json_at(export, "status.givenUp")) &&
            dc_scheduled_is_after_all(snapshot, list);
 }
