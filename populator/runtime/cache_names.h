@@ -32,5 +32,5 @@
 #define DC_NOTE_CONTENT_SUM DC_PREFIX "content-sum"
 /* Of a volume that was made from a cached one: DC_NOTE_POPULATED is from the fill of that. */
 #define DC_NOTE_INHERITED DC_PREFIX "digest-inherited"
-/* Of the volume of a cache claim, which is deleted with that: the policy that its class gave it. */
+/* The reclaim policy that a PV had before we overrode it. */
 #define DC_NOTE_RECLAIM_POLICY DC_PREFIX "reclaim-policy"

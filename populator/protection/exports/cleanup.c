@@ -14,6 +14,7 @@
 #include "exports/layout.h"
 #include "exports/volume.h"
 #include "runtime/process/runtime.h"
+#include "runtime/storage/destroy.h"
 
 #define LIST_MS 10000u
 /* An agent is asked when it becomes ready, and then so often: a call to let go may have been lost. */
@@ -115,7 +116,7 @@ static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
                                              DC_LABEL_EXPORT_UID, v->key),
                             i, object)
             if (get_export_uid(v->config, object) && !dc_json_is_deleting(object))
-                dc_delete(out, kind, object);
+                dc_destroy(out, kind, object, dc_working_copy(v));
     }
     return out->n_requests > 0;
 }

@@ -13,6 +13,7 @@
 #include "exports/layout.h"
 #include "plan/known_drivers.h"
 #include "runtime/storage/claim_data.h"
+#include "runtime/storage/destroy.h"
 #include "runtime/storage/storage_class.h"
 
 /* A copy that takes longer may need somebody. */
@@ -271,7 +272,7 @@ void dc_ex_act(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     else if (action == DC_EX_REPLACE_POD || action == DC_EX_REMOVE_WORKER)
         dc_ex_delete_worker(x->view, volume, out);
     else if (action == DC_EX_DELETE_COPY)
-        dc_delete(out, DC_KUBE_PVC, volume->claim);
+        dc_destroy(out, DC_KUBE_PVC, volume->claim, dc_evidence(DC_OWNED_COPY, x->object));
     else if (action == DC_EX_DELETE)
         dc_delete(out, DC_KUBE_VOLUMEEXPORT, x->object);
 }

@@ -21,6 +21,7 @@
 #include "plan/plan.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/process/runtime.h"
+#include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
 
 /* How often it is checked whether the clone of a device takes too long. */
@@ -241,7 +242,7 @@ void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume, struct 
         dc_ex_note_failure(&volume->memory->failure, v, w->reason, w->message);
     for (size_t i = 0; i < DC_LEN(kinds); i++)
         if (all[i] && !dc_json_is_deleting(all[i])) {
-            dc_delete(out, kinds[i], all[i]);
+            dc_destroy(out, kinds[i], all[i], dc_working_copy(v));
             return;
         }
 }

@@ -6,6 +6,7 @@
 
 #include "kube/patch.h"
 #include "runtime/names.h"
+#include "runtime/storage/destroy.h"
 
 static const char *ns_of(const json_t *restore)
 {
@@ -107,12 +108,12 @@ static json_t *take_patch(struct dc_kube_patch *p)
     return body;
 }
 
-json_t *dc_wr_volume_policy_patch(const json_t *pv, const char *policy)
+json_t *dc_wr_volume_policy_patch(const json_t *restore, const json_t *pv, const char *policy)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
     dc_kube_patch_test_identity(&p, pv, false);
-    dc_kube_patch_replace(&p, json_string(policy), "spec", "persistentVolumeReclaimPolicy");
+    dc_set_reclaim_policy(&p, pv, policy, dc_evidence(DC_ORIGINAL_POLICY, restore));
     return take_patch(&p);
 }
 
@@ -142,7 +143,7 @@ json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, con
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
     dc_kube_patch_test_identity(&p, pv, true);
-    dc_kube_patch_replace(&p, json_string("Delete"), "spec", "persistentVolumeReclaimPolicy");
+    dc_set_reclaim_policy(&p, pv, "Delete", dc_evidence(DC_USER_ORDER, restore));
     if (dc_json_text_is(pv, "spec.claimRef.uid", ""))
         dc_kube_patch_replace(
             &p,

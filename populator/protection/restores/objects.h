@@ -25,7 +25,7 @@ json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume);
 json_t *dc_wr_claim_make(const json_t *restore, const json_t *volume);
 
 /* JSON Patches of a PersistentVolume. */
-json_t *dc_wr_volume_policy_patch(const json_t *pv, const char *policy);
+json_t *dc_wr_volume_policy_patch(const json_t *restore, const json_t *pv, const char *policy);
 json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
                                    const json_t *pv);
 /* After it, the volume is deleted as soon as the copy is gone. */

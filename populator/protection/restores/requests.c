@@ -3,6 +3,7 @@
 #include "restores/restores.h"
 
 #include "restores/objects.h"
+#include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
 
 /* In one go. A machine has one such claim, or two. */
@@ -22,16 +23,9 @@ static void add_create(struct dc_outcome *out, const struct dc_wr_observation *s
 }
 
 /* Only as it was seen: it may have been bound since. */
-static void add_delete_claim(struct dc_outcome *out, const json_t *claim)
+static void add_delete_claim(struct dc_outcome *out, const json_t *restore, const json_t *claim)
 {
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_DELETE,
-        .ref = dc_ref_of(DC_KUBE_PVC, claim),
-        .uid = dc_uid(claim),
-        .resource_version = dc_json_str(claim, "metadata.resourceVersion"),
-    };
-
-    dc_add_request(out, &request, NULL);
+    dc_destroy_unchanged(out, DC_KUBE_PVC, claim, dc_evidence(DC_USER_ORDER, restore));
 }
 
 /* --- Volumes --- */
@@ -44,7 +38,7 @@ static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objec
     if (step == DC_WR_DROP)
         return dc_wr_volume_drop_patch(restore, x->volume, x->pv);
     return dc_wr_volume_policy_patch(
-        x->pv,
+        restore, x->pv,
         step == DC_WR_KEEP ? "Retain" : dc_json_text_or_empty(x->volume, "reclaimPolicy"));
 }
 
@@ -63,7 +57,7 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
         add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_DATAVOLUME, x->data_volume),
                     dc_wr_data_volume_patch(x->data_volume));
     } else if (step == DC_WR_DELETE_OLD || step == DC_WR_DELETE_COPY) {
-        add_delete_claim(out, step == DC_WR_DELETE_OLD ? x->claim : x->copy);
+        add_delete_claim(out, s->restore, step == DC_WR_DELETE_OLD ? x->claim : x->copy);
     } else if (step == DC_WR_CREATE) {
         dc_create_claim(s->view, NULL, dc_wr_claim_make(s->restore, x->volume), out);
     } else {
@@ -89,7 +83,7 @@ static void add_for_volume(struct dc_outcome *out, const struct dc_wr_observatio
     if (plan->action == DC_WR_STEP && dc_wr_next_step(&s->observed, i) == plan->step)
         add_step(out, s, i, plan->step);
     else if (plan->action == DC_WR_DISCARD && v->copy.exists && !v->copy.deleting)
-        add_delete_claim(out, x->copy);
+        add_delete_claim(out, s->restore, x->copy);
     else if (plan->action == DC_WR_CREATE_DATA_VOLUMES)
         add_data_volume(out, s, i);
     else if (plan->action == DC_WR_OWN_STATE && dc_wr_is_unowned_state(x->claim, s->workload))
@@ -219,7 +213,8 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
     else if (plan->action == DC_WR_TAKE_UNDO)
         add_create(out, s, DC_KUBE_WORKLOADSNAPSHOT, dc_wr_undo_make(s));
     else if (plan->action == DC_WR_DROP_UNDO)
-        dc_delete(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo);
+        dc_destroy(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo,
+                   dc_evidence(DC_USER_ORDER, s->restore));
     else if (plan->action == DC_WR_UNLABEL_STATE)
         add_other_states(out, s);
     else

@@ -49,8 +49,6 @@ bool dc_ws_continue_reading(const struct dc_view *v, const json_t *snapshot, jso
 
 /* Whether ttlSeconds has to spare this snapshot for now: see dc_ws_must_stay(). True when out of memory. */
 bool dc_ws_is_spared(struct dc_view *v, const json_t *snapshot);
-/* Only as it was observed: a person may have changed it meanwhile, in order to keep it. */
-void dc_ws_delete_snapshot(struct dc_outcome *out, const json_t *snapshot);
 
 /* Pure, and here for their tests. */
 

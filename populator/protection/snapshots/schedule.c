@@ -11,6 +11,7 @@
 
 #include "base/num.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "runtime/storage/destroy.h"
 #include "snapshots/schedule_plan.h"
 
 enum { STARTING = 1, REMOVING }; /* view->step */
@@ -106,17 +107,6 @@ static struct dc_ws_taken *observe_members(struct dc_view *v, const char *ns,
         taken[i] = observe_taken(member, is_read_by_any(member, restores) ||
                                              is_read_by_any(member, exports));
     return taken;
-}
-
-void dc_ws_delete_snapshot(struct dc_outcome *out, const json_t *snapshot)
-{
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_DELETE,
-        .ref = dc_ref_of(DC_KUBE_WORKLOADSNAPSHOT, snapshot),
-        .uid = dc_uid(snapshot),
-        .resource_version = dc_json_str(snapshot, "metadata.resourceVersion")};
-
-    dc_add_request(out, &request, NULL);
 }
 
 /* --- Time to live --- */
@@ -374,7 +364,8 @@ static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *
     else if (plan->action == DC_WS_SCHEDULE_MARK)
         mark_snapshot(schedule, members, find_beside(v, schedule, m->starting), out);
     else if (plan->action == DC_WS_SCHEDULE_REMOVE)
-        dc_ws_delete_snapshot(out, plan->victim->object);
+        dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, plan->victim->object,
+                             dc_evidence(DC_USER_ORDER, schedule));
     else if (plan->wake_s != DC_SCHEDULE_NEVER)
         dc_wake_in(out, (uint64_t)DC_MAX(plan->wake_s - v->wall_ms / 1000, 1) * 1000);
 }

@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "runtime/schedule/schedule.h"
+#include "runtime/storage/destroy.h"
 #include "snapshots/objects.h"
 
 /* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */
@@ -410,7 +411,7 @@ static void change_volumes(const struct observation *s, bool create, struct dc_o
             dc_create(out, DC_KUBE_SNAPSHOT,
                       dc_ws_volume_snapshot_make(s->snapshot, json_array_get(volumes, i)));
         else if (!create && own && !dc_json_is_deleting(own))
-            dc_delete(out, DC_KUBE_SNAPSHOT, own);
+            dc_destroy(out, DC_KUBE_SNAPSHOT, own, dc_evidence(DC_USER_ORDER, s->snapshot));
     }
 }
 
@@ -442,7 +443,8 @@ static void delete_if_expired(struct dc_view *v, const json_t *snapshot, struct 
     else if (left_s > 0)
         dc_wake_in(out, (uint64_t)left_s * 1000);
     else if (!dc_ws_is_spared(v, snapshot))
-        dc_ws_delete_snapshot(out, snapshot);
+        dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, snapshot,
+                             dc_evidence(DC_USER_ORDER, snapshot));
 }
 
 static void apply_action(struct dc_view *v, const struct observation *s,
@@ -470,7 +472,8 @@ static void apply_action(struct dc_view *v, const struct observation *s,
         dc_create(out, DC_KUBE_GROUPSNAPSHOT, dc_ws_group_make(s->snapshot));
         break;
     case DC_WS_GROUP_DELETE:
-        dc_delete(out, DC_KUBE_GROUPSNAPSHOT, s->group);
+        dc_destroy(out, DC_KUBE_GROUPSNAPSHOT, s->group,
+                   dc_evidence(DC_USER_ORDER, s->snapshot));
         break;
     case DC_WS_BEGIN: /* these are in the status, or are orders for the hooks */
     case DC_WS_REFUSE:

@@ -96,7 +96,7 @@ void dc_add_request(struct dc_outcome *out, const struct dc_kube_request *reques
 void dc_read(struct dc_outcome *out, enum dc_kube_kind kind, const char *ns, const char *name);
 /* In the namespace that object names. */
 void dc_create(struct dc_outcome *out, enum dc_kube_kind kind, json_t *object);
-/* These three hold for object's UID only. */
+/* These three hold for object's UID only. Objects with data are deleted by storage/destroy.h. */
 void dc_delete(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object);
 void dc_merge(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,
               json_t *patch);

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/storage/kept_volume.c - recognises kept PVs, and explains how to free them. */
+#include "runtime/storage/kept_volume.h"
+
+#include <string.h>
+
+#include "base/text/buf.h"
+#include "kube/object.h"
+#include "runtime/storage/private_storage.h"
+#include "runtime/storage/storage_class.h"
+
+#define LEAVE_FILES "To remove the PV and leave the files, run"
+
+const struct dc_kept_description dc_kept_reasons[DC_KEPT_VOLUME_REASONS] = {
+    [DC_KEPT_SHARED] = {"SharedStorage", "other PVs can use the same directory", LEAVE_FILES,
+                        false},
+    [DC_KEPT_NOT_EMPTY] = {"NotEmpty", "it contained files before it was populated",
+                           LEAVE_FILES, false},
+    [DC_KEPT_MAYBE_SHARED] =
+        {"MaybeShared",
+         "its StorageClass retains volumes, and Decant cannot tell whether they share storage",
+         "If no other PV uses its storage, delete it with", true},
+    [DC_KEPT_MAYBE_USED] =
+        {"MaybeUsed", "a user may have written to it, for example before etcd was restored",
+         "If nobody needs its data, delete it with", true},
+    [DC_KEPT_STATIC] = {"Static", "it is a static volume with partly written data",
+                        "Erase its storage, and create the PV again after you run", false},
+};
+
+bool dc_volume_is_retained(const json_t *volume)
+{
+    return dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Retain");
+}
+
+bool dc_volume_is_kept(const json_t *volume, const char *volumes_ns, enum dc_kept_reason *ret)
+{
+    if (!dc_json_text_is(volume, "status.phase", "Released") ||
+        !dc_volume_is_retained(volume) || dc_json_is_deleting(volume) ||
+        dc_json_annotation(volume, DC_NOTE_SECOND_VOLUME_OF))
+        return false;
+    for (*ret = 0; *ret < DC_KEPT_VOLUME_REASONS; ++*ret)
+        if (dc_is_declared(volume, DC_NOTE_KEPT, dc_kept_reasons[*ret].name))
+            return true;
+    /* Volumes that keep their own policy, and those of older releases, have no annotation. */
+    if (dc_json_label(volume, DC_LABEL_FILLABLE))
+        *ret = DC_KEPT_STATIC;
+    else
+        *ret = dc_is_declared(volume, DC_NOTE_PRIVATE, "false") ? DC_KEPT_SHARED
+                                                                : DC_KEPT_MAYBE_SHARED;
+    return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns);
+}
+
+char *dc_kept_volume_command(const json_t *volume, enum dc_kept_reason reason)
+{
+    if (dc_kept_reasons[reason].deletes_storage &&
+        dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY))
+        return dc_asprintf("kubectl patch pv %s -p "
+                           "'{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Delete\"}}'",
+                           dc_name(volume));
+    return dc_asprintf("kubectl delete pv %s", dc_name(volume));
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/storage/kept_volume.h - PVs that were not deleted for lack of evidence (I20). */
+#pragma once
+#include "runtime/names.h"
+
+/* Annotations of a PV: why it is kept, and the "NAMESPACE/NAME" of the PVC concerned. */
+#define DC_NOTE_KEPT     DC_PREFIX "kept-because"
+#define DC_NOTE_KEPT_FOR DC_PREFIX "kept-for"
+
+enum dc_kept_reason {
+    DC_KEPT_SHARED,
+    DC_KEPT_NOT_EMPTY,
+    DC_KEPT_MAYBE_SHARED,
+    DC_KEPT_MAYBE_USED,
+    DC_KEPT_STATIC,
+    DC_KEPT_VOLUME_REASONS,
+};
+
+extern const struct dc_kept_description {
+    const char *name; /* For the annotation and the metric. */
+    const char *cause;
+    const char *remedy;   /* Leads up to the command. */
+    bool deletes_storage; /* Otherwise the command deletes only the PV object. */
+} dc_kept_reasons[DC_KEPT_VOLUME_REASONS];
+
+bool dc_volume_is_retained(const json_t *volume);
+
+/* Whether the PV is one that we have released and that waits for an administrator. */
+bool dc_volume_is_kept(const json_t *volume, const char *volumes_ns, enum dc_kept_reason *ret);
+
+/* The kubectl command that frees a kept PV. The caller frees it. */
+char *dc_kept_volume_command(const json_t *volume, enum dc_kept_reason reason);
