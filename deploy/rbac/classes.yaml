@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What decant-controller needs for storage classes without CSI, and for those that depend on the claim's namespace.
-# admission-classes.yaml narrows each permission.
+# admission-classes.yaml narrows each permission to write.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -15,6 +15,10 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [create, delete]
+  # The provisioner's errors for such a PVC, which are repeated on the user's PVC.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list]
   # The directories on nodes whose volumes may be cloned and exported: those of local-path-provisioner by itself, in kind and
   # in k3s, and of OpenEBS. No such resource exists; admission.yaml asks for the permission.
   - apiGroups: [populator.cdi.kubevirt.io]

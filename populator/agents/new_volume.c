@@ -12,6 +12,8 @@
 #include "kube/object.h"
 #include "kube/patch.h"
 #include "runtime/names.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/kept_volume.h"
 
 /* Clocks of two API servers may differ: what is older than a claim by more was not made for it. */
 #define CLOCKS_DIFFER_MS 60000
@@ -139,6 +141,30 @@ json_t *dc_claim_ref(const json_t *claim)
                      dc_json_text_or_empty(claim, "metadata.resourceVersion"));
 }
 
+static void add_claim_name_key(const json_t *volume, struct dc_keys *ret)
+{
+    const char *name = dc_json_text_or_empty(volume, "spec.claimRef.name");
+
+    if (dc_json_str(volume, "spec.claimRef.uid") &&
+        strncmp(name, DC_HIDDEN_CLAIM_NAME_PREFIX, strlen(DC_HIDDEN_CLAIM_NAME_PREFIX)) == 0)
+        dc_keys_add(ret, dc_json_str(volume, "spec.claimRef.namespace"), name);
+}
+
+const json_t *dc_find_earlier_volumes(struct dc_view *view, const char *claim_uid)
+{
+    static const struct dc_index by_claim_name = {DC_KUBE_PV, add_claim_name_key};
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+
+    return dc_view_find(view, &by_claim_name, view->config->volumes_ns,
+                        dc_hidden_claim_name(claim_uid, name));
+}
+
+void dc_volume_move(struct dc_kube_patch *patch, const json_t *volume, const json_t *claim)
+{
+    dc_kube_patch_test_identity(patch, volume, true);
+    dc_kube_patch_replace(patch, dc_claim_ref(claim), "spec", "claimRef");
+}
+
 /* --- Static volumes --- */
 
 static bool is_marked(const json_t *volume)
@@ -175,12 +201,23 @@ static bool can_hold(const json_t *volume, const json_t *claim)
                dc_json_quantity(claim, "spec.resources.requests.storage");
 }
 
+/* With the policy Delete, a local provisioner is about to erase and replace it. */
+bool dc_static_volume_is_reusable(const json_t *volume)
+{
+    return is_marked(volume) && dc_volume_is_retained(volume) && !dc_json_is_deleting(volume) &&
+           !dc_json_annotation(volume, DC_NOTE_KEPT);
+}
+
 const char *dc_marked_volume_find(struct dc_view *view, const char *class, const json_t *claim)
 {
     static const char size[] = "spec.capacity.storage";
     const json_t *volumes = dc_view_find(view, &available, NULL, class), *volume, *best = NULL;
     size_t i;
 
+    json_array_foreach (dc_find_earlier_volumes(view, dc_uid(claim)), i, volume)
+        if (dc_static_volume_is_reusable(volume) && can_hold(volume, claim) &&
+            !dc_volume_stranded(view, volume))
+            return dc_name(volume);
     json_array_foreach (volumes, i, volume)
         if (is_marked(volume) && can_hold(volume, claim) &&
             (!best || dc_json_quantity(volume, size) < dc_json_quantity(best, size)) &&

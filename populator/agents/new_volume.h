@@ -48,9 +48,14 @@ const json_t *dc_new_volume_find(struct dc_view *view, const json_t *claim);
 /* Patch the claim so that it names that volume. */
 void dc_new_volume_bind(const json_t *claim, const json_t *volume, struct dc_outcome *out);
 
-/*
- * The smallest static volume of the class that is marked, free, and fits the claim; "": none.
- */
+/* The PVs that earlier temporary PVCs of the PVC with this UID have left behind, as an array. */
+const json_t *dc_find_earlier_volumes(struct dc_view *view, const char *claim_uid);
+/* Adds to a patch that the PV, if it is unchanged, is reserved for this PVC. */
+void dc_volume_move(struct dc_kube_patch *patch, const json_t *volume, const json_t *claim);
+
+/* Whether a static PV that an attempt has released can serve the next attempt for the same PVC. */
+bool dc_static_volume_is_reusable(const json_t *volume);
+/* Such a PV, or else the smallest fillable one of the class that is free and fits, or else "". */
 const char *dc_marked_volume_find(struct dc_view *view, const char *class, const json_t *claim);
 
 /* Whether the only access mode of a claim or a volume is ReadOnlyMany. */

@@ -15,8 +15,9 @@
 #include "claims/probe.h"
 #include "claims/worker_share.h"
 #include "observe/clone.h"
+#include "observe/evidence.h"
 #include "observe/fallback.h"
-#include "observe/tenant_claim.h"
+#include "observe/proxy_claim.h"
 
 /* Volumes that are lost more seldom than this are no series of losses, and the next one is made at once. */
 #define CALM_MS 600000u
@@ -207,14 +208,34 @@ static void patch_claim(struct dc_action_run *run)
         dc_add_patch(run->out, DC_KUBE_PVC, claim, ops);
 }
 
-static void reclaim_volume(struct dc_action_run *run)
+static void allow_volume_deletion(struct dc_action_run *run)
 {
-    json_t *ops = NULL;
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    if (dc_volume_reclaim(run->s->volume, run->s->hidden,
-                          run->action->kind == DC_ACT_RECLAIM_RETAIN, &ops,
-                          &run->out->failure) == 0)
-        dc_add_patch(run->out, DC_KUBE_PV, run->s->volume, ops);
+    dc_kube_patch_test(&patch, json_string(dc_uid(run->s->hidden)), "spec", "claimRef", "uid");
+    dc_override_reclaim_policy(&patch, run->s->volume, "Delete",
+                               dc_evidence_to_dispose(run->view, run->s));
+    dc_patch(run->out, DC_KUBE_PV, run->s->volume, &patch);
+}
+
+static void keep_volume(struct dc_action_run *run)
+{
+    static const enum dc_kept_reason reasons[] = {
+        [DC_KEEP_SHARED] = DC_KEPT_SHARED,
+        [DC_KEEP_NOT_EMPTY] = DC_KEPT_NOT_EMPTY,
+        [DC_KEEP_MAYBE_SHARED] = DC_KEPT_MAYBE_SHARED,
+    };
+    const char *owner = dc_text(dc_json_annotation(run->s->hidden, DC_NOTE_CLAIM));
+
+    dc_keep_volume(run->out, run->s->volume, reasons[run->action->disposal], owner);
+}
+
+static void reuse_volume(struct dc_action_run *run)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+
+    dc_volume_move(&patch, run->s->volume, run->s->hidden);
+    dc_patch(run->out, DC_KUBE_PV, run->s->volume, &patch);
 }
 
 static void release_fill_later(struct dc_action_run *run)
@@ -222,7 +243,7 @@ static void release_fill_later(struct dc_action_run *run)
     const struct dc_obs_hidden_claim *hidden = &run->s->observed.hidden;
 
     (void)dc_text_set(&run->entry->last.release_by, run->s->bundle);
-    if (!hidden->worker && (hidden->volume_name[0] || hidden->awaits))
+    if (!dc_writer_is_pod(hidden->route.writer) && (hidden->volume_name[0] || hidden->awaits))
         (void)dc_text_set(&run->entry->last.release_on, hidden->node);
 }
 
@@ -241,12 +262,6 @@ static void delete_hidden_claim(struct dc_action_run *run)
     const struct dc_observation *s = run->s;
     const struct dc_action *a = run->action;
     struct dc_entry *e = run->entry;
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_DELETE,
-        .ref = dc_ref_of(DC_KUBE_PVC, s->hidden),
-        .uid = dc_uid(s->hidden),
-        .resource_version = dc_json_str(s->hidden, "metadata.resourceVersion"),
-    };
     const char *driver = e->fill.refused_by;
     const json_t *refused = !driver || dc_json_text_is(s->volume, "spec.csi.driver", driver)
                                 ? s->volume
@@ -261,7 +276,7 @@ static void delete_hidden_claim(struct dc_action_run *run)
     (void)dc_text_set(&e->last.rejected, a->rejects ? s->observed.hidden.node : "");
     if (!s->observed.hidden.finalizer)
         release_fill_later(run); /* no later action will */
-    dc_add_request(run->out, &request, NULL);
+    dc_destroy_claim(run->out, s->hidden, s->volume, dc_evidence_to_release(run->view, s));
 }
 
 static void attach_volume(struct dc_action_run *run)
@@ -285,9 +300,9 @@ static void clone_device(struct dc_action_run *run)
     dc_device_clone_advance(&spec, run->out);
 }
 
-static void advance_tenant_claim(struct dc_action_run *run)
+static void create_proxy(struct dc_action_run *run)
 {
-    dc_tenant_claim_advance(run->view, run->s, run->out);
+    dc_create_proxy(run->view, run->s, run->out);
 }
 
 static void delete_worker(struct dc_action_run *run)
@@ -302,17 +317,18 @@ static void delete_worker(struct dc_action_run *run)
 static void delete_copy_source(struct dc_action_run *run)
 {
     if (run->s->second_volume && !dc_json_is_deleting(run->s->second_volume))
-        dc_delete(run->out, DC_KUBE_PV, run->s->second_volume);
+        dc_destroy(run->out, DC_KUBE_PV, run->s->second_volume, dc_working_copy(run->view));
     else
-        dc_delete(run->out, DC_KUBE_PVC, run->s->copy_source);
+        dc_destroy(run->out, DC_KUBE_PVC, run->s->copy_source, dc_working_copy(run->view));
 }
 
 static void delete_snapshot(struct dc_action_run *run)
 {
     if (run->s->snapshot)
-        dc_delete(run->out, DC_KUBE_SNAPSHOT, run->s->snapshot);
+        dc_destroy(run->out, DC_KUBE_SNAPSHOT, run->s->snapshot, dc_working_copy(run->view));
     else
-        dc_delete(run->out, DC_KUBE_SNAPSHOTCONTENT, run->s->content);
+        dc_destroy(run->out, DC_KUBE_SNAPSHOTCONTENT, run->s->content,
+                   dc_working_copy(run->view));
 }
 
 static void ask_cache(struct dc_action_run *run)
@@ -381,7 +397,8 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_CLONE_DEVICE] = clone_device,
     [DC_ACT_CREATE_HIDDEN_CLAIM] = dc_run_create_hidden_claim,
     [DC_ACT_ASK_VOLUME] = ask_for_volume,
-    [DC_ACT_TENANT_CLAIM] = advance_tenant_claim,
+    [DC_ACT_CREATE_PROXY] = create_proxy,
+    [DC_ACT_REUSE_VOLUME] = reuse_volume,
     [DC_ACT_BIND_HIDDEN] = dc_run_patch_binding,
     [DC_ACT_EXPAND_VOLUME] = expand_volume,
     [DC_ACT_RETURN_VOLUME] = dc_run_patch_binding,
@@ -399,8 +416,8 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_CANCEL_FILL] = dc_run_cancel_fill,
     [DC_ACT_DELETE_WORKER] = delete_worker,
     [DC_ACT_DETACH] = detach_volume,
-    [DC_ACT_RECLAIM_DELETE] = reclaim_volume,
-    [DC_ACT_RECLAIM_RETAIN] = reclaim_volume,
+    [DC_ACT_RECLAIM_DELETE] = allow_volume_deletion,
+    [DC_ACT_RECLAIM_RETAIN] = keep_volume,
     [DC_ACT_DELETE_HIDDEN_CLAIM] = delete_hidden_claim,
     [DC_ACT_RELEASE_HIDDEN_CLAIM] = release_hidden_claim,
     [DC_ACT_DELETE_COPY_SOURCE] = delete_copy_source,

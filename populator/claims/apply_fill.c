@@ -29,6 +29,7 @@
 #include "claims/fills.h"
 #include "claims/listings.h"
 #include "claims/probe.h"
+#include "observe/evidence.h"
 #include "rpc/fill_error.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/certs/certs.h"
@@ -59,7 +60,8 @@ static size_t list_needs(const struct dc_action_run *run, struct dc_need ret[DC_
     const struct dc_observation *s = run->s;
     size_t n = dc_observation_needs(run->view, s, ret);
 
-    if (s->observed.hidden.worker) /* its volumes are kubelet's to attach and mount */
+    if (dc_writer_is_pod(s->observed.hidden.route
+                             .writer)) /* its volumes are kubelet's to attach and mount */
         return n;
     n = dc_volume_needs(s->volume, false, ret, n);
     return dc_volume_needs(s->copied, true, ret, n);
@@ -245,7 +247,7 @@ static void fail_call(struct dc_action_run *run, const struct dc_err *err)
 
 static bool is_for_worker(const struct dc_action_run *run)
 {
-    return run->s->observed.hidden.worker && !run->action->later &&
+    return dc_writer_is_pod(run->s->observed.hidden.route.writer) && !run->action->later &&
            run->action->kind != DC_ACT_END_EXPORT;
 }
 
@@ -268,7 +270,7 @@ static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *r
     const char *from = run->s->observed.export.node;
     char name[DC_EXPORT_POD_NAME_SIZE];
 
-    if (!run->s->observed.hidden.two_pods)
+    if (run->s->observed.hidden.route.writer != DC_WRITER_TWO_WORKERS)
         return dc_agent_pod_on(run->view, run->s->bundle, from, ret)
                    ? 0
                    : dc_fail(err, DC_UNAVAILABLE, 0, "no decant-node agent is ready on node %s",
@@ -435,6 +437,9 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     struct dc_folder_messages folders;
     struct dc_agent_pod pod;
 
+    if (!run->action->later &&
+        dc_check_unused(s->volume, dc_evidence_to_use(run->view, s), err) != 0)
+        return -1;
     if (find_callee(run, &pod, err) != 0 ||
         (!run->action->later && describe_volume(run, s->volume, &pod, &volume, err) != 0) ||
         describe_source(run, &folders, &source, err) != 0)
@@ -555,7 +560,7 @@ static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
 
 static void fail_export(struct dc_action_run *run, struct dc_err *err)
 {
-    if (run->s->observed.hidden.two_pods)
+    if (run->s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS)
         (void)dc_wrap(err, "serve volume %s", dc_name(run->s->copied));
     else
         (void)dc_wrap(err, "serve volume %s on node %s", dc_name(run->s->copied),
@@ -625,7 +630,8 @@ void dc_run_start_fill(struct dc_action_run *run)
     else if (hidden->strategy == DC_STRATEGY_COPY && !s->copied)
         dc_fail(&err, DC_UNAVAILABLE, 0, "volume %s, which is to be copied, is gone",
                 hidden->copied);
-    else if (!dc_upload_is(s) && (hidden->two_pods || s->observed.export.node[0]))
+    else if (!dc_upload_is(s) &&
+             (hidden->route.writer == DC_WRITER_TWO_WORKERS || s->observed.export.node[0]))
         copy_from_elsewhere(run);
     else
         (void)start_fill(run, NULL, &err);

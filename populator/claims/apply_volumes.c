@@ -18,10 +18,11 @@
 #include "claims/probe.h"
 #include "claims/worker_share.h"
 #include "observe/clone.h"
+#include "observe/proxy_claim.h"
 #include "observe/snapshot.h"
-#include "observe/tenant_claim.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/storage/new_claim.h"
+#include "runtime/storage/private_storage.h"
 
 #define MEMBERS_BYTES (DC_CLONE_MEMBERS_MAX * (DC_UID_SIZE + 1))
 
@@ -32,26 +33,35 @@ static void take_from_cache(const struct dc_action_run *run, struct dc_hidden_cl
 {
     const struct dc_observation *s = run->s;
 
-    spec->cached = dc_name(run->action->spare ? s->cache.first : s->cache.claim);
+    spec->cached = dc_name(s->cache.spare_volume ? s->cache.first : s->cache.claim);
     spec->validator = "";
-    if (!run->action->spare) {
+    if (!s->cache.spare_volume) {
         spec->used_spec = s->cache.clone;
         return;
     }
     spec->spare = s->cache.spare_volume;
     spec->clone = NULL;
     spec->node = "";
-    spec->defers = true;
-    spec->worker = false;
 }
 
-/* Takes claim. With tenant_ns its volume is made there, from origin unless that is NULL. */
-static void create_claim(struct dc_action_run *run, json_t *claim, const char *tenant_ns,
-                         const json_t *origin)
+/* Takes claim. Its volume is provisioned for a proxy PVC unless proxy is NULL. */
+static void create_claim(struct dc_action_run *run, json_t *claim,
+                         const struct dc_proxy_request *proxy)
 {
-    if (tenant_ns && !dc_tenant_claim_ask(claim, tenant_ns, origin))
+    if (proxy && !dc_request_proxy(claim, proxy))
         json_decref(dc_steal(claim));
     dc_create_claim(run->view, run->s->claim, claim, run->out);
+}
+
+static struct dc_proxy_request describe_proxy(const struct dc_action_run *run)
+{
+    const struct dc_obs_class *c = &run->s->observed.class;
+    const bool is_restored = run->action->route.writer == DC_WRITER_DRIVER;
+
+    if (!c->per_tenant)
+        return (struct dc_proxy_request){run->view->config->volumes_ns, NULL, true};
+    return (struct dc_proxy_request){run->s->source_ns, is_restored ? run->s->origin : NULL,
+                                     c->needs_unique_name};
 }
 
 void dc_run_create_hidden_claim(struct dc_action_run *run)
@@ -62,7 +72,7 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
     const struct dc_hidden_claim_clone clone = {
         .strategy = a->strategy,
         .why = a->why,
-        .replays = a->worker && o->skips_journal,
+        .replays = dc_writer_is_pod(a->route.writer) && o->skips_journal,
         .read_only = a->strategy == DC_STRATEGY_CSI && o->lossy,
         .claim = o->by_volume ? dc_name(s->copy_source) : NULL,
         .expands = a->bytes > 0 && a->bytes < s->observed.claim.request_bytes,
@@ -76,6 +86,11 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
     const char *class = dc_text(s->observed.claim.class_name);
     bool at_risk = dc_new_volume_at_risk(run->view, class);
     bool announces = at_risk || !dc_new_volume_is_retained(run->view, class);
+    const json_t *marked =
+        a->route.supply == DC_SUPPLY_STATIC
+            ? dc_view_get(run->view, DC_KUBE_PV, NULL, s->observed.class.marked)
+            : NULL;
+    const struct dc_proxy_request proxy = describe_proxy(run);
     char etag[DC_PROBE_ETAG_SIZE];
     struct dc_hidden_claim_spec spec = {
         .clone = o->clone ? &clone : NULL,
@@ -83,7 +98,7 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
         .source = s->source,
         .volumes_ns = run->view->config->volumes_ns,
         .class = class,
-        .marked = s->observed.class.is_static ? s->observed.class.marked : NULL,
+        .marked = dc_json_str(marked, "metadata.name"),
         .bytes = a->bytes,
         .node = a->node,
         .from = a->from,
@@ -92,9 +107,8 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
             &run->entry->probe, dc_observation_source_spec(s), run->entry->restarts, etag),
         .labels = run->entry->probe.labels,
         .attempt = run->entry->restarts + 1,
-        .defers = a->defers,
-        .worker = a->worker,
-        .two_pods = a->two_pods,
+        .route = a->route,
+        .reuses_volume = dc_json_at(marked, "spec.claimRef") != NULL,
         .provisioner = announces ? s->observed.class.provisioner : NULL,
         .at_risk = at_risk,
     };
@@ -106,12 +120,10 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
                                                       run->entry->probe.backup));
         run->out->incomplete |= !spec.used_spec;
     }
-    if (s->cache.clone || a->spare)
+    if (s->cache.clone || a->route.supply == DC_SUPPLY_SPARE)
         take_from_cache(run, &spec);
     if (dc_hidden_claim_make(&spec, &hidden, &run->out->failure) == 0)
-        create_claim(run, hidden,
-                     s->observed.class.per_tenant && !a->spare ? s->source_ns : NULL,
-                     a->strategy == DC_STRATEGY_CSI ? s->origin : NULL);
+        create_claim(run, hidden, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL);
 }
 
 /* The claim that is copied from comes before the hidden claim, and is looked at while there is none. */
@@ -222,12 +234,16 @@ void dc_run_create_copy_source(struct dc_action_run *run)
         .block = o->block,
         .bytes = o->bytes > 0 ? o->bytes : s->observed.claim.request_bytes,
     };
+    const json_t *class = dc_view_get(run->view, DC_KUBE_STORAGECLASS, NULL, spec.class);
+    const bool has_keys = dc_class_has_tenant_keys(class);
+    const struct dc_proxy_request proxy = {.ns = has_keys ? o->ns : spec.volumes_ns,
+                                           .origin = has_keys ? s->origin : NULL,
+                                           .has_unique_name =
+                                               dc_class_names_storage_after_claim(class)};
     json_t *claim = NULL;
 
     if (dc_copy_source_make(&spec, &claim, &run->out->failure) == 0)
-        create_claim(run, claim,
-                     dc_class_has_tenant_keys(dc_class_of(run->view, claim)) ? o->ns : NULL,
-                     s->origin);
+        create_claim(run, claim, has_keys || proxy.has_unique_name ? &proxy : NULL);
 }
 
 /* The PersistentVolume first: whatever a crash leaves, its label or the claim's name says for whom it was. */
@@ -273,7 +289,7 @@ static void describe_worker(const struct dc_action_run *run,
         .source_claim = claim[0] ? claim : NULL,
         .replays = s->observed.hidden.replays ||
                    dc_copy_source_is_temporary(s->copied, run->view->config->volumes_ns),
-        .two_pods = s->observed.hidden.two_pods,
+        .two_pods = s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS,
         .exports = s->worker != NULL,
         .others = run->entry->last.others,
     };

@@ -12,6 +12,7 @@
 #include "claims/leftovers.h"
 #include "claims/population.h"
 #include "claims/probe.h"
+#include "claims/proxies.h"
 #include "claims/reconcile.h"
 #include "claims/uploads.h"
 #include "observe/placement.h"
@@ -162,6 +163,9 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     TAILQ_INIT(&c->populations.waiting);
     if (rt->config->release)
         dc_loop_timer_arm(rt->loop, &c->release_timer, DC_RELEASE_MS);
+    c->observer.proxy_errors = json_object();
+    if (!c->observer.proxy_errors)
+        return dc_fail(err, DC_NO_MEMORY, 0, "errors of proxy PVCs");
     if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0)
         return -1;
     return dc_agents_new(rt->loop, &tls, &c->agents, err);
@@ -207,10 +211,10 @@ static void measure_claims(void *context)
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_CLONE, DC_KUBE_UPLOAD};
 static const struct dc_reconciler *const reconcilers[] = {
-    &dc_claim_reconciler,         &dc_upload_reconciler,       &dc_population_reconciler,
-    &dc_import_reconciler,        &dc_orphan_reconciler,       &dc_front_reconciler,
-    &dc_bundle_reconciler,        &dc_guard_reconciler,        &dc_release_reconciler,
-    &dc_import_health_reconciler, &dc_upload_health_reconciler};
+    &dc_claim_reconciler,      &dc_proxy_reconciler,         &dc_upload_reconciler,
+    &dc_population_reconciler, &dc_import_reconciler,        &dc_orphan_reconciler,
+    &dc_front_reconciler,      &dc_bundle_reconciler,        &dc_guard_reconciler,
+    &dc_release_reconciler,    &dc_import_health_reconciler, &dc_upload_health_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -16,6 +16,7 @@
 #include "base/text/json.h"
 #include "kube/patch.h"
 #include "observe/clone.h"
+#include "observe/route_record.h"
 #include "runtime/names.h"
 #include "runtime/storage/private_storage.h"
 
@@ -100,13 +101,14 @@ static bool node_notes(json_t *notes, const char *node, const char *from)
 /* No node has to be chosen first where a pod fills: the first fill's record is complete here too. */
 static bool mode_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
 {
-    if (!spec->worker || (spec->clone && spec->clone->strategy == DC_STRATEGY_CSI))
+    if (!dc_writer_is_pod(spec->route.writer))
         return true;
     if (spec->from && spec->from[0] &&
         !dc_json_put(notes, DC_NOTE_FROM, json_string(spec->from)))
         return false;
     return dc_json_put(notes, DC_NOTE_MODE,
-                       json_string(spec->two_pods ? "workers" : "worker")) &&
+                       json_string(spec->route.writer == DC_WRITER_TWO_WORKERS ? "workers"
+                                                                               : "worker")) &&
            dc_json_put(notes, DC_NOTE_GENERATION, json_string("1"));
 }
 
@@ -125,10 +127,13 @@ static bool clone_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
 
 static bool volume_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
 {
-    if (spec->marked)
-        return dc_json_put(notes, DC_NOTE_STATIC, json_string("true"));
-    if (spec->defers || spec->at_risk)
-        return dc_new_volume_mark(notes, spec->defers ? NULL : spec->provisioner);
+    if (spec->route.supply == DC_SUPPLY_STATIC)
+        return dc_json_put(notes, DC_NOTE_STATIC,
+                           json_string(spec->reuses_volume ? "reused" : "true"));
+    if (spec->route.supply != DC_SUPPLY_PROVISIONED)
+        return dc_new_volume_mark(notes, NULL);
+    if (spec->at_risk)
+        return dc_new_volume_mark(notes, spec->provisioner);
     return !spec->provisioner || dc_new_volume_announce(notes, spec->provisioner);
 }
 
@@ -151,6 +156,7 @@ static json_t *make_annotations(const struct dc_hidden_claim_spec *spec)
                                   dc_json_text_or_empty(spec->claim, "metadata.name"))) ||
         !dc_json_put(notes, DC_NOTE_SOURCE, source_note(spec)) ||
         !dc_json_put(notes, DC_NOTE_ATTEMPT, json_sprintf("%u", spec->attempt)) ||
+        !dc_json_put(notes, DC_NOTE_ROUTE, dc_route_format(spec->route)) ||
         !node_notes(notes, spec->node, spec->from) || !clone_notes(notes, spec) ||
         !mode_notes(notes, spec) || !volume_notes(notes, spec) ||
         !spare_notes(notes, spec->spare))
@@ -379,26 +385,6 @@ static void test_claim_uid(struct dc_kube_patch *patch, const json_t *hidden)
                        "uid");
 }
 
-/*
- * A private volume of the cache goes with its claim, whoever deletes that. A spare that is
- * taken is as its class has made it.
- */
-static void set_cache_policy(struct dc_kube_patch *patch, const json_t *volume,
-                             const json_t *hidden, const json_t *claim, bool is_private)
-{
-    static const char field[] = "persistentVolumeReclaimPolicy";
-    const char *noted = dc_json_annotation(volume, DC_NOTE_RECLAIM_POLICY);
-
-    if (is_private && dc_cache_role_of(claim, dc_namespace(hidden)) != DC_CACHE_USER) {
-        set_annotation(patch, DC_NOTE_RECLAIM_POLICY,
-                       json_deep_copy(json_object_get(json_object_get(volume, "spec"), field)));
-        dc_kube_patch_replace(patch, json_string("Delete"), "spec", field);
-    } else if (noted) {
-        dc_kube_patch_replace(patch, json_string(noted), "spec", field);
-        dc_kube_patch_remove(patch, "metadata", "annotations", DC_NOTE_RECLAIM_POLICY);
-    }
-}
-
 bool dc_hidden_claim_inherits_digest(const json_t *hidden)
 {
     const char *digest = dc_json_annotation(hidden, DC_NOTE_POPULATED);
@@ -468,8 +454,26 @@ static void use_up_mark(struct dc_kube_patch *patch, const json_t *volume, const
         dc_kube_patch_remove(patch, "metadata", "annotations", DC_NOTE_BOUND_BY_CONTROLLER);
 }
 
+/*
+ * A user gets the volume with the policy of its class. Private volumes of the cache, of exports and
+ * of drills go with their PVCs, or each backup would leave a copy behind in a class with Retain.
+ */
+static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
+                             const json_t *hidden, const json_t *claim,
+                             struct dc_evidence disposable)
+{
+    if (dc_cache_role_of(claim, dc_namespace(hidden)) != DC_CACHE_USER &&
+        disposable.ground != DC_NO_EVIDENCE) {
+        dc_override_reclaim_policy(patch, volume, "Delete", disposable);
+        return;
+    }
+    dc_restore_reclaim_policy(patch, volume);
+    if (is_of_export(claim) || is_of_drill(claim))
+        dc_set_reclaim_policy(patch, volume, "Delete", disposable);
+}
+
 int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
-                     bool is_private, json_t **ret, struct dc_err *err)
+                     struct dc_evidence disposable, json_t **ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
     const char *digest = dc_json_annotation(hidden, DC_NOTE_POPULATED);
@@ -479,10 +483,6 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
     /* Once Released, it is deleted whomever it names: the hidden claim may go as soon as the volume is filled. */
     dc_kube_patch_test(&patch, json_string("Bound"), "status", "phase");
     dc_kube_patch_replace(&patch, dc_claim_ref(claim), "spec", "claimRef");
-    /* In a class that retains volumes, each backup would leave a copy of its data behind. */
-    if (is_private && (is_of_export(claim) || is_of_drill(claim)))
-        dc_kube_patch_replace(&patch, json_string("Delete"), "spec",
-                              "persistentVolumeReclaimPolicy");
     if (dc_is_read_only(claim))
         dc_kube_patch_replace(&patch, json_deep_copy(dc_json_at(claim, "spec.accessModes")),
                               "spec", "accessModes");
@@ -490,28 +490,14 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
         dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
     hand_on_expansion(&patch, volume, hidden);
     use_up_mark(&patch, volume, hidden);
-    set_cache_policy(&patch, volume, hidden, claim, is_private);
+    set_final_policy(&patch, volume, hidden, claim, disposable);
     note_proofs(&patch, hidden);
-    if (is_private)
+    if (disposable.ground != DC_NO_EVIDENCE)
         set_annotation(&patch, DC_NOTE_PRIVATE, json_string("true"));
     set_annotation(&patch, DC_NOTE_POPULATED_FROM,
                    json_sprintf("%s/%s", dc_json_text_or_empty(claim, "metadata.namespace"),
                                 dc_json_text_or_empty(claim, "spec.dataSourceRef.name")));
     set_annotation(&patch, DC_NOTE_POPULATED, json_string(digest ? digest : ""));
-    return dc_kube_patch_take(&patch, ret, err);
-}
-
-int dc_volume_reclaim(const json_t *volume, const json_t *hidden, bool retain, json_t **ret,
-                      struct dc_err *err)
-{
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
-
-    dc_kube_patch_test_identity(&patch, volume, false);
-    test_claim_uid(&patch, hidden);
-    if (retain) /* it outlasts the hidden claim, and what the controller remembers */
-        set_annotation(&patch, DC_NOTE_PRIVATE, json_string("false"));
-    dc_kube_patch_replace(&patch, json_string(retain ? "Retain" : "Delete"), "spec",
-                          "persistentVolumeReclaimPolicy");
     return dc_kube_patch_take(&patch, ret, err);
 }
 

@@ -19,6 +19,7 @@
 #include "base/text/json.h"
 #include "decant/err.h"
 #include "plan/plan.h"
+#include "runtime/storage/destroy.h"
 
 /* How a Clone is done. All "" where there is none. */
 struct dc_hidden_claim_clone {
@@ -47,9 +48,8 @@ struct dc_hidden_claim_spec {
     const char *validator;  /* of the source, from the probe */
     json_t *labels;         /* ... that it has for the claim; NULL: none */
     unsigned attempt;       /* from 1 */
-    bool defers;            /* no volume is made until it is asked for: agents/new_volume.h */
-    bool worker;            /* a pod is to fill it */
-    bool two_pods;          /* ... and another one to read what is copied */
+    struct dc_route route;
+    bool reuses_volume; /* An earlier attempt has written the static volume. */
     const struct dc_hidden_claim_clone *clone; /* NULL: the source is no Clone */
     const char
         *cached; /* the claim of the cached volume that the data comes from; NULL: none */
@@ -99,13 +99,10 @@ int dc_claim_release(const json_t *claim, bool unused, json_t **ret, struct dc_e
  * The volume to the claim; holds only while the volume is unchanged, the hidden claim's, and not about to be reclaimed. The volume gets the claim's access modes when none of them can be
  * written by: the hidden claim asked for another one, to be filled. What a node has not done yet of an expansion is handed on to the claim.
  * The volume of a spare that the hidden claim names is taken from that spare's claim.
- * is_private: as of dc_volume_is_private(); without it no reclaim policy is weakened.
+ * disposable is the evidence that the volume is private and unused. Without it no reclaim policy is weakened.
  */
 int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
-                     bool is_private, json_t **ret, struct dc_err *err);
-/* The volume's reclaim policy; holds only while the volume is the hidden claim's. */
-int dc_volume_reclaim(const json_t *volume, const json_t *hidden, bool retain, json_t **ret,
-                      struct dc_err *err);
+                     struct dc_evidence disposable, json_t **ret, struct dc_err *err);
 /* The selected node off the claim; holds only while it is this node. */
 int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret,
                         struct dc_err *err);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "claims/proxies.h"
 #include "decant/log.h"
 
 #define LIST_MS   10000u
@@ -112,6 +113,7 @@ static bool is_idle(struct dc_view *view)
     const struct dc_claims *c = view->context;
 
     return dc_work_stats(c->work, c->reconciler).entries == 0 &&
+           dc_work_stats(c->work, &dc_proxy_reconciler).entries == 0 &&
            !dc_work_runtime(c->work)->unreleased &&
            dc_view_count(view, &half_written, view->config->volumes_ns, "") == 0;
 }

@@ -19,6 +19,7 @@
 #include "claims/hidden_claim.h"
 #include "claims/worker_share.h"
 #include "decant/log.h"
+#include "observe/evidence.h"
 #include "runtime/cdi_names.h"
 
 #define CHECKS_MAX 5
@@ -44,7 +45,7 @@ static void list_checks(const struct dc_action_run *run, struct checks *c)
 
     c->all[c->n++] = (struct check){IS_FREE, dc_ref_of(DC_KUBE_PVC, s->claim), s->claim};
     /* Each cache is as of another moment: a new leader may see the hidden claim filled and its volume not yet attached. */
-    if (o->hidden.worker)
+    if (dc_writer_is_pod(o->hidden.route.writer))
         c->all[c->n++] = (struct check){
             IS_GONE,
             {DC_KUBE_POD, run->view->config->volumes_ns,
@@ -203,7 +204,8 @@ void dc_run_rebind(struct dc_action_run *run)
         run->step == DC_STEP_LABELS ? take_labels(run) : pass_checks(run) && !add_labels(run);
     json_t *ops = NULL;
 
-    if (ready && dc_volume_rebind(s->volume, s->hidden, s->claim, s->observed.volume.is_private,
-                                  &ops, &run->out->failure) == 0)
+    if (ready &&
+        dc_volume_rebind(s->volume, s->hidden, s->claim, dc_evidence_to_dispose(run->view, s),
+                         &ops, &run->out->failure) == 0)
         dc_add_patch(run->out, DC_KUBE_PV, s->volume, ops);
 }

@@ -30,7 +30,6 @@
 #include "observe/placement.h"
 #include "observe/shortage.h"
 #include "observe/snapshot.h"
-#include "observe/tenant_claim.h"
 
 /* How long the finalizer of a filled claim waits for its Population. */
 #define SETTLE_MS 2000
@@ -85,7 +84,7 @@ static void report_status(const struct dc_action_run *run, const struct dc_actio
     const struct dc_obs_hidden_claim *p = &s->observed.hidden;
     const struct dc_entry *e = run->entry;
     const struct dc_status_facts facts = {
-        .node = p->worker ? s->observed.worker.node : p->node,
+        .node = dc_writer_is_pod(p->route.writer) ? s->observed.worker.node : p->node,
         .digest = p->populated[0] ? p->populated
                                   : dc_text(dc_json_annotation(s->volume, DC_NOTE_POPULATED)),
         .is_digest_inherited = dc_hidden_claim_inherits_digest(s->hidden) ||
@@ -314,8 +313,6 @@ static void add_claim_owner(const struct dc_runtime_config *config, const json_t
         add_owner(ret, uid);
     else if (dc_is_hidden_claim(claim, config->volumes_ns))
         add_owner(ret, dc_json_label(claim, DC_LABEL_CLAIM_UID));
-    else
-        add_owner(ret, dc_tenant_claim_owner(claim));
 }
 
 static void add_volume_owner(const struct dc_runtime_config *config, const json_t *volume,

@@ -127,7 +127,7 @@ static bool takes_upload(const struct dc_fill_findings *f, const struct dc_obser
     bool known = f->upload_ready && strcmp(f->hidden_uid, p->uid) == 0;
     bool runs = f->state == DC_FILL_RUNNING;
 
-    if (p->worker && p->sends && o->export.agent && !o->export.over)
+    if (dc_writer_is_pod(p->route.writer) && p->sends && o->export.agent && !o->export.over)
         return true;
     return known && (f->use == DC_USE_WRITES ? runs && f->generation == p->generation
                                              : runs || f->state == DC_FILL_FAILED);
@@ -139,13 +139,13 @@ static void find_target(struct dc_view *view, const struct dc_observation *s,
     const struct dc_obs_hidden_claim *p = &s->observed.hidden;
     const struct dc_obs_export *l = &s->observed.export;
     bool taken = p->sends && s->observed.fill.state == DC_FILL_RUNNING;
-    bool passing = p->worker && l->node[0] && !taken;
+    bool passing = dc_writer_is_pod(p->route.writer) && l->node[0] && !taken;
     struct dc_agent_pod pod;
 
     /* A volume that is yet to be made will have what the claim asks for, at least. */
     *ret = (struct dc_upload_target){.capacity = s->volume ? s->observed.volume.capacity_bytes
                                                            : s->observed.claim.request_bytes,
-                                     .pod = p->worker && !passing,
+                                     .pod = dc_writer_is_pod(p->route.writer) && !passing,
                                      .passing = passing};
     (void)snprintf(ret->node, sizeof ret->node, "%s",
                    ret->pod  ? s->observed.worker.node

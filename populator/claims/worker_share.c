@@ -180,8 +180,8 @@ static bool is_coming(const struct dc_observation *s)
 {
     const struct dc_obs_hidden_claim *p = &s->observed.hidden;
 
-    return s->hidden && p->ours && p->worker && !p->deleting && !p->awaits && !p->two_pods &&
-           p->phase == DC_HIDDEN_CLAIM_PENDING && is_short(s);
+    return s->hidden && p->ours && p->route.writer == DC_WRITER_WORKER && !p->deleting &&
+           !p->awaits && p->phase == DC_HIDDEN_CLAIM_PENDING && is_short(s);
 }
 
 static void note_coming(struct sharer *x, const struct dc_observation *s)
@@ -358,7 +358,8 @@ void dc_worker_share_adjust(struct dc_claims *c, struct dc_entry *e,
                             const struct dc_observation *s, struct dc_action *a)
 {
     bool shared = s->worker && s->observed.worker.shared;
-    bool creates = a->kind == DC_ACT_CREATE_WORKER && !s->observed.hidden.two_pods;
+    bool creates = a->kind == DC_ACT_CREATE_WORKER &&
+                   s->observed.hidden.route.writer != DC_WRITER_TWO_WORKERS;
     bool rests = a->kind == DC_ACT_REST || a->kind == DC_ACT_START_FILL;
     bool comes = a->kind == DC_ACT_REST && is_coming(s);
     struct sharer *x =

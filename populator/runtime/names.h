@@ -59,9 +59,9 @@
     DC_PREFIX "checkpoint" /* of the pod that fills: from where another one can go on */
 #define DC_NOTE_MODE DC_PREFIX "mode" /* "worker": a pod of ours fills it; "workers": two */
 
-/* The namespace in which its volume is made: see observe/tenant_claim.h. */
+/* The namespace of its proxy PVC: see observe/proxy_claim.h. */
 #define DC_NOTE_MADE_IN DC_PREFIX "made-in"
-/* It names a static volume that has the label DC_LABEL_FILLABLE. */
+/* It references a fillable static volume: "true", or "reused" after an earlier attempt. */
 #define DC_NOTE_STATIC DC_PREFIX "static"
 /* Label of a static PersistentVolume, "true": an administrator allows one fill of it. */
 #define DC_LABEL_FILLABLE DC_PREFIX "fillable"

@@ -32,7 +32,6 @@ void dc_observe_taken_spare(struct dc_view *view, struct dc_observation *s)
         return;
     s->volume = dc_view_get(view, DC_KUBE_PV, NULL, name);
     s->observed.hidden.volume_name = name;
-    c->takes = true;
     c->offered = dc_cache_label_is(s->hidden, DC_LABEL_SPARE,
                                    dc_json_str(s->volume, "spec.claimRef.uid")) &&
                  dc_json_text_is(s->volume, "status.phase", "Bound") &&
@@ -120,7 +119,7 @@ static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_o
     bool shared = dc_cache_is_shared(s->source, s->observer->shared_caches);
     struct dc_cache_key *key = &s->cache.key;
 
-    if (s->observed.class.is_static || s->observed.class.apart ||
+    if (s->observed.class.is_static || s->observed.class.directory_per_namespace ||
         dc_class_has_tenant_keys(class)) {
         s->observed.cache.state = DC_CACHED_UNUSABLE;
         s->observed.cache.problem =
@@ -270,6 +269,13 @@ static const json_t *find_spare_volume(struct dc_view *view, const json_t *spare
     return volume;
 }
 
+/* A volume that was provisioned for one namespace stays in that namespace's directory (I18). */
+static bool suits_namespace(const json_t *spare, const struct dc_observation *s)
+{
+    return !s->observed.class.per_tenant ||
+           dc_cache_label_is(spare, DC_LABEL_CLAIM_NS, s->observed.claim.ns);
+}
+
 /* Without memory there are none. */
 static const json_t *list_spares(struct dc_view *view, const struct dc_observation *s)
 {
@@ -279,6 +285,7 @@ static const json_t *list_spares(struct dc_view *view, const struct dc_observati
 
     json_array_foreach (claims, i, claim)
         if (is_of_key(view, claim, DC_CACHE_SPARE, &s->cache.key) &&
+            suits_namespace(claim, s) &&
             dc_cache_request(claim) == s->observed.claim.request_bytes)
             (void)json_array_append(volumes,
                                     (json_t *)(uintptr_t)find_spare_volume(view, claim));
@@ -446,9 +453,10 @@ void dc_observe_cache(struct dc_view *view, struct dc_entry *e, struct dc_observ
 {
     struct dc_obs_cache *c = &s->observed.cache;
     const char *cached = dc_json_label(s->hidden, DC_LABEL_CACHED_IN);
+    const bool takes_spare = s->observed.hidden.route.supply == DC_SUPPLY_SPARE;
 
     c->own = dc_cache_role_of(s->claim, view->config->volumes_ns) != DC_CACHE_USER;
-    c->wanted = c->own || c->takes || cached || dc_json_at(s->source, "spec.cache");
+    c->wanted = c->own || takes_spare || cached || dc_json_at(s->source, "spec.cache");
     if (!c->wanted)
         return;
     c->encrypted = dc_json_at(s->source, "spec.decryption") != NULL;
@@ -463,7 +471,7 @@ void dc_observe_cache(struct dc_view *view, struct dc_entry *e, struct dc_observ
         c->admitted = dc_json_annotation(s->claim, DC_NOTE_CACHE_ADMITTED) != NULL;
         c->given_up = get_note(s->claim, DC_NOTE_CACHE_MESSAGE);
     }
-    if (cached && !c->takes)
+    if (cached && !takes_spare)
         observe_begun(view, s, cached);
     else if (!s->hidden && !s->observed.claim.volume_name[0])
         observe_wish(view, e, s);

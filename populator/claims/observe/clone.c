@@ -20,6 +20,7 @@
 #include "base/text/json.h"
 #include "observe/fallback.h"
 #include "observe/grants.h"
+#include "observe/proxy_claim.h"
 #include "observe/snapshot.h"
 #include "plan/known_drivers.h"
 #include "runtime/storage/claim_data.h"
@@ -571,6 +572,7 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
     e->at_rest = !o->snapshot && !s->cache.clone && is_of_cdi(s->observed.claim.source_name);
     dc_observe_clone_snapshot(view, e, s);
     observe_copy_source(view, e, s);
+    dc_observe_proxy(view, s);
     const json_t *source_claim = find_source_claim(view, s);
     observe_size(source_claim, s);
     dc_observe_fallback(view, e, dc_json_text_or_empty(source_claim, "spec.storageClassName"),

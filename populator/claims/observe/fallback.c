@@ -40,10 +40,10 @@ static void wait_for_claim(struct dc_view *view, struct dc_entry *e, const json_
 {
     o->driver_wait.failures = dc_count_problems(view, claim, reason);
     o->driver_wait.problem = dc_latest_problem(view, claim);
-    /* Events of users' namespaces are not watched, so only time tells a refusal there. */
-    if (dc_json_annotation(claim, DC_NOTE_MADE_IN) && dc_new_volume_is_awaited(claim))
-        o->driver_wait = (struct dc_obs_driver_wait){
-            .slow = true, .failures = 1, .problem = "no volume was made in time"};
+    if (o->proxy.failures > 0) {
+        o->driver_wait.failures = o->proxy.failures;
+        o->driver_wait.problem = o->proxy.problem;
+    }
     time_wait(&e->fallback, claim, reason, o);
 }
 

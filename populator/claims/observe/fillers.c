@@ -152,8 +152,10 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
     observe_pod(s, e, pod);
     observe_state(view, s,
                   s->worker && export_pod && is_worse(export_pod, pod) ? export_pod : pod);
-    w->half = s->worker && !export_pod && s->observed.hidden.two_pods;
-    bool twice = s->worker && export_pod && !s->observed.hidden.two_pods;
+    w->half =
+        s->worker && !export_pod && s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS;
+    bool twice =
+        s->worker && export_pod && s->observed.hidden.route.writer != DC_WRITER_TWO_WORKERS;
     if (!s->worker || twice ||
         (export_pod && dc_json_is_deleting(export_pod) != dc_json_is_deleting(pod)))
         observe_half_deleted(s);
@@ -205,8 +207,8 @@ static const char *fit_node(struct dc_view *view, const struct dc_observation *s
         .after = "",
         .spread = s->observed.claim.uid,
     };
-    bool is_due = p->exists && !p->node[0] && !p->worker && p->strategy != DC_STRATEGY_CSI &&
-                  !p->failed_reason[0];
+    bool is_due =
+        p->exists && !p->node[0] && p->route.writer == DC_WRITER_AGENT && !p->failed_reason[0];
 
     if (!s->volume)
         return "";
@@ -261,7 +263,8 @@ static void observe_export(struct dc_view *view, const struct dc_entry *e,
 }
 
 /* Only of an upload: whatever else is filled has its node chosen by its volume. */
-static bool is_astray(struct dc_view *view, const struct dc_observation *s)
+static bool is_unreachable_from_upload_node(struct dc_view *view,
+                                            const struct dc_observation *s)
 {
     const char *chosen = s->observed.hidden.node;
     const json_t *node = chosen[0] ? dc_view_get(view, DC_KUBE_NODE, NULL, chosen) : NULL;
@@ -287,13 +290,13 @@ static void observe_agents(struct dc_view *view, struct dc_observation *s,
     const json_t *other = s->copied;
     const struct dc_obs_attachment *t = &s->observed.attachment;
     bool attaches = t->needed && !t->later;
-    const bool retired = s->is_retired && !s->observed.hidden.worker;
+    const bool retired = s->is_retired && !dc_writer_is_pod(s->observed.hidden.route.writer);
 
     *ret = (struct dc_obs_agents){
         .name = dc_describe_agents(view, s->bundle),
         .any_node = dc_choose_node(view, &any),
         .new_node = "",
-        .astray = is_astray(view, s),
+        .unreachable_from_upload_node = is_unreachable_from_upload_node(view, s),
         .fit_node = fit_node(view, s, other, attaches),
         .full_node = "",
         .volume_only_node = "",
@@ -316,7 +319,7 @@ static void observe_agents(struct dc_view *view, struct dc_observation *s,
     if (attaches && !t->exists && ret->on_fill_node && dc_upload_is(s) &&
         !dc_node_has_slot(view, dc_json_text_or_empty(s->volume, "spec.csi.driver"), chosen))
         ret->full_node = chosen;
-    bool agent = ret->fit_node[0] && !s->observed.hidden.worker;
+    bool agent = ret->fit_node[0] && !dc_writer_is_pod(s->observed.hidden.route.writer);
     ret->stranded = s->volume && !agent && dc_volume_stranded(view, s->volume);
 }
 

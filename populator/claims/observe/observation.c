@@ -54,6 +54,17 @@ void dc_observer_done(struct dc_observer *observer)
 {
     dc_tally_done(&observer->volumes);
     dc_tally_done(&observer->fills);
+    json_decref(observer->proxy_errors);
+}
+
+uint64_t dc_deleted_for_ms(const struct dc_view *view, const json_t *object)
+{
+    int64_t deleted_ms;
+
+    if (!dc_clock_parse(dc_json_text_or_empty(object, "metadata.deletionTimestamp"),
+                        &deleted_ms))
+        return 0;
+    return (uint64_t)DC_MAX(view->wall_ms - deleted_ms, (int64_t)0);
 }
 
 /* --- Sources --- */

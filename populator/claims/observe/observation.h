@@ -58,6 +58,8 @@ struct dc_observer {
     struct dc_node_tally volumes,
         fills; /* where they are, by the UID of the claim: see placement.h */
     struct dc_asked_snapshot asked[DC_ASKED_SNAPSHOTS];
+    /* The UID of a proxy PVC -> {"count", "message"} of its ProvisioningFailed events. */
+    json_t *proxy_errors;
     char last_fill[256]; /* the node that was last chosen for a fill */
 };
 void dc_observer_done(struct dc_observer *observer);
@@ -85,7 +87,6 @@ struct dc_observation {
         *copy_source_volume;     /* its PersistentVolume, or the one that was made for it */
     const json_t *second_volume; /* the same, if that is a second one of the origin's volume */
     const json_t *class;         /* in which the claim's volume is made */
-    const json_t *tenant;        /* the tenant claim that observed.tenant is about */
     const json_t *returned;      /* a volume that was given back for the claim */
     const json_t *copied;        /* the PersistentVolume that is copied */
     const json_t *used;          /* what the hidden claim has noted of the source */
@@ -134,6 +135,9 @@ const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, 
 bool dc_next_member(const json_t *object, const char **at, char ret[DC_UID_SIZE]);
 /* For an index: each of them, with this namespace. */
 void dc_add_member_keys(const json_t *object, const char *ns, struct dc_keys *ret);
+
+/* The time since the object's deletion was requested, or 0. */
+uint64_t dc_deleted_for_ms(const struct dc_view *view, const json_t *object);
 
 /* A view of the same caches whose reads wake nobody. To be closed. */
 static inline struct dc_view dc_quiet_view(const struct dc_view *view)

@@ -22,9 +22,9 @@
 #include "observe/cache.h"
 #include "observe/clone.h"
 #include "observe/fillers.h"
-#include "observe/tenant_claim.h"
-#include "plan/known_drivers.h"
+#include "observe/route_record.h"
 #include "runtime/storage/claim_data.h"
+#include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
 
 static const char *get_annotation(const json_t *object, const char *key)
@@ -89,6 +89,22 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
     };
 }
 
+/* The volume or the proxy of an earlier attempt may be deleted long after this one has begun. */
+static bool needs_unique_name(struct dc_view *view, const struct dc_entry *e,
+                              const struct dc_observation *s)
+{
+    const struct dc_obs_class *c = &s->observed.class;
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+
+    if (dc_class_names_storage_after_claim(s->class))
+        return true;
+    if (c->per_tenant && (e->fill_id[0] || dc_view_get(view, DC_KUBE_PVC, s->source_ns,
+                                                       dc_hidden_claim_name(e->uid, name))))
+        return true;
+    return c->storage != DC_STORAGE_PRIVATE &&
+           json_array_size(dc_find_earlier_volumes(view, e->uid)) > 0;
+}
+
 static void observe_class(struct dc_view *view, const struct dc_entry *e,
                           struct dc_observation *s, struct dc_obs_class *ret)
 {
@@ -107,6 +123,7 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .fronted = dc_class_behind(named) != NULL,
         .is_static = dc_class_is_static(class),
         .per_tenant = dc_class_is_per_tenant(class),
+        .storage = dc_storage_of_class(class, s->observed.claim.block),
         .marked = "",
         .header_bytes = s->observed.claim.block ? dc_class_header_bytes(class) : 0,
         .provisioner = provisioner,
@@ -115,8 +132,10 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
     };
     if (ret->is_static && !s->hidden)
         ret->marked = dc_marked_volume_find(view, dc_name(class), s->claim);
-    ret->apart = dc_class_shares_storage(class, s->shared, sizeof s->shared) &&
-                 !dc_class_mixes_namespaces(class);
+    ret->needs_unique_name = !s->hidden && needs_unique_name(view, e, s);
+    ret->directory_per_namespace =
+        dc_class_shares_storage(class, s->shared, sizeof s->shared) &&
+        !dc_class_mixes_namespaces(class);
     (void)dc_class_names_claim(class, s->secret, sizeof s->secret);
     ret->listed =
         dc_fill_mode_of(view, s->observer->agents, provisioner, class) == DC_MODE_LISTED;
@@ -158,7 +177,6 @@ static void observe_hidden_claim(struct dc_view *view, struct dc_observation *s,
 {
     const json_t *p = s->hidden;
     const char *of = dc_json_label(p, DC_LABEL_CLAIM_UID);
-    bool two_pods = strcmp(get_annotation(p, DC_NOTE_MODE), "workers") == 0;
 
     *ret = (struct dc_obs_hidden_claim){
         .exists = p != NULL,
@@ -166,8 +184,8 @@ static void observe_hidden_claim(struct dc_view *view, struct dc_observation *s,
                 strcmp(of, e->uid) == 0,
         .deleting = dc_json_is_deleting(p),
         .finalizer = p && dc_kube_has_finalizer(p, DC_HIDDEN_CLAIM_FINALIZER),
-        .worker = two_pods || strcmp(get_annotation(p, DC_NOTE_MODE), "worker") == 0,
-        .two_pods = two_pods,
+        .deleted_for_ms = dc_deleted_for_ms(view, p),
+        .reuses_volume = dc_is_declared(p, DC_NOTE_STATIC, "reused"),
         .replays = dc_json_bool(s->used, "clone.replays"),
         .expands = dc_json_bool(s->used, "clone.expands"),
         .request_bytes = dc_json_quantity(p, "spec.resources.requests.storage"),
@@ -198,6 +216,8 @@ static void observe_hidden_claim(struct dc_view *view, struct dc_observation *s,
         .failed_passes = dc_json_bool(s->failed, "passes"),
         .problem = dc_json_str(p, "spec.volumeName") ? "" : dc_latest_problem(view, p),
     };
+    if (ret->ours)
+        ret->route = dc_route_read(view, s);
 }
 
 /* A volume that was kept, and is reserved for a claim of that name, may have the data of another source. */
@@ -210,16 +230,11 @@ static bool is_filled_for(const json_t *volume, const json_t *claim)
             (source && dc_json_text_is(claim, "spec.dataSourceRef.name", source + 1)));
 }
 
-/* By the volume's own class: the claim may be gone. */
-static bool is_private(struct dc_view *view, const json_t *volume)
+static bool is_of_earlier_attempt(const json_t *volume, const json_t *hidden)
 {
-    const json_t *class = dc_class_of(view, volume);
-
-    /* A static volume keeps its reclaim policy (I3). */
-    return !dc_json_label(volume, DC_LABEL_FILLABLE) &&
-           dc_volume_is_private(
-               volume, class,
-               dc_driver_isolates_volumes(dc_json_text_or_empty(volume, "spec.csi.driver")));
+    return dc_json_text_is(volume, "spec.claimRef.namespace", dc_namespace(hidden)) &&
+           dc_json_text_is(volume, "spec.claimRef.name", dc_name(hidden)) &&
+           !dc_json_text_is(volume, "spec.claimRef.uid", dc_uid(hidden));
 }
 
 /* Whether somebody else has attached it is asked when it is about to change hands. */
@@ -233,9 +248,9 @@ static void observe_volume(struct dc_view *view, const char *ns, const struct dc
     *ret = (struct dc_obs_volume){
         .exists = v != NULL,
         .deleting = dc_json_is_deleting(v),
-        .provisioned = dc_json_annotation(v, DC_NOTE_PROVISIONED_BY) != NULL,
-        .retain = dc_json_text_is(v, "spec.persistentVolumeReclaimPolicy", "Retain"),
-        .is_private = v && is_private(view, v),
+        .retain = dc_volume_is_retained(v),
+        .kept = dc_json_annotation(v, DC_NOTE_KEPT) != NULL,
+        .reusable = dc_static_volume_is_reusable(v) && is_of_earlier_attempt(v, s->hidden),
         .foreign = dc_volume_is_foreign(v, s->hidden),
         .returned = dc_volume_is_returned(v, ns, &of),
         .attached = asked && dc_attached_to(view, dc_json_text_or_empty(v, "metadata.name")),
@@ -272,7 +287,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
     struct dc_need needs[DC_MAX_NEEDS];
     const json_t *spec = dc_observation_source_spec(s);
     /* A worker's volume is kubelet's to attach and mount. */
-    const json_t *volume = o->hidden.worker ? NULL : s->volume;
+    const json_t *volume = dc_writer_is_pod(o->hidden.route.writer) ? NULL : s->volume;
 
     o->secrets = (struct dc_obs_secrets){
         .state = e->secrets.state,
@@ -291,7 +306,8 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         o->secrets.state = DC_SECRETS_UNREAD;
     size_t n = dc_observation_needs(view, s, needs);
     n = dc_volume_needs(volume, false, needs, n);
-    n = dc_volume_needs(o->hidden.worker ? NULL : s->copied, true, needs, n);
+    n = dc_volume_needs(dc_writer_is_pod(o->hidden.route.writer) ? NULL : s->copied, true,
+                        needs, n);
     if (!spec || (n == 0 && !dc_source_has_account(spec)))
         o->secrets.state = DC_SECRETS_READY;
     o->probe = (struct dc_obs_probe){
@@ -531,8 +547,9 @@ static void observe_bundle(struct dc_view *view, struct dc_observation *s)
     const char *of_volume = dc_json_str(s->volume, "spec.csi.driver");
     const char *driver = of_volume ? of_volume : s->observed.class.provisioner;
     const char *recorded = dc_text(dc_json_annotation(s->hidden, DC_NOTE_BUNDLE));
-    const bool has_begun = (s->observed.hidden.node[0] && !s->observed.hidden.worker) ||
-                           dc_text(dc_json_annotation(s->hidden, DC_NOTE_FROM))[0];
+    const bool has_begun =
+        (s->observed.hidden.node[0] && !dc_writer_is_pod(s->observed.hidden.route.writer)) ||
+        dc_text(dc_json_annotation(s->hidden, DC_NOTE_FROM))[0];
 
     s->is_retired = has_begun && dc_bundle_is_retired(view, recorded, driver);
     if (has_begun && !s->is_retired) {
@@ -541,7 +558,8 @@ static void observe_bundle(struct dc_view *view, struct dc_observation *s)
     }
     s->bundle = dc_bundle_of(view, driver);
     /* Beside a worker pod, agents only probe the source and wait for an upload. */
-    if (!s->bundle[0] && (s->hidden ? s->observed.hidden.worker : !s->observed.class.direct))
+    if (!s->bundle[0] && (s->hidden ? dc_writer_is_pod(s->observed.hidden.route.writer)
+                                    : !s->observed.class.direct))
         s->bundle = dc_any_bundle(view);
 }
 
@@ -591,11 +609,10 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_volume(view, view->config->volumes_ns, ret, &o->volume);
     dc_observe_attachment(ret->attachment, &o->attachment);
     o->attachment.needed = dc_attach_needed(view, ret->volume);
-    o->attachment.later =
-        o->attachment.needed && !o->hidden.worker && !o->hidden.sends && dc_upload_is(ret);
+    o->attachment.later = o->attachment.needed && !dc_writer_is_pod(o->hidden.route.writer) &&
+                          !o->hidden.sends && dc_upload_is(ret);
     dc_observe_cache(view, e, ret);
     dc_observe_clone(view, e, ret);
-    dc_observe_tenant_claim(view, ret);
     observe_returned(view, e, ret);
     dc_observe_worker(view, e, ret);
     dc_observe_nodes(view, e, ret);

@@ -429,7 +429,8 @@ void dc_placements_note_fill(const struct dc_observation *s)
     struct dc_node_tally *tally = &s->observer->fills;
     const char *uid = s->observed.claim.uid;
 
-    if (!s->hidden || !s->volume || p->worker || p->populated[0] || p->failed_reason[0]) {
+    if (!s->hidden || !s->volume || dc_writer_is_pod(p->route.writer) || p->populated[0] ||
+        p->failed_reason[0]) {
         dc_tally_remove(tally, uid);
     } else if (p->node[0] && strcmp(dc_tally_node(tally, uid), p->node) != 0) {
         const struct dc_tally_groups groups = get_fill_groups(s);

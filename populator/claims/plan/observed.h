@@ -12,7 +12,9 @@
 #include "decant/progress.h"
 #include "plan/observed_cache.h"
 #include "plan/observed_source.h"
+#include "plan/observed_volume.h"
 #include "plan/observed_worker.h"
+#include "plan/route.h"
 
 /* The claim. */
 struct dc_obs_claim {
@@ -34,36 +36,34 @@ struct dc_obs_claim {
     uint64_t deleting_ms; /* since when it is seen to be deleting; 0: it is not */
 };
 
-/* The claim's storage class and its CSI driver. */
+/* The PVC's StorageClass and its CSI driver. The route is chosen from this. */
 struct dc_obs_class {
     bool exists, wait_for_consumer;
     bool expands;    /* allowVolumeExpansion */
-    bool csi;        /* that driver is installed */
-    bool fronted;    /* the claim names the front class of this one */
-    bool is_static;  /* its volumes are made by hand */
-    bool per_tenant; /* its volumes are made in the claim's namespace */
-    bool direct;     /* the agents may call this driver, and fill; else worker pods do */
-    bool listed;     /* ... because somebody has said so, and so they do in any case */
-    const char *provisioner, *secret; /* secret: names one by the claim, "KEY: VALUE"; "" */
-    const char *shared;               /* what makes its volumes one place, "KEY: VALUE"; "" */
-    bool apart;                       /* ... which is another one for each namespace */
-    const char *marked;    /* is_static: a volume that the claim can have; "": none */
-    uint64_t header_bytes; /* what encryption takes of a device */
+    bool csi;        /* The CSI driver is installed. */
+    bool fronted;    /* The PVC references the front class of this one. */
+    bool is_static;  /* Administrators create its volumes by hand. */
+    bool per_tenant; /* Its volumes must be provisioned in the PVC's namespace. */
+    bool direct;     /* Agents may call the driver. Otherwise worker pods write. */
+    bool listed;     /* An administrator has chosen direct mode, which rules out a fallback. */
+    /* With the usual name, this attempt could get the same storage as an earlier one. */
+    bool needs_unique_name;
+    /* The StorageClass gives each namespace its own directory. */
+    bool directory_per_namespace;
+    enum dc_storage storage;
+    const char *provisioner;
+    const char *secret;    /* The parameter that selects a Secret by the PVC's name, or "". */
+    const char *shared;    /* The parameter that puts several volumes in one place, or "". */
+    const char *marked;    /* A static volume that the PVC can have, or "". */
+    uint64_t header_bytes; /* The space that encryption takes of a device. */
 };
 
-/* What is next for the claim by which a volume is made: see observe/tenant_claim.h. */
-enum dc_tenant_step {
-    DC_TENANT_NONE,
-    DC_TENANT_CREATE,
-    DC_TENANT_WAIT,
-    DC_TENANT_MOVE,
-    DC_TENANT_DELETE
-};
-
-struct dc_obs_tenant_claim {
-    enum dc_tenant_step step;
-    const char *ns, *name; /* CREATE, WAIT */
-    uint64_t settling_ms;  /* WAIT: for so long a volume is likely to appear */
+/* The proxy PVC, while a temporary PVC waits for its volume. See observe/proxy_claim.h. */
+struct dc_obs_proxy {
+    enum { DC_PROXY_NOT_NEEDED, DC_PROXY_MISSING, DC_PROXY_NAME_TAKEN, DC_PROXY_PENDING } state;
+    const char *ns, *name;
+    const char *problem; /* The provisioner's latest error, or "". */
+    unsigned failures;
 };
 
 /* The hidden claim. What we wrote on it is truth: users have no rights there. */
@@ -76,13 +76,14 @@ struct dc_obs_hidden_claim {
     bool exists;
     bool ours; /* exists, and is labelled by us for this claim */
     bool deleting, finalizer;
-    bool used;     /* deleting: a pod has it */
-    bool worker;   /* a pod fills it, no agent */
-    bool two_pods; /* ... and another one reads what is copied, where that is */
-    bool replays;  /* ... and has what is copied writable, for its journal */
+    bool used; /* deleting: a pod has it */
+    uint64_t deleted_for_ms;
+    struct dc_route route;
+    bool replays; /* The worker mounts the source writable, to replay its journal. */
     bool expands; /* it was made with the size of its snapshot, and is to grow to the claim's */
-    bool awaits;  /* Pending until we have named the volume that is made for it */
-    bool deferred; /* ... and none is made before somebody sends an upload */
+    bool reuses_volume; /* An earlier attempt for this PVC has written its static volume. */
+    bool awaits;        /* Pending until we have named the volume that is made for it */
+    bool deferred;      /* ... and none is made before somebody sends an upload */
     enum dc_hidden_claim_phase phase;
     const char *uid, *volume_name, *selected_node;
     const char *node; /* where the fill runs, or is to run */
@@ -107,37 +108,6 @@ struct dc_obs_hidden_claim {
     bool snapshot_gone; /* the snapshot that its volume is to be made from is gone, or going */
 };
 
-/* The volume of the hidden claim, or of the claim when there is no hidden claim. All is empty when it does not exist. */
-struct dc_obs_volume {
-    bool exists, deleting;
-    bool provisioned; /* made by a provisioner, which may delete it */
-    bool retain;      /* reclaim policy */
-    bool is_private;  /* it is proven that no other volume has its storage */
-    bool foreign;     /* The hidden claim's, but not made for it: it was there before */
-    bool returned;    /* ... and is not the hidden claim's any more */
-    bool attached;    /* a VolumeAttachment that is not ours names it */
-    bool populated;   /* carries our mark: it was filled by us */
-    bool block;
-    const char *attributes; /* volumeAttributesClassName */
-    const char *claim_uid;  /* claimRef */
-    uint64_t capacity_bytes;
-};
-
-/* A volume that a hidden claim of the claim had though it was not made for it, and that is still reserved. */
-struct dc_obs_returned {
-    const char *volume; /* "": there is none */
-    uint64_t unheld_ms; /* since when no hidden claim names it; 0: one does */
-};
-
-/* Our VolumeAttachment of the volume. */
-struct dc_obs_attachment {
-    bool needed; /* by the volume's driver, before a node can use the volume */
-    bool later;  /* ... but not before somebody sends what the volume is to be filled with */
-    bool exists, deleting, attached;
-    const char *node;
-    const char *error; /* of the last try to attach, or to detach; "": none */
-};
-
 /* The agents. Nodes are "" where there is none. */
 struct dc_obs_agents {
     const char *name; /* for advice: what runs them */
@@ -150,8 +120,8 @@ struct dc_obs_agents {
     uint64_t
         new_wait_ms;    /* ... it is not to be taken for so long: its agent is not ready, or */
     bool new_scheduled; /* ... a pod has the claim, for which the scheduler may yet choose */
-    bool
-        astray; /* The volume was made for an upload, where the agent that waits for it cannot reach it */
+    /* The PV was provisioned where the agent that receives the upload cannot attach it. */
+    bool unreachable_from_upload_node;
     const char *
         fit_node; /* of a ready agent on a node that can reach the volume, and what is copied */
     /* One that could be fit_node, or the hidden claim's where the volume is to be attached, had it not as many volumes as it can take. */
@@ -224,7 +194,7 @@ struct dc_observed {
     struct dc_obs_secrets secrets;
     struct dc_obs_probe probe;
     struct dc_obs_hidden_claim hidden;
-    struct dc_obs_tenant_claim tenant;
+    struct dc_obs_proxy proxy;
     struct dc_obs_volume volume;
     struct dc_obs_returned returned;
     struct dc_obs_attachment attachment;

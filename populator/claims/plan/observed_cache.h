@@ -38,9 +38,8 @@ struct dc_obs_cache {
     bool stale;          /* what the probe has found is too old to act on */
     bool spare;          /* there is one for the claim */
 
-    /* The hidden claim gets no volume: it says which spare the claim takes, and the volume is that one's. */
-    bool takes;
-    bool offered; /* ... and still is */
+    /* The spare that the temporary PVC has reserved is still available. */
+    bool offered;
 
     /* The claim is itself that of a cached volume, or a spare. */
     bool own;

@@ -13,12 +13,27 @@
 #include "base/num.h"
 #include "plan/steps.h"
 
+/* Spares do not get here: plan_take_spare() has decided. */
+static bool write_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    static plan_step *const writers[] = {
+        [DC_WRITER_AGENT] = plan_write_by_agent,
+        [DC_WRITER_WORKER] = plan_write_by_worker,
+        [DC_WRITER_TWO_WORKERS] = plan_write_by_worker,
+        [DC_WRITER_DRIVER] = plan_write_by_driver,
+    };
+
+    if (!o->hidden.exists)
+        return false;
+    return writers[o->hidden.route.writer](o, a);
+}
+
 void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
 {
-    static bool (*const steps[])(const struct dc_observed *o, struct dc_action *a) = {
-        plan_returned, plan_tenant_claim, plan_ending, plan_release,
-        plan_misnamed, plan_bound,        plan_cached, plan_outdated,
-        plan_rebind,   plan_provision,    plan_fill,   plan_validate,
+    static plan_step *const steps[] = {
+        plan_returned, plan_ending,     plan_release, plan_misnamed,
+        plan_bound,    plan_take_spare, plan_cached,  plan_outdated,
+        plan_rebind,   plan_provision,  write_volume, plan_validate,
     };
 
     *ret = (struct dc_action){

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "plan/disposal.h"
 #include "plan/observed.h"
 
 /* What to do. Every write carries preconditions (UID, resourceVersion, claimRef). */
@@ -27,7 +28,8 @@
     X(CREATE_HIDDEN_CLAIM, "make the hidden claim, whole; for node when that is not empty")   \
     X(ASK_VOLUME,                                                                             \
       "have a volume made for the hidden claim, which has waited for somebody who sends")     \
-    X(TENANT_CLAIM, "create or delete the claim in the user's namespace, or take its volume") \
+    X(CREATE_PROXY, "create the proxy PVC for which the volume is provisioned")               \
+    X(REUSE_VOLUME, "bind the static volume of an earlier attempt to the temporary PVC")      \
     X(BIND_HIDDEN, "name the volume that was made for a hidden claim in that claim")          \
     X(EXPAND_VOLUME, "raise the request of the hidden claim to that of the claim")            \
     X(RETURN_VOLUME, "take a volume that was not made for it from a hidden claim")            \
@@ -48,7 +50,7 @@
     X(DELETE_WORKER, "delete the pod that fills the volume, and one that exports for it")     \
     X(DETACH, "delete our VolumeAttachment of the volume")                                    \
     X(RECLAIM_DELETE, "the volume's reclaim policy to Delete: it dies with the hidden claim") \
-    X(RECLAIM_RETAIN, "the volume's reclaim policy to Retain: it holds data of others")       \
+    X(RECLAIM_RETAIN, "keep the volume, and record why")                                      \
     X(DELETE_HIDDEN_CLAIM, "delete the hidden claim")                                         \
     X(RELEASE_HIDDEN_CLAIM, "our finalizer off the hidden claim")                             \
     X(DELETE_COPY_SOURCE,                                                                     \
@@ -100,13 +102,11 @@ struct dc_action {
         *from; /* CREATE_HIDDEN_CLAIM, RECORD_FILL: see struct dc_obs_export; "": there */
     const char *provisioner; /* ASK_VOLUME: who makes it; borrowed */
     int64_t generation;      /* RECORD_FILL, *_FILL, CREATE_WORKER: fencing number */
-    bool later;  /* START_FILL: without the volume, until somebody sends an upload */
-    bool sends;  /* RECORD_FILL: somebody sends an upload, and the volume is attached for it */
-    bool defers; /* CREATE_HIDDEN_CLAIM: no volume is made before somebody sends an upload */
-    bool spare;  /* CREATE_HIDDEN_CLAIM: it gets no volume, and names a spare */
-    bool worker; /* CREATE_HIDDEN_CLAIM: a pod is to fill it */
-    bool two_pods; /* ... and another one to read what is copied, where that is */
-    bool releases; /* RECORD_DONE: our finalizer off the hidden claim with it */
+    bool later; /* START_FILL: without the volume, until somebody sends an upload */
+    bool sends; /* RECORD_FILL: somebody sends an upload, and the volume is attached for it */
+    struct dc_route route;     /* CREATE_HIDDEN_CLAIM */
+    enum dc_disposal disposal; /* RECLAIM_RETAIN: why the volume is kept */
+    bool releases;             /* RECORD_DONE: our finalizer off the hidden claim with it */
     bool
         unused; /* RELEASE_HIDDEN_CLAIM, DROP_FINALIZER: and Kubernetes' own, which is for pods: none has it */
     bool

@@ -23,6 +23,7 @@ const char *dc_action_name(enum dc_action_kind kind)
         [DC_ACT_CREATE_COPY_SOURCE] = "CREATE_STAND",
         [DC_ACT_CREATE_SECOND_VOLUME] = "CREATE_TWIN",
         [DC_ACT_CREATE_HIDDEN_CLAIM] = "CREATE_PRIME",
+        [DC_ACT_CREATE_PROXY] = "TENANT_CLAIM",
         [DC_ACT_END_EXPORT] = "END_LENDING",
         [DC_ACT_DELETE_HIDDEN_CLAIM] = "DELETE_PRIME",
         [DC_ACT_RELEASE_HIDDEN_CLAIM] = "RELEASE_PRIME",
@@ -122,6 +123,12 @@ bool plan_record(const char *node, int64_t generation, struct dc_action *a)
     a->node = node;
     a->generation = generation;
     return plan_do(a, DC_ACT_RECORD_FILL);
+}
+
+bool plan_record_next(const struct dc_observed *o, bool sends, struct dc_action *a)
+{
+    a->sends = sends;
+    return plan_record(o->hidden.node, o->hidden.generation + 1, a);
 }
 
 /* --- Failures --- */

@@ -66,7 +66,6 @@ bool plan_cache(const struct dc_observed *o, struct dc_action *a)
             plan_report(a, DC_PHASE_Failed, DC_EVENT_NORMAL, "NotCached", NO_PROBE);
         return plan_do(a, DC_ACT_GIVE_UP_CACHE);
     }
-    a->spare = c->spare;
     if (c->spare)
         return false;
     if (o->origin.clone)
@@ -83,10 +82,10 @@ void plan_report_cache(const struct dc_observed *o, struct dc_action *a)
 
     if (c->own || a->report.event != DC_EVENT_NONE)
         return;
-    if (a->spare || is_from_cached(o))
+    if (c->spare || is_from_cached(o))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "FromCache",
                     "the source is unchanged: %s of %s %s",
-                    a->spare ? "taking a spare" : "cloning the cached volume", kind, name);
+                    c->spare ? "taking a spare" : "cloning the cached volume", kind, name);
     else if (c->state == DC_CACHED_UNVERSIONED)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NotCached",
                     "reading the source of Import %s, which is not cached: %s", name,
@@ -101,20 +100,6 @@ void plan_report_cache(const struct dc_observed *o, struct dc_action *a)
 }
 
 /* --- With a hidden claim, or as a claim of the cache --- */
-
-/* Only the volume says who has it: a rebind whose answer was lost may show on the spare's claim first. */
-static bool take_spare(const struct dc_observed *o, struct dc_action *a)
-{
-    if (!o->cache.offered || o->hidden.deleting || plan_is_source_other(o)) {
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "StartingOver",
-                    "starting over, as the spare is gone, or %s %s was changed",
-                    o->claim.source_kind, o->claim.source_name);
-        return plan_start_over(o, a);
-    }
-    plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
-                "giving spare volume %s to the claim", o->hidden.volume_name);
-    return plan_do(a, DC_ACT_REBIND);
-}
 
 /* A copy counts only if what was read has outlasted it: the rebind looks at that once more. */
 static bool is_cached_lost(const struct dc_observed *o)
@@ -132,8 +117,6 @@ bool plan_cached(const struct dc_observed *o, struct dc_action *a)
 
     if (!c->wanted || plan_same(o->volume.claim_uid, o->claim.uid))
         return false;
-    if (c->takes)
-        return take_spare(o, a);
     if (c->own && plan_set(c->given_up)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_NONE, "NotCached", "%s", c->given_up);
         return plan_discard(o, a) || plan_do(a, DC_ACT_REST);

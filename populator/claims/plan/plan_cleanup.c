@@ -12,8 +12,6 @@
 #define STUCK_MS 30000u
 /* How long a claim that is deleted, and so its namespace, waits for a node or a driver. */
 #define HOLD_MS 120000u
-/* If so many new volumes in a row are not empty, the next one will not be either. */
-#define VOLUMES_TRIED 3
 
 bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a)
 {
@@ -77,8 +75,8 @@ static bool may_be_writing(const struct dc_observed *o)
     enum dc_obs_fill_state state = o->fill.state;
 
     bool begun = plan_set(p->volume_name) || p->awaits;
-    if (!begun || !plan_set(p->node) || plan_set(p->populated) || plan_is_cloned(o) ||
-        p->worker)
+    if (!begun || !plan_set(p->node) || plan_set(p->populated) ||
+        p->route.writer != DC_WRITER_AGENT)
         return false;
     if (state == DC_FILL_FAILED)
         return o->fill.restarted; /* a request that was held up may take it up again */
@@ -115,40 +113,14 @@ static bool stop_using_volume(const struct dc_observed *o, struct dc_action *a)
     return plan_end_export(o, a) || plan_detach(o, a);
 }
 
-bool plan_may_have_filled(const struct dc_observed *o)
-{
-    /*
-     * The generation stays if a worker was deleted while no controller ran, and if an agent has
-     * stopped in order, as for an upgrade.
-     */
-    return (o->hidden.generation > 1 || o->hidden.worker || o->agents.replaced) &&
-           o->hidden.attempt < VOLUMES_TRIED && !o->class.is_static && !o->class.apart;
-}
-
-/* An agent has found content, and nothing proves that an earlier try of ours has left it. */
-static bool holds_data_of_others(const struct dc_observed *o)
-{
-    const char *not_empty = dc_err_reason(DC_NOT_EMPTY);
-
-    if (plan_set(o->class.shared) || plan_same(o->hidden.failed_reason, not_empty))
-        return true;
-    return o->fill.state == DC_FILL_FAILED && plan_same(o->fill.reason, not_empty) &&
-           !(o->volume.is_private && plan_may_have_filled(o));
-}
-
-/*
- * A volume that nobody has had goes, if it is private; and one with the data of others stays.
- */
+/* Sets the reclaim policy before the temporary PVC goes. Returns false if it is right. */
 static bool settle_policy(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_volume *v = &o->volume;
-
-    if (!names_hidden_claim(o) || !v->provisioned)
+    a->disposal = dc_choose_disposal(dc_attempt_of(o));
+    if (!names_hidden_claim(o) || a->disposal == DC_DISPOSE_BY_POLICY)
         return false;
-    const bool retains = holds_data_of_others(o) || (v->retain && !v->is_private);
-    if (retains == v->retain)
-        return false;
-    return plan_do(a, retains ? DC_ACT_RECLAIM_RETAIN : DC_ACT_RECLAIM_DELETE);
+    return plan_do(a, a->disposal == DC_DISPOSE_DELETE ? DC_ACT_RECLAIM_DELETE
+                                                       : DC_ACT_RECLAIM_RETAIN);
 }
 
 bool plan_discard(const struct dc_observed *o, struct dc_action *a)
@@ -160,11 +132,6 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
                drop_last_snapshot(o, a);
     if (stop_using_volume(o, a))
         return true;
-    /* A volume that appears after its claim has gone is deleted, and its directory with it. */
-    if (o->class.apart && o->tenant.settling_ms > 0) {
-        a->wait_ms = o->tenant.settling_ms;
-        return plan_do(a, DC_ACT_REST);
-    }
     if (names_hidden_claim(o) && o->volume.foreign)
         return plan_do(a, DC_ACT_RETURN_VOLUME);
     if (settle_policy(o, a))
@@ -175,7 +142,9 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
     }
     if (!p->finalizer)
         return plan_do(a, DC_ACT_REST); /* until it is gone */
-    a->unused = !p->worker && !p->used;
+    if (plan_await_late_volume(o, a))
+        return true;
+    a->unused = !dc_writer_is_pod(p->route.writer) && !p->used;
     return plan_do(a, DC_ACT_RELEASE_HIDDEN_CLAIM);
 }
 

@@ -87,7 +87,7 @@ static const char *find_flaw(const struct dc_observed *o)
 
     if (s->other_fs)
         return "the source has another file system";
-    if (o->class.apart)
+    if (o->class.directory_per_namespace)
         return "the volumes of a namespace share a directory, which a restore would overwrite";
     if (o->class.per_tenant &&
         (!plan_same(s->ns, o->claim.ns) || !(s->snapshot || s->by_volume)))

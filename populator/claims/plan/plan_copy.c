@@ -18,18 +18,6 @@
 
 /* --- By whom --- */
 
-/* Why no agent can; NULL: one can. */
-static const char *not_by_agent(const struct dc_observed *o)
-{
-    if (!o->class.direct)
-        return "the driver of the claim's storage class is not among those that Decant may "
-               "call "
-               "(--direct-driver)";
-    if (!o->origin.direct)
-        return "the source's driver is not among those that Decant may call (--direct-driver)";
-    return o->origin.attaches ? "the source's driver has to attach it" : NULL;
-}
-
 static bool has_selected_node(const struct dc_observed *o)
 {
     return o->class.wait_for_consumer && plan_set(o->claim.selected_node);
@@ -50,9 +38,6 @@ static bool no_pod(const struct dc_observed *o, const char *why, struct dc_actio
                     plan_origin_kind(o), s->name, a->why, why);
         return plan_do(a, DC_ACT_REST);
     }
-    /* A pod that only reads needs no group, so the source keeps its owners though it is writable. */
-    a->two_pods =
-        plan_is_elsewhere(o) || o->class.is_static || (s->skips_journal && o->worker.regroups);
     return false;
 }
 
@@ -125,7 +110,7 @@ static void await_restore(const struct dc_observed *o, struct dc_action *a)
             "copying %s %s by way of a snapshot (copy: %s): waiting for a volume of class "
             "%s from it",
             plan_origin_kind(o), o->origin.name, a->why, t->class);
-    if (plan_set(a->from) || a->two_pods)
+    if (plan_set(a->from) || a->route.writer == DC_WRITER_TWO_WORKERS)
         a->node = a->from;
     if (t->exists)
         (void)plan_do(a, t->made ? DC_ACT_BIND_HIDDEN : DC_ACT_REST);
@@ -207,9 +192,9 @@ static bool not_restored(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_copy(const struct dc_observed *o, struct dc_action *a)
 {
-    const char *why = not_by_agent(o);
+    const char *why = plan_why_no_agent_copies(o);
 
-    a->worker = why != NULL;
+    a->route = plan_choose_route(o, DC_STRATEGY_COPY);
     if (no_class(o, a) || (why ? no_pod(o, why, a) : report_elsewhere(o, a) || no_agent(o, a)))
         return true;
     if (is_second_volume_over(o))
@@ -220,7 +205,7 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
         return await_device_clone(o, a);
     if (needs_snapshot(o)) {
         if (!plan_share_snapshot(o, a) && !plan_copy_source_refused(o, a) &&
-            !plan_await_tenant(o, a))
+            !plan_await_proxy(o, a))
             await_restore(o, a);
         return true;
     }
@@ -229,9 +214,9 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     if (plan_set(
             o->copy_source.problem)) /* a temporary volume, from when the source was in use */
         return plan_drop_copy_source(o, a);
-    if (a->worker)
+    if (why)
         await_second_volume(o, a);
-    return a->worker;
+    return why != NULL;
 }
 
 /* --- While it is read --- */
@@ -243,13 +228,6 @@ bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
 
     if (o->hidden.strategy != DC_STRATEGY_COPY || o->fill.state == DC_FILL_SUCCEEDED)
         return false;
-    if (o->hidden.worker && s->skips_journal && !o->hidden.replays) {
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "JournalNotReplayed",
-                    "%s ignores the journal of a read-only volume, so files could be missing: "
-                    "starting over with a pod that mounts it writable",
-                    s->driver);
-        return plan_start_over(o, a);
-    }
     if (o->copy_source.ready && plan_same(o->copy_source.volume, read)) {
         if (!plan_set(o->copy_source.second_volume_of))
             return false; /* nobody else knows of it */

@@ -1,217 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * plan/plan_fill.c - the hidden claim is Bound and the volume is its own: have an agent fill it.
- *
- * The node and the generation are on the hidden claim before any agent hears of them, so that whoever comes
- * after a crash asks the same agent and never a second one. A fill stays on its node; another
- * try there has a higher generation, which ends the one before.
- *
- * The volume is not attached for an upload that nobody sends:
- *
- *     fill without the volume -> somebody sends -> RECORD -> ATTACH -> fill with the volume -> nobody sends -> RECORD ->
- *     fill without the volume -> DETACH
- *
- * The generation rises each time, so that no request which is late finds the volume attached for another one. Where the volume can be
- * made at any time, there is none before the first time that somebody sends: plan_provision.c.
- */
-#include "base/num.h"
-
+/* plan/plan_fill.c - what agents and worker pods have in common: a fill's progress and its end. */
 #include <inttypes.h>
+
+#include "base/num.h"
 #include "plan/steps.h"
-
-/* Each is a write of the hidden claim. */
-#define CHECKPOINT_MS 10000u
-
-/* sends: the volume is attached for whoever sends an upload. */
-static bool record_next(const struct dc_observed *o, bool sends, struct dc_action *a)
-{
-    a->sends = sends;
-    return plan_record(o->hidden.node, o->hidden.generation + 1, a);
-}
-
-/* The driver's limit for a node, which the scheduler keeps to as well. */
-static bool await_detach(const struct dc_observed *o, struct dc_action *a)
-{
-    if (!plan_set(o->agents.full_node))
-        return false;
-    plan_report(
-        a, DC_PHASE_Filling, DC_EVENT_WARNING, "VolumeLimitReached",
-        "node %s has as many volumes attached as %s allows; volume %s is filled when one of "
-        "them is detached: kubectl get volumeattachments",
-        o->agents.full_node, o->class.provisioner, o->hidden.volume_name);
-    return plan_do(a, DC_ACT_REST);
-}
-
-static bool choose_node(const struct dc_observed *o, struct dc_action *a)
-{
-    if (o->agents.stranded) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-            "no node is left that can reach volume %s; starting over with another volume",
-            o->hidden.volume_name);
-        return plan_discard(o, a);
-    }
-    if (plan_remote_copy(o, a))
-        return true;
-    if (!plan_set(o->agents.fit_node)) {
-        if (await_detach(o, a) || plan_fall_back_unreached(o, a))
-            return true;
-        plan_report(
-            a, DC_PHASE_Filling, DC_EVENT_WARNING, "NoAgent",
-            "no ready decant-node agent runs on a node that can reach volume %s: check %s",
-            o->hidden.volume_name, o->agents.name);
-        return plan_do(a, DC_ACT_REST);
-    }
-    return plan_record(o->agents.fit_node, o->hidden.generation + 1, a);
-}
-
-bool plan_replace_agents(const struct dc_observed *o, struct dc_action *a)
-{
-    if (!o->agents.retired || o->fill.state == DC_FILL_SUCCEEDED)
-        return false;
-    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "AgentLost",
-                "the agents that had this fill on node %s were removed; starting over with "
-                "another volume",
-                o->hidden.node);
-    return plan_discard(o, a);
-}
-
-/* Nothing writes on the hidden claim's node any more: go on elsewhere, where the volume can be reached from elsewhere. */
-static bool node_gone(const struct dc_observed *o, struct dc_action *a)
-{
-    const struct dc_obs_hidden_claim *p = &o->hidden;
-
-    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "NodeGone",
-                "node %s is gone; filling volume %s from another node", p->node,
-                p->volume_name);
-    if (plan_detach(o, a) || plan_end_export(o, a))
-        return true;
-    if (plan_set(o->agents.fit_node))
-        return plan_record(o->agents.fit_node, p->generation + 1, a);
-    if (plan_remote_copy(o, a) || await_detach(o, a))
-        return true;
-    plan_report(
-        a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-        "node %s is gone, and volume %s with it: no other node with a decant-node agent can "
-        "reach it; starting over with another volume",
-        p->node, p->volume_name);
-    return plan_discard(o, a);
-}
-
-static void report_start(const struct dc_observed *o, struct dc_action *a)
-{
-    const struct dc_obs_hidden_claim *p = &o->hidden;
-
-    if (plan_set(o->export.node))
-        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
-                    "copying volume %s on node %s to volume %s on node %s (copy, from node to "
-                    "node: %s)",
-                    p->copied, o->export.node, p->volume_name, p->node, p->why);
-    else if (p->strategy == DC_STRATEGY_COPY)
-        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
-                    "copying volume %s to volume %s on node %s (copy: %s)", p->copied,
-                    p->volume_name, p->node, p->why);
-    else if (p->deferred) /* what it waits for is said as soon as it does */
-        plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
-                    "having the agent on node %s wait for the upload", p->node);
-    else /* without a volume it only waits, and says so at once */
-        plan_report(a, DC_PHASE_Filling, a->later ? DC_EVENT_NONE : DC_EVENT_PASSING, "Filling",
-                    "filling volume %s on node %s", p->volume_name, p->node);
-}
-
-/* The volume came when somebody sent, and the provisioner need not have heeded where. The sender is told where to go on. */
-static bool follow_volume(const struct dc_observed *o, struct dc_action *a)
-{
-    plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "NodeChanged",
-                "volume %s was made where node %s cannot reach it: the upload goes to another "
-                "node, with the new token that its Secret will hold",
-                o->hidden.volume_name, o->hidden.node);
-    if (o->fill.state == DC_FILL_UNKNOWN && plan_cancel_fill(o, a))
-        return true;
-    return choose_node(o, a);
-}
-
-/* Before there is a volume nothing is lost with the node but the place to send to. */
-static bool replace_waiting(const struct dc_observed *o, struct dc_action *a)
-{
-    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-                "node %s, where an agent waited for the upload, is gone; starting over on "
-                "another one",
-                o->hidden.node);
-    return plan_start_over(o, a);
-}
-
-static bool start_fill(const struct dc_observed *o, struct dc_action *a)
-{
-    const struct dc_obs_hidden_claim *p = &o->hidden;
-
-    if (p->deferred && !o->agents.on_fill_node && o->agents.fill_node_gone)
-        return replace_waiting(o, a);
-    if (!o->agents.on_fill_node && o->agents.fill_node_gone)
-        return node_gone(o, a);
-    if (!o->agents.on_fill_node) {
-        plan_report(
-            a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
-            "waiting for the decant-node agent on node %s, which %s%s: it is not ready; %s",
-            p->node, p->deferred ? "waits for the upload" : "fills volume ", p->volume_name,
-            plan_agent_advice(o->agents.fill_node_down));
-        return plan_do(a, DC_ACT_REST);
-    }
-    if (plan_no_exporter(o, a))
-        return true;
-    if (o->fill.lost > 0) {
-        plan_report(
-            a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentUnreachable",
-            "the decant-node agent on node %s does not answer; retrying automatically (%s)",
-            p->node, o->fill.message);
-        if (plan_must_wait(o, o->fill.at_ms, dc_plan_backoff_ms(o->fill.lost, o->jitter), a))
-            return true;
-    }
-    a->later = o->attachment.later || p->deferred;
-    if (!a->later &&
-        (await_detach(o, a) || plan_attach(o, a) || plan_secrets(o, DC_PHASE_Filling, a)))
-        return true;
-    if (o->fill.lost == 0)
-        report_start(o, a);
-    a->node = p->node;
-    a->generation = p->generation;
-    return plan_do(a, DC_ACT_START_FILL);
-}
-
-/* The volume is taken away from under the fill: end it before another node may have it. */
-static bool cancel_detached(const struct dc_observed *o, struct dc_action *a)
-{
-    const struct dc_obs_attachment *t = &o->attachment;
-
-    if (!t->needed || (t->exists && !t->deleting))
-        return false;
-    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "Detached",
-                "somebody deleted the VolumeAttachment of volume %s during the fill; stopping, "
-                "then resuming with a new one",
-                o->hidden.volume_name);
-    a->node = o->hidden.node;
-    a->generation = o->hidden.generation;
-    return plan_do(a, DC_ACT_CANCEL_FILL);
-}
-
-/* The volume comes when somebody sends. False: the fill has it. */
-static bool follow_upload(const struct dc_observed *o, struct dc_action *a)
-{
-    if (o->fill.use == DC_USE_WANTS)
-        return record_next(o, true, a);
-    if (o->fill.use != DC_USE_NOT_YET)
-        return false;
-    (void)plan_awaits_upload(o, a);
-    (void)plan_detach(o, a);
-    return true;
-}
-
-/* A pod takes with it what it knows of its fill, and a drain may take the controller at the same time. */
-static bool checkpoint_due(const struct dc_observed *o, struct dc_action *a)
-{
-    return o->hidden.worker && o->worker.unsaved &&
-           !plan_must_wait(o, o->worker.saved_ms, CHECKPOINT_MS, a);
-}
 
 static void report_wait(const struct dc_obs_fill *f, struct dc_action *a)
 {
@@ -226,16 +18,14 @@ static void report_wait(const struct dc_obs_fill *f, struct dc_action *a)
                     f->download_waits);
 }
 
-static bool follow_fill(const struct dc_observed *o, struct dc_action *a)
+bool plan_report_progress(const struct dc_observed *o, const char *node, struct dc_action *a)
 {
-    const char *node = o->hidden.worker ? o->worker.node : o->hidden.node;
     char done[DC_SIZE_TEXT], total[DC_SIZE_TEXT];
 
-    if (!o->hidden.worker && o->agents.on_fill_node &&
-        (follow_upload(o, a) || cancel_detached(o, a)))
-        return true;
-    if (o->fill.waits && !o->hidden.sends)
-        return plan_awaits_upload(o, a);
+    if (o->fill.waits && !o->hidden.sends) {
+        (void)plan_awaits_upload(o, a);
+        return false;
+    }
     if (o->fill.download_waits)
         report_wait(&o->fill, a);
     else if (o->fill.total_bytes > 0 && o->fill.durable_bytes > o->fill.total_bytes &&
@@ -251,9 +41,7 @@ static bool follow_fill(const struct dc_observed *o, struct dc_action *a)
     else
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
                     "filling volume %s on node %s", o->hidden.volume_name, node);
-    if (o->hidden.worker && plan_end_export(o, a))
-        return true;
-    return plan_do(a, checkpoint_due(o, a) ? DC_ACT_RECORD_CHECKPOINT : DC_ACT_REST);
+    return true;
 }
 
 /* The source is another one than was looked at: its size and all else must be asked again. */
@@ -277,13 +65,13 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
     if (f->use != DC_USE_WRITES) {
         if (f->use == DC_USE_IDLE)
             (void)plan_awaits_upload(o, a);
-        a->from =
-            o->hidden.worker && !plan_set(o->export.node) ? o->agents.any_node : o->export.node;
-        return record_next(o, f->use == DC_USE_WANTS, a);
+        a->from = o->export.node;
+        return plan_record_next(o, f->use == DC_USE_WANTS, a);
     }
     if (f->changed)
         return source_changed(o, a);
-    if (plan_same(f->reason, dc_err_reason(DC_NOT_EMPTY)) && plan_may_have_filled(o)) {
+    if (plan_same(f->reason, dc_err_reason(DC_NOT_EMPTY)) &&
+        dc_may_contain_own_files(dc_attempt_of(o))) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, f->reason,
                     "starting over with another volume: %s", f->message);
         return plan_discard(o, a);
@@ -302,142 +90,44 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
     if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->idle + 1, o->jitter), a))
         return true;
     a->from = o->export.node;
-    return record_next(o, o->hidden.sends, a);
+    return plan_record_next(o, o->hidden.sends, a);
 }
 
 /*
- * Nothing writes the volume any more, and where nothing holds it either, the hidden claim need not be held: the volume is lost by no
- * race, as whoever gives it away and whoever reclaims it both write the volume itself, and one of them fails.
+ * Without an attachment, the finalizer can go in the same write. No race loses the volume: whoever
+ * gives it away and whoever reclaims it both write the PV, and one of them fails.
  */
-static bool record_done(const struct dc_observed *o, struct dc_action *a)
+bool plan_record_done(const struct dc_observed *o, struct dc_action *a)
 {
-    a->releases = !o->hidden.worker && !o->attachment.needed && !o->attachment.exists;
+    a->releases = !o->attachment.needed && !o->attachment.exists;
     return plan_do(a, DC_ACT_RECORD_DONE);
 }
 
-bool plan_fill(const struct dc_observed *o, struct dc_action *a)
+static void report_success(const struct dc_observed *o, struct dc_action *a)
 {
-    if (!o->hidden.exists)
-        return false;
-    if (plan_is_cloned(o)) {
-        plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Cloned",
-                    "the driver has made volume %s from the source (csi: %s)",
-                    o->hidden.volume_name, o->hidden.why);
-        return record_done(o, a);
-    }
-    if (plan_replace_agents(o, a) || plan_copy_spoilt(o, a) || plan_fall_back(o, a))
-        return true;
-    if (o->hidden.worker) {
-        if (plan_await_sender(o, a) || plan_worker(o, a))
-            return true;
-    } else if (!plan_set(o->hidden.node) || o->hidden.generation < 1) {
-        return choose_node(o, a);
-    } else if (o->agents.astray &&
-               (o->fill.state == DC_FILL_UNKNOWN || o->fill.state == DC_FILL_CANCELLED)) {
-        return follow_volume(o, a);
-    }
+    plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Filled",
+                "filled and flushed (digest: %s)", o->fill.digest);
+    if (o->fill.unverified_files > 0)
+        plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "FilesNotVerified",
+                    "filled and flushed, but the store has no checksum for %" PRIu64
+                    " of the files",
+                    o->fill.unverified_files);
+    if (plan_set(o->fill.message))
+        plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "ContentLeftOut",
+                    "filled and flushed, but parts of the source were left out: %s",
+                    o->fill.message);
+}
 
-    switch (o->fill.state) {
-    case DC_FILL_UNKNOWN:
-        return start_fill(o, a);
-    case DC_FILL_RUNNING:
-        return follow_fill(o, a);
-    case DC_FILL_SUCCEEDED:
-        plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Filled",
-                    "filled and flushed (digest: %s)", o->fill.digest);
-        if (o->fill.unverified_files > 0)
-            plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "FilesNotVerified",
-                        "filled and flushed, but the store has no checksum for %" PRIu64
-                        " of the files",
-                        o->fill.unverified_files);
-        if (plan_set(o->fill.message))
-            plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "ContentLeftOut",
-                        "filled and flushed, but parts of the source were left out: %s",
-                        o->fill.message);
-        if (plan_end_export(o, a))
-            return true;
-        return record_done(o, a);
-    case DC_FILL_FAILED:
-        if (plan_end_export(o, a))
-            return true;
-        return attempt_failed(o, a);
-    case DC_FILL_CANCELLED:
-        /* Cancelled for a reason that is gone again: only a new generation may write. */
+bool plan_conclude_fill(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->fill.state == DC_FILL_CANCELLED) {
+        /* The reason for cancelling it has passed, but only a new generation may write. */
         a->from = o->export.node;
-        return record_next(o, o->hidden.sends, a);
+        return plan_record_next(o, o->hidden.sends, a);
     }
-    return false;
-}
-
-/* --- Falling back to a worker pod --- */
-
-/*
- * A fill that was to be direct, and becomes one of a worker pod.
- *
- * Agents call drivers that nobody listed where those are known to allow it. Where it does not work out, a pod
- * fills, for which kubelet brings the volume. The hidden claim of the one cannot become that of the other: it goes, as
- * after any failure, and the next one is made for a pod. So nothing of the agent's is left anywhere when the
- * pod comes.
- */
-
-/* A driver's plugin that is updated is away for a moment. */
-#define TRIES 3u
-
-static bool can_fall_back(const struct dc_observed *o)
-{
-    return !o->hidden.worker && !o->class.listed && o->worker.possible;
-}
-
-static bool start_over_by_pod(const struct dc_observed *o, struct dc_action *a)
-{
-    a->by_pod = true;
-    return plan_start_over(o, a);
-}
-
-/* A driver that has refused an agent for long enough is not called for other claims either. */
-static bool is_refused(const struct dc_observed *o)
-{
-    return o->fill.state == DC_FILL_FAILED && plan_set(o->fill.refused_by) &&
-           (!o->class.direct || o->idle + 1 >= TRIES);
-}
-
-/* kubelet may read what we may not. */
-static bool is_secret_missing(const struct dc_observed *o)
-{
-    const struct dc_obs_secrets *s = &o->secrets;
-
-    return s->state == DC_SECRETS_MISSING && s->of_volume &&
-           (!o->class.direct || s->tries >= TRIES);
-}
-
-bool plan_fall_back(const struct dc_observed *o, struct dc_action *a)
-{
-    if (!can_fall_back(o))
-        return false;
-    if (is_refused(o))
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
-            "the decant-node agent on node %s cannot use CSI driver %s, so a worker pod "
-            "fills another volume: %.400s",
-            o->hidden.node, o->fill.refused_by, o->fill.message);
-    else if (is_secret_missing(o))
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
-                    "the CSI driver of volume %s needs a Secret that Decant cannot read, so a "
-                    "worker pod fills another volume: %.400s",
-                    o->hidden.volume_name, o->secrets.problem);
-    else
-        return false;
-    return start_over_by_pod(o, a);
-}
-
-bool plan_fall_back_unreached(const struct dc_observed *o, struct dc_action *a)
-{
-    if (!can_fall_back(o))
-        return false;
-    plan_report(
-        a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
-        "no ready decant-node agent runs on a node that can reach volume %s, so a worker "
-        "pod fills another volume",
-        o->hidden.volume_name);
-    return start_over_by_pod(o, a);
+    if (o->fill.state == DC_FILL_SUCCEEDED)
+        report_success(o, a);
+    if (plan_end_export(o, a))
+        return true;
+    return o->fill.state == DC_FILL_SUCCEEDED ? plan_record_done(o, a) : attempt_failed(o, a);
 }

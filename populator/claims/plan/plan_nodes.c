@@ -178,7 +178,7 @@ bool plan_end_export(const struct dc_observed *o, struct dc_action *a)
 
     if (!plan_set(l->node) || l->over || l->gone || plan_set(o->hidden.populated))
         return false;
-    if (o->hidden.worker)
+    if (dc_writer_is_pod(o->hidden.route.writer))
         return end_waiting(o, a);
     if (!l->agent) {
         plan_report(

@@ -8,123 +8,6 @@
 /* What kube-controller-manager may still have in its cache of a hidden claim that is gone. */
 #define UNHELD_MS 5000u
 
-/* The provisioner took off the hidden claim the node that we had chosen: try the next one. */
-static bool next_node(const struct dc_observed *o, struct dc_action *a)
-{
-    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeRejected",
-                "%s could not provision a volume on node %s; trying another one",
-                o->class.provisioner, o->hidden.node);
-    bool more = plan_start_over(o, a);
-
-    a->rejects = a->kind == DC_ACT_DELETE_HIDDEN_CLAIM;
-    return more;
-}
-
-/* The provisioner or the scheduler wants another node than the one that the hidden claim was made for. */
-static bool other_node(const struct dc_observed *o, struct dc_action *a)
-{
-    const struct dc_obs_hidden_claim *p = &o->hidden;
-    const char *wanted = o->claim.selected_node;
-
-    if (!plan_set(p->node) || !o->class.wait_for_consumer)
-        return false; /* Immediate binding: the provisioner may choose another one */
-    if (!plan_set(p->selected_node) && plan_same(wanted, p->node)) {
-        plan_report(
-            a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "NodeRejected",
-            "no volume could be provisioned for node %s; asking the scheduler for another one",
-            p->node);
-        return plan_do(a, DC_ACT_STRIP_NODE);
-    }
-    if (!plan_set(p->selected_node) && !plan_set(wanted) && o->claim.immediate)
-        return next_node(o, a);
-    if (!plan_set(p->selected_node) && !plan_set(wanted)) {
-        plan_report(
-            a, DC_PHASE_Provisioning, DC_EVENT_NONE, "WaitForScheduler",
-            "no volume could be provisioned for node %s; waiting for the scheduler to choose "
-            "another one",
-            p->node);
-        return plan_do(a, DC_ACT_REST);
-    }
-    if (!plan_set(wanted) || plan_same(wanted, p->node))
-        return false;
-    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "NodeChanged",
-                "the scheduler chose node %s instead of %s; asking for a volume there", wanted,
-                p->node);
-    return plan_start_over(o, a);
-}
-
-/* Somebody sends what the hidden claim is to be filled with. */
-static bool ask_volume(const struct dc_observed *o, struct dc_action *a)
-{
-    if (!o->class.exists) {
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "StorageClassNotFound",
-                    "an upload waits for its volume, and storage class %s does not exist",
-                    o->claim.class_name);
-        return plan_do(a, DC_ACT_REST);
-    }
-    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "asking for a volume");
-    a->provisioner = o->class.provisioner;
-    return plan_do(a, DC_ACT_ASK_VOLUME);
-}
-
-/* Why the pending hidden claim cannot get the volume that it has asked for; NULL: it can. */
-static const char *find_loss(const struct dc_observed *o)
-{
-    const struct dc_obs_volume *v = &o->volume;
-
-    if (o->hidden.snapshot_gone)
-        return "the snapshot that the volume was to be made from was deleted";
-    if (o->origin.by_volume && o->origin.written)
-        return "the source came into use before it was cloned";
-    if (o->class.is_static &&
-        (!v->exists || (plan_set(v->claim_uid) && !plan_same(v->claim_uid, o->hidden.uid))))
-        return "the marked volume is gone, or another claim has it";
-    return NULL;
-}
-
-static bool await_volume(const struct dc_observed *o, struct dc_action *a)
-{
-    const struct dc_obs_hidden_claim *p = &o->hidden;
-
-    if (p->deferred && !p->sends)
-        return false; /* plan_fill has an agent wait */
-    if (p->deferred)
-        return ask_volume(o, a);
-    if (p->awaits && o->volume.exists) {
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
-                    "waiting for the volume that was made to be bound");
-        return plan_do(a, DC_ACT_BIND_HIDDEN);
-    }
-    const char *loss = find_loss(o);
-    if (loss) {
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartingOver",
-                    "starting over, as %s", loss);
-        return plan_start_over(o, a);
-    }
-    if (plan_replace_agents(o, a))
-        return true;
-    if (o->agents.fill_node_gone) {
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-                    "node %s, for which a volume was to be made, is gone; starting over",
-                    p->node);
-        return plan_start_over(o, a);
-    }
-    if (other_node(o, a) || plan_restore_refused(o, a) || plan_await_tenant(o, a))
-        return true;
-    const char *driver =
-        plan_set(o->class.provisioner) ? o->class.provisioner : "the storage driver";
-    /* Not our text: with ABORTED such a driver says that it is still copying. */
-    if (plan_set(p->problem) && !(o->driver_wait.slow && strstr(p->problem, "code = Aborted")))
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
-                    "%s cannot provision a volume and retries automatically: %.400s", driver,
-                    p->problem);
-    else
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_PASSING, "Provisioning",
-                    "waiting for %s to provision a volume (hidden claim prime-%s)", driver,
-                    o->claim.uid);
-    return plan_do(a, DC_ACT_REST);
-}
-
 /* A failed fill is taken up again for a person's word; that of another source by plan_outdated(). */
 static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
 {
@@ -227,6 +110,19 @@ bool plan_returned(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_FREE_VOLUME);
 }
 
+/* Spares do not get here: plan_take_spare() has decided. */
+static bool acquire_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    static plan_step *const supplies[] = {
+        [DC_SUPPLY_PROVISIONED] = plan_acquire_provisioned,
+        [DC_SUPPLY_DEFERRED] = plan_acquire_deferred,
+        [DC_SUPPLY_PROXY] = plan_acquire_provisioned,
+        [DC_SUPPLY_STATIC] = plan_acquire_static,
+    };
+
+    return supplies[o->hidden.route.supply](o, a);
+}
+
 bool plan_provision(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -256,7 +152,7 @@ bool plan_provision(const struct dc_observed *o, struct dc_action *a)
     }
     if (plan_set(p->failed_reason))
         return handle_failed(o, a);
-    return p->phase == DC_HIDDEN_CLAIM_PENDING ? await_volume(o, a) : check_bound(o, a);
+    return p->phase == DC_HIDDEN_CLAIM_PENDING ? acquire_volume(o, a) : check_bound(o, a);
 }
 
 /* --- An outdated hidden claim --- */

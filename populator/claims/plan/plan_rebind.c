@@ -110,7 +110,7 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
         return plan_drop_worker(o, a);
     }
     /* Of a worker's kubelet: it may stay for the next pod, as between any two pods of a claim. */
-    bool others = o->volume.attached && !o->hidden.worker;
+    bool others = o->volume.attached && !dc_writer_is_pod(o->hidden.route.writer);
     if (o->attachment.exists || others) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "WaitingForDetach",
                     "filled; waiting until the VolumeAttachment of volume %s is gone", volume);

@@ -46,79 +46,6 @@ static bool wrong_claim(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
-static bool wrong_class(const struct dc_observed *o, struct dc_action *a)
-{
-    const struct dc_obs_class *c = &o->class;
-
-    if (!o->claim.class_name) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoStorageClass",
-            "the claim has no storageClassName and the cluster gave it no default: mark a "
-            "storage class as the default, or recreate the claim with one");
-        return plan_do(a, DC_ACT_REST);
-    }
-    if (!c->exists) {
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "StorageClassNotFound",
-                    "waiting for storage class %s, which does not exist", o->claim.class_name);
-        return plan_do(a, DC_ACT_REST);
-    }
-    if (!c->csi && !c->fronted) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NotCSI",
-            "storage class %s uses provisioner %s, for which there is no CSIDriver object: "
-            "install the driver or, if it has no CSI and there is a class %s-decant, recreate "
-            "the claim with that",
-            o->claim.class_name, c->provisioner, o->claim.class_name);
-        return plan_do(a, DC_ACT_REST);
-    }
-    if (plan_set(c->shared) && !c->apart) {
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "SharedStorage",
-            "storage class %s would put the filled volumes of all namespaces into one place "
-            "(%.200s), where they would overwrite and delete each other's data. Recreate the "
-            "claim with a class that has the name of the volume or the claim in that path",
-            o->claim.class_name, c->shared);
-        return plan_do(a, DC_ACT_REST);
-    }
-    if (plan_set(c->secret)) {
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "SecretOfClaim",
-            "storage class %s names Secrets by the claim (%.200s), and volumes to be filled "
-            "are made for another claim: they would get other Secrets, or none. Recreate the "
-            "claim with a class that names them by the claim's namespace or annotations",
-            o->claim.class_name, c->secret);
-        return plan_do(a, DC_ACT_REST);
-    }
-    return false;
-}
-
-/* Who is to fill; a driver may clone by itself. */
-static bool no_mode(const struct dc_observed *o, struct dc_action *a)
-{
-    const struct dc_obs_class *c = &o->class;
-
-    if (c->direct || o->origin.clone || o->cache.of_clone)
-        return false;
-    if (!o->worker.possible && o->source.node_pulls) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "WorkerTemplateMissing",
-            "Import %s has pullMethod node, which needs a worker pod, and the PodTemplate "
-            "decant-worker does not exist: apply deploy/worker, or use pullMethod pod",
-            o->claim.source_name);
-        return plan_do(a, DC_ACT_REST);
-    }
-    if (!o->worker.possible) {
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DriverNotDirect",
-                    "driver %s of storage class %s is not among those that Decant may call "
-                    "(--direct-driver: %s), and there is no PodTemplate decant-worker, from "
-                    "which pods would be made that fill its volumes: list the driver, or apply "
-                    "deploy/worker",
-                    c->provisioner, o->claim.class_name, o->any_direct);
-        return plan_do(a, DC_ACT_REST);
-    }
-    return false;
-}
-
 static bool wrong_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_claim *u = &o->claim;
@@ -283,34 +210,6 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/*
- * What waits for a person holds no storage: an agent waits for the first bytes, and a volume is made then. In a
- * class that waits for a consumer it is made before, as the chosen node may have no room for it.
- */
-static void defer_volume(const struct dc_observed *o, struct dc_action *a)
-{
-    if (a->worker)
-        a->from = o->agents.any_node;
-    if (o->class.wait_for_consumer || o->class.per_tenant || o->class.fronted)
-        return;
-    if (!a->worker)
-        a->node = o->agents.new_node;
-    a->defers = plan_set(a->worker ? a->from : a->node);
-}
-
-static bool await_marked_volume(const struct dc_observed *o, struct dc_action *a)
-{
-    if (!o->class.is_static || plan_set(o->class.marked))
-        return false;
-    plan_report(
-        a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoMarkedVolume",
-        "waiting for an Available volume of storage class %s that fits the claim and may "
-        "be overwritten; an administrator marks one with: kubectl label pv NAME "
-        "populator.cdi.kubevirt.io/fillable=true",
-        o->claim.class_name);
-    return plan_do(a, DC_ACT_REST);
-}
-
 /* An encrypted device is smaller than its volume, so what just fits the claim needs more. */
 static void add_header(const struct dc_observed *o, struct dc_action *a)
 {
@@ -324,11 +223,12 @@ static void add_header(const struct dc_observed *o, struct dc_action *a)
 /* Make the hidden claim; not at once when earlier ones were lost. */
 static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a)
 {
-    if (await_marked_volume(o, a))
+    a->route = plan_choose_route(o, a->strategy);
+    if (plan_await_marked_volume(o, a))
         return true;
     add_header(o, a);
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "asking for a volume");
-    if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED && a->worker)
+    if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED && dc_writer_is_pod(a->route.writer))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "DeviceShared",
                     DC_PLAN_DEVICE_SHARED, o->origin.name, o->copy_source.problem);
     if (o->agents.new_unusable)
@@ -351,9 +251,8 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
     }
     if (!o->class.wait_for_consumer)
         a->node = "";
-    a->worker = a->worker || !o->class.direct;
     if (plan_same(o->claim.source_kind, "Upload"))
-        defer_volume(o, a);
+        plan_place_upload(o, a);
     return plan_do(a, DC_ACT_CREATE_HIDDEN_CLAIM);
 }
 
@@ -427,7 +326,7 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_validate(const struct dc_observed *o, struct dc_action *a)
 {
-    if (wrong_claim(o, a) || wrong_class(o, a) || no_mode(o, a) || add_finalizer(o, a))
+    if (wrong_claim(o, a) || plan_refuse_route(o, a) || add_finalizer(o, a))
         return true;
     if (wrong_source(o, a))
         return true;

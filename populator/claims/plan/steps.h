@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/steps.h - the steps of the plan, one file a phase. Each answers true when it has decided
- * *a; they are asked in this order, so each may rely on what those before have ruled out.
+ * plan/steps.h - the steps of the plan. A step returns true when it has decided *a, and false to
+ * leave the decision to the next one.
  */
 #pragma once
 #include <string.h>
@@ -18,35 +18,59 @@ static inline bool plan_set(const char *s)
     return s[0] != '\0';
 }
 
-bool plan_returned(const struct dc_observed *o,
-                   struct dc_action *a); /* a volume was given back and is not free yet */
-bool plan_tenant_claim(const struct dc_observed *o,
-                       struct dc_action *a); /* a claim in the user's namespace has served */
-bool plan_ending(const struct dc_observed *o,
-                 struct dc_action *a); /* The claim is going or gone */
-bool plan_release(const struct dc_observed *o, struct dc_action *a); /* we are uninstalled */
-bool plan_misnamed(const struct dc_observed *o,
-                   struct dc_action *a); /* The claim cannot be filled */
-bool plan_bound(const struct dc_observed *o, struct dc_action *a); /* The claim has a volume */
-bool plan_cached(const struct dc_observed *o,
-                 struct dc_action *a); /* it takes a spare, or its cache is of no use */
-bool plan_outdated(const struct dc_observed *o,
-                   struct dc_action *a); /* The hidden claim is of another source */
-bool plan_rebind(const struct dc_observed *o,
-                 struct dc_action *a); /* The hidden claim is filled */
-bool plan_provision(const struct dc_observed *o,
-                    struct dc_action *a); /* The hidden claim until it is Bound */
-bool plan_fill(const struct dc_observed *o, struct dc_action *a);
-/* Other agents do not know what the retired ones have left of the volume, so they get a new one. */
-bool plan_replace_agents(const struct dc_observed *o,
-                         struct dc_action *a); /* The hidden claim is Bound */
-bool plan_validate(const struct dc_observed *o, struct dc_action *a); /* no hidden claim yet */
-/* The part of plan_fill where a pod of ours does it: until the pod fills. False: it does. */
-bool plan_worker(const struct dc_observed *o, struct dc_action *a);
-/* ... for an upload that nobody sends yet: an agent waits. False: the pod fills, or waits itself. */
-bool plan_await_sender(const struct dc_observed *o, struct dc_action *a);
-/* Says what the claim waits for. True always. */
-bool plan_awaits_upload(const struct dc_observed *o, struct dc_action *a);
+typedef bool plan_step(const struct dc_observed *o, struct dc_action *a);
+
+/* --- The phases, in the order in which plan.c asks them --- */
+
+plan_step plan_returned;   /* A foreign volume was given back, and is still reserved. */
+plan_step plan_ending;     /* The PVC is being deleted, or is gone. */
+plan_step plan_release;    /* Decant is being uninstalled. */
+plan_step plan_misnamed;   /* The API server has dropped the PVC's source. */
+plan_step plan_bound;      /* The PVC has a volume. */
+plan_step plan_take_spare; /* The temporary PVC has reserved a spare. */
+plan_step plan_cached;     /* The cache cannot be used, or has no room yet. */
+plan_step plan_outdated;   /* The source has changed since the attempt began. */
+plan_step plan_rebind;     /* The volume is populated. */
+plan_step plan_provision;  /* The temporary PVC has no usable volume yet. */
+plan_step plan_validate;   /* There is no temporary PVC yet. */
+
+/* --- Choosing the route --- */
+
+/* Reports why no route can work in the PVC's StorageClass. */
+plan_step plan_refuse_route;
+struct dc_route plan_choose_route(const struct dc_observed *o, enum dc_strategy strategy);
+/* Returns NULL if an agent can copy the source of a Clone. */
+const char *plan_why_no_agent_copies(const struct dc_observed *o);
+/* Selects the node whose agent waits for the first bytes of an upload on a->route. */
+void plan_place_upload(const struct dc_observed *o, struct dc_action *a);
+
+/* --- Supplies: these run while the temporary PVC is Pending --- */
+
+plan_step plan_acquire_provisioned, plan_acquire_deferred, plan_acquire_static;
+/* Waits for a fillable static volume, if a->route needs one. */
+plan_step plan_await_marked_volume;
+/* Creates the proxy PVC and waits for its volume, if one is needed. */
+plan_step plan_await_proxy;
+/* Holds a deleted temporary PVC briefly, so that a volume under way is discarded with it. */
+plan_step plan_await_late_volume;
+
+/* --- Writers: these always decide --- */
+
+plan_step plan_write_by_agent, plan_write_by_worker, plan_write_by_driver;
+/* Handles a fill that has succeeded, failed or been cancelled. */
+plan_step plan_conclude_fill;
+plan_step plan_record_done;
+/* Reports that the PVC waits for an upload. */
+plan_step plan_awaits_upload;
+
+/* --- Shared steps --- */
+
+/* Reports on a running fill. Returns false if it only waits for an upload. */
+bool plan_report_progress(const struct dc_observed *o, const char *node, struct dc_action *a);
+/* Starts over with a new volume if the agents that began the fill were removed. */
+plan_step plan_replace_agents;
+/* Has an agent wait for an upload in place of a worker pod. */
+plan_step plan_await_sender;
 
 /*
  * One more action towards a world without the hidden claim, its fill and its volume (the volume only where it is still the hidden claim's
@@ -56,19 +80,6 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a);
 
 /* The same for a reason that is no failure, so that the next hidden claim need not wait. */
 bool plan_start_over(const struct dc_observed *o, struct dc_action *a);
-/*
- * Whether content in the volume may be the work of an earlier try, whose record has gone with
- * its pod or node. An agent cannot tell that from the data of others; another volume does.
- */
-bool plan_may_have_filled(const struct dc_observed *o);
-
-/*
- * The agents cannot have the volume, and nobody has listed its driver: make another hidden claim, for a pod. False: they can, or the
- * driver is listed, or there are no pods.
- */
-bool plan_fall_back(const struct dc_observed *o, struct dc_action *a);
-/* The same where there is no agent that could. */
-bool plan_fall_back_unreached(const struct dc_observed *o, struct dc_action *a);
 
 /* Have the agent on the hidden claim's node let go of the volume, and of who sends. False: there is no such node any more. */
 bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a);
@@ -116,8 +127,6 @@ bool plan_clone(const struct dc_observed *o, struct dc_action *a);
 bool plan_copy(const struct dc_observed *o, struct dc_action *a);
 /* The source's volume under a second name, for the driver to clone. False: it is ready. */
 bool plan_second_volume(const struct dc_observed *o, struct dc_action *a);
-/* A volume is to be made in the user's namespace: ask for it, or wait. False: none is. */
-bool plan_await_tenant(const struct dc_observed *o, struct dc_action *a);
 /* The snapshot in the hidden namespace: make it, or wait for it. False: it is ready. */
 bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a);
 
@@ -162,12 +171,6 @@ bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a);
 bool plan_no_exporter(const struct dc_observed *o, struct dc_action *a);
 /* What is copied may be exported on another node: end that, or wait. False: it is not. Keeps a->report mostly. */
 bool plan_end_export(const struct dc_observed *o, struct dc_action *a);
-/* The hidden claim is Bound and the driver has put the data in it. */
-static inline bool plan_is_cloned(const struct dc_observed *o)
-{
-    return o->hidden.strategy == DC_STRATEGY_CSI;
-}
-
 /* Secrets that are not at hand: read them, or tell and wait. False: they are. */
 bool plan_secrets(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a);
 
@@ -197,6 +200,8 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
 
 /* Put node, generation and a->from on the hidden claim. */
 bool plan_record(const char *node, int64_t generation, struct dc_action *a);
+/* Records the next generation on the same node. sends: an upload needs the volume. */
+bool plan_record_next(const struct dc_observed *o, bool sends, struct dc_action *a);
 
 /* End an attempt for good, written on the hidden claim. */
 #define plan_give_up(a, reason, ...)                                             \

@@ -27,20 +27,26 @@ static const struct place {
     {"containerName", "blob.csi.azure.com", false, NULL},
 };
 
-/* The names of a volume and of a hidden claim have a UID in them. A namespace's has not. */
-static bool has_unique_name(const char *pattern)
+/* Whether the pattern has this variable, as opposed to a longer one such as "namespace". */
+static bool has_variable(const char *pattern, const char *variable)
 {
-    static const char *const names[] = {"${pv.metadata.name", "${pvc.metadata.name", ".PV.name",
-                                        ".PVC.name", ".PVName"};
-
-    for (size_t i = 0; i < DC_LEN(names); i++) {
-        for (const char *at = pattern; (at = strcasestr(at, names[i])) != NULL;) {
-            at += strlen(names[i]);
-            if (*at && !isalpha((unsigned char)*at))
-                return true;
-        }
+    for (const char *at = pattern; (at = strcasestr(at, variable)) != NULL;) {
+        at += strlen(variable);
+        if (*at && !isalpha((unsigned char)*at))
+            return true;
     }
     return false;
+}
+
+static bool has_volume_name(const char *pattern)
+{
+    return has_variable(pattern, "${pv.metadata.name") || has_variable(pattern, ".PV.name") ||
+           has_variable(pattern, ".PVName");
+}
+
+static bool has_claim_name(const char *pattern)
+{
+    return has_variable(pattern, "${pvc.metadata.name") || has_variable(pattern, ".PVC.name");
 }
 
 static bool is_of_driver(const struct place *p, const json_t *class)
@@ -52,7 +58,8 @@ static bool is_shared_place(const struct place *p, const json_t *class, const ch
 {
     const char *unique = p->only_if_false ? dc_class_parameter(class, p->only_if_false) : NULL;
 
-    if (!value || !(p->of_any_driver || is_of_driver(p, class)) || has_unique_name(value))
+    if (!value || !(p->of_any_driver || is_of_driver(p, class)) || has_volume_name(value) ||
+        has_claim_name(value))
         return false;
     return p->only_if_false ? unique && strcasecmp(unique, "true") != 0 : value[0] != '\0';
 }
@@ -75,6 +82,27 @@ bool dc_class_shares_storage(const json_t *class, char *ret, size_t size)
     return ret[0];
 }
 
+bool dc_class_names_storage_after_claim(const json_t *class)
+{
+    for (size_t i = 0; i < DC_LEN(places); i++) {
+        const char *value = dc_class_parameter(class, places[i].parameter);
+
+        if (value && has_claim_name(value) && !has_volume_name(value))
+            return true;
+    }
+    return false;
+}
+
+bool dc_class_is_private(const json_t *class, bool is_isolated)
+{
+    bool is_known = is_isolated || is_declared(class, "true");
+    char ignored[64];
+
+    for (size_t i = 0; i < DC_LEN(places); i++)
+        is_known = is_known || is_of_driver(&places[i], class);
+    return is_known && !dc_class_shares_storage(class, ignored, sizeof ignored);
+}
+
 bool dc_class_mixes_namespaces(const json_t *class)
 {
     char place[512];
@@ -85,15 +113,12 @@ bool dc_class_mixes_namespaces(const json_t *class)
 
 bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver_isolates)
 {
-    bool is_known = driver_isolates || is_declared(volume, "true") ||
-                    is_declared(class, "true") ||
-                    dc_json_text_is(volume, "spec.volumeMode", "Block");
+    const bool is_isolated = driver_isolates || is_declared(volume, "true") ||
+                             is_declared(class, "true") ||
+                             dc_json_text_is(volume, "spec.volumeMode", "Block");
     /* A class can be deleted, and made again with other parameters. */
     const bool made_it = dc_json_compare_creation(class, volume) <= 0;
-    char ignored[64];
 
-    for (size_t i = 0; made_it && i < DC_LEN(places); i++)
-        is_known = is_known || is_of_driver(&places[i], class);
-    return is_known && !is_declared(volume, "false") &&
-           !dc_class_shares_storage(class, ignored, sizeof ignored);
+    return (is_isolated || made_it) && !is_declared(volume, "false") &&
+           dc_class_is_private(class, is_isolated);
 }

@@ -17,6 +17,10 @@
 
 /* Whether this class would put hidden claims into one place; ret says by what, "KEY: VALUE". */
 bool dc_class_shares_storage(const json_t *class, char *ret, size_t size);
+/* Whether two PVCs of the same name would get the same directory. */
+bool dc_class_names_storage_after_claim(const json_t *class);
+/* Whether each new volume gets storage of its own. is_isolated: the driver or volume mode says so. */
+bool dc_class_is_private(const json_t *class, bool is_isolated);
 /* Whether that place would be the same for the claims of different namespaces. */
 bool dc_class_mixes_namespaces(const json_t *class);
 /*

@@ -170,18 +170,21 @@ static const json_t *op(const json_t *patch, const char *name, const char *path)
 static void test_rebind(void **state)
 {
     dc_autojson json_t *claim = parse(claim_text);
-    dc_autojson json_t *hidden = parse("{\"metadata\":{\"uid\":\"p-1\",\"annotations\":{"
-                                       "\"" DC_NOTE_POPULATED "\":\"sha256:ab\"}}}");
+    dc_autojson json_t *hidden =
+        parse("{\"metadata\":{\"namespace\":\"hidden\",\"uid\":\"p-1\",\"annotations\":{"
+              "\"" DC_NOTE_POPULATED "\":\"sha256:ab\"}}}");
     dc_autojson json_t *volume = parse("{\"metadata\":{\"name\":\"v\",\"uid\":\"v-1\","
-                                       "\"resourceVersion\":\"7\",\"annotations\":{}}}");
+                                       "\"resourceVersion\":\"7\",\"annotations\":{}},"
+                                       "\"spec\":{\"claimRef\":{\"uid\":\"p-1\"}}}");
     dc_autojson json_t *bare =
         parse("{\"metadata\":{\"name\":\"v\",\"uid\":\"v-1\",\"resourceVersion\":\"7\"}}");
     dc_autojson json_t *patch = NULL;
     dc_autojson json_t *other = NULL;
+    const struct dc_evidence unused = {DC_UNUSED_VOLUME, hidden, "hidden"};
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_volume_rebind(volume, hidden, claim, true, &patch, &err), 0);
+    assert_int_equal(dc_volume_rebind(volume, hidden, claim, unused, &patch, &err), 0);
     assert_string_equal(dc_json_str(op(patch, "test", "/metadata/resourceVersion"), "value"),
                         "7");
     assert_string_equal(dc_json_str(op(patch, "test", "/metadata/uid"), "value"), "v-1");
@@ -198,7 +201,7 @@ static void test_rebind(void **state)
     assert_null(op(patch, "add", "/metadata/annotations"));
     assert_null(op(patch, "replace", "/spec/accessModes"));
 
-    assert_int_equal(dc_volume_rebind(bare, hidden, claim, true, &other, &err), 0);
+    assert_int_equal(dc_volume_rebind(bare, hidden, claim, unused, &other, &err), 0);
     assert_non_null(op(other, "add", "/metadata/annotations"));
 
     assert_null(op(patch, "replace", "/spec/persistentVolumeReclaimPolicy"));
@@ -206,7 +209,7 @@ static void test_rebind(void **state)
         parse("{\"metadata\":{\"name\":\"export-e-1.0\",\"ownerReferences\":[{\"kind\":"
               "\"VolumeExport\",\"uid\":\"e-1\"}]}}");
     dc_autojson json_t *fourth = NULL;
-    assert_int_equal(dc_volume_rebind(volume, hidden, temporary, true, &fourth, &err), 0);
+    assert_int_equal(dc_volume_rebind(volume, hidden, temporary, unused, &fourth, &err), 0);
     assert_string_equal(
         dc_json_str(op(fourth, "replace", "/spec/persistentVolumeReclaimPolicy"), "value"),
         "Delete");
@@ -214,7 +217,7 @@ static void test_rebind(void **state)
     /* The volume is given with the modes that claim asked for, not with the one it was filled by. */
     dc_autojson json_t *reader = with_modes("ReadOnlyMany", NULL);
     dc_autojson json_t *third = NULL;
-    assert_int_equal(dc_volume_rebind(volume, hidden, reader, true, &third, &err), 0);
+    assert_int_equal(dc_volume_rebind(volume, hidden, reader, unused, &third, &err), 0);
     const json_t *modes = op(third, "replace", "/spec/accessModes");
     assert_string_equal(json_string_value(json_array_get(json_object_get(modes, "value"), 0)),
                         "ReadOnlyMany");

@@ -66,14 +66,15 @@ static void test_provisioner(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct dc_hidden_claim_spec spec = {.claim = claim,
-                                                  .source = source,
-                                                  .volumes_ns = "hidden",
-                                                  .node = "",
-                                                  .validator = "",
-                                                  .provisioner = rows[i].provisioner,
-                                                  .at_risk = rows[i].at_risk,
-                                                  .defers = rows[i].defers};
+        const struct dc_hidden_claim_spec spec = {
+            .claim = claim,
+            .source = source,
+            .volumes_ns = "hidden",
+            .node = "",
+            .validator = "",
+            .provisioner = rows[i].provisioner,
+            .at_risk = rows[i].at_risk,
+            .route.supply = rows[i].defers ? DC_SUPPLY_DEFERRED : DC_SUPPLY_PROVISIONED};
         dc_autojson json_t *p = NULL;
         struct dc_err err = {0};
 

@@ -24,7 +24,7 @@ static void test_all(void **state)
     assert_int_equal(o->hidden.generation, 3);
     assert_int_equal(o->hidden.attempt, 2);
     assert_int_equal(o->hidden.source_generation, 4);
-    assert_true(o->volume.exists && o->volume.provisioned && o->volume.block);
+    assert_true(o->volume.exists && !o->volume.foreign && o->volume.block);
     assert_false(o->volume.retain || o->volume.attached || o->volume.populated);
     assert_int_equal(o->volume.capacity_bytes, 2 * DC_GIB);
     assert_string_equal(o->volume.claim_uid, OBSERVED_HIDDEN_UID);

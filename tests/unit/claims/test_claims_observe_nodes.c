@@ -169,10 +169,10 @@ static void test_upload_node(void **state)
                         json_string("{\"kind\":\"Upload\"}"));
     observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
-    assert_false(s.observed.agents.astray);
+    assert_false(s.observed.agents.unreachable_from_upload_node);
     observe_put(w, DC_KUBE_NODE, moved);
     observe_entry(w, &s);
-    assert_true(s.observed.agents.astray);
+    assert_true(s.observed.agents.unreachable_from_upload_node);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(test_##name, observe_setup, observe_teardown)

@@ -168,7 +168,7 @@ static void test_pair(void **state)
         set_pod(w, pairs[i].worker, "prime-u-1", i + 1);
         set_pod(w, pairs[i].export_pod, "lend-u-1", i + 1);
         observe_entry(w, &s);
-        s.observed.hidden.two_pods = true;
+        s.observed.hidden.route.writer = DC_WRITER_TWO_WORKERS;
         dc_observe_worker(w->view, w->e, &s);
         const struct dc_obs_worker *o = &s.observed.worker;
         print_message("%s\n", pairs[i].name);

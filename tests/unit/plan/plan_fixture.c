@@ -35,7 +35,7 @@ void at_resolve(struct dc_observed *o)
                   .provisioner = "csi.example",
                   .secret = "",
                   .shared = ""},
-        .tenant = {.ns = "app", .name = "prime-u"},
+        .proxy = {.problem = "no such pool", .ns = "app", .name = "prime-u"},
         .source = {.exists = true, .uid = "s-1", .generation = 1, .refusal = ""},
         .secrets = {.state = DC_SECRETS_READY, .problem = ""},
         .probe = {.state = DC_PROBE_OK,
@@ -122,6 +122,7 @@ void at_deferred(struct dc_observed *o)
     at_pending(o);
     o->claim.source_kind = "Upload";
     o->hidden.awaits = o->hidden.deferred = true;
+    o->hidden.route.supply = DC_SUPPLY_DEFERRED;
     o->hidden.selected_node = o->hidden.node = "node-1";
     o->hidden.generation = 1;
     o->agents.on_fill_node = true;
@@ -133,7 +134,6 @@ void at_bound(struct dc_observed *o)
     o->hidden.phase = DC_HIDDEN_CLAIM_BOUND;
     o->hidden.volume_name = "v-1";
     o->volume = (struct dc_obs_volume){.exists = true,
-                                       .provisioned = true,
                                        .block = true,
                                        .attributes = "",
                                        .claim_uid = "p-1",
@@ -155,7 +155,7 @@ void at_worker(struct dc_observed *o)
 {
     at_bound(o);
     o->class.direct = false;
-    o->hidden.worker = true;
+    o->hidden.route.writer = DC_WRITER_WORKER;
     o->hidden.generation = 1;
     o->agents.fit_node = "";
     o->worker = (struct dc_obs_worker){.possible = true,
@@ -272,17 +272,21 @@ static void write_row(FILE *out, const struct plan_case *c, const struct dc_acti
         fprintf(out, " generation=%" PRId64, a->generation);
     if (a->wait_ms)
         fprintf(out, " wait=%" PRIu64, a->wait_ms);
-    if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && a->worker)
-        fprintf(out, a->two_pods ? " by two pods" : " by a pod");
+    if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && dc_writer_is_pod(a->route.writer))
+        fprintf(out, a->route.writer == DC_WRITER_TWO_WORKERS ? " by two pods" : " by a pod");
     if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && a->bytes)
         fprintf(out, " bytes=%" PRIu64, a->bytes);
+    if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && a->route.supply > DC_SUPPLY_DEFERRED)
+        fprintf(out, " supply=%d", (int)a->route.supply);
+    if (a->kind == DC_ACT_RECLAIM_RETAIN)
+        fprintf(out, " disposal=%d", (int)a->disposal);
     if (a->refused)
         fprintf(out, " refused=%d", (int)a->refused);
     if (a->next_class)
         fprintf(out, " next class");
     if (a->by_pod)
         fprintf(out, " next by a pod");
-    if (a->defers)
+    if (a->route.supply == DC_SUPPLY_DEFERRED)
         fprintf(out, " defers");
     fprintf(out, "%s%s%s%s%s%s\n", a->discards ? " discards" : "", a->rejects ? " rejects" : "",
             a->releases ? " releases" : "", a->unused ? " unused" : "",

@@ -19,6 +19,10 @@
 
 #define AT_MS 1000000u /* the present of all observations */
 
+#define PRIVATE o->hidden.route.storage = DC_STORAGE_PRIVATE
+#define SHARED  o->hidden.route.storage = DC_STORAGE_SHARED
+#define STATIC  o->hidden.route.supply = DC_SUPPLY_STATIC
+
 void at_resolve(
     struct dc_observed *o); /* The claim with everything that it needs, and no hidden claim */
 void at_consumer(struct dc_observed *

@@ -9,7 +9,7 @@ void uploads_see(const struct world *w, const struct mind *m, struct dc_observed
 
     o->claim.source_kind = "Upload";
     o->hidden.awaits = p->exists && p->phase == DC_HIDDEN_CLAIM_PENDING;
-    o->agents.astray =
+    o->agents.unreachable_from_upload_node =
         !w->works && p->node && m->observed.v.node && m->observed.v.node != p->node;
     o->attachment.later = w->attaches && !p->sends;
     o->fill.use = known ? m->fill.use : DC_USE_WRITES;

@@ -31,6 +31,7 @@ static void see_hidden(const struct hidden_state *p, struct dc_obs_hidden_claim 
     ret->generation = p->generation;
     ret->sends = p->sends;
     ret->deferred = p->deferred;
+    ret->route.supply = p->deferred ? DC_SUPPLY_DEFERRED : DC_SUPPLY_PROVISIONED;
     ret->populated = p->populated ? "sha256:ab" : "";
     ret->failed_reason = p->failed ? "SourceNotFound" : "";
     ret->source_uid = "s-1";
@@ -40,7 +41,7 @@ static void see_hidden(const struct hidden_state *p, struct dc_obs_hidden_claim 
 static void see_rest(const struct world *w, const struct objects *s, struct dc_observed *o)
 {
     o->volume.exists = s->v.exists;
-    o->volume.provisioned = o->volume.block = true;
+    o->volume.block = true;
     o->volume.populated = s->v.owner == USER;
     o->volume.capacity_bytes = 64 * DC_MIB;
     o->volume.claim_uid = s->v.owner == USER ? "u-1" : hidden_uid(s->v.epoch);
@@ -155,7 +156,7 @@ static void create_hidden(struct world *w, struct mind *m, const struct dc_actio
                                          .node = node_number(a->node),
                                          .generation = w->works || a->node[0],
                                          .from = a->from[0] != '\0',
-                                         .deferred = a->defers,
+                                         .deferred = a->route.supply == DC_SUPPLY_DEFERRED,
                                          .source = m->observed.source};
     m->observed.p = w->api.p;
 }

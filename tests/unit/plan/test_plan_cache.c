@@ -53,6 +53,7 @@ static void at_cloned(struct dc_observed *o)
     find_cached(o);
     o->hidden.origin = "c-1";
     o->hidden.strategy = DC_STRATEGY_CSI;
+    o->hidden.route.writer = DC_WRITER_DRIVER;
 }
 
 static void at_taking(struct dc_observed *o)
@@ -61,7 +62,8 @@ static void at_taking(struct dc_observed *o)
     want_cache(o, DC_CACHED_UNVERSIONED);
     o->hidden.populated = "sha256:ab";
     o->volume.claim_uid = "spare-1";
-    o->cache.takes = o->cache.offered = true;
+    o->hidden.route = (struct dc_route){.supply = DC_SUPPLY_SPARE, .writer = DC_WRITER_NONE};
+    o->cache.offered = true;
 }
 
 #define STATE(name) o->cache.state = DC_CACHED_##name

@@ -5,10 +5,14 @@
 #define NOT_EMPTY                      \
     GOING;                             \
     o->fill.reason = "VolumeNotEmpty"; \
-    o->volume.is_private = true
+    PRIVATE
 #define GOING o->claim.deleting = true
 #define GONE  o->claim.exists = o->claim.finalizer = false
 
+#define LATE                   \
+    GOING;                     \
+    o->hidden.deleting = true; \
+    o->proxy.state = DC_PROXY_PENDING
 #define LEFT   o->releasing = true
 #define UPLOAD o->claim.source_kind = "Upload"
 
@@ -62,33 +66,32 @@
     X(failed_restarted, failed, CANCEL_FILL, Failed, "ClaimDeleted", GOING;                    \
       o->fill.restarted = true)                                                                \
     X(succeeded, succeeded, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                \
-    X(retained, failed, RECLAIM_DELETE, Failed, "ClaimDeleted", GOING;                         \
-      o->volume.is_private = o->volume.retain = true)                                          \
-    X(retained_unproven, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;           \
+    X(retained, failed, RECLAIM_DELETE, Failed, "ClaimDeleted", GOING; PRIVATE;                \
       o->volume.retain = true)                                                                 \
-    X(of_shared_class, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", GOING;                  \
-      o->class.shared = "subDir: all")                                                         \
+    X(retained_unproven, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", GOING;                \
+      o->volume.retain = true)                                                                 \
+    X(of_shared_class, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", GOING; SHARED)          \
     X(content_recorded, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", GOING;                 \
       o->hidden.failed_reason = "VolumeNotEmpty")                                              \
     X(content_unproven, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", NOT_EMPTY;             \
-      o->volume.is_private = false; o->hidden.generation = 2)                                  \
+      o->hidden.route.storage = DC_STORAGE_UNKNOWN; o->hidden.generation = 2)                  \
     X(content_at_first_try, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", NOT_EMPTY)         \
     X(content_of_replaced_agent, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted",          \
       NOT_EMPTY;                                                                               \
       o->agents.replaced = true)                                                               \
     X(content_of_a_pod, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", NOT_EMPTY;        \
-      o->hidden.worker = true; o->hidden.attempt = 2)                                          \
+      o->hidden.route.writer = DC_WRITER_WORKER; o->hidden.attempt = 2)                        \
     X(content_in_third_volume, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", NOT_EMPTY;      \
       o->hidden.generation = 2; o->hidden.attempt = 3)                                         \
-    X(retained_static, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;             \
-      o->volume.is_private = o->volume.retain = true; o->volume.provisioned = false)           \
+    X(retained_static, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING; PRIVATE;    \
+      o->volume.retain = true; STATIC)                                                         \
     X(not_new, failed, RETURN_VOLUME, Failed, "ClaimDeleted", GOING; o->volume.foreign = true) \
-    X(retained_dying, failed, RECLAIM_DELETE, Failed, "ClaimDeleted", GOING;                   \
-      o->volume.is_private = o->volume.retain = o->volume.deleting = true)                     \
-    X(retained_rebound, rebound, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;           \
-      o->volume.is_private = o->volume.retain = true)                                          \
-    X(retained_taken, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;              \
-      o->volume.is_private = o->volume.retain = true; o->volume.claim_uid = "x")               \
+    X(retained_dying, failed, RECLAIM_DELETE, Failed, "ClaimDeleted", GOING; PRIVATE;          \
+      o->volume.retain = o->volume.deleting = true)                                            \
+    X(retained_rebound, rebound, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING; PRIVATE;  \
+      o->volume.retain = true)                                                                 \
+    X(retained_taken, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING; PRIVATE;     \
+      o->volume.retain = true; o->volume.claim_uid = "x")                                      \
     X(populated, populated, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                \
     X(rebound, rebound, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                    \
     X(done, done, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING)                          \
@@ -122,10 +125,16 @@
     X(left_bound, done, RELEASE_HIDDEN_CLAIM, Succeeded, "Populated", LEFT)                    \
     X(left_lost, done, DELETE_HIDDEN_CLAIM, Failed, "ClaimLost", LEFT; o->claim.lost = true;   \
       o->claim.volume_name = "")                                                               \
-    X(directory_may_come, pending, REST, Failed, "ClaimDeleted", GOING; o->class.apart = true; \
-      o->tenant.settling_ms = 1)                                                               \
-    X(directory_never_came, pending, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING;       \
-      o->class.apart = true)                                                                   \
+    X(volume_may_come, pending, REST, Failed, "ClaimDeleted", LATE;                            \
+      o->hidden.deleted_for_ms = 59999)                                                        \
+    X(volume_never_came, pending, RELEASE_HIDDEN_CLAIM, Failed, "ClaimDeleted", LATE;          \
+      o->hidden.deleted_for_ms = 60000)                                                        \
+    X(volume_refused, pending, RELEASE_HIDDEN_CLAIM, Failed, "ClaimDeleted", LATE;             \
+      o->proxy.failures = 1)                                                                   \
+    X(shared_without_class, failed, RECLAIM_RETAIN, Failed, "ClaimDeleted", GONE; SHARED;      \
+      o->class.exists = false)                                                                 \
+    X(kept_before, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", GOING; PRIVATE;        \
+      o->volume.retain = o->volume.kept = true)                                                \
     X(held_by_storage, running, DROP_FINALIZER, Failed, "CleanupDelayed", GOING;               \
       o->fill.waits_for = DC_WAIT_TARGET; o->claim.deleting_ms = 1)
 

@@ -44,6 +44,7 @@ static void at_cloned(struct dc_observed *o)
     o->origin.ns = "theirs";
     o->origin.name = "golden";
     o->hidden.strategy = DC_STRATEGY_CSI;
+    o->hidden.route.writer = DC_WRITER_DRIVER;
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
@@ -274,7 +275,7 @@ static void at_gone(struct dc_observed *o)
       (o->class.direct = false, o->worker.possible = o->class.wait_for_consumer = true, \
        o->claim.selected_node = "node-2")) \
     X(pods_start, twinned, START_FILL, Filling, "Filling", \
-      (o->fill.state = DC_FILL_UNKNOWN, o->hidden.two_pods = true)) \
+      (o->fill.state = DC_FILL_UNKNOWN, o->hidden.route.writer = DC_WRITER_TWO_WORKERS)) \
     X(pod_in_use, pod_copy, REST, Pending, "CloneSourceInUse", o->origin.user = "pod web-0") \
     X(pod_in_use_snap, pod_copy, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->origin.user = "pod web-0", o->copy_source.class = "slow")) \
@@ -485,12 +486,12 @@ static void at_gone(struct dc_observed *o)
     X(dropped, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.exists = false) \
     X(without_csi, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.driver = "") \
     X(other_fs, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.other_fs = true) \
-    X(one_directory, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.apart = true) \
+    X(one_directory, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.directory_per_namespace = true) \
     X(tenant_of_other, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = "other") \
     X(tenant_of_claim, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
     X(tenant_of_snapshot, snapshot, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
     X(tenant_of_volume, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.per_tenant = o->origin.by_volume = true; o->origin.ns = o->claim.ns) \
-    X(tenant_copy_source, copy_source, TENANT_CLAIM, Provisioning, "Provisioning", o->tenant.step = DC_TENANT_CREATE) \
+    X(tenant_copy_source, copy_source, CREATE_PROXY, Provisioning, "Provisioning", o->proxy.state = DC_PROXY_MISSING) \
     X(encrypted_larger, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes - 1) \
     X(encrypted_alike, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes) \
     X(encrypted_copy, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes; o->claim.block = true; o->origin.pinned = DC_STRATEGY_COPY) \

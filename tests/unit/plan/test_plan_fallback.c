@@ -61,6 +61,7 @@ static void at_restoring(struct dc_observed *o)
     add_clone(o);
     add_wait(o);
     o->hidden.strategy = DC_STRATEGY_CSI;
+    o->hidden.route.writer = DC_WRITER_DRIVER;
     o->hidden.request_bytes = 64 * DC_MIB;
 }
 
@@ -78,6 +79,7 @@ static void at_restored(struct dc_observed *o)
     add_clone(o);
     add_wait(o);
     o->hidden.strategy = DC_STRATEGY_CSI;
+    o->hidden.route.writer = DC_WRITER_DRIVER;
     o->hidden.expands = o->class.expands = true;
     o->hidden.request_bytes = o->volume.capacity_bytes = 32 * DC_MIB;
 }

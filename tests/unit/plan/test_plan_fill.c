@@ -111,13 +111,17 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->fill.use = DC_USE_NOT_YET)                                                            \
     X(deferred_sent, deferred, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_RUNNING;         \
       o->fill.use = DC_USE_WANTS)                                                              \
-    X(astray, fill, CANCEL_FILL, Filling, "NodeChanged", o->agents.astray = true)              \
-    X(astray_node_gone, fill, RECORD_FILL, Filling, "NodeChanged", o->agents.astray = true;    \
+    X(astray, fill, CANCEL_FILL, Filling, "NodeChanged",                                       \
+      o->agents.unreachable_from_upload_node = true)                                           \
+    X(astray_node_gone, fill, RECORD_FILL, Filling, "NodeChanged",                             \
+      o->agents.unreachable_from_upload_node = true;                                           \
       o->agents.on_fill_node = false; o->agents.fill_node_gone = true;                         \
       o->agents.fit_node = "node-2")                                                           \
-    X(astray_cancelled, fill, RECORD_FILL, Filling, "NodeChanged", o->agents.astray = true;    \
+    X(astray_cancelled, fill, RECORD_FILL, Filling, "NodeChanged",                             \
+      o->agents.unreachable_from_upload_node = true;                                           \
       o->fill.state = DC_FILL_CANCELLED; o->agents.fit_node = "node-2")                        \
-    X(astray_running, running, REST, Filling, "Filling", o->agents.astray = true)              \
+    X(astray_running, running, REST, Filling, "Filling",                                       \
+      o->agents.unreachable_from_upload_node = true)                                           \
     X(start_without_source, fill, START_FILL, Filling, "Filling", o->source.exists = false)    \
     X(agent_away, fill, REST, Filling, "AgentLost", o->agents.on_fill_node = false)            \
     X(agent_away_with_node, fill, REST, Filling, "AgentLost", o->agents.on_fill_node = false;  \
@@ -224,7 +228,7 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->fill.waits_for = DC_WAIT_TARGET)                                                      \
     X(content_of_lost_pod, failed, DELETE_HIDDEN_CLAIM, Pending, "VolumeNotEmpty",             \
       o->fill.reason = "VolumeNotEmpty";                                                       \
-      o->volume.is_private = true; o->hidden.generation = 2)                                   \
+      PRIVATE; o->hidden.generation = 2)                                                       \
     X(upload_rejected, running, REST, Filling, "UploadRejected", o->fill.waits = true;         \
       o->fill.rejected = "damaged")                                                            \
     X(upload_failed, failed, RECORD_FAILED, Failed, "VolumeTooSmall",                          \
@@ -249,10 +253,10 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->fill.durable_bytes = 2; o->claim.block = o->volume.block = false)                     \
     X(static_not_empty, failed, RECORD_FAILED, Failed, "VolumeNotEmpty",                       \
       o->fill.reason = "VolumeNotEmpty";                                                       \
-      o->fill.retryable = false; o->hidden.generation = 2; o->class.is_static = true)          \
+      o->fill.retryable = false; o->hidden.generation = 2; STATIC)                             \
     X(directory_not_empty, failed, RECORD_FAILED, Failed, "VolumeNotEmpty",                    \
       o->fill.reason = "VolumeNotEmpty";                                                       \
-      o->fill.retryable = false; o->hidden.generation = 2; o->class.apart = true)
+      o->fill.retryable = false; o->hidden.generation = 2; SHARED)
 
 CASES(PLAN_CHANGE)
 

@@ -117,25 +117,24 @@
     X(failed_source_gone, failed, REST, Failed, "SourceNotFound",                              \
       o->hidden.failed_reason = "SourceNotFound";                                              \
       o->source.exists = false; o->source.uid = ""; o->source.generation = 0)                  \
-    X(tenant_create, pending, TENANT_CLAIM, Provisioning, "Provisioning",                      \
-      o->tenant.step = DC_TENANT_CREATE)                                                       \
+    X(tenant_create, pending, CREATE_PROXY, Provisioning, "Provisioning",                      \
+      o->proxy.state = DC_PROXY_MISSING)                                                       \
     X(tenant_wait, pending, REST, Provisioning, "Provisioning",                                \
-      o->tenant.step = DC_TENANT_WAIT)                                                         \
-    X(tenant_move, pending, TENANT_CLAIM, NONE, "", o->tenant.step = DC_TENANT_MOVE)           \
-    X(tenant_delete, pending, TENANT_CLAIM, NONE, "", o->tenant.step = DC_TENANT_DELETE)       \
+      o->proxy.state = DC_PROXY_PENDING)                                                       \
+    X(proxy_refused, pending, REST, Provisioning, "ProvisioningFailed",                        \
+      o->proxy.state = DC_PROXY_PENDING;                                                       \
+      o->proxy.failures = 1)                                                                   \
+    X(static_reused, pending, REUSE_VOLUME, NONE, "", STATIC; o->volume.reusable = true)       \
     X(volume_cloned, pending, REST, Provisioning, "Provisioning", o->origin.by_volume = true)  \
     X(volume_written, pending, DELETE_HIDDEN_CLAIM, Provisioning, "StartingOver",              \
       o->origin.by_volume = o->origin.written = true)                                          \
-    X(marked_gone, pending, DELETE_HIDDEN_CLAIM, Provisioning, "StartingOver",                 \
-      o->class.is_static = true)                                                               \
-    X(marked_free, pending, REST, Provisioning, "Provisioning",                                \
-      o->class.is_static = o->volume.exists = true)                                            \
-    X(marked_binding, pending, REST, Provisioning, "Provisioning",                             \
-      o->class.is_static = o->volume.exists = true;                                            \
-      o->volume.claim_uid = o->hidden.uid)                                                     \
-    X(marked_taken, pending, DELETE_HIDDEN_CLAIM, Provisioning, "StartingOver",                \
-      o->class.is_static = o->volume.exists = true;                                            \
-      o->volume.claim_uid = "other")                                                           \
+    X(marked_gone, pending, DELETE_HIDDEN_CLAIM, Provisioning, "StartingOver", STATIC)         \
+    X(marked_free, pending, REST, Provisioning, "Provisioning", STATIC;                        \
+      o->volume.exists = true)                                                                 \
+    X(marked_binding, pending, REST, Provisioning, "Provisioning", STATIC;                     \
+      o->volume.exists = true; o->volume.claim_uid = o->hidden.uid)                            \
+    X(marked_taken, pending, DELETE_HIDDEN_CLAIM, Provisioning, "StartingOver", STATIC;        \
+      o->volume.exists = true; o->volume.claim_uid = "other")                                  \
     X(still_copying, pending, REST, Provisioning, "Provisioning",                              \
       o->hidden.problem = "code = Aborted";                                                    \
       o->driver_wait.slow = true)                                                              \

@@ -151,13 +151,15 @@ static void at_backup(struct dc_observed *o)
       o->class.fronted = true)                                                                 \
     X(directory_of_tenant, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",         \
       o->class.shared = "subDir: namespace";                                                   \
-      o->class.apart = true)                                                                   \
+      o->class.directory_per_namespace = true)                                                 \
     X(upload_of_tenant, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",            \
       o->claim.source_kind = "Upload";                                                         \
       o->class.per_tenant = true; o->agents.new_node = "node-1")                               \
     X(upload_fronted, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
       o->claim.source_kind = "Upload";                                                         \
       o->class.fronted = true; o->agents.new_node = "node-1")                                  \
+    X(unique_name, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                 \
+      o->class.needs_unique_name = true)                                                       \
     X(none_marked, resolve, REST, Pending, "NoMarkedVolume", o->class.is_static = true;        \
       o->class.marked = "")                                                                    \
     X(marked, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                      \

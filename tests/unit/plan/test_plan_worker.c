@@ -13,9 +13,10 @@
 
 #define UNSEEN(o) ((o)->source.node_pulls = true, (o)->probe.state = DC_PROBE_FAILED)
 
-#define DEFERRED(o)                                                             \
-    ((o)->hidden.phase = DC_HIDDEN_CLAIM_PENDING, (o)->hidden.volume_name = "", \
-     (o)->volume.exists = false, (o)->hidden.awaits = (o)->hidden.deferred = true)
+#define DEFERRED(o)                                                                \
+    ((o)->hidden.phase = DC_HIDDEN_CLAIM_PENDING, (o)->hidden.volume_name = "",    \
+     (o)->volume.exists = false, (o)->hidden.awaits = (o)->hidden.deferred = true, \
+     (o)->hidden.route.supply = DC_SUPPLY_DEFERRED)
 
 #define CASES(X)                                                                               \
     /* No hidden claim yet. */                                                                 \
@@ -313,10 +314,10 @@ static void test_mode(void **state)
     (void)state;
     at_unlisted(&o);
     dc_plan_next(&o, &a);
-    assert_true(a.worker);
+    assert_true(dc_writer_is_pod(a.route.writer));
     at_resolve(&o);
     dc_plan_next(&o, &a);
-    assert_false(a.worker);
+    assert_false(dc_writer_is_pod(a.route.writer));
 }
 
 int main(void)

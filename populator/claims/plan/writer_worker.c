@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_worker.c - the volume is filled by a pod of ours: kubelet attaches and mounts, the pod fills.
+ * plan/writer_worker.c - the volume is filled by a pod of ours: kubelet attaches and mounts, the pod fills.
  *
  * The pod is named after the claim, so there is never a second one; it is gone, not merely going, before
  * another is made, before the volume changes hands and before the hidden claim goes. Its container is started again in it,
  * with its journal; a pod that is lost takes the journal with it, and the next one goes on from the
- * copy on the hidden claim. What went wrong with one that runs is what plan_fill.c knows of agents.
+ * copy on the hidden claim. 
  *
  * Where the source of a copy cannot be reached from the volume's node, there are two pods, of which one exports
  * what the other writes. They are made, lost and deleted as one.
@@ -15,13 +15,14 @@
 /* The first calls may come before it listens, which is a matter of fractions of a second. */
 #define SILENT_MAX 15
 #define SILENT_MS  100u
+/* Each checkpoint is a write of the temporary PVC. */
+#define CHECKPOINT_MS 10000u
 
 /* The try is over with the pod that was there. */
 static bool record_next(const struct dc_observed *o, struct dc_action *a)
 {
-    a->sends = o->hidden.sends;
     a->from = o->export.over ? "" : o->export.node;
-    return plan_record(o->hidden.node, o->hidden.generation + 1, a);
+    return plan_record_next(o, o->hidden.sends, a);
 }
 
 static bool count_lost(const struct dc_observed *o, const char *reason, const char *message,
@@ -136,7 +137,9 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
                     "copying %s %s to volume %s by a pod on node %s (copy%s: %s)",
                     plan_origin_kind(o), o->origin.name, o->hidden.volume_name, o->worker.node,
-                    o->hidden.two_pods ? ", from node to node" : "", o->hidden.why);
+                    o->hidden.route.writer == DC_WRITER_TWO_WORKERS ? ", from node to node"
+                                                                    : "",
+                    o->hidden.why);
     else if (f->lost == 0)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
                     "filling volume %s on node %s", o->hidden.volume_name, o->worker.node);
@@ -145,7 +148,8 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_START_FILL);
 }
 
-bool plan_worker(const struct dc_observed *o, struct dc_action *a)
+/* Returns false once the pod has reported on its fill. */
+static bool run_worker(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_worker *w = &o->worker;
     enum dc_obs_fill_state fill = o->fill.state;
@@ -174,4 +178,40 @@ bool plan_worker(const struct dc_observed *o, struct dc_action *a)
     if (fill != DC_FILL_UNKNOWN)
         return false;
     return start_fill(o, a);
+}
+
+static bool restart_to_replay_journal(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->origin.skips_journal || o->hidden.replays || o->fill.state == DC_FILL_SUCCEEDED)
+        return false;
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "JournalNotReplayed",
+                "%s ignores the journal of a read-only volume, so files could be missing: "
+                "starting over with a pod that mounts it writable",
+                o->origin.driver);
+    return plan_start_over(o, a);
+}
+
+/* A pod takes with it what it knows of its fill, and a drain may take the controller at the same time. */
+static bool checkpoint_due(const struct dc_observed *o, struct dc_action *a)
+{
+    return o->worker.unsaved && !plan_must_wait(o, o->worker.saved_ms, CHECKPOINT_MS, a);
+}
+
+bool plan_write_by_worker(const struct dc_observed *o, struct dc_action *a)
+{
+    if (restart_to_replay_journal(o, a) || plan_copy_spoilt(o, a) || plan_await_sender(o, a) ||
+        run_worker(o, a))
+        return true;
+    if (o->fill.state == DC_FILL_RUNNING) {
+        if (!plan_report_progress(o, o->worker.node, a) || plan_end_export(o, a))
+            return true;
+        return plan_do(a, checkpoint_due(o, a) ? DC_ACT_RECORD_CHECKPOINT : DC_ACT_REST);
+    }
+    (void)plan_conclude_fill(o, a);
+    /* The temporary PVC keeps its finalizer until the pod is gone. */
+    a->releases = false;
+    /* When an upload pauses, any agent can wait for it in place of the pod. */
+    if (o->fill.use != DC_USE_WRITES && !plan_set(o->export.node))
+        a->from = o->agents.any_node;
+    return true;
 }

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/proxy_claim.c - builds the proxy PVC, and collects the facts about it. */
+#include "observe/proxy_claim.h"
+
+#include <string.h>
+
+#include "agents/new_volume.h"
+#include "observe/route_record.h"
+#include "runtime/storage/kept_volume.h"
+#include "runtime/storage/new_claim.h"
+#include "runtime/storage/private_storage.h"
+
+/* The label of a proxy: the UID of the user's PVC. */
+#define LABEL_OWNER DC_PREFIX "provisions-for"
+/* On a requester: its proxy is named after the requester's UID, which each attempt has anew. */
+#define ANNOTATION_UNIQUE_NAME DC_PREFIX "unique-proxy-name"
+
+bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request)
+{
+    json_t *annotations = dc_json_at(requester, "metadata.annotations");
+
+    (void)json_object_del(annotations, DC_NOTE_PROVISIONER);
+    (void)json_object_del(annotations, DC_NOTE_BETA_PROVISIONER);
+    if (request->has_unique_name &&
+        !dc_json_put(annotations, ANNOTATION_UNIQUE_NAME, json_string("true")))
+        return false;
+    if (request->origin && !dc_json_put(dc_json_at(requester, "spec.dataSource"), "name",
+                                        json_string(dc_name(request->origin))))
+        return false;
+    return dc_new_volume_mark(annotations, NULL) &&
+           dc_json_put(annotations, DC_NOTE_MADE_IN, json_string(request->ns));
+}
+
+/* deploy/rbac/admission-classes.yaml lets us delete no PVC with another name. */
+static bool is_prefix_and_uid(const char *name, const char *prefix)
+{
+    const size_t length = strlen(prefix), uid_length = 36;
+
+    return strncmp(name, prefix, length) == 0 && strlen(name + length) == uid_length &&
+           strspn(name + length, "0123456789abcdef-") == uid_length;
+}
+
+bool dc_is_proxy_claim(const json_t *claim)
+{
+    const char *name = dc_name(claim);
+
+    if (!is_prefix_and_uid(name, DC_HIDDEN_CLAIM_NAME_PREFIX) &&
+        !is_prefix_and_uid(name, DC_COPY_SOURCE_NAME_PREFIX))
+        return false;
+    /* Our finalizer has to be removed even if somebody has removed the label. */
+    return !dc_is_our_claim(claim) && (dc_json_label(claim, LABEL_OWNER) ||
+                                       dc_kube_has_finalizer(claim, DC_CLAIM_FINALIZER));
+}
+
+static const char *get_proxy_name(struct dc_view *view, const json_t *requester)
+{
+    if (!dc_json_annotation(requester, ANNOTATION_UNIQUE_NAME))
+        return dc_name(requester);
+    return dc_text(json_string_value(
+        dc_view_hold(view, json_sprintf(DC_HIDDEN_CLAIM_NAME_PREFIX "%s", dc_uid(requester)))));
+}
+
+static bool awaits_proxy(struct dc_view *view, const json_t *claim)
+{
+    return dc_json_annotation(claim, DC_NOTE_MADE_IN) && dc_new_volume_is_awaited(claim) &&
+           !dc_new_volume_find(view, claim);
+}
+
+static bool may_share_storage(const json_t *class)
+{
+    return dc_storage_of_class(class, false) == DC_STORAGE_SHARED ||
+           dc_class_names_storage_after_claim(class);
+}
+
+static void inspect_volume(const json_t *proxy, const json_t *volume, struct dc_proxy_facts *f)
+{
+    if (!volume)
+        f->volume = DC_PROXY_VOLUME_NONE;
+    else if (dc_volume_is_foreign(volume, proxy) || dc_json_annotation(proxy, DC_NOTE_STATIC))
+        f->volume = DC_PROXY_VOLUME_FOREIGN;
+    else if (dc_json_text_is(volume, "status.phase", "Released"))
+        f->volume = DC_PROXY_VOLUME_RELEASED;
+    else
+        f->volume = DC_PROXY_VOLUME_NEW;
+    f->volume_is_kept = dc_json_annotation(volume, DC_NOTE_KEPT) != NULL;
+}
+
+struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
+                                             const struct dc_observer *observer,
+                                             const json_t *proxy)
+{
+    const json_t *requester =
+        dc_view_by_uid(view, DC_KUBE_PVC, dc_json_annotation(proxy, DC_NOTE_FOR));
+    const json_t *volume = dc_new_volume_find(view, proxy);
+
+    if (!dc_json_text_is(requester, "metadata.namespace", view->config->volumes_ns))
+        requester = NULL;
+    struct dc_proxy_facts f = {
+        .in_expected_place = dc_is_declared(requester, DC_NOTE_MADE_IN, dc_namespace(proxy)) &&
+                             strcmp(get_proxy_name(view, requester), dc_name(proxy)) == 0,
+        .has_expected_spec =
+            json_equal(json_object_get(proxy, "spec"), json_object_get(requester, "spec")) &&
+            !dc_json_annotation(proxy, DC_NOTE_BETA_CLASS),
+        .is_unbindable = dc_new_volume_is_awaited(proxy),
+        .may_share_storage = dc_is_declared(proxy, DC_NOTE_PRIVATE, "false") ||
+                             may_share_storage(dc_class_of(view, proxy)),
+        .provisioning_has_failed =
+            json_object_get(observer->proxy_errors, dc_uid(proxy)) != NULL,
+        .has_finalizer = dc_kube_has_finalizer(proxy, DC_CLAIM_FINALIZER),
+        .deleting = dc_json_is_deleting(proxy),
+        .deleted_for_ms = dc_deleted_for_ms(view, proxy),
+    };
+
+    if (requester)
+        f.requester = awaits_proxy(view, requester) ? DC_REQUESTER_WAITS : DC_REQUESTER_SERVED;
+    inspect_volume(proxy, volume, &f);
+    return (struct dc_proxy_observation){f, requester, volume};
+}
+
+/* The PVC that is copied from is provisioned before the temporary PVC exists. */
+static const json_t *get_requester(const struct dc_observation *s)
+{
+    return s->observed.hidden.ours ? s->hidden : s->copy_source;
+}
+
+void dc_observe_proxy(struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_obs_proxy *t = &s->observed.proxy;
+    const json_t *requester = get_requester(s);
+
+    if (!awaits_proxy(view, requester))
+        return;
+    t->ns = dc_json_annotation(requester, DC_NOTE_MADE_IN);
+    t->name = get_proxy_name(view, requester);
+    t->problem = "";
+    const json_t *proxy = dc_view_get(view, DC_KUBE_PVC, t->ns, t->name);
+    if (!dc_is_declared(proxy, DC_NOTE_FOR, dc_uid(requester))) {
+        t->state =
+            proxy || dc_json_is_deleting(requester) ? DC_PROXY_NAME_TAKEN : DC_PROXY_MISSING;
+        return;
+    }
+    const json_t *error = json_object_get(s->observer->proxy_errors, dc_uid(proxy));
+
+    dc_view_follow(view, dc_uid(proxy));
+    t->state = DC_PROXY_PENDING;
+    t->problem = dc_json_text_or_empty(error, "message");
+    t->failures = (unsigned)dc_json_int(error, "count");
+    /* A provisioner rejects a node by removing the annotation. */
+    if (requester == s->hidden)
+        s->observed.hidden.selected_node =
+            dc_text(dc_json_annotation(proxy, DC_NOTE_SELECTED_NODE));
+}
+
+void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,
+                     struct dc_outcome *out)
+{
+    const json_t *requester = get_requester(s), *class = dc_class_of(view, requester);
+
+    if (!class) {
+        (void)dc_fail(&out->failure, DC_BAD_INPUT, 0, "storage class %s does not exist",
+                      dc_claim_class_name(view, requester));
+        return;
+    }
+    json_t *labels = json_pack("{ss ss ss}", LABEL_OWNER, s->observed.claim.uid,
+                               DC_LABEL_TEMPORARY, "true", DC_LABEL_NO_BACKUP, "true");
+    json_t *annotations =
+        json_pack("{ss ss* ss*}", DC_NOTE_FOR, dc_uid(requester), DC_NOTE_SELECTED_NODE,
+                  dc_json_annotation(requester, DC_NOTE_SELECTED_NODE), DC_NOTE_PRIVATE,
+                  may_share_storage(class) ? "false" : NULL);
+
+    out->incomplete |= !dc_new_volume_mark(annotations, dc_json_str(class, "provisioner"));
+    json_t *body = json_pack("{s{so so s[s]} so}", "metadata", "labels", labels, "annotations",
+                             annotations, "finalizers", DC_CLAIM_FINALIZER, "spec",
+                             json_deep_copy(json_object_get(requester, "spec")));
+    dc_create_claim(
+        view, requester,
+        dc_object_new(DC_KUBE_PVC, s->observed.proxy.ns, s->observed.proxy.name, body), out);
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/proxy_claim.h - the PVC for which a volume is provisioned in place of a temporary PVC.
+ *
+ * Some StorageClasses derive a directory or a key from the PVC's namespace or name. The temporary
+ * PVC (the requester) is then not provisioned itself. A proxy PVC is, in the user's namespace or
+ * under a name that no other attempt has, and claims/proxies.c moves its volume to the requester.
+ *
+ * The proxy has the annotations of agents/new_volume.h, so Kubernetes never binds it and no pod can
+ * use it.
+ */
+#pragma once
+#include "observe/observation.h"
+#include "plan/supply_proxy.h"
+#include "runtime/frame/reconciler.h"
+
+struct dc_proxy_request {
+    const char *ns;
+    /* The PVC or snapshot in ns from which the volume is provisioned, or NULL. */
+    const json_t *origin;
+    bool has_unique_name;
+};
+
+/* Marks a temporary PVC, before it is created, as a requester. Returns false without memory. */
+bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request);
+
+/* Whether a PVC looks like a proxy. Users can forge one. */
+bool dc_is_proxy_claim(const json_t *claim);
+
+/* Sets s->observed.proxy. */
+void dc_observe_proxy(struct dc_view *view, struct dc_observation *s);
+void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,
+                     struct dc_outcome *out);
+
+struct dc_proxy_observation {
+    struct dc_proxy_facts facts;
+    const json_t *requester, *volume;
+};
+
+struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
+                                             const struct dc_observer *observer,
+                                             const json_t *proxy);

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/route_record.c - writes and reads the recorded route. */
+#include "observe/route_record.h"
+
+#include <string.h>
+
+#include "agents/new_volume.h"
+#include "base/num.h"
+#include "plan/known_drivers.h"
+#include "runtime/storage/private_storage.h"
+
+static const char *const supplies[] = {[DC_SUPPLY_PROVISIONED] = "provisioned",
+                                       [DC_SUPPLY_DEFERRED] = "deferred",
+                                       [DC_SUPPLY_PROXY] = "proxy",
+                                       [DC_SUPPLY_STATIC] = "static",
+                                       [DC_SUPPLY_SPARE] = "spare",
+                                       NULL};
+static const char *const writers[] = {
+    [DC_WRITER_AGENT] = "agent",         [DC_WRITER_WORKER] = "worker",
+    [DC_WRITER_TWO_WORKERS] = "workers", [DC_WRITER_DRIVER] = "driver",
+    [DC_WRITER_NONE] = "none",           NULL};
+static const char *const storages[] = {[DC_STORAGE_UNKNOWN] = "unknown",
+                                       [DC_STORAGE_PRIVATE] = "private",
+                                       [DC_STORAGE_SHARED] = "shared",
+                                       NULL};
+
+json_t *dc_route_format(struct dc_route route)
+{
+    return json_sprintf("%s/%s/%s", supplies[route.supply], writers[route.writer],
+                        storages[route.storage]);
+}
+
+/* Advances *text past its next word, and sets *ret to that word's index in names. */
+static bool parse_word(const char **text, const char *const *names, unsigned *ret)
+{
+    const size_t length = strcspn(*text, "/");
+
+    for (*ret = 0; names[*ret]; ++*ret) {
+        if (strlen(names[*ret]) == length && strncmp(*text, names[*ret], length) == 0) {
+            *text += length + ((*text)[length] == '/');
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool parse_route(const char *text, struct dc_route *ret)
+{
+    unsigned supply, writer, storage;
+
+    if (!text || !parse_word(&text, supplies, &supply) ||
+        !parse_word(&text, writers, &writer) || !parse_word(&text, storages, &storage))
+        return false;
+    *ret = (struct dc_route){supply, writer, storage};
+    return (supply == DC_SUPPLY_SPARE) == (writer == DC_WRITER_NONE);
+}
+
+enum dc_storage dc_storage_of_class(const json_t *class, bool is_block)
+{
+    const char *driver = dc_json_text_or_empty(class, "provisioner");
+    char ignored[64];
+
+    if (dc_class_shares_storage(class, ignored, sizeof ignored))
+        return DC_STORAGE_SHARED;
+    if (!dc_class_is_static(class) &&
+        dc_class_is_private(class, is_block || dc_driver_isolates_volumes(driver)))
+        return DC_STORAGE_PRIVATE;
+    return DC_STORAGE_UNKNOWN;
+}
+
+/* --- Temporary PVCs of releases that recorded no route --- */
+
+static enum dc_supply derive_supply(const json_t *hidden)
+{
+    if (dc_json_annotation(hidden, DC_NOTE_SPARE_VOLUME))
+        return DC_SUPPLY_SPARE;
+    if (dc_json_annotation(hidden, DC_NOTE_STATIC))
+        return DC_SUPPLY_STATIC;
+    if (dc_json_annotation(hidden, DC_NOTE_MADE_IN))
+        return DC_SUPPLY_PROXY;
+    return dc_new_volume_is_deferred(hidden) ? DC_SUPPLY_DEFERRED : DC_SUPPLY_PROVISIONED;
+}
+
+static enum dc_writer derive_writer(const struct dc_observation *s)
+{
+    if (dc_json_annotation(s->hidden, DC_NOTE_SPARE_VOLUME))
+        return DC_WRITER_NONE;
+    if (dc_json_text_is(s->used, "clone.way", "csi"))
+        return DC_WRITER_DRIVER;
+    if (dc_is_declared(s->hidden, DC_NOTE_MODE, "workers"))
+        return DC_WRITER_TWO_WORKERS;
+    return dc_is_declared(s->hidden, DC_NOTE_MODE, "worker") ? DC_WRITER_WORKER
+                                                             : DC_WRITER_AGENT;
+}
+
+static enum dc_storage derive_storage(const struct dc_observation *s, const json_t *class)
+{
+    const char *driver = dc_json_text_or_empty(s->volume, "spec.csi.driver");
+
+    if (s->volume && !dc_json_label(s->volume, DC_LABEL_FILLABLE) &&
+        dc_volume_is_private(s->volume, class, dc_driver_isolates_volumes(driver)))
+        return DC_STORAGE_PRIVATE;
+    /* Only the StorageClass could tell whether the volume is its namespace's directory. */
+    return !class && dc_json_annotation(s->hidden, DC_NOTE_MADE_IN) ? DC_STORAGE_SHARED
+                                                                    : DC_STORAGE_UNKNOWN;
+}
+
+struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation *s)
+{
+    const json_t *class = dc_class_of(view, s->hidden);
+    struct dc_route route;
+
+    if (!parse_route(dc_json_annotation(s->hidden, DC_NOTE_ROUTE), &route))
+        route = (struct dc_route){derive_supply(s->hidden), derive_writer(s),
+                                  derive_storage(s, class)};
+    /* Later knowledge can only protect more: the class may be replaced before it provisions. */
+    if (dc_storage_of_class(class, false) == DC_STORAGE_SHARED)
+        route.storage = DC_STORAGE_SHARED;
+    if (route.storage == DC_STORAGE_PRIVATE &&
+        dc_is_declared(s->volume, DC_NOTE_PRIVATE, "false"))
+        route.storage = DC_STORAGE_UNKNOWN;
+    return route;
+}

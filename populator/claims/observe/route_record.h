@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/route_record.h - the route of plan/route.h as an annotation of the temporary PVC.
+ *
+ * The value is "SUPPLY/WRITER/STORAGE", for example "provisioned/agent/private".
+ */
+#pragma once
+#include "observe/observation.h"
+
+#define DC_NOTE_ROUTE DC_PREFIX "route"
+
+json_t *dc_route_format(struct dc_route route);
+
+/* Reads the route of s->hidden. For a PVC of an older release, it is derived from other annotations. */
+struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation *s);
+
+/* What is known about the storage of a volume that is provisioned in this StorageClass today. */
+enum dc_storage dc_storage_of_class(const json_t *class, bool is_block);

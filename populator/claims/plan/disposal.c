@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/* plan/disposal.c - decides whether the volume of an abandoned attempt is deleted or kept. */
+#include "plan/disposal.h"
+
+#include "plan/steps.h"
+
+/* If so many new volumes in a row are not empty, the next one will not be either. */
+#define VOLUMES_TRIED 3
+
+bool dc_may_contain_own_files(struct dc_attempt attempt)
+{
+    const struct dc_obs_hidden_claim *p = attempt.hidden;
+
+    if (p->route.supply == DC_SUPPLY_STATIC)
+        return p->reuses_volume;
+    /*
+     * The generation stays if a worker was deleted while no controller ran, and if an agent has
+     * stopped in order, as for an upgrade.
+     */
+    return (p->generation > 1 || dc_writer_is_pod(p->route.writer) ||
+            attempt.agent_was_replaced) &&
+           p->attempt < VOLUMES_TRIED && p->route.storage != DC_STORAGE_SHARED;
+}
+
+static bool has_unexplained_files(struct dc_attempt attempt)
+{
+    const char *not_empty = dc_err_reason(DC_NOT_EMPTY);
+
+    if (plan_same(attempt.hidden->failed_reason, not_empty))
+        return true;
+    if (attempt.fill->state != DC_FILL_FAILED || !plan_same(attempt.fill->reason, not_empty))
+        return false;
+    return attempt.hidden->route.storage != DC_STORAGE_PRIVATE ||
+           !dc_may_contain_own_files(attempt);
+}
+
+enum dc_disposal dc_choose_disposal(struct dc_attempt attempt)
+{
+    const struct dc_route *route = &attempt.hidden->route;
+
+    if (attempt.volume->kept)
+        return DC_DISPOSE_BY_POLICY;
+    if (route->storage == DC_STORAGE_SHARED)
+        return DC_KEEP_SHARED;
+    if (has_unexplained_files(attempt))
+        return DC_KEEP_NOT_EMPTY;
+    /* A static volume keeps its reclaim policy (I3). */
+    if (route->supply == DC_SUPPLY_STATIC || !attempt.volume->retain)
+        return DC_DISPOSE_BY_POLICY;
+    return route->storage == DC_STORAGE_PRIVATE ? DC_DISPOSE_DELETE : DC_KEEP_MAYBE_SHARED;
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+/* plan/observed_volume.h - the part of observed.h about the PV and its attachment. */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The volume of the hidden claim, or of the claim when there is no hidden claim. All is empty when it does not exist. */
+struct dc_obs_volume {
+    bool exists, deleting;
+    bool retain;    /* reclaim policy */
+    bool kept;      /* We have marked it as one that must not be deleted. */
+    bool reusable;  /* It is a static volume that an earlier attempt for this PVC released. */
+    bool foreign;   /* The hidden claim's, but not made for it: it was there before */
+    bool returned;  /* ... and is not the hidden claim's any more */
+    bool attached;  /* a VolumeAttachment that is not ours names it */
+    bool populated; /* carries our mark: it was filled by us */
+    bool block;
+    const char *attributes; /* volumeAttributesClassName */
+    const char *claim_uid;  /* claimRef */
+    uint64_t capacity_bytes;
+};
+
+/* A volume that a hidden claim of the claim had though it was not made for it, and that is still reserved. */
+struct dc_obs_returned {
+    const char *volume; /* "": there is none */
+    uint64_t unheld_ms; /* since when no hidden claim names it; 0: one does */
+};
+
+/* Our VolumeAttachment of the volume. */
+struct dc_obs_attachment {
+    bool needed; /* by the volume's driver, before a node can use the volume */
+    bool later;  /* ... but not before somebody sends what the volume is to be filled with */
+    bool exists, deleting, attached;
+    const char *node;
+    const char *error; /* of the last try to attach, or to detach; "": none */
+};

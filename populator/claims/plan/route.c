@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+/* plan/route.c - chooses the route of a PVC, or explains why there is none. */
+#include "plan/steps.h"
+
+static bool refuse_class(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_class *c = &o->class;
+
+    if (!o->claim.class_name) {
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoStorageClass",
+            "the claim has no storageClassName and the cluster gave it no default: mark a "
+            "storage class as the default, or recreate the claim with one");
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (!c->exists) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "StorageClassNotFound",
+                    "waiting for storage class %s, which does not exist", o->claim.class_name);
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (!c->csi && !c->fronted) {
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NotCSI",
+            "storage class %s uses provisioner %s, for which there is no CSIDriver object: "
+            "install the driver or, if it has no CSI and there is a class %s-decant, recreate "
+            "the claim with that",
+            o->claim.class_name, c->provisioner, o->claim.class_name);
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (plan_set(c->shared) && !c->directory_per_namespace) {
+        plan_report(
+            a, DC_PHASE_Failed, DC_EVENT_WARNING, "SharedStorage",
+            "storage class %s would put the filled volumes of all namespaces into one place "
+            "(%.200s), where they would overwrite and delete each other's data. Recreate the "
+            "claim with a class that has the name of the volume or the claim in that path",
+            o->claim.class_name, c->shared);
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (plan_set(c->secret)) {
+        plan_report(
+            a, DC_PHASE_Failed, DC_EVENT_WARNING, "SecretOfClaim",
+            "storage class %s names Secrets by the claim (%.200s), and volumes to be filled "
+            "are made for another claim: they would get other Secrets, or none. Recreate the "
+            "claim with a class that names them by the claim's namespace or annotations",
+            o->claim.class_name, c->secret);
+        return plan_do(a, DC_ACT_REST);
+    }
+    return false;
+}
+
+/* A Clone may need no writer of ours, so plan_copy.c checks for one later. */
+static bool lacks_writer(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_class *c = &o->class;
+
+    if (c->direct || o->origin.clone || o->cache.of_clone)
+        return false;
+    if (!o->worker.possible && o->source.node_pulls) {
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_WARNING, "WorkerTemplateMissing",
+            "Import %s has pullMethod node, which needs a worker pod, and the PodTemplate "
+            "decant-worker does not exist: apply deploy/worker, or use pullMethod pod",
+            o->claim.source_name);
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (!o->worker.possible) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DriverNotDirect",
+                    "driver %s of storage class %s is not among those that Decant may call "
+                    "(--direct-driver: %s), and there is no PodTemplate decant-worker, from "
+                    "which pods would be made that fill its volumes: list the driver, or apply "
+                    "deploy/worker",
+                    c->provisioner, o->claim.class_name, o->any_direct);
+        return plan_do(a, DC_ACT_REST);
+    }
+    return false;
+}
+
+bool plan_refuse_route(const struct dc_observed *o, struct dc_action *a)
+{
+    return refuse_class(o, a) || lacks_writer(o, a);
+}
+
+const char *plan_why_no_agent_copies(const struct dc_observed *o)
+{
+    if (!o->class.direct)
+        return "the driver of the claim's storage class is not among those that Decant may "
+               "call "
+               "(--direct-driver)";
+    if (!o->origin.direct)
+        return "the source's driver is not among those that Decant may call (--direct-driver)";
+    return o->origin.attaches ? "the source's driver has to attach it" : NULL;
+}
+
+static enum dc_writer choose_copier(const struct dc_observed *o)
+{
+    if (!plan_why_no_agent_copies(o))
+        return DC_WRITER_AGENT;
+    /* A pod that only reads needs no fsGroup, so a writable source keeps its owners. */
+    if (o->origin.skips_journal && o->worker.regroups)
+        return DC_WRITER_TWO_WORKERS;
+    return plan_is_elsewhere(o) || o->class.is_static ? DC_WRITER_TWO_WORKERS
+                                                      : DC_WRITER_WORKER;
+}
+
+static enum dc_writer choose_writer(const struct dc_observed *o, enum dc_strategy strategy)
+{
+    if (o->cache.spare)
+        return DC_WRITER_NONE;
+    if (strategy == DC_STRATEGY_CSI)
+        return DC_WRITER_DRIVER;
+    if (strategy == DC_STRATEGY_COPY)
+        return choose_copier(o);
+    return o->class.direct ? DC_WRITER_AGENT : DC_WRITER_WORKER;
+}
+
+/*
+ * An upload holds no storage while an agent waits for its first bytes. With WaitForFirstConsumer
+ * the volume is provisioned first, because the chosen node may have no room for it.
+ */
+static bool can_defer_volume(const struct dc_observed *o)
+{
+    return plan_same(o->claim.source_kind, "Upload") && !o->class.wait_for_consumer &&
+           !o->class.fronted &&
+           plan_set(o->class.direct ? o->agents.new_node : o->agents.any_node);
+}
+
+static enum dc_supply choose_supply(const struct dc_observed *o)
+{
+    if (o->cache.spare)
+        return DC_SUPPLY_SPARE;
+    if (o->class.is_static)
+        return DC_SUPPLY_STATIC;
+    if (o->class.per_tenant || o->class.needs_unique_name)
+        return DC_SUPPLY_PROXY;
+    return can_defer_volume(o) ? DC_SUPPLY_DEFERRED : DC_SUPPLY_PROVISIONED;
+}
+
+struct dc_route plan_choose_route(const struct dc_observed *o, enum dc_strategy strategy)
+{
+    return (struct dc_route){choose_supply(o), choose_writer(o, strategy), o->class.storage};
+}
+
+void plan_place_upload(const struct dc_observed *o, struct dc_action *a)
+{
+    if (a->route.writer == DC_WRITER_WORKER)
+        a->from = o->agents.any_node;
+    else if (a->route.supply == DC_SUPPLY_DEFERRED)
+        a->node = o->agents.new_node;
+}

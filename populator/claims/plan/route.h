@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * plan/route.h - how a PVC gets its volume, who writes it, and what is known about the storage.
+ *
+ * route.c chooses the route once, just before the temporary PVC is created, and the route is
+ * recorded on that PVC. All later steps read the record, because the user's PVC and the
+ * StorageClass can be changed or deleted at any time. A fallback discards the temporary PVC and
+ * chooses again.
+ */
+#pragma once
+#include <stdbool.h>
+
+/* Where the volume comes from. Each value has its module, supply_NAME.c. */
+enum dc_supply {
+    /* The provisioner creates it for the temporary PVC. */
+    DC_SUPPLY_PROVISIONED,
+    /* It is provisioned when the first bytes of an upload arrive. */
+    DC_SUPPLY_DEFERRED,
+    /* It is provisioned for a proxy PVC with another namespace or name, and then moved. */
+    DC_SUPPLY_PROXY,
+    /* An administrator has created it and labelled it as fillable. */
+    DC_SUPPLY_STATIC,
+    /* The cache has populated it in advance. */
+    DC_SUPPLY_SPARE,
+};
+
+/* Who puts the data into the volume. The modules are writer_NAME.c. */
+enum dc_writer {
+    DC_WRITER_AGENT,
+    DC_WRITER_WORKER,
+    /* One worker pod reads the source on its node, and another one writes. */
+    DC_WRITER_TWO_WORKERS,
+    /* The CSI driver restores a snapshot or clones a volume. */
+    DC_WRITER_DRIVER,
+    /* The volume is a spare, which contains the data already. */
+    DC_WRITER_NONE,
+};
+
+/* Whether deleting the volume could delete the data of another one (I18). */
+enum dc_storage { DC_STORAGE_UNKNOWN, DC_STORAGE_PRIVATE, DC_STORAGE_SHARED };
+
+struct dc_route {
+    enum dc_supply supply;
+    enum dc_writer writer;
+    enum dc_storage storage;
+};
+
+/* Whether kubelet attaches and mounts the volume for a pod of ours. */
+static inline bool dc_writer_is_pod(enum dc_writer writer)
+{
+    return writer == DC_WRITER_WORKER || writer == DC_WRITER_TWO_WORKERS;
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+/* plan/supply_deferred.c - has the volume provisioned when the first bytes of an upload arrive. */
+#include "plan/steps.h"
+
+/* Somebody sends what the hidden claim is to be filled with. */
+static bool ask_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->class.exists) {
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "StorageClassNotFound",
+                    "an upload waits for its volume, and storage class %s does not exist",
+                    o->claim.class_name);
+        return plan_do(a, DC_ACT_REST);
+    }
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "asking for a volume");
+    a->provisioner = o->class.provisioner;
+    return plan_do(a, DC_ACT_ASK_VOLUME);
+}
+
+bool plan_acquire_deferred(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->hidden.deferred)
+        return plan_acquire_provisioned(o, a);
+    if (!o->hidden.sends)
+        return false; /* The writer waits for the upload without a volume. */
+    return ask_volume(o, a);
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+/* plan/supply_provisioned.c - waits for the provisioner, and starts over if no volume can come. */
+#include "plan/steps.h"
+
+/* The provisioner took off the hidden claim the node that we had chosen: try the next one. */
+static bool next_node(const struct dc_observed *o, struct dc_action *a)
+{
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeRejected",
+                "%s could not provision a volume on node %s; trying another one",
+                o->class.provisioner, o->hidden.node);
+    bool more = plan_start_over(o, a);
+
+    a->rejects = a->kind == DC_ACT_DELETE_HIDDEN_CLAIM;
+    return more;
+}
+
+/* The provisioner or the scheduler wants another node than the one that the hidden claim was made for. */
+static bool other_node(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const char *wanted = o->claim.selected_node;
+
+    if (!plan_set(p->node) || !o->class.wait_for_consumer)
+        return false; /* Immediate binding: the provisioner may choose another one */
+    if (!plan_set(p->selected_node) && plan_same(wanted, p->node)) {
+        plan_report(
+            a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "NodeRejected",
+            "no volume could be provisioned for node %s; asking the scheduler for another one",
+            p->node);
+        return plan_do(a, DC_ACT_STRIP_NODE);
+    }
+    if (!plan_set(p->selected_node) && !plan_set(wanted) && o->claim.immediate)
+        return next_node(o, a);
+    if (!plan_set(p->selected_node) && !plan_set(wanted)) {
+        plan_report(
+            a, DC_PHASE_Provisioning, DC_EVENT_NONE, "WaitForScheduler",
+            "no volume could be provisioned for node %s; waiting for the scheduler to choose "
+            "another one",
+            p->node);
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (!plan_set(wanted) || plan_same(wanted, p->node))
+        return false;
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "NodeChanged",
+                "the scheduler chose node %s instead of %s; asking for a volume there", wanted,
+                p->node);
+    return plan_start_over(o, a);
+}
+
+/* Why the pending hidden claim cannot get the volume that it has asked for; NULL: it can. */
+static const char *find_loss(const struct dc_observed *o)
+{
+    if (o->hidden.snapshot_gone)
+        return "the snapshot that the volume was to be made from was deleted";
+    if (o->origin.by_volume && o->origin.written)
+        return "the source came into use before it was cloned";
+    return NULL;
+}
+
+bool plan_acquire_provisioned(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_hidden_claim *p = &o->hidden;
+
+    if (p->awaits && o->volume.exists) {
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
+                    "waiting for the volume that was made to be bound");
+        return plan_do(a, DC_ACT_BIND_HIDDEN);
+    }
+    const char *loss = find_loss(o);
+    if (loss) {
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartingOver",
+                    "starting over, as %s", loss);
+        return plan_start_over(o, a);
+    }
+    if (plan_replace_agents(o, a))
+        return true;
+    if (o->agents.fill_node_gone) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
+                    "node %s, for which a volume was to be made, is gone; starting over",
+                    p->node);
+        return plan_start_over(o, a);
+    }
+    if (other_node(o, a) || plan_restore_refused(o, a) || plan_await_proxy(o, a))
+        return true;
+    const char *driver =
+        plan_set(o->class.provisioner) ? o->class.provisioner : "the storage driver";
+    /* Not our text: with ABORTED such a driver says that it is still copying. */
+    if (plan_set(p->problem) && !(o->driver_wait.slow && strstr(p->problem, "code = Aborted")))
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
+                    "%s cannot provision a volume and retries automatically: %.400s", driver,
+                    p->problem);
+    else
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_PASSING, "Provisioning",
+                    "waiting for %s to provision a volume (hidden claim prime-%s)", driver,
+                    o->claim.uid);
+    return plan_do(a, DC_ACT_REST);
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+/* plan/supply_proxy.h - the life of a proxy PVC after its creation. See observe/proxy_claim.h. */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+
+struct dc_proxy_facts {
+    /* The temporary PVC that the proxy was created for. */
+    enum { DC_REQUESTER_GONE, DC_REQUESTER_WAITS, DC_REQUESTER_SERVED } requester;
+    /* Users can edit and copy a proxy (I11). Its volume is used only if these three hold. */
+    bool in_expected_place, has_expected_spec, is_unbindable;
+    /* The PV whose claimRef is the proxy. */
+    enum {
+        DC_PROXY_VOLUME_NONE,
+        DC_PROXY_VOLUME_NEW,
+        DC_PROXY_VOLUME_RELEASED,
+        DC_PROXY_VOLUME_FOREIGN
+    } volume;
+    bool volume_is_kept;
+    /* Another PV may have the same directory: the namespace's, or one with the proxy's name. */
+    bool may_share_storage;
+    bool provisioning_has_failed;
+    bool has_finalizer, deleting;
+    uint64_t deleted_for_ms;
+};
+
+enum dc_proxy_step {
+    DC_PROXY_REST,
+    DC_PROXY_AWAIT_VOLUME,
+    DC_PROXY_MOVE_VOLUME,
+    DC_PROXY_KEEP_VOLUME,
+    DC_PROXY_DROP_FINALIZER,
+    DC_PROXY_DELETE,
+};
+
+enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f);
+
+/* Whether the proxy is still as the controller created it for a temporary PVC that waits. */
+bool dc_proxy_is_valid(const struct dc_proxy_facts *f);

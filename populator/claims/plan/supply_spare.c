@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * plan/supply_spare.c - takes a volume that the cache has populated in advance.
+ *
+ * The temporary PVC gets no volume of its own. It only reserves the spare.
+ */
+#include "plan/steps.h"
+
+/* Only the volume says who has it: a rebind whose answer was lost may show on the spare's claim first. */
+bool plan_take_spare(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->hidden.route.supply != DC_SUPPLY_SPARE ||
+        plan_same(o->volume.claim_uid, o->claim.uid))
+        return false;
+    if (!o->cache.offered || o->hidden.deleting || plan_is_source_other(o)) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "StartingOver",
+                    "starting over, as the spare is gone, or %s %s was changed",
+                    o->claim.source_kind, o->claim.source_name);
+        return plan_start_over(o, a);
+    }
+    plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
+                "giving spare volume %s to the claim", o->hidden.volume_name);
+    return plan_do(a, DC_ACT_REBIND);
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/plan/test_plan_proxy.c - what happens to a proxy PVC that is served, edited, copied or deleted. */
+#include "plan/supply_proxy.h"
+#include "plan_fixture.h"
+
+#define NEW_VOLUME  f.volume = DC_PROXY_VOLUME_NEW
+#define MAY_SHARE   f.may_share_storage = true
+#define RELEASED    f.has_finalizer = false
+#define DELETED(ms) f.deleting = true, f.deleted_for_ms = (ms)
+
+static const struct dc_proxy_facts as_created = {.requester = DC_REQUESTER_WAITS,
+                                                 .in_expected_place = true,
+                                                 .has_expected_spec = true,
+                                                 .is_unbindable = true,
+                                                 .has_finalizer = true};
+
+#define EXPECT(step, ...)                                     \
+    do {                                                      \
+        struct dc_proxy_facts f = as_created;                 \
+        __VA_ARGS__;                                          \
+        assert_int_equal(dc_plan_proxy(&f), DC_PROXY_##step); \
+    } while (0)
+
+static void moves_the_volume_and_goes(void **state)
+{
+    (void)state;
+    EXPECT(AWAIT_VOLUME, MAY_SHARE);
+    EXPECT(AWAIT_VOLUME, RELEASED);
+    EXPECT(MOVE_VOLUME, NEW_VOLUME);
+    EXPECT(DROP_FINALIZER, f.requester = DC_REQUESTER_SERVED, MAY_SHARE);
+    EXPECT(DELETE, f.requester = DC_REQUESTER_SERVED, RELEASED);
+    EXPECT(REST, DELETED(0), RELEASED);
+}
+
+static void takes_no_volume_that_a_user_could_choose(void **state)
+{
+    (void)state;
+    EXPECT(DELETE, NEW_VOLUME, RELEASED, f.has_expected_spec = false);
+    EXPECT(DELETE, NEW_VOLUME, RELEASED, f.in_expected_place = false);
+    EXPECT(KEEP_VOLUME, NEW_VOLUME, f.is_unbindable = false);
+    EXPECT(REST, f.volume = DC_PROXY_VOLUME_FOREIGN, RELEASED);
+    EXPECT(DELETE, f.volume = DC_PROXY_VOLUME_RELEASED, RELEASED);
+}
+
+static void waits_for_a_late_volume(void **state)
+{
+    (void)state;
+    EXPECT(MOVE_VOLUME, DELETED(0), NEW_VOLUME);
+    EXPECT(AWAIT_VOLUME, DELETED(59999));
+    EXPECT(DROP_FINALIZER, DELETED(60000));
+    EXPECT(DROP_FINALIZER, f.requester = DC_REQUESTER_GONE);
+    EXPECT(AWAIT_VOLUME, DELETED(599999), MAY_SHARE, f.requester = DC_REQUESTER_GONE);
+    EXPECT(DROP_FINALIZER, DELETED(600000), MAY_SHARE);
+    EXPECT(DROP_FINALIZER, DELETED(60000), MAY_SHARE, f.provisioning_has_failed = true);
+}
+
+static void keeps_a_directory_that_others_may_use(void **state)
+{
+    (void)state;
+    EXPECT(KEEP_VOLUME, NEW_VOLUME, MAY_SHARE, f.requester = DC_REQUESTER_GONE);
+    EXPECT(DROP_FINALIZER, NEW_VOLUME, MAY_SHARE, f.requester = DC_REQUESTER_GONE,
+           f.volume_is_kept = true);
+    EXPECT(DELETE, MAY_SHARE, f.requester = DC_REQUESTER_SERVED, f.in_expected_place = false);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(moves_the_volume_and_goes),
+        cmocka_unit_test(takes_no_volume_that_a_user_could_choose),
+        cmocka_unit_test(waits_for_a_late_volume),
+        cmocka_unit_test(keeps_a_directory_that_others_may_use),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
