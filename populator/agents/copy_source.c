@@ -7,8 +7,6 @@
 
 #include "agents/new_volume.h"
 #include "kube/resource.h"
-#include "runtime/storage/private_storage.h"
-#include "runtime/storage/storage_class.h"
 
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
 {
@@ -35,67 +33,6 @@ bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns)
 {
     return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns) &&
            !dc_second_volume_of(volume)[0] && !dc_is_read_only(volume);
-}
-
-bool dc_class_suits_temporaries(const json_t *class, const char *driver)
-{
-    char ignored[256];
-
-    return dc_json_text_is(class, "provisioner", driver) &&
-           !dc_json_text_is(class, "reclaimPolicy", "Retain") &&
-           !dc_class_names_claim(class, ignored, sizeof ignored) &&
-           !dc_class_shares_storage(class, ignored, sizeof ignored);
-}
-
-static bool is_usable_class(const json_t *class, const char *driver)
-{
-    return class && dc_class_suits_temporaries(class, driver) &&
-           !dc_class_has_tenant_keys(class);
-}
-
-const char *dc_copy_source_next_class(struct dc_view *view, const char *driver,
-                                      const char *after)
-{
-    const json_t *classes = dc_view_all(view, DC_KUBE_STORAGECLASS), *class;
-    const char *first = "";
-    size_t i;
-
-    json_array_foreach (classes, i, class) {
-        if (!is_usable_class(class, driver))
-            continue;
-        if (strcmp(dc_name(class), after) > 0)
-            return dc_name(class);
-        if (!first[0])
-            first = dc_name(class);
-    }
-    return first;
-}
-
-const char *dc_copy_source_class(struct dc_view *view, const char *driver, const char *own)
-{
-    const json_t *class = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, own);
-
-    if (is_usable_class(class, driver))
-        return dc_name(class);
-    const json_t *classes = dc_view_all(view, DC_KUBE_STORAGECLASS), *other;
-    size_t i;
-
-    json_array_foreach (classes, i, other)
-        if (is_usable_class(other, driver) &&
-            strcmp(dc_class_fs_type(other), dc_class_fs_type(class)) == 0)
-            return dc_name(other);
-    return dc_copy_source_next_class(view, driver, "");
-}
-
-unsigned dc_copy_source_count_classes(struct dc_view *view, const char *driver)
-{
-    const json_t *classes = dc_view_all(view, DC_KUBE_STORAGECLASS), *class;
-    unsigned n = 0;
-    size_t i;
-
-    json_array_foreach (classes, i, class)
-        n += is_usable_class(class, driver);
-    return n;
 }
 
 int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,

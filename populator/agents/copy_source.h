@@ -25,18 +25,6 @@ bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const c
 /* Whether a PersistentVolume that is copied was restored for that, and may be written. */
 bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns);
 
-/* Whether the volumes of this class are the driver's, their own, and go with their claims. */
-bool dc_class_suits_temporaries(const json_t *class, const char *driver);
-/*
- * Such a class that serves the hidden namespace: own, else the first by name with own's file
- * system, else the first. "": none. Borrowed.
- */
-const char *dc_copy_source_class(struct dc_view *view, const char *driver, const char *own);
-/* The next such class by name, and after the last one the first; and how many there are. */
-const char *dc_copy_source_next_class(struct dc_view *view, const char *driver,
-                                      const char *after);
-unsigned dc_copy_source_count_classes(struct dc_view *view, const char *driver);
-
 struct dc_copy_source_spec {
     const char *volumes_ns, *uid;
     const char *snapshot; /* ours */

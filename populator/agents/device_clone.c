@@ -5,10 +5,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "agents/copy_source.h"
 #include "agents/new_volume.h"
 #include "agents/nodes.h"
 #include "agents/pods.h"
+#include "agents/scratch_class.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "plan/known_drivers.h"
@@ -21,8 +21,8 @@
 
 static const char *get_name(const json_t *claim, char ret[DC_DEVICE_CLONE_NAME_SIZE])
 {
-    (void)snprintf(ret, DC_DEVICE_CLONE_NAME_SIZE, "device-%.*s", DC_UID_SIZE - 1,
-                   dc_json_text_or_empty(claim, "metadata.uid"));
+    (void)snprintf(ret, DC_DEVICE_CLONE_NAME_SIZE, DC_DEVICE_CLONE_PREFIX "%.*s",
+                   DC_UID_SIZE - 1, dc_json_text_or_empty(claim, "metadata.uid"));
     return ret;
 }
 
@@ -41,8 +41,10 @@ static const char *get_driver(const struct dc_device_clone_spec *spec)
 
 static const char *choose_class(const struct dc_device_clone_spec *spec)
 {
-    return dc_copy_source_class(spec->view, get_driver(spec),
-                                dc_json_text_or_empty(spec->volume, "spec.storageClassName"));
+    const struct dc_scratch_source source = {
+        .driver = get_driver(spec), .volume = spec->volume, .target_class = ""};
+
+    return dc_name(json_array_get(dc_scratch_classes(spec->view, &source), 0));
 }
 
 /* --- How far it is --- */

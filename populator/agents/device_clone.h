@@ -20,6 +20,7 @@
 #include "runtime/frame/view.h"
 #include "runtime/names.h"
 
+#define DC_DEVICE_CLONE_PREFIX    "device-"
 #define DC_DEVICE_CLONE_NAME_SIZE (DC_UID_SIZE + 8)
 
 /* Borrowed. */

@@ -459,7 +459,7 @@ void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
     struct dc_outcome *out = run->out;
 
     out->forget = a->kind == DC_ACT_FORGET;
-    if (dc_note_fallback(run->view, run->entry, run->s, a) && !actions[a->kind])
+    if (dc_note_fallback(run->entry, run->s, a) && !actions[a->kind])
         dc_plan_again(run);
     if (!actions[a->kind]) {
         dc_wake_in(out, a->wait_ms);

@@ -14,6 +14,7 @@
 #include "claims/probe.h"
 #include "claims/proxies.h"
 #include "claims/reconcile.h"
+#include "claims/released_volumes.h"
 #include "claims/uploads.h"
 #include "observe/placement.h"
 #include "runtime/process/runtime.h"
@@ -206,15 +207,17 @@ static void measure_claims(void *context)
 
     for (const void *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));)
         s.claims[dc_population_phase(c, dc_work_key(e))]++;
+    dc_count_kept_volumes(&view, s.kept_volumes);
     dc_claims_metrics_state(c->metrics, &s);
 }
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_CLONE, DC_KUBE_UPLOAD};
 static const struct dc_reconciler *const reconcilers[] = {
-    &dc_claim_reconciler,      &dc_proxy_reconciler,         &dc_upload_reconciler,
-    &dc_population_reconciler, &dc_import_reconciler,        &dc_orphan_reconciler,
-    &dc_front_reconciler,      &dc_bundle_reconciler,        &dc_guard_reconciler,
-    &dc_release_reconciler,    &dc_import_health_reconciler, &dc_upload_health_reconciler};
+    &dc_claim_reconciler,         &dc_proxy_reconciler,         &dc_upload_reconciler,
+    &dc_population_reconciler,    &dc_import_reconciler,        &dc_orphan_reconciler,
+    &dc_front_reconciler,         &dc_bundle_reconciler,        &dc_guard_reconciler,
+    &dc_release_reconciler,       &dc_import_health_reconciler, &dc_upload_health_reconciler,
+    &dc_scratch_volume_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -23,6 +23,7 @@ enum family {
     QUEUE_SECONDS,
     AGENTS,
     SHARED_PODS,
+    KEPT_VOLUMES,
     N_FAMILIES,
 };
 
@@ -65,6 +66,11 @@ static const struct dc_metric families[N_FAMILIES] = {
                 .help = "Pods of decant-node agents, with those of bundles.",
                 .kind = DC_METRIC_GAUGE,
                 .labels = {"state"}},
+    [KEPT_VOLUMES] =
+        {.name = "decant_controller_kept_volumes",
+         .help = "Released PVs that were not deleted, because they may contain users' data.",
+         .kind = DC_METRIC_GAUGE,
+         .labels = {"reason"}},
     [SHARED_PODS] = {.name = "decant_controller_shared_pod_claims_total",
                      .help = "Claims for which one worker pod was created together.",
                      .kind = DC_METRIC_COUNTER},
@@ -76,6 +82,7 @@ struct dc_claims_metrics {
     /* Made at start: what has not happened is there as 0. */
     struct dc_series *action[DC_ACT_COUNT][2]; /* failed, done */
     struct dc_series *claims[DC_PHASE_COUNT];
+    struct dc_series *kept_volumes[DC_KEPT_VOLUME_REASONS];
     struct dc_series *retry[DC_CLAIMS_RETRY_COUNT];
     struct dc_series *pulled, *durable, *ready, *delayed, *agents[2], *shared_pods;
     struct dc_series *claim_seconds, *fill_seconds, *queue_seconds, *queue_age;
@@ -120,6 +127,8 @@ static void make_series(struct dc_claims_metrics *m, struct dc_family *retried)
     m->claims[DC_PHASE_NONE] = dc_series_of(m->family[CLAIMS], "New");
     for (unsigned i = 0; i < DC_CLAIMS_RETRY_COUNT; i++)
         m->retry[i] = dc_series_of(retried, retries[i]);
+    for (unsigned i = 0; i < DC_KEPT_VOLUME_REASONS; i++)
+        m->kept_volumes[i] = dc_series_of(m->family[KEPT_VOLUMES], dc_kept_reasons[i].name);
     m->pulled = dc_series_of(m->family[BYTES], "pulled");
     m->durable = dc_series_of(m->family[BYTES], "durable");
     (void)dc_series_of(m->family[FILLS], "succeeded", "OK");
@@ -221,6 +230,8 @@ void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims
 {
     for (unsigned i = 0; i < DC_PHASE_COUNT; i++)
         dc_series_set(m->claims[i], state->claims[i]);
+    for (unsigned i = 0; i < DC_KEPT_VOLUME_REASONS; i++)
+        dc_series_set(m->kept_volumes[i], state->kept_volumes[i]);
     dc_series_set(m->ready, state->ready);
     dc_series_set(m->delayed, state->delayed);
     dc_series_set(m->queue_age, state->oldest_ms * DC_NS_PER_MS);

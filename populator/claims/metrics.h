@@ -14,6 +14,7 @@
 #include "decant/err.h"
 #include "plan/plan.h"
 #include "runtime/process/metrics.h"
+#include "runtime/storage/kept_volume.h"
 
 struct dc_claims_metrics;
 
@@ -62,5 +63,6 @@ struct dc_claims_state {
     size_t ready, delayed; /* in the queue */
     uint64_t oldest_ms;    /* how long the first of the ready ones waits */
     size_t agents, agents_ready;
+    size_t kept_volumes[DC_KEPT_VOLUME_REASONS];
 };
 void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims_state *state);

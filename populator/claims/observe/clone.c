@@ -16,6 +16,7 @@
 #include "agents/new_volume.h"
 #include "agents/nodes.h"
 #include "agents/pods.h"
+#include "agents/scratch_class.h"
 #include "base/num.h"
 #include "base/text/json.h"
 #include "observe/fallback.h"
@@ -509,6 +510,7 @@ static void observe_traits(struct dc_view *view, const json_t *source_claim,
     o->other_fs =
         !o->block && volume && !o->same_class &&
         strcmp(type ? type : dc_class_fs_type(class), dc_class_fs_type(s->class)) != 0;
+    o->other_keys = volume && !o->same_class && !dc_class_has_keys_of(view, s->class, volume);
     o->lossy = !o->block && dc_restores_lose_metadata(o->driver, class ? class : s->class);
     o->by_volume = !o->snapshot && !o->lossy && dc_class_clones_volumes(view, s->class);
 }
@@ -519,7 +521,7 @@ static void note_origin(struct dc_entry *e, const struct dc_observation *s)
     const struct dc_obs_origin *o = &s->observed.origin;
     bool waits = o->exists && o->ready && !s->hidden && !s->observed.shared_snapshot.exists &&
                  o->pinned != DC_STRATEGY_COPY && !o->allocates && !o->by_volume && !o->lossy &&
-                 !o->other_fs && !s->observed.class.per_tenant &&
+                 !o->other_fs && !o->other_keys && !s->observed.class.per_tenant &&
                  o->refused <= DC_REFUSED_SIZE && o->block == s->observed.claim.block &&
                  strcmp(o->driver, s->observed.class.provisioner) == 0;
 
@@ -575,8 +577,7 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
     dc_observe_proxy(view, s);
     const json_t *source_claim = find_source_claim(view, s);
     observe_size(source_claim, s);
-    dc_observe_fallback(view, e, dc_json_text_or_empty(source_claim, "spec.storageClassName"),
-                        s);
+    dc_observe_fallback(view, e, source_claim, s);
     observe_traits(view, source_claim, s);
     observe_reading(view, e, s);
     if (s->observed.hidden.strategy == DC_STRATEGY_COPY && s->observed.hidden.copied[0])

@@ -9,9 +9,9 @@
 
 #include <string.h>
 
-#include "agents/copy_source.h"
 #include "agents/new_volume.h"
 #include "agents/pods.h"
+#include "agents/scratch_class.h"
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "plan/known_drivers.h"
@@ -80,32 +80,33 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
 /* --- The class of a temporary volume --- */
 
 /*
- * Some drivers restore a snapshot only into its own pool. Where the source's class is not known or cannot be used, each class
- * of the driver gets a turn, and the first one another.
+ * Some drivers restore a snapshot only into its own pool. Where the source's class is not known or
+ * cannot be used, each usable class gets a turn, and the first one another.
  */
 static void observe_class(struct dc_view *view, const struct dc_fallback_findings *f,
-                          const char *source_class, struct dc_observation *s)
+                          const json_t *source_claim, struct dc_observation *s)
 {
     struct dc_obs_copy_source *t = &s->observed.copy_source;
-    const char *driver = s->observed.origin.driver;
-    const char *wanted = source_class[0] ? source_class : dc_text(s->observed.claim.class_name);
-
-    const json_t *own = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, wanted);
+    const struct dc_scratch_source source = {
+        .driver = s->observed.origin.driver,
+        .volume =
+            dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(source_claim, "spec.volumeName")),
+        .target_class = dc_text(s->observed.claim.class_name),
+        .allows_tenant_keys = s->observed.origin.snapshot,
+    };
+    const json_t *classes = dc_scratch_classes(view, &source);
+    const size_t n = json_array_size(classes);
 
     if (is_temporary_awaited(t))
         t->class = dc_json_text_or_empty(s->copy_source, "spec.storageClassName");
-    else if (s->observed.origin.snapshot && dc_class_has_tenant_keys(own) &&
-             dc_class_suits_temporaries(own, driver))
-        t->class = wanted; /* by a tenant claim beside the snapshot */
     else
-        t->class = dc_copy_source_class(view, driver, f->class ? f->class : wanted);
-    if (strcmp(t->class, source_class) == 0)
-        return;
-    unsigned n = dc_copy_source_count_classes(view, driver);
-    t->other_class = n > 1 && f->classes_tried < n;
+        t->class =
+            dc_name(json_array_get(classes, f->classes_tried < n ? f->classes_tried : 0));
+    t->other_class = n > 1 && f->classes_tried < n &&
+                     !dc_json_text_is(source_claim, "spec.storageClassName", t->class);
 }
 
-void dc_observe_fallback(struct dc_view *view, struct dc_entry *e, const char *source_class,
+void dc_observe_fallback(struct dc_view *view, struct dc_entry *e, const json_t *source_claim,
                          struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
@@ -113,31 +114,29 @@ void dc_observe_fallback(struct dc_view *view, struct dc_entry *e, const char *s
     s->observed.driver_wait = (struct dc_obs_driver_wait){.problem = ""};
     if (!o->clone)
         return;
-    o->same_class = strcmp(source_class, dc_text(s->observed.claim.class_name)) == 0;
+    o->same_class = dc_json_text_is(source_claim, "spec.storageClassName",
+                                    dc_text(s->observed.claim.class_name));
     o->refused = e->fallback.refused;
     if (o->refused == DC_REFUSED_NOTHING && dc_driver_restores_exactly(o->driver))
         o->refused = DC_REFUSED_SIZE;
     if (o->refused == DC_REFUSED_SIZE && o->bytes == 0)
         o->refused = DC_REFUSED_NOTHING;
     if (o->driver[0])
-        observe_class(view, &e->fallback, source_class, s);
+        observe_class(view, &e->fallback, source_claim, s);
     observe_wait(view, e, s);
     if (!s->observed.driver_wait.waits)
         e->fallback.awaited = 0;
 }
 
-bool dc_note_fallback(struct dc_view *view, struct dc_entry *e, const struct dc_observation *s,
+bool dc_note_fallback(struct dc_entry *e, const struct dc_observation *s,
                       const struct dc_action *a)
 {
     struct dc_fallback_findings *f = &e->fallback;
-    const struct dc_observed *o = &s->observed;
+    const char *class = s->observed.copy_source.class;
 
-    if (a->next_class) {
-        const char *next =
-            dc_copy_source_next_class(view, o->origin.driver, o->copy_source.class);
-
-        f->classes_tried += strcmp(next, dc_text(f->class)) != 0;
-        (void)dc_text_set(&f->class, next); /* else it begins with the first one again */
+    if (a->next_class && strcmp(class, dc_text(f->class)) != 0) {
+        f->classes_tried++;
+        (void)dc_text_set(&f->class, class);
     }
     if (a->refused <= f->refused)
         return false;

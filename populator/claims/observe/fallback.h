@@ -3,10 +3,10 @@
 #pragma once
 #include "observe/observation.h"
 
-/* All else about the Clone is in *s already. source_class: the storage class of what it names; "": not known. */
-void dc_observe_fallback(struct dc_view *view, struct dc_entry *e, const char *source_class,
+/* source_claim is the PVC that is cloned or that the snapshot was taken of, or NULL. */
+void dc_observe_fallback(struct dc_view *view, struct dc_entry *e, const json_t *source_claim,
                          struct dc_observation *s);
 
 /* Remember what the plan has found refused. True: the entry has changed. */
-bool dc_note_fallback(struct dc_view *view, struct dc_entry *e, const struct dc_observation *s,
+bool dc_note_fallback(struct dc_entry *e, const struct dc_observation *s,
                       const struct dc_action *a);

@@ -99,7 +99,9 @@ struct dc_obs_origin {
     uint64_t rounding_bytes; /* ... of which its own claim has not asked for so many */
     bool same_class;         /* it is known to be of the claim's storage class */
     bool other_fs; /* it is known to have another file system than the claim's class makes */
-    bool lossy;    /* only a read-only volume from its snapshot has all metadata of its files */
+    bool
+        other_keys; /* The PVC's class gives the node plugin other Secrets than the source has. */
+    bool lossy; /* only a read-only volume from its snapshot has all metadata of its files */
     bool by_volume; /* the driver is to clone the claim's volume, without a snapshot */
     bool allocates; /* spec.preallocation */
     enum dc_refused refused;

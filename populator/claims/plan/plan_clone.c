@@ -87,6 +87,8 @@ static const char *find_flaw(const struct dc_observed *o)
 
     if (s->other_fs)
         return "the source has another file system";
+    if (s->other_keys)
+        return "the source's StorageClass has other Secrets or encryption settings";
     if (o->class.directory_per_namespace)
         return "the volumes of a namespace share a directory, which a restore would overwrite";
     if (o->class.per_tenant &&

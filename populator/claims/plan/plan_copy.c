@@ -79,7 +79,7 @@ static bool no_class(const struct dc_observed *o, struct dc_action *a)
         return false;
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
                 "%s %s has to be copied (%s), and for that a volume is to be made from it: "
-                "create a storage class of its driver with reclaimPolicy Delete",
+                "create a StorageClass with the source's parameters and reclaimPolicy Delete",
                 plan_origin_kind(o), o->origin.name, a->why);
     return plan_do(a, DC_ACT_REST);
 }

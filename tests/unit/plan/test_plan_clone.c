@@ -486,6 +486,7 @@ static void at_gone(struct dc_observed *o)
     X(dropped, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.exists = false) \
     X(without_csi, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.driver = "") \
     X(other_fs, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.other_fs = true) \
+    X(other_keys, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.other_keys = true) \
     X(one_directory, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.directory_per_namespace = true) \
     X(tenant_of_other, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = "other") \
     X(tenant_of_claim, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = o->claim.ns) \

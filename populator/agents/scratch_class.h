@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * agents/scratch_class.h - the StorageClass of a scratch volume, through which a source is read.
+ *
+ * A driver may take the encryption key from the new volume's class, and not compare it with the
+ * source's. Another class could then deliver ciphertext, so it needs the same parameters.
+ */
+#pragma once
+#include "runtime/frame/view.h"
+
+struct dc_scratch_source {
+    const char *driver;
+    /* The source's PV. It is NULL for a snapshot whose PVC is gone. */
+    const json_t *volume;
+    /* The name of the class that the user has chosen for the copy, or "". */
+    const char *target_class;
+    /* The volume can be provisioned in the source's namespace, with that namespace's Secrets. */
+    bool allows_tenant_keys;
+};
+
+/* The usable classes as an array: the source's or else the target's first, then by name. */
+const json_t *dc_scratch_classes(struct dc_view *view, const struct dc_scratch_source *source);
+
+/* Whether the driver's clone of the volume would be opened with the same key in this class. */
+bool dc_class_has_keys_of(struct dc_view *view, const json_t *class, const json_t *volume);
