@@ -8,8 +8,8 @@ decant_room(node
         fill/loop_threads.c fill/run_engine.c fill/run_files.c fill/run_fill.c
         fill/run_probe.c fill/shared_downloads.c fill/work_folder.c
         jobs/budget.c jobs/job_status.c jobs/run_queue.c jobs/table.c
-        service/fills.c service/objects.c service/probe.c service/status.c service/watch.c
-        state/fill_log.c state/journal.c state/restart_records.c state/worker_checkpoint.c
+        service/fills.c service/handovers.c service/objects.c service/probe.c service/status.c service/watch.c
+        state/fill_log.c state/handover_log.c state/journal.c state/restart_records.c state/worker_checkpoint.c
         tasks/checksum_file.c tasks/backups.c tasks/objects.c tasks/sync_backups.c tasks/tasks.c
         upload/service.c upload/upload.c
     LINK decant_web decant_net decant_confine decant_fill decant_archive decant_export decant_catalogue decant_attach decant_rpc)

@@ -469,6 +469,8 @@ const struct dc_rpc_method *dc_node_methods(void)
         {.name = "ListFills", .unary = on_list},
         {.name = "CancelFill", .unary = on_cancel},
         {.name = "ReleaseFill", .unary = on_release},
+        {.name = "RecordHandover", .unary = dc_node_record_handover},
+        {.name = "FindHandovers", .unary = dc_node_find_handovers},
         {.name = "ProbeSource", .unary = dc_node_probe},
         {.name = "StoreObject", .unary = dc_node_serve_object},
         {.name = "LoadObject", .unary = dc_node_serve_object},

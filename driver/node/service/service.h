@@ -3,7 +3,7 @@
 #pragma once
 #include "node/agent.h"
 
-/* fills.c: all methods; those below are in watch.c, probe.c and objects.c. */
+/* fills.c: all methods; those below are in watch.c, probe.c, handovers.c and objects.c. */
 const struct dc_rpc_method *dc_node_methods(void);
 int dc_node_watch(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                   struct dc_err *err);
@@ -11,6 +11,11 @@ int dc_node_watch_all(void *service, struct dc_rpc_call *call, const ProtobufCMe
                       struct dc_err *err);
 int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                   ProtobufCMessage *reply, struct dc_err *err);
+int dc_node_record_handover(void *service, struct dc_rpc_call *call,
+                            const ProtobufCMessage *msg, ProtobufCMessage *reply,
+                            struct dc_err *err);
+int dc_node_find_handovers(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
+                           ProtobufCMessage *reply, struct dc_err *err);
 int dc_node_serve_object(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                          ProtobufCMessage *reply, struct dc_err *err);
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module journal fill_log bandwidth node_metrics node_request shared_downloads disk_image_size fill_table run_queue)
+foreach(module journal fill_log handover_log bandwidth node_metrics node_request shared_downloads disk_image_size fill_table run_queue)
     decant_test(unit ${module} LINK decant_node)
 endforeach()
 decant_test(unit address_policy LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)

@@ -334,7 +334,7 @@ writes_of_ours()
 # Nothing of a finished or deleted claim may stay: on the API, on the node's disk, mounted.
 none_hidden() { [[ $(admin get pvc -n decant-volumes -o 'jsonpath={.items}') == '[]' ]]; }
 none_attached() { [[ -z $(find "$CLUSTER_DIR"/*/kubelet/plugins/kubernetes.io -mindepth 2 -name 'prime-*' 2>/dev/null) ]]; }
-journals() { find "$CLUSTER_DIR"/*/state -type f ! -name lock ! -name fills.log 2>/dev/null; }
+journals() { find "$CLUSTER_DIR"/*/state -type f ! -name lock ! -name fills.log ! -name handovers.log 2>/dev/null; }
 no_journal() { [[ -z $(journals) ]]; }
 no_volume()
 {

@@ -141,7 +141,7 @@ durable_at_least() # HOW-MANY BYTES
 # What case.sh asks of the disk and the mounts of nodes, on these.
 backing_file() { die "on real nodes volumes are read by pods"; }
 none_attached() { [[ -z $(find "$CLUSTER_DIR"/*/lib/kubelet/plugins/kubernetes.io -mindepth 2 -name 'prime-*' 2>/dev/null) ]]; }
-no_journal() { [[ -z $(find "$CLUSTER_DIR"/*/lib/decant -type f ! -name lock ! -name fills.log 2>/dev/null) ]]; }
+no_journal() { [[ -z $(find "$CLUSTER_DIR"/*/lib/decant -type f ! -name lock ! -name fills.log ! -name handovers.log 2>/dev/null) ]]; }
 nothing_mounted()
 {
     local node

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * node/state/handover_log.h - the volumes that have gone to users, remembered outside etcd.
+ *
+ * handovers.log in the state directory has one JSON object a line, with "version": 1 and the fields
+ * of the message Handover. When it is full it replaces handovers.log.1. Any thread may call these.
+ */
+#pragma once
+#include "base/text/json.h"
+
+/* About 60,000 handovers. */
+#define DC_HANDOVER_LOG_BYTES (16 << 20)
+
+/* Appends an object with a "key". On success it is on stable storage. */
+int dc_handover_log_add(const char *state_dir, const json_t *handover, struct dc_err *err);
+
+/* Replaces the value of each member of wanted by the latest handover with that key, if there is one. */
+int dc_handover_log_find(const char *state_dir, json_t *wanted, struct dc_err *err);
