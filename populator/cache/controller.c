@@ -5,12 +5,14 @@
 #include <stdio.h>
 
 #include "agents/cache_claim.h"
+#include "agents/new_volume.h"
 #include "agents/nodes.h"
 #include "cache/observe.h"
 #include "cache/status.h"
 #include "decant/log.h"
 #include "runtime/process/metrics.h"
 #include "runtime/process/runtime.h"
+#include "runtime/storage/destroy.h"
 
 /* --- Options and metrics --- */
 
@@ -142,6 +144,7 @@ static void count_hit(void *context, const json_t *old, const json_t *now)
 /* --- The reconciler --- */
 
 #define REFUSAL_KEPT_MS 300000
+#define SPARE_POLL_MS   1000
 
 struct store {
     const char *deletes; /* why; static */
@@ -190,7 +193,9 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
         if (plan->item->spare && plan->item->displaced)
             pause_spares(view, dc_cache_parent_of(claim),
                          dc_json_annotation(claim, DC_NOTE_CACHE_MESSAGE));
-        dc_delete(out, DC_KUBE_PVC, claim);
+        dc_destroy_claim(out, claim, dc_new_volume_find(view, claim),
+                         plan->item->maybe_used ? dc_evidence(DC_NO_EVIDENCE, NULL)
+                                                : dc_unused_volume(view, claim));
         break;
     case DC_CACHE_ADMIT:
         dc_cache_note_time(view, claim, DC_NOTE_CACHE_ADMITTED, out);
@@ -239,6 +244,23 @@ static void forget_refusals(struct dc_view *view, struct dc_outcome *out)
     }
 }
 
+/* The volume populator asks the agents about each spare: see claims/used_spares.h. */
+static void find_doubtful_spares(struct dc_view *view, struct dc_cache_observation *s,
+                                 struct dc_outcome *out)
+{
+    const struct cache *c = view->context;
+    const json_t *unused = dc_work_runtime(c->work)->unused_spares;
+
+    for (size_t i = 0; i < s->n; i++) {
+        const json_t *claim = json_array_get(s->claims, i);
+
+        s->items[i].maybe_used = s->items[i].spare && !json_object_get(unused, dc_uid(claim)) &&
+                                 dc_new_volume_find(view, claim);
+        if (s->items[i].maybe_used)
+            dc_wake_in(out, SPARE_POLL_MS);
+    }
+}
+
 static void reconcile_store(struct dc_view *view, const json_t *object, void *state,
                             struct dc_outcome *out)
 {
@@ -256,6 +278,7 @@ static void reconcile_store(struct dc_view *view, const json_t *object, void *st
     bool seen = dc_cache_observe(view, NULL, &s);
     const struct dc_cache_world world = {s.items, s.n, c->shared.limits, view->wall_ms};
 
+    find_doubtful_spares(view, &s, out);
     if (!seen || !dc_cache_plan_next(&world, &plan)) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "claims of the cache");
         return;

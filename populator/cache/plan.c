@@ -120,7 +120,8 @@ static void find_outdated(const struct survey *s, const item_ref *items, size_t 
 /* Claims wait for a cached volume that is being filled; nobody does for a spare. */
 static bool is_evictable(const struct dc_cache_item *item)
 {
-    return !item->going && !item->busy && (item->spare || item->filled || item->given_up);
+    return !item->going && !item->busy && !item->maybe_used &&
+           (item->spare || item->filled || item->given_up);
 }
 
 static int64_t get_last_use(const struct dc_cache_item *item)
@@ -248,7 +249,7 @@ static const char *why_useless(const struct survey *s, const struct dc_cache_ite
 static bool delete_useless(const struct survey *s, struct dc_cache_plan *p)
 {
     each_item (item, s->w) {
-        const char *why = item->going ? NULL : why_useless(s, item, p);
+        const char *why = item->going || item->maybe_used ? NULL : why_useless(s, item, p);
 
         if (why)
             return decide(p, DC_CACHE_DELETE, item, why);

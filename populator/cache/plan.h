@@ -31,6 +31,8 @@ struct dc_cache_item {
     bool unwanted; /* no Import or Clone has its source, or Decant is uninstalled */
     bool lost;     /* DC_CONTENT_GONE */
     bool replaced; /* what its Clone names is gone, another one, or being written */
+    /* It is a spare that may have reached a user, so it is not for the cache to delete. */
+    bool maybe_used;
     bool given_up;
     bool changed;   /* ... as the source is not its version any more */
     bool displaced; /* ... as a quota or the storage has no room for it beside others */

@@ -10,6 +10,7 @@
 #include "agents/new_volume.h"
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "claims/handovers.h"
 #include "claims/hidden_claim.h"
 #include "claims/listings.h"
 #include "claims/probe.h"
@@ -97,8 +98,10 @@ static void finish_action(struct dc_action_run *run)
     if (e->last.kind == e->last.refused)
         free(dc_steal(e->last.refusal));
     json_decref(dc_steal(e->last.others));
-    if (written && e->last.kind == DC_ACT_CREATE_HIDDEN_CLAIM)
+    if (written && e->last.kind == DC_ACT_CREATE_HIDDEN_CLAIM) {
         (void)snprintf(e->unwritten, sizeof e->unwritten, "%s", dc_uid(view->answers[0].body));
+        dc_note_new_attempt(run, view->answers[0].body);
+    }
     if (written && e->last.kind == DC_ACT_DELETE_HIDDEN_CLAIM)
         learn_from_deletion(run);
     if (written && e->last.kind == DC_ACT_DROP_FINALIZER && e->last.phase == DC_PHASE_Succeeded)
@@ -159,6 +162,8 @@ static int make_hidden_patch(const struct dc_action_run *run, json_t **ret, stru
         const char *digest = run->s->cache.clone
                                  ? dc_json_annotation(run->s->origin_volume, DC_NOTE_POPULATED)
                                  : f->digest;
+        if (run->s->handover)
+            digest = dc_json_str(run->s->handover, "digest");
         const struct dc_fill_result result = {dc_text(digest), find_kept_sum(run), labels};
 
         return dc_hidden_claim_record_done(hidden, &result, a->releases, ret, err);
@@ -224,8 +229,11 @@ static void keep_volume(struct dc_action_run *run)
         [DC_KEEP_SHARED] = DC_KEPT_SHARED,
         [DC_KEEP_NOT_EMPTY] = DC_KEPT_NOT_EMPTY,
         [DC_KEEP_MAYBE_SHARED] = DC_KEPT_MAYBE_SHARED,
+        [DC_KEEP_MAYBE_USED] = DC_KEPT_MAYBE_USED,
     };
-    const char *owner = dc_text(dc_json_annotation(run->s->hidden, DC_NOTE_CLAIM));
+    const char *owner = run->s->handover
+                            ? dc_json_text_or_empty(run->s->handover, "claim")
+                            : dc_text(dc_json_annotation(run->s->hidden, DC_NOTE_CLAIM));
 
     dc_keep_volume(run->out, run->s->volume, reasons[run->action->disposal], owner);
 }

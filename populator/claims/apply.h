@@ -22,6 +22,7 @@ enum dc_step {
     DC_STEP_EXPORT,      /* what is copied is exported on another node */
     DC_STEP_CHECKS,      /* before the rebind: what the caches say is read again */
     DC_STEP_LABELS,      /* ... and the claim gets the labels of its image */
+    DC_STEP_HANDOVER,    /* An agent records that the volume goes to its user. */
 };
 
 /* One reconcile of a claim or an Import. */

@@ -26,6 +26,21 @@ struct dc_probes {
     TAILQ_HEAD(, dc_entry) running, waiting;
 };
 
+/* See claims/witnesses.h. */
+struct dc_witnesses {
+    /* A key -> {"number", "asked", "handover"}, or true if it is trusted. */
+    json_t *keys;
+    uint64_t last_number;
+    struct dc_loop_timer batch_timer;
+
+    /* Whether the fields below are up to date. */
+    bool is_counted;
+    /* The highest numbers that all reachable agents, and all but one agent, have answered for. */
+    uint64_t answered_by_reachable, answered_by_enough;
+    bool has_logs;
+    char slowest_node[DC_LABEL_SIZE];
+};
+
 struct dc_claims {
     struct dc_work *work;
     const struct dc_reconciler *reconciler; /* of the claims themselves */
@@ -34,6 +49,7 @@ struct dc_claims {
     struct dc_agents *agents;
     struct dc_logins logins;
     struct dc_observer observer;
+    struct dc_witnesses witnesses;
     bool placed; /* the observer has counted where the volumes are */
 
     struct dc_fill_stream *fill_streams;    /* one for each agent that fills */

@@ -16,6 +16,8 @@
 #include "claims/reconcile.h"
 #include "claims/released_volumes.h"
 #include "claims/uploads.h"
+#include "claims/used_spares.h"
+#include "claims/witnesses.h"
 #include "observe/placement.h"
 #include "runtime/process/runtime.h"
 
@@ -81,6 +83,8 @@ static void note_claim(void *context, const json_t *old, const json_t *now)
 {
     struct dc_claims *c = context;
 
+    if (!now)
+        dc_forget_key(c, dc_uid(old));
     if (!c->placed)
         return;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
@@ -165,8 +169,11 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     if (rt->config->release)
         dc_loop_timer_arm(rt->loop, &c->release_timer, DC_RELEASE_MS);
     c->observer.proxy_errors = json_object();
-    if (!c->observer.proxy_errors)
-        return dc_fail(err, DC_NO_MEMORY, 0, "errors of proxy PVCs");
+    c->witnesses.keys = json_object();
+    c->witnesses.batch_timer.fire = dc_wake_witnesses;
+    rt->unused_spares = json_object();
+    if (!c->observer.proxy_errors || !c->witnesses.keys || !rt->unused_spares)
+        return dc_fail(err, DC_NO_MEMORY, 0, "volume populator");
     if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0)
         return -1;
     return dc_agents_new(rt->loop, &tls, &c->agents, err);
@@ -179,6 +186,9 @@ static void close_context(void *context)
 
     dc_loop_timer_disarm(loop, &c->backlog_timer);
     dc_loop_timer_disarm(loop, &c->release_timer);
+    dc_loop_timer_disarm(loop, &c->witnesses.batch_timer);
+    json_decref(c->witnesses.keys);
+    json_decref(dc_steal(dc_work_runtime(c->work)->unused_spares));
     dc_fill_streams_free(c);
     dc_agents_free(c->agents);
     dc_logins_done(&c->logins);
@@ -213,11 +223,11 @@ static void measure_claims(void *context)
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_CLONE, DC_KUBE_UPLOAD};
 static const struct dc_reconciler *const reconcilers[] = {
-    &dc_claim_reconciler,         &dc_proxy_reconciler,         &dc_upload_reconciler,
-    &dc_population_reconciler,    &dc_import_reconciler,        &dc_orphan_reconciler,
-    &dc_front_reconciler,         &dc_bundle_reconciler,        &dc_guard_reconciler,
-    &dc_release_reconciler,       &dc_import_health_reconciler, &dc_upload_health_reconciler,
-    &dc_scratch_volume_reconciler};
+    &dc_witness_reconciler,       &dc_used_spare_reconciler,    &dc_claim_reconciler,
+    &dc_proxy_reconciler,         &dc_upload_reconciler,        &dc_population_reconciler,
+    &dc_import_reconciler,        &dc_orphan_reconciler,        &dc_front_reconciler,
+    &dc_bundle_reconciler,        &dc_guard_reconciler,         &dc_release_reconciler,
+    &dc_import_health_reconciler, &dc_upload_health_reconciler, &dc_scratch_volume_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -450,6 +450,7 @@ static void use_up_mark(struct dc_kube_patch *patch, const json_t *volume, const
     if (!dc_json_annotation(hidden, DC_NOTE_STATIC))
         return;
     dc_kube_patch_remove(patch, "metadata", "labels", DC_LABEL_FILLABLE);
+    set_annotation(patch, DC_NOTE_LAST_ATTEMPT, json_string(dc_uid(hidden)));
     if (dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER))
         dc_kube_patch_remove(patch, "metadata", "annotations", DC_NOTE_BOUND_BY_CONTROLLER);
 }

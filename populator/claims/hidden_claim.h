@@ -21,6 +21,9 @@
 #include "plan/plan.h"
 #include "runtime/storage/destroy.h"
 
+/* On a static PV: the UID of the temporary PVC that last populated it. */
+#define DC_NOTE_LAST_ATTEMPT DC_PREFIX "last-attempt"
+
 /* How a Clone is done. All "" where there is none. */
 struct dc_hidden_claim_clone {
     enum dc_strategy strategy;

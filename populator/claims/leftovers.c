@@ -6,6 +6,7 @@
 
 #include "base/num.h"
 #include "claims/proxies.h"
+#include "claims/used_spares.h"
 #include "decant/log.h"
 
 #define LIST_MS   10000u
@@ -114,6 +115,7 @@ static bool is_idle(struct dc_view *view)
 
     return dc_work_stats(c->work, c->reconciler).entries == 0 &&
            dc_work_stats(c->work, &dc_proxy_reconciler).entries == 0 &&
+           dc_work_stats(c->work, &dc_used_spare_reconciler).entries == 0 &&
            !dc_work_runtime(c->work)->unreleased &&
            dc_view_count(view, &half_written, view->config->volumes_ns, "") == 0;
 }

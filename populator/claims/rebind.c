@@ -16,6 +16,7 @@
 #include "agents/source.h"
 #include "base/num.h"
 #include "claims/apply.h"
+#include "claims/handovers.h"
 #include "claims/hidden_claim.h"
 #include "claims/worker_share.h"
 #include "decant/log.h"
@@ -197,15 +198,31 @@ static bool take_labels(struct dc_action_run *run)
     return run->out->failure.kind == DC_OK;
 }
 
+/* Checks, labels, and the record of the handover. Returns true when all are done. */
+static bool prepare_rebind(struct dc_action_run *run)
+{
+    if (run->step == DC_STEP_HANDOVER)
+        return dc_record_handover(run);
+    if (run->step == DC_STEP_LABELS)
+        return take_labels(run) && dc_record_handover(run);
+    return pass_checks(run) && !add_labels(run) && dc_record_handover(run);
+}
+
 void dc_run_rebind(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
-    bool ready =
-        run->step == DC_STEP_LABELS ? take_labels(run) : pass_checks(run) && !add_labels(run);
+    const enum dc_history history = s->observed.volume.history;
+    const bool is_own =
+        history == DC_HISTORY_GIVEN_TO_CLAIM || history == DC_HISTORY_MAYBE_USED;
+    struct dc_err *err = &run->out->failure;
     json_t *ops = NULL;
 
-    if (ready &&
+    if (!is_own && dc_check_unused(s->volume, dc_evidence_to_use(run->view, s), err) != 0)
+        return;
+    if (!prepare_rebind(run) ||
         dc_volume_rebind(s->volume, s->hidden, s->claim, dc_evidence_to_dispose(run->view, s),
-                         &ops, &run->out->failure) == 0)
-        dc_add_patch(run->out, DC_KUBE_PV, s->volume, ops);
+                         &ops, err) != 0)
+        return;
+    dc_add_patch(run->out, DC_KUBE_PV, s->volume, ops);
+    dc_finish_handover(run);
 }

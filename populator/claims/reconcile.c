@@ -18,6 +18,7 @@
 #include "claims/apply.h"
 #include "claims/fills.h"
 #include "claims/guards.h"
+#include "claims/handovers.h"
 #include "claims/hidden_claim.h"
 #include "claims/imports.h"
 #include "claims/listings.h"
@@ -213,6 +214,7 @@ static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
 
     dc_worker_share_observe(c, e, s);
     observe_cache_refusal(run, s);
+    dc_observe_history(c, run->view, s);
     dc_plan_next(&s->observed, &action);
     dc_worker_share_adjust(c, e, s, &action);
     dc_stall_check(&e->stall, &s->observed, e->fill.pulled_bytes + e->fill.verified_bytes,

@@ -162,6 +162,7 @@ struct dc_last_action {
     uint64_t basis; /* a hash of what it was begun for: a further step needs the same */
     bool discards, by_pod, later; /* as in struct dc_action */
     bool single_request;          /* StartFill was sent with single_request_url */
+    unsigned handover_failures;   /* calls in a row that did not record the handover */
     enum dc_action_kind refused;  /* it, or one that is tried again after it */
     char *refusal;                /* a text: why the API server refuses that */
     char *rejected;               /* a text: the node that had no volume for the hidden claim */

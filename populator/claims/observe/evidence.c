@@ -11,7 +11,10 @@ const json_t *dc_find_holder(struct dc_view *view, const struct dc_observation *
 
 struct dc_evidence dc_evidence_to_use(struct dc_view *view, const struct dc_observation *s)
 {
-    if (s->observed.volume.foreign)
+    const enum dc_history history = s->observed.volume.history;
+
+    if (s->observed.volume.foreign ||
+        (history != DC_HISTORY_UNUSED && history != DC_HISTORY_UNVERIFIED))
         return dc_evidence(DC_NO_EVIDENCE, NULL);
     return dc_unused_volume(view, dc_find_holder(view, s));
 }
@@ -20,6 +23,9 @@ struct dc_evidence dc_evidence_to_release(struct dc_view *view, const struct dc_
 {
     if (s->observed.hidden.route.storage == DC_STORAGE_SHARED)
         return dc_evidence(DC_NO_EVIDENCE, NULL);
+    /* The plan discards a volume that is the user's only when the user has given up the PVC. */
+    if (s->observed.volume.history == DC_HISTORY_GIVEN_TO_CLAIM)
+        return dc_evidence(DC_USER_ORDER, s->hidden);
     return dc_evidence_to_use(view, s);
 }
 
@@ -27,5 +33,5 @@ struct dc_evidence dc_evidence_to_dispose(struct dc_view *view, const struct dc_
 {
     if (s->observed.hidden.route.storage != DC_STORAGE_PRIVATE)
         return dc_evidence(DC_NO_EVIDENCE, NULL);
-    return dc_evidence_to_use(view, s);
+    return dc_evidence_to_release(view, s);
 }

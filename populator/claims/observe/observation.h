@@ -87,6 +87,7 @@ struct dc_observation {
         *copy_source_volume;     /* its PersistentVolume, or the one that was made for it */
     const json_t *second_volume; /* the same, if that is a second one of the origin's volume */
     const json_t *class;         /* in which the claim's volume is made */
+    const json_t *handover;      /* what an agent has recorded: see claims/handovers.h */
     const json_t *returned;      /* a volume that was given back for the claim */
     const json_t *copied;        /* the PersistentVolume that is copied */
     const json_t *used;          /* what the hidden claim has noted of the source */

@@ -85,6 +85,7 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
         .attributes = dc_json_text_or_empty(u, "spec.volumeAttributesClassName"),
         .selected_node = get_annotation(u, DC_NOTE_SELECTED_NODE),
         .retry = get_annotation(u, DC_NOTE_RETRY),
+        .accepted_volume = get_annotation(u, DC_NOTE_ACCEPT_VOLUME),
         .request_bytes = dc_json_quantity(u, "spec.resources.requests.storage"),
     };
 }

@@ -30,18 +30,25 @@ static bool has_unexplained_files(struct dc_attempt attempt)
         return true;
     if (attempt.fill->state != DC_FILL_FAILED || !plan_same(attempt.fill->reason, not_empty))
         return false;
-    return attempt.hidden->route.storage != DC_STORAGE_PRIVATE ||
+    /* Files that an earlier try has completed may have been with the user since. */
+    return attempt.volume->history != DC_HISTORY_UNUSED ||
+           attempt.hidden->route.storage != DC_STORAGE_PRIVATE ||
            !dc_may_contain_own_files(attempt);
 }
 
 enum dc_disposal dc_choose_disposal(struct dc_attempt attempt)
 {
     const struct dc_route *route = &attempt.hidden->route;
+    const enum dc_history history = attempt.volume->history;
 
     if (attempt.volume->kept)
         return DC_DISPOSE_BY_POLICY;
     if (route->storage == DC_STORAGE_SHARED)
         return DC_KEEP_SHARED;
+    if (history == DC_HISTORY_MAYBE_USED || history == DC_HISTORY_GIVEN_TO_OTHER)
+        return DC_KEEP_MAYBE_USED;
+    if (history == DC_HISTORY_GIVEN_TO_CLAIM)
+        return DC_DISPOSE_BY_POLICY;
     if (has_unexplained_files(attempt))
         return DC_KEEP_NOT_EMPTY;
     /* A static volume keeps its reclaim policy (I3). */

@@ -19,6 +19,8 @@ enum dc_disposal {
     DC_KEEP_NOT_EMPTY,
     /* The reclaim policy is Retain, and nothing shows that the storage is private. */
     DC_KEEP_MAYBE_SHARED,
+    /* The volume may have reached a user before etcd was restored. */
+    DC_KEEP_MAYBE_USED,
 };
 
 struct dc_attempt {

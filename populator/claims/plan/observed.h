@@ -32,6 +32,7 @@ struct dc_obs_claim {
     const char *class_name;            /* NULL: not set (yet); "": no dynamic provisioning */
     const char *attributes;            /* volumeAttributesClassName */
     const char *selected_node, *retry; /* the scheduler's choice; a person's wish */
+    const char *accepted_volume;       /* The PV that the user takes as it is, or "". */
     uint64_t request_bytes;
     uint64_t deleting_ms; /* since when it is seen to be deleting; 0: it is not */
 };

@@ -4,6 +4,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* Whether a volume that the API shows as ours has reached a user. See claims/handovers.h. */
+enum dc_history {
+    DC_HISTORY_UNUSED,
+    /* No agent could be asked, so only the API says that it is unused. */
+    DC_HISTORY_UNVERIFIED,
+    /* The agents have not answered yet. */
+    DC_HISTORY_PENDING,
+    /* This very PV was complete, and was given to this PVC. */
+    DC_HISTORY_GIVEN_TO_CLAIM,
+    /* This PVC's user may have had the storage, but nothing shows what it contains. */
+    DC_HISTORY_MAYBE_USED,
+    DC_HISTORY_GIVEN_TO_OTHER,
+};
+
 /* The volume of the hidden claim, or of the claim when there is no hidden claim. All is empty when it does not exist. */
 struct dc_obs_volume {
     bool exists, deleting;
@@ -18,6 +32,10 @@ struct dc_obs_volume {
     const char *attributes; /* volumeAttributesClassName */
     const char *claim_uid;  /* claimRef */
     uint64_t capacity_bytes;
+    enum dc_history history;
+    /* While the history is pending: since when, and the node of an agent that has not answered. */
+    uint64_t asked_ms;
+    const char *silent_agent;
 };
 
 /* A volume that a hidden claim of the claim had though it was not made for it, and that is still reserved. */

@@ -31,9 +31,9 @@ static bool write_volume(const struct dc_observed *o, struct dc_action *a)
 void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
 {
     static plan_step *const steps[] = {
-        plan_returned, plan_ending,     plan_release, plan_misnamed,
-        plan_bound,    plan_take_spare, plan_cached,  plan_outdated,
-        plan_rebind,   plan_provision,  write_volume, plan_validate,
+        plan_returned,  plan_ending,     plan_release,  plan_misnamed, plan_bound,
+        plan_recover,   plan_take_spare, plan_cached,   plan_outdated, plan_rebind,
+        plan_provision, write_volume,    plan_validate,
     };
 
     *ret = (struct dc_action){
@@ -44,5 +44,6 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
         assert(i < DC_LEN(steps)); /* plan_validate takes all that is left */
         decided = steps[i](o, ret);
     }
+    plan_await_history(o, ret);
     plan_add_placement(o, ret);
 }

@@ -103,8 +103,7 @@ bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_CANCEL_FILL);
 }
 
-/* One more action until nothing of ours writes the volume or holds it. False: nothing does. */
-static bool stop_using_volume(const struct dc_observed *o, struct dc_action *a)
+bool plan_stop_writer(const struct dc_observed *o, struct dc_action *a)
 {
     if (plan_drop_worker(o, a))
         return true;
@@ -130,7 +129,7 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
     if (!p->ours) /* an attachment is of a hidden claim that was taken away by force */
         return plan_drop_worker(o, a) || plan_detach(o, a) || plan_drop_copy_source(o, a) ||
                drop_last_snapshot(o, a);
-    if (stop_using_volume(o, a))
+    if (plan_stop_writer(o, a))
         return true;
     if (names_hidden_claim(o) && o->volume.foreign)
         return plan_do(a, DC_ACT_RETURN_VOLUME);
@@ -197,7 +196,7 @@ bool plan_ending(const struct dc_observed *o, struct dc_action *a)
     /* Thousands may wait for uploads, and be deleted together: the hidden claim goes after the claim, as a volume does. */
     bool goes_first = held && awaits && plan_same(u->source_kind, "Upload");
 
-    if (goes_first ? stop_using_volume(o, a) : plan_discard(o, a))
+    if (goes_first ? plan_stop_writer(o, a) : plan_discard(o, a))
         return limit_hold(o, a);
     return held ? release_claim(o, a) : plan_do(a, DC_ACT_FORGET);
 }
@@ -217,7 +216,8 @@ static bool is_filled(const struct dc_observed *o)
     const struct dc_obs_claim *u = &o->claim;
 
     return plan_set(u->volume_name) || u->lost || plan_same(o->volume.claim_uid, u->uid) ||
-           (o->hidden.ours && plan_set(o->hidden.populated));
+           (o->hidden.ours && plan_set(o->hidden.populated)) ||
+           o->volume.history == DC_HISTORY_GIVEN_TO_CLAIM;
 }
 
 bool plan_release(const struct dc_observed *o, struct dc_action *a)

@@ -27,6 +27,7 @@ plan_step plan_ending;     /* The PVC is being deleted, or is gone. */
 plan_step plan_release;    /* Decant is being uninstalled. */
 plan_step plan_misnamed;   /* The API server has dropped the PVC's source. */
 plan_step plan_bound;      /* The PVC has a volume. */
+plan_step plan_recover;    /* The volume may have reached a user before etcd was restored. */
 plan_step plan_take_spare; /* The temporary PVC has reserved a spare. */
 plan_step plan_cached;     /* The cache cannot be used, or has no room yet. */
 plan_step plan_outdated;   /* The source has changed since the attempt began. */
@@ -65,6 +66,10 @@ plan_step plan_awaits_upload;
 
 /* --- Shared steps --- */
 
+/* Holds back the planned action until the agents have told the volume's history. */
+void plan_await_history(const struct dc_observed *o, struct dc_action *a);
+/* Takes one more step until nothing of ours writes the volume or holds it. */
+plan_step plan_stop_writer;
 /* Reports on a running fill. Returns false if it only waits for an upload. */
 bool plan_report_progress(const struct dc_observed *o, const char *node, struct dc_action *a);
 /* Starts over with a new volume if the agents that began the fill were removed. */

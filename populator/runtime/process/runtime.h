@@ -47,8 +47,9 @@ struct dc_runtime {
     struct dc_loop_timer trim; /* of the heap */
     bool settled;              /* the pages that only the start needed are given back */
     bool unreleased;           /* --release-claims: DataVolumes still have our finalizer */
-    _Atomic bool ending;       /* asked to */
-    struct dc_err end;         /* why the loop was stopped; DC_OK: it was asked to */
+    json_t *unused_spares; /* by UID: those that the cache may delete; the populator owns it */
+    _Atomic bool ending;   /* asked to */
+    struct dc_err end;     /* why the loop was stopped; DC_OK: it was asked to */
 };
 
 /* config and kube are borrowed. Work begins when the loop runs. */

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/handovers.h - remembers outside etcd that a volume has gone to a user.
+ *
+ * After etcd is restored from a backup, the API shows such a volume as unfinished, as a spare or as
+ * a free static volume. So before each rebind two agents record the handover on their disks, and a
+ * controller asks the agents about every volume that it has not followed from the start.
+ *
+ * The key of a handover is something that a restore brings back: the UID of the temporary PVC or of
+ * the spare's PVC, or for a static PV its own UID and that of the attempt that last populated it.
+ */
+#pragma once
+#include "claims/apply.h"
+
+/* An administrator's annotation on a PVC of ours: its volume may have reached a user. */
+#define DC_NOTE_ETCD_RESTORED DC_PREFIX "etcd-restored"
+
+/* Sets s->observed.volume.history and s->handover. */
+void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_observation *s);
+
+/* The controller has just created this temporary PVC. */
+void dc_note_new_attempt(struct dc_action_run *run, const json_t *hidden);
+
+/* A step of the rebind. Returns true when an agent has the record, or none can take it (I21). */
+bool dc_record_handover(struct dc_action_run *run);
+/* The patch of the rebind is about to be sent. */
+void dc_finish_handover(struct dc_action_run *run);

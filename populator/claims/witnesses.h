@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/witnesses.h - asks all agents which handovers they have recorded. See claims/handovers.h.
+ *
+ * Each key that is asked about gets the next number, and each agent works through the numbers in
+ * batches. An agent that appears later is asked too.
+ */
+#pragma once
+#include "claims/context.h"
+
+/* It has to come before the reconcilers that call dc_ask_witnesses(). */
+extern const struct dc_reconciler dc_witness_reconciler;
+
+/* For the batch_timer of struct dc_witnesses. */
+void dc_wake_witnesses(struct dc_loop_timer *timer);
+
+struct dc_testimony {
+    /* UNUSED, UNVERIFIED or PENDING. With a handover it is GIVEN_TO_OTHER. */
+    enum dc_history history;
+    const json_t *handover; /* The fields of the message Handover, or NULL. */
+    uint64_t asked_ms;
+    const char *silent_agent;
+};
+
+/* What is known so far. If the pod writer is an agent, its answer is waited for without a limit. */
+struct dc_testimony dc_ask_witnesses(struct dc_claims *c, struct dc_view *view, const char *key,
+                                     const json_t *writer);
+
+/* This process has followed the key's volume from the start, so no agent is asked. */
+void dc_trust_key(struct dc_claims *c, const char *key);
+void dc_forget_key(struct dc_claims *c, const char *key);
