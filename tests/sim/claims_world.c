@@ -119,6 +119,14 @@ void await_filled(const json_t *claim, const char *content)
 
 /* --- The attacher: external-attacher 4, pkg/controller/csi_handler.go --- */
 
+static void attach_volume(const json_t *attachment)
+{
+    const char *name = dc_json_str(attachment, "spec.source.persistentVolumeName");
+
+    sim_attach_storage(sim_get_handle(sim_get(DC_KUBE_PV, NULL, name)));
+    sim_patch_status(attachment, "{attached: true}");
+}
+
 static void attach_all(void)
 {
     sim_each (attachment, DC_KUBE_VOLUMEATTACHMENT, NULL) {
@@ -126,7 +134,7 @@ static void attach_all(void)
             !sim_has_finalizer(attachment, ATTACHER_FINALIZER))
             sim_set_finalizer(attachment, ATTACHER_FINALIZER, !dc_json_is_deleting(attachment));
         else if (!dc_json_bool(attachment, "status.attached"))
-            sim_patch_status(attachment, "{attached: true}");
+            attach_volume(attachment);
     }
 }
 

@@ -14,6 +14,7 @@
 #include "rpc/rpc.h"
 #include "rpc/rpc_client.h"
 #include "runtime/names.h"
+#include "sim/neighbours/fill_target.h"
 #include "sim/neighbours/neighbours.h"
 
 #define SYSTEM  "decant-system"
@@ -29,6 +30,8 @@ struct fill {
     const char *pod; /* UID of its agent or worker */
     const char *id;
     int64_t generation;
+    int64_t cancelled; /* no generation up to this one may begin */
+    bool block;
     enum { RUNS, SUCCEEDED, FAILED, FORGOTTEN } state;
     const char *handle;   /* of the volume that it writes; NULL: none (yet) */
     const char *content;  /* that it writes; NULL: nobody has sent it yet   */
@@ -66,7 +69,7 @@ static struct {
     bool (*serve)(struct sim_call *call);
     void (*watch)(const struct sim_call *call);
     json_t *probes; /* node -> how many have begun there */
-    bool released;
+    bool released, allows_used_volumes;
     unsigned bundled; /* pods so far */
     uint64_t changes;
 } world;
@@ -252,6 +255,15 @@ static void fail_fill(struct fill *f, enum dc_err_kind kind, const char *why)
     (void)dc_fail(&f->err, kind, 0, "%s", why);
 }
 
+/* Returns false after it has failed the fill. */
+static bool accept_target(struct fill *f)
+{
+    if (world.allows_used_volumes &&
+        sim_inspect_target(f->handle, f->block, f->id, &f->err) != 0)
+        f->state = FAILED;
+    return f->state == RUNS;
+}
+
 static void finish_fill(void *arg)
 {
     struct fill *f = arg;
@@ -264,12 +276,13 @@ static void finish_fill(void *arg)
         fail_fill(f, DC_CHANGED, "the source has changed");
     } else if (f->source && !f->source->labels && request_source(f->source, &f->err) != 0) {
         f->state = FAILED;
-    } else {
+    } else if (accept_target(f)) {
         sim_require(sim_content_at(f->handle), "I4: volume %s was deleted under its fill",
                     f->handle);
         sim_set_content_at(f->handle, f->content);
         f->state = SUCCEEDED;
     }
+    sim_close_target(f->handle, f->id, &f->err);
     sim_note("agent: fill %s/%d has %s", f->id, (int)f->generation,
              f->state == FAILED ? "failed" : "succeeded");
     announce_fill(f);
@@ -277,8 +290,12 @@ static void finish_fill(void *arg)
 
 static void begin_writing(struct fill *f, const char *content)
 {
+    if (!accept_target(f))
+        return;
     f->content = sim_text("%s", content);
     sim_set_content_at(f->handle, SIM_PARTIAL);
+    if (!f->block)
+        sim_set_work_directory(f->handle, f->id);
     f->timer = sim_after(f->source ? f->source->fill_ms : 3 * SIM_SECOND, finish_fill, f);
 }
 
@@ -303,7 +320,8 @@ static void take_volume(struct fill *f, const char *handle)
 
     each_fill(other) own = own || (is_same(other->id, f->id) && is_same(other->handle, handle));
     sim_require(!sim_is_being_written(handle), "I2: volume %s has a second writer", handle);
-    sim_require(content && (own || !content[0]), "I3: volume %s is not new", handle);
+    sim_require(world.allows_used_volumes || (content && (own || !content[0])),
+                "I3: volume %s is not new", handle);
     f->handle = sim_text("%s", handle);
 }
 
@@ -315,13 +333,16 @@ static const char *find_served(const char *id)
     return NULL;
 }
 
-static void run_fill(struct fill *f, const Decant__V1alpha1__StartFillRequest *req)
+static void run_fill(struct fill *f, const json_t *pod,
+                     const Decant__V1alpha1__StartFillRequest *req)
 {
     const Decant__V1alpha1__Source *from = req->source;
     const char *content = NULL;
 
-    if (req->volume)
-        take_volume(f, req->volume->volume_handle);
+    if (req->volume) {
+        f->block = req->volume->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK;
+        take_volume(f, sim_open_volume(pod, req->volume->volume_handle, NULL));
+    }
     if ((req->sums_content || req->content_sum[0]) && !world.released)
         f->expected = sim_text("%s", req->content_sum);
     if (from->kind_case == KIND(UPLOAD)) {
@@ -332,7 +353,8 @@ static void run_fill(struct fill *f, const Decant__V1alpha1__StartFillRequest *r
         return;
     }
     if (from->kind_case == KIND(VOLUME)) {
-        content = sim_content_at(from->volume->volume->volume_handle);
+        content = sim_content_at(
+            sim_open_volume(pod, from->volume->volume->volume_handle, f->handle));
     } else if (from->kind_case == KIND(REMOTE)) {
         content = find_served(f->id);
     } else {
@@ -375,15 +397,17 @@ static void start_fill(struct sim_call *call)
 {
     const Decant__V1alpha1__StartFillRequest *req = (const void *)call->request;
     struct fill *f = find_fill(call->pod, req->fill_id);
+    const bool is_known = f && req->generation == f->generation && f->state != FORGOTTEN &&
+                          f->err.kind != DC_RESTARTED;
 
-    if (f && (req->generation < f->generation ||
-              (req->generation == f->generation && f->state == FORGOTTEN))) {
+    if (f && !is_known &&
+        (req->generation < f->generation || req->generation <= f->cancelled)) {
         (void)dc_fail(&call->err, DC_FENCED, 0, "generation %d is over", (int)req->generation);
         return;
     }
-    if (!f || req->generation > f->generation || f->err.kind == DC_RESTARTED) {
+    if (!is_known) {
         f = add_fill(call->pod, req->fill_id, req->generation);
-        run_fill(f, req);
+        run_fill(f, call->pod, req);
         announce_fill(f);
     }
     call->reply = &make_status(f)->base;
@@ -393,13 +417,21 @@ static void cancel_fill(struct sim_call *call)
 {
     const Decant__V1alpha1__CancelFillRequest *req = (const void *)call->request;
     struct fill *f = find_fill(call->pod, req->fill_id);
+    struct fill unknown = {.id = req->fill_id, .generation = req->generation};
 
-    if (f && req->generation < f->generation) {
+    if (f && f->state != FORGOTTEN && req->generation < f->generation) {
         (void)dc_fail(&call->err, DC_FENCED, 0, "generation %d is over", (int)req->generation);
         return;
     }
-    if (!f || req->generation > f->generation)
-        f = add_fill(call->pod, req->fill_id, req->generation);
+    if (!f) {
+        f = add_fill(call->pod, req->fill_id, 0);
+        f->state = FORGOTTEN;
+    }
+    f->cancelled = DC_MAX(f->cancelled, req->generation);
+    if (f->state == FORGOTTEN) {
+        f = &unknown;
+        fail_fill(f, DC_CANCELLED, "cancelled");
+    }
     if (f->state == RUNS) {
         fail_fill(f, DC_CANCELLED, "cancelled");
         announce_fill(f);
@@ -418,8 +450,10 @@ static void release_fill(struct sim_call *call)
         (void)dc_fail(&call->err, DC_PRECONDITION, 0, "the fill still runs");
         return;
     }
-    if (f)
+    if (f) {
         f->state = FORGOTTEN;
+        f->cancelled = DC_MAX(f->cancelled, f->generation);
+    }
     sim_answer(call, &reply.base);
 }
 
@@ -710,10 +744,18 @@ void sim_use_released_agents(void)
     world.released = true;
 }
 
+void sim_allow_used_volumes(void)
+{
+    world.allows_used_volumes = true;
+}
+
+/* A pod's state is deleted with it, even if a restore of etcd brings its UID back. */
 static void note_change(const struct sim_change *change)
 {
-    if (change->kind == DC_KUBE_POD && !change->after)
-        end_process(change->before);
+    if (change->kind != DC_KUBE_POD || change->after)
+        return;
+    end_process(change->before);
+    each_fill(f) if (is_same(f->pod, sim_uid(change->before))) f->pod = NULL;
 }
 
 static void begin_run(void)

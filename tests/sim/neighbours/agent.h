@@ -49,6 +49,11 @@ void sim_restart_agent(const char *node);
 void sim_create_bundle(const char *ns);
 /* All are those of version 0.1 from now on: their errors have no fields. */
 void sim_use_released_agents(void);
+/*
+ * For the rest of the run, a volume that has data or is missing does not fail the run. Agents
+ * treat it as real ones do (see fill_target.h), and the scenario checks the outcome.
+ */
+void sim_allow_used_volumes(void);
 /* Fills that write, or wait for an upload, or serve a volume to another node. */
 size_t sim_running_fills(void);
 bool sim_is_being_written(const char *handle);

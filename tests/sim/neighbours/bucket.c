@@ -16,6 +16,7 @@
 #include "rpc/fill_error.h"
 #include "rpc/released_export.h"
 #include "sim/neighbours/bucket_objects.h"
+#include "sim/neighbours/fill_target.h"
 #include "sim/neighbours/neighbours.h"
 
 #define MOST      64u
@@ -198,23 +199,6 @@ static struct job *find_place(void)
     sim_fail("more than %u exports are attached", MOST);
 }
 
-/* A worker reads what its pod has mounted, which may be a clone. */
-static const char *find_handle(const json_t *pod, const Decant__V1alpha1__Volume *volume)
-{
-    const json_t *mounted;
-    size_t i;
-
-    json_array_foreach (dc_json_at(pod, "spec.volumes"), i, mounted) {
-        const char *name = dc_json_str(mounted, "persistentVolumeClaim.claimName");
-        const json_t *claim = name ? sim_get(DC_KUBE_PVC, sim_namespace(pod), name) : NULL;
-
-        if (claim)
-            return dc_json_str(sim_get(DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName")),
-                               "spec.csi.volumeHandle");
-    }
-    return sim_text("%s", volume->volume_handle);
-}
-
 /* Without the options for the agent, which have to suit the registry. */
 static const char *image_of(const Decant__V1alpha1__RegistrySource *to)
 {
@@ -235,7 +219,7 @@ static void begin_job(struct job *j, const struct sim_call *call,
                       .node = call->node,
                       .ns = sim_text("%.*s", (int)strcspn(req->claim, "/"), req->claim),
                       .generation = req->generation,
-                      .handle = find_handle(call->pod, req->volume),
+                      .handle = sim_open_volume(call->pod, req->volume->volume_handle, NULL),
                       .chain = req->action_case == ACTION(CHAIN)};
     j->content = sim_content_at(j->handle);
     sim_require(j->content, "%s is exported from a volume that does not exist", j->id);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* sim/neighbours/neighbours.h - the controllers of Kubernetes, CSI and KubeVirt that many scenarios need. */
 #pragma once
+#include "sim/neighbours/storage.h"
 #include "sim/sim.h"
 
 #define SIM_DRIVER "csi.example.org"
@@ -19,6 +20,11 @@ extern const struct sim_neighbour sim_binder;
  * A volume is local to the node that its claim names, or else to the class's parameter defaultNode.
  */
 extern const struct sim_neighbour sim_provisioner;
+/*
+ * Creating and deleting a volume take this long for the rest of the run. An operation that has
+ * begun completes, whatever happens to its PVC or PV.
+ */
+void sim_delay_provisioner(uint64_t create_ms, uint64_t delete_ms);
 /* Expands volumes, and leaves the rest to a node, which never does it. */
 extern const struct sim_neighbour sim_resizer;
 /* Binds, protects and deletes VolumeSnapshots and their contents. */

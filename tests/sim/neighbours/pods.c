@@ -357,6 +357,9 @@ static void start_pod(const json_t *pod)
     json_t *container;
     size_t i;
 
+    for (i = 0; i < json_array_size(dc_json_at(pod, "spec.volumes")); i++)
+        sim_attach_storage(
+            sim_get_handle(sim_get(DC_KUBE_PVC, sim_namespace(pod), get_claim_name(pod, i))));
     json_array_foreach (dc_json_at(pod, "spec.containers"), i, container)
         dc_json_append(status, "containerStatuses",
                        json_pack("{sO sb si s{s{ss}}}", "name",

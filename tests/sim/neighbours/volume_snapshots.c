@@ -230,7 +230,7 @@ static void cut_snapshot(const json_t *content)
         return;
     }
     if (volume && sim_content_at(volume)) {
-        sim_set_content_at(handle, sim_content_at(volume));
+        sim_snapshot_storage(handle, volume);
         sim_set_traits_at(handle, sim_traits_at(volume), measure_volume(volume));
     }
     if (!sim_content_at(handle))

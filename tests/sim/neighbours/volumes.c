@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sim/neighbours/volumes.c - claims and volumes, and what is on them. After Kubernetes 1.36,
+ * sim/neighbours/volumes.c - the controllers of PVCs and PVs. After Kubernetes 1.36,
  * pkg/controller/volume/{persistentvolume,pvcprotection,pvprotection}, and external-provisioner 6.3 with its library.
  */
 #include <inttypes.h>
@@ -21,79 +21,6 @@
 #define PRE_RESIZE     "volume.alpha.kubernetes.io/pre-resize-capacity"
 #define STORAGE        "spec.resources.requests.storage"
 #define CLASS          "spec.storageClassName"
-
-/* --- Contents --- */
-
-static json_t *contents, *traits; /* by handle */
-
-void sim_contents_begin(void)
-{
-    contents = sim_keep(json_object());
-    traits = sim_keep(json_object());
-}
-
-const json_t *sim_traits_at(const char *handle)
-{
-    return handle ? json_object_get(traits, handle) : NULL;
-}
-
-void sim_set_traits_at(const char *handle, const json_t *parameters, uint64_t bytes)
-{
-    json_t *made = sim_keep(parameters ? json_deep_copy(parameters) : json_object());
-
-    sim_put(made, "bytes", json_integer((json_int_t)bytes));
-    json_object_set(traits, handle, made);
-}
-
-const char *sim_content_at(const char *handle)
-{
-    return handle ? json_string_value(json_object_get(contents, handle)) : NULL;
-}
-
-void sim_set_content_at(const char *handle, const char *content)
-{
-    sim_require(handle, "there is no volume or snapshot to hold a content");
-    sim_note("    %s holds: %s", handle, content ? content : "(it is deleted)");
-    if (content)
-        json_object_set(contents, handle, sim_keep(json_string(content)));
-    else
-        json_object_del(contents, handle);
-}
-
-static const char *find_handle(const json_t *object)
-{
-    const json_t *latest = sim_latest(object);
-
-    object = latest ? latest : object;
-    if (dc_json_text_is(object, "kind", "PersistentVolumeClaim"))
-        object = sim_get(DC_KUBE_PV, NULL, dc_json_str(object, "spec.volumeName"));
-    if (dc_json_text_is(object, "kind", "VolumeSnapshot"))
-        object = sim_get(DC_KUBE_SNAPSHOTCONTENT, NULL,
-                         dc_json_str(object, "status.boundVolumeSnapshotContentName"));
-    const char *handle = dc_json_str(object, "spec.csi.volumeHandle");
-    return handle ? handle : dc_json_str(object, "status.snapshotHandle");
-}
-
-const char *sim_content(const json_t *object)
-{
-    return sim_content_at(find_handle(object));
-}
-
-void sim_set_content(const json_t *object, const char *content)
-{
-    sim_set_content_at(find_handle(object), content);
-}
-
-size_t sim_copies(const char *content)
-{
-    const char *handle;
-    json_t *held;
-    size_t n = 0;
-
-    json_object_foreach (contents, handle, held)
-        n += strcmp(json_string_value(held), content) == 0;
-    return n;
-}
 
 const json_t *sim_create_filled_claim(const char *ns, const char *name, const char *content)
 {
@@ -309,6 +236,48 @@ const struct sim_neighbour sim_binder = {.name = "binder", .act = bind_all};
 
 /* --- The provisioner --- */
 
+static struct {
+    uint64_t create_ms, delete_ms;
+    json_t *busy; /* the names of the PVs that are being created or deleted */
+} operations;
+
+void sim_delay_provisioner(uint64_t create_ms, uint64_t delete_ms)
+{
+    operations.create_ms = create_ms;
+    operations.delete_ms = delete_ms;
+}
+
+static bool is_busy(const char *volume_name)
+{
+    return json_object_get(operations.busy, volume_name) != NULL;
+}
+
+static void start_operation(uint64_t ms, void (*finish)(void *volume), const json_t *volume)
+{
+    json_object_set(operations.busy, sim_name(volume), json_true());
+    if (ms > 0)
+        sim_after(ms, finish, (void *)(uintptr_t)volume);
+    else
+        finish((void *)(uintptr_t)volume);
+}
+
+static void finish_creation(void *volume)
+{
+    json_object_del(operations.busy, sim_name(volume));
+    if (!sim_get(DC_KUBE_PV, NULL, sim_name(volume)))
+        sim_create_json(volume);
+}
+
+static void finish_deletion(void *volume)
+{
+    json_object_del(operations.busy, sim_name(volume));
+    if (sim_content(volume))
+        sim_set_content(volume, NULL);
+    if (!dc_json_is_deleting(sim_latest(volume)))
+        sim_delete(volume);
+    sim_set_finalizer(volume, DELETES_VOLUME, false);
+}
+
 static const char *read_snapshot(const json_t *claim, const json_t *snapshot)
 {
     const json_t *content =
@@ -394,13 +363,20 @@ static void sweep_snapshots(void)
     }
 }
 
+/* The PVC or VolumeSnapshot to copy, or NULL. */
+static const json_t *find_source(const json_t *claim)
+{
+    const json_t *ref = dc_json_at(claim, "spec.dataSourceRef");
+    int kind = dc_json_text_is(ref, "kind", "VolumeSnapshot") ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC;
+
+    return sim_get(kind, sim_namespace(claim), dc_json_str(ref, "name"));
+}
+
 /* With INVALID_ARGUMENT, after which the provisioner does not ask again for minutes: so there is one Event. */
 static bool refuse_source(const json_t *claim)
 {
-    const json_t *ref = dc_json_at(claim, "spec.dataSourceRef"), *class = get_class(claim);
-    int kind = dc_json_text_is(ref, "kind", "VolumeSnapshot") ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC;
-    const json_t *object = sim_get(kind, sim_namespace(claim), dc_json_str(ref, "name"));
-    const json_t *source = object ? sim_traits_at(find_handle(object)) : NULL;
+    const json_t *object = find_source(claim), *class = get_class(claim);
+    const json_t *source = object ? sim_traits_at(sim_get_handle(object)) : NULL;
     const char *problem = NULL;
 
     if (source && strcmp(dc_json_text_or_empty(source, "pool"),
@@ -414,7 +390,7 @@ static bool refuse_source(const json_t *claim)
     sim_create("{kind: Event, metadata: {namespace: '%s', name: '%s'}, type: Warning, "
                "reason: ProvisioningFailed, count: 1, message: %s, involvedObject: %s}",
                sim_namespace(claim), sim_uid(claim), problem, refer_to_claim(claim));
-    if (kind == DC_KUBE_SNAPSHOT) {
+    if (sim_kind(object) == DC_KUBE_SNAPSHOT) {
         sim_set_finalizer(object, BEING_RESTORED, true);
         plan_sweep();
     }
@@ -432,7 +408,7 @@ static void provision(const json_t *claim)
         dc_json_at(claim, "spec.selector") || (binds_late(claim) && !node))
         return;
     const char *name = sim_text("pvc-%s", sim_uid(claim)), *content = read_source(claim);
-    if (!content || sim_get(DC_KUBE_PV, NULL, name) || refuse_source(claim))
+    if (!content || sim_get(DC_KUBE_PV, NULL, name) || is_busy(name) || refuse_source(claim))
         return;
     json_t *volume = sim_yaml(
         "{kind: PersistentVolume, metadata: {name: %s, annotations: {" PROVISIONED_BY
@@ -455,10 +431,10 @@ static void provision(const json_t *claim)
                              node)));
     if (is_deleted_on_release(volume))
         sim_put(volume, "metadata.finalizers", json_pack("[s]", DELETES_VOLUME));
-    sim_set_content_at(dc_json_str(volume, "spec.csi.volumeHandle"), content);
-    sim_set_traits_at(dc_json_str(volume, "spec.csi.volumeHandle"),
-                      json_object_get(class, "parameters"), round_bytes(claim));
-    sim_create_json(volume);
+    sim_create_storage(volume, claim, class, sim_get_handle(find_source(claim)));
+    sim_set_traits_at(sim_get_handle(volume), json_object_get(class, "parameters"),
+                      round_bytes(claim));
+    start_operation(operations.create_ms, finish_creation, volume);
 }
 
 static bool is_attached(const json_t *volume)
@@ -474,11 +450,8 @@ static void reclaim(const json_t *volume)
     if (!is_deleted_on_release(volume)) {
         sim_set_finalizer(volume, DELETES_VOLUME, false);
     } else if (dc_json_text_is(volume, "status.phase", "Released") && !is_attached(volume)) {
-        if (sim_content(volume))
-            sim_set_content(volume, NULL);
-        if (!dc_json_is_deleting(volume))
-            sim_delete(volume);
-        sim_set_finalizer(volume, DELETES_VOLUME, false);
+        if (!is_busy(sim_name(volume)))
+            start_operation(operations.delete_ms, finish_deletion, volume);
     } else if (dc_json_text_is(volume, "status.phase", "Bound") &&
                !dc_json_is_deleting(volume)) {
         sim_set_finalizer(volume, DELETES_VOLUME, true);
@@ -497,6 +470,8 @@ static void provision_all(void)
 static void install_driver(void)
 {
     sweep_ms = 0;
+    operations.busy = sim_keep(json_object());
+    sim_delay_provisioner(0, 0);
     sim_create("{kind: CSIDriver, metadata: {name: " SIM_DRIVER
                "}, spec: {attachRequired: false}}\n---\n"
                "{kind: StorageClass, provisioner: " SIM_DRIVER ", metadata: {name: fast, "

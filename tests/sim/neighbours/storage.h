@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/neighbours/storage.h - the storage system behind PVs and snapshots. It is not in etcd.
+ *
+ * A handle leads to a location, which is a device or a directory and holds one word of data:
+ * see sim_content_at(). These StorageClass parameters change how volumes behave:
+ *
+ *     subDir, pathPattern    Volumes with the same path share a directory. Deleting any of
+ *                            them deletes the directory.
+ *     SIM_KEY_SECRET-name    Data is encrypted with that Secret. Snapshots and clones copy
+ *                            the encrypted bytes, but a new volume uses its own class's key.
+ *     lazyCopies: 'true'     As in Longhorn, a snapshot is deleted with its volume, and a new
+ *                            volume needs its source for 90 s or until it is attached.
+ */
+#pragma once
+#include "sim/sim.h"
+
+#define SIM_KEY_SECRET "csi.storage.k8s.io/node-stage-secret"
+/* A provisioner without CSI, which creates hostPath volumes. */
+#define SIM_LOCAL_PATH "rancher.io/local-path"
+
+/* The content of a volume that is read with the wrong key. */
+#define SIM_CIPHERTEXT "ciphertext"
+/* The content of a lazy copy whose source was deleted too early. */
+#define SIM_INCOMPLETE "incomplete copy"
+
+/* The handle of a PVC, PV, VolumeSnapshot or VolumeSnapshotContent, or NULL if it has none. */
+const char *sim_get_handle(const json_t *object);
+const char *sim_get_location(const char *handle);
+
+/*
+ * Creates the storage for a PVC, and adds its path or Secret to the PV. source is the handle to
+ * copy, or NULL. Like CreateVolume and mkdir -p, this keeps the data of an existing location.
+ */
+void sim_create_storage(json_t *volume, const json_t *claim, const json_t *class,
+                        const char *source);
+void sim_snapshot_storage(const char *handle, const char *source);
+/* Attaching a lazy copy completes it. */
+void sim_attach_storage(const char *handle);
+
+/* The ID of the fill whose work directory is in the volume, or NULL. */
+const char *sim_get_work_directory(const char *handle);
+void sim_set_work_directory(const char *handle, const char *fill_id);
+
+/* Calls back after each write or deletion in this run. */
+void sim_watch_storage(void (*changed)(void));
