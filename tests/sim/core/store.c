@@ -20,7 +20,7 @@ struct shelf {
     const json_t *crd;
 };
 
-static struct shelf shelves[SIM_KINDS], saved[SIM_KINDS];
+static struct shelf shelves[SIM_KINDS], saved[SIM_KINDS], backup[SIM_KINDS];
 static bool custom[SIM_KINDS];
 static struct sim_record *history;
 static size_t history_n, history_cap;
@@ -140,18 +140,46 @@ static void copy_shelves(struct shelf *to, const struct shelf *from)
         to->n = from->n;
         to->crd = from->crd;
     }
-    history_n = 0;
 }
 
 void sim_store_save(void)
 {
     saved_version = sim_version();
     copy_shelves(saved, shelves);
+    history_n = 0;
 }
 
 void sim_store_restore(void)
 {
     copy_shelves(shelves, saved);
+    history_n = 0;
+}
+
+void sim_save_etcd(void)
+{
+    sim_note("etcd is saved");
+    copy_shelves(backup, shelves);
+}
+
+void sim_restore_etcd(void)
+{
+    json_t *pods = sim_keep(json_array()), *pod;
+    size_t i;
+
+    sim_require(!sim_runtime(), "stop the controller before etcd is restored");
+    sim_note("etcd is restored");
+    sim_each (running, DC_KUBE_POD, NULL)
+        json_array_append(pods, (json_t *)running);
+    copy_shelves(shelves, backup);
+    json_array_foreach (pods, i, pod)
+        if (!sim_latest(pod))
+            sim_tell_change(&(struct sim_change){DC_KUBE_POD, pod, NULL, sim_run.actor});
+    sim_each (restored, DC_KUBE_POD, NULL)
+        if (!dc_json_find(pods, "metadata.uid", sim_uid(restored)))
+            sim_patch_status(restored, "{phase: Pending, podIP: null, conditions: null, "
+                                       "containerStatuses: null}");
+    /* A deletion makes every neighbour, including the garbage collector, check all objects. */
+    sim_delete(sim_create("{kind: Secret, metadata: {namespace: default, name: restored}}"));
 }
 
 bool sim_is_custom(int kind)
