@@ -50,4 +50,4 @@ foreach(program IN LISTS programs)
 endforeach()
 
 # ctest begins with the longest, so that none ends alone.
-set_tests_properties(sim/exports sim/cdi sim/cache sim/machines sim/restores PROPERTIES COST 60)
+set_tests_properties(sim/exports sim/cdi sim/cache sim/machines sim/restores sim/routes PROPERTIES COST 60)

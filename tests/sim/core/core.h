@@ -118,6 +118,15 @@ struct sim_run {
 };
 extern struct sim_run sim_run;
 
+/* For a program that chooses its own runs. Returns the seed of the sample. */
+unsigned long sim_prepare(void);
+/*
+ * Performs the run seed-N, or the calm run for seed 0, in a child process, and adds its CPU
+ * time to *seconds. trace_to may be NULL. Returns why the run failed, or NULL.
+ */
+const char *sim_try_run(const struct sim_scenario *scenario, unsigned seed, FILE *trace_to,
+                        double *seconds);
+
 uint64_t sim_latency(void);  /* of a request, or of its answer */
 uint64_t sim_lag(int kind);  /* of what a watch tells          */
 bool sim_breaks_watch(void); /* draw: whether it ends with 410 */

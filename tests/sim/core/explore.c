@@ -59,6 +59,8 @@ static struct progress {
     struct plan plan;
     unsigned runs, possible_runs;
     bool finished;
+    bool quiet; /* the parent prints the failure */
+    char failure[512];
 } * progress;
 
 static FILE *trace;
@@ -105,7 +107,10 @@ void sim_fail(const char *format, ...)
 {
     SIM_FORMAT(text, format);
 
-    (void)fprintf(stderr, "FAILED: %s\n", text);
+    if (progress && progress->quiet)
+        (void)snprintf(progress->failure, sizeof progress->failure, "%s", text);
+    else
+        (void)fprintf(stderr, "FAILED: %s\n", text);
     sim_note("FAILED: %s", text);
     _exit(1);
 }
@@ -453,8 +458,8 @@ static struct plan read_plan(const char *name)
         name);
 }
 
-/* All runs, or with a trace one. *ret_seconds: of the processor. */
-static bool run_in_child(const struct sim_scenario *scenario, struct plan plan, FILE *to,
+/* One run, or all if plan is NULL. *ret_seconds: of the processor. */
+static bool run_in_child(const struct sim_scenario *scenario, const struct plan *plan, FILE *to,
                          double *ret_seconds)
 {
     struct rusage usage = {0};
@@ -465,17 +470,32 @@ static bool run_in_child(const struct sim_scenario *scenario, struct plan plan, 
     pid_t child = fork();
     if (child == 0) {
         trace = to;
-        if (to)
-            run_once(scenario, plan);
+        progress->quiet = plan && !to;
+        if (plan)
+            run_once(scenario, *plan);
         else
             explore(scenario);
         progress->finished = true;
         exit(0); /* a sanitizer looks for leaks */
     }
     sim_require(child > 0 && wait4(child, &status, 0, &usage) == child, "no child process");
+    progress->quiet = false;
     *ret_seconds = (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
                    (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
     return status == 0;
+}
+
+const char *sim_try_run(const struct sim_scenario *scenario, unsigned seed, FILE *trace_to,
+                        double *seconds)
+{
+    double spent;
+    const bool passed =
+        run_in_child(scenario, &(struct plan){seed ? SEED : CALM, seed}, trace_to, &spent);
+
+    *seconds += spent;
+    if (passed)
+        return NULL;
+    return progress->failure[0] ? progress->failure : "see the output above";
 }
 
 static void print_trace(const struct sim_scenario *scenario, struct plan plan)
@@ -486,7 +506,7 @@ static void print_trace(const struct sim_scenario *scenario, struct plan plan)
     double seconds;
 
     sim_require(file, "no file for the trace");
-    if (run_in_child(scenario, plan, file, &seconds))
+    if (run_in_child(scenario, &plan, file, &seconds))
         printf(
             "Alone this run passes: an earlier one has left something in a static variable.\n");
     for (rewind(file); getline(&line, &size, file) > 0;)
@@ -502,7 +522,7 @@ static bool test_scenario(const struct sim_scenario *scenario, const char *progr
     char name[2 * NAME_SIZE];
     double seconds;
 
-    if (run_in_child(scenario, (struct plan){0}, NULL, &seconds)) {
+    if (run_in_child(scenario, NULL, NULL, &seconds)) {
         printf("ok     %s: explored %u of %u runs, %.2f s\n", scenario->name, progress->runs,
                progress->possible_runs, seconds);
         return true;
@@ -538,7 +558,7 @@ static void read_sample(void)
     printf("the seed of the sample is %lu\n", sample);
 }
 
-static void prepare(void)
+unsigned long sim_prepare(void)
 {
     static const struct dc_log_writer log = {.line = trace_log};
 
@@ -553,6 +573,7 @@ static void prepare(void)
     sim_install();
     sim_store_save();
     sim_keep_for_good();
+    return sample;
 }
 
 int sim_main(const struct sim_scenario *scenarios, size_t n, int argc, char **argv)
@@ -560,7 +581,7 @@ int sim_main(const struct sim_scenario *scenarios, size_t n, int argc, char **ar
     const char *replay = getenv("SIM_REPLAY");
     int ran = 0, failed = 0;
 
-    prepare();
+    (void)sim_prepare();
     for (const struct sim_scenario *s = scenarios; s < scenarios + n; s++) {
         size_t len = strlen(s->name);
 
