@@ -11,6 +11,7 @@
 #include "claims/controller.h"
 #include "exports/controller.h"
 #include "runtime/storage/storage_class.h"
+#include "sim/etcd.h"
 #include "sim/exports_fixture.h"
 #include "sim/routes.h"
 

@@ -171,13 +171,6 @@ void sim_hold_watches(int kind, bool hold);
 void sim_cut_off(uint64_t ms);
 /* Take a kind out of the cluster with its objects, or bring it back. */
 void sim_install_kind(int kind, bool installed);
-/*
- * Back up all objects, and restore them while the controller is stopped. Storage and agents
- * keep their state. Pods that are not in the backup end, and those that return start afresh.
- * New resource versions keep rising, as after `etcdutl snapshot restore --bump-revision`.
- */
-void sim_save_etcd(void);
-void sim_restore_etcd(void);
 
 _Noreturn void sim_fail(const char *format, ...) SIM_PRINTF(1);
 #define sim_require(condition, ...) ((condition) ? (void)0 : sim_fail(__VA_ARGS__))

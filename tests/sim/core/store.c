@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "sim/core/core.h"
+#include "sim/etcd.h"
 
 struct item {
     const char *ns, *name; /* of the object; ns "" where it has none */
