@@ -51,6 +51,7 @@ enum source { HTTP, UPLOAD, PVC, PVC_IN_USE, SNAPSHOT, EXPORT_PVC, EXPORT_SNAPSH
 
 enum incident {
     FINISH,
+    UPGRADE,
     RETRY,
     EDIT_SOURCE,
     DELETE_PVC,

@@ -37,9 +37,9 @@ static const char *const writers[WRITERS] = {"agent",          "bundle",        
 static const char *const sources[SOURCES] = {
     "http", "upload", "pvc", "pvc-in-use", "snapshot", "export-pvc", "export-snapshot"};
 static const char *const incidents[INCIDENTS] = {
-    "finish",           "retry",        "edit-source",          "delete-pvc",
-    "delete-temporary", "delete-class", "delete-class-and-pvc", "delete-namespace",
-    "lose-node",        "restore-etcd"};
+    "finish",           "upgrade",          "retry",        "edit-source",
+    "delete-pvc",       "delete-temporary", "delete-class", "delete-class-and-pvc",
+    "delete-namespace", "lose-node",        "restore-etcd"};
 
 bool has_trait(const struct combination *c, enum storage_trait trait)
 {

@@ -13,6 +13,7 @@
 #include "runtime/storage/storage_class.h"
 #include "sim/etcd.h"
 #include "sim/exports_fixture.h"
+#include "sim/neighbours/handovers.h"
 #include "sim/routes.h"
 
 #define EDITED_URL "http://images.example.org/edited.img"
@@ -462,6 +463,27 @@ static void save_etcd(void)
             json_array_append_new(run.saved_handles, json_string(sim_get_handle(volume)));
 }
 
+/* See "If the agents cannot tell" in deploy/docs/tasks/restore-etcd.md. */
+static void follow_manual_procedure(void)
+{
+    sim_erase_handovers();
+    sim_each (claim, DC_KUBE_PVC, HIDDEN)
+        sim_patch(claim, "{metadata: {annotations: {" DC_PREFIX "etcd-restored: 'true'}}}");
+}
+
+/* Leaves the temporary PVCs as version 0.3.0 writes them. */
+static void upgrade_controller(void)
+{
+    sim_stop_controller();
+    sim_erase_handovers();
+    sim_each (claim, DC_KUBE_PVC, NULL) {
+        sim_patch(claim, "{metadata: {annotations: {" DC_PREFIX "route: null}}}");
+        if (dc_json_label(claim, DC_PREFIX "provisions-for"))
+            sim_set_finalizer(claim, DC_CLAIM_FINALIZER, false);
+    }
+    sim_start_controller(NULL);
+}
+
 static void restore_etcd(void)
 {
     if (!run.saved_handles)
@@ -471,6 +493,8 @@ static void restore_etcd(void)
     sim_stop_controller();
     sim_run_for(SIM_MINUTE);
     sim_restore_etcd();
+    if (!has_supply(STATIC) && draw("logs lost", 4) == 0)
+        follow_manual_procedure();
     sim_start_controller(NULL);
     sim_after(SOURCE_AVAILABLE_MS, make_source_available, NULL);
 }
@@ -479,6 +503,7 @@ static void cause_incident(void)
 {
     static void (*const incidents[INCIDENTS])(void) = {
         [FINISH] = await_outcome,
+        [UPGRADE] = upgrade_controller,
         [RETRY] = retry_population,
         [EDIT_SOURCE] = edit_source,
         [DELETE_PVC] = recreate_target,

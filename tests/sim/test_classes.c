@@ -120,6 +120,7 @@ static void retain_directory_of_tenant(void)
     sim_await(sim_count(DC_KUBE_PVC, NULL) == 0);
     sim_settle();
     assert_int_equal(sim_count(DC_KUBE_PV, NULL), 1);
+    assert_non_null(strstr(sim_metrics(), "kept_volumes{reason=\"SharedStorage\"} 1"));
 }
 
 static void replace_edited_tenant_claim(void)
@@ -134,6 +135,46 @@ static void replace_edited_tenant_claim(void)
     sim_pause(&sim_provisioner, false);
     await_made_for_tenant(claim);
     await_only(1);
+}
+
+static bool forbid_deletions(const struct sim_request *request, struct sim_reply *ret)
+{
+    *ret = sim_refusal(403, "Forbidden", "only the team deletes PVCs");
+    return request->verb == DC_KUBE_DELETE && request->kind == DC_KUBE_PVC &&
+           strcmp(request->ns, "app") == 0;
+}
+
+static void retry_beside_undeletable_proxy(void)
+{
+    create_class(SIM_DRIVER, "", TENANT_KEY);
+    sim_source(URL)->wrong_checksum = true;
+    const json_t *claim = create_in("own", "disk", create_import("image", URL), "");
+
+    sim_await(is_waiting_for(claim, "SourceCorrupt"));
+    sim_source(URL)->wrong_checksum = false;
+    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": again}}}");
+    await_made_for_tenant(claim);
+    assert_int_equal(sim_count(DC_KUBE_PVC, "app"), 3);
+    sim_each (proxy, DC_KUBE_PVC, "app")
+        sim_delete(proxy);
+    await_only(0);
+}
+
+static void relay_error_of_provisioner(void)
+{
+    create_class(SIM_DRIVER, "", TENANT_KEY);
+    sim_pause(&sim_provisioner, true);
+    const json_t *claim = create_in("own", "disk", create_import("image", URL), "");
+
+    sim_await(find_tenant_claim(claim));
+    sim_create("{kind: Event, metadata: {namespace: app, name: refusal}, type: Warning, "
+               "reason: ProvisioningFailed, "
+               "message: no such pool, involvedObject: {namespace: app, uid: '%s'}}",
+               sim_uid(find_tenant_claim(claim)));
+    sim_within(10 * SIM_SECOND, is_waiting_for(claim, "ProvisioningFailed"));
+    assert_non_null(strstr(sim_dump(population_of(claim)), "no such pool"));
+    sim_pause(&sim_provisioner, false);
+    await_made_for_tenant(claim);
 }
 
 /* --- Habits of Ceph --- */
@@ -261,6 +302,22 @@ static void share_out_marked_volumes(void)
     assert_string_equal(sim_content(kept), "old");
 }
 
+static void reuse_marked_volume(void)
+{
+    allow_worker_pods();
+    sim_allow_used_volumes();
+    create_class("kubernetes.io/no-provisioner", "", "");
+    create_static("only", DC_LABEL_FILLABLE ": 'true'");
+    sim_source(URL)->wrong_checksum = true;
+    const json_t *claim =
+        create_in("own-decant", "disk", create_import("image", URL), "volumeMode: Block");
+
+    sim_await(is_waiting_for(claim, "SourceCorrupt"));
+    sim_source(URL)->wrong_checksum = false;
+    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": again}}}");
+    await_filled(claim, URL);
+}
+
 static struct dc_claims_settings settings = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
 static const struct dc_controller_entry controllers[] = {{&dc_claims_controller, &settings},
@@ -279,6 +336,9 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(restore_in_namespace)},
     {SCENARIO(retain_directory_of_tenant)},
     {SCENARIO(replace_edited_tenant_claim)},
+    {SCENARIO(retry_beside_undeletable_proxy), .serve = forbid_deletions},
+    {SCENARIO(relay_error_of_provisioner)},
+    {SCENARIO(reuse_marked_volume), .certificates = true},
     {SCENARIO(clone_volume_itself)},
     {SCENARIO(copy_from_view)},
     {SCENARIO(copy_to_other_file_system)},

@@ -131,7 +131,7 @@ static bool test_combination(const struct combination *c, unsigned long seed, bo
 
 int main(int argc, char **argv)
 {
-    static struct entry entries[8192];
+    static struct entry entries[16384];
     struct combination c;
     struct options options;
     size_t n = 0, failed = 0;

@@ -15,6 +15,7 @@
 #include "rpc/rpc_client.h"
 #include "runtime/names.h"
 #include "sim/neighbours/fill_target.h"
+#include "sim/neighbours/handovers.h"
 #include "sim/neighbours/neighbours.h"
 
 #define SYSTEM  "decant-system"
@@ -543,7 +544,11 @@ static void serve_call(struct sim_call *call)
             return;
         }
     }
-    (void)dc_fail(&call->err, DC_UNSUPPORTED, 0, "unknown method %s", call->method);
+    const ProtobufCMessage *reply = world.released ? NULL : sim_serve_handovers(call);
+    if (reply)
+        sim_answer(call, reply);
+    else
+        (void)dc_fail(&call->err, DC_UNSUPPORTED, 0, "unknown method %s", call->method);
 }
 
 unsigned sim_probes_on(const char *node)
@@ -763,6 +768,7 @@ static void begin_run(void)
     memset(&world, 0, sizeof world);
     world.uploads = sim_keep(json_object());
     world.probes = sim_keep(json_object());
+    sim_erase_handovers();
     for (int i = 1; i <= 2; i++) {
         const json_t *pod =
             sim_create("{kind: Pod, metadata: {namespace: " SYSTEM
