@@ -69,3 +69,11 @@ bool dc_class_clones_volumes(struct dc_view *view, const json_t *class)
             return strcmp(asked[i], "csi-clone") == 0;
     return dc_driver_is_rbd(dc_json_text_or_empty(class, "provisioner"));
 }
+
+bool dc_restores_in_background(const json_t *volume, const json_t *class)
+{
+    const char *driver = dc_json_text_or_empty(volume, "spec.csi.driver");
+
+    return dc_declared_or(class, DC_NOTE_BACKGROUND_RESTORES,
+                          !dc_driver_is_known(driver) && strcmp(driver, "csi.decant.dev") != 0);
+}

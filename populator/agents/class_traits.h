@@ -25,3 +25,6 @@ bool dc_restores_lose_metadata(const char *driver, const json_t *class);
 
 /* Whether a claim is better cloned as a volume than through a snapshot. */
 bool dc_class_clones_volumes(struct dc_view *view, const json_t *class);
+
+/* Whether a restored or cloned volume may still need its source after it is provisioned. */
+bool dc_restores_in_background(const json_t *volume, const json_t *class);

@@ -118,7 +118,7 @@ static void check_settings(const json_t *class, struct cli_findings *f)
     } settings[] = {
         {DC_NOTE_FILL_MODE, "direct", "worker"}, {DC_NOTE_PER_TENANT, "true", "false"},
         {DC_NOTE_ZEROED, "true", "false"},       {DC_NOTE_EXACT_RESTORES, "true", "false"},
-        {DC_NOTE_PRIVATE, "true", "false"},
+        {DC_NOTE_PRIVATE, "true", "false"},      {DC_NOTE_BACKGROUND_RESTORES, "true", "false"},
     };
 
     for (size_t i = 0; i < DC_LEN(settings); i++) {

@@ -168,6 +168,9 @@ static void create_static_volumes(void)
 static void prepare_cluster(void)
 {
     allow_worker_pods();
+    /* As with Longhorn, it is the attachment that waits for the copy. */
+    if (strstr(c->storage->parameters, "lazyCopies"))
+        require_attachments();
     create_class();
     if (has_supply(STATIC))
         create_static_volumes();
@@ -495,6 +498,7 @@ static void restore_etcd(void)
     sim_restore_etcd();
     if (!has_supply(STATIC) && draw("logs lost", 4) == 0)
         follow_manual_procedure();
+    sim_bucket_is.allows_missing_volumes = true;
     sim_start_controller(NULL);
     sim_after(SOURCE_AVAILABLE_MS, make_source_available, NULL);
 }
@@ -592,6 +596,10 @@ static void check_route(void)
 {
     /* The worker of a static PV may run on another node than its source. */
     if (has_supply(STATIC) && (run.seen.writers & (1u << TWO_WORKERS)))
+        return;
+    /* Only workers read volumes that have to be attached. */
+    if (strstr(c->storage->parameters, "lazyCopies") && !uses_driver(c) &&
+        (run.seen.writers & (1u << WORKER | 1u << TWO_WORKERS)))
         return;
     if (has_supply(SPARE))
         sim_require(strstr(sim_metrics(), "cache_hits_total{kind=\"spare\"} 1"),

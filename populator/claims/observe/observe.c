@@ -612,6 +612,8 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     o->attachment.needed = dc_attach_needed(view, ret->volume);
     o->attachment.later = o->attachment.needed && !dc_writer_is_pod(o->hidden.route.writer) &&
                           !o->hidden.sends && dc_upload_is(ret);
+    o->attachment.awaits_copy =
+        o->attachment.needed && dc_restores_in_background(ret->volume, ret->class);
     dc_observe_cache(view, e, ret);
     dc_observe_clone(view, e, ret);
     observe_returned(view, e, ret);

@@ -275,7 +275,7 @@ static bool needs_snapshot(struct dc_view *view, const char *uid, const json_t *
     return !spoilt && names_origin(view, u, of ? of : "");
 }
 
-/* By UID, claims without a volume; by name, hidden claims whose volume is made. */
+/* By UID, claims without a volume; by name, temporary PVCs whose attempt has ended. */
 static void add_progress_keys(const json_t *claim, struct dc_keys *ret)
 {
     if (dc_json_is_deleting(claim))
@@ -284,11 +284,12 @@ static void add_progress_keys(const json_t *claim, struct dc_keys *ret)
         dc_keys_add(ret, NULL, dc_uid(claim));
     if (strncmp(dc_name(claim), DC_HIDDEN_CLAIM_NAME_PREFIX,
                 strlen(DC_HIDDEN_CLAIM_NAME_PREFIX)) == 0 &&
-        !dc_json_text_is(claim, "status.phase", "Pending"))
+        (dc_json_annotation(claim, DC_NOTE_POPULATED) ||
+         dc_json_annotation(claim, DC_NOTE_FAILED)))
         dc_keys_add(ret, dc_namespace(claim), dc_name(claim));
 }
 
-/* It is gone, or it or its hidden claim has a volume. No claim is unpacked: each of hundreds of members asks this of all the others. */
+/* It is gone, or has its data. No claim is unpacked: each of hundreds of members asks this of all the others. */
 static bool is_served(struct dc_view *view, const char *uid)
 {
     static const struct dc_index progress = {DC_KUBE_PVC, add_progress_keys};

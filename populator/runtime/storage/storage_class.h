@@ -21,10 +21,11 @@ struct dc_view;
 #define DC_CLASS_NAME_SIZE   (254 + sizeof DC_FRONT_SUFFIX)
 
 /* Annotations by which an administrator decides what a class's driver and parameters do not. */
-#define DC_NOTE_PER_TENANT     DC_PREFIX "provision-in-namespace"
-#define DC_NOTE_ZEROED         DC_PREFIX "reads-as-zeros"
-#define DC_NOTE_EXACT_RESTORES DC_PREFIX "exact-restores"
-#define DC_NOTE_FILL_MODE      DC_PREFIX "fill-mode" /* "direct" or "worker" */
+#define DC_NOTE_PER_TENANT          DC_PREFIX "provision-in-namespace"
+#define DC_NOTE_ZEROED              DC_PREFIX "reads-as-zeros"
+#define DC_NOTE_EXACT_RESTORES      DC_PREFIX "exact-restores"
+#define DC_NOTE_BACKGROUND_RESTORES DC_PREFIX "background-restores"
+#define DC_NOTE_FILL_MODE           DC_PREFIX "fill-mode" /* "direct" or "worker" */
 
 #define DC_NOTE_CLONE_STRATEGY "cdi.kubevirt.io/clone-strategy"
 #define DC_NOTE_DEFAULT_CLASS  "storageclass.kubernetes.io/is-default-class"

@@ -222,6 +222,10 @@ static void begin_job(struct job *j, const struct sim_call *call,
                       .handle = sim_open_volume(call->pod, req->volume->volume_handle, NULL),
                       .chain = req->action_case == ACTION(CHAIN)};
     j->content = sim_content_at(j->handle);
+    if (!j->content && sim_bucket_is.allows_missing_volumes) {
+        fail_job(j, DC_DEVICE, "the volume does not exist");
+        return;
+    }
     sim_require(j->content, "%s is exported from a volume that does not exist", j->id);
     j->timer = sim_after(ATTACH_MS, finish_attaching, j);
     if (req->action_case != ACTION(SERVE)) {

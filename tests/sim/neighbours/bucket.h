@@ -21,6 +21,8 @@ struct sim_bucket {
     const char *unreachable; /* calls of this method do not get through; NULL: all do */
     const char *unknown;     /* agents lack this one; NULL: none */
     unsigned abandoned; /* counts pushes that were cancelled with the word that none follows */
+    /* An export of a deleted volume fails, instead of failing the run. */
+    bool allows_missing_volumes;
     bool has_no_locks;
     bool hides_holds;      /* the login may not ask for legal holds */
     const char *refused;   /* the one object that cannot be read; NULL: none */

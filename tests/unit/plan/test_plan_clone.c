@@ -35,6 +35,8 @@ static void at_handed(struct dc_observed *o)
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
+#define LAZY o->attachment.needed = o->attachment.awaits_copy = true
+
 static void at_cloned(struct dc_observed *o)
 {
     at_bound(o);
@@ -487,6 +489,14 @@ static void at_gone(struct dc_observed *o)
     X(without_csi, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.driver = "") \
     X(other_fs, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.other_fs = true) \
     X(other_keys, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.other_keys = true) \
+    X(lazy, cloned, RECORD_FILL, NONE, "", LAZY) \
+    X(lazy_attaches, cloned, ATTACH, Filling, "Attaching", LAZY; o->hidden.node = "node-1") \
+    X(lazy_complete, cloned, RECORD_DONE, Rebinding, "Cloned", LAZY; o->attachment.node = o->hidden.node = "node-1"; o->attachment.exists = o->attachment.attached = true) \
+    X(lazy_node_gone, cloned, RECORD_FILL, NONE, "", LAZY; o->hidden.node = "node-2"; o->agents.fill_node_gone = true) \
+    X(lazy_no_node, cloned, REST, Filling, "NoNode", LAZY; o->agents.fit_node = "") \
+    X(lazy_stranded, cloned, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", LAZY; o->agents.fit_node = ""; o->agents.stranded = true) \
+    X(journal_not_needed, twinned, RECORD_DONE, Rebinding, "Filled", o->origin.skips_journal = true; o->fill.state = DC_FILL_SUCCEEDED) \
+    X(two_pods_done, twinned, REBIND, Rebinding, "Rebinding", o->hidden.route.writer = DC_WRITER_TWO_WORKERS; o->hidden.populated = "x"; o->worker.state = DC_WORKER_NONE; o->volume.attached = true) \
     X(one_directory, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.directory_per_namespace = true) \
     X(tenant_of_other, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = "other") \
     X(tenant_of_claim, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
