@@ -397,8 +397,9 @@ static void observe_second_volume(struct dc_view *view, const struct dc_entry *e
     t->second_volume_of = dc_second_volume_of(v);
     t->half = !s->copy_source;
     t->exists = true;
-    /* The volume is deleted first, and stays until its claim is deleted too. */
-    t->other = dc_json_is_deleting(v) && !t->deleting;
+    /* The volume is deleted first, and stays until its PVC is deleted too. A Released one is never bound again. */
+    t->other = (dc_json_is_deleting(v) || dc_json_text_is(v, "status.phase", "Released")) &&
+               !t->deleting;
 }
 
 /* A second PersistentVolume and its claim are both made by us. */
@@ -448,10 +449,15 @@ static void observe_reading(struct dc_view *view, struct dc_entry *e, struct dc_
     struct dc_obs_origin *o = &s->observed.origin;
     struct dc_obs_copy_source *t = &s->observed.copy_source;
     const struct dc_device_clone_spec device = dc_device_clone_of_copy(view, s);
+    const json_t *scratch = dc_new_volume_find(
+        view,
+        t->second_volume_of[0] ? dc_device_clone_find(view, s->copy_source) : s->copy_source);
 
     if (strcmp(e->fill.reason, dc_err_reason(DC_NOT_REPLAYED)) == 0)
         e->skips_journal = true;
     o->skips_journal = !o->block && (e->skips_journal || dc_driver_skips_journal(o->driver));
+    t->stranded = scratch && dc_volume_stranded(view, scratch);
+    t->other |= t->stranded;
     if (t->ready && !s->hidden)
         t->device = dc_device_clone_next(&device);
     if (t->device == DC_DEVICE_CLONE_REFUSED)

@@ -143,6 +143,7 @@ struct dc_obs_copy_source {
     bool half;             /* a second PersistentVolume lacks its claim */
     bool other;            /* made from another snapshot's source than the source names */
     const char *class;     /* in which one can be made; "": there is none */
+    bool stranded;         /* No node is left that can reach the scratch volume. */
     bool other_class;      /* there is another one to try if the driver refuses that */
     const char *problem;   /* the provisioner's; "" */
     enum dc_device_clone_step device; /* while there is no hidden claim */

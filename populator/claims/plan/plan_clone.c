@@ -198,7 +198,7 @@ bool plan_await_consumer(const struct dc_observed *o, struct dc_action *a)
         return false;
     a->node = o->claim.selected_node;
     if (plan_set(a->node))
-        return false;
+        return plan_leave_deleted_node(o, a);
     if (o->claim.immediate) {
         bool beside = plan_set(o->origin.node) && !o->agents.new_elsewhere;
 

@@ -228,6 +228,12 @@ bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
 
     if (o->hidden.strategy != DC_STRATEGY_COPY || o->fill.state == DC_FILL_SUCCEEDED)
         return false;
+    if (o->copy_source.stranded) {
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
+            "no node is left that can reach the temporary copy of the source; starting over");
+        return plan_discard(o, a);
+    }
     if (o->copy_source.ready && plan_same(o->copy_source.volume, read)) {
         if (!plan_set(o->copy_source.second_volume_of))
             return false; /* nobody else knows of it */

@@ -93,6 +93,16 @@ bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
+bool plan_leave_deleted_node(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->agents.selected_node_gone)
+        return false;
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
+                "node %s, which the scheduler chose, is gone; asking it for another one",
+                o->claim.selected_node);
+    return plan_do(a, DC_ACT_STRIP_NODE);
+}
+
 void plan_add_placement(const struct dc_observed *o, struct dc_action *a)
 {
     static const char *const reasons[] = {"NoAgent", "NoNode", "DriverNotDirect",

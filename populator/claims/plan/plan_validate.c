@@ -92,12 +92,8 @@ static bool no_node(const struct dc_observed *o, struct dc_action *a)
             o->claim.class_name);
         return plan_do(a, DC_ACT_REST);
     }
-    if (o->agents.selected_node_gone) {
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-                    "node %s, which the scheduler chose, is gone; asking it for another one",
-                    selected);
-        return plan_do(a, DC_ACT_STRIP_NODE);
-    }
+    if (plan_leave_deleted_node(o, a))
+        return true;
     if (o->class.direct && !o->agents.on_selected) {
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",

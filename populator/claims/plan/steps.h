@@ -74,6 +74,8 @@ plan_step plan_stop_writer;
 bool plan_report_progress(const struct dc_observed *o, const char *node, struct dc_action *a);
 /* Starts over with a new volume if the agents that began the fill were removed. */
 plan_step plan_replace_agents;
+/* Asks the scheduler for another node if the one that it selected has been deleted. */
+plan_step plan_leave_deleted_node;
 /* Has an agent wait for an upload in place of a worker pod. */
 plan_step plan_await_sender;
 

@@ -497,6 +497,8 @@ static void at_gone(struct dc_observed *o)
     X(lazy_stranded, cloned, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", LAZY; o->agents.fit_node = ""; o->agents.stranded = true) \
     X(journal_not_needed, twinned, RECORD_DONE, Rebinding, "Filled", o->origin.skips_journal = true; o->fill.state = DC_FILL_SUCCEEDED) \
     X(two_pods_done, twinned, REBIND, Rebinding, "Rebinding", o->hidden.route.writer = DC_WRITER_TWO_WORKERS; o->hidden.populated = "x"; o->worker.state = DC_WORKER_NONE; o->volume.attached = true) \
+    X(scratch_stranded, twinned, DELETE_WORKER, Pending, "NodeGone", o->copy_source.stranded = true) \
+    X(selected_node_deleted, clone, STRIP_NODE, Pending, "NodeGone", o->class.wait_for_consumer = o->agents.selected_node_gone = true; o->claim.selected_node = "node-9") \
     X(one_directory, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.directory_per_namespace = true) \
     X(tenant_of_other, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = "other") \
     X(tenant_of_claim, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
