@@ -110,13 +110,13 @@ static bool can_read_source(struct dc_view *view, const json_t *class,
            !driver_has_other_keys(view, class, source->driver);
 }
 
-/* claims/released_volumes.c deletes a retained scratch volume if its driver isolates volumes. */
+/* claims/released_volumes.c deletes a retained scratch volume if its storage is private. */
 static bool can_be_cleaned_up(const json_t *class, const char *driver)
 {
     char ignored[64];
 
     return (!dc_json_text_is(class, "reclaimPolicy", "Retain") ||
-            dc_driver_isolates_volumes(driver)) &&
+            dc_class_is_private(class, dc_driver_isolates_volumes(driver))) &&
            !dc_class_shares_storage(class, ignored, sizeof ignored);
 }
 

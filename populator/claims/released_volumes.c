@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/released_volumes.c - deletes retained scratch volumes, and counts the PVs that are kept. */
+/* claims/released_volumes.c - deletes retained PVs that nobody has used, and counts the PVs that are kept. */
 #include "claims/released_volumes.h"
 
 #include <string.h>
 
 #include "agents/device_clone.h"
+#include "claims/witnesses.h"
 #include "plan/known_drivers.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
+#include "runtime/storage/private_storage.h"
 
 static bool is_named(const json_t *volume, const char *prefix)
 {
@@ -16,35 +18,75 @@ static bool is_named(const json_t *volume, const char *prefix)
 }
 
 /* Only the controller creates PVCs in its namespace, and these two kinds never go to a user. */
-static bool select_scratch_volume(const struct dc_runtime_config *config, const json_t *volume)
+static bool is_scratch_volume(const json_t *volume)
 {
+    return is_named(volume, DC_COPY_SOURCE_NAME_PREFIX) ||
+           is_named(volume, DC_DEVICE_CLONE_PREFIX);
+}
+
+/*
+ * Selects scratch volumes, and PVs that arrived after their temporary PVC had gone. Each of these
+ * annotations shows that the PV was not new, or that somebody has decided about it already.
+ */
+static bool select_volume(const struct dc_runtime_config *config, const json_t *volume)
+{
+    static const char *const excluding[] = {DC_NOTE_KEPT, DC_NOTE_RECLAIM_POLICY,
+                                            DC_NOTE_POPULATED, DC_NOTE_BOUND_BY_CONTROLLER,
+                                            NULL};
     enum dc_kept_reason reason;
 
     if (!dc_volume_is_kept(volume, config->volumes_ns, &reason) ||
-        reason != DC_KEPT_MAYBE_SHARED || dc_json_annotation(volume, DC_NOTE_KEPT))
+        reason != DC_KEPT_MAYBE_SHARED)
         return false;
-    return (is_named(volume, DC_COPY_SOURCE_NAME_PREFIX) ||
-            is_named(volume, DC_DEVICE_CLONE_PREFIX)) &&
-           dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) &&
-           !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER) &&
-           dc_driver_isolates_volumes(dc_json_text_or_empty(volume, "spec.csi.driver"));
+    for (const char *const *key = excluding; *key; key++)
+        if (dc_json_annotation(volume, *key))
+            return false;
+    return dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) &&
+           (is_scratch_volume(volume) || is_named(volume, DC_HIDDEN_CLAIM_NAME_PREFIX));
 }
 
-static void delete_scratch_volume(struct dc_view *view, const json_t *volume, void *state,
-                                  struct dc_outcome *out)
+static bool is_private(struct dc_view *view, const json_t *volume)
+{
+    const json_t *class = dc_class_of(view, volume);
+
+    /* Older releases gave all attempts one name, so the user's volume may have this directory. */
+    if (dc_class_names_storage_after_claim(class) && !is_scratch_volume(volume))
+        return false;
+    return dc_volume_is_private(
+        volume, class,
+        dc_driver_isolates_volumes(dc_json_text_or_empty(volume, "spec.csi.driver")));
+}
+
+static void reconcile_volume(struct dc_view *view, const json_t *volume, void *state,
+                             struct dc_outcome *out)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+    const char *holder = dc_json_text_or_empty(volume, "spec.claimRef.uid");
 
     (void)state;
+    out->finished = true;
+    if (!is_private(view, volume))
+        return;
+    if (!is_scratch_volume(volume)) {
+        const struct dc_testimony t = dc_ask_witnesses(view->context, view, holder, NULL);
+
+        if (t.handover)
+            dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
+                           dc_json_text_or_empty(t.handover, "claim"));
+        out->finished = t.history != DC_HISTORY_PENDING;
+        if (t.history != DC_HISTORY_UNUSED)
+            return;
+        dc_forget_key(view->context, holder);
+    }
     dc_kube_patch_test_identity(&patch, volume, true);
-    dc_set_reclaim_policy(&patch, volume, "Delete", dc_working_copy(view));
+    dc_override_reclaim_policy(&patch, volume, "Delete", dc_working_copy(view));
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
 
-const struct dc_reconciler dc_scratch_volume_reconciler = {
+const struct dc_reconciler dc_released_volume_reconciler = {
     .kind = DC_KUBE_PV,
-    .selects = select_scratch_volume,
-    .reconcile = delete_scratch_volume,
+    .selects = select_volume,
+    .reconcile = reconcile_volume,
 };
 
 static void add_released_key(const json_t *volume, struct dc_keys *ret)

@@ -4,7 +4,7 @@
 #include "runtime/frame/reconciler.h"
 #include "runtime/storage/kept_volume.h"
 
-extern const struct dc_reconciler dc_scratch_volume_reconciler;
+extern const struct dc_reconciler dc_released_volume_reconciler;
 
 /* Adds each kept PV to the count of its reason. */
 void dc_count_kept_volumes(struct dc_view *view, size_t counts[DC_KEPT_VOLUME_REASONS]);
