@@ -66,9 +66,6 @@ void dc_run_cancel_fill(struct dc_action_run *run);
 void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answer *answer);
 /* After a reconcile: have an agent forget an ended fill, if that is due. Not waited for. */
 void dc_release_fill(struct dc_claims *c, struct dc_entry *e);
-/* First step of an action that needs a certificate. Once it is answered, *ret has the authority, if there is one. */
-void dc_run_read_authority(struct dc_action_run *run);
-void dc_run_take_authority(const struct dc_action_run *run, struct dc_rotation *ret);
 
 /* --- apply_volumes.c: what a volume is made from, and the pod that fills it --- */
 

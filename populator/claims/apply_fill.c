@@ -140,13 +140,13 @@ void dc_run_read_secrets(struct dc_action_run *run)
     run->out->tolerant = true;
 }
 
-void dc_run_read_authority(struct dc_action_run *run)
+static void read_authority(struct dc_action_run *run)
 {
     dc_read(run->out, DC_KUBE_SECRET, run->view->config->ns, DC_CA_SECRET);
     run->out->step = DC_STEP_AUTHORITY;
 }
 
-void dc_run_take_authority(const struct dc_action_run *run, struct dc_rotation *ret)
+static void take_authority(const struct dc_action_run *run, struct dc_rotation *ret)
 {
     const struct dc_answer *a = &run->view->answers[0];
 
@@ -499,7 +499,7 @@ static int make_reader(struct dc_action_run *run, struct dc_err *err)
         .name = name,
         .life_s = DC_MIN(run->view->config->lifetimes.leaf_s, (uint64_t)READER_LIFE_S)};
 
-    dc_run_take_authority(run, &ca);
+    take_authority(run, &ca);
     (void)snprintf(name, sizeof name, READER_PREFIX "%s-%" PRId64, run->entry->fill.hidden_uid,
                    run->action->generation);
     if (!ca.ca.now.crt || !ca.ca.now.key ||
@@ -591,7 +591,7 @@ static void copy_from_elsewhere(struct dc_action_run *run)
         else if (start_export(run, &err) != 0)
             fail_export(run, &err);
     } else if (!answer) {
-        dc_run_read_authority(run);
+        read_authority(run);
     } else if (is_lending_over(answer)) {
         dc_err_clear(&err);
         if (start_remote_fill(run, &err) != 0)

@@ -11,7 +11,7 @@
 #include "agents/copy_source.h"
 #include "agents/new_volume.h"
 #include "agents/source.h"
-#include "agents/worker.h"
+#include "agents/worker_launch.h"
 #include "base/text/buf.h"
 #include "claims/apply.h"
 #include "claims/hidden_claim.h"
@@ -20,7 +20,6 @@
 #include "observe/clone.h"
 #include "observe/proxy_claim.h"
 #include "observe/snapshot.h"
-#include "runtime/certs/cert_secrets.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
 
@@ -304,55 +303,25 @@ static void describe_worker(const struct dc_action_run *run,
                         dc_worker_mounts_images(run->view, s->template);
 }
 
-static void create_certificate(struct dc_action_run *run, const struct dc_worker_spec *spec)
-{
-    DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
-    json_t *secret = NULL;
-
-    dc_run_take_authority(run, &ca);
-    if (dc_worker_secret(spec, &ca, run->view->config->lifetimes.leaf_s,
-                         run->view->wall_ms / 1000, &secret, &run->out->failure) != 0)
-        return;
-    dc_create(run->out, DC_KUBE_SECRET, secret);
-    run->out->step = DC_STEP_CERTIFICATE;
-    run->out->tolerant = true; /* it may be there from an earlier try */
-}
-
-static void create_pod(struct dc_action_run *run, const struct dc_worker_spec *spec)
-{
-    dc_autojson json_t *pod = NULL;
-
-    if (dc_worker_make(spec, &pod, &run->out->failure) != 0)
-        return;
-    if (dc_view_get(run->view, DC_KUBE_POD, dc_namespace(pod), dc_name(pod)))
-        (void)dc_fail(&run->out->failure, DC_BAD_INPUT, 0,
-                      "a pod named %s is in the hidden namespace and is not ours: an "
-                      "administrator has to delete it",
-                      dc_name(pod));
-    else
-        dc_worker_create(run->view, dc_steal(pod), run->out);
-}
-
-/* Read the authority -> a certificate for this hidden claim, in a Secret -> the pod -> the export pod, if it takes two. */
+/* Where it takes two pods, the plan asks again for the second one. */
 void dc_run_create_worker(struct dc_action_run *run)
 {
     char source_claim[DC_DEVICE_CLONE_NAME_SIZE];
+    enum dc_launch_step step = DC_LAUNCH_NONE;
+    struct dc_outcome *out = run->out;
     struct dc_worker_spec spec;
 
-    if (run->step == DC_STEP_NONE) {
+    if (run->step == DC_STEP_NONE)
         run->entry->last.others = dc_worker_share_take(run->claims, run->entry);
-        dc_run_read_authority(run);
-        return;
-    }
-    const struct dc_answer *a = &run->view->answers[0];
-    describe_worker(run, source_claim, &spec);
-    if (run->step == DC_STEP_AUTHORITY) {
-        create_certificate(run, &spec);
-        return;
-    }
-    dc_secret_wipe(a->body);
-    if (a->answer == DC_KUBE_DONE || a->answer == DC_KUBE_EXISTS)
-        create_pod(run, &spec);
     else
-        run->out->failure = a->err;
+        step =
+            run->step == DC_STEP_AUTHORITY ? DC_LAUNCH_READ_AUTHORITY : DC_LAUNCH_CREATE_SECRET;
+    describe_worker(run, source_claim, &spec);
+    step = dc_launch_worker(run->view, &spec, step, out, &out->failure);
+    if (step == DC_LAUNCH_READ_AUTHORITY)
+        out->step = DC_STEP_AUTHORITY;
+    if (step == DC_LAUNCH_CREATE_SECRET) {
+        out->step = DC_STEP_CERTIFICATE;
+        out->tolerant = true;
+    }
 }

@@ -14,12 +14,12 @@
 #include "agents/copy_source.h"
 #include "agents/device_clone.h"
 #include "agents/new_volume.h"
+#include "agents/worker_launch.h"
 #include "base/num.h"
 #include "exports/layout.h"
 #include "exports/volume.h"
 #include "plan/known_drivers.h"
 #include "plan/plan.h"
-#include "runtime/certs/cert_secrets.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
@@ -120,27 +120,25 @@ static bool needs_writable(const struct dc_ex_volume *volume)
            strcmp(volume->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
 }
 
-/* The authority's key is in memory for as long as one signature takes. */
-static int create_secret(const struct dc_view *v, const struct dc_worker_spec *spec,
-                         struct dc_outcome *out, struct dc_err *err)
+/* After a failed request, the launch begins again. */
+static enum dc_launch_step get_answered_step(const struct dc_view *v)
 {
-    DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
-    json_t *secret = NULL;
+    const enum dc_kube_answer answer = v->n_answers > 0 ? v->answers->answer : DC_KUBE_UNKNOWN;
 
-    dc_secret_read_ca(&ca, v->answers->body);
-    if (dc_worker_secret(spec, &ca, v->config->lifetimes.leaf_s, dc_ex_now(v), &secret, err) !=
-        0)
-        return -1;
-    out->step = DC_EX_STEP_WORKER_SECRET;
-    dc_create(out, DC_KUBE_SECRET, secret);
-    return 0;
+    if (answer != DC_KUBE_DONE && answer != DC_KUBE_EXISTS)
+        return DC_LAUNCH_NONE;
+    if (v->step == DC_EX_STEP_AUTHORITY)
+        return DC_LAUNCH_READ_AUTHORITY;
+    return v->step == DC_EX_STEP_WORKER_SECRET ? DC_LAUNCH_CREATE_SECRET : DC_LAUNCH_NONE;
 }
 
-/* In three reconciles: the authority is read, the Secret is created, and then the pod. claim: that it mounts. */
+/* claim is the name of the PVC that the pod mounts. */
 static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char *claim,
                       struct dc_outcome *out, struct dc_err *err)
 {
-    const enum dc_kube_answer answer = v->n_answers > 0 ? v->answers->answer : DC_KUBE_UNKNOWN;
+    static const int steps[] = {[DC_LAUNCH_READ_AUTHORITY] = DC_EX_STEP_AUTHORITY,
+                                [DC_LAUNCH_CREATE_SECRET] = DC_EX_STEP_WORKER_SECRET,
+                                [DC_LAUNCH_CREATE_POD] = DC_EX_STEP_WORKER};
     const struct dc_worker_spec spec = {.template = dc_worker_template(v),
                                         .hidden = volume->worker.claim,
                                         .generation = next_generation(&volume->observed),
@@ -149,21 +147,13 @@ static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char
                                         .replays = needs_writable(volume),
                                         .exports = true,
                                         .for_people = true};
-    json_t *pod = NULL;
+    const enum dc_launch_step step = dc_launch_worker(v, &spec, get_answered_step(v), out, err);
 
-    if (v->step == DC_EX_STEP_AUTHORITY && answer == DC_KUBE_DONE)
-        return create_secret(v, &spec, out, err);
-    if (v->step != DC_EX_STEP_WORKER_SECRET ||
-        (answer != DC_KUBE_DONE && answer != DC_KUBE_EXISTS)) {
-        out->step = DC_EX_STEP_AUTHORITY;
-        dc_read(out, DC_KUBE_SECRET, v->config->ns, DC_CA_SECRET);
-        return 0;
-    }
-    if (dc_worker_make(&spec, &pod, err) != 0)
+    if (step == DC_LAUNCH_NONE)
         return -1;
-    volume->memory->silent_s = 0;
-    out->step = DC_EX_STEP_WORKER;
-    dc_worker_create(v, pod, out);
+    if (step == DC_LAUNCH_CREATE_POD)
+        volume->memory->silent_s = 0;
+    out->step = steps[step];
     return 0;
 }
 

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+/* agents/worker_launch.c - signs a worker's certificate, and creates its Secret and its pod. */
+#include "agents/worker_launch.h"
+
+#include "runtime/certs/cert_secrets.h"
+#include "runtime/process/runtime.h"
+
+/* The authority's key is in memory only for as long as one signature takes. */
+static int create_secret(struct dc_view *view, const struct dc_worker_spec *spec,
+                         struct dc_outcome *out, struct dc_err *err)
+{
+    DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
+    json_t *secret = NULL;
+
+    if (view->answers->answer == DC_KUBE_DONE)
+        dc_secret_read_ca(&ca, view->answers->body);
+    if (dc_worker_secret(spec, &ca, view->config->lifetimes.leaf_s, view->wall_ms / 1000,
+                         &secret, err) != 0)
+        return -1;
+    dc_create(out, DC_KUBE_SECRET, secret);
+    return 0;
+}
+
+static int create_pod(struct dc_view *view, const struct dc_worker_spec *spec,
+                      struct dc_outcome *out, struct dc_err *err)
+{
+    const struct dc_answer *secret = view->answers;
+    dc_autojson json_t *pod = NULL;
+
+    if (secret->answer != DC_KUBE_DONE && secret->answer != DC_KUBE_EXISTS) {
+        *err = secret->err;
+        return -1;
+    }
+    if (dc_worker_make(spec, &pod, err) != 0)
+        return -1;
+    if (dc_view_get(view, DC_KUBE_POD, dc_namespace(pod), dc_name(pod)))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "a pod named %s is in the hidden namespace and is not ours: an "
+                       "administrator has to delete it",
+                       dc_name(pod));
+    dc_worker_create(view, dc_steal(pod), out);
+    return 0;
+}
+
+enum dc_launch_step dc_launch_worker(struct dc_view *view, const struct dc_worker_spec *spec,
+                                     enum dc_launch_step answered, struct dc_outcome *out,
+                                     struct dc_err *err)
+{
+    if (answered == DC_LAUNCH_READ_AUTHORITY)
+        return create_secret(view, spec, out, err) == 0 ? DC_LAUNCH_CREATE_SECRET
+                                                        : DC_LAUNCH_NONE;
+    if (answered == DC_LAUNCH_CREATE_SECRET)
+        return create_pod(view, spec, out, err) == 0 ? DC_LAUNCH_CREATE_POD : DC_LAUNCH_NONE;
+    dc_read(out, DC_KUBE_SECRET, view->config->ns, DC_CA_SECRET);
+    return DC_LAUNCH_READ_AUTHORITY;
+}
