@@ -113,11 +113,8 @@ static bool can_read_source(struct dc_view *view, const json_t *class,
 /* claims/released_volumes.c deletes a retained scratch volume if its storage is private. */
 static bool can_be_cleaned_up(const json_t *class, const char *driver)
 {
-    char ignored[64];
-
-    return (!dc_json_text_is(class, "reclaimPolicy", "Retain") ||
-            dc_class_is_private(class, dc_driver_isolates_volumes(driver))) &&
-           !dc_class_shares_storage(class, ignored, sizeof ignored);
+    return !dc_json_text_is(class, "reclaimPolicy", "Retain") ||
+           dc_class_is_private(class, dc_driver_isolates_volumes(driver));
 }
 
 static bool is_usable(struct dc_view *view, const json_t *class,
@@ -126,9 +123,9 @@ static bool is_usable(struct dc_view *view, const json_t *class,
     char ignored[64];
 
     return dc_json_text_is(class, "provisioner", source->driver) &&
-           can_be_cleaned_up(class, source->driver) &&
+           !dc_class_shares_storage(class, ignored, sizeof ignored) &&
            !dc_class_names_claim(class, ignored, sizeof ignored) &&
-           (source->allows_tenant_keys || !dc_class_has_tenant_keys(class)) &&
+           (source->is_snapshot || !dc_class_has_tenant_keys(class)) &&
            can_read_source(view, class, source);
 }
 
@@ -136,14 +133,21 @@ const json_t *dc_scratch_classes(struct dc_view *view, const struct dc_scratch_s
 {
     const json_t *classes = dc_view_all(view, DC_KUBE_STORAGECLASS);
     const char *own = dc_json_str(source->volume, "spec.storageClassName");
-    json_t *usable = json_array(), *class;
+    json_t *usable = json_array(), *last_resort = NULL, *class;
     size_t i;
 
     json_array_foreach (classes, i, class) {
         const bool is_first = strcmp(dc_name(class), own ? own : source->target_class) == 0;
 
-        if (is_usable(view, class, source))
+        if (!is_usable(view, class, source))
+            continue;
+        if (can_be_cleaned_up(class, source->driver))
             (void)json_array_insert(usable, is_first ? 0 : json_array_size(usable), class);
+        else if (is_first && source->is_snapshot)
+            last_resort = class;
     }
+    /* Its PV is kept and reported, which is better than refusing the snapshot. */
+    if (last_resort && json_array_size(usable) == 0)
+        (void)json_array_append(usable, last_resort);
     return dc_view_hold(view, usable);
 }

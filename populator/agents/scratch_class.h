@@ -14,8 +14,8 @@ struct dc_scratch_source {
     const json_t *volume;
     /* The name of the class that the user has chosen for the copy, or "". */
     const char *target_class;
-    /* The volume can be provisioned in the source's namespace, with that namespace's Secrets. */
-    bool allows_tenant_keys;
+    /* A user's snapshot can be restored in its own namespace, and cannot be read in any other way. */
+    bool is_snapshot;
 };
 
 /* The usable classes as an array: the source's or else the target's first, then by name. */

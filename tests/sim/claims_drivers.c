@@ -184,6 +184,9 @@ void copy_by_pod_after_use(void)
     sim_set_content(data, "v1");
     const json_t *writer = create_user("writer", data, NULL);
     sim_await(dc_json_has_condition(sim_latest(writer), "Ready"));
+    /* Only without its own class are others tried, and those have another pool. */
+    sim_delete(sim_get(DC_KUBE_STORAGECLASS, NULL, "kept"));
+    sim_settle();
     const json_t *claim = clone_into("disk", OF_DATA ", strategy: copy", "fast", "1Gi");
 
     sim_within(100 * SIM_SECOND, is_waiting_for(claim, "CloneSourceInUse"));

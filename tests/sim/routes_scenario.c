@@ -320,11 +320,6 @@ static bool may_stay_pending(void)
 {
     if (has_trait(c, OCCUPIED) || (has_trait(c, SHARED) && c->incident != FINISH))
         return true;
-    /* Reading a snapshot takes a temporary volume, for which no StorageClass may have the key. */
-    if (has_trait(c, ENCRYPTED) && !uses_driver(c) &&
-        (c->source == SNAPSHOT || c->source == EXPORT_SNAPSHOT) &&
-        (c->retain || has_supply(TENANT)))
-        return true;
     /* The source may be on the lost node. */
     if (c->incident == LOSE_NODE)
         return waits_for_consumer() && c->source != HTTP && c->source != UPLOAD;
@@ -597,9 +592,10 @@ static void check_route(void)
     /* The worker of a static PV may run on another node than its source. */
     if (has_supply(STATIC) && (run.seen.writers & (1u << TWO_WORKERS)))
         return;
-    /* Only workers read volumes that have to be attached. */
-    if (strstr(c->storage->parameters, "lazyCopies") && !uses_driver(c) &&
-        (run.seen.writers & (1u << WORKER | 1u << TWO_WORKERS)))
+    /* Only workers read volumes that have to be attached, and export those with Secrets. */
+    if ((strstr(c->storage->parameters, "lazyCopies") ||
+         (is_export(c) && has_trait(c, ENCRYPTED))) &&
+        !uses_driver(c) && (run.seen.writers & (1u << WORKER | 1u << TWO_WORKERS)))
         return;
     if (has_supply(SPARE))
         sim_require(strstr(sim_metrics(), "cache_hits_total{kind=\"spare\"} 1"),

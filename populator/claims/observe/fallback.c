@@ -92,7 +92,7 @@ static void observe_class(struct dc_view *view, const struct dc_fallback_finding
         .volume =
             dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(source_claim, "spec.volumeName")),
         .target_class = dc_text(s->observed.claim.class_name),
-        .allows_tenant_keys = s->observed.origin.snapshot,
+        .is_snapshot = s->observed.origin.snapshot,
     };
     const json_t *classes = dc_scratch_classes(view, &source);
     const size_t n = json_array_size(classes);
