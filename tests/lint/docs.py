@@ -51,6 +51,11 @@ def parts(page: pathlib.Path) -> Iterator[tuple[int, str, bool]]:
 
 
 @functools.cache
+def make_slug(heading: str) -> str:
+    text = re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", heading).lower()
+    return "".join(c for c in text if c in " -_" or unicodedata.category(c)[0] in "LN").replace(" ", "-")
+
+
 def anchors(page: pathlib.Path) -> set[str]:
     """Those that GitHub makes of headings."""
     found: set[str] = set()
@@ -58,8 +63,7 @@ def anchors(page: pathlib.Path) -> set[str]:
         heading = re.match(r"#+ +(.*?)[ #]*$", line)
         if code or not heading:
             continue
-        text = re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", heading[1]).lower()
-        kept = "".join(c for c in text if c in " -_" or unicodedata.category(c)[0] in "LN").replace(" ", "-")
+        kept = make_slug(heading[1])
         found.add(next(name for n in range(1000) if (name := kept + f"-{n}" * (n > 0)) not in found))
     return found
 
@@ -188,7 +192,7 @@ def check_mention(mention: re.Match[str]) -> str:
     if mention["anchor"] and mention["anchor"] not in anchors(page):
         return f"{page} has no heading #{mention['anchor']}"
     heading = " ".join((mention["before"] or mention["after"] or "").split())
-    if heading and re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") not in anchors(page):
+    if heading and make_slug(heading) not in anchors(page):
         return f'{page} has no heading "{heading}"'
     return ""
 
