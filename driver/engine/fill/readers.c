@@ -175,7 +175,7 @@ int reader_open(struct dc_fill *f, struct reader *c, struct dc_err *err)
 
     if (f->source.info.validator[0])
         options.validator =
-            f->source.validators[0] ? f->source.validators : f->source.info.validator;
+            dc_version_choose_validators(f->source.validators, f->source.info.validator);
     options.total_bytes = f->source.info.served_bytes;
     if (pipeline_open_part(f->loop, &f->request.spec.source, &options, fill_waker(f),
                            f->source.beside, &c->pipe, err) != 0)

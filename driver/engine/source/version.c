@@ -44,9 +44,14 @@ const char *dc_version_get_condition(const struct dc_version *v)
     return v->etag[0] == '"' ? v->etag : v->date;
 }
 
+const char *dc_version_choose_validators(const char *all, const char *single)
+{
+    return all[0] ? all : single;
+}
+
 const char *dc_source_get_validators(const struct dc_source *src)
 {
-    return src->validators[0] ? src->validators : src->info.validator;
+    return dc_version_choose_validators(src->validators, src->info.validator);
 }
 
 void dc_source_copy_version(struct dc_source *src, const struct dc_source *inner)

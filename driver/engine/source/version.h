@@ -31,3 +31,5 @@ struct dc_version dc_version_parse(const char *text, uint64_t bytes);
 
 /* The value for If-Range or If-Match: a strong ETag, or else the date (RFC 9110, 13.1.5). */
 const char *dc_version_get_condition(const struct dc_version *v);
+/* The text of dc_version_print(), or the single validator of a source that has no such text. */
+const char *dc_version_choose_validators(const char *all, const char *single);
