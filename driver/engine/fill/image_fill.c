@@ -8,10 +8,12 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "fill/state.h"
+#include "filter/filter.h"
 #include "format/image_load.h"
 #include "location/kinds.h"
 
 #define MAP_MEMORY    (16 * DC_MIB)
+#define HASH_MEMORY   (4 * DC_MIB)
 #define REQUEST_BYTES DC_MIB /* come while another range is asked for */
 #define SPILL_BYTES   (4 * DC_GIB)
 #define USUAL_CLUSTER (64 * DC_KIB)
@@ -48,6 +50,8 @@ static int load_open(struct dc_fill *f, struct dc_err *err)
 
     if (take_memory(f, err) != 0 || (!c->pipe.top && reader_open(f, c, err) != 0))
         return -1;
+    if (c->pipe.digest)
+        dc_filter_digest_suspend(c->pipe.digest);
     const struct dc_image_load_options options = {.file_bytes = source_file_bytes(f),
                                                   .gap_bytes = http ? REQUEST_BYTES : 0,
                                                   .block = f->out.sink->block,
@@ -70,11 +74,50 @@ static void skip_durable(struct dc_fill *f)
         f->checkpoint.resumed = f->tables.head.virtual_bytes - total.zeros - total.data;
 }
 
+/* The digest has to be of the pass that follows, not of what was read along with the tables. */
+static int rewind_for_digest(struct reader *c, struct dc_err *err)
+{
+    if (dc_stage_seek(c->pipe.top, 0, UINT64_MAX, err) != 0)
+        return -1;
+    return dc_filter_digest_restart(c->pipe.digest, err);
+}
+
+/* The first reader, which is rewound, then only computes the digest. */
+static int add_second_reader(struct dc_fill *f, struct dc_err *err)
+{
+    struct fill_source *s = &f->source;
+
+    s->readers[0].aside = true;
+    s->readers[0].end = OPEN_END;
+    s->readers[1] = (struct reader){0};
+    s->n_readers = 2;
+    return dc_chunk_hashes_new(source_file_bytes(f), DC_MIN(s->unpack_bytes / 8, HASH_MEMORY),
+                               s->tables.account, &s->chunk_hashes, err);
+}
+
+/* The digest cannot verify so many tables, but everything that a second reader reads is verified. */
+static enum dc_pull reload_tables(struct dc_fill *f, struct dc_err *err)
+{
+    struct reader *first = &f->source.readers[0];
+
+    image_close(f);
+    first->pipe.source->reads_forward = true;
+    if (rewind_for_digest(first, err) != 0 || add_second_reader(f, err) != 0)
+        return DC_PULL_FAIL;
+    fill_wake(f);
+    return DC_PULL_WAIT;
+}
+
 enum dc_pull image_load_tables(struct dc_fill *f, struct dc_err *err)
 {
+    const struct reader *first = &f->source.readers[0];
+
     if (!f->tables.load && load_open(f, err) != 0)
         return DC_PULL_FAIL;
     enum dc_pull got = dc_image_load_step(f->tables.load, &f->tables.map, err);
+    if (got != DC_PULL_FAIL && !first->aside && first->pipe.digest &&
+        !dc_filter_digest_covers_reads(first->pipe.digest))
+        return reload_tables(f, err);
     if (got == DC_PULL_SPAN) {
         dc_image_load_close(f->tables.load);
         f->tables.load = NULL;
@@ -91,8 +134,7 @@ bool image_has_more(const struct dc_fill *f)
 /*
  * The clusters lie so that one pass over the file is not enough for both the digest and the volume.
  * A file is read twice, for that costs least, and so are the extents of a descriptor. A download
- * goes by as a stream, so that the digest is of the very bytes that are written. Only if that has
- * failed is it read twice too.
+ * goes by as a stream, and is read twice only if that has failed.
  */
 static int read_for_digest(struct dc_fill *f, struct reader *c, struct dc_err *err)
 {
@@ -102,9 +144,8 @@ static int read_for_digest(struct dc_fill *f, struct reader *c, struct dc_err *e
         f->source.pulled_aside = readers_total(f).pulled;
         return image_read_stream(f, c, err);
     }
-    c->aside = true;
-    f->source.n_readers = 2;
-    f->source.readers[1] = (struct reader){0};
+    if (add_second_reader(f, err) != 0)
+        return -1;
     return image_read_map(f, &f->source.readers[1], err);
 }
 
@@ -114,8 +155,7 @@ int image_read_map(struct dc_fill *f, struct reader *c, struct dc_err *err)
 
     if (!c->pipe.top && reader_open(f, c, err) != 0)
         return -1;
-    /* A digest wants the whole file in order: the tables have been read from here and there. */
-    if (options.whole && dc_stage_seek(c->pipe.top, 0, UINT64_MAX, err) != 0)
+    if (options.whole && rewind_for_digest(c, err) != 0)
         return -1;
     c->pos = 0;
     c->end = OPEN_END;

@@ -182,7 +182,11 @@ int reader_open(struct dc_fill *f, struct reader *c, struct dc_err *err)
         return -1;
     c->pipe.raw_by_guess = f->source.raw_by_guess;
     c->pipe.served = f->source.info.served_bytes;
-    return archive_enter_disk(&c->pipe, f->source.disk, f->source.info.served_bytes, err);
+    if (archive_enter_disk(&c->pipe, f->source.disk, f->source.info.served_bytes, err) != 0)
+        return -1;
+    if (!f->source.chunk_hashes)
+        return 0;
+    return dc_filter_chunks_open(c->pipe.top, f->source.chunk_hashes, &c->pipe.top, err);
 }
 
 void fill_source_close(struct dc_fill *f)
@@ -198,6 +202,7 @@ void fill_source_close(struct dc_fill *f)
         }
         *c = (struct reader){.pipe = c->pipe};
     }
+    dc_chunk_hashes_free(dc_steal(f->source.chunk_hashes));
     dc_memory_release(&f->source.buffers);
     dc_memory_release(&f->source.tables);
     dc_wrapped_unref(f->source.disk);

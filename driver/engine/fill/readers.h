@@ -4,6 +4,7 @@
 #include <stdbool.h>
 
 #include "fill/pipeline.h"
+#include "filter/chunk_hashes.h"
 #include "net/width.h"
 #include "source/ahead.h"
 
@@ -45,6 +46,8 @@ struct fill_source {
         *beside; /* extents that the source describes; NULL: it is no descriptor */
     /* Of a descriptor that came too late in an archive, for the second pass. Outlasts fill_source_close(). */
     struct dc_vmdk_layout *learnt;
+    /* Compares what two readers get. NULL: there is only one. */
+    struct dc_chunk_hashes *chunk_hashes;
     struct reader readers[READERS_MOST];
     unsigned n_readers; /* that have ever been opened                             */
     bool raw_by_guess;  /* see struct pipeline */

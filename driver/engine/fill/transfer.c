@@ -257,8 +257,10 @@ static enum step reader_pull(struct dc_fill *f, struct reader *c, struct dc_span
         if (span->buf != borrowed)
             swap_kept_buffer(c, span->buf, borrowed);
         if (c->aside) {
+            const int rc = dc_chunk_hashes_add(f->source.chunk_hashes, span, &f->err);
+
             dc_sink_give_back(f->out.sink, span);
-            return STEP_MOVED;
+            return rc == 0 ? STEP_MOVED : STEP_FAIL;
         }
         return take_range(f, c, span);
     case DC_PULL_WAIT:

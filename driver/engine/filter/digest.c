@@ -17,6 +17,9 @@
 
 enum { OWN_KEEPS = 3 }; /* one is filled, one is hashed, one waits to be handed down */
 
+/* The headers of an image are within these first bytes, which may be read again after a seek. */
+#define HEAD_MOST (8 * DC_MIB)
+
 struct filter_digest {
     struct dc_stage st;
     struct digest_thread *digest_thread;
@@ -29,6 +32,9 @@ struct filter_digest {
     uint64_t next, whole;    /* where up stands; bytes of the source, once its end was seen */
     bool to_the_end;         /* the end of the window is that of the source                 */
     bool end_seen, up_ended; /* of the source; of the window */
+    bool has_sought, is_suspended;
+    uint8_t empty_state[DC_DIGEST_STATE];
+    size_t empty_state_len;
 };
 
 static void spare_push(struct filter_digest *f, const struct dc_span *span)
@@ -180,7 +186,10 @@ static enum dc_pull pull_borrowed(struct filter_digest *f, struct dc_span *span,
     if (got != DC_PULL_SPAN)
         return got;
     f->next = span->off + span->len;
-    if (span->off <= dc_digest_bytes(digest_thread_state(f->digest_thread)))
+    if (f->is_suspended)
+        return early_reads_add(&f->early, span, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
+    const bool is_head = !f->has_sought && span->off < HEAD_MOST;
+    if (!is_head && span->off <= dc_digest_bytes(digest_thread_state(f->digest_thread)))
         early_reads_compare(&f->early, span);
     else if (early_reads_add(&f->early, span, err) != 0)
         return DC_PULL_FAIL;
@@ -205,6 +214,7 @@ static int digest_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct d
     f->held = f->n_spares = 0;
     f->filled = 0;
     f->up_ended = false;
+    f->has_sought = true;
     f->next = off;
     f->to_the_end = len == UINT64_MAX;
     return 0;
@@ -247,6 +257,7 @@ int dc_filter_digest_open(struct dc_stage *up, const char *algorithm, struct dc_
         digest_close(&f->st);
         return -1;
     }
+    f->empty_state_len = dc_digest_save(digest_thread_state(f->digest_thread), f->empty_state);
     *ret = &f->st;
     return 0;
 }
@@ -255,6 +266,26 @@ static struct filter_digest *digest_of(struct dc_stage *st)
 {
     assert(st->ops == &digest_ops);
     return (struct filter_digest *)st;
+}
+
+void dc_filter_digest_suspend(struct dc_stage *st)
+{
+    digest_of(st)->is_suspended = true;
+}
+
+bool dc_filter_digest_covers_reads(struct dc_stage *st)
+{
+    return !digest_of(st)->early.is_incomplete;
+}
+
+int dc_filter_digest_restart(struct dc_stage *st, struct dc_err *err)
+{
+    struct filter_digest *f = digest_of(st);
+
+    assert(f->next == 0);
+    f->is_suspended = false;
+    early_reads_rewind(&f->early);
+    return digest_thread_load(f->digest_thread, f->empty_state, f->empty_state_len, err);
 }
 
 int dc_filter_digest_text(struct dc_stage *st, uint64_t total, char *ret, struct dc_err *err)

@@ -36,16 +36,32 @@ static int append_read(struct early_reads *reads, uint64_t off, struct dc_err *e
     return 0;
 }
 
+static void hash_range(XXH64_state_t *state, const struct dc_span *span, uint64_t from,
+                       uint64_t to)
+{
+    static const char zeros[4096];
+
+    if (span->kind == DC_SPAN_DATA) {
+        (void)XXH64_update(state, (const char *)span->buf + (from - span->off),
+                           (size_t)(to - from));
+        return;
+    }
+    for (; from < to; from += sizeof zeros)
+        (void)XXH64_update(state, zeros, (size_t)DC_MIN(to - from, (uint64_t)sizeof zeros));
+}
+
 int early_reads_add(struct early_reads *reads, const struct dc_span *span, struct dc_err *err)
 {
     const bool continues = reads->count > 0 && reads->items[reads->count - 1].to == span->off;
 
-    if (span->kind != DC_SPAN_DATA || reads->count == READS_MOST)
+    if (!continues && reads->count == READS_MOST) {
+        reads->is_incomplete = true;
         return 0;
+    }
     if (!continues && append_read(reads, span->off, err) != 0)
         return -1;
     struct early_read *read = &reads->items[reads->count - 1];
-    (void)XXH64_update(&read->early, span->buf, (size_t)span->len);
+    hash_range(&read->early, span, span->off, span->off + span->len);
     read->to += span->len;
     return 0;
 }
@@ -61,7 +77,7 @@ void early_reads_compare(struct early_reads *reads, const struct dc_span *span)
 {
     const uint64_t end = span->off + span->len;
 
-    if (reads->count == 0 || span->kind != DC_SPAN_DATA)
+    if (reads->count == 0)
         return;
     if (!reads->is_sorted)
         qsort(reads->items, reads->count, sizeof *reads->items, compare_offsets);
@@ -73,13 +89,20 @@ void early_reads_compare(struct early_reads *reads, const struct dc_span *span)
         reads->first_open += i == reads->first_open && until == read->to;
         if (read->compared < span->off || read->compared >= until)
             continue;
-        (void)XXH64_update(&read->hashed,
-                           (const char *)span->buf + (read->compared - span->off),
-                           (size_t)(until - read->compared));
+        hash_range(&read->hashed, span, read->compared, until);
         read->compared = until;
         if (until == read->to && XXH64_digest(&read->early) != XXH64_digest(&read->hashed))
             reads->differs = true;
     }
+}
+
+void early_reads_rewind(struct early_reads *reads)
+{
+    for (size_t i = 0; i < reads->count; i++) {
+        reads->items[i].compared = reads->items[i].from;
+        (void)XXH64_reset(&reads->items[i].hashed, 0);
+    }
+    reads->first_open = 0;
 }
 
 void early_reads_done(struct early_reads *reads)

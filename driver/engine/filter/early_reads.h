@@ -16,10 +16,13 @@ struct early_reads {
     size_t first_open; /* the digest has passed all items before this one */
     bool is_sorted;
     bool differs;
+    bool is_incomplete; /* a read is missing from the items */
 };
 
-/* Remember a span that the digest skips. DC_NO_MEMORY. */
+/* Remember a span that may be read again. DC_NO_MEMORY. */
 int early_reads_add(struct early_reads *reads, const struct dc_span *span, struct dc_err *err);
 /* Compare a span that is hashed; this may set `differs`. */
 void early_reads_compare(struct early_reads *reads, const struct dc_span *span);
+/* The digest starts over, and will pass all items again. */
+void early_reads_rewind(struct early_reads *reads);
 void early_reads_done(struct early_reads *reads);

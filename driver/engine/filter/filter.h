@@ -27,6 +27,12 @@ struct dc_loop;
  */
 int dc_filter_digest_open(struct dc_stage *up, const char *algorithm, struct dc_loop *loop,
                           struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);
+/* Stop hashing. What is read until the restart, without kept buffers, is compared after it. */
+void dc_filter_digest_suspend(struct dc_stage *st);
+/* False: there were too many separate reads to remember, so not all of them will be compared. */
+bool dc_filter_digest_covers_reads(struct dc_stage *st);
+/* After a seek to 0: discard what has been hashed, and hash from there. */
+int dc_filter_digest_restart(struct dc_stage *st, struct dc_err *err);
 /*
  * "sha256:HEX" of total bytes, 0: of all that there are, once END was seen. DC_INTERNAL when fewer
  * have been handed down in their order, and DC_CHANGED when a part that was read aside differs from
