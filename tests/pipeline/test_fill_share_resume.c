@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/time/clock.h"
+#include "fill/journal.h"
 
 #define BYTES (40 * DC_MIB + 777)
 #define MOST  (24 * DC_MIB)
@@ -157,6 +158,43 @@ static void test_other_image(void **state)
     free(other);
 }
 
+/*
+ * Up to version 0.3.0, a follower that had not caught up recorded ranges with a gap, and a digest
+ * that included the gap. The gap then changes behind equal headers.
+ */
+static void test_gap_before_digest(void **state)
+{
+    char *other = memcpy(malloc(BYTES), image, BYTES), hex[DC_SHA256_HEX];
+    struct t_reply r[2] = {t_share_reply(image, BYTES), t_share_reply(other, BYTES)};
+    struct dc_err err = {0};
+    struct journal j;
+    struct t_share s;
+    bool found = false;
+
+    (void)state;
+    other[DC_MIB + 5] ^= 1;
+    r[0].hold_after = MOST + DC_MIB;
+    t_share_open(&s, r, 2);
+    s.member[0].spec.checksum = "sha256";
+    t_share_start(&s, 0);
+    until_durable(&s, 0, MOST);
+    stop_all(&s, 1);
+    assert_int_equal(journal_load(s.member[0].journal, &j, &found, &err), 0);
+    assert_true(found);
+    free(j.durable);
+    j.durable = strdup("0+100000 200000+100000");
+    assert_int_equal(journal_save(s.member[0].journal, &j, &err), 0);
+    journal_done(&j);
+
+    t_share_start(&s, 0);
+    t_share_wait(&s);
+    t_share_check(&s, 0, other, BYTES);
+    assert_int_equal(dc_sha256_hex(other, BYTES, hex, &err), 0);
+    assert_string_equal(s.member[0].progress.digest + strlen("sha256:"), hex);
+    t_share_close(&s);
+    free(other);
+}
+
 static int make(void **state)
 {
     (void)state;
@@ -174,10 +212,9 @@ static int unmake(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_all_go_on),
-        cmocka_unit_test(test_digest),
-        cmocka_unit_test(test_reader_comes_last),
-        cmocka_unit_test(test_other_image),
+        cmocka_unit_test(test_all_go_on),         cmocka_unit_test(test_digest),
+        cmocka_unit_test(test_reader_comes_last), cmocka_unit_test(test_other_image),
+        cmocka_unit_test(test_gap_before_digest),
     };
 
     return cmocka_run_group_tests_name("fill_share_resume", tests, make, unmake);

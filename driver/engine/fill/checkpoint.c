@@ -7,8 +7,9 @@
  * strong validator nobody can say whether it is the same: that starts over as well.
  *
  * A checksum has to cover what an earlier run wrote, whatever the validators claim. The digest of
- * a raw image continues from its saved state. Other sources are read again for the digest, and the
- * sum of what is then skipped must equal the journal's sum of what was written.
+ * a raw image continues from its saved state, and the download from the very same byte, even within
+ * a granule. Other sources are read again for the digest, and the sum of what is then skipped must
+ * equal the journal's sum of what was written.
  *
  * The target is known by its content: fill/samples.h. With those samples it resumes under any
  * device number, and without them it starts over. Samples cannot tell a disk that was changed
@@ -21,6 +22,7 @@
 #include <sys/stat.h>
 
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "fill/state.h"
 #include "filter/filter.h"
@@ -125,58 +127,70 @@ static size_t hex_read(const char *text, uint8_t *ret, size_t max)
 
 enum useful { USEFUL, USELESS, USE_FAILED };
 
-/* The digest goes on where it stood; what it has seen passes it by. */
-static enum useful digest_take(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+static const struct dc_fill *get_reading_fill(const struct dc_fill *f)
 {
-    struct dc_stage *digest = f->source.readers[0].pipe.digest;
-    uint8_t state[DC_DIGEST_STATE];
-    uint64_t at = 0;
-
-    /* Other formats are read again from the start, and so is an image with nothing durable. */
-    if (!digest || f->ranges.order != READ_RANGES || f->checkpoint.written.there == 0)
-        return USEFUL;
-    size_t len = j->digest_state ? hex_read(j->digest_state, state, sizeof state) : 0;
-    if (strcmp(j->digest, f->request.algorithm) != 0 || len == 0)
-        return USELESS;
-    if (dc_filter_digest_load(digest, state, len, &at, err) != 0)
-        return USE_FAILED;
-    return USEFUL;
-}
-
-/* Leave out of written_text() what lies behind `end`. */
-static void durable_cut(char *text, uint64_t end)
-{
-    char *at = text, *next = text, *stop = text + strlen(text) + 1;
-
-    while (*at) {
-        uint64_t off = strtoull(at, &next, 16), len = strtoull(next + 1, &next, 16);
-
-        if (off >= end)
-            *at = '\0';
-        else if (off + len > end) /* fewer bytes are no longer text */
-            (void)snprintf(at, (size_t)(stop - at), "%" PRIx64 "+%" PRIx64, off, end - off);
-        if (off + len >= end)
-            return;
-        at = *next == ' ' ? next + 1 : next;
-    }
+    return f->sharing.leader ? f->sharing.leader : f;
 }
 
 static bool continues_digest(const struct dc_fill *f)
 {
-    return f->checkpoint.written.n > 0 && f->ranges.order == READ_RANGES &&
-           f->source.readers[0].pipe.digest;
+    const struct dc_fill *reading = get_reading_fill(f);
+
+    return f->checkpoint.written.n > 0 && reading->ranges.order == READ_RANGES &&
+           reading->source.readers[0].pipe.digest;
 }
 
-static void save_digest(const struct dc_fill *f, struct saved_digest *ret)
+/* Bytes from the start of the volume to the first gap in the text of written_text(). */
+static uint64_t parse_prefix(const char *durable)
 {
-    ret->len = dc_filter_digest_save(f->source.readers[0].pipe.digest, ret->state, &ret->at);
+    return strncmp(durable, "0+", 2) == 0 ? strtoull(durable + 2, NULL, 16) : 0;
 }
 
-/* A journal records whole granules. The next run reads a partial one again, and must hash it again. */
-void checkpoint_note_position(struct dc_fill *f, uint64_t pos)
+/* Bytes at the end of that prefix that are only a part of a granule. */
+static uint64_t count_partial_bytes(const struct written_map *written, const struct journal *j)
 {
-    if (continues_digest(f) && pos % f->checkpoint.written.granule == 0)
-        save_digest(f, &f->checkpoint.granule_digest);
+    const uint64_t prefix = parse_prefix(j->durable);
+
+    return prefix < written->size ? prefix % written->granule : 0;
+}
+
+/* Older versions saved digests that include a gap, which would be downloaded without being hashed. */
+static enum useful digest_take(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+{
+    struct saved_digest *saved = &f->checkpoint.digest;
+
+    if (!continues_digest(f))
+        return count_partial_bytes(&f->checkpoint.written, j) == 0 ? USEFUL : USELESS;
+    if (!j->durable[0] && !j->bits)
+        return USEFUL;
+    saved->len =
+        j->digest_state ? hex_read(j->digest_state, saved->state, sizeof saved->state) : 0;
+    saved->at = j->digest_at;
+    saved->sum = f->checkpoint.written.sum;
+    if (strcmp(j->digest, f->request.algorithm) != 0 || saved->len == 0 ||
+        saved->at != DC_MIN(parse_prefix(j->durable), f->image.bytes))
+        return USELESS;
+    if (f->sharing.leader)
+        return USEFUL;
+    return dc_filter_digest_load(f->source.readers[0].pipe.digest, saved->state, saved->len,
+                                 &f->ranges.cursor, err) == 0
+               ? USEFUL
+               : USE_FAILED;
+}
+
+void checkpoint_note_digest(struct dc_fill *f)
+{
+    const struct reader *c = &get_reading_fill(f)->source.readers[0];
+    struct saved_digest now = {0};
+
+    if (!continues_digest(f) || f->sharing.catchup.left > 0 || c->zero_len > 0)
+        return;
+    now.len = dc_filter_digest_save(c->pipe.digest, now.state, &now.at);
+    if (now.at != c->pos || now.at > f->checkpoint.written.size)
+        return;
+    if (f->checkpoint.written.sums)
+        written_sum_all(&f->checkpoint.written, &now.sum);
+    f->checkpoint.digest = now;
 }
 
 bool checkpoint_must_wait(const struct dc_fill *f)
@@ -184,27 +198,51 @@ bool checkpoint_must_wait(const struct dc_fill *f)
     return continues_digest(f) && dc_filter_zero_holds_bytes(f->source.readers[0].pipe.top);
 }
 
-/*
- * Of the one that reads, which may be another than f. A digest goes on in order from where it stood:
- * what f has behind that would be missing in it.
- */
-static int digest_give(const struct dc_fill *f, struct journal *j, struct dc_err *err)
+/* The bytes of the saved digest, and once that is complete, the zeros behind the image. */
+static char *format_hashed_ranges(const struct dc_fill *f)
 {
-    const struct dc_fill *reader = f->sharing.leader ? f->sharing.leader : f;
-    struct dc_stage *digest = reader->source.readers[0].pipe.digest;
-    struct saved_digest saved = reader->checkpoint.granule_digest;
+    const uint64_t at = f->checkpoint.digest.at;
 
-    if (!digest || reader->checkpoint.rechecks) /* it may not be of what the target contains */
-        return 0;
-    if (saved.len == 0 || saved.at != written_end(&f->checkpoint.written))
-        save_digest(reader, &saved);
-    j->digest_at = saved.at;
-    memcpy(j->digest, f->request.algorithm, sizeof j->digest);
-    j->digest_state = hex_of(saved.state, saved.len);
-    const bool has_all = f->image.state >= IMAGE_ENDED && j->digest_at >= f->image.bytes;
-    if (reader->ranges.order == READ_RANGES && !has_all)
-        durable_cut(j->durable, j->digest_at);
-    return j->digest_state ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "journal");
+    if (at == 0)
+        return strdup("");
+    if (f->image.state < IMAGE_ENDED || at < f->source.info.served_bytes)
+        return dc_asprintf("0+%" PRIx64, at);
+    dc_autofree char *all = written_text(&f->checkpoint.written, RANGES_MOST);
+    if (!all)
+        return NULL;
+    const uint64_t prefix = parse_prefix(all);
+    const char *tail = prefix > 0 ? all + strcspn(all, " ") : all;
+    return dc_asprintf("0+%" PRIx64 "%s%s", DC_MAX(at, prefix),
+                       prefix == 0 && tail[0] ? " " : "", tail);
+}
+
+/* Set what the journal records as durable, with its sum and digest. False: out of memory. */
+static bool describe_durable(const struct dc_fill *f, struct journal *j)
+{
+    const struct written_map *written = &f->checkpoint.written;
+    const struct dc_fill *reading = get_reading_fill(f);
+    struct dc_stage *digest = reading->source.readers[0].pipe.digest;
+    const bool many = !continues_digest(f) && written_ranges(written) > RANGES_MOST;
+    struct saved_digest saved = {.sum = written->sum};
+
+    if (continues_digest(f)) {
+        saved = f->checkpoint.digest;
+        j->durable = format_hashed_ranges(f);
+    } else {
+        /* The next run may get ranges. During a recheck, the target may have other bytes. */
+        if (digest && !reading->checkpoint.rechecks)
+            saved.len = dc_filter_digest_save(digest, saved.state, &saved.at);
+        j->durable = written_text(written, many ? 0 : RANGES_MOST);
+        j->bits = many ? written_bits(written) : NULL;
+    }
+    if (written->sums)
+        (void)dc_sum_text(&saved.sum, j->sum);
+    if (saved.len > 0) {
+        memcpy(j->digest, f->request.algorithm, sizeof j->digest);
+        j->digest_at = saved.at;
+        j->digest_state = hex_of(saved.state, saved.len);
+    }
+    return j->durable && (j->bits || !many) && (j->digest_state || saved.len == 0);
 }
 
 /* UINT64_MAX for a device. */
@@ -292,7 +330,7 @@ static int open_map(struct dc_fill *f, const struct journal *j, struct dc_err *e
         size = DC_MIN(size, WRITTEN_UNSIZED);
     written_close(&f->checkpoint.written);
     f->checkpoint.samples = j ? j->samples : (struct samples){0};
-    f->checkpoint.granule_digest.len = 0;
+    f->checkpoint.digest = (struct saved_digest){0};
     f->checkpoint.proves = j && may_prove;
     const bool may_recheck = checkpoint_needs_recheck(f) && !f->sharing.leader;
     f->checkpoint.rechecks = j && may_recheck;
@@ -316,7 +354,8 @@ int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *e
             return -1;
         return f->out.target.device ? 0 : dc_target_empty(&f->out.target, err);
     }
-    f->checkpoint.resumed = f->checkpoint.written.there;
+    f->checkpoint.resumed =
+        f->checkpoint.written.there + count_partial_bytes(&f->checkpoint.written, j);
     f->checkpoint.earlier_sum = f->checkpoint.written.sum;
     f->checkpoint.source_sum = (struct dc_sum){0};
     f->out.touched = true;
@@ -342,21 +381,13 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
         j.length = DC_MIN(find_length(&f->out.target), written_end(&f->checkpoint.written));
     memcpy(j.source, f->request.source_name, sizeof j.source);
     memcpy(j.target, f->checkpoint.target, sizeof j.target);
-    if (!source_has_moved(f->sharing.leader ? f->sharing.leader : f)) /* else it starts over */
+    if (!source_has_moved(get_reading_fill(f))) /* else it starts over */
         memcpy(j.validator, f->source.info.validator, sizeof j.validator);
     memcpy(j.validators, f->source.validators, sizeof j.validators);
     memcpy(j.format, f->source.info.format, sizeof j.format);
-    if (f->checkpoint.written.sums)
-        (void)dc_sum_text(&f->checkpoint.written.sum, j.sum);
-    /* Of a digest's raw image what is durable is a few ranges, and cut where it stands. */
-    bool cut = f->request.algorithm[0] &&
-               (f->sharing.leader ? f->sharing.leader : f)->ranges.order == READ_RANGES;
-    bool many = !cut && written_ranges(&f->checkpoint.written) > RANGES_MOST;
-    j.durable = written_text(&f->checkpoint.written, many ? 0 : RANGES_MOST);
-    j.bits = many ? written_bits(&f->checkpoint.written) : NULL;
-    if (!j.durable || (many && !j.bits))
+    if (!describe_durable(f, &j))
         (void)dc_fail(err, DC_NO_MEMORY, 0, "journal");
-    else if (digest_give(f, &j, err) == 0)
+    else
         rc = journal_save(f->request.spec.journal_path, &j, err);
     f->checkpoint.saved = f->checkpoint.saved || rc == 0;
     journal_done(&j);

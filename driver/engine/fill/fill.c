@@ -253,6 +253,7 @@ static enum fill_state fill_drain(struct dc_fill *f)
     if (all && check_source(f) != 0)
         return FILL_ABORT;
     sharing_settle(f, all);
+    checkpoint_note_digest(f);
     return FILL_SYNC;
 }
 

@@ -177,6 +177,7 @@ static int flush_target(struct dc_fill *f)
     if (!f->out.syncing) {
         catchup_keep(&f->sharing.catchup, &f->sharing.leader->checkpoint.written,
                      f->sharing.leader->image.bytes, &f->checkpoint.written);
+        checkpoint_note_digest(f);
         f->sharing.copied_flushing = f->sharing.copied;
         f->out.answered_ns = dc_clock_ns();
     }

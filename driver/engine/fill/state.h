@@ -80,6 +80,7 @@ struct saved_digest {
     uint64_t at; /* bytes of the source that it covers */
     size_t len;  /* of the state; 0: none is saved */
     uint8_t state[DC_DIGEST_STATE];
+    struct dc_sum sum; /* of those bytes, if the written map has sums */
 };
 
 struct checkpoint {
@@ -94,8 +95,8 @@ struct checkpoint {
     /* What an earlier run wrote is read from the source again, and the two sums are compared. */
     bool rechecks;
     struct dc_sum earlier_sum, source_sum;
-    struct saved_digest
-        granule_digest; /* of a raw image, at the end of its last whole granule */
+    /* Of a raw image: the last state at which the target had exactly the bytes that were hashed. */
+    struct saved_digest digest;
 };
 
 /* What does a journal say? Before the target is opened, and after. */
@@ -104,8 +105,8 @@ int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found,
 int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *err);
 /* Whether equal validators are not enough to keep what an earlier run wrote. */
 bool checkpoint_needs_recheck(const struct dc_fill *f);
-/* The reader has reached this offset of the image. */
-void checkpoint_note_position(struct dc_fill *f, uint64_t pos);
+/* Before a flush, with no write in flight: remember the digest, if the target has all its bytes. */
+void checkpoint_note_digest(struct dc_fill *f);
 /* Whether hashed bytes are still on their way to the sink. They do not wait for the source. */
 bool checkpoint_must_wait(const struct dc_fill *f);
 /* Remove the journal, if there is one. */

@@ -250,7 +250,6 @@ static enum step reader_pull(struct dc_fill *f, struct reader *c, struct dc_span
 {
     void *borrowed = span->buf;
 
-    checkpoint_note_position(f, c->pos);
     span->keep = true;
     switch (dc_stage_pull(c->pipe.top, span, &f->err)) {
     case DC_PULL_SPAN:
