@@ -42,6 +42,9 @@ decant_test(pipeline fill_share_faults
     LINK decant_fill)
 target_link_options(test_fill_share_faults PRIVATE -Wl,--wrap=pread -Wl,--wrap=pwrite
     -Wl,--wrap=fdatasync)
+decant_test(pipeline fill_zeroing
+    SOURCES ${pipeline_lib} ${PROJECT_SOURCE_DIR}/tests/lib/qcow2_make.c LINK decant_fill)
+target_link_options(test_fill_zeroing PRIVATE -Wl,--wrap=fallocate)
 decant_test(pipeline probe SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
     ${PROJECT_SOURCE_DIR}/tests/lib/flat_make.c LINK decant_fill)
 # The allocations that tests/lib/fault.h makes fail.

@@ -396,6 +396,7 @@ static void fill_free(struct dc_fill *f)
     catchup_close(&f->sharing.catchup);
     dc_sink_close(f->out.sink);
     dc_target_close(&f->out.target);
+    deferred_zeros_close(&f->out.deferred);
     written_close(&f->checkpoint.written);
     fill_request_done(&f->request);
     free(f);

@@ -239,6 +239,7 @@ static void undo_following(struct dc_fill *f)
     f->out.sink = NULL;
     dc_target_close(&f->out.target);
     catchup_close(&f->sharing.catchup);
+    deferred_zeros_close(&f->out.deferred);
     written_close(&f->checkpoint.written);
     f->verify = (struct verification){0};
     f->sharing.role = SHARING_READS;

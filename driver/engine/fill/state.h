@@ -3,6 +3,7 @@
  * fill/state.h - one fill, and the files of this folder. Each calls only those above it:
  *
  *   written_map.c  samples.c  journal.c  catchup_map.c      what is written, and what a follower lacks
+ *   deferred_zeros.c                             holes that are zeroed after the download
  *   archive_extents.c  descriptor.c              a VMDK image in several files
  *   pipeline.c  fill_spec.c                      stages of one reader    ; what is asked for
  *   readers.c          the source: memory, readers as they open and close
@@ -21,6 +22,7 @@
 
 #include "files/files_fill.h"
 #include "fill/catchup_map.h"
+#include "fill/deferred_zeros.h"
 #include "fill/fill_spec.h"
 #include "fill/journal.h"
 #include "fill/readers.h"
@@ -122,6 +124,7 @@ struct fill_target {
     struct dc_target target; /* fd -1 while closed                                    */
     struct dc_sink *sink;
     struct dc_sink_options options;
+    struct deferred_zeros deferred;
     struct dc_loop_fd watch; /* of the sink                                            */
     uint64_t limit;          /* bytes that the image may have                          */
     uint64_t tail_end;       /* zeros are put from the image's end up to here          */

@@ -13,6 +13,7 @@
 #include "fill/state.h"
 #include "fill/steps.h"
 #include "format/format.h"
+#include "location/kinds.h"
 
 enum {
     SPANS_A_TURN = 64,      /* then the other fills of the loop have their turn */
@@ -20,6 +21,10 @@ enum {
 };
 /* A run of zeros this long is put, and no longer one at once, so that progress shows it. */
 #define ZERO_RUN_MAX (4 * DC_GIB)
+/* So many zeros are not deferred, because they do not hold up a download for long. */
+#define PROMPT_ZEROS (16 * DC_MIB)
+/* The download of a raw image waits for its zeros, so it gathers only so many. */
+#define RAW_ZERO_RUN_MAX (64 * DC_MIB)
 /* The first zeros behind the image after a checkpoint. Each further piece doubles the sum. */
 #define TAIL_PIECE_LEAST (64 * DC_MIB)
 /* What a crash loses, and how far "durable" lags behind. */
@@ -105,6 +110,42 @@ static void zero_add(struct reader *c, uint64_t off, uint64_t len)
     c->zero_closed = c->zero_len >= ZERO_RUN_MAX;
 }
 
+/* A file without preallocation only gets holes, which takes no time. */
+static bool may_zero_slowly(const struct dc_target *t)
+{
+    return t->keep_space || (t->device && !t->reads_zero);
+}
+
+static bool zeros_delay_download(const struct dc_fill *f)
+{
+    bool is_slow = may_zero_slowly(&f->out.target);
+
+    for (const struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next)
+        is_slow = is_slow || may_zero_slowly(&t->out.target);
+    return is_slow && dc_source_has(&f->request.spec.source, DC_TRAIT_WEB);
+}
+
+/* A hole that is split elsewhere makes a thin device allocate a chunk. */
+static uint64_t get_zeroing_unit(const struct dc_target *t)
+{
+    return DC_MAX(t->chunk, t->zero_granule);
+}
+
+/* A raw image is written in order, because it resumes from its first gap. */
+static int prepare_deferral(struct dc_fill *f, uint64_t bytes)
+{
+    if (f->out.deferred.bits || f->ranges.order == READ_RANGES ||
+        f->out.zeroed + bytes <= PROMPT_ZEROS || !zeros_delay_download(f))
+        return 0;
+    const uint64_t size = f->image.state >= IMAGE_SIZED ? f->image.bytes
+                          : f->out.target.device        ? f->out.target.size
+                                                        : WRITTEN_UNSIZED;
+    uint64_t granule = get_zeroing_unit(&f->out.target);
+    while (f->checkpoint.written.n > 0 && granule % f->checkpoint.written.granule != 0)
+        granule *= 2;
+    return deferred_zeros_open(size, granule, &f->out.deferred, &f->err);
+}
+
 /* Give a reader's gathered zeros to the sink, in a buffer that is not needed for data. */
 static int zero_put(struct dc_fill *f, struct reader *c, struct dc_span *span)
 {
@@ -114,12 +155,22 @@ static int zero_put(struct dc_fill *f, struct reader *c, struct dc_span *span)
     span->off = c->zero_off;
     if (f->request.spec.keep_tail && whole < bytes && whole > 0)
         bytes = whole; /* the edge comes next, as data */
+    if (prepare_deferral(f, bytes) != 0) {
+        dc_sink_give_back(f->out.sink, span);
+        return -1;
+    }
+    const bool is_deferred =
+        f->out.deferred.bits && deferred_zeros_add(&f->out.deferred, c->zero_off, &bytes);
     c->zero_off += bytes;
     c->zero_len -= bytes;
     c->zero_closed = c->zero_len > 0;
     if (c->zero_len == 0 && c->later_len > 0) {
         zero_add(c, c->later_off, c->later_len);
         c->later_len = 0;
+    }
+    if (is_deferred) {
+        dc_sink_give_back(f->out.sink, span);
+        return 0;
     }
     f->out.zeroed += bytes;
     span->len = bytes;
@@ -171,6 +222,9 @@ static enum step take_span(struct dc_fill *f, struct reader *c, struct dc_span *
     }
     if (span->kind == DC_SPAN_ZERO && !there)
         zero_add(c, span->off, span->len);
+    if (f->ranges.order == READ_RANGES && c->zero_len >= RAW_ZERO_RUN_MAX &&
+        end % get_zeroing_unit(&f->out.target) == 0 && zeros_delay_download(f))
+        c->zero_closed = true;
     dc_sink_give_back(f->out.sink, span);
     return STEP_MOVED;
 }
@@ -377,6 +431,18 @@ static bool zeros_put(struct dc_fill *f)
     return true;
 }
 
+static enum step put_deferred_zeros(struct dc_fill *f)
+{
+    struct dc_span span = {0};
+
+    if (!dc_sink_borrow(f->out.sink, &span))
+        return STEP_FULL;
+    (void)deferred_zeros_take(&f->out.deferred, ZERO_RUN_MAX, &span.off, &span.len);
+    span.kind = DC_SPAN_ZERO;
+    f->out.zeroed += span.len;
+    return put_span(f, &span, span.len) == 0 ? STEP_MOVED : STEP_FAIL;
+}
+
 /* Each reader that can moves one span; the best of what they answer. */
 static enum step readers_step(struct dc_fill *f)
 {
@@ -384,6 +450,8 @@ static enum step readers_step(struct dc_fill *f)
 
     if (!sharing_ready(f))
         return STEP_FULL;
+    if (readers_over(f))
+        return put_deferred_zeros(f);
     for (unsigned i = 0; i < f->source.n_readers; i++) {
         enum step got =
             f->source.readers[i].over ? STEP_WAIT : reader_step(f, &f->source.readers[i]);
@@ -406,8 +474,10 @@ enum fill_state fill_write(struct dc_fill *f)
     if (!readers_over(f))
         dc_sink_flush_ahead(f->out.sink);
     for (int i = 0; i < SPANS_A_TURN && f->out.sink->submitted < until; i++) {
-        if (readers_over(f))
-            return image_has_more(f) ? FILL_READ_TABLES : write_tail(f);
+        if (readers_over(f) && image_has_more(f))
+            return FILL_READ_TABLES;
+        if (readers_over(f) && deferred_zeros_is_empty(&f->out.deferred))
+            return write_tail(f);
         if (checkpoint_due(f) && !checkpoint_must_wait(f))
             return zeros_put(f) ? FILL_DRAIN : f->err.kind == DC_OK ? FILL_WRITE : FILL_ABORT;
         if (f->sharing.unsettled)
