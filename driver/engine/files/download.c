@@ -23,6 +23,14 @@
 enum {
     CONNECTIONS_FIRST = 16, /* small files need many, however fast one is */
     LOOK_MS = 500,
+    FIRST_PLAIN_TRIES = 2, /* ranges have used up their retries, so the server may be down */
+};
+
+/* Each is the fallback for those before it. Without ranges, a file gets one connection. */
+enum request_mode {
+    REQUEST_RANGE,
+    REQUEST_RANGE_OR_FILE, /* the server ignores ranges, so they are cut out of the whole file */
+    REQUEST_PLAIN_GET,
 };
 
 struct open_file {
@@ -42,7 +50,7 @@ struct connection {
     struct dc_source *source;  /* NULL: its answer has ended */
     uint64_t written, at, end; /* of the file: what is before `at` was given to the writer */
     bool writes;               /* the job is under way */
-    bool skips;                /* it takes its range out of the whole file */
+    enum request_mode mode;
     struct write_job job;
     char *buffers; /* two: the job has one, and the source keeps the other */
 };
@@ -62,7 +70,9 @@ struct download {
         uint32_t retries;
         unsigned ranges; /* that have ended since then */
     } look;              /* the last one at the width */
-    bool lacks_ranges;   /* the server sends whole files, so each gets one connection */
+    enum request_mode mode;
+    /* Why ranges were given up. Cleared once a plain GET is answered. */
+    struct dc_err range_err;
     struct download_counts counts;
     struct dc_err err; /* of the first job that has failed */
 };
@@ -168,7 +178,8 @@ static int choose_file(struct download *d, struct open_file **ret, struct dc_err
     unsigned wanting = 0;
 
     for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
-        if (!f->is_open || ((f->begun.n_gaps == 0 || d->lacks_ranges) && f->readers > 0))
+        if (!f->is_open ||
+            ((f->begun.n_gaps == 0 || d->mode != REQUEST_RANGE) && f->readers > 0))
             continue;
         wanting++;
         best = !best || count_ahead(f) < count_ahead(best) ? f : best;
@@ -274,6 +285,8 @@ static void on_file_head(void *arg, const struct dc_http_head *head)
     struct open_file *f = ((struct connection *)arg)->file;
     struct download *d = ((struct connection *)arg)->d;
 
+    if (((struct connection *)arg)->mode == REQUEST_PLAIN_GET)
+        dc_err_clear(&d->range_err);
     if (f && d->lister->ops->check_head && d->err.kind == DC_OK)
         (void)d->lister->ops->check_head(d->lister, &f->out.entry, head, &d->err);
     if (!f || f->has_jobs || f->version[0] != '"')
@@ -323,23 +336,29 @@ static void add_gap(struct begun_file *f, struct file_gap gap)
     f->gaps[i] = gap;
 }
 
-static void give_up_ranges(struct connection *c)
+static void give_up_ranges(struct connection *c, enum request_mode mode,
+                           const struct dc_err *why)
 {
     struct open_file *f = dc_steal(c->file);
 
     add_gap(&f->begun, (struct file_gap){c->at, c->end});
     f->readers--;
-    c->d->lacks_ranges = true;
+    if (mode == REQUEST_PLAIN_GET && c->d->mode != mode) {
+        c->d->range_err = *why;
+        c->d->lister->ops->explain_file(&c->d->range_err);
+        (void)name_file(f, &c->d->range_err);
+    }
+    c->d->mode = DC_MAX(c->d->mode, mode);
     c->d->lister->access.waker.wake(c->d->lister->access.waker.arg);
 }
 
 static void begin_range(struct connection *c, struct open_file *f)
 {
-    const struct file_gap range =
-        c->d->lacks_ranges ? take_rest(f) : take_range(f, c->d->lister->ops->range_most);
+    const struct file_gap range = c->d->mode != REQUEST_RANGE
+                                      ? take_rest(f)
+                                      : take_range(f, c->d->lister->ops->range_most);
 
-    c->skips = c->d->lacks_ranges;
-
+    c->mode = c->d->mode;
     c->file = f;
     c->written = c->at = range.from;
     c->end = range.to;
@@ -354,7 +373,10 @@ static int request_range(struct connection *c, struct dc_err *err)
     options.window_at = c->at;
     options.window_bytes = c->end - c->at;
     options.keeps = 1;
-    options.skips = c->skips;
+    options.skips = c->mode != REQUEST_RANGE;
+    options.plain_get = c->mode == REQUEST_PLAIN_GET;
+    if (options.plain_get && c->d->range_err.kind != DC_OK)
+        options.max_tries = FIRST_PLAIN_TRIES;
     options.on_head = on_file_head;
     options.arg = c;
     return lister_open_file(c->d->lister, &f->out.entry, &options, &c->source, err) == 0
@@ -380,11 +402,17 @@ static int pull_range(struct connection *c, struct dc_err *err)
     }
     if (got == DC_PULL_SPAN || got == DC_PULL_WAIT)
         return 0;
-    if (c->file && c->source->whole_only && !c->skips)
-        give_up_ranges(c);
+    if (c->file && c->source->whole_only && c->mode == REQUEST_RANGE)
+        give_up_ranges(c, REQUEST_RANGE_OR_FILE, &why);
+    else if (c->file && c->source->failed_at_range)
+        give_up_ranges(c, REQUEST_PLAIN_GET, &why);
     close_source(c);
     if (!c->file)
         return 0;
+    if (c->mode == REQUEST_PLAIN_GET && c->d->range_err.kind != DC_OK) {
+        *err = c->d->range_err;
+        return -1;
+    }
     *err = why;
     if (got == DC_PULL_END)
         (void)dc_fail(err, DC_CHANGED, 0,

@@ -17,6 +17,7 @@ struct dc_files_probe {
     struct listing listing;
     struct dc_source_info info;
     bool proves_access, is_listed;
+    struct dc_err range_err;    /* why the range request has failed; a plain GET follows it */
     struct dc_source *file;     /* that is read to prove access; NULL: none, or not any more */
     struct layer_probe *layers; /* NULL: they are not read, or not yet */
 };
@@ -101,16 +102,26 @@ static enum dc_pull prove_access(struct dc_files_probe *p, struct dc_err *err)
         return DC_PULL_END;
     options.window_bytes = 1;
     options.skips = true;
-    options.max_tries = p->access.first_tries;
+    options.plain_get = p->range_err.kind != DC_OK;
+    options.max_tries = options.plain_get ? 0 : p->access.first_tries;
     if (!p->file && lister_open_file(p->listing.lister, &e, &options, &p->file, err) != 0)
         return DC_PULL_FAIL;
     const enum dc_pull got = dc_stage_pull(&p->file->st, &span, err);
     if (got == DC_PULL_WAIT)
         return got;
+    const bool failed_at_range = p->file->failed_at_range;
     close_file(p);
+    if (failed_at_range) {
+        p->range_err = *err;
+        dc_err_clear(err);
+        p->access.waker.wake(p->access.waker.arg);
+        return DC_PULL_WAIT;
+    }
     p->proves_access = false;
     if (got != DC_PULL_FAIL)
         return DC_PULL_END;
+    if (options.plain_get)
+        *err = p->range_err;
     p->listing.lister->ops->explain_file(err);
     (void)dc_wrap(err, "file %s", entry_path_show(e.path + e.name_at, show));
     return DC_PULL_FAIL;

@@ -190,9 +190,10 @@ static void explain_part(struct lister *l, struct dc_err *err)
 
     if (l->has_page)
         return;
-    if (err->kind == DC_UNSUPPORTED) {
+    if (l->failed_at_range) {
         dc_err_clear(err);
-        (void)list_tar(a, false, err);
+        while (!l->ended && err->kind == DC_OK)
+            (void)list_tar(a, false, err);
         return;
     }
     const struct dc_oci_blob *blob = &a->tars[a->at].blob;

@@ -125,6 +125,7 @@ static enum dc_pull read_page(struct lister *l, struct dc_err *err)
             got = DC_PULL_FAIL;
         }
     }
+    l->failed_at_range = l->page->failed_at_range;
     if (got != DC_PULL_WAIT)
         close_page(l);
     return got;

@@ -73,6 +73,7 @@ struct lister {
     const char *index;          /* the content of the list's FILE_INDEX */
 
     char *url;              /* of the page that is wanted; NULL: none */
+    bool failed_at_range;   /* the last page, as in struct dc_source */
     struct file_part part;  /* that is wanted as a page, in place of url */
     struct dc_source *page; /* that is being read; NULL: none */
     struct dc_buf text;

@@ -70,8 +70,10 @@ static bool has_existed(const struct source_http *s)
 static void http_fail(struct source_http *s, const struct dc_err *err)
 {
     /* A server that specifies a time to come back does not want a plain GET either. */
-    if (s->ranged && s->retry_after_s == 0)
+    if (s->ranged && s->retry_after_s == 0) {
         source_http_note_ranges(s, DC_RANGES_FAILED);
+        s->src.failed_at_range = err->kind != DC_NOT_FOUND && dc_err_http_status(err) != 401;
+    }
     s->state = HTTP_FAILED;
     s->err = *err;
     if (dc_err_http_status(err) == 403 && has_existed(s) && !s->object &&
@@ -633,7 +635,8 @@ static int request_rest(struct source_http *s, struct dc_err *err)
     const struct dc_http_events ev = get_stream_events(s);
 
     s->over = starts_over(s);
-    s->ranged = !s->over && (s->got > 0 || (s->to != UINT64_MAX && may_seek(s)));
+    s->ranged = !s->over && !s->options.plain_get &&
+                (s->got > 0 || (s->to != UINT64_MAX && may_seek(s)));
     s->asked_ms = dc_clock_ms();
     begin_response(s, HTTP_ASKING);
     const uint32_t timeout_s = can_start_over(s)

@@ -58,7 +58,8 @@ struct dc_source {
     uint64_t held;               /* received after these, and not handed out yet              */
     uint32_t retries;            /* connections after the first                               */
     char waits[DC_SOURCE_WAITS]; /* for what, and until when, once it takes seconds; "": no */
-    bool whole_only; /* it failed as ranges are not served, whatever the server had said */
+    bool whole_only;      /* it failed as ranges are not served, whatever the server had said */
+    bool failed_at_range; /* so a plain GET may succeed */
     enum dc_other_tag other_tag; /* the owner's */
     size_t head_cache_bytes;     /* the owner's: the limit of source/http_head_cache.h */
     bool reads_forward; /* the owner's: it has read all tables, and rarely seeks back */
@@ -107,6 +108,7 @@ struct dc_source_options {
 
     /* HTTP, for one of many files. */
     uint64_t window_at, window_bytes; /* as after a seek; 0 bytes: the whole file */
+    bool plain_get;                   /* with skips: never send a Range header */
     bool denial_is_final;             /* 401 and 403 do not mean "too many connections" */
     bool only_head; /* S3: it has no bytes, and on_head() gets the head with the checksum */
     unsigned part_number; /* with that: of this part of a multipart upload, from 1; 0: of all */

@@ -379,7 +379,10 @@ static void a_store_without_checksums_is_asked_once(void **state)
         {DC_OK, 5, {list, {.status = 400}, file, file, list}},
         {DC_OK, 5, {list, {.status = 501}, file, file, list}},
         {DC_CORRUPT, 4, {list, {.status = 400}, file, wrong}},
-        {DC_BAD_INPUT, 3, {list, {.status = 400}, {.status = 400}}},
+        /* A plain GET follows the range, also with and without the request for a checksum. */
+        {DC_BAD_INPUT,
+         5,
+         {list, {.status = 400}, {.status = 400}, {.status = 400}, {.status = 400}}},
     };
     struct run *r = *state;
 
@@ -390,7 +393,7 @@ static void a_store_without_checksums_is_asked_once(void **state)
         assert_int_equal(t_server_requests(r->server), rows[i].requests);
         for (size_t k = 0; k < rows[i].requests; k++)
             assert_int_equal(strstr(t_server_request(r->server, k), "checksum-mode") != NULL,
-                             k == 1);
+                             k == 1 || (k == 3 && rows[i].ends == DC_BAD_INPUT));
         stop_server(r);
         fixture_remove(r->dir);
         fixture_dir(r->dir);

@@ -283,10 +283,11 @@ static void folders_of_two_sources(void **state)
                 texts[][8] = {"one", "two", "hf_1", "hf_2", "../up"}, other[] = "folders:0";
     const struct t_reply list = {.body = tree, .len = sizeof tree - 1},
                          file = {.body = "abc", .len = 3}, no = {.status = 403};
-    const struct t_reply script[] = {list, list,                       /* another version */
-                                     list, list, list, file, list, no, /* the second fails */
-                                     list, list, list, file, list, no, /* with other modes */
-                                     list, list, list, file};
+    const struct t_reply script[] = {
+        list, list,                           /* another version */
+        list, list, list, file, list, no, no, /* the second fails */
+        list, list, list, file, list, no, no, /* with other modes */
+        list, list, list, file};
     struct t_server *hub = t_server_start(script, DC_LEN(script));
     Decant__V1alpha1__Files all = DECANT__V1ALPHA1__FILES__INIT,
                             own = DECANT__V1ALPHA1__FILES__INIT;
@@ -343,8 +344,8 @@ static void folders_of_two_sources(void **state)
     assert_true(status->total_files == 2 && status->written_files == 2 &&
                 status->durable_bytes == 6 && status->resumed_bytes == 3);
     free_status(status);
-    assert_non_null(strstr(t_server_request(hub, 11), "Bearer hf_1\r\n"));
-    assert_non_null(strstr(t_server_request(hub, 17), "Bearer hf_2\r\n"));
+    assert_non_null(strstr(t_server_request(hub, 12), "Bearer hf_1\r\n"));
+    assert_non_null(strstr(t_server_request(hub, 19), "Bearer hf_2\r\n"));
     snprintf(path, sizeof path, "%s/.decant-folders", l.volume);
     assert_false(there(path));
     down(&l);
@@ -358,12 +359,13 @@ static void a_version_needs_access(void **state)
         "[" HUB_FILE("README") ",{\"type\":\"file\",\"size\":4,\"oid\":\"" COMMIT
                                "\",\"path\":\"weights\"}," HUB_FILE("z") "]";
     static const struct {
-        bool asks, in_folder, denies, lacks_ranges;
-    } rows[] = {{false, false, true, false},
-                {true, false, true, false},
-                {true, true, true, false},
-                {true, false, false, false},
-                {true, false, false, true}};
+        bool asks, in_folder, denies, lacks_ranges, denies_ranges;
+    } rows[] = {{.denies = true},
+                {.asks = true, .denies = true},
+                {.asks = true, .in_folder = true, .denies = true},
+                {.asks = true},
+                {.asks = true, .lacks_ranges = true},
+                {.asks = true, .denies_ranges = true}};
     static char name[] = "model";
     struct local l;
 
@@ -385,6 +387,10 @@ static void a_version_needs_access(void **state)
                                        .body = "abcd",
                                        .len = 4,
                                        .ignore_range = rows[i].lacks_ranges};
+        h.script[2] = h.script[1];
+        if (rows[i].denies_ranges)
+            h.script[1].status = 403;
+        const bool falls_back = rows[i].asks && h.script[1].status == 403;
         folder.name = name;
         folder.source = &l.r.source;
         all.folders = &folders;
@@ -399,7 +405,8 @@ static void a_version_needs_access(void **state)
         const Decant__V1alpha1__ProbeSourceResponse *p = (const void *)msg;
         assert_string_equal(p->refusal ? p->refusal->reason : "",
                             rows[i].asks && rows[i].denies ? "AccessDenied" : "");
-        assert_int_equal(t_server_requests(h.hub), 1 + rows[i].asks);
+        assert_int_equal(t_server_requests(h.hub), 1 + rows[i].asks + falls_back);
+        assert_true(!falls_back || !strstr(t_server_request(h.hub, 2), "Range:"));
         assert_true(!rows[i].asks ||
                     (strstr(t_server_request(h.hub, 1), "/weights ") &&
                      strstr(t_server_request(h.hub, 1), "Range: bytes=0-0\r\n")));
