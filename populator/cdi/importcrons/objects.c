@@ -420,7 +420,7 @@ json_t *dc_ic_status_make(const struct dc_ic_observed *o, const struct dc_ic_pla
     const json_t *previous = json_object_get(cron, "status");
     json_t *imports = o->has_image ? json_pack("[{ss ss}]", "DataVolumeName", o->image.name,
                                                "Digest", o->digest)
-                                   : NULL;
+                                   : json_incref(json_object_get(previous, "currentImports"));
     bool is_snapshot =
         o->image.snapshot || (!o->has_image && o->wants_snapshots && !o->lacks_class);
     json_t *status = json_pack(
