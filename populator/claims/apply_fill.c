@@ -28,6 +28,7 @@
 #include "claims/apply.h"
 #include "claims/fills.h"
 #include "claims/listings.h"
+#include "claims/pinned_version.h"
 #include "claims/probe.h"
 #include "observe/evidence.h"
 #include "rpc/fill_error.h"
@@ -215,6 +216,8 @@ void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answe
 
         dc_probe_explain_deadline(e, &explained.err);
         dc_probe_take(&e->probe, &explained, run->view->now_ms);
+        dc_probe_enforce_pin(&e->probe,
+                             dc_view_by_uid(run->view, DC_KUBE_IMPORT, e->source_uid));
     } else if (e->last.kind == DC_ACT_CANCEL_FILL) {
         take_cancellation(e, &answer->err);
     } else if (e->last.kind == DC_ACT_END_EXPORT) {

@@ -15,6 +15,7 @@
 #include "base/text/buf.h"
 #include "claims/apply.h"
 #include "claims/hidden_claim.h"
+#include "claims/pinned_version.h"
 #include "claims/probe.h"
 #include "claims/worker_share.h"
 #include "observe/clone.h"
@@ -103,7 +104,8 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
         .from = a->from,
         .bundle = s->bundle[0] ? s->bundle : NULL,
         .validator = dc_probe_choose_validator(
-            &run->entry->probe, dc_observation_source_spec(s), run->entry->restarts, etag),
+            &run->entry->probe, dc_observation_source_spec(s),
+            dc_import_is_pinned(s->source) ? 0 : run->entry->restarts, etag),
         .labels = run->entry->probe.labels,
         .attempt = run->entry->restarts + 1,
         .route = a->route,
@@ -121,6 +123,8 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
     }
     if (s->cache.clone || a->route.supply == DC_SUPPLY_SPARE)
         take_from_cache(run, &spec);
+    else if (dc_require_pinned_version(&run->entry->probe, s->source, &run->out->failure) != 0)
+        return;
     if (dc_hidden_claim_make(&spec, &hidden, &run->out->failure) == 0)
         create_claim(run, hidden, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL);
 }
