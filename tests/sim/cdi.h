@@ -18,7 +18,7 @@
 
 /* test_cdi.c gives each the controllers, their arguments and the neighbours. */
 extern const struct sim_scenario datavolume_scenarios[], writer_scenarios[], source_scenarios[],
-    kind_scenarios[], cron_scenarios[]; /* no name ends them */
+    kind_scenarios[], cron_scenarios[], version_scenarios[]; /* no name ends them */
 #define SCENARIO(function) .name = #function, .run = function
 /* Of every scenario; one that has its own check calls it. */
 void check_invariants(const struct sim_change *change);
@@ -49,3 +49,13 @@ bool has_text(const json_t *object, const char *path, const char *text);
 /* state: "False/Error"; the message contains text. */
 bool has_condition(const json_t *object, const char *type, const char *state, const char *text);
 bool holds_content(const json_t *object, const char *content);
+
+/* --- cdi_importcrons.c --- */
+
+#define ONCE "schedule: '', managedDataSource: os"
+const json_t *prepare_cron(const char *spec);
+const json_t *get_image(void);
+void ask_for_poll(const json_t *cron);
+const json_t *await_version(const json_t *cron, const char *version);
+const json_t *publish_version(const json_t *cron, const char *version);
+void check_images(const struct sim_change *change);

@@ -6,7 +6,6 @@
 #include "sim/cdi.h"
 
 #define LABEL CDI "dataImportCron"
-#define ONCE  "schedule: '', managedDataSource: os"
 
 static const json_t *create_cron_in(const char *ns, const char *name, const char *source,
                                     const char *spec)
@@ -27,7 +26,7 @@ static const json_t *get_datasource(void)
 }
 
 /* The claim or snapshot that the DataSource names; NULL: none. */
-static const json_t *get_image(void)
+const json_t *get_image(void)
 {
     const char *claim = dc_json_str(get_datasource(), "spec.source.pvc.name");
     const char *snapshot = dc_json_str(get_datasource(), "spec.source.snapshot.name");
@@ -43,7 +42,7 @@ static bool is_up_to_date(const json_t *cron)
 }
 
 /* A second later, so that it is not taken for the poll before. */
-static void ask_for_poll(const json_t *cron)
+void ask_for_poll(const json_t *cron)
 {
     sim_await(!sim_get(DC_KUBE_IMPORT, NS, sim_text("dataimportcron-%s", sim_uid(cron))) ||
               !is_up_to_date(cron));
@@ -52,13 +51,13 @@ static void ask_for_poll(const json_t *cron)
               sim_timestamp());
 }
 
-static const json_t *await_version(const json_t *cron, const char *version)
+const json_t *await_version(const json_t *cron, const char *version)
 {
     sim_within(SIM_MINUTE, holds_content(get_image(), version) && is_up_to_date(cron));
     return get_image();
 }
 
-static const json_t *publish_version(const json_t *cron, const char *version)
+const json_t *publish_version(const json_t *cron, const char *version)
 {
     sim_settle();
     sim_source(IMAGE)->content = version;
@@ -67,7 +66,7 @@ static const json_t *publish_version(const json_t *cron, const char *version)
 }
 
 /* A cron whose first image holds "v1"; no fault is looked for on the way there. */
-static const json_t *prepare_cron(const char *spec)
+const json_t *prepare_cron(const char *spec)
 {
     sim_allow_faults(false);
     sim_source(IMAGE)->content = "v1";
@@ -86,9 +85,12 @@ static bool is_outdated_in_metrics(const json_t *cron)
 }
 
 /* Whoever clones from the DataSource finds its image. */
-static void check_images(const struct sim_change *change)
+void check_images(const struct sim_change *change)
 {
     check_invariants(change);
+    if (change->after && dc_json_at(change->before, "status.currentImports"))
+        sim_require(dc_json_at(change->after, "status.currentImports"),
+                    "status.currentImports has disappeared");
     if (dc_json_str(get_datasource(), "spec.source.pvc.name") ||
         dc_json_str(get_datasource(), "spec.source.snapshot.name"))
         sim_require(get_image() && !dc_json_is_deleting(get_image()),
@@ -246,9 +248,6 @@ static void profile_asks_for_claims_again(void)
 
     sim_source(IMAGE)->http_status = 404;
     sim_patch(profile, "{spec: {dataImportCronSourceFormat: pvc}}");
-    sim_run_for(SIM_MINUTE);
-    assert_true(has_condition(cron, "UpToDate", "True/UpToDate", "it is kept as a snapshot"));
-    sim_source(IMAGE)->http_status = 0;
     sim_await(sim_kind(get_image()) == DC_KUBE_PVC);
     assert_string_equal(sim_name(guard_object(await_version(cron, "v1"))), sim_name(snapshot));
     sim_settle();

@@ -182,9 +182,9 @@ int main(int argc, char **argv)
 {
     static const char *const args[] = {"--upload-url=https://gateway.example.org", NULL};
     const struct sim_scenario *const lists[] = {datavolume_scenarios, writer_scenarios,
-                                                source_scenarios, kind_scenarios,
-                                                cron_scenarios};
-    struct sim_scenario all[96];
+                                                source_scenarios,     kind_scenarios,
+                                                cron_scenarios,       version_scenarios};
+    struct sim_scenario all[128];
     size_t n = 0;
 
     for (size_t i = 0; i < DC_LEN(lists); i++)

@@ -12,6 +12,7 @@
 #include "profiles/profiles.h"
 #include "runtime/condition.h"
 #include "runtime/prune_marks.h"
+#include "runtime/source_version.h"
 
 json_t *dc_dv_given_source(const json_t *dv)
 {
@@ -142,6 +143,22 @@ static json_t *make_source_spec(const json_t *dv, const struct dc_ds_ref *origin
                      "checksum", dc_json_annotation(dv, DC_NOTE_CHECKSUM));
 }
 
+/*
+ * The annotations that pin the Import of a DataImportCron's image. NULL for other DataVolumes, and
+ * where a checksum or a registry's digest already identifies the content.
+ */
+static json_t *make_version_pin(const json_t *dv, const json_t *import_spec)
+{
+    const char *image = dc_json_annotation(dv, DC_NOTE_IMAGE_NAME);
+    const char *digest = dc_json_annotation(dv, DC_NOTE_DESIRED_DIGEST);
+
+    if (!digest || !image || strcmp(image, dc_name(dv)) != 0 ||
+        dc_dv_source(dv) != DC_DV_IMPORT || json_object_get(import_spec, "checksum") ||
+        json_object_get(import_spec, "registry"))
+        return NULL;
+    return json_pack("{ss}", DC_NOTE_PINNED_VERSION, digest);
+}
+
 json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin,
                           const struct dc_dv_defaults *defaults)
 {
@@ -152,7 +169,8 @@ json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin,
         return NULL;
     return dc_object_new(dc_dv_source_kind(dc_dv_source(dv)), dc_namespace(dv),
                          dc_dv_source_name(dv, name),
-                         json_pack("{s{s[o]} sO}", "metadata", "ownerReferences",
+                         json_pack("{s{so* s[o]} sO}", "metadata", "annotations",
+                                   make_version_pin(dv, spec), "ownerReferences",
                                    dc_owner_ref(DC_KUBE_DATAVOLUME, dv, false), "spec", spec));
 }
 

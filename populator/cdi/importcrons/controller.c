@@ -36,9 +36,13 @@ struct state {
 /* --- What came of the last outcome --- */
 
 /* What the users of images want to know. */
-static void announce_action(int action, const char *image, struct dc_outcome *out)
+static void announce_action(int action, const char *image, const json_t *answer,
+                            struct dc_outcome *out)
 {
-    if (action == DC_IC_CREATE_IMAGE)
+    if (action == DC_IC_CREATE_IMAGE && dc_json_annotation(answer, DC_IC_NOTE_CLONED_FROM))
+        dc_add_event(out, DC_KUBE_NORMAL, "ImportStarted",
+                     "image %s: a stored version is cloned", image);
+    else if (action == DC_IC_CREATE_IMAGE)
         dc_add_event(out, DC_KUBE_NORMAL, "ImportStarted",
                      "image %s: a new version is imported", image);
     else if (action == DC_IC_MOVE_DATASOURCE)
@@ -75,7 +79,7 @@ static void note_answer(const struct dc_view *v, struct state *state, struct dc_
         m->poll_gives_way =
             (refusal == m->poll_problem || refusal == m->poll_refusal) && dc_is_refusal(v, a);
     if (a->answer == DC_KUBE_DONE) {
-        announce_action(v->step, state->image, out);
+        announce_action(v->step, state->image, a->body, out);
         if (refusal && refusal != m->poll_problem && refusal != m->refusal)
             refusal[0] = '\0';
     } else if (refusal && dc_is_refusal(v, a)) {
@@ -137,10 +141,18 @@ static void ask_rights(const json_t *cron, struct dc_outcome *out)
         dc_add_request(out, &review, dc_ic_right_make(cron, right));
 }
 
+static json_t *make_image(const struct dc_ic_observation *s, const char *now)
+{
+    json_t *image = dc_ic_image_fit(dc_ic_image_make(s->cron, s->image, s->digest, now),
+                                    s->storage.profile);
+
+    return s->origin ? dc_ic_image_set_origin(image, s->origin) : image;
+}
+
 static void create_image(const struct dc_view *v, const struct dc_ic_observation *s,
                          const char *now, struct dc_outcome *out)
 {
-    switch (read_right(v, s->cron)) {
+    switch (s->origin ? RIGHT_GRANTED : read_right(v, s->cron)) {
     case RIGHT_UNKNOWN:
         ask_rights(s->cron, out);
         break;
@@ -148,9 +160,7 @@ static void create_image(const struct dc_view *v, const struct dc_ic_observation
         dc_wake_in(out, RIGHT_AGAIN_MS);
         break;
     case RIGHT_GRANTED:
-        dc_create(out, DC_KUBE_DATAVOLUME,
-                  dc_ic_image_fit(dc_ic_image_make(s->cron, s->image, s->digest, now),
-                                  s->storage.profile));
+        dc_create(out, DC_KUBE_DATAVOLUME, make_image(s, now));
         break;
     }
 }

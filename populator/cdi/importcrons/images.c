@@ -24,7 +24,7 @@ static const char *find_digits(const json_t *cron, const char *name)
                                                                          : NULL;
 }
 
-/* Snapshots, and images of CDI, do not note their digest. CDI takes the digits of a UID, with its dash. */
+/* Older snapshots, and images of CDI, do not note their digest. CDI takes the digits of a UID, with its dash. */
 static bool has_image_name(const json_t *cron, const json_t *object, const char *class)
 {
     const char *name = dc_name(object);
@@ -99,6 +99,21 @@ bool dc_ic_is_own_image(const json_t *cron, const json_t *object, enum dc_kube_k
 
 /* --- How far it is --- */
 
+static enum dc_ic_obstacle find_obstacle(struct dc_view *v, const json_t *dv)
+{
+    const char *origin = dc_json_annotation(dv, DC_IC_NOTE_CLONED_FROM);
+    const json_t *import = json_array_get(dc_view_owned(v, DC_KUBE_IMPORT, dv), 0);
+
+    if (dc_json_find(dc_json_at(import, "status.conditions"), "reason", DC_VERSION_UNAVAILABLE))
+        return DC_IC_SOURCE_CHANGED;
+    /* A clone that is under way can finish without its origin, so the DataVolume has to agree. */
+    if (origin && !dc_view_by_uid(v, DC_KUBE_SNAPSHOT, origin) &&
+        !dc_view_by_uid(v, DC_KUBE_PVC, origin) &&
+        dc_json_find(dc_json_at(dv, "status.conditions"), "reason", "CloneWithoutSource"))
+        return DC_IC_ORIGIN_DELETED;
+    return DC_IC_NO_OBSTACLE;
+}
+
 static void observe_datavolume(struct dc_view *v, const json_t *image, struct dc_ic_image *ret)
 {
     const json_t *claim = dc_view_get(v, DC_KUBE_PVC, dc_namespace(image), dc_name(image));
@@ -116,6 +131,7 @@ static void observe_datavolume(struct dc_view *v, const json_t *image, struct dc
         ret->step = DC_IC_COMPLETE;
         return;
     }
+    ret->obstacle = find_obstacle(v, image);
     ret->may_have_data = dc_json_text_is(claim, "status.phase", "Bound") ||
                          dc_json_annotation(image, DC_NOTE_CDI_PRE_POPULATED);
     if (strcmp(phase, "Failed") == 0 || strcmp(reason, "Error") == 0 ||
@@ -204,6 +220,21 @@ static bool is_taken_of(const json_t *snapshot, const json_t *dv)
            dc_ic_created_s(dv) <= dc_ic_created_s(snapshot);
 }
 
+static bool is_restored_from(const json_t *object, const json_t *snapshot)
+{
+    const char *origin = dc_json_annotation(object, DC_IC_NOTE_CLONED_FROM);
+
+    return origin && strcmp(origin, dc_uid(snapshot)) == 0;
+}
+
+/* This examines the PVC, because a DataVolume can adopt a PVC or create another one. */
+static bool has_data_of_snapshot(const json_t *claim, const json_t *snapshot)
+{
+    return claim && (is_restored_from(claim, snapshot) ||
+                     (dc_json_at(snapshot, "spec.source.persistentVolumeClaimName") &&
+                      is_taken_of(snapshot, claim)));
+}
+
 bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
                          struct dc_ic_image *ret)
 {
@@ -217,7 +248,8 @@ bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
     if (kind == DC_KUBE_SNAPSHOT) {
         observe_snapshot(image, ret);
         /* Only then does the snapshot stand for its data. */
-        ret->has_claim = dv && !dc_json_is_deleting(dv) && is_taken_of(snapshot, dv);
+        ret->has_claim = dv && !dc_json_is_deleting(dv) &&
+                         (is_taken_of(snapshot, dv) || is_restored_from(dv, snapshot));
         return true;
     }
     if (kind == DC_KUBE_PVC) {
@@ -241,7 +273,9 @@ bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *i
     observe_datavolume(v, dv, &claim);
     claim.has_snapshot = true;
     claim.used = image->used; /* the snapshot is what gets touched */
-    if (claim.step == DC_IC_COMPLETE && !claim.deleting)
+    if (claim.step == DC_IC_COMPLETE && !claim.deleting &&
+        has_data_of_snapshot(dc_view_get(v, DC_KUBE_PVC, ns, image->name),
+                             dc_view_get(v, DC_KUBE_SNAPSHOT, ns, image->name)))
         *image = claim;
     return true;
 }

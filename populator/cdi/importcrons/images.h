@@ -25,8 +25,8 @@ const json_t *dc_ic_find_image(struct dc_view *v, const char *ns, const char *na
 bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
                          struct dc_ic_image *ret);
 /*
- * For an image that is a snapshot, and should be a claim: its DataVolume takes its place in *image once that is complete.
- * False: there is no DataVolume.
+ * For an image that is a snapshot, and should be a claim: its DataVolume takes its place in *image once that is complete,
+ * provided that one of the two was created from the other. False: there is no DataVolume.
  */
 bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *image);
 /* The name of the image with this digest. class: that new claims get; "": not known. */

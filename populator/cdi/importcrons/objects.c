@@ -73,16 +73,6 @@ json_t *dc_ic_poll_make(const json_t *cron)
 
 /* --- Digests --- */
 
-static void hash_text(const char *text, char ret[DC_DIGEST_TEXT])
-{
-    char hex[DC_SHA256_HEX];
-    struct dc_err ignored = {0};
-
-    ret[0] = '\0';
-    if (text[0] && dc_sha256_hex(text, strlen(text), hex, &ignored) == 0)
-        (void)snprintf(ret, DC_DIGEST_TEXT, "sha256:%s", hex);
-}
-
 /* Any field but these may name a Secret or ConfigMap of the namespace. */
 static bool needs_namespace(json_t *spec)
 {
@@ -106,7 +96,7 @@ void dc_ic_poll_key(const json_t *import, char ret[DC_DIGEST_TEXT])
     if (!json_object_get(read, "contentType")) /* as the API server completes it */
         (void)json_object_set_new(read, "contentType", json_string("kubevirt"));
     text = read ? json_dumps(read, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
-    hash_text(text ? text : "", ret);
+    dc_hash_version(text ? text : "", ret);
 }
 
 /* Of a file that is an ETag or a date, whose hash stands for it. */
@@ -117,12 +107,12 @@ void dc_ic_digest_of(const json_t *import, char ret[DC_DIGEST_TEXT])
     if (digest[0] || dc_json_str(import, "spec.checksumFile"))
         (void)snprintf(ret, DC_DIGEST_TEXT, "%s", digest);
     else
-        hash_text(dc_json_text_or_empty(import, "status.validator"), ret);
+        dc_hash_version(dc_json_text_or_empty(import, "status.validator"), ret);
 }
 
 void dc_ic_digest_of_claim(const json_t *claim, char ret[DC_DIGEST_TEXT])
 {
-    hash_text(dc_uid(claim), ret);
+    dc_hash_version(dc_uid(claim), ret);
 }
 
 /* --- Images --- */
@@ -139,7 +129,7 @@ const char *dc_ic_image_name(const json_t *cron, const char *digest, const char 
 {
     char hash[DC_DIGEST_TEXT];
 
-    hash_text(class, hash);
+    dc_hash_version(class, hash);
     (void)snprintf(ret, DC_IC_IMAGE_NAME_SIZE, "%.63s-%.*s%s%.*s",
                    dc_json_text_or_empty(cron, "spec.managedDataSource"), DC_IC_DIGITS,
                    digits_of(digest), class[0] ? "-" : "", DC_IC_CLASS_DIGITS, digits_of(hash));
@@ -170,7 +160,7 @@ static bool pin_source(json_t *spec, const char *digest)
     char name[DC_REFERENCE_TEXT];
 
     if (!registry)
-        return true; /* the next poll finds out if it has changed since */
+        return true; /* the DataVolume pins its Import: runtime/source_version.h */
     dc_reference_runtime_name(dc_json_text_or_empty(registry, "url"), digest, name);
     return dc_json_put(registry, "url", json_sprintf(DC_REGISTRY_SCHEME "%s", name));
 }
@@ -200,6 +190,39 @@ json_t *dc_ic_image_make(const json_t *cron, const char *name, const char *diges
                   "ownerReferences", make_owner_of_kept(cron), "spec", spec)));
 }
 
+/* The origin can be larger than the template requests, because drivers round sizes up. */
+static bool fit_size_to_origin(json_t *image, const json_t *origin)
+{
+    const char *noted = dc_json_annotation(origin, DC_DV_NOTE_SOURCE_SIZE);
+    uint64_t bytes = DC_MAX(dc_json_quantity(origin, "status.restoreSize"),
+                            dc_json_quantity(origin, "status.capacity.storage"));
+
+    if (bytes == 0 && !(noted && dc_parse_quantity(noted, &bytes)))
+        return true;
+    (void)json_object_del(dc_json_at(image, "spec.storage"), "resources");
+    return !dc_json_at(image, "spec.pvc") ||
+           bytes <= dc_json_quantity(image, "spec.pvc.resources.requests.storage") ||
+           dc_json_put(dc_json_at(image, "spec.pvc.resources.requests"), "storage",
+                       json_integer((json_int_t)bytes));
+}
+
+json_t *dc_ic_image_set_origin(json_t *image, const json_t *origin)
+{
+    dc_autojson json_t *clone = image;
+    json_t *annotations = dc_json_at(clone, "metadata.annotations");
+    const char *member = dc_json_text_is(origin, "kind", "VolumeSnapshot") ? "snapshot" : "pvc";
+
+    copy_labels(origin, dc_json_at(clone, "metadata.labels"));
+    (void)json_object_del(annotations, DC_NOTE_CHECKSUM);
+    if (!dc_json_put(annotations, DC_IC_NOTE_CLONED_FROM, json_string(dc_uid(origin))) ||
+        !dc_json_put(json_object_get(clone, "spec"), "source",
+                     json_pack("{s{ss ss}}", member, "namespace", dc_namespace(origin), "name",
+                               dc_name(origin))) ||
+        !fit_size_to_origin(clone, origin))
+        return NULL;
+    return dc_steal(clone);
+}
+
 json_t *dc_ic_image_fit(json_t *image, const json_t *profile)
 {
     const char *once = dc_json_annotation(profile, DC_DV_NOTE_IMAGE_ONCE);
@@ -226,7 +249,8 @@ json_t *dc_ic_snapshot_make(const json_t *cron, const char *image, const json_t 
 {
     dc_autojson json_t *labels = make_labels(cron);
     json_t *notes =
-        json_pack("{ss ss ss* ss* ss*}", DC_NOTE_IMAGE_NAME, image, DC_IC_NOTE_USED, now,
+        json_pack("{ss ss* ss ss* ss* ss*}", DC_NOTE_IMAGE_NAME, image, DC_IC_NOTE_DIGEST,
+                  dc_json_annotation(claim, DC_IC_NOTE_DIGEST), DC_IC_NOTE_USED, now,
                   DC_DV_NOTE_SOURCE_MODE, dc_json_str(claim, "spec.volumeMode"),
                   DC_IC_NOTE_CLASS, dc_json_str(claim, "spec.storageClassName"),
                   DC_DV_NOTE_SOURCE_SIZE, dc_json_str(claim, "status.capacity.storage"));
@@ -333,8 +357,8 @@ json_t *dc_ic_note_patch(const char *digest, int64_t next_s)
         dc_clock_rfc3339(next_s * 1000, false, next);
         when = json_string(next);
     }
-    return json_pack("{s{s{ss so}}}", "metadata", "annotations", DC_IC_NOTE_DIGEST, digest,
-                     DC_IC_NOTE_NEXT, when);
+    return json_pack("{s{s{ss ss so}}}", "metadata", "annotations", DC_IC_NOTE_DIGEST, digest,
+                     DC_IC_NOTE_POLLED, digest, DC_IC_NOTE_NEXT, when);
 }
 
 static json_t *make_time(int64_t s)

@@ -5,15 +5,21 @@
 #include "base/text/json.h"
 #include "datasources/datasources.h"
 #include "importcrons/plan.h"
+#include "runtime/source_version.h"
 #include "spec/spec.h"
 
 /* Annotations of CDI. On a cron: what the image is to be, and when the source is to be read next. */
-#define DC_IC_NOTE_DIGEST "cdi.kubevirt.io/storage.import.sourceDesiredDigest"
+#define DC_IC_NOTE_DIGEST DC_NOTE_DESIRED_DIGEST
 #define DC_IC_NOTE_NEXT   "cdi.kubevirt.io/storage.import.nextCronTime"
 /* On an image: when it became the current one. */
 #define DC_IC_NOTE_USED "cdi.kubevirt.io/storage.import.lastUseTime"
 /* On a snapshot: the storage class of its claim. */
 #define DC_IC_NOTE_CLASS "cdi.kubevirt.io/storage.import.storageClass"
+
+/* On a cron: the digest that the last poll found. The desired digest differs during a rollback. */
+#define DC_IC_NOTE_POLLED DC_PREFIX "polled-digest"
+/* On the DataVolume and PVC of an image: the UID of the stored image that it is a clone of. */
+#define DC_IC_NOTE_CLONED_FROM DC_PREFIX "cloned-from-image"
 
 /* RFC 3339 as seconds since 1970. 0: it is NULL, or no time. */
 int64_t dc_ic_parse_time(const char *text);
@@ -47,7 +53,13 @@ const char *dc_ic_image_name(const json_t *cron, const char *digest, const char 
 json_t *dc_ic_image_make(const json_t *cron, const char *name, const char *digest,
                          const char *now);
 
-/* Takes that, and returns it with the access mode that the StorageProfile, which may be NULL, wants of images. */
+/*
+ * Change that DataVolume so that it clones `origin`, a PVC or VolumeSnapshot with the same version.
+ * Takes `image` and returns it, or NULL if out of memory.
+ */
+json_t *dc_ic_image_set_origin(json_t *image, const json_t *origin);
+
+/* Takes an image's DataVolume, and returns it with the access mode that the StorageProfile, which may be NULL, wants of images. */
 json_t *dc_ic_image_fit(json_t *image, const json_t *profile);
 /* The VolumeSnapshotClass for images; "": there is none. */
 const char *dc_ic_snapshot_class(const json_t *profile);

@@ -54,6 +54,7 @@ static const json_t *find_source_claim(struct dc_view *v, const json_t *cron)
 static void observe_digest(struct dc_view *v, const json_t *cron, struct dc_ic_observation *s)
 {
     const char *wanted = dc_json_annotation(cron, DC_IC_NOTE_DIGEST);
+    const char *polled = dc_json_annotation(cron, DC_IC_NOTE_POLLED);
     struct dc_ic_observed *o = &s->observed;
 
     o->follows_claim = dc_json_at(cron, "spec.template.spec.source.pvc") != NULL;
@@ -66,6 +67,7 @@ static void observe_digest(struct dc_view *v, const json_t *cron, struct dc_ic_o
     else if (wanted && dc_oci_digest_valid(wanted))
         (void)snprintf(s->digest, sizeof s->digest, "%s", wanted);
     o->digest = s->digest;
+    o->digest_was_polled = polled && strcmp(polled, s->digest) == 0;
 }
 
 /* --- The poll --- */
@@ -153,6 +155,29 @@ static enum dc_ic_poll observe_poll(struct dc_view *v, const json_t *cron,
 
 /* --- Images --- */
 
+/* A stored image with the wanted version, in another form or StorageClass. NULL: there is none. */
+static const json_t *find_origin(struct dc_view *v, const struct dc_ic_observation *s)
+{
+    const struct dc_ic_observed *o = &s->observed;
+    const char *ns = dc_namespace(s->cron);
+    char prefix[DC_IC_IMAGE_NAME_SIZE];
+
+    if (o->lacks_claim)
+        return dc_view_get(v, DC_KUBE_SNAPSHOT, ns, s->image);
+    /* A registry serves its latest version by digest, even if the old storage has failed. */
+    if (o->has_image || !o->digest[0] ||
+        (o->digest_was_polled && dc_json_at(s->cron, "spec.template.spec.source.registry")))
+        return NULL;
+    const size_t length = strlen(dc_ic_image_name(s->cron, s->digest, "", prefix));
+    for (const struct dc_ic_image *image = o->images; image < o->images + o->n_images; image++)
+        if (image->step == DC_IC_COMPLETE && !image->deleting &&
+            strncmp(image->name, prefix, length) == 0 &&
+            (!image->name[length] || strlen(image->name) == length + 1 + DC_IC_CLASS_DIGITS))
+            return dc_view_get(v, image->snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, ns,
+                               image->name);
+    return NULL;
+}
+
 static void observe_images(struct dc_view *v, const json_t *cron, struct dc_ic_observation *s)
 {
     struct dc_ic_observed *o = &s->observed;
@@ -163,9 +188,11 @@ static void observe_images(struct dc_view *v, const json_t *cron, struct dc_ic_o
     o->wants_claims =
         dc_json_text_is(s->storage.profile, "status.dataImportCronSourceFormat", "pvc");
     if (o->wants_claims && o->has_image && o->image.snapshot && o->image.step == DC_IC_COMPLETE)
-        o->lacks_claim = !dc_ic_prefer_claim(v, dc_namespace(cron), &o->image);
+        o->lacks_claim =
+            !dc_ic_prefer_claim(v, dc_namespace(cron), &o->image) && !o->image.deleting;
     o->images = s->images;
     o->n_images = dc_ic_list_images(v, cron, s->images);
+    s->origin = find_origin(v, s);
 }
 
 /* Whether somebody else's object has the name of the image; then that is the refusal. */

@@ -18,6 +18,8 @@ struct dc_ic_memory {
 struct dc_ic_observation {
     struct dc_ic_observed observed;
     const json_t *cron, *poll, *datasource;
+    /* The PVC or VolumeSnapshot that a new image is cloned from. NULL: it is imported. */
+    const json_t *origin;
     struct dc_dv_storage storage; /* of the claims of images */
     struct dc_ic_image images[DC_IC_IMAGES];
     struct dc_err schedule_problem;

@@ -16,8 +16,15 @@
 #define SHARED_PATIENCE_S 30
 /* A poll that is due and has found nothing for so long is an alarm, whatever the schedule and the cause. */
 #define OVERDUE_S 3600
+/* The least time between polls if the source changes before its version is imported. */
+#define REPOLL_S 60
 
 /* --- Polls --- */
+
+static bool is_version_unavailable(const struct dc_ic_observed *o)
+{
+    return o->has_image && o->image.obstacle == DC_IC_SOURCE_CHANGED;
+}
 
 static int64_t next_time(const struct dc_ic_observed *o, int64_t after_s)
 {
@@ -37,6 +44,8 @@ int64_t dc_ic_poll_due(const struct dc_ic_observed *o)
     if (o->last_poll_s == 0 || !o->digest[0])
         return 0;
     next = next_time(o, o->last_poll_s);
+    if (is_version_unavailable(o) && o->digest_was_polled)
+        next = DC_MIN(next, o->last_poll_s + REPOLL_S);
     return o->asked_s >= o->last_poll_s && o->asked_s < next ? o->asked_s : next;
 }
 
@@ -188,7 +197,7 @@ static const char *find_snapshot(const struct dc_ic_observed *o)
         const struct dc_ic_image *image = &o->images[i];
 
         if (image->snapshot && is_wanted_as_claim(o, image) && !image->deleting &&
-            !image->needed)
+            !image->needed && !o->keeps_all)
             return image->name;
     }
     return NULL;
@@ -207,11 +216,15 @@ static const char *find_claim(const struct dc_ic_observed *o)
     return NULL;
 }
 
-/* A server may have the new checksum file before it has the new image: once more after each poll. */
+/*
+ * A clone that has lost its origin is replaced by an import. A wrong checksum is retried after each
+ * poll, because a server may have the new checksum file before it has the new image.
+ */
 static bool is_worth_another_try(const struct dc_ic_observed *o)
 {
     return o->has_image && !o->image.deleting && !o->image.may_have_data &&
-           o->image.rejected_s > 0 && o->image.rejected_s < o->last_poll_s;
+           (o->image.obstacle == DC_IC_ORIGIN_DELETED ||
+            (o->image.rejected_s > 0 && o->image.rejected_s < o->last_poll_s));
 }
 
 /* What is old may be all that there is until the new image is in use. */
@@ -290,7 +303,7 @@ static void report_latest(const struct dc_ic_observed *o, struct dc_ic_condition
     if (o->wants_claims && o->image.snapshot)
         set_condition(c, true, "UpToDate",
                       "%s is the latest version; it is kept as a snapshot until a DataVolume "
-                      "of that name has imported it again%s%s",
+                      "of that name has been restored from it%s%s",
                       o->image.name, o->refusal[0] ? ": " : "", o->refusal);
     else
         set_condition(c, true, "UpToDate", "%s is the latest version%s%s", o->image.name,
@@ -323,6 +336,13 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
         set_condition(c, false, "Outdated", "the import cannot be created: %s", o->refusal);
     else if (!o->has_image)
         set_condition(c, false, "Outdated", "the source has a new version");
+    else if (is_version_unavailable(o))
+        set_condition(
+            c, false, "VersionUnavailable",
+            "version %s is not stored, and the source offers another version. %s", o->digest,
+            o->digest_was_polled ? "Decant polls again; if the ETag or date differs for each "
+                                   "request, use a checksum file"
+                                 : "Set sourceDesiredDigest to the digest of a stored image");
     else if (!is_complete(o))
         set_condition(c, false, "ImportProgressing", "%s %s is not complete yet",
                       o->image.snapshot ? "VolumeSnapshot" : "DataVolume", o->image.name);
@@ -352,7 +372,8 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
 static void plan_event(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 {
     p->event = p->up_to_date.message;
-    if (o->datasource.state == DC_IC_OTHER_CRON || o->schedule_problem[0] || o->image_stream) {
+    if (o->datasource.state == DC_IC_OTHER_CRON || o->schedule_problem[0] || o->image_stream ||
+        is_version_unavailable(o)) {
         p->warning = p->up_to_date.reason;
     } else if ((!o->has_image || lacks_snapshot(o) || o->lacks_claim) && o->refusal[0]) {
         p->warning = "ImportRefused";

@@ -8,7 +8,10 @@
  *         -> complete -> the DataSource names it -> remove images that have not been used for longest
  *     where the StorageProfile wants snapshots: the DataSource names the claim -> take a VolumeSnapshot -> ready -> the
  *         DataSource names that -> remove the DataVolume, and its claim with it
- *     where it wants claims again: import the image once more -> the DataSource names the claim -> remove the snapshot
+ *     where it wants claims again: restore the snapshot -> the DataSource names the claim -> remove the snapshot
+ *
+ * A name does not prove an image's content. An import is therefore pinned to its version, and a second form of a stored
+ * version is cloned from the first.
  *
  * An image that is there already is used again, which is what happens when a tag moves back. Conditions and reasons are
  * those of CDI, as dashboards read them (pkg/controller/dataimportcron-conditions.go).
@@ -21,6 +24,13 @@
 #include "runtime/schedule/schedule.h"
 
 enum dc_ic_step { DC_IC_WAITING, DC_IC_RUNNING, DC_IC_FAILED, DC_IC_COMPLETE };
+
+/* Why an unfinished image cannot get its data. */
+enum dc_ic_obstacle {
+    DC_IC_NO_OBSTACLE,
+    DC_IC_SOURCE_CHANGED, /* the source offers another version */
+    DC_IC_ORIGIN_DELETED, /* the stored image that it clones is gone */
+};
 
 /* A DataVolume of the cron (images.h), or a VolumeSnapshot, which has the name of its DataVolume. Texts are borrowed. */
 struct dc_ic_image {
@@ -37,6 +47,7 @@ struct dc_ic_image {
     bool has_snapshot; /* of a DataVolume: not ready (see problem), or not wanted   */
     int64_t
         rejected_s; /* when it was begun, if it has a checksum and has failed for good; else 0 */
+    enum dc_ic_obstacle obstacle;
 };
 
 enum dc_ic_poll {
@@ -65,6 +76,7 @@ struct dc_ic_observed {
     int64_t asked_s;     /* a poll is wanted at that time, whatever the schedule        */
     bool follows_claim;  /* the source is a claim: digest is its UID, and nothing is polled */
     const char *digest;  /* that the image has to have                                  */
+    bool digest_was_polled; /* false during a rollback */
     struct {
         enum dc_ic_poll state;
         bool shared;    /* it is of another cron with the same source, which ends it */
