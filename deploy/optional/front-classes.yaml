@@ -17,8 +17,14 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [persistentvolumeclaims]
   matchConditions:
+    # CDI's kinds count only where Decant serves them, which shows in a permission from deploy/cdi/roles.yaml.
     - name: names-a-source-of-decant
-      expression: object.spec.?dataSourceRef.?apiGroup.orValue("") == "populator.cdi.kubevirt.io"
+      expression: >-
+        object.spec.?dataSourceRef.?apiGroup.orValue("") == "populator.cdi.kubevirt.io" ||
+        object.spec.?dataSourceRef.?apiGroup.orValue("") == "cdi.kubevirt.io" &&
+        object.spec.dataSourceRef.kind in ["VolumeImportSource", "VolumeUploadSource", "VolumeCloneSource"] &&
+        authorizer.serviceAccount("decant-system", "decant-controller")
+        .group("cdi.kubevirt.io").resource("volumeimportsources").check("watch").allowed()
     - name: is-behind-this-front
       expression: >-
         params.provisioner == "populator.cdi.kubevirt.io/front" &&

@@ -16,10 +16,16 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [persistentvolumeclaims]
   matchConditions:
-    - name: waits-for-decant
+    # CDI's kinds count only where Decant serves them, which shows in a permission from deploy/cdi/roles.yaml.
+    - name: names-a-source-of-decant
       expression: >-
-        object.spec.?dataSourceRef.?apiGroup.orValue("") == "populator.cdi.kubevirt.io" &&
-        object.spec.?volumeName.orValue("") == ""
+        object.spec.?dataSourceRef.?apiGroup.orValue("") == "populator.cdi.kubevirt.io" ||
+        object.spec.?dataSourceRef.?apiGroup.orValue("") == "cdi.kubevirt.io" &&
+        object.spec.dataSourceRef.kind in ["VolumeImportSource", "VolumeUploadSource", "VolumeCloneSource"] &&
+        authorizer.serviceAccount("decant-system", "decant-controller")
+        .group("cdi.kubevirt.io").resource("volumeimportsources").check("watch").allowed()
+    - name: waits-for-a-volume
+      expression: object.spec.?volumeName.orValue("") == ""
     # Kubernetes gives a claim without a class the default one as soon as there is one.
     - name: gets-its-class
       expression: has(object.spec.storageClassName) && (oldObject == null || !has(oldObject.spec.storageClassName))

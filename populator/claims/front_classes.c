@@ -41,7 +41,8 @@ static json_t *make_front(const json_t *class, const char *name)
 
 static void add_waiting_key(const json_t *claim, struct dc_keys *ret)
 {
-    if (dc_is_our_claim(claim) && !dc_json_str(claim, "spec.volumeName"))
+    if ((dc_is_our_claim(claim) || dc_references_cdi_source(claim)) &&
+        !dc_json_str(claim, "spec.volumeName"))
         dc_keys_add(ret, NULL, dc_json_str(claim, "spec.storageClassName"));
 }
 

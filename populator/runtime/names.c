@@ -44,18 +44,13 @@ const char *dc_claim_text(const char *ns, const char *name, char ret[DC_CLAIM_TE
     return ret;
 }
 
-/* NULL: the claim is not translated. */
-static const char *find_translated_kind(const json_t *claim)
+/* Our kind that corresponds to the CDI kind in dataSourceRef. NULL: it references none. */
+static const char *find_equivalent_kind(const json_t *claim)
 {
     static const enum dc_kube_kind kinds[][2] = {{DC_KUBE_IMPORTSOURCE, DC_KUBE_IMPORT},
                                                  {DC_KUBE_UPLOADSOURCE, DC_KUBE_UPLOAD},
                                                  {DC_KUBE_CLONESOURCE, DC_KUBE_CLONE}};
-    const char *name = dc_json_annotation(claim, DC_NOTE_TRANSLATED);
-    const size_t prefix = strlen(DC_CLAIM_SOURCE_PREFIX);
 
-    if (!name || strncmp(name, DC_CLAIM_SOURCE_PREFIX, prefix) != 0 ||
-        !dc_json_text_is(claim, "metadata.uid", name + prefix))
-        return NULL;
     for (size_t i = 0; i < DC_LEN(kinds); i++) {
         const struct dc_kube_resource *r = dc_kube_resource(kinds[i][0]);
 
@@ -64,6 +59,23 @@ static const char *find_translated_kind(const json_t *claim)
             return dc_kube_resource(kinds[i][1])->kind;
     }
     return NULL;
+}
+
+bool dc_references_cdi_source(const json_t *claim)
+{
+    return find_equivalent_kind(claim) != NULL;
+}
+
+/* NULL: the claim is not translated. */
+static const char *find_translated_kind(const json_t *claim)
+{
+    const char *name = dc_json_annotation(claim, DC_NOTE_TRANSLATED);
+    const size_t prefix = strlen(DC_CLAIM_SOURCE_PREFIX);
+
+    if (!name || strncmp(name, DC_CLAIM_SOURCE_PREFIX, prefix) != 0 ||
+        !dc_json_text_is(claim, "metadata.uid", name + prefix))
+        return NULL;
+    return find_equivalent_kind(claim);
 }
 
 bool dc_is_translated(const json_t *claim)

@@ -168,6 +168,8 @@ const char *dc_claim_text(const char *ns, const char *name, char ret[DC_CLAIM_TE
  */
 #define DC_NOTE_TRANSLATED DC_PREFIX "translated-to"
 bool dc_is_translated(const json_t *claim);
+/* Whether dataSourceRef references one of those kinds, translated or not. */
+bool dc_references_cdi_source(const json_t *claim);
 
 /* Whether a PersistentVolumeClaim's dataSourceRef names a kind of our group, or is translated to one. */
 bool dc_is_our_claim(const json_t *claim);

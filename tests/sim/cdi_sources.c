@@ -81,9 +81,23 @@ static void claims_of_cdi_are_left_alone(void)
     assert_false(sim_has_finalizer(sim_latest(copy), DC_CLAIM_FINALIZER));
 }
 
+static void datavolume_takes_the_front_class(void)
+{
+    sim_create("{kind: StorageClass, metadata: {name: own}, provisioner: example.org/path}");
+    sim_settle();
+    const json_t *dv = sim_create(
+        "{kind: DataVolume, metadata: {namespace: " NS ", name: disk}, spec: {pvc: {" SIZED
+        ", storageClassName: own, dataSourceRef: {apiGroup: cdi.kubevirt.io, "
+        "kind: VolumeImportSource, name: source}}}}");
+
+    sim_await(claim_of(dv));
+    assert_string_equal(text_at(claim_of(dv), "spec.storageClassName"), "own-decant");
+}
+
 const struct sim_scenario source_scenarios[] = {
     {SCENARIO(fills_from_sources_of_cdi), .max_runs = 4, .certificates = true},
     {SCENARIO(source_of_cdi_is_corrected), .allows = SIM_INVALID, .max_runs = 3},
     {SCENARIO(claims_of_cdi_are_left_alone), .max_runs = 1},
+    {SCENARIO(datavolume_takes_the_front_class), .max_runs = 1},
     {0},
 };

@@ -40,10 +40,25 @@ static bool needs_volume(const json_t *claim)
             dc_json_annotation(claim, DC_NOTE_BOUND_BY_CONTROLLER));
 }
 
+/* CDI records its result only on the PVC. Such PVCs exist beside CDI, and after a move from it. */
+static bool is_populated_by_cdi(const json_t *claim)
+{
+    const char *phase = dc_json_annotation(claim, DC_NOTE_CDI_CLONE_PHASE);
+
+    if (!phase)
+        phase = dc_json_annotation(claim, DC_NOTE_CDI_POD_PHASE);
+    return (phase && strcmp(phase, "Succeeded") == 0) ||
+           dc_json_annotation(claim, DC_NOTE_CDI_POPULATED_FOR);
+}
+
 static bool has_data(const json_t *claim, const json_t *volume)
 {
     if (dc_is_our_claim(claim))
         return dc_volume_is_filled(volume) || is_restored(claim, volume);
+    /* A provisioner without CSI ignores dataSourceRef, and can bind the PVC before it is translated. */
+    if (dc_references_cdi_source(claim) && !dc_json_at(volume, "spec.csi") &&
+        !is_populated_by_cdi(claim))
+        return dc_volume_is_filled(volume);
     return !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER);
 }
 

@@ -85,7 +85,7 @@ static bool fit_to_class(struct dc_view *view, json_t *claim, const json_t *clas
 {
     char front[DC_CLASS_NAME_SIZE];
 
-    if (!dc_is_our_claim(claim)) {
+    if (!dc_is_our_claim(claim) && !dc_references_cdi_source(claim)) {
         if (refuses_node(view, class, dc_json_annotation(claim, DC_NOTE_SELECTED_NODE)))
             (void)json_object_del(dc_json_at(claim, "metadata.annotations"),
                                   DC_NOTE_SELECTED_NODE);

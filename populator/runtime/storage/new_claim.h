@@ -11,7 +11,7 @@
  *
  *   - those labels and annotations of `user`, the claim for whose sake it is made, that the
  *     options or the class's templates name. user may be NULL.
- *   - the front class, if it names a source of ours in a class without CSI.
+ *   - the front class, if it names a source of ours or of CDI in a class without CSI.
  *   - no selected node where the provisioner would refuse one.
  *
  * The view has the kind StorageClass, and CSINode too if the claim has a selected node.

@@ -16,7 +16,8 @@
     "{\"metadata\":{\"uid\":\"c\",\"annotations\":{" notes "}},\"spec\":{\"volumeName\":" \
     "\"v\",\"dataSourceRef\":{\"apiGroup\":\"" group "\",\"name\":\"i\"}},\"status\":{"   \
     "\"phase\":\"" phase "\"}}"
-#define OURS(notes) CLAIM(DC_KUBE_GROUP, "Bound", notes)
+#define OURS(notes)   CLAIM(DC_KUBE_GROUP, "Bound", notes)
+#define OF_CDI(notes) CLAIM("cdi.kubevirt.io\",\"kind\":\"VolumeImportSource", "Bound", notes)
 #define VOLUME(claim, notes)                                                               \
     "{\"metadata\":{\"annotations\":{" notes "}},\"spec\":{\"claimRef\":{\"uid\":\"" claim \
     "\"}}}"
@@ -38,6 +39,11 @@ static void proofs(void **state)
         {"... with an Available volume", CLAIM(DC_SNAPSHOT_GROUP, "Bound", CHOSEN),
          VOLUME("c", CHOSEN), DC_DATA_MISSING},
         {"... with one that it has named", CLAIM(DC_SNAPSHOT_GROUP, "Bound", ""), NULL,
+         DC_DATA_THERE},
+        {"a source of CDI without CSI", OF_CDI(CHOSEN), VOLUME("c", ""), DC_DATA_MISSING},
+        {"... populated by CDI", OF_CDI(CHOSEN "," NOTE(DC_NOTE_CDI_POD_PHASE, "Succeeded")),
+         VOLUME("c", ""), DC_DATA_THERE},
+        {"... with CSI", OF_CDI(CHOSEN), "{\"spec\":{\"csi\":{},\"claimRef\":{\"uid\":\"c\"}}}",
          DC_DATA_THERE},
         {"filled", OURS(CHOSEN), VOLUME("c", FROM("i")), DC_DATA_THERE},
         {"the volume is not seen yet", OURS(CHOSEN), NULL, DC_DATA_AWAITED},
