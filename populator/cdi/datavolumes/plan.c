@@ -237,7 +237,7 @@ static void report_no_claim(const struct dc_dv_observed *o, struct dc_dv_conditi
             c, false, "ErrClaimNotValid",
             "StorageProfile %s provides no accessModes for this claim, and the provisioner "
             "of the class has no CSIDriver object: set spec.claimPropertySets in the "
-            "profile, and install the driver",
+            "profile, or recreate the DataVolume with spec.storage.accessModes",
             o->untold_by);
     else if (lacks_modes(o))
         set_condition(
