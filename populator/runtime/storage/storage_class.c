@@ -172,6 +172,10 @@ bool dc_class_reads(const json_t *class, const char *where, const char *key)
     const char *name;
     json_t *value;
 
+    /* The name of local-path-provisioner depends on how it is installed. */
+    if (dc_class_lacks_csi(class) && strcmp(where, "annotations") == 0 &&
+        strcmp(key, DC_NOTE_VOLUME_TYPE) == 0)
+        return true;
     json_object_foreach (json_object_get(class, "parameters"), name, value) {
         const char *text =
             json_is_string(value) ? strcasestr(json_string_value(value), where) : NULL;

@@ -27,6 +27,9 @@ struct dc_view;
 #define DC_NOTE_BACKGROUND_RESTORES DC_PREFIX "background-restores"
 #define DC_NOTE_FILL_MODE           DC_PREFIX "fill-mode" /* "direct" or "worker" */
 
+/* On a PVC, for local-path-provisioner: "local" requests a PV to which fsGroup applies. */
+#define DC_NOTE_VOLUME_TYPE "volumeType"
+
 #define DC_NOTE_CLONE_STRATEGY "cdi.kubevirt.io/clone-strategy"
 #define DC_NOTE_DEFAULT_CLASS  "storageclass.kubernetes.io/is-default-class"
 
@@ -92,5 +95,5 @@ bool dc_class_is_per_tenant(const json_t *class);
 bool dc_class_has_tenant_keys(const json_t *class);
 /* Whether it names a Secret that no claim of ours can have; ret says by what, "KEY: VALUE". */
 bool dc_class_names_claim(const json_t *class, char *ret, size_t size);
-/* Whether a template reads this key of the claim's "labels" or "annotations". */
+/* Whether the provisioner or a template reads this key of a PVC's "labels" or "annotations". */
 bool dc_class_reads(const json_t *class, const char *where, const char *key);

@@ -138,6 +138,23 @@ static void test_copied(void **state)
     }
 }
 
+static void test_volume_type(void **state)
+{
+    static const struct dc_runtime_config config = {0};
+    dc_autojson json_t *user =
+        json_pack("{s{s{ss}}}", "metadata", "annotations", "volumeType", "local");
+
+    (void)state;
+    view->config = &config;
+    put_class("rancher.io/local-path", "", "");
+    dc_create_claim(view, user,
+                    json_pack("{s{ss} s{ss}}", "metadata", "name", "new", "spec",
+                              "storageClassName", "own"),
+                    &out);
+    assert_true(
+        dc_json_text_is(out.requests[0].body, "metadata.annotations.volumeType", "local"));
+}
+
 static const json_t *create_worker(void)
 {
     dc_worker_create(view,
@@ -220,6 +237,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_tenants, begin, end),
         cmocka_unit_test_setup_teardown(test_ceph, begin, end),
         cmocka_unit_test_setup_teardown(test_copied, begin, end),
+        cmocka_unit_test_setup_teardown(test_volume_type, begin, end),
         cmocka_unit_test_setup_teardown(test_worker_nodes, begin, end),
         cmocka_unit_test(test_short_names),
     };
