@@ -18,6 +18,7 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/new_claim.h"
+#include "runtime/storage/storage_class.h"
 
 bool dc_cache_label_is(const json_t *claim, const char *label, const char *value)
 {
@@ -177,7 +178,8 @@ static json_t *make_shape(const json_t *claim, const struct dc_copied_keys *copi
         !copy_members(dc_json_at(shape, "metadata.labels"),
                       dc_json_at(claim, "metadata.labels"), copied->labels) ||
         !copy_members(dc_json_at(shape, "metadata.annotations"), notes, copied->annotations) ||
-        !copy_member(dc_json_at(shape, "metadata.annotations"), notes, DC_NOTE_DISK_SIZE))
+        !copy_member(dc_json_at(shape, "metadata.annotations"), notes, DC_NOTE_DISK_SIZE) ||
+        !copy_member(dc_json_at(shape, "metadata.annotations"), notes, DC_NOTE_VOLUME_TYPE))
         return NULL;
     return dc_steal(shape);
 }
