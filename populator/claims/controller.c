@@ -132,6 +132,7 @@ static const struct dc_watch watches[] = {
     {DC_KUBE_EVENT, .incidental = true},
     {.kind = DC_KUBE_CDICONFIG},
     {DC_KUBE_NAMESPACE, .incidental = true},
+    {DC_KUBE_RESOURCEQUOTA, .incidental = true},
     /* For Clones. */
     {.kind = DC_KUBE_CLONE},
     {.kind = DC_KUBE_SNAPSHOTCLASS},

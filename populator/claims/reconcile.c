@@ -31,6 +31,7 @@
 #include "observe/placement.h"
 #include "observe/shortage.h"
 #include "observe/snapshot.h"
+#include "runtime/storage/front_quota.h"
 
 /* How long the finalizer of a filled claim waits for its Population. */
 #define SETTLE_MS 2000
@@ -206,6 +207,25 @@ static void forget_claim(const struct dc_action_run *run)
     dc_upload_end(run->claims, run->entry, !gone, run->view->now_ms);
 }
 
+/* Replace an action that would allocate storage with a wait, if the PVC exceeds a quota. */
+static void enforce_front_quota(const struct dc_action_run *run, struct dc_action *a)
+{
+    const bool allocates =
+        a->kind == DC_ACT_CREATE_HIDDEN_CLAIM || a->kind == DC_ACT_ASK_CACHE ||
+        a->kind == DC_ACT_SHARE_SNAPSHOT || a->kind == DC_ACT_CREATE_COPY_SOURCE ||
+        a->kind == DC_ACT_CREATE_SECOND_VOLUME || a->kind == DC_ACT_CLONE_DEVICE;
+    struct dc_err err = {0};
+
+    if (!allocates || run->s->hidden ||
+        dc_check_front_quota(run->view, run->s->claim, &err) == 0)
+        return;
+    a->kind = DC_ACT_REST;
+    a->wait_ms = DC_FRONT_QUOTA_RECHECK_MS;
+    a->report = (struct dc_report){
+        .phase = DC_PHASE_Pending, .event = DC_EVENT_WARNING, .reason = "WaitingForQuota"};
+    (void)snprintf(a->report.message, sizeof a->report.message, "%.500s", err.msg);
+}
+
 static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
 {
     struct dc_claims *c = run->claims;
@@ -216,6 +236,7 @@ static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
     observe_cache_refusal(run, s);
     dc_observe_history(c, run->view, s);
     dc_plan_next(&s->observed, &action);
+    enforce_front_quota(run, &action);
     dc_worker_share_adjust(c, e, s, &action);
     dc_stall_check(&e->stall, &s->observed, e->fill.pulled_bytes + e->fill.verified_bytes,
                    &action);
