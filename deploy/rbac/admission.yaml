@@ -63,11 +63,14 @@ spec:
         decant-controller writes its own Secrets only: certificates in its namespaces and for bundles, and
         tokens that belong to an Upload or a VolumeExport
       reason: Forbidden
-    # A volume without CSI changes hands only if it was made for a claim, or a hidden claim has it.
+    # A volume without CSI changes hands only if it was made for a claim, or a hidden claim has it, or Decant has
+    # populated it and an administrator has freed it.
     - expression: >-
         variables.isSecret || has(object.spec.csi) || oldObject == null ||
         oldObject.spec.?claimRef.?namespace.orValue("") == "decant-volumes" ||
-        has(oldObject.metadata.annotations) && "pv.kubernetes.io/provisioned-by" in oldObject.metadata.annotations
+        has(oldObject.metadata.annotations) && "pv.kubernetes.io/provisioned-by" in oldObject.metadata.annotations ||
+        !has(oldObject.spec.claimRef) && has(oldObject.metadata.annotations) &&
+        "populator.cdi.kubevirt.io/populated-from" in oldObject.metadata.annotations
       message: decant-controller changes no static PersistentVolume without CSI that a hidden claim does not have
       reason: Forbidden
     - expression: >-

@@ -5,6 +5,7 @@
 #include "base/num.h"
 #include "claims/bundle_secrets.h"
 #include "claims/fills.h"
+#include "claims/front_binding.h"
 #include "claims/front_classes.h"
 #include "claims/guards.h"
 #include "claims/hidden_claim.h"
@@ -228,7 +229,8 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_proxy_reconciler,         &dc_upload_reconciler,        &dc_population_reconciler,
     &dc_import_reconciler,        &dc_orphan_reconciler,        &dc_front_reconciler,
     &dc_bundle_reconciler,        &dc_guard_reconciler,         &dc_release_reconciler,
-    &dc_import_health_reconciler, &dc_upload_health_reconciler, &dc_released_volume_reconciler};
+    &dc_import_health_reconciler, &dc_upload_health_reconciler, &dc_released_volume_reconciler,
+    &dc_front_binding_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",
