@@ -318,6 +318,72 @@ static void reuse_marked_volume(void)
     await_filled(claim, URL);
 }
 
+#define OWN_QUOTA "own.storageclass.storage.k8s.io/"
+
+/* Returns an Import. */
+static const json_t *prepare_static_class(unsigned volumes)
+{
+    allow_worker_pods();
+    create_class("kubernetes.io/no-provisioner", "", "volumeBindingMode: WaitForFirstConsumer");
+    for (unsigned i = 0; i < volumes; i++)
+        create_static(sim_text("static-%u", i), DC_LABEL_FILLABLE ": 'true'");
+    return create_import("image", URL);
+}
+
+static const json_t *create_quota(const char *hard)
+{
+    const json_t *quota = sim_create(
+        "{kind: ResourceQuota, metadata: {namespace: app, name: storage}, spec: {hard: {%s}}}",
+        hard);
+
+    sim_settle();
+    return quota;
+}
+
+static void obey_quota_of_real_class(void)
+{
+    const json_t *import = prepare_static_class(2);
+    const json_t *quota = create_quota(OWN_QUOTA "persistentvolumeclaims: '0'");
+    const json_t *plain =
+        sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: app, name: plain}, "
+                   "spec: {storageClassName: own, accessModes: [ReadWriteOnce], resources: "
+                   "{requests: {storage: 1Gi}}}}");
+    const json_t *one = create_in("own-decant", "one", import, "volumeMode: Block");
+    const json_t *two = create_in("own-decant", "two", import, "volumeMode: Block");
+
+    sim_await(is_waiting_for(one, "WaitingForQuota") && is_waiting_for(two, "WaitingForQuota"));
+    sim_patch(quota, "{spec: {hard: {" OWN_QUOTA "persistentvolumeclaims: null, " OWN_QUOTA
+                     "requests.storage: 2Gi}}}");
+    await_filled(one, URL);
+    sim_run_for(SIM_MINUTE);
+    assert_true(is_waiting_for(two, "WaitingForQuota"));
+    sim_delete(plain);
+    await_filled(two, URL);
+}
+
+static void bind_retained_volume_again(void)
+{
+    const json_t *import = prepare_static_class(1);
+    const json_t *claim = create_in("own-decant", "data", import, "volumeMode: Block");
+
+    await_filled(claim, URL);
+    const json_t *volume = volume_of(claim);
+    sim_settle();
+    sim_delete(claim);
+    sim_await(!sim_latest(claim));
+    claim = create_in("own-decant", "data", import, "volumeMode: Block, volumeName: static-0");
+    sim_settle();
+    assert_true(dc_json_text_is(sim_latest(volume), "status.phase", "Released"));
+
+    const json_t *quota = create_quota(OWN_QUOTA "requests.storage: '0'");
+    sim_patch(volume, "{spec: {claimRef: null}}");
+    sim_settle();
+    assert_null(dc_json_at(sim_latest(volume), "spec.claimRef"));
+    sim_delete(quota);
+    sim_await(dc_json_text_is(sim_latest(claim), "status.phase", "Bound"));
+    assert_string_equal(sim_content(sim_latest(claim)), URL);
+}
+
 static struct dc_claims_settings settings = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
 static const struct dc_controller_entry controllers[] = {{&dc_claims_controller, &settings},
@@ -346,6 +412,8 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(rely_on_zeros_once)},
     {SCENARIO(drop_front_of_late_driver)},
     {SCENARIO(share_out_marked_volumes), .certificates = true},
+    {SCENARIO(obey_quota_of_real_class), .certificates = true},
+    {SCENARIO(bind_retained_volume_again), .certificates = true},
 };
 
 SIM_MAIN(scenarios)
