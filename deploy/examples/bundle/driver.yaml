@@ -16,6 +16,8 @@ apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: vendor}
 provisioner: csi.vendor.example
+# Kubelet applies fsGroup only to a PV that specifies its file system.
+parameters: {csi.storage.k8s.io/fstype: ext4}
 volumeBindingMode: WaitForFirstConsumer
 ---
 apiVersion: v1
