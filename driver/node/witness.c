@@ -3,7 +3,8 @@
  * node/witness.c - decant-witness TASK PATH SEED: looks at a volume from an ordinary pod, for
  * `decant doctor --storage-class`. What it finds is the pod's termination message.
  *
- * Exit status 0: as expected; 1: the content is not; 2: it could not be told.
+ * Exit status 0: as expected; 1: the content is not; 2: it could not be told; 3: the pod has no
+ * permission to open PATH.
  *
  * `decant-witness wait` does nothing until it is killed: it is the program of a guard pod.
  */
@@ -170,6 +171,8 @@ static int run_task(struct witness *w, const char *name, const char *path)
         dc_autoclose int fd = open(path, tasks[i].access | O_CLOEXEC);
 
         w->fd = fd;
+        if (fd < 0 && errno == EACCES)
+            return dc_fail(&w->err, DC_DENIED, errno, "open %s", path);
         return fd >= 0 ? tasks[i].run(w)
                        : dc_fail(&w->err, errno == ENOENT ? DC_CORRUPT : DC_DEVICE, errno,
                                  "open %s", path);
@@ -195,5 +198,7 @@ int main(int argc, char **argv)
         return 2;
     if (w.err.kind == DC_OK)
         return 0;
+    if (w.err.kind == DC_DENIED)
+        return 3;
     return w.err.kind == DC_CORRUPT ? 1 : 2;
 }

@@ -35,7 +35,8 @@ decant_room(cli
         cache.c gateway_client.c hold.c images.c locate.c options.c protect.c snapshots.c status.c status_table.c text.c upload.c upload_claim.c upload_file.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c ${CMAKE_CURRENT_BINARY_DIR}/crds.c
         backups/classes.c backups/create.c backups/files.c backups/list.c backups/options.c backups/prune.c backups/recover.c
         backups/recovery.c backups/salvage.c backups/store.c backups/verify.c backups/volume.c
-        proof/checks.c proof/leftovers.c proof/objects.c proof/programs.c proof/proof.c proof/report.c
+        proof/checks.c proof/host_directory.c proof/leftovers.c proof/objects.c proof/programs.c proof/proof.c proof/report.c
+        proof/start_over.c
     LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_plan decant_runtime)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE confined_child)

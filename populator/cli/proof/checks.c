@@ -51,6 +51,19 @@ static int compare_two_volumes(struct proof *p, struct dc_err *err)
     return -1;
 }
 
+/* In an existing namespace, that directory can contain the files of users. */
+static int limit_to_one_volume(struct proof *p, struct dc_err *err)
+{
+    if (p->settings->proof_ns)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the volumes of a namespace share one directory. Run the test without "
+                       "--proof-namespace");
+    p->directory_per_namespace = p->lacks_block = true;
+    return dc_fail(
+        err, DC_UNSUPPORTED, 0,
+        "the volumes of a namespace share one directory, so only one volume is tested");
+}
+
 static int check_private(struct proof *p, struct dc_err *err)
 {
     char place[200];
@@ -58,27 +71,23 @@ static int check_private(struct proof *p, struct dc_err *err)
     if (dc_class_is_static(p->class))
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the volumes of this class are made by hand, and would be used up");
-    if (dc_class_shares_storage(p->class, place, sizeof place))
+    if (dc_class_mixes_namespaces(p->class))
         return dc_fail(err, DC_CORRUPT, 0, "its parameters give several volumes one directory");
+    if (dc_class_shares_storage(p->class, place, sizeof place))
+        return limit_to_one_volume(p, err);
     p->is_private = compare_two_volumes(p, err) == 0;
     if (err->kind == DC_CORRUPT)
         proof_advise(p, DC_NOTE_PRIVATE, "false", "Decant then refuses to fill its claims");
     if (!p->is_private)
         return -1;
-    if (dc_json_text_is(p->class, "reclaimPolicy", "Retain") &&
-        !dc_driver_isolates_volumes(get_driver(p)))
-        proof_advise(p, DC_NOTE_PRIVATE, "true", "volumes of failed fills are then deleted");
     return pass_with(p, "two new volumes are empty, and do not see each other's files");
 }
 
 static int check_topology(struct proof *p, struct dc_err *err)
 {
-    dc_autojson json_t *claim = NULL, *volume = NULL;
-    char name[PROOF_NAME_SIZE];
+    dc_autojson json_t *volume = NULL;
 
-    if (proof_get(p, DC_KUBE_PVC, p->ns, proof_name(p, "files", name), &claim, err) != 0 ||
-        proof_get(p, DC_KUBE_PV, NULL, dc_json_text_or_empty(claim, "spec.volumeName"), &volume,
-                  err) != 0)
+    if (proof_get_volume(p, "files", &volume, err) != 0)
         return -1;
     if (!dc_json_at(volume, "spec.nodeAffinity.required"))
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -140,6 +149,15 @@ static int look_at_fill(struct proof *p, const char *role, struct dc_err *err)
     return dc_json_text_is(population, "status.phase", "Failed") ? -1 : 0;
 }
 
+static int upload_and_verify(struct proof *p, const char *role, bool archive,
+                             struct dc_err *err)
+{
+    if (proof_upload(p, role, archive ? "files.tar" : "disk.img", err) != 0 ||
+        proof_await(p, look_at_fill, role, err) != 0)
+        return -1;
+    return proof_witness(p, role, archive ? "check-tree" : "check-disk", err);
+}
+
 static int fill_by_upload(struct proof *p, struct proof_claim claim, bool archive,
                           struct dc_err *err)
 {
@@ -147,11 +165,9 @@ static int fill_by_upload(struct proof *p, struct proof_claim claim, bool archiv
     if (proof_create(p, DC_KUBE_UPLOAD, claim.role,
                      json_pack("{s{ss*}}", "spec", "contentType", archive ? "archive" : NULL),
                      err) != 0 ||
-        proof_create_claim(p, &claim, err) != 0 ||
-        proof_upload(p, claim.role, archive ? "files.tar" : "disk.img", err) != 0 ||
-        proof_await(p, look_at_fill, claim.role, err) != 0)
+        proof_create_claim(p, &claim, err) != 0)
         return -1;
-    return proof_witness(p, claim.role, archive ? "check-tree" : "check-disk", err);
+    return upload_and_verify(p, claim.role, archive, err);
 }
 
 static const char *find_mode(struct proof *p, const char *role)
@@ -169,6 +185,8 @@ static int check_upload(struct proof *p, struct dc_err *err)
         image >= 0 && dc_pattern_write(image, p->seed, err) == 0 &&
         fill_by_upload(p, (struct proof_claim){.role = "disk", .block = !p->lacks_block}, false,
                        err) == 0;
+    if (p->has_disk && p->lacks_block)
+        p->image_file_role = "disk";
     return p->has_disk ? pass_with(p, "filled in %s mode, and a pod has read every byte",
                                    find_mode(p, "disk"))
                        : -1;
@@ -270,9 +288,40 @@ static int require_disk(const struct proof *p, struct dc_err *err)
                        : dc_fail(err, DC_PRECONDITION, 0, "it needs the volume of the upload");
 }
 
+static int check_start_over(struct proof *p, struct dc_err *err)
+{
+    static const char role[] = "retried";
+    dc_autojson json_t *retained = NULL;
+    struct dc_err ignored = {0};
+
+    if (require_disk(p, err) != 0 || proof_discard_first_attempt(p, role, err) != 0 ||
+        upload_and_verify(p, role, false, err) != 0)
+        return -1;
+    p->image_file_role = role;
+    if (proof_compare_attempts(p, role, err) != 0)
+        return -1;
+    if (proof_get(p, DC_KUBE_PV, NULL, dc_name(p->discarded), &retained, &ignored) == 0)
+        proof_advise(p, DC_NOTE_PRIVATE, "true", "volumes of failed fills are then deleted");
+    return pass_with(p, "after a corrected checksum, the second attempt has its own volume");
+}
+
+static int check_non_root(struct proof *p, struct dc_err *err)
+{
+    if (!p->image_file_role)
+        return dc_fail(err, DC_PRECONDITION, 0, "it needs a populated Filesystem volume");
+    if (proof_witness_without_root(p, p->image_file_role, "check-disk", err) == 0)
+        return pass_with(p, "a pod with fsGroup can read disk.img without root");
+    if (err->kind != DC_UNSUPPORTED)
+        return -1;
+    if (strstr(get_driver(p), "local-path"))
+        proof_advise(p, "defaultVolumeType", "local", "fsGroup then applies to new volumes");
+    return dc_wrap(err, "fsGroup has no effect, so pods need the supplemental group 107");
+}
+
 static int check_export(struct proof *p, struct dc_err *err)
 {
-    if (require_disk(p, err) != 0 || proof_download(p, "disk", "export.img", "raw", err) != 0)
+    if (require_disk(p, err) != 0 || proof_require_allowed_directory(p, "disk", err) != 0 ||
+        proof_download(p, "disk", "export.img", "raw", err) != 0)
         return -1;
     dc_autoclose int image = proof_open_file(p, "export.img", O_RDONLY, err);
 
@@ -294,7 +343,8 @@ static int compare_metadata(struct proof *p, struct dc_err *err)
 
 static int check_files(struct proof *p, struct dc_err *err)
 {
-    if (proof_download(p, "files", "files.tar", "tar", err) != 0 ||
+    if (proof_require_allowed_directory(p, "files", err) != 0 ||
+        proof_download(p, "files", "files.tar", "tar", err) != 0 ||
         fill_by_upload(p, (struct proof_claim){.role = "archive"}, true, err) != 0)
         return -1;
     return compare_metadata(p, err);
@@ -327,7 +377,7 @@ static int check_clone(struct proof *p, struct dc_err *err)
     const struct proof_claim claim = {
         .role = "clone", .source = "Clone", .block = !p->lacks_block, .larger = true};
 
-    return require_disk(p, err) == 0
+    return require_disk(p, err) == 0 && proof_require_allowed_directory(p, "disk", err) == 0
                ? try_clone(p, &claim, "PersistentVolumeClaim", "disk", err)
                : -1;
 }
@@ -429,21 +479,23 @@ static int check_snapshot_count(struct proof *p, struct dc_err *err)
 const struct proof_check *proof_checks(void)
 {
     static const struct proof_check checks[] = {
-        {"private", check_private},
-        {"topology", check_topology},
-        {"zeros", check_zeros},
-        {"upload", check_upload},
-        {"direct-block", check_direct_block},
-        {"direct-filesystem", check_direct_filesystem},
-        {"worker-block", check_worker_block},
-        {"worker-filesystem", check_worker_filesystem},
-        {"export", check_export},
-        {"file-metadata", check_files},
-        {"clone", check_clone},
-        {"snapshot", check_snapshot},
-        {"exact-restore", check_exact_restore},
-        {"snapshot-count", check_snapshot_count},
-        {NULL, NULL},
+        {"private", .run = check_private},
+        {"topology", .run = check_topology},
+        {"zeros", .run = check_zeros},
+        {"upload", .run = check_upload, .needs_only_one_volume = true},
+        {"direct-block", .run = check_direct_block},
+        {"direct-filesystem", .run = check_direct_filesystem},
+        {"worker-block", .run = check_worker_block},
+        {"worker-filesystem", .run = check_worker_filesystem},
+        {"start-over", .run = check_start_over},
+        {"non-root", .run = check_non_root, .needs_only_one_volume = true},
+        {"export", .run = check_export, .needs_only_one_volume = true},
+        {"file-metadata", .run = check_files},
+        {"clone", .run = check_clone},
+        {"snapshot", .run = check_snapshot},
+        {"exact-restore", .run = check_exact_restore},
+        {"snapshot-count", .run = check_snapshot_count},
+        {0},
     };
 
     return checks;

@@ -55,7 +55,8 @@ static bool is_gone(struct proof *p, const struct trace *t, const char *role,
         return false;
     dc_err_clear(err);
     json_array_foreach (objects, i, object) {
-        if (!has_name(p, role,
+        if (!(p->discarded && dc_json_is_same_object(object, p->discarded)) &&
+            !has_name(p, role,
                       t->owner ? dc_json_str(object, t->owner)
                                : dc_json_label(object, DC_LABEL_CLAIM_NAME)))
             continue;

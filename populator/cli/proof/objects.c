@@ -25,6 +25,17 @@ int proof_get(struct proof *p, enum dc_kube_kind kind, const char *ns, const cha
     return cli_ask_one(p->session, &request, ret, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
+int proof_get_volume(struct proof *p, const char *role, json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *claim = NULL;
+    char name[PROOF_NAME_SIZE];
+
+    if (proof_get(p, DC_KUBE_PVC, p->ns, proof_name(p, role, name), &claim, err) != 0)
+        return -1;
+    return proof_get(p, DC_KUBE_PV, NULL, dc_json_text_or_empty(claim, "spec.volumeName"), ret,
+                     err);
+}
+
 int proof_create(struct proof *p, enum dc_kube_kind kind, const char *role, json_t *body,
                  struct dc_err *err)
 {

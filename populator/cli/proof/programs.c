@@ -21,6 +21,8 @@
 #define DEVICE "/dev/volume"
 #define MOUNT  "/volume"
 
+enum { ROOT = 0, ORDINARY_USER = 1000 };
+
 /* --- The witness --- */
 
 static json_t *make_container(const struct proof *p, const char *task, bool block)
@@ -85,14 +87,21 @@ static json_t *make_affinity(struct proof *p, const char *claim)
                      "requiredDuringSchedulingIgnoredDuringExecution", make_requirement(p));
 }
 
-static json_t *make_pod(struct proof *p, const json_t *claim, const char *task)
+static json_t *make_security_context(int user)
+{
+    return user == ROOT ? json_pack("{si}", "runAsUser", user)
+                        : json_pack("{si si si}", "runAsUser", user, "runAsGroup", user,
+                                    "fsGroup", user);
+}
+
+static json_t *make_pod(struct proof *p, const json_t *claim, const char *task, int user)
 {
     const json_t *worker = dc_json_at(p->template, "template.spec");
 
     return json_pack(
-        "{s{ss sb si s{si} sO* sO* sO* so* s[o] s[{ss s{ss}}]}}", "spec", "restartPolicy",
-        "Never", "automountServiceAccountToken", 0, "terminationGracePeriodSeconds", 1,
-        "securityContext", "runAsUser", 0, "nodeSelector",
+        "{s{ss sb si so sO* sO* sO* so* s[o] s[{ss s{ss}}]}}", "spec", "restartPolicy", "Never",
+        "automountServiceAccountToken", 0, "terminationGracePeriodSeconds", 1,
+        "securityContext", make_security_context(user), "nodeSelector",
         json_object_get(worker, "nodeSelector"), "tolerations",
         json_object_get(worker, "tolerations"), "imagePullSecrets",
         json_object_get(worker, "imagePullSecrets"), "affinity",
@@ -139,6 +148,9 @@ static int look_at_witness(struct proof *p, const char *role, struct dc_err *err
                        dc_json_text_or_empty(pod, "spec.nodeName"));
     if (dc_json_int(end, "exitCode") == 1)
         return dc_fail(err, DC_CORRUPT, 0, "%s", message);
+    if (dc_json_int(end, "exitCode") == 3 &&
+        dc_json_int(pod, "spec.securityContext.runAsUser") != ROOT)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "%s", message);
     if (dc_json_int(end, "exitCode") != 0)
         return dc_fail(err, DC_DEVICE, 0, "the pod that reads the volume has ended with %s: %s",
                        dc_json_text_or_empty(end, "reason"), message);
@@ -157,17 +169,29 @@ static int remove_pod(struct proof *p, const char *role, struct dc_err *err)
 }
 
 /* The pod has the name of its claim, so the events of both are found together. */
-int proof_witness(struct proof *p, const char *role, const char *task, struct dc_err *err)
+static int run_witness(struct proof *p, const char *role, const char *task, int user,
+                       struct dc_err *err)
 {
     char name[PROOF_NAME_SIZE];
     dc_autojson json_t *claim = NULL;
     struct dc_err later = {0};
 
     if (proof_get(p, DC_KUBE_PVC, p->ns, proof_name(p, role, name), &claim, err) != 0 ||
-        proof_create(p, DC_KUBE_POD, role, make_pod(p, claim, task), err) != 0)
+        proof_create(p, DC_KUBE_POD, role, make_pod(p, claim, task, user), err) != 0)
         return -1;
     const int rc = proof_await(p, look_at_witness, role, err);
     return proof_await(p, remove_pod, role, rc == 0 ? err : &later) == 0 ? rc : -1;
+}
+
+int proof_witness(struct proof *p, const char *role, const char *task, struct dc_err *err)
+{
+    return run_witness(p, role, task, ROOT, err);
+}
+
+int proof_witness_without_root(struct proof *p, const char *role, const char *task,
+                               struct dc_err *err)
+{
+    return run_witness(p, role, task, ORDINARY_USER, err);
 }
 
 /* --- Uploads and downloads --- */

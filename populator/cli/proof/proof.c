@@ -101,16 +101,17 @@ static void run_checks(struct proof *p)
 
     (void)fprintf(
         stderr,
-        "Proving storage class %s in namespace %s, with up to 13 volumes, 6 snapshots, and "
+        "Proving storage class %s in namespace %s, with up to 14 volumes, 6 snapshots, and "
         "temporary ones for copies.\n",
         dc_name(p->class), p->ns);
-    do
-        run_check(p, check++);
-    while (check->name && p->is_private && !p->session->interrupted);
+    run_check(p, check++);
+    for (; check->name && !p->session->interrupted; check++)
+        if (p->is_private || (p->directory_per_namespace && check->needs_only_one_volume))
+            run_check(p, check);
     const bool was_interrupted = p->session->interrupted;
 
     p->session->interrupted = false;
-    run_check(p, &(struct proof_check){"nothing-left", proof_clean_up});
+    run_check(p, &(struct proof_check){"nothing-left", .run = proof_clean_up});
     if (was_interrupted)
         p->exit = COPY_EXIT_INTERRUPTED;
 }
@@ -139,6 +140,7 @@ enum copy_exit cli_prove_class(struct cli_session *session, const struct cli_set
         (void)dc_dir_erase(AT_FDCWD, p.folder, &ignored);
     }
     json_decref(p.class);
+    json_decref(p.discarded);
     json_decref(p.template);
     return p.exit;
 }

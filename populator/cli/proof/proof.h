@@ -36,6 +36,12 @@ struct proof {
     /* What checks have found, for later ones. */
     bool is_private, lacks_block, has_disk;
     bool direct_fails;
+    /* All volumes of the namespace share a directory, so only one of them can be populated. */
+    bool directory_per_namespace;
+    /* The role of a populated Filesystem PVC with a disk.img. NULL: there is none yet. */
+    const char *image_file_role;
+    /* The PV of the attempt that the check start-over has discarded. */
+    json_t *discarded;
     char lacking[128]; /* the kinds of metadata that the storage itself does not keep */
     char node[256];    /* on which the first pod has run */
 
@@ -55,15 +61,33 @@ enum copy_exit cli_prove_class(struct cli_session *session, const struct cli_set
 struct proof_check {
     const char *name;
     int (*run)(struct proof *p, struct dc_err *err);
+    bool needs_only_one_volume;
 };
 /* The first one proves that volumes are private. The last has a NULL name. */
 const struct proof_check *proof_checks(void);
+
+/* --- start_over.c --- */
+
+/*
+ * Create a PVC whose upload fails on a wrong checksum, correct the Upload, and wait until Decant
+ * has discarded the first PV. Sets p->discarded.
+ */
+int proof_discard_first_attempt(struct proof *p, const char *role, struct dc_err *err);
+/* Fail if the PVC's PV has the same storage as the discarded one. */
+int proof_compare_attempts(struct proof *p, const char *role, struct dc_err *err);
+
+/* --- host_directory.c --- */
+
+/* Fail if the PVC's volume is in a directory of a node that Decant may not clone or export from. */
+int proof_require_allowed_directory(struct proof *p, const char *role, struct dc_err *err);
 
 /* --- objects.c. Objects are given by their role, such as "disk", which ends their name. --- */
 
 const char *proof_name(const struct proof *p, const char *role, char ret[PROOF_NAME_SIZE]);
 int proof_get(struct proof *p, enum dc_kube_kind kind, const char *ns, const char *name,
               json_t **ret, struct dc_err *err);
+/* The PV that the PVC is bound to. */
+int proof_get_volume(struct proof *p, const char *role, json_t **ret, struct dc_err *err);
 /* Takes body, the object without its kind and name. */
 int proof_create(struct proof *p, enum dc_kube_kind kind, const char *role, json_t *body,
                  struct dc_err *err);
@@ -89,6 +113,9 @@ int proof_await(struct proof *p, proof_look_fn *look, const char *role, struct d
 
 /* Run a task of node/witness.c on a claim, until its pod is gone. It sets p->note. */
 int proof_witness(struct proof *p, const char *role, const char *task, struct dc_err *err);
+/* The same as another user than root, with fsGroup. DC_UNSUPPORTED: permission is denied. */
+int proof_witness_without_root(struct proof *p, const char *role, const char *task,
+                               struct dc_err *err);
 /* `decant upload` and `decant download`, with a file of p->folder. */
 int proof_upload(struct proof *p, const char *role, const char *file, struct dc_err *err);
 int proof_download(struct proof *p, const char *role, const char *file, const char *format,
