@@ -68,6 +68,8 @@ struct dc_store_call {
     struct dc_object_lock lock;
     bool wants_checksum;
     bool deep; /* also what is in folders below */
+    /* With deep: the store may omit hidden folders, and those more than so many levels down. */
+    unsigned levels;
     /* DC_EXISTS, or DC_UNSUPPORTED where the store refuses the condition. Some ignore it. */
     bool if_absent;
     bool once;             /* it is not tried again */

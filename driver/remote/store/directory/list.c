@@ -53,12 +53,19 @@ static int may_be_object(const struct dirent *e)
            !dc_starts_with(e->d_name, DIRECTORY_UNFINISHED);
 }
 
+static int fail_to_list(const struct dc_store_call *c, const char *path, struct dc_err *err)
+{
+    const struct dc_store_call part = {.store = c->store, .folder = c->folder, .name = path};
+
+    return directory_fail(&part, "list all of", err);
+}
+
 /* Takes fd, where -1 has its reason in errno. A folder that is gone has no objects. */
 static int enter_folder(struct dc_store_call *c, int fd, const char *path, size_t len,
                         struct dc_err *err)
 {
     if (fd < 0)
-        return errno == ENOENT ? 0 : directory_fail(c, "list all of", err);
+        return errno == ENOENT ? 0 : fail_to_list(c, path, err);
     struct level *l = calloc(1, sizeof *l + len + 1);
     if (!l) {
         (void)close(fd);
@@ -70,7 +77,7 @@ static int enter_folder(struct dc_store_call *c, int fd, const char *path, size_
     c->own = l;
     l->n =
         fstat(fd, &l->st) == 0 ? scandirat(fd, ".", &l->names, may_be_object, alphasort) : -1;
-    return l->n >= 0 ? 0 : directory_fail(c, "list all of", err);
+    return l->n >= 0 ? 0 : fail_to_list(c, path, err);
 }
 
 /* A link may lead back up. */
@@ -79,6 +86,15 @@ static bool is_being_read(const struct level *l, const struct stat *st)
     while (l && (l->st.st_dev != st->st_dev || l->st.st_ino != st->st_ino))
         l = l->above;
     return l != NULL;
+}
+
+static bool wants_folder(const struct dc_store_call *c, const char *name)
+{
+    unsigned depth = 0;
+
+    for (const struct level *l = c->own; l; l = l->above)
+        depth++;
+    return c->deep && (c->levels == 0 || (name[0] != '.' && depth <= c->levels));
 }
 
 static int take_name(struct dc_store_call *c, const char *name, struct dc_err *err)
@@ -92,8 +108,8 @@ static int take_name(struct dc_store_call *c, const char *name, struct dc_err *e
     if (!dc_starts_with(path, c->name))
         return 0;
     if (fstatat(l->fd, name, &st, 0) != 0)
-        return errno == ENOENT ? 0 : directory_fail(c, "list all of", err);
-    if (S_ISDIR(st.st_mode) && c->deep && !is_being_read(l, &st))
+        return errno == ENOENT ? 0 : fail_to_list(c, path, err);
+    if (S_ISDIR(st.st_mode) && wants_folder(c, name) && !is_being_read(l, &st))
         return enter_folder(c, openat(l->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC), path,
                             strlen(path), err);
     if (!S_ISREG(st.st_mode))

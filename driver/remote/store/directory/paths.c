@@ -45,7 +45,7 @@ static int make_folder(char *path)
     slash[1] = '\0';
     dc_autoclose int above = make_folder(path);
     slash[1] = first;
-    if (above < 0 || (mkdir(path, 0777) != 0 && errno != EEXIST) ||
+    if (above < 0 || (mkdir(path, 0700) != 0 && errno != EEXIST) ||
         dc_dir_sync(above, &(struct dc_err){0}) != 0)
         return -1;
     return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -64,7 +64,7 @@ static int create_unfinished(const struct dc_store_call *c, char ret_id[64], str
     if (make_prefix(name, prefix, err) != 0)
         return -1;
     (void)snprintf(ret_id, 64, "%s%08x%08x", prefix, arc4random(), arc4random());
-    const int fd = openat(dir, ret_id, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    const int fd = openat(dir, ret_id, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return directory_fail(c, "create", err);
     (void)flock(fd, LOCK_EX | LOCK_NB); /* where there are no locks, nobody takes it over */
