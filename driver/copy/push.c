@@ -20,8 +20,10 @@
 #include "copy/progress.h"
 #include "copy/report.h"
 #include "copy/signals.h"
+#include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "push/push.h"
+#include "push/standalone.h"
 #include "push/task.h"
 #include "registry/reference.h"
 #include "store/directory/directory.h"
@@ -271,6 +273,52 @@ static int take_lock(const struct copy_settings *s, struct dc_object_lock *ret,
     return 0;
 }
 
+/* Whether a push to the object `target` may write the object `name` beside it. */
+static bool writes_object(const char *target, const char *name)
+{
+    const size_t len = (size_t)dc_blocks_volume_len(name);
+
+    return strcmp(target, name) == 0 || (len > 0 && strncmp(target, name, len) == 0 &&
+                                         strcmp(target + len, DC_CHAIN_ENDING) == 0);
+}
+
+static bool is_same_file(const char *one, const char *other)
+{
+    struct stat a, b;
+
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+/* Directories are compared by inode, as they may be mounted in several places. */
+static int check_overlap(const struct dc_push_spec *spec, struct dc_err *err)
+{
+    DC_AUTO(dc_store_close) struct dc_store *store = NULL;
+    dc_autofree char *source = realpath(spec->path, NULL);
+
+    if (!source || dc_store_open(&(struct dc_store_access){.spec = &spec->to}, &store,
+                                 &(struct dc_err){0}) != 0)
+        return 0; /* the push reports it */
+    const char *name = strrchr(source, '/') + 1;
+    dc_autofree char *path = dc_asprintf("%s%s", store->path, name);
+    if (!path)
+        return dc_fail(err, DC_NO_MEMORY, 0, "URL");
+    if (writes_object(store->name, name) && is_same_file(path, source))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the push would replace its own source, %s. Use another URL",
+                       spec->path);
+    for (char *slash; (slash = strrchr(path, '/')); *slash = '\0') {
+        slash[1] = '\0';
+        if (is_same_file(path, source))
+            return dc_fail(
+                err, DC_BAD_INPUT, 0,
+                "URL is inside %s, so each backup would contain the earlier ones. Push to "
+                "a path outside it",
+                spec->path);
+    }
+    return 0;
+}
+
 static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_err *err)
 {
     if (!is_push_to_registry(c->s) && !dc_directory_is_named(c->s->target) &&
@@ -298,7 +346,7 @@ static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_er
     if (access(c->s->source, R_OK) != 0)
         return dc_fail(err, DC_DEVICE, errno, "DISK %s", c->s->source);
     spec->to = c->to.spec;
-    return 0;
+    return dc_directory_is_named(c->s->target) ? check_overlap(spec, err) : 0;
 }
 
 /* --- While it runs --- */
@@ -423,6 +471,7 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
     struct dc_err err = {0};
     struct dc_push_spec spec = {.path = s->source,
                                 .changes_since = s->changes_since,
+                                .is_standalone = true,
                                 .memory_bytes = s->memory,
                                 .connections = (unsigned)s->connections,
                                 .max_tries = MAX_TRIES,
@@ -440,7 +489,7 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
         code = exit_of(&err);
     }
     double seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
-    if (result.new_chain[0])
+    if (result.new_chain[0] && err.kind != DC_EXISTS)
         copy_line(
             stderr,
             "decant push: all blocks are stored, as the chain in %s cannot be continued: %s",

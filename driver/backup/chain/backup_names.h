@@ -8,6 +8,10 @@
  *     manifests.yaml.age   the same of an encrypted backup
  *     .decant-hold         later, with any content: neither the backup nor what it needs is deleted
  *     .decant-drill        later: what drills have found
+ *
+ * "decant push" writes neither .decant-owner nor manifests, but a marker for each volume:
+ *
+ *     disk.decant-push     first: which objects are the volume's. Its index completes it
  */
 #pragma once
 #include <stdbool.h>
@@ -19,6 +23,10 @@
 #define DC_BACKUP_VERDICT       ".decant-drill"
 #define DC_BACKUP_MANIFESTS     "manifests.yaml"
 #define DC_BACKUP_MANIFESTS_AGE "manifests.yaml.age"
+#define DC_BACKUP_PUSH          ".decant-push"
+
+/* The owner in each DC_BACKUP_PUSH marker. */
+#define DC_PUSH_OWNER "push"
 
 static inline bool dc_backup_is_manifests(const char *name)
 {

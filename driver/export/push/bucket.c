@@ -31,6 +31,7 @@
 #include "push/part_reader.h"
 #include "push/push.h"
 #include "push/sealed_file.h"
+#include "push/standalone.h"
 #include "push/unfinished.h"
 #include "push/written.h"
 
@@ -289,6 +290,7 @@ struct push {
         bool is_refused;
         uint64_t starved_ms; /* for which a lane has waited for the reader */
     } round;
+    bool replaces_chain;
     struct dc_err new_chain; /* as in the result */
     struct dc_push_result result;
 };
@@ -566,26 +568,10 @@ static int end_chain(struct push *p, struct dc_err *err)
 
 /* --- Complete backups --- */
 
-/* The length of the volume's name, if a backup could have this object; else 0. */
-static int volume_length(const char *name)
-{
-    static const char *const endings[] = {".zst",
-                                          ".gz",
-                                          DC_CHAIN_CHANGES,
-                                          ".zst" DC_AGE_ENDING,
-                                          ".gz" DC_AGE_ENDING,
-                                          DC_CHAIN_CHANGES DC_AGE_ENDING};
-
-    for (size_t i = 0; i < DC_LEN(endings); i++)
-        if (dc_ends_with(name, endings[i]) && dc_chain_is_name(name))
-            return (int)(strlen(name) - strlen(endings[i]));
-    return 0;
-}
-
 /* Whoever pushes: a person, another export, or the agent of one that was given up. */
 static int refuse_backup(const struct dc_store_folder *f, const char *name, struct dc_err *err)
 {
-    const int len = volume_length(name);
+    const int len = dc_blocks_volume_len(name);
     dc_autofree char *index = dc_asprintf("%.*s" DC_CHAIN_ENDING, len, name);
     bool is_complete = false;
 
@@ -603,6 +589,26 @@ static int refuse_backup(const struct dc_store_folder *f, const char *name, stru
                    "%s: its folder has a complete backup of this volume, which is never "
                    "written again; use another url",
                    dc_folder_show(f, name));
+}
+
+/* Before the upload and again at its end, as other backups may have been stored meanwhile. */
+static int check_target(struct push *p, struct dc_err *err)
+{
+    if (refuse_backup(&p->folder, p->to.name, err) != 0)
+        return -1;
+    return p->spec->is_standalone
+               ? dc_standalone_check_target(&p->folder, &p->replaces_chain, err)
+               : 0;
+}
+
+/* A chain that is replaced keeps its marker, and so its date, until the new one is complete. */
+static int write_marker(const struct push *p, struct dc_err *err)
+{
+    if (!p->spec->is_standalone || !p->blocks)
+        return 0;
+    return dc_standalone_write_marker(&p->folder, p->blocks,
+                                      p->index.n_objects > 1 ? p->spec->changes_since : NULL,
+                                      p->result.tree, err);
 }
 
 /* --- The whole --- */
@@ -671,7 +677,7 @@ static int fill_upload(struct push *p, struct dc_err *err)
         dc_resealing_done(&p->lanes[i].resealing);
     }
     free(dc_steal(p->lanes));
-    if (rc != 0 || refuse_backup(&p->folder, p->to.name, err) != 0 ||
+    if (rc != 0 || check_target(p, err) != 0 ||
         (p->spec->check && p->spec->check(p->spec->arg, err) != 0))
         return -1;
     return dc_unfinished_complete(&p->to, p->parts, &p->object, err);
@@ -687,8 +693,8 @@ static int begin_upload(struct push *p, struct dc_err *err)
 static int push_parts(struct push *p, struct dc_err *err)
 {
     p->to.upload.part_bytes = part_size(p);
-    if (dc_unfinished_find(&p->to, err) != 0 ||
-        refuse_backup(&p->folder, p->to.name, err) != 0 || begin_upload(p, err) != 0)
+    if (dc_unfinished_find(&p->to, err) != 0 || check_target(p, err) != 0 ||
+        (!p->replaces_chain && write_marker(p, err) != 0) || begin_upload(p, err) != 0)
         return -1;
     if (fill_upload(p, err) != 0) {
         if (p->to.is_hopeless || p->spec->to.key || err->kind == DC_EXISTS ||
@@ -744,8 +750,8 @@ int dc_push_to_bucket(const struct dc_push_spec *spec, struct dc_push_result *re
     const bool chain = dc_chain_is_index(spec->to.url);
 
     if (open_push(&p, err) == 0 && (!chain || begin_chain(&p, err) == 0) &&
-        push_parts(&p, err) == 0 && chain)
-        (void)end_chain(&p, err);
+        push_parts(&p, err) == 0 && chain && end_chain(&p, err) == 0 && p.replaces_chain)
+        (void)write_marker(&p, err);
     if (err->kind == DC_OK)
         memcpy(p.result.version, p.object.version, sizeof p.result.version);
     dc_part_reader_free(p.reader);

@@ -48,6 +48,7 @@ struct dc_push_spec {
     struct dc_source_spec to;
     /* Where `to` is the index of a chain (chain/names.h): the folder with the one to continue; NULL: none. */
     const char *changes_since;
+    bool is_standalone; /* no VolumeExport has reserved the folder: push/standalone.h */
     struct dc_object_lock
         lock; /* in a bucket: of all that a reader needs, also in earlier folders */
     /*

@@ -19,7 +19,7 @@ struct order {
     enum dc_push_content content;
     struct dc_object_lock lock;
     unsigned connections, max_tries;
-    bool read_back, continues;
+    bool read_back, continues, is_standalone;
     char disk_name[32];
     char changes_since[DC_CHAIN_NAME + 2]; /* a name that is cut is still too long */
 };
@@ -87,6 +87,7 @@ static int run_push(const struct dc_task_call *call, struct dc_buf *output, stru
                                       .disk_name = o->disk_name,
                                       .to = call->server,
                                       .changes_since = o->continues ? o->changes_since : NULL,
+                                      .is_standalone = o->is_standalone,
                                       .lock = o->lock,
                                       .memory_bytes = call->memory_bytes,
                                       .read_back = o->read_back,
@@ -169,6 +170,7 @@ int dc_push(const struct dc_confine_options *options, const struct dc_push_spec 
     struct parent_end p = {.spec = spec};
     struct order order = {.format = spec->format,
                           .content = spec->content,
+                          .is_standalone = spec->is_standalone,
                           .lock = spec->lock,
                           .connections = spec->connections,
                           .max_tries = spec->max_tries,

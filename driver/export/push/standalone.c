@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+/* push/standalone.c - finds the backups that need a push's target, and writes its marker. */
+#include "push/standalone.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "age/age.h"
+#include "base/num.h"
+#include "base/text/text.h"
+#include "chain/backup_names.h"
+#include "decant/cleanup.h"
+#include "push/mark.h"
+#include "push/written.h"
+
+#define NAME_SIZE (DC_CHAIN_NAME + 32)
+
+static const char *const block_endings[] = {".zst",
+                                            ".gz",
+                                            DC_CHAIN_CHANGES,
+                                            ".zst" DC_AGE_ENDING,
+                                            ".gz" DC_AGE_ENDING,
+                                            DC_CHAIN_CHANGES DC_AGE_ENDING};
+
+int dc_blocks_volume_len(const char *name)
+{
+    for (size_t i = 0; i < DC_LEN(block_endings); i++)
+        if (dc_ends_with(name, block_endings[i]) && dc_chain_is_name(name))
+            return (int)(strlen(name) - strlen(block_endings[i]));
+    return 0;
+}
+
+static int get_volume_len(const char *name)
+{
+    return dc_ends_with(name, DC_CHAIN_ENDING) && dc_chain_is_name(name)
+               ? (int)(strlen(name) - strlen(DC_CHAIN_ENDING))
+               : dc_blocks_volume_len(name);
+}
+
+/* Another object of the volume that is pushed. Returns ret. */
+static const char *name_object(const struct dc_store_folder *f, const char *ending,
+                               char ret[NAME_SIZE])
+{
+    (void)snprintf(ret, NAME_SIZE, "%.*s%s", get_volume_len(f->store->name), f->store->name,
+                   ending);
+    return ret;
+}
+
+/* --- Backups that need the target --- */
+
+struct search {
+    const struct dc_store_folder *folder;
+    char index[NAME_SIZE];
+    char path[NAME_SIZE]; /* of the folder, as other indexes reference it: "../monday/" */
+};
+
+/* A chain references only objects of its own volume, so other indexes are not read. */
+static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    const struct search *s = arg;
+    const char *slash = strchr(o->name, '/');
+    struct dc_store_folder there = *s->folder;
+    dc_autofree char *index = NULL, *etags = NULL;
+    char name[NAME_SIZE];
+
+    if (!slash || strcmp(slash + 1, s->index) != 0)
+        return 0;
+    const int len = (int)(slash - o->name);
+    (void)snprintf(there.path, sizeof there.path, "../%.*s/", len, o->name);
+    if (strcmp(there.path, s->path) == 0)
+        return 0;
+    if (dc_folder_read(&there, s->index, &index, err) != 0 ||
+        (!dc_starts_with(index, "decant-chain ") && /* it is encrypted */
+         dc_folder_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) != 0))
+        return -1;
+    if (!strstr(etags ? etags : index, s->path))
+        return 0;
+    return dc_fail(err, DC_EXISTS, 0,
+                   "%s cannot be replaced, because backup %.*s depends on it. Push to a new "
+                   "directory, and delete old backups with decant backups prune",
+                   dc_folder_show(s->folder, s->folder->store->name), len, o->name);
+}
+
+static int check_neighbours(struct search *s, struct dc_err *err)
+{
+    struct dc_store *store = s->folder->store;
+    const char *path = store->path + store->top;
+    const struct dc_store_folder parent = {.store = store, .path = "../"};
+
+    if (!path[0]) /* no index can reference the top of a bucket */
+        return 0;
+    const char *slash = memrchr(path, '/', strlen(path) - 1);
+    (void)snprintf(s->path, sizeof s->path, "../%s", slash ? slash + 1 : path);
+    if (dc_store_run(&DC_FOLDER_CALL(&parent, LIST, "", .deep = true, .levels = 1),
+                     check_neighbour, s, err) == 0)
+        return 0;
+    return err->kind == DC_EXISTS
+               ? -1
+               : dc_wrap(err, "the target exists, and other backups may depend on it");
+}
+
+int dc_standalone_check_target(const struct dc_store_folder *f, bool *ret_replaces,
+                               struct dc_err *err)
+{
+    const bool is_chain = dc_ends_with(f->store->name, DC_CHAIN_ENDING);
+    struct search s = {.folder = f};
+    char name[NAME_SIZE];
+    bool exists = false;
+
+    *ret_replaces = false;
+    if (get_volume_len(f->store->name) == 0)
+        return 0;
+    if (dc_folder_has(f, name_object(f, DC_CHAIN_ENDING, s.index), ret_replaces, err) != 0)
+        return -1;
+    if (!is_chain && *ret_replaces) {
+        if (dc_folder_has(f, f->store->name, &exists, err) != 0)
+            return -1;
+        return !exists ? 0
+                       : dc_fail(err, DC_EXISTS, 0,
+                                 "%s cannot be replaced, because the complete backup %s "
+                                 "depends on it. Use another name",
+                                 dc_folder_show(f, f->store->name), s.index);
+    }
+    /* Later backups need the blocks even if their index is lost. */
+    if (!*ret_replaces &&
+        dc_folder_has(f, name_object(f, DC_BACKUP_ETAGS, name), &exists, err) != 0)
+        return -1;
+    return *ret_replaces || exists ? check_neighbours(&s, err) : 0;
+}
+
+/* --- The marker --- */
+
+int dc_standalone_write_marker(const struct dc_store_folder *f, const char *blocks,
+                               const char *since, bool is_tree, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf text = DC_BUF(DC_MARK_MAX);
+    struct dc_folder_record record = {0};
+    char name[NAME_SIZE];
+    dc_autofree char *earlier = NULL; /* the marker that this one replaces */
+    bool is_owned, is_marked;
+
+    if (dc_folder_has(f, DC_BACKUP_OWNER, &is_owned, err) != 0)
+        return -1;
+    if (is_owned)
+        return 0;
+    if (dc_folder_has(f, name_object(f, DC_BACKUP_PUSH, name), &is_marked, err) != 0 ||
+        (is_marked && dc_folder_read(f, name, &earlier, err) != 0))
+        return -1;
+    record.time_s = dc_store_now(f->store);
+    (void)snprintf(record.since, sizeof record.since, "%s", since ? since : "");
+    dc_mark_begin(&text, DC_PUSH_OWNER, "decant push");
+    /* Objects are deleted in this order, so what is left never looks complete. */
+    dc_mark_add_line(&text, DC_MARK_OBJECT, f->store->name);
+    for (size_t i = 0; i < DC_LEN(block_endings); i++)
+        if (strcmp(name_object(f, block_endings[i], name), blocks) == 0 ||
+            (earlier && dc_mark_has_object(earlier, name)))
+            dc_mark_add_line(&text, DC_MARK_OBJECT, name);
+    dc_mark_add_line(&text, DC_MARK_OBJECT, name_object(f, DC_BACKUP_ETAGS, name));
+    dc_mark_add_record(&text, &record);
+    dc_mark_add_line(&text, DC_MARK_CONTENT, is_tree ? "files" : "disk");
+    if (dc_mark_end(&text, err) != 0)
+        return -1;
+    return dc_put_text(f, &text,
+                       &(struct dc_written){.name = name_object(f, DC_BACKUP_PUSH, name)}, err);
+}
