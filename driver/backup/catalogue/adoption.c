@@ -27,7 +27,7 @@ static bool is_wanted(const struct dc_catalogue *c, const struct dc_adoption *w,
         !dc_names_have(w->from, unmarked ? DC_OWNER_UNMARKED : b->owner.owner))
         return false;
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (!later->is_ours && later->has_manifests && dc_backup_needs(later, b))
+        if (!later->is_ours && dc_backup_is_finished(later) && dc_backup_needs(later, b))
             return false;
     return true;
 }

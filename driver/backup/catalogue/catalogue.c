@@ -20,6 +20,7 @@
 /* 1,100 backups of 100 volumes. Each takes some 500 bytes of memory. */
 #define OBJECTS_MAX  400000u
 #define DEEPER_MAX   8u
+#define LEVELS_MAX   16u
 #define NAME_SIZE    (DC_CHAIN_NAME + 32)
 #define SCHEDULE_MAX 200 /* a longer name is cut in the names of its snapshots */
 #define TIME_LEN     (sizeof "-20260131-020000" - 1)
@@ -46,9 +47,15 @@ const char *dc_backup_state_name(const struct dc_backup *b)
     return names[b->state];
 }
 
+bool dc_backup_is_finished(const struct dc_backup *b)
+{
+    return b->has_manifests || (b->is_pushed && b->has_index);
+}
+
 size_t dc_backup_schedule_len(const char *name)
 {
-    return dc_retention_time_of(name) > 0 ? strlen(name) - TIME_LEN : 0;
+    return strlen(name) > TIME_LEN && dc_retention_time_of(name) > 0 ? strlen(name) - TIME_LEN
+                                                                     : 0;
 }
 
 bool dc_backup_is_of_schedule(const char *name, const char *schedule)
@@ -81,12 +88,17 @@ struct listing {
     bool is_below; /* the versions of one of the folders are being listed */
 };
 
+static bool identifies_backup(const char *name)
+{
+    return dc_backup_is_manifests(name) || dc_ends_with(name, DC_BACKUP_PUSH);
+}
+
 static void note_deeper(struct dc_catalogue *c, const char *path)
 {
     const char *name = strrchr(path, '/');
     const char *folder = memrchr(path, '/', (size_t)(name - path));
 
-    if (dc_backup_is_manifests(name + 1) && json_object_size(c->deeper) < DEEPER_MAX)
+    if (identifies_backup(name + 1) && json_object_size(c->deeper) < DEEPER_MAX)
         (void)json_object_setn_new(c->deeper, path, (size_t)(folder - path),
                                    json_stringn(folder + 1, (size_t)(name - folder - 1)));
 }
@@ -100,7 +112,7 @@ static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
     char folder[NAME_SIZE];
 
     (void)snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - path) : 0, path);
-    l->catalogue->is_in_backup |= !slash && dc_backup_is_manifests(name);
+    l->catalogue->is_in_backup |= !slash && identifies_backup(name);
     if (strchr(name, '/'))
         note_deeper(l->catalogue, path);
     if (!dc_folder_is_plain_name(name) || (slash && !dc_chain_is_name(folder)))
@@ -151,7 +163,7 @@ static bool describe_folder(const char *folder, json_t *objects, struct dc_backu
 {
     struct dc_backup b = {
         .name = folder, .objects = objects, .held = json_object_get(objects, DC_BACKUP_HOLD)};
-    bool is_ours = json_object_get(objects, DC_BACKUP_OWNER);
+    const bool is_owned = json_object_get(objects, DC_BACKUP_OWNER);
     const int64_t named_s = dc_retention_time_of(folder);
     const char *name;
     json_t *object;
@@ -163,7 +175,10 @@ static bool describe_folder(const char *folder, json_t *objects, struct dc_backu
             b.stored_s =
                 dc_backup_is_manifests(name) ? modified_s : DC_MAX(b.stored_s, modified_s);
         b.has_manifests = b.has_manifests || dc_backup_is_manifests(name);
-        is_ours = is_ours || dc_ends_with(name, DC_CHAIN_ENDING);
+        b.has_index |= dc_ends_with(name, DC_CHAIN_ENDING);
+        /* Earlier pushes wrote no marker; exports that wrote ETags have an owner. */
+        b.is_pushed |=
+            dc_ends_with(name, DC_BACKUP_PUSH) || dc_ends_with(name, DC_BACKUP_ETAGS);
         b.encrypted = b.encrypted || dc_ends_with(name, DC_AGE_ENDING);
         b.is_incremental |= dc_ends_with(name, DC_CHAIN_CHANGES) ||
                             dc_ends_with(name, DC_CHAIN_CHANGES DC_AGE_ENDING);
@@ -171,12 +186,13 @@ static bool describe_folder(const char *folder, json_t *objects, struct dc_backu
         if (holds_volume(name))
             b.bytes += (uint64_t)dc_json_int(object, "size");
     }
+    b.is_pushed &= !is_owned && !b.has_manifests;
     if (b.has_manifests) /* others may have put files there */
         b.encrypted = json_object_get(objects, DC_BACKUP_MANIFESTS_AGE);
     /* A copy of a bucket has new dates, and a name may be of a wrong clock. */
     b.time_s = named_s > 0 && (named_s < b.stored_s || b.stored_s == 0) ? named_s : b.stored_s;
     *ret = b;
-    return folder[0] && (is_ours || b.has_manifests);
+    return folder[0] && (is_owned || b.has_index || b.has_manifests || b.is_pushed);
 }
 
 int dc_catalogue_list(const struct dc_store_folder *top, const char *only,
@@ -192,7 +208,8 @@ int dc_catalogue_list(const struct dc_store_folder *top, const char *only,
     *ret = (struct dc_catalogue){
         .top = *top, .only = only, .folders = json_object(), .deeper = json_object()};
     if ((top->sees_oldest ? dc_folder_list_versions(top, prefix, note_version, &l, err)
-                          : dc_store_run(&DC_FOLDER_CALL(top, LIST, prefix, .deep = true),
+                          : dc_store_run(&DC_FOLDER_CALL(top, LIST, prefix, .deep = true,
+                                                         .levels = LEVELS_MAX),
                                          note_object, &l, err)) != 0)
         return -1;
     ret->backups = calloc(json_object_size(ret->folders) + 1, sizeof *ret->backups);

@@ -40,6 +40,8 @@ struct dc_backup {
     int64_t stored_s; /* of its manifests; without these, of the last write */
     uint64_t bytes;   /* of the volumes' objects in this folder */
     bool has_manifests, held, encrypted;
+    bool is_pushed; /* by "decant push", which writes no manifests */
+    bool has_index;
     bool is_incremental; /* of some volume it has only the changes */
     bool is_archived;    /* an object that it needs has to be restored before it can be read */
 
@@ -98,6 +100,8 @@ struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c, const char *na
 struct dc_store_folder dc_catalogue_folder(const struct dc_catalogue *c,
                                            const struct dc_backup *backup);
 
+/* It has its manifests or, if it was pushed, an index. */
+bool dc_backup_is_finished(const struct dc_backup *b);
 /* The length of "db" in "db-20260131-020000"; 0: the name ends with no time. */
 size_t dc_backup_schedule_len(const char *name);
 bool dc_backup_is_of_schedule(const char *name, const char *schedule);

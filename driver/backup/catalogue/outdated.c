@@ -66,7 +66,7 @@ static bool is_given_up(const struct dc_keeping *k, const struct dc_catalogue *c
     if (k->is_owner)
         return dc_retention_has_rule(&k->rules);
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (later->has_manifests && later->stored_s > b->stored_s &&
+        if (dc_backup_is_finished(later) && later->stored_s > b->stored_s &&
             strcmp(later->owner.owner, b->owner.owner) == 0)
             return b->stored_s > 0 && k->now_s - b->stored_s > SILENT_S;
     return false;
@@ -132,6 +132,10 @@ bool dc_outdated_is_needed(const struct dc_keeping *k, const struct dc_catalogue
 {
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
         if (may_need(k, later, b))
+            return true;
+    /* Two pushed folders can need each other, through different volumes. */
+    for (const struct dc_backup *earlier = c->backups; earlier < b; earlier++)
+        if (earlier->state != DC_BACKUP_GONE && dc_backup_needs(earlier, b))
             return true;
     return false;
 }

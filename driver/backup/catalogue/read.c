@@ -86,15 +86,21 @@ static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *ob
 
 /* --- The mark --- */
 
-static int take_mark(const struct dc_catalogue *c, struct dc_backup *b, const char *mark,
-                     struct dc_err *err)
+static void take_record(struct dc_backup *b, const char *mark)
 {
     const int64_t named_s = dc_retention_time_of(b->name);
-    char name[NAME_SIZE];
 
     dc_mark_parse_record(mark, &b->record);
     if (b->record.time_s > 0)
         b->time_s = named_s > 0 ? DC_MIN(named_s, b->record.time_s) : b->record.time_s;
+}
+
+static int take_mark(const struct dc_catalogue *c, struct dc_backup *b, const char *mark,
+                     struct dc_err *err)
+{
+    char name[NAME_SIZE];
+
+    take_record(b, mark);
     /* Anybody may have added the second manifests. With a key, only encrypted ones count. */
     if (!c->top.key && json_object_get(b->objects, DC_BACKUP_MANIFESTS) &&
         dc_mark_has_object(mark, DC_BACKUP_MANIFESTS))
@@ -115,9 +121,49 @@ static int find_unmarked_volumes(struct dc_backup *b, struct dc_err *err)
     json_t *object;
 
     json_object_foreach (b->objects, name, object)
-        if ((dc_ends_with(name, DC_CHAIN_ENDING) || dc_ends_with(name, DC_CHAIN_CHANGES)) &&
+        if ((dc_ends_with(name, DC_CHAIN_ENDING) ||
+             (!b->is_pushed && dc_ends_with(name, DC_CHAIN_CHANGES))) &&
             add_name(b->volumes, name, (size_t)(strrchr(name, '.') - name), err) != 0)
             return -1;
+    return 0;
+}
+
+/* A volume without an index is still being pushed, or its push was interrupted. */
+static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const char *marker,
+                            struct dc_err *err)
+{
+    const size_t len = strlen(marker) - strlen(DC_BACKUP_PUSH);
+    dc_autofree char *text = NULL;
+    char index[NAME_SIZE];
+
+    if (read_text(c, b, marker, &text, err) != 0)
+        return -1;
+    if (text) {
+        dc_mark_parse_owner(text, marker, &b->owner);
+        take_record(b, text);
+    }
+    (void)snprintf(index, sizeof index, "%.*s" DC_CHAIN_ENDING, (int)len, marker);
+    if (json_object_get(b->objects, index))
+        return 0;
+    if (add_name(b->needs, b->record.since, strlen(b->record.since), err) != 0)
+        return -1;
+    return add_name(b->missing, marker, len, err);
+}
+
+/* The folder has an owner, and so can be pruned, only if each of its volumes has a marker. */
+static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+{
+    char marker[NAME_SIZE];
+    const char *name;
+    json_t *item;
+    size_t i;
+
+    json_object_foreach (b->objects, name, item)
+        if (dc_ends_with(name, DC_BACKUP_PUSH) && read_push_marker(c, b, name, err) != 0)
+            return -1;
+    json_array_foreach (b->volumes, i, item)
+        if (!find_object(b, json_string_value(item), DC_BACKUP_PUSH, marker))
+            b->owner = (struct dc_folder_owner){0};
     return 0;
 }
 
@@ -192,6 +238,7 @@ struct index_head {
     struct dc_chain_parser parser;
     struct dc_chain_index index;
     struct dc_err damage;
+    char start[DC_KIB]; /* with the name of its key */
 };
 
 static int parse_head(struct dc_call_range *range, const void *data, size_t len,
@@ -200,6 +247,9 @@ static int parse_head(struct dc_call_range *range, const void *data, size_t len,
     struct index_head *h = dc_container_of(range, struct index_head, range);
 
     (void)err;
+    if (range->at < sizeof h->start - 1 && len > 0)
+        memcpy(h->start + range->at, data,
+               DC_MIN(len, sizeof h->start - 1 - (size_t)range->at));
     if (h->damage.kind == DC_OK)
         (void)dc_chain_parse(&h->parser, data, len, &h->damage);
     return 0;
@@ -263,7 +313,7 @@ static int read_etags(struct dc_catalogue *c, struct dc_backup *b, const char *v
         return 0;
     if (find_object(b, volume, DC_BACKUP_ETAGS, name) && read_text(c, b, name, &text, err) != 0)
         return -1;
-    b->needs_unknown |= !text && b->has_manifests;
+    b->needs_unknown |= !text && dc_backup_is_finished(b);
     for (const char *at = text; at && (at = strstr(at, line));) {
         at += strlen(line);
         if (add_name(b->needs, at, strcspn(at, "/\n"), err) != 0)
@@ -296,6 +346,10 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
         } else if (pass_refusal(c, b, err) != 0) {
             return -1;
         }
+    } else if (h.damage.kind == DC_DENIED && b->is_pushed) {
+        b->refusal = DC_DENIED;
+        dc_age_header_name(h.start, b->key);
+        note_problem(b, DC_BACKUP_UNOPENED, "%s: %s", name, h.damage.msg);
     } else if (h.damage.kind != DC_OK) {
         note_problem(b, DC_BACKUP_DAMAGED, "%s: %s", name, h.damage.msg);
     } else {
@@ -320,6 +374,7 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
     b->missing = json_array();
     b->needs = json_array();
     if (read_mark(c, b, err) != 0 || read_text(c, b, DC_BACKUP_VERDICT, &verdict, err) != 0 ||
+        (b->is_pushed && read_push_markers(c, b, err) != 0) ||
         (b->has_manifests && read_manifests(c, b, err) != 0))
         return -1;
     if (verdict)
@@ -329,7 +384,7 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
             return -1;
     if (json_array_size(b->volumes) == 0)
         note_problem(b, DC_BACKUP_DAMAGED, "it has no index of a volume");
-    if (!b->has_manifests) {
+    if (!dc_backup_is_finished(b)) {
         b->state = DC_BACKUP_UNFINISHED;
         b->problem[0] = '\0';
         return add_name(b->needs, b->record.since, strlen(b->record.since), err);
@@ -351,7 +406,7 @@ int dc_catalogue_check_access(const struct dc_catalogue *c, struct dc_err *err)
     const struct dc_backup *refused = NULL;
 
     dc_catalogue_foreach (c, b) {
-        if (!b->needs || !b->has_manifests)
+        if (!b->needs || !dc_backup_is_finished(b))
             continue;
         if (b->state != DC_BACKUP_UNREADABLE || b->is_archived)
             return 0;

@@ -33,7 +33,7 @@ static int find_named(struct dc_catalogue *c, const char *name, struct dc_backup
         return dc_fail(err, DC_PRECONDITION, 0, "the bucket does not list it");
     if (dc_catalogue_read(c, b, err) != 0)
         return -1;
-    if (b->state == DC_BACKUP_UNFINISHED)
+    if (!b->has_manifests)
         return dc_fail(err, DC_CORRUPT, 0, DC_BACKUP_NO_MANIFESTS);
     if (b->state == DC_BACKUP_DAMAGED || b->state == DC_BACKUP_UNOPENED)
         return dc_fail(err, b->state == DC_BACKUP_DAMAGED ? DC_CORRUPT : DC_PRECONDITION, 0,

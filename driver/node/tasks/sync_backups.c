@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "catalogue/adoption.h"
+#include "catalogue/prune.h"
 #include "chain/backup_names.h"
 #include "node/tasks/backups.h"
 #include "node/tasks/tasks.h"
@@ -38,6 +39,8 @@ struct sync {
         const char *name;
         int64_t until_s;
     } locked;
+    const struct dc_backup *oldest; /* of those that can be deleted */
+    unsigned deleted;
     struct dc_err failure;
 };
 
@@ -287,30 +290,33 @@ static int delete_backup(struct sync *s, struct dc_backup *b, struct dc_err *err
  * Hundreds may wait for their locks. The store is asked only about the oldest of them, which
  * shows whether an administrator has lifted the locks.
  */
+static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_turn turn,
+                        struct dc_err *err)
+{
+    struct sync *s = arg;
+
+    if (turn == DC_PRUNE_KEEP || s->deleted == DELETIONS_MAX)
+        return 0;
+    const Decant__V1alpha1__Backup *known = find_known(s, b->name);
+    if (turn == DC_PRUNE_NEEDED)
+        set_word(s->obstacles, b, "it is " DC_OUTDATED_NEEDED);
+    else if (s->oldest && b > s->oldest && known && known->locked_until > s->keeping.now_s)
+        note_lock(s, b, known->locked_until);
+    else if (delete_backup(s, b, err) != 0)
+        return -1;
+    s->deleted += b->state == DC_BACKUP_GONE;
+    return 0;
+}
+
 static int delete_outdated(struct sync *s, struct dc_err *err)
 {
-    const struct dc_backup *oldest = NULL;
-    unsigned deleted = 0;
-
     dc_catalogue_foreach (&s->c, b)
-        if (!oldest && is_outdated(b) && !dc_outdated_is_needed(&s->keeping, &s->c, b))
-            oldest = b;
-    for (size_t i = s->c.n; i-- > 0 && deleted < DELETIONS_MAX;) {
-        struct dc_backup *b = &s->c.backups[i];
-
-        if (!is_outdated(b))
-            continue;
-        const Decant__V1alpha1__Backup *known = find_known(s, b->name);
-        if (dc_outdated_is_needed(&s->keeping, &s->c, b))
-            set_word(s->obstacles, b, "it is " DC_OUTDATED_NEEDED);
-        else if (oldest && b > oldest && known && known->locked_until > s->keeping.now_s)
-            note_lock(s, b, known->locked_until);
-        else if (delete_backup(s, b, err) != 0)
-            return -1;
-        deleted += b->state == DC_BACKUP_GONE;
-    }
-    s->reply->has_more = deleted == DELETIONS_MAX ||
-                         (s->locked.name && oldest && oldest->state == DC_BACKUP_GONE);
+        if (!s->oldest && is_outdated(b) && !dc_outdated_is_needed(&s->keeping, &s->c, b))
+            s->oldest = b;
+    if (dc_prune_each(&s->c, &s->keeping, prune_backup, s, err) != 0)
+        return -1;
+    s->reply->has_more = s->deleted == DELETIONS_MAX ||
+                         (s->locked.name && s->oldest && s->oldest->state == DC_BACKUP_GONE);
     return 0;
 }
 

@@ -62,7 +62,7 @@ static int follow_latest(struct prune *p, struct dc_err *err)
     const struct dc_backup *latest = NULL;
 
     dc_catalogue_foreach (&p->store.catalogue, b)
-        latest = b->is_ours && b->has_manifests ? b : latest;
+        latest = b->is_ours && dc_backup_is_finished(b) ? b : latest;
     if (latest && latest->state == DC_BACKUP_UNOPENED)
         return dc_backup_check_access(latest, err);
     if (!latest || p->store.settings->time_zone ||

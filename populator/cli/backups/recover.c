@@ -108,6 +108,12 @@ static int choose_backup(struct recover *r, struct dc_err *err)
     struct dc_backup *b = r->backup;
     const bool is_named = backups_is_named(&r->store, b);
 
+    if (b->is_pushed)
+        return backups_fail(&r->store, WRONG, err,
+                            "%s was stored by decant push, and contains no Kubernetes objects. "
+                            "Restore its " DC_CHAIN_ENDING
+                            " files with decant copy or an Import",
+                            b->name);
     if (!is_named && check_owner(r, err) != 0)
         return -1;
 

@@ -15,6 +15,7 @@
 #include "kube/object.h"
 #include "kube/resource.h"
 #include "kube/yaml_tree.h"
+#include "push/standalone.h"
 #include "recovery/volumes.h"
 #include "store/directory/directory.h"
 
@@ -234,8 +235,8 @@ int backups_fail_none(struct backups_store *store, struct dc_err *err)
                *below = json_object_iter_key(json_object_iter(c->deeper));
 
     if (name && dc_catalogue_find(c, name))
-        return backups_fail(store, WRONG, err, "backup %s is unfinished: it has no manifests",
-                            name);
+        return backups_fail(store, WRONG, err, "backup %s is unfinished: it has no %s", name,
+                            dc_catalogue_find(c, name)->is_pushed ? "index" : "manifests");
     if (name)
         return backups_fail(store, WRONG, err,
                             "there is no finished backup %s, nor one of a schedule with that "
@@ -261,7 +262,7 @@ int backups_check_one_schedule(struct backups_store *store, struct dc_err *err)
     for (const struct dc_backup *b = c->backups; b < c->backups + c->n; b++) {
         const size_t len = dc_backup_schedule_len(b->name);
 
-        if (!b->has_manifests || !backups_is_meant(store, b))
+        if (!dc_backup_is_finished(b) || !backups_is_meant(store, b))
             continue;
         if (!first)
             first = b->name;
@@ -279,7 +280,7 @@ static struct dc_backup *find_latest(const struct backups_store *store)
     for (size_t i = store->catalogue.n; i-- > 0;) {
         struct dc_backup *b = &store->catalogue.backups[i];
 
-        if (b->has_manifests && backups_is_meant(store, b))
+        if (dc_backup_is_finished(b) && backups_is_meant(store, b))
             return b;
     }
     return NULL;
@@ -295,7 +296,7 @@ static int sort_meant(struct backups_store *store, const struct dc_backup *any,
         return 0;
     (void)snprintf(schedule, sizeof schedule, "%.*s", (int)dc_backup_schedule_len(any->name),
                    any->name);
-    if (!schedule[0])
+    if (!schedule[0] || any->is_pushed)
         return dc_catalogue_read_all(&store->catalogue, err);
     return dc_catalogue_read_marks(&store->catalogue, schedule, DC_CATALOGUE_RECENT, err);
 }
@@ -331,6 +332,26 @@ const char *backups_version(const struct backups_store *store, const json_t *vol
     return named[0] ? named : "?" DC_VERSION_OLDEST;
 }
 
+/* As manifests would describe it, but without a checksum. Without a marker, it may contain files. */
+static int add_pushed_volume(const struct backups_store *store, const struct dc_backup *b,
+                             const char *name, json_t *volumes, struct dc_err *err)
+{
+    const struct dc_store_folder folder = dc_catalogue_folder(&store->catalogue, b);
+    char marker[DC_OWNER_TEXT];
+    dc_autofree char *text = NULL;
+
+    (void)snprintf(marker, sizeof marker, "%s" DC_BACKUP_PUSH, name);
+    if (json_object_get(b->objects, marker) && dc_folder_read(&folder, marker, &text, err) != 0)
+        return -1;
+    const bool is_disk = text && strstr(text, DC_MARK_CONTENT "disk\n");
+    json_t *volume =
+        json_pack("{ss ss+ s{s{ss}}}", "name", name, "object", name, DC_CHAIN_ENDING, "import",
+                  "spec", "contentType", is_disk ? "kubevirt" : "archive");
+    return json_array_append_new(volumes, volume) == 0
+               ? 0
+               : dc_fail(err, DC_NO_MEMORY, 0, "volumes");
+}
+
 int backups_manifests_read(struct backups_store *store, struct dc_backup *b,
                            struct backups_manifests *ret, struct dc_err *err)
 {
@@ -338,6 +359,14 @@ int backups_manifests_read(struct backups_store *store, struct dc_backup *b,
     const json_t *document;
     size_t i;
 
+    if (b->is_pushed) {
+        ret->volumes = json_array();
+        json_array_foreach (b->volumes, i, document)
+            if (add_pushed_volume(store, b, json_string_value(document), ret->volumes, err) !=
+                0)
+                return -1;
+        return 0;
+    }
     if (dc_catalogue_manifests(&store->catalogue, b, &ret->text, err) != 0)
         return -1;
     if (dc_yaml_parse_all(ret->text, strlen(ret->text), &ret->documents, &why) != 0)

@@ -42,7 +42,7 @@ int backups_fail_none(struct backups_store *store, struct dc_err *err);
 int backups_check_one_schedule(struct backups_store *store, struct dc_err *err);
 /* The named backup, or the latest one that is finished, whatever its state: an earlier one is never taken unasked. It is read. */
 int backups_choose(struct backups_store *store, struct dc_backup **ret, struct dc_err *err);
-/* The manifests of a backup. A zeroed one is empty. */
+/* The manifests of a backup. A zeroed one is empty; a pushed backup has only volumes. */
 struct backups_manifests {
     char *text;
     json_t *documents; /* each with apiVersion, kind and name */

@@ -83,7 +83,7 @@ static int verify_all(struct verification *v, struct dc_err *err)
         struct dc_backup *b = &v->store.catalogue.backups[i];
         struct dc_err own = {0};
 
-        if (!b->has_manifests || !backups_is_meant(&v->store, b) ||
+        if (!dc_backup_is_finished(b) || !backups_is_meant(&v->store, b) ||
             verify_backup(v, b, &own) == 0)
             continue;
         if (err->kind != DC_OK)

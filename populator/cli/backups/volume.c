@@ -34,8 +34,9 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     *ret = (struct backups_volume){.store = store};
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "volume");
-    if (dc_checksum_parse(dc_json_text_or_empty(import, "spec.checksum"), ret->checksum, err) !=
-        0) {
+    /* The index of a pushed backup verifies itself and each block. */
+    if (!b->is_pushed && dc_checksum_parse(dc_json_text_or_empty(import, "spec.checksum"),
+                                           ret->checksum, err) != 0) {
         err->kind = DC_CORRUPT;
         return dc_wrap(err, "its checksum in the manifests");
     }
@@ -43,11 +44,11 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     spec.url = url;
     spec.key = b->encrypted ? spec.key : NULL;
     dc_source_options_default(&options);
-    options.checksum = b->encrypted ? ret->checksum : NULL;
+    options.checksum = b->encrypted && !b->is_pushed ? ret->checksum : NULL;
     if (!url || dc_source_open(store->loop, &spec, &options, waker, &source, err) != 0)
         return -1;
     ret->top = &source->st;
-    if (!b->encrypted &&
+    if (!b->encrypted && !b->is_pushed &&
         dc_filter_digest_open(ret->top, "sha256", store->loop, waker, &ret->digest, err) != 0)
         return -1;
     ret->top = ret->digest ? ret->digest : ret->top;
