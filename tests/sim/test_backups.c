@@ -196,6 +196,31 @@ static void a_hold_in_the_bucket_is_obeyed(void)
     sim_await(count_backups(world.export) == 2 && !has_backup(world.export, held));
 }
 
+static void a_hold_outlives_a_restore_of_etcd(void)
+{
+    begin("schedule: '@yearly', snapshotsToKeep: 1", "snapshotsToKeep: 1, fullEvery: 1");
+    sim_allow_faults(false);
+    const char *held = back_up_now();
+    sim_settle();
+    const char *saved = sim_dump(dc_json_at(sim_latest(world.export), "status"));
+    sim_patch(world.export, "{spec: {holds: [%s]}}", held);
+    sim_await(has_reason(world.export, "Held", "Held"));
+
+    sim_stop_controller();
+    sim_patch(world.export, "{spec: {holds: null}}");
+    sim_patch_status(world.export, "%s", saved);
+    sim_start_controller(NULL);
+    back_up_now();
+    sim_settle();
+    assert_true(comes_back(held) && sim_events(world.export, "HeldInBucket") > 0);
+
+    sim_allow_faults(true);
+    sim_patch(world.export, "{spec: {holds: [%s]}}", held);
+    sim_await(has_reason(world.export, "Held", "Held"));
+    sim_patch(world.export, "{spec: {holds: null}}");
+    sim_await(sim_bucket_count(folder_of(held)) == 0);
+}
+
 static void a_hold_says_what_it_cannot_do(void)
 {
     begin("schedule: '@yearly', snapshotsToKeep: 1", "snapshotsToKeep: 9, fullEvery: 1");
@@ -347,6 +372,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_suspended_copy_ignores_its_request, 1),
     SCENARIO(a_hold_keeps_what_the_backup_needs, 6),
     SCENARIO(a_hold_in_the_bucket_is_obeyed, 2),
+    SCENARIO(a_hold_outlives_a_restore_of_etcd, 3),
     SCENARIO(a_hold_says_what_it_cannot_do, 1),
     SCENARIO(an_unknown_zone_deletes_nothing, 1),
     SCENARIO(a_year_in_berlin, 1),

@@ -161,6 +161,14 @@ static int find_own(struct sync *s, struct dc_err *err)
 
 /* --- Holds and verdicts --- */
 
+/* A cluster that was restored from an etcd snapshot lacks later holds, but has released none. */
+static bool is_released(const struct sync *s, const struct dc_backup *b)
+{
+    const Decant__V1alpha1__Backup *known = find_known(s, b->name);
+
+    return !s->req->lists_releases || (known && known->release);
+}
+
 static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
@@ -177,6 +185,8 @@ static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
         set_word(s->holds, b,
                  b->has_manifests && !dc_backup_is_manifests(found.obstacle) ? "Marked"
                                                                              : "Incomplete");
+    } else if (is_marked && !is_released(s, b)) {
+        set_word(s->holds, b, "Foreign");
     } else if (is_marked) {
         set_word(s->holds, b, "Marked");
         if (dc_owner_remove(&folder, DC_BACKUP_HOLD,

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/text_list.h"
 #include "exports/backups.h"
 #include "exports/layout.h"
 #include "rpc/msg.h"
@@ -137,7 +138,7 @@ static bool add_retention(const struct dc_ex_syncing *s, struct request *r)
                      dc_json_at(s->export, "spec.drill.acknowledgedDamage"));
 }
 
-static bool add_known(const json_t *list, struct request *r)
+static bool add_known(const json_t *list, const json_t *holds, struct request *r)
 {
     const json_t *entry;
     size_t i;
@@ -158,6 +159,8 @@ static bool add_known(const json_t *list, struct request *r)
         b->restore_time = dc_time_s(entry, "restoreTime");
         b->damage = dc_ex_borrow(dc_json_text_or_empty(entry, "damage"));
         b->suspect = dc_json_bool(entry, "suspect");
+        b->release = dc_json_str(entry, "hold") && !dc_json_text_is(entry, "hold", "Foreign") &&
+                     !dc_json_texts_have(holds, b->name);
         if (dc_json_str(entry, "startTime"))
             r->message.has_only_adopted = false;
     }
@@ -187,10 +190,12 @@ static void call_agent(const struct dc_ex_syncing *s, struct dc_outcome *out)
     m->n_in_use = r.read != NULL;
     m->writing = dc_ex_borrow(s->writing);
     m->deletes = s->may_delete;
+    m->lists_releases = true;
     m->has_only_adopted = dc_json_at(s->export, "spec.adoptFrom") != NULL;
     m->limit = (uint32_t)dc_ex_list_limit(s->export);
     if (y->asked && add_retention(s, &r) &&
-        add_known(json_object_get(out->status, "snapshots"), &r) &&
+        add_known(json_object_get(out->status, "snapshots"),
+                  dc_json_at(s->export, "spec.holds"), &r) &&
         SET_TEXTS(*m, lost, json_object_get(out->status, "lost")) &&
         SET_TEXTS(*m, holds, dc_json_at(s->export, "spec.holds")) &&
         SET_TEXTS(*m, adopt_from,
