@@ -16,5 +16,11 @@
 #define DC_MANIFESTS_CHECKSUM  "# Checksum of what follows: sha256:"
 #define DC_MANIFESTS_SEPARATOR "---\n"
 
+/* An indication of backups: volumes in use were captured one after the other. */
+#define DC_INDICATION_SEPARATE "SeparateSnapshots"
+#define DC_SEPARATE_TEXT                                                                   \
+    "its volumes were captured at different moments while in use, and may not match each " \
+    "other"
+
 /* *ret: behind the comments. DC_CORRUPT: the text is not what was stored; the message quotes nothing of it. */
 int dc_manifests_check_head(const char *text, const char **ret, struct dc_err *err);

@@ -61,6 +61,7 @@ void dc_mark_parse_record(const char *mark, struct dc_folder_record *ret)
     ret->time_s = dc_mark_time(mark, "\ntime ");
     dc_mark_line(mark, "\nzone ", ret->zone, sizeof ret->zone);
     dc_mark_line(mark, "\nsince ", ret->since, sizeof ret->since);
+    dc_mark_line(mark, "\nindications ", ret->indications, sizeof ret->indications);
 }
 
 bool dc_mark_has_object(const char *mark, const char *name)
@@ -82,6 +83,7 @@ void dc_mark_add_record(struct dc_buf *mark, const struct dc_folder_record *reco
     (void)dc_buf_addf(mark, "\ntime %" PRId64, record->time_s);
     dc_mark_add_line(mark, "\nzone ", record->zone);
     dc_mark_add_line(mark, "\nsince ", record->since);
+    dc_mark_add_line(mark, "\nindications ", record->indications);
 }
 
 int dc_mark_end(struct dc_buf *mark, struct dc_err *err)

@@ -9,6 +9,8 @@
  *   time SECONDS    by the store's clock; versions before 0.3.0 wrote none of these three
  *   zone NAME       of the schedule
  *   since FOLDER    the backup that it was to continue
+ *   indications A,B        how consistent its snapshot is
+ *   lineage VOLUME WORDS   for each volume: chain/lineage.h
  *   end
  *
  * Readers skip lines that they do not know, and a new owner keeps all from the first object on.
@@ -21,10 +23,11 @@
 
 #include "decant/err.h"
 
-#define DC_OWNER_SIZE  64
-#define DC_OWNER_TEXT  320
-#define DC_MARK_OBJECT "\nobject "
-#define DC_MARK_MAX    ((size_t)960 * 1024)
+#define DC_OWNER_SIZE   64
+#define DC_OWNER_TEXT   320
+#define DC_MARK_OBJECT  "\nobject "
+#define DC_MARK_LINEAGE "\nlineage "
+#define DC_MARK_MAX     ((size_t)960 * 1024)
 
 struct dc_buf;
 
@@ -37,7 +40,7 @@ struct dc_folder_owner {
 /* What a copy of the bucket would not show otherwise. A zeroed one is none. */
 struct dc_folder_record {
     int64_t time_s;
-    char zone[65], since[DC_OWNER_TEXT];
+    char zone[65], since[DC_OWNER_TEXT], indications[200];
 };
 
 /* name: of its object. A mark that is cut, or of a later version, is in everybody's way. */

@@ -208,8 +208,12 @@ static int make_mark(struct reserving *r, struct dc_err *err)
     if (w->zone) {
         (void)snprintf(record.zone, sizeof record.zone, "%s", w->zone);
         (void)snprintf(record.since, sizeof record.since, "%s", w->since);
+        (void)snprintf(record.indications, sizeof record.indications, "%s",
+                       w->indications ? w->indications : "");
         dc_mark_add_record(&r->text, &record);
     }
+    for (size_t i = 0; i < w->n_lineages; i++)
+        dc_mark_add_line(&r->text, DC_MARK_LINEAGE, w->lineages[i]);
     return dc_mark_end(&r->text, err);
 }
 

@@ -31,6 +31,9 @@ struct dc_reservation {
     const char *replaces;     /* an owner without objects who loses it; "": none */
     bool is_locked;           /* then those that are absent have no earlier versions either */
     const char *zone, *since; /* for the mark's record; NULL: it gets none */
+    const char *indications;  /* may be NULL */
+    const char *const *lineages;
+    size_t n_lineages;
 };
 
 struct dc_removal {

@@ -89,17 +89,22 @@ static int reserve_folder(struct dc_push_object *o, const void *request, void *r
 {
     const Decant__V1alpha1__ReserveFolderRequest *req = request;
     Decant__V1alpha1__ReserveFolderResponse *to = reply;
-    const struct dc_reservation wanted = {.owner = req->owner,
-                                          .owner_name = req->owner_name,
-                                          .objects = (const char *const *)req->objects,
-                                          .n_objects = req->n_objects,
-                                          .absent = (const char *const *)req->absent,
-                                          .n_absent = req->n_absent,
-                                          .replaces = req->replaces,
-                                          .zone = req->record ? req->record->zone : NULL,
-                                          .since = req->record ? req->record->since : NULL};
+    struct dc_reservation wanted = {.owner = req->owner,
+                                    .owner_name = req->owner_name,
+                                    .objects = (const char *const *)req->objects,
+                                    .n_objects = req->n_objects,
+                                    .absent = (const char *const *)req->absent,
+                                    .n_absent = req->n_absent,
+                                    .replaces = req->replaces};
     struct dc_folder_owner found;
 
+    if (req->record) {
+        wanted.zone = req->record->zone;
+        wanted.since = req->record->since;
+        wanted.indications = req->record->indications;
+        wanted.lineages = (const char *const *)req->record->lineages;
+        wanted.n_lineages = req->record->n_lineages;
+    }
     if (dc_push_reserve_folder(o, &wanted, &found, err) != 0 ||
         dc_msg_text(&to->owner, found.owner, err) != 0 ||
         dc_msg_text(&to->owner_name, found.owner_name, err) != 0)

@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/volume/claim_size.h"
+#include "chain/lineage.h"
 #include "chain/manifests_head.h"
 #include "exports/layout.h"
 #include "exports/stored_manifests.h"
@@ -203,12 +204,41 @@ static bool note_original(json_t *object, json_t *original)
                         DC_NOTE_ORIGINAL, json_string(text)));
 }
 
-static json_t *describe_original(const json_t *claim)
+/* Separated by commas. NULL: there are none. */
+static json_t *list_indications(const json_t *snapshot)
 {
-    return json_pack("{sO* sO* sO*}", "storageClassName",
-                     dc_json_at(claim, "spec.storageClassName"), "storage",
-                     dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
-                     dc_json_at(claim, "spec.dataSourceRef"));
+    static const char *const unfrozen[] = {"Online", "NoGuestAgent", "HooksNotAllowed",
+                                           "QuiesceTimeout", "PreHookFailed"};
+    const json_t *all = dc_json_at(snapshot, "status.sourceIndications"), *item;
+    dc_autobuf struct dc_buf text = DC_BUF(DC_KIB);
+    bool is_in_use = false;
+    size_t i;
+
+    for (i = 0; i < DC_LEN(unfrozen); i++)
+        is_in_use |= dc_json_find(all, "indication", unfrozen[i]) != NULL;
+    if (is_in_use && json_array_size(dc_json_at(snapshot, "status.volumes")) > 1 &&
+        !dc_json_bool(snapshot, "status.volumeGroupSnapshot.used"))
+        (void)dc_buf_adds(&text, "," DC_INDICATION_SEPARATE);
+    json_array_foreach (all, i, item)
+        (void)dc_buf_addf(&text, ",%s", dc_json_text_or_empty(item, "indication"));
+    return text.len > 0 ? json_string(text.data + 1) : NULL;
+}
+
+static json_t *describe_original(const json_t *snapshot, const json_t *claim)
+{
+    return json_pack(
+        "{sO* sO* sO* ss* so*}", "storageClassName", dc_json_at(claim, "spec.storageClassName"),
+        "storage", dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
+        dc_json_at(claim, "spec.dataSourceRef"), "lineage",
+        dc_json_annotation(claim, DC_NOTE_LINEAGE), "indications", list_indications(snapshot));
+}
+
+/* For manifests that are applied as they are. A scheduled backup has its snapshot's name. */
+static bool note_lineage(json_t *claim, const json_t *snapshot)
+{
+    return !dc_json_at(snapshot, "status.schedule") ||
+           dc_json_put(dc_json_at(claim, "metadata.annotations"), DC_NOTE_LINEAGE,
+                       dc_recovery_lineage(claim, dc_name(snapshot), dc_name(snapshot)));
 }
 
 /* volume: one of status.volumes of the WorkloadSnapshot. */
@@ -226,7 +256,8 @@ static json_t *define_volume(const json_t *snapshot, const json_t *volume,
         return NULL;
     return note_placement(claim, workload) && note_missing(notes, snapshot) &&
                    fit_snapshot(claim, volume) &&
-                   note_original(claim, describe_original(recorded)) &&
+                   note_original(claim, describe_original(snapshot, recorded)) &&
+                   note_lineage(claim, snapshot) &&
                    dc_ex_copy_marks(metadata, "annotations",
                                     dc_json_at(recorded, "metadata.annotations"))
                ? dc_steal(claim)
@@ -447,6 +478,7 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
     const char *missing = dc_json_annotation(json_array_get(all, 0), DC_NOTE_NOT_EXPORTED);
     const char *by_name =
         dc_json_annotation(dc_json_find(all, "kind", "VirtualMachine"), DC_NOTE_NOT_EXPORTED);
+    dc_autojson json_t *original = dc_recovery_original(json_array_get(all, 0));
     const json_t *content;
     size_t i;
 
@@ -456,6 +488,8 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
                               ? DC_MANIFESTS_PARTIAL
                               : "# This backup lacks these volumes, which are no claims: ",
                           (int)strcspn(missing, "\r\n"), missing);
+    if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_SEPARATE))
+        (void)dc_buf_adds(text, "# About this backup: " DC_SEPARATE_TEXT "\n");
     if (by_name)
         (void)dc_buf_addf(
             text, "# Of the virtual machine, this backup has only the name of: %s\n", by_name);

@@ -15,6 +15,7 @@
 #include "exports/manifests.h"
 #include "exports/released_agent.h"
 #include "exports/stored_manifests.h"
+#include "recovery/volumes.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
 /* How often an agent is asked while it stores a volume. */
@@ -400,6 +401,24 @@ static void observe_transfer(const json_t *export, unsigned index, struct dc_ex_
 
 /* --- The folder --- */
 
+/* As BackupRecord.lineages. NULL: out of memory. */
+static json_t *list_lineages(const json_t *definitions)
+{
+    dc_autojson json_t *all = json_array();
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (definitions, i, claim) {
+        dc_autojson json_t *original = dc_recovery_original(claim);
+        const char *lineage = dc_json_str(original, "lineage");
+
+        if (lineage && dc_json_text_is(claim, "kind", "PersistentVolumeClaim") &&
+            json_array_append_new(all, json_sprintf("%s %s", dc_name(claim), lineage)) != 0)
+            return NULL;
+    }
+    return dc_steal(all);
+}
+
 /* The status has to name the volumes first: the mark gets the names of their objects, once. */
 static void reserve_folder(struct dc_view *v, const json_t *export, struct state *s,
                            struct dc_ex_failure *failure, struct dc_outcome *out)
@@ -412,8 +431,12 @@ static void reserve_folder(struct dc_view *v, const json_t *export, struct state
     dc_autofree char **absent = dc_ex_list_texts(unwritten, &request.n_absent);
     Decant__V1alpha1__BackupRecord record = DECANT__V1ALPHA1__BACKUP_RECORD__INIT;
     const json_t *owner = dc_ex_find_owner(v, export);
+    const json_t *definitions = dc_json_at(export, "status.definitions");
+    dc_autojson json_t *original = dc_recovery_original(json_array_get(definitions, 0));
+    dc_autojson json_t *lineages = list_lineages(definitions);
+    dc_autofree char **lines = dc_ex_list_texts(lineages, &record.n_lineages);
 
-    if (!all || !unwritten || !objects || !absent) {
+    if (!all || !unwritten || !objects || !absent || !lineages || !lines) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
         return;
     }
@@ -422,6 +445,8 @@ static void reserve_folder(struct dc_view *v, const json_t *export, struct state
     request.objects = objects;
     request.absent = absent;
     request.record = &record;
+    record.lineages = lines;
+    record.indications = dc_ex_borrow(dc_json_text_or_empty(original, "indications"));
     record.zone = dc_ex_borrow(dc_json_text_or_empty(owner, "status.timeZone"));
     record.since = dc_ex_borrow(dc_json_text_or_empty(export, "spec.destination.changesSince"));
     dc_ex_reserve(v, export, &s->bucket, owner, DC_BACKUP_OWNER, &request, failure, out);

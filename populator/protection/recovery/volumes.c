@@ -8,6 +8,7 @@
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
+#include "chain/lineage.h"
 #include "chain/manifests_head.h"
 #include "chain/names.h"
 #include "kube/object.h"
@@ -26,6 +27,16 @@ json_t *dc_recovery_original(const json_t *document)
 
     return text && dc_json_parse(text, strlen(text), &original, &ignored) == 0 ? original
                                                                                : NULL;
+}
+
+json_t *dc_recovery_lineage(const json_t *claim, const char *backup, const char *latest)
+{
+    dc_autojson json_t *original = dc_recovery_original(claim);
+    const struct dc_lineage parent = dc_lineage_parse(dc_json_str(original, "lineage"));
+    const struct dc_lineage l = dc_lineage_derive(&parent, backup, latest);
+    char text[DC_LINEAGE_SIZE];
+
+    return json_string(dc_lineage_format(&l, text));
 }
 
 static int fail_damaged(struct dc_err *err, const char *why)

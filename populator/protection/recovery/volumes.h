@@ -12,7 +12,8 @@
 /*
  * On a document of the manifests, as JSON: what it had in the cluster of the backup, and what
  * would keep kubectl apply from working on another one. Of a claim, storageClassName, storage
- * and dataSourceRef; of a StatefulSet, the class of each template by its name.
+ * and dataSourceRef, its lineage and its snapshot's indications; of a StatefulSet, the class of
+ * each template by its name.
  */
 #define DC_NOTE_ORIGINAL "protection.decant.dev/original"
 
@@ -27,6 +28,9 @@ json_t *dc_recovery_original(const json_t *document);
 int dc_recovery_find_volumes(const json_t *documents, json_t **ret, struct dc_err *err);
 /* The same of their text, which is checked. */
 int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct dc_err *err);
+
+/* The lineage of a volume that is restored from this claim of a backup: a new string. */
+json_t *dc_recovery_lineage(const json_t *claim, const char *backup, const char *latest);
 
 /* Whoever writes the bucket chooses no server, login or key. */
 struct dc_recovery_place {

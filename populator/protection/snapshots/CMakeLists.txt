@@ -2,4 +2,4 @@
 decant_room(snapshots CONVERSION
     SOURCES begin.c controller.c find_hooks.c hook_target.c objects.c plan.c read_source.c run_hooks.c
         schedule.c schedule_plan.c snapshot.c workload.c
-    LINK decant_base decant_web decant_net decant_kube decant_runtime)
+    LINK decant_base decant_web decant_net decant_chain decant_kube decant_runtime)

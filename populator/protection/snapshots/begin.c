@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "chain/lineage.h"
 #include "kube/object.h"
 #include "runtime/names.h"
 #include "snapshots/workload.h"
@@ -169,15 +170,33 @@ static json_t *record_notes(const json_t *object)
     return json_object_size(notes) > 0 ? dc_steal(notes) : NULL;
 }
 
+/*
+ * An Import records the lineage on the PV; a recovery or a WorkloadRestore, on the PVC. Any other
+ * volume begins a line. NULL: nothing is known.
+ */
+static json_t *record_lineage(const json_t *claim, const json_t *volume)
+{
+    const char *recorded = dc_json_annotation(volume, DC_NOTE_LINEAGE);
+    struct dc_lineage l =
+        dc_lineage_parse(recorded ? recorded : dc_json_annotation(claim, DC_NOTE_LINEAGE));
+    char text[DC_LINEAGE_SIZE];
+
+    if (!l.line[0])
+        (void)snprintf(l.line, sizeof l.line, "%s", dc_uid(volume));
+    return l.line[0] ? json_string(dc_lineage_format(&l, text)) : NULL;
+}
+
 /* The DataVolume that owns a claim takes over the restored one, and does not fill it again. */
-static json_t *record_claim_notes(const json_t *claim)
+static json_t *record_claim_notes(const json_t *claim, const json_t *volume)
 {
     const json_t *owner =
         dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "DataVolume");
-    json_t *notes = record_notes(claim);
+    json_t *notes = record_notes(claim), *lineage = record_lineage(claim, volume);
 
-    if (owner && !notes)
+    if ((owner || lineage) && !notes)
         notes = json_object();
+    if (lineage)
+        (void)dc_json_put(notes, DC_NOTE_LINEAGE, lineage);
     if (owner)
         (void)json_object_set(notes, DC_NOTE_CDI_POPULATED_FOR, json_object_get(owner, "name"));
     return notes;
@@ -198,7 +217,7 @@ static json_t *record_claim_labels(const json_t *claim)
 }
 
 /* What a new claim has to be like. */
-static json_t *record_claim(const json_t *claim)
+static json_t *record_claim(const json_t *claim, const json_t *volume)
 {
     dc_autojson json_t *spec = json_deep_copy(dc_json_at(claim, "spec"));
 
@@ -207,7 +226,7 @@ static json_t *record_claim(const json_t *claim)
     if (!dc_ws_declared_source(claim))
         (void)json_object_del(spec, "dataSourceRef");
     return json_pack("{s{so* so*} sO}", "metadata", "labels", record_claim_labels(claim),
-                     "annotations", record_claim_notes(claim), "spec", spec);
+                     "annotations", record_claim_notes(claim, volume), "spec", spec);
 }
 
 __attribute__((format(printf, 4, 5))) static bool exclude(json_t *status, const char *name,
@@ -255,7 +274,7 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
                           json_pack("{ss ss ss sb so}", "claimName", name, "volumeSnapshotName",
                                     dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
                                     "volumeSnapshotClassName", class, "readyToUse", false,
-                                    "claim", record_claim(claim)));
+                                    "claim", record_claim(claim, volume)));
 }
 
 static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *names,
