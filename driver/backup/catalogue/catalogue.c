@@ -32,6 +32,19 @@ const char *dc_backup_damage(const struct dc_backup *b)
     return b->state == DC_BACKUP_DAMAGED ? b->problem : b->verdict.damage;
 }
 
+const char *dc_backup_flaw(const struct dc_catalogue *c, const struct dc_backup *b)
+{
+    if (c->top.key && !b->encrypted)
+        return "it is not encrypted, so anybody who may write to the bucket can have made it";
+    return b->problem[0] ? b->problem : b->verdict.damage;
+}
+
+bool dc_backup_is_good(const struct dc_catalogue *c, const struct dc_backup *b)
+{
+    return (b->state == DC_BACKUP_COMPLETE || b->state == DC_BACKUP_PARTIAL) &&
+           !dc_backup_flaw(c, b)[0] && !b->verdict.is_suspect;
+}
+
 const char *dc_backup_state_name(const struct dc_backup *b)
 {
     static const char *const names[] = {
@@ -63,6 +76,13 @@ bool dc_backup_is_of_schedule(const char *name, const char *schedule)
     const size_t len = dc_backup_schedule_len(name);
 
     return len == strnlen(schedule, SCHEDULE_MAX) && strncmp(name, schedule, len) == 0;
+}
+
+bool dc_backup_shares_schedule(const char *name, const char *other)
+{
+    const size_t len = dc_backup_schedule_len(name);
+
+    return len == dc_backup_schedule_len(other) && strncmp(name, other, len) == 0;
 }
 
 bool dc_backup_needs(const struct dc_backup *a, const struct dc_backup *earlier)
@@ -237,6 +257,7 @@ void dc_catalogue_done(struct dc_catalogue *c)
 {
     for (size_t i = 0; i < c->n; i++) {
         json_decref(c->backups[i].volumes);
+        json_decref(c->backups[i].lineages);
         json_decref(c->backups[i].missing);
         json_decref(c->backups[i].needs);
     }

@@ -48,7 +48,8 @@ struct dc_backup {
     /* --- Once its mark is read --- */
     struct dc_folder_owner owner;
     struct dc_folder_record record;
-    json_t *volumes; /* names; NULL: the mark is not read */
+    json_t *volumes;  /* names; NULL: the mark is not read */
+    json_t *lineages; /* texts by volume: chain/lineage.h. NULL: the mark has none */
 
     /* --- Once all is read --- */
     enum dc_backup_state state;
@@ -105,10 +106,18 @@ bool dc_backup_is_finished(const struct dc_backup *b);
 /* The length of "db" in "db-20260131-020000"; 0: the name ends with no time. */
 size_t dc_backup_schedule_len(const char *name);
 bool dc_backup_is_of_schedule(const char *name, const char *schedule);
+bool dc_backup_shares_schedule(const char *name, const char *other);
 /* Whether a may have blocks in the folder of `earlier`. Both are of one catalogue. */
 bool dc_backup_needs(const struct dc_backup *a, const struct dc_backup *earlier);
 /* By the bucket's list or by a drill; "": none is known. */
 const char *dc_backup_damage(const struct dc_backup *b);
+/* What is known to be wrong with a backup that is read; "": nothing. It may still be partial. */
+const char *dc_backup_flaw(const struct dc_catalogue *c, const struct dc_backup *b);
+/*
+ * It is finished, without a flaw and not suspect, so it can take the place of another one. A
+ * suspect backup can still be restored, as a restore verifies every block.
+ */
+bool dc_backup_is_good(const struct dc_catalogue *c, const struct dc_backup *b);
 const char *dc_backup_state_name(const struct dc_backup *b); /* static: "complete" */
 
 /* --- manifests.c --- */
@@ -126,9 +135,6 @@ int dc_catalogue_manifests(const struct dc_catalogue *c, struct dc_backup *backu
                            struct dc_err *err);
 
 /* --- read.c --- */
-
-/* Enough marks to find the latest backup, unless a clock was wrong for longer. */
-#define DC_CATALOGUE_RECENT 100
 
 /* Of the n latest backups of a schedule, or of any for NULL; then it sorts. */
 int dc_catalogue_read_marks(struct dc_catalogue *c, const char *schedule, size_t n,

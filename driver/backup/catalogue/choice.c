@@ -7,28 +7,20 @@
 
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
-
-/* What keeps it from being taken unasked; "": nothing. */
-static const char *find_flaw(const struct dc_catalogue *c, const struct dc_backup *b)
-{
-    if (c->top.key && !b->encrypted)
-        return "it is not encrypted, so anybody who may write to the bucket can have made it";
-    return b->problem[0] ? b->problem : b->verdict.damage;
-}
+#include "catalogue/descent.h"
 
 int dc_catalogue_last_good(struct dc_catalogue *c, struct dc_backup *b,
                            const struct dc_backup **ret, struct dc_err *err)
 {
     const char *name = b->name;
-    const size_t len = dc_backup_schedule_len(name);
 
     for (*ret = NULL; !*ret && b > c->backups;) {
         b--;
-        if (dc_backup_schedule_len(b->name) != len || strncmp(b->name, name, len) != 0)
+        if (!b->has_manifests || !dc_backup_shares_schedule(b->name, name))
             continue;
         if (dc_catalogue_read(c, b, err) != 0)
             return -1;
-        if (b->state == DC_BACKUP_COMPLETE && !find_flaw(c, b)[0] && !b->verdict.is_suspect)
+        if (b->state == DC_BACKUP_COMPLETE && dc_backup_is_good(c, b))
             *ret = b;
     }
     return 0;
@@ -36,7 +28,7 @@ int dc_catalogue_last_good(struct dc_catalogue *c, struct dc_backup *b,
 
 static int refuse_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
-    const char *flaw = find_flaw(c, b)[0] ? find_flaw(c, b) : "it is partial";
+    const char *flaw = dc_backup_flaw(c, b)[0] ? dc_backup_flaw(c, b) : "it is partial";
     const struct dc_backup *good;
     char time[DC_RFC3339_SIZE];
 
@@ -71,9 +63,12 @@ static int refuse_hidden(void *schedule, const struct dc_object *v, struct dc_er
 
 static int prove_unused(const struct dc_catalogue *c, const char *schedule, struct dc_err *err)
 {
-    const char *folder;
+    const char *folder, *scheme = strstr(c->top.store->path, "://");
     json_t *name;
 
+    if (strstr(scheme ? scheme + strlen("://") : c->top.store->path, "//"))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the path of the url contains \"//\". Remove one slash");
     if (c->is_in_backup)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the url is the folder of one backup; expected that of its schedule");
@@ -140,24 +135,119 @@ static size_t count_up_to(const struct dc_catalogue *c, const char *name)
     return limit && limit->has_manifests ? (size_t)(limit - c->backups) + 1 : c->n;
 }
 
+/* --- The workload's other volumes --- */
+
+struct sibling {
+    char volume[DC_CHAIN_NAME + 1];
+    struct dc_lineage lineage;
+};
+
+static struct sibling parse_sibling(const char *text)
+{
+    struct sibling s = {.lineage = dc_lineage_parse(strchr(text, ' '))};
+
+    (void)snprintf(s.volume, sizeof s.volume, "%.*s", (int)strcspn(text, " "), text);
+    return s;
+}
+
+static bool has_volume(const struct dc_backup *b, const struct dc_backup_wish *w)
+{
+    return b->has_manifests && dc_backup_is_of_schedule(b->name, w->schedule) &&
+           dc_json_texts_have(b->volumes, w->volume);
+}
+
+static bool is_backup_of(const struct dc_backup *b, const struct sibling *s)
+{
+    const struct dc_lineage l = dc_backup_lineage(b, s->volume);
+
+    return l.line[0] && strcmp(l.line, s->lineage.line) == 0;
+}
+
+/*
+ * The backup that the sibling got. NULL if a later one may suit as well: it was taken of that
+ * very sibling, lacks its volume, or is new and has no lineage.
+ */
+static struct dc_backup *find_shared(const struct dc_catalogue *c,
+                                     const struct dc_backup_wish *w, const struct sibling *s)
+{
+    struct dc_backup *from = dc_catalogue_find(c, s->lineage.from);
+
+    for (const struct dc_backup *b = from; b && b < c->backups + c->n; b++)
+        if (has_volume(b, w) &&
+            (is_backup_of(b, s) || !dc_json_texts_have(b->volumes, s->volume) ||
+             (!b->lineages && !dc_backup_is_up_to(c, b, s->lineage.latest))))
+            return NULL;
+    return from && has_volume(from, w) ? from : NULL;
+}
+
+/* Whether the volume left the workload after b, as that of a replica does in a scale-down. */
+static bool has_left_after(const struct dc_catalogue *c, const struct dc_backup_wish *w,
+                           const struct dc_backup *b)
+{
+    while (++b < c->backups + c->n)
+        if (b->has_manifests && dc_backup_is_of_schedule(b->name, w->schedule))
+            return !has_volume(b, w);
+    return false;
+}
+
+static int check_sibling(const struct dc_catalogue *c, const struct dc_backup_wish *w,
+                         const struct dc_backup *b, const struct sibling *s, struct dc_err *err)
+{
+    const char *from = s->lineage.from;
+
+    if (!dc_json_texts_have(b->volumes, s->volume) || strcmp(from, b->name) == 0 ||
+        is_backup_of(b, s) || (dc_backup_is_up_to(c, b, from) && has_left_after(c, w, b)))
+        return 0;
+    return dc_fail(
+        err, DC_PRECONDITION, 0,
+        "backup %s does not match the PVC of volume %s, which %s%s. Delete that PVC to "
+        "restore both from one backup, which discards its data, or set spec.backup.allowMixed",
+        b->name, s->volume, from[0] ? "was restored from " : "started empty", from);
+}
+
+/* --- The choice --- */
+
+/* NULL: no sibling decides. */
+static struct dc_backup *follow_siblings(const struct dc_catalogue *c,
+                                         const struct dc_backup_wish *w, struct sibling *ret)
+{
+    for (size_t i = 0; i < w->siblings.n && w->as_of_s == 0 && !w->chosen[0]; i++) {
+        *ret = parse_sibling(w->siblings.item[i]);
+        struct dc_backup *b = find_shared(c, w, ret);
+        if (b)
+            return b;
+    }
+    return NULL;
+}
+
 const char *dc_catalogue_latest(const struct dc_catalogue *c, const struct dc_backup_wish *w)
 {
-    for (size_t i = count_up_to(c, w->up_to); i-- > 0;)
+    struct sibling s;
+    const bool follows = follow_siblings(c, w, &s) != NULL;
+
+    for (size_t i = count_up_to(c, follows ? s.lineage.latest : w->up_to); i-- > 0;)
         if (c->backups[i].has_manifests &&
             dc_backup_is_of_schedule(c->backups[i].name, w->schedule))
             return c->backups[i].name;
     return "";
 }
 
-int dc_catalogue_choose(struct dc_catalogue *c, const struct dc_backup_wish *w,
-                        struct dc_backup **ret, struct dc_err *err)
+static int check_usable(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
+    if (dc_catalogue_read(c, b, err) != 0)
+        return -1;
+    return b->state == DC_BACKUP_COMPLETE && !dc_backup_flaw(c, b)[0]
+               ? 0
+               : refuse_backup(c, b, err);
+}
+
+static int find_latest(struct dc_catalogue *c, const struct dc_backup_wish *w,
+                       struct dc_backup **ret, struct dc_err *err)
+{
+    char candidates[DC_CANDIDATES_SIZE];
     bool is_latest = true;
 
-    *ret = NULL;
-    if (dc_catalogue_read_marks(c, w->schedule, DC_CATALOGUE_RECENT, err) != 0)
-        return -1;
-    for (size_t i = count_up_to(c, w->up_to); i-- > 0;) {
+    for (size_t i = count_up_to(c, w->up_to); !*ret && i-- > 0;) {
         struct dc_backup *b = &c->backups[i];
 
         if (!b->has_manifests || !dc_backup_is_of_schedule(b->name, w->schedule) ||
@@ -165,15 +255,53 @@ int dc_catalogue_choose(struct dc_catalogue *c, const struct dc_backup_wish *w,
             continue;
         if (dc_catalogue_read(c, b, err) != 0)
             return -1;
-        if (!is_latest && !may_know(b, w->volume))
+        /* The marker of a damaged backup still proves that a new replica was not in it. */
+        if ((!is_latest || dc_backup_damage(b)[0]) && !may_know(b, w->volume))
             continue;
-        if (b->state != DC_BACKUP_COMPLETE || find_flaw(c, b)[0])
-            return refuse_backup(c, b, err);
-        if (dc_json_texts_have(b->volumes, w->volume)) {
-            *ret = b;
-            return 0;
-        }
+        if (check_usable(c, b, err) != 0)
+            return -1;
+        *ret = has_volume(b, w) ? b : NULL;
         is_latest = false;
     }
-    return prove_none(c, w, err);
+    if (!*ret)
+        return prove_none(c, w, err);
+    if (!dc_descent_is_split(c, *ret, w->volume, candidates))
+        return 0;
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "the backups of this volume have different histories. Set spec.backup.name "
+                   "in the Import to one of: %s",
+                   candidates);
+}
+
+int dc_catalogue_choose(struct dc_catalogue *c, const struct dc_backup_wish *w,
+                        struct dc_backup **ret, struct dc_err *err)
+{
+    struct sibling s;
+
+    *ret = NULL;
+    if (dc_catalogue_read_marks(c, w->schedule, c->n, err) != 0)
+        return -1;
+    struct dc_backup *b =
+        w->chosen[0] ? dc_catalogue_find(c, w->chosen) : follow_siblings(c, w, &s);
+    struct dc_backup_wish rest = *w;
+
+    if (w->chosen[0] &&
+        (!b || !b->has_manifests || !dc_backup_is_of_schedule(b->name, w->schedule)))
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "schedule %s has no finished backup %s. Correct or remove spec.backup.name",
+            w->schedule, w->chosen);
+    if (b && !has_volume(b, w)) {
+        rest.up_to = b->name;
+        b = NULL;
+    }
+    if ((b ? check_usable(c, b, err) : find_latest(c, &rest, &b, err)) != 0)
+        return -1;
+    for (size_t i = 0; b && i < w->siblings.n; i++) {
+        s = parse_sibling(w->siblings.item[i]);
+        if (check_sibling(c, w, b, &s, err) != 0)
+            return -1;
+    }
+    *ret = b;
+    return 0;
 }

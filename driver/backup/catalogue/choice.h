@@ -7,13 +7,16 @@
  */
 #pragma once
 
-#include "catalogue/catalogue.h"
+#include "catalogue/outdated.h"
 
 /* Strings are borrowed, and not NULL. */
 struct dc_backup_wish {
     const char *schedule, *volume;
-    const char *up_to; /* none that is later than this backup, if it is there */
-    int64_t as_of_s;   /* none that is later than this time; 0: any */
+    const char *up_to;  /* none that is later than this backup, if it is there */
+    int64_t as_of_s;    /* none that is later than this time; 0: any */
+    const char *chosen; /* by a user; "": none is */
+    /* The workload's other restored volumes: for each, its name, a space and its lineage. */
+    struct dc_names siblings;
     bool allows_none;
     bool has_stored; /* the schedule is known to have stored a backup */
 };
@@ -25,7 +28,7 @@ struct dc_backup_wish {
 int dc_catalogue_choose(struct dc_catalogue *c, const struct dc_backup_wish *w,
                         struct dc_backup **ret, struct dc_err *err);
 
-/* After that: the latest finished one up to w->up_to, whatever it has; "": there is none. */
+/* After that: the latest finished one that the choice has considered; "": there is none. */
 const char *dc_catalogue_latest(const struct dc_catalogue *c, const struct dc_backup_wish *w);
 
 /* The last complete one of the same schedule before b, of which nothing bad is known; or NULL. */

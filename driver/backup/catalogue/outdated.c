@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text/text_list.h"
+#include "catalogue/descent.h"
 
 /* A list does not show the parts of an upload, so a writer gets as long as from its schedule. */
 #define SILENT_S (24 * 3600)
@@ -15,11 +16,9 @@ bool dc_names_have(struct dc_names names, const char *name)
     return name[0] && dc_texts_have(names.item, names.n, name);
 }
 
-/* Who has the bucket's login and no key can write a backup that is not encrypted. */
 bool dc_outdated_is_sound(const struct dc_catalogue *c, const struct dc_backup *b)
 {
-    return b->is_ours && (b->state == DC_BACKUP_COMPLETE || b->state == DC_BACKUP_PARTIAL) &&
-           !b->verdict.damage[0] && !b->verdict.is_suspect && (b->encrypted || !c->top.key);
+    return b->is_ours && dc_backup_is_good(c, b);
 }
 
 /* --- For its own sake --- */
@@ -28,7 +27,7 @@ static bool has_later_copy(const struct dc_catalogue *c, const struct dc_backup 
                            const char *volume)
 {
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (dc_outdated_is_sound(c, later) && dc_json_texts_have(later->volumes, volume))
+        if (dc_outdated_is_sound(c, later) && dc_descent_continues(c, later, b, volume))
             return true;
     return false;
 }
@@ -103,12 +102,10 @@ static const char *find_reason(const struct dc_keeping *k, const struct dc_catal
 /* Whether no finished backup of the schedule of `later` stands between the two. */
 static bool follows(const struct dc_backup *later, const struct dc_backup *earlier)
 {
-    const size_t len = dc_backup_schedule_len(later->name);
-
     for (const struct dc_backup *b = later; b > earlier;) {
         b--;
         if (b->state != DC_BACKUP_UNFINISHED && b->state != DC_BACKUP_GONE &&
-            dc_backup_schedule_len(b->name) == len && strncmp(b->name, later->name, len) == 0)
+            dc_backup_shares_schedule(b->name, later->name))
             return b == earlier;
     }
     return false;

@@ -35,7 +35,7 @@ int dc_outdated_decide(const struct dc_keeping *k, struct dc_catalogue *c, struc
 
 /* Whether nothing is known against it, so that it can take the place of another one. */
 bool dc_outdated_is_sound(const struct dc_catalogue *c, const struct dc_backup *b);
-/* Its volumes that no later sound backup of ours has: a new array. NULL: out of memory. */
+/* Its volumes that no later sound backup of ours continues: a new array. NULL: out of memory. */
 json_t *dc_outdated_last_copies(const struct dc_catalogue *c, const struct dc_backup *b);
 
 #define DC_OUTDATED_NEEDED "needed by a later one"

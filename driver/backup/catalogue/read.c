@@ -14,6 +14,7 @@
 #include "catalogue/catalogue.h"
 #include "chain/backup_names.h"
 #include "chain/index.h"
+#include "chain/lineage.h"
 #include "chain/manifests_head.h"
 
 /* An index is read in such pieces until its blocks begin: one chunk, if it is encrypted. */
@@ -95,6 +96,23 @@ static void take_record(struct dc_backup *b, const char *mark)
         b->time_s = named_s > 0 ? DC_MIN(named_s, b->record.time_s) : b->record.time_s;
 }
 
+static int take_lineages(struct dc_backup *b, const char *mark, struct dc_err *err)
+{
+    char line[NAME_SIZE + DC_LINEAGE_SIZE];
+
+    for (const char *at = mark; (at = strstr(at, DC_MARK_LINEAGE)); at++) {
+        char *lineage = line;
+
+        dc_mark_line(at, DC_MARK_LINEAGE, line, sizeof line);
+        const char *volume = strsep(&lineage, " ");
+        if (!b->lineages)
+            b->lineages = json_object();
+        if (lineage && !dc_json_put(b->lineages, volume, json_string(lineage)))
+            return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    }
+    return 0;
+}
+
 static int take_mark(const struct dc_catalogue *c, struct dc_backup *b, const char *mark,
                      struct dc_err *err)
 {
@@ -111,7 +129,7 @@ static int take_mark(const struct dc_catalogue *c, struct dc_backup *b, const ch
             add_name(b->volumes, name, strlen(name) - strlen(DC_CHAIN_ENDING), err) != 0)
             return -1;
     }
-    return 0;
+    return take_lineages(b, mark, err);
 }
 
 /* Version 0.1.0 wrote no marks. */

@@ -48,8 +48,10 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
     const Decant__V1alpha1__FindBackupRequest *req = request;
     const struct dc_backup_wish wish = {.schedule = req->schedule,
                                         .volume = req->volume,
-                                        .up_to = req->up_to,
+                                        .up_to = req->chosen[0] ? "" : req->up_to,
                                         .as_of_s = req->as_of,
+                                        .chosen = req->chosen,
+                                        .siblings = DC_NAMES_OF(req, siblings),
                                         .allows_none = req->allows_none,
                                         .has_stored = req->has_stored};
     const struct dc_store_folder top = dc_folder_of(o->store);

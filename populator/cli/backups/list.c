@@ -6,6 +6,8 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
+#include "catalogue/descent.h"
+#include "chain/manifests_head.h"
 #include "cli/backups/store.h"
 #include "cli/text.h"
 #include "copy/report.h"
@@ -21,7 +23,7 @@ static json_t *describe_backup(const struct dc_backup *b)
     dc_clock_rfc3339(b->stored_s * 1000, false, stored);
     dc_clock_rfc3339(b->verdict.restored_s * 1000, false, restored);
     return json_pack(
-        "{ss so? ss ss ss sb sb sI sO sO sO so so so so so ss? sb}", "name", b->name,
+        "{ss so? ss ss ss sb sb sI sO sO sO so so so so so ss? sb sO? so}", "name", b->name,
         "schedule", len > 0 ? json_stringn(b->name, len) : NULL, "state",
         dc_backup_state_name(b), "time", time, "stored", stored, "held", b->held, "encrypted",
         b->encrypted, "bytes", (json_int_t)b->bytes, "volumes", b->volumes, "missing_volumes",
@@ -29,7 +31,8 @@ static json_t *describe_backup(const struct dc_backup *b)
         "owner_name", copy_text_json(b->owner.owner_name), "problem",
         copy_text_json(b->problem[0] ? b->problem : b->verdict.damage), "key",
         copy_text_json(b->key), "time_zone", copy_text_json(b->record.zone), "restored",
-        b->verdict.restored_s > 0 ? restored : NULL, "suspect", b->verdict.is_suspect);
+        b->verdict.restored_s > 0 ? restored : NULL, "suspect", b->verdict.is_suspect,
+        "lineage", b->lineages, "indications", copy_text_json(b->record.indications));
 }
 
 /* The latest folder that it needs, and how many more. */
@@ -52,6 +55,8 @@ static json_t *describe_problem(const struct dc_backup *b)
         return json_sprintf("a drill could not restore it: %s", b->verdict.damage);
     if (b->state == DC_BACKUP_PARTIAL)
         return json_sprintf("it lacks %s", backups_join_names(b->missing, names, sizeof names));
+    if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_SEPARATE))
+        return json_string(DC_SEPARATE_TEXT);
     return b->state == DC_BACKUP_UNOPENED ? json_sprintf("its key is %s", b->key)
                                           : json_string(b->problem);
 }
@@ -98,6 +103,25 @@ static void add_owners(const struct backups_store *store, struct dc_buf *out)
     }
 }
 
+/* For the latest backup, so that users learn of it before they need a restore. */
+static void add_split_histories(const struct backups_store *store, struct dc_buf *out)
+{
+    const struct dc_backup *latest = NULL;
+    char candidates[DC_CANDIDATES_SIZE];
+    const json_t *volume;
+    size_t i;
+
+    dc_catalogue_foreach (&store->catalogue, b)
+        if (b->has_manifests && backups_is_meant(store, b) &&
+            dc_backup_schedule_len(b->name) > 0)
+            latest = b;
+    json_array_foreach (latest ? latest->volumes : NULL, i, volume)
+        if (dc_descent_is_split(&store->catalogue, latest, json_string_value(volume),
+                                candidates))
+            (void)dc_buf_addf(out, "Volume %s has different histories: %s\n",
+                              json_string_value(volume), candidates);
+}
+
 static int print_table(const struct backups_store *store, const json_t *rows,
                        struct dc_err *err)
 {
@@ -118,6 +142,7 @@ static int print_table(const struct backups_store *store, const json_t *rows,
             &out,
             "If backups were deleted in a bucket with versions, add --oldest-versions.\n");
     add_owners(store, &out);
+    add_split_histories(store, &out);
     json_object_foreach (store->single[0] ? NULL : store->catalogue.deeper, folder, unused) {
         (void)dc_buf_adds(&out, "There are backups below it, in: ");
         cli_text_wrap(&out, folder, 0, 0);

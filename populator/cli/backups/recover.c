@@ -8,6 +8,7 @@
 #include "base/text/secret_text.h"
 #include "bucket/object_url.h"
 #include "catalogue/choice.h"
+#include "catalogue/descent.h"
 #include "chain/manifests_head.h"
 #include "cli/backups/classes.h"
 #include "cli/backups/create.h"
@@ -65,21 +66,20 @@ static void print_omissions(const char *text)
 }
 
 /* A namespace that is made again from git stores its empty volumes under the same names. */
-static int check_owner(struct recover *r, struct dc_err *err)
+static int check_descent(struct recover *r, struct dc_err *err)
 {
-    const struct dc_backup *latest = r->backup;
+    char candidates[DC_CANDIDATES_SIZE];
+    const json_t *volume;
+    size_t i;
 
-    for (const struct dc_backup *b = latest;
-         b > r->store.catalogue.backups && dc_backup_schedule_len(latest->name) > 0;) {
-        b--;
-        if (b->has_manifests && backups_is_meant(&r->store, b) && b->owner.owner[0] &&
-            strcmp(b->owner.owner, latest->owner.owner) != 0)
+    json_array_foreach (dc_backup_schedule_len(r->backup->name) > 0 ? r->backup->volumes : NULL,
+                        i, volume)
+        if (dc_descent_is_split(&r->store.catalogue, r->backup, json_string_value(volume),
+                                candidates))
             return backups_fail(&r->store, USAGE, err,
-                                "the backups have different owners, so name the one to recover "
-                                "after the URL: the latest of %s is %s, and that of %s is %s",
-                                latest->owner.owner[0] ? latest->owner.owner : "no owner",
-                                latest->name, b->owner.owner, b->name);
-    }
+                                "the backups of volume %s have different histories. Add one of "
+                                "these after the URL: %s",
+                                json_string_value(volume), candidates);
     return 0;
 }
 
@@ -114,7 +114,7 @@ static int choose_backup(struct recover *r, struct dc_err *err)
                             "Restore its " DC_CHAIN_ENDING
                             " files with decant copy or an Import",
                             b->name);
-    if (!is_named && check_owner(r, err) != 0)
+    if (!is_named && check_descent(r, err) != 0)
         return -1;
 
     if (!r->store.settings->salvage &&

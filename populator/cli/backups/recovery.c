@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "bucket/object_url.h"
+#include "chain/lineage.h"
 #include "cli/backups/store.h"
 #include "copy/report.h"
 #include "kube/object.h"
@@ -47,6 +48,17 @@ static bool keep_source(const struct backups_recovery *r, json_t *claim, json_t 
            json_object_set(json_object_get(claim, "spec"), "dataSourceRef", source) == 0;
 }
 
+static bool note_lineage(const struct backups_recovery *r, json_t *claim)
+{
+    const char *latest = r->place.backup;
+
+    dc_catalogue_foreach (&r->store->catalogue, b)
+        if (b->has_manifests && dc_backup_shares_schedule(b->name, r->place.backup))
+            latest = b->name;
+    return set_note(claim, DC_NOTE_LINEAGE,
+                    dc_recovery_lineage(claim, r->place.backup, latest));
+}
+
 static bool rewrite_volume(const struct backups_recovery *r, const json_t *volume)
 {
     json_t *import = json_object_get(volume, "import");
@@ -54,6 +66,7 @@ static bool rewrite_volume(const struct backups_recovery *r, const json_t *volum
 
     place.version = backups_version(r->store, volume);
     return dc_json_put(import, "spec", dc_recovery_import(volume, &place)) &&
+           note_lineage(r, json_object_get(volume, "claim")) &&
            keep_source(r, json_object_get(volume, "claim"), import);
 }
 

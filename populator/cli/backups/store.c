@@ -298,7 +298,7 @@ static int sort_meant(struct backups_store *store, const struct dc_backup *any,
                    any->name);
     if (!schedule[0] || any->is_pushed)
         return dc_catalogue_read_all(&store->catalogue, err);
-    return dc_catalogue_read_marks(&store->catalogue, schedule, DC_CATALOGUE_RECENT, err);
+    return dc_catalogue_read_marks(&store->catalogue, schedule, store->catalogue.n, err);
 }
 
 int backups_choose(struct backups_store *store, struct dc_backup **ret, struct dc_err *err)
