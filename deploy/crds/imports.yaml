@@ -731,6 +731,18 @@ spec:
                       type: string
                       format: date-time
                       description: Take the latest backup whose snapshot is not later than this.
+                    name:
+                      type: string
+                      maxLength: 253
+                      pattern: '^[a-z0-9][-.a-z0-9]*$'
+                      description: >-
+                        Restore this backup instead of the latest one. Takes precedence over asOf. Remove it once
+                        the PVCs are Bound.
+                    allowMixed:
+                      type: boolean
+                      description: >-
+                        Populate a PVC even if other PVCs of the schedule were restored from a different backup, or
+                        started empty. Set it only if the volumes are independent of each other.
                     ifNone:
                       type: string
                       enum: [Wait, Empty]

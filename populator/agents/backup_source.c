@@ -29,10 +29,11 @@ static void add_waiting_key(const json_t *claim, struct dc_keys *ret)
         dc_keys_add(ret, dc_namespace(claim), dc_claim_source_name(claim));
 }
 
+static const struct dc_index by_schedule = {DC_KUBE_IMPORT, add_schedule_key};
+
 const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const char *schedule)
 {
-    static const struct dc_index by_schedule = {DC_KUBE_IMPORT, add_schedule_key},
-                                 by_import = {DC_KUBE_PVC, add_waiting_key};
+    static const struct dc_index by_import = {DC_KUBE_PVC, add_waiting_key};
     const json_t *imports = dc_view_find(v, &by_schedule, ns, schedule), *import;
     json_t *all = json_array();
     size_t i;
@@ -43,7 +44,82 @@ const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const 
     return dc_view_hold(v, all);
 }
 
+/* --- The lineage --- */
+
+/* A new object. NULL: the temporary PVC has none. */
+static json_t *parse_source(const json_t *hidden)
+{
+    const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
+    json_t *source = NULL;
+
+    return text && dc_json_parse(text, strlen(text), &source, &(struct dc_err){0}) == 0 ? source
+                                                                                        : NULL;
+}
+
+json_t *dc_backup_make_lineage(const json_t *claim, const json_t *hidden)
+{
+    dc_autojson json_t *source = parse_source(hidden);
+    const char *origin = dc_json_str(source, "spec.lineage");
+
+    return origin ? json_sprintf("%s line=%s", origin, dc_uid(claim)) : NULL;
+}
+
+static const json_t *find_hidden(struct dc_view *v, const json_t *claim)
+{
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+
+    return dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
+                       dc_hidden_claim_name(dc_uid(claim), name));
+}
+
+/* Users can edit the annotation on their PVC, but not that on its PV. NULL: it has none. */
+static const char *find_lineage(struct dc_view *v, const json_t *claim)
+{
+    const char *volume = dc_json_str(claim, "spec.volumeName");
+    const json_t *hidden = find_hidden(v, claim);
+
+    if (!hidden && volume)
+        return dc_json_annotation(dc_view_get(v, DC_KUBE_PV, NULL, volume), DC_NOTE_LINEAGE);
+    /* Between the deletion of the temporary PVC and the binding, only the PVC's copy is found. */
+    if (!hidden)
+        return dc_json_annotation(claim, DC_NOTE_LINEAGE);
+    json_t *made = dc_backup_make_lineage(claim, hidden);
+    return made ? json_string_value(dc_view_hold(v, made)) : NULL;
+}
+
 /* --- The request --- */
+
+static const char *get_volume(const json_t *claim, const json_t *spec)
+{
+    const char *volume = dc_json_str(spec, "backup.volume");
+
+    return volume ? volume : dc_name(claim);
+}
+
+/* A PVC that gets a volume under another name is a copy, and is compared only with other copies. */
+static void add_siblings(struct dc_view *v, const json_t *claim,
+                         Decant__V1alpha1__FindBackupRequest *to)
+{
+    const json_t *imports = dc_view_find(v, &by_schedule, dc_namespace(claim), to->schedule);
+    const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
+    const bool is_copy = strcmp(to->volume, dc_name(claim)) != 0;
+    size_t i;
+
+    json_array_foreach (claims, i, other) {
+        if (!dc_is_our_claim(other) || dc_json_is_deleting(other))
+            continue;
+        const json_t *import =
+            dc_json_find(imports, "metadata.name", dc_claim_source_name(other));
+        const char *volume = get_volume(other, json_object_get(import, "spec"));
+        const char *lineage = import ? find_lineage(v, other) : NULL;
+
+        if (lineage && strcmp(volume, to->volume) != 0 &&
+            is_copy == (strcmp(volume, dc_name(other)) != 0) &&
+            to->n_siblings < DC_BACKUP_SIBLINGS)
+            to->siblings[to->n_siblings++] = borrow(
+                json_string_value(dc_view_hold(v, json_sprintf("%s %s", volume, lineage))));
+    }
+}
 
 /*
  * The latest backup that was there when another claim of the workload chose; NULL: none has.
@@ -52,20 +128,13 @@ const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const 
 static const char *find_limit(struct dc_view *v, const char *ns, const char *schedule)
 {
     const json_t *claims = dc_backup_waiting_claims(v, ns, schedule), *claim;
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
     size_t i;
 
     json_array_foreach (claims, i, claim) {
-        const char *text =
-            dc_json_annotation(dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
-                                           dc_hidden_claim_name(dc_uid(claim), name)),
-                               DC_NOTE_SOURCE);
-        struct dc_err ignored = {0};
-        json_t *note;
+        json_t *source = parse_source(find_hidden(v, claim));
 
-        if (text && dc_json_parse(text, strlen(text), &note, &ignored) == 0 &&
-            dc_json_text_or_empty(dc_view_hold(v, note), "spec.latestBackup")[0])
-            return dc_json_str(note, "spec.latestBackup");
+        if (source && dc_json_text_or_empty(dc_view_hold(v, source), "spec.latestBackup")[0])
+            return dc_json_str(source, "spec.latestBackup");
     }
     return NULL;
 }
@@ -77,18 +146,24 @@ static void add_stored_key(const json_t *export, struct dc_keys *ret)
 }
 
 void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t *spec,
-                            Decant__V1alpha1__FindBackupRequest *ret)
+                            struct dc_backup_request *request)
 {
     static const struct dc_index by_stored = {DC_KUBE_VOLUMEEXPORT, add_stored_key};
-    const char *volume = dc_json_str(spec, "backup.volume"), *ns = dc_namespace(claim);
+    Decant__V1alpha1__FindBackupRequest *ret = &request->message;
+    const char *ns = dc_namespace(claim);
 
     decant__v1alpha1__find_backup_request__init(ret);
     ret->schedule = borrow(dc_json_str(spec, "backup.schedule"));
-    ret->volume = borrow(volume ? volume : dc_name(claim));
-    ret->up_to = borrow(find_limit(v, ns, ret->schedule));
+    ret->volume = borrow(get_volume(claim, spec));
+    ret->chosen = borrow(dc_json_str(spec, "backup.name"));
+    /* An agent of an earlier release knows only up_to. */
+    ret->up_to = ret->chosen[0] ? ret->chosen : borrow(find_limit(v, ns, ret->schedule));
     ret->as_of = dc_time_s(spec, "backup.asOf");
     ret->allows_none = dc_json_text_is(spec, "backup.ifNone", "Empty");
     ret->has_stored = json_array_size(dc_view_find(v, &by_stored, ns, ret->schedule)) > 0;
+    ret->siblings = request->siblings;
+    if (!dc_json_bool(spec, "backup.allowMixed"))
+        add_siblings(v, claim, ret);
 }
 
 /* --- The choice --- */
@@ -141,10 +216,14 @@ json_t *dc_backup_resolve(const json_t *spec, const json_t *choice)
     dc_autojson json_t *made =
         from.backup[0] ? dc_recovery_import(json_object_get(choice, "volume"), &from)
                        : json_pack("{s{}}", "blank");
+    json_t *lineage = from.backup[0]
+                          ? dc_recovery_lineage(dc_json_at(choice, "volume.claim"), from.backup,
+                                                dc_json_text_or_empty(choice, "latest"))
+                          : json_string(DC_LINEAGE_EMPTY);
 
     if (json_object_update_new(
-            made, json_pack("{ss sO sO*}", DC_FROM_BACKUP, from.backup, "latestBackup",
-                            json_object_get(choice, "latest"), "preallocation",
+            made, json_pack("{ss so sO sO*}", DC_FROM_BACKUP, from.backup, "lineage", lineage,
+                            "latestBackup", json_object_get(choice, "latest"), "preallocation",
                             json_object_get(spec, "preallocation"))) != 0)
         return NULL;
     return dc_steal(made);

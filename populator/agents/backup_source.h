@@ -9,6 +9,7 @@
 #pragma once
 
 #include "agents/source.h"
+#include "chain/lineage.h"
 
 struct dc_view;
 
@@ -18,9 +19,16 @@ struct dc_view;
 /* The claims of a namespace that wait for a backup of this schedule: an array of the view's. */
 const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const char *schedule);
 
+#define DC_BACKUP_SIBLINGS 256 /* as many volumes as a backup can have */
+
+struct dc_backup_request {
+    Decant__V1alpha1__FindBackupRequest message;
+    char *siblings[DC_BACKUP_SIBLINGS];
+};
+
 /* All of the request but its mark. It borrows from the view. */
 void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t *spec,
-                            Decant__V1alpha1__FindBackupRequest *ret);
+                            struct dc_backup_request *request);
 
 /* What a claim needs of an answer without an obstacle; a new object. DC_CORRUPT. */
 int dc_backup_take_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
@@ -31,3 +39,6 @@ uint64_t dc_backup_claim_bytes(const json_t *choice); /* that its claim had aske
 
 /* The spec with which the volume is filled. NULL: out of memory. */
 json_t *dc_backup_resolve(const json_t *spec, const json_t *choice);
+
+/* DC_NOTE_LINEAGE for a PVC and its PV: a new string. NULL: the temporary PVC has no choice. */
+json_t *dc_backup_make_lineage(const json_t *claim, const json_t *hidden);

@@ -327,7 +327,7 @@ static int describe_volume(const struct dc_action_run *run, const json_t *volume
 void dc_run_probe(struct dc_action_run *run)
 {
     Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
-    Decant__V1alpha1__FindBackupRequest find;
+    struct dc_backup_request find;
     const json_t *spec = dc_observation_source_spec(run->s);
     struct dc_entry *e = run->entry;
     struct dc_source_message source = {0};
@@ -361,8 +361,9 @@ void dc_run_probe(struct dc_action_run *run)
     req.checksum_file = borrow_text(dc_json_text_or_empty(spec, "checksumFile"));
     if (e->probe.is_of_backup) {
         dc_backup_make_request(run->view, run->s->claim, spec, &find);
-        find.mark = &source.source;
-        dc_call_agent(run->out, run->claims->agents, &pod, "FindBackup", &find.base, LIST_MS);
+        find.message.mark = &source.source;
+        dc_call_agent(run->out, run->claims->agents, &pod, "FindBackup", &find.message.base,
+                      LIST_MS);
     } else {
         dc_call_agent(run->out, run->claims->agents, &pod, "ProbeSource", &req.base,
                       source.source.files ? LIST_MS : dc_probes_choose_deadline(probes, e));
