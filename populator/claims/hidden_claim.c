@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/backup_source.h"
 #include "agents/cache_claim.h"
 #include "agents/errors.h"
 #include "agents/new_volume.h"
@@ -493,6 +494,9 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
     use_up_mark(&patch, volume, hidden);
     set_final_policy(&patch, volume, hidden, claim, disposable);
     note_proofs(&patch, hidden);
+    json_t *lineage = dc_backup_make_lineage(claim, hidden);
+    if (lineage)
+        set_annotation(&patch, DC_NOTE_LINEAGE, lineage);
     if (disposable.ground != DC_NO_EVIDENCE)
         set_annotation(&patch, DC_NOTE_PRIVATE, json_string("true"));
     set_annotation(&patch, DC_NOTE_POPULATED_FROM,

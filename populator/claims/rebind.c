@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agents/backup_source.h"
 #include "agents/source.h"
 #include "base/num.h"
 #include "claims/apply.h"
@@ -161,10 +162,24 @@ static json_t *make_content_note(const struct dc_observation *s)
                : NULL;
 }
 
+/* The annotations that the PVC lacks. NULL: none. */
+static json_t *make_notes(const struct dc_observation *s)
+{
+    dc_autojson json_t *lineage = dc_backup_make_lineage(s->claim, s->hidden);
+    const char *present = dc_json_annotation(s->claim, DC_NOTE_LINEAGE);
+    json_t *notes = make_content_note(s);
+
+    if (!lineage || (present && strcmp(present, json_string_value(lineage)) == 0))
+        return notes;
+    notes = notes ? notes : json_object();
+    (void)json_object_set(notes, DC_NOTE_LINEAGE, lineage);
+    return notes;
+}
+
 /* What the source says of the claim, before anybody can use it. The owner's own labels and annotations count. False: none are missing. */
 static bool add_labels(struct dc_action_run *run)
 {
-    json_t *missing = NULL, *notes = make_content_note(run->s), *value;
+    json_t *missing = NULL, *notes = make_notes(run->s), *value;
     const char *key;
 
     json_object_foreach (json_object_get(run->s->used, "labels"), key, value) {
