@@ -11,10 +11,6 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [create, delete]
-  # A quota on a StorageClass also limits the PVCs of its front class, which Kubernetes does not count.
-  - apiGroups: [""]
-    resources: [resourcequotas]
-    verbs: [list, watch]
   # The claim by which a volume is made in a user's namespace. delete: also the copy of a snapshot, once it is stored.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]

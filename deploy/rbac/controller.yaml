@@ -50,6 +50,11 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [list, watch]
+  # A PVC that is restored from a backup may get a larger PV than it requests, but only within these limits.
+  # A quota on a StorageClass also limits the PVCs of its front class, which Kubernetes does not count.
+  - apiGroups: [""]
+    resources: [resourcequotas, limitranges]
+    verbs: [list, watch]
   # Credentials and CAs that a source names, in the claim's namespace, and Secrets that a volume names for
   # its driver. Sources can be in every namespace, so the permission covers all; it is get only, so that the
   # controller can read only Secrets whose names it knows from the source or the volume. It also reads its

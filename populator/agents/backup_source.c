@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "agents/quota.h"
+#include "base/num.h"
 #include "kube/object.h"
 #include "recovery/volumes.h"
 #include "runtime/frame/caches.h"
@@ -203,6 +205,19 @@ uint64_t dc_backup_claim_bytes(const json_t *choice)
     const uint64_t asked = dc_json_quantity(original, "storage");
 
     return asked > 0 ? asked : dc_json_quantity(claim, "spec.resources.requests.storage");
+}
+
+uint64_t dc_backup_volume_bytes(struct dc_view *v, const json_t *claim, const json_t *choice)
+{
+    const uint64_t sizes[] = {
+        dc_json_quantity(choice, "volume.claim.spec.resources.requests.storage"),
+        dc_backup_claim_bytes(choice)};
+
+    for (size_t i = 0; choice && claim && i < DC_LEN(sizes); i++)
+        if (sizes[i] > dc_json_quantity(claim, "spec.resources.requests.storage") &&
+            dc_quota_allows_size(v, claim, sizes[i]))
+            return sizes[i];
+    return 0;
 }
 
 json_t *dc_backup_resolve(const json_t *spec, const json_t *choice)

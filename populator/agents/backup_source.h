@@ -37,6 +37,12 @@ const char *dc_backup_name(const json_t *choice); /* "": there has never been on
 bool dc_backup_is_block(const json_t *choice);
 uint64_t dc_backup_claim_bytes(const json_t *choice); /* that its claim had asked for */
 
+/*
+ * The size of the PV for a backup that needs more than the PVC requests. 0: the request applies,
+ * because it is enough or because the namespace's quota allows no more.
+ */
+uint64_t dc_backup_volume_bytes(struct dc_view *v, const json_t *claim, const json_t *choice);
+
 /* The spec with which the volume is filled. NULL: out of memory. */
 json_t *dc_backup_resolve(const json_t *spec, const json_t *choice);
 

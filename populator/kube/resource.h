@@ -27,8 +27,9 @@
     X(CONFIGMAP, "", "v1", "configmaps", "ConfigMap", true)                                    \
     X(SERVICEACCOUNT, "", "v1", "serviceaccounts", "ServiceAccount", true)                     \
     X(SERVICE, "", "v1", "services", "Service", true)                                          \
-    X(RESOURCEQUOTA, "", "v1", "resourcequotas", "ResourceQuota", true)                        \
     X(EVENT, "", "v1", "events", "Event", true)                                                \
+    X(RESOURCEQUOTA, "", "v1", "resourcequotas", "ResourceQuota", true)                        \
+    X(LIMITRANGE, "", "v1", "limitranges", "LimitRange", true)                                 \
     X(NAMESPACE, "", "v1", "namespaces", "Namespace", false)                                   \
     X(STORAGECLASS, "storage.k8s.io", "v1", "storageclasses", "StorageClass", false)           \
     X(CSIDRIVER, "storage.k8s.io", "v1", "csidrivers", "CSIDriver", false)                     \

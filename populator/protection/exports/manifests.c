@@ -503,6 +503,19 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
     }
 }
 
+/* The files of a full file system do not fit into a new one of the same size. */
+static bool fit_files(json_t *claim, const json_t *volume)
+{
+    json_t *requests = dc_json_at(claim, "spec.resources.requests");
+    const uint64_t tar = (uint64_t)dc_json_int(volume, "size");
+    const uint64_t needed = dc_claim_needed_bytes(tar + tar / 16, false);
+
+    return !dc_json_text_is(claim, "kind", "PersistentVolumeClaim") ||
+           !dc_json_text_is(volume, "content", "archive") ||
+           needed <= dc_json_quantity(requests, "storage") ||
+           dc_json_put(requests, "storage", json_sprintf("%" PRIu64, needed));
+}
+
 static json_t *collect_objects(const json_t *export)
 {
     dc_autojson json_t *all = json_array();
@@ -518,7 +531,7 @@ static json_t *collect_objects(const json_t *export)
             dc_json_find(volumes, "name", dc_json_text_or_empty(object, "metadata.name"));
 
         if (!object || !dc_claim_fit_disk(object, dc_json_int(volume, "size")) ||
-            json_array_append(all, object) != 0)
+            !fit_files(object, volume) || json_array_append(all, object) != 0)
             return NULL;
     }
     return dc_steal(all);

@@ -97,6 +97,7 @@ static const struct {
     [DC_KUBE_CRD] = {.many = true, .trim = trim_annotations},
     [DC_KUBE_NAMESPACE] = {.many = true, .trim = trim_annotations},
     [DC_KUBE_RESOURCEQUOTA] = {.many = true, .trim = trim_annotations},
+    [DC_KUBE_LIMITRANGE] = {.many = true, .trim = trim_annotations},
     [DC_KUBE_NODE] = {.trim = trim_node},
     [DC_KUBE_CSINODE] = {.many = true, .trim = trim_annotations},
     [DC_KUBE_EVENT] = {.trim = trim_event, .where = HIDDEN, .fields = "type=Warning"},
