@@ -120,6 +120,8 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
             dc_view_hold(run->view, dc_backup_resolve(dc_observation_source_spec(s),
                                                       run->entry->probe.backup));
         run->out->incomplete |= !spec.used_spec;
+        if (!s->observed.class.is_static)
+            spec.bytes = dc_backup_volume_bytes(run->view, s->claim, run->entry->probe.backup);
     }
     if (s->cache.clone || a->route.supply == DC_SUPPLY_SPARE)
         take_from_cache(run, &spec);

@@ -134,6 +134,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_CDICONFIG},
     {DC_KUBE_NAMESPACE, .incidental = true},
     {DC_KUBE_RESOURCEQUOTA, .incidental = true},
+    {DC_KUBE_LIMITRANGE, .incidental = true},
     /* For Clones. */
     {.kind = DC_KUBE_CLONE},
     {.kind = DC_KUBE_SNAPSHOTCLASS},

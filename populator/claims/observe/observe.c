@@ -518,6 +518,9 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
                    .block = dc_backup_is_block(e->probe.backup),
                    .claim_bytes = dc_backup_claim_bytes(e->probe.backup)},
     };
+    if (!s->observed.class.is_static &&
+        dc_backup_volume_bytes(view, s->claim, e->probe.backup) > 0)
+        ret->backup.claim_bytes = 0; /* the PV is made large enough */
     if (ret->node_pulls)
         s->observed.class.direct = false;
 }
