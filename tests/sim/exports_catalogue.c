@@ -144,6 +144,26 @@ void notices_an_emptied_bucket(void)
               intact_is(&s, "BackupLost", name));
 }
 
+void recognises_its_backup_after_an_outage(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 5");
+    const char *name = take_scheduled(s.schedule, (struct snapshot){0});
+
+    sim_await(has_backup(s.export, name) && !get_status(&s, "storing"));
+    sim_settle();
+    struct memory_version *all = dc_steal(get_bucket(0)->versions);
+    sim_pause(&copier, true);
+    sim_within(2 * SIM_HOUR, get_status(&s, "storing"));
+    sim_run_for(SIM_MINUTE);
+    sim_bucket_erase(BUCKET);
+    get_bucket(0)->versions = all;
+    sim_allow_faults(true);
+    sim_pause(&copier, false);
+    sim_await(has_backup(s.export, name) && !get_status(&s, "storing") &&
+              export_is(s.export, "Scheduled", "OnSchedule"));
+    assert_true(comes_back(name) && intact_is(&s, "Intact", ""));
+}
+
 void verdicts_and_holds_outlive_the_cluster(void)
 {
     struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");

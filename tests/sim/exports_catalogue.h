@@ -28,6 +28,7 @@ void counts_only_what_the_bucket_has(void);
 void notices_an_emptied_bucket(void);
 void verdicts_and_holds_outlive_the_cluster(void);
 void notices_a_replaced_key(void);
+void recognises_its_backup_after_an_outage(void);
 void obeys_legal_holds(void);
 void keeps_the_base_of_a_single_export(void);
 void keeps_hidden_backups_locked(void);

@@ -497,8 +497,13 @@ static void note_reservation(struct dc_view *v, const json_t *export, struct sta
     s->unmarked = unknown;
     if (!is)
         return;
-    if (!is->obstacle[0] && strcmp(dc_uid(dc_ex_find_owner(v, export)), is->owner) == 0)
+    const bool is_own = strcmp(dc_uid(dc_ex_find_owner(v, export)), is->owner) == 0;
+    if (is_own && !is->obstacle[0])
         grant_folder(export, s);
+    else if (is_own && dc_backup_is_manifests(is->obstacle))
+        dc_ex_note_failure(failure, v, DC_EX_FOLDER_TAKEN,
+                           "the bucket already has a complete backup of this snapshot, which "
+                           "is never written again");
     else
         refuse_folder(v, export, is->owner_name, is->obstacle, failure);
 }

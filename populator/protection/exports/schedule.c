@@ -276,6 +276,10 @@ static void observe_child(struct dc_view *v, const json_t *export, const json_t 
         child, ready,
         child && !dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), o->storing));
     o->message = dc_json_text_or_empty(ready, "message");
+    /* The folder contains the export's own backup, which the store had failed to list. */
+    if (o->child == DC_EX_CHILD_REFUSED &&
+        dc_json_find(dc_json_at(export, "status.snapshots"), "name", o->storing))
+        o->child = DC_EX_CHILD_DONE;
 }
 
 static void observe_list(const json_t *export, const json_t *list, const json_t *newest,
@@ -589,6 +593,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
         .zone = dc_json_text_or_empty(out->status, "timeZone"),
         .drill = drill.status,
         .writing = dc_json_find(list, "name", o.storing) ? "" : o.storing,
+        .is_refused = o.child == DC_EX_CHILD_REFUSED,
         .owns_url = s->url != DC_EX_URL_UNKNOWN,
         .may_delete = s->url != DC_EX_URL_UNKNOWN && !o.storing[0] && !recovers};
     o.awaits_sync =

@@ -60,7 +60,7 @@ static json_t *describe_occasion(const struct dc_ex_syncing *s)
 {
     const bool may_adopt = s->owns_url && !dc_ex_find_living_owner(s->view, s->export);
 
-    return json_pack("{sI ss sI ss sO*}", "generation",
+    return json_pack("{sb sI ss sI ss sO*}", "refused", s->is_refused, "generation",
                      (json_int_t)dc_json_int(s->export, "metadata.generation"), "zone", s->zone,
                      "drill", (json_int_t)dc_json_int(s->drill, "id"), "read",
                      dc_json_text_or_empty(s->drill, "running.backup"), "adopted",
@@ -188,7 +188,7 @@ static void call_agent(const struct dc_ex_syncing *s, struct dc_outcome *out)
     m->schedule = dc_ex_borrow(dc_ex_source_name(s->export));
     m->in_use = &r.read;
     m->n_in_use = r.read != NULL;
-    m->writing = dc_ex_borrow(s->writing);
+    m->writing = dc_ex_borrow(s->is_refused ? "" : s->writing);
     m->deletes = s->may_delete;
     m->lists_releases = true;
     m->has_only_adopted = dc_json_at(s->export, "spec.adoptFrom") != NULL;

@@ -32,6 +32,7 @@ struct dc_ex_syncing {
     const char *zone;    /* "": UTC */
     const json_t *drill; /* the next status.drill */
     const char *writing; /* the snapshot that is being stored; "": none */
+    bool is_refused;     /* the folder of the snapshot that is being stored is taken */
     bool owns_url;
     bool may_delete;
 };
