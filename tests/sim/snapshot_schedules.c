@@ -78,6 +78,19 @@ void schedule_keeps_two(void)
                        dc_json_str(last, "status.startTime")) >= 0);
 }
 
+void schedule_passes_over_a_pending_claim(void)
+{
+    (void)sim_create_filled_claim(NS, "data", "v1");
+    sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+               ", name: stuck}, spec: {storageClassName: none, "
+               "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}");
+    const json_t *schedule = take_snapshot("db", OF_ALL, "schedule: '@hourly'");
+    const json_t *taken = await_member(schedule, 1);
+
+    assert_non_null(dc_json_find(dc_json_at(taken, "status.excludedVolumes"), "name", "stuck"));
+    sim_await(has_reason(schedule, "Incomplete"));
+}
+
 static bool has_gauge(const char *name, const char *value)
 {
     return strstr(sim_metrics(),

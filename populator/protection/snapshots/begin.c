@@ -10,10 +10,14 @@
 #include "chain/lineage.h"
 #include "kube/object.h"
 #include "runtime/names.h"
+#include "runtime/schedule/schedule.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/workload.h"
 
 #define NOTE_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
 #define NOTE_DEFAULT_GROUP_CLASS "groupsnapshot.storage.kubernetes.io/is-default-class"
+
+#define PENDING_S 600
 
 const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim,
                                        char ret[DC_WS_NAME_SIZE])
@@ -277,6 +281,15 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
                                     "claim", record_claim(claim, volume)));
 }
 
+/* A PVC that stays Pending has no data, and must not stop the scheduled snapshots of the others. */
+static bool is_stuck(const json_t *status, const json_t *snapshot, const json_t *claim)
+{
+    return claim && !dc_json_str(claim, "spec.volumeName") &&
+           dc_json_label(snapshot, DC_LABEL_SCHEDULE) &&
+           dc_time_s(status, "startTime") - dc_time_s(claim, "metadata.creationTimestamp") >
+               PENDING_S;
+}
+
 static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *names,
                         const struct dc_ws_findings *f, struct dc_ws_refusal *r)
 {
@@ -287,6 +300,12 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
         const char *claim_name = json_string_value(name);
         const json_t *claim = dc_json_find(f->claims, "metadata.name", claim_name);
 
+        if (is_stuck(status, snapshot, claim)) {
+            if (!exclude(status, claim_name, "ClaimNotReady",
+                         "the PVC has never been bound. Check its events, or delete it"))
+                return false;
+            continue;
+        }
         if (!check_claim(claim, claim_name, r) ||
             !add_volume(status, snapshot, claim, json_object_get(f->volumes, claim_name),
                         f->classes, r))
