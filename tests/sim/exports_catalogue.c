@@ -164,6 +164,21 @@ void recognises_its_backup_after_an_outage(void)
     assert_true(comes_back(name) && intact_is(&s, "Intact", ""));
 }
 
+void reports_mistakes_before_the_first_backup(void)
+{
+    sim_delete(sim_get(SIM_CLUSTERROLEBINDING, NULL, "decant-datavolumes"));
+    give_login(NS);
+    create_schedule(NS, "db", "@yearly");
+    const json_t *export = create_export(NS, "db", WORKLOAD, "db", to_bucket("db"));
+
+    sim_within(10 * SIM_SECOND, export_says(export, "create rolebinding decant-exports"));
+    grant_role(NS);
+    sim_await(export_is(export, "Scheduled", "OnSchedule"));
+    assert_int_equal(sim_count(DC_KUBE_VOLUMEEXPORT, NS), 1);
+    export = create_export(NS, "slashes", WORKLOAD, "db", to_bucket("/other"));
+    sim_await(export_is(export, "Scheduled", "InvalidDestination"));
+}
+
 void verdicts_and_holds_outlive_the_cluster(void)
 {
     struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");

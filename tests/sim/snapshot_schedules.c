@@ -91,6 +91,16 @@ void schedule_passes_over_a_pending_claim(void)
     sim_await(has_reason(schedule, "Incomplete"));
 }
 
+void schedule_is_checked_at_once(void)
+{
+    const json_t *schedule = take_snapshot("db", OF_DATA, "schedule: '@yearly'");
+
+    sim_within(10 * SIM_SECOND, has_reason(schedule, "CannotSnapshot"));
+    (void)sim_create_filled_claim(NS, "data", "v1");
+    sim_await(has_reason(schedule, "OnSchedule"));
+    assert_int_equal(sim_count(DC_KUBE_SNAPSHOT, NS), 0);
+}
+
 static bool has_gauge(const char *name, const char *value)
 {
     return strstr(sim_metrics(),

@@ -35,6 +35,7 @@ void remove_group_class(void);
 /* --- Scenarios of snapshot_schedules.c --- */
 
 void schedule_keeps_two(void);
+void schedule_is_checked_at_once(void);
 void schedule_passes_over_a_pending_claim(void);
 void schedule_for_weeks(void);
 void schedule_deletes_groups(void);

@@ -761,6 +761,7 @@ static const struct sim_scenario scenarios[] = {
     DRILL(refuses_a_backup_that_the_key_does_not_prove, .max_runs = 2),
     DRILL(starts_over_when_its_backup_goes, .max_runs = 3),
     SCENARIO(recognises_its_backup_after_an_outage, .max_runs = 3),
+    SCENARIO(reports_mistakes_before_the_first_backup, .max_runs = 3, .allows = SIM_FORBIDDEN),
     DRILL(survives_random_days, .max_runs = 3),
     DRILL(survives_random_days_with_versions, .max_runs = 3),
     DRILL(survives_random_days_with_keys, .max_runs = 3),

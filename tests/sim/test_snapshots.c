@@ -565,6 +565,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_machine_thaws_without_us, .max_runs = 1),
     SCENARIO(a_machine_thaws_unnoticed, .max_runs = 1),
     SCENARIO(schedule_passes_over_a_pending_claim, .max_runs = 1),
+    SCENARIO(schedule_is_checked_at_once, .max_runs = 3),
     SCENARIO(schedule_keeps_two, .max_runs = 12),
     SCENARIO(schedule_for_weeks, .max_runs = 1),
     SCENARIO(schedule_deletes_groups, .max_runs = 1),

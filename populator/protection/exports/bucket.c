@@ -39,6 +39,21 @@ void dc_ex_age_login(const struct dc_view *v, struct dc_ex_bucket *bucket)
         bucket->has_login = false;
 }
 
+/* Some stores drop an empty segment when they write an object, but not when they list it. */
+static int check_path(const json_t *export, struct dc_err *err)
+{
+    const char *scheme = strstr(dc_json_text_or_empty(export, "spec.destination.s3.url"), "//");
+    const char *twice = scheme ? strstr(scheme + 2, "//") : NULL;
+
+    if (!twice || strchr("#", twice[strspn(twice, "/")]) ||
+        !dc_json_text_is(export, "status.phase", "Scheduled") ||
+        dc_json_at(export, "status.lastBackupTime"))
+        return 0;
+    return dc_fail(
+        err, DC_BAD_INPUT, 0,
+        "the path of the url contains \"//\". Create the VolumeExport again with one slash");
+}
+
 void dc_ex_read_login(const struct dc_view *v, const json_t *export,
                       struct dc_ex_bucket *bucket, struct dc_ex_failure *failure,
                       struct dc_outcome *out)
@@ -53,7 +68,8 @@ void dc_ex_read_login(const struct dc_view *v, const json_t *export,
 
     bucket->has_login = false;
     dc_credentials_done(&bucket->login);
-    if (dc_source_check("Import", first ? first : destination, false, &err) != 0) {
+    if (check_path(export, &err) != 0 ||
+        dc_source_check("Import", first ? first : destination, false, &err) != 0) {
         dc_ex_fail_step(failure, v, "InvalidDestination", err.msg, out);
         return;
     }

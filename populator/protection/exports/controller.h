@@ -58,6 +58,7 @@ enum dc_ex_step {
     DC_EX_STEP_DRILL_WRITE,
     /* Of a schedule. */
     DC_EX_STEP_CHILD,
+    DC_EX_STEP_CHECK_ROLE,
     DC_EX_STEP_SYNC_LOGIN,
     DC_EX_STEP_SYNC,
     /* Of its locks. */

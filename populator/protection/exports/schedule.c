@@ -19,6 +19,7 @@
 #include "exports/lock.h"
 #include "exports/lock_renewal.h"
 #include "exports/view.h"
+#include "kube/status.h"
 #include "runtime/names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
@@ -41,6 +42,10 @@ struct state {
     char rival[DC_UID_SIZE], replaced[DC_UID_SIZE]; /* whose mark is to be taken over, or was */
 
     struct dc_ex_renewal renewal;
+
+    /* Dry runs before the first backup show whether it may create what a backup needs. */
+    enum { CHECKS_CHILD, CHECKS_CLONE, ROLE_CHECKED } role_check;
+    struct dc_ex_failure role;
 
     /* The last child that was seen, how far it has come, and since when. */
     char child[DC_UID_SIZE];
@@ -338,6 +343,8 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
         set_problem(o, text, s->sync.failure.reason, "%s", s->sync.failure.text);
     else if (o->problem[0])
         return;
+    else if (s->role.reason[0] && !o->last[0] && !o->storing[0])
+        set_problem(o, text, s->role.reason, "%s", s->role.text);
     else if (strcmp(lost, o->last) > 0)
         set_problem(o, text, "BackupLost", "the latest backup, %s, is gone from the bucket",
                     lost);
@@ -503,6 +510,53 @@ static void note_reservation(struct dc_view *v, const json_t *export, struct sta
         (void)snprintf(s->rival, sizeof s->rival, "%s", is->owner);
 }
 
+/* --- The RoleBinding --- */
+
+/* Optional roles allow one of the two kinds in all namespaces, so both are tried. */
+static json_t *make_trial(const struct dc_view *v, const json_t *export, enum dc_kube_kind kind)
+{
+    char name[DC_SCHEDULED_NAME_SIZE], id[DC_EX_ID_SIZE];
+
+    (void)dc_scheduled_name(dc_ex_source_name(export), dc_ex_now(v), name);
+    if (kind == DC_KUBE_VOLUMEEXPORT)
+        return dc_ex_scheduled_make(export, name);
+    return json_pack("{ss ss so s{s{ss ss}}}", "apiVersion",
+                     dc_kube_resource(kind)->api_version, "kind", "Clone", "metadata",
+                     dc_ex_owned_metadata(export, dc_ex_id(export, id), NULL), "spec", "source",
+                     "kind", "VolumeSnapshot", "name", name);
+}
+
+static void check_role(const struct dc_view *v, const json_t *export, const struct state *s,
+                       struct dc_outcome *out)
+{
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_CREATE,
+        .ref = {s->role_check == CHECKS_CHILD ? DC_KUBE_VOLUMEEXPORT : DC_KUBE_CLONE,
+                dc_namespace(export), NULL, NULL},
+        .dry_run = true};
+
+    if (s->role_check == ROLE_CHECKED || out->n_requests > 0 || out->job)
+        return;
+    if (dc_ex_now(v) < s->role.retry_s) {
+        dc_ex_wake_at(out, v, s->role.retry_s);
+        return;
+    }
+    out->step = DC_EX_STEP_CHECK_ROLE;
+    out->tolerant = true;
+    dc_add_request(out, &request, make_trial(v, export, request.ref.kind));
+}
+
+/* Any other refusal may be of the trial alone. */
+static void note_role(const struct dc_view *v, struct state *s)
+{
+    if (v->answers->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(v->answers->body)) {
+        dc_ex_note_refusal(&s->role, v, "the temporary objects of a backup");
+    } else if (v->answers->answer != DC_KUBE_UNKNOWN) {
+        dc_ex_forget_failure(&s->role);
+        s->role_check++;
+    }
+}
+
 /* --- The reconciler --- */
 
 static void note_answer(struct dc_view *v, const json_t *export, struct state *s,
@@ -516,6 +570,8 @@ static void note_answer(struct dc_view *v, const json_t *export, struct state *s
         dc_ex_note_login(v, export, &s->bucket, &s->failure);
     else if (v->step == DC_EX_STEP_RESERVE)
         note_reservation(v, export, s);
+    else if (v->step == DC_EX_STEP_CHECK_ROLE)
+        note_role(v, s);
     else if (v->answers->answer == DC_KUBE_EXISTS)
         dc_ex_note_failure(&s->failure, v, "AlreadyExists", v->answers->err.msg);
     else
@@ -617,6 +673,8 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
     dc_ex_sync_act(&sync, out);
     dc_ex_renewal_act(v, export, &s->renewal, &s->bucket, out);
     dc_ex_drill_act(&drill, out);
+    if (!o.last[0] && !o.next[0] && !child && !o.is_dormant)
+        check_role(v, export, s, out);
 }
 
 static void reconcile_schedule(struct dc_view *v, const json_t *export, void *state,

@@ -83,7 +83,8 @@ static void check_answers(const struct dc_answer *answers, size_t n, const json_
         (void)snprintf(
             ret->message, sizeof ret->message,
             "the cluster has no VolumeSnapshots; install the CRDs and the controller of "
-            "kubernetes-csi/external-snapshotter");
+            "kubernetes-csi/external-snapshotter. This helps only if the volumes have a CSI "
+            "driver with snapshots, which local-path does not");
     } else if (!is_whole(answers[CLAIMS].body) || !is_whole(answers[PODS].body)) {
         ret->reason = "TooManyObjects";
         (void)snprintf(ret->message, sizeof ret->message,

@@ -12,11 +12,13 @@
 #include "base/num.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/destroy.h"
+#include "snapshots/schedule_check.h"
 #include "snapshots/schedule_plan.h"
 
-enum { STARTING = 1, REMOVING }; /* view->step */
+enum { STARTING = DC_WS_READING_VOLUMES + 1, REMOVING }; /* view->step */
 
 struct memory {
+    struct dc_ws_check check;
     int64_t due_s; /* of the snapshot that it starts, and its name */
     char starting[DC_SCHEDULED_NAME_SIZE];
     char refusal[DC_WS_TEXT_SIZE];         /* of that snapshot, by the API server; "": none */
@@ -231,7 +233,7 @@ static void mark_snapshot(const json_t *schedule, const json_t *members, const j
 /* After a delete that has failed, a snapshot that was refused is tried next. */
 static void note_answer(const struct dc_view *v, struct memory *m)
 {
-    if (v->n_answers == 0)
+    if (v->n_answers == 0 || v->step < STARTING)
         return;
     const enum dc_kube_answer a = v->answers[0].answer;
     const bool is_done = a == DC_KUBE_DONE || a == DC_KUBE_EXISTS || a == DC_KUBE_CONFLICT;
@@ -397,6 +399,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "snapshots of a schedule");
         return;
     }
+    if (dc_ws_check_continue(v, schedule, &m->check, out))
+        return;
     /* Without its zone, it is not known which to keep. */
     if (dc_schedule_read(schedule, o.now_s, &o.schedule, &problem) != 0 &&
         dc_json_at(schedule, "spec.retention"))
@@ -409,8 +413,19 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         dc_json_str(schedule, "spec.backupRequest") && find_request(schedule, m->starting);
     if (o.starting == DC_WS_STARTING_NONE)
         m->refusal[0] = '\0';
+    const bool is_untried =
+        o.n_taken == 0 && o.starting == DC_WS_STARTING_NONE && !o.requested && !o.suspended;
+    o.obstacle = is_untried && m->check.problem[0] ? m->check.problem : NULL;
     dc_ws_plan_schedule(&o, &plan);
     apply_plan(v, schedule, members, m, &plan, out);
+    if (is_untried && plan.action == DC_WS_SCHEDULE_REST)
+        dc_ws_check_start(v, schedule, &m->check, out);
+}
+
+static void clear_memory(void *context, void *state)
+{
+    (void)context;
+    json_decref(((struct memory *)state)->check.source);
 }
 
 static bool is_schedule(const struct dc_runtime_config *config, const json_t *snapshot)
@@ -424,5 +439,6 @@ const struct dc_reconciler dc_ws_schedule_reconciler = {
     .selects = is_schedule,
     .log_key = "snapshot",
     .state_size = sizeof(struct memory),
+    .clear = clear_memory,
     .reconcile = reconcile_schedule,
 };

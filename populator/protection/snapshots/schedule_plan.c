@@ -157,6 +157,8 @@ static void describe_health(const struct dc_ws_scheduled *o, const struct sum *s
         set_health(p, false, "Refused", "%s", o->refusal);
     else if (o->suspended)
         set_health(p, false, "Suspended", "spec.suspend is true");
+    else if (o->obstacle)
+        set_health(p, false, "CannotSnapshot", "%s", o->obstacle);
     else if (s->n_unready >= UNREADY_MAX)
         set_health(
             p, false, "Stalled",

@@ -68,7 +68,8 @@ struct dc_ws_scheduled {
     int64_t last_s;     /* when the last one was due, or the schedule was created */
     int64_t deadline_s; /* spec.deadlineSeconds */
     struct dc_schedule schedule;
-    const char *problem; /* with the schedule; "": none */
+    const char *problem;  /* with the schedule; "": none */
+    const char *obstacle; /* to its first snapshot; NULL: none is known */
     bool suspended;
     const struct dc_ws_taken *taken;
     size_t n_taken;
