@@ -173,6 +173,7 @@ remove_snapshots()
     local ours=protection.decant.dev kinds count file namespace kind name
     has_found "workloadsnapshots.$ours" || return 0
     kinds=workloadsnapshots.$ours,workloadrestores.$ours
+    ! has_found "volumeexports.$ours" || kinds+=,volumeexports.$ours
     kubectl get "$kinds" -A -o json >"$WORK/snapshots"
     count=$(jq '.items | length' "$WORK/snapshots")
     ((count > 0)) || return 0
@@ -183,7 +184,7 @@ remove_snapshots()
     done < <(jq -r '.items[] | select(.metadata.finalizers) | "\(.metadata.namespace) \(.kind | ascii_downcase)s \(.metadata.name)"' "$WORK/snapshots")
     remove "workloadsnapshots.$ours" --all -A --cascade=orphan --timeout=120s ||
         fail "WorkloadSnapshots are not deleted yet: kubectl get workloadsnapshots -A; then run this again"
-    say "VolumeSnapshots of WorkloadSnapshots stay, and $file has what was recorded with them"
+    say "VolumeSnapshots of WorkloadSnapshots stay, and $file has what was recorded with them, and the VolumeExports"
 }
 
 remove_kinds()
