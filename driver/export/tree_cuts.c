@@ -11,10 +11,14 @@
 /* A block of a tar file has at least so many bytes, and so each of its pieces has one. */
 #define BLOCK_PIECES_MAX 512u
 
+/* A block costs some 80 bytes in every index, which is 1 % of this. */
+#define SMALL_BLOCK (8 * DC_KIB)
+
 struct cutting {
     uint64_t *starts;
     size_t n, max;
     uint64_t block; /* bytes, at most */
+    uint64_t small; /* bytes of a block of small files, on average */
     uint64_t at;    /* of the last cut */
 };
 
@@ -37,9 +41,9 @@ static bool cut_tree(struct cutting *c, const struct dc_tar_file *tar)
         const struct dc_tar_member m = dc_tar_file_member(tar, i);
         const uint64_t size = m.end - m.start;
 
-        if (m.path_hash % large < size && !cut_at(c, m.content))
+        if (size >= large && (!cut_at(c, m.content) || !cut_at(c, m.end)))
             return false;
-        if (size >= large && !cut_at(c, m.end))
+        if (size < large && m.path_hash % c->small < size && !cut_at(c, m.start))
             return false;
     }
     return cut_at(c, dc_tar_file_size(tar));
@@ -53,9 +57,13 @@ int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
     *ret = (struct dc_tree_cuts){0};
     if (!starts)
         return dc_fail(err, DC_NO_MEMORY, 0, "blocks of the files");
-    for (uint64_t pieces = 1; pieces <= BLOCK_PIECES_MAX; pieces *= 2) {
-        struct cutting c = {
-            .starts = starts, .max = max_blocks, .block = pieces * DC_PACKING_PIECE};
+    for (uint64_t small = SMALL_BLOCK; 2 * small <= BLOCK_PIECES_MAX * DC_PACKING_PIECE;
+         small *= 2) {
+        const uint64_t pieces = DC_MAX(2 * small / DC_PACKING_PIECE, (uint64_t)1);
+        struct cutting c = {.starts = starts,
+                            .max = max_blocks,
+                            .block = pieces * DC_PACKING_PIECE,
+                            .small = small};
 
         if (!cut_tree(&c, tar))
             continue;

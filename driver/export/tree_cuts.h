@@ -2,8 +2,8 @@
 /*
  * export/tree_cuts.h - the tar file of a tree in blocks that stay the same when files before them come, go or change their size.
  *
- * A cut is made where the content of a file begins, for a large file always, and for a small one by a hash of its path, more likely
- * the larger it is; and behind a large file. What is longer than a block between two cuts is divided from its beginning. No
+ * A cut is made around the content of a large file, and before the header of a small one by a hash of its path, more likely
+ * the larger it is. What is longer than a block between two cuts is divided from its beginning. No
  * content is read for this, so bytes that are inserted into a large file move the rest of that file.
  */
 #pragma once
