@@ -10,16 +10,21 @@
  *     bucket_object adopt URL OWNER SCHEDULE FROM... prints what the owner has, as JSON
  *     bucket_object remove-backup URL OWNER [BYTES] prints COUNT/WHY NOT; with BYTES, also of a folder without a mark
  *     bucket_object lock URL OWNER
+ *     bucket_object sync URL OWNER SCHEDULE KEEP    prints the damaged ones of those that stay, and the number of all;
+ *                                                   keeps the summary in ./summary, as the controller does in memory
  *     bucket_object list|load URL                   prints NAME:SIZE of each object in its folder; or its text
  *
  * LOCK_UNTIL in the environment: with a governance lock until so many seconds since 1970.
  * ZONE: a mark records the time, and this zone.
  */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/files.h"
 #include "node/tasks/backups.h"
 #include "node/tasks/tasks.h"
 #include "push/folder.h"
@@ -154,6 +159,35 @@ static int adopt_backups(struct dc_push_object o, char **words, size_t n, struct
     return rc == 0 ? json_dumpf(all, stdout, 0) : -1;
 }
 
+static int sync_backups(struct dc_push_object o, char **words, struct dc_err *err)
+{
+    static uint8_t summary[DC_MIB];
+    Decant__V1alpha1__SyncBackupsRequest request = DECANT__V1ALPHA1__SYNC_BACKUPS_REQUEST__INIT;
+    Decant__V1alpha1__Retention rules = DECANT__V1ALPHA1__RETENTION__INIT;
+    Decant__V1alpha1__SyncBackupsResponse *reply =
+        dc_msg_new(&decant__v1alpha1__sync_backups_response__descriptor);
+    dc_autoclose int fd = open("summary", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+    rules.last = (uint32_t)strtoul(words[2], NULL, 10);
+    request.owner = request.owner_name = words[0];
+    request.schedule = words[1];
+    request.retention = &rules;
+    request.deletes = true;
+    request.limit = 1100;
+    request.summary =
+        (ProtobufCBinaryData){dc_file_read_at(fd, summary, sizeof summary, 0), summary};
+    int rc = dc_serve_sync_backups(&o, &request, reply, err);
+    for (size_t i = 0; i < reply->n_backups; i++)
+        if (reply->backups[i]->damage[0])
+            printf("%s ", reply->backups[i]->name);
+    printf("%zu\n", reply->n_backups);
+    if (ftruncate(fd, 0) != 0 ||
+        dc_file_write_at(fd, reply->summary.data, reply->summary.len, 0) < reply->summary.len)
+        rc = -1;
+    protobuf_c_message_free_unpacked(&reply->base, NULL);
+    return rc;
+}
+
 /* words: n of them, and NULL. */
 static int run_command(const struct dc_push_object *o, const char *verb, char **words, size_t n,
                        struct dc_err *err)
@@ -168,6 +202,8 @@ static int run_command(const struct dc_push_object *o, const char *verb, char **
         return reserve_folder(o, strcmp(verb, "replace") == 0, words, n, err);
     if (n >= 2 && strcmp(verb, "adopt") == 0)
         return adopt_backups(*o, words, n, err);
+    if (n == 3 && strcmp(verb, "sync") == 0)
+        return sync_backups(*o, words, err);
     if (n == 1 && strcmp(verb, "lock") == 0)
         return dc_push_lock_backup(o, words[0], err);
     if (n >= 1 && strcmp(verb, "remove-backup") == 0)

@@ -179,6 +179,25 @@ void reports_mistakes_before_the_first_backup(void)
     sim_await(export_is(export, "Scheduled", "InvalidDestination"));
 }
 
+void reads_only_what_has_changed(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 9, fullEvery: 2");
+    const char *base = store(&s), *old = store(&s);
+
+    for (int i = 0; i < 3; i++)
+        store(&s);
+    sim_bucket_is.refused = in_folder(old, "manifests.yaml");
+    store(&s);
+    assert_true(intact_is(&s, "Intact", ""));
+    sim_within(26 * SIM_HOUR, intact_is(&s, "BackupUnreadable", old));
+    sim_bucket_is.refused = NULL;
+    sim_within(2 * SIM_HOUR, intact_is(&s, "Intact", ""));
+
+    sim_bucket_put(in_folder(base, "data.zst"), NULL);
+    store(&s);
+    assert_true(intact_is(&s, "Damaged", old));
+}
+
 void verdicts_and_holds_outlive_the_cluster(void)
 {
     struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");

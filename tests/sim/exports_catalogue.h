@@ -30,6 +30,7 @@ void verdicts_and_holds_outlive_the_cluster(void);
 void notices_a_replaced_key(void);
 void recognises_its_backup_after_an_outage(void);
 void reports_mistakes_before_the_first_backup(void);
+void reads_only_what_has_changed(void);
 void obeys_legal_holds(void);
 void keeps_the_base_of_a_single_export(void);
 void keeps_hidden_backups_locked(void);

@@ -762,6 +762,7 @@ static const struct sim_scenario scenarios[] = {
     DRILL(starts_over_when_its_backup_goes, .max_runs = 3),
     SCENARIO(recognises_its_backup_after_an_outage, .max_runs = 3),
     SCENARIO(reports_mistakes_before_the_first_backup, .max_runs = 3, .allows = SIM_FORBIDDEN),
+    SCENARIO(reads_only_what_has_changed, .max_runs = 1),
     DRILL(survives_random_days, .max_runs = 3),
     DRILL(survives_random_days_with_versions, .max_runs = 3),
     DRILL(survives_random_days_with_keys, .max_runs = 3),

@@ -17,7 +17,7 @@
 #include "chain/manifests_head.h"
 #include "push/folder.h"
 
-/* 1,100 backups of 100 volumes. Each takes some 500 bytes of memory. */
+/* 1,100 backups of 100 volumes. Each takes some 700 bytes of memory. */
 #define OBJECTS_MAX  400000u
 #define DEEPER_MAX   8u
 #define LEVELS_MAX   16u
@@ -143,9 +143,11 @@ static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
                        dc_folder_show(&l->catalogue->top, ""), OBJECTS_MAX);
     if ((json_object_get(folders, folder) || dc_json_put(folders, folder, json_object())) &&
         dc_json_put(json_object_get(folders, folder), name,
-                    json_pack("{so* sI sI}", "archived", o->is_archived ? json_true() : NULL,
-                              "size", (json_int_t)DC_MIN(o->size, (uint64_t)INT64_MAX),
-                              "modified", (json_int_t)(o->modified_ms / 1000))))
+                    json_pack("{so* so* sI sI}", "etag",
+                              o->etag[0] ? json_string(o->etag) : NULL, "archived",
+                              o->is_archived ? json_true() : NULL, "size",
+                              (json_int_t)DC_MIN(o->size, (uint64_t)INT64_MAX), "modified",
+                              (json_int_t)(o->modified_ms / 1000))))
         return 0;
     return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
 }
@@ -256,6 +258,8 @@ int dc_catalogue_add_gone(struct dc_catalogue *c, const char *name, struct dc_er
 void dc_catalogue_done(struct dc_catalogue *c)
 {
     for (size_t i = 0; i < c->n; i++) {
+        json_decref(c->backups[i].texts);
+        json_decref(c->backups[i].summary);
         json_decref(c->backups[i].volumes);
         json_decref(c->backups[i].lineages);
         json_decref(c->backups[i].missing);

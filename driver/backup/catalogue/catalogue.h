@@ -35,7 +35,7 @@ enum dc_backup_state {
 /* Times are in seconds since 1970. */
 struct dc_backup {
     const char *name; /* of its folder */
-    json_t *objects;  /* by name: {"size", "modified", "archived"}; borrowed, like name */
+    json_t *objects;  /* by name: {"size", "modified", "etag", "archived"}; borrowed */
     int64_t time_s;   /* of its snapshot, as far as that is known */
     int64_t stored_s; /* of its manifests; without these, of the last write */
     uint64_t bytes;   /* of the volumes' objects in this folder */
@@ -44,6 +44,10 @@ struct dc_backup {
     bool has_index;
     bool is_incremental; /* of some volume it has only the changes */
     bool is_archived;    /* an object that it needs has to be restored before it can be read */
+
+    /* --- catalogue/summary.h --- */
+    json_t *texts;   /* by name: its marker and other records, as far as they are known */
+    json_t *summary; /* stands in for its manifests and indexes; NULL: these are read */
 
     /* --- Once its mark is read --- */
     struct dc_folder_owner owner;

@@ -21,8 +21,9 @@
 #define INDEX_PIECE ((uint64_t)DC_AGE_SEALED + DC_KIB)
 #define NAME_SIZE   (DC_CHAIN_NAME + 32)
 /* A store answers 5xx for an object that it has lost. After so many, the store is at fault. */
-#define OUTAGES_MAX 2u
-#define GZIP_MAGIC  0x1f
+#define OUTAGES_MAX   2u
+#define KEPT_TEXT_MAX (16 * DC_KIB)
+#define GZIP_MAGIC    0x1f
 
 /* Once. What is no name is left out. */
 static int add_name(json_t *names, const char *text, size_t len, struct dc_err *err)
@@ -80,9 +81,16 @@ static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *ob
 {
     const struct dc_store_folder folder = dc_catalogue_folder(c, b);
 
-    if (!json_object_get(b->objects, object) || dc_folder_read(&folder, object, ret, err) == 0)
+    if (!json_object_get(b->objects, object))
         return 0;
-    return pass_refusal(c, b, err);
+    const char *known = json_string_value(json_object_get(b->texts, object));
+    if (known)
+        return (*ret = strdup(known)) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    if (dc_folder_read(&folder, object, ret, err) != 0)
+        return pass_refusal(c, b, err);
+    if (b->texts && strlen(*ret) <= KEPT_TEXT_MAX)
+        (void)dc_json_put(b->texts, object, json_string(*ret));
+    return 0;
 }
 
 /* --- The mark --- */
@@ -381,6 +389,14 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
 
 /* --- All of it --- */
 
+static int take_summary(struct dc_backup *b, struct dc_err *err)
+{
+    (void)snprintf(b->key, sizeof b->key, "%s", dc_json_text_or_empty(b->summary, "key"));
+    return json_array_extend(b->needs, json_object_get(b->summary, "needs")) == 0
+               ? 0
+               : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+}
+
 int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     dc_autofree char *verdict = NULL;
@@ -393,11 +409,13 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
     b->needs = json_array();
     if (read_mark(c, b, err) != 0 || read_text(c, b, DC_BACKUP_VERDICT, &verdict, err) != 0 ||
         (b->is_pushed && read_push_markers(c, b, err) != 0) ||
-        (b->has_manifests && read_manifests(c, b, err) != 0))
+        (b->has_manifests && !b->summary && read_manifests(c, b, err) != 0))
         return -1;
     if (verdict)
         dc_verdict_parse(verdict, &b->verdict);
-    json_array_foreach (b->volumes, i, volume)
+    if (b->summary && take_summary(b, err) != 0)
+        return -1;
+    json_array_foreach (b->summary ? NULL : b->volumes, i, volume)
         if (read_index(c, b, json_string_value(volume), err) != 0)
             return -1;
     if (json_array_size(b->volumes) == 0)

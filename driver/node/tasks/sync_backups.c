@@ -10,8 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "catalogue/adoption.h"
 #include "catalogue/prune.h"
+#include "catalogue/summary.h"
 #include "chain/backup_names.h"
 #include "node/tasks/backups.h"
 #include "node/tasks/tasks.h"
@@ -21,6 +23,8 @@
 /* In one call, since the schedule stores nothing meanwhile. */
 #define DELETIONS_MAX 50u
 #define NAMES_MAX     100u /* of unfinished and of lost backups */
+/* The latest good backups take the place of those that are deleted, and so are always read. */
+#define ALWAYS_READ 3u
 #define HIDDEN                                                                            \
     "somebody has deleted it; decant backups recover --oldest-versions reads its locked " \
     "versions"
@@ -83,16 +87,25 @@ static int read_backups(struct sync *s, struct dc_err *err)
 {
     const Decant__V1alpha1__SyncBackupsRequest *req = s->req;
     size_t left = dc_retention_has_rule(&s->keeping.rules) ? s->c.n : req->limit;
+    unsigned good = 0;
 
     if (req->n_adopt_from > 0)
         return dc_catalogue_read_all(&s->c, err);
+    dc_summary_apply(&s->c, req->summary.data, req->summary.len);
     if (dc_catalogue_read_marks(&s->c, req->schedule, left, err) != 0)
         return -1;
-    dc_catalogue_foreach (&s->c, b)
-        if ((strcmp(b->owner.owner, req->owner) == 0 || find_known(s, b->name) ||
-             dc_names_have(DC_NAMES_OF(req, holds), b->name)) &&
-            dc_catalogue_read(&s->c, b, err) != 0)
+    for (size_t i = s->c.n; i-- > 0;) {
+        struct dc_backup *b = &s->c.backups[i];
+
+        if (strcmp(b->owner.owner, req->owner) != 0 && !find_known(s, b->name) &&
+            !dc_names_have(DC_NAMES_OF(req, holds), b->name))
+            continue;
+        if (good < ALWAYS_READ)
+            json_decref(dc_steal(b->summary));
+        if (dc_catalogue_read(&s->c, b, err) != 0)
             return -1;
+        good += b->state == DC_BACKUP_COMPLETE && dc_backup_is_good(&s->c, b);
+    }
     return dc_catalogue_check_access(&s->c, err);
 }
 
@@ -492,5 +505,9 @@ int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *r
         s.keeping.rules = (struct dc_retention){0};
     if (decide(&s, err) != 0 || (s.req->deletes && delete_outdated(&s, err) != 0))
         return -1;
-    return describe_all(&s, err);
+    if (describe_all(&s, err) != 0)
+        return -1;
+    if (protobuf_c_message_get_packed_size(reply) < DC_MIB / 2) /* else both may not fit */
+        s.reply->summary.data = dc_summary_make(&s.c, &s.reply->summary.len);
+    return 0;
 }

@@ -17,6 +17,8 @@
 /* After the end of a lock, as the store's clock may be behind. */
 #define SPARE_S 60
 #define YEAR_S  (366 * 86400)
+/* A listing does not show that an object has decayed or is denied, so all are read this often. */
+#define FULL_READ_MS (24 * 3600 * 1000u)
 
 void dc_ex_sync_drop_answer(struct dc_ex_sync *y)
 {
@@ -26,6 +28,7 @@ void dc_ex_sync_drop_answer(struct dc_ex_sync *y)
 void dc_ex_sync_done(struct dc_ex_sync *y)
 {
     dc_ex_sync_drop_answer(y);
+    free(y->summary.data);
     json_decref(y->asked);
     json_decref(y->answered);
 }
@@ -191,6 +194,11 @@ static void call_agent(const struct dc_ex_syncing *s, struct dc_outcome *out)
     m->writing = dc_ex_borrow(s->is_refused ? "" : s->writing);
     m->deletes = s->may_delete;
     m->lists_releases = true;
+    if (y->summary.len == 0 || s->view->now_ms - y->full_read_ms > FULL_READ_MS) {
+        y->summary.len = 0;
+        y->full_read_ms = s->view->now_ms;
+    }
+    m->summary = y->summary;
     m->has_only_adopted = dc_json_at(s->export, "spec.adoptFrom") != NULL;
     m->limit = (uint32_t)dc_ex_list_limit(s->export);
     if (y->asked && add_retention(s, &r) &&
@@ -294,6 +302,9 @@ bool dc_ex_sync_note_answer(struct dc_view *v, const json_t *export, struct dc_e
 
     json_decref(y->answered);
     y->answered = dc_steal(y->asked);
+    free(y->summary.data);
+    y->summary = y->answer->summary;
+    y->answer->summary = (ProtobufCBinaryData){0};
     y->due_s =
         y->answer->has_more ? 0 : dc_ex_now(v) + DC_MAX(n * PERIOD_PER_BACKUP_S, PERIOD_MIN_S);
     note_lock(v, y, out);

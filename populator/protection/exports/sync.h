@@ -17,6 +17,8 @@ struct dc_ex_sync {
     json_t *asked, *answered; /* what the last call, and the last good one, were made for */
     bool has_spared;          /* something has kept it from deleting since */
     int64_t due_s;
+    ProtobufCBinaryData summary;         /* of the last answer, for the next request; owned */
+    uint64_t full_read_ms;               /* when a request last had none */
     char locked[DC_SCHEDULED_NAME_SIZE]; /* an outdated folder that waits; "": none does */
     int64_t locked_until_s;
     struct dc_ex_failure failure;
