@@ -4,6 +4,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "chain/lineage.h"
 #include "runtime/names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
@@ -103,10 +104,14 @@ const char *content_of(const char *ns, const char *snapshot, const char *volume)
 
 static const char *describe_volume(const struct snapshot *s, const char *name)
 {
-    return sim_text("{claimName: %s, volumeSnapshotName: %s, claim: {spec: {storageClassName: "
-                    "fast, volumeMode: Block, "
-                    "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}",
-                    name, content_of(s->ns, s->name, name));
+    return sim_text(
+        "{claimName: %s, volumeSnapshotName: %s, claim: {%s spec: {storageClassName: "
+        "fast, volumeMode: Block, "
+        "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}",
+        name, content_of(s->ns, s->name, name),
+        s->lineage
+            ? sim_text("metadata: {annotations: {" DC_NOTE_LINEAGE ": '%s'}},", s->lineage)
+            : "");
 }
 
 const json_t *take_snapshot(struct snapshot s)

@@ -2,6 +2,7 @@
 /* sim/exports_imports.c - claims whose Import has spec.backup, in each state of the bucket. */
 #include <string.h>
 
+#include "chain/lineage.h"
 #include "sim/exports_catalogue.h"
 #include "sim/neighbours/agent.h"
 #include "sim/neighbours/bucket_objects.h"
@@ -87,7 +88,6 @@ void starts_empty_only_with_proof(void)
     await_empty(claim);
 }
 
-/* And a claim that is made later gets what is the latest then. */
 void fills_claims_from_one_backup(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1");
@@ -105,7 +105,83 @@ void fills_claims_from_one_backup(void)
     sim_require_if_calm(sim_events(data, "BackupChosen") == 1);
     sim_await(has_backup(s.export, second));
     delete_and_await(data);
-    await_backup(create_claim("data"), second);
+    data = create_claim("data");
+    sim_await(waits_with(data, sim_text("volume logs, which was restored from %s", first)));
+    sim_patch(sim_get(DC_KUBE_IMPORT, NS, "latest"), "{spec: {backup: {allowMixed: true}}}");
+    await_backup(data, second);
+}
+
+static const char *store_line(const struct shop *s, const char *lineage)
+{
+    assert_non_null(lineage);
+    return store_in(s, (struct snapshot){.lineage = lineage});
+}
+
+static const char *get_lineage(const json_t *claim)
+{
+    return dc_json_annotation(sim_latest(claim), DC_NOTE_LINEAGE);
+}
+
+void follows_a_bound_sibling(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+
+    store_line(&s, "line=old");
+    const char *before = sim_timestamp();
+    sim_run_for(SIM_MINUTE);
+    const char *shared = store_line(&s, "line=old");
+    const json_t *import = create_import("", ""), *data = create_claim("data");
+    await_backup(data, shared);
+    store_line(&s, "line=old");
+    sim_patch(import, "{spec: {backup: {asOf: '%s'}}}", before);
+    sim_settle();
+    const json_t *logs = create_claim("logs");
+    sim_await(waits_with(logs, "does not match the PVC of volume data"));
+    sim_patch(import, "{spec: {backup: {asOf: null}}}");
+    await_backup(logs, shared);
+}
+
+void an_empty_start_hides_no_backup(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1, fullEvery: 1");
+    const char *good = store_line(&s, "line=old");
+    const json_t *import = create_import("ifNone: Empty, volume: typo", ""),
+                 *claim = create_claim("data");
+
+    await_empty(claim);
+    const char *empty = store_line(&s, get_lineage(claim));
+    sim_patch(import, "{spec: {backup: {volume: null}}}");
+    delete_and_await(claim);
+    sim_settle();
+    claim = create_claim("data");
+    sim_await(waits_with(claim, sim_text("%s (began empty), %s", empty, good)));
+    sim_patch(import, "{spec: {backup: {name: %s}}}", good);
+    await_backup(claim, good);
+
+    /* The choice is recorded, so the next restore needs no person. */
+    sim_patch(import, "{spec: {backup: {name: null}}}");
+    const char *next = store_line(&s, get_lineage(claim));
+    sim_await(!has_backup(s.export, good));
+    await_backup(create_claim("logs"), next);
+    assert_true(has_backup(s.export, empty));
+    sim_patch(s.export, "{spec: {volumesToForget: [data, logs]}}");
+    sim_await(!has_backup(s.export, empty));
+}
+
+void a_returning_cluster_rolls_nothing_back(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1, fullEvery: 1");
+    const char *first = store_line(&s, "line=old");
+
+    create_import("", "");
+    const json_t *claim = create_claim("data");
+    await_backup(claim, first);
+    const char *live = store_line(&s, get_lineage(claim)), *stale = store_line(&s, "line=old");
+    delete_and_await(claim);
+    claim = create_claim("data");
+    sim_await(waits_with(claim, stale) &&
+              waits_with(claim, sim_text("%s (continues %s)", live, first)));
+    delete_and_await(claim);
 }
 
 void waits_for_a_person_at_a_bad_backup(void)
@@ -137,12 +213,26 @@ void finds_the_last_copy_of_a_volume(void)
     const struct shop s = open_shop(to_bucket("db"), "");
     const char *with_logs = store_in(&s, (struct snapshot){0});
 
-    store_in(&s, (struct snapshot){.dropped_logs = true});
+    const char *latest = store_in(&s, (struct snapshot){.dropped_logs = true});
     create_import("ifNone: Empty", "");
     await_backup(create_claim("logs"), with_logs);
     await_empty(create_claim("new-replica"));
+    const json_t *quota = sim_create("{kind: ResourceQuota, metadata: {namespace: " NS
+                                     ", name: all}, spec: {hard: {requests.storage: 2560Mi}}}");
+    const json_t *range =
+        sim_create("{kind: LimitRange, metadata: {namespace: " NS ", name: each}}");
+    sim_settle();
     const json_t *claim = create_sized("data", "Block", "512Mi");
     sim_await(waits_with(claim, "at least 1024Mi"));
+    sim_patch(range,
+              "{spec: {limits: [{type: PersistentVolumeClaim, max: {storage: 512Mi}}]}}");
+    sim_settle();
+    sim_patch(quota, "{spec: {hard: {requests.storage: 3Gi}}}");
+    sim_settle();
+    assert_false(is_bound(claim));
+    sim_delete(range);
+    await_backup(claim, latest);
+    assert_int_equal(dc_json_quantity(sim_latest(claim), "status.capacity.storage"), 1 << 30);
     delete_and_await(claim);
     claim = create_sized("data", "Filesystem", "2Gi");
     sim_await(waits_with(claim, "volumeMode Block"));

@@ -5,14 +5,21 @@
  * The controller, and the code that reads, adopts, holds and deletes, are the real ones. What
  * is good is judged from the objects themselves:
  *
- *   - no deletion costs a held backup, or the last good one, anything that it needs;
+ *   - no deletion costs a held backup, or the last good one of a line, anything that it needs;
+ *   - a backup is chosen unasked only if it descends from all that no restore has passed over;
  *   - the status calls nothing good that is not, and hides no backup that is.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "catalogue/choice.h"
 #include "catalogue/prune.h"
+#include "chain/index.h"
+#include "chain/lineage.h"
 #include "lib/memory_store.h"
+#include "push/standalone.h"
+#include "push/written.h"
 #include "sim/exports_catalogue.h"
 #include "sim/neighbours/bucket_objects.h"
 
@@ -27,6 +34,15 @@ static struct {
     bool is_partial[STEPS + 1], is_precious[STEPS + 1];
     const char *key; /* the text of the Secret; NULL: nothing is encrypted */
     unsigned deletions;
+    /* Two sets of volumes that are backed up in turn, as by two clusters; and the origin of each backup. */
+    struct origin {
+        struct dc_lineage lineage;
+        uint64_t ancestors, passed_over; /* a bit for each backup */
+    } live[2], of[STEPS + 1];
+    unsigned lines;
+    const char *pushed_needs; /* the object that the pushed backup depends on; NULL: none */
+    bool had_it;              /* before the deletion */
+    const json_t *saved;      /* the export in a snapshot of etcd */
 } world;
 
 /* --- The truth --- */
@@ -67,16 +83,21 @@ static bool is_held(size_t i)
 
 static void check_removal(const char *folder, bool done)
 {
-    bool has_later = false;
+    uint64_t continued = 0;
 
     world.deletions += done;
+    const bool has_it = world.pushed_needs && find_object(world.pushed_needs);
+    sim_require(!done || has_it || !world.had_it, "deleting %s has cost the pushed backup",
+                folder);
+    world.had_it = has_it;
     for (size_t i = world.n; i-- > 0;) {
         const bool whole = is_whole(i), good = whole && !world.is_partial[i] && is_opened(i);
 
         sim_require(!done || whole || !world.is_precious[i], "I19: deleting %s has cost %s",
                     folder, world.names[i]);
-        world.is_precious[i] = whole && (is_held(i) || !is_opened(i) || (good && !has_later));
-        has_later |= good;
+        world.is_precious[i] =
+            whole && (is_held(i) || !is_opened(i) || (good && !(continued >> i & 1)));
+        continued |= good ? world.of[i].ancestors : 0;
     }
 }
 
@@ -118,9 +139,15 @@ static const char *name_blocks(const char *backup)
 static void store_backup(void)
 {
     const bool is_partial = sim_random(6) == 0;
+    struct origin *live = &world.live[sim_random(6) == 0];
+    char text[DC_LINEAGE_SIZE];
     const char *name =
-        take_scheduled(world.shop.schedule, (struct snapshot){.lacks_logs = is_partial});
+        take_scheduled(world.shop.schedule,
+                       (struct snapshot){.lacks_logs = is_partial,
+                                         .lineage = dc_lineage_format(&live->lineage, text)});
 
+    world.of[world.n] = *live;
+    live->ancestors |= UINT64_C(1) << world.n;
     world.is_partial[world.n] = is_partial;
     world.names[world.n++] = name;
     if (sim_random(4) == 0) {
@@ -150,7 +177,7 @@ static void prune(void)
 
     if (dc_catalogue_list(&top, NULL, &c, &err) == 0 && dc_catalogue_read_all(&c, &err) == 0) {
         dc_catalogue_foreach (&c, b)
-            b->is_ours = b->owner.owner[0];
+            b->is_ours = b->owner.owner[0] && !b->is_pushed;
         (void)dc_catalogue_prune(&c, &rules, false, ignore_pruned, NULL, &err);
     }
     close_watched_store(store);
@@ -217,8 +244,106 @@ static void move_to_another_cluster(void)
 {
     const char *owner = lose_cluster(&world.shop);
 
+    sim_bucket_erase(in_folder("pushed", "")); /* or its base would not be adopted */
+    world.pushed_needs = NULL;
+
     follow_again(&world.shop, sim_text("%s, adoptFrom: [%s]", pick_rules(), owner));
     sim_await(dc_json_at(sim_latest(world.shop.export), "status.adoptedFrom"));
+}
+
+/* The volumes that were live go on as the second set. */
+static void begin_line(struct origin origin)
+{
+    (void)snprintf(origin.lineage.line, sizeof origin.lineage.line, "line-%u", world.lines++);
+    world.live[1] = world.live[0];
+    world.live[0] = origin;
+}
+
+static void start_empty(void)
+{
+    begin_line((struct origin){.lineage.began_empty = true});
+}
+
+static void restore_volumes(void)
+{
+    const size_t i = world.n - 1 - sim_random((uint32_t)DC_MIN(world.n, 2u));
+
+    begin_line((struct origin){
+        dc_lineage_derive(&world.of[i].lineage, world.names[i], world.names[world.n - 1]),
+        world.of[i].ancestors | UINT64_C(1) << i, (UINT64_C(1) << world.n) - 1});
+}
+
+/* A user's push beside the scheduled backups, with the changes since one of them. */
+static void push_changes(void)
+{
+    const char *base = pick_backup(), *blocks = name_blocks(base);
+    const struct memory_version *stored = memory_bucket_find(get_bucket(0), blocks, "");
+    const struct dc_source_spec spec = {.url = in_folder("pushed", "data.decant-chain")};
+    DC_AUTO(dc_chain_index_done) struct dc_chain_index index = {0};
+    dc_autobuf struct dc_buf text = {0};
+    struct dc_err err = {0};
+
+    if (!stored)
+        return;
+    struct dc_store *store = open_watched_store(&spec, 0);
+    const struct dc_store_folder folder = dc_folder_of(store);
+    assert_true(dc_standalone_write_marker(&folder, "data.changes", base, false, &err) == 0 &&
+                dc_chain_add_object(&index, sim_text("../%s", strstr(blocks, base)),
+                                    stored->object.size, &err) == 0 &&
+                dc_chain_set_block(&index, 0, &(struct dc_chain_block){.len = 1}, &err) == 0 &&
+                dc_chain_index_write(&index, &text, &err) == 0 &&
+                dc_put_text(&folder, &text, &(struct dc_written){.name = store->name}, &err) ==
+                    0);
+    close_watched_store(store);
+    world.pushed_needs = blocks;
+}
+
+static void check_choice(void)
+{
+    const struct dc_source_spec spec = {.url = BUCKET "/db/any", .key = world.key};
+    const struct dc_backup_wish wish = {
+        .schedule = "db", .volume = "data", .up_to = "", .chosen = ""};
+    struct dc_store *store = open_watched_store(&spec, 0);
+    const struct dc_store_folder top = dc_folder_of(store);
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
+    struct dc_backup *chosen = NULL;
+    struct dc_err err = {0};
+    uint64_t settled = 0;
+    unsigned ends = 0;
+
+    if (dc_catalogue_list(&top, NULL, &c, &err) == 0)
+        (void)dc_catalogue_choose(&c, &wish, &chosen, &err);
+    close_watched_store(store);
+    for (size_t i = world.n; i-- > 0;) {
+        if (!find_object(name_manifests(world.names[i])))
+            continue;
+        ends += !(settled >> i & 1);
+        settled |= world.of[i].ancestors | world.of[i].passed_over;
+    }
+    sim_require(ends > 1 ? !chosen : !strstr(err.msg, "different histories"),
+                "with %u lines: %s", ends, chosen ? chosen->name : err.msg);
+}
+
+/* The export returns to what it was at the previous call. */
+static void restore_etcd(void)
+{
+    const json_t *saved = world.saved;
+    bool was_held[STEPS + 1] = {0};
+
+    sim_within(2 * SIM_HOUR, is_view_true());
+    world.saved = sim_keep(json_deep_copy(sim_latest(world.shop.export)));
+    if (!saved || !dc_json_is_same_object(saved, world.saved))
+        return;
+    const json_t *holds = dc_json_at(saved, "spec.holds");
+    sim_stop_controller();
+    for (size_t i = 0; i < world.n; i++)
+        was_held[i] = is_held(i);
+    sim_patch(saved, "{spec: {holds: %s}}", holds ? sim_dump(holds) : "null");
+    sim_patch_status(saved, "%s", sim_dump(json_object_get(saved, "status")));
+    sim_start_controller(NULL);
+    sim_run_for(5 * SIM_MINUTE);
+    for (size_t i = 0; i < world.n; i++)
+        sim_require(!was_held[i] || is_held(i), "%s has lost its hold", world.names[i]);
 }
 
 /* All objects get new dates, in any order. */
@@ -244,9 +369,15 @@ static void pass_days(const char *key)
                                            change_hold,    lose_objects,
                                            flip_and_drill, change_key,
                                            change_rules,   move_to_another_cluster,
-                                           copy_bucket,    crash_while_deleting};
+                                           copy_bucket,    crash_while_deleting,
+                                           store_backup,   store_backup,
+                                           start_empty,    restore_volumes,
+                                           restore_etcd,   restore_etcd,
+                                           push_changes};
 
     memset(&world, 0, sizeof world);
+    start_empty();
+    start_empty();
     if (key)
         give_key(world.key = key);
     world.shop = open_shop(key ? to_encrypted("db", "") : to_bucket("db"), pick_rules());
@@ -261,6 +392,7 @@ static void pass_days(const char *key)
             sim_within(2 * SIM_HOUR, is_view_true());
         sim_note("event %u", event);
         events[event]();
+        check_choice();
     }
     sim_within(2 * SIM_HOUR, is_view_true());
     sim_require_if_calm(world.deletions > 0);

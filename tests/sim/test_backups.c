@@ -234,6 +234,20 @@ static void a_hold_says_what_it_cannot_do(void)
     sim_await(has_reason(world.export, "Held", "BackupIncomplete"));
 }
 
+/* --- Descent --- */
+
+static void a_new_volume_keeps_the_last_backup_of_the_old(void)
+{
+    begin("schedule: '@yearly', snapshotsToKeep: 1", "snapshotsToKeep: 1, fullEvery: 1");
+    const char *outdated = back_up_now(), *last = back_up_now();
+
+    delete_and_await(sim_get(DC_KUBE_PVC, NS, "data"));
+    sim_create_filled_claim(NS, "data", "empty");
+    back_up_now();
+    sim_settle();
+    assert_true(comes_back(last) && !has_backup(world.export, outdated));
+}
+
 /* --- Time zones and periods --- */
 
 static void an_unknown_zone_deletes_nothing(void)
@@ -374,6 +388,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(a_hold_in_the_bucket_is_obeyed, 2),
     SCENARIO(a_hold_outlives_a_restore_of_etcd, 3),
     SCENARIO(a_hold_says_what_it_cannot_do, 1),
+    SCENARIO(a_new_volume_keeps_the_last_backup_of_the_old, 1),
     SCENARIO(an_unknown_zone_deletes_nothing, 1),
     SCENARIO(a_year_in_berlin, 1),
 };
