@@ -3,7 +3,7 @@ decant_room(base CONVERSION
     SOURCES err.c fair.c log.c num.c
         crypto/checksum_list.c crypto/crc.c crypto/digest.c crypto/md5.c crypto/md5_lanes.c
         crypto/pem.c crypto/signed_token.c
-        program/help.c program/opts.c program/startup.c program/widen.c
+        program/complete.c program/help.c program/opts.c program/startup.c program/widen.c
         system/broker.c system/child.c system/file_system.c system/files.c system/memory.c
         system/own_program.c system/thread.c
         text/base64.c text/buf.c text/json.c text/plain_text.c text/text.c text/text_list.c

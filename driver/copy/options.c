@@ -38,6 +38,7 @@ static struct dc_opt *add_opt_progress(struct dc_opt *o, struct copy_settings *s
 static struct dc_opt *add_opt_output(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){.name = "output",
+                           .letter = 'o',
                            .kind = DC_OPT_CHOICE,
                            .value = &s->output,
                            .arg = "text|json",

@@ -21,6 +21,10 @@ enum copy_exit cli_snapshots(const struct cli_settings *s);
 enum copy_exit cli_upload(const struct cli_settings *s);
 enum copy_exit cli_download(const struct cli_settings *s);
 
+/* Complete the last argument in argv. The options before it are parsed into s. */
+enum copy_exit cli_complete(const struct dc_tool *tool, const struct cli_settings *s, int argc,
+                            char **argv);
+
 /* --- decant images --- */
 
 /* A member of a DataSource, added by whoever lists them: when its claim or snapshot was created. */

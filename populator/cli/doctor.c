@@ -334,15 +334,9 @@ static int print_findings(const struct cli_findings *f, enum cli_output output,
     unsigned columns, lines;
 
     cli_terminal(&columns, &lines);
-    if (output == CLI_OUTPUT_JSON) {
-        dc_autojson json_t *j = cli_findings_json(f);
-        dc_autofree char *text = j ? dc_json_text(j) : NULL;
-
-        (void)dc_buf_addf(&page, "%s\n", text ? text : "");
-        page.failed = page.failed || !text;
-    } else {
-        cli_findings_text(f, columns, &page);
-    }
+    if (output == CLI_OUTPUT_JSON)
+        return cli_print_json(cli_findings_json(f), err);
+    cli_findings_text(f, columns, &page);
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "findings") : cli_print(page.data, err);
 }
 

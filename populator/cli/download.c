@@ -257,9 +257,8 @@ static int print_report(const struct download *d, struct dc_err *err)
                                           "claim", d->export.claim, "file", d->target.path,
                                           "bytes", (json_int_t)d->target.size, "resumed",
                                           (json_int_t)d->resumed, "seconds", seconds);
-        dc_autofree char *line = j ? dc_json_text(j) : NULL;
 
-        text = line ? dc_asprintf("%s\n", line) : NULL;
+        text = cli_format_json(j);
     } else if (d->s->format == CLI_FORMAT_MANIFESTS) {
         text =
             dc_asprintf("%s: apply it on the other cluster, before VolumeExport %s expires\n",

@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/num.h"
@@ -31,6 +32,40 @@ static void standard_streams_hold(void)
             (void)open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
     }
 }
+
+/* The top-level help. It has to fit a terminal with 24 lines of 80 columns. */
+static const struct dc_manual_row transfers[] = {
+    {"upload", "Populate a PVC from your computer"},
+    {"download", "Save the contents of a PVC to a local file"},
+    {0},
+};
+static const struct dc_manual_row protection[] = {
+    {"snapshot, snapshots", "Take a snapshot of a workload; list snapshots"},
+    {"restore, undo", "Roll a workload back to a snapshot; revert that"},
+    {"backup", "Run a scheduled backup immediately"},
+    {"backups", "List, verify and recover the backups in a bucket"},
+    {"hold", "Keep a snapshot or backup beyond its retention"},
+    {0},
+};
+static const struct dc_manual_row inspection[] = {
+    {"status", "Show what is in progress, waiting or failing"},
+    {"cache, images", "List cached volumes; list golden images"},
+    {"doctor", "Check the installation, or test a StorageClass"},
+    {0},
+};
+static const struct dc_manual_row local[] = {
+    {"copy, inspect", "Copy an image or files to a local target; examine them"},
+    {"push", "Store a disk in a bucket or a container registry"},
+    {"version, completion", "Print the version; print a shell completion script"},
+    {0},
+};
+static const struct dc_manual_section overview[] = {
+    {"Move data in and out:", transfers},
+    {"Back up and restore:", protection},
+    {"Monitor and troubleshoot:", inspection},
+    {"Work without a cluster:", local},
+    {0},
+};
 
 /* All commands as one tool; they point at one another and at the settings. */
 struct program {
@@ -73,8 +108,8 @@ static void program_init(struct program *p)
     sections_put(p);
     p->tool = (struct dc_tool){
         .name = "decant",
-        .summary =
-            "copies disk images to devices and files, and fills Kubernetes claims with them",
+        .summary = "imports, copies and backs up Kubernetes volumes and disk images",
+        .overview = overview,
         .commands = p->commands,
         .sections = p->sections};
 }
@@ -103,28 +138,6 @@ static int run_command(struct program *p, size_t command, char **argv)
         return run_confined(&p->cli, argv, copy_run_inspect);
     case COPY_COMMAND_PUSH:
         return (int)copy_run_push(&p->cli);
-    case COPY_COMMANDS + CLI_STATUS:
-        return (int)cli_status(&p->ctl);
-    case COPY_COMMANDS + CLI_CACHE:
-        return (int)cli_cache(&p->ctl);
-    case COPY_COMMANDS + CLI_IMAGES:
-        return (int)cli_images(&p->ctl);
-    case COPY_COMMANDS + CLI_SNAPSHOT:
-        return (int)cli_snapshot(&p->ctl);
-    case COPY_COMMANDS + CLI_RESTORE:
-        return (int)cli_restore(&p->ctl);
-    case COPY_COMMANDS + CLI_UNDO:
-        return (int)cli_undo(&p->ctl);
-    case COPY_COMMANDS + CLI_BACKUP:
-        return (int)cli_backup_now(&p->ctl);
-    case COPY_COMMANDS + CLI_HOLD:
-        return (int)cli_hold(&p->ctl);
-    case COPY_COMMANDS + CLI_SNAPSHOTS:
-        return (int)cli_snapshots(&p->ctl);
-    case COPY_COMMANDS + CLI_UPLOAD:
-        return (int)cli_upload(&p->ctl);
-    case COPY_COMMANDS + CLI_DOWNLOAD:
-        return (int)cli_download(&p->ctl);
     case FIRST_OF_BACKUPS + BACKUPS_LIST:
         return (int)backups_list(&p->backups);
     case FIRST_OF_BACKUPS + BACKUPS_VERIFY:
@@ -138,7 +151,7 @@ static int run_command(struct program *p, size_t command, char **argv)
     case FIRST_OF_BACKUPS + BACKUPS_RECOVER:
         return (int)backups_recover(&p->backups);
     default:
-        return (int)cli_doctor(&p->ctl);
+        return (int)cli_run_command(command - COPY_COMMANDS, &p->ctl);
     }
 }
 
@@ -151,6 +164,10 @@ int main(int argc, char **argv)
     standard_streams_hold();
     dc_keep_openssl();
     program_init(&p);
+    if (argc > 1 && strcmp(argv[1], "__complete") == 0) {
+        copy_stop_block();
+        return (int)cli_complete(&p.tool, &p.ctl, argc - 1, argv + 1);
+    }
     switch (dc_tool_parse(&p.tool, argc, argv, &command)) {
     case DC_OPTS_EXIT_OK:
         return COPY_EXIT_OK;

@@ -2,11 +2,14 @@
 /* cli/options.h - what can be asked of a cluster: tables for parsing, --help and the manual. */
 #pragma once
 #include "base/program/opts.h"
+#include "copy/exit_codes.h"
 
-enum cli_output { CLI_OUTPUT_TEXT, CLI_OUTPUT_JSON }; /* in the order of the option's words */
+/* Commands never see YAML: it is JSON that cli_print_json() converts. */
+enum cli_output { CLI_OUTPUT_TEXT, CLI_OUTPUT_JSON, CLI_OUTPUT_YAML };
 
 /* Strings are borrowed from argv. */
 struct cli_settings {
+    const char *command;                   /* "decant status", for messages */
     const char *kubeconfig, *context, *ns; /* NULL: not given                    */
     const char *volumes_ns, *proof_ns;     /* doctor                             */
     const char *claim;                     /* status, NULL: all; upload          */
@@ -27,8 +30,7 @@ struct cli_settings {
     unsigned volume_mode, access_mode, content, progress; /* progress: enum copy_progress */
 };
 
-/* In the order of the options' words. */
-/* In the order of the option's words. */
+/* These enums follow the order of their options' choices. */
 enum cli_format {
     CLI_FORMAT_RAW,
     CLI_FORMAT_QCOW2,
@@ -43,35 +45,18 @@ enum cli_undo { CLI_UNDO_IF_POSSIBLE, CLI_UNDO_REQUIRED, CLI_UNDO_NEVER };
 enum cli_mode { CLI_MODE_AUTO, CLI_MODE_BLOCK, CLI_MODE_FILESYSTEM };
 enum cli_content { CLI_CONTENT_IMAGE, CLI_CONTENT_ARCHIVE };
 
-#define CLI_OPTS_MAX  24
-#define CLI_WORDS_MAX 2
-enum {
-    CLI_STATUS,
-    CLI_CACHE,
-    CLI_IMAGES,
-    CLI_SNAPSHOT,
-    CLI_SNAPSHOTS,
-    CLI_RESTORE,
-    CLI_UNDO,
-    CLI_BACKUP,
-    CLI_HOLD,
-    CLI_DOCTOR,
-    CLI_UPLOAD,
-    CLI_DOWNLOAD,
-    CLI_COMMANDS
-};
+#define CLI_OPTS_MAX 32
+#define CLI_COMMANDS 12
 
 /* The tables, which point at one another and at the settings: they stay where they are. */
 struct cli_tables {
     struct dc_opt opts[CLI_COMMANDS][CLI_OPTS_MAX];
-    struct dc_word words[CLI_WORDS_MAX], upload_words[CLI_WORDS_MAX],
-        download_words[CLI_WORDS_MAX];
-    struct dc_word snapshot_words[CLI_WORDS_MAX], restore_words[CLI_WORDS_MAX];
-    struct dc_word undo_words[CLI_WORDS_MAX], backup_words[CLI_WORDS_MAX],
-        hold_words[CLI_WORDS_MAX];
+    struct dc_word words[CLI_COMMANDS][2];
     struct dc_program commands[CLI_COMMANDS];
 };
 void cli_tables_init(struct cli_tables *t, struct cli_settings *s);
+/* Run the command with this index in the tables, after its options were parsed into s. */
+enum copy_exit cli_run_command(size_t index, struct cli_settings *s);
 
 /* What the manual says of these commands beside their options: static, ended by a NULL. */
 const struct dc_manual_section *cli_sections(void);

@@ -10,6 +10,7 @@
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "cli/cluster_session.h"
+#include "cli/object_name.h"
 #include "cli/text.h"
 #include "copy/report.h"
 #include "kube/resource.h"
@@ -20,29 +21,15 @@
 
 int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
 {
-    static const struct {
-        const char *words[5];
-        enum dc_kube_kind kind;
-    } kinds[] = {
-        {{"virtualmachine", "virtualmachines", "vm", "vms"}, DC_KUBE_VIRTUALMACHINE},
-        {{"statefulset", "statefulsets", "sts"}, DC_KUBE_STATEFULSET},
-        {{"deployment", "deployments", "deploy"}, DC_KUBE_DEPLOYMENT},
-        {{"pod", "pods", "po"}, DC_KUBE_POD},
-        {{"persistentvolumeclaim", "persistentvolumeclaims", "pvc"}, DC_KUBE_PVC},
-    };
-    const char *slash = strchr(text, '/');
-    size_t len = slash ? (size_t)(slash - text) : 0;
+    enum dc_kube_kind kind;
+    const char *name = cli_split_workload(text, &kind);
 
-    for (size_t i = 0; slash && slash[1] && i < DC_LEN(kinds); i++)
-        for (size_t j = 0; kinds[i].words[j]; j++) {
-            const struct dc_kube_resource *r = dc_kube_resource(kinds[i].kind);
+    if (name && name[0]) {
+        const struct dc_kube_resource *r = dc_kube_resource(kind);
 
-            if (strlen(kinds[i].words[j]) != len || strncmp(kinds[i].words[j], text, len) != 0)
-                continue;
-            *ret = json_pack("{ss ss ss}", "apiGroup", r->group, "kind", r->kind, "name",
-                             slash + 1);
-            return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "workload");
-        }
+        *ret = json_pack("{ss ss ss}", "apiGroup", r->group, "kind", r->kind, "name", name);
+        return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "workload");
+    }
     return dc_fail(
         err, DC_BAD_INPUT, 0,
         "\"%s\" cannot be used; expected vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME "
@@ -141,15 +128,14 @@ static int print_object(const struct protection *p, const json_t *object, struct
     const char *kind = dc_json_text_or_empty(object, "kind");
     const char *message = dc_json_text_or_empty(condition, "message");
     dc_autojson json_t *all = NULL;
-    dc_autofree char *text = NULL, *line = NULL;
+    dc_autofree char *line = NULL;
 
     if (p->settings->output == CLI_OUTPUT_JSON) {
         all =
             json_pack("{ss ss ss ss ss ss}", "kind", kind, "namespace", ns_of(p), "name",
                       p->name, "phase", dc_json_text_or_empty(object, "status.phase"), "reason",
                       dc_json_text_or_empty(condition, "reason"), "message", message);
-        text = all ? dc_json_text(all) : NULL;
-        line = text ? dc_asprintf("%s\n", text) : NULL;
+        line = cli_format_json(all);
     } else {
         line = condition ? dc_asprintf("%s %s: %s\n", kind, p->name, message)
                          : dc_asprintf("%s %s created\n", kind, p->name);

@@ -83,9 +83,8 @@ static char *line_of(const struct follow *f, const struct cli_claim *c)
 
     if (f->output == CLI_OUTPUT_JSON) {
         dc_autojson json_t *j = cli_claim_json(c);
-        dc_autofree char *text = j ? dc_json_text(j) : NULL;
 
-        return text ? dc_asprintf("%s\n", text) : NULL;
+        return cli_format_json(j);
     }
     cli_text_line(&f->how, c, &line);
     return dc_buf_steal(&line);
@@ -281,7 +280,7 @@ enum copy_exit cli_status(const struct cli_settings *settings)
 
     if (settings->everywhere && (settings->ns || settings->claim)) {
         fprintf(stderr, "decant status: --all-namespaces cannot be combined with %s\n",
-                settings->ns ? "--namespace" : "CLAIM");
+                settings->ns ? "--namespace" : "PVC");
         return COPY_EXIT_USAGE;
     }
     if (cli_session_open(&s, settings, &err) == 0) {

@@ -11,6 +11,7 @@
 
 #include "base/num.h"
 #include "base/text/text.h"
+#include "kube/yaml_write.h"
 
 void cli_text_clean(struct dc_buf *out, const char *s)
 {
@@ -136,11 +137,29 @@ int cli_print(const char *text, struct dc_err *err)
     return 0;
 }
 
+static bool prints_yaml;
+
+void cli_use_yaml(void)
+{
+    prints_yaml = true;
+}
+
+char *cli_format_json(const json_t *value)
+{
+    dc_autobuf struct dc_buf yaml = DC_BUF(CLI_PAGE_MAX);
+
+    if (!value)
+        return NULL;
+    if (prints_yaml)
+        return dc_yaml_add_document(&yaml, value) ? dc_buf_steal(&yaml) : NULL;
+    dc_autofree char *text = dc_json_text(value);
+    return text ? dc_asprintf("%s\n", text) : NULL;
+}
+
 int cli_print_json(json_t *value, struct dc_err *err)
 {
     dc_autojson json_t *owned = value;
-    dc_autofree char *text = owned ? dc_json_text(owned) : NULL;
-    dc_autofree char *line = text ? dc_asprintf("%s\n", text) : NULL;
+    dc_autofree char *text = cli_format_json(owned);
 
-    return line ? cli_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "JSON output");
+    return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "JSON output");
 }

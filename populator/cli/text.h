@@ -43,3 +43,7 @@ void cli_terminal(unsigned *ret_columns, unsigned *ret_lines);
 int cli_print(const char *text, struct dc_err *err);
 /* The same for a value, on one line. Takes value; NULL is DC_NO_MEMORY. */
 int cli_print_json(json_t *value, struct dc_err *err);
+/* The text that cli_print_json() prints, from malloc; NULL if out of memory. */
+char *cli_format_json(const json_t *value);
+/* Make these two functions produce YAML documents for the rest of the process. */
+void cli_use_yaml(void);

@@ -302,9 +302,8 @@ static int print_report(const struct upload *u, struct dc_err *err)
             "{ss ss sI sI sf ss*}", "namespace", u->awaited.ns, "claim", u->awaited.claim,
             "bytes", (json_int_t)u->image.size, "resumed", (json_int_t)u->resumed, "seconds",
             seconds, "checksum", u->checksum[0] ? u->checksum : NULL);
-        dc_autofree char *line = j ? dc_json_text(j) : NULL;
 
-        text = line ? dc_asprintf("%s\n", line) : NULL;
+        text = cli_format_json(j);
     } else {
         text =
             dc_asprintf("%s/%s is filled: %s in %.1f s, %s/s%s%s%s%s\n", u->awaited.ns,

@@ -61,10 +61,11 @@ void dc_program_help(const struct dc_program *p, FILE *out)
         help_wrap(w->help, 6, out);
     }
     for (const struct dc_opt *o = p->opts; o->name; o++) {
+        const char *arg = o->implied ? NULL : o->arg;
         char letter[] = "  (-x)";
 
         letter[4] = o->letter;
-        fprintf(out, "  --%s%s%s%s%s\n", o->name, o->arg ? " " : "", o->arg ? o->arg : "",
+        fprintf(out, "  --%s%s%s%s%s\n", o->name, arg ? " " : "", arg ? arg : "",
                 o->letter ? letter : "", o->required ? "  (required)" : "");
         help_wrap(o->help, 6, out);
     }
@@ -91,6 +92,22 @@ void dc_tool_help(const struct dc_tool *t, FILE *out)
     fprintf(out, "%s - %s\n\n", t->name, t->summary);
     dc_tool_group_help(t, t->name, out);
     help_sections(t->sections, out);
+}
+
+void dc_tool_overview(const struct dc_tool *t, FILE *out)
+{
+    if (!t->overview) {
+        dc_tool_help(t, out);
+        return;
+    }
+    fprintf(out, "usage: %s COMMAND [option ...]\n", t->name);
+    for (const struct dc_manual_section *s = t->overview; s->title; s++) {
+        fprintf(out, "%s\n", s->title);
+        for (const struct dc_manual_row *r = s->rows; r->term; r++)
+            fprintf(out, "  %-21s%s\n", r->term, r->text);
+    }
+    fprintf(out, "Run \"%s help COMMAND\" for options, or \"%s help all\" for examples.\n",
+            t->name, t->name);
 }
 
 /* --- man(1): the macros of man(7) --- */
@@ -150,7 +167,7 @@ static void man_program(const struct dc_program *p, FILE *out)
         char name[64];
 
         (void)snprintf(name, sizeof name, "--%s", o->name);
-        man_item(name, o->arg, o->letter, o->help, out);
+        man_item(name, o->implied ? NULL : o->arg, o->letter, o->help, out);
     }
 }
 
@@ -173,106 +190,58 @@ void dc_tool_manual(const struct dc_tool *t, FILE *out)
     }
 }
 
-/* --- bash(1), "Programmable Completion" --- */
+/* --- Completion scripts --- */
 
-static bool arg_is_path(const struct dc_opt *o)
+/* The last line from __complete is ":0" if the shell should offer files, as kubectl expects. */
+static void print_bash_script(const char *name, FILE *out)
 {
-    return o->arg && (strcmp(o->arg, "FILE") == 0 || strcmp(o->arg, "PATH") == 0);
-}
-
-static void bash_pattern(const char *command, FILE *out)
-{
-    fprintf(out, strchr(command, ' ') ? "'%s'" : "%s", command);
-}
-
-/* Whether p has two words, and the command before it has the same first one. */
-static bool continues_group(const struct dc_tool *t, const struct dc_program *p)
-{
-    const size_t len = (size_t)(strrchr(p->name, ' ') + 1 - p->name);
-
-    return len > strlen(t->name) + 1 && p > t->commands &&
-           strncmp(p[-1].name, p->name, len) == 0;
-}
-
-/* The first of two words is followed by the second ones, and then both name the command. */
-static void bash_groups(const struct dc_tool *t, FILE *out)
-{
-    for (const struct dc_program *p = t->commands; p->name; p++) {
-        const char *command = p->name + strlen(t->name) + 1, *blank = strchr(command, ' ');
-
-        if (!blank)
-            continue;
-        if (!continues_group(t, p))
-            fprintf(out,
-                    "    [[ $command == %.*s ]] && ((COMP_CWORD > 2)) && command+=\" "
-                    "${COMP_WORDS[2]}\"\n",
-                    (int)(blank - command), command);
-        fprintf(out, "    [[ $command == %.*s ]] && words+='%s ' exact=1\n",
-                (int)(blank - command), command, blank + 1);
-    }
-}
-
-/* What may stand behind an option: the words of a choice, files, or what only the user knows. */
-static void bash_values(const char *command, const struct dc_program *p, FILE *out)
-{
-    for (const struct dc_opt *o = p->opts; o->name; o++) {
-        if (o->kind == DC_OPT_FLAG || arg_is_path(o))
-            continue; /* a flag is followed by anything, a path by a file: the default */
-        fputs("    ", out);
-        bash_pattern(command, out);
-        fprintf(out, ":--%s", o->name);
-        if (o->letter) {
-            fputs(" | ", out);
-            bash_pattern(command, out);
-            fprintf(out, ":-%c", o->letter);
-        }
-        fputs(") words='", out);
-        for (const char *c = o->kind == DC_OPT_CHOICE ? o->arg : ""; *c; c++)
-            fputc(*c == '|' ? ' ' : *c, out);
-        fputs("' exact=1 ;;\n", out);
-    }
-}
-
-static void bash_options(const char *command, const struct dc_program *p, FILE *out)
-{
-    fputs("    ", out);
-    bash_pattern(command, out);
-    fputs(":*) [[ $cur == -* ]] && words='", out);
-    for (const struct dc_opt *o = p->opts; o->name; o++)
-        fprintf(out, "--%s ", o->name);
-    fputs("--help --version' exact=1 ;;\n", out);
-}
-
-void dc_tool_completion(const struct dc_tool *t, FILE *out)
-{
-    size_t prefix = strlen(t->name) + 1; /* of a command's name */
-
     fprintf(out,
             "# bash completion of %s\n_%s()\n{\n"
-            "    local cur=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]}\n"
-            "    local words='' exact='' command=${COMP_WORDS[1]}\n"
-            "    # --option=value comes as three words\n"
-            "    [[ $cur == = ]] && cur=''\n"
-            "    [[ $before == = ]] && before=${COMP_WORDS[COMP_CWORD - 2]}\n"
-            "    ((COMP_CWORD > 1)) || before=''\n",
-            t->name, t->name);
-    bash_groups(t, out);
-    fputs("    case $command:$before in\n", out);
-    for (const struct dc_program *p = t->commands; p->name; p++) {
-        bash_values(p->name + prefix, p, out);
-        bash_options(p->name + prefix, p, out);
-    }
-    fputs("    esac\n", out);
-    fputs("    ((COMP_CWORD > 1)) || { exact=1 words='", out);
-    for (const struct dc_program *p = t->commands; p->name; p++)
-        if (!continues_group(t, p))
-            fprintf(out, "%.*s ", (int)strcspn(p->name + prefix, " "), p->name + prefix);
-    fprintf(out,
-            "--help --version'; }\n"
-            "    [[ -n $exact ]] || return 0\n"
-            "    compopt +o default\n"
-            "    # shellcheck disable=SC2207 # words, none of which has a space\n"
-            "    COMPREPLY=($(compgen -W \"$words\" -- \"$cur\"))\n}\n"
-            "complete -o default -F _%s %s\n",
-            t->name, t->name);
+            "    local word words=() typed=${COMP_WORDS[COMP_CWORD]}\n"
+            "    read -ra words <<<\"${COMP_LINE:0:COMP_POINT}\"\n"
+            "    [[ $typed ]] || words+=('')\n"
+            "    COMPREPLY=()\n"
+            "    while read -r word; do\n"
+            "        case $word in\n"
+            "            :0) compopt -o default ;;\n"
+            "            :6) compopt -o nospace ;;\n"
+            "            :*) ;;\n"
+            "            *) COMPREPLY+=(\"$word\") ;;\n"
+            "        esac\n"
+            "    done < <(\"$1\" __complete \"${words[@]:1}\" 2>/dev/null)\n"
+            "}\ncomplete -F _%s %s\n",
+            name, name, name, name);
+}
+
+static void print_zsh_script(const char *name, FILE *out)
+{
+    fprintf(
+        out,
+        "# zsh completion of %s\n_%s()\n{\n"
+        "    local -a found\n"
+        "    found=(${(f)\"$($words[1] __complete \"${(@)words[2,CURRENT]}\" 2>/dev/null)\"})\n"
+        "    compset -P '--*='\n"
+        "    case $found[-1] in\n"
+        "        :0) _files ;;\n"
+        "        :6) compadd -S '' -- $found[1,-2] ;;\n"
+        "        *) compadd -- $found[1,-2] ;;\n"
+        "    esac\n"
+        "}\ncompdef _%s %s\n",
+        name, name, name, name);
+}
+
+bool dc_tool_completion(const struct dc_tool *t, const char *shell, FILE *out)
+{
+    if (strcmp(shell, "bash") == 0)
+        print_bash_script(t->name, out);
+    else if (strcmp(shell, "zsh") == 0)
+        print_zsh_script(t->name, out);
+    else if (strcmp(shell, "kubectl") == 0)
+        fprintf(out,
+                "#!/bin/sh\n# Install this script in PATH as kubectl_complete-%s.\n"
+                "exec kubectl-%s __complete \"$@\"\n",
+                t->name, t->name);
+    else
+        return false;
+    return true;
 }

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
@@ -26,12 +27,34 @@ static const struct dc_opt *opt_lettered(const struct dc_program *p, char letter
     return NULL;
 }
 
+/* "90", "90s", "5m" or "1h30m". */
+static bool parse_duration(const char *text, uint64_t *ret_s)
+{
+    if (dc_parse_u64(text, ret_s))
+        return true;
+    *ret_s = 0;
+    do {
+        const size_t digits = strspn(text, "0123456789");
+        const char unit = text[digits];
+
+        if (digits == 0 || digits > 9 || !unit || !strchr("hms", unit))
+            return false;
+        *ret_s += strtoull(text, NULL, 10) * (unit == 'h' ? 3600 : unit == 'm' ? 60 : 1);
+        text += digits + 1;
+    } while (*text);
+    return true;
+}
+
 static int number_set(const struct dc_opt *o, const char *value, struct dc_err *err)
 {
     bool size = o->kind == DC_OPT_SIZE;
-    uint64_t n;
+    uint64_t n = 0;
 
-    if (!(size ? dc_parse_quantity(value, &n) : dc_parse_u64(value, &n)))
+    if (o->kind == DC_OPT_DURATION && !parse_duration(value, &n))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--%s: \"%s\" is not a duration, such as 90s or 1h30m", o->name, value);
+    if (o->kind != DC_OPT_DURATION &&
+        !(size ? dc_parse_quantity(value, &n) : dc_parse_u64(value, &n)))
         return dc_fail(err, DC_BAD_INPUT, 0, "--%s: \"%s\" is not a %s", o->name, value,
                        size ? "size (as 64Mi, 1G or a number of bytes)" : "whole number");
     if (n < o->min || (o->max && n > o->max))
@@ -74,6 +97,7 @@ static int opt_set(const struct dc_opt *o, const char *value, struct dc_err *err
         return 0;
     case DC_OPT_U64:
     case DC_OPT_SIZE:
+    case DC_OPT_DURATION:
         return number_set(o, value, err);
     case DC_OPT_LIST:
         if (list->n == DC_OPT_LIST_MAX)
@@ -93,7 +117,9 @@ struct parse {
     char **argv;
     uint64_t seen;  /* options, one bit each */
     size_t n_words; /* taken */
-    bool words_only;
+    bool words_only, wants_help;
+    struct dc_command_place place;   /* all zero for a program without commands */
+    const struct dc_opt *unfinished; /* the last option, if its value is missing */
 };
 
 static int word_take(struct parse *w, struct dc_err *err)
@@ -120,8 +146,10 @@ static int opt_give(struct parse *w, const struct dc_opt *o, const char *value,
 {
     if (o->kind == DC_OPT_FLAG && value)
         return dc_fail(err, DC_BAD_INPUT, 0, "--%s takes no value", o->name);
+    value = value ? value : o->implied;
     if (o->kind != DC_OPT_FLAG && !value) {
-        if (w->i + 1 >= w->argc)
+        w->unfinished = w->i + 1 >= w->argc ? o : NULL;
+        if (w->unfinished)
             return dc_fail(err, DC_BAD_INPUT, 0, "--%s needs a value: %s", o->name, o->arg);
         value = w->argv[++w->i];
     }
@@ -142,14 +170,15 @@ static int opt_take(struct parse *w, struct dc_err *err)
     return opt_give(w, o, value, err);
 }
 
-/* "-n VALUE", "-nVALUE", and flags together: "-Aw". */
+/* "-n VALUE", "-nVALUE", "-n=VALUE", and flags together: "-Aw". */
 static int letters_take(struct parse *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i];
 
     for (const char *at = arg + 1; *at; at++) {
         const struct dc_opt *o = opt_lettered(w->p, *at);
-        const char *value = o && o->kind != DC_OPT_FLAG && at[1] ? at + 1 : NULL;
+        const char *value =
+            o && o->kind != DC_OPT_FLAG && at[1] ? at + 1 + (at[1] == '=') : NULL;
 
         if (!o)
             return dc_fail(err, DC_BAD_INPUT, 0, "unknown option \"%s\"", arg);
@@ -165,8 +194,14 @@ static int arg_take(struct parse *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i];
 
+    if (w->i == w->place.first || (w->place.is_group && w->i == w->place.second))
+        return 0;
     if (w->words_only || arg[0] != '-' || arg[1] == '\0')
         return word_take(w, err);
+    if (strcmp(arg, "-h") == 0) {
+        w->wants_help = true;
+        return 0;
+    }
     if (arg[1] != '-')
         return letters_take(w, err);
     if (arg[2] != '\0')
@@ -175,22 +210,22 @@ static int arg_take(struct parse *w, struct dc_err *err)
     return 0;
 }
 
-static int args_parse(const struct dc_program *p, int argc, char **argv, struct dc_err *err)
+static int args_parse(struct parse *w, struct dc_err *err)
 {
-    struct parse w = {.p = p, .argc = argc, .argv = argv, .words_only = false};
+    const struct dc_program *p = w->p;
 
-    for (w.i = 1; w.i < argc; w.i++) {
-        if (arg_take(&w, err) != 0)
+    for (w->i = 1; w->i < w->argc; w->i++) {
+        if (arg_take(w, err) != 0)
             return -1;
     }
     for (const struct dc_opt *o = p->opts; o->name; o++) {
-        if (o->required && !(w.seen & 1ull << (o - p->opts)))
+        if (o->required && !(w->seen & 1ull << (o - p->opts)))
             return dc_fail(err, DC_BAD_INPUT, 0, "--%s %s is required", o->name, o->arg);
     }
-    if (p->words && p->words[w.n_words].name && !p->words[w.n_words].optional)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s is missing", p->words[w.n_words].name);
+    if (p->words && p->words[w->n_words].name && !p->words[w->n_words].optional)
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s is missing", p->words[w->n_words].name);
     if (p->seen)
-        *p->seen = w.seen;
+        *p->seen = w->seen;
     return 0;
 }
 
@@ -210,99 +245,145 @@ static enum dc_opts_answer finish_output(const char *name)
     return DC_OPTS_EXIT_USAGE;
 }
 
+static bool has_argument(int argc, char **argv, const char *wanted)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+        if (strcmp(argv[i], wanted) == 0)
+            return true;
+    return false;
+}
+
+static enum dc_opts_answer parse_program(struct parse *w)
+{
+    struct dc_err err = {0};
+    const int rc = args_parse(w, &err);
+
+    if (w->wants_help || has_argument(w->argc, w->argv, "--help"))
+        dc_program_help(w->p, stdout);
+    else if (has_argument(w->argc, w->argv, "--version"))
+        printf("%s %s\n", w->p->name, DECANT_VERSION);
+    else
+        return rc == 0 ? DC_OPTS_RUN : usage_wrong(w->p->name, &err);
+    return finish_output(w->p->name);
+}
+
 enum dc_opts_answer dc_opts_parse(const struct dc_program *program, int argc, char **argv)
 {
+    return parse_program(&(struct parse){.p = program, .argc = argc, .argv = argv});
+}
+
+/* --- Tools with several commands --- */
+
+/* The command is not known yet, so the first one that has this option decides. */
+static bool takes_next_argument(const struct dc_tool *tool, const char *arg)
+{
+    for (const struct dc_program *p = tool->commands; p->name; p++) {
+        const struct dc_opt *o = arg[1] == '-' ? opt_find(p, arg + 2, strlen(arg + 2))
+                                 : arg[2]      ? NULL
+                                               : opt_lettered(p, arg[1]);
+
+        if (o)
+            return o->kind != DC_OPT_FLAG && !o->implied;
+    }
+    return false;
+}
+
+static int skip_options(const struct dc_tool *tool, int argc, char **argv, int i)
+{
+    while (i < argc && argv[i][0] == '-' && argv[i][1])
+        i += 1 + takes_next_argument(tool, argv[i]);
+    return DC_MIN(i, argc);
+}
+
+struct dc_command_place dc_tool_find_command(const struct dc_tool *tool, int argc, char **argv)
+{
+    struct dc_command_place at = {.first = skip_options(tool, argc, argv, 1)};
+
+    at.second = skip_options(tool, argc, argv, at.first + 1);
+    for (const struct dc_program *p = tool->commands; p->name && at.first < argc; p++) {
+        const char *name = p->name + strlen(tool->name) + 1;
+        const size_t len = strcspn(name, " ");
+
+        if (strncmp(name, argv[at.first], len) != 0 || argv[at.first][len])
+            continue;
+        at.is_group = name[len] == ' ';
+        if (!at.is_group || (at.second < argc && strcmp(name + len + 1, argv[at.second]) == 0))
+            at.command = p;
+    }
+    return at;
+}
+
+const struct dc_opt *dc_tool_parse_partial(const struct dc_command_place *place, int argc,
+                                           char **argv, const struct dc_word **ret_word)
+{
+    struct parse w = {.p = place->command, .argc = argc, .argv = argv, .place = *place};
+
+    for (w.i = 1; w.i < argc; w.i++)
+        (void)arg_take(&w, &(struct dc_err){0});
+    *ret_word = w.p->words && w.p->words[w.n_words].name ? &w.p->words[w.n_words] : NULL;
+    return w.unfinished;
+}
+
+/* Print the help for whatever argv selects, or else report that it selects no command. */
+static enum dc_opts_answer explain_usage(const struct dc_tool *tool, int argc, char **argv,
+                                         bool wants_help)
+{
+    const struct dc_command_place at = dc_tool_find_command(tool, argc, argv);
+    const int unknown = at.is_group ? at.second : at.first;
     struct dc_err err = {0};
-
-    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
-        if (strcmp(argv[i], "--help") == 0) {
-            dc_program_help(program, stdout);
-            return finish_output(program->name);
-        }
-        if (strcmp(argv[i], "--version") == 0) {
-            printf("%s %s\n", program->name, DECANT_VERSION);
-            return finish_output(program->name);
-        }
-    }
-    if (args_parse(program, argc, argv, &err) != 0)
-        return usage_wrong(program->name, &err);
-    return DC_OPTS_RUN;
-}
-
-/* What is printed, and nothing done. */
-static bool tool_tells(const struct dc_tool *tool, const char *word)
-{
-    static const struct {
-        const char *word;
-        void (*tell)(const struct dc_tool *t, FILE *out);
-    } told[] = {{"--help", dc_tool_help},
-                {"--man", dc_tool_manual},
-                {"--completion", dc_tool_completion}};
-
-    for (size_t i = 0; i < DC_LEN(told); i++) {
-        if (strcmp(word, told[i].word) == 0) {
-            told[i].tell(tool, stdout);
-            return true;
-        }
-    }
-    if (strcmp(word, "--version") != 0)
-        return false;
-    printf("%s %s\n", tool->name, DECANT_VERSION);
-    return true;
-}
-
-/* What follows the first word of a command of two, "backups list", if that is word; else NULL. */
-static const char *second_word(const char *command, const char *word)
-{
-    const size_t len = strlen(word);
-
-    return strncmp(command, word, len) == 0 && command[len] == ' ' ? command + len + 1 : NULL;
-}
-
-/* The first word of several commands, and behind it none of their second ones. */
-static enum dc_opts_answer answer_group(const struct dc_tool *tool, const char *group,
-                                        const char *word)
-{
     char name[64];
-    struct dc_err err = {0};
 
-    (void)snprintf(name, sizeof name, "%s %s", tool->name, group);
-    if (strcmp(word, "--help") == 0) {
-        dc_tool_group_help(tool, name, stdout);
-        return finish_output(name);
-    }
-    if (word[0] && word[0] != '-')
-        (void)dc_fail(&err, DC_BAD_INPUT, 0, "unknown command \"%s\"", word);
-    else
+    (void)snprintf(name, sizeof name, "%s%s%s", tool->name, at.is_group ? " " : "",
+                   at.is_group ? argv[at.first] : "");
+    if (at.command)
+        dc_program_help(at.command, stdout);
+    else if (unknown < argc)
+        (void)dc_fail(&err, DC_BAD_INPUT, 0, "unknown command \"%s\"", argv[unknown]);
+    else if (!wants_help)
         (void)dc_fail(&err, DC_BAD_INPUT, 0, "a command is missing");
-    return usage_wrong(name, &err);
+    else if (at.is_group)
+        dc_tool_group_help(tool, name, stdout);
+    else
+        dc_tool_overview(tool, stdout);
+    return err.kind == DC_OK ? finish_output(name) : usage_wrong(name, &err);
+}
+
+static enum dc_opts_answer print_completion(const struct dc_tool *tool, const char *shell,
+                                            bool wants_help)
+{
+    if (dc_tool_completion(tool, shell, stdout))
+        return finish_output(tool->name);
+    fprintf(wants_help ? stdout : stderr, "usage: %s completion " DC_COMPLETION_SHELLS "\n",
+            tool->name);
+    return wants_help ? finish_output(tool->name) : DC_OPTS_EXIT_USAGE;
 }
 
 enum dc_opts_answer dc_tool_parse(const struct dc_tool *tool, int argc, char **argv,
                                   const struct dc_program **ret)
 {
-    const char *word = argc > 1 ? argv[1] : "", *next = argc > 2 ? argv[2] : "";
-    bool is_group = false;
-    size_t prefix = strlen(tool->name) + 1; /* of a command's name: "decant " */
-    struct dc_err err = {0};
+    const struct dc_command_place at = dc_tool_find_command(tool, argc, argv);
+    const char *word = at.first < argc ? argv[at.first] : "";
+    const char *next = at.second < argc ? argv[at.second] : "";
+    const bool wants_help =
+        has_argument(argc, argv, "--help") || has_argument(argc, argv, "-h");
 
-    for (const struct dc_program *p = tool->commands; p->name; p++) {
-        const char *second = second_word(p->name + prefix, word);
-        const int words = second ? 2 : 1;
-
-        is_group = is_group || second;
-        if (second ? strcmp(second, next) == 0 : strcmp(p->name + prefix, word) == 0) {
-            *ret = p;
-            return dc_opts_parse(p, argc - words, argv + words);
-        }
-    }
-    if (is_group)
-        return answer_group(tool, word, next);
-    if (tool_tells(tool, word))
-        return finish_output(tool->name);
-    if (word[0])
-        (void)dc_fail(&err, DC_BAD_INPUT, 0, "unknown command \"%s\"", word);
+    *ret = at.command;
+    if (at.command)
+        return parse_program(
+            &(struct parse){.p = at.command, .argc = argc, .argv = argv, .place = at});
+    if (strcmp(word, "completion") == 0)
+        return print_completion(tool, next, wants_help);
+    if (has_argument(argc, argv, "--completion"))
+        return print_completion(tool, "bash", false);
+    if (strcmp(word, "help") == 0 && strcmp(next, "all") != 0)
+        return explain_usage(tool, argc - at.first, argv + at.first, true);
+    if (strcmp(word, "help") == 0)
+        dc_tool_help(tool, stdout);
+    else if (strcmp(word, "version") == 0 || has_argument(argc, argv, "--version"))
+        printf("%s %s\n", tool->name, DECANT_VERSION);
+    else if (has_argument(argc, argv, "--man"))
+        dc_tool_manual(tool, stdout);
     else
-        (void)dc_fail(&err, DC_BAD_INPUT, 0, "a command is missing");
-    return usage_wrong(tool->name, &err);
+        return explain_usage(tool, argc, argv, wants_help);
+    return finish_output(tool->name);
 }

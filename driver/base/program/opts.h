@@ -12,12 +12,13 @@
 #include "decant/err.h"
 
 enum dc_opt_kind {
-    DC_OPT_FLAG,   /* bool *: --name */
-    DC_OPT_STRING, /* const char **: --name VALUE, borrowed from argv */
-    DC_OPT_U64,    /* uint64_t *: --name N, within min..max */
-    DC_OPT_SIZE,   /* uint64_t *: --name SIZE, bytes as a quantity, within min..max */
-    DC_OPT_LIST,   /* struct dc_opt_list *: --name VALUE, may be repeated */
-    DC_OPT_CHOICE, /* unsigned *: --name WORD, the place of WORD in arg, "red|green|blue" */
+    DC_OPT_FLAG,     /* bool *: --name */
+    DC_OPT_STRING,   /* const char **: --name VALUE, borrowed from argv */
+    DC_OPT_U64,      /* uint64_t *: --name N, within min..max */
+    DC_OPT_SIZE,     /* uint64_t *: --name SIZE, bytes as a quantity, within min..max */
+    DC_OPT_LIST,     /* struct dc_opt_list *: --name VALUE, may be repeated */
+    DC_OPT_CHOICE,   /* unsigned *: --name WORD, the place of WORD in arg, "red|green|blue" */
+    DC_OPT_DURATION, /* uint64_t *: --name 1h30m, in seconds, within min..max */
 };
 
 #define DC_OPT_LIST_MAX 32
@@ -35,6 +36,8 @@ struct dc_opt {
     bool required;
     uint64_t min, max; /* numbers only; max 0: no upper limit                     */
     const char *help;  /* one paragraph; says the unit and the default            */
+    /* The value of a bare --name. Other values are given as --name=VALUE. May be NULL. */
+    const char *implied;
 };
 
 /* A word of the command line that belongs to no option, in this order. */
@@ -69,6 +72,8 @@ struct dc_tool {
     const char *summary;               /* one line */
     const struct dc_program *commands; /* named "decant copy", ...; name NULL ends the table */
     const struct dc_manual_section *sections;
+    /* The top-level help: tasks, each with a list of commands. NULL: show the full help. */
+    const struct dc_manual_section *overview;
 };
 
 enum dc_opts_answer { DC_OPTS_RUN, DC_OPTS_EXIT_OK, DC_OPTS_EXIT_USAGE };
@@ -81,17 +86,45 @@ enum dc_opts_answer { DC_OPTS_RUN, DC_OPTS_EXIT_OK, DC_OPTS_EXIT_USAGE };
  */
 enum dc_opts_answer dc_opts_parse(const struct dc_program *program, int argc, char **argv);
 /*
- * The same for a tool: argv[1] names the command, or argv[1] and argv[2] do; *ret is it on DC_OPTS_RUN. Two words that only
- * the build says print what it installs: --man the manual page, --completion what bash completes.
+ * The same for a tool. The first one or two arguments that are not options select the command,
+ * which is returned in *ret with DC_OPTS_RUN. Handles "help", "version", "completion" and --man.
  */
 enum dc_opts_answer dc_tool_parse(const struct dc_tool *tool, int argc, char **argv,
                                   const struct dc_program **ret);
 
-/* --- help.c: what the tables say, for a terminal, for man(1) and for bash(1) --- */
+/* Where the command is on a tool's command line. */
+struct dc_command_place {
+    const struct dc_program *command; /* NULL: unknown or incomplete */
+    int first, second; /* indexes of the first two non-option arguments; argc if missing */
+    bool is_group;     /* the first argument starts a two-word command */
+};
+struct dc_command_place dc_tool_find_command(const struct dc_tool *tool, int argc, char **argv);
+
+/*
+ * Parse an unfinished command line, ignoring errors. Returns the option that the next argument
+ * is the value of, or NULL. *ret_word is the next positional argument, or NULL.
+ */
+const struct dc_opt *dc_tool_parse_partial(const struct dc_command_place *place, int argc,
+                                           char **argv, const struct dc_word **ret_word);
+
+/* --- complete.c: shell completion --- */
+
+/*
+ * Print the commands, options or choices that complete `typed`, one per line. argv holds the
+ * arguments before it. Returns the placeholder of a value that the tables do not list, such as
+ * "FILE", or NULL.
+ */
+const char *dc_tool_complete(const struct dc_tool *tool, int argc, char **argv,
+                             const char *typed, FILE *out);
+
+/* --- help.c: help, manual page and completion scripts --- */
 
 void dc_program_help(const struct dc_program *p, FILE *out);
 void dc_tool_help(const struct dc_tool *t, FILE *out);
 /* group: "decant backups", with which the names of several commands begin. */
 void dc_tool_group_help(const struct dc_tool *t, const char *group, FILE *out);
 void dc_tool_manual(const struct dc_tool *t, FILE *out);
-void dc_tool_completion(const struct dc_tool *t, FILE *out);
+void dc_tool_overview(const struct dc_tool *t, FILE *out);
+/* A script that calls "TOOL __complete". Returns false if the shell is not supported. */
+#define DC_COMPLETION_SHELLS "bash|zsh|kubectl"
+bool dc_tool_completion(const struct dc_tool *t, const char *shell, FILE *out);

@@ -129,7 +129,7 @@ static void optional_words(void **state)
     const struct dc_program p[] = {
         {.name = "tool do", .summary = "does things", .opts = none, .words = words}, {0}};
     const struct dc_manual_section sections[] = {{0}};
-    const struct dc_tool tool = {"tool", "does things", p, sections};
+    const struct dc_tool tool = {"tool", "does things", p, sections, NULL};
     char *text = NULL;
     size_t len = 0;
 
@@ -164,7 +164,7 @@ static void letters_are_shown(void **state)
     const struct dc_program p[] = {{.name = "tool do", .summary = "does things", .opts = opts},
                                    {0}};
     const struct dc_manual_section sections[] = {{0}};
-    const struct dc_tool tool = {"tool", "does things", p, sections};
+    const struct dc_tool tool = {"tool", "does things", p, sections, NULL};
     char *text = NULL;
     size_t len = 0;
     FILE *out = open_memstream(&text, &len);
@@ -172,12 +172,12 @@ static void letters_are_shown(void **state)
     (void)state;
     dc_program_help(p, out);
     dc_tool_manual(&tool, out);
-    dc_tool_completion(&tool, out);
+    assert_string_equal(dc_tool_complete(&tool, 3, (char *[]){"tool", "do", "-n"}, "", out),
+                        "NAME");
     assert_int_equal(fclose(out), 0);
     assert_non_null(strstr(text, "\n  --all  (-A)\n"));
     assert_non_null(strstr(text, "\n  --ns NAME  (-n)\n"));
     assert_non_null(strstr(text, "\\fINAME\\fR, \\fB\\-n\\fR\n"));
-    assert_non_null(strstr(text, "do:--ns | do:-n) words=''"));
     free(text);
 }
 

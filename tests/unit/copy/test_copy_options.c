@@ -136,6 +136,15 @@ static char *text_of(void (*tell)(const struct dc_tool *t, FILE *out), const str
     return text;
 }
 
+static void complete_options(const struct dc_tool *t, FILE *out)
+{
+    char *commands[] = {"copy", "inspect", "push"};
+
+    for (size_t i = 0; i < COPY_COMMANDS; i++)
+        assert_null(dc_tool_complete(t, 2, (char *[]){"decant", commands[i]}, "-", out));
+    assert_null(dc_tool_complete(t, 2, (char *[]){"decant", "copy"}, "--progress=", out));
+}
+
 /* Each option of the table, once in its command's help and in the manual. */
 static void help_and_manual_are_the_table(void **state)
 {
@@ -145,25 +154,25 @@ static void help_and_manual_are_the_table(void **state)
     (void)state;
     copy_tables_init(&t, &s);
     char *manual = text_of(dc_tool_manual, &t.tool, NULL);
-    char *completion = text_of(dc_tool_completion, &t.tool, NULL);
+    char *completion = text_of(complete_options, &t.tool, NULL);
     for (const struct dc_program *p = t.commands; p->name; p++) {
         char *help = text_of(NULL, &t.tool, p);
 
         for (const struct dc_opt *o = p->opts; o->name; o++) {
             char line[128], item[128];
 
-            (void)snprintf(line, sizeof line, "\n  --%s%s%s\n", o->name, o->arg ? " " : "",
-                           o->arg ? o->arg : "");
+            (void)snprintf(line, sizeof line, "\n  --%s%s%s%s", o->name, o->arg ? " " : "",
+                           o->arg ? o->arg : "", o->letter ? "  (-" : "\n");
             assert_non_null(strstr(help, line));
             (void)snprintf(item, sizeof item, "\\fB\\-\\-%.*s", (int)strcspn(o->name, "-"),
                            o->name);
             assert_non_null(strstr(manual, item));
-            (void)snprintf(item, sizeof item, "--%s ", o->name);
+            (void)snprintf(item, sizeof item, "--%s\n", o->name);
             assert_non_null(strstr(completion, item));
         }
         free(help);
     }
-    assert_non_null(strstr(completion, "copy:--progress) words='auto bar json none'"));
+    assert_non_null(strstr(completion, "\nauto\nbar\njson\nnone\n"));
     free(completion);
     free(manual);
 }
