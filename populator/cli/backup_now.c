@@ -9,9 +9,7 @@
 #include "cli/cluster_session.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
-#define POLL_MS   1000
-#define TRIES     5 /* against other writers of the schedule */
-#define TEXT_SIZE 2048
+#define TRIES 5 /* against other writers of the schedule */
 
 /* --- How far it is --- */
 
@@ -122,8 +120,14 @@ static int make_request(struct request *r, struct dc_err *err)
         dc_autojson json_t *schedule = NULL;
 
         dc_err_clear(err);
-        if (read_snapshot(r, r->settings->object, &schedule, err) != DC_KUBE_DONE)
+        if (cli_get_optional(&r->session, DC_KUBE_WORKLOADSNAPSHOT, r->settings->object,
+                             &schedule, err) != 0)
             return -1;
+        if (!schedule)
+            return dc_fail(err, DC_NOT_FOUND, 0,
+                           "there is no schedule named %s. To list schedules and their "
+                           "backups, run: kubectl decant snapshots %s",
+                           r->settings->object, r->session.scope);
         if (!dc_json_str(schedule, "spec.schedule"))
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "WorkloadSnapshot %s has no schedule; `kubectl decant snapshots` "
@@ -169,24 +173,26 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     return 0;
 }
 
-/* What it waits for goes to standard error. */
+static enum cli_progress check_backup(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct request *r = arg;
+    enum cli_progress progress = CLI_WAITS;
+
+    if (read_progress(r, &progress, state, err) != 0 ||
+        (progress != CLI_WAITS && cli_print_result(r->settings->output, r->snapshot,
+                                                   state->data ? state->data : "", err) != 0))
+        return CLI_FAILED;
+    return progress;
+}
+
 static int await_backup(struct request *r, enum cli_progress *ret, struct dc_err *err)
 {
-    char shown[TEXT_SIZE] = "";
-
-    for (;;) {
-        dc_autobuf struct dc_buf text = DC_BUF(CLI_PAGE_MAX);
-
-        if (cli_pause(&r->session, POLL_MS, err) != 0 || read_progress(r, ret, &text, err) != 0)
-            return -1;
-        if (!text.data)
-            return dc_fail(err, DC_NO_MEMORY, 0, "progress");
-        if (*ret != CLI_WAITS)
-            return cli_print_result(r->settings->output, r->snapshot, text.data, err);
-        if (strncmp(shown, text.data, sizeof shown - 1) != 0)
-            fprintf(stderr, "%s\n", text.data);
-        (void)snprintf(shown, sizeof shown, "%s", text.data);
-    }
+    cli_set_unfinished(
+        &r->session,
+        "The backup continues in the cluster. To check on it:\n  kubectl decant snapshots %s\n",
+        r->session.scope);
+    *ret = cli_wait(&r->session, check_backup, r, 0, err);
+    return err->kind == DC_OK ? 0 : -1;
 }
 
 enum copy_exit cli_backup_now(const struct cli_settings *settings)
@@ -203,9 +209,6 @@ enum copy_exit cli_backup_now(const struct cli_settings *settings)
         rc = settings->watch
                  ? await_backup(&r, &progress, &err)
                  : cli_print_result(settings->output, NULL, "a backup is requested", &err);
-    cli_session_close(&r.session);
-    if (rc == 0)
-        return progress == CLI_DONE ? COPY_EXIT_OK : COPY_EXIT_WRONG;
-    fprintf(stderr, "decant backup: %s\n", err.msg);
-    return cli_exit_of(&err);
+    return cli_finish(&r.session,
+                      rc == 0 && progress != CLI_DONE ? COPY_EXIT_WRONG : COPY_EXIT_OK, &err);
 }

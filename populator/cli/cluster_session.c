@@ -24,18 +24,57 @@ static void on_stop(void *arg)
     dc_loop_stop(s->loop);
 }
 
+static void on_timeout(struct dc_loop_timer *t)
+{
+    struct cli_session *s = dc_container_of(t, struct cli_session, timeout);
+
+    s->timed_out = true;
+    on_stop(s);
+}
+
+static void add_quoted_option(struct dc_buf *out, const char *option, const char *value)
+{
+    if (!value)
+        return;
+    (void)dc_buf_addf(out, " %s '", option);
+    for (; *value; value++)
+        (void)(*value == '\'' ? dc_buf_adds(out, "'\\''") : dc_buf_add(out, value, 1));
+    (void)dc_buf_adds(out, "'");
+}
+
+static char *format_scope(const struct cli_session *s)
+{
+    dc_autobuf struct dc_buf scope = DC_BUF(CLI_PAGE_MAX);
+
+    (void)dc_buf_addf(&scope, "-n %s", s->ns);
+    add_quoted_option(&scope, "--context", s->settings->context);
+    add_quoted_option(&scope, "--kubeconfig", s->settings->kubeconfig);
+    return dc_buf_steal(&scope);
+}
+
 int cli_session_open(struct cli_session *s, const struct cli_settings *settings,
                      struct dc_err *err)
 {
+    s->settings = settings;
     if (dc_kube_config_load(settings->kubeconfig, settings->context, &s->config, err) != 0 ||
         dc_loop_new(&s->loop, err) != 0 ||
-        copy_stop_start(s->loop, on_stop, s, "", &s->stop, err) != 0)
+        copy_stop_start(s->loop, on_stop, s, s->unfinished, &s->stop, err) != 0)
         return -1;
+    s->ns = settings->ns ? settings->ns : s->config.ns;
+    s->scope = format_scope(s);
+    if (!s->scope)
+        return dc_fail(err, DC_NO_MEMORY, 0, "session");
+    s->timeout.fire = on_timeout;
+    if (settings->timeout_s > 0)
+        dc_loop_timer_arm(s->loop, &s->timeout, settings->timeout_s * 1000);
     return dc_kube_new(s->loop, &s->config, "decant", &s->kube, err);
 }
 
 void cli_session_close(struct cli_session *s)
 {
+    if (s->timeout.armed)
+        dc_loop_timer_disarm(s->loop, &s->timeout);
+    free(dc_steal(s->scope));
     dc_kube_free(s->kube);
     copy_stop_end(s->stop);
     dc_loop_free(s->loop);
@@ -136,6 +175,23 @@ enum dc_kube_answer cli_ask_one(struct cli_session *s, const struct dc_kube_requ
         *err = q.err;
     cli_question_done(&q);
     return q.answer;
+}
+
+enum dc_kube_answer cli_get(struct cli_session *s, enum dc_kube_kind kind, const char *name,
+                            json_t **ret, struct dc_err *err)
+{
+    const struct dc_kube_request get = {
+        .ref = {kind, dc_kube_resource(kind)->namespaced ? s->ns : NULL, name, NULL}};
+
+    return cli_ask_one(s, &get, ret, err);
+}
+
+int cli_get_optional(struct cli_session *s, enum dc_kube_kind kind, const char *name,
+                     json_t **ret, struct dc_err *err)
+{
+    if (cli_get(s, kind, name, ret, err) == DC_KUBE_NOT_FOUND)
+        dc_err_clear(err);
+    return err->kind == DC_OK ? 0 : -1;
 }
 
 enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request *list,

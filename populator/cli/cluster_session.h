@@ -18,7 +18,15 @@ struct cli_session {
     struct dc_loop *loop;
     struct dc_kube *kube;
     struct copy_stop *stop;
-    bool interrupted;
+    const struct cli_settings *settings;
+    const char *ns; /* from --namespace, or else from the context */
+    /* Options that direct a suggested kubectl command to the same cluster and namespace. */
+    char *scope;
+    struct dc_loop_timer timeout;
+    bool interrupted; /* by a signal or by --timeout */
+    bool timed_out;
+    char state[1024];      /* the last state that cli_wait() printed */
+    char unfinished[1024]; /* see cli_set_unfinished() */
 };
 
 /* *s must be all zero, and be closed whatever comes of it. */
@@ -45,6 +53,13 @@ void cli_question_done(struct cli_question *q);
 /* One alone. *ret is a new reference with DC_KUBE_DONE, else unchanged, and *err says why. */
 enum dc_kube_answer cli_ask_one(struct cli_session *s, const struct dc_kube_request *request,
                                 json_t **ret, struct dc_err *err);
+
+/* Read an object, in the session's namespace if its kind has one. As cli_ask_one(). */
+enum dc_kube_answer cli_get(struct cli_session *s, enum dc_kube_kind kind, const char *name,
+                            json_t **ret, struct dc_err *err);
+/* The same, except that a missing object is not an error and leaves *ret unchanged. */
+int cli_get_optional(struct cli_session *s, enum dc_kube_kind kind, const char *name,
+                     json_t **ret, struct dc_err *err);
 
 /* A whole collection; *ret is a new array, written only with DC_KUBE_DONE. */
 enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request *list,

@@ -5,6 +5,7 @@
 #include "base/text/json.h"
 #include "cli/options.h"
 #include "cli/text.h"
+#include "cli/wait.h"
 #include "copy/exit_codes.h"
 #include "decant/err.h"
 
@@ -78,8 +79,6 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
                          int64_t now_ms);
 
 /* --- decant backup --- */
-
-enum cli_progress { CLI_WAITS, CLI_DONE, CLI_FAILED };
 
 /*
  * How far the snapshot `name` of schedule is, and in text why. snapshot: NULL if it is not there; exports: those of the

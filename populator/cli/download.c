@@ -139,7 +139,8 @@ static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *
         return STEP_FAILED;
     }
     if (why.kind == DC_REMOTE && !d->by_forward && d->target.size == d->resumed) {
-        fprintf(stderr, "decant download: going through kubectl port-forward: %s\n", why.msg);
+        cli_notify(&d->session,
+                   "the gateway is not reachable directly; using kubectl port-forward");
         d->by_forward = true;
     }
     return STEP_AGAIN;
@@ -311,6 +312,7 @@ enum copy_exit cli_download(const struct cli_settings *s)
 {
     struct download d = {
         .s = s,
+        .session.settings = s,
         .target.fd = -1,
         .server = {.insecure = s->insecure,
                    .address = address_gateway,
@@ -325,13 +327,10 @@ enum copy_exit cli_download(const struct cli_settings *s)
 
     if (run_download(&d, &err) != 0)
         code = exit_of(&d, &err);
-    if (d.export.session && !d.session.interrupted)
+    if (d.export.session)
         cli_export_end(&d.export);
     cli_forward_close(d.forward);
     dc_http_free(d.server.http);
     cli_target_close(&d.target);
-    cli_session_close(&d.session);
-    if (err.kind != DC_OK)
-        fprintf(stderr, "decant download: %s\n", err.msg);
-    return code;
+    return cli_finish(&d.session, code, &err);
 }

@@ -23,7 +23,6 @@ struct cli_export {
     const char *ns, *claim; /* borrowed */
     bool made;              /* by this run */
     char *url, *token, *ca; /* once it is ready; ca NULL: the system's */
-    char waits[512];        /* what a person was last told it waits for */
 };
 
 /* Find the export that has the claim's name, or make it. */

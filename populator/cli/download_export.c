@@ -16,9 +16,9 @@
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
+#include "cli/preflight.h"
 #include "cli/text.h"
-
-#define POLL_MS 500u
+#include "cli/wait.h"
 
 /* *ret is a new reference, or NULL with anything but DONE. */
 static enum dc_kube_answer ask_api(struct cli_export *e, enum dc_kube_verb verb,
@@ -61,6 +61,8 @@ int cli_export_find(struct cli_export *e, struct dc_err *err)
     if (got != DC_KUBE_NOT_FOUND)
         return got == DC_KUBE_DONE ? 0 : -1;
     dc_err_clear(err);
+    if (cli_require_object(e->session, DC_KUBE_PVC, e->claim, err) != 0)
+        return -1;
     body = make_export(e);
     if (!body)
         return dc_fail(err, DC_NO_MEMORY, 0, "export");
@@ -119,17 +121,6 @@ static int take_access(struct cli_export *e, const json_t *export, struct dc_err
     return e->url && (e->ca || !ca[0]) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "export");
 }
 
-static void print_waiting(struct cli_export *e, const char *what)
-{
-    dc_autobuf struct dc_buf clean = DC_BUF(sizeof e->waits);
-
-    if (!what[0] || strncmp(e->waits, what, sizeof e->waits - 1) == 0)
-        return;
-    (void)snprintf(e->waits, sizeof e->waits, "%s", what);
-    cli_text_clean(&clean, e->waits);
-    fprintf(stderr, "decant download: waiting: %s\n", clean.data ? clean.data : "");
-}
-
 /* Once, though the export is awaited again after each interruption. */
 static void print_left_out(const struct cli_export *e, const json_t *export)
 {
@@ -148,37 +139,31 @@ static void print_left_out(const struct cli_export *e, const json_t *export)
     }
 }
 
+static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct cli_export *e = arg;
+    dc_autojson json_t *export = NULL;
+
+    if (cli_get(e->session, DC_KUBE_VOLUMEEXPORT, e->claim, &export, err) != DC_KUBE_DONE)
+        return CLI_FAILED;
+    if (dc_json_has_condition(export, "Ready")) {
+        print_left_out(e, export);
+        return take_access(e, export, err) == 0 ? CLI_DONE : CLI_FAILED;
+    }
+    if (dc_json_text_is(export, "status.phase", "Terminated")) {
+        (void)dc_fail(err, DC_PRECONDITION, 0,
+                      "VolumeExport %s has expired. Try again after running: kubectl delete "
+                      "volumeexport %s %s",
+                      e->claim, e->claim, e->session->scope);
+        return CLI_FAILED;
+    }
+    cli_describe_condition(cli_get_condition(export, "Ready"), state);
+    return CLI_WAITS;
+}
+
 int cli_export_await(struct cli_export *e, uint64_t until_ns, struct dc_err *err)
 {
-    for (;;) {
-        dc_autojson json_t *export = NULL;
-        enum dc_kube_answer got =
-            ask_api(e, DC_KUBE_GET, DC_KUBE_VOLUMEEXPORT, e->claim, NULL, &export, err);
-
-        if (got == DC_KUBE_UNKNOWN && !e->session->interrupted)
-            dc_err_clear(err); /* an API server that starts again is waited for */
-        else if (got != DC_KUBE_DONE)
-            return -1;
-        const json_t *ready =
-            dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
-        if (dc_json_text_is(ready, "status", "True")) {
-            print_left_out(e, export);
-            return take_access(e, export, err);
-        }
-        const char *message = dc_json_text_or_empty(ready, "message");
-        if (dc_json_text_is(export, "status.phase", "Terminated"))
-            return dc_fail(err, DC_PRECONDITION, 0,
-                           "VolumeExport %s/%s has expired: delete it, then try again", e->ns,
-                           e->claim);
-        print_waiting(e, message);
-        if (dc_clock_ns() >= until_ns)
-            return dc_fail(err, DC_TIMEOUT, 0,
-                           "the export is not ready after %" PRIu64 " s (--patience): %s",
-                           e->settings->patience_s,
-                           e->waits[0] ? e->waits : "`decant doctor` may say why");
-        if (cli_pause(e->session, POLL_MS, err) != 0)
-            return -1;
-    }
+    return cli_wait(e->session, check_export, e, until_ns, err) == CLI_DONE ? 0 : -1;
 }
 
 void cli_export_end(struct cli_export *e)
@@ -186,7 +171,12 @@ void cli_export_end(struct cli_export *e)
     dc_autojson json_t *deleted = NULL;
     struct dc_err ignored = {0};
 
-    if (e->made)
+    if (e->made && e->session->interrupted)
+        cli_set_unfinished(e->session,
+                           "VolumeExport %s remains until it expires. Run the same command to "
+                           "continue, or cancel with:\n  kubectl delete volumeexport %s %s\n",
+                           e->claim, e->claim, e->session->scope);
+    else if (e->made)
         (void)ask_api(e, DC_KUBE_DELETE, DC_KUBE_VOLUMEEXPORT, e->claim, NULL, &deleted,
                       &ignored);
     free_access(e);

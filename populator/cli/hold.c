@@ -7,7 +7,6 @@
 
 #include "cli/cluster_session.h"
 
-#define POLL_MS   1000
 #define TRIES     5 /* against other writers of the object */
 #define TEXT_SIZE 640
 
@@ -122,6 +121,16 @@ static int check_marks(struct hold *h, bool *ret_waits, struct dc_err *err)
     return -1;
 }
 
+static enum cli_progress check_hold(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    bool waits;
+
+    if (check_marks(arg, &waits, err) != 0)
+        return CLI_FAILED;
+    (void)dc_buf_adds(state, "waiting for the VolumeExport to record the change in the bucket");
+    return waits ? CLI_WAITS : CLI_DONE;
+}
+
 static int change_hold(struct hold *h, bool is_backup, bool waits, struct dc_err *err)
 {
     enum dc_kube_answer answer = DC_KUBE_CONFLICT;
@@ -132,13 +141,13 @@ static int change_hold(struct hold *h, bool is_backup, bool waits, struct dc_err
     }
     if (answer != DC_KUBE_DONE)
         return -1;
-    for (unsigned round = 0; is_backup && waits; round++) {
-        if (round == 5)
-            fprintf(stderr, "waiting for the bucket; `kubectl describe vex` says why\n");
-        if (cli_pause(&h->session, POLL_MS, err) != 0 || check_marks(h, &waits, err) != 0)
-            return -1;
-    }
-    return 0;
+    if (!is_backup || !waits)
+        return 0;
+    cli_set_unfinished(&h->session,
+                       "Decant keeps trying to update the bucket. To revert the change:\n  "
+                       "kubectl decant hold backup/%s%s %s\n",
+                       h->name, h->release ? "" : " --release", h->session.scope);
+    return cli_wait(&h->session, check_hold, h, 0, err) == CLI_DONE ? 0 : -1;
 }
 
 enum copy_exit cli_hold(const struct cli_settings *settings)
@@ -161,10 +170,6 @@ enum copy_exit cli_hold(const struct cli_settings *settings)
     if (rc == 0)
         rc = change_hold(&h, is_backup, settings->watch, &err);
     if (rc == 0)
-        rc = cli_print_result(settings->output, h.name, text, &err);
-    cli_session_close(&h.session);
-    if (rc == 0)
-        return COPY_EXIT_OK;
-    fprintf(stderr, "decant hold: %s\n", err.msg);
-    return cli_exit_of(&err);
+        (void)cli_print_result(settings->output, h.name, text, &err);
+    return cli_finish(&h.session, COPY_EXIT_OK, &err);
 }

@@ -73,6 +73,10 @@ OPTION(follow, watch, FLAG, "watch", NULL, .letter = 'w',
 OPTION(watch, watch, FLAG, "watch", NULL, .letter = 'w',
        .help = "Wait until the operation is complete or has failed.");
 
+OPTION(timeout, timeout_s, DURATION, "timeout", "DURATION", .max = YEAR_S,
+       .help = "Stop waiting after this time, such as 90s or 1h30m, and exit with 8. The "
+               "operation continues in the cluster. Default: no limit.");
+
 /* Snapshots and backups. */
 OPTION(name, name, STRING, "name", "NAME",
        .help = "Name of the new object. Default: derived from the argument.");
@@ -160,9 +164,9 @@ OPTION(format, format, CHOICE, "format", "raw|qcow2|gzip|zstd|tar|tar.gz|tar.zst
 /* --- Commands --- */
 
 #define CLUSTER &kubeconfig, &context, &output
-#define WAITING &watch
+#define WAITING &watch, &timeout
 #define NEW_PVC &to_claim, &size, &storage_class, &volume_mode, &access_mode
-#define GATEWAY &forward, &gateway_ns, &ca_file, &insecure, &patience, &progress
+#define GATEWAY &forward, &gateway_ns, &ca_file, &insecure, &patience, &timeout, &progress
 #define WORD(field, text, ...) \
     .offset = offsetof(struct cli_settings, field), .word = {.name = text, __VA_ARGS__}
 #define WORKLOAD              \
@@ -188,7 +192,7 @@ static const struct command {
      .options = {&to_file, &format, GATEWAY, &ns, CLUSTER}},
     {"decant status", "Show what is in progress, waiting or failing.", cli_status,
      WORD(claim, "PVC", .optional = true, .help = "Show only this PVC."),
-     .options = {&ns, &all_namespaces, &follow, CLUSTER}},
+     .options = {&ns, &all_namespaces, &follow, &timeout, CLUSTER}},
     {"decant cache", "Show the cached and pre-provisioned volumes of Imports.", cli_cache,
      .options = {&ns, &all_namespaces, CLUSTER}},
     {"decant images", "Show golden images, and whether they are up to date.", cli_images,

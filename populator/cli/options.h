@@ -15,6 +15,7 @@ struct cli_settings {
     const char *claim;                     /* status, NULL: all; upload          */
     bool everywhere, watch;                /* status, images, snapshots          */
     uint64_t patience_s;                   /* doctor, upload                     */
+    uint64_t timeout_s;                    /* 0: none */
     unsigned output;                       /* enum cli_output                    */
     const char *object; /* snapshot: what to take; restore: the snapshot    */
     const char *name;   /* of the object that these create; NULL: chosen    */

@@ -11,6 +11,7 @@
 #include "base/time/clock.h"
 #include "cli/cluster_session.h"
 #include "cli/object_name.h"
+#include "cli/preflight.h"
 #include "cli/text.h"
 #include "copy/report.h"
 #include "kube/resource.h"
@@ -103,8 +104,6 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
 
 /* --- The commands --- */
 
-#define POLL_MS 1000
-
 /* What is created, and which of its conditions says that it has gone well. */
 struct protection {
     struct cli_session session;
@@ -143,25 +142,31 @@ static int print_object(const struct protection *p, const json_t *object, struct
     return line ? cli_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "%s", p->name);
 }
 
-/* *ret_failed: it has ended, and not well. */
-static int await_end(struct protection *p, bool *ret_failed, struct dc_err *err)
+static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc_err *err)
 {
-    const struct dc_kube_request get = {.verb = DC_KUBE_GET,
-                                        .ref = {p->kind, ns_of(p), p->name, NULL}};
-    bool ended = false;
+    struct protection *p = arg;
+    dc_autojson json_t *object = NULL;
 
-    while (!ended) {
-        dc_autojson json_t *object = NULL;
+    if (cli_get(&p->session, p->kind, p->name, &object, err) != DC_KUBE_DONE)
+        return CLI_FAILED;
+    const bool failed = dc_json_text_is(object, "status.phase", "Failed");
+    if (failed || dc_json_has_condition(object, p->condition))
+        return print_object(p, object, err) != 0 || failed ? CLI_FAILED : CLI_DONE;
+    cli_describe_condition(cli_get_condition(object, p->condition), state);
+    return CLI_WAITS;
+}
 
-        if (cli_pause(&p->session, POLL_MS, err) != 0 ||
-            cli_ask_one(&p->session, &get, &object, err) != DC_KUBE_DONE)
-            return -1;
-        *ret_failed = dc_json_text_is(object, "status.phase", "Failed");
-        ended = *ret_failed || dc_json_has_condition(object, p->condition);
-        if (ended && print_object(p, object, err) != 0)
-            return -1;
-    }
-    return 0;
+static void set_unfinished(struct protection *p, const char *name)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(p->kind);
+
+    cli_set_unfinished(
+        &p->session, "%s %s continues in the cluster%s:\n  kubectl delete %s %s %s\n", r->kind,
+        name,
+        p->kind == DC_KUBE_WORKLOADRESTORE ? ", and will replace the target's volumes.\nUntil "
+                                             "it starts to replace them, you can cancel it with"
+                                           : ". To cancel it",
+        r->plural, name, p->session.scope);
 }
 
 /* body is taken. */
@@ -174,21 +179,52 @@ static int create_object(struct protection *p, json_t *body, bool *ret_failed,
 
     if (!owned)
         return dc_fail(err, DC_NO_MEMORY, 0, "%s", dc_kube_resource(p->kind)->kind);
-    if (cli_ask_one(&p->session, &create, &object, err) != DC_KUBE_DONE)
-        return -1;
     (void)snprintf(p->name, sizeof p->name, "%s",
-                   dc_json_text_or_empty(object, "metadata.name"));
-    return p->settings->watch ? await_end(p, ret_failed, err) : print_object(p, object, err);
+                   dc_json_text_or_empty(owned, "metadata.name"));
+    if (p->session.interrupted)
+        return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    const enum dc_kube_answer answer = cli_ask_one(&p->session, &create, &object, err);
+    if (answer == DC_KUBE_UNKNOWN)
+        cli_set_unfinished(
+            &p->session,
+            "The request may have reached the cluster. To check:\n  kubectl get %s %s %s\n",
+            dc_kube_resource(p->kind)->plural, p->name, p->session.scope);
+    if (answer != DC_KUBE_DONE)
+        return -1;
+    if (!p->settings->watch)
+        return print_object(p, object, err);
+    set_unfinished(p, p->name);
+    cli_notify(&p->session, "%s %s created", dc_kube_resource(p->kind)->kind, p->name);
+    *ret_failed = cli_wait(&p->session, check_object, p, 0, err) == CLI_FAILED;
+    return err->kind == DC_OK ? 0 : -1;
 }
 
-static enum copy_exit end_command(struct protection *p, const char *command, bool failed,
-                                  const struct dc_err *err)
+static enum copy_exit end_command(struct protection *p, bool failed, const struct dc_err *err)
 {
-    cli_session_close(&p->session);
-    if (err->kind == DC_OK)
-        return failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
-    fprintf(stderr, "decant %s: %s\n", command, err->msg);
-    return cli_exit_of(err);
+    return cli_finish(&p->session,
+                      failed && err->kind == DC_OK ? COPY_EXIT_WRONG : COPY_EXIT_OK, err);
+}
+
+/*
+ * These problems would block the restore until somebody fixes them. Without --watch they are
+ * only warnings, because a script may create the RoleBinding or the StorageClass next.
+ */
+static int check_restore(struct protection *p, struct dc_err *err)
+{
+    const char *class = p->settings->storage_class;
+    struct cli_session *s = &p->session;
+
+    if ((!class || cli_require_class(s, class, err) == 0) &&
+        cli_require_role(s, "decant-restores", "create", DC_KUBE_CLONE, err) == 0 &&
+        cli_require_role(s, "decant-restores", "delete", DC_KUBE_PVC, err) == 0)
+        return 0;
+    if (p->settings->watch || s->interrupted)
+        return -1;
+    cli_notify(
+        s, "warning: the restore is blocked, and continues by itself once this is fixed: %s",
+        err->msg);
+    dc_err_clear(err);
+    return 0;
 }
 
 /* --- The commands --- */
@@ -209,7 +245,7 @@ enum copy_exit cli_snapshot(const struct cli_settings *settings)
         (void)create_object(
             &p, cli_snapshot_make(ns_of(&p), settings->name, source, dc_clock_wall_ms()),
             &failed, &err);
-    return end_command(&p, "snapshot", failed, &err);
+    return end_command(&p, failed, &err);
 }
 
 /* Without --to, what the snapshot was taken of. */
@@ -225,6 +261,11 @@ static json_t *find_target(struct protection *p, struct dc_err *err)
         return cli_parse_workload(p->settings->target, &target, err) == 0 ? target : NULL;
     if (cli_ask_one(&p->session, &get, &snapshot, err) != DC_KUBE_DONE)
         return NULL;
+    if (dc_json_str(snapshot, "spec.schedule"))
+        cli_notify(&p->session,
+                   "%s is a schedule, so this restore will fail. Choose one of its snapshots "
+                   "from: kubectl decant snapshots %s",
+                   p->settings->object, p->session.scope);
     return cli_restore_target(snapshot);
 }
 
@@ -240,10 +281,10 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
 
     if (cli_session_open(&p.session, settings, &err) == 0)
         target = find_target(&p, &err);
-    if (target)
+    if (target && check_restore(&p, &err) == 0)
         (void)create_object(&p, cli_restore_make(ns_of(&p), &r, target, dc_clock_wall_ms()),
                             &failed, &err);
-    return end_command(&p, "restore", failed, &err);
+    return end_command(&p, failed, &err);
 }
 
 /* The WorkloadSnapshot that the restore has taken. NULL: see err. */
@@ -288,7 +329,7 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
 
     if (cli_session_open(&p.session, settings, &err) == 0)
         snapshot = find_undo(&p, &err);
-    if (snapshot) {
+    if (snapshot && check_restore(&p, &err) == 0) {
         const struct cli_restore r = {.name = settings->name,
                                       .snapshot =
                                           dc_json_text_or_empty(snapshot, "metadata.name"),
@@ -298,5 +339,5 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
         (void)create_object(&p, cli_restore_make(ns_of(&p), &r, target, dc_clock_wall_ms()),
                             &failed, &err);
     }
-    return end_command(&p, "undo", failed, &err);
+    return end_command(&p, failed, &err);
 }

@@ -296,9 +296,6 @@ enum copy_exit cli_status(const struct cli_settings *settings)
         else
             (void)print_status(&s, &place, (enum cli_output)settings->output, &err);
     }
-    cli_session_close(&s);
-    if (err.kind == DC_OK)
-        return code;
-    fprintf(stderr, "decant status: %s\n", err.msg);
-    return code == COPY_EXIT_WRONG ? code : cli_exit_of(&err);
+    return cli_finish(&s, err.kind == DC_OK || code == COPY_EXIT_WRONG ? code : COPY_EXIT_OK,
+                      &err);
 }

@@ -84,12 +84,6 @@ static int take_checksum(struct upload *u, struct dc_err *err)
 
 /* --- The route to the gateway --- */
 
-/* From standard error's line of the bar. */
-static void print_notice(const struct upload *u, const char *what, const char *why)
-{
-    fprintf(stderr, "%sdecant upload: %s: %s\n", u->display.drawn ? "\r\033[K" : "", what, why);
-}
-
 static int choose_route(struct upload *u, struct dc_err *err)
 {
     const char *to = u->forward ? cli_forward_to(u->forward) : NULL;
@@ -131,7 +125,8 @@ static bool try_forward(struct upload *u, const struct cli_gateway_reply *reply)
     if (u->by_forward || u->s->url || u->sending || reply->status != 0 ||
         reply->err.kind != DC_REMOTE)
         return false;
-    print_notice(u, "going through kubectl port-forward", reply->err.msg);
+    cli_notify(&u->session,
+               "the gateway is not reachable directly; using kubectl port-forward");
     u->by_forward = true;
     return true;
 }
@@ -242,6 +237,10 @@ static enum step try_once(struct upload *u, struct dc_err *err)
         u->code = u->awaited.failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return STEP_FAILED;
     }
+    cli_set_unfinished(&u->session,
+                       "PVC %s keeps waiting for its data. Run the same command to continue, "
+                       "or cancel with:\n  kubectl delete pvc %s %s\n",
+                       u->s->claim, u->s->claim, u->session.scope);
     if (choose_route(u, err) != 0 || cli_gateway_get_status(&u->gateway, &reply, err) != 0)
         return STEP_FAILED;
     if (reply.status == 200 && reply.filled)
@@ -263,8 +262,7 @@ static int send_all(struct upload *u, struct dc_err *err)
             return step == STEP_DONE ? 0 : -1;
         if (dc_clock_ns() >= get_deadline(u))
             return dc_fail(err, DC_TIMEOUT, 0,
-                           "nothing has moved for %" PRIu64 " s (--patience); the same command "
-                           "resumes where it stopped",
+                           "nothing has moved for %" PRIu64 " s (--patience)",
                            u->s->patience_s);
         if (cli_pause(&u->session, AGAIN_MS, err) != 0)
             return -1;
@@ -353,7 +351,7 @@ static int run_upload(struct upload *u, struct dc_err *err)
 
 enum copy_exit cli_upload(const struct cli_settings *s)
 {
-    struct upload u = {.s = s, .image.fd = -1};
+    struct upload u = {.s = s, .session.settings = s, .image.fd = -1};
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
 
@@ -371,8 +369,5 @@ enum copy_exit cli_upload(const struct cli_settings *s)
     dc_http_free(u.gateway.http);
     cli_upload_claim_done(&u.awaited);
     cli_upload_file_close(&u.image);
-    cli_session_close(&u.session);
-    if (err.kind != DC_OK)
-        fprintf(stderr, "decant upload: %s\n", err.msg);
-    return code;
+    return cli_finish(&u.session, code, &err);
 }

@@ -54,7 +54,7 @@ struct cli_upload_claim {
     bool failed;            /* the claim has, for good                           */
     char *url, *token, *ca; /* as last read; ca NULL: the system's           */
     json_t *observed;       /* the Upload as it was then                         */
-    char reported[512];     /* what a person was last told it waits for     */
+    bool filled;            /* the PVC already contains its data */
     bool has_front;         /* the class of a new claim has no CSI, and so this front class */
     char front[DC_CLASS_NAME_SIZE];
 };

@@ -16,11 +16,10 @@
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
 #include "cli/claims.h"
-#include "cli/text.h"
+#include "cli/wait.h"
 #include "kube/plugin.h"
 #include "runtime/names.h"
 
-#define POLL_MS 500u
 /* On the Upload: which file has been begun (struct cli_upload_file, mark). */
 #define MARK_KEY DC_KUBE_GROUP "/upload-file"
 
@@ -162,17 +161,6 @@ int cli_upload_claim_find(struct cli_upload_claim *a, struct dc_err *err)
 
 /* --- Ready --- */
 
-static void print_waiting(struct cli_upload_claim *a, const char *what)
-{
-    dc_autobuf struct dc_buf clean = DC_BUF(sizeof a->reported);
-
-    if (!what[0] || strncmp(a->reported, what, sizeof a->reported - 1) == 0)
-        return;
-    (void)snprintf(a->reported, sizeof a->reported, "%s", what);
-    cli_text_clean(&clean, a->reported);
-    fprintf(stderr, "decant upload: waiting: %s\n", clean.data ? clean.data : "");
-}
-
 static void forget_token(struct cli_upload_claim *a)
 {
     dc_secret_free(&a->token);
@@ -218,100 +206,78 @@ static int check_filled(struct cli_upload_claim *a, const json_t *claim, struct 
     return a->failed ? -1 : 0;
 }
 
-/* BYTES: take it; NOTHING: filled; FAILED with *err clear: not yet. */
-static enum cli_awaits judge_state(struct cli_upload_claim *a, const json_t *claim,
-                                   const json_t *population, struct dc_err *err)
+static enum cli_progress take_access(struct cli_upload_claim *a, struct dc_buf *state,
+                                     struct dc_err *err)
 {
-    const json_t *ready =
-        dc_json_find(dc_json_at(a->observed, "status.conditions"), "type", "Ready");
-    const char *reason = dc_json_text_or_empty(ready, "reason");
-    struct cli_claim c;
-
-    if (dc_json_text_is(claim, "status.phase", "Bound"))
-        return check_filled(a, claim, err) == 0 ? CLI_AWAITS_NOTHING : CLI_AWAITS_FAILED;
-    if (strcmp(reason, "Filled") == 0)
-        return CLI_AWAITS_NOTHING;
-    if (dc_json_text_is(ready, "status", "True")) {
-        const char *url = a->settings->url ? a->settings->url
-                                           : dc_json_text_or_empty(a->observed, "status.url");
-
-        a->url = a->settings->url ? dc_asprintf("%s/v1/upload/%s/%s", url, a->ns, a->upload)
-                                  : strdup(url);
-        if (!a->url)
-            (void)no_memory(err);
-        else if (take_token(a, dc_json_text_or_empty(a->observed, "status.tokenSecret"), err) ==
-                     0 &&
-                 a->token)
-            return CLI_AWAITS_BYTES;
-        return CLI_AWAITS_FAILED;
-    }
-    bool shown = cli_claim_read(claim, population, dc_clock_wall_ms(), &c);
-    a->failed = shown && cli_claim_failed(&c);
-    if (a->failed)
-        (void)dc_fail(err, DC_PRECONDITION, 0, "claim %s/%s has failed: %s: %s", a->ns,
-                      a->claim, c.reason, c.message);
-    else if (strcmp(reason, "NoGateway") == 0)
-        (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(ready, "message"));
-    else
-        print_waiting(a, ready && dc_json_text_or_empty(ready, "message")[0]
-                             ? dc_json_text_or_empty(ready, "message")
-                         : shown ? c.message
-                                 : "");
-    return CLI_AWAITS_FAILED;
+    a->url = a->settings->url
+                 ? dc_asprintf("%s/v1/upload/%s/%s", a->settings->url, a->ns, a->upload)
+                 : strdup(dc_json_text_or_empty(a->observed, "status.url"));
+    if ((a->url ? take_token(a, dc_json_text_or_empty(a->observed, "status.tokenSecret"), err)
+                : no_memory(err)) != 0)
+        return CLI_FAILED;
+    (void)dc_buf_adds(state, "waiting for the upload token");
+    return a->token ? CLI_DONE : CLI_WAITS;
 }
 
-enum { UPLOAD, CLAIM, POPULATION, READS };
-
-static enum cli_awaits read_state(struct cli_upload_claim *a, struct dc_err *err)
+/* Done when the PVC is Bound. */
+static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_err *err)
 {
-    struct cli_question q[READS] = {
-        {.request = {.ref = {DC_KUBE_UPLOAD, a->ns, a->upload, NULL}}},
-        {.request = {.ref = {DC_KUBE_PVC, a->ns, a->claim, NULL}}},
-        {.request = {.ref = {DC_KUBE_POPULATION, a->ns, a->claim, NULL}}},
-    };
-    enum cli_awaits got = CLI_AWAITS_FAILED;
+    struct cli_upload_claim *a = arg;
+    dc_autojson json_t *claim = NULL, *population = NULL;
+    struct cli_claim c;
+
+    if (get_object(a, DC_KUBE_PVC, a->claim, &claim, err) != DC_KUBE_DONE)
+        return CLI_FAILED;
+    if (dc_json_text_is(claim, "status.phase", "Bound"))
+        return check_filled(a, claim, err) == 0 ? CLI_DONE : CLI_FAILED;
+    (void)get_object(a, DC_KUBE_POPULATION, a->claim, &population, &(struct dc_err){0});
+    if (!cli_claim_read(claim, population, dc_clock_wall_ms(), &c))
+        return CLI_WAITS;
+    a->failed = cli_claim_failed(&c);
+    if (a->failed)
+        (void)dc_buf_addf(state, "%s: ", c.reason);
+    (void)dc_buf_adds(state,
+                      a->filled && !a->failed ? "waiting for the PVC to be bound" : c.message);
+    return CLI_WAITS;
+}
+
+/* Done when the gateway accepts data, or when the PVC already contains it. */
+static enum cli_progress check_ready(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct cli_upload_claim *a = arg;
 
     forget_token(a);
-    cli_ask(a->session, q, READS);
-    /* An API server that starts again is waited for. */
-    for (size_t i = 0; i < READS && err->kind == DC_OK; i++)
-        if (q[i].answer != DC_KUBE_DONE && q[i].answer != DC_KUBE_UNKNOWN && i != POPULATION)
-            *err = q[i].err;
-    if (a->session->interrupted && err->kind == DC_OK)
-        (void)dc_fail(err, DC_CANCELLED, 0, "interrupted");
-    if (q[UPLOAD].answer == DC_KUBE_DONE && q[CLAIM].answer == DC_KUBE_DONE &&
-        err->kind == DC_OK) {
-        json_decref(a->observed);
-        a->observed = json_incref(q[UPLOAD].body);
-        got = judge_state(a, q[CLAIM].body, q[POPULATION].body, err);
-    } else if (err->kind == DC_OK) {
-        print_waiting(a,
-                      q[UPLOAD].answer != DC_KUBE_DONE ? q[UPLOAD].err.msg : q[CLAIM].err.msg);
+    json_decref(dc_steal(a->observed));
+    if (get_object(a, DC_KUBE_UPLOAD, a->upload, &a->observed, err) != DC_KUBE_DONE)
+        return CLI_FAILED;
+    const json_t *ready = cli_get_condition(a->observed, "Ready");
+    const enum cli_progress bound = check_bound(a, state, err);
+    a->filled = bound == CLI_DONE || dc_json_text_is(ready, "reason", "Filled");
+    if (bound == CLI_FAILED || a->filled)
+        return bound == CLI_FAILED ? CLI_FAILED : CLI_DONE;
+    if (dc_json_text_is(ready, "status", "True")) {
+        a->failed = false;
+        dc_buf_reset(state);
+        return take_access(a, state, err);
     }
-    for (size_t i = 0; i < READS; i++)
-        cli_question_done(&q[i]);
-    return got;
+    if (a->failed) {
+        (void)dc_fail(err, DC_PRECONDITION, 0, "claim %s/%s has failed: %s", a->ns, a->claim,
+                      state->data ? state->data : "");
+    } else if (dc_json_text_is(ready, "reason", "NoGateway")) {
+        (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(ready, "message"));
+    } else if (!dc_json_text_is(ready, "message", "")) {
+        dc_buf_reset(state);
+        cli_describe_condition(ready, state);
+    }
+    return err->kind == DC_OK ? CLI_WAITS : CLI_FAILED;
 }
 
 enum cli_awaits cli_upload_claim_ready(struct cli_upload_claim *a, uint64_t until_ns,
                                        struct dc_err *err)
 {
-    for (;;) {
-        enum cli_awaits got = read_state(a, err);
-
-        if (got != CLI_AWAITS_FAILED || err->kind != DC_OK)
-            return got;
-        if (dc_clock_ns() >= until_ns) {
-            (void)dc_fail(err, DC_TIMEOUT, 0,
-                          "claim %s/%s is not ready for its data after %" PRIu64
-                          " s (--patience): %s",
-                          a->ns, a->claim, a->settings->patience_s,
-                          a->reported[0] ? a->reported : "`decant doctor` may say why");
-            return CLI_AWAITS_FAILED;
-        }
-        if (cli_pause(a->session, POLL_MS, err) != 0)
-            return CLI_AWAITS_FAILED;
-    }
+    if (cli_wait(a->session, check_ready, a, until_ns, err) != CLI_DONE)
+        return CLI_AWAITS_FAILED;
+    return a->filled ? CLI_AWAITS_NOTHING : CLI_AWAITS_BYTES;
 }
 
 /* --- The note --- */
@@ -341,24 +307,12 @@ void cli_upload_claim_note(struct cli_upload_claim *a, const char *mark)
 
 int cli_upload_claim_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err)
 {
-    for (;;) {
-        dc_autojson json_t *claim = NULL;
-        enum dc_kube_answer got = get_object(a, DC_KUBE_PVC, a->claim, &claim, err);
-
-        if (got == DC_KUBE_DONE && dc_json_text_is(claim, "status.phase", "Bound"))
-            return check_filled(a, claim, err);
-        if (err->kind == DC_CANCELLED || (got != DC_KUBE_DONE && got != DC_KUBE_UNKNOWN))
-            return -1;
-        dc_err_clear(err);
-        if (dc_clock_ns() >= until_ns)
-            return dc_fail(
-                err, DC_TIMEOUT, 0,
-                "claim %s/%s has its data and is not Bound yet; kubectl describe pvc "
-                "%s says what it waits for",
-                a->ns, a->claim, a->claim);
-        if (cli_pause(a->session, POLL_MS, err) != 0)
-            return -1;
-    }
+    a->filled = true;
+    cli_set_unfinished(a->session,
+                       "All data has arrived. To wait until the PVC is bound:\n  kubectl "
+                       "decant status %s -w %s\n",
+                       a->claim, a->session->scope);
+    return cli_wait(a->session, check_bound, a, until_ns, err) == CLI_DONE ? 0 : -1;
 }
 
 void cli_upload_claim_done(struct cli_upload_claim *a)
