@@ -268,6 +268,10 @@ static int print_report(const struct download *d, struct dc_err *err)
         text = dc_asprintf("%s: %s in %.1f s, verified\n", d->target.path,
                            dc_size_text(d->target.size, size), seconds);
     }
+    if (text && d->target.stream_digest) {
+        fputs(text, stderr);
+        return 0;
+    }
     return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
 }
 
@@ -277,17 +281,15 @@ static int run_download(struct download *d, struct dc_err *err)
     bool manifests = d->s->format == CLI_FORMAT_MANIFESTS; /* which have the token */
     if (cli_target_open(d->s->file, &d->target, err) != 0)
         return -1;
-    if (manifests && fchmod(d->target.fd, 0600) != 0)
+    if (manifests && !d->target.stream_digest && fchmod(d->target.fd, 0600) != 0)
         return dc_fail(err, DC_DEVICE, errno, "chmod %s", d->target.part);
     d->code = COPY_EXIT_OK;
     if (cli_session_open(&d->session, d->s, err) != 0 ||
         dc_http_new(d->session.loop, &d->server.http, err) != 0)
         return -1;
     d->server.loop = d->session.loop;
-    d->export = (struct cli_export){.session = &d->session,
-                                    .settings = d->s,
-                                    .ns = d->s->ns ? d->s->ns : d->session.config.ns,
-                                    .claim = d->s->claim};
+    d->export.session = &d->session;
+    d->export.ns = d->session.ns;
     d->resumed = d->progress.resumed = d->target.size;
     d->begun_ns = d->moved_ns = dc_clock_ns();
     if (cli_export_find(&d->export, err) != 0)
@@ -313,6 +315,7 @@ enum copy_exit cli_download(const struct cli_settings *s)
     struct download d = {
         .s = s,
         .session.settings = s,
+        .export = {.settings = s, .claim = s->claim},
         .target.fd = -1,
         .server = {.insecure = s->insecure,
                    .address = address_gateway,
@@ -325,7 +328,9 @@ enum copy_exit cli_download(const struct cli_settings *s)
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
 
-    if (run_download(&d, &err) != 0)
+    if (cli_choose_formats((enum cli_format)s->format, s->file, &d.export.formats, &err) != 0)
+        code = COPY_EXIT_USAGE;
+    else if (run_download(&d, &err) != 0)
         code = exit_of(&d, &err);
     if (d.export.session)
         cli_export_end(&d.export);

@@ -15,12 +15,23 @@
 #include "cli/options.h"
 #include "decant/err.h"
 
+/* --- The format: download_format.c --- */
+
+/* The formats to request for a disk and for a volume of files; NULL if not acceptable. */
+struct cli_formats {
+    const char *disk, *files;
+};
+/* DC_BAD_INPUT: the file extension stands for a format that Decant does not write. */
+int cli_choose_formats(enum cli_format format, const char *file, struct cli_formats *ret,
+                       struct dc_err *err);
+
 /* --- The VolumeExport: download_export.c --- */
 
 struct cli_export {
     struct cli_session *session;
     const struct cli_settings *settings;
     const char *ns, *claim; /* borrowed */
+    struct cli_formats formats;
     bool made;              /* by this run */
     char *url, *token, *ca; /* once it is ready; ca NULL: the system's */
 };
@@ -45,9 +56,11 @@ struct cli_target {
     char *part;
     int fd;
     uint64_t size; /* that it has so far */
+    /* Set for standard output, which cannot be read back for verification. */
+    struct dc_digest *stream_digest;
 };
 
-/* DC_EXISTS: there is a file of that name. */
+/* path "-" is standard output. DC_EXISTS: there is a file of that name. */
 int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err);
 void cli_target_close(struct cli_target *t); /* one of fd -1 is allowed */
 

@@ -39,12 +39,30 @@ static json_t *make_export(const struct cli_export *e)
                      "PersistentVolumeClaim", "name", e->claim);
 }
 
+/* The export of a download that has just ended takes a moment to disappear. */
+static enum cli_progress check_not_deleting(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct cli_export *e = arg;
+    dc_autojson json_t *export = NULL;
+
+    if (cli_get_optional(e->session, DC_KUBE_VOLUMEEXPORT, e->claim, &export, err) != 0)
+        return CLI_FAILED;
+    (void)dc_buf_adds(state, "waiting for the previous VolumeExport to be deleted");
+    return dc_json_is_deleting(export) ? CLI_WAITS : CLI_DONE;
+}
+
 int cli_export_find(struct cli_export *e, struct dc_err *err)
 {
+    const uint64_t until_ns = dc_clock_ns() + e->settings->patience_s * DC_NS_PER_S;
     dc_autojson json_t *found = NULL, *body = NULL;
-    enum dc_kube_answer got =
-        ask_api(e, DC_KUBE_GET, DC_KUBE_VOLUMEEXPORT, e->claim, NULL, &found, err);
+    enum dc_kube_answer got = cli_get(e->session, DC_KUBE_VOLUMEEXPORT, e->claim, &found, err);
 
+    if (dc_json_is_deleting(found)) {
+        json_decref(dc_steal(found));
+        if (cli_wait(e->session, check_not_deleting, e, until_ns, err) != CLI_DONE)
+            return -1;
+        got = cli_get(e->session, DC_KUBE_VOLUMEEXPORT, e->claim, &found, err);
+    }
     const bool is_of_workload = dc_json_text_is(found, "spec.source.kind", "WorkloadSnapshot");
 
     if (got == DC_KUBE_DONE && !is_of_workload &&
@@ -96,19 +114,25 @@ static void free_access(struct cli_export *e)
     e->url = e->ca = NULL;
 }
 
-/* In the order of --format. */
-static const char *const formats[] = {"raw", "qcow2",  "gzip",    "zstd",
-                                      "tar", "tar.gz", "tar.zst", "manifests"};
-
 static int take_access(struct cli_export *e, const json_t *export, struct dc_err *err)
 {
     const char *secret = dc_json_text_or_empty(export, "status.tokenSecretRef"), *ca;
-    const char *url = cli_export_url(export, formats[e->settings->format], &ca);
+    const bool has_files = cli_export_url(export, "tar", &ca) != NULL;
+    const char *format = has_files ? e->formats.files : e->formats.disk;
+    const char *url = format ? cli_export_url(export, format, &ca) : NULL;
     dc_autojson json_t *found = NULL;
 
     if (!url)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "VolumeExport %s/%s has no URL for this format",
-                       e->ns, e->claim);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "PVC %s contains %s, which cannot be saved in this format. Run: kubectl "
+                       "decant download %s --to %s.%s %s",
+                       e->claim, has_files ? "files" : "a disk", e->claim, e->claim,
+                       has_files ? "tar.gz" : "qcow2", e->session->scope);
+    if (!e->url && e->settings->format == CLI_FORMAT_MANIFESTS &&
+        !dc_json_at(export, "status.links.external"))
+        cli_notify(e->session,
+                   "warning: the URLs in these manifests work only inside this cluster. Expose "
+                   "the gateway, and set the Helm value gateway.url");
     if (ask_api(e, DC_KUBE_GET, DC_KUBE_SECRET, secret, NULL, &found, err) != DC_KUBE_DONE)
         return dc_wrap(err, "the token of the export");
     const char *coded = dc_json_text_or_empty(json_object_get(found, "data"), "token");

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,11 +15,31 @@
 #include "cli/upload.h"
 #include "decant/cleanup.h"
 
+static int open_stdout(struct cli_target *t, struct dc_err *err)
+{
+    if (isatty(STDOUT_FILENO))
+        return dc_fail(err, DC_DEVICE, 0,
+                       "standard output is a terminal. Redirect it to a file or a pipe");
+    t->part = strdup("the output");
+    return t->part ? dc_digest_new("sha256", &t->stream_digest, err)
+                   : dc_fail(err, DC_NO_MEMORY, 0, "target");
+}
+
+static int write_stdout(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
+{
+    if (fwrite(data, 1, len, stdout) != len || fflush(stdout) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "write to standard output");
+    t->size += len;
+    return dc_digest_add(t->stream_digest, data, len, err);
+}
+
 int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err)
 {
     struct stat st;
 
     *ret = (struct cli_target){.path = path, .fd = -1};
+    if (strcmp(path, "-") == 0)
+        return open_stdout(ret, err);
     if (lstat(path, &st) == 0)
         return dc_fail(err, DC_EXISTS, 0, "%s exists; delete it, or name another file", path);
     ret->part = dc_asprintf("%s.part", path);
@@ -33,6 +54,12 @@ int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err
 
 void cli_target_close(struct cli_target *t)
 {
+    struct stat st;
+
+    if (t->fd >= 0 && fstat(t->fd, &st) == 0 && st.st_size == 0)
+        (void)unlink(t->part); /* there is nothing to resume */
+    if (t->stream_digest)
+        dc_digest_free(dc_steal(t->stream_digest));
     dc_close_at(&t->fd);
     free(t->part);
     t->part = NULL;
@@ -42,6 +69,8 @@ int cli_target_write(struct cli_target *t, const void *data, size_t len, struct 
 {
     const char *from = data;
 
+    if (t->stream_digest)
+        return write_stdout(t, data, len, err);
     if (dc_all_zero(data, len)) {
         if (ftruncate(t->fd, (off_t)(t->size + len)) != 0)
             return dc_fail(err, errno == ENOSPC ? DC_NO_SPACE : DC_DEVICE, errno, "write %s",
@@ -66,6 +95,11 @@ int cli_target_write(struct cli_target *t, const void *data, size_t len, struct 
 
 int cli_target_reset(struct cli_target *t, struct dc_err *err)
 {
+    if (t->stream_digest)
+        return t->size == 0 ? 0
+                            : dc_fail(err, DC_CHANGED, 0,
+                                      "the download has to start over. Discard the output, and "
+                                      "run the command again");
     if (ftruncate(t->fd, 0) != 0)
         return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);
     t->size = 0;
@@ -77,11 +111,15 @@ int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64
 {
     const struct cli_upload_file image = {.path = t->part, .fd = t->fd, .size = t->size};
 
+    if (t->stream_digest)
+        return dc_digest_finish(t->stream_digest, ret, err);
     return cli_upload_file_digest(&image, "sha256", step, arg, ret, err);
 }
 
 int cli_target_finish(struct cli_target *t, struct dc_err *err)
 {
+    if (t->stream_digest)
+        return 0;
     if (fsync(t->fd) != 0)
         return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);
     /* Never over a file that has come meanwhile. */

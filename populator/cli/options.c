@@ -25,7 +25,7 @@ static const struct dc_manual_row examples[] = {
     {"kubectl decant upload fedora.qcow2 --to fedora --size 10Gi --checksum sha256",
      "Create a PVC and populate it from a local file, with a checksum. After an interruption, "
      "the same command resumes the upload."},
-    {"kubectl decant download fedora --to fedora.qcow2 --format qcow2",
+    {"kubectl decant download fedora --to fedora.qcow2",
      "Save the disk in a PVC as a local file, and verify it. After an interruption, the same "
      "command resumes the download."},
     {"kubectl decant snapshot statefulset/db -n shop -w", "Take a snapshot of a workload."},
@@ -157,9 +157,14 @@ OPTION(progress, progress, CHOICE, "progress", "auto|bar|json|none",
        .help = "Progress on standard error: a bar, one JSON object per second, or nothing. "
                "auto shows a bar on a terminal. Default: auto.");
 OPTION(to_file, file, STRING, "to", "FILE", .required = true,
-       .help = "File to create. Until it is complete and verified, its name ends in .part.");
-OPTION(format, format, CHOICE, "format", "raw|qcow2|gzip|zstd|tar|tar.gz|tar.zst|manifests",
-       .help = "Format of the file. Default: raw.");
+       .help = "File to create, or - for standard output. Until it is complete and verified, "
+               "its name ends in .part.");
+OPTION(format, format, CHOICE, "format",
+       "auto|raw|qcow2|gzip|zstd|tar|tar.gz|tar.zst|manifests",
+       .help = "Format of the file. qcow2 omits a disk's zeros, gzip and zstd compress it, and "
+               "tar is for volumes that contain files. manifests writes YAML that imports the "
+               "PVC on another cluster, until the VolumeExport expires. auto selects by the "
+               "file extension, or else raw or tar. Default: auto.");
 
 /* --- Commands --- */
 

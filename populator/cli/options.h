@@ -33,6 +33,7 @@ struct cli_settings {
 
 /* These enums follow the order of their options' choices. */
 enum cli_format {
+    CLI_FORMAT_AUTO,
     CLI_FORMAT_RAW,
     CLI_FORMAT_QCOW2,
     CLI_FORMAT_GZIP,

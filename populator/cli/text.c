@@ -62,6 +62,20 @@ void cli_text_cell(struct dc_buf *out, const char *s, size_t width)
     (void)dc_buf_adds(out, "  ");
 }
 
+bool cli_has_extension(const char *name, const char *extensions)
+{
+    const size_t name_len = strlen(name);
+
+    while (*extensions) {
+        const size_t len = strcspn(extensions, " ");
+
+        if (len <= name_len && strncasecmp(name + name_len - len, extensions, len) == 0)
+            return true;
+        extensions += len + (extensions[len] == ' ');
+    }
+    return false;
+}
+
 const char *cli_age_text(int64_t s, char ret[CLI_AGE_TEXT])
 {
     if (s < 0)

@@ -24,6 +24,8 @@ void cli_text_clean(struct dc_buf *out, const char *s);
 void cli_text_cell(struct dc_buf *out, const char *s, size_t width);
 /* The same, wrapped at columns (0: not) with each line this deep. Ends the line. */
 void cli_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned columns);
+/* Whether name ends with one of the space-separated extensions, ignoring case. */
+bool cli_has_extension(const char *name, const char *extensions);
 /* "3 min", "2 h", "5 days" */
 #define CLI_AGE_TEXT 24
 const char *cli_age_text(int64_t seconds, char ret[CLI_AGE_TEXT]);

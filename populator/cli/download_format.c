@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/download_format.c - selects the format of a download from --format or the file name. */
+#include "base/num.h"
+#include "cli/download.h"
+#include "cli/text.h"
+
+static const struct cli_formats by_option[] = {
+    [CLI_FORMAT_AUTO] = {"raw", "tar"},
+    [CLI_FORMAT_RAW] = {"raw", NULL},
+    [CLI_FORMAT_QCOW2] = {"qcow2", NULL},
+    [CLI_FORMAT_GZIP] = {"gzip", NULL},
+    [CLI_FORMAT_ZSTD] = {"zstd", NULL},
+    [CLI_FORMAT_TAR] = {NULL, "tar"},
+    [CLI_FORMAT_TAR_GZ] = {NULL, "tar.gz"},
+    [CLI_FORMAT_TAR_ZST] = {NULL, "tar.zst"},
+    [CLI_FORMAT_MANIFESTS] = {"manifests", "manifests"},
+};
+
+/* The first match applies. */
+static const struct {
+    const char *extensions;
+    struct cli_formats formats;
+} by_extension[] = {
+    {".xz .txz .bz2 .tbz2 .lz4 .zip .7z .vmdk .vdi .vhd .vhdx .ova .qcow2.gz .qcow2.zst",
+     {NULL, NULL}},
+    {".tar", {NULL, "tar"}},
+    {".tar.gz .tgz", {NULL, "tar.gz"}},
+    {".tar.zst .tzst", {NULL, "tar.zst"}},
+    {".img .raw .iso", {"raw", NULL}},
+    {".qcow2", {"qcow2", NULL}},
+    {".img.gz .raw.gz", {"gzip", NULL}},
+    {".img.zst .raw.zst", {"zstd", NULL}},
+    {".gz", {"gzip", "tar.gz"}},
+    {".zst", {"zstd", "tar.zst"}},
+};
+
+int cli_choose_formats(enum cli_format format, const char *file, struct cli_formats *ret,
+                       struct dc_err *err)
+{
+    *ret = by_option[format];
+    for (size_t i = 0; format == CLI_FORMAT_AUTO && i < DC_LEN(by_extension); i++)
+        if (cli_has_extension(file, by_extension[i].extensions)) {
+            *ret = by_extension[i].formats;
+            break;
+        }
+    if (ret->disk || ret->files)
+        return 0;
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "cannot write the format that the name %s implies. Use .img, .qcow2, .gz or "
+                   ".zst for a disk, and .tar, .tar.gz or .tar.zst for files",
+                   file);
+}
