@@ -68,9 +68,7 @@ static void draw_table(struct follow *f, const struct cli_claim_list *shown)
     (void)dc_buf_adds(&page, "\r\033[J");                /* clear what is below: ED */
     size_t head = page.len;
     cli_text_table(&f->how, shown->claims, shown->n, &page);
-    f->drawn = 0;
-    for (const char *c = page.failed ? "" : page.data + head; *c; c++)
-        f->drawn += *c == '\n';
+    f->drawn = cli_count_rows(page.failed ? "" : page.data + head, f->how.columns);
     if (!page.failed && cli_print(page.data, &f->err) != 0)
         end_watch(f, COPY_EXIT_INTERNAL);
 }
@@ -216,6 +214,7 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
                        .output = output,
                        .timer.fire = on_time,
                        .how.namespaces = !place->ns,
+                       .how.color = cli_wants_color(),
                        .code = COPY_EXIT_INTERRUPTED,
                        .reported = json_object()};
 

@@ -71,42 +71,97 @@ static void eta_text(const struct cli_claim *c, char *ret, size_t size)
         (void)snprintf(ret, size, "%s", copy_time_text(s, text));
 }
 
+enum column {
+    COL_NAMESPACE,
+    COL_NAME,
+    COL_PHASE,
+    COL_PROGRESS,
+    COL_RATE,
+    COL_ETA,
+    COL_NODE,
+    COLUMNS
+};
+static const char *const headers[COLUMNS] = {"NAMESPACE", "CLAIM", "PHASE", "PROGRESS",
+                                             "RATE",      "ETA",   "NODE"};
+
+/* A column of width 0 is hidden. */
 struct widths {
-    size_t ns, name, phase;
+    size_t of[COLUMNS];
 };
 
-static struct widths measure_widths(const struct cli_claim *claims, size_t n)
+static bool fits_terminal(const struct widths *w, unsigned columns)
 {
-    struct widths w = {strlen("NAMESPACE"), strlen("CLAIM"), strlen("PHASE")};
+    size_t total = 0;
 
+    for (size_t i = 0; i < COLUMNS; i++)
+        total += w->of[i] > 0 ? w->of[i] + 2 : 0;
+    return columns == 0 || total - 2 <= columns;
+}
+
+static struct widths measure_widths(const struct cli_text *how, const struct cli_claim *claims,
+                                    size_t n)
+{
+    /* What a narrow terminal loses, in this order. */
+    static const size_t reductions[][2] = {
+        {COL_NODE, 0}, {COL_RATE, 0}, {COL_PROGRESS, PROGRESS - BAR}, {COL_ETA, 0}};
+    struct widths w = {{[COL_PROGRESS] = PROGRESS, [COL_RATE] = RATE, [COL_ETA] = ETA}};
+
+    for (size_t i = 0; i < COLUMNS; i++)
+        w.of[i] = DC_MAX(w.of[i], strlen(headers[i]));
     for (size_t i = 0; i < n; i++) {
-        size_t ns = strlen(claims[i].ns), name = strlen(claims[i].name);
-        size_t phase = strlen(claims[i].phase);
-
-        w.ns = DC_MAX(w.ns, ns);
-        w.name = DC_MAX(w.name, name);
-        w.phase = DC_MAX(w.phase, phase);
+        w.of[COL_NAMESPACE] = DC_MAX(w.of[COL_NAMESPACE], strlen(claims[i].ns));
+        w.of[COL_NAME] = DC_MAX(w.of[COL_NAME], strlen(claims[i].name));
+        w.of[COL_PHASE] = DC_MAX(w.of[COL_PHASE], strlen(claims[i].phase));
+        w.of[COL_NODE] = DC_MAX(w.of[COL_NODE], strlen(claims[i].node));
     }
+    if (!how->namespaces)
+        w.of[COL_NAMESPACE] = 0;
+    for (size_t i = 0; i < DC_LEN(reductions) && !fits_terminal(&w, how->columns); i++)
+        w.of[reductions[i][0]] = reductions[i][1];
     return w;
+}
+
+/* color: the escape sequence for the phase, or NULL. */
+static void write_cells(const struct widths *w, const char *const cells[COLUMNS],
+                        const char *color, struct dc_buf *out)
+{
+    size_t last = COLUMNS - 1;
+
+    while (last > 0 && w->of[last] == 0)
+        last--;
+    for (size_t i = 0; i < last; i++) {
+        if (w->of[i] == 0)
+            continue;
+        (void)dc_buf_adds(out, color && i == COL_PHASE ? color : "");
+        cli_text_cell(out, cells[i], w->of[i]);
+        (void)dc_buf_adds(out, color && i == COL_PHASE ? "\033[m" : "");
+    }
+    cli_text_clean(out, cells[last]);
+    (void)dc_buf_adds(out, "\n");
+}
+
+/* Red, green or yellow. */
+static const char *choose_color(const struct cli_claim *c)
+{
+    if (cli_claim_failed(c))
+        return "\033[31m";
+    if (cli_claim_done(c))
+        return "\033[32m";
+    return cli_claim_waits(c) ? "\033[33m" : NULL;
 }
 
 static void write_row(const struct cli_text *how, const struct widths *w,
                       const struct cli_claim *c, struct dc_buf *out)
 {
     char progress[64], rate[64], eta[64];
+    const char *const cells[COLUMNS] = {
+        c->ns, c->name, c->phase, progress, rate, eta, c->node[0] ? c->node : "-"};
 
-    progress_text(c, progress, sizeof progress);
+    (w->of[COL_PROGRESS] == PROGRESS ? progress_text : percent_text)(c, progress,
+                                                                     sizeof progress);
     rate_text(c, rate, sizeof rate);
     eta_text(c, eta, sizeof eta);
-    if (how->namespaces)
-        cli_text_cell(out, c->ns, w->ns);
-    cli_text_cell(out, c->name, w->name);
-    cli_text_cell(out, c->phase, w->phase);
-    cli_text_cell(out, progress, PROGRESS);
-    cli_text_cell(out, rate, RATE);
-    cli_text_cell(out, eta, ETA);
-    cli_text_clean(out, c->node[0] ? c->node : "-");
-    (void)dc_buf_adds(out, "\n");
+    write_cells(w, cells, how->color ? choose_color(c) : NULL, out);
 }
 
 /* What it waits for; of one that is being filled what went wrong on the way. */
@@ -117,15 +172,6 @@ static char *note_of(const struct cli_claim *c)
     if (!cli_claim_done(c) && c->last_error[0])
         return dc_asprintf("before: %s", c->last_error);
     return NULL;
-}
-
-static size_t lines_of(const char *text)
-{
-    size_t n = 0;
-
-    for (; *text; text++)
-        n += *text == '\n';
-    return n;
 }
 
 static void write_summary(const struct cli_claim *claims, size_t n, struct dc_buf *out)
@@ -155,18 +201,10 @@ static void write_summary(const struct cli_claim *claims, size_t n, struct dc_bu
 void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, size_t n,
                     struct dc_buf *out)
 {
-    static const struct cli_claim none = {.ns = "", .name = "", .phase = ""};
-    struct widths w = measure_widths(n ? claims : &none, n ? n : 1);
+    const struct widths w = measure_widths(how, claims, n);
     size_t used = 2; /* lines: the header and the summary */
 
-    if (how->namespaces)
-        cli_text_cell(out, "NAMESPACE", w.ns);
-    cli_text_cell(out, "CLAIM", w.name);
-    cli_text_cell(out, "PHASE", w.phase);
-    cli_text_cell(out, "PROGRESS", PROGRESS);
-    cli_text_cell(out, "RATE", RATE);
-    cli_text_cell(out, "ETA", ETA);
-    (void)dc_buf_adds(out, "NODE\n");
+    write_cells(&w, headers, NULL, out);
     for (size_t i = 0; i < n; i++) {
         dc_autobuf struct dc_buf one = DC_BUF(64 * DC_KIB);
         dc_autofree char *note = note_of(&claims[i]);
@@ -174,7 +212,7 @@ void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, 
         write_row(how, &w, &claims[i], &one);
         if (note)
             cli_text_wrap(&one, note, NOTE, how->columns);
-        used += one.data ? lines_of(one.data) : 0;
+        used += one.data ? cli_count_rows(one.data, how->columns) : 0;
         if (how->lines && used + 1 >= how->lines && i + 1 < n) {
             (void)dc_buf_addf(out, "... and %zu more\n", n - i);
             break;
@@ -223,7 +261,7 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
                          enum cli_output output, struct dc_err *err)
 {
     dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
-    struct cli_text how = {.namespaces = !place->ns};
+    struct cli_text how = {.namespaces = !place->ns, .color = cli_wants_color()};
     unsigned lines;
 
     if (output == CLI_OUTPUT_JSON)

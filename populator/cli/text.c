@@ -144,6 +144,32 @@ void cli_terminal(unsigned *ret_columns, unsigned *ret_lines)
     *ret_lines = is ? DC_MAX(w.ws_row, 5) : 0;
 }
 
+bool cli_wants_color(void)
+{
+    const char *no_color = getenv("NO_COLOR"), *term = getenv("TERM");
+
+    return isatty(STDOUT_FILENO) && !(no_color && no_color[0]) && term &&
+           strcmp(term, "dumb") != 0;
+}
+
+size_t cli_count_rows(const char *text, unsigned columns)
+{
+    size_t rows = 0, width = 0;
+    bool in_color_code = false;
+
+    for (; *text; text++) {
+        if (in_color_code || *text == '\033') {
+            in_color_code = *text != 'm';
+        } else if (*text == '\n') {
+            rows += columns > 0 && width > 0 ? (width + columns - 1) / columns : 1;
+            width = 0;
+        } else {
+            width += (*text & 0xc0) != 0x80; /* skip UTF-8 continuation bytes */
+        }
+    }
+    return rows;
+}
+
 int cli_print(const char *text, struct dc_err *err)
 {
     if (fputs(text, stdout) < 0 || fflush(stdout) != 0)

@@ -16,6 +16,7 @@ struct cli_text {
     bool namespaces;  /* a column for them                                    */
     unsigned columns; /* of the terminal; 0: lines have no end                */
     unsigned lines;   /* of the terminal; 0: all that there are               */
+    bool color;       /* highlight success and failure */
 };
 
 /* Append s, without what is no text. */
@@ -41,6 +42,10 @@ void cli_text_rows(const struct cli_text *how, const char *const *head, size_t c
 
 /* Columns and lines of the terminal; both 0: it is none. */
 void cli_terminal(unsigned *ret_columns, unsigned *ret_lines);
+/* Whether standard output is a terminal with colors, and NO_COLOR is not set. */
+bool cli_wants_color(void);
+/* The number of rows that text occupies on a terminal of this width, which wraps long lines. */
+size_t cli_count_rows(const char *text, unsigned columns);
 /* Write and flush; DC_INTERNAL. */
 int cli_print(const char *text, struct dc_err *err);
 /* The same for a value, on one line. Takes value; NULL is DC_NO_MEMORY. */

@@ -257,9 +257,31 @@ static void as_json(void **state)
     assert_string_equal(dc_json_str(waits, "last_error"), "there is no Import");
 }
 
+static void table_fits_80_columns(void **state)
+{
+    const struct cli_claim c = {.ns = "production",
+                                .name = "a-name-of-23-characters",
+                                .phase = "Succeeded",
+                                .percent = 100,
+                                .node = "node-1",
+                                .reason = "",
+                                .message = "",
+                                .last_error = ""};
+    dc_autobuf struct dc_buf page = DC_BUF(4096);
+
+    (void)state;
+    cli_text_table(&(struct cli_text){.namespaces = true, .columns = 80, .color = true}, &c, 1,
+                   &page);
+    assert_int_equal(cli_count_rows(page.data, 80), 3);
+    assert_non_null(strstr(page.data, "\033[32mSucceeded"));
+    assert_non_null(strstr(page.data, "100%"));
+    assert_int_equal(cli_count_rows("\033[31m1234\033[m\n12345\n\n", 4), 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(table_fits_80_columns),
         cmocka_unit_test(rates),
         cmocka_unit_test(one_claim),
         cmocka_unit_test(bound_without_a_population),
