@@ -60,6 +60,7 @@ struct cli_scope {
 struct cli_claim_list {
     struct cli_claim *claims; /* which borrow from the objects */
     size_t n;
+    json_t *protection; /* from cli_list_protection(); may be NULL */
 };
 
 /*
@@ -73,6 +74,13 @@ void cli_claim_list_done(struct cli_claim_list *s);
 /* On standard output, as wide as it is. DC_INTERNAL: it cannot be written. */
 int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope *place,
                          enum cli_output output, struct dc_err *err);
+
+/* --- Snapshots, schedules, backups and restores: status_protection.c --- */
+
+/* *ret is a new array with the health of each object. ns NULL: all namespaces. */
+int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret,
+                        struct dc_err *err);
+void cli_format_protection(const struct cli_text *how, const json_t *items, struct dc_buf *out);
 
 /* --- As text: status_table.c --- */
 

@@ -268,6 +268,8 @@ static int print_status(struct cli_session *s, const struct cli_scope *place,
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "namespace %s has no claim %s that names a source of Decant", place->ns,
                        place->name);
+    if (!place->name && cli_list_protection(s, place->ns, &shown.protection, err) != 0)
+        return -1;
     return cli_claim_list_print(&shown, place, output, err);
 }
 

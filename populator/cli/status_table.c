@@ -254,7 +254,7 @@ static json_t *as_json(const struct cli_claim_list *s)
     for (size_t i = 0; items && i < s->n; i++)
         if (json_array_append_new(items, cli_claim_json(&s->claims[i])) != 0)
             return NULL;
-    return items ? json_pack("{sO}", "items", items) : NULL;
+    return items ? json_pack("{sO sO*}", "items", items, "protection", s->protection) : NULL;
 }
 
 int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope *place,
@@ -274,5 +274,6 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
         (void)dc_buf_adds(&page, "no claim names a source of Decant\n");
     else
         cli_text_table(&how, s->claims, s->n, &page);
+    cli_format_protection(&how, s->protection, &page);
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "claims") : cli_print(page.data, err);
 }
